@@ -337,6 +337,9 @@ fn flags_out_of_range_exit_2_and_say_what_is_allowed() {
         ("--decision-time", "61s", "0s to 60s"),
         ("--declined", "1.1", "0 to 1"),
         ("--unanswered", "NaN", "0 to 1"),
+        ("--sweep", "loss=0,0.95", "0 to 0.9"),
+        ("--sweep", "luck=1", "--luck"),
+        ("--fare-limit", "2x..1x", "smaller first"),
         ("--offer-to", "0", "1"),
         ("--offer-to", "2", "needs drivers who decide"),
     ] {
@@ -346,6 +349,7 @@ fn flags_out_of_range_exit_2_and_say_what_is_allowed() {
     }
     for (flags, named) in [
         (["--preset=co-op", "--declined=95%"], "together is 1.05"),
+        (["--policy=batched:5", "--loss=0.2"], "--loss would be ignored"),
         (["--acceptance=1", "--declined=0"], "--declined"),
     ] {
         let message = place.refused(2, &[&["sim", "run", "grid"], &flags[..]].concat());
@@ -448,4 +452,29 @@ fn a_row_of_the_comparison_is_the_mean_of_runs_on_different_demands() {
     assert!(
         place.refused(2, &["sim", "run", &recorded, "--demand-seed", "2"]).contains("no seed changes them")
     );
+}
+
+#[test]
+fn a_sweep_over_prices_writes_the_ids_fares_and_places_of_own_trips() {
+    let place = Place::new("sim-sweep");
+    let (folder, out) = (folder(&place, "pair"), text(&place.path("out")));
+    let trips = "request_id,t_s,o_lat,o_lon,d_lat,d_lon,passengers\n\
+                 \"=b,2\",2026-03-18 16:02,40.71,-74,40.70,-74,1\na1,2026-03-18 16:01,40.70,-74,40.71,-74,1\n";
+    std::fs::write(folder.join("requests.csv"), trips).expect("written");
+    let line =
+        ["sim", "run", &text(&folder), "--fare-limit=9", "--sweep=minimum=7,12", "--out", &out, "--json"];
+    let (documents, _) = texts(&place.run(&line));
+    assert!(
+        documents.lines().count() == 2 && documents.contains(r#""sweep":{"minimum":"12"}"#),
+        "{documents}"
+    );
+    for (minimum, fare) in [(7, "7.00"), (12, "")] {
+        let rides = std::fs::read_to_string(format!("{out}/minimum={minimum}/rides.csv")).expect("rides");
+        let rows: Vec<&str> = rides.lines().collect();
+        assert!(
+            rows[1].ends_with(&format!(",a1,{fare},40.700000,-74.000000,40.710000,-74.000000")),
+            "{rides}"
+        );
+        assert!(rows[2].contains(",\"'=b,2\","), "{rides}");
+    }
 }

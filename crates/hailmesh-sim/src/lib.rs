@@ -1,6 +1,8 @@
 //! Marketplaces in one process, on simulated time.
 //!
-//! Begin with [`cluster`]: a few marketplaces, the people at them, a network and journals. The
+//! Begin with [`City`]: it runs rules, prices or a [`Dispatcher`] of your own, and returns a [`Report`].
+//!
+//! [`cluster`] is a few marketplaces, the people at them, a network and journals. The
 //! crash tests, the fuzzer and the market's own tests run in it. [`city`] is a whole city of
 //! them. [`day`] is a co-op's cluster with stops, bookings and calls. [`checker`] is the rulebook of all.
 //!
@@ -43,6 +45,7 @@ pub mod cluster;
 mod compat;
 pub mod day;
 pub mod driver_model;
+mod experiment;
 pub mod import;
 pub mod outcome;
 pub mod policy;
@@ -51,8 +54,10 @@ pub mod report;
 pub mod roads;
 pub mod scenario;
 
+pub use baseline::dispatcher::batch::{Batch, BuiltIn, Dispatcher, FreeCar, Order, WaitingRequest};
 pub use compat::*;
 pub use driver_model::{DriverCounts, DriverModel};
+pub use experiment::{ByRule, City, FareLimit, Report, RuleFigures};
 pub use outcome::{Moment, RideOutcome, RunOutcome, Traffic};
 pub use policy::{Policy, PolicyError, Rule};
 pub use roads::{Junction, Knowledge, Roads};

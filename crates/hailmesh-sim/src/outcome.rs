@@ -1,8 +1,7 @@
 //! What came of a run: facts, from which reports are made.
 
-use hailmesh_types::{Amount, Duration};
+use hailmesh_types::{Amount, Duration, Tariff};
 
-use crate::city::tariff;
 use crate::policy::Policy;
 use crate::roads::Junction;
 
@@ -53,11 +52,11 @@ impl RideOutcome {
         late.is_some_and(|(came, promised)| came > promised + LATE_THRESHOLD_MS)
     }
 
-    /// What the rider pays for the trip, if there was a pickup.
+    /// The trip's fare by the default tariff, if there was a pickup. [`crate::Report::fare`] is what the rider paid.
     #[must_use]
     pub fn fare(&self) -> Option<Amount> {
         self.picked_up_ms?;
-        let fare = tariff().fare(self.trip_m, Duration::from_millis(self.trip_ms), Duration::ZERO);
+        let fare = Tariff::default().fare(self.trip_m, Duration::from_millis(self.trip_ms), Duration::ZERO);
         fare.ok().map(|fare| fare.total)
     }
 

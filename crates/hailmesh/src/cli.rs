@@ -18,6 +18,7 @@ pub mod sim;
 pub(crate) mod sim_compare;
 pub(crate) mod sim_day;
 pub(crate) mod sim_drivers;
+pub(crate) mod sim_experiment;
 pub mod statement;
 pub mod trip;
 pub(crate) mod web;

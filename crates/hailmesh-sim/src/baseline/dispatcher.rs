@@ -1,5 +1,6 @@
 //! Cars, waiting requests, and sending one to the other.
 
+pub(crate) mod batch;
 mod offers;
 mod rules;
 
@@ -12,7 +13,7 @@ use super::toward::toward;
 use crate::city::Draws;
 use crate::driver_model::{DriverCounts, DriverModel};
 use crate::outcome::{RideOutcome, RunOutcome};
-use crate::policy::{Policy, Rule};
+use crate::policy::Policy;
 use crate::scenario::{Scenario, TripRequest, VehicleStart};
 
 /// How often idle cars look whether to move, and how long a car is idle before it does,
@@ -22,10 +23,13 @@ const REPOSITION_INTERVAL_MS: u64 = 20_000;
 const REPOSITION_WAIT_MIN_MS: u64 = 10_000;
 
 /// The state of a run with a dispatcher.
-pub(super) struct Dispatcher<'a> {
+pub(super) struct Dispatch<'a> {
     scenario: &'a Scenario,
     seed: u64,
-    rule: Rule,
+    /// Whether a car on its way can still be sent elsewhere.
+    rematches: bool,
+    /// Whether each request's fare is above its rider's limit.
+    too_dear: Vec<bool>,
     fleet: Fleet<'a>,
     /// Idle cars, in no order.
     idle: Vec<u32>,
@@ -61,12 +65,13 @@ enum Event {
 
 const NONE: u32 = u32::MAX;
 
-impl<'a> Dispatcher<'a> {
+impl<'a> Dispatch<'a> {
     pub(super) fn new(
         scenario: &'a Scenario,
         cars: &'a [VehicleStart],
         seed: u64,
-        rule: Rule,
+        rematches: bool,
+        too_dear: Vec<bool>,
         moves: bool,
         drivers: Option<(DriverModel, u8)>,
     ) -> Self {
@@ -90,7 +95,8 @@ impl<'a> Dispatcher<'a> {
         Self {
             scenario,
             seed,
-            rule,
+            rematches,
+            too_dear,
             fleet: Fleet::new(&scenario.roads, cars),
             idle: (0..).take(cars.len()).collect(),
             idle_since: vec![0; cars.len()],
@@ -156,7 +162,9 @@ impl<'a> Dispatcher<'a> {
 
     fn lose_the_late(&mut self, now: u64) {
         let waiting = std::mem::take(&mut self.waiting);
-        let (kept, late) = waiting.into_iter().partition(|&number| self.limit(number) >= now);
+        let (kept, late) = waiting
+            .into_iter()
+            .partition(|&number| self.limit(number) >= now && !self.too_dear[number as usize]);
         self.waiting = kept;
         let late: Vec<u32> = late;
         for number in late {
@@ -207,7 +215,7 @@ impl<'a> Dispatcher<'a> {
         ride.picked_up_ms = Some(picked_up_ms);
         ride.set_out = Some(set_out);
         (ride.pickup_m, ride.pickup_ms) = (pickup.m, pickup.ms);
-        if matches!(self.rule, Rule::Rematch { .. }) {
+        if self.rematches {
             self.coming.push(number);
         } else {
             self.pick_up(number, car, picked_up_ms);

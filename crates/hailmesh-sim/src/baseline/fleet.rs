@@ -1,5 +1,7 @@
 //! Where the cars are, and what they have driven.
 
+use hailmesh_types::GeoPoint;
+
 use crate::roads::{Drive, Junction, Roads};
 use crate::scenario::{TripRequest, VehicleStart};
 
@@ -37,6 +39,10 @@ impl<'a> Fleet<'a> {
 
     pub(super) fn has_seats(&self, car: u32, request: &TripRequest) -> bool {
         self.cars[car as usize].has_seats_for(request)
+    }
+
+    pub(super) fn place(&self, car: u32) -> GeoPoint {
+        self.roads.point(self.whereabouts[car as usize].at)
     }
 
     pub(super) fn is_moving(&self, car: u32) -> bool {

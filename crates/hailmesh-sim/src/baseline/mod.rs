@@ -54,15 +54,16 @@
 //! Compare policies over several seeds.
 
 mod assign;
-mod dispatcher;
+pub(crate) mod dispatcher;
 mod fleet;
 mod toward;
 
-use crate::city::SettingsError;
+use crate::city::{Options, RunError, SettingsError};
 use crate::driver_model::{DriverCounts, DriverModel};
 use crate::outcome::RunOutcome;
-use crate::policy::{DISPATCHERS, Policy};
+use crate::policy::{DISPATCHERS, Policy, Rule};
 use crate::scenario::{Scenario, ScenarioError};
+use crate::{BuiltIn, Dispatcher};
 
 /// The most drivers who get the same offer, when several do. With two or five, riders wait about as long or
 /// longer.
@@ -97,7 +98,16 @@ pub enum BaselineError {
 /// # Errors
 /// When the fleet is none or larger than the scenario's, or the policy is `p2p`.
 pub fn run(scenario: &Scenario, fleet: u32, seed: u64, policy: Policy) -> Result<RunOutcome, BaselineError> {
-    dispatch(scenario, fleet, seed, policy, None).map(|(outcome, _)| outcome)
+    let ran = best_run(scenario, fleet, seed, policy, &Options::default(), None);
+    ran.map(|(outcome, _)| outcome).map_err(|error| refusal(error, policy))
+}
+
+/// The error of a built-in dispatcher with the default prices.
+fn refusal(error: RunError, policy: Policy) -> BaselineError {
+    match error {
+        RunError::Scenario(error) => error.into(),
+        RunError::Settings(_) => BaselineError::NotCentral(policy),
+    }
 }
 
 /// Runs a dispatcher with drivers who decide; at most `offer_to` get the same offer. With `None` it runs with one
@@ -114,9 +124,23 @@ pub fn run_with(
     offer_to: Option<u8>,
 ) -> Result<(RunOutcome, DriverCounts), OfferError> {
     drivers.check()?;
-    let run = |most: u8| dispatch(scenario, fleet, seed, policy, Some((*drivers, most.max(1))));
-    if let Some(most) = offer_to {
-        return Ok(run(most)?);
+    let mut options = Options::default();
+    options.drivers = Some(*drivers);
+    Ok(best_run(scenario, fleet, seed, policy, &options, offer_to).map_err(|error| refusal(error, policy))?)
+}
+
+/// [`run_with`] for the drivers and prices of `options`.
+pub(crate) fn best_run(
+    scenario: &Scenario,
+    fleet: u32,
+    seed: u64,
+    policy: Policy,
+    options: &Options,
+    offer_to: Option<u8>,
+) -> Result<(RunOutcome, DriverCounts), RunError> {
+    let run = |most: u8| dispatch(scenario, fleet, seed, policy, options, most.max(1), None);
+    if offer_to.is_some() || options.drivers.is_none() {
+        return run(offer_to.unwrap_or(1));
     }
     let waited_ms = |(run, _): &(RunOutcome, DriverCounts)| -> u64 {
         run.rides.iter().map(|ride| ride.wait_ms().unwrap_or(run.patience_ms)).sum()
@@ -124,16 +148,35 @@ pub fn run_with(
     Ok(std::cmp::min_by_key(run(1)?, run(SEVERAL_DRIVERS)?, waited_ms))
 }
 
-fn dispatch(
+/// One run at the times of the policy, with its dispatcher or the user's `own`.
+pub(crate) fn dispatch(
     scenario: &Scenario,
     fleet: u32,
     seed: u64,
     policy: Policy,
-    drivers: Option<(DriverModel, u8)>,
-) -> Result<(RunOutcome, DriverCounts), BaselineError> {
-    let Policy::Dispatcher { rule, moves } = policy else { return Err(BaselineError::NotCentral(policy)) };
+    options: &Options,
+    offer_to: u8,
+    own: Option<&mut dyn Dispatcher>,
+) -> Result<(RunOutcome, DriverCounts), RunError> {
+    let Policy::Dispatcher { rule, moves } = policy else {
+        return Err(SettingsError { what: "policy", value: policy.to_string(), expected: DISPATCHERS }.into());
+    };
+    options.check_prices()?;
     let cars = scenario.fleet(fleet, seed)?;
-    let mut dispatcher = dispatcher::Dispatcher::new(scenario, &cars, seed, rule, moves, drivers);
-    dispatcher.run();
-    Ok(dispatcher.finish(policy))
+    let (mut built_in, every_s) = match rule {
+        Rule::FirstCome => (BuiltIn::FirstCome, None),
+        Rule::Batched { seconds } => (BuiltIn::Batched, Some(seconds)),
+        Rule::NearestPair { seconds } => (BuiltIn::NearestPair, Some(seconds)),
+        Rule::Rematch { seconds } => (BuiltIn::Rematch, Some(seconds)),
+    };
+    let by: &mut dyn Dispatcher = if let Some(own) = own { own } else { &mut built_in };
+    let too_dear =
+        (0..).take(scenario.requests.len()).map(|one| options.is_too_dear(scenario, seed, one)).collect();
+    let drivers = options.drivers.map(|drivers| (drivers, offer_to));
+    let mut run = dispatcher::Dispatch::new(scenario, &cars, seed, by.rematches(), too_dear, moves, drivers);
+    match every_s {
+        Some(seconds) => run.in_batches(seconds, by)?,
+        None => run.first_come(),
+    }
+    Ok(run.finish(policy))
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use hailmesh_types::Resolution;
 
 use super::engine::{Run, run};
-use super::settings::{Partition, RunError, Settings, Signing};
+use super::settings::{Partition, RunError, Settings, SettingsError, Signing};
 use crate::adversary::Behaviour;
 use crate::checker::AttackTally;
 use crate::outcome::RunOutcome;
@@ -13,6 +13,8 @@ use crate::policy::Policy;
 use crate::scenario::{GridCity, Scenario, ScenarioError};
 
 /// A city for a test. Everything that the test does not set has a default.
+///
+/// [`crate::City`] adds rules, prices and dispatchers, and its [`crate::Report`] adds earnings.
 ///
 /// ```
 /// use hailmesh_sim::city::City;
@@ -29,6 +31,8 @@ pub struct City {
     seed: u64,
     settings: Settings,
     hostile_share: f64,
+    /// The last setting of made-up demand, which a given scenario would ignore.
+    demand_setting: Option<&'static str>,
 }
 
 impl City {
@@ -43,7 +47,15 @@ impl City {
     #[must_use]
     pub fn of(grid: GridCity) -> Self {
         let settings = Settings { verify_receipts: true, ..Settings::default() };
-        Self { grid, scenario: None, drivers: None, seed: 1, settings, hostile_share: 0.0 }
+        Self {
+            grid,
+            scenario: None,
+            drivers: None,
+            seed: 1,
+            settings,
+            hostile_share: 0.0,
+            demand_setting: None,
+        }
     }
 
     /// A city that was loaded from files.
@@ -63,6 +75,7 @@ impl City {
     #[must_use]
     pub const fn riders_per_hour(mut self, riders: f64) -> Self {
         self.grid.riders_per_hour = riders;
+        self.demand_setting = Some("riders_per_hour");
         self
     }
 
@@ -70,6 +83,15 @@ impl City {
     #[must_use]
     pub fn minutes(mut self, minutes: u32) -> Self {
         self.grid.hours = f64::from(minutes) / 60.0;
+        self.demand_setting = Some("minutes");
+        self
+    }
+
+    /// The seed of the trips, of the cars' starts and of the streets' speeds. [`City::seed`] keeps these.
+    #[must_use]
+    pub const fn demand_seed(mut self, seed: u64) -> Self {
+        self.grid.seed = seed;
+        self.demand_setting = Some("demand_seed");
         self
     }
 
@@ -225,16 +247,28 @@ impl City {
     /// Runs the city.
     ///
     /// # Errors
-    /// A setting or a parameter outside its bounds.
+    /// A setting that is outside its bounds or would be ignored.
     pub fn try_run(&self) -> Result<Report, RunError> {
+        let (scenario, settings, drivers, seed) = self.plan()?;
+        Ok(Report { seed, run: run(&scenario, &settings, drivers, seed, Policy::PeerToPeer, &mut |_| {})? })
+    }
+
+    /// The scenario, settings, fleet and seed of a run.
+    pub(crate) fn plan(&self) -> Result<(Arc<Scenario>, Settings, u32, u64), RunError> {
+        if let Some(what) = self.demand_setting.filter(|_| self.scenario.is_some()) {
+            let expected = "none with from_scenario, whose trips are given";
+            return Err(SettingsError { what, value: "set".to_owned(), expected }.into());
+        }
         let scenario = self.scenario()?;
         let cars = u32::try_from(scenario.vehicles.len()).unwrap_or(u32::MAX);
         let drivers = self.drivers.unwrap_or(cars);
-        let policy = Policy::PeerToPeer;
         let mut settings = self.settings.clone();
         settings.adversaries.extend(self.crowd(drivers as usize + scenario.requests.len()));
-        let run = run(&scenario, &settings, drivers, self.seed, policy, &mut |_| {})?;
-        Ok(Report { seed: self.seed, run })
+        Ok((scenario, settings, drivers, self.seed))
+    }
+
+    pub(crate) fn announce(&self) {
+        println!("city: seed {}; node settings: {}", self.seed, self.settings.node_settings_in_words());
     }
 
     /// Runs the city. It prints the seed first, so that a failure can be replayed.
@@ -243,7 +277,7 @@ impl City {
     /// When a setting is outside its bounds.
     #[must_use]
     pub fn run(&self) -> Report {
-        println!("city: seed {}; node settings: {}", self.seed, self.settings.node_settings_in_words());
+        self.announce();
         match self.try_run() {
             Ok(report) => report,
             Err(error) => panic!("{error}"),

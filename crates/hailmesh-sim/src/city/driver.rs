@@ -1,8 +1,9 @@
 //! What a driver does: it goes to the pickup that its node names, lets the rider in, drives to
 //! the destination, and waits for the next ride.
 
+use hailmesh_market::rules::NodeRules;
 use hailmesh_market::{Action, Completion, DriverProfile, RideId};
-use hailmesh_types::{AgreementId, Class, Features, GeoPoint, Private, Seats, Tariff, Text};
+use hailmesh_types::{AgreementId, Class, Features, GeoPoint, Private, Seats, Text};
 use hailmesh_wire::{AcceptMode, RideState, VehicleCard};
 
 use super::host::{Host, OutgoingKind, Person};
@@ -168,17 +169,12 @@ impl DriverPerson {
     }
 }
 
-/// What every simulated driver charges.
-pub(crate) fn tariff() -> Tariff {
-    Tariff::default()
-}
-
 fn profile(shared: &Shared, seats: u8) -> DriverProfile {
     DriverProfile {
         class: Class::STANDARD,
         seats: Seats::new(seats.clamp(1, 16)).unwrap_or(Seats::ONE),
         features: Features::NONE,
-        tariff: tariff(),
+        tariff: shared.options.tariff,
         accept_mode: if shared.drivers_decide { AcceptMode::Ask } else { AcceptMode::Auto },
         precision: shared.settings.driver_precision,
         discount: 0,
@@ -260,10 +256,26 @@ impl Host {
 
     /// A free driver waits until it wants a break, or looks where it is of more use.
     fn rest_or_wait(&mut self, shared: &Shared, at_ms: u64) {
+        let may_move = shared.drivers.follow > 0.0 || shared.rules.rules(self.id).is_some();
         let driver = self.driver();
-        let look = if shared.drivers.follow > 0.0 { at_ms + REPOSITION_INTERVAL_MS } else { u64::MAX };
+        let look = if may_move { at_ms + REPOSITION_INTERVAL_MS } else { u64::MAX };
         let next = driver.break_ms.max(at_ms).min(look);
         driver.next_ms = (next < u64::MAX).then_some(next);
+    }
+
+    /// Where a free driver goes: always to a place of its rule, and by chance to the one that its node advises.
+    fn goal(&mut self, shared: &Shared, at_ms: u64) -> Option<GeoPoint> {
+        let (now, market) = (self.clock.reads(at_ms), self.market.as_mut()?);
+        let cell = market.repositioning(now)?.cell;
+        let is_of_rule = shared.rules.rules(self.id).is_some_and(|rules| {
+            market.set_rules(NodeRules::default());
+            let usual = market.repositioning(now);
+            market.set_rules(rules.clone());
+            usual.is_none_or(|usual| usual.cell != cell)
+        });
+        let goes =
+            is_of_rule || shared.drivers.follow > 0.0 && shared.drivers.follows(self.driver_draws(shared));
+        goes.then(|| cell.centre())
     }
 
     /// A free driver wants a break, or repositions as its node suggests.
@@ -271,13 +283,11 @@ impl Host {
         if self.driver().break_ms <= at_ms {
             return self.take_break(shared, at_ms);
         }
-        let now = self.clock.reads(at_ms);
-        let target = self.market.as_ref().and_then(|market| market.repositioning(now));
-        let Some(target) = target.filter(|_| shared.drivers.follows(self.driver_draws(shared))) else {
+        let Some(goal) = self.goal(shared, at_ms) else {
             return self.rest_or_wait(shared, at_ms);
         };
         let (from, left_ms) = self.driver().stop(shared, at_ms);
-        let to = shared.roads().snap(target.cell.centre());
+        let to = shared.roads().snap(goal);
         let leg = Leg::new(shared, from, to, left_ms);
         let driver = self.driver();
         driver.task = Task::Roaming(leg);

@@ -28,6 +28,7 @@ use super::shard::{Broadcast, Shard, Window};
 use super::shared::Shared;
 use crate::checker::{AttackTally, Checker, Settled, Violation};
 use crate::driver_model::DriverCounts;
+use crate::experiment::{Report, Shares};
 use crate::outcome::{Moment, RideOutcome, RunOutcome, Traffic};
 use crate::policy::Policy;
 use crate::scenario::Scenario;
@@ -98,9 +99,25 @@ pub fn run_with(
     seed: u64,
     progress: &mut dyn FnMut(Progress),
 ) -> Result<(Run, Option<DriverCounts>), RunError> {
+    let report = run_ruled(scenario, settings, options, &Shares::default(), fleet, seed, progress)?;
+    Ok((report.base.run, report.asked))
+}
+
+/// Runs a fleet of nodes, some of which have rules.
+pub(crate) fn run_ruled(
+    scenario: &Arc<Scenario>,
+    settings: &Settings,
+    options: &Options,
+    rules: &Shares,
+    fleet: u32,
+    seed: u64,
+    progress: &mut dyn FnMut(Progress),
+) -> Result<Report, RunError> {
     settings.check()?;
+    options.check_prices()?;
     let vehicles = scenario.fleet(fleet, seed)?;
-    let shared = Arc::new(Shared::new(scenario, settings, options, fleet, seed));
+    let rules = rules.assign(vehicles.len(), scenario.requests.len(), seed)?;
+    let shared = Arc::new(Shared::new(scenario, settings, options, rules, fleet, seed));
     shared.drivers.check()?;
     let length_ms = u64::from(settings.latency_ms.0);
     let threads = u32::try_from(settings.threads).unwrap_or(1);
@@ -139,7 +156,15 @@ pub fn run_with(
             counts.yeses += person.screen.counts.yeses;
         }
     }
-    Ok((engine.finish(shards, fleet), shared.drivers_decide.then_some(counts)))
+    Ok(Report {
+        fares: shards.iter_mut().flat_map(|shard| std::mem::take(&mut shard.fares)).collect(),
+        base: super::Report { seed, run: engine.finish(shards, fleet) },
+        name: Policy::PeerToPeer.to_string(),
+        scenario: Arc::clone(scenario),
+        currency: options.tariff.currency,
+        rules: shared.rules.clone(),
+        asked: shared.drivers_decide.then_some(counts),
+    })
 }
 
 /// A window's work for one thread.

@@ -277,7 +277,8 @@ impl Host {
         let (config, signatures) = (Arc::clone(&shared.config), Arc::clone(&shared.signatures));
         let seed = seed_of(b"market", self.run);
         match Marketplace::recover_with(config, keys, seed, self.journal.clone(), now, signatures) {
-            Ok(market) => {
+            Ok(mut market) => {
+                market.set_rules(shared.rules.rules(self.id).cloned().unwrap_or_default());
                 let travel = shared.travel(self.id);
                 self.market = Some(market.with_travel_time(travel).with_offer_reader(decoded::read));
             }

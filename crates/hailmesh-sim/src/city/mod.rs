@@ -41,7 +41,7 @@ mod trial;
 pub use crate::checker::{AttackTally, Settled, Violation};
 pub use crate::cluster::SeededBug;
 pub use builder::{City, Report};
-pub(crate) use driver::tariff;
+pub(crate) use engine::run_ruled;
 pub use engine::{Progress, Run, run, run_with};
 pub use fault::{FaultCounts, Faults};
 pub(crate) use link::Draws;

@@ -1,7 +1,7 @@
 //! What a rider does: it asks for a ride, waits, boards, and leaves at the destination.
 
 use hailmesh_market::{Action, Record, Response, RideId, RideRequest, Role};
-use hailmesh_types::{AgreementId, Class, Duration, Features, Private, Seats, Text};
+use hailmesh_types::{AgreementId, Amount, Class, Duration, Features, Private, Seats, Text};
 use hailmesh_wire::RideState;
 
 use super::host::{Host, OutgoingKind, Person};
@@ -22,6 +22,8 @@ pub(super) struct RiderPerson {
     pub(super) request: u32,
     pub(super) next_ms: Option<u64>,
     pub(super) outcome: RideOutcome,
+    /// The fare on the receipt, until the shard takes it.
+    pub(super) fare: Option<Amount>,
     pub(super) mood: Phase,
     pub(super) ride: Option<RideId>,
     /// The agreement to which the rider's node was bound last.
@@ -48,7 +50,16 @@ pub(super) enum Phase {
 impl RiderPerson {
     pub(super) const fn new(request: u32, outcome: RideOutcome) -> Self {
         let next_ms = Some(outcome.requested_ms);
-        Self { request, next_ms, outcome, mood: Phase::Early, ride: None, agreed: None, done: false }
+        Self {
+            request,
+            next_ms,
+            outcome,
+            fare: None,
+            mood: Phase::Early,
+            ride: None,
+            agreed: None,
+            done: false,
+        }
     }
 }
 
@@ -85,7 +96,20 @@ impl Host {
         }
     }
 
+    /// Reads the fare from the receipt of the ride that the rider has boarded.
+    fn read_receipt(&mut self, shared: &Shared) {
+        let person = self.rider();
+        let ride = person.ride.filter(|_| person.outcome.picked_up_ms.is_some());
+        let receipt = ride.and_then(|ride| self.market.as_ref()?.receipt(ride));
+        if let Some(facts) = receipt.and_then(|bytes| shared.check_receipt(&bytes).ok()) {
+            self.rider().fare = Some(facts.total.unwrap_or(facts.fare.0));
+        }
+    }
+
     pub(super) fn rider_hears(&mut self, shared: &Shared, at_ms: u64, ride: RideId, state: RideState) {
+        if state == RideState::Completed {
+            self.read_receipt(shared);
+        }
         if self.rider().mood != Phase::Waiting || self.rider().ride.is_some_and(|own| own != ride) {
             return;
         }
@@ -185,7 +209,7 @@ impl Host {
         let request = RideRequest {
             from: Private(shared.pickup(self.rider().request)),
             to: Some(Private(trip.to)),
-            max_fare: None,
+            max_fare: shared.options.limit_of(&shared.scenario, shared.seed, self.rider().request),
             class: Class::STANDARD,
             party: Seats::new(trip.party.clamp(1, 16)).unwrap_or(Seats::ONE),
             features: Features::NONE,
@@ -261,5 +285,6 @@ impl Host {
         outcome.set_out = Some(arrival.set_out);
         outcome.pickup_m = arrival.drive_m;
         outcome.pickup_ms = arrival.drive_ms;
+        self.read_receipt(shared);
     }
 }

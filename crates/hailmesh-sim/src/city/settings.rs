@@ -1,10 +1,11 @@
 //! The settings of a run.
 
 use hailmesh_market::Config;
-use hailmesh_types::{Duration, Resolution};
+use hailmesh_types::{Duration, Resolution, Tariff};
 
 use super::fault::Faults;
 use super::overlay::Overlay;
+use crate::FareLimit;
 use crate::adversary::Behaviour;
 use crate::driver_model::DriverModel;
 use crate::scenario::ScenarioError;
@@ -77,7 +78,7 @@ pub struct Settings {
     /// Share of the requests that a driver agrees to, 0 to 1. Below 1 drivers decide
     /// themselves, within seconds; otherwise their nodes answer for them.
     pub acceptance: f64,
-    /// Share of a `+move` dispatcher's advice to reposition that free drivers follow, 0 to 1. Nodes give no advice.
+    /// Share of their node's advice to reposition that free drivers follow, 0 to 1. They always follow their rule.
     pub follow: f64,
     /// Whether riders take a nearer car while leaving is free (P7.24).
     pub change_car: bool,
@@ -145,6 +146,10 @@ pub struct Options {
     /// Whether all nodes are connected through a relay, as phones are. They know that of each other, and the
     /// relay passes gossip on to its large mesh. [`Settings::latency_ms`] is that of both links together.
     pub is_relayed: bool,
+    /// What every car charges.
+    pub tariff: Tariff,
+    /// The most that riders pay.
+    pub fare_limit: Option<FareLimit>,
     /// Share of the hosts that freeze now and then while there are faults, 0 to 1.
     pub(super) freezing: f64,
 }
@@ -261,10 +266,10 @@ impl Settings {
     }
 }
 
-/// Why a run cannot begin.
+/// Why a run cannot begin or go on.
 #[derive(Debug, thiserror::Error)]
 pub enum RunError {
-    /// A setting outside its bounds.
+    /// A setting that is outside its bounds or would be ignored, or a dispatcher's impossible order.
     #[error(transparent)]
     Settings(#[from] SettingsError),
     /// The scenario has too few cars.

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use hailmesh_market::Input;
+use hailmesh_types::Amount;
 use hailmesh_wire::Topic;
 
 use super::decoded;
@@ -61,6 +62,8 @@ pub(super) struct Shard {
     pub(super) out: Vec<Outgoing>,
     /// Rides of riders whose nodes have ended.
     pub(super) finished: Vec<RideOutcome>,
+    /// The fare of each served request.
+    pub(super) fares: BTreeMap<u32, Amount>,
     pub(super) events: u64,
     pub(super) restarts: u64,
     pub(super) node_ms: u64,
@@ -83,6 +86,7 @@ impl Shard {
             wakes: BTreeMap::new(),
             out: Vec::new(),
             finished: Vec::new(),
+            fares: BTreeMap::new(),
             events: 0,
             restarts: 0,
             node_ms: 0,
@@ -222,6 +226,9 @@ impl Shard {
         self.restarts += u64::from(std::mem::take(&mut host.restarts));
         for (what, count) in std::mem::take(&mut host.judged) {
             *self.judged.entry(what).or_default() += count;
+        }
+        if let Person::Rider(person) = &mut host.person {
+            self.fares.extend(person.fare.take().map(|fare| (person.request, fare)));
         }
         let next = next_ms(&host);
         if matches!(&host.person, Person::Rider(person) if person.done) {

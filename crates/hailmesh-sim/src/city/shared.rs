@@ -6,7 +6,7 @@ use std::sync::Arc;
 use hailmesh_market::matching::TravelTime;
 use hailmesh_market::{Config, Origin};
 use hailmesh_types::{GeoPoint, PeerKey};
-use hailmesh_wire::{Ed25519, Receipt, Signatures, SimulatedSignatures};
+use hailmesh_wire::{Ed25519, Receipt, ReceiptFacts, Signatures, SimulatedSignatures};
 
 use super::host_faults::origin_of;
 use super::hostile::attackers;
@@ -15,6 +15,7 @@ use super::settings::{Options, Settings, Signing};
 use super::travel;
 use crate::adversary::Behaviour;
 use crate::driver_model::DriverModel;
+use crate::experiment::Assigned;
 use crate::roads::Roads;
 use crate::scenario::{Scenario, TripRequest};
 
@@ -30,7 +31,8 @@ pub(super) struct Shared {
     pub(super) drivers: DriverModel,
     /// Whether drivers answer requests themselves.
     pub(super) drivers_decide: bool,
-    is_relayed: bool,
+    pub(super) options: Options,
+    pub(super) rules: Assigned,
     pub(super) patience_ms: u64,
     pub(super) boarding_ms: u64,
     pub(super) config: Arc<Config>,
@@ -50,6 +52,7 @@ impl Shared {
         scenario: &Arc<Scenario>,
         settings: &Settings,
         options: &Options,
+        rules: Assigned,
         fleet: u32,
         seed: u64,
     ) -> Self {
@@ -68,7 +71,8 @@ impl Shared {
             freezing: options.freezing,
             drivers: options.drivers.unwrap_or(DriverModel::accepting(settings.acceptance, settings.follow)),
             drivers_decide: options.drivers.is_some() || settings.acceptance < 1.0,
-            is_relayed: options.is_relayed,
+            options: *options,
+            rules,
             patience_ms: scenario.patience_ms,
             boarding_ms: scenario.boarding_ms,
             config: Arc::new(config(settings)),
@@ -89,7 +93,7 @@ impl Shared {
 
     /// Where the connections of a host come from. A relay names each address behind it by a key (P15.14).
     pub(super) fn origin(&self, host: u32) -> Origin {
-        if !self.is_relayed {
+        if !self.options.is_relayed {
             return origin_of(host);
         }
         let mut key = [0; 32];
@@ -120,9 +124,9 @@ impl Shared {
     }
 
     /// Verifies a receipt as a stranger would.
-    pub(super) fn check_receipt(&self, bytes: &[u8]) -> Result<(), String> {
+    pub(super) fn check_receipt(&self, bytes: &[u8]) -> Result<ReceiptFacts, String> {
         let verify = |receipt: Receipt| receipt.verify_with(&self.settings.node.issuers, &*self.signatures);
-        Receipt::decode(bytes).and_then(verify).map(|_| ()).map_err(|error| error.to_string())
+        Receipt::decode(bytes).and_then(verify).map_err(|error| error.to_string())
     }
 
     /// Loss and duplication at a time: none once nothing goes wrong any more.

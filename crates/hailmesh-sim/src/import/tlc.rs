@@ -314,7 +314,7 @@ fn read(row: &Row<'_>) -> Result<Trip, ScenarioError> {
     })
 }
 
-fn time(text: &str) -> Option<DateTime> {
+pub(crate) fn time(text: &str) -> Option<DateTime> {
     let own = text.parse().ok();
     // `%Y` also reads the 13 of `11/18/13`, and the 11 of `11/12/13`.
     let read = |format| DateTime::strptime(format, text).ok().filter(|time| time.year() >= 1_000);

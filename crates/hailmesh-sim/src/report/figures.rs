@@ -1,9 +1,8 @@
 //! The figures of one run.
 
-use hailmesh_types::Amount;
+use hailmesh_types::{Amount, Tariff};
 use serde::{Deserialize, Serialize};
 
-use crate::city;
 use crate::outcome::{RideOutcome, RunOutcome, Traffic};
 
 /// One run in figures: an entry of `runs` in what `hailmesh sim run --json` prints.
@@ -28,7 +27,7 @@ pub struct Figures {
     pub pickup_s: Pickup,
     /// Of all kilometres driven, those without a passenger, 0 to 1.
     pub empty_km_share: Option<f64>,
-    /// Fares for each car and hour of the run, in the currency of the simulated drivers, USD. A ride
+    /// Fares for each car and hour of the run, in the currency of the tariff. A ride
     /// counts in full once its passenger is picked up, as in `served`, even if it ends after the run.
     #[serde(default)]
     pub earnings_per_h: Option<f64>,
@@ -129,9 +128,15 @@ pub fn metric_names() -> String {
 }
 
 impl Figures {
-    /// The figures of a run that took `wall_s` seconds on the machine.
+    /// The figures of a run that took `wall_s` seconds on the machine. Earnings are by the default tariff;
+    /// [`crate::Report::figures`] has those of the receipts.
     #[must_use]
     pub fn of(run: &RunOutcome, wall_s: f64) -> Self {
+        let fares: u64 = run.rides.iter().filter_map(RideOutcome::fare).map(Amount::minor).sum();
+        Self::with_earnings(run, wall_s, count(fares) / count(Tariff::default().currency.unit()))
+    }
+
+    pub(crate) fn with_earnings(run: &RunOutcome, wall_s: f64, earned: f64) -> Self {
         let mut waits: Vec<u64> = run.rides.iter().filter_map(RideOutcome::wait_ms).collect();
         waits.sort_unstable();
         let pickups: Vec<u64> = run
@@ -145,8 +150,6 @@ impl Figures {
         let waited: u64 = waits.iter().sum();
         let late = run.rides.iter().filter(|ride| ride.is_late()).count();
         let changes: u64 = run.rides.iter().map(|ride| u64::from(ride.changes)).sum();
-        let fares: u64 = run.rides.iter().filter_map(RideOutcome::fare).map(Amount::minor).sum();
-        let earned = count(fares) / 10_f64.powi(city::tariff().currency.digits() as i32);
         let all = waited.saturating_add(lost.saturating_mul(run.patience_ms));
         let seconds = |ms: Option<f64>| ms.map(|ms| rounded(ms / 1_000.0, 3));
         let quantile = |share: f64| seconds(quantile(&waits, share).map(count));

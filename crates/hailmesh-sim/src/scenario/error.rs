@@ -102,7 +102,7 @@ pub enum ScenarioError {
         /// Name of the file that lists the junctions.
         nodes: String,
     },
-    /// A request that is earlier than the one before.
+    /// A request that is earlier than the one before. No reader returns this error: requests are sorted.
     #[error(
         "{file}, line {line}, column \"{column}\": value \"{value}\": out of order; expected at least {previous}, \
          the time of the row before"

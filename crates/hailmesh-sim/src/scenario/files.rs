@@ -8,6 +8,7 @@ use hailmesh_types::GeoPoint;
 
 use super::left_out::RowFilter;
 use super::sheet::{Row, Sheet};
+use super::times::{HOUR_MS, Times};
 use super::{
     BOARDING_MS, DRAIN_MS, LeftOut, PATIENCE_MS, Scenario, ScenarioError, TripRequest, VehicleStart,
 };
@@ -20,7 +21,8 @@ use crate::roads::{
 pub const NODES: &str = "nodes.csv";
 /// File of the links: `from,to,length_km,speed_kmh`.
 pub const EDGES: &str = "edges.csv";
-/// File of the demand: `request_id,t_s,o_lat,o_lon,d_lat,d_lon,passengers`, by time.
+/// File of the demand: `request_id,t_s,o_lat,o_lon,d_lat,d_lon,passengers`, in any order.
+/// `t_s` holds seconds since the start, or dates with times.
 pub const REQUESTS: &str = "requests.csv";
 /// File of the cars: `vehicle_id,lat,lon,seats`.
 pub const VEHICLES: &str = "vehicles.csv";
@@ -38,13 +40,10 @@ pub struct Files<R> {
     pub vehicles: R,
 }
 
-const HOUR_MS: u64 = 3_600_000;
-/// A year: longer runs are a mistake in a column.
-const MAX_T_S: f64 = 31_536_000.0;
 /// A place farther from every junction is not on these roads, metres. Nearer ones are served
 /// by nodes and dispatchers alike; from far away nodes hear nothing of each other, while a
 /// dispatcher would pick all of them up at the edge of the city.
-const SNAP_DISTANCE_MAX_M: f64 = 5_000.0;
+pub(crate) const SNAP_DISTANCE_MAX_M: f64 = 5_000.0;
 
 impl Scenario {
     /// Reads a scenario folder. `folder` names it in errors; `uniform_speed_kmh` replaces
@@ -76,11 +75,26 @@ impl Scenario {
         requests: R,
         vehicles: R,
     ) -> Result<Self, ScenarioError> {
+        Self::with_request_ids(name, folder, roads, requests, vehicles).map(|(scenario, _)| scenario)
+    }
+
+    /// As [`Scenario::on_roads`], and also returns the `request_id` of each of the scenario's requests.
+    ///
+    /// # Errors
+    /// Those of [`Scenario::on_roads`].
+    pub fn with_request_ids<R: Read>(
+        name: &str,
+        folder: &str,
+        roads: Roads,
+        requests: R,
+        vehicles: R,
+    ) -> Result<(Self, Vec<String>), ScenarioError> {
         let (requests, mut left_out) = read_requests(path(folder, REQUESTS), requests, &roads)?;
+        let (requests, ids): (Vec<_>, _) = requests.into_iter().unzip();
         let (vehicles, too_far) = read_vehicles(path(folder, VEHICLES), vehicles, &roads)?;
         left_out.extend(too_far);
         let last = requests.last().map_or(0, |request| request.t_ms);
-        Ok(Self {
+        let scenario = Self {
             name: name.to_owned(),
             roads: Arc::new(roads),
             requests,
@@ -90,7 +104,8 @@ impl Scenario {
             patience_ms: PATIENCE_MS,
             boarding_ms: BOARDING_MS,
             left_out,
-        })
+        };
+        Ok((scenario, ids))
     }
 }
 
@@ -216,33 +231,29 @@ fn read_links(
 
 type Rows<T> = (Vec<T>, Vec<LeftOut>);
 
-fn read_requests(file: String, reader: impl Read, roads: &Roads) -> Result<Rows<TripRequest>, ScenarioError> {
-    let mut requests: Vec<TripRequest> = Vec::new();
+fn read_requests(
+    file: String,
+    reader: impl Read,
+    roads: &Roads,
+) -> Result<Rows<(TripRequest, String)>, ScenarioError> {
+    let mut requests = Vec::new();
     let mut sieve = RowFilter::default();
-    let mut previous: Option<(f64, String)> = None;
+    let mut times = Times::default();
     let columns = ["request_id", "t_s", "o_lat", "o_lon", "d_lat", "d_lon", "passengers"];
     let mut sheet = Sheet::open(&file, reader, &columns)?;
     while let Some(row) = sheet.next()? {
-        let t_s = row.number("t_s", "seconds, a number from 0 to 31536000", |value| {
-            (0.0..=MAX_T_S).contains(&value)
-        })?;
-        if let Some((_, previous)) = previous.filter(|&(before, _)| t_s < before) {
-            return Err(ScenarioError::OutOfOrder {
-                file: file.clone(),
-                line: row.line,
-                column: "t_s".to_owned(),
-                value: quoted(row.text("t_s")),
-                previous: quoted(&previous),
-            });
-        }
-        previous = Some((t_s, row.text("t_s").to_owned()));
+        let t_ms = times.read(&row)?;
         let (from, to) = (row.point("o_lat", "o_lon")?, row.point("d_lat", "d_lon")?);
         let party = row.people("passengers")?;
         let ends = junction(roads, &file, row.line, from)
             .and_then(|start| Ok((start, junction(roads, &file, row.line, to)?)));
         let Some((from_junction, to_junction)) = sieve.sift(ends)? else { continue };
-        requests.push(TripRequest { t_ms: whole_ms(t_s), from, to, from_junction, to_junction, party });
+        let request = TripRequest { t_ms, from, to, from_junction, to_junction, party };
+        requests.push((request, row.text("request_id").to_owned()));
     }
+    requests.sort_by_key(|(request, _)| request.t_ms);
+    let start_ms = times.start_ms(requests.first().map_or(0, |(request, _)| request.t_ms))?;
+    requests.iter_mut().for_each(|(request, _)| request.t_ms -= start_ms);
     Ok((requests, sieve.finish()?))
 }
 
@@ -285,9 +296,4 @@ fn junction(roads: &Roads, file: &str, line: u64, point: GeoPoint) -> Result<Jun
             None => format!("expected a place within {} km of {NODES}", SNAP_DISTANCE_MAX_M / 1_000.0),
         },
     })
-}
-
-#[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "at most a year, checked")]
-fn whole_ms(seconds: f64) -> u64 {
-    (seconds * 1_000.0).round() as u64
 }

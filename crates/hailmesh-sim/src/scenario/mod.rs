@@ -13,6 +13,7 @@ mod left_out;
 mod lines;
 mod number;
 mod sheet;
+mod times;
 
 use std::sync::Arc;
 
@@ -26,6 +27,7 @@ pub use files::{EDGES, Files, NODES, REQUESTS, VEHICLES};
 pub use grid::{Centre, GridCity};
 pub use left_out::LeftOut;
 
+pub(crate) use files::SNAP_DISTANCE_MAX_M;
 pub(crate) use form::not_pbf;
 pub(crate) use left_out::RowFilter;
 pub(crate) use lines::Limited;

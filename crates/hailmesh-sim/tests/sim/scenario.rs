@@ -158,12 +158,26 @@ fn rows_that_do_not_fit_are_named() {
     let twice = message("nodes", "41", "700");
     assert!(twice.starts_with("cities/ring/nodes.csv, line 4, column \"node\": value \"700\""), "{twice}");
     assert!(twice.ends_with("line 2 has it"), "{twice}");
-    let order = message("requests", "3700", "0.4");
-    assert!(
-        order.starts_with("cities/ring/requests.csv, line 3, column \"t_s\": value \"0.4\": out of order")
-            && order.contains("at least 0.5"),
-        "{order}"
-    );
+}
+
+#[test]
+fn requests_may_have_dates_and_any_order() {
+    let times = |first: &str, second: &str| {
+        let rows = REQUESTS.replace(",0.5,", &format!(",{first},")).replace("3700", second);
+        load_with("requests", REQUESTS, &rows).map(|city| [0, 1].map(|row| city.requests[row].t_ms / 1_000))
+    };
+    for (first, second) in [
+        ("3660", "3540"),
+        ("2026-03-19 00:01", "18.03.2026 23:59"),
+        ("2026-10-25T02:01+01:00", "2026-10-25T02:59+02:00"),
+        ("3/13/2026 00:01", "3/12/2026 23:59"),
+    ] {
+        assert_eq!(times(first, second), Ok([3_540, 3_660]), "{first}");
+    }
+    for (first, named) in [("5", "seconds as in"), ("2016-01-02 10:00", "a year"), ("1/3/2026 10:00", "YYYY")]
+    {
+        assert!(times(first, "2026-01-02 10:00").unwrap_err().to_string().contains(named), "{first}");
+    }
 }
 
 #[test]

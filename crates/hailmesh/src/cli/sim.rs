@@ -10,9 +10,10 @@ use hailmesh_sim::report::Assertion;
 use hailmesh_sim::{Knowledge, Policy};
 use hailmesh_types::GeoPoint;
 
-use super::sim_compare::{DemandArg, SimCompareArgs};
+use super::sim_compare::SimCompareArgs;
 use super::sim_day::SimDayArgs;
 use super::sim_drivers::SimDriverArgs;
+use super::sim_experiment::ExperimentArgs;
 
 pub use crate::compat::in_sim::*;
 
@@ -22,6 +23,9 @@ SCENARIO is one of these:
   a .map   the same cars and riders in the middle of a town that `hailmesh map import` has made
   a folder requests.csv and vehicles.csv, with nodes.csv and edges.csv or with town.map
   a .toml  a file that describes a city: a folder, or made-up cars and riders on a grid or on real roads
+The columns: requests.csv has request_id,t_s,o_lat,o_lon,d_lat,d_lon,passengers, with seconds or dates in t_s
+and rows in any order; vehicles.csv has vehicle_id,lat,lon,seats; nodes.csv has node,lat,lon; edges.csv has
+from,to,length_km,speed_kmh.
 Requests and cars more than 5 km from every junction are left out for all policies, counted and shown;
 when most are, the files do not belong together and the run is refused.
 
@@ -45,7 +49,7 @@ In the table:
   pickup      the car's drive to the rider
   late        riders who were picked up more than 30 s later than first told
   changes     how often a rider got another car before the pickup
-  earned/h    fares for each car and hour; rides under way at the end count in full
+  earned/h    fares on receipts for each car and hour; rides under way at the end count in full
   shown/ride  requests on drivers' screens for each pickup
   in vain     yeses that led to no pickup, for each pickup
 
@@ -59,6 +63,7 @@ Examples:
   hailmesh sim run grid --preset co-op --policy p2p,batched:5,rematch:5
   hailmesh sim run data/manhattan-rush-hour --fleet 3200 --policy p2p,batched:5,first-come --json
   hailmesh sim run grid --seed 0,1,2 --loss 0.05 --churn 0.05/min --out report
+  hailmesh sim run grid --fare-limit 1.2x..2x --sweep surge=1,1.5 --sweep demand-seed=1,2
   hailmesh sim run town.toml --policy p2p,batched:5 \\
       --assert 'p2p.double_bookings==0' \\
       --assert 'p2p.wait_s.all_mean<=1.05*batched:5.wait_s.all_mean'
@@ -129,7 +134,7 @@ pub(crate) enum SimCommand {
         #[command(flatten)]
         drivers: SimDriverArgs,
         #[command(flatten)]
-        demand: DemandArg,
+        demand: Box<ExperimentArgs>,
         #[command(flatten)]
         args: Box<SimRunArgs>,
     },

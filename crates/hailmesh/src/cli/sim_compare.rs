@@ -1,4 +1,4 @@
-//! `hailmesh sim compare`, and the flag of `hailmesh sim run` that repeats one of its runs.
+//! `hailmesh sim compare`.
 
 use clap::Args;
 
@@ -42,13 +42,4 @@ pub(crate) struct SimCompareArgs {
     pub(crate) drivers: SimDriverArgs,
     #[command(flatten)]
     pub(crate) conditions: Conditions,
-}
-
-/// The flag of `hailmesh sim run` that varies a made-up demand.
-#[derive(Debug, Clone, Default, Args)]
-pub(crate) struct DemandArg {
-    /// Seed of a made-up city: its trips, where its cars start, and the speeds of a grid's streets. --seed leaves
-    /// them as they are. Without it 1, or the seed in a .toml file.
-    #[arg(long, value_name = "S", env = "HAILMESH_SIM_DEMAND_SEED")]
-    pub(crate) demand_seed: Option<u64>,
 }

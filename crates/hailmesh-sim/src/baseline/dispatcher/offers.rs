@@ -2,7 +2,7 @@
 
 use hailmesh_market::Config;
 
-use super::{Dispatcher, Event, NONE};
+use super::{Dispatch, Event, NONE};
 use crate::city::Draws;
 use crate::driver_model::{DriverCounts, DriverModel};
 
@@ -90,7 +90,7 @@ impl Offers {
     }
 }
 
-impl Dispatcher<'_> {
+impl Dispatch<'_> {
     /// Puts a ride on a driver's screen.
     pub(super) fn offer(&mut self, now: u64, drivers: &DriverModel, number: u32, car: u32) {
         self.note(Event::Offered, now, number, car);

@@ -2,27 +2,15 @@
 
 use std::cmp::Reverse;
 
-use super::super::assign::{self, Pair};
-use super::{Dispatcher, Event, NONE};
+use super::super::assign::Pair;
+use super::batch::{Batch, BuiltIn, Dispatcher, Order};
+use super::{Dispatch, Event, NONE};
+use crate::city::SettingsError;
 use crate::driver_model::DriverModel;
-use crate::policy::Rule;
 
-/// A rider gets another car only if that is there this much earlier, milliseconds.
-const REMATCH_GAIN_MIN_MS: u64 = 5_000;
-
-impl Dispatcher<'_> {
-    /// Runs to the end.
-    pub(in crate::baseline) fn run(&mut self) {
-        match self.rule {
-            Rule::FirstCome => self.first_come(),
-            Rule::Batched { seconds } | Rule::NearestPair { seconds } | Rule::Rematch { seconds } => {
-                self.in_batches(seconds);
-            }
-        }
-    }
-
+impl Dispatch<'_> {
     /// Every request takes the nearest idle car at once.
-    fn first_come(&mut self) {
+    pub(in crate::baseline) fn first_come(&mut self) {
         loop {
             let freed = self.busy.peek().map(|&Reverse((at, _))| at);
             let made = self.scenario.requests.get(self.next).map(|request| request.t_ms);
@@ -40,7 +28,9 @@ impl Dispatcher<'_> {
             } else if made == Some(now) {
                 let request = self.receive(now);
                 self.waiting.push(request);
-                self.take_nearest(now, request);
+                if !self.too_dear[request as usize] {
+                    self.take_nearest(now, request);
+                }
             } else if answered == Some(now) {
                 for (request, car) in self.take_answer(now) {
                     if self.waiting.contains(&request) && !self.offers.has_request(request) {
@@ -56,18 +46,19 @@ impl Dispatcher<'_> {
 
     /// Gives a request the idle car that is there first, if that is in time.
     fn take_nearest(&mut self, now: u64, number: u32) {
-        let drives = self.idle.iter().filter_map(|&car| Some((self.drive_ms(now, car, number)?, car)));
-        if let Some((_, car)) = drives.min() {
+        let batch = Batch { run: self, now, requests: &[number], cars: &self.idle };
+        if let [Order::Serve { car, .. }] = BuiltIn::FirstCome.assign(&batch)[..] {
             self.assign(now, number, car);
         }
     }
 
     /// Gives an idle car the oldest request that it reaches in time.
     fn take_oldest(&mut self, now: u64, car: u32) {
-        let fits =
-            |&number: &u32| !self.offers.has_request(number) && self.drive_ms(now, car, number).is_some();
-        if let Some(number) = self.waiting.iter().copied().find(fits) {
-            self.assign(now, number, car);
+        let open: Vec<u32> =
+            self.waiting.iter().copied().filter(|&one| !self.offers.has_request(one)).collect();
+        let batch = Batch { run: self, now, requests: &open, cars: &[car] };
+        if let [Order::Serve { request, .. }] = BuiltIn::FirstCome.assign(&batch)[..] {
+            self.assign(now, request, car);
         }
     }
 
@@ -79,7 +70,11 @@ impl Dispatcher<'_> {
     }
 
     /// Matches every so many seconds.
-    fn in_batches(&mut self, seconds: u32) {
+    pub(in crate::baseline) fn in_batches(
+        &mut self,
+        seconds: u32,
+        by: &mut dyn Dispatcher,
+    ) -> Result<(), SettingsError> {
         let step_ms = usize::try_from(seconds).unwrap_or(usize::MAX).saturating_mul(1_000);
         for now in (0..=self.scenario.end_ms()).step_by(step_ms).skip(1) {
             while let Some(at) = self.offers.next_ms().filter(|at| *at <= now) {
@@ -98,16 +93,17 @@ impl Dispatcher<'_> {
             self.lose_the_late(now);
             self.fleet.advance(now);
             match self.offers.drivers {
-                Some(drivers) => self.offer_batch(now, &drivers),
-                None => self.match_batch(now),
+                Some(drivers) => self.offer_batch(now, &drivers, by)?,
+                None => self.match_batch(now, by)?,
             }
             if self.next_look.is_some_and(|at| at <= now) {
                 self.look(now);
             }
         }
+        Ok(())
     }
 
-    fn match_batch(&mut self, now: u64) {
+    fn match_batch(&mut self, now: u64, by: &mut dyn Dispatcher) -> Result<(), SettingsError> {
         // Cars on their way take part, and so do their riders.
         let coming = std::mem::take(&mut self.coming);
         let called: Vec<u32> =
@@ -117,7 +113,7 @@ impl Dispatcher<'_> {
         // Ties go to the older request and the lower index.
         self.waiting.sort_unstable();
         self.idle.sort_unstable();
-        let chosen = self.choose(now, &self.waiting, &self.idle);
+        let chosen = self.choose(now, &self.waiting.clone(), &self.idle.clone(), by)?;
         for pair in &chosen {
             let (number, car) = (self.waiting[pair.request as usize], self.idle[pair.car as usize]);
             if self.rides[number as usize].vehicle == Some(car) {
@@ -135,10 +131,16 @@ impl Dispatcher<'_> {
                 self.note(Event::Idle, now, NONE, car);
             }
         }
+        Ok(())
     }
 
     /// Offers a batch to drivers who decide. Riders and cars with an open offer are left out.
-    fn offer_batch(&mut self, now: u64, drivers: &DriverModel) {
+    fn offer_batch(
+        &mut self,
+        now: u64,
+        drivers: &DriverModel,
+        by: &mut dyn Dispatcher,
+    ) -> Result<(), SettingsError> {
         let car_of = |number: u32| self.rides[number as usize].vehicle;
         let all = self.waiting.iter().chain(&self.coming).copied();
         let mut requests: Vec<u32> = all.filter(|&number| !self.offers.has_request(number)).collect();
@@ -146,47 +148,40 @@ impl Dispatcher<'_> {
         let mut cars: Vec<u32> = idle.chain(requests.iter().filter_map(|&number| car_of(number))).collect();
         requests.sort_unstable();
         cars.sort_unstable();
-        let chosen = self.choose(now, &requests, &cars).into_iter();
+        let chosen = self.choose(now, &requests, &cars, by)?.into_iter();
         let chosen = chosen.map(|pair| (requests[pair.request as usize], cars[pair.car as usize]));
-        let new: Vec<(u32, u32)> = chosen.filter(|&(number, car)| car_of(number) != Some(car)).collect();
+        let new: Vec<(u32, u32)> =
+            chosen.filter(|&(number, car)| self.rides[number as usize].vehicle != Some(car)).collect();
         for &(number, car) in &new {
             self.offer(now, drivers, number, car);
         }
         for (number, car) in new {
             self.offer_further(now, drivers, number, car);
         }
+        Ok(())
     }
 
-    /// The pairs of a batch, as indices into its requests and cars.
-    fn choose(&self, now: u64, requests: &[u32], cars: &[u32]) -> Vec<Pair> {
-        let mut pairs = self.pairs(now, requests, cars);
-        let car_of = |request: u32| self.rides[requests[request as usize] as usize].vehicle;
-        let has_car = |request| car_of(request).is_some();
-        match self.rule {
-            Rule::NearestPair { .. } => assign::nearest_first(pairs, requests.len(), cars.len()),
-            Rule::Rematch { .. } => {
-                // The first car drives on while the driver of the other decides.
-                let (least, most) = self.offers.drivers.map_or((0, 0), |drivers| drivers.decision_ms);
-                let gain_ms = REMATCH_GAIN_MIN_MS + u64::from(least.midpoint(most));
-                let is_other = |pair: &&mut Pair| car_of(pair.request) != Some(cars[pair.car as usize]);
-                pairs.iter_mut().filter(is_other).for_each(|pair| pair.cost += gain_ms);
-                assign::least_total_keeping(pairs, requests.len(), cars.len(), has_car)
-            }
-            Rule::Batched { .. } | Rule::FirstCome => assign::least_total(pairs, requests.len(), cars.len()),
-        }
-    }
-
-    /// All pairs of these requests and cars that are possible.
-    fn pairs(&self, now: u64, requests: &[u32], cars: &[u32]) -> Vec<Pair> {
-        let mut pairs = Vec::new();
-        for (&number, request) in requests.iter().zip(0..) {
-            for (&idle, car) in cars.iter().zip(0..) {
-                if let Some(ms) = self.drive_ms(now, idle, number) {
-                    pairs.push(Pair { cost: ms.into(), request, car });
-                }
+    /// Asks the dispatcher and moves the cars that it moves. Returns its pairs, as indices into requests and cars.
+    fn choose(
+        &mut self,
+        now: u64,
+        requests: &[u32],
+        cars: &[u32],
+        by: &mut dyn Dispatcher,
+    ) -> Result<Vec<Pair>, SettingsError> {
+        let batch = Batch { run: self, now, requests, cars };
+        let orders = by.assign(&batch);
+        let pairs = batch.check(&orders).map_err(|(order, expected)| {
+            let value = format!("{order} ({} at {} s)", by.name(), now / 1_000);
+            SettingsError { what: "a dispatcher's order", value, expected }
+        })?;
+        for order in orders {
+            if let Order::Move { car, to } = order {
+                self.note(Event::Moved, now, NONE, car);
+                self.fleet.set_out(car, now, self.scenario.roads.snap(to));
             }
         }
-        pairs
+        Ok(pairs)
     }
 }
 

@@ -13,6 +13,7 @@ mod report;
 mod run;
 mod scale;
 mod scenario;
+mod sweep;
 mod table;
 mod watch;
 
@@ -27,10 +28,12 @@ use crate::output::Output;
 pub(super) async fn run(action: SimCommand, out: Output) -> Result<Exit, Failure> {
     // A run uses all cores for minutes, so the async runtime must not wait for it.
     match action {
+        SimCommand::Run { demand, .. } if !demand.sweep.is_empty() => {
+            tokio::task::block_in_place(|| sweep::run(&demand.sweep, out))
+        }
         SimCommand::Run { args, demand, drivers } => {
-            let mut setup = preset::Setup::new(*args, &drivers)?;
-            setup.demand_seed = demand.demand_seed;
-            tokio::task::block_in_place(|| run::run(&setup, out))
+            let setup = preset::Setup::of_run(*args, &drivers, &demand)?;
+            tokio::task::block_in_place(|| run::run(&setup, out)).map(|(exit, _)| exit)
         }
         SimCommand::Scale(args) => tokio::task::block_in_place(|| scale::run(&args, out)),
         SimCommand::Compare(args) => tokio::task::block_in_place(|| compare::run(&args, out)),

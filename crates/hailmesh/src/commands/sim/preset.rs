@@ -3,10 +3,11 @@
 use std::fmt::Write as _;
 
 use hailmesh_sim::city::{Options, Settings};
-use hailmesh_sim::{DriverModel, Knowledge};
+use hailmesh_sim::{DriverModel, Knowledge, Policy};
 
-use crate::cli::sim::{Latency, SimRunArgs};
+use crate::cli::sim::{Latency, Signatures, SimRunArgs};
 use crate::cli::sim_drivers::{Preset, SimDriverArgs};
+use crate::cli::sim_experiment::ExperimentArgs;
 use crate::exit::Failure;
 
 /// The names of the settings in a report that say what the preset is, and how drivers decide.
@@ -14,6 +15,8 @@ pub(super) const PRESET_LABEL: &str = "preset";
 pub(super) const DRIVERS_LABEL: &str = "drivers";
 /// The name of the setting in a report that says whether nodes had a real node's settings.
 pub(super) const NODE_SETTINGS_LABEL: &str = "node settings";
+/// What precedes the name of a swept flag among the settings of a report.
+pub(super) const SWEPT_LABEL: &str = "swept --";
 /// Links that a message passes between two phones: to the relay, and from it.
 const RELAY_HOPS: u32 = 2;
 
@@ -27,6 +30,9 @@ pub(super) struct Setup {
     pub(super) preset: Option<Preset>,
     pub(super) offer_to: Option<u8>,
     pub(super) demand_seed: Option<u64>,
+    /// The flags for prices that were given, with their values.
+    pub(super) prices: Vec<(String, String)>,
+    pub(super) swept: super::sweep::Point,
 }
 
 impl Setup {
@@ -51,7 +57,64 @@ impl Setup {
             return Err(Failure::usage("--offer-to needs drivers who decide")
                 .hint("add --preset co-op, --decision-time, --declined or --unanswered"));
         }
-        Ok(Self { args, settings, options, preset, offer_to, demand_seed: None })
+        Ok(Self {
+            args,
+            settings,
+            options,
+            preset,
+            offer_to,
+            demand_seed: None,
+            prices: Vec::new(),
+            swept: Vec::new(),
+        })
+    }
+
+    /// The setup of `hailmesh sim run`. A value that none of its policies would use is an error.
+    pub(super) fn of_run(
+        args: SimRunArgs,
+        flags: &SimDriverArgs,
+        more: &ExperimentArgs,
+    ) -> Result<Self, Failure> {
+        let mut setup =
+            Self { demand_seed: more.demand_seed, prices: more.prices(), ..Self::new(args.clone(), flags)? };
+        (setup.options.tariff, setup.options.fare_limit) = (more.tariff(), more.fare_limit);
+        setup.options.check_prices().map_err(Failure::usage)?;
+        if flags.offer_to.is_some() && args.policy.iter().all(|policy| *policy == Policy::PeerToPeer) {
+            return Err(
+                Failure::usage("--offer-to would be ignored: no dispatcher runs").hint("add one to --policy")
+            );
+        }
+        match setup.flag_for_nodes(&args).filter(|_| !args.policy.contains(&Policy::PeerToPeer)) {
+            Some(flag) => Err(Failure::usage(format!("--{flag} would be ignored: no nodes run"))
+                .hint("add p2p to --policy")),
+            None => Ok(setup),
+        }
+    }
+
+    /// A flag that these dispatchers ignore, and whose value is neither the default nor that of the preset.
+    fn flag_for_nodes(&self, args: &SimRunArgs) -> Option<&'static str> {
+        let (given, usual, decide) = (&args.conditions, Settings::default(), self.options.drivers.is_some());
+        let moves = args.policy.iter().any(|policy| matches!(policy, Policy::Dispatcher { moves: true, .. }));
+        let (hops, follow) =
+            self.preset.map_or((1, usual.follow), |_| (RELAY_HOPS, DriverModel::CO_OP.follow));
+        let flags = [
+            ("loss", given.loss != usual.loss),
+            ("latency", self.settings.latency_ms != (hops * usual.latency_ms.0, hops * usual.latency_ms.1)),
+            ("churn", given.churn > 0.0),
+            ("duplication", given.duplication != usual.duplication),
+            ("skew", given.skew > 0),
+            ("drift", given.drift > 0),
+            ("cheats", given.cheats > 0),
+            ("acceptance", given.acceptance < 1.0 && !decide),
+            ("follow", self.settings.follow != follow && !(decide && moves)),
+            ("keep-car", given.keep_car),
+            ("breaks", given.breaks > 0.0),
+            ("precision", given.precision.is_some()),
+            ("rider-precision", given.rider_precision.is_some()),
+            ("signatures", given.signatures == Signatures::Real),
+            ("knowledge", args.knowledge.is_some()),
+        ];
+        flags.into_iter().find_map(|(flag, is_set)| is_set.then_some(flag))
     }
 
     /// What nodes know of a scenario that has so much, if that is set.
@@ -76,7 +139,9 @@ impl Setup {
         });
         let demand = self.demand_seed.map(|seed| seed.to_string());
         let rows = [(PRESET_LABEL, preset), (DRIVERS_LABEL, drivers), ("seed of the demand", demand)];
-        rows.into_iter().filter_map(|(label, text)| Some((label.to_owned(), text?))).collect()
+        let rows = rows.into_iter().filter_map(|(label, text)| Some((label.to_owned(), text?)));
+        let swept = self.swept.iter().map(|(flag, value)| (format!("{SWEPT_LABEL}{flag}"), value.clone()));
+        rows.chain(self.prices.clone()).chain(swept).collect()
     }
 
     /// The command for these fleets, seeds and policies.
@@ -88,6 +153,9 @@ impl Setup {
         }
         let mut line = super::replay::command(&args, fleets, seeds, policies);
         // Writing to a String cannot fail.
+        for (flag, value) in &self.prices {
+            let _ = write!(line, " --{flag} {value}");
+        }
         if let Some(seed) = self.demand_seed {
             let _ = write!(line, " --demand-seed {seed}");
         }
@@ -107,7 +175,8 @@ impl Setup {
             None if self.preset.is_some() => line += " --acceptance 1",
             None => {}
         }
-        line + &self.offer_to.map(|most| format!(" --offer-to {most}")).unwrap_or_default()
+        let offer_to = self.offer_to.filter(|_| policies != ["p2p"]);
+        line + &offer_to.map(|most| format!(" --offer-to {most}")).unwrap_or_default()
     }
 }
 

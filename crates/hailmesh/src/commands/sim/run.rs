@@ -8,7 +8,6 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use clap::CommandFactory as _;
-use hailmesh_sim::baseline::{self, BaselineError, OfferError};
 use hailmesh_sim::city::settings::RunError;
 use hailmesh_sim::city::{self, Settings, Violation};
 use hailmesh_sim::policy::P2P_ALIASES;
@@ -50,7 +49,7 @@ struct SavedReport<'a> {
 
 /// What came of one run.
 pub(super) struct Ran {
-    outcome: RunOutcome,
+    result: hailmesh_sim::Report,
     pub(super) figures: Figures,
     pub(super) drivers: Option<DriverFigures>,
     pub(super) violations: Vec<Violation>,
@@ -60,10 +59,11 @@ pub(super) struct Ran {
 pub(super) struct Runner<'a> {
     setup: &'a Setup,
     scenario: Arc<Scenario>,
+    request_ids: Vec<String>,
     out: Output,
 }
 
-pub(super) fn run(setup: &Setup, out: Output) -> Result<Exit, Failure> {
+pub(super) fn run(setup: &Setup, out: Output) -> Result<(Exit, Vec<Figures>), Failure> {
     let args = &setup.args;
     let begun = Instant::now();
     let policies = unique(&args.policy);
@@ -96,18 +96,19 @@ pub(super) fn run(setup: &Setup, out: Output) -> Result<Exit, Failure> {
     let mut asked = DriverRuns::default();
     let mut past = progress::PastRuns::default();
     for (place, case) in cases.iter().enumerate() {
-        let Ran { outcome, figures, drivers, violations } = bench.run(*case, past.outlook(&cases, place))?;
+        let Ran { result, figures, drivers, violations } = bench.run(*case, past.outlook(&cases, place))?;
         past.add(*case, figures.wall_s);
         if let Some(files) = &mut files {
-            curves.push(Curves::of(&outcome));
-            files.rides(&outcome)?;
+            let outcome = result.outcome();
+            curves.push(Curves::of(outcome));
+            files.rides(&result.rides_csv(&bench.request_ids))?;
             // One run of each policy, so that all show the same riders and cars.
             if let Some(replay) = replay.as_mut().filter(|_| place < policies.len()) {
-                replay.add(&bench.scenario, &outcome);
+                replay.add(&bench.scenario, outcome);
             }
             if place == shown {
-                map = Some(Map::of(&bench.scenario.roads, &outcome));
-                files.trips(&outcome, &bench.scenario)?;
+                map = Some(Map::of(&bench.scenario.roads, outcome));
+                files.trips(outcome, &bench.scenario)?;
             }
         }
         if let Some(first) = violations.into_iter().next() {
@@ -131,11 +132,14 @@ pub(super) fn run(setup: &Setup, out: Output) -> Result<Exit, Failure> {
     let node_settings = setup.settings.node_settings_in_words();
     settings.extend(knowledge.map(|_| (NODE_SETTINGS_LABEL.to_owned(), node_settings.to_owned())));
     let report = Report { summary, command, settings, curves, map };
-    show(&report, &asked, out)?;
+    // A sweep prints one table at its end.
+    if out.json || setup.swept.is_empty() {
+        show(&report, &asked, out)?;
+    }
     if let (Some(files), Some(replay)) = (files, replay) {
         files.report(&SavedReport { report: &report, drivers: &asked }, &replay, out)?;
     }
-    bench.verdict(&broken, &failed, &seeds, &names)
+    Ok((bench.verdict(&broken, &failed, &seeds, &names)?, report.summary.runs))
 }
 
 /// The other names of `p2p` that the user gave; a parsed policy no longer shows them.
@@ -150,7 +154,8 @@ impl<'a> Runner<'a> {
     /// Loads the scenario, and checks that it has the cars of every fleet.
     pub(super) fn new(setup: &'a Setup, out: Output) -> Result<Self, Failure> {
         let args = &setup.args;
-        let mut scenario = scenario::load(&args.scenario, args.uniform_speed, setup.demand_seed, out)?;
+        let (mut scenario, request_ids) =
+            scenario::load(&args.scenario, args.uniform_speed, setup.demand_seed, out)?;
         if let Some(knowledge) = setup.knowledge(scenario.roads.knowledge()) {
             scenario = scenario.with_knowledge(knowledge).map_err(|error| {
                 Failure::usage(error)
@@ -167,7 +172,7 @@ impl<'a> Runner<'a> {
         for fleet in if args.fleet.is_empty() { std::slice::from_ref(&all) } else { &args.fleet } {
             scenario.fleet(*fleet, 0).map_err(scenario::bad)?;
         }
-        Ok(Self { setup, scenario: Arc::new(scenario), out })
+        Ok(Self { setup, scenario: Arc::new(scenario), request_ids, out })
     }
 
     /// One run.
@@ -176,42 +181,26 @@ impl<'a> Runner<'a> {
         let bar = progress::bar(self.out, case, outlook);
         let begun = Instant::now();
         let Setup { settings, options, offer_to, .. } = self.setup;
-        let refused = |error| match error {
-            BaselineError::Scenario(error) => scenario::bad(error),
-            BaselineError::NotCentral(_) => Failure::failed(error),
+        let mut tell = |progress: city::Progress| {
+            bar.set_length(progress.end_ms / 1_000);
+            bar.set_position(progress.at_ms / 1_000);
         };
-        let one = || match (policy, &options.drivers) {
-            (Policy::PeerToPeer, _) => {
-                let mut tell = |progress: city::Progress| {
-                    bar.set_length(progress.end_ms / 1_000);
-                    bar.set_position(progress.at_ms / 1_000);
-                };
-                let run = city::run_with(&self.scenario, settings, options, fleet, seed, &mut tell);
-                run.map(|(run, counts)| (run.outcome, counts, run.violations)).map_err(|error| match error {
-                    RunError::Scenario(error) => scenario::bad(error),
-                    RunError::Settings(error) => Failure::usage(error),
-                })
-            }
-            (_, Some(drivers)) => baseline::run_with(&self.scenario, fleet, seed, policy, drivers, *offer_to)
-                .map(|(outcome, counts)| (outcome, Some(counts), Vec::new()))
-                .map_err(|error| match error {
-                    OfferError::Baseline(error) => refused(error),
-                    error => Failure::usage(error),
-                }),
-            (_, None) => baseline::run(&self.scenario, fleet, seed, policy)
-                .map(|outcome| (outcome, None, Vec::new()))
-                .map_err(refused),
-        };
+        let run = (policy, fleet, seed);
+        let one =
+            || hailmesh_sim::Report::of_policy(&self.scenario, settings, options, run, *offer_to, &mut tell);
         // If a run breaks an invariant, the user needs the command that repeats it.
         let result = catch_unwind(AssertUnwindSafe(one));
         bar.finish_and_clear();
-        let (outcome, counts, violations) = match result {
-            Ok(result) => result?,
+        let result = match result {
+            Ok(Ok(result)) => result,
+            Ok(Err(RunError::Scenario(error))) => return Err(scenario::bad(error)),
+            Ok(Err(RunError::Settings(error))) => return Err(Failure::usage(error)),
             Err(_) => return Err(Failure::failed("the run has failed with a bug").hint(self.replay(case))),
         };
-        let figures = Figures::of(&outcome, begun.elapsed().as_secs_f64());
-        let drivers = counts.map(|counts| DriverFigures::of(&outcome, &counts));
-        Ok(Ran { outcome, figures, drivers, violations })
+        let figures =
+            Figures { wall_s: super::rounded(begun.elapsed().as_secs_f64(), 3), ..result.figures() };
+        let drivers = result.asked.map(|counts| DriverFigures::of(result.outcome(), &counts));
+        Ok(Ran { violations: result.run.violations.clone(), result, figures, drivers })
     }
 
     pub(super) fn replay(&self, case: Case) -> String {
@@ -318,11 +307,10 @@ impl Files {
         Ok(Self { folder: folder.to_path_buf(), rides: BufWriter::new(file), is_empty: true })
     }
 
-    fn rides(&mut self, outcome: &RunOutcome) -> Result<(), Failure> {
-        let csv = report::rides_csv([outcome]);
+    fn rides(&mut self, csv: &str) -> Result<(), Failure> {
         let is_first = std::mem::take(&mut self.is_empty);
         // The header is written once for all runs.
-        let text = if is_first { &csv } else { csv.split_once('\n').map_or("", |(_, rows)| rows) };
+        let text = if is_first { csv } else { csv.split_once('\n').map_or("", |(_, rows)| rows) };
         let written = self.rides.write_all(text.as_bytes());
         written.map_err(|error| unwritable(&self.folder.join("rides.csv"), &error))
     }

@@ -9,8 +9,8 @@ use hailmesh_node::home::{MAP_FILE, open_within, read_within};
 use hailmesh_roads::Network;
 use hailmesh_sim::city::Settings;
 use hailmesh_sim::scenario::{
-    DESCRIPTION_LIMIT, Description, EDGES, Files, GridCity, NODES, REQUESTS, ScenarioError, Source,
-    TABLE_LIMIT, VEHICLES,
+    DESCRIPTION_LIMIT, Description, EDGES, GridCity, NODES, REQUESTS, ScenarioError, Source, TABLE_LIMIT,
+    VEHICLES,
 };
 use hailmesh_sim::{Roads, Scenario};
 use hailmesh_types::plain_text;
@@ -22,7 +22,8 @@ use crate::output::{Output, one_line};
 pub(super) const GRID: &str = "grid";
 
 /// Loads a scenario from a folder, a TOML file or by the name of the built-in city, and
-/// reports what it leaves out. A `demand_seed` takes the place of a made-up city's seed.
+/// reports what it leaves out. A `demand_seed` takes the place of a made-up city's seed. Also returns the ids of
+/// requests that come from a file.
 ///
 /// # Errors
 /// Code 7 with file, line, column and the wrong value.
@@ -31,15 +32,21 @@ pub(super) fn load(
     uniform_speed_kmh: Option<f64>,
     demand_seed: Option<u64>,
     out: Output,
-) -> Result<Scenario, Failure> {
-    let scenario = find(name, uniform_speed_kmh, demand_seed)?;
+) -> Result<(Scenario, Vec<String>), Failure> {
+    let mut ids = Vec::new();
+    let scenario = find(name, uniform_speed_kmh, demand_seed, &mut ids)?;
     for rows in &scenario.left_out {
         out.remark(rows.to_string());
     }
-    Ok(scenario)
+    Ok((scenario, ids))
 }
 
-fn find(name: &str, uniform_speed_kmh: Option<f64>, demand_seed: Option<u64>) -> Result<Scenario, Failure> {
+fn find(
+    name: &str,
+    uniform_speed_kmh: Option<f64>,
+    demand_seed: Option<u64>,
+    ids: &mut Vec<String>,
+) -> Result<Scenario, Failure> {
     let path = &expand_home(Path::new(name));
     let city = seeded(&GridCity::default(), demand_seed);
     if name == GRID {
@@ -47,11 +54,11 @@ fn find(name: &str, uniform_speed_kmh: Option<f64>, demand_seed: Option<u64>) ->
     }
     if path.is_dir() {
         refuse_demand_seed(name, demand_seed)?;
-        return folder(path, name, uniform_speed_kmh);
+        return folder(path, name, uniform_speed_kmh, ids);
     }
     let is_toml = path.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("toml"));
     if is_toml {
-        return described(path, name, uniform_speed_kmh, demand_seed);
+        return described(path, name, uniform_speed_kmh, demand_seed, ids);
     }
     if is_synthetic(name) && path.exists() {
         let scenario = grid_on(&city, path, uniform_speed_kmh)?;
@@ -136,22 +143,26 @@ fn open_table(folder: &Path, file: &str) -> Result<BufReader<File>, Failure> {
     })
 }
 
-fn folder(path: &Path, shown: &str, uniform_speed_kmh: Option<f64>) -> Result<Scenario, Failure> {
+fn folder(
+    path: &Path,
+    shown: &str,
+    uniform_speed_kmh: Option<f64>,
+    ids: &mut Vec<String>,
+) -> Result<Scenario, Failure> {
     let open = |file: &str| open_table(path, file);
     let whole = fs::canonicalize(path).unwrap_or_else(|_| path.to_path_buf());
     let name = whole.file_name().map_or_else(|| shown.into(), |name| name.to_string_lossy());
-    if !path.join(NODES).exists() && path.join(MAP_FILE).exists() {
-        let (requests, vehicles) = (open(REQUESTS)?, open(VEHICLES)?);
-        let roads = roads_of(read_map(&path.join(MAP_FILE))?, uniform_speed_kmh)?;
-        return Scenario::on_roads(&name, &one_line(shown), roads, requests, vehicles).map_err(bad);
-    }
-    let files = Files {
-        nodes: open(NODES)?,
-        edges: open(EDGES)?,
-        requests: open(REQUESTS)?,
-        vehicles: open(VEHICLES)?,
+    let has_map = !path.join(NODES).exists() && path.join(MAP_FILE).exists();
+    let tables = if has_map { None } else { Some((open(NODES)?, open(EDGES)?)) };
+    let (requests, vehicles, shown) = (open(REQUESTS)?, open(VEHICLES)?, one_line(shown));
+    let roads = match tables {
+        Some((nodes, edges)) => Roads::from_files(&shown, nodes, edges, uniform_speed_kmh).map_err(bad)?,
+        None => roads_of(read_map(&path.join(MAP_FILE))?, uniform_speed_kmh)?,
     };
-    Scenario::from_files(&name, &one_line(shown), files, uniform_speed_kmh).map_err(bad)
+    let (scenario, read) =
+        Scenario::with_request_ids(&name, &shown, roads, requests, vehicles).map_err(bad)?;
+    *ids = read;
+    Ok(scenario)
 }
 
 fn described(
@@ -159,6 +170,7 @@ fn described(
     shown: &str,
     uniform_speed_kmh: Option<f64>,
     demand_seed: Option<u64>,
+    ids: &mut Vec<String>,
 ) -> Result<Scenario, Failure> {
     let bytes = read_within(path, DESCRIPTION_LIMIT)
         .map_err(|error| Failure::new(Exit::BadConfig, format!("{shown}: {error}")))?;
@@ -175,7 +187,7 @@ fn described(
         Source::Folder(name) => {
             refuse_demand_seed(shown, demand_seed)?;
             let place = beside(name);
-            folder(&place, &place.display().to_string(), speed)?
+            folder(&place, &place.display().to_string(), speed, ids)?
         }
     };
     Ok(description.adjust(scenario))

@@ -1,12 +1,14 @@
 //! Prints the figures of runs, as tables or as JSON.
 
+use std::collections::BTreeMap;
+
 use hailmesh_sim::Knowledge;
 use hailmesh_sim::city::settings::REAL_NODE_SETTINGS;
 use hailmesh_sim::report::{self, Column, DriverFigures, DriverTable, Figures, Group, Report, Summary};
 use hailmesh_sim::scenario::LeftOut;
 use serde::{Deserialize, Serialize};
 
-use super::preset::{DRIVERS_LABEL, NODE_SETTINGS_LABEL, PRESET_LABEL};
+use super::preset::{DRIVERS_LABEL, NODE_SETTINGS_LABEL, PRESET_LABEL, SWEPT_LABEL};
 use crate::exit::Failure;
 use crate::output::{Output, one_line};
 
@@ -43,6 +45,9 @@ struct JsonOutput<'a> {
     /// How the drivers of nodes and dispatchers decide, in words.
     #[serde(skip_serializing_if = "Option::is_none")]
     drivers: Option<&'a str>,
+    /// The value of each swept flag, as typed.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    sweep: BTreeMap<&'a str, &'a str>,
 }
 
 #[derive(Serialize)]
@@ -65,6 +70,10 @@ pub(super) fn show(report: &Report, asked: &DriverRuns, out: Output) -> Result<(
         let asked = asked.drivers.iter().copied().chain(std::iter::repeat(None));
         let runs = runs.iter().zip(asked).map(|(figures, drivers)| JsonRun { figures, drivers }).collect();
         let (requests, wall_s, peak_rss_mib) = (*requests, *wall_s, *peak_rss_mib);
+        let sweep = report
+            .settings
+            .iter()
+            .filter_map(|(name, value)| Some((name.strip_prefix(SWEPT_LABEL)?, &**value)));
         let json = JsonOutput {
             scenario,
             requests,
@@ -76,6 +85,7 @@ pub(super) fn show(report: &Report, asked: &DriverRuns, out: Output) -> Result<(
             real_node_settings: node_settings.map(|words| words == REAL_NODE_SETTINGS),
             preset,
             drivers,
+            sweep: sweep.collect(),
         };
         return out.document(&json);
     }
@@ -121,6 +131,14 @@ fn print(summary: &Summary, drivers: &DriverTable, out: Output) -> Result<(), Fa
 }
 
 fn table(columns: &[Column], groups: &[Group<'_>], out: Output) -> Result<(), Failure> {
+    out.table(&heads(columns), rows(columns, groups))
+}
+
+pub(super) fn heads(columns: &[Column]) -> Vec<&'static str> {
+    ["fleet", "policy", "seed"].into_iter().chain(columns.iter().map(|column| column.head)).collect()
+}
+
+pub(super) fn rows(columns: &[Column], groups: &[Group<'_>]) -> Vec<Vec<String>> {
     let row = |group: &Group<'_>, seed: String| {
         let cells = columns.iter().map(|column| {
             let value = column.cell(group);
@@ -143,7 +161,5 @@ fn table(columns: &[Column], groups: &[Group<'_>], out: Output) -> Result<(), Fa
             rows.push(row(group, "mean".to_owned()));
         }
     }
-    let heads: Vec<&str> =
-        ["fleet", "policy", "seed"].into_iter().chain(columns.iter().map(|column| column.head)).collect();
-    out.table(&heads, rows)
+    rows
 }

@@ -1,0 +1,243 @@
+//! The result of a run with its name, its fares and its rules.
+
+use std::collections::BTreeMap;
+use std::fmt::{self, Write as _};
+use std::ops::{Deref, Range};
+use std::sync::Arc;
+
+use hailmesh_types::{Amount, Currency, Money};
+
+use super::{Assigned, Shares, prices};
+use crate::city::{self, Options, Progress, Run, RunError, Settings};
+use crate::quoted::inert;
+use crate::report::{self, Assertion, Curves, Figures, Summary};
+use crate::{DriverCounts, Policy, RideOutcome, RunOutcome, Scenario, baseline};
+
+/// What came of a [`City`](crate::City). It prints as a summary, with a table of the rules if there are any.
+#[derive(Clone)]
+pub struct Report {
+    pub(crate) base: city::Report,
+    pub(crate) name: String,
+    pub(crate) scenario: Arc<Scenario>,
+    pub(crate) currency: Currency,
+    /// The fare of each served request.
+    pub(crate) fares: BTreeMap<u32, Amount>,
+    pub(crate) rules: Assigned,
+    /// What drivers were asked, if they decided by hand.
+    pub asked: Option<DriverCounts>,
+}
+
+/// Figures by the name of a rule: `by_rule["Dear"].earnings`. Nodes without a rule are `"default"`, and a second
+/// rule of one name is `"Dear 2"`. A name without nodes is missing.
+pub type ByRule = BTreeMap<String, RuleFigures>;
+
+/// The figures of the cars, or of the riders, that ran one rule. Money is in whole units, such as dollars.
+#[derive(Debug, Clone, Copy, Default, PartialEq)]
+#[non_exhaustive]
+pub struct RuleFigures {
+    /// The cars with the rule; 0 for a riders' rule.
+    pub cars: usize,
+    /// The riders with the rule; 0 for a drivers' rule.
+    pub riders: usize,
+    /// The rides that came to a pickup.
+    pub rides: usize,
+    /// The sum of the rides' [fares](Report::fare).
+    pub earnings: f64,
+    /// The mean fare; 0 without a ride.
+    pub mean_fare: f64,
+    /// The mean time from request to pickup, seconds; 0 without a ride.
+    pub mean_wait_s: f64,
+}
+
+impl Report {
+    /// One run of the command line. `offer_to` is that of [`baseline::run_with`].
+    #[doc(hidden)]
+    pub fn of_policy(
+        scenario: &Arc<Scenario>,
+        settings: &Settings,
+        options: &Options,
+        (policy, fleet, seed): (Policy, u32, u64),
+        offer_to: Option<u8>,
+        progress: &mut dyn FnMut(Progress),
+    ) -> Result<Self, RunError> {
+        if policy == Policy::PeerToPeer {
+            return city::run_ruled(scenario, settings, options, &Shares::default(), fleet, seed, progress);
+        }
+        let ran = baseline::best_run(scenario, fleet, seed, policy, options, offer_to)?;
+        Ok(Self::of_dispatcher(policy.to_string(), scenario, options, ran))
+    }
+
+    pub(super) fn of_dispatcher(
+        name: String,
+        scenario: &Arc<Scenario>,
+        options: &Options,
+        (outcome, asked): (RunOutcome, DriverCounts),
+    ) -> Self {
+        let served = outcome.rides.iter().filter(|ride| ride.picked_up_ms.is_some());
+        let fare =
+            |ride: &RideOutcome| Some((ride.request, prices::fare(&options.tariff, scenario, ride.request)?));
+        let fares = served.filter_map(fare).collect();
+        let (violations, tallies, fault_counts, settled) = Default::default();
+        let run = Run { outcome, violations, agreements: 0, exposures: 0, tallies, fault_counts, settled };
+        let base = city::Report { seed: run.outcome.seed, run };
+        let (currency, asked) = (options.tariff.currency, options.drivers.map(|_| asked));
+        Self {
+            base,
+            name,
+            scenario: Arc::clone(scenario),
+            currency,
+            fares,
+            rules: Assigned::default(),
+            asked,
+        }
+    }
+
+    /// `p2p` for nodes, or the dispatcher's name. For a dispatcher of one's own, `outcome().policy` tells only the
+    /// time between batches.
+    #[must_use]
+    pub fn name(&self) -> &str {
+        &self.name
+    }
+
+    /// The fare of a served request, from its verified receipt: the total that both sides signed, or else the agreed
+    /// fare, as for a ride that outlasts the run. Cancellation fees do not count. A dispatcher charges the tariff.
+    #[must_use]
+    pub fn fare(&self, request: u32) -> Option<Money> {
+        self.fares.get(&request).map(|&amount| Money { amount, currency: self.currency })
+    }
+
+    /// The sum of all fares in whole units of the tariff's currency, such as dollars.
+    #[must_use]
+    pub fn earnings(&self) -> f64 {
+        self.fares.values().map(|fare| fare.minor()).sum::<u64>() as f64 / self.currency.unit() as f64
+    }
+
+    /// The results by the rule that a car ran: `by_rule()["Dear"].earnings`. Cars without a rule are `"default"`.
+    #[must_use]
+    pub fn by_rule(&self) -> ByRule {
+        self.split(0..self.outcome().fleet, |ride| ride.vehicle)
+    }
+
+    /// The results by the rule that a rider ran.
+    #[must_use]
+    pub fn by_rider_rule(&self) -> ByRule {
+        let RunOutcome { fleet, rides, .. } = self.outcome();
+        self.split(*fleet..fleet + rides.len() as u32, |ride| Some(fleet + ride.request))
+    }
+
+    fn split(&self, hosts: Range<u32>, host_of: impl Fn(&RideOutcome) -> Option<u32>) -> ByRule {
+        let mut rows = ByRule::new();
+        for host in hosts.clone() {
+            let row = rows.entry(self.rules.name(host).to_owned()).or_default();
+            *(if host < self.outcome().fleet { &mut row.cars } else { &mut row.riders }) += 1;
+        }
+        for (name, row) in &mut rows {
+            let has_rule = |host| hosts.contains(&host) && self.rules.name(host) == name;
+            let rides = self.outcome().rides.iter().filter(|ride| host_of(ride).is_some_and(has_rule));
+            let waits_ms: Vec<u64> = rides.clone().filter_map(RideOutcome::wait_ms).collect();
+            let minor: u64 = rides.filter_map(|ride| Some(self.fares.get(&ride.request)?.minor())).sum();
+            row.rides = waits_ms.len();
+            row.earnings = minor as f64 / self.currency.unit() as f64;
+            row.mean_fare = row.earnings / row.rides.max(1) as f64;
+            row.mean_wait_s = waits_ms.iter().sum::<u64>() as f64 / 1_000.0 / row.rides.max(1) as f64;
+        }
+        rows
+    }
+
+    /// The figures that `hailmesh sim run --json` prints, under this run's name. `wall_s` is 0.
+    #[must_use]
+    pub fn figures(&self) -> Figures {
+        Figures { policy: self.name.clone(), ..Figures::with_earnings(self.outcome(), 0.0, self.earnings()) }
+    }
+
+    /// Checks this run and the others by their names and [`Figures`]: `Mine.wait_s.mean <= 1.1 * p2p.wait_s.mean`.
+    ///
+    /// # Panics
+    /// When the assertion is malformed, names no run, or does not hold.
+    #[track_caller]
+    pub fn assert_that(&self, assertion: &str, others: &[&Self]) {
+        let runs: Vec<Figures> = [&[self], others].concat().into_iter().map(Self::figures).collect();
+        let (names, fleets): (Vec<_>, Vec<_>) =
+            runs.iter().map(|run| (run.policy.clone(), run.fleet)).unzip();
+        match assertion
+            .parse()
+            .and_then(|one: Assertion| one.check(&names, &fleets).map(|()| one.judge(&runs)))
+        {
+            Ok(failed) => assert!(failed.is_empty(), "{}", failed[0]),
+            Err(error) => panic!("{error}"),
+        }
+    }
+
+    /// This run and the others side by side, for [`report::html()`] and [`report::markdown()`].
+    #[must_use]
+    pub fn document(&self, others: &[&Self]) -> report::Report {
+        let named =
+            |run: &Self| (run.figures(), Curves { policy: run.name.clone(), ..Curves::of(run.outcome()) });
+        let (runs, curves) = [&[self], others].concat().into_iter().map(named).unzip();
+        let (scenario, left_out) = (self.scenario.name.clone(), self.scenario.left_out.clone());
+        let requests = self.scenario.requests.len() as u64;
+        let summary = Summary { scenario, requests, left_out, wall_s: 0.0, peak_rss_mib: None, runs };
+        let settings = vec![("currency of earnings".to_owned(), self.currency.to_string())];
+        report::Report { summary, command: String::new(), settings, curves, map: None }
+    }
+
+    /// The text of `rides.csv`. `ids` come from [`Scenario::with_request_ids`]; without them requests are numbered.
+    #[must_use]
+    pub fn rides_csv(&self, ids: &[String]) -> String {
+        let plain = report::rides_csv([self.outcome()]);
+        let (head, rows) = plain.split_once('\n').unwrap_or_default();
+        let mut csv = format!("{head},request_id,fare,o_lat,o_lon,d_lat,d_lon\n");
+        for (row, ride) in rows.lines().zip(&self.outcome().rides) {
+            let (_, row) = row.split_once(',').unwrap_or_default();
+            let id = ids.get(ride.request as usize).map_or_else(|| ride.request.to_string(), |id| cell(id));
+            let fare = self.fare(ride.request).map(Money::number).unwrap_or_default();
+            let trip = &self.scenario.requests[ride.request as usize];
+            let [from, to] =
+                [trip.from, trip.to].map(|place| format!("{:.6},{:.6}", place.lat(), place.lon()));
+            // Writing to a String cannot fail.
+            let _ = writeln!(csv, "{},{row},{id},{fare},{from},{to}", self.name);
+        }
+        csv
+    }
+}
+
+/// A user's text as a CSV field that no spreadsheet runs as a formula.
+fn cell(text: &str) -> String {
+    let is_formula = text.starts_with(['=', '+', '-', '@']) && text.parse::<i64>().is_err();
+    let text = format!("{}{}", if is_formula { "'" } else { "" }, inert(text));
+    if text.contains([',', ';', '"']) { format!("\"{}\"", text.replace('"', "\"\"")) } else { text }
+}
+
+impl Deref for Report {
+    type Target = city::Report;
+
+    fn deref(&self) -> &city::Report {
+        &self.base
+    }
+}
+
+impl fmt::Debug for Report {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        fmt::Display::fmt(self, f)
+    }
+}
+
+impl fmt::Display for Report {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}, {}, {:.2} {} earned", self.name, self.base, self.earnings(), self.currency)?;
+        for (side, rows) in [("cars", self.by_rule()), ("riders", self.by_rider_rule())] {
+            if rows.keys().all(|name| name == super::shares::DEFAULT_NAME) {
+                continue;
+            }
+            write!(f, "\n{:<20} {side:>6}  rides      fares  mean fare  wait s", "rule")?;
+            for (name, RuleFigures { cars, riders, rides, earnings, mean_fare, mean_wait_s }) in rows {
+                let (name, nodes) = (inert(&name), cars + riders);
+                write!(
+                    f,
+                    "\n{name:<20} {nodes:>6} {rides:>6} {earnings:>10.2} {mean_fare:>10.2} {mean_wait_s:>7.1}"
+                )?;
+            }
+        }
+        Ok(())
+    }
+}

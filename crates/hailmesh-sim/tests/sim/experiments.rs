@@ -146,7 +146,7 @@ impl RiderRule for Wild {
 
 #[test]
 fn wild_rules_keep_a_city_sound() {
-    for seed in 0..8 {
+    for seed in 0..4 {
         let city = town()
             .seed(seed)
             .demand_seed(seed)

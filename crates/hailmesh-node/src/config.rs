@@ -6,7 +6,7 @@
 //! the value, its origin and what is allowed.
 
 #[cfg(not(target_family = "wasm"))]
-pub use crate::native::config::{Loaded, expand_home, load, load_with};
+pub use crate::native::config::{Loaded, expand_home, from_keys, load, load_with};
 pub use crate::settings::{
     ApiSettings, ConfigError, DriverSettings, ENV_PREFIX, KEYS, Key, LogSettings, NetworkSettings,
     PolicySettings, RiderSettings, Settings, StoreSettings, TariffNotice, TariffSettings, TimerSettings,

@@ -188,7 +188,8 @@ impl Engine {
     }
 
     /// Gives a new marketplace the settings that the journal does not hold, and resumes.
-    async fn go_on(&mut self, market: Marketplace) {
+    async fn go_on(&mut self, mut market: Marketplace) {
+        market.set_rules(self.market.rules().clone());
         let coop = self.market.coop_commands();
         self.market = match self.last.travel.clone() {
             Some(travel) => market.with_travel_time(travel),

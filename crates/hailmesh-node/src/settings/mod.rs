@@ -266,7 +266,8 @@ pub struct TariffSettings {
     /// The fee of a rider who does not come; absent: the least fare.
     #[serde(deserialize_with = "lenient::optional_text", skip_serializing_if = "Option::is_none")]
     pub no_show_fee: Option<String>,
-    /// Factor on base, distance and time, thousandths, 1000 to 5000.
+    /// Factor on base, distance and time, thousandths, 1000 to 5000. Above 1500, riders without a
+    /// fare limit may pass over the car, even if it is the only one (P14.7).
     #[serde(deserialize_with = "lenient::number")]
     pub surge: u64,
 }

@@ -192,7 +192,8 @@ const PLAIN: &[Key] = &[
     key(
         "driver.tariff.surge",
         Some("--tariff"),
-        "Factor on base, distance and time, thousandths, 1000 to 5000.",
+        "Factor on base, distance and time, thousandths, 1000 to 5000. Above 1500, riders without a fare \
+         limit may pass over the car, even if it is the only one.",
     ),
     key(
         "driver.vehicle.plate",

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use futures::future::BoxFuture;
+use hailmesh_market::rules::NodeRules;
 use hailmesh_market::{Action, Marketplace, Role};
 use hailmesh_net as net;
 use hailmesh_rt::JoinHandle;
@@ -96,7 +97,8 @@ impl Node {
     pub fn start_in_browser(config: NodeConfig, store: Store) -> BoxFuture<'static, Started> {
         Box::pin(async move {
             let (handle, task, _) =
-                start(config, Some(store), Clock::start(), None, Box::new(|_| {})).await?;
+                start(config, Some(store), Clock::start(), None, NodeRules::default(), Box::new(|_| {}))
+                    .await?;
             handle.execute(Action::GoOffline).await.ok();
             Ok((handle, task))
         })
@@ -108,7 +110,7 @@ impl Node {
     /// As [`Node::start`].
     #[must_use]
     pub fn start_with_clock(config: NodeConfig, clock: Clock) -> BoxFuture<'static, Started> {
-        boxed(config, clock, None, Box::new(|_| {}))
+        boxed(config, clock, None, NodeRules::default(), Box::new(|_| {}))
     }
 
     /// Starts a node with `change` applied to the configuration of the network, for options that are not
@@ -121,7 +123,20 @@ impl Node {
         config: NodeConfig,
         change: impl FnOnce(&mut net::Config) + Send + 'static,
     ) -> BoxFuture<'static, Started> {
-        boxed(config, Clock::start(), None, Box::new(change))
+        Self::start_with_rules(config, NodeRules::default(), change)
+    }
+
+    /// Starts a node like [`Node::start_with_network`] that follows these rules from its first offer on.
+    ///
+    /// # Errors
+    /// As [`Node::start`].
+    #[must_use]
+    pub fn start_with_rules(
+        config: NodeConfig,
+        rules: NodeRules,
+        change: impl FnOnce(&mut net::Config) + Send + 'static,
+    ) -> BoxFuture<'static, Started> {
+        boxed(config, Clock::start(), None, rules, Box::new(change))
     }
 
     /// Starts a node like [`Node::start_with_network`], with a callback for its commits, for tests that
@@ -135,7 +150,7 @@ impl Node {
         points: FailPoints,
         change: impl FnOnce(&mut net::Config) + Send + 'static,
     ) -> BoxFuture<'static, Started> {
-        boxed(config, Clock::start(), Some(points), Box::new(change))
+        boxed(config, Clock::start(), Some(points), NodeRules::default(), Box::new(change))
     }
 }
 
@@ -143,10 +158,11 @@ fn boxed(
     config: NodeConfig,
     clock: Clock,
     points: Option<FailPoints>,
+    rules: NodeRules,
     change: Change,
 ) -> BoxFuture<'static, Started> {
     Box::pin(async move {
-        let (handle, task, _) = start(config, None, clock, points, change).await?;
+        let (handle, task, _) = start(config, None, clock, points, rules, change).await?;
         Ok((handle, task))
     })
 }
@@ -157,6 +173,7 @@ pub(crate) async fn start(
     of_browser: Option<Store>,
     clock: Clock,
     points: Option<FailPoints>,
+    rules: NodeRules,
     change: Change,
 ) -> Result<(NodeHandle, JoinHandle<Result<(), NodeError>>, Journal), StartError> {
     let NodeConfig { role, settings, home, identity, mut registry } = config;
@@ -184,7 +201,7 @@ pub(crate) async fn start(
         journal: &journal,
         closed: &closed,
     };
-    let opened = opening.open(identity, clock, market_config, &mut registry, change).await;
+    let opened = opening.open(identity, clock, market_config, rules, &mut registry, change).await;
     let (engine, shared, requests) = match opened {
         Ok(opened) => opened,
         Err(error) => {
@@ -224,6 +241,7 @@ impl Opening<'_> {
         key: IdentityKey,
         clock: Clock,
         market_config: hailmesh_market::Config,
+        rules: NodeRules,
         registry: &mut Registry,
         change: Change,
     ) -> Result<Opened, StartError> {
@@ -261,7 +279,7 @@ impl Opening<'_> {
         let transport = (role != Some(Role::Driver)).then(|| peer_of(&own_seed));
         let identity = Identity { role, key, transport };
         let now = clock.now();
-        let market = Marketplace::recover(
+        let mut market = Marketplace::recover(
             market_config.clone(),
             identity.keys(lost, new_host),
             *random()?,
@@ -269,6 +287,7 @@ impl Opening<'_> {
             now,
         )
         .map_err(StartError::Recover)?;
+        market.set_rules(rules);
         let seed = market.transport_seed().map_or(own_seed, |seed| Zeroizing::new(seed.0));
         let tick = if settings.network.saver { BATTERY_TICK_INTERVAL } else { TICK_INTERVAL };
         let (commits, written) = spawn_writer(journal.clone(), tick);

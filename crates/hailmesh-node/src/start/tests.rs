@@ -3,6 +3,7 @@
 use std::sync::atomic::Ordering;
 
 use hailmesh_market::codes::Refusal;
+use hailmesh_market::rules::{DriverRule, NodeRules, Surroundings};
 use hailmesh_market::{Action, Record, Response, RideId, RideRequest, RideView, Role, SlotRef};
 use hailmesh_rt::JoinHandle;
 use hailmesh_rt::time::{Duration, timeout};
@@ -18,6 +19,14 @@ use crate::{NodeError, NodeHandle, Problem};
 
 const DEADLINE: Duration = Duration::from_secs(30);
 const HERE: &str = "40.7580,-73.9855";
+
+struct Surge;
+
+impl DriverRule for Surge {
+    fn surge(&self, _: &Surroundings<'_>) -> Option<f64> {
+        Some(1.01)
+    }
+}
 
 struct Running {
     node: NodeHandle,
@@ -35,7 +44,10 @@ async fn run(role: Role, network: &str, bootstrap: Vec<String>) -> Running {
     settings.driver.at = Some(HERE.to_owned());
     settings.rider.at = Some(HERE.to_owned());
     let config = NodeConfig::ephemeral(Some(role), settings).unwrap();
-    let (node, task, journal) = start(config, None, Clock::start(), None, Box::new(|_| {})).await.unwrap();
+    let mut rules = NodeRules::default();
+    rules.driver = Some(std::sync::Arc::new(Surge));
+    let (node, task, journal) =
+        start(config, None, Clock::start(), None, rules, Box::new(|_| {})).await.unwrap();
     Running { node, task, journal }
 }
 
@@ -148,6 +160,7 @@ async fn nothing_is_promised_while_the_store_fails() {
     let firm = rider.until(ride, RideState::Firm).await;
     let theirs = driver.node.rides().await.unwrap();
     assert!(theirs.iter().any(|view| view.agreement == firm.agreement), "{theirs:?}");
+    assert_eq!(firm.tariff.unwrap().surge, 1_010, "the rule outlasts the rebuild");
     rider.stop().await;
     driver.stop().await;
 }

@@ -5,6 +5,7 @@ mod layers;
 mod paths;
 mod retired;
 
+use std::collections::BTreeMap;
 use std::path::Path;
 
 use figment::error::Kind;
@@ -106,6 +107,19 @@ pub fn load_with(
     figment = figment.merge(Flags(overrides));
     let file_dir = config_file.and_then(Path::parent).unwrap_or(home);
     figment = with_whole_paths(figment, home, file_dir, &mut warnings);
+    with_defaults(figment, warnings)
+}
+
+/// The settings with only these keys set, such as `driver.seats`. No file and no variable is read.
+#[doc(hidden)]
+pub fn from_keys(keys: &BTreeMap<String, String>) -> Result<Settings, ConfigError> {
+    let layers =
+        keys.clone().into_iter().map(|(path, value)| One { origin: "program".to_owned(), path, value });
+    Ok(with_defaults(layers.fold(Figment::new(), Figment::merge), Vec::new())?.settings)
+}
+
+/// Adds the defaults below the other layers, and checks keys and values.
+fn with_defaults(figment: Figment, warnings: Vec<String>) -> Result<Loaded, ConfigError> {
     let currency = figment.extract_inner::<String>("driver.tariff.currency").ok();
     let figment = figment.join(layers::Defaults(currency.and_then(|text| text.parse().ok())));
     refuse_unknown(&figment)?;

@@ -8,7 +8,7 @@ use crate::files::{TextFile, Violations, root, text_file};
 
 /// The table of docs/architecture.md: a crate, and the crates of the workspace that it may
 /// use.
-const DIRECTION: [(&str, &[&str]); 23] = [
+const DIRECTION: [(&str, &[&str]); 24] = [
     ("hailmesh-types", &[]),
     ("hailmesh-wire", &["hailmesh-types"]),
     ("hailmesh-market", &["hailmesh-wire", "hailmesh-types"]),
@@ -110,6 +110,18 @@ const DIRECTION: [(&str, &[&str]); 23] = [
             "hailmesh-types",
         ],
     ),
+    (
+        "hailmesh-sdk",
+        &[
+            "hailmesh-account",
+            "hailmesh-coop",
+            "hailmesh-market",
+            "hailmesh-node",
+            "hailmesh-region",
+            "hailmesh-sim",
+            "hailmesh-types",
+        ],
+    ),
     ("hailmesh-model", &["hailmesh-market", "hailmesh-wire", "hailmesh-types"]),
     (
         "hailmesh-fuzz",
@@ -129,6 +141,7 @@ const DIRECTION: [(&str, &[&str]); 23] = [
             "hailmesh-region",
             "hailmesh-roads",
             "hailmesh-rt",
+            "hailmesh-sdk",
             "hailmesh-sim",
             "hailmesh-site",
             "hailmesh-store",
@@ -225,6 +238,16 @@ fn pure_crates_reach_no_network_no_runtime_and_no_database() {
     }
     assert!(seen >= 3, "found only {seen} of the pure crates {PURE:?}");
     violations.assert_none();
+}
+
+#[test]
+fn the_sdk_with_only_the_simulator_is_pure() {
+    let args = "tree --locked -p hailmesh-sdk --no-default-features --features sim -e no-dev --prefix none";
+    let tree = std::process::Command::new(env!("CARGO")).args(args.split(' ')).current_dir(root()).output();
+    let tree = tree.expect("cargo can be run");
+    let text = String::from_utf8_lossy(&tree.stdout);
+    assert!(text.contains("hailmesh-sim "), "{tree:?}");
+    assert_eq!(text.lines().filter_map(|line| line.split(' ').next()).find(|name| is_impure(name)), None);
 }
 
 #[test]

@@ -11,7 +11,7 @@ use super::people::until;
 use crate::process::text;
 
 /// Imports a town of one street, and returns what the command says.
-fn import(office: &Office, street: &str) -> String {
+pub(super) fn import(office: &Office, street: &str) -> String {
     let ends = [(1, 407_580_000, -739_855_000), (2, 407_590_000, -739_855_000)];
     let extract = sample::extract(&ends, &[(&[1, 2], &[("highway", "residential"), ("name", street)])]);
     std::fs::write(office.place.path("town.osm.pbf"), extract).expect("written");
@@ -19,7 +19,7 @@ fn import(office: &Office, street: &str) -> String {
 }
 
 /// Checks that terminals and phones get the map of the profile, and returns its hash.
-async fn serves_the_signed_map(office: &Office) -> Vec<u8> {
+pub(super) async fn serves_the_signed_map(office: &Office) -> Vec<u8> {
     let hashes = office.profile().await.map.expect("a map");
     let pack = format!("/map/{}", hashes.pack);
     let named = async || answer::<Value>(office.request(Method::GET, "/town.json")).await["map"].take();

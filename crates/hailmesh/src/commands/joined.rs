@@ -10,11 +10,11 @@ use hailmesh_node::config::{Loaded, Settings};
 use hailmesh_node::home::Home;
 use hailmesh_node::keys::IdentityKey;
 use hailmesh_office::Office;
+use hailmesh_sdk::joining::OfficeClient;
 use tokio::sync::watch;
 
 use crate::exit::{Exit, Failure};
 use crate::homes::Homes;
-use crate::office_client::OfficeClient;
 
 /// The office that a relay serves.
 pub(super) struct Hosted {

@@ -21,6 +21,7 @@ use hailmesh_node::home::{
 use hailmesh_node::keys::IdentityKey;
 use hailmesh_node::{EventItem, Finding, Node, NodeConfig, NodeHandle, NodeUpdate, StartError};
 use hailmesh_office::DeskService;
+use hailmesh_sdk::joining::OfficeClient;
 use hailmesh_site::Site;
 use hailmesh_types::{Place, Private, plain_text};
 use hailmesh_wire::RideState;
@@ -38,7 +39,6 @@ use crate::cli::{DriverArgs, Global, RiderArgs, RoleArg};
 use crate::client::ApiFile;
 use crate::exit::{Exit, Failure};
 use crate::homes::Homes;
-use crate::office_client::OfficeClient;
 use crate::output::{self, Output};
 use crate::signals::Signals;
 use crate::telemetry;

@@ -8,10 +8,10 @@ use std::path::{Path, PathBuf};
 use hailmesh_coop::{MapHashes, Profile};
 use hailmesh_node::home::MAP_FILE;
 use hailmesh_office::Office;
+use hailmesh_sdk::joining::hash_of;
 
 use super::relay_settings;
 use crate::cli::{Global, RoleArg};
-use crate::commands::join::hash_of;
 use crate::exit::{Exit, Failure};
 use crate::homes::Homes;
 

@@ -7,11 +7,11 @@ use hailmesh_node::NodeStatus;
 use hailmesh_office::{
     BookingCounts, DRAFT_FILE, DeskService, Inspection, Office, OfficeError, STORE_FILE, last_backup,
 };
+use hailmesh_sdk::joining::hash_of;
 use hailmesh_site::{CertificateState, Validity};
 use jiff::{SignedDuration, Timestamp};
 
 use super::Check;
-use crate::commands::join::hash_of;
 use crate::exit::Failure;
 
 /// A daily backup has failed twice by then.

@@ -9,6 +9,7 @@ use hailmesh_coop::CodedRefusal;
 use hailmesh_coop::booking::{BookingQuestion, BookingState, Order, Place, TownClock};
 use hailmesh_node::home::{Existing, write_private};
 use hailmesh_office::{ACTOR_HEADER, ClerkAction, ClerkBooking, Office, Page, TimeReading};
+use hailmesh_sdk::joining::cause;
 use hailmesh_types::{Class, Hash, Money};
 use reqwest::{Method, RequestBuilder, StatusCode};
 use serde::de::DeserializeOwned;
@@ -20,7 +21,6 @@ use crate::client::Client;
 use crate::commands::locate;
 use crate::commands::node::DESK_FOLDER;
 use crate::exit::{Exit, Failure};
-use crate::office_client::cause;
 use crate::output::Output;
 
 const BOOKINGS_PATH: &str = "/desk/bookings";

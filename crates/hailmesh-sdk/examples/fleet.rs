@@ -1,0 +1,32 @@
+//! Fifty cars in one process, each a node with its own keys. Three riders get one each.
+
+use std::collections::BTreeMap;
+
+use hailmesh_sdk::prelude::*;
+
+#[tokio::main]
+pub(crate) async fn main() -> Result<(), Box<dyn std::error::Error>> {
+    let network = Network::local().await?;
+    // Ten towns with five stands each. A node checks every offer around it, so one dense town needs `--release`.
+    let stand = |n: u8| GeoPoint::from_degrees(40.0 + 0.003 * f64::from(n % 5), -90.0 + f64::from(n / 5));
+    let mut fleet = BTreeMap::new();
+    for number in 0..50 {
+        let plate = format!("HM {number}");
+        let car = Driver::at(stand(number)?).set("driver.vehicle.plate", &plate);
+        fleet.insert(plate, car.start(&network).await?);
+    }
+
+    for first in [0, 20, 45] {
+        let (from, to) = (stand(first)?, stand(first + 4)?);
+        let rider = Rider::at(from).set("rider.change_car", false).start(&network).await?;
+        let ride = rider.request(Trip::new(from, to)).await?;
+        let vehicle = ride.view().await?.vehicle.ok_or("an agreed ride has a vehicle")?;
+        let plate = vehicle.expose().plate.as_str();
+        let job = fleet[plate].next_ride().await?;
+        job.arrive().await?;
+        job.board(ride.code().await?).await?;
+        job.complete().await?;
+        println!("{plate} earned {}", ride.pay().await?.total);
+    }
+    Ok(())
+}

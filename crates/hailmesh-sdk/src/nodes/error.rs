@@ -1,0 +1,62 @@
+//! The error of every call.
+
+use crate::node::{ActionError, BoardingRefusal, NoMatch, NodeError, Refusal, RideState, StartError};
+
+/// Why a call has failed.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum Error {
+    /// An option, a link or a file cannot be used.
+    #[error("{0}")]
+    Invalid(String),
+    /// The co-op's office cannot be reached, or has refused.
+    #[error("{0}")]
+    Coop(String),
+    /// The node cannot start.
+    #[error(transparent)]
+    Start(Box<StartError>),
+    /// No driver agreed within the rider's patience.
+    #[error("no car was found: {} heard, {} asked, {} peers", .0.explain.heard, .0.asked, .0.peers)]
+    NoCar(Box<NoMatch>),
+    /// The rider's node did not take the boarding code. The ride stays open.
+    #[error("{0}")]
+    Boarding(BoardingRefusal),
+    /// The bill has this total, above the agreed fare. [`Ride::accept_bill`](crate::Ride::accept_bill) consents.
+    #[error("the bill of {0} is above the agreed fare")]
+    Bill(hailmesh_types::Money),
+    /// The ride has ended in this state, such as `Cancelled`, before the awaited step.
+    #[error("the ride has ended: {0}")]
+    Ended(RideState),
+    /// The named step did not happen within [`Builder::timeout`](crate::Builder::timeout). It may still happen.
+    #[error("timed out waiting for {0}")]
+    Timeout(&'static str),
+    /// The call is not allowed in this state, or with this value.
+    #[error(transparent)]
+    Refused(#[from] Refusal),
+    /// The node has stopped, or its store does not work.
+    #[error(transparent)]
+    Node(#[from] NodeError),
+}
+
+impl Error {
+    pub(super) fn invalid(error: impl ToString) -> Self {
+        Self::Invalid(error.to_string())
+    }
+
+    pub(super) fn coop(error: impl ToString) -> Self {
+        Self::Coop(error.to_string())
+    }
+
+    pub(super) fn start(error: impl Into<StartError>) -> Self {
+        Self::Start(Box::new(error.into()))
+    }
+}
+
+impl From<ActionError> for Error {
+    fn from(error: ActionError) -> Self {
+        match error {
+            ActionError::Refused(refusal) => Self::Refused(refusal),
+            error => Self::Node(error.into()),
+        }
+    }
+}

@@ -1,0 +1,67 @@
+//! The network that a node joins.
+
+use hailmesh_coop::Link;
+use hailmesh_node::config::{NetworkSettings, Settings};
+use hailmesh_node::{Node, NodeConfig, NodeHandle};
+
+use super::Error;
+
+/// Where nodes meet. There is no default, so a test cannot call a real car by accident.
+#[derive(Debug, Clone)]
+pub struct Network(pub(super) Kind);
+
+#[derive(Debug, Clone)]
+pub(super) enum Kind {
+    Local(NodeHandle),
+    Open { name: String, invite: String },
+    Coop(Link),
+}
+
+impl Network {
+    /// A new network for tests, which uses only loopback. Its relay runs until it and its nodes are dropped.
+    pub async fn local() -> Result<Self, Error> {
+        let settings = Settings { network: loopback(Vec::new()), ..Settings::default() };
+        let config = NodeConfig::ephemeral(None, settings).map_err(Error::start)?;
+        Ok(Self(Kind::Local(Node::start(config).await.map_err(Error::start)?.0)))
+    }
+
+    /// A real network; the public one is named `main`. `invite` is a line of `hailmesh invite`, or a peer's
+    /// multiaddress. Nodes listen on all interfaces, and connect in the background.
+    #[must_use]
+    pub fn join(name: &str, invite: &str) -> Self {
+        Self(Kind::Open { name: name.to_owned(), invite: invite.to_owned() })
+    }
+
+    /// The real network of a co-op, by the link on its poster. Each node needs a [home](crate::Builder::home), into
+    /// which it downloads the co-op's profile and map. A driver must also [enrol](crate::Driver::enrol).
+    pub fn coop(link: &str) -> Result<Self, Error> {
+        Ok(Self(Kind::Coop(link.parse().map_err(Error::invalid)?)))
+    }
+
+    /// Whether the network decides a key of the configuration.
+    pub(super) fn decides(&self, key: &str) -> bool {
+        match self.0 {
+            Kind::Local(_) => key.starts_with("network."),
+            Kind::Open { .. } => key == "network.name",
+            Kind::Coop(_) => ["network.name", "network.issuers", "network.pow_bits"].contains(&key),
+        }
+    }
+
+    pub(super) async fn configure(&self, settings: &mut NetworkSettings) -> Result<(), Error> {
+        match &self.0 {
+            Kind::Local(relay) => *settings = loopback(vec![relay.invite().await?]),
+            Kind::Open { name, invite } => {
+                settings.name.clone_from(name);
+                settings.bootstrap.push(invite.clone());
+            }
+            // The account applies the co-op's profile.
+            Kind::Coop(_) => {}
+        }
+        Ok(())
+    }
+}
+
+fn loopback(bootstrap: Vec<String>) -> NetworkSettings {
+    let listen = vec!["/ip4/127.0.0.1/tcp/0".to_owned()];
+    NetworkSettings { name: "local".to_owned(), listen, bootstrap, mdns: false, ..NetworkSettings::default() }
+}

@@ -35,6 +35,7 @@ scenarios! {
     unsigned_claims_are_no_earnings: "driver.py" "claims_on_android";
     two_people_write_and_pay: "together.py" "on_native_nodes";
     a_return_trip_goes_stop_by_stop_and_is_changed: "stops.py" "on_native_nodes";
+    no_fare_is_lost_between_rides_back_to_back: "evening.py" "a_busy_evening";
     a_ride_in_indonesian: "language_ride.py" "a_ride_in_indonesian";
     the_language_can_be_chosen_and_may_run_right_to_left: "language_ride.py" "a_choice_of_language";
     a_notification_that_throws_leaks_no_stream: "language_ride.py" "a_throw_leaks_no_stream";

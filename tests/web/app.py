@@ -63,6 +63,14 @@ CONTRAST = """pairs => {
 }"""
 
 
+def confirm_if_far(page, pressed):
+    """Most scenarios arrive and finish without driving, so they answer the app's question about that with yes."""
+    if pressed in ("I am here", "Finish the ride", "Saya sudah sampai", "Selesaikan perjalanan"):
+        yes = page.get_by_role("alertdialog").get_by_role("button", name=re.compile("^(Yes|Ya),"))
+        if yes.count():
+            yes.click()
+
+
 def free_port():
     """Below the ports that the system gives to outgoing connections, which other tests make meanwhile."""
     while True:
@@ -131,6 +139,7 @@ class Person:
 
     def press(self, name, role="button"):
         self.find(role, name).click()
+        confirm_if_far(self.page, name)
 
     def key(self, role, name, key="Enter"):
         """Goes to something with the tab key, and presses a key there."""
@@ -139,7 +148,8 @@ class Person:
         expect(target).to_be_enabled()
         for _ in range(60):
             if target.evaluate("e => e === document.activeElement"):
-                return self.page.keyboard.press(key)
+                self.page.keyboard.press(key)
+                return confirm_if_far(self.page, name)
             self.page.keyboard.press("Tab")
         raise AssertionError(f"no way to {role} {name!r} by keyboard")
 
@@ -272,10 +282,10 @@ def ride(browser, driver, rider, folder, town):
     r.key("button", "^Do not agree")
     expect(r.page.get_by_text("You did not agree")).to_be_visible()
     d.context.set_offline(False)
-    d.sees("heading", "did not agree to your bill")
+    d.sees("heading", "did not agree to your bill|^Drive to the destination")
     d.forgive("ERR_")
     notice = d.find("status", "^Hailmesh has news")
-    expect(notice).to_contain_text("The rider disputes this ride")
+    expect(notice).to_contain_text("The rider did not agree to your bill")
     d.look("notice")
     d.key("button", "^Close")
     expect(notice).to_be_hidden()

@@ -249,6 +249,8 @@ def a_shift(town, at):
             phone.find("button", "Rider did not come").click(timeout=900_000)
             phone.press("^Yes")
             rider.watch(lambda event: event.get("state") == "no_show", "events", "--after", "0")
+            if rider.json("ride", "show")["claimed"]:
+                phone.press("^Later")
         else:
             board(phone, rider)
             car.read_screen()

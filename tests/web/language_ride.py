@@ -109,7 +109,7 @@ def a_ride_in_indonesian(town):
     rider.reads(r"Rp\s13\.500")
     look_both_ways(rider, "bill")
     rider.press("Tidak setuju")
-    expect(driver.find("status", "^Ada pemberitahuan")).to_contain_text("Penumpang mengajukan keberatan")
+    expect(driver.find("status", "^Ada pemberitahuan")).to_contain_text("Penumpang tidak menyetujui")
     look_both_ways(driver, "notice")
 
     # A code of a later release.

@@ -14,7 +14,7 @@ import sys
 import tempfile
 import threading
 
-from app import FAULTS, HERE, SIZES, Node, free_port
+from app import FAULTS, HERE, SIZES, Node, confirm_if_far, free_port
 from large_text import cut_off
 from platforms import imitate
 from playwright.sync_api import expect, sync_playwright
@@ -166,6 +166,7 @@ class Phone:
 
     def press(self, name, role="button"):
         self.find(role, name).click()
+        confirm_if_far(self.page, name)
 
     def ask(self, method, path, body=None):
         """Calls the API of the node in this page."""

@@ -32,3 +32,9 @@ export const hasFare = ride => Boolean(ride.fare);
  * @param {RideJson | null} ride
  */
 export const objections = ride => (ride?.disputes ?? []).filter(one => one.text && !one.message);
+
+/**
+ * Whether a driver's last bill was declined, so that the ride goes on.
+ * @param {RideJson | null} ride
+ */
+export const isBillDeclined = ride => Boolean(ride?.total) && ride?.next?.action === "complete";

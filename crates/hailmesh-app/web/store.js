@@ -9,6 +9,7 @@ import { remembered } from "./settings.js";
  * @typedef {Point & { name: string, isUnnamed?: boolean }} Place an unnamed one has a name of the app's, such as "here"
  * @typedef {"to" | "from" | "home" | "work" | "stop" | "destination"} PlacePurpose the last is that of a change
  * @typedef {{ name: string, phone: string }} Person
+ * @typedef {{ ride: RideJson, payment: PaymentJson, due: Money }} UnpaidRide
  *
  * @typedef {object} State
  * @property {boolean} signedIn
@@ -36,6 +37,7 @@ import { remembered } from "./settings.js";
  * @property {ProfileJson | null} profile what a driver offers
  * @property {boolean} hidesStart whether a driver shows only a coarse cell where the shift begins
  * @property {EarningsJson | null} earnings a driver's, of the last seven days
+ * @property {UnpaidRide[]} unpaid what a driver had yet to collect at the last reading
  * @property {OnlineJson[]} hours when a driver was online
  */
 
@@ -66,6 +68,7 @@ export const state = {
   profile: null,
   hidesStart: true,
   earnings: null,
+  unpaid: [],
   hours: [],
 };
 

@@ -1,11 +1,16 @@
 // What a driver offers, bills and is paid to.
+import { pause } from "../actions.js";
 import { callWithWarning } from "../api.js";
-import { askNode } from "../client.js";
+import { askNode, isRefusal } from "../client.js";
+import { isBillDeclined } from "../ride-states.js";
 import { remember } from "../settings.js";
-import { assign } from "../store.js";
+import { assign, state } from "../store.js";
 import { rereadCoop } from "./coop.js";
+import { refresh } from "./refresh.js";
 
 /** @import { DriverCardJson, ProfileJson, RideJson } from "../schema.js" */
+
+const BILL_POLL_INTERVAL_MS = 1_000;
 
 /**
  * A driver who is offline stays so.
@@ -29,11 +34,30 @@ export async function setHidesStart(hidden) {
  * @param {number} extra tolls and agreed additions, minor units
  */
 export async function sendBill({ ride_id: id }, extra) {
-  // The answer waits some seconds for the rider's signature, and the bill is on the screen before.
+  remember("collecting", id);
   remember("toll", extra ? { id, extra } : null);
-  const ride = await askNode("POST /v1/rides/{id}/complete", { id, body: { extra } });
-  remember("toll", extra ? { id, extra, total: ride.total?.amount } : null);
-  assign({ ride });
+  const openBill = () => (isBillDeclined(state.ride) ? undefined : state.ride?.total?.amount);
+  const before = openBill();
+  const answer = askNode("POST /v1/rides/{id}/complete", { id, body: { extra } });
+  // The answer waits some seconds for the rider's signature. The driver goes on once the node shows the bill.
+  for (let isSent = false; !isSent; isSent ||= openBill() !== before) {
+    isSent = Boolean(await Promise.race([answer, pause(BILL_POLL_INTERVAL_MS)]));
+    await refresh();
+  }
+  remember("toll", extra ? { id, extra, total: openBill() } : null);
+}
+
+/**
+ * Frees the driver from a billed ride whose rider has not signed yet. The rider can still agree to the sum (P9.10).
+ * @param {RideJson} ride
+ */
+export async function endUnsigned({ ride_id: id }) {
+  try {
+    await askNode("POST /v1/rides/{id}/end", { id });
+  } catch (error) {
+    // The signature has just come.
+    if (!isRefusal(error, "wrong_state")) throw error;
+  }
 }
 
 export const readPayee = () => askNode("GET /v1/payee");

@@ -4,6 +4,7 @@ import { metres } from "../distance.js";
 import { Guide, MIN_MOVING_M_PER_S } from "../guidance/guide.js";
 import { goalPassed, sentence } from "../guidance/instructions.js";
 import { ownVoice, speak, stopSpeaking, unlockVoice } from "../guidance/voice.js";
+import { isBillDeclined } from "../ride-states.js";
 import { isDriver, redraw, state, subscribe } from "../store.js";
 import { fix } from "./position.js";
 import { nextPlace, passStops, stopsAhead } from "./stops.js";
@@ -60,7 +61,7 @@ function currentGoal() {
   // "I am here" cannot be taken back.
   if (ride?.state === "arrived" && ride.pickup && from && metres(from, ride.pickup) > PARKING_RADIUS_M)
     return ride.pickup;
-  if (ride?.state === "in_progress") return ride.total ? null : nextPlace();
+  if (ride?.state === "in_progress") return ride.total && !isBillDeclined(ride) ? null : nextPlace();
   return ride?.state === "firm" || ride?.state === "en_route" ? ride.pickup : null;
 }
 
@@ -154,6 +155,17 @@ export function guidance() {
     isFixOld: guide.fix?.at === movedAt && now - movedAt > MAX_FIX_AGE_MS,
     isDriving: course !== null && movedAt > leg.detailsUntil && !hasArrived && !isParked,
   };
+}
+
+/**
+ * @param {Point | null | undefined} goal
+ * @returns {number} metres to a goal that the car has clearly not reached; else 0, as without a position
+ */
+export function metresShortOf(goal) {
+  const away = goal && state.from ? metres(state.from, goal) : 0;
+  // The nearest road may be far from the goal.
+  const isAtRoadEnd = goal === currentGoal() && guidance()?.hasArrived;
+  return away > PARKING_RADIUS_M && !isAtRoadEnd ? away : 0;
 }
 
 export function showDetails() {

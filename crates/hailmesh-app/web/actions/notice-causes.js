@@ -1,5 +1,5 @@
 // A notice of the node is shown only while its cause lasts.
-import { isOpen, isSearching, isUnderWay, objections } from "../ride-states.js";
+import { isBillDeclined, isOpen, isSearching, isUnderWay, objections } from "../ride-states.js";
 import { isDriver, state } from "../store.js";
 
 /** @import { Message } from "../schema.js" */
@@ -44,7 +44,7 @@ const RIDE_NOTICE_CAUSES = {
   misstated_billed: duringRide,
   underpriced: duringRide,
   // A declined bill matters while another can be sent.
-  disputed: () => (isOpen(state.ride) ? state.ride?.disputes?.length : objections(state.ride).length),
+  disputed: () => isBillDeclined(state.ride) || objections(state.ride).length,
 };
 
 /** @type {Causes} */

@@ -4,9 +4,9 @@ import { backend } from "../backend.js";
 import { askNode, isRefusal, pointParameter } from "../client.js";
 import { metres } from "../distance.js";
 import { t } from "../say.js";
-import { assign, redraw, set, state, trip } from "../store.js";
+import { assign, isDriver, redraw, set, state, trip } from "../store.js";
 import { changeDraft, editChange } from "./change.js";
-import { fix, locate } from "./position.js";
+import { fix, locate, mayLocate } from "./position.js";
 import { quote, requote } from "./quotes.js";
 import { waypoint } from "./stops.js";
 import { placeAt, savedPlace, startAt } from "./town.js";
@@ -16,12 +16,16 @@ import { placeAt, savedPlace, startAt } from "./town.js";
 /** So many more fixes are awaited after a poor one. */
 const MAX_FIX_ATTEMPTS = 20;
 const MIN_TRIP_LENGTH_M = 50;
+/** A fix that is nearer to the pickup leaves the pickup and its prices as they are. */
+const MIN_MOVE_M = 30;
 /** A search goes farther once the user has neither typed nor chosen for so long: with places that fit, and without. */
 const [WIDENING_DELAY_MS, EMPTY_WIDENING_DELAY_MS] = [1_500, 300];
 const SEARCH_RETRY_DELAY_MS = 2_000;
 
 /** The pickup that was looked at last, and how far off it may be, m; 0 for a good one. */
 const pickup = { place: /** @type {Place | null} */ (null), roughBy: 0 };
+/** @type {Place | null} the pickup that the rider has chosen last, which no fix replaces */
+let chosenPickup = null;
 
 /**
  * Looks for another place than the destination.
@@ -42,15 +46,17 @@ export function pick(what) {
  * A place was found for one of the questions.
  * @param {PlacePurpose} what
  * @param {Place} found
+ * @param {number} [roughBy] only for a place from a fix
  */
-export async function settle(what, { name, lat, lon, isUnnamed }, roughBy = 0) {
+export async function settle(what, { name, lat, lon, isUnnamed }, roughBy) {
   Object.assign(trip, { seeks: "to", picking: "", query: "", found: [] });
   const place = { name, lat, lon, isUnnamed };
   if (what === "to") return goTo(place);
   if (what === "destination") return editChange({ to: waypoint(place) });
   if (what === "stop" && state.ride) return editChange({ via: [...changeDraft().via, waypoint(place)] });
   if (what === "stop") return addStop(place);
-  if (what === "from") return startFrom(place, roughBy);
+  if (what === "from" && roughBy === undefined) chosenPickup = place;
+  if (what === "from") return startFrom(place, roughBy ?? 0);
   await saveMe({ places: [...state.me.places.filter(one => one.label !== what), savedPlace(place, what)] });
 }
 
@@ -100,6 +106,22 @@ export const useHere = () =>
     if (!at) assign({ error: noFix() });
     else await settle("from", await placeAt(at), roughness());
   });
+
+/** Moves the pickup to where the rider is now, unless the rider has chosen it. */
+export async function renewPickup() {
+  const { from } = state;
+  const isWanted = () => state.from === from && !state.ride && !trip.picking;
+  if (!state.node || isDriver() || (from && from === chosenPickup) || !isWanted() || !(await mayLocate())) return;
+  const at = await locate();
+  if (!at || (from && metres(from, at) < Math.max(MIN_MOVE_M, fix.accuracy))) return;
+  const place = await placeAt(at);
+  if (!isWanted()) return;
+  // The app has asked for a pickup only because it had none.
+  if (!from && trip.seeks === "from" && !trip.query) trip.seeks = "to";
+  if (state.to && metres(place, state.to) < MIN_TRIP_LENGTH_M) assign({ to: null });
+  await startFrom(place, roughness()).catch(() => {});
+}
+addEventListener("visibilitychange", () => document.hidden || renewPickup());
 
 /**
  * A good fix replaces a poor one, unless the rider has chosen a place or asked for a car meanwhile.

@@ -4,8 +4,10 @@ import { now } from "../backend.js";
 import { askNode } from "../client.js";
 import { isOpen } from "../ride-states.js";
 import { assign, redraw, state } from "../store.js";
-import { refreshSoon } from "./refresh.js";
+import { endUnsigned } from "./driver.js";
+import { refresh, refreshSoon } from "./refresh.js";
 import { positionText, readStreet } from "./town.js";
+import { notePaid } from "./unpaid.js";
 
 /** @import { ItineraryJson, MessagesJson, Money, PaymentJson, Point, ReceivedJson, RideDetailsJson, RideJson, RideSummary, SayJson } from "../schema.js" */
 
@@ -47,6 +49,15 @@ export function openRecord() {
     readOpened(id);
   }
   return opened.record;
+}
+
+/**
+ * Whether a driver's messages and bills go to the co-op's desk, which has booked the ride for its passenger.
+ * @param {RideJson | null} ride the present one, or that of the open page
+ */
+export function isDeskRide(ride) {
+  const known = [state, opened.record].find(one => one?.ride?.ride_id === ride?.ride_id);
+  return ride?.role === "driver" && Boolean(known?.itinerary?.pickup_at);
 }
 
 /** @param {string} id */
@@ -127,8 +138,14 @@ export async function giveTip({ ride_id: id }, amount) {
 }
 
 /** @type {(ride: RideJson, body: ReceivedJson) => Promise<void>} */
-export async function confirmPayment({ ride_id: id }, body) {
-  showEverywhere(id, { payment: await askNode("POST /v1/rides/{id}/paid", { id, body }) });
+export async function confirmPayment(ride, body) {
+  const id = ride.ride_id;
+  // A node signs a payment only after the end.
+  if (isOpen(ride)) await endUnsigned(ride);
+  const payment = await askNode("POST /v1/rides/{id}/paid", { id, body });
+  notePaid(id);
+  if (isOpen(ride)) await refresh();
+  showEverywhere(id, { payment });
 }
 
 /** @type {(ride: RideJson, claimed: Money) => Promise<void>} */

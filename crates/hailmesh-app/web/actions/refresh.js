@@ -3,11 +3,13 @@ import { openPage } from "../actions.js";
 import { backend, now } from "../backend.js";
 import { askNode, isRefusal } from "../client.js";
 import { isOpen } from "../ride-states.js";
+import { remember } from "../settings.js";
 import { assign, isDriver, pendingChange, redraw, state } from "../store.js";
 import { readDriver } from "./drivers.js";
 import { announce, laterNotices } from "./notices.js";
 import { isRequest, noteRequestGone } from "./requests.js";
 import { useTown } from "./town.js";
+import { beingCollected, collect, readUnpaid, unpaidRide } from "./unpaid.js";
 
 /** @import { CoopJson, RideJson } from "../schema.js" */
 /** @import { State } from "../store.js" */
@@ -37,14 +39,17 @@ export async function refresh() {
   const ride = id ? await readRide(id) : null;
   const former = before && isOpen(before) && id !== before.ride_id ? await readRide(before.ride_id) : null;
   const shown = ride && (isOpen(ride) || endOf(ride) > now() - ENDED_RIDE_DISPLAY_MS) ? ride : null;
-  const [parts] = await Promise.all([readParts(shown), readDriver(shown)]);
+  const [parts, sums] = await Promise.all([readParts(shown), isDriver() ? readSums() : {}, readDriver(shown)]);
   // What was read may be older than a press of the user, and must not take the screen back.
   if (state.ride === before && state.itinerary === itinerary) {
+    assign(sums);
+    // A rider who has just cancelled is not there to pay.
+    const due = beingCollected()?.ride;
+    if (due?.cancelled_by && due.ride_id === before?.ride_id && isOpen(before)) remember("collecting", null);
     announce(former, wasKnown);
     showRide(shown, parts, wasKnown);
   } else refreshSoon();
   if (isDriver()) {
-    assign({ earnings: await readEarnings() });
     assign({ hours: (await askNode("GET /v1/hours")).items });
     const [{ profile }, start] = await Promise.all([askNode("GET /v1/offer"), askNode("GET /v1/offer/start")]);
     assign({ profile: profile ?? null, hidesStart: start.hidden });
@@ -99,12 +104,22 @@ function showRide(ride, parts, isNews) {
   if (state.ride && isAnother) assign({ notices: laterNotices() });
   const asked = pendingChange()?.number;
   assign({ ride, ...parts });
+  // However this ride ends, its fare comes before the next request.
+  const hasMet = ride?.state === "arrived" || ride?.state === "in_progress";
+  if (isDriver() && hasMet && !beingCollected()) remember("collecting", ride.ride_id);
   const isNewChange = (pendingChange()?.number ?? asked) !== asked;
   announce(ride, isNews);
   // A driver must not miss a ride or a change behind another page.
-  if (isNews && isDriver() && isOpen(ride) && (isAnother || isNewChange) && state.page !== "emergency")
+  if (isNews && isDriver() && isOpen(ride) && (isAnother || isNewChange) && state.page !== "emergency") {
+    if (state.page === "receipt" && unpaidRide(history.state?.rideId)) collect(history.state.rideId);
     openPage("", state.error);
-  else if (wasRequest) redraw();
+  } else if (wasRequest) redraw();
+}
+
+/** A driver's sums are read with the ride, so that no request is drawn before the last fare is known. */
+async function readSums() {
+  const earnings = await readEarnings().catch(() => state.earnings);
+  return { earnings, unpaid: await readUnpaid(earnings) };
 }
 
 /** With a period for each of the last seven days on this phone's clock. */

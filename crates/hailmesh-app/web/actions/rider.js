@@ -2,10 +2,12 @@
 import { act, saveMe } from "../actions.js";
 import { backend } from "../backend.js";
 import { askNode, isRefusal } from "../client.js";
-import { assign, set, state, trip } from "../store.js";
+import { assign, isDriver, set, state, subscribe, trip } from "../store.js";
 import { laterNotices } from "./notices.js";
 import { keepRequested, openAside, sendLabels } from "./own-ride.js";
+import { renewPickup } from "./places.js";
 import { needs, sure } from "./quotes.js";
+import { agreeToClaim } from "./record.js";
 import { NO_RIDE_PARTS } from "./refresh.js";
 import { endHail, hailed } from "./sticker.js";
 import { plannedRoute, waypoint } from "./stops.js";
@@ -92,12 +94,18 @@ export async function rereadRide({ ride_id: id }) {
 /** @type {(ride: RideJson, stars: number) => Promise<unknown>} */
 export const rateRide = ({ ride_id: id }, stars) => askNode("POST /v1/rides/{id}/rate", { id, body: { stars } });
 
+/** Whether the screen has shown an agreed ride that its rider has not closed. */
+let isRideShown = false;
+
 /** The rider has seen how the ride ended. */
 export function closeRide() {
+  isRideShown = false;
+  if (state.ride?.state === "completed") assign({ from: null });
   keepRequested(null);
   Object.assign(trip, { seeks: "to", picking: "", query: "", found: [] });
   if (state.ride) saveMe({ seen: state.ride.ride_id }).catch(() => {});
   set({ notices: laterNotices(), ride: null, ...NO_RIDE_PARTS, to: null, error: "" });
+  renewPickup();
 }
 
 /** As {@link closeRide}; the next ride begins with no options of this one. */
@@ -107,3 +115,32 @@ export function endTrip() {
   Object.assign(trip, { isLater: false, when: null, booker: null, showsOptions: false });
   closeRide();
 }
+
+/** A ride leaves the screen by itself some minutes after its end. Its places must not become those of the next. */
+function endLapsedTrip() {
+  if (state.ride) isRideShown = Boolean(state.ride.agreement);
+  else if (isRideShown) {
+    assign({ from: null });
+    endTrip();
+  }
+}
+
+/** The last ride whose fare this page has tried to sign. After a failure its screen has Agree. */
+let signedId = "";
+
+/** Signs an agreed fare that was paid while this phone slept, if neither rider nor node has an objection. */
+function signPaidFare() {
+  const { ride, payment, details } = state;
+  if (ride?.state !== "completed" || !ride.claimed || ride.disputed || signedId === ride.ride_id) return;
+  const { amount } = ride.claimed;
+  if (amount !== ride.fare?.amount || amount !== payment?.paid?.amount.amount || details?.objections.length !== 0)
+    return;
+  signedId = ride.ride_id;
+  agreeToClaim(ride, ride.claimed).catch(() => {});
+}
+
+subscribe(() => {
+  if (isDriver()) return;
+  endLapsedTrip();
+  signPaidFare();
+});

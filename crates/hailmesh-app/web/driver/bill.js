@@ -1,19 +1,27 @@
-// The bill is with the rider.
-import { act } from "../actions.js";
+// The bill is with the rider, and the driver collects the fare.
+import { act, openPage } from "../actions.js";
 import { isCutOff } from "../actions/connection.js";
-import { sendBill } from "../actions/driver.js";
+import { endUnsigned, sendBill } from "../actions/driver.js";
+import { metresShortOf } from "../actions/guidance.js";
+import { isDeskRide } from "../actions/record.js";
+import { refresh } from "../actions/refresh.js";
+import { isRequest } from "../actions/requests.js";
+import { collect } from "../actions/unpaid.js";
 import { money } from "../money.js";
 import { heading } from "../parts.js";
-import { contactRow } from "../ride/messages.js";
+import { isOpen, isUnderWay } from "../ride-states.js";
+import { collectPanel } from "../ride/collect.js";
+import { contactRow, unread } from "../ride/messages.js";
 import { t } from "../say.js";
 import { remembered } from "../settings.js";
+import { state } from "../store.js";
 import { h } from "../view.js";
 import { onTheWay } from "./on-map.js";
-import { endAlone, topLine, troubles } from "./pieces.js";
+import { endAlone, place, topLine, troubles } from "./pieces.js";
 import { isOff } from "./tap-guard.js";
 
 /** @import { PricedRide } from "../ride-states.js" */
-/** @import { Money } from "../schema.js" */
+/** @import { Money, PaymentJson, RideJson } from "../schema.js" */
 /** @import { Screen } from "../screen.js" */
 
 /**
@@ -26,6 +34,12 @@ export function billScreen(ride, total) {
   // The node may have sent a bill without the toll since.
   const hasToll = last?.id === ride.ride_id && (last.total ?? total.amount) === total.amount;
   const toll = hasToll && money({ ...total, amount: last.extra });
+  const { payment, details } = state;
+  // The agreed fare is owed without a further signature; an extra is not.
+  const hasExtra = toll || (details?.bill?.extra.amount && total.amount > ride.fare.amount);
+  if (payment && !hasExtra) return collectScreen(ride, { ...payment, total, due: total });
+  const isDesk = isDeskRide(ride);
+  const waiting = isDesk ? t("Waiting for the co-op's desk to agree…") : t("Waiting for the rider to agree…");
   const disabled = isOff(`bill ${ride.ride_id}`);
   const again = () => act(() => sendBill(ride, 0));
   return {
@@ -35,13 +49,59 @@ export function billScreen(ride, total) {
       { key: "bill", class: "stack drive-ride" },
       topLine(ride, ride.next?.action === "end" && endAlone(ride)),
       heading("billed", t("You asked for {price}", { price: money(total) })),
-      h("p", { role: "status" }, isCutOff() ? t("Waiting for a connection…") : t("Waiting for the rider to agree…")),
+      h("p", { role: "status" }, isCutOff() ? t("Waiting for a connection…") : waiting),
       contactRow(ride),
       troubles(ride),
       toll && [
-        h("small", null, t("The toll of {price} needs a tap on the rider’s phone.", { price: toll })),
+        h(
+          "small",
+          null,
+          isDesk
+            ? t("The desk has to agree to the toll of {price}. The passenger cannot.", { price: toll })
+            : t("The toll of {price} needs a tap on the rider’s phone.", { price: toll }),
+        ),
         h("button", { disabled, onclick: again }, t("Send the bill without the toll")),
       ],
     ),
+  };
+}
+
+/**
+ * @param {RideJson} ride one that has ended, or whose bill is not signed yet
+ * @param {PaymentJson} payment
+ * @returns {Screen}
+ */
+export function collectScreen(ride, payment) {
+  const isPresent = state.ride?.ride_id === ride.ride_id;
+  const isFare = isOpen(ride) || ride.state === "completed";
+  const disabled = isOff(`collect ${ride.ride_id}`);
+  const later = () =>
+    act(async () => {
+      if (isOpen(ride)) await endUnsigned(ride).then(refresh);
+      collect(null);
+    });
+  const addCode = () => openPage("payee");
+  const hasUnread = isPresent && state.messages && unread(ride, state.messages) > 0;
+  // The node ends a ride some minutes after an unsigned bill, even if the rider is still on board.
+  const mayBeAboard = isFare && !ride.cost && metresShortOf(ride.drop) > 0;
+  return {
+    chip: isRequest(state.ride) ? t("Someone wants a ride") : undefined,
+    page: [
+      h(
+        "div",
+        { class: "row ends" },
+        heading("collect", isFare ? t("Collect the fare") : t("Collect the fee")),
+        h("button", { disabled, onclick: later }, t("Later")),
+      ),
+      hasUnread && contactRow(ride),
+      collectPanel(ride, payment, disabled),
+      isOpen(ride) && h("small", { role: "status" }, t("The bill is not signed yet. You need not wait for that.")),
+      !isPresent &&
+        isUnderWay(state.ride) &&
+        h("p", { class: "drive-warning", role: "status" }, t("You have a new ride")),
+      mayBeAboard && place(ride.drop, isPresent ? state.messages?.drop : null),
+      !hasUnread && isOpen(ride) && contactRow(ride),
+      !payment.payee && h("button", { class: "quiet", onclick: addCode }, t("Add your bank's code for later rides")),
+    ],
   };
 }

@@ -1,6 +1,7 @@
 // What the week and the day have brought.
 import { act, download, openPage } from "../actions.js";
 import { goOffline } from "../actions/shift.js";
+import { unpaidRide } from "../actions/unpaid.js";
 import { statementCard } from "../coop/statement.js";
 import { money, roughly } from "../money.js";
 import { heading } from "../parts.js";
@@ -104,6 +105,7 @@ function line(ride) {
         { class: "drive-sum" },
         (sum.amount > 0 || !claimed.amount) && h("b", null, money(sum)),
         tip.amount > 0 && h("small", null, t("and a tip of {tip}", { tip: money(tip) })),
+        unpaidRide(ride.ride_id) && h("small", null, t("Not paid")),
         claimed.amount > 0 && h("small", null, t("{price}, not agreed", { price: money(claimed) })),
       ),
     ),

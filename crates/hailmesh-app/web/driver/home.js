@@ -12,6 +12,7 @@ import { memberWarnings, membershipItem } from "../coop/membership.js";
 import { money } from "../money.js";
 import { navigate } from "../navigate.js";
 import { heading, item, toggle } from "../parts.js";
+import { unpaidRow } from "../ride/collect.js";
 import { contactRow, unread } from "../ride/messages.js";
 import { span, t } from "../say.js";
 import { inAppWarning } from "../shell/storage.js";
@@ -42,6 +43,7 @@ export function homeScreen() {
         "div",
         { key: "home", class: "stack" },
         today(),
+        unpaidRow(),
         upcoming(),
         absenceNote(),
         memberWarnings(),

@@ -1,11 +1,11 @@
 // The driver's side: which screen belongs to which moment.
+import { beingCollected } from "../actions/unpaid.js";
 import { standingScreen } from "../coop/standing.js";
 import { heading } from "../parts.js";
-import { hasFare, isOpen, isUnderWay } from "../ride-states.js";
-import { collectScreen } from "../ride/collect.js";
+import { hasFare, isBillDeclined, isOpen, isUnderWay } from "../ride-states.js";
 import { t } from "../say.js";
 import { state } from "../store.js";
-import { billScreen } from "./bill.js";
+import { billScreen, collectScreen } from "./bill.js";
 import { boardingScreen } from "./boarding.js";
 import { changeRequestScreen } from "./change.js";
 import { drivingScreen } from "./driving.js";
@@ -24,10 +24,10 @@ import { tripScreen } from "./trip.js";
 /** @returns {Screen} */
 export function driveScreen() {
   const { ride } = state;
+  const unpaid = beingCollected();
+  if (unpaid) return collectScreen(unpaid.ride, unpaid.payment);
   if (ride && isOpen(ride)) return screenOf(ride);
-  return (
-    (ride && ["completed", "no_show"].includes(ride.state) && collectScreen(ride)) || standingScreen() || homeScreen()
-  );
+  return standingScreen() || homeScreen();
 }
 
 /**
@@ -46,7 +46,5 @@ function screenOf(ride) {
 function agreedScreen(ride) {
   if (ride.state === "arrived") return boardingScreen(ride);
   if (ride.state !== "in_progress") return pickupScreen(ride);
-  return ride.total && ride.next?.action !== "complete"
-    ? billScreen(ride, ride.total)
-    : (stopScreen(ride) ?? tripScreen(ride));
+  return ride.total && !isBillDeclined(ride) ? billScreen(ride, ride.total) : (stopScreen(ride) ?? tripScreen(ride));
 }

@@ -6,6 +6,7 @@ import { h } from "../view.js";
 import { arrival } from "./directions.js";
 import { onTheWay } from "./on-map.js";
 import { passenger } from "./pieces.js";
+import { askIfFar } from "./question.js";
 import { isOff } from "./tap-guard.js";
 
 /** @import { PricedRide } from "../ride-states.js" */
@@ -30,7 +31,11 @@ export const pickupScreen = ride => ({
         ),
       h(
         "button",
-        { class: "main", disabled: isOff(`pickup ${ride.ride_id}`), onclick: () => stepRide("arrive") },
+        {
+          class: "main",
+          disabled: isOff(`pickup ${ride.ride_id}`),
+          onclick: () => askIfFar(ride, "arrive", () => stepRide("arrive")),
+        },
         t("I am here"),
       ),
     ),

@@ -1,12 +1,14 @@
 // Pieces that several of a driver's screens share.
 import { act } from "../actions.js";
 import { isCutOff } from "../actions/connection.js";
+import { isDeskRide } from "../actions/record.js";
 import { passStops } from "../actions/stops.js";
 import { streetAt } from "../actions/town.js";
 import { money } from "../money.js";
 import { navigate } from "../navigate.js";
 import { heading } from "../parts.js";
 import { objections } from "../ride-states.js";
+import { unpaidRow } from "../ride/collect.js";
 import { contactRow } from "../ride/messages.js";
 import { stopCount } from "../ride/stops.js";
 import { t, townTime } from "../say.js";
@@ -95,6 +97,7 @@ export function passenger(ride, when) {
     note && h("p", { class: "drive-note", dir: "auto" }, note),
     contactRow(ride),
     troubles(ride),
+    key === "pickup" && unpaidRow(),
   );
 }
 
@@ -122,3 +125,6 @@ export function previousStop() {
   const onclick = () => act(() => passStops(n - 1));
   return n > 0 && h("button", { class: "quiet", disabled: state.busy, onclick }, t("Back to stop {n}", { n }));
 }
+
+export const declinedBill = () =>
+  isDeskRide(state.ride) ? t("The desk did not agree to your bill") : t("The rider did not agree to your bill");

@@ -1,8 +1,9 @@
-// Asks before a step that ends a ride and cannot be taken back.
+// Asks before a step that cannot be taken back.
 import { stepRide } from "../actions.js";
+import { metresShortOf } from "../actions/guidance.js";
 import { money } from "../money.js";
 import { heading } from "../parts.js";
-import { t } from "../say.js";
+import { t, way } from "../say.js";
 import { redraw, state } from "../store.js";
 import { h } from "../view.js";
 import { onTheWay } from "./on-map.js";
@@ -11,9 +12,9 @@ import { isOff } from "./tap-guard.js";
 /** @import { RideJson } from "../schema.js" */
 /** @import { Screen } from "../screen.js" */
 
-/** @typedef {"cancel" | "no-show" | "end"} Ending */
+/** @typedef {"cancel" | "no-show" | "end" | "arrive" | "finish"} Step */
 
-/** @type {{ moment: string, ending: Ending } | null} */
+/** @type {{ moment: string, step: Step, take: () => Promise<void>, awayM: number } | null} */
 let open = null;
 
 /**
@@ -24,10 +25,23 @@ const momentOf = ride => `${ride.ride_id} ${ride.next?.action}`;
 
 /**
  * @param {RideJson} ride
- * @param {Ending} ending
+ * @param {"cancel" | "no-show" | "end"} ending
  */
 export function askFirst(ride, ending) {
-  open = { moment: momentOf(ride), ending };
+  open = { moment: momentOf(ride), step: ending, take: () => stepRide(ending), awayM: 0 };
+  redraw();
+}
+
+/**
+ * Takes a step at once at its place, and asks first far from there.
+ * @param {RideJson} ride
+ * @param {"arrive" | "finish"} step
+ * @param {() => Promise<void>} take
+ */
+export function askIfFar(ride, step, take) {
+  const awayM = metresShortOf(step === "arrive" ? ride.pickup : ride.drop);
+  if (!awayM || (step === "arrive" && state.details?.at_pickup)) return void take();
+  open = { moment: momentOf(ride), step, take, awayM };
   redraw();
 }
 
@@ -37,11 +51,12 @@ export function askFirst(ride, ending) {
  */
 export function questionScreen(ride) {
   if (open?.moment !== momentOf(ride)) return (open = null);
-  const { ending } = open;
-  const [title, outcome, yes, no] = wordsOf(ending);
-  const disabled = isOff(`${ending} ${open.moment}`);
+  const { step, take, awayM } = open;
+  const [title, outcome, yes, no] = wordsOf(step, way(awayM));
+  const disabled = isOff(`${step} ${open.moment}`);
   const close = () => {
-    open = null;
+    // Another question may be open by the time a step has its answer.
+    if (open?.take === take) open = null;
     redraw();
   };
   return {
@@ -49,24 +64,33 @@ export function questionScreen(ride) {
     onback: close,
     role: { role: "alertdialog", "aria-label": title },
     sheet: [
-      heading(`ask ${ending}`, title),
+      heading(`ask ${step}`, title),
       h("p", null, outcome),
-      h("button", { class: "drive-end", disabled, onclick: () => stepRide(ending).then(close) }, yes),
+      h("button", { class: "drive-end", disabled, onclick: () => take().then(close) }, yes),
       h("button", { class: "main", onclick: close }, no),
     ],
   };
 }
 
 /**
- * @param {Ending} ending
+ * @param {Step} step
+ * @param {string} distance from the place of the step
  * @returns {string[]} the question, what follows from a yes, and the two answers
  */
-function wordsOf(ending) {
-  if (ending === "cancel") {
+function wordsOf(step, distance) {
+  if (step === "arrive") {
+    const fact = t("The pickup is still {distance} away.", { distance });
+    return [t("Are you at the pickup?"), fact, t("Yes, I have arrived"), t("Drive on")];
+  }
+  if (step === "finish") {
+    const fact = t("The destination is still {distance} away.", { distance });
+    return [t("Finish the ride here?"), fact, t("Yes, send the bill"), t("Drive on")];
+  }
+  if (step === "cancel") {
     const outcome = t("The rider has to find another car, and you earn nothing.");
     return [t("Cancel this ride?"), outcome, t("Yes, cancel"), t("Keep the ride")];
   }
-  if (ending === "end") {
+  if (step === "end") {
     const outcome = t("You claim the agreed fare and the waiting, without tolls. The rider has not agreed to that.");
     return [t("End without the rider’s answer?"), outcome, t("Yes, end the ride"), t("Keep the ride")];
   }

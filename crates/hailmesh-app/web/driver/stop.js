@@ -17,12 +17,18 @@ import { tripScreen } from "./trip.js";
 /** @import { PricedRide } from "../ride-states.js" */
 /** @import { Screen } from "../screen.js" */
 
-/** The ride that its driver is about to finish before its last stop. */
+/** The ride that its driver is about to finish before its last stop, as {@link attemptOf} names it. */
 let endsEarly = "";
 
-/** @param {string} rideId */
-function setEndsEarly(rideId) {
-  endsEarly = rideId;
+/**
+ * A declined bill ends an attempt, and leads back to the next stop.
+ * @param {PricedRide} ride
+ */
+const attemptOf = ride => `${ride.ride_id} ${ride.disputes?.length}`;
+
+/** @param {string} attempt */
+function setEndsEarly(attempt) {
+  endsEarly = attempt;
   redraw();
 }
 
@@ -32,8 +38,8 @@ function setEndsEarly(rideId) {
  */
 export function stopScreen(ride) {
   const [[stop, following], { itinerary }] = [stopsAhead(), state];
-  if (!stop || !itinerary || ride.total) return null;
-  if (endsEarly === ride.ride_id) {
+  if (!stop || !itinerary) return null;
+  if (endsEarly === attemptOf(ride)) {
     const onback = () => setEndsEarly("");
     return { ...tripScreen(ride), bar: back(onback), onback };
   }
@@ -51,7 +57,7 @@ export function stopScreen(ride) {
       h(
         "div",
         { key: "stop", class: "stack drive-ride" },
-        topLine(ride, h("button", { class: "stop", onclick: () => setEndsEarly(ride.ride_id) }, t("Finish early"))),
+        topLine(ride, h("button", { class: "stop", onclick: () => setEndsEarly(attemptOf(ride)) }, t("Finish early"))),
         heading(
           `stop ${which.n}`,
           isThere ? t("You are at stop {n} of {all}", which) : t("Drive to stop {n} of {all}", which),

@@ -1,17 +1,19 @@
 // With the rider on board, and again after a bill that the rider has declined.
 import { act } from "../actions.js";
 import { sendBill } from "../actions/driver.js";
-import { guidance } from "../actions/guidance.js";
+import { guidance, metresShortOf } from "../actions/guidance.js";
 import { lacksStops, stopsAhead } from "../actions/stops.js";
 import { readMoney } from "../money.js";
 import { heading } from "../parts.js";
+import { unpaidRow } from "../ride/collect.js";
 import { contactRow } from "../ride/messages.js";
 import { t } from "../say.js";
 import { state } from "../store.js";
 import { h } from "../view.js";
 import { arrival } from "./directions.js";
 import { onTheWay } from "./on-map.js";
-import { endAlone, place, previousStop, topLine, troubles } from "./pieces.js";
+import { declinedBill, endAlone, place, previousStop, topLine, troubles } from "./pieces.js";
+import { askIfFar } from "./question.js";
 import { isOff } from "./tap-guard.js";
 
 /** @import { PricedRide } from "../ride-states.js" */
@@ -26,13 +28,18 @@ let draft = { rideId: "", text: "" };
  */
 export function tripScreen(ride) {
   const isDeclined = Boolean(ride.total);
+  const isAboutSum = isDeclined && !metresShortOf(ride.drop) && !stopsAhead().length;
   /** @param {Event & { target: HTMLInputElement }} event */
   const oninput = event => (draft = { rideId: ride.ride_id, text: event.target.value });
   /** @param {SubmitEvent & { target: HTMLFormElement }} event */
   const finish = event => {
     event.preventDefault();
     const typed = String(new FormData(event.target).get("extra")).trim();
-    act(async () => sendBill(ride, typed ? await readMoney(typed, ride.fare.currency) : 0));
+    const send = async () => {
+      await sendBill(ride, typed ? await readMoney(typed, ride.fare.currency) : 0);
+      draft = { rideId: "", text: "" };
+    };
+    askIfFar(ride, "finish", () => act(send));
   };
   return {
     ...onTheWay(ride),
@@ -41,11 +48,13 @@ export function tripScreen(ride) {
         "div",
         { key: "trip", class: "stack drive-ride" },
         topLine(ride, isDeclined && endAlone(ride)),
-        heading("driving", isDeclined ? t("The rider did not agree to your bill") : task()),
-        isDeclined ? h("p", null, t("Talk it over, and send another one.")) : destination(ride),
+        heading("driving", isAboutSum ? declinedBill() : task()),
+        isAboutSum && h("p", null, t("Talk it over, and send another one.")),
+        destination(ride),
         contactRow(ride),
         troubles(ride),
         !isDeclined && previousStop(),
+        unpaidRow(),
       ),
       h(
         "form",
@@ -59,7 +68,7 @@ export function tripScreen(ride) {
             inputmode: "decimal",
             autocomplete: "off",
             placeholder: ride.fare.currency,
-            value: draft.rideId === ride.ride_id && !isDeclined ? draft.text : "",
+            value: draft.rideId === ride.ride_id ? draft.text : "",
             oninput,
           }),
         ),

@@ -16,7 +16,7 @@ import { h } from "../view.js";
  */
 export function claimPanel(ride, payment, details) {
   const { claimed, fare } = ride;
-  if (!claimed || !fare || ride.role !== "rider" || payment?.paid) return null;
+  if (!claimed || !fare || ride.role !== "rider" || (payment?.paid && payment.due)) return null;
   const isNoShow = ride.state === "no_show";
   const agreed = ride.state === "completed" ? fare.amount : (isNoShow && details?.no_show_fee?.amount) || 0;
   const more = { more: money({ ...fare, amount: claimed.amount - agreed }), price: money({ ...fare, amount: agreed }) };

@@ -1,43 +1,29 @@
 // How the driver is paid: the sum in cash, the bank's code for the rider to scan, and Received.
 import { act, openPage } from "../actions.js";
 import { confirmPayment } from "../actions/record.js";
+import { collect, unpaidRides } from "../actions/unpaid.js";
 import { money } from "../money.js";
-import { heading } from "../parts.js";
 import { t } from "../say.js";
-import { remember, remembered } from "../settings.js";
-import { redraw, state } from "../store.js";
+import { state } from "../store.js";
 import { h } from "../view.js";
 import { payeeLines, qrCode } from "./bank.js";
-import { contactRow, unread } from "./messages.js";
 
 /** @import { Money, PaidJson, PaymentJson, RideJson } from "../schema.js" */
 
-/**
- * The driver's screen after a ride; null when there is nothing to collect, or the driver does it later.
- * @param {RideJson} ride
- */
-export function collectScreen(ride) {
-  const { payment } = state;
-  if (!payment?.due?.amount || payment.paid) return null;
-  if (remembered("collect-later") === ride.ride_id) return null;
-  const later = () => {
-    remember("collect-later", ride.ride_id);
-    redraw();
-  };
-  const title = heading("collect", ride.state === "completed" ? t("Collect the fare") : t("Collect the fee"));
-  const addCode = () => openPage("payee");
-  return {
-    page: [
-      h("div", { class: "row ends" }, title, h("button", { onclick: later }, t("Later"))),
-      state.messages && unread(ride, state.messages) > 0 && contactRow(ride),
-      collectPanel(ride, payment),
-      !payment.payee && h("button", { class: "quiet", onclick: addCode }, t("Add your bank's code for later rides")),
-    ],
-  };
+/** What the driver has put off. One fare opens at once, and several lead to the list of rides. */
+export function unpaidRow() {
+  const all = unpaidRides();
+  if (!all.length) return null;
+  /** @type {Map<string, number>} */
+  const sums = new Map();
+  for (const { due } of all) sums.set(due.currency, (sums.get(due.currency) ?? 0) + due.amount);
+  const price = [...sums].map(([currency, amount]) => money({ currency, amount })).join(" + ");
+  const onclick = () => (all.length > 1 ? openPage("history") : collect(all[0].ride.ride_id));
+  return h("button", { key: "unpaid", class: "unpaid", onclick }, t("{price} to collect", { price }));
 }
 
-/** @type {(ride: RideJson, payment: PaymentJson) => unknown} */
-export function collectPanel(ride, { total, tip, due, cash, payee, paid }) {
+/** @type {(ride: RideJson, payment: PaymentJson, disabled?: boolean) => unknown} */
+export function collectPanel(ride, { total, tip, due, cash, payee, paid }, disabled = state.busy) {
   if (paid || !due?.amount) return null;
   const inCash = cash?.amount ? cash : due;
   /**
@@ -46,7 +32,7 @@ export function collectPanel(ride, { total, tip, due, cash, payee, paid }) {
    */
   const received = (method, { amount }, text) => {
     const onclick = () => act(() => confirmPayment(ride, { method, amount }));
-    return h("button", { class: "main", disabled: state.busy, onclick }, text);
+    return h("button", { class: "main", disabled, onclick }, text);
   };
   // The line is there without a tip too, so that no button moves under the driver's finger.
   const fare = money(total ?? due);

@@ -75,9 +75,10 @@ export function historyScreen() {
 /** @param {RideRecord} record */
 function row({ ride, messages, payment, from, to }) {
   const onclick = () => (isOpen(ride) ? openPage("") : openReceipt(ride.ride_id));
-  const isClaim = !ride.cost?.amount && Boolean(ride.claimed?.amount);
+  const isClaim = !payment.paid && !ride.cost?.amount && Boolean(ride.claimed?.amount);
   const sum = isClaim ? ride.claimed : (payment.paid?.amount ?? payment.due ?? ride.cost);
-  const note = isClaim ? t("Claimed, not agreed") : payment.paid && t("Paid");
+  const isUnpaid = ride.role === "driver" && Boolean(payment.due?.amount);
+  const note = isClaim ? t("Claimed, not agreed") : payment.paid ? t("Paid") : isUnpaid && t("Not paid");
   return h(
     "li",
     { key: ride.ride_id },

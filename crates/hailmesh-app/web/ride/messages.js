@@ -1,7 +1,7 @@
 // The conversation of a rider and a driver.
 import { act } from "../actions.js";
 import { fix } from "../actions/position.js";
-import { openRecord, openRidePage, sendMessage } from "../actions/record.js";
+import { isDeskRide, openRecord, openRidePage, sendMessage } from "../actions/record.js";
 import { heading } from "../parts.js";
 import { hour, t } from "../say.js";
 import { remember, remembered } from "../settings.js";
@@ -61,15 +61,18 @@ export function contactRow(ride, messages = state.messages) {
       h(
         "p",
         { class: fresh ? "latest fresh" : "latest", role: "status" },
-        h("small", null, author(latest), latest.own && !latest.delivered && ` · ${t("Not delivered")}`),
+        h("small", null, author(ride, latest), latest.own && !latest.delivered && ` · ${t("Not delivered")}`),
         " ",
         h("span", { dir: "auto" }, wording(latest)),
       ),
   );
 }
 
-/** @param {MessageJson} message */
-const author = ({ own }) => (own ? t("You") : isDriver() ? t("Rider") : t("Driver"));
+/** @type {(ride: RideJson, message: MessageJson) => string} */
+function author(ride, { own }) {
+  if (own) return t("You");
+  return isDeskRide(ride) ? t("Desk") : isDriver() ? t("Rider") : t("Driver");
+}
 
 const isMoving = () =>
   isDriver() && ["good", "poor"].includes(fix.quality) && (fix.speed ?? 0) > MAX_TYPING_SPEED_M_PER_S;
@@ -91,26 +94,31 @@ export function messagesScreen() {
       h(
         "div",
         { class: "talk", role: "log", tabindex: "0", "aria-label": t("Messages") },
-        h("ul", null, messages.items.map(bubble)),
+        h(
+          "ul",
+          null,
+          messages.items.map(one => bubble(ride, one)),
+        ),
       ),
       h("div", { class: "compose" }, canSend ? composer(ride, messages, mayType) : whyClosed(messages)),
     ],
   };
 }
 
-/** @param {MessageJson} message */
-function bubble(message) {
+/** @type {(ride: RideJson, message: MessageJson) => unknown} */
+function bubble(ride, message) {
   const { own, delivered, at } = message;
+  const arrived = isDeskRide(ride) ? t("Delivered to the desk") : t("Delivered");
   return h(
     "li",
     { class: own ? "own" : "other" },
-    h("span", { class: "hidden" }, author(message)),
+    h("span", { class: "hidden" }, author(ride, message)),
     h("p", { dir: "auto" }, wording(message)),
     h(
       "small",
       { class: own && !delivered ? "undelivered" : null },
       hour(Date.parse(at)),
-      own && ` · ${delivered ? t("Delivered") : t("Not delivered")}`,
+      own && ` · ${delivered ? arrived : t("Not delivered")}`,
     ),
   );
 }
@@ -134,7 +142,7 @@ function composer(ride, { left }, mayType) {
     left <= LOW_MESSAGE_COUNT && t("{n, plural, one {# message is left.} other {# messages are left.}}", { n: left });
   return [
     h("div", { class: "phrases", role: "group", "aria-label": t("Quick messages") }, phrasesFor(ride).map(button)),
-    h("small", null, reader, " ", few),
+    h("small", null, isDeskRide(ride) ? t("The co-op's desk reads this, not the passenger.") : reader, " ", few),
     mayType ? textForm(ride) : h("p", { role: "status" }, t("You are moving. Stop to type a message.")),
   ];
 }

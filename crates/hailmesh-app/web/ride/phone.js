@@ -1,7 +1,7 @@
 // Calls between a rider and a driver: the other side's number, and giving one's own.
 import { act } from "../actions.js";
 import { readPayee } from "../actions/driver.js";
-import { sendMessage } from "../actions/record.js";
+import { isDeskRide, sendMessage } from "../actions/record.js";
 import { t } from "../say.js";
 import { isDriver, redraw, state } from "../store.js";
 import { h } from "../view.js";
@@ -56,7 +56,7 @@ export function numberPart(ride) {
   return h(
     "form",
     { class: "inline", onsubmit: give },
-    h("small", null, reader),
+    h("small", null, isDeskRide(ride) ? t("The co-op's desk reads this, not the passenger.") : reader),
     h("input", { ...field, oninput }),
     h("button", null, t("Give")),
     h("button", { type: "button", class: "quiet", onclick: () => showForm(null) }, t("Cancel")),

@@ -51,7 +51,7 @@ export function receiptScreen() {
         { class: "stack unprinted" },
         claimPanel(ride, payment, details),
         mayTalk && contactRow(ride, messages),
-        isUnpaid && h("details", { key: "settle" }, h("summary", null, settling), settle),
+        isUnpaid && h("details", { key: "settle", open: ride.role === "driver" }, h("summary", null, settling), settle),
       ),
       paper(record),
       driver && h("div", { key: "driver", class: "card unprinted" }, driver),

@@ -1,9 +1,11 @@
 // The warnings, the notices and the error, above every screen.
 import { isCutOff } from "../actions/connection.js";
 import { driverOf } from "../actions/drivers.js";
+import { isAboutRide } from "../actions/notice-causes.js";
 import { lossBefore, shownNotices } from "../actions/notices.js";
+import { declinedBill } from "../driver/pieces.js";
 import { explained } from "../from-node.js";
-import { isOpen, isUnderWay } from "../ride-states.js";
+import { isBillDeclined, isOpen, isUnderWay } from "../ride-states.js";
 import { t } from "../say.js";
 import { set, state } from "../store.js";
 import { h } from "../view.js";
@@ -39,6 +41,13 @@ function warnings() {
   return found;
 }
 
+/**
+ * The node calls a declined bill a dispute.
+ * @param {import("../schema.js").Message} notice
+ */
+const worded = notice =>
+  notice.code === "disputed" && isAboutRide(notice) && isBillDeclined(state.ride) ? declinedBill() : notice;
+
 export const news = () =>
   h(
     "div",
@@ -51,7 +60,7 @@ export const news = () =>
         h(
           "div",
           null,
-          shownNotices().map(notice => paragraph(explained(notice), { class: "said" })),
+          shownNotices().map(notice => paragraph(explained(worded(notice)), { class: "said" })),
         ),
         h("button", { class: "chip", onclick: () => set({ notices: [] }) }, t("Close")),
       ),

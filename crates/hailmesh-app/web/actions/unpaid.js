@@ -1,0 +1,61 @@
+// The fares and fees that a driver has yet to collect. They outlast their ride on the screen.
+import { now } from "../backend.js";
+import { askNode } from "../client.js";
+import { isOpen } from "../ride-states.js";
+import { remember, remembered } from "../settings.js";
+import { redraw, state } from "../store.js";
+
+/** @import { EarningsJson } from "../schema.js" */
+/** @import { UnpaidRide } from "../store.js" */
+
+/** A node signs no payment for an older ride (P26.3). */
+const MAX_UNPAID_AGE_MS = 24 * 3_600_000;
+
+/** @type {Set<string>} a payment is final, so these rides are not read again */
+const paidIds = new Set();
+
+/** @param {string} rideId */
+export const notePaid = rideId => void paidIds.add(rideId);
+
+/** Newest first. */
+export const unpaidRides = () => state.unpaid.filter(one => !paidIds.has(one.ride.ride_id));
+
+/** @param {string | null | undefined} rideId */
+export const unpaidRide = rideId => unpaidRides().find(one => one.ride.ride_id === rideId);
+
+/** The fare on the driver's screen, which no request replaces. */
+export const beingCollected = () => unpaidRide(remembered("collecting"));
+
+/** @param {string | null} rideId null to collect later */
+export function collect(rideId) {
+  remember("collecting", rideId);
+  redraw();
+}
+
+/**
+ * What cannot be read now stays as it was.
+ * @param {EarningsJson | null} earnings
+ * @returns {Promise<UnpaidRide[]>}
+ */
+export async function readUnpaid(earnings) {
+  const ids = (earnings?.rides ?? [])
+    .filter(one => one.created_ms > now() - MAX_UNPAID_AGE_MS && !paidIds.has(one.ride_id))
+    .filter(one => one.total.amount + one.claimed.amount > 0)
+    .map(one => one.ride_id);
+  const read = await Promise.all(ids.map(id => readIfUnpaid(id).catch(() => unpaidRide(id))));
+  return read.flatMap(one => one ?? []);
+}
+
+/**
+ * @param {string} id
+ * @returns {Promise<UnpaidRide | undefined>}
+ */
+async function readIfUnpaid(id) {
+  const known = unpaidRide(id);
+  // During a ride the store is read every few seconds.
+  if (known && isOpen(state.ride) && known !== beingCollected()) return known;
+  const payment = await askNode("GET /v1/rides/{id}/payment", { id });
+  if (payment.paid) return notePaid(id);
+  const { due } = payment;
+  return due?.amount ? { ride: await askNode("GET /v1/rides/{id}", { id }), payment, due } : undefined;
+}

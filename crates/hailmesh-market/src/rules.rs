@@ -18,8 +18,9 @@ pub trait DriverRule: Send + Sync + 'static {
         type_name::<Self>()
     }
 
-    /// Whether the driver takes a request that its node would accept, or show to its user. A refused rider asks
-    /// other cars. A booking that the driver has promised is always taken.
+    /// Whether the driver takes a request that its node would accept, or show to its user. A refused rider gets
+    /// the answer `policy`, asks other cars, and may ask again.
+    /// A booking that the driver has promised is always taken.
     fn takes(&self, _request: &Request, _around: &Surroundings<'_>) -> bool {
         true
     }

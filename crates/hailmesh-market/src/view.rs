@@ -249,7 +249,7 @@ pub struct Quote {
 pub struct NoMatch {
     /// What the book held and why each offer was passed over.
     pub explain: Explain,
-    /// Drivers asked.
+    /// Requests sent. One driver may get several.
     pub asked: u32,
     /// The asked drivers' answers, by reason.
     pub answers: BTreeMap<String, u32>,

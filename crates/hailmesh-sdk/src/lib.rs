@@ -26,7 +26,6 @@
 //!
 //! Numbers such as P14.7 name clauses of the protocol, `docs/protocol.md` in the repository.
 #![forbid(unsafe_code)]
-#![expect(clippy::test_attr_in_doctest, reason = "tests/sdk runs the included test")]
 
 #[cfg(feature = "node")]
 #[doc(hidden)]
@@ -64,7 +63,13 @@ pub mod node {
 }
 
 /// The names that most programs need: `use hailmesh_sdk::prelude::*`.
+///
+/// Rules and timeouts use this `Duration` of the standard library. Signed values, such as a tariff, use
+/// [`types::Duration`].
 pub mod prelude {
+    #[doc(no_inline)]
+    pub use std::time::Duration;
+
     #[cfg(feature = "sim")]
     #[doc(no_inline)]
     pub use crate::sim::{Batch, City, Dispatcher, FareLimit, Order, Report};

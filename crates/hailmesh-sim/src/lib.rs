@@ -22,12 +22,15 @@
 //!
 //! # In tests of your own crate
 //!
-//! There Cargo does not optimise dependencies, unless your `Cargo.toml` says so. It makes a city ten times
-//! as fast:
+//! There Cargo does not optimise dependencies, unless your `Cargo.toml` says so. A city spends its time in these
+//! four:
 //!
 //! ```toml
-//! [profile.dev.package."*"]
-//! opt-level = 3
+//! [profile.dev.package]
+//! hailmesh-market.opt-level = 2
+//! hailmesh-roads.opt-level = 2
+//! hailmesh-sim.opt-level = 2
+//! hailmesh-wire.opt-level = 2
 //! ```
 //!
 //! # One seed, one trace

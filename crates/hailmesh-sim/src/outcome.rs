@@ -74,7 +74,7 @@ pub struct Traffic {
     pub double_bookings: u64,
     /// REQUESTs sent.
     pub handshakes: u64,
-    /// REQUESTs that were refused because the driver was engaged or gone.
+    /// REQUESTs that were refused because the driver was engaged or gone, or by its rule.
     pub conflicts: u64,
     /// Messages between nodes: each copy of a gossip message and each frame.
     pub messages: u64,

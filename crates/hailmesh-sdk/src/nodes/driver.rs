@@ -140,6 +140,7 @@ impl Job {
     }
 
     /// Signs the bill for the agreed fare and any waiting. The node sends it to the rider, who [pays](crate::Ride::pay).
+    /// The car is then at the destination, unless your program has moved it during the ride.
     pub async fn complete(&self) -> Result<(), Error> {
         self.driver.execute(Action::Complete(self.id, Completion::default())).await
     }

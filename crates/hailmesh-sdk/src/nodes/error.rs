@@ -15,8 +15,11 @@ pub enum Error {
     /// The node cannot start.
     #[error(transparent)]
     Start(Box<StartError>),
-    /// No driver agreed within the rider's patience.
-    #[error("no car was found: {} heard, {} asked, {} peers", .0.explain.heard, .0.asked, .0.peers)]
+    /// No driver agreed within the rider's patience. The answer `policy` is the no of a driver or of its rule.
+    #[error(
+        "no car was found; peers: {}, cars heard: {}, requests sent: {}, refused by a driver or its rule: {}",
+        .0.peers, .0.explain.heard, .0.asked, .0.answers.get("policy").unwrap_or(&0)
+    )]
     NoCar(Box<NoMatch>),
     /// The rider's node did not take the boarding code. The ride stays open.
     #[error("{0}")]

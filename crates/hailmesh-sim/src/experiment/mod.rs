@@ -56,6 +56,13 @@ impl From<city::City> for City {
 }
 
 impl City {
+    /// Gives the nodes the settings of real ones, which makes a run slower. Without it, cars show where their shifts
+    /// begin and exchange fewer messages during a ride, and a run prints "not those of a real node".
+    pub fn real_node_settings(self) -> Self {
+        let real = hailmesh_market::Config { hide_start: true, ..hailmesh_market::Config::default() };
+        Self { base: self.base.with(|settings| settings.node = real), ..self }
+    }
+
     /// A downtown of 6 × 4 km with 200 cars and 600 riders in an hour. Its south-west corner is at 40, -74.
     pub fn grid() -> Self {
         city::City::grid().into()

@@ -229,7 +229,7 @@ impl fmt::Display for Report {
             if rows.keys().all(|name| name == super::shares::DEFAULT_NAME) {
                 continue;
             }
-            write!(f, "\n{:<20} {side:>6}  rides      fares  mean fare  wait s", "rule")?;
+            write!(f, "\n{:<20} {side:>6}  rides      fares  mean fare  wait s (served only)", "rule")?;
             for (name, RuleFigures { cars, riders, rides, earnings, mean_fare, mean_wait_s }) in rows {
                 let (name, nodes) = (inert(&name), cars + riders);
                 write!(

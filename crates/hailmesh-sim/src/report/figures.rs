@@ -35,7 +35,7 @@ pub struct Figures {
     pub double_bookings: u64,
     /// REQUESTs sent for each ride.
     pub handshakes_per_ride: Option<f64>,
-    /// REQUESTs refused because the driver was engaged or gone, for each ride.
+    /// REQUESTs refused because the driver was engaged or gone, or by its rule, for each ride.
     pub conflicts_per_ride: Option<f64>,
     /// How often a rider got another car before the pickup, for each ride.
     #[serde(default)]

@@ -202,3 +202,8 @@ fn impossible_orders_and_ignored_settings_are_errors() {
         assert!(error.contains(named), "{error}");
     }
 }
+
+#[test]
+fn a_city_can_have_the_settings_of_real_nodes() {
+    let _city = City::grid().real_node_settings().with(|settings| assert!(settings.has_real_node_settings()));
+}

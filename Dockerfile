@@ -32,6 +32,7 @@ RUN ln -s /opt/hailmesh_*/usr/bin/hailmesh /usr/local/bin/hailmesh && hailmesh -
 USER 10001:10001
 
 FROM rust:1.95-trixie AS build
+RUN apt-get update -q && apt-get install -q -y --no-install-recommends npm
 WORKDIR /src
 COPY Cargo.toml Cargo.lock ./
 COPY crates crates

@@ -4,6 +4,8 @@
 const CURRENCY_TABLE_PATH = "/app/currency-digits.json";
 /** A browser has six connections to a site, and the map of a first ride must not wait for one. */
 const PARALLEL_DOWNLOADS = 2;
+/** Scripts that the app never loads: the facades of `deploy/join/join.js`, and the viewer of a live link. */
+const UNUSED_SCRIPT_PATTERN = /^app\/(?!(start|main|joined-\w+|\w+-worker)\.js$).*\.js$/;
 
 /** @param {"/newest" | "/current"} which */
 const hashOf = async which => (await caches.match(which, { cacheName: "bundles" }))?.text();
@@ -35,6 +37,7 @@ export async function keepBundle(hash) {
   const files = list
     .trim()
     .split("\n")
+    .filter(line => !UNUSED_SCRIPT_PATTERN.test(line.slice(66)))
     .map(line => checked(line.slice(66), line.slice(0, 64)));
   const kept = await caches.open(`bundle-${hash}`);
   const queue = [...files, CURRENCY_TABLE_PATH].values();

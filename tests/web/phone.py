@@ -18,6 +18,7 @@ from playwright.sync_api import expect
 from town import AT, main
 
 ASLEEP_S = int(os.environ.get("HAILMESH_TEST_ASLEEP_S", "7"))
+MAX_FILES = 30
 
 # Ends the node's worker at the nth write of a slot, before or after that write is durable.
 CUT = """([nth, isDurable]) => {
@@ -107,12 +108,29 @@ def kept_bundle(phone, hash):
     )
 
 
+def type_before_the_node(rider):
+    """The field is there while the node's code is held back, and keeps its text and focus when that comes."""
+    held = []
+    rider.page.route("**/node_bg.wasm", lambda route: held.append(route))
+    rider.page.goto(rider.link, wait_until="commit")
+    field = rider.page.get_by_role("searchbox")
+    field.fill("elm str")
+    rider.reads("Starting…")
+    held[0].continue_()
+    rider.page.unroute("**/node_bg.wasm")
+    rider.sees("button", "^Elm Street")
+    expect(field).to_be_focused()
+    field.fill("")
+
+
 def one_ride_through_everything(town):
     """A second tab, a relay that restarts with a new bundle, and a locked screen."""
     town.own_bundle()
     relay = town.relay()
     driver = town.driver(relay)
-    rider = town.phone(relay.link)
+    rider = town.phone(f"{relay.link}/SHA256SUMS")
+    rider.link = relay.link
+    type_before_the_node(rider)
     rider.locate()
     rider.reads("1 car near you")
     rider.look("where")
@@ -157,6 +175,8 @@ def one_ride_through_everything(town):
     rider.choose("Pine Street")
     sent = [one for one in rider.requests if (answer := one.response()) and not answer.from_service_worker]
     assert {urllib.parse.urlparse(one.url).path for one in sent} <= {"/town.json"}, sent
+    files = {one.url for one in rider.requests}
+    assert len(files) <= MAX_FILES, files
 
 
 def two_browsers(town):

@@ -5,6 +5,11 @@
 It rides from that position to a place of that name, with the proof of work of the network `main`, and prints the
 median and range of five runs. With the map of large_town.py it does so on both in turn, and asks for a ride of 30 km.
 Then it counts the data of a driver, and connects 500 nodes in Chromium to one relay.
+
+    python3 tests/web/phone_bench.py --beside OLD_BUNDLE PROGRAM BUNDLE TOWN.map LAT,LON DESTINATION
+
+This form compares the start of two bundles by the processor time of the whole browser, at full speed and without
+proof of work.
 """
 
 import base64
@@ -25,7 +30,7 @@ import urllib.request
 from app import free_port
 from playwright.sync_api import sync_playwright
 from slow_phone import SLOWDOWN, SlowProcessor, slow_line
-from town import Town
+from town import CHROMIUM, Town
 
 RUNS, CROWD, PAGES = 5, 500, 4
 # The time that a person takes for a key, and to read the quote.
@@ -43,6 +48,7 @@ PRESS = """text => {
     const button = [...document.querySelectorAll('button')].find(one => one.textContent.startsWith(text));
     return button && (button.click(), true);
 }"""
+KEPT = "async () => { while (!(await caches.match('/newest'))) await new Promise(on => setTimeout(on, 500)); }"
 WASM_MIB = "async () => (await (await import('/node/node.js')).default()).memory.buffer.byteLength / 2 ** 20"
 
 # Nodes of the bundle, each with a socket of its own and a home in memory.
@@ -77,6 +83,12 @@ def until(phone, text):
     phone.page.wait_for_function("text => new RegExp(text).test(document.body.innerText)", arg=text, polling=20)
 
 
+def choose(phone, destination):
+    until(phone, "From ")
+    phone.page.evaluate(TYPE, destination)
+    phone.page.wait_for_function(PRESS, arg=destination, polling=20)
+
+
 def timed(work):
     began = time.monotonic()
     work()
@@ -85,6 +97,8 @@ def timed(work):
 
 class Bench(Town):
     """A town with one map, whose relay is at the end of a slow line."""
+
+    work = WORK
 
     def __init__(self, play, program, root, bundle, town_map, at):
         super().__init__(None, program, root, bundle, root)
@@ -99,10 +113,10 @@ class Bench(Town):
     def launch(self, *args):
         # Chromium caches nothing of a site whose certificate it only ignores.
         args = [f"--ignore-certificate-errors-spki-list={self.key_hash}", *args]
-        self.browser = self.play.chromium.launch(executable_path=shutil.which("chromium"), args=args)
+        self.browser = self.play.chromium.launch(executable_path=CHROMIUM, args=args)
 
     def start(self):
-        self.site, line = self.relay(**WORK), free_port()
+        self.site, line = self.relay(**self.work), free_port()
         port = int(self.site.link.rsplit(":", 1)[1])
         # The first answer comes once the relay has read its map.
         trusted = ssl.create_default_context(cafile=self.root / "cert.pem")
@@ -113,7 +127,7 @@ class Bench(Town):
 
     def car(self, north=0.0):
         place = f"{self.at['latitude'] + north},{self.at['longitude']}"
-        driver = self.node("driver", "--at", place, "--bootstrap", self.site.run("invite"), **WORK)
+        driver = self.node("driver", "--at", place, "--bootstrap", self.site.run("invite"), **self.work)
         driver.watch(lambda event: event["type"] == "offer_published", "events", "--after", "0")
         return driver
 
@@ -149,9 +163,7 @@ class Bench(Town):
         """The seconds until the place is listed, and until its quote. Typing takes no time here."""
         began = time.monotonic()
         phone.page.goto(self.site.link, wait_until="commit")
-        until(phone, "From ")
-        phone.page.evaluate(TYPE, destination)
-        phone.page.wait_for_function(PRESS, arg=destination, polling=20)
+        choose(phone, destination)
         found = time.monotonic() - began
         until(phone, "Ask for this ride")
         return found, time.monotonic() - began
@@ -167,9 +179,7 @@ def one_run(town, destination, sleeps=False):
         before = town.carried()
         figures = {"first visit to a quote, s": town.visit(phone, destination)[1]}
         figures["data until then, MB"] = (town.carried() - before) / 1e6
-        phone.page.evaluate(
-            "async () => { while (!(await caches.match('/newest'))) await new Promise(on => setTimeout(on, 500)); }"
-        )
+        phone.page.evaluate(KEPT)
         town.reopen(phone)
         found, quoted = town.visit(phone, destination)
         figures |= {"later visit to a found place, s": found, "later visit to a quote, s": quoted}
@@ -188,8 +198,36 @@ def one_run(town, destination, sleeps=False):
         return figures
 
 
-def compare(towns, destination):
-    runs = [[one_run(town, destination, sleeps=run == 0) for town in towns] for run in range(RUNS)]
+def start_costs(town, destination):
+    def processor_s():
+        return {one["id"]: one["cpuTime"] for one in town.slow.session.send("SystemInfo.getProcessInfo")["processInfo"]}
+
+    def spent_s(before):
+        return sum(seconds - before.get(process, 0) for process, seconds in processor_s().items())
+
+    phone, figures = town.new_phone(), {}
+    for visit in ("first visit", "later visit"):
+        town.reopen(phone)
+        town.slow.ids = []
+        phone.requests.clear()
+        before, carried = processor_s(), town.carried()
+        phone.page.goto(town.site.link, wait_until="commit")
+        until(phone, "Where to")
+        figures[f"{visit} to the field, s"] = spent_s(before)
+        choose(phone, destination)
+        until(phone, "Ask for this ride")
+        figures[f"{visit} to a price, s"] = spent_s(before)
+        figures[f"{visit}, MB"] = (town.carried() - carried) / 1e6
+        figures[f"{visit}, files"] = len({one.url for one in phone.requests if "/map/" not in one.url})
+        phone.page.wait_for_timeout(READING_S * 1000)
+        figures[f"{visit} until {READING_S} s after the price, s"] = spent_s(before)
+        phone.page.evaluate(KEPT)
+    assert not phone.errors, phone.errors
+    phone.context.close()
+    return figures
+
+
+def compare(runs):
     for name in runs[0][0]:
         columns = [[figures[name] for figures in column] for column in zip(*runs, strict=True)]
         texts = [f"{statistics.median(one):.2f} ({min(one):.2f} to {max(one):.2f})" for one in columns]
@@ -276,6 +314,20 @@ def crowd(town, relay, at):
     print(f"{browsers} browsers have seen the car; the relay grew by {resident_mib() - before:.0f} MiB")
 
 
+def beside(old_bundle, program, bundle, town_map, position, destination):
+    at = dict(zip(("latitude", "longitude"), map(float, position.split(",")), strict=True))
+    with sync_playwright() as play, contextlib.ExitStack() as stack:
+        towns = []
+        for folder in (old_bundle, bundle):
+            root = stack.enter_context(tempfile.TemporaryDirectory())
+            towns.append(town := Bench(play, os.path.abspath(program), root, folder, town_map, at))
+            stack.callback(town.close)
+            town.work = {}
+            town.start()
+            town.car()
+        compare([[start_costs(town, destination) for town in towns] for _ in range(RUNS)])
+
+
 def main(program, bundle, town_map, position, destination, *large_map):
     at = dict(zip(("latitude", "longitude"), map(float, position.split(",")), strict=True))
     smallest = [
@@ -291,7 +343,7 @@ def main(program, bundle, town_map, position, destination, *large_map):
             towns.append(Bench(play, program, stack.enter_context(tempfile.TemporaryDirectory()), bundle, path, at))
             stack.callback(towns[-1].close)
             towns[-1].start()
-        compare(towns, destination)
+        compare([[one_run(town, destination, sleeps=run == 0) for town in towns] for run in range(RUNS)])
         node_tasks(towns[-1], destination)
         if large_map:
             far_ride(towns[-1])
@@ -300,4 +352,10 @@ def main(program, bundle, town_map, position, destination, *large_map):
 
 
 if __name__ == "__main__":
-    main(os.path.abspath(sys.argv[1]), *sys.argv[2:]) if len(sys.argv) in (6, 7) else sys.exit(__doc__)
+    match sys.argv[1:]:
+        case ["--beside", *arguments]:
+            beside(*arguments) if len(arguments) == 6 else sys.exit(__doc__)
+        case [program, *arguments] if len(arguments) in (4, 5):
+            main(os.path.abspath(program), *arguments)
+        case _:
+            sys.exit(__doc__)

@@ -6,6 +6,8 @@
  *
  * @typedef {object} Backend
  * @property {boolean} isInBrowser
+ * @property {boolean} [isRider] whether a node in this browser is a rider's, which is known before it runs
+ * @property {() => void} [start] starts a node in this browser; requests wait for that
  * @property {(path: string, request?: RequestInit) => Promise<Response>} fetch asks the API
  * @property {() => number} now the node's time, ms since 1970
  * @property {"known" | "checking" | "guessed"} clock whether a node in this browser has its time from its site

@@ -6,6 +6,7 @@ import { followDesk } from "./actions/desk.js";
 import { watchDriverPush } from "./actions/driver-push.js";
 import { followEvents } from "./actions/events.js";
 import { watchStickers } from "./actions/hail.js";
+import { searchPlaces } from "./actions/places.js";
 import { followPosition, locate, mayLocate } from "./actions/position.js";
 import { refreshSoon } from "./actions/refresh.js";
 import { watchRiderAlerts } from "./actions/rider-alerts.js";
@@ -15,23 +16,31 @@ import { Refused, signIn } from "./api.js";
 import { backend } from "./backend.js";
 import { heading } from "./parts.js";
 import { isOpen, isUnderWay } from "./ride-states.js";
+import { whereScreen } from "./rider/where.js";
 import { emergencyButton } from "./safety/emergency.js";
 import { fromNode, t } from "./say.js";
 import { currentScreen, isPage } from "./screens.js";
+import { remember, remembered } from "./settings.js";
 import { followBack, guardHistory } from "./shell/back-button.js";
 import { menuButton } from "./shell/bar.js";
 import { troubleSheet } from "./shell/device.js";
 import { menu } from "./shell/menu.js";
 import { news } from "./shell/news.js";
 import { map, useTownMap } from "./shell/town-map.js";
-import { isDriver, set, state, subscribe } from "./store.js";
+import { isDriver, set, state, subscribe, trip } from "./store.js";
 import { draw, h } from "./view.js";
+
+/** Streets are drawn so long after the start of a node in this browser, and so much later if its rider is searching. */
+const [STREETS_DELAY_MS, SEARCH_PRIORITY_MS] = [1_500, 5_000];
 
 /** What is shown, for a change of it. */
 let view = "";
 let shownError = "";
 /** Whether the map shows a part of the town yet. */
 let isPlaced = false;
+let showsStreets = !backend.isRider;
+/** Whether the rider's page last showed a ride. If so, the next visit does not begin by asking for a destination. */
+let hadRide = remembered("has-ride") === true;
 
 /** The middle of a town and its streets around. */
 function middleOf({ centre, bounds: [south, west, north, east] }) {
@@ -48,7 +57,9 @@ function show() {
   shownError = state.error;
   guardHistory(onback);
   document.getElementById("map").setAttribute("aria-label", t("Map"));
-  useTownMap(state.town);
+  if (backend.isRider && state.node && hadRide !== Boolean(state.ride)) remember("has-ride", (hadRide = !hadRide));
+  showsStreets ||= Boolean(state.ride || trip.quotes || trip.picking || map.wasMoved);
+  useTownMap(showsStreets ? state.town : null);
   map.things = { cars: [], pins: [], areas: [], line: [], ...things };
   const banner = screen.querySelector(".directions")?.getBoundingClientRect();
   if (banner) screen.style.setProperty("--directions-bottom", `${banner.bottom}px`);
@@ -72,6 +83,13 @@ function show() {
   else if (!isPlaced && state.town) map.show(middleOf(state.town));
   isPlaced ||= points.length > 0 || state.town !== null;
   map.draw();
+}
+
+async function showStreetsLater() {
+  await pause(STREETS_DELAY_MS);
+  if (trip.query || state.to) await pause(SEARCH_PRIORITY_MS);
+  showsStreets = true;
+  show();
 }
 
 function content() {
@@ -103,10 +121,17 @@ function content() {
 /** The screen while no node answers, else nothing. */
 function withoutNode() {
   if (backend.trouble) return { bar: [], sheet: troubleSheet() };
-  if (!state.node && (backend.isInBrowser || !state.gone)) return { bar: [], sheet: h("p", { role: "status" }, t("Starting…")) };
+  if (!state.node && (backend.isInBrowser || !state.gone)) return { bar: [], sheet: [destinationField(), h("p", { role: "status" }, t("Starting…"))] };
   if (!state.gone) return null;
   const how = t("It may have been stopped. This page goes on as soon as it is back.");
   return { bar: [], sheet: [heading("gone", noAnswer()), h("p", { role: "status" }, how)] };
+}
+
+/** A rider's first screen as far as its field, which keeps its text and focus when the node adds the rest. */
+function destinationField() {
+  if (!backend.isRider || hadRide || state.page) return null;
+  const { sheet } = whereScreen();
+  return sheet.slice(0, sheet.findIndex(part => part?.tag === "label") + 1);
 }
 
 const pageOf = () => (isPage(location.hash.slice(1)) ? location.hash.slice(1) : "");
@@ -134,10 +159,13 @@ async function start() {
   watchStickers();
   show();
   if (!state.signedIn) return;
+  // The first screen is painted before the node takes the processor.
+  requestAnimationFrame(() => setTimeout(() => backend.start?.()));
   await readMe();
   const following = followEvents();
   while (!state.node) await pause(100);
   if (backend.isInBrowser) awaitTown();
+  if (!showsStreets) showStreetsLater();
   if (isDriver()) beginShift();
   if (isDriver()) watchDriverPush();
   else watchRiderAlerts();
@@ -149,6 +177,8 @@ async function start() {
     else {
       const at = await locate();
       if (at && !state.from) await startAt(await placeAt(at)).catch(() => {});
+      // A search that began without the pickup did not look near it.
+      if (at && trip.query) searchPlaces(trip.query);
     }
   }
   setInterval(async () => {

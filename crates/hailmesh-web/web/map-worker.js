@@ -17,7 +17,7 @@ import { keepMap, keptMap } from "./town.js";
 /** The pieces that nobody has asked for wait so long after the start, and after a break. */
 const BACKGROUND_DELAY_MS = 20_000;
 
-const loading = instantiate("first");
+const loading = instantiate();
 /** @type {{ choice: MapChoice, map: WebMap } | undefined} */
 let open;
 /** @type {() => void} */
@@ -65,7 +65,7 @@ const restored = keptMap()
 
 serveApi(async (...call) => (await currentMap()).call(...call));
 serveNode({
-  compiled: async () => void (await loading),
+  loaded: async () => void (await loading),
   estimate: async trip => (await currentMap()).estimateTrip(trip),
   /** Opens a map, if one is given, and says which is open. */
   async open(choice) {

@@ -16,14 +16,10 @@ const BINDINGS_PATH = "./node.js";
 export const fromPage = field =>
   new Promise(resolve => addEventListener("message", ({ data }) => field in data && resolve(data[field])));
 
-/**
- * What `src/lib.rs` exports. All workers share the module of the page.
- * @param {"first" | "second"} [half] of the code, which this worker compiles for all (`deploy/bindgen/precompile.rs`)
- */
-export async function instantiate(half) {
+/** What `src/lib.rs` exports. All workers share the module of the page, whose functions compile at their first call. */
+export async function instantiate() {
   const [glue, module] = await Promise.all([import(BINDINGS_PATH), fromPage("module")]);
-  const exports = await glue.default({ module_or_path: module });
-  if (half) exports[`precompile_${half}`]();
+  await glue.default({ module_or_path: module });
   return glue;
 }
 

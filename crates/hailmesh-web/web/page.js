@@ -12,6 +12,8 @@ import { watchSleep } from "./sleep.js";
 
 /** The node's time to send a withdrawal before its page stops. Chromium discards a page that takes 500 ms. */
 const WITHDRAWAL_TIME_MS = 300;
+/** A first search and price have the line and the processor for so long before a bundle is downloaded. */
+const BUNDLE_DELAY_MS = 5_000;
 /** After these the node must not go on. */
 const FATAL_TROUBLES = ["elsewhere", "cleared", "failed"];
 /** What the map's worker answers. */
@@ -33,12 +35,17 @@ const started = new Promise(resolve => (onStarted = resolve));
  */
 const calls = new Map();
 let lastCall = 0;
+/** @type {Promise<void> | undefined} */
+let bundleDelay;
 /** @type {(() => void)[]} */
 const tickListeners = [watchSleep(wake)];
 
 /** @type {Backend} */
 const backend = {
   isInBrowser: true,
+  isRider: !isDriver,
+  start: () =>
+    void start().catch(error => report(error.name === "AbortError" ? "elsewhere" : "storage", error.message)),
   fetch: request,
   now: () => Math.floor(performance.now() + clockOrigin),
   clock: "checking",
@@ -134,8 +141,9 @@ function onMessage({ data }) {
     backend.clock = data.isTimeKnown ? "known" : "guessed";
   } else if (data.bundle) {
     backend.bundle ||= data.bundle;
+    bundleDelay ??= new Promise(resolve => setTimeout(resolve, BUNDLE_DELAY_MS));
     // The worker names it again in a minute.
-    keepBundle(data.bundle).catch(() => {});
+    bundleDelay.then(() => keepBundle(data.bundle)).catch(() => {});
   } else calls.get(data.id)?.(data);
 }
 
@@ -160,8 +168,6 @@ function startWorkers() {
 }
 
 async function start() {
-  const manifest = isDriver ? "/drive.webmanifest" : "/ride.webmanifest";
-  document.head.append(Object.assign(document.createElement("link"), { rel: "manifest", href: manifest }));
   // A link that opens behind another tab leaves that one its node.
   while (document.hidden) await new Promise(resolve => addEventListener("visibilitychange", resolve, { once: true }));
   backend.bundle = (await ownBundle()) || "";
@@ -173,4 +179,5 @@ async function start() {
   });
 }
 
-start().catch(error => report(error.name === "AbortError" ? "elsewhere" : "storage", error.message));
+const manifest = isDriver ? "/drive.webmanifest" : "/ride.webmanifest";
+document.head.append(Object.assign(document.createElement("link"), { rel: "manifest", href: manifest }));

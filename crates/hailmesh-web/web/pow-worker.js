@@ -4,7 +4,7 @@ import { instantiate, serveNode } from "./messages.js";
 /** A browser swaps in optimised code only between calls. */
 const TRIES_PER_CALL = 4_096n;
 
-const loading = instantiate("second");
+const loading = instantiate();
 
 /** @type {(challenge: Uint8Array, bits: number, first: bigint) => Promise<Uint8Array>} */
 async function solve(challenge, bits, first) {
@@ -15,4 +15,4 @@ async function solve(challenge, bits, first) {
   }
 }
 
-serveNode({ solve, compiled: async () => void (await loading) });
+serveNode({ solve, loaded: async () => void (await loading) });

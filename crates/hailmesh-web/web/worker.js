@@ -70,7 +70,7 @@ async function start(isDriver, root) {
     or("download", kept ?? currentTown()),
     or("download", loading),
     or("storage", home.take()),
-    or("download", Promise.all([askMap("compiled"), askSolver("compiled")])),
+    or("download", Promise.all([askMap("loaded"), askSolver("loaded")])),
     timing,
   ]);
   const network = { ...town.settings.network, listen: [], mdns: false, bootstrap: town.relays };

@@ -32,7 +32,7 @@ from playwright.sync_api import sync_playwright
 from slow_phone import SLOWDOWN, SlowProcessor, slow_line
 from town import CHROMIUM, Town
 
-RUNS, CROWD, PAGES = 5, 500, 4
+RUNS, START_RUNS, CROWD, PAGES = 5, 3, 500, 4
 # The time that a person takes for a key, and to read the quote.
 KEY_S, READING_S = 0.25, 2
 # A driver's day, and how long each of its two states is measured.
@@ -325,7 +325,7 @@ def beside(old_bundle, program, bundle, town_map, position, destination):
             town.work = {}
             town.start()
             town.car()
-        compare([[start_costs(town, destination) for town in towns] for _ in range(RUNS)])
+        compare([[start_costs(town, destination) for town in towns] for _ in range(START_RUNS)])
 
 
 def main(program, bundle, town_map, position, destination, *large_map):

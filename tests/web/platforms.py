@@ -138,7 +138,7 @@ DEVICE = """({ isIos, isInstalled, allows, fix, wrongMs }) => {
     if (isIos) {
         delete Navigator.prototype.vibrate;
         delete Navigator.prototype.userAgentData;
-        define(navigator, 'standalone', isInstalled);
+        navigator.standalone = isInstalled;
     } else {
         define(navigator, 'vibrate', pattern => !hidden && wasTapped && device.vibrated.push(pattern) > 0);
     }

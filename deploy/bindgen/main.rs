@@ -2,8 +2,6 @@
 //! fraction of its time.
 #![forbid(unsafe_code)]
 
-mod precompile;
-
 use std::error::Error;
 
 fn main() -> Result<(), Box<dyn Error>> {
@@ -11,7 +9,5 @@ fn main() -> Result<(), Box<dyn Error>> {
     let [module, folder] = &arguments[..] else { return Err("expected FILE.wasm FOLDER".into()) };
     let mut bindgen = wasm_bindgen_cli_support::Bindgen::new();
     bindgen.input_path(module).web(true)?.omit_default_module_path(false).remove_producers_section(true);
-    let mut output = bindgen.out_name("node").generate_output()?;
-    precompile::add_exports(output.wasm_mut());
-    Ok(output.emit(folder)?)
+    Ok(bindgen.out_name("node").generate(folder)?)
 }

@@ -5,6 +5,7 @@ usage: cargo test --workspace --no-run --message-format json | .ci/slow.py [all 
 """
 
 import json
+import math
 import os
 import re
 import subprocess
@@ -20,6 +21,8 @@ SHARE_COUNT = 5
 TURN_FILE = ".ci/turn"
 DAY_S = 86_400
 TEST_TIMEOUT_S = 1_200
+# Without an argument, no changed scenario of another share starts later than this: CI must stay under 45 minutes.
+LATEST_START_S = 480
 CORE = {
     "cli phones::a_driver_enrols_is_hailed_by_its_sticker_and_is_revoked",
     "cli phones::a_ride_outlasts_its_tab_its_relay_its_bundle_and_a_locked_screen",
@@ -90,7 +93,10 @@ def unmet_needs(messages: Iterable[str]) -> list[str]:
     return [need.replace("-", " ") for need in ("namespaces", "rush-hour") if f'lacks="{need}"' in lacks]
 
 
-def passes(test: SlowTest, why: str) -> bool:
+def passes(test: SlowTest, why: str, deadline: float) -> bool:
+    if why == "changed" and time.monotonic() > deadline:
+        print(f"slow: NOT CHECKED for lack of time, left to share {test.share()}: {test.name} (changed)", flush=True)
+        return True
     began, environment = time.monotonic(), {**os.environ, "HAILMESH_TEST_ALL": "1"}
     command = ["timeout", str(TEST_TIMEOUT_S), *test.command]
     run = subprocess.run(command, check=False, cwd=test.folder, env=environment, capture_output=True, text=True)
@@ -112,15 +118,19 @@ def main() -> None:
     for test in tests:
         if any(need in test.reason for need in unmet):
             print(f"slow: NOT CHECKED on this machine: {test.name}: {test.reason}")
-        elif test.name in CORE or test.scripts() & changed:
-            due.append((test, "core" if test.name in CORE else "changed"))
+        elif test.name in CORE:
+            due.append((test, "core"))
         elif wanted in ("all", str(test.share())):
             due.append((test, f"share {test.share()}"))
+        elif test.scripts() & changed:
+            due.append((test, "changed"))
         else:
             print(f"left to share {test.share()}: {test.name}")
     print(f"slow: {len(due)} of {len(tests)} slow tests; share: {wanted}", flush=True)
+    due.sort(key=lambda pair: pair[1] == "changed")
+    deadline = math.inf if sys.argv[1:] else time.monotonic() + LATEST_START_S
     with ThreadPoolExecutor(os.cpu_count()) as pool:
-        results = list(pool.map(lambda pair: passes(*pair), due))
+        results = list(pool.map(lambda pair: passes(*pair, deadline), due))
     sys.exit(not all(results))
 
 

@@ -8,6 +8,8 @@ use std::process::{Command, Stdio};
 
 use serde_json::Value;
 
+use crate::coop::office::Office;
+use crate::coop::people::until;
 use crate::process::{AT, FROM, Node, Place, TO, get, text, texts};
 
 /// Waits until the book of this home is empty.
@@ -196,13 +198,18 @@ pub(crate) fn api_answer(home: &Path, path: &str) -> String {
     get(api["url"].as_str().expect("url"), read("api-token").trim(), path)
 }
 
-#[test]
-fn the_dashboard_and_the_alerts_name_metrics_that_exist() {
+#[tokio::test]
+async fn the_dashboard_and_the_alerts_name_metrics_that_exist() {
     let place = Place::new("metrics");
     // Some appear only when there is something to count.
     let nodes = [place.driver(&[]), place.rider(&[]), place.node(&["relay"])];
     place.wait_offer(&place.home("rider"));
-    let metrics = ["rider", "relay"].map(|role| api_answer(&place.home(role), "/metrics")).concat();
+    let office = Office::init("desk-metrics");
+    let _serving = office.serve();
+    let homes = [place.home("rider"), place.home("relay"), office.place.home("relay")];
+    let read = || homes.iter().map(|home| api_answer(home, "/metrics")).collect::<String>();
+    until(async || read().contains("check=\"desk\"").into(), |has_desk| has_desk == true).await;
+    let metrics = read();
     let deploy = Path::new(env!("CARGO_MANIFEST_DIR")).join("../deploy");
     for file in ["grafana.json", "alerts.yml"] {
         let text = fs::read_to_string(deploy.join(file)).expect(file);

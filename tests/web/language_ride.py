@@ -137,7 +137,7 @@ def a_choice_of_language(town):
     other_car = message("other_car", sum=money(1350, "EUR"))
     assert page.evaluate(SAID, [other_car]) == ["Viene otro coche, por 13,50\xa0€."]
     english = json.loads((WEB / "words/en.json").read_text())
-    said = page.evaluate(SAID, [message(code) for code in english])
+    said = page.evaluate(SAID, [message(code, alert=message("booking_restored")) for code in english])
     untranslated = [one for one in said if NODE_ENGLISH in one or one in english or one in english.values()]
     assert not untranslated, untranslated
     rider.look("es-settings")

@@ -1,7 +1,18 @@
 // One booking: what a clerk reads out, and what a clerk can do with it.
 
 import { cancelDialog, changeDialog, editDialog, eraseDialog, messageDialog, textDialog } from "./booking-dialogs.js";
-import { act, estimate, isFirm, isOver, lastWarning, route, stateName, sumOf, wording } from "./desk-api.js";
+import {
+  act,
+  estimate,
+  isFirm,
+  isOver,
+  lastWarning,
+  route,
+  stateName,
+  sumOf,
+  waitsForClerk,
+  wording,
+} from "./desk-api.js";
 import { action, alertLine, box, button, draw, el, facts, plate, save, typed } from "./parts.js";
 import { townTime } from "./town-time.js";
 import { fromOffice, span, t } from "./words.js";
@@ -52,13 +63,13 @@ export function bookingCard(booking, shell, summary) {
     draw(heading, stateName(booking), () => [stateName(booking)]);
     draw(
       warning,
-      [booking.needs_clerk, booking.news_count, booking.alerts, booking.remarks, booking.new_quote, bill, messages],
+      [waitsForClerk(booking), booking.news_count, booking.alerts, booking.remarks, booking.new_quote, bill, messages],
       () => attention(booking, deciding),
     );
     draw(large, [state, car, fare, booking.quote], () => [readOut(booking)]);
     draw(
       details,
-      [state, car, booking.order, booking.change, booking.needs_clerk, ride.driver_name, ride.driver_phone],
+      [state, car, booking.order, booking.change, waitsForClerk(booking), ride.driver_name, ride.driver_phone],
       () => particulars(booking),
     );
     draw(talk, messages, () =>
@@ -92,24 +103,24 @@ function attention(booking, deciding) {
   const [warning, last] = [lastWarning(booking), messages.at(-1)];
   const sum = sumOf(booking, bill?.total ?? 0);
   const lines = [
-    booking.needs_clerk && warning && `${warning} ${t("Tell the passenger how the booking stands now.")}`,
-    ...[...(booking.needs_clerk ? booking.alerts : []), ...booking.remarks].map(fromOffice),
+    waitsForClerk(booking) && warning && `${warning} ${t("Tell the passenger how the booking stands now.")}`,
+    ...[...(waitsForClerk(booking) ? booking.alerts : []), ...booking.remarks].map(fromOffice),
     newQuote && `${t("New quote")}: ${estimate(newQuote)}`,
-    booking.needs_clerk && last?.own === false && `${t("Driver")}: ${wording(last)}`,
+    waitsForClerk(booking) && last?.own === false && `${t("Driver")}: ${wording(last)}`,
     bill && t("The driver asks for {sum}. Ask the passenger before you agree.", { sum }),
     ...(bill?.objections.map(fromOffice) ?? []),
   ];
   const isWaiting = bill && !isOver(booking);
   return [
     ...lines.map(line => line && el("p", {}, line)),
-    (booking.needs_clerk || bill || newQuote) &&
+    (waitsForClerk(booking) || bill || newQuote) &&
       box(
         "row",
         newQuote && deciding(t("The passenger agrees"), "requote", { max_fare: newQuote.max_fare }),
         bill && deciding(t("Agree to {sum}", { sum }), "accept_bill", { total: bill.total }),
         isWaiting
           ? deciding(t("Decline the bill"), "decline_bill")
-          : booking.needs_clerk &&
+          : waitsForClerk(booking) &&
               deciding(booking.is_unconfirmed ? t("Confirm: a car is needed") : t("Acknowledge"), "acknowledge", {
                 news_count,
                 alerts,
@@ -142,7 +153,7 @@ function particulars(booking) {
     declined: t("The driver has declined the change."),
   }[booking.change ?? ""];
   return [
-    booking.state === "failed" && !booking.needs_clerk && el("p", {}, lastWarning(booking)),
+    booking.state === "failed" && !waitsForClerk(booking) && el("p", {}, lastWarning(booking)),
     el("p", {}, el("b", {}, townTime(booking.pickup_at)), " · ", typed(route(order))),
     booking.stops_unsupported &&
       el(

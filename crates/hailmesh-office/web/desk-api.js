@@ -92,6 +92,9 @@ export const route = ({ from, via, to }) =>
   [from, ...via, to].map(({ label, lat, lon }) => label || `${lat.toFixed(4)}, ${lon.toFixed(4)}`).join(" → ");
 
 /** @param {Booking} booking */
+export const waitsForClerk = booking => booking.needs_clerk || booking.is_unconfirmed;
+
+/** @param {Booking} booking */
 export const stateName = ({ state, is_cancelling: isCancelling, is_unconfirmed: isUnconfirmed }) =>
   ({
     restored: t("Restored, not confirmed"),

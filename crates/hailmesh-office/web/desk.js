@@ -3,7 +3,7 @@
 import { Refusal, reader } from "./api.js";
 import { bookingCard } from "./booking-card.js";
 import { callForm } from "./call-form.js";
-import { isOver, route, stateName } from "./desk-api.js";
+import { isOver, route, stateName, waitsForClerk } from "./desk-api.js";
 import { deskMap } from "./desk-map.js";
 import { box, button, draw, el, field, pager, plate, typed } from "./parts.js";
 import { townTime } from "./town-time.js";
@@ -154,7 +154,7 @@ function row(booking, isChosen, open) {
       el("small", {}, typed(route(order))),
       box(
         "row",
-        booking.needs_clerk && el("span", { class: "tag soon" }, t("Needs a clerk")),
+        waitsForClerk(booking) && el("span", { class: "tag soon" }, t("Needs a clerk")),
         el("span", { class: `tag ${style}` }, stateName(booking)),
         car && plate(car),
       ),

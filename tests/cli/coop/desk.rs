@@ -232,6 +232,7 @@ async fn a_restored_desk_holds_its_bookings_and_learns_what_riders_know() {
     let rider = Person::joined(&office.link, "rider");
     let book = |time| rider.run(&["ride", "request", "--from", FROM, "--to", TO, "--pickup-at", time]);
     let (called, _cancelled) = (call(&office, &["--pickup-at", "in 20 minutes"]), book("+3h"));
+    let distant = call(&office, &["--pickup-at", "+6h"]);
     office.run(&["backup", "backup"]);
     rider.run(&["booking", "cancel"]);
     let later = book("+5h");
@@ -245,9 +246,16 @@ async fn a_restored_desk_holds_its_bookings_and_learns_what_riders_know() {
     let all = office.run(&["desk", "list"])["items"].take();
     let seen = |at: usize| json!([all[at]["state"], all[at]["needs_clerk"], all[at]["is_unconfirmed"]]);
     assert_eq!(
-        json!([0, 1, 2].map(seen)),
-        json!([["noted", true, true], ["noted", true, false], ["cancelled", false, false]])
+        json!([0, 1, 2, 3].map(seen)),
+        json!([
+            ["noted", true, true],
+            ["noted", true, false],
+            ["noted", false, true],
+            ["cancelled", false, false]
+        ])
     );
+    let (list, _) = texts(&office.place.run(&["coop", "desk", "list"]));
+    assert!(list.lines().any(|line| line.contains(id(&distant)) && line.contains("NEEDS A CLERK")), "{list}");
     until(async || doctor(&office, "desk"), |result| result == "warning").await;
     assert!(crate::machine::api_answer(&home, "/metrics").contains("\nhailmesh_bookings_waiting "));
     assert!(serving.stderr().contains("booking_may_have_car"));

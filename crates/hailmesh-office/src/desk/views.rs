@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use hailmesh_coop::Base64;
 use hailmesh_coop::booking::{
-    BookedRide, Booking, BookingId, BookingState, BookingStatus, Order, Place, Quote, Source,
+    BookedRide, Booking, BookingAlert, BookingId, BookingState, BookingStatus, Order, Place, Quote, Source,
 };
 use hailmesh_types::{Amount, Message};
 use serde::{Deserialize, Serialize};
@@ -32,7 +32,8 @@ pub struct ClerkBooking {
     pub order: Order,
     /// Whether a clerk has booked it, so that its passenger learns news only by telephone.
     pub is_call: bool,
-    /// Whether it has a warning, a message or a bill that waits for a clerk.
+    /// Whether it has a warning, a message or a bill that waits for a clerk. A restore alone sets
+    /// only `is_unconfirmed`.
     pub needs_clerk: bool,
     /// The alerts that no clerk has acknowledged.
     pub alerts: Vec<Message>,
@@ -49,6 +50,14 @@ pub struct ClerkBooking {
     /// Bill, messages and changes of that ride.
     #[serde(flatten)]
     pub exchange: DriverExchange,
+}
+
+impl ClerkBooking {
+    /// Whether a clerk has anything to do for this booking.
+    #[must_use]
+    pub fn waits_for_clerk(&self) -> bool {
+        self.needs_clerk || self.is_unconfirmed
+    }
 }
 
 /// What driver and desk have told each other.
@@ -201,14 +210,14 @@ impl DeskService {
         let is_unread = booking.has_car()
             && messages.last().is_some_and(|last| !last.own)
             && read != Some(messages.len());
+        let alerts = booking.alerts.iter().skip(booking.acknowledged_alerts).map(|one| one.alert);
+        let is_only_restored = booking.is_unconfirmed()
+            && alerts.clone().eq([BookingAlert::Restored])
+            && !booking.status.news.iter().any(|news| news.is_warning());
+        let has_warning = booking.needs_clerk && !is_only_restored;
         ClerkBooking {
-            needs_clerk: booking.needs_clerk || bill.is_some() && booking.has_car() || is_unread,
-            alerts: booking
-                .alerts
-                .iter()
-                .skip(booking.acknowledged_alerts)
-                .map(|one| one.alert.into())
-                .collect(),
+            needs_clerk: has_warning || bill.is_some() && booking.has_car() || is_unread,
+            alerts: alerts.map(Message::from).collect(),
             alert_count: booking.alerts.len(),
             is_unconfirmed: booking.is_unconfirmed(),
             new_quote: booking.new_quote(&self.office.profile()),

@@ -32,7 +32,7 @@ pub(super) fn list(page: &Page<ClerkBooking>, clock: &TownClock, out: Output) ->
         vec![
             id(one),
             clock.wall(pickup(one)).strftime("%a %d %b %H:%M").to_string(),
-            format!("{}{}", state(one), if one.needs_clerk { "; NEEDS A CLERK" } else { "" }),
+            format!("{}{}", state(one), if one.waits_for_clerk() { "; NEEDS A CLERK" } else { "" }),
             quoted([&one.order.name]),
             place(&one.order.from),
             quoted(one.status.car.iter().map(|car| &car.plate)),
@@ -72,7 +72,9 @@ pub(super) fn booking(one: &ClerkBooking, clock: &TownClock, out: Output) -> Res
             .filter(|_| one.needs_clerk || status.state == BookingState::Failed)
             .map(|text| ("warning", text.to_owned())),
     );
-    fields.extend(one.alerts.iter().filter(|_| one.needs_clerk).map(|alert| ("warning", alert.to_string())));
+    fields.extend(
+        one.alerts.iter().filter(|_| one.waits_for_clerk()).map(|alert| ("warning", alert.to_string())),
+    );
     fields.extend(one.remarks.iter().map(|remark| ("check", remark.to_string())));
     fields.push(("car", quoted(status.car.iter().flat_map(|car| [&car.plate, &car.colour, &car.model]))));
     fields.push((if status.state > BookingState::Completed { "fee" } else { "fare" }, fare));

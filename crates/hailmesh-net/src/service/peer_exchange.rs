@@ -18,7 +18,7 @@ const ROUND_INTERVAL: Duration = Duration::from_secs(1);
 /// A driver is sought when it has not been reached for this long, and until the node has not tried for the second.
 const SEEK_DELAY: Duration = Duration::from_secs(1);
 const SEEK_TTL: Duration = Duration::from_secs(120);
-/// So many drivers of one cell are enough, and so many relays: they pass on the offers of the others.
+/// How many drivers of one cell, and how many relays, are enough: they pass on the offers of the others.
 const PEERS_OF_CELL: usize = 2;
 /// With so many peers that it has dialled, a node dials no more drivers around it, and none farther away.
 const NEAR_PEERS_MAX: usize = 32;

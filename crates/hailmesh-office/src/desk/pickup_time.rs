@@ -27,7 +27,7 @@ pub enum PickupTime {
     On(DateTime),
     /// An instant, which needs no time zone.
     Exact(Timestamp),
-    /// So long from now.
+    /// A pickup after this delay, counted from now.
     After(Duration),
 }
 

@@ -22,7 +22,7 @@ const SUBSCRIPTION_BYTES_MAX: usize = 4_096;
 const PUSH_LIFETIME_S: u32 = 3_600;
 const RETRY_DELAY_MS: u32 = 30_000;
 const PARALLEL_PUSHES: u32 = 16;
-/// So many characters of a booking's id tag its notification. Reason and tag fit the 31 bytes of a padded push.
+/// How many characters of a booking's id tag its notification. Reason and tag fit the 31 bytes of a padded push.
 const TAG_CHARS: usize = 4;
 
 impl DeskService {

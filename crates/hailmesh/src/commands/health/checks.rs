@@ -22,7 +22,7 @@ const CERTIFICATE_LEFT_MIN: SignedDuration = SignedDuration::from_hours(14 * 24)
 const FREE_BYTES_MIN: u64 = 256 << 20;
 /// A stored time may be so far in the future.
 const CLOCK_TOLERANCE: SignedDuration = SignedDuration::from_mins(5);
-/// So far into a year, the time zone rules of an earlier year get a warning.
+/// The time from New Year after which the time zone rules of an earlier year get a warning.
 const TIME_ZONE_DATA_DELAY: SignedDuration = SignedDuration::from_hours(240 * 24);
 const CLOCK_HINT: &str = "check it with `timedatectl`, and set it with NTP";
 

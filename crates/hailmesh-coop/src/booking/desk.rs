@@ -181,7 +181,8 @@ impl Desk {
 
     /// The rides that [`Desk::advance`] will ask about.
     pub fn live_rides(&self) -> impl Iterator<Item = RideId> {
-        self.due_by(Timestamp::MIN).filter_map(|id| self.get(id)?.ride())
+        let live = self.due_by(Timestamp::MIN).filter_map(|id| self.get(id));
+        live.flat_map(|one| one.ride().into_iter().chain(one.replaced_ride))
     }
 
     /// Does what is due, and returns what the desk's node has to do. Call it every second or so.
@@ -213,7 +214,11 @@ impl Desk {
                 }
                 continue;
             }
+            let replaced = booking.replaced_ride.and_then(&mut report);
             let report = booking.live_attempt().and_then(|attempt| report(attempt.ride));
+            if replaced.is_some_and(|it| it.details.has_boarded) {
+                let _known = self.change(id, |booking| booking.stop_replacing(now));
+            }
             actions.extend(
                 self.change(id, |booking| booking.advance(time, report.as_ref(), issuer)).ok().flatten(),
             );

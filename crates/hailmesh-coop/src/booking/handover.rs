@@ -5,7 +5,7 @@
 
 use hailmesh_market::journal::SecretSeed;
 use hailmesh_market::notes::PlaceLabels;
-use hailmesh_market::{Action, DeskTerms, NoteCommand, RideId, RideOrder, RideView, Role};
+use hailmesh_market::{Action, DeskTerms, NoteCommand, RideDetails, RideId, RideOrder, RideView, Role};
 use hailmesh_types::{Amount, Duration, Money, Private, PublicKey, Resolution, Timestamp};
 use hailmesh_wire::{RejectReason, RideState};
 
@@ -45,8 +45,8 @@ const REPLACEMENTS_MAX: u32 = 3;
 pub struct RideReport {
     /// The ride.
     pub view: RideView,
-    /// See [`RideDetails::is_out_of_reach`](hailmesh_market::RideDetails::is_out_of_reach).
-    pub is_out_of_reach: bool,
+    /// The warnings about the ride.
+    pub details: RideDetails,
     /// The identity for which the co-op vouches, once a driver is bound.
     pub driver: Option<PublicKey>,
 }
@@ -125,6 +125,19 @@ impl Booking {
         None
     }
 
+    /// The passenger had boarded the car that the desk is replacing, so the booking ends without another.
+    pub(super) fn stop_replacing(&mut self, now: Timestamp) {
+        self.replaced_ride = None;
+        if self.status.state < BookingState::InProgress {
+            (self.status.state, self.status.car, self.status.fare) = (BookingState::Searching, None, None);
+            (self.hold, self.deadline) = (Some(BookingAlert::HasCar), now);
+            self.set_phase(AttemptPhase::Ending);
+            if self.alerts.last().is_some_and(|one| one.alert == BookingAlert::DriverRevoked) {
+                self.raise(BookingAlert::RevokedOnBoard);
+            }
+        }
+    }
+
     fn begin_attempt(&mut self, now: Timestamp, issuer: &SecretSeed) -> Option<RideOrder> {
         self.earlier_rides.extend(self.ride());
         let (member, status) = (self.member(), &mut self.status);
@@ -164,7 +177,7 @@ impl Booking {
     fn follow(
         &mut self,
         time: DeskTime,
-        RideReport { view, is_out_of_reach, driver }: &RideReport,
+        RideReport { view, details, driver }: &RideReport,
     ) -> Option<Action> {
         let now = time.now;
         if self.has_car() && view.vehicle.is_some() && self.hold.take().is_some() {
@@ -179,8 +192,9 @@ impl Booking {
         if self.status.is_cancelling || attempt.phase == AttemptPhase::Ending {
             return Some(Action::Cancel(view.ride));
         }
-        attempt.silent_since =
-            is_out_of_reach.then(|| attempt.silent_since.unwrap_or(now).max(time.running_since).min(now));
+        attempt.silent_since = details
+            .is_out_of_reach
+            .then(|| attempt.silent_since.unwrap_or(now).max(time.running_since).min(now));
         let silence = attempt.silent_since.map_or(Duration::ZERO, |since| Duration::between(since, now));
         let was_labelled = std::mem::replace(&mut attempt.is_labelled, true);
         self.take_state(now, view);
@@ -272,7 +286,9 @@ impl Booking {
                 );
             }
             _ if self.status.is_cancelling => self.end(now, BookingNews::Cancelled, owed),
-            _ if attempt.phase == AttemptPhase::Ending => {}
+            _ if attempt.phase == AttemptPhase::Ending => {
+                self.replaced_ride = view.agreement.map(|_| view.ride).or(self.replaced_ride);
+            }
             // A driver of an earlier release may have come and gone before the booked time.
             (RideState::NoShow, _) if now > self.status.pickup_at => self.end(now, BookingNews::NoShow, owed),
             (_, BookingState::Arrived) if has_left => self.end(now, BookingNews::ContactLost, None),

@@ -38,7 +38,7 @@ pub struct Booking {
     /// Whether the record comes from a backup, and the desk has yet to hold it (P31.12).
     #[serde(default)]
     pub is_restored: bool,
-    /// Why the desk sends no car after a restore.
+    /// Why the desk sends no car: the passenger may have one that the desk does not follow.
     pub(super) hold: Option<BookingAlert>,
     /// The identity of the last driver who was bound.
     #[serde(default, with = "text::option")]
@@ -46,6 +46,9 @@ pub struct Booking {
     /// The rides of the desk's node before that of `attempt`.
     #[serde(default, with = "text::list")]
     pub(super) earlier_rides: Vec<RideId>,
+    /// The last firm ride that the desk has cancelled. The passenger may have boarded just before.
+    #[serde(default, with = "text::option")]
+    pub(super) replaced_ride: Option<RideId>,
     /// The town's offset from UTC at the pickup, as of the last review.
     pub(super) utc_offset_s: Option<i32>,
     #[serde(default)]
@@ -135,6 +138,7 @@ impl Booking {
             hold: None,
             driver: None,
             earlier_rides: Vec::new(),
+            replaced_ride: None,
             utc_offset_s: None,
             was_outpriced: false,
             deadline: pickup_at,

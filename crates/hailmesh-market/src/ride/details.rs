@@ -26,6 +26,8 @@ pub struct RideDetails {
     pub refused_until: Option<Timestamp>,
     /// Whether the other side of a firm ride has been silent long enough that either may end it (P9.5).
     pub is_out_of_reach: bool,
+    /// Whether the passenger has boarded. A rider who cancels at that moment learns it from the driver's VOID (P6.12).
+    pub has_boarded: bool,
     /// Whether a statement of this node about the ride has yet to reach the other side.
     pub is_undelivered: bool,
     /// Each reason why the rider's user decides on the bill or the claim that waits (P9.4).
@@ -94,6 +96,9 @@ impl Marketplace {
         }
         let Some(one) = one else { return Some(details) };
         (details.car_area, details.is_at_pickup) = (one.car_area(), shared.is_at_pickup(one));
+        let void = one.last_statement(Kind::Void, false).and_then(decoded::<Void>);
+        let secret = void.and_then(|void| void.body().board_secret);
+        details.has_boarded = one.is_boarded() || secret.is_some() && secret == one.boarding_secret();
         details.is_undelivered = shared.outbox.holds_row_of(one.bound.slot);
         details.is_out_of_reach = one.is_firm() && shared.is_out_of_reach(now, one);
         if one.role() == Role::Rider {

@@ -153,9 +153,9 @@ async fn reports(
     let mut reports = BTreeMap::new();
     for ride in rides {
         if let Some(view) = node.ride(ride).await? {
-            let is_out_of_reach = node.details(ride).await?.is_out_of_reach;
+            let details = node.details(ride).await?;
             let driver = node.vouched(ride).await?.map(|vouched| vouched.identity);
-            reports.insert(ride, RideReport { view, is_out_of_reach, driver });
+            reports.insert(ride, RideReport { view, details, driver });
         }
     }
     Ok(reports)

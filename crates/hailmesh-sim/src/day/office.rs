@@ -229,8 +229,11 @@ impl Office {
                 let market = cluster.hosts[host].market.as_ref()?;
                 let (details, driver) =
                     (market.details(ride, now), market.vouched(ride).map(|it| it.identity));
-                let is_out_of_reach = details.is_some_and(|it| it.is_out_of_reach);
-                Some(RideReport { view: cluster.ride(host, ride)?, is_out_of_reach, driver })
+                Some(RideReport {
+                    view: cluster.ride(host, ride)?,
+                    details: details.unwrap_or_default(),
+                    driver,
+                })
             })
         });
         for action in actions.into_iter().flatten() {

@@ -307,6 +307,21 @@ fn a_restored_desk_does_not_replace_a_revoked_driver_who_may_have_the_passenger(
 }
 
 #[test]
+fn a_passenger_who_has_boarded_unknown_to_the_desk_gets_no_second_car() {
+    for change in [Town::revoke, Town::change_vehicle] {
+        let (mut town, car, id) = promised(|_| {});
+        add_car(&mut town, |_| {});
+        town.run_minutes(89);
+        town.switch_off(town.desk(), 2);
+        town.run_minutes(2);
+        assert_eq!(town.cluster.rides(car)[0].state, RideState::InProgress);
+        change(&mut town, car);
+        settle(&mut town);
+        assert_eq!(news(&mut town, id).last(), Some(&BookingNews::ContactLost));
+    }
+}
+
+#[test]
 fn a_booking_at_short_notice_is_warned_before_its_time() {
     let mut town = Town::new(49);
     town.call(trip().in_minutes(25)).unwrap();

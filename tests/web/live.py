@@ -84,6 +84,7 @@ def phones(town):
     ended = "async id => [await fetch(`/live/${id}/end`, { method: 'POST' }), await fetch(`/live/${id}`)][1].status"
     assert viewer.page.evaluate(ended, link[-44:-22]) == 200, "a viewer cannot write"
 
+    # A bill far from the destination is no arrival.
     driver.ask("POST", f"/v1/rides/{ride}/complete", {})
     viewer.sees("heading", "no longer shared")
     viewer.look("live-ended")
@@ -115,8 +116,14 @@ def native(town):
     viewer.reads(PLATE)
     sees_car(viewer, HERE["latitude"])
     viewer.look("live-wide")
+    (goal,) = viewer.page.evaluate("town.map.things.pins")
+    car.run("here", f"{goal['lat']},{goal['lon']}")
+    sees_car(viewer, goal["lat"])
     car.begin("ride", "complete")
-    viewer.sees("heading", "no longer shared")
+    viewer.sees("heading", "has arrived")
+    viewer.page.reload()
+    viewer.sees("heading", "has arrived")
+    viewer.look("live-arrived")
 
 
 def rider_alone(town):

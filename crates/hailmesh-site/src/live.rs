@@ -23,6 +23,8 @@ const LINK_LIFETIME: Duration = Duration::from_secs(3_600);
 const REPORT_BYTES_MAX: usize = 2_048;
 
 const ENDED: Refusal = (StatusCode::GONE, "This ride is no longer shared.\n");
+/// The body of an `end` at the destination, and of the answers that follow it (P29.6).
+const ARRIVED: &str = "arrived";
 
 /// The last report of each side, and when it came.
 #[derive(Default)]
@@ -31,8 +33,8 @@ struct Reports {
     rider: Option<(String, Instant)>,
 }
 
-/// An ended link has no reports, and takes none.
-type Links = Arc<Mutex<Table<Option<Reports>>>>;
+/// An ended link has only its answer to viewers, and takes no reports.
+type Links = Arc<Mutex<Table<Result<Reports, Refusal>>>>;
 
 pub(crate) fn routes() -> Router {
     Router::new()
@@ -46,7 +48,7 @@ async fn read(State(links): State<Links>, Path(id): Path<String>) -> Result<Json
     let (mut links, now) = (links.lock().await, Instant::now());
     let link =
         links.get(&token(&id)?, now).ok_or((StatusCode::NOT_FOUND, "This site knows no such link.\n"))?;
-    let Reports { driver, rider } = link.as_ref().ok_or(ENDED)?;
+    let Reports { driver, rider } = link.as_ref().map_err(|end| *end)?;
     let aged =
         |(report, at): &(String, Instant)| json!({ "report": report, "age_ms": (now - *at).as_millis() });
     Ok(Json(json!({ "driver": driver.as_ref().map(aged), "rider": rider.as_ref().map(aged) })))
@@ -59,12 +61,13 @@ async fn write(
     report: String,
 ) -> Result<StatusCode, Refusal> {
     let (mut links, now) = (links.lock().await, Instant::now());
-    let link = links.renew(public_token(&token(&secret)?), from.ip(), now, || Some(Reports::default()));
+    let link = links.renew(public_token(&token(&secret)?), from.ip(), now, || Ok(Reports::default()));
+    let has_arrived = report == ARRIVED || matches!(link, Err((_, ARRIVED)));
     let report = (!report.is_empty()).then_some((report, now));
     match action.as_str() {
-        "driver" => link.as_mut().ok_or(ENDED)?.driver = report,
-        "rider" => link.as_mut().ok_or(ENDED)?.rider = report,
-        "end" => *link = None,
+        "driver" => link.as_mut().map_err(|end| *end)?.driver = report,
+        "rider" => link.as_mut().map_err(|end| *end)?.rider = report,
+        "end" => *link = Err(if has_arrived { (StatusCode::GONE, ARRIVED) } else { ENDED }),
         _ => return Err((StatusCode::BAD_REQUEST, "Expected driver, rider or end.\n")),
     }
     Ok(StatusCode::NO_CONTENT)

@@ -27,6 +27,8 @@ const ROUTE_TIMEOUT: Duration = Duration::from_secs(2);
 const END_TRIES_MAX: usize = 150;
 /// A site has forgotten the link of a ride that ended so long ago, milliseconds.
 const FORGOTTEN_AFTER_MS: u64 = 3_600_000;
+/// A bill counts as an arrival if the car was last reported so near to the destination, metres.
+const ARRIVAL_RADIUS_M: f64 = 300.0;
 
 /// The nonce, and the encrypted report with its tag.
 fn encrypt(link: &LiveLink, report: &Value) -> Option<String> {
@@ -91,7 +93,8 @@ impl Sites {
     /// Reports until the link ends, and then tells its site so.
     pub(super) async fn serve_link(self: Arc<Self>, ride: RideId, link: LiveLink) -> Option<()> {
         let (mut client, mut car) = (Client::new(&self, &link.writer), None);
-        loop {
+        let mut is_near = false;
+        let end = loop {
             // A store that fails may work again.
             if let (Ok(notes), Ok(view)) = (self.node.notes(ride).await, self.node.ride(ride).await) {
                 let view = view?;
@@ -99,8 +102,10 @@ impl Sites {
                     return None;
                 }
                 let Some(mut live) = notes.live.filter(|live| live.link == link && !live.is_ended) else {
-                    break;
+                    break if is_near && view.total.is_some() { "arrived" } else { "" };
                 };
+                let ends = live.car.zip(view.drop);
+                is_near = ends.is_some_and(|((car, _), drop)| car.0.distance_m(drop.0) < ARRIVAL_RADIUS_M);
                 // A hidden car stays where it was last shown, without a time that would tell its distance.
                 let left = self.time_left(&view, &live).await;
                 car = live.car.or(car);
@@ -111,9 +116,9 @@ impl Sites {
                 }
             }
             sleep(REPORT_INTERVAL).await;
-        }
+        };
         for _ in 0..END_TRIES_MAX {
-            if client.post("live", "end", String::new()).await != Outcome::Failed {
+            if client.post("live", "end", end.to_owned()).await != Outcome::Failed {
                 break;
             }
             sleep(REPORT_INTERVAL).await;

@@ -15,7 +15,7 @@ import { askNode } from "../client.js";
  * @property {Point | null} goal the pickup, and from boarding on the destination
  * @property {number | null} leftMs the drive there
  *
- * @typedef {"waiting" | "unknown" | "ended" | "damaged" | "offline"} Status why there is no new report
+ * @typedef {"waiting" | "unknown" | "ended" | "arrived" | "damaged" | "offline"} Status why there is no new report
  */
 
 const REQUEST_TIMEOUT_MS = 10_000;
@@ -74,7 +74,7 @@ export async function readReport(hash) {
   const request = new AbortController();
   setTimeout(() => request.abort(), REQUEST_TIMEOUT_MS);
   const answer = await fetch(`/live/${id}`, { signal: request.signal }).catch(() => null);
-  if (answer?.status === 410) return "ended";
+  if (answer?.status === 410) return (await answer.text().catch(() => "")) === "arrived" ? "arrived" : "ended";
   if (answer?.status === 404) return "unknown";
   const stored = await answer?.json().catch(() => null);
   if (!stored) return "offline";

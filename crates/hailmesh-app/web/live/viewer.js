@@ -17,12 +17,15 @@ let report = null;
 /** @type {Status | "live"} */
 let status = "waiting";
 let credit = "";
+/** After an end the page asks so many more times: the other phone may yet report the arrival. */
+let pollsAfterEnd = 5;
 
 function withoutReport() {
   const [title, text] = {
     live: [],
     waiting: [t("Starting…")],
     ended: [t("This ride is no longer shared"), t("The ride has ended, or the rider has stopped sharing it.")],
+    arrived: [t("The ride has arrived"), t("The driver has ended it at the destination.")],
     unknown: [t("This link shows no ride now"), t("The ride may be over. This page goes on looking.")],
     damaged: [t("This link is damaged"), t("Ask the rider to send it again.")],
     offline: [t("No connection. This page goes on trying.")],
@@ -103,10 +106,11 @@ async function poll() {
       if (!report) showTown();
       [report, status] = [news, "live"];
     }
-    if (status === "ended") useTownMap((report = null));
+    if (status === "ended") pollsAfterEnd -= 1;
+    if (status === "ended" || status === "arrived") useTownMap((report = null));
     show();
   }
-  if (status !== "ended") setTimeout(poll, POLL_INTERVAL_MS);
+  if (status !== "arrived" && pollsAfterEnd > 0) setTimeout(poll, POLL_INTERVAL_MS);
 }
 
 map.canvas.setAttribute("aria-label", t("Map"));

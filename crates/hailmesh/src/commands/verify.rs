@@ -3,10 +3,12 @@
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
+use base64::prelude::{BASE64_STANDARD, Engine as _};
 use hailmesh_node::home::read_within;
 use hailmesh_pay::Payee;
 use hailmesh_types::{FileLimit, Money, PublicKey, visible};
 use hailmesh_wire::{ChangeFacts, ChangeProof, DecodeError, Payment, PaymentFacts, Receipt};
+use serde::{Deserialize, Deserializer};
 use serde_json::{Value, json};
 
 use crate::cli::VerifyArgs;
@@ -25,6 +27,32 @@ pub(super) fn read(path: &Path) -> Result<Vec<u8>, Failure> {
         ),
         _ => Failure::failed(format!("{}: {error}", path.display())),
     })
+}
+
+/// The proof that the app saves: a JSON object with the files of one ride.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct ProofFile {
+    receipt: Part,
+    payment: Option<Part>,
+    change: Option<Part>,
+}
+
+/// One file in a proof, in base64.
+struct Part(Vec<u8>);
+
+impl<'de> Deserialize<'de> for Part {
+    fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
+        BASE64_STANDARD.decode(String::deserialize(from)?).map(Self).map_err(serde::de::Error::custom)
+    }
+}
+
+impl ProofFile {
+    /// Bytes that are no such object count as a receipt or evidence alone.
+    fn new(bytes: Vec<u8>) -> Self {
+        let parsed = serde_json::from_slice(&bytes);
+        parsed.unwrap_or(Self { receipt: Part(bytes), payment: None, change: None })
+    }
 }
 
 /// Checks a payment file against the receipt of its ride.
@@ -123,7 +151,9 @@ impl Checked {
 }
 
 pub(super) fn run(args: &VerifyArgs, change: Option<PathBuf>, out: Output) -> Result<Exit, Failure> {
-    let (bytes, payment) = (read(&args.file)?, args.payment.as_deref().map(read).transpose()?);
+    let file = ProofFile::new(read(&args.file)?);
+    let Part(bytes) = file.receipt;
+    let payment = args.payment.as_deref().map(read).transpose()?.or(file.payment.map(|part| part.0));
     if ChangeProof::decode(&bytes).is_ok() {
         return Err(Failure::new(
             Exit::VerifyFailed,
@@ -132,7 +162,7 @@ pub(super) fn run(args: &VerifyArgs, change: Option<PathBuf>, out: Output) -> Re
         .hint("`hailmesh verify RECEIPT --change FILE` checks both"));
     }
     let change = change.or_else(|| Some(change_path(&args.file)).filter(|path| path.is_file()));
-    let change = change.as_deref().map(read).transpose()?;
+    let change = change.as_deref().map(read).transpose()?.or(file.change.map(|part| part.0));
     match Checked::new(&bytes, &args.issuer, payment.as_deref(), change.as_deref()) {
         Ok(checked) => checked.print(out).map(|()| Exit::Ok),
         Err(refuted) => {

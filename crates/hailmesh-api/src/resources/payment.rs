@@ -7,7 +7,7 @@ use axum::response::{IntoResponse, Response};
 use hailmesh_node::market::{NoteCommand, RideNotes};
 use hailmesh_node::wire::PaymentMethod;
 use hailmesh_pay::{Payee, transfer};
-use hailmesh_types::{Amount, Money};
+use hailmesh_types::{Amount, Money, Role};
 
 use super::messages::send;
 use crate::account_json::{card_from_json, card_json};
@@ -65,13 +65,16 @@ pub(crate) async fn show(
     let json = |sum: Money| money(sum.amount, sum.currency);
     // Rounding changes only what an earlier release has signed (P9.9).
     let due = due(&notes).map(transfer);
+    // A driver shows the code while the bill still waits for its signature.
+    let own = app.node.ride(ride).await?.filter(|view| view.role == Role::Driver && !view.state.is_over());
+    let billed = own.and_then(|view| Some(transfer(Money { amount: view.total?, currency: view.fare?.1 })));
     Ok(Json(PaymentJson {
         total: notes.total.map(json),
         tip: notes.total.filter(|_| notes.tip > Amount::ZERO).map(|total| money(notes.tip, total.currency)),
         due: due.map(json),
         cash: due.map(|due| cash(&app, due)).map(json),
         cash_step: due.map(|due| app.account.cash_step(due.currency).minor()),
-        payee: notes.payee.and_then(|code| payee_json(code.expose(), due)),
+        payee: notes.payee.and_then(|code| payee_json(code.expose(), due.or(billed))),
         paid: notes.paid.map(|paid| PaidJson {
             amount: json(paid.amount),
             method: paid.method.name().to_owned(),

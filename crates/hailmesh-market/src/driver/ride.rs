@@ -1,6 +1,6 @@
 //! The commands of the driver's user during a ride (P8, P9).
 
-use hailmesh_types::{Amount, Cell, Duration, Money, Resolution, StatementId};
+use hailmesh_types::{Amount, Cell, Duration, Money, Resolution, StatementId, Timestamp};
 use hailmesh_wire::{
     Arrived, Complete, EnRoute, EndReason, Extensions, FareKind, Figures, ItemCode, Kind, RideState,
     final_fare, tariff_of,
@@ -28,6 +28,10 @@ const ETA_CHECK_INTERVAL: Duration = Duration::from_secs(10);
 const ETA_ERROR_MAX_MS: u32 = 20_000;
 /// Longest ride that a COMPLETE states without figures of the user.
 const RIDE_MAX: Duration = Duration::from_secs(12 * 3_600);
+/// A car within this distance of its destination may have arrived.
+const PARKING_RADIUS_M: f64 = 150.0;
+/// How much longer than planned a ride may take after a declined bill.
+const TRAFFIC_MARGIN: Duration = Duration::from_secs(1_800);
 
 impl Driver {
     /// P8.2: on the way.
@@ -228,12 +232,23 @@ impl Driver {
 
     pub(super) fn on_cosign_overdue(&mut self, shared: &mut Shared, slot: SlotRef) {
         // The COSIGN may have waited for this node (P8.17).
-        if let Some(until) = shared.presence.grace_until(shared.now) {
+        if let Some(until) =
+            shared.presence.grace_until(shared.now).or_else(|| self.drives_on_until(shared, slot))
+        {
             return shared.timers.set(Timer::Cosign(slot), until);
         }
         if !self.bill_without_extra(shared, slot) {
             self.apply(shared, &mut Responder::none(), slot.key, DriverEvent::EndAlone);
         }
+    }
+
+    /// P9.11: the latest end of a ride whose bill the rider has declined on the way.
+    fn drives_on_until(&self, shared: &Shared, slot: SlotRef) -> Option<Timestamp> {
+        let one = shared.agreements.get(&slot).filter(|one| one.is_declined())?;
+        let is_tracked = shared.here?.at > one.boarded_at?;
+        let is_on_the_way = is_tracked && self.place()?.distance_m(one.destination()?) > PARKING_RADIUS_M;
+        let until = one.complete.as_ref()?.body().issued + one.ride_time() + TRAFFIC_MARGIN;
+        (is_on_the_way && shared.now < until).then_some(until)
     }
 
     /// P9.4: an extra that the rider leaves unanswered must not cost the signature of the fare. Returns whether

@@ -3,7 +3,9 @@
 use std::sync::Arc;
 
 use hailmesh_types::{Duration, PeerKey, PublicKey, StatementId, Timestamp};
-use hailmesh_wire::{Address, AnyStatement, Extensions, Frame, Header, Kind, Reject, RejectReason};
+use hailmesh_wire::{
+    Address, AnyStatement, Attachment, Extensions, Frame, Header, Kind, Reject, RejectReason,
+};
 
 use super::{About, Responder};
 use crate::input::OutboundId;
@@ -118,10 +120,14 @@ impl Shared {
         }
     }
 
-    /// A stored statement. An ACK comes with the vehicle.
+    /// A stored statement. An ACK comes with the vehicle, and a VOID behind a bill that the rider may yet sign (P9.10).
     fn stored_frame(&self, slot: SlotRef, kind: Kind, bytes: &Arc<[u8]>) -> Frame {
         let frame = Frame::statement(bytes);
         let Some(one) = self.agreements.get(&slot) else { return frame };
+        let is_unanswered = || !one.is_declined() && one.count_heard(Kind::Release) == 0;
+        if let Some(bill) = one.complete.as_ref().filter(|_| kind == Kind::Void && is_unanswered()) {
+            return Frame::statement(bill.bytes()).with(Attachment::Statement(bytes.to_vec()));
+        }
         // Only to the peer that brought the CONFIRM: the agreement's peer is that one.
         if kind == Kind::Ack { one.vehicle_shown().fold(frame, Frame::with) } else { frame }
     }

@@ -295,3 +295,35 @@ fn a_signature_that_comes_after_the_end_is_news_to_the_driver() {
     assert_eq!(pair.both(|view| (view.signed, view.claimed)), [(true, None); 2]);
     assert!(pair.world.hosts[pair.driver].events.contains(&Event::Seen { ride: pair.at_driver }));
 }
+
+#[test]
+fn a_rider_that_wakes_after_the_end_signs_the_bill_whenever_it_wakes() {
+    for asleep_ms in (1_000..90_000).step_by(3_700) {
+        let mut pair = Pair::under_way(1112);
+        pair.board();
+        pair.cut();
+        pair.send_bill(0);
+        pair.drive(Action::EndAlone).unwrap();
+        pair.world.run(asleep_ms);
+        pair.heal();
+        let (peer, origin) = (pair.world.peer(pair.rider), Origin::Loopback);
+        pair.world.input(pair.driver, Input::PeerConnected { peer, origin });
+        pair.world.run(60_000);
+        assert_eq!(pair.both(|view| (view.signed, view.claimed)), [(true, None); 2], "after {asleep_ms} ms");
+    }
+}
+
+#[test]
+fn a_bill_that_is_declined_on_the_way_does_not_end_the_ride() {
+    for (car, state) in [(NEAR, RideState::InProgress), (THERE, RideState::Completed)] {
+        let mut pair = Pair::under_way(1113);
+        pair.board();
+        pair.drive(|_| Action::Move(place(car))).unwrap();
+        pair.send_bill(300);
+        pair.ride(Action::Decline).unwrap();
+        pair.world.run(600_000);
+        assert_eq!(pair.state(), state);
+        pair.world.run(3_600_000);
+        assert_eq!(pair.state(), RideState::Completed);
+    }
+}

@@ -221,15 +221,15 @@ def ride(browser, driver, rider, folder, town):
     with r.page.expect_response(re.compile("/v1/route")) as route:
         r.key("button", "^Elm Street")
     assert route.value.json()["fallback"] is None, "the route is drawn by road"
-    r.sees("radio", "^Soonest")
-    price = re.search(r"\$[\d.]+", r.page.get_by_role("group", name="Choose a car").inner_text())[0]
+    r.sees("button", "Ask for this ride")
+    price = re.search(r"\$[\d.]+", r.page.locator(".sheet .price").inner_text())[0]
     r.look("cars")
     left(d, r)
     r.key("button", "Ask for this ride")
 
     request = d.page.get_by_role("alertdialog", name="Ride request")
     expect(request).to_contain_text(price)
-    expect(request).to_contain_text(re.compile("north|south|east|west"))
+    expect(request).to_contain_text("Destination near Riverside")
     d.look("asked")
     r.look("asking")
     d.key("button", "Take this ride")
@@ -282,7 +282,7 @@ def ride(browser, driver, rider, folder, town):
     r.key("button", "^Do not agree")
     expect(r.page.get_by_text("You did not agree")).to_be_visible()
     d.context.set_offline(False)
-    d.sees("heading", "did not agree to your bill|^Drive to the destination")
+    d.sees("heading", "did not agree to your bill|the destination")
     d.forgive("ERR_")
     notice = d.find("status", "^Hailmesh has news")
     expect(notice).to_contain_text("The rider did not agree to your bill")
@@ -298,10 +298,12 @@ def ride(browser, driver, rider, folder, town):
         r.page.keyboard.press("ArrowRight")
     expect(r.page.get_by_role("radio", name="5 stars")).to_be_checked()
     r.look("receipt")
+    r.key("button", "^Receipt")
     with r.page.expect_download() as saved:
         r.key("button", "Save receipt")
     saved.value.save_as(folder / "ride.receipt")
     assert "valid receipt" in rider.run("verify", str(folder / "ride.receipt"))
+    r.key("button", "^Back")
     r.key("button", "^Done")
     expect(r.page.get_by_role("list", name="Recent places")).to_contain_text("Elm Street")
     d.sees("heading", "Collect the fare")
@@ -311,7 +313,8 @@ def ride(browser, driver, rider, folder, town):
     d.key("button", "Earnings")
     d.look("earnings")
     d.key("button", "Back")
-    d.key("button", "You charge")
+    d.key("button", "Menu")
+    d.key("link", "My car")
     d.look("car")
     d.key("button", "Back")
     advised(d)
@@ -343,14 +346,14 @@ def left(d, r):
     r.sees("heading", "^Your car is")
     d.key("button", "Cancel ride")
     d.key("button", "Yes, cancel")
-    expect(r.page.get_by_text("Your car does not come")).to_be_visible()
+    expect(r.page.get_by_text("The driver cancelled. The app looks")).to_be_visible()
     r.look("left")
     r.key("button", "Stop asking")
     r.sees("heading", "You stopped asking")
     expect(r.page.get_by_text("did not take it")).to_be_hidden()
     r.look("left-ended")
     r.key("button", "Look again")
-    r.sees("radio", "^Soonest")
+    r.sees("button", "Ask for this ride")
 
 
 def advised(d):

@@ -72,7 +72,7 @@ def hail(rider, driver):
     back(rider, is_guarded=False)
     rider.page.get_by_role("searchbox").fill("elm str")
     rider.press("^Elm Street")
-    rider.sees("radio", "^This car the driver must agree")
+    rider.reads("^This car the driver must agree")
     rider.look("coop-hail")
     rider.press("Ask for this ride")
     driver.press("Take this ride")
@@ -97,6 +97,7 @@ def ride(rider, driver, coop):
     rider.sees("heading", "^Your car is here")
     speak_plainly(rider, driver)
     rider.look("coop-here")
+    rider.fits_small(rider.find("status", "Boarding code"), rider.find("link", "^Call"), map_share=1 / 3)
     code = rider.boarding_code()
     rider.press("^Emergency")
     expect(rider.find("link", "^Call")).to_have_attribute("href", "tel:5550112")
@@ -121,9 +122,13 @@ def ride(rider, driver, coop):
 
 def afterwards(rider, driver, coop):
     """A favourite, a complaint, and the driver's statement."""
+    rider.press("^Receipt")
     rider.press("^Favourite")
     rider.reads("A favourite is asked first")
+    rider.press("Back")
     rider.look("coop-finished")
+    rider.press("^Help")
+    rider.look("coop-help")
     rider.press("Complain to the co-op")
     rider.find("textbox", "What happened").fill(COMPLAINT)
     rider.press("Send to the co-op")
@@ -131,8 +136,11 @@ def afterwards(rider, driver, coop):
     (filed,) = coop.json("coop", "complaints")["complaints"]
     assert (filed["text"], filed["signed"]) == (COMPLAINT, True), filed
     rider.press("Back")
+    rider.sees("heading", "^Help")
+    rider.press("Back")
     rider.press("^Done")
     rider.sees("heading", "^Where to")
+    expect(rider.find("link", "^Drive$")).to_be_hidden()
     expect(rider.page.get_by_text("sticker")).to_be_hidden()
     rider.press("Menu")
     rider.press("My drivers", "link")

@@ -148,7 +148,7 @@ def links_and_browsers(town):
     rider.locate()
     rider.page.get_by_role("searchbox").fill("elm str")
     rider.press("^Elm Street")
-    rider.sees("radio", "^This car")
+    rider.reads("^This car")
     # A hidden page on iOS cannot ring.
     driver.hide()
     driver.reads("You are offline")

@@ -15,6 +15,7 @@ from town import AT, main
 RUPIAH = {"currency": "IDR", "base": 800_000, "per_km": 250_000, "per_min": 30_000, "minimum": 1_000_000}
 SAID = "async messages => messages.map((await import('/app/say.js')).fromNode)"
 CHANGE_OFFER = "async change => (await import('/app/actions/driver.js')).changeOffer(change)"
+LOOKS = "async vehicle => (await import('/app/safety/share.js')).looksOf(vehicle)"
 NODE_ENGLISH = "what the node says in English"
 
 
@@ -72,7 +73,8 @@ def a_ride_in_indonesian(town):
     rider.sees("button", "^Dari (Birch|Fourth)")
     rider.page.get_by_role("searchbox").fill("elm str")
     rider.press("^Elm Street")
-    rider.sees("radio", "^Tercepat")
+    rider.sees("button", "Pesan sekarang")
+    assert rider.page.evaluate(LOOKS, {"colour": "Hitam", "model": "Honda Beat"}) == "Honda Beat hitam"
     look_both_ways(rider, "cars")
     rider.press("Pesan sekarang")
     driver.sees("alertdialog", "Order masuk")

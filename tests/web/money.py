@@ -31,8 +31,14 @@ def offered(driver):
     return json.loads(driver.run("offer", "--json"))["tariff"]
 
 
+def open_page(person, name):
+    person.sees("heading", f"^{say(person, 'Today')}")
+    person.press(say(person, "Menu"))
+    person.find("link", say(person, name)).click()
+
+
 def set_prices(person, currency, price):
-    person.press(say(person, "You charge"))
+    open_page(person, "My car")
     person.page.get_by_label(say(person, "Currency")).fill(currency)
     for label in ("Each ride", "Each km", "Each minute", "Least fare"):
         person.page.get_by_label(say(person, label)).fill(price)
@@ -58,7 +64,7 @@ def ride_in_rupiah(browser, driver, rider, folder):
     r.sees("button", "^Dari lokasi ini")
     r.page.get_by_role("searchbox").fill(TO)
     r.press("^40.7284")
-    r.sees("radio", "^Tercepat")
+    r.sees("button", "Pesan sekarang")
     fare = json.loads(rider.run("quote", "--from", AT, "--to", TO, "--json"))["items"][0]["fare"]["amount"]
     assert 2_000_000 < fare < 3_000_000, fare
     shown = r.page.locator(".price").inner_text()
@@ -115,7 +121,9 @@ def every_currency(browser, driver, folder, currencies):
         for code, digits in currencies[turn :: len(LOCALES)]:
             minor = 12345 * 10 ** (digits - 1) if digits else 1234
             set_prices(person, code, typed if digits else typed[:-2])
-            shown = person.find("button", say(person, "You charge")).inner_text().split("+")[0]
+            open_page(person, "Settings")
+            shown = person.find("button", say(person, "My car")).inner_text().split("+")[0]
+            person.press(say(person, "Back"))
             tariff = offered(driver)
             assert (tariff["currency"], tariff["per_km"]) == (code, minor), (locale, tariff)
             assert digits_of(shown) == str(minor), (locale, code, shown)

@@ -21,6 +21,11 @@ CAR = {
     "HAILMESH_DRIVER__VEHICLE__COLOUR": "Silver",
 }
 OWN_PLACE = "https://www.openstreetmap.org/?mlat=40.75800&mlon=-73.98550"
+PASTE = """(field, text) => {
+    const clipboardData = new DataTransfer();
+    clipboardData.setData('text', text);
+    field.dispatchEvent(new ClipboardEvent('paste', { clipboardData }));
+}"""
 NUMBER = "async ([currency, zone]) => (await import('/app/safety/number.js')).localNumber(currency, zone)"
 
 
@@ -65,7 +70,7 @@ def emergency(town):
     rider.sees("heading", "On the way")
 
     # A frightened rider who looks in the wrong place is told who reads it, and led on.
-    rider.press("Something is wrong")
+    rider.press("^Help")
     rider.reads("The driver reads this at once")
     rider.look("problem")
     before, since = knowledge(car), len(rider.requests)
@@ -172,6 +177,7 @@ def a_car_that_comes(town):
     car.run("here", "40.7590,-73.9855")
     rider.sees("heading", r"^Your car is \d+ min away")
     rider.look("coming")
+    rider.fits_small(rider.find("button", "^Message"), map_share=1 / 3)
     assert shared(rider).startswith("I am waiting")
 
     rider.page.clock.set_system_time(time.time() + 120)
@@ -198,6 +204,7 @@ def a_car_that_comes(town):
     rider.page.clock.set_system_time(time.time() + 600)
     expect(timer).to_contain_text(re.compile(r"waited (9:5|10:).*Waiting costs.*may leave"))
     rider.look("waited")
+    rider.fits_small(timer, rider.find("status", "Boarding code"), map_share=1 / 3)
     rider.page.clock.set_system_time(time.time())
 
     # Without a route by road, too, the time is the node's.
@@ -215,9 +222,10 @@ def a_car_that_comes(town):
     rider.reads("but you were on board for")
     rider.look("toll")
     rider.press("^Agree")
-    rider.sees("button", "Something is wrong")
+    rider.sees("button", "^Help")
     rider.reads("The driver gets your stars")
-    rider.reads("In cash")
+    rider.reads("Add a tip")
+    rider.fits_small(*(rider.find("button", name) for name in ("^Done", "^Receipt", "^Help")))
     rider.sees("button", "^Emergency")
     rider.look("finished")
     proven = rider.saved_receipt(car)
@@ -229,6 +237,20 @@ def a_car_that_comes(town):
     rider.look("receipt-toll")
 
 
+def shared_places(rider):
+    """A link without a position is not opened. The name that comes with it is looked for."""
+    field, link = rider.page.get_by_role("searchbox"), "https://maps.app.goo.gl/abc123"
+    field.fill(link)
+    rider.reads("copy the two numbers")
+    field.fill("https://maps.google.com/?q=Maple+Street")
+    rider.sees("button", "^Maple Street")
+    field.evaluate(PASTE, f"Elm Street\nNew York, NY 10036\n{link}")
+    rider.reads("Check these places for “Elm Street”")
+    rider.look("shared-place")
+    rider.press("^Elm Street")
+    assert not [one for one in rider.requests if "goo" in urllib.parse.urlsplit(one.url).netloc]
+
+
 def wishes(town):
     dear = "base=30.00,km=15.00,min=9.00,currency=USD"
     car = town.node("driver", "--at", AT, "--seats", "2", "--tariff", dear)
@@ -238,8 +260,8 @@ def wishes(town):
     rider.press("^From")
     look_for(rider, "40.7580, -73.9855")
     rider.sees("button", "^From 40.758")
-    look_for(rider, "Elm Street")
-    rider.sees("radio", r"^Expensive There in .*\$")
+    shared_places(rider)
+    rider.reads(r"^Expensive There in .*\$")
     rider.sees("button", r"^Pay up to \$")
     rider.look("expensive")
     rider.press("Options")
@@ -247,14 +269,19 @@ def wishes(town):
     rider.press("More seats")
     rider.reads("too few seats")
     rider.press("^Motorbike", "radio")
-    rider.sees("radio", "^Soonest")
+    rider.sees("button", "Ask for this ride")
     rider.press("I have no cash", "switch")
     rider.reads("take only cash")
     rider.press("I have no cash", "switch")
     rider.reads("Only your driver reads it")
     rider.page.get_by_label("Note for the pickup").fill("Side entrance <b>")
-    rider.sees("radio", "^Soonest")
+    rider.sees("button", "Ask for this ride")
     rider.look("options")
+    rider.find("textbox", "Your name").fill("Sari")
+    rider.find("textbox", "Your phone").fill("call me")
+    rider.press("Ask for this ride")
+    rider.reads("cannot be dialled")
+    rider.find("textbox", "Your phone").fill("+62 812-555")
 
     # The labels are lost on their way to the node, and the page repeats them after a reload.
     rider.page.route("**/places", lambda route: route.abort() if route.request.method == "PUT" else route.fallback())
@@ -267,6 +294,8 @@ def wishes(town):
     bike.run("ride", "arrive")
     driver.reads("Side entrance <b>")
     driver.reads("^40.758")
+    driver.reads("Sari")
+    expect(driver.find("link", "^Call")).to_have_attribute("href", "tel:+62812555")
     rider.sees("heading", "^Your motorbike is here")
     rider.press("Cancel ride")
     rider.sees("heading", "^Cancel this ride")
@@ -280,6 +309,7 @@ def wishes(town):
     bike.run("offer", "--accept", "ask")
     rider.press("^Done")
     rider.choose()
+    expect(rider.page.get_by_role("textbox")).to_have_count(0)
     rider.press("Ask for this ride")
     rider.reads(r"takes no requests from you until (0?2|14):32")
     rider.look("refused-until")
@@ -298,7 +328,7 @@ def unnamed_places(rider):
     rider.sees("button", "^From Point on the map")
     assert re.fullmatch(r"40\.\d{4}, -73\.\d{4}", rider.ask("GET", "/v1/me")["places"][0]["name"])
     look_for(rider, "Elm Street")
-    rider.sees("radio", "^Soonest")
+    rider.sees("button", "Ask for this ride")
     rider.page.evaluate("async () => (await import('/app/language.js')).chooseLanguage('es')")
     with rider.page.expect_request(lambda request: request.url.endswith("/places")) as labels:
         rider.page.locator(".sheet button.main").click()

@@ -5,7 +5,9 @@
 FOLDER holds town.map, and cert.pem with key.pem. `an_earlier_driver` takes the program of release 063f4c3.
 """
 
+import json
 import re
+import subprocess
 
 from app import SPEAK
 from coop import back
@@ -78,8 +80,13 @@ def stop_by_stop(rider, driver, pins):
     navigates_to(driver, first)
     look(driver, "stops-driver")
     look(rider, "stops-riding")
+    start, *via = (f"{pin['lat']},{pin['lon']}" for pin in pins[:-1])
+    drive = rider.ask("GET", f"/v1/route?from={start}&to={start}&via={';'.join(via)}&moving=true")["estimate_ms"]
+    minutes = drive // 60_000 + 3 * len(via)
+    rider.reads(f"^Arrival about .* ({minutes}|{minutes + 1}) min$")
     driver.move(first["lat"], first["lon"])
     driver.sees("heading", "^You are at stop 1 of 3")
+    driver.reads(r"^2:\d\d of the included wait left")
     look(driver, "stops-at-stop")
     # Driving on needs no tap. A change that is being edited loses that stop.
     rider.press("Change the route")
@@ -120,6 +127,7 @@ def changes(rider, driver, agreed):
     rider.reads("Waiting for the driver to accept")
     driver.sees("heading", f"asks for a change {re.escape(total)}")
     driver.until(f"device.sounds > {sounds}")
+    driver.sees("region", "Directions")
     look(driver, "change-asked")
     look(rider, "change-waiting")
     driver.press("^Decline")
@@ -142,7 +150,7 @@ def changes(rider, driver, agreed):
     return total
 
 
-def whole_ride(town, rider, driver, verifier):
+def whole_ride(rider, driver, verifier):
     pins, agreed = plan(rider), price(rider)
     rider.press("Ask for this ride")
     driver.reads("^3 stops")
@@ -159,14 +167,15 @@ def whole_ride(town, rider, driver, verifier):
     rider.press("^Receipt")
     rider.reads("Both agreed to a change")
     look(rider, "change-receipt")
-    files = []
-    for button in ("Save receipt", "Save change file"):
-        with rider.page.expect_download() as saved:
-            rider.press(button)
-        files.append(str(town.root / saved.value.suggested_filename))
-        saved.value.save_as(files[-1])
-    proven = verifier.run("verify", files[0])
+    proven = rider.saved_receipt(verifier)
     assert "change" in proven and total[1:] in proven, proven
+    with rider.page.expect_download() as saved:
+        rider.press("Save receipt")
+    path = saved.value.path()
+    proof = json.loads(path.read_text())
+    for damage in {"change": proof["receipt"]}, {"payment": proof["change"]}, {"change": "?"}, {"total": "1"}:
+        path.write_text(json.dumps(proof | damage))
+        assert subprocess.run([verifier.program, "verify", path], check=False).returncode == 8, list(damage)
 
 
 def on_native_nodes(town):
@@ -174,14 +183,14 @@ def on_native_nodes(town):
     _, rider = rider_of(town, car, viewport=SMALL)
     driver = town.app(car, viewport=SMALL)
     driver.press("Use my position")
-    whole_ride(town, rider, driver, car)
+    whole_ride(rider, driver, car)
 
 
 def in_browsers(town):
     coop = town.coop()
     driver = town.member(coop, viewport=SMALL)
     driver.press("Go online")
-    whole_ride(town, town.phone(coop.link, viewport=SMALL), driver, coop)
+    whole_ride(town.phone(coop.link, viewport=SMALL), driver, coop)
 
 
 def for_passenger(rider):

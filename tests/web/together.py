@@ -136,7 +136,10 @@ def pay(rider, driver, way):
     total = call(driver, "GET", f"{ride_of(driver)}/payment")["total"]["amount"]
     assert total % 100 == 0, "a tariff with paise must give a fare in whole rupees"
     rider.reads("asha@okbank")
+    rider.reads("not where you wanted to go, press Help")
+    rider.press("^Close")
     rider.look("pay")
+    rider.fits_small(rider.page.locator(".way"), rider.find("button", "^Done"))
     rider.press(r"^₹5(\.00)?$")
     driver.reads("a tip of ₹5")
     rider.press("^Other$")
@@ -153,6 +156,9 @@ def pay(rider, driver, way):
     for code in payee["code"], rider.noticed("opened")[-1]:
         fields = dict(urllib.parse.parse_qsl(urllib.parse.urlsplit(code).query))
         assert fields == {"pa": "asha@okbank", "pn": "Asha Rao", "mc": "4121", "am": due, "cu": "INR"}, code
+    driver.page.set_viewport_size({"width": 360, "height": 640})
+    for whole in driver.find("img", "QR code"), driver.page.locator("button.main"):
+        expect(whole).to_be_in_viewport(ratio=1)
     driver.look("collect")
     driver.page.emulate_media(color_scheme="dark")
     shows_code(driver, payee["qr"])
@@ -181,19 +187,17 @@ def shows_code(phone, rows):
 
 def read_receipt(phone, role, paid, way, verifier):
     go_to(phone, "My rides")
-    phone.sees("button", f"^Elm Street.*From .(Birch|Fourth).*{paid} Paid")
+    phone.sees("button", f"^Elm Street.*From .(Birch|Fourth).*{paid} Paid {way}")
+    if role == "driver":
+        phone.sees("button", "^Elm Street.*4 stars")
+        phone.reads("4 on average, from 1 rating")
     phone.look(f"history-{role}")
     phone.press("^Elm Street")
     receipt = phone.find("article", "Receipt")
     for text in "To Elm Street", "Tip ₹25", f"Total {paid}", f"Paid {way} {paid}", "both signed":
         expect(receipt).to_contain_text(text)
     phone.look(f"receipt-{role}")
-    files = []
-    for button in "Save receipt", "Save payment file":
-        with phone.page.expect_download() as saved:
-            phone.press(button)
-        files.append(str(saved.value.path()))
-    proven = verifier.run("verify", files[0], "--payment", files[1])
+    proven = phone.saved_receipt(verifier)
     assert "valid receipt" in proven and paid[1:] in proven, proven
     assert way == "in cash" or "asha@okbank" in proven, proven
 
@@ -216,6 +220,7 @@ def print_receipt(rider):
 def after_the_ride(rider, driver, way, verifier):
     drive_to_the_end(rider, driver)
     paid = pay(rider, driver, way)
+    rider.press("4 stars", "radio")
     rider.press("^Done")
     read_receipt(rider, "rider", paid, way, verifier)
     print_receipt(rider)

@@ -34,6 +34,11 @@ ASK = """async ([method, path, body]) => {
 
 PERMISSION = "async () => (await navigator.permissions.query({ name: 'geolocation' })).state"
 
+UNCOVERED = """part => {
+    const { x, width, top, bottom } = part.getBoundingClientRect();
+    return [top + 1, bottom - 1].every(y => part.contains(document.elementFromPoint(x + width / 2, y)));
+}"""
+
 PORTRAIT = """<body style="margin: 0"><svg viewBox="0 0 48 64" style="display: block; background: #b9cfe0">
     <ellipse cx="24" cy="64" rx="22" ry="22" fill="#35536b"/><ellipse cx="24" cy="22" rx="13" ry="13" fill="#33261c"/>
     <ellipse cx="24" cy="27" rx="11" ry="13" fill="#c58f68"/><path d="M19 33q5 4 10 0" fill="none" stroke="#33261c"/>
@@ -210,7 +215,19 @@ class Phone:
     def look(self, screen):
         self.page.screenshot(path=str(self.town.pictures / f"{screen}.png"))
         assert not self.page.evaluate(FAULTS), screen
+        assert self.page.locator("#screen button.main:visible").count() <= 1, f"{screen} has two main buttons"
         assert not (faults := cut_off(self.page)), f"{screen} at 200 %: {faults}"
+
+    def fits_small(self, *parts, map_share=0):
+        """At 360 by 640 these parts are whole and uncovered, and the map keeps its share of the height."""
+        size = self.page.viewport_size
+        self.page.set_viewport_size({"width": 360, "height": 640})
+        sheet = self.page.locator(".sheet")
+        sheet.evaluate("sheet => sheet.scrollTo(0, 0)")
+        assert sheet.bounding_box()["y"] >= 640 * map_share
+        for part in parts:
+            assert part.evaluate(UNCOVERED), part
+        self.page.set_viewport_size(size)
 
     def locate(self):
         """A rider lets the app find the pickup, unless it has."""
@@ -223,7 +240,7 @@ class Phone:
         self.locate()
         self.page.get_by_role("searchbox").fill(street.lower()[:-3])
         self.press(f"^{street}")
-        self.sees("radio", "^Soonest")
+        self.sees("button", "Ask for this ride")
 
     def book(self, driver=None):
         self.choose()
@@ -236,8 +253,14 @@ class Phone:
         return self.page.get_by_role("status", name="Boarding code").inner_text().replace(" ", "")
 
     def saved_receipt(self, verifier):
+        self.sees("button", "^Receipt|Save receipt")
+        is_elsewhere = not self.find("button", "Save receipt").is_visible()
+        if is_elsewhere:
+            self.press("^Receipt")
         with self.page.expect_download() as saved:
             self.press("Save receipt")
+        if is_elsewhere:
+            self.press("^Back$")
         return verifier.run("verify", str(saved.value.path()))
 
 
@@ -286,10 +309,11 @@ class Town:
         driver.reads("You are online")
         return driver
 
-    def member(self, coop, **context):
+    def member(self, coop, number=0, **context):
         """A driver on a phone whom the co-op has approved, and who is offline."""
         driver = self.phone(coop.link.replace("/#", "/drive#"), **context)
-        for field, text in {"Full name": "Driver One", "driving licence": "L-4711", "Plate": "AB 123 CD"}.items():
+        form = {"Full name": "Driver One", "driving licence": f"L-{4711 + number}", "Plate": f"AB {123 + number} CD"}
+        for field, text in form.items():
             driver.find("textbox", field).fill(text)
         driver.press("Send and get my code")
         coop.approve(driver.find("status", "Your code").inner_text())

@@ -87,8 +87,11 @@ export async function saveMe(change) {
  * @param {string} path
  * @param {string} name
  */
-export async function download(path, name) {
-  const href = URL.createObjectURL(await file(path));
+export const download = async (path, name) => saveFile(await file(path), name);
+
+/** @type {(content: Blob, name: string) => void} */
+export function saveFile(content, name) {
+  const href = URL.createObjectURL(content);
   Object.assign(document.createElement("a"), { href, download: name }).click();
   setTimeout(() => URL.revokeObjectURL(href), DOWNLOAD_LIFETIME_MS);
 }

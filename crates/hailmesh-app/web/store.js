@@ -77,6 +77,8 @@ export const trip = {
   seeks: /** @type {PlacePurpose} */ ("to"),
   picking: /** @type {PlacePurpose | ""} */ (""),
   query: "",
+  /** What is looked for in place of a query whose link holds no position. */
+  sharedName: "",
   found: /** @type {PlaceJson[]} */ ([]),
   /** Whether more places may be found. */
   isSearching: false,

@@ -149,6 +149,24 @@ export function pickupErrorM() {
   return from ? pickup.roughBy : 0;
 }
 
+const LINK = /(?:https?:\/\/|\b(?:geo:|www\.|maps\.|goo\.gl\/))\S+/i;
+
+/** @param {string} text */
+export const hasLink = text => LINK.test(text);
+
+/**
+ * The name of the place in a text that another map has shared: its first line, or else a name within its link.
+ * No link is opened, because that would tell its owner the place.
+ * @param {string} text
+ */
+function sharedName(text) {
+  const [link] = text.match(LINK) ?? [];
+  if (!link) return "";
+  const beside = text.replace(link, "·").split("·");
+  const within = link.match(/(?:\/place\/|\/search\/|[?&](?:q|query|destination|daddr)=)([^/?&#@]+)/)?.[1] ?? "";
+  return [...beside, new URLSearchParams(`q=${within}`).get("q") ?? ""].find(one => /\p{L}/u.test(one))?.trim() ?? "";
+}
+
 /** Counts the calls of `searchPlaces`: a later one ends the earlier. */
 let searches = 0;
 
@@ -161,11 +179,17 @@ export async function searchPlaces(text) {
   trip.isSearching = town || isTownComing ? text.trim() !== "" : /\d\D+\d|:\/\//.test(text);
   if (!trip.isSearching) trip.found = [];
   if (!trip.found.length) redraw();
+  trip.sharedName = "";
   for (let round = 0; trip.isSearching && isWanted();) {
-    const answer = await askNode("GET /v1/places", { query: { q: text, near: from && pointParameter(from), round } })
+    const q = trip.sharedName || text;
+    const answer = await askNode("GET /v1/places", { query: { q, near: from && pointParameter(from), round } })
       // A piece of the map may come at the next try.
       .catch(error => (backend.isInBrowser && isRefusal(error, "internal") ? null : { items: [], next_round: null }));
     if (!isWanted()) return;
+    if (answer?.items.length === 0 && !trip.sharedName && sharedName(text)) {
+      trip.sharedName = sharedName(text);
+      continue;
+    }
     if (answer) Object.assign(trip, { found: answer.items, isSearching: Boolean(answer.next_round) });
     else if (!round) trip.found = [];
     round = answer?.next_round ?? round;

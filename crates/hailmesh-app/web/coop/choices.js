@@ -1,8 +1,9 @@
 // A rider's favourite and blocked drivers: the choice after a ride, and the page of them all.
-import { act, problemOf } from "../actions.js";
+import { act, problemOf, saveMe } from "../actions.js";
 import { chooseDriver, followDriver, readChoices, readDriver } from "../actions/drivers.js";
 import { now } from "../backend.js";
-import { card, heading, icon } from "../parts.js";
+import { LIMITS } from "../limits.js";
+import { card, heading, icon, toggle } from "../parts.js";
 import { t } from "../say.js";
 import { toStart } from "../shell/bar.js";
 import { redraw, state } from "../store.js";
@@ -36,6 +37,7 @@ export const hasFavourites = () => chosen()?.some(one => one.choice === "favouri
  * @param {RideJson} ride
  */
 export function afterRide(ride) {
+  if (!state.coop) return favouriteSwitch(ride);
   const driver = followDriver(ride);
   if (!driver) return null;
   const { key, name, photo } = driver;
@@ -68,6 +70,19 @@ export function afterRide(ride) {
   );
 }
 
+/**
+ * Without a co-op a driver is known only by a key.
+ * @param {RideJson} ride
+ */
+function favouriteSwitch({ role, state: stage, counterparty: driver }) {
+  if (role !== "rider" || stage !== "completed" || !driver) return null;
+  const others = state.me.favourites.filter(one => one !== driver);
+  /** @param {boolean} isOn */
+  const like = isOn =>
+    act(() => saveMe({ favourites: (isOn ? [driver, ...others] : others).slice(0, LIMITS.MeJson.favourites) }));
+  return toggle(t("Ask this driver first next time"), state.me.favourites.includes(driver), like);
+}
+
 /** @param {Choice} choice */
 const meaning = choice =>
   choice === "favourite"
@@ -88,7 +103,7 @@ export function choicesScreen() {
     bar: toStart(),
     page: [
       heading("drivers", t("My drivers")),
-      h("p", null, t("Choose them after a ride, or under My rides. The list stays on this device.")),
+      h("p", null, t("Choose them on the receipt of a ride. The list stays on this device.")),
       list.problem && h("p", { class: "alert", role: "alert" }, list.problem),
       group("favourite", t("Favourites")),
       group("blocked", t("Blocked")),

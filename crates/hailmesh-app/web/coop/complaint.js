@@ -30,7 +30,7 @@ const stageText = stage =>
 export const complaintButton = (ride, { complaint }) => [
   complaint && h("p", { class: complaint === "sent" ? "confirmed" : "caution", role: "status" }, stageText(complaint)),
   (!complaint || complaint === "refused") &&
-    h("button", { class: "quiet", onclick: () => openRidePage("complaint", ride.ride_id) }, t("Complain to the co-op")),
+    h("button", { onclick: () => openRidePage("complaint", ride.ride_id) }, t("Complain to the co-op")),
 ];
 
 /** @returns {Screen} */

@@ -8,7 +8,7 @@ import { hailNote } from "./hail.js";
 
 /** @import { ExplainJson } from "../schema.js" */
 
-/** The top of the first screen. */
+/** The top of the first screen. A returning rider finds the way to driving under This phone. */
 export function welcome() {
   const own = state.coop;
   if (!own) return null;
@@ -19,7 +19,9 @@ export function welcome() {
       "div",
       { class: "row ends coop-top" },
       h("b", { class: "coop-vouched" }, h("bdi", null, own.name)),
-      backend.isInBrowser && h("a", { class: "button", href: `/drive${rootHash()}` }, icon("car"), t("Drive")),
+      backend.isInBrowser &&
+        !state.me.recent.length &&
+        h("a", { class: "button", href: `/drive${rootHash()}` }, icon("car"), t("Drive")),
     ),
     hailNote(),
   );

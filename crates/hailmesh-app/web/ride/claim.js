@@ -9,6 +9,12 @@ import { h } from "../view.js";
 /** @import { PaymentJson, RideDetailsJson, RideJson } from "../schema.js" */
 
 /**
+ * Whether a rider can still sign a claim. The node names a sum to pay once it is too late for that.
+ * @type {(ride: RideJson, payment: PaymentJson | null) => boolean}
+ */
+export const mayAgree = (ride, payment) => Boolean(ride.role === "rider" && ride.claimed && payment && !payment.due);
+
+/**
  * What the driver claims and why, with Agree while that is possible.
  * @param {RideJson} ride
  * @param {PaymentJson | null} payment
@@ -30,9 +36,7 @@ export function claimPanel(ride, payment, details) {
     claimed.amount > agreed &&
       h("p", { class: "caution" }, t("That is {more} more than the {price} that you agreed on.", more)),
     details?.objections.map(objection => h("p", { class: "said caution" }, fromNode(objection))),
-    // The node names a sum to pay once it is too late to sign.
-    payment &&
-      !payment.due &&
+    mayAgree(ride, payment) &&
       h(
         "button",
         { class: "main", disabled: state.busy, onclick: agree },

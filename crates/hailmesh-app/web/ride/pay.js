@@ -18,9 +18,10 @@ const panel = { typingFor: "", copied: "" };
 /**
  * @param {RideJson} ride
  * @param {PaymentJson | null} [payment] that of the present ride, unless given
+ * @param {Money} [shown] the sum that the screen names already
  */
-export function payPanel(ride, payment = state.payment) {
-  const content = payment && (payment.paid ? confirmation(payment.paid) : ways(ride, payment));
+export function payPanel(ride, payment = state.payment, shown) {
+  const content = payment && (payment.paid ? confirmation(payment.paid) : ways(ride, payment, shown));
   return h("div", { key: "pay", class: "pay" }, content);
 }
 
@@ -35,21 +36,29 @@ function confirmation({ amount, method }) {
   return h("p", { class: "confirmed", role: "status" }, h("b", null, text), " ", whose);
 }
 
-/** @type {(ride: RideJson, payment: PaymentJson) => unknown} */
-function ways(ride, payment) {
+/** @type {(ride: RideJson, payment: PaymentJson, shown?: Money) => unknown} */
+function ways(ride, payment, shown) {
   const { total, due, cash, payee, supported } = payment;
   if (!due?.amount) return null;
   const inCash = cash?.amount ? cash : due;
+  const isNamed = inCash.amount === shown?.amount;
   return [
     h("div", null, total && supported && ride.state === "completed" && tips(ride, total, payment)),
-    h(
-      "div",
-      { class: "way" },
-      sumLine(t("In cash"), inCash),
-      inCash.amount < due.amount && h("small", null, t("Rounded down from {sum}.", { sum: money(due) })),
-    ),
-    payee && h("div", { class: "way" }, sumLine(t("By transfer"), due), transfer(payee)),
-    h("small", null, t("You pay the driver directly. Hailmesh touches no money.")),
+    !isNamed &&
+      h(
+        "div",
+        { class: "way" },
+        sumLine(t("In cash"), inCash),
+        inCash.amount < due.amount && h("small", null, t("Rounded down from {sum}.", { sum: money(due) })),
+      ),
+    payee &&
+      h(
+        "div",
+        { class: "way" },
+        isNamed ? h("b", null, t("In cash, or by transfer")) : sumLine(t("By transfer"), due),
+        transfer(payee),
+      ),
+    !shown && h("small", null, t("You pay the driver directly. Hailmesh touches no money.")),
   ];
 }
 

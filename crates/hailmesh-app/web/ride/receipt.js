@@ -1,5 +1,6 @@
-// A ride's receipt for people to read and print, and the signed files that prove it.
+// A ride's receipt for people to read and print, and the signed file that proves it.
 import { act, download } from "../actions.js";
+import { saveProof } from "../actions/proof.js";
 import { openRecord } from "../actions/record.js";
 import { afterRide } from "../coop/choices.js";
 import { money } from "../money.js";
@@ -10,7 +11,7 @@ import { date, fromNode, hour, span, t, way } from "../say.js";
 import { leavePage } from "../shell/bar.js";
 import { state } from "../store.js";
 import { h } from "../view.js";
-import { claimPanel } from "./claim.js";
+import { claimPanel, mayAgree } from "./claim.js";
 import { collectPanel } from "./collect.js";
 import { contactRow } from "./messages.js";
 import { payPanel } from "./pay.js";
@@ -41,6 +42,8 @@ export function receiptScreen() {
   const settle = ride.role === "driver" ? collectPanel(ride, payment) : payPanel(ride, payment);
   const settling = ride.role === "driver" ? t("Collect the fare") : t("How to pay");
   const driver = !isOpen(ride) && afterRide(ride);
+  const hasNextStep = mayAgree(ride, payment) || (isUnpaid && ride.role === "driver");
+  const saveChange = () => download(`/v1/rides/${ride.ride_id}/change-proof`, `${ride.name ?? "ride"}.receipt.change`);
   const mayTalk = messages.items.length > 0 || (messages.supported && messages.left > 0);
   return {
     bar: leavePage(),
@@ -58,24 +61,16 @@ export function receiptScreen() {
       h(
         "div",
         { class: "stack unprinted" },
-        h("button", { class: "main", onclick: () => print() }, t("Print or save as PDF")),
-        h(
-          "div",
-          { class: "buttons" },
-          ride.has_receipt && saveButton(ride, "receipt", "receipt", t("Save receipt")),
-          itinerary.has_proof && saveButton(ride, "change-proof", "receipt.change", t("Save change file")),
-          payment.paid && saveButton(ride, "payment-proof", "payment", t("Save payment file")),
-        ),
-        h("small", null, t("The saved files hold the signatures, and are your proof. A printout is not.")),
+        h("button", { class: !hasNextStep && "main", onclick: () => print() }, t("Print or save as PDF")),
+        ride.has_receipt && [
+          h("button", { disabled: state.busy, onclick: () => saveProof(record) }, t("Save receipt as proof")),
+          h("small", null, t("The saved file holds the signatures, and is your proof. A printout is not.")),
+        ],
+        // The proof has the change too. This file goes beside a receipt that was saved alone.
+        itinerary.has_proof && h("button", { class: "quiet", onclick: () => act(saveChange) }, t("Save change file")),
       ),
     ],
   };
-}
-
-/** @type {(ride: RideJson, path: string, ending: string, text: string, look?: string) => unknown} */
-export function saveButton(ride, path, ending, text, look) {
-  const save = () => download(`/v1/rides/${ride.ride_id}/${path}`, `${ride.name ?? "ride"}.${ending}`);
-  return h("button", { class: look, disabled: state.busy, onclick: () => act(save) }, text);
 }
 
 /** @type {(name: string, value: unknown, kind?: string) => unknown} */

@@ -10,7 +10,7 @@ import { stopCount } from "../ride/stops.js";
 import { hour, t } from "../say.js";
 import { state, trip } from "../store.js";
 import { h } from "../view.js";
-import { carsAround } from "./pieces.js";
+import { LOW_SHEET, carsAround } from "./pieces.js";
 
 /** @import { RideDetailsJson, RideJson } from "../schema.js" */
 /** @import { Screen } from "../screen.js" */
@@ -31,11 +31,12 @@ export function askingScreen(ride) {
     trip.limit && t("at most {price}", { price: money(trip.limit) }),
   ];
   return {
+    role: LOW_SHEET,
     things: carsAround(),
     sheet: [
       heading("asking", isCutOff() ? t("Waiting for a connection…") : title),
       h("p", null, requested.filter(Boolean).join(" · ")),
-      isLeft && h("p", { class: "caution" }, t("Your car does not come. The app looks for another one.")),
+      isLeft && h("p", { class: "caution" }, whyAgain(ride)),
       details?.refused && h("p", { class: "caution", role: "status" }, refusal(details)),
       !isCutOff() && h("p", { class: "soft", role: "status" }, note),
       h(
@@ -47,6 +48,14 @@ export function askingScreen(ride) {
       ),
     ],
   };
+}
+
+/** @param {RideJson} ride one that has lost its car */
+function whyAgain({ history }) {
+  const since = history.slice(history.findLastIndex(one => one.state === "firm"));
+  return since.some(one => one.message?.code === "driver_cancelled")
+    ? t("The driver cancelled. The app looks for another car.")
+    : t("That car is no longer coming. The app looks for another.");
 }
 
 /**

@@ -32,6 +32,7 @@ export function billScreen(ride) {
   const answer = (look, onclick, text) => h("button", { class: look, disabled: state.busy, onclick }, text);
   return {
     ...ridingScreen(ride),
+    role: {},
     sheet: [
       heading("bill", t("The driver asks {price}", { price: money(total) })),
       h("p", null, compared),

@@ -1,7 +1,9 @@
 // What the screens of an agreed ride say about its car.
 import { isCutOff } from "../actions/connection.js";
+import { bookedTimeAhead } from "../actions/departure.js";
 import { isBike, requestedAs } from "../actions/own-ride.js";
 import { now } from "../backend.js";
+import { deskSilence, isDeskSilent } from "../booking/ride-notes.js";
 import { driverCard } from "../coop/driver.js";
 import { money } from "../money.js";
 import { icon } from "../parts.js";
@@ -36,12 +38,14 @@ export function staleFor({ seen }) {
  * @param {RideJson} ride
  */
 export function positionNote(ride) {
+  if (isDeskSilent(ride)) return deskSilence(ride);
+  if (bookedTimeAhead() && !ride.silent) return null;
   // A car that waits at the pickup has no news.
   const isMoving = ride.state !== "arrived";
   const age = isMoving ? staleFor(ride) : 0;
   if (isCutOff()) return age > 0 && h("p", { class: "soft" }, t("Last seen {time} ago.", { time: span(age) }));
   const why = ride.silent
-    ? t("The driver's phone does not answer now. It may be in a tunnel.")
+    ? t("The driver's phone does not answer now.")
     : age > 0 && t("The driver stands still or has no signal.");
   if (why) {
     const seen = age > 0 && [h("b", null, t("Last seen {time} ago.", { time: span(age) })), " "];

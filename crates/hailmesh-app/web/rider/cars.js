@@ -17,8 +17,9 @@ import { routePins, stopList } from "../ride/stops.js";
 import { span, spanRange, t, way } from "../say.js";
 import { assign, set, setTrip, state, trip } from "../store.js";
 import { h } from "../view.js";
+import { introduction, introductionFields, saveIntroduction } from "./introduction.js";
 import { kinds, options } from "./options.js";
-import { carsAround, checkNumber, coopPrice, reason, roughWarning } from "./pieces.js";
+import { carsAround, checkNumber, coopPrice, priceRow, reason, roughWarning } from "./pieces.js";
 import { carsNear } from "./where.js";
 
 /** @import { ExplainJson, Money, QuoteJson, QuotesJson } from "../schema.js" */
@@ -42,6 +43,7 @@ export function carsScreen(from, to) {
   return {
     bar: back(onback),
     onback,
+    role: { class: introduction() ? "sheet tall" : "sheet" },
     chip: trip.isLater ? t("Book a ride for later") : carsNear(),
     things: { ...carsAround(), pins: [from, ...routePins(via, end)], ...course },
     scene: `cars ${to.lat} ${to.lon} ${via.length}`,
@@ -62,6 +64,7 @@ export function carsScreen(from, to) {
       ),
       h("div", { class: "stack" }, roughWarning(), hailNote(), kinds()),
       options(),
+      introductionFields(),
       h("div", { class: "stack" }, trip.isLater ? (bookingScreens()?.bookingForm() ?? notLoaded()) : offer()),
     ],
   };
@@ -90,8 +93,9 @@ function offer() {
   const line = one => {
     // An offer's place is rough, so it would put a car that stands in front of the rider minutes away.
     const eta = !hailed() && t("There in {time}", { time: timeToPickup(one.car) });
-    const when = [eta, one.car.accept === "ask" && t("the driver must agree")].filter(Boolean).join(" · ");
-    return card(one.name, when, one.car.fare, {
+    const consent = one.car.accept === "ask" ? t("the driver must agree") : "";
+    if (all.length === 1) return priceRow(eta || one.name, consent, money(one.car.fare));
+    return card(one.name, [eta, consent].filter(Boolean).join(" · "), one.car.fare, {
       checked: one === chosen,
       onchange: () => setTrip({ choice: one.key }),
     });
@@ -101,7 +105,7 @@ function offer() {
   const wanted = isAnyCar ? { fare: chosen.car.fare } : chosen.car;
   const showAll = () => setTrip({ showsAll: true });
   return [
-    group(all.map(line)),
+    all.length > 1 ? group(all.map(line)) : h("div", { class: "only-car" }, line(chosen)),
     items.length > all.length &&
       h("button", { class: "quiet", onclick: showAll }, t("All {n} cars", { n: items.length })),
     nowOrLater(
@@ -162,7 +166,7 @@ function expensive(fare, { excluded }) {
   const mark = h("span", { class: "dear" }, excluded.fare ? t("Expensive") : t("Check the price"));
   const take = t("Pay up to {price}", { price: money(fare) });
   return [
-    group(card(mark, when, fare, { checked: true })),
+    h("div", { class: "only-car" }, priceRow(mark, when, money(fare))),
     nowOrLater(h("button", { class: "main", disabled: state.busy, onclick: () => ask({ fare }) }, take)),
     h("small", null, t("That is more than the app expects. You decide whether it is a fair price here.")),
   ];
@@ -205,8 +209,11 @@ function nowOrLater(button) {
 
 /** @param {{ fare: Money | null, driver?: string }} car */
 function ask({ fare, driver }) {
-  if (!checkNumber(trip.passenger)) return;
+  if (!checkNumber(trip.passenger ?? introduction())) return;
   keepScreenOn();
   prepareAlerts();
-  return act(() => requestRide(fare, driver));
+  return act(async () => {
+    await saveIntroduction();
+    await requestRide(fare, driver);
+  });
 }

@@ -1,11 +1,13 @@
 // The car is on its way, or waits at the pickup.
 import { act } from "../actions.js";
+import { bookingOf } from "../actions/booked-ride.js";
 import { startSharing } from "../actions/live-link.js";
 import { isBike, labelsOf, openAside, requestedAs } from "../actions/own-ride.js";
 import { fix, locate } from "../actions/position.js";
 import { rereadRide, sharePosition } from "../actions/rider.js";
 import { route } from "../actions/route.js";
 import { now } from "../backend.js";
+import { bookedAdvice, earlyTitle, isDeskSilent } from "../booking/ride-notes.js";
 import { money } from "../money.js";
 import { heading, toggle } from "../parts.js";
 import { contactRow } from "../ride/messages.js";
@@ -16,6 +18,8 @@ import { terms } from "./cancel.js";
 import { carOnMap, isRough, positionNote, staleFor, vehicleRow } from "./car.js";
 import { lockNote } from "./lock-note.js";
 import { passOnButton } from "./passenger.js";
+import { LOW_SHEET } from "./pieces.js";
+import { problemButton } from "./problem.js";
 import { shareButton } from "./sharing.js";
 
 /** @import { PricedRide } from "../ride-states.js" */
@@ -38,6 +42,7 @@ export function comingScreen(ride) {
   const { car_area: area, at_pickup: isAtPickup } = state.details ?? {};
   const course = route(isHere || isAtPickup || area ? null : car, pickup, { moving: true });
   return {
+    role: LOW_SHEET,
     things: { ...carOnMap(ride), pins: pickup ? [pickup] : [], ...course },
     scene: `coming ${area ? "area" : "car"}`,
     points: [area ? extent(area) : (car ?? []), pickup ?? []].flat(),
@@ -45,16 +50,13 @@ export function comingScreen(ride) {
       h(
         "div",
         { class: "lines" },
-        heading(`coming ${isHere}`, title(ride)),
+        heading(`coming ${isHere}`, earlyTitle(ride) || title(ride)),
         h("p", { class: "soft" }, where),
         // Until the driver is on its way it may lack the pickup, and a phone that sleeps now loses the ride (P8.17).
         ride.state === "firm" && h("p", { role: "status" }, t("Keep the screen on for a moment.")),
         agreements(ride).length > 1 && h("p", { class: "caution", role: "status" }, nearer()),
         positionNote(ride),
-        isHere && waiting(ride),
-        isForPassenger
-          ? h("small", null, t("Keep this page open during the ride: it sends the destination and agrees to the bill."))
-          : ride.state === "en_route" && lockNote(),
+        isHere && !earlyTitle(ride) && waiting(ride),
       ),
       vehicleRow(ride),
       h(
@@ -62,19 +64,22 @@ export function comingScreen(ride) {
         { class: "stack" },
         isForPassenger && passOnButton(requestedAs(ride)?.told, ride.agreement, () => startSharing(ride, "passenger")),
       ),
-      boardingCode(ride.ride_id, ride, isHere || Boolean(ride.silent)),
-      h("div", { class: "stack" }, contactRow(ride)),
+      boardingCode(ride.ride_id, ride, isHere || Boolean(ride.silent) || isDeskSilent(ride), contactRow(ride)),
       h(
         "div",
         { class: "rest" },
+        bookedAdvice(ride) ??
+          (isForPassenger
+            ? h(
+                "small",
+                null,
+                t("Keep this page open during the ride: it sends the destination and agrees to the bill."),
+              )
+            : ride.state === "en_route" && lockNote()),
         !isForPassenger &&
+          !bookingOf(ride) &&
           toggle(t("Show the driver where I am"), ride.sharing, (/** @type {boolean} */ isOn) => showMe(ride, isOn)),
-        h(
-          "div",
-          { class: "row ends wrap" },
-          shareButton(ride),
-          isHere && h("button", { class: "quiet", onclick: () => openAside(ride, "problem") }, t("Something is wrong")),
-        ),
+        h("div", { class: "row ends wrap" }, shareButton(ride), isHere && problemButton(ride)),
         h(
           "div",
           { class: "row ends last" },
@@ -152,8 +157,9 @@ function waiting({ history, tariff, fare }) {
  * @param {string} id of a ride or a booking
  * @param {Pick<RideJson, "boarding_code" | "boarding_secret">} codes
  * @param {boolean} offersLong
+ * @param {unknown} [contact] what comes before the button for the long code, which few need
  */
-export function boardingCode(id, { boarding_code: short, boarding_secret: long }, offersLong) {
+export function boardingCode(id, { boarding_code: short, boarding_secret: long }, offersLong, contact) {
   // After wrong codes only the long one counts.
   const isLong = Boolean(long) && (!short || trip.longFor === id);
   const whyLong = short
@@ -171,6 +177,7 @@ export function boardingCode(id, { boarding_code: short, boarding_secret: long }
       h("span", null, h("b", null, t("Boarding code")), h("small", null, how)),
       h("output", { "aria-label": t("Boarding code"), dir: "ltr" }, shown),
     ),
+    contact,
     Boolean(short && long) &&
       (offersLong || isLong) &&
       h("button", { class: "quiet", onclick: flip }, isLong ? t("Use the six digits") : t("Use the long code")),

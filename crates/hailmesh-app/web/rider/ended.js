@@ -5,7 +5,7 @@ import { afterRide } from "../coop/choices.js";
 import { callCoop } from "../coop/pieces.js";
 import { money } from "../money.js";
 import { heading } from "../parts.js";
-import { claimPanel } from "../ride/claim.js";
+import { claimPanel, mayAgree } from "../ride/claim.js";
 import { contactRow } from "../ride/messages.js";
 import { payPanel } from "../ride/pay.js";
 import { openReceipt } from "../ride/record.js";
@@ -32,7 +32,7 @@ export function endedScreen(ride) {
   const { to, payment, details } = state;
   const owes = Boolean(ride.cost?.amount);
   const isOpenMatter = owes || Boolean(ride.claimed?.amount);
-  const driver = !ride.no_match && afterRide(ride);
+  const driver = !ride.no_match && !isOpenMatter && state.coop && afterRide(ride);
   const again = () => {
     closeRide();
     if (to) goTo(to);
@@ -48,7 +48,7 @@ export function endedScreen(ride) {
       h("div", { class: "stack" }, isOpenMatter && payPanel(ride), isOpenMatter && contactRow(ride), driver),
       mayAskAgain && h("button", { class: "main", onclick: again }, t("Look again")),
       ride.no_match && !isStopped(ride) && callCoop(),
-      h("button", { onclick: endTrip }, t("Done")),
+      h("button", { class: !mayAskAgain && !mayAgree(ride, payment) && "main", onclick: endTrip }, t("Done")),
       isOpenMatter &&
         h(
           "div",

@@ -1,14 +1,10 @@
 // The rider is there: paying, the stars, the receipt.
-import { act, saveMe } from "../actions.js";
-import { saveReceipt } from "../actions/record.js";
+import { act } from "../actions.js";
 import { endTrip, rateRide } from "../actions/rider.js";
-import { afterRide } from "../coop/choices.js";
-import { LIMITS } from "../limits.js";
 import { money } from "../money.js";
-import { heading, icon, toggle } from "../parts.js";
-import { contactRow } from "../ride/messages.js";
+import { heading, icon } from "../parts.js";
+import { contactRow, unread } from "../ride/messages.js";
 import { payPanel } from "../ride/pay.js";
-import { saveButton } from "../ride/receipt.js";
 import { openReceipt } from "../ride/record.js";
 import { t } from "../say.js";
 import { setTrip, state, trip } from "../store.js";
@@ -26,13 +22,8 @@ import { problemButton } from "./problem.js";
  */
 export function finishedScreen(ride) {
   const { pickup, drop } = ride;
-  const driver = ride.counterparty ?? "";
-  const { me, busy, payment } = state;
+  const { busy, payment, messages } = state;
   const shown = payment?.paid?.amount ?? payment?.due ?? ride.cost ?? ride.fare;
-  const others = me.favourites.filter(one => one !== driver);
-  /** @param {boolean} isOn */
-  const like = isOn =>
-    act(() => saveMe({ favourites: (isOn ? [driver, ...others] : others).slice(0, LIMITS.MeJson.favourites) }));
   // A ride is rated once, so that the stars go out when the user has chosen.
   const done = () =>
     act(async () => {
@@ -43,6 +34,7 @@ export function finishedScreen(ride) {
     });
   return {
     bar: barAfterBoarding(),
+    role: { class: "sheet tall" },
     things: { pins: [pickup, drop && { ...drop, square: true }].filter(Boolean) },
     scene: "finished",
     points: drop ? [drop] : [],
@@ -57,7 +49,7 @@ export function finishedScreen(ride) {
         ),
         h("small", null, signed(ride.cost, shown)),
       ),
-      h("div", { class: "stack" }, payPanel(ride)),
+      h("div", { class: "stack" }, payPanel(ride, payment, shown)),
       h(
         "fieldset",
         { class: "stars" },
@@ -69,18 +61,12 @@ export function finishedScreen(ride) {
         ),
         [1, 2, 3, 4, 5].map(star),
       ),
-      state.coop
-        ? h("div", { class: "stack" }, afterRide(ride))
-        : toggle(t("Ask this driver first next time"), me.favourites.includes(driver), like),
-      h("button", { class: "main", disabled: busy, onclick: done }, t("Done")),
-      h("div", { class: "stack" }, contactRow(ride)),
+      h("div", { class: "stack" }, messages && unread(ride, messages) > 0 && contactRow(ride)),
       h(
         "div",
-        { class: "row ends wrap tight" },
+        { class: "row wrap rider-foot" },
+        h("button", { class: "main", disabled: busy, onclick: done }, t("Done")),
         h("button", { class: "quiet", onclick: () => openReceipt(ride.ride_id) }, t("Receipt")),
-        h("button", { class: "quiet", onclick: () => saveReceipt(ride) }, t("Save receipt")),
-        state.itinerary?.has_proof &&
-          saveButton(ride, "change-proof", "receipt.change", t("Save change file"), "quiet"),
         problemButton(ride),
       ),
     ],

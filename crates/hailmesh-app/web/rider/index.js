@@ -36,7 +36,7 @@ export function rideScreen() {
   const onback = () => openAside(ride, "");
   const asides = { cancel: cancelScreen, share: sharingScreen, problem: problemScreen, passenger: passengerScreen };
   // The map stays as it is.
-  return { ...screen, onback, ...asides[aside](ride) };
+  return { ...screen, role: {}, onback, ...asides[aside](ride) };
 }
 
 /** @param {RideJson} ride */

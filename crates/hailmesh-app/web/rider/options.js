@@ -38,14 +38,14 @@ export function kinds() {
   return h("div", { class: "kinds", role: "radiogroup", "aria-label": t("Kind of vehicle") }, shown.map(radio));
 }
 
-/** One line that says what is chosen, and opens the fields. */
+/** One line that says what differs from the usual, and opens the fields. */
 export function options() {
   const { passenger, isReturn } = trip;
   const chosen = [
     passenger && (passenger.name.trim() ? t("For {name}", { name: passenger.name }) : t("For someone else")),
-    t("{n, plural, one {# seat} other {# seats}}", { n: needs().seats }),
-    trip.hasNoCash ? t("no cash") : t("cash"),
-    trip.note.trim() ? t("with a note") : t("no note"),
+    needs().seats > 1 && t("{n, plural, one {# seat} other {# seats}}", { n: needs().seats }),
+    trip.hasNoCash && t("no cash"),
+    trip.note.trim() && t("with a note"),
   ];
   const flip = () => setTrip({ showsOptions: !trip.showsOptions });
   return h(

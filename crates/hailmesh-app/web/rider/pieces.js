@@ -12,6 +12,9 @@ import { h } from "../view.js";
 /** @import { ExplainJson, Money, NoMatchJson } from "../schema.js" */
 /** @import { Person, PlacePurpose } from "../store.js" */
 
+/** The attributes of a sheet that leaves the map more than a third of a phone's height. */
+export const LOW_SHEET = { class: "sheet low" };
+
 /** The free cars and the pickup, for the map. */
 export function carsAround() {
   const { offers, from } = state;
@@ -61,7 +64,7 @@ export function reason({ peers, passed_over: dear, heard, in_range: near, asked,
   return t("Cars are near, but none of them takes such a ride now.");
 }
 
-/** @type {(name: string, detail: string, price: string) => unknown} */
+/** @type {(name: unknown, detail: string, price: string) => unknown} */
 export const priceRow = (name, detail, price) =>
   h(
     "p",

@@ -1,8 +1,11 @@
-// What the rider has to say against the ride. The driver reads it, and the form says so first.
+// Help with a ride: Emergency, a complaint to the co-op, a message, or an objection that the driver reads.
 import { stepRide } from "../actions.js";
+import { followDriver } from "../actions/drivers.js";
 import { openAside } from "../actions/own-ride.js";
+import { complaintButton } from "../coop/complaint.js";
 import { heading } from "../parts.js";
-import { objections } from "../ride-states.js";
+import { isOpen, objections } from "../ride-states.js";
+import { contactRow } from "../ride/messages.js";
 import { openEmergency } from "../safety/emergency.js";
 import { t } from "../say.js";
 import { state } from "../store.js";
@@ -13,7 +16,7 @@ import { h } from "../view.js";
 
 /** @param {RideJson} ride */
 export const problemButton = ride => [
-  h("button", { class: "quiet", onclick: () => openAside(ride, "problem") }, t("Something is wrong")),
+  h("button", { class: "quiet", onclick: () => openAside(ride, "problem") }, t("Help")),
   objections(ride).some(one => one.by === "rider") &&
     h("small", { role: "status" }, t("The driver sees what you wrote, and the receipt keeps it.")),
 ];
@@ -35,15 +38,18 @@ export function problemScreen(ride) {
     dispute(new FormData(/** @type {HTMLFormElement} */ (event.target)).get("text"));
   };
   const noCar = t("There is no car here");
+  const driver = !isOpen(ride) && ride.has_receipt && followDriver(ride);
   return {
+    role: { class: "sheet tall" },
     sheet: [
-      heading("problem", t("Something is wrong")),
+      heading("problem", t("Help")),
       h(
         "div",
         { class: "afraid stack" },
         h("p", null, t("Afraid or in danger? Use Emergency: the driver is not told.")),
         h("button", { class: "emergency", onclick: openEmergency }, t("Open Emergency")),
       ),
+      h("div", { class: "stack" }, driver && complaintButton(ride, driver), !isOpen(ride) && contactRow(ride)),
       h(
         "form",
         { class: "stack", onsubmit: send },

@@ -3,7 +3,7 @@ import { act, stepRide } from "../actions.js";
 import { beginChange } from "../actions/change.js";
 import { labelsOf } from "../actions/own-ride.js";
 import { route } from "../actions/route.js";
-import { passStops, stopsAhead } from "../actions/stops.js";
+import { INCLUDED_WAIT_MS, passStops, stopsAhead } from "../actions/stops.js";
 import { now } from "../backend.js";
 import { heading } from "../parts.js";
 import { contactRow } from "../ride/messages.js";
@@ -13,6 +13,7 @@ import { state } from "../store.js";
 import { h } from "../view.js";
 import { carOnMap, positionNote, staleFor, vehicleRow } from "./car.js";
 import { changeNote } from "./change.js";
+import { LOW_SHEET } from "./pieces.js";
 import { problemButton } from "./problem.js";
 import { shareButton } from "./sharing.js";
 
@@ -35,6 +36,7 @@ export function ridingScreen(ride) {
   const isRefused = Boolean(ride.total && ride.doubt);
   const isLeft = ride.silent && now() - Date.parse(ride.history.at(-1)?.at ?? "") > ABANDONED_RIDE_AGE_MS;
   return {
+    role: LOW_SHEET,
     things: { ...carOnMap(ride), pins: routePins(via, drop, passed), ...course },
     scene: "riding",
     points: [car ?? pickup ?? [], via, drop ?? []].flat(),
@@ -63,7 +65,7 @@ export function ridingScreen(ride) {
       isRefused &&
         h("p", { class: "caution", role: "status" }, t("You did not agree. The driver can send another bill.")),
       (isRefused || isLeft) &&
-        h("button", { disabled: state.busy, onclick: () => stepRide("end") }, t("End without the other side")),
+        h("button", { disabled: state.busy, onclick: () => stepRide("end") }, t("End without the driver")),
       vehicleRow(ride),
       h("div", { class: "stack" }, contactRow(ride)),
       h("div", { class: "row ends wrap" }, shareButton(ride), problemButton(ride)),
@@ -74,10 +76,11 @@ export function ridingScreen(ride) {
 /**
  * The time that is left from the car's last position, so that it stands still with the car.
  * @param {PricedRide} ride
- * @param {number | null} left ms; none until the node has answered
+ * @param {number | null} driveMs none until the node has answered
  */
-function arrival(ride, left) {
-  if (left === null) return null;
+function arrival(ride, driveMs) {
+  if (driveMs === null) return null;
+  const left = driveMs + stopsAhead().length * INCLUDED_WAIT_MS;
   const time = span(left);
   if (!ride.seen_at) return h("p", null, t("The whole ride takes about {time}.", { time }));
   if (staleFor(ride)) return h("p", null, t("About {time} were left.", { time }));

@@ -1,6 +1,6 @@
 // The first screen: where to, and from where.
 import { act, openPage } from "../actions.js";
-import { goTo, pick, searchPlaces, seek, settle, useHere } from "../actions/places.js";
+import { goTo, hasLink, pick, searchPlaces, seek, settle, useHere } from "../actions/places.js";
 import { backend } from "../backend.js";
 import { upcoming } from "../booking/index.js";
 import { welcome } from "../coop/welcome.js";
@@ -76,11 +76,23 @@ const field = what =>
       placeholder: t("Street or place"),
       value: trip.query,
       oninput: (/** @type {{ target: HTMLInputElement }} */ event) => searchPlaces(event.target.value),
+      onpaste: pasteShared,
       onkeydown: (/** @type {KeyboardEvent} */ event) => {
         if (event.key === "Enter" && trip.found[0]?.sure) act(() => settle(what, trip.found[0]));
       },
     }),
   );
+
+/**
+ * A field drops the line breaks that part the name of a shared place from its address.
+ * @param {ClipboardEvent} event
+ */
+function pasteShared(event) {
+  const text = event.clipboardData?.getData("text") ?? "";
+  if (!hasLink(text)) return;
+  event.preventDefault();
+  searchPlaces(text.trim().replace(/[\r\n]+/g, " · "));
+}
 
 /** @param {PlacePurpose} what */
 const onMap = what => h("button", { onclick: () => pick(what) }, icon("pin"), t("Choose on the map"));
@@ -100,7 +112,11 @@ function results(what) {
     const detail = [!one.fits && t("Not an exact match"), one.detail, away(one)].filter(Boolean).join(" · ");
     return item("pin", one.name, detail, () => act(() => settle(what, one)), null);
   };
+  const name = trip.sharedName;
   return [
+    name !== "" &&
+      trip.found.length > 0 &&
+      h("p", { class: "caution" }, t("The link holds no position. Check these places for “{name}”.", { name })),
     h("ul", { class: "list", "aria-label": t("Places found") }, trip.found.map(line)),
     trip.found.length === 0 && h("p", { class: "soft" }, whyNone()),
     onMap(what),
@@ -113,8 +129,10 @@ function results(what) {
 }
 
 function whyNone() {
-  if (trip.query.includes("://")) {
-    return t("This link holds no position. Open it, and copy the coordinates of the place or type its name.");
+  if (hasLink(trip.query) && !trip.isSearching) {
+    return t(
+      "This link holds no position. Type the name of the place. Or open the link, hold a finger beside its pin, and copy the two numbers to here.",
+    );
   }
   if (state.town) return trip.isSearching ? t("Searching the town…") : t("No place has this name.");
   if (state.isTownComing) return t("The map of the town is loading.");

@@ -25,7 +25,15 @@ export function mapLink(point) {
 const smsLink = (number, text) => `sms:${number}?&body=${encodeURIComponent(text)}`;
 
 /** @param {VehicleJson | null | undefined} vehicle */
-export const looksOf = vehicle => [vehicle?.colour, vehicle?.model].filter(Boolean).join(" ");
+export function looksOf(vehicle) {
+  const { colour, model } = vehicle ?? {};
+  if (!colour || !model) return colour || model || "";
+  const text = t("{colour} {model}", { colour, model });
+  // A colour that follows the model has no capital.
+  return text.indexOf(colour) < text.indexOf(model)
+    ? text
+    : t("{colour} {model}", { colour: colour.toLowerCase(), model });
+}
 
 /**
  * @param {VehicleJson | null | undefined} vehicle

@@ -24,6 +24,8 @@ pub struct RideEarnings {
     pub tip: u64,
     /// What the driver claims besides, and the rider has neither signed nor paid.
     pub claimed: u64,
+    /// The rider's stars, 1 to 5.
+    pub stars: Option<u8>,
 }
 
 /// The sums of rides in one currency, in minor units.
@@ -97,7 +99,7 @@ impl Account {
         let tip =
             paid.filter(|_| !is_paid(total + promised)).map_or(promised, |paid| paid.saturating_sub(total));
         let claimed = if is_paid(claim) { 0 } else { claim.saturating_sub(total) };
-        Ok(Some(RideEarnings { ride, currency, total, tip, claimed }))
+        Ok(Some(RideEarnings { ride, currency, total, tip, claimed, stars: notes.stars }))
     }
 }
 

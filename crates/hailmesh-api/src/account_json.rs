@@ -75,6 +75,7 @@ pub(crate) fn earned_ride_json(earned: &RideEarnings) -> EarnedRideJson {
         total,
         tip,
         claimed,
+        stars: earned.stars,
     }
 }
 

@@ -86,6 +86,8 @@ pub struct EarnedRideJson {
     pub tip: Money,
     /// What the driver claims besides, and the rider has neither signed nor paid.
     pub claimed: Money,
+    /// The rider's stars, 1 to 5.
+    pub stars: Option<u8>,
 }
 
 /// What a ride costs by the prices of a co-op, before waiting.

@@ -73,6 +73,8 @@ pub struct RideNotes {
     pub payee: Option<Private<String>>,
     /// The driver's word that the ride is paid.
     pub paid: Option<Paid>,
+    /// The stars that the other side has given, 1 to 5.
+    pub stars: Option<u8>,
     /// How a driver has its rider notified.
     #[doc(hidden)]
     pub push: Option<PushView>,
@@ -125,6 +127,7 @@ pub(crate) fn notes_of(one: &Agreement, may_send: bool) -> RideNotes {
         waiting_free_until: waits_since.map(|since| since + one.free_wait()),
         total: one.signed_cost().map(money),
         claimed,
+        stars: one.stars_received(),
         may_agree: may_send && claimed.is_some() && one.role() == Role::Rider,
         tip: book
             .last(|entry| if let NoteContent::Tip(tip) = entry.content { Some(tip) } else { None })

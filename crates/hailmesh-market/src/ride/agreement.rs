@@ -278,6 +278,12 @@ impl Agreement {
         self.statements.iter().rev().find(|stored| stored.kind == kind && stored.own == own)
     }
 
+    /// The stars in the other side's RATING, which counts only for a completed ride (P8.12).
+    pub(crate) fn stars_received(&self) -> Option<u8> {
+        let rating = self.last_statement(Kind::Rating, false).and_then(decoded::<hailmesh_wire::Rating>)?;
+        (self.state() == RideState::Completed).then_some(rating.body().stars)
+    }
+
     /// This node's statement that ended the slot: VOID of a driver, RELEASE or COSIGN of a rider.
     pub(crate) fn own_end(&self) -> Option<&StoredStatement> {
         let kinds: &[Kind] = match self.role() {

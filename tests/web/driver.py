@@ -140,6 +140,9 @@ def voice_test(phone):
     """A driver in Angola gets the voice of Portugal."""
     phone.press("Menu")
     phone.press("^Settings", "link")
+    phone.reads("Switch silent mode off")
+    phone.press("Ask me before each ride", "switch")
+    expect(phone.find("switch", "Ask me before each ride")).to_be_checked()
     phone.press("Test the voice")
     phone.look("voice-test")
     phone.page.evaluate("void Object.defineProperty(navigator, 'languages', { value: ['pt-AO'] })")
@@ -239,6 +242,8 @@ def ride_on_ios(town):
     node, phone = offline_driver(town, "ios")
     rider = town.node("rider", "--at", AT, "--bootstrap", node.run("invite"))
     go_online(phone)
+    phone.fits_small(phone.find("button", "Go offline"), map_share=1 / 3)
+    phone.look("driver-home")
     request(rider, "--note", "Red coat, <b>side</b> door")
     phone.press("Navigate", "link")
     assert phone.noticed("opened") == [f"https://maps.apple.com/?daddr={LAT:.6f},{LON:.6f}&dirflg=d"]
@@ -257,8 +262,14 @@ def ride_on_ios(town):
     expect(no_show).to_be_disabled()
     # The rider's node tells it only to a car that is there, and not in the first 10 s.
     phone.reads("Red coat, <b>side</b> door")
+    rider.run("ride", "say", "Two minutes, please")
+    phone.sees("button", "^Message 1 new")
+    timer, code = phone.page.get_by_role("timer"), phone.find("textbox", "^Boarding code")
+    phone.fits_small(phone.page.get_by_text("Two minutes"), timer, code, map_share=1 / 3)
     phone.look("driver-waiting")
     board(phone, rider)
+    expect(phone.find("button", "^Message")).to_have_accessible_name("Message")
+    expect(phone.page.get_by_text("Two minutes")).to_be_hidden()
     phone.reads(r"m · \d+ min · there at")
     phone.look("driver-trip")
 
@@ -326,7 +337,7 @@ def requests_on_android(town):
     assert (asked.value.post_data_json["patience_ms"], asked.value.post_data_json["change_car"]) == (600_000, True)
     phone.reads("Pickup near Midtown")
     phone.reads("Destination near Riverside")
-    assert [len(cell["outline"]) for cell in phone.drawn()["cells"]] == [6, 6]
+    assert {one["label"]: len(one["outline"]) for one in phone.drawn()["cells"]} == {"Pickup": 6, "Destination": 6}
     rider.sees("heading", "^Asking drivers")
     # A chime has three tones.
     phone.until("device.sounds >= 6")
@@ -379,7 +390,7 @@ def claims_on_android(town):
     """A motorbike with the rider's own names of places, and a ride that the rider signs only after its end."""
     node, phone = offline_driver(town, "android")
     rider = town.node("rider", "--at", AT, "--bootstrap", node.run("invite"))
-    phone.press("You charge")
+    phone.press("^My car")
     phone.press("Motorbike", "radio")
     phone.find("textbox", "Plate").fill("B 1234 XY")
     phone.look("driver-vehicle")
@@ -405,7 +416,12 @@ def claims_on_android(town):
     phone.press("Finish the ride")
     rider.watch(lambda event: event["type"] == "fare_disputed", *EVENTS)
     rider.run("ride", "decline")
-    phone.press("End without the other side")
+    phone.move(DROP["lat"], DROP["lon"])
+    phone.reads("Talk it over")
+    phone.sees("status", "^Hailmesh has news")
+    expect(phone.page.get_by_text("did not agree to your bill")).to_have_count(1)
+    phone.look("driver-declined")
+    phone.press("End without agreement")
     phone.press("Yes, end the ride")
     phone.sees("heading", "Collect the fare")
     phone.reads("not agreed by the rider")
@@ -417,7 +433,7 @@ def claims_on_android(town):
     expect(phone.find("heading", "^Today")).to_contain_text("$0.00")
     phone.look("driver-claim")
     phone.press("Earnings")
-    phone.reads(r"\$[\d.]+, not agreed")
+    phone.sees("button", r"^Elm Street 5.*\$[\d.]+ Claimed, not agreed")
 
     claimed = rider.json("ride", "show")["claimed"]
     passenger = town.app(rider)
@@ -425,10 +441,10 @@ def claims_on_android(town):
     passenger.look("rider-claim")
     passenger.press(rf"^Agree to \${claimed['amount'] / 100:.2f}")
     passenger.sees("heading", "Pay the driver")
-    passenger.reads("In cash")
-    expect(phone.page.get_by_text(re.compile(r"\$[\d.]+, not agreed"))).to_be_hidden()
+    phone.sees("button", "^Elm Street 5.*Not paid")
     assert node.json("ride", "show")["cost"] == claimed
-    phone.press("End the shift")
+    phone.press("Back")
+    phone.press("Go offline")
     phone.reads("You are offline")
     assert not phone.noticed("isAwake")
 

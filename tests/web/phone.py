@@ -216,6 +216,8 @@ def two_browsers(town):
     driver.sees("heading", "^Today")
     driver.press("Menu")
     driver.press("This phone", "link")
+    driver.press("My rides")
+    driver.press("Paid in cash")
     assert "valid receipt" in driver.saved_receipt(second)
 
 

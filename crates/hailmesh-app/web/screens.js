@@ -37,13 +37,16 @@ function pages() {
   const [drives, hasCoop] = [isDriver(), state.coop !== null];
   return {
     "": { screen: drives ? driveScreen : rideScreen, menu: { icon: "go", label: drives ? t("Drive") : t("Ride") } },
-    history: { screen: historyScreen, menu: { icon: "clock", label: t("My rides") } },
+    history: drives
+      ? { screen: earningsScreen, menu: { icon: "chart", label: t("My rides and earnings") } }
+      : { screen: historyScreen, menu: { icon: "clock", label: t("My rides") } },
     bookings: {
       screen: bookingPage(drives ? "boardScreen" : "bookingsScreen"),
       isOffered: !drives || (hasCoop && mayDrive()),
       menu: { icon: "calendar", label: t("Bookings") },
     },
-    money: { screen: unlessDriving(earningsScreen), isOffered: drives, menu: { icon: "chart", label: t("Earnings") } },
+    // Earlier releases had the earnings at this address.
+    money: { screen: earningsScreen, isOffered: drives },
     car: {
       screen: unlessDriving(hasCoop ? pricesScreen : vehicleScreen),
       isOffered: drives,

@@ -6,8 +6,9 @@ import { goalPassed, sentence } from "../guidance/instructions.js";
 import { ownVoice, speak, stopSpeaking, unlockVoice } from "../guidance/voice.js";
 import { isBillDeclined } from "../ride-states.js";
 import { isDriver, redraw, state, subscribe } from "../store.js";
+import { departureAhead } from "./departure.js";
 import { fix } from "./position.js";
-import { nextPlace, passStops, stopsAhead } from "./stops.js";
+import { nextPlace, passStops, stopsAhead, timeStop } from "./stops.js";
 
 /** @import { Point } from "../schema.js" */
 
@@ -57,6 +58,7 @@ function goalKind() {
 }
 
 function currentGoal() {
+  if (departureAhead()) return null;
   const { ride, from } = state;
   // "I am here" cannot be taken back.
   if (ride?.state === "arrived" && ride.pickup && from && metres(from, ride.pickup) > PARKING_RADIUS_M)
@@ -79,6 +81,7 @@ function update() {
     guide.move({ ...from, ...fix, at: now });
     if ((fix.speed ?? 0) >= MIN_MOVING_M_PER_S) movedAt = now;
   }
+  timeStop(leg.reachedAt !== null);
   if (!goal || !from || leg.isAsking) return;
   if (goalKind() === "stop") watchDeparture(from, goal);
   if (leg.reachedAt) return;

@@ -6,7 +6,7 @@ import { countdown, t } from "../say.js";
 import { redraw, state } from "../store.js";
 import { h } from "../view.js";
 import { onTheWay } from "./on-map.js";
-import { passenger } from "./pieces.js";
+import { markShownRead, passenger } from "./pieces.js";
 import { askFirst } from "./question.js";
 
 /** @import { PricedRide } from "../ride-states.js" */
@@ -19,7 +19,7 @@ let longFor = "";
  * @param {PricedRide} ride
  * @returns {Screen}
  */
-export const boardingScreen = ride => ({ ...onTheWay(ride), sheet: [passenger(ride), waiting(ride), codeForm(ride)] });
+export const boardingScreen = ride => ({ ...onTheWay(ride), sheet: [passenger(ride), codeForm(ride)] });
 
 /** @param {PricedRide} ride */
 function waiting(ride) {
@@ -64,6 +64,7 @@ function codeForm(ride) {
   /** @param {SubmitEvent & { target: HTMLFormElement }} event */
   const start = event => {
     event.preventDefault();
+    markShownRead(ride);
     stepRide("board", { body: { code: String(new FormData(event.target).get("code")).replaceAll(" ", "") } });
   };
   const change = () => {
@@ -91,10 +92,15 @@ function codeForm(ride) {
       h("button", { class: "quiet", onclick: change }, other),
     ),
     h(
-      "form",
-      { key: ride.ride_id, class: "drive-foot", onsubmit: start },
-      h("label", { class: isLong ? "field" : "field code-field" }, input),
-      h("button", { class: "main", disabled: state.busy }, t("Start the ride")),
+      "div",
+      { class: "drive-foot" },
+      waiting(ride),
+      h(
+        "form",
+        { key: ride.ride_id, class: isLong ? "stack" : "pair drive-code", onsubmit: start },
+        h("label", { class: isLong ? "field" : "field code-field" }, input),
+        h("button", { class: "main", disabled: state.busy }, t("Start the ride")),
+      ),
     ),
   ];
 }

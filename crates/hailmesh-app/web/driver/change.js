@@ -1,5 +1,6 @@
 // The rider asks for another route, at a new price.
 import { answerChange } from "../actions/change.js";
+import { guidance } from "../actions/guidance.js";
 import { translate } from "../language.js";
 import { money } from "../money.js";
 import { heading } from "../parts.js";
@@ -7,7 +8,8 @@ import { routePins, stopList, waypointName } from "../ride/stops.js";
 import { span, t } from "../say.js";
 import { pendingChange } from "../store.js";
 import { h } from "../view.js";
-import { ownCar } from "./on-map.js";
+import { directions } from "./directions.js";
+import { onTheWay, ownCar } from "./on-map.js";
 import { isOff } from "./tap-guard.js";
 
 /** @import { RideJson } from "../schema.js" */
@@ -27,10 +29,14 @@ export function changeRequestScreen(ride) {
   const button = (answer, look, text) =>
     h("button", { class: look, disabled, onclick: () => answerChange(ride, number, answer) }, text);
   const [cars, pins] = [ownCar(), routePins(via, to)];
-  return {
+  const overview = {
+    overlay: directions().overlay,
     things: { cars, pins, line: [...cars, ...pins] },
     scene: `change ${number}`,
     points: [...cars, ...pins],
+  };
+  return {
+    ...(guidance()?.isDriving ? onTheWay(ride) : overview),
     role: { role: "alertdialog", "aria-label": title },
     sheet: [
       h(
@@ -44,9 +50,9 @@ export function changeRequestScreen(ride) {
         h("small", null, t("Agreed so far: {price}", { price: money(before) })),
         h("small", { class: "below" }, t("The whole ride takes about {time}.", { time: span(change.ride_time_ms) })),
       ),
-      h("div", { class: "drive-ride" }, stopList(via), to && h("b", null, t("To {name}", { name: waypointName(to) }))),
       own && h("p", { class: "drive-warning" }, t("By your own map it would cost {price}.", { price: money(own) })),
       change.runs_into_promise && h("p", { class: "drive-warning" }, translate("change_runs_into_promise")),
+      h("div", { class: "drive-ride" }, stopList(via), to && h("b", null, t("To {name}", { name: waypointName(to) }))),
       h(
         "div",
         { class: "drive-foot" },

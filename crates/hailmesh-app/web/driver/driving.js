@@ -1,7 +1,10 @@
 // While the car drives, the map gets the room of all that needs a stop.
 import { guidance, showDetails } from "../actions/guidance.js";
-import { contactRow } from "../ride/messages.js";
+import { openRidePage } from "../actions/record.js";
+import { unread } from "../ride/messages.js";
+import { wording } from "../ride/phrases.js";
 import { t } from "../say.js";
+import { state } from "../store.js";
 import { h } from "../view.js";
 import { arrival } from "./directions.js";
 import { onTheWay } from "./on-map.js";
@@ -21,10 +24,19 @@ export function drivingScreen(ride) {
     ...onTheWay(ride),
     sheet: h(
       "div",
-      { key: "driving", class: "stack drive-ride driving" },
+      { key: "driving", class: "stack drive-ride" },
       h("div", { class: "row ends drive-top" }, h("b", null, arrival()), details),
-      contactRow(ride),
+      newMessage(ride),
       troubles(ride),
     ),
   };
+}
+
+/** @param {RideJson} ride */
+function newMessage(ride) {
+  const { messages } = state;
+  const latest = messages && unread(ride, messages) > 0 && messages.items.filter(one => !one.own).at(-1);
+  if (!latest) return null;
+  const props = { class: "latest fresh", onclick: () => openRidePage("messages", ride.ride_id) };
+  return h("p", { role: "status" }, h("button", props, h("span", { dir: "auto" }, wording(latest))));
 }

@@ -5,7 +5,7 @@ import { state } from "../store.js";
 
 /** @import { EarnedJson } from "../schema.js" */
 
-/** The week, its days, and today with its rides. Each sum is that in the currency of its newest ride. */
+/** The week, its days, and today. Each sum is that in the currency of its newest ride. */
 export function earned() {
   const { earnings, profile } = state;
   const nothing = { amount: 0, currency: profile?.tariff?.currency ?? "USD" };
@@ -16,7 +16,6 @@ export function earned() {
     week: first(earnings?.totals),
     days: (earnings?.periods ?? []).map(({ from_ms: at, totals }) => ({ at, sum: first(totals).total })),
     today: first(last?.totals),
-    rides: (earnings?.rides ?? []).filter(ride => ride.created_ms >= (last?.from_ms ?? 0)),
   };
 }
 

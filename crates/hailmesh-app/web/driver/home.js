@@ -1,12 +1,11 @@
 // Between rides: the day so far, and going online and offline.
 import { act, openPage } from "../actions.js";
 import { canSound } from "../actions/alerts.js";
-import { changeOffer, setHidesStart } from "../actions/driver.js";
+import { setHidesStart } from "../actions/driver.js";
 import { whyLost } from "../actions/notices.js";
 import { mayBeLateTap } from "../actions/requests.js";
 import { goOffline, goOnline, whyUnheard } from "../actions/shift.js";
 import { streetAt } from "../actions/town.js";
-import { backend } from "../backend.js";
 import { boardItem, upcoming } from "../booking/index.js";
 import { memberWarnings, membershipItem } from "../coop/membership.js";
 import { money } from "../money.js";
@@ -20,24 +19,23 @@ import { state } from "../store.js";
 import { h } from "../view.js";
 import { demandSwitch } from "./demand.js";
 import { besides, earned, earnedBy } from "./earned.js";
-import { around } from "./on-map.js";
+import { LOW_SHEET, around } from "./on-map.js";
 import { complaints, fact } from "./pieces.js";
-import { absenceNote, hiddenPageNote, shiftWarning, warnings } from "./warnings.js";
+import { absenceNote, shiftWarning, warnings } from "./warnings.js";
 
-/** @import { PriceName } from "../money.js" */
 /** @import { AdviceJson, RideJson } from "../schema.js" */
 /** @import { Screen } from "../screen.js" */
 
 /** @returns {Screen} */
 export function homeScreen() {
-  const { market, from, profile, ride, busy } = state;
+  const { market, from, ride, busy } = state;
   const isOn = market?.state !== "offline";
-  const ask = (/** @type {boolean} */ isAsked) => act(() => changeOffer({ accept: isAsked ? "ask" : "auto" }));
   return {
     chip: isOn ? standing() : t("You are offline"),
     things: around(),
+    role: LOW_SHEET,
     scene: `online ${Boolean(from)}`,
-    points: from ? [-0.005, 0.005].map(away => ({ lat: from.lat + away, lon: from.lon })) : [],
+    points: from ? [-0.003, 0.003].map(away => ({ lat: from.lat + away, lon: from.lon })) : [],
     sheet: [
       h(
         "div",
@@ -51,16 +49,8 @@ export function homeScreen() {
         ride && lastRide(ride),
         ride && state.messages && unread(ride, state.messages) > 0 && contactRow(ride),
         market?.advice && advice(market.advice),
-        isOn && backend.isInBrowser && h("p", { class: "soft" }, hiddenPageNote()),
       ),
-      h(
-        "div",
-        null,
-        prices(),
-        toggle(t("Ask me before each ride"), profile?.accept === "ask", ask),
-        (!isOn || !state.hidesStart) && startSwitch(),
-        !isOn && demandSwitch(),
-      ),
+      h("div", null, openMatters(), (!isOn || !state.hidesStart) && startSwitch(), !isOn && demandSwitch()),
       h(
         "div",
         { class: "drive-foot" },
@@ -96,7 +86,7 @@ function today() {
       "div",
       { class: "row ends" },
       heading("online", h("span", { class: "lead" }, t("Today"), " "), h("span", { class: "big" }, money(total))),
-      h("button", { class: "quiet", onclick: () => openPage("money") }, t("Earnings")),
+      h("button", { class: "quiet", onclick: () => openPage("history") }, t("Earnings")),
     ),
     Boolean(besides(sum)) && h("p", { class: "soft" }, besides(sum)),
     h(
@@ -109,23 +99,16 @@ function today() {
   ];
 }
 
-function prices() {
-  const { tariff, vehicle } = state.profile ?? {};
-  const price = (/** @type {PriceName} */ name) =>
-    tariff?.currency ? money({ amount: tariff[name] ?? 0, currency: tariff.currency }) : "–";
-  const rates = t("{base} + {km}/km + {min}/min", { base: price("base"), km: price("per_km"), min: price("per_min") });
-  const change = h("span", { class: "soft" }, t("Change"));
-  return [
-    !vehicle?.plate &&
-      h("p", null, t("Riders cannot tell which car is yours: say which one you drive, and what a ride costs.")),
-    h(
-      "ul",
-      { class: "list" },
-      boardItem(),
-      item("car", rates, t("You charge"), () => openPage("car"), change),
-      membershipItem(),
-    ),
-  ];
+function openMatters() {
+  const { profile, coop } = state;
+  const why = t("Riders cannot tell which car is yours: say which one you drive, and what a ride costs.");
+  return h(
+    "ul",
+    { class: "list" },
+    boardItem(),
+    !profile?.vehicle?.plate && item("car", t("My car"), why, () => openPage("car"), null),
+    coop?.member?.application && membershipItem(),
+  );
 }
 
 /**

@@ -1,7 +1,6 @@
 // What a driver's map shows.
 import { guidance } from "../actions/guidance.js";
 import { nextPlace, stopsAhead } from "../actions/stops.js";
-import { districtAt, districtOrStreetAt } from "../actions/town.js";
 import { routePins } from "../ride/stops.js";
 import { t } from "../say.js";
 import { state } from "../store.js";
@@ -9,6 +8,9 @@ import { directions } from "./directions.js";
 
 /** @import { AreaJson, RideJson } from "../schema.js" */
 /** @import { Screen } from "../screen.js" */
+
+/** The attributes of a sheet that leaves the map a third of a phone's height. */
+export const LOW_SHEET = { "data-low": true };
 
 export function ownCar() {
   const { from } = state;
@@ -22,16 +24,6 @@ export function around() {
   return { cars: ownCar(), areas: advised ? [...areas, { ...advised, metres: 460 }] : areas };
 }
 
-/** What the areas of a request are called; the names of districts come from the map. */
-export function areaNames() {
-  const { pickup_area: pickup, drop_area: drop } = state.details ?? {};
-  const [from, to] = [districtOrStreetAt(pickup?.centre), districtAt(drop?.centre)];
-  return {
-    pickup: from && t("Pickup near {name}", { name: from }),
-    drop: to && t("Destination near {name}", { name: to }),
-  };
-}
-
 /**
  * The car, and the areas of a request's pickup and destination.
  * @param {RideJson} ride
@@ -40,15 +32,14 @@ export function areaNames() {
 export function requestedAreas(ride) {
   const { pickup_area: pickup, drop_area: drop } = state.details ?? {};
   if (!pickup) return { things: around() };
-  const names = areaNames();
   // A label lies on the side away from what comes before it.
   const isNorthOfCar = pickup.centre.lat >= (state.from?.lat ?? -90);
   const isNorthward = Boolean(drop && drop.centre.lat > pickup.centre.lat);
   /** @type {(area: AreaJson, label: string, isAbove: boolean) => AreaJson & { label: string, isAbove: boolean }} */
   const labelled = (area, label, isAbove) => ({ ...area, label, isAbove });
   const cells = [
-    ...(drop ? [{ ...labelled(drop, names.drop || t("Destination"), isNorthward), isPale: true }] : []),
-    labelled(pickup, names.pickup || t("Pickup"), isNorthOfCar),
+    ...(drop ? [{ ...labelled(drop, t("Destination"), isNorthward), isPale: true }] : []),
+    labelled(pickup, t("Pickup"), isNorthOfCar),
   ];
   return {
     things: { cars: ownCar(), cells, line: [...ownCar(), pickup.centre, ...(drop ? [drop.centre] : [])] },
@@ -69,6 +60,7 @@ export function onTheWay(ride) {
   const guided = guidance();
   return {
     ...directions(),
+    role: LOW_SHEET,
     things: {
       cars: ownCar(),
       pins: isAboard ? routePins(stopsAhead(), ride.drop, state.itinerary?.passed) : goal ? [goal] : [],

@@ -1,15 +1,16 @@
 // Pieces that several of a driver's screens share.
 import { act } from "../actions.js";
 import { isCutOff } from "../actions/connection.js";
+import { isAboutRide } from "../actions/notice-causes.js";
 import { isDeskRide } from "../actions/record.js";
 import { passStops } from "../actions/stops.js";
 import { streetAt } from "../actions/town.js";
 import { money } from "../money.js";
 import { navigate } from "../navigate.js";
 import { heading } from "../parts.js";
-import { objections } from "../ride-states.js";
+import { isBillDeclined, objections } from "../ride-states.js";
 import { unpaidRow } from "../ride/collect.js";
-import { contactRow } from "../ride/messages.js";
+import { contactRow, markRead } from "../ride/messages.js";
 import { stopCount } from "../ride/stops.js";
 import { t, townTime } from "../say.js";
 import { desk, state } from "../store.js";
@@ -18,7 +19,7 @@ import { askFirst } from "./question.js";
 import { warnings } from "./warnings.js";
 
 /** @import { PricedRide } from "../ride-states.js" */
-/** @import { Point, RideJson } from "../schema.js" */
+/** @import { Message, Point, RideJson } from "../schema.js" */
 
 /**
  * @param {string | number} figure
@@ -50,7 +51,7 @@ export const topLine = (ride, end) =>
 
 /** @param {RideJson} ride */
 export const endAlone = ride =>
-  h("button", { class: "stop", onclick: () => askFirst(ride, "end") }, t("End without the other side"));
+  h("button", { class: "stop", onclick: () => askFirst(ride, "end") }, t("End without agreement"));
 
 /**
  * A place in the rider's own words, with the street of the map if they leave it out.
@@ -87,26 +88,30 @@ export function passenger(ride, when) {
   const { name, note } = ride.contact ?? {};
   const cancel = h("button", { class: "stop", onclick: () => askFirst(ride, "cancel") }, t("Cancel ride"));
   const key = ride.state === "arrived" ? "board" : "pickup";
+  const where = place(ride.pickup, state.messages?.pickup, when);
   return h(
     "div",
     { key, class: "stack drive-ride" },
     topLine(ride, cancel),
     heading(key, name ? t("Pick up {name}", { name }) : t("Pick up your rider")),
     bookedTimeAndStops(),
-    place(ride.pickup, state.messages?.pickup, when),
+    key === "pickup" && where,
     note && h("p", { class: "drive-note", dir: "auto" }, note),
     contactRow(ride),
+    key === "board" && where,
     troubles(ride),
     key === "pickup" && unpaidRow(),
   );
 }
 
 /** @param {RideJson} ride */
+const silence = ride =>
+  isDeskRide(ride) ? t("The desk does not answer now.") : t("The rider's phone does not answer now.");
+
+/** @param {RideJson} ride */
 export const troubles = ride => [
   complaints(ride),
-  ride.silent &&
-    !isCutOff() &&
-    h("p", { role: "status" }, t("The other side does not answer now. It may be in a tunnel.")),
+  ride.silent && !isCutOff() && h("p", { role: "status" }, silence(ride)),
   warnings(),
 ];
 
@@ -128,3 +133,16 @@ export function previousStop() {
 
 export const declinedBill = () =>
   isDeskRide(state.ride) ? t("The desk did not agree to your bill") : t("The rider did not agree to your bill");
+
+/**
+ * The node calls a declined bill a dispute.
+ * @param {Message} notice
+ */
+export const isOfDeclinedBill = notice =>
+  notice.code === "disputed" && isAboutRide(notice) && isBillDeclined(state.ride);
+
+/**
+ * A message is no news once the driver has taken the ride's next step on a sheet that shows it.
+ * @param {RideJson} ride
+ */
+export const markShownRead = ride => state.messages && markRead(ride, state.messages);

@@ -1,17 +1,23 @@
 // All that a request brings, before the driver says yes.
 import { answerRequest } from "../actions/requests.js";
+import { districtAt, districtOrStreetAt } from "../actions/town.js";
 import { now } from "../backend.js";
 import { money, roughly } from "../money.js";
 import { heading } from "../parts.js";
 import { span, t, way } from "../say.js";
 import { desk, state } from "../store.js";
 import { h } from "../view.js";
-import { areaNames, requestedAreas } from "./on-map.js";
+import { requestedAreas } from "./on-map.js";
 import { bookedTimeAndStops, fact } from "./pieces.js";
 import { isOff } from "./tap-guard.js";
 
-/** @import { RideJson, WantedJson } from "../schema.js" */
+/** @import { AreaJson, RideJson, WantedJson } from "../schema.js" */
 /** @import { Screen } from "../screen.js" */
+
+/** A driver has no time to read more names for one area. */
+const MAX_DISTRICTS = 3;
+/** An area's districts are looked up at its centre, and at this part of the way to each corner. */
+const SAMPLE_REACH = 0.75;
 
 /**
  * @param {RideJson} ride
@@ -26,12 +32,11 @@ export function requestScreen(ride, { fare, pickup_ms: there, dist_m: dist, ride
   const perKm = metres ? roughly({ ...fare, amount: (fare.amount * 1000) / metres }) : null;
   const [disabled, n] = [isOff(`request ${ride.ride_id}`), Math.ceil(left / 1000)];
   const hurry = t("{n, plural, one {# second} other {# seconds}} left. Not answering costs you nothing.", { n });
-  const { pickup, drop } = areaNames();
-  const districts = [pickup, drop].filter(Boolean).map(name => h("b", { class: "drive-line" }, name));
+  const districts = areaNames().map(name => Boolean(name) && h("b", { class: "drive-line" }, name));
   return {
     chip: t("Someone wants a ride"),
     ...requestedAreas(ride),
-    role: { role: "alertdialog", "aria-label": t("Ride request") },
+    role: { role: "alertdialog", "data-request": true, "aria-label": t("Ride request") },
     sheet: [
       h("div", { class: "left" }, h("i", { style: { "--part": `${part * 100}%` } })),
       h(
@@ -50,18 +55,21 @@ export function requestScreen(ride, { fare, pickup_ms: there, dist_m: dist, ride
       bookedTimeAndStops(),
       h(
         "div",
-        { class: "facts" },
-        fact(span(there), t("to the pickup")),
+        { class: "facts drive-facts" },
+        fact(t("about {time}", { time: span(there) }), t("to the pickup")),
         fact(dist ? way(dist) : "–", time ? t("{time} with the rider", { time: span(time) }) : t("no destination yet")),
-        fact(dist ? direction(wanted.towards) : "–", t("direction")),
       ),
       wanted.seats > 1 && h("b", null, t("{n, plural, one {# person} other {# people}}", { n: wanted.seats })),
       isPromised() ? h("b", null, t("You have promised this ride.")) : h("small", null, hurry),
       h(
         "div",
-        { class: "pair second" },
-        h("button", { disabled, onclick: () => answerRequest(ride, "decline") }, t("Decline")),
-        h("button", { class: "main", disabled, onclick: () => answerRequest(ride, "accept") }, t("Take this ride")),
+        { class: "drive-foot" },
+        h(
+          "div",
+          { class: "pair second" },
+          h("button", { disabled, onclick: () => answerRequest(ride, "decline") }, t("Decline")),
+          h("button", { class: "main", disabled, onclick: () => answerRequest(ride, "accept") }, t("Take this ride")),
+        ),
       ),
     ],
   };
@@ -73,15 +81,28 @@ function isPromised() {
   return desk.promises.some(one => one.state === "promised" && Date.parse(one.pickup_at) === at);
 }
 
-/** @param {WantedJson["towards"]} towards */
-const direction = towards =>
-  ({
-    north: t("north"),
-    "north-east": t("north-east"),
-    east: t("east"),
-    "south-east": t("south-east"),
-    south: t("south"),
-    "south-west": t("south-west"),
-    west: t("west"),
-    "north-west": t("north-west"),
-  })[towards ?? ""] ?? (state.itinerary?.stops ? t("Ends near by") : t("Stays near by"));
+function areaNames() {
+  const { pickup_area: pickup, drop_area: drop } = state.details ?? {};
+  const [from, to] = [districtsOf(pickup) || districtOrStreetAt(pickup?.centre), districtsOf(drop)];
+  return [from && t("Pickup near {name}", { name: from }), to && t("Destination near {name}", { name: to })];
+}
+
+/**
+ * A request tells only areas, and a place may be in any district of its area.
+ * @param {AreaJson | null | undefined} area
+ * @returns {string} the districts with the largest part first; empty if the map names none
+ */
+function districtsOf(area) {
+  if (!area) return "";
+  const { lat, lon } = area.centre;
+  const samples = [area.centre, ...area.outline].map(to =>
+    districtAt({ lat: lat + (to.lat - lat) * SAMPLE_REACH, lon: lon + (to.lon - lon) * SAMPLE_REACH }),
+  );
+  const share = (/** @type {string} */ name) => samples.filter(one => one === name).length;
+  const all = [...new Set(samples)].filter(Boolean).sort((a, b) => share(b) - share(a));
+  if (all.length < 2) return all[0] ?? "";
+  const names = all.slice(0, Math.min(all.length - 1, MAX_DISTRICTS)).join(", ");
+  return all.length > MAX_DISTRICTS
+    ? t("{names} or a district beside them", { names })
+    : t("{names} or {last}", { names, last: all[all.length - 1] });
+}

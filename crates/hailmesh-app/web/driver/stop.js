@@ -1,11 +1,11 @@
 // With the rider on board, while a stop lies ahead.
 import { act } from "../actions.js";
 import { guidance } from "../actions/guidance.js";
-import { passStops, stopsAhead } from "../actions/stops.js";
+import { passStops, stopTimeLeft, stopsAhead } from "../actions/stops.js";
 import { back, heading } from "../parts.js";
 import { contactRow } from "../ride/messages.js";
 import { waypointName } from "../ride/stops.js";
-import { t } from "../say.js";
+import { countdown, t } from "../say.js";
 import { redraw, state } from "../store.js";
 import { h } from "../view.js";
 import { arrival } from "./directions.js";
@@ -56,7 +56,7 @@ export function stopScreen(ride) {
     sheet: [
       h(
         "div",
-        { key: "stop", class: "stack drive-ride" },
+        { key: "stop", class: "stack drive-ride aboard" },
         topLine(ride, h("button", { class: "stop", onclick: () => setEndsEarly(attemptOf(ride)) }, t("Finish early"))),
         heading(
           `stop ${which.n}`,
@@ -68,7 +68,21 @@ export function stopScreen(ride) {
         troubles(ride),
         previousStop(),
       ),
-      h("div", { class: "drive-foot" }, h("button", go, isThere ? t("Continue") : t("Skip this stop"))),
+      h(
+        "div",
+        { class: "drive-foot" },
+        isThere && timer(),
+        h("button", go, isThere ? t("Continue") : t("Skip this stop")),
+      ),
     ],
   };
+}
+
+function timer() {
+  const left = stopTimeLeft();
+  const text =
+    left > 0
+      ? t("{time} of the included wait left", { time: countdown(left) })
+      : t("{time} over the included wait", { time: countdown(-left) });
+  return h("b", { class: left > 0 ? "drive-wait" : "drive-warning", role: "timer" }, text);
 }

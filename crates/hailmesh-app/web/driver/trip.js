@@ -2,6 +2,7 @@
 import { act } from "../actions.js";
 import { sendBill } from "../actions/driver.js";
 import { guidance, metresShortOf } from "../actions/guidance.js";
+import { shownNotices } from "../actions/notices.js";
 import { lacksStops, stopsAhead } from "../actions/stops.js";
 import { readMoney } from "../money.js";
 import { heading } from "../parts.js";
@@ -12,7 +13,16 @@ import { state } from "../store.js";
 import { h } from "../view.js";
 import { arrival } from "./directions.js";
 import { onTheWay } from "./on-map.js";
-import { declinedBill, endAlone, place, previousStop, topLine, troubles } from "./pieces.js";
+import {
+  declinedBill,
+  endAlone,
+  isOfDeclinedBill,
+  markShownRead,
+  place,
+  previousStop,
+  topLine,
+  troubles,
+} from "./pieces.js";
 import { askIfFar } from "./question.js";
 import { isOff } from "./tap-guard.js";
 
@@ -36,6 +46,7 @@ export function tripScreen(ride) {
     event.preventDefault();
     const typed = String(new FormData(event.target).get("extra")).trim();
     const send = async () => {
+      markShownRead(ride);
       await sendBill(ride, typed ? await readMoney(typed, ride.fare.currency) : 0);
       draft = { rideId: "", text: "" };
     };
@@ -46,9 +57,9 @@ export function tripScreen(ride) {
     sheet: [
       h(
         "div",
-        { key: "trip", class: "stack drive-ride" },
+        { key: "trip", class: "stack drive-ride aboard" },
         topLine(ride, isDeclined && endAlone(ride)),
-        heading("driving", isAboutSum ? declinedBill() : task()),
+        heading("driving", isAboutSum && !shownNotices().some(isOfDeclinedBill) ? declinedBill() : task()),
         isAboutSum && h("p", null, t("Talk it over, and send another one.")),
         destination(ride),
         contactRow(ride),

@@ -28,13 +28,17 @@ export function shiftWarning() {
   if (why === "connection" && !backend.isInBrowser) {
     return warning(t("A connection to others is missing. Check your internet, or ask for an invitation."), "");
   }
-  if (!canSound()) return warning(t("A request would make no sound."), "", t("Tap for sound"));
-  // No page can tell where that switch stands.
-  return isIos() && h("p", { class: "soft" }, t("Switch silent mode off, or a request makes no sound."));
+  return !canSound() && warning(t("A request would make no sound."), "", t("Tap for sound"));
 }
 
+/** What holds for every shift on this phone. No page can tell whether an iPhone is in silent mode. */
+export const shiftNotes = () => [
+  backend.isInBrowser && h("p", { class: "soft" }, hiddenPageNote()),
+  isIos() && h("p", { class: "soft" }, t("Switch silent mode off, or a request makes no sound.")),
+];
+
 /** What becomes of a node in this browser when its driver opens another app. */
-export function hiddenPageNote() {
+function hiddenPageNote() {
   if (!canAlertHidden()) return t("Keep this page in front. Riders do not see you while it is hidden.");
   const note = t("Requests reach you in another app, too, until the phone stops this page: often after a minute.");
   return canNotify() ? note : `${note} ${t("Allow notifications to be told of that.")}`;

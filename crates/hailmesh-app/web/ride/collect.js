@@ -28,12 +28,28 @@ export function collectPanel(ride, { total, tip, due, cash, payee, paid }, disab
   const inCash = cash?.amount ? cash : due;
   /**
    * The amount is the one on the screen: a tip may arrive while the driver taps.
-   * @type {(method: PaidJson["method"], sum: Money, text: string) => unknown}
+   * @type {(method: PaidJson["method"], sum: Money, name: string, text: string, ...more: unknown[]) => unknown}
    */
-  const received = (method, { amount }, text) => {
-    const onclick = () => act(() => confirmPayment(ride, { method, amount }));
-    return h("button", { class: "main", disabled, onclick }, text);
+  const way = (method, sum, name, text, ...more) => {
+    const onclick = () => act(() => confirmPayment(ride, { method, amount: sum.amount }));
+    return h(
+      "section",
+      { key: method, class: "card", "aria-label": name },
+      h(
+        "div",
+        { class: payee ? "drive-received" : "stack" },
+        h("p", null, h("b", null, name), " ", h("span", { class: "big" }, money(sum))),
+        h("button", { class: method === "cash" && "main", disabled, onclick }, text),
+      ),
+      more,
+    );
   };
+  const code = payee && [
+    qrCode(payee),
+    payeeLines(payee),
+    !payee.has_amount && h("small", null, t("The rider has to type the amount.")),
+  ];
+  const rounded = inCash.amount < due.amount && h("small", null, t("Rounded down from {sum}.", { sum: money(due) }));
   // The line is there without a tip too, so that no button moves under the driver's finger.
   const fare = money(total ?? due);
   const parts = tip?.amount ? t("{fare} and a tip of {tip}", { fare, tip: money(tip) }) : t("Fare: {fare}", { fare });
@@ -45,24 +61,10 @@ export function collectPanel(ride, { total, tip, due, cash, payee, paid }, disab
       { role: "status" },
       h("b", null, total ? parts : t("You claim {price}, not agreed by the rider.", { price: money(due) })),
     ),
+    // The code comes first, so that a small screen shows all of it even below a message.
+    code && way("transfer", due, t("By transfer"), t("Received by transfer"), code),
+    way("cash", inCash, t("In cash"), t("Received in cash"), rounded),
     h("small", null, t("Confirm only once you have the money. You cannot undo it.")),
-    h(
-      "section",
-      { class: "card", "aria-label": t("In cash") },
-      h("p", { class: "row ends" }, h("b", null, t("In cash")), " ", h("span", { class: "big" }, money(inCash))),
-      inCash.amount < due.amount && h("small", null, t("Rounded down from {sum}.", { sum: money(due) })),
-      received("cash", inCash, t("Received in cash")),
-    ),
-    payee &&
-      h(
-        "section",
-        { class: "card", "aria-label": t("By transfer") },
-        h("p", { class: "row ends" }, h("b", null, t("By transfer")), " ", h("span", { class: "big" }, money(due))),
-        qrCode(payee),
-        payeeLines(payee),
-        !payee.has_amount && h("small", null, t("The rider has to type the amount.")),
-        received("transfer", due, t("Received by transfer")),
-        h("small", null, t("Look in your bank's app first: Hailmesh cannot see your account.")),
-      ),
+    payee && h("small", null, t("Look in your bank's app first: Hailmesh cannot see your account.")),
   );
 }

@@ -1,12 +1,13 @@
 // The rides of this node, newest first.
 import { openPage, problemOf } from "../actions.js";
-import { readHistory } from "../actions/record.js";
+import { readHistory, ridesAsOf } from "../actions/record.js";
+import { readOlderStars, starsOf } from "../actions/stars.js";
 import { money } from "../money.js";
 import { heading } from "../parts.js";
 import { isOpen } from "../ride-states.js";
 import { date, hour, t } from "../say.js";
 import { toStart } from "../shell/bar.js";
-import { redraw, state } from "../store.js";
+import { redraw } from "../store.js";
 import { h } from "../view.js";
 import { unread, unreadMark } from "./messages.js";
 import { outcome } from "./receipt.js";
@@ -30,6 +31,7 @@ async function read() {
   const page = await readHistory(starts.at(-1) ?? "", list.records ?? []).catch(error => ({
     problem: problemOf(error),
   }));
+  if ("records" in page) await readOlderStars(page.records.map(one => one.ride)).catch(() => {});
   if (starts === list.starts) Object.assign(list, { problem: "" }, page);
   list.isReading = false;
   redraw();
@@ -41,8 +43,9 @@ function turnTo(starts) {
   redraw();
 }
 
-export function historyScreen() {
-  const asOf = String(state.market?.as_of_event);
+/** @param {{ title?: string, above?: unknown, below?: unknown }} around what a driver's page adds to the list */
+export function historyScreen({ title = t("My rides"), above, below } = {}) {
+  const asOf = ridesAsOf();
   if (asOf !== list.asOf && !list.isReading) {
     list.asOf = asOf;
     read();
@@ -55,12 +58,18 @@ export function historyScreen() {
   return {
     bar: toStart(),
     page: [
-      heading(`history ${starts.length}`, t("My rides")),
-      problem && h("p", { class: "alert", role: "alert" }, problem),
-      problem && h("button", { onclick: () => turnTo(starts) }, t("Try again")),
-      !problem && !records?.length && h("p", { class: "soft", role: "status" }, records ? none : t("Loading…")),
-      dates.map(day =>
-        h("section", { class: "card rides" }, h("h2", null, day), h("ul", { class: "list" }, ridesOn(day))),
+      heading(`history ${starts.length}`, title),
+      starts.length === 1 && above,
+      // One element, so that a form below the list keeps what was typed.
+      h(
+        "div",
+        { class: "stack" },
+        problem && h("p", { class: "alert", role: "alert" }, problem),
+        problem && h("button", { onclick: () => turnTo(starts) }, t("Try again")),
+        !problem && !records?.length && h("p", { class: "soft", role: "status" }, records ? none : t("Loading…")),
+        dates.map(day =>
+          h("section", { class: "card rides" }, h("h2", null, day), h("ul", { class: "list" }, ridesOn(day))),
+        ),
       ),
       h(
         "div",
@@ -68,6 +77,7 @@ export function historyScreen() {
         starts.length > 1 && h("button", { onclick: () => turnTo(starts.slice(0, -1)) }, t("Newer rides")),
         next && h("button", { onclick: () => turnTo([...starts, next]) }, t("Older rides")),
       ),
+      below,
     ],
   };
 }
@@ -78,7 +88,9 @@ function row({ ride, messages, payment, from, to }) {
   const isClaim = !payment.paid && !ride.cost?.amount && Boolean(ride.claimed?.amount);
   const sum = isClaim ? ride.claimed : (payment.paid?.amount ?? payment.due ?? ride.cost);
   const isUnpaid = ride.role === "driver" && Boolean(payment.due?.amount);
-  const note = isClaim ? t("Claimed, not agreed") : payment.paid ? t("Paid") : isUnpaid && t("Not paid");
+  const paid = payment.paid && (payment.paid.method === "cash" ? t("Paid in cash") : t("Paid by transfer"));
+  const note = isClaim ? t("Claimed, not agreed") : paid || (isUnpaid && h("mark", null, t("Not paid")));
+  const reference = ride.name && t("Ref. {name}", { name: ride.name });
   return h(
     "li",
     { key: ride.ride_id },
@@ -88,11 +100,13 @@ function row({ ride, messages, payment, from, to }) {
       h(
         "span",
         { class: "wide" },
-        h("b", null, h("bdi", null, to || from || ride.name)),
+        h("b", null, h("bdi", null, to || from || t("Point on the map"))),
         " ",
         to && from && h("small", null, t("From {name}", { name: `\u2068${from}\u2069` })),
         " ",
-        h("small", null, [hour(ride.created_ms), ride.name, outcome(ride)].filter(Boolean).join(" · ")),
+        h("small", null, [hour(ride.created_ms), outcome(ride), reference].filter(Boolean).join(" · ")),
+        " ",
+        starRow(starsOf(ride)),
         " ",
         unreadMark(unread(ride, messages)),
       ),
@@ -100,4 +114,11 @@ function row({ ride, messages, payment, from, to }) {
       h("span", { class: "amount" }, sum?.amount ? h("b", null, money(sum)) : null, " ", h("small", null, note)),
     ),
   );
+}
+
+/** @param {number | null | undefined} n */
+function starRow(n) {
+  if (!n) return null;
+  const label = t("{n, plural, one {# star} other {# stars}}", { n });
+  return h("span", { class: "drive-stars", role: "img", "aria-label": label }, "★".repeat(n).padEnd(5, "☆"));
 }

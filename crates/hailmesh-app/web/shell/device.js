@@ -1,40 +1,21 @@
 // A node that runs in this browser: what it keeps, which code it runs, and why it does not run.
-import { readBilledRides, saveReceipt } from "../actions/record.js";
+import { openPage } from "../actions.js";
 import { backend, now } from "../backend.js";
-import { money } from "../money.js";
 import { card, heading } from "../parts.js";
-import { day, hour, t } from "../say.js";
+import { t } from "../say.js";
 import { isDriver, redraw, rootHash, state } from "../store.js";
 import { h } from "../view.js";
 import { toStart } from "./bar.js";
 
-/** @import { RideSummary } from "../schema.js" */
-
 /** How often the page reads again while it is open. */
 const POLL_INTERVAL_MS = 5_000;
-const seen = { at: 0, rides: /** @type {RideSummary[]} */ ([]), isKept: false };
+const seen = { at: 0, isKept: false };
 
 async function read() {
   seen.at = now();
-  seen.rides = await readBilledRides();
   seen.isKept = (await navigator.storage?.persisted?.()) ?? false;
   redraw();
 }
-
-/** @param {RideSummary} ride */
-const receipt = ride =>
-  h(
-    "li",
-    { class: "row" },
-    h(
-      "span",
-      { class: "wide" },
-      h("b", null, ride.cost && money(ride.cost)),
-      " ",
-      h("small", null, `${day(ride.created_ms)}, ${hour(ride.created_ms)}`),
-    ),
-    h("button", { class: "quiet", onclick: () => saveReceipt(ride) }, t("Save receipt")),
-  );
 
 export function deviceScreen() {
   if (now() - seen.at > POLL_INTERVAL_MS) read().catch(() => {});
@@ -58,7 +39,7 @@ export function deviceScreen() {
                 "They are on this phone only, and the browser may delete them. Save those that you need, and add Hailmesh to your home screen.",
               ),
         ),
-        h("ul", { class: "list" }, seen.rides.map(receipt)),
+        h("button", { onclick: () => openPage("history") }, t("My rides")),
       ),
       card(
         t("The code that runs"),

@@ -1,13 +1,12 @@
 // The warnings, the notices and the error, above every screen.
 import { isCutOff } from "../actions/connection.js";
 import { driverOf } from "../actions/drivers.js";
-import { isAboutRide } from "../actions/notice-causes.js";
 import { lossBefore, shownNotices } from "../actions/notices.js";
-import { declinedBill } from "../driver/pieces.js";
+import { declinedBill, isOfDeclinedBill } from "../driver/pieces.js";
 import { explained } from "../from-node.js";
-import { isBillDeclined, isOpen, isUnderWay } from "../ride-states.js";
+import { isOpen, isUnderWay } from "../ride-states.js";
 import { t } from "../say.js";
-import { set, state } from "../store.js";
+import { isDriver, set, state } from "../store.js";
 import { h } from "../view.js";
 
 /**
@@ -28,7 +27,9 @@ function warnings() {
   if (isCutOff()) found.push([t("You are offline."), t("Check your internet. The app goes on as soon as it is back.")]);
   else if (isUnderWay(ride) && details?.out_of_reach) {
     found.push([
-      t("The other side has been out of reach for a while."),
+      isDriver()
+        ? t("The rider has been out of reach for a while.")
+        : t("The driver has been out of reach for a while."),
       isAboard ? "" : t("You can cancel without blame."),
     ]);
   }
@@ -41,12 +42,8 @@ function warnings() {
   return found;
 }
 
-/**
- * The node calls a declined bill a dispute.
- * @param {import("../schema.js").Message} notice
- */
-const worded = notice =>
-  notice.code === "disputed" && isAboutRide(notice) && isBillDeclined(state.ride) ? declinedBill() : notice;
+/** @param {import("../schema.js").Message} notice */
+const worded = notice => (isOfDeclinedBill(notice) ? declinedBill() : notice);
 
 export const news = () =>
   h(

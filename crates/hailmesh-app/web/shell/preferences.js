@@ -1,14 +1,18 @@
-// The page Settings: the language, a driver's voice, and a rider's name, phone and places.
+// The page Settings: the language, a driver's requests and voice, and a rider's name, phone and places.
 import { act, openPage, saveMe } from "../actions.js";
+import { changeOffer } from "../actions/driver.js";
 import { seek } from "../actions/places.js";
+import { shiftNotes } from "../driver/warnings.js";
 import { ownVoice, setMuted, speak } from "../guidance/voice.js";
 import { chooseLanguage, chosenLanguage, language, languages, ownName } from "../language.js";
-import { card, form, heading, item } from "../parts.js";
+import { money } from "../money.js";
+import { card, form, heading, item, toggle } from "../parts.js";
 import { t } from "../say.js";
 import { isDriver, redraw, state } from "../store.js";
 import { h } from "../view.js";
 import { toStart } from "./bar.js";
 
+/** @import { PriceName } from "../money.js" */
 /** @import { Screen } from "../screen.js" */
 
 /** Whether the form holds what the node has kept. */
@@ -39,6 +43,19 @@ function languageCard() {
     ),
     language.code !== "en" && h("small", null, t("An AI model made this translation. No speaker has checked it yet.")),
   );
+}
+
+function requestsCard() {
+  const ask = (/** @type {boolean} */ isAsked) => act(() => changeOffer({ accept: isAsked ? "ask" : "auto" }));
+  const asks = state.profile?.accept === "ask";
+  return card(t("Ride requests"), toggle(t("Ask me before each ride"), asks, ask), shiftNotes());
+}
+
+function rates() {
+  const tariff = state.profile?.tariff;
+  const price = (/** @type {PriceName} */ name) =>
+    tariff?.currency ? money({ amount: tariff[name] ?? 0, currency: tariff.currency }) : "–";
+  return t("{base} + {km}/km + {min}/min", { base: price("base"), km: price("per_km"), min: price("per_min") });
 }
 
 /** Only listening shows whether Android has the voice that it lists. */
@@ -103,7 +120,7 @@ export function preferencesScreen() {
     ? card(
         t("What your riders see"),
         h("ul", { class: "list" }, [
-          item("car", t("My car"), t("Plate, model and price"), () => openPage("car")),
+          item("car", t("My car"), rates(), () => openPage("car")),
           item("wallet", t("Getting paid"), t("Your payment code and phone number"), paying),
         ]),
       )
@@ -112,6 +129,7 @@ export function preferencesScreen() {
     bar: toStart(),
     page: [
       heading("settings", t("Settings")),
+      isDriver() && requestsCard(),
       own,
       languageCard(),
       isDriver() ? voiceCard() : !state.ride && placesCard(),

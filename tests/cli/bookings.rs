@@ -1,9 +1,11 @@
 //! A rider books and a member promises on the terminal, with the real office of a co-op.
 
+use hailmesh_coop::booking::RIDE_PATH;
+use reqwest::Method;
 use serde_json::{Value, json};
 
 use crate::coop::office::Office;
-use crate::coop::people::{PLATE, Person, until};
+use crate::coop::people::{PLATE, Person, path_of, until};
 use crate::itinerary::STOP;
 use crate::process::{FROM, Node, TO};
 
@@ -69,6 +71,9 @@ async fn a_booking_is_promised_and_ridden_while_its_rider_is_off() {
     wait_event(&rider, "booking_completed");
     let ended = rider.run(&["booking", "show", short_id(&booking)]);
     assert_eq!((&ended["fare"], &ended["vehicle"]["plate"]), (&open["fare"], &json!(PLATE)));
+    let ride =
+        rider.until("/v1/rides?booked=true", |page| page["items"][0].is_object()).await["items"][0].take();
+    assert_eq!(ride["cost"], open["fare"]);
     rider.run(&["booking", "receipt", "--out", "receipt"]);
     assert_eq!(rider.run(&["verify", "receipt"])["total"], open["fare"]);
     let time = (jiff::Timestamp::now() + jiff::SignedDuration::from_hours(9)).to_string();
@@ -78,6 +83,75 @@ async fn a_booking_is_promised_and_ridden_while_its_rider_is_off() {
     for log in [rider.log(), driver.log()] {
         assert!(["Passenger One", "5550123", "40.765"].iter().all(|private| !log.contains(private)));
     }
+}
+
+/// The status of the office's answer to an action in a ride, with the secret of one of a rider's bookings.
+async fn status_of(office: &Office, rider: &Person, booking: usize, ride: &Value, action: Value) -> u16 {
+    let stored = std::fs::read(rider.place.home("rider").join("bookings.json")).expect("read");
+    let stored: Value = serde_json::from_slice(&stored).expect("JSON");
+    let secret = &stored[office.link.root.to_string()]["bookings"][booking]["question"]["secret"];
+    let question = json!({ "secret": secret, "ride": ride["ride_id"], "action": action });
+    office.request(Method::POST, RIDE_PATH).json(&question).send().await.expect("an answer").status().as_u16()
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_booked_ride_has_the_routes_of_any_ride_and_outlasts_the_desk() {
+    let office = Office::init("booked-ride");
+    let serving = office.serve();
+    let [driver, mut rider] = ["driver", "rider"].map(|role| Person::joined(&office.link, role));
+    driver.enrol(&office);
+    let [booking, _] = ["+31m", "+9h"].map(|time| rider.run(&request(time, &[])));
+    office.run(&["desk", "edit", short_id(&booking), "--pickup-at", "+6m"]);
+    let firm =
+        rider.until("/v1/bookings", |all| all["items"][0]["ride_id"].is_string()).await["items"][0].take();
+    let (api, drivers_api, ride) = (rider.api().await, driver.api().await, path_of(&firm));
+    let own = path_of(&driver.place.newest(&driver.place.home("driver")));
+    let post = async |path: &str, body| api.post::<Value>(&format!("{ride}{path}"), &body).await;
+    let drive =
+        async |path: &str, body| drivers_api.post::<Value>(&format!("{own}{path}"), &body).await.expect(path);
+    let shown = rider.until(&ride, |it| it["state"] == "en_route").await;
+    let followed = driver.until("/v1/open-bookings", |_| true).await["followed"].take();
+    assert_eq!(followed[shown["agreement"].as_str().expect("an id")], false, "a terminal shows no messages");
+    assert_eq!(rider.until("/v1/rides", |_| true).await["items"], json!([]));
+
+    assert_eq!(status_of(&office, &rider, 0, &firm, Value::Null).await, 200);
+    assert_eq!(status_of(&office, &rider, 1, &firm, Value::Null).await, 404, "the ride of another booking");
+    for (method, path) in [("POST", "/cancel"), ("PUT", "/push-token"), ("GET", "/../../tokens")] {
+        assert_eq!(
+            status_of(&office, &rider, 0, &firm, json!({ "method": method, "path": path })).await,
+            422
+        );
+    }
+
+    assert!(post("/messages", json!({})).await.is_err_and(|it| it.message.contains("exactly one")));
+    post("/messages", json!({ "text": "At the gate" })).await.expect("sent");
+    driver.until(&format!("{own}/messages"), |it| it["items"][0]["text"] == "At the gate").await;
+    drive("/board", json!({ "code": shown["boarding_code"] })).await;
+    drive("/complete", json!({ "extra": 200 })).await;
+    let total = rider.until(&ride, |it| it["doubt"].is_string()).await["total"].take();
+    assert_eq!(
+        post(&format!("/accept?total={}", total["amount"]), json!({})).await.expect("signed")["cost"],
+        total
+    );
+    assert_eq!(post("/tip", json!({ "amount": 100 })).await.expect("a tip")["tip"]["amount"], 100);
+    let vouched = post("/complaint", json!({ "text": "Too fast" })).await.expect("filed");
+    assert!(vouched["complaint"] == "sent" && vouched["coop"].is_string() && vouched["name"].is_string());
+
+    until(async || office.run(&["desk", "show", short_id(&booking)]), |it| it["state"] == "completed").await;
+    rider.run(&["booking", "show", short_id(&booking)]);
+    office.run(&["desk", "erase", short_id(&booking)]);
+    assert_eq!(post("/complaint", json!({ "text": "And rude" })).await.expect("filed")["complaint"], "sent");
+    serving.kill();
+    rider.node.kill();
+    rider.resume();
+    let api = rider.api().await;
+    assert_eq!(rider.until("/v1/rides?booked=true", |_| true).await["items"][0]["cost"], total);
+    let receipt = api.receipt(firm["ride_id"].as_str().expect("an id")).await.expect("a receipt");
+    std::fs::write(rider.place.path("receipt"), receipt).expect("written");
+    assert_eq!(rider.run(&["verify", "receipt"])["total"], total);
+    api.delete::<Value>("/v1/contacts").await.expect("erased");
+    let kept = std::fs::read_to_string(rider.place.home("rider").join("booked-rides.json")).expect("read");
+    assert!(!kept.contains(PLATE) && !kept.contains("At the gate"));
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -40,6 +40,7 @@ pub use coop::office::{HttpAnswer, OfficeTransport, SyncError};
 pub use desk::DeskClient;
 pub use desk::notice::BookingNotice;
 pub use desk::own_booking::{LiveState, OwnBooking};
+pub use desk::rides::RideCopy;
 pub use error::{AccountRefusal, Error};
 pub use map::{Map, MapSource, OpenMap};
 pub use remote_travel::{RemoteTravel, TripAnswer};

@@ -258,6 +258,8 @@ export interface BookingJson {
   pickup_at: string;
   pushes: boolean;
   refusal?: Message | null;
+  ride_id?: string | null;
+  ride_revision?: number | null;
   ride_time_ms?: number | null;
   seats: number;
   state: BookingState;
@@ -427,6 +429,7 @@ export interface EarnedRideJson {
   created_ms: number;
   name?: string | null;
   ride_id: string;
+  stars?: number | null;
   state: RideState;
   tip: Money;
   total: Money;
@@ -742,6 +745,9 @@ export interface OfferJson {
   tariff?: TariffJson | null;
 }
 export interface OpenBookingsJson {
+  followed?: {
+    [k: string]: boolean;
+  };
   has_more: boolean;
   items: OpenBookingJson[];
   offsets?: UtcOffsetJson[];
@@ -1049,6 +1055,7 @@ export interface BoardJson {
 export interface BookingRequestJson {
   class?: string | null;
   features?: string[];
+  follows?: boolean;
   for_passenger?: boolean;
   from: WaypointJson;
   max_fare?: number | null;

@@ -8,8 +8,9 @@ mod rider;
 mod sync;
 
 use std::fmt;
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, PoisonError};
 
+use hailmesh_coop::Profile;
 use hailmesh_node::NodeHandle;
 use hailmesh_node::market::{DriverProfile, Role};
 use hailmesh_rt::time::{Duration, sleep};
@@ -50,6 +51,8 @@ struct Shared {
     choices: SavedChoices,
     coop: Option<Arc<Coop>>,
     desk: Option<Arc<DeskClient>>,
+    /// The profile of the co-op whose desk this node is.
+    desk_profile: Mutex<Option<Profile>>,
     sync: sync::CoopSync,
     map: Arc<Map>,
     sites: Arc<Sites>,
@@ -67,9 +70,7 @@ impl Account {
             tracing::warn!(error, "storing the offer failed");
         }
         let document = |name: &str| Document::new(storage.clone(), name);
-        let desk = coop
-            .clone()
-            .map(|coop| DeskClient::start(node.clone(), coop, document("bookings.json"), closing.clone()));
+        let desk = coop.clone().map(|coop| DeskClient::start(node.clone(), coop, document, closing.clone()));
         let map = Arc::new(Map::new(map, node.clone()));
         let sites =
             Arc::new(Sites { node: node.clone(), map: Arc::clone(&map), coop: coop.clone(), transport });
@@ -85,6 +86,7 @@ impl Account {
             sites,
             offer: Mutex::new(offer),
             offline_timer: Mutex::default(),
+            desk_profile: Mutex::default(),
             node,
             storage,
             saved_offer,
@@ -156,10 +158,16 @@ impl Account {
         Some(self.coop()?.profile().fares.first()?.class)
     }
 
+    /// Has the node of a desk, which joins no co-op, round cash by this profile.
+    pub fn set_desk_profile(&self, profile: Profile) {
+        *self.0.desk_profile.lock().unwrap_or_else(PoisonError::into_inner) = Some(profile);
+    }
+
     /// The smallest coin or note; a co-op may know that better than the table.
     #[must_use]
     pub fn cash_step(&self, currency: Currency) -> CashStep {
-        let profile = self.coop().map(Coop::profile).filter(|it| it.currency == currency);
+        let of_desk = || self.0.desk_profile.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let profile = self.coop().map(Coop::profile).or_else(of_desk).filter(|it| it.currency == currency);
         profile
             .and_then(|it| it.cash_step)
             .and_then(CashStep::from_minor)

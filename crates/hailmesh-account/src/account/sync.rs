@@ -176,7 +176,8 @@ impl Account {
             if self.offer().is_some() {
                 outcome = coop.ask_status().await.and(outcome);
             }
-            outcome = coop.send_complaints(self.node()).await.and(outcome);
+            outcome =
+                coop.send_complaints(self.node(), self.desk().ok().map(AsRef::as_ref)).await.and(outcome);
         }
         coop.report(self.apply_to_node(coop).await.map_err(SyncError::from).and(outcome));
     }

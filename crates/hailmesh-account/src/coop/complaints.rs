@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Coop;
 use super::office::SyncError;
+use crate::desk::DeskClient;
 use crate::error::{AccountRefusal, Error};
 
 /// Most complaints that wait, and most that are remembered.
@@ -90,21 +91,23 @@ impl Coop {
     }
 
     /// Sends those that wait. One that the office cannot take yet holds up no other.
-    pub(crate) async fn send_complaints(&self, node: &NodeHandle) -> Result<(), SyncError> {
+    pub(crate) async fn send_complaints(
+        &self,
+        node: &NodeHandle,
+        desk: Option<&DeskClient>,
+    ) -> Result<(), SyncError> {
         let mut outcome = Ok(());
         for filed in self.complaints.get()? {
             let (Some(words), Ok(ride)) = (filed.words.clone(), filed.ride.parse()) else { continue };
-            let receipt = Base64(node.receipt(ride).await.map_err(Error::from)?.unwrap_or_default());
-            let complaint = Complaint { receipt, ..words };
-            let sign = Action::SignComplaint { ride, content: complaint.signed_bytes() };
-            let signature = match node.execute(sign).await {
-                Ok(Response::Signature(signature)) => Some(signature),
-                Ok(_) | Err(ActionError::Refused(Refusal::KeyErased)) => None,
-                Err(error) => return Err(Error::from(error).into()),
+            let sent = match desk.filter(|desk| desk.ride(ride, |_| ()).is_some()) {
+                Some(desk) => desk.complain(ride, words).await,
+                None => self
+                    .post::<IgnoredAny>(COMPLAINTS_PATH, &signed(node, ride, words).await?)
+                    .await
+                    .map(drop),
             };
-            let signed = SignedComplaint::new(complaint, signature);
-            let status = match self.post::<IgnoredAny>(COMPLAINTS_PATH, &signed).await {
-                Ok(_) => ComplaintStatus::Sent,
+            let status = match sent {
+                Ok(()) => ComplaintStatus::Sent,
                 Err(SyncError::Refused(_)) => ComplaintStatus::Refused,
                 Err(failure) => {
                     outcome = Err(failure);
@@ -120,4 +123,16 @@ impl Coop {
         }
         outcome
     }
+}
+
+async fn signed(node: &NodeHandle, ride: RideId, words: Complaint) -> Result<SignedComplaint, SyncError> {
+    let receipt = Base64(node.receipt(ride).await.map_err(Error::from)?.unwrap_or_default());
+    let complaint = Complaint { receipt, ..words };
+    let sign = Action::SignComplaint { ride, content: complaint.signed_bytes() };
+    let signature = match node.execute(sign).await {
+        Ok(Response::Signature(signature)) => Some(signature),
+        Ok(_) | Err(ActionError::Refused(Refusal::KeyErased)) => None,
+        Err(error) => return Err(Error::from(error).into()),
+    };
+    Ok(SignedComplaint::new(complaint, signature))
 }

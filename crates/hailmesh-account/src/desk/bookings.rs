@@ -56,9 +56,11 @@ impl DeskClient {
         key: &str,
         order: Order,
         is_for_passenger: bool,
+        follows: bool,
     ) -> Result<OwnBooking, Error> {
         self.require_desk().await?;
-        let question = BookingQuestion::new(Hash::from_bytes(random()?), order);
+        let question =
+            BookingQuestion { follows, ..BookingQuestion::new(Hash::from_bytes(random()?), order) };
         let new = OwnBooking::new(key, question, is_for_passenger);
         let stored = self.records.commit(|records| {
             let (all, id, now) = (&mut records.bookings, new.id(), now());
@@ -114,6 +116,7 @@ impl DeskClient {
     /// # Errors
     /// When that is not stored.
     pub async fn erase_contacts(&self, before: Timestamp) -> Result<(), Error> {
+        self.erase_ride_contacts(None, before)?;
         let is_due = |one: &OwnBooking| one.is_over() && one.pickup_at() < before;
         if !self.records.read(|records| records.bookings.iter().any(is_due))? {
             return Ok(());

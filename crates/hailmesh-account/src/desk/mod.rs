@@ -1,6 +1,6 @@
 //! A node as a client of its co-op's desk (P31).
 //!
-//! * `bookings`: a rider's; `own_booking`: one of them; `promises`: a member's.
+//! * `bookings`: a rider's; `own_booking`: one of them; `rides`: their rides; `promises`: a member's.
 //! * `records`: their document; `polling`: when the desk is asked; `notice`: what the user is told.
 
 mod bookings;
@@ -9,6 +9,7 @@ pub(crate) mod own_booking;
 mod polling;
 mod promises;
 mod records;
+pub(crate) mod rides;
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -40,6 +41,7 @@ pub struct DeskClient {
     node: NodeHandle,
     coop: Arc<Coop>,
     records: SavedRecords,
+    rides: rides::RideCopies,
     state: Mutex<State>,
     /// Held during a question, so that answers are taken in their order.
     asking: tokio::sync::Mutex<()>,
@@ -65,11 +67,12 @@ impl DeskClient {
     pub(crate) fn start(
         node: NodeHandle,
         coop: Arc<Coop>,
-        document: Document,
+        document: impl Fn(&str) -> Document,
         closing: CancellationToken,
     ) -> Arc<Self> {
         let desk = Arc::new(Self {
-            records: SavedRecords::open(document, coop.root()),
+            records: SavedRecords::open(document("bookings.json"), coop.root()),
+            rides: rides::RideCopies::open(document("booked-rides.json")),
             node,
             coop,
             state: Mutex::default(),

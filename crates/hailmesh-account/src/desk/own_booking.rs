@@ -4,6 +4,7 @@ use hailmesh_coop::booking::{
     BookingAlert, BookingAnswer, BookingId, BookingQuestion, BookingState, LATE_MAX, Place,
     REMINDER_LEAD_TIME,
 };
+use hailmesh_node::market::RideId;
 use hailmesh_types::{Duration, Message, Timestamp};
 use serde::{Deserialize, Serialize};
 
@@ -16,6 +17,9 @@ const SILENCE_MIN: Duration = Duration::from_secs(30);
 
 /// By so long before the pickup, a desk whose clock is right has a firm car or is searching.
 const DISPATCH_LEAD_TIME: Duration = Duration::from_secs(600);
+
+/// Most rides of one booking. The desk replaces a car three times.
+const RIDES_MAX: usize = 8;
 
 /// A booking of this rider.
 #[derive(Clone, Serialize, Deserialize)]
@@ -31,6 +35,9 @@ pub struct OwnBooking {
     pub answer: Option<BookingAnswer>,
     /// Why the desk does not have it. That is final.
     pub refusal: Option<Message>,
+    /// The ids of the rides that the desk has named.
+    #[serde(default)]
+    rides: Vec<String>,
     /// What is not stored.
     #[serde(skip)]
     pub live: LiveState,
@@ -59,6 +66,7 @@ impl OwnBooking {
             is_for_passenger,
             answer: None,
             refusal: None,
+            rides: Vec::new(),
             live: LiveState::default(),
         }
     }
@@ -80,6 +88,16 @@ impl OwnBooking {
     #[must_use]
     pub fn state(&self) -> Option<BookingState> {
         self.answer.as_ref().map(|answer| answer.status.state)
+    }
+
+    /// The ride with the car that comes, or with which the booking has ended.
+    #[must_use]
+    pub fn ride(&self) -> Option<RideId> {
+        self.answer.as_ref()?.ride.id
+    }
+
+    pub(super) fn rides(&self) -> impl Iterator<Item = RideId> {
+        self.rides.iter().filter_map(|id| id.parse().ok())
     }
 
     /// Whether nothing follows.
@@ -178,6 +196,8 @@ impl OwnBooking {
                 && now + DISPATCH_LEAD_TIME >= answer.status.pickup_at,
             ..LiveState::default()
         };
+        let ride = answer.ride.id.map(|id| id.to_string());
+        self.rides.extend(ride.filter(|id| !self.rides.contains(id) && self.rides.len() < RIDES_MAX));
         self.answer = Some(answer);
         let mut notices = self.news_after(news_count, alerts);
         notices.extend((self.live.is_overdue && !was_overdue).then(|| self.overdue()));

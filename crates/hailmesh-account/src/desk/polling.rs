@@ -57,6 +57,11 @@ impl DeskClient {
             Some(_) if self.is_driver() => self.ask_board(0).await.map(drop),
             Some(_) => self.ask_bookings(asks_all).await,
         };
+        for (ride, is_urgent) in self.followed_rides() {
+            if is_urgent || asks_all {
+                let _asked_again = self.ask_ride(ride, None).await;
+            }
+        }
     }
 
     async fn pause(&self) {
@@ -86,7 +91,8 @@ impl DeskClient {
             }
         });
         let silence = Duration::from_millis(self.silence().map_or(0, |(since, _)| now.millis_since(since)));
-        Some(match is_urgent.ok()?? {
+        let of_rides = self.followed_rides().into_iter().map(|(_, is_urgent)| is_urgent).max();
+        Some(match is_urgent.ok()?.max(of_rides)? {
             _ if self.is_watched() => URGENT_INTERVAL,
             true if silence < IDLE_INTERVAL => URGENT_INTERVAL,
             true => RETRY_INTERVAL,

@@ -13,7 +13,7 @@ use crate::error::Error;
 use crate::storage::Document;
 
 /// A larger document could not be read again.
-const DOCUMENT_BYTES_MAX: usize = 1_000_000;
+pub(super) const DOCUMENT_BYTES_MAX: usize = 1_000_000;
 
 /// What concerns one co-op.
 #[derive(Clone, Default, Serialize, Deserialize)]

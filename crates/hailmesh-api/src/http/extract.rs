@@ -230,6 +230,8 @@ pub(crate) struct PageQuery {
     /// Number of rides, 1 to 500; the default is 100.
     #[param(minimum = 1, maximum = 500)]
     limit: Option<usize>,
+    /// With the scope `ride`, also list the rides of this rider's bookings. Pages then go strictly by age.
+    pub(crate) booked: Option<bool>,
 }
 
 impl PageQuery {

@@ -1,6 +1,6 @@
 //! Converts bookings and promises.
 
-use hailmesh_account::{OwnBooking, feature_names};
+use hailmesh_account::{DeskClient, OwnBooking, feature_names};
 use hailmesh_coop::booking::{BookedCar, BookingState, OpenBooking, OwnPromise, Place, PromiseState};
 use hailmesh_types::Features;
 use serde::Serialize;
@@ -19,7 +19,7 @@ fn name(state: impl Serialize) -> String {
     serde_json::to_value(state).ok().and_then(|name| Some(name.as_str()?.to_owned())).unwrap_or_default()
 }
 
-pub(crate) fn booking_json(own: &OwnBooking) -> BookingJson {
+pub(crate) fn booking_json(desk: &DeskClient, own: &OwnBooking) -> BookingJson {
     let (order, answer) = (&own.question.order, own.answer.as_ref().filter(|_| own.refusal.is_none()));
     let (status, ride) = (answer.map(|it| &it.status), answer.map(|it| it.ride.clone()).unwrap_or_default());
     let (quote, waiting) =
@@ -38,6 +38,8 @@ pub(crate) fn booking_json(own: &OwnBooking) -> BookingJson {
         };
         fields.with_text(status.state >= BookingState::Firm, false)
     });
+    let copy = ride.id.and_then(|id| desk.ride(id, |copy| (id.to_string(), copy.revision)));
+    let (ride_id, ride_revision) = copy.unzip();
     BookingJson {
         booking_id: own.id().0.to_string(),
         state: match status {
@@ -77,6 +79,8 @@ pub(crate) fn booking_json(own: &OwnBooking) -> BookingJson {
         refusal: own.refusal.clone(),
         desk_silent_since: own.live.silent_since.map(time),
         passenger_text,
+        ride_id,
+        ride_revision,
     }
 }
 

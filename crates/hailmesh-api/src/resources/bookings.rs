@@ -64,12 +64,13 @@ pub(crate) async fn book(
     Body(body, _): Body<BookingRequestJson>,
 ) -> Result<(StatusCode, Json<BookingJson>), Problem> {
     let key = idempotency::key_of(&headers)?;
-    let (is_for_passenger, order) = (body.for_passenger, order(&app, body).await?);
-    let own = riders_desk(&app)?.book(key, order.clone(), is_for_passenger).await?;
+    let (is_for_passenger, follows, order) = (body.for_passenger, body.follows, order(&app, body).await?);
+    let desk = riders_desk(&app)?;
+    let own = desk.book(key, order.clone(), is_for_passenger, follows).await?;
     if own.question.order != order {
         return Err(idempotency::reused(key));
     }
-    Ok((StatusCode::CREATED, Json(booking_json(&own))))
+    Ok((StatusCode::CREATED, Json(booking_json(desk, &own))))
 }
 
 /// Checks a booking as a request for now is checked.
@@ -87,6 +88,7 @@ async fn order(app: &App, body: BookingRequestJson) -> Result<Order, Problem> {
         phone,
         note,
         for_passenger,
+        ..
     } = body;
     let pickup_at: jiff::Timestamp = pickup_at.parse().map_err(|_| {
         Problem::new(
@@ -145,7 +147,7 @@ pub(crate) async fn list(
     let Ok(desk) = riders_desk(&app) else { return Ok(Json(BookingsJson::default())) };
     look(desk, &query).await;
     Ok(Json(BookingsJson {
-        items: desk.bookings()?.iter().map(booking_json).collect(),
+        items: desk.bookings()?.iter().map(|own| booking_json(desk, own)).collect(),
         time_zone: desk.time_zone(),
         offsets: desk.offsets(),
     }))
@@ -161,7 +163,7 @@ pub(crate) async fn show(
 ) -> Result<Json<BookingJson>, Problem> {
     let desk = riders_desk(&app)?;
     look(desk, &query).await;
-    Ok(Json(booking_json(&desk.booking(id)?)))
+    Ok(Json(booking_json(desk, &desk.booking(id)?)))
 }
 
 /// Cancels a booking before boarding. If that costs a fee, the request names it. It is `cancelling` until the desk
@@ -178,11 +180,12 @@ pub(crate) async fn cancel(
         // The ride may have become firm while the device slept.
         desk.refresh().await;
     }
-    let due = booking_json(&desk.booking(id)?).cancel_fee.filter(|due| due.amount > query.fee.unwrap_or(0));
+    let due =
+        booking_json(desk, &desk.booking(id)?).cancel_fee.filter(|due| due.amount > query.fee.unwrap_or(0));
     if let Some(sum) = due.as_ref().and_then(sum) {
         return Err(Problem::with_message(Code::FeeDue, ApiRefusal::FeeDue { sum }));
     }
-    Ok(Json(booking_json(&desk.cancel(id).await?)))
+    Ok(Json(booking_json(desk, &desk.cancel(id).await?)))
 }
 
 /// The receipt of a booked ride that has ended. The desk has signed it as the rider.

@@ -97,7 +97,12 @@ pub(crate) async fn erase(
         EndedRides::Before(time) => Some(time),
         _ => None,
     };
-    let rides = app.node.erase_contacts(rides).await? as u64;
+    let rides = match (rides, app.account.desk()) {
+        (EndedRides::One(ride), Ok(desk)) if desk.ride(ride, |copy| copy.ended_ms).flatten().is_some() => {
+            desk.erase_ride_contacts(Some(ride), Timestamp::MAX).map(|()| 1)?
+        }
+        (rides, _) => app.node.erase_contacts(rides).await? as u64,
+    };
     if let (Ok(desk), Some(before)) = (app.account.desk(), before) {
         desk.erase_contacts(before).await?;
     }

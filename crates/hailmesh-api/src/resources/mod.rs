@@ -1,5 +1,6 @@
 //! The resources of the API, by subject.
 
+pub(crate) mod booked_rides;
 pub(crate) mod bookings;
 pub(crate) mod coop;
 pub(crate) mod diagnostics;

@@ -35,6 +35,7 @@ pub(crate) async fn open(
     Ok(Json(OpenBookingsJson {
         items: items.collect(),
         has_more: board.has_more,
+        followed: board.followed.clone(),
         time_zone: desk.time_zone(),
         offsets: desk.offsets(),
     }))

@@ -38,12 +38,20 @@ pub(crate) type RideAnswer = Json<RideJson>;
 ))]
 pub(crate) async fn list(
     State(app): State<App>,
+    Extension(Caller(scope)): Extension<Caller>,
     Params(query): Params<PageQuery>,
 ) -> Result<Json<RidesJson>, Problem> {
     let (before, limit) = query.page()?;
     let page = app.node.rides_page(before, limit).await?;
     let items = page.items.iter().map(summary_json).collect();
-    Ok(Json(RidesJson { items, next: page.next.map(|ride| ride.to_string()) }))
+    let mut page = RidesJson { items, next: page.next.map(|ride| ride.to_string()) };
+    if query.booked == Some(true)
+        && scope.allows(&[Scope::Ride])
+        && let Ok(desk) = app.account.desk()
+    {
+        super::booked_rides::add_to(&mut page, desk, before, limit);
+    }
+    Ok(Json(page))
 }
 
 /// A ride with all data that its user may see.

@@ -98,7 +98,7 @@ macro_rules! operations {
                 $((route($module::[<__path_ $handler>], $module::$handler), Access::$access)),*
             ]);
             routes.into_iter().fold(Router::new(), |router, ((path, methods), access)| {
-                router.route(&path, guarded(methods, access, app))
+                router.route(&path, guarded(with_booked_rides(&path, methods, app), access, app))
             })
         })*
     };
@@ -209,6 +209,14 @@ operations! {
         history::erase => Admin,
         statement::statement => Read,
         earnings::earnings => Read,
+    }
+}
+
+fn with_booked_rides(path: &str, methods: MethodRouter<App>, app: &App) -> MethodRouter<App> {
+    if path.starts_with("/v1/rides/{id}") {
+        methods.route_layer(from_fn_with_state(app.clone(), booked_rides::intercept))
+    } else {
+        methods
     }
 }
 

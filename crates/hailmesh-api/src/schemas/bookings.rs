@@ -1,5 +1,7 @@
 //! Bookings and promises.
 
+use std::collections::BTreeMap;
+
 use hailmesh_coop::booking::TownClock;
 use hailmesh_types::Message;
 use serde::{Deserialize, Serialize};
@@ -122,6 +124,10 @@ pub struct BookingRequestJson {
     /// Whether it is for someone else. Then the node's settings fill neither `name` nor `phone`.
     #[serde(default)]
     pub for_passenger: bool,
+    /// Whether the user will read the ride's messages and bills under `ride_id`. Otherwise the driver is told that the
+    /// desk answers.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub follows: bool,
 }
 
 /// A booking, as the desk has last described it.
@@ -199,6 +205,10 @@ pub struct BookingJson {
     pub desk_silent_since: Option<String>,
     /// What to pass on to the passenger, until boarding.
     pub passenger_text: Option<PassengerTextJson>,
+    /// The booking's ride under `/v1/rides/{id}`, once a driver is bound. Null with an office of an earlier release.
+    pub ride_id: Option<String>,
+    /// Changes whenever that ride does. A booked ride causes no events.
+    pub ride_revision: Option<u32>,
 }
 
 /// The bookings of this rider.
@@ -254,6 +264,9 @@ pub struct OpenBookingsJson {
     pub items: Vec<OpenBookingJson>,
     /// Whether later ones follow.
     pub has_more: bool,
+    /// For each `agreement` that binds this driver to the desk now: whether its rider reads messages and bills.
+    #[serde(default)]
+    pub followed: BTreeMap<String, bool>,
     /// The town's.
     pub time_zone: Option<String>,
     /// The offsets of that zone by the desk's rules, which count. Empty with an office of an earlier release.

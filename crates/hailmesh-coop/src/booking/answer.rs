@@ -1,5 +1,6 @@
 //! What a rider asks an office, and its answers (P31.1, P31.2).
 
+use hailmesh_market::RideId;
 use hailmesh_types::Hash;
 use hailmesh_wire::prefixed;
 use serde::{Deserialize, Serialize};
@@ -38,13 +39,16 @@ pub struct BookingQuestion {
     pub push: Option<serde_json::Value>,
     /// The state that the rider has last heard. A desk that was restored may not know it (P31.12).
     pub known: Option<BookingState>,
+    /// Whether the rider will read the ride's messages and bills (P31.14).
+    #[serde(default)]
+    pub follows: bool,
 }
 
 impl BookingQuestion {
     /// The first question about a booking.
     #[must_use]
     pub const fn new(secret: Hash, order: Order) -> Self {
-        Self { secret, order, cancel: false, push: None, known: None }
+        Self { secret, order, cancel: false, push: None, known: None, follows: false }
     }
 
     /// The six digits. They follow from the secret, so a desk that has lost the booking gives the same again.
@@ -77,6 +81,9 @@ pub struct BookingAnswer {
 /// What the desk's node knows of a booked ride.
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct BookedRide {
+    /// The ride's id, if a driver was bound. An earlier office gives none.
+    #[serde(default, with = "text::option")]
+    pub id: Option<RideId>,
     /// The name on the driver's card.
     pub driver_name: Option<String>,
     /// The driver's number.

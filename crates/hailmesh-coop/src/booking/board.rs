@@ -70,7 +70,12 @@ impl Desk {
         let of_class =
             self.open.range((member.class, now, FIRST_ID)..).take_while(|(class, ..)| *class == member.class);
         let mut open = of_class.skip(question.skip).filter_map(|(.., id)| self.get(*id)?.listing());
-        Board { verdicts, open: open.by_ref().take(PAGE_SIZE).collect(), has_more: open.next().is_some() }
+        Board {
+            verdicts,
+            open: open.by_ref().take(PAGE_SIZE).collect(),
+            has_more: open.next().is_some(),
+            ..Board::default()
+        }
     }
 
     fn has_time_for(&self, member: PublicKey, new: &Promise) -> bool {

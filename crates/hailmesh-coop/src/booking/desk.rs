@@ -117,6 +117,7 @@ impl Desk {
             }
         }
         let mut booking = Booking::new(now, id, (order, quote), source, pickup_at, question.boarding_code());
+        booking.rider_follows = question.follows;
         booking.is_restored = question.known.is_some();
         booking.hold_restored(now);
         self.insert(booking);

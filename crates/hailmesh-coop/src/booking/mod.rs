@@ -3,7 +3,7 @@
 //! * `order`, `status`, `answer`: what a rider sends, and gets back.
 //! * `promise`: what a member sends, and gets back; `schedule`: what its node keeps.
 //! * `desk`: all bookings of a co-op; `record`: one of them; `board`: the desk's answer to a member.
-//! * `handover`: how a booking becomes a ride of the desk's node.
+//! * `handover`: how a booking becomes a ride of the desk's node; `ride_access`: how its rider takes part in that.
 //! * `review`, `recovery`: what changes under an open booking; `alert`: what people are told of that.
 //! * `town_clock`: the desk's time zone.
 
@@ -18,6 +18,7 @@ mod record;
 mod recovery;
 mod refusal;
 mod review;
+mod ride_access;
 mod schedule;
 mod status;
 mod times;
@@ -33,6 +34,7 @@ pub use promise::{Board, BoardQuestion, OpenBooking, PROMISES_PATH, Promise, Pro
 pub use record::Booking;
 pub use refusal::BookingRefusal;
 pub use review::Conditions;
+pub use ride_access::{RIDE_PARTS, RIDE_PATH, RideAction, RideAnswer, RideQuestion, RideReply};
 pub use schedule::{OwnPromise, Schedule};
 pub use status::{BookedCar, BookingNews, BookingState, BookingStatus};
 pub use times::{

@@ -1,5 +1,7 @@
 //! What a member and the desk tell each other (P31.3, P31.4).
 
+use std::collections::BTreeMap;
+
 use hailmesh_types::{Class, Duration, Message, PublicKey, Timestamp};
 use serde::{Deserialize, Serialize};
 
@@ -101,6 +103,9 @@ pub struct Board {
     pub open: Vec<OpenBooking>,
     /// Whether later ones follow.
     pub has_more: bool,
+    /// For each agreement by which the member is bound to the desk now, whether its rider follows the ride.
+    #[serde(default)]
+    pub followed: BTreeMap<String, bool>,
 }
 
 /// What members see of a booking: no address, and no name.

@@ -38,6 +38,9 @@ pub struct Booking {
     /// Whether the record comes from a backup, and the desk has yet to hold it (P31.12).
     #[serde(default)]
     pub is_restored: bool,
+    /// Whether the rider reads the ride's messages and bills (P31.14).
+    #[serde(default)]
+    pub rider_follows: bool,
     /// Why the desk sends no car: the passenger may have one that the desk does not follow.
     pub(super) hold: Option<BookingAlert>,
     /// The identity of the last driver who was bound.
@@ -135,6 +138,7 @@ impl Booking {
             alerts: Vec::new(),
             acknowledged_alerts: 0,
             is_restored: false,
+            rider_follows: false,
             hold: None,
             driver: None,
             earlier_rides: Vec::new(),

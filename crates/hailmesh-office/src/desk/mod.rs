@@ -2,6 +2,7 @@
 //!
 //! * `changes`: makes each change durable; `questions`: books and takes promises; `clerk`: all else that clerks do.
 //! * `rides`: drives the node; `pushes`: notifies riders and members; `views`: what people see.
+//! * `ride_access`: lets the rider of a booking take part in its ride.
 //! * `pickup_time`, `phone`: read what clerks type; `remarks`: what they should know before they hang up.
 
 mod changes;
@@ -11,6 +12,7 @@ mod pickup_time;
 mod pushes;
 mod questions;
 mod remarks;
+mod ride_access;
 mod rides;
 mod views;
 
@@ -36,6 +38,7 @@ pub struct DeskService {
     desk: Arc<Mutex<Option<Desk>>>,
     /// That of its node, while that runs.
     account: watch::Sender<Option<Account>>,
+    api: watch::Sender<Option<ride_access::NodeApi>>,
     problem: watch::Sender<Option<String>>,
     /// How many messages of each ride a clerk has read.
     messages_read: Mutex<BTreeMap<BookingId, usize>>,
@@ -56,6 +59,7 @@ impl DeskService {
             site,
             desk: Arc::default(),
             account: watch::Sender::default(),
+            api: watch::Sender::default(),
             problem: watch::Sender::default(),
             messages_read: Mutex::default(),
             salt: random::bytes()?,
@@ -73,6 +77,7 @@ impl DeskService {
     /// Gives the desk its node, or the reason why it has none.
     pub fn set_node(&self, started: std::result::Result<Account, String>) {
         self.problem.send_replace(started.as_ref().err().cloned());
+        self.api.send_replace(started.as_ref().ok().and_then(ride_access::NodeApi::new));
         self.account.send_replace(started.ok());
         self.step_due.notify_one();
     }

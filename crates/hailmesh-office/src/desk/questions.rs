@@ -64,7 +64,8 @@ impl DeskService {
         };
         let member = Member::new(sealed.signer, record.form.vehicle);
         self.subscribe_member(member.identity, question.push.as_ref()).await;
-        Ok(Some(self.with_desk(|desk| desk.answer(now(), &member, &question)).await?))
+        let board = self.with_desk(|desk| desk.answer(now(), &member, &question)).await?;
+        Ok(Some(Board { followed: self.followed_rides(member.identity).await.unwrap_or_default(), ..board }))
     }
 
     /// Takes a clerk's booking, unless the desk has it already.

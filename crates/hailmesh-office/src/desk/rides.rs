@@ -15,6 +15,7 @@ use sqlx::Row as _;
 use tokio::time::{Instant, timeout};
 
 use super::DeskService;
+use super::ride_access::Pushed;
 use crate::error::{OfficeError, Result};
 use crate::time::{column, end_of, shown};
 use crate::{now, store};
@@ -32,6 +33,7 @@ struct Progress {
     erased_at: Option<Instant>,
     /// The bookings of which clerks have been notified.
     waiting: BTreeSet<BookingId>,
+    pushed: BTreeMap<BookingId, Pushed>,
 }
 
 impl DeskService {
@@ -51,6 +53,7 @@ impl DeskService {
     async fn step(&self, account: &Account, progress: &mut Progress) -> Result<()> {
         let node = account.node();
         let (issuer, conditions) = self.issuer_and_conditions().await?;
+        account.set_desk_profile(conditions.profile.clone());
         let newest = (node.peer_id(), self.office.news(now()).await?);
         if progress.told.as_ref() != Some(&newest) {
             self.office.inform(node, &newest.1).await.map_err(OfficeError::node)?;
@@ -85,8 +88,12 @@ impl DeskService {
             }
         }
         self.messages_read.lock().await.retain(|id, _| with_car.iter().any(|one| one.status.id == *id));
+        progress.pushed.retain(|id, _| with_car.iter().any(|one| one.status.id == *id));
         for booking in &with_car {
             self.send_notes(account, booking).await;
+            if booking.rider_follows {
+                self.push_from_driver(booking, progress.pushed.entry(booking.status.id).or_default()).await?;
+            }
         }
         let waiting = self.waiting().await?;
         if !waiting.is_subset(&progress.waiting) {

@@ -102,7 +102,7 @@ impl DeskService {
             (self.account().ok()?, booking.ride().filter(|_| is_over || booking.has_car())?);
         let node = account.node();
         let (view, notes) = (node.ride(ride).await.ok()??, node.notes(ride).await.ok()?);
-        let mut shown = BookedRide::default();
+        let mut shown = BookedRide { id: view.agreement.map(|_| ride), ..BookedRide::default() };
         if booking.status.car.is_some() {
             shown.driver_name = node.vouched(ride).await.ok()?.and_then(|it| Some(it.card?.name.to_string()));
             shown.driver_phone = notes.phone.map(|number| number.as_str().to_owned());
@@ -208,6 +208,7 @@ impl DeskService {
         let DriverExchange { bill, messages, .. } = &exchange;
         let read = self.messages_read.lock().await.get(&booking.status.id).copied();
         let is_unread = booking.has_car()
+            && !booking.rider_follows
             && messages.last().is_some_and(|last| !last.own)
             && read != Some(messages.len());
         let alerts = booking.alerts.iter().skip(booking.acknowledged_alerts).map(|one| one.alert);
@@ -231,7 +232,7 @@ impl DeskService {
     }
 
     /// It also puts a changed destination into the order.
-    async fn exchange(&self, booking: &mut Booking) -> Option<DriverExchange> {
+    pub(super) async fn exchange(&self, booking: &mut Booking) -> Option<DriverExchange> {
         let (account, ride) = (self.account().ok()?, booking.ride()?);
         let node = account.node();
         let (view, notes) = (node.ride(ride).await.ok()??, node.notes(ride).await.ok()?);

@@ -15,7 +15,7 @@ use axum::{Extension, Json, Router};
 use hailmesh_api::map_router;
 use hailmesh_coop::booking::{
     BOOKINGS_PATH, Board, BookingAnswer, BookingId, BookingQuestion, BookingRefusal, DESK_PATH, DeskInfo,
-    PROMISES_PATH,
+    PROMISES_PATH, RIDE_PATH, RideAnswer,
 };
 use serde_json::{Value, json};
 use tower::ServiceExt as _;
@@ -65,6 +65,8 @@ impl DeskService {
             .route(DESK_PATH, get(info))
             .route(BOOKINGS_PATH, post(rider))
             .route(PROMISES_PATH, post(member))
+            // Rides have permits of their own, so that they hold up no booking.
+            .route(RIDE_PATH, post(ride).route_layer(Extension(state())))
             .route_layer(map_response(for_any_origin))
             .route_layer(Extension(state()))
             .with_state(Arc::clone(self))
@@ -104,6 +106,17 @@ async fn rider(
     let question = read(body, ORDER_BYTES_MAX).await?;
     let _permit = permits.permit().await?;
     Ok(Json(desk.answer_rider(from.ip(), question).await?))
+}
+
+async fn ride(
+    State(desk): DeskState,
+    Extension(permits): Permits,
+    ConnectInfo(from): ConnectInfo<SocketAddr>,
+    body: Body,
+) -> RouteResult<Json<RideAnswer>> {
+    let question = read(body, ORDER_BYTES_MAX).await?;
+    let _permit = permits.permit().await?;
+    Ok(Json(desk.answer_ride(from.ip(), question).await?))
 }
 
 async fn member(State(desk): DeskState, Extension(permits): Permits, body: Body) -> RouteResult<Json<Board>> {

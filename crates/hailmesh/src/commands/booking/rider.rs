@@ -55,6 +55,7 @@ pub(in crate::commands) async fn book(
         phone: order.passenger_phone.clone().unwrap_or_default(),
         note: args.note.clone(),
         for_passenger: order.passenger.is_some(),
+        follows: false,
     };
     let booking: BookingJson =
         node.post_once("/v1/bookings", &body, &idempotency_key(args)?, Duration::ZERO).await?;

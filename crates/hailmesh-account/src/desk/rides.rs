@@ -1,0 +1,230 @@
+//! `booked-rides.json`: a rider's copies of the rides that the desk's node has for its bookings (P31.14).
+
+use std::collections::BTreeMap;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use hailmesh_coop::booking::{
+    BookingRefusal, RIDE_PARTS, RIDE_PATH, RideAction, RideAnswer, RideQuestion, RideReply,
+};
+use hailmesh_coop::{Base64, COMPLAINTS_PATH, Complaint, SignedComplaint};
+use hailmesh_node::market::RideId;
+use hailmesh_types::{Hash, Timestamp};
+use serde::de::IgnoredAny;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+use super::DeskClient;
+use super::records::DOCUMENT_BYTES_MAX;
+use crate::clock::now;
+use crate::coop::office::SyncError;
+use crate::error::Error;
+use crate::storage::Document;
+
+/// Messages, a payment and a late signature can follow for so long after the end of a ride.
+const FOLLOW_UP_MS: u64 = 24 * 3_600_000;
+/// So many of the latest rides keep the driver's photograph, which is half of a copy.
+const PHOTOS_MAX: usize = 8;
+
+/// One booked ride, as the desk has last shown it.
+#[derive(Clone, Default, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct RideCopy {
+    /// The responses of the desk's node, by path.
+    pub parts: BTreeMap<String, RideReply>,
+    /// Rises with each change.
+    pub revision: u32,
+    /// When this node learned of the end, milliseconds since 1970.
+    pub ended_ms: Option<u64>,
+    /// Whether the desk is asked no more.
+    is_final: bool,
+}
+
+impl RideCopy {
+    /// A field of a part.
+    #[must_use]
+    pub fn field(&self, path: &str, name: &str) -> Option<&Value> {
+        self.parts.get(path)?.body.get(name)
+    }
+
+    /// The bytes of a part that is a file.
+    #[must_use]
+    pub fn file(&self, path: &str) -> Option<Base64> {
+        serde_json::from_value(self.field(path, "file")?.clone()).ok()
+    }
+
+    fn replace(&mut self, path: &str, name: &str, value: Value) {
+        if let Some(field) = self.parts.get_mut(path).and_then(|part| part.body.get_mut(name)) {
+            *field = value;
+        }
+    }
+
+    /// Returns whether the answer is worth storing: a car that has only moved is not.
+    fn take(&mut self, mut answer: RideAnswer) -> bool {
+        let stage = |copy: &Self| (copy.field("", "state").cloned(), copy.ended_ms, copy.is_final);
+        let (before, now) = (stage(self), now().as_millis());
+        answer.parts.retain(|path, _| RIDE_PARTS.contains(&path.as_str()));
+        let has_news =
+            answer.parts.keys().any(|path| answer.is_over || !["", "/details"].contains(&path.as_str()));
+        self.revision = self.revision.wrapping_add((!answer.parts.is_empty()).into());
+        self.parts.append(&mut answer.parts);
+        self.ended_ms = answer.is_over.then(|| self.ended_ms.unwrap_or(now));
+        self.is_final = self.ended_ms.is_some_and(|end| now.saturating_sub(end) > FOLLOW_UP_MS);
+        has_news || before != stage(self)
+    }
+}
+
+/// All copies by ride id, and so by age. A document that cannot be read is never overwritten.
+pub(super) struct RideCopies {
+    document: Option<Document>,
+    all: Mutex<BTreeMap<String, RideCopy>>,
+    /// Held during a question, so that answers are taken in their order.
+    asking: tokio::sync::Mutex<()>,
+}
+
+impl RideCopies {
+    pub(super) fn open(document: Document) -> Self {
+        let read = document.read_whole();
+        let read = read.inspect_err(|_| tracing::warn!("booked-rides.json is damaged: repair or remove it"));
+        Self {
+            document: read.is_ok().then_some(document),
+            all: Mutex::new(read.ok().flatten().unwrap_or_default()),
+            asking: tokio::sync::Mutex::default(),
+        }
+    }
+
+    fn all(&self) -> MutexGuard<'_, BTreeMap<String, RideCopy>> {
+        self.all.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// The oldest copies give way. Each leaves an empty one while a booking names it, or it would be fetched again.
+    fn store(&self, named: &BTreeMap<RideId, Hash>) -> Result<(), String> {
+        let (mut all, mut length) = (self.all(), 0);
+        for (newer, copy) in all.values_mut().rev().enumerate() {
+            if newer >= PHOTOS_MAX && copy.ended_ms.is_some() {
+                copy.replace("/driver", "photo", Value::Null);
+            }
+            length += json!(copy).to_string().len();
+            if length > DOCUMENT_BYTES_MAX / 10 * 9 {
+                *copy = RideCopy { is_final: true, ..RideCopy::default() };
+            }
+        }
+        all.retain(|id, copy| !copy.parts.is_empty() || id.parse().is_ok_and(|id| named.contains_key(&id)));
+        self.document.as_ref().map_or(Ok(()), |document| document.write(&*all))
+    }
+}
+
+impl DeskClient {
+    /// Reads the copy of a booked ride, if there is one.
+    pub fn ride<T>(&self, ride: RideId, read: impl FnOnce(&RideCopy) -> T) -> Option<T> {
+        self.rides.all().get(&ride.to_string()).filter(|copy| !copy.parts.is_empty()).map(read)
+    }
+
+    /// The document of each booked ride.
+    #[must_use]
+    pub fn rides(&self) -> Vec<Value> {
+        self.rides.all().values().filter_map(|copy| Some(copy.parts.get("")?.body.clone().into())).collect()
+    }
+
+    /// Brings a copy up to date, after an action if there is one. Returns the response to that.
+    ///
+    /// # Errors
+    /// When the desk refuses, or does not answer.
+    pub async fn ask_ride(
+        &self,
+        ride: RideId,
+        action: Option<RideAction>,
+    ) -> Result<Option<RideReply>, Error> {
+        self.post_ride(ride, action, None).await.map_err(|error| Error::WrongState(error.message()))
+    }
+
+    /// Has the desk sign and file a complaint. Once the desk has erased the booking, it goes without a signature.
+    pub(crate) async fn complain(&self, ride: RideId, words: Complaint) -> Result<(), SyncError> {
+        let receipt = self.ride(ride, |copy| copy.file("/receipt")).flatten().unwrap_or_default();
+        match self.post_ride(ride, None, Some(words.clone())).await {
+            Err(SyncError::Refused(_)) => {
+                let unsigned = SignedComplaint::new(Complaint { receipt, ..words }, None);
+                self.coop.post::<IgnoredAny>(COMPLAINTS_PATH, &unsigned).await.map(drop)
+            }
+            outcome => outcome.map(drop),
+        }
+    }
+
+    /// The rides that can still change, and whether each is urgent.
+    pub(super) fn followed_rides(&self) -> Vec<(RideId, bool)> {
+        let (named, all) = (self.ride_secrets(), self.rides.all());
+        let followed = named.into_keys().filter_map(|ride| match all.get(&ride.to_string()) {
+            Some(copy) => (!copy.is_final).then_some((ride, copy.ended_ms.is_none())),
+            None => Some((ride, true)),
+        });
+        followed.collect()
+    }
+
+    /// Erases what the copy of one ended ride, or of all that began before a time, says of its driver.
+    ///
+    /// # Errors
+    /// When that is not stored.
+    pub fn erase_ride_contacts(&self, only: Option<RideId>, before: Timestamp) -> Result<(), Error> {
+        let mut has_erased = false;
+        for (id, copy) in self.rides.all().iter_mut() {
+            let is_old = copy.field("", "created_ms").and_then(Value::as_u64) < Some(before.as_millis());
+            if is_old && copy.ended_ms.is_some() && only.is_none_or(|ride| ride.to_string() == *id) {
+                has_erased |= copy.parts.get_mut("").and_then(|ride| ride.body.remove("vehicle")).is_some();
+                for (path, name) in
+                    [("/driver", "name"), ("/driver", "photo"), ("/messages", "phone"), ("/payment", "payee")]
+                {
+                    copy.replace(path, name, Value::Null);
+                }
+                copy.replace("/messages", "items", json!([]));
+                has_erased |= !std::mem::replace(&mut copy.is_final, true);
+            }
+        }
+        if has_erased { self.rides.store(&self.ride_secrets()).map_err(Error::Storage) } else { Ok(()) }
+    }
+
+    fn ride_secrets(&self) -> BTreeMap<RideId, Hash> {
+        let secrets = self.records.read(|records| {
+            records
+                .bookings
+                .iter()
+                .flat_map(|own| own.rides().map(|ride| (ride, own.question.secret)))
+                .collect()
+        });
+        secrets.unwrap_or_default()
+    }
+
+    async fn post_ride(
+        &self,
+        ride: RideId,
+        action: Option<RideAction>,
+        complaint: Option<Complaint>,
+    ) -> Result<Option<RideReply>, SyncError> {
+        let _one_at_a_time = self.rides.asking.lock().await;
+        let (secrets, unknown) = (self.ride_secrets(), BookingRefusal::Unknown.message());
+        let secret = *secrets.get(&ride).ok_or_else(|| SyncError::Refused(unknown.clone()))?;
+        let known = self.ride(ride, |copy| {
+            copy.parts.iter().map(|(path, part)| (path.clone(), part.tag.clone())).collect()
+        });
+        let question = RideQuestion { secret, ride, known: known.unwrap_or_default(), action, complaint };
+        let answer = self.coop.post::<RideAnswer>(RIDE_PATH, &question).await;
+        self.note_outcome(answer.as_ref().err().filter(|error| matches!(error, SyncError::Unreachable(_))));
+        let mut all = self.rides.all();
+        let copy = all.entry(ride.to_string()).or_default();
+        let (outcome, has_changed) = match answer {
+            Ok(mut answer) => (Ok(answer.reply.take()), !copy.is_final && copy.take(answer)),
+            Err(SyncError::Refused(why)) if why.code == unknown.code => {
+                // A ride that the desk has lost must not seem to go on for ever.
+                if copy.ended_ms.is_none() {
+                    copy.parts.clear();
+                }
+                copy.is_final = true;
+                (Err(SyncError::Refused(why)), true)
+            }
+            Err(error) => return Err(error),
+        };
+        drop(all);
+        if has_changed && let Err(error) = self.rides.store(&secrets) {
+            tracing::debug!(error, "a booked ride is not stored");
+        }
+        outcome
+    }
+}

@@ -1,0 +1,107 @@
+//! How the rider of a booking reads its ride on the desk's node, and acts in it (P31.14).
+
+use std::collections::BTreeMap;
+
+use hailmesh_market::RideId;
+use hailmesh_types::Hash;
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value};
+
+use crate::{Complaint, text};
+
+/// Where a rider sends a [`RideQuestion`].
+pub const RIDE_PATH: &str = "/coop/booked-ride";
+
+/// The resources below `/v1/rides/{id}` that a rider reads. The first is the ride itself.
+pub const RIDE_PARTS: [&str; 10] = [
+    "",
+    "/details",
+    "/itinerary",
+    "/payment",
+    "/live-link",
+    "/messages",
+    "/driver",
+    "/receipt",
+    "/change-proof",
+    "/payment-proof",
+];
+
+/// What a rider may do below `/v1/rides/{id}`. Cancelling goes through the booking, or the desk would send another car.
+const RIDE_ACTIONS: [(&str, &str); 14] = [
+    ("POST", "/accept"),
+    ("POST", "/decline"),
+    ("POST", "/dispute"),
+    ("POST", "/end"),
+    ("POST", "/rate"),
+    ("POST", "/tip"),
+    ("POST", "/messages"),
+    ("POST", "/change-quote"),
+    ("POST", "/change"),
+    ("POST", "/change-message"),
+    ("POST", "/passenger-text"),
+    ("PUT", "/passed"),
+    ("PUT", "/live-link"),
+    ("DELETE", "/live-link"),
+];
+
+/// Asks how a booked ride stands, after an action or a complaint if there is one.
+#[derive(Serialize, Deserialize)]
+pub struct RideQuestion {
+    /// The secret of the booking.
+    #[serde(with = "text")]
+    pub secret: Hash,
+    /// One of the booking's rides.
+    #[serde(with = "text")]
+    pub ride: RideId,
+    /// The tags of the parts that the rider has, by path.
+    #[serde(default)]
+    pub known: BTreeMap<String, String>,
+    /// What the rider does.
+    pub action: Option<RideAction>,
+    /// A complaint for the desk to sign and file. The desk adds the receipt.
+    pub complaint: Option<Complaint>,
+}
+
+/// A request to the API of the desk's node.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct RideAction {
+    /// The HTTP method.
+    pub method: String,
+    /// The path below `/v1/rides/{id}`.
+    pub path: String,
+    /// The query, without its question mark.
+    pub query: String,
+    /// JSON, or nothing.
+    pub body: String,
+}
+
+impl RideAction {
+    /// Whether the desk passes the action on.
+    #[must_use]
+    pub fn is_allowed(&self) -> bool {
+        RIDE_ACTIONS.contains(&(&self.method, &self.path))
+    }
+}
+
+/// A response of that API.
+#[derive(Clone, Serialize, Deserialize)]
+pub struct RideReply {
+    /// The HTTP status.
+    pub status: u16,
+    /// The document. A file is `{file}`, in base 64.
+    pub body: Map<String, Value>,
+    /// Changes with the body.
+    pub tag: String,
+}
+
+/// The answer to a [`RideQuestion`].
+#[derive(Default, Serialize, Deserialize)]
+pub struct RideAnswer {
+    /// The response to the action.
+    pub reply: Option<RideReply>,
+    /// The parts that have changed, by path.
+    pub parts: BTreeMap<String, RideReply>,
+    /// Whether the ride has ended, and no changed part was left out for lack of room.
+    pub is_over: bool,
+}

@@ -1,0 +1,162 @@
+//! Gives the holder of a booking's secret the rides of that booking, through the API of the desk's node (P31.14).
+
+use std::collections::BTreeMap;
+use std::net::IpAddr;
+
+use axum::Router;
+use axum::body::{Body, to_bytes};
+use axum::http::{Request, header};
+use hailmesh_account::Account;
+use hailmesh_api::{Embedded, Token};
+use hailmesh_coop::booking::{
+    Booking, BookingId, BookingRefusal, RIDE_PARTS, RideAction, RideAnswer, RideQuestion, RideReply,
+};
+use hailmesh_coop::{ANSWER_BYTES_MAX, Base64, Complaint, SignedComplaint};
+use hailmesh_node::config::RiderSettings;
+use hailmesh_node::market::{Action, Response, RideId};
+use hailmesh_types::{Message, PublicKey};
+use serde_json::{Map, json};
+use sha2::{Digest as _, Sha256};
+use tower::ServiceExt as _;
+
+use super::DeskService;
+use crate::error::{CodedError, CodedResult, OfficeError, Result};
+use crate::now;
+
+const HOST: &str = "desk";
+/// What an answer needs beside its replies.
+const ENVELOPE_BYTES: usize = 512;
+/// The longest response of the node that is read.
+const RESPONSE_BYTES_MAX: usize = 1 << 20;
+
+/// The API of the desk's node, without a socket.
+#[derive(Clone)]
+pub(super) struct NodeApi {
+    router: Router,
+    token: Token,
+}
+
+impl NodeApi {
+    pub(super) fn new(account: &Account) -> Option<Self> {
+        let token = Token::random().ok()?;
+        let api = Embedded::new(account.clone(), token.clone(), HOST, RiderSettings::default());
+        Some(Self { router: api.router(), token })
+    }
+
+    async fn call(&self, ride: RideId, action: RideAction) -> CodedResult<RideReply> {
+        let request = Request::builder()
+            .method(action.method.as_str())
+            .uri(format!("/v1/rides/{ride}{}?{}", action.path, action.query))
+            .header(header::HOST, HOST)
+            .header(header::AUTHORIZATION, format!("Bearer {}", self.token.expose()))
+            .header(header::CONTENT_TYPE, "application/json")
+            .body(Body::from(action.body))
+            .map_err(|_| CodedError::invalid(Message::plain("query: expected that of a URL")))?;
+        let (head, body) =
+            self.router.clone().oneshot(request).await.map_err(OfficeError::node)?.into_parts();
+        if head.status.is_server_error() {
+            return Err(OfficeError::node(head.status).into());
+        }
+        let bytes = to_bytes(body, RESPONSE_BYTES_MAX).await.map_err(OfficeError::node)?;
+        let body = if head.headers.contains_key(header::CONTENT_DISPOSITION) {
+            Map::from_iter([("file".to_owned(), json!(Base64(bytes.to_vec())))])
+        } else {
+            serde_json::from_slice(&bytes).map_err(OfficeError::node)?
+        };
+        let tag = Base64(Sha256::digest(&bytes)[..9].to_vec()).to_string();
+        Ok(RideReply { status: head.status.as_u16(), body, tag })
+    }
+}
+
+impl DeskService {
+    pub(crate) async fn answer_ride(&self, from: IpAddr, question: RideQuestion) -> CodedResult<RideAnswer> {
+        let RideQuestion { secret, ride, known, action, complaint } = question;
+        if !self.booking(BookingId::of(&secret)).await?.rides().any(|own| own == ride) {
+            return Err(BookingRefusal::Unknown.into());
+        }
+        let api = self.api.borrow().clone().ok_or_else(|| OfficeError::node("it does not run"))?;
+        let view = self.account()?.node().ride(ride).await.map_err(OfficeError::node)?;
+        let is_over = view.ok_or(BookingRefusal::Unknown)?.state.is_over();
+        let mut answer = RideAnswer { is_over, ..RideAnswer::default() };
+        if let Some(mut action) = action {
+            if !action.is_allowed() {
+                return Err(CodedError::invalid(Message::plain("action: not possible in a booked ride")));
+            }
+            if action.path == "/live-link" {
+                action.body = json!({ "site": self.site.url() }).to_string();
+            }
+            answer.reply = Some(api.call(ride, action).await?);
+        }
+        if let Some(words) = complaint {
+            self.complain(from, ride, &words).await?;
+        }
+        let mut length = ENVELOPE_BYTES + json!(answer.reply).to_string().len();
+        for path in RIDE_PARTS.map(str::to_owned) {
+            let read = RideAction { method: "GET".to_owned(), path: path.clone(), ..RideAction::default() };
+            let part = api.call(ride, read).await?;
+            if known.get(&path) == Some(&part.tag) {
+                continue;
+            }
+            let longer = length + json!(part).to_string().len();
+            if longer <= ANSWER_BYTES_MAX {
+                length = longer;
+                answer.parts.insert(path, part);
+            } else if !answer.parts.is_empty() {
+                answer.is_over = false;
+            }
+        }
+        Ok(answer)
+    }
+
+    async fn complain(&self, from: IpAddr, ride: RideId, words: &Complaint) -> CodedResult<()> {
+        let account = self.account()?;
+        let receipt =
+            Base64(account.node().receipt(ride).await.map_err(OfficeError::node)?.unwrap_or_default());
+        let complaint = Complaint { receipt, ..words.checked().map_err(CodedError::invalid)? };
+        let sign = Action::SignComplaint { ride, content: complaint.signed_bytes() };
+        let signature = match account.node().execute(sign).await {
+            Ok(Response::Signature(signature)) => Some(signature),
+            _ => None,
+        };
+        self.office.file_complaint(now(), from, &SignedComplaint::new(complaint, signature)).await
+    }
+
+    /// For each agreement by which a member is bound now, whether its rider follows the ride.
+    pub(super) async fn followed_rides(&self, member: PublicKey) -> Result<BTreeMap<String, bool>> {
+        let bound = self.with_desk(|desk| {
+            let own = desk.bookings().filter(|one| one.has_car() && one.expected_driver() == Some(member));
+            own.filter_map(|one| Some((one.ride()?, one.rider_follows))).collect::<Vec<_>>()
+        });
+        let mut rides = BTreeMap::new();
+        for (ride, is_followed) in bound.await? {
+            let view = self.account()?.node().ride(ride).await.map_err(OfficeError::node)?;
+            rides.extend(view.and_then(|view| view.agreement).map(|id| (id.to_string(), is_followed)));
+        }
+        Ok(rides)
+    }
+
+    /// Pushes a new message or bill to a rider. The driver's node does not, because the desk's node answers it.
+    pub(super) async fn push_from_driver(&self, booking: &Booking, pushed: &mut Pushed) -> Result<()> {
+        let Some(exchange) = self.exchange(&mut booking.clone()).await else { return Ok(()) };
+        let messages = exchange.messages.iter().filter(|one| !one.own).count();
+        let before =
+            std::mem::replace(pushed, Pushed { messages, bill: exchange.bill.map(|bill| bill.total) });
+        let reason = if pushed.bill.is_some() && pushed.bill != before.bill {
+            "booking_bill"
+        } else if messages > before.messages {
+            "booking_message"
+        } else {
+            return Ok(());
+        };
+        let mut tx = self.office.begin_write().await?;
+        tx.queue_push(&booking.status.id.0.to_string(), reason).await?;
+        tx.commit().await.map(|()| self.push_due.notify_one())
+    }
+}
+
+/// What a rider has been notified of.
+#[derive(Default)]
+pub(super) struct Pushed {
+    messages: usize,
+    bill: Option<u64>,
+}

@@ -16,10 +16,11 @@ from coop import back
 from devices import DAY_MS, with_wrong_clocks
 from playwright.sync_api import expect
 from rider import look_for, sms
-from stops import SMALL, add_stop, for_passenger, look, price, start_ride
-from town import DEADLINE_S, main
+from stops import SMALL, add_stop, amount, change_to, for_passenger, look, price, start_ride
+from town import DEADLINE_S, HERE, main
 
 ZONE = "America/New_York"
+ON_THE_WAY = {"latitude": HERE["latitude"] + 0.003, "longitude": HERE["longitude"]}
 # The least that a tariff allows.
 CANCEL_FREE_S = 30
 TERMS = ("--time-zone", ZONE, "--office-number", "555-0100")
@@ -44,14 +45,6 @@ def move_pickups(coop, minutes):
     with contextlib.closing(sqlite3.connect(next(coop.home.rglob("office.sqlite")))) as office, office:
         office.execute(MOVE, {"at": int(time.time() + minutes * 60) * 1000})
     coop.start()
-
-
-def accept_bill(coop, booking, fare):
-    """The ride has taken seconds, so a clerk decides."""
-    deadline = time.monotonic() + DEADLINE_S
-    while "objection" not in coop.run("coop", "desk", "show", booking):
-        assert time.monotonic() < deadline, "no bill has come"
-    coop.run("coop", "desk", "accept", booking, f"{fare[1:]}USD")
 
 
 def day_in(days):
@@ -148,33 +141,79 @@ def promised_and_ridden(town):
     driver.reads("You have promised this ride")
     driver.look("promise-request")
     driver.press("Take this ride")
-    driver.sees("button", "I am here")
-
     rider.open()
-    rider.press("Firm: your driver is coming")
-    rider.reads("AB 123 CD")
-    rider.reads("Tell the passenger again")
-    assert (price(rider), rider.boarding_code()) == (fare, code)
-    driver.press("I am here")
-    rider.sees("heading", "Your driver is here")
-    rider.page.evaluate("async () => void (window.town = await import('/app/shell/town-map.js'))")
-    rider.until("town.map.things.cars.length")
-    look(rider, "booking-arrived")
-    driver.sees("heading", "^Pick up Passenger")
-    look(driver, "promise-pickup")
+    before_the_time(rider, driver)
+    rider.reads(f"Agreed price: {re.escape(fare)}")
+    assert rider.boarding_code() == code
     start_ride(driver, code)
+    as_any_ride(rider, driver, coop)
+
+
+def before_the_time(rider, driver):
+    """A firm ride, 19 minutes ahead. Its driver comes early all the same."""
+    driver.reads(r"^Leave at \d")
+    expect(driver.find("region", "Directions")).to_be_hidden()
+    expect(driver.find("button", "I am here")).to_be_hidden()
+    look(driver, "promise-early")
+    rider.sees("heading", r"^Comes at \d")
+    rider.reads("Member of Harbour")
+    expect(rider.page.locator(".sheet img")).to_be_visible()
+    rider.reads("Tell the passenger again")
+    look(rider, "booking-early")
+    rider.press("Ask for another ride")
+    rider.press("Your driver has confirmed")
+    rider.sees("heading", "^Comes at")
+    sounds = rider.noticed("sounds")
+    driver.press("^Message")
+    driver.reads("Rider and driver read this")
+    driver.find("textbox", "Your message").fill("Which door?")
+    driver.press("^Send")
+    rider.reads("Which door")
+    rider.until(f"device.sounds > {sounds}")
+    expect(driver.page.get_by_text("the desk")).to_be_hidden()
+    driver.page.go_back()
+    driver.press("Leave now")
+    driver.press("I am here")
+    rider.sees("heading", "Your driver is early")
+    look(rider, "booking-arrived")
+
+
+def as_any_ride(rider, driver, coop):
+    """A change, a toll, the payment and a complaint need no clerk, and the receipt needs no desk."""
     rider.sees("heading", "On the way")
-    rider.press("Share my ride")
-    assert f"live: {coop.url}/" in sms(rider, "android")[1]
-    rider.page.go_back()
-    rider.press("^Emergency")
-    rider.reads("AB 123 CD")
-    rider.page.go_back()
-    driver.press("Skip this stop")
-    driver.press("Finish the ride")
-    accept_bill(coop, booking["booking_id"], fare)
-    assert "valid receipt" in rider.saved_receipt(coop)
+    driver.move(**ON_THE_WAY)
+    rider.page.evaluate("async () => void (window.town = await import('/app/shell/town-map.js'))")
+    rider.until(f"Math.abs(town.map.things.cars[0]?.lat - {ON_THE_WAY['latitude']}) < 0.0002")
+    rider.press("^Share")
+    assert f"{coop.url}/" in sms(rider, "android")[1]
+    rider.press("^Back")
+    total = f"{amount(change_to(rider, 'Maple Street')) + 2:.2f}"
+    rider.press("^Agree to")
+    driver.press("^Accept")
+    rider.reads("To Maple Street")
+    ride = driver.ask("GET", "/v1/rides")["items"][0]["ride_id"]
+    driver.ask("POST", f"/v1/rides/{ride}/complete", {"extra": 200})
+    driver.reads("Waiting for the rider to agree")
+    rider.press("^Agree$")
+    rider.sees("heading", f"Pay the driver .{total}")
     look(rider, "booking-completed")
+    driver.press("^Received")
+    rider.sees("heading", "^Paid")
+    rider.press("^Help")
+    rider.press("Complain to the co-op")
+    rider.find("textbox", "What happened").fill("Too early")
+    rider.press("Send to the co-op")
+    rider.reads("The co-op has your complaint")
+    assert coop.json("coop", "complaints")["complaints"][0]["signed"]
+    coop.stop()
+    rider.page.reload()
+    rider.press("^Back")
+    rider.press("^Done")
+    rider.press("Menu")
+    rider.press("^My rides", "link")
+    rider.press(f"Maple Street.*{total}")
+    proven = rider.saved_receipt(coop)
+    assert "valid receipt" in proven and total in proven, proven
 
 
 def promises(rider, driver):
@@ -259,17 +298,19 @@ def setbacks(town):
 
 def reminded_and_cancelled_for_a_fee(town):
     coop = town.coop(*TERMS)
+    driver = town.member(coop, viewport=SMALL, timezone_id=ZONE)
+    driver.ask("PUT", "/v1/offer?online=false", {"tariff": {"cancel_free_ms": CANCEL_FREE_S * 1000}})
+    driver.press("Go online")
     rider = town.phone(coop.link, viewport=SMALL, timezone_id=ZONE)
     open_form(rider)
     rider.press("Book this ride")
     rider.sees("heading", "Noted")
+    driver.sees("button", "1 open booking")
+    driver.notices("sounds")
     move_pickups(coop, 50)
     rider.reads("within the hour, and has no driver yet")
     rider.notices("sounds")
 
-    driver = town.member(coop, viewport=SMALL, timezone_id=ZONE)
-    driver.ask("PUT", "/v1/offer?online=false", {"tariff": {"cancel_free_ms": CANCEL_FREE_S * 1000}})
-    driver.press("Go online")
     driver.press("1 open booking")
     driver.press("From Midtown")
     driver.press("Promise this ride")
@@ -286,13 +327,14 @@ def reminded_and_cancelled_for_a_fee(town):
     # The desk asks every car, and the request takes the place of the page.
     move_pickups(coop, 10)
     driver.press("Take this ride")
-    rider.sees("heading", "Firm")
-    look(rider, "booking-firm")
+    rider.sees("heading", "^Comes at")
+    driver.press("Leave now")
     driver.press("I am here")
-    rider.press("Cancel booking")
+    rider.sees("heading", "Your driver is early")
+    rider.press("Cancel ride")
     rider.find("button", r"Cancel and pay \$3.00").click(timeout=(CANCEL_FREE_S + DEADLINE_S) * 1000)
-    rider.sees("heading", "Cancelled")
-    assert price(rider) == "$3.00"
+    rider.sees("heading", "You have cancelled")
+    rider.reads(r"You owe the driver \$3.00")
     look(rider, "booking-fee")
     driver.reads("The rider has cancelled")
 

@@ -39,6 +39,7 @@ export async function book(at) {
   const places = { from: waypoint(from), ...plannedRoute(from, to) };
   const body = {
     pickup_at: new Date(at).toISOString(),
+    follows: true,
     ...places,
     ...needs(),
     ...contact(),

@@ -2,6 +2,7 @@
 import { backend } from "../backend.js";
 import { askNode } from "../client.js";
 import { knownCodes, language, translate } from "../language.js";
+import { t } from "../say.js";
 import { isDriver, redraw, state } from "../store.js";
 import { canNotify } from "./alerts.js";
 import { existingSubscription, hasPush, keepPushTexts, pushSubscription, registration } from "./push.js";
@@ -30,7 +31,8 @@ async function adjust(isWanted) {
     await (await registration(name))?.update();
     // The reason of a push is the code of a message.
     const codes = knownCodes().filter(code => /^(booking|promise)_/.test(code));
-    await keepPushTexts(name, Object.fromEntries(codes.map(code => [code, translate(code)])));
+    const ofRide = { booking_message: t("You have a new message"), booking_bill: t("Your bill is ready") };
+    await keepPushTexts(name, { ...Object.fromEntries(codes.map(code => [code, translate(code)])), ...ofRide });
   }
   if (known)
     await askNode("PUT /v1/desk/push", { body: { subscription: isWanted ? { ...known.toJSON(), tags: true } : null } });

@@ -4,6 +4,7 @@ import { events } from "../api.js";
 import { isRefusal } from "../client.js";
 import { isOpen } from "../ride-states.js";
 import { assign, isDriver, set, state } from "../store.js";
+import { isToldByRide } from "./booked-ride.js";
 import { rereadCoop } from "./coop.js";
 import { awaitsDesk, readOwnBookings } from "./desk.js";
 import { hearNotice } from "./notices.js";
@@ -39,7 +40,7 @@ function handle(event, asOf) {
   // Events were missed.
   if (!("type" in event)) return refreshSoon();
   lastEventId = event.id;
-  if (event.type === "notice") hearNotice(event);
+  if (event.type === "notice" && !isToldByRide(event)) hearNotice(event);
   if (event.type === "notice" && "booking" in event.args) readOwnBookings();
   if (event.id <= asOf) return;
   if (COOP_EVENTS.includes(event.type)) rereadCoop();

@@ -4,6 +4,7 @@ import { isOpen, isUnderWay } from "../ride-states.js";
 import { fromNode, t } from "../say.js";
 import { isDriver, set, state } from "../store.js";
 import { alertUser } from "./alerts.js";
+import { bookedTimeAhead } from "./departure.js";
 import { driverOf } from "./drivers.js";
 import { holds, isAboutRide, isBookingShown, isDeskNews } from "./notice-causes.js";
 
@@ -94,9 +95,9 @@ function riderEnding({ total, state: stage, history, cancelled_by: by }) {
  * @returns {[string, string] | null}
  */
 function attention(ride) {
-  const isAtPickup = isUnderWay(ride) && state.details?.at_pickup;
+  const isAtPickup = isUnderWay(ride) && state.details?.at_pickup && !bookedTimeAhead();
   if (isUnderWay(ride) && driverOf(ride)?.revoked) return ["revoked", t("Your driver is no longer a member.")];
-  if (!isDriver() && ride.state === "arrived") return ["arrived", t("Your car is here")];
+  if (!isDriver() && ride.state === "arrived" && !bookedTimeAhead()) return ["arrived", t("Your car is here")];
   if (!isDriver()) return isAtPickup ? ["pickup", t("Your car is at the pickup")] : riderEnding(ride);
   if (ride.state === "requested" && ride.wanted) return ["called", t("Someone wants a ride")];
   if (isAtPickup && last.told.has("called")) return ["pickup", t("You are at the pickup.")];

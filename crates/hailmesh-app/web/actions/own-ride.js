@@ -2,6 +2,8 @@
 import { askNode } from "../client.js";
 import { remember, remembered } from "../settings.js";
 import { setTrip, state, trip } from "../store.js";
+import { bookingOf } from "./booked-ride.js";
+import { marksOf } from "./desk.js";
 
 /** @import { RideJson } from "../schema.js" */
 
@@ -41,7 +43,19 @@ export const keepRequested = requested => remember("booked", requested);
  */
 export function requestedAs(ride) {
   const requested = remembered("booked");
-  return requested?.id === ride.ride_id ? requested : null;
+  if (requested?.id === ride.ride_id) return requested;
+  const booking = bookingOf(ride);
+  if (!booking) return null;
+  const { from, to, phone: passengerPhone } = booking;
+  const { told } = marksOf(booking.booking_id);
+  return {
+    id: ride.ride_id,
+    pickup: from.label ?? "",
+    drop: to.label ?? "",
+    kind: booking.class,
+    passengerPhone,
+    told,
+  };
 }
 
 /** @param {RideJson} ride */
@@ -63,7 +77,7 @@ let repeatedFor = "";
 /** @param {RideJson} ride */
 export async function sendLabels(ride) {
   const requested = requestedAs(ride);
-  if (!requested) return;
+  if (!requested || bookingOf(ride)) return;
   // The ride goes on without them, and `repeatLabels` tries again.
   const body = { pickup: requested.pickup, drop: requested.drop };
   await askNode("PUT /v1/rides/{id}/places", { id: ride.ride_id, body }).catch(() => {});

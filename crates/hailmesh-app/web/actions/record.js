@@ -1,15 +1,17 @@
 // What the node knows of one ride, also of an old one.
-import { act, download, openSubpage, problemOf } from "../actions.js";
+import { openSubpage, problemOf } from "../actions.js";
 import { now } from "../backend.js";
 import { askNode } from "../client.js";
 import { isOpen } from "../ride-states.js";
 import { assign, redraw, state } from "../store.js";
+import { bookedRevisions } from "./booked-ride.js";
+import { riderFollows } from "./desk.js";
 import { endUnsigned } from "./driver.js";
 import { refresh, refreshSoon } from "./refresh.js";
 import { positionText, readStreet } from "./town.js";
 import { notePaid } from "./unpaid.js";
 
-/** @import { ItineraryJson, MessagesJson, Money, PaymentJson, Point, ReceivedJson, RideDetailsJson, RideJson, RideSummary, SayJson } from "../schema.js" */
+/** @import { ItineraryJson, MessagesJson, Money, PaymentJson, Point, ReceivedJson, RideDetailsJson, RideJson, SayJson } from "../schema.js" */
 
 /**
  * @typedef {object} RideRecord
@@ -39,10 +41,13 @@ export function openRidePage(page, rideId) {
   openSubpage(page, { rideId });
 }
 
+/** Changes whenever any ride may have. */
+export const ridesAsOf = () => `${state.market?.as_of_event} ${bookedRevisions()}`;
+
 /** @returns {RideRecord | null} the ride of the open page; null until it is read */
 export function openRecord() {
   const id = history.state?.rideId ?? state.ride?.ride_id ?? "";
-  const asOf = `${id} ${state.market?.as_of_event}`;
+  const asOf = `${id} ${ridesAsOf()}`;
   if (id !== opened.id) Object.assign(opened, { id, record: null, problem: "" });
   if (id && asOf !== opened.asOf) {
     opened.asOf = asOf;
@@ -52,12 +57,12 @@ export function openRecord() {
 }
 
 /**
- * Whether a driver's messages and bills go to the co-op's desk, which has booked the ride for its passenger.
+ * Whether a driver's messages and bills reach only the co-op's desk, as in the ride of a caller.
  * @param {RideJson | null} ride the present one, or that of the open page
  */
 export function isDeskRide(ride) {
   const known = [state, opened.record].find(one => one?.ride?.ride_id === ride?.ride_id);
-  return ride?.role === "driver" && Boolean(known?.itinerary?.pickup_at);
+  return ride?.role === "driver" && Boolean(known?.itinerary?.pickup_at) && !riderFollows(ride.agreement);
 }
 
 /** @param {string} id */
@@ -109,7 +114,7 @@ export async function readHistory(start, shown) {
   // A search that found no driver is no ride, so that a page of the node may hold none.
   do {
     const page = await askNode("GET /v1/rides", {
-      query: { limit: HISTORY_PAGE_SIZE - ids.size, before: next || null },
+      query: { limit: HISTORY_PAGE_SIZE - ids.size, before: next || null, booked: bookedRevisions() ? true : null },
     });
     for (const ride of page.items) if (ride.agreement) ids.add(ride.ride_id);
     next = page.next ?? "";
@@ -118,14 +123,6 @@ export async function readHistory(start, shown) {
   const records = [...ids].map(id => settled.find(one => one.ride.ride_id === id) ?? readRecord(id));
   return { next, records: await Promise.all(records) };
 }
-
-/** The latest rides that have cost something. */
-export const readBilledRides = async () =>
-  (await askNode("GET /v1/rides", { query: { limit: 500 } })).items.filter(ride => ride.cost);
-
-/** @param {RideSummary} ride */
-export const saveReceipt = ride =>
-  act(() => download(`/v1/rides/${ride.ride_id}/receipt`, `${ride.name ?? "ride"}.receipt`));
 
 /** @type {(ride: RideJson, body: SayJson) => Promise<void>} */
 export async function sendMessage({ ride_id: id }, body) {

@@ -4,7 +4,9 @@ import { backend, now } from "../backend.js";
 import { askNode, isRefusal } from "../client.js";
 import { isOpen } from "../ride-states.js";
 import { remember } from "../settings.js";
-import { assign, isDriver, pendingChange, redraw, state } from "../store.js";
+import { assign, isDriver, pendingChange, redraw, state, subscribe } from "../store.js";
+import { announceBooked, bookedRevisions, bookedRideId, followBookedRides, isHidden } from "./booked-ride.js";
+import { readOwnBookings } from "./desk.js";
 import { readDriver } from "./drivers.js";
 import { announce, laterNotices } from "./notices.js";
 import { isRequest, noteRequestGone } from "./requests.js";
@@ -34,8 +36,9 @@ export async function refresh() {
   if (!wasKnown || state.gone) await readCoop();
   // The event of a first peer that came between the two answers counts as known.
   assign({ node: { ...node, peers: market.peers }, market });
+  if (!wasKnown && !isDriver()) await readOwnBookings();
   const open = market.rides.at(0)?.ride_id;
-  const id = open ?? state.ride?.ride_id ?? (isDriver() ? null : await unseenRideId());
+  const id = open ?? state.ride?.ride_id ?? bookedRideId() ?? (isDriver() ? null : await unseenRideId());
   const ride = id ? await readRide(id) : null;
   const former = before && isOpen(before) && id !== before.ride_id ? await readRide(before.ride_id) : null;
   const shown = ride && (isOpen(ride) || endOf(ride) > now() - ENDED_RIDE_DISPLAY_MS) ? ride : null;
@@ -47,7 +50,8 @@ export async function refresh() {
     const due = beingCollected()?.ride;
     if (due?.cancelled_by && due.ride_id === before?.ride_id && isOpen(before)) remember("collecting", null);
     announce(former, wasKnown);
-    showRide(shown, parts, wasKnown);
+    if (isHidden(shown, parts)) showRide(null, NO_RIDE_PARTS, wasKnown);
+    else showRide(shown, parts, wasKnown);
   } else refreshSoon();
   if (isDriver()) {
     assign({ hours: (await askNode("GET /v1/hours")).items });
@@ -57,7 +61,8 @@ export async function refresh() {
 }
 
 async function unseenRideId() {
-  const [newest] = (await askNode("GET /v1/rides", { query: { limit: 1 } })).items;
+  const [newest] = (await askNode("GET /v1/rides", { query: { limit: 1, booked: bookedRevisions() ? true : null } }))
+    .items;
   const isRecent = newest?.agreement && newest.created_ms > now() - RECENT_RIDE_AGE_MS;
   return isRecent && state.me.seen !== newest.ride_id ? newest.ride_id : null;
 }
@@ -103,7 +108,9 @@ function showRide(ride, parts, isNews) {
   if (wasRequest && (isAnother || ride?.state === "expired")) noteRequestGone();
   if (state.ride && isAnother) assign({ notices: laterNotices() });
   const asked = pendingChange()?.number;
+  const before = isAnother ? NO_RIDE_PARTS : { ...state };
   assign({ ride, ...parts });
+  announceBooked(before);
   // However this ride ends, its fare comes before the next request.
   const hasMet = ride?.state === "arrived" || ride?.state === "in_progress";
   if (isDriver() && hasMet && !beingCollected()) remember("collecting", ride.ride_id);
@@ -146,6 +153,8 @@ export function refreshSoon() {
       if (isAnotherDue) refreshSoon();
     });
 }
+
+subscribe(() => followBookedRides() && refreshSoon());
 
 /** When the co-op was read last, and how many answers the user has caused: a reading from before one is older. */
 export const coopReading = { at: 0, turn: 0 };

@@ -3,6 +3,7 @@ import { askNode } from "../client.js";
 import { isOpen, isUnderWay } from "../ride-states.js";
 import { t } from "../say.js";
 import { redraw, state, subscribe } from "../store.js";
+import { bookingOf } from "./booked-ride.js";
 import { isBike } from "./own-ride.js";
 import { followWish, pushStatus } from "./push.js";
 
@@ -20,7 +21,7 @@ let isDenied = false;
 /** @returns {import("./push.js").Wish | null} */
 function wish() {
   const { ride } = state;
-  if (!ride || !isOpen(ride)) return null;
+  if (!ride || !isOpen(ride) || bookingOf(ride)) return null;
   const texts = {
     arrived: isBike(ride) ? t("Your motorbike is here") : t("Your car is here"),
     message: t("You have a new message"),
@@ -60,7 +61,7 @@ function adjustScreen() {
   const { ride, busy } = state;
   // The booker of a passenger is not there to wake its phone for the code and the bill.
   const isNeeded = state.itinerary?.for_passenger || (ride?.state !== "in_progress" && !mayLockPhone());
-  if (isOpen(ride) && isNeeded) {
+  if (isOpen(ride) && isNeeded && !bookingOf(ride)?.pushes) {
     if (!isDenied) keepScreenOn();
   } else if (!busy && isScreenKeptOn()) lock?.release().catch(() => {});
 }

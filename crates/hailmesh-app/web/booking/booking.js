@@ -1,21 +1,22 @@
-// One booking of a rider, from the order to the receipt.
+// One booking of a rider, until the screens of its ride take over. With an office of an earlier release they never do.
+import { hasCar } from "../actions/booked-ride.js";
 import { cancelBooking, saveBookingReceipt } from "../actions/bookings.js";
-import { hasCar, markBooking, marksOf } from "../actions/desk.js";
+import { markBooking, marksOf } from "../actions/desk.js";
 import { route } from "../actions/route.js";
 import { callCoop, plateOf } from "../coop/pieces.js";
 import { money } from "../money.js";
 import { heading } from "../parts.js";
 import { isUnderWay } from "../ride-states.js";
 import { callLink } from "../ride/phone.js";
+import { openReceipt } from "../ride/record.js";
 import { routePins, stopList, waypointName } from "../ride/stops.js";
 import { boardingCode } from "../rider/coming.js";
 import { passOnButton, passOnSheet, passengerText } from "../rider/passenger.js";
 import { coopPrice, priceRow } from "../rider/pieces.js";
 import { emergencyButton } from "../safety/emergency.js";
 import { dialled } from "../safety/number.js";
-import { looksOf, preview, sendButtons, vehicleLines } from "../safety/share.js";
-import { fromNode, span, t } from "../say.js";
-import { remembered } from "../settings.js";
+import { looksOf, preview, sendButtons } from "../safety/share.js";
+import { fromNode, t } from "../say.js";
 import { leavePage } from "../shell/bar.js";
 import { erasureWarning } from "../shell/storage.js";
 import { desk, state } from "../store.js";
@@ -42,14 +43,12 @@ export function bookingScreen() {
   if (!booking) return noBooking();
   const { booking_id: id, from, via, to, over } = booking;
   if (over && !document.hidden && !marksOf(id).isSeen) markBooking(id, { isSeen: true });
-  const cars = hasCar(booking) && booking.car_at ? [{ ...booking.car_at, mine: true, kind: booking.class }] : [];
   const pins = [from, ...routePins(via, to)];
   return {
     bar: [leavePage(), hasCar(booking) && !isUnderWay(state.ride) && emergencyButton()],
-    things: { cars, pins, ...route(from, to, { moving: false, via }) },
+    things: { pins, ...route(from, to, { moving: false, via }) },
     scene: `booking ${id} ${booking.state}`,
-    points: [...cars, ...(cars.length && isBeforeBoarding(booking) ? [from] : pins)],
-    role: { class: cars.length && !history.state.step ? "sheet low" : "sheet" },
+    points: pins,
     sheet: sheetOf(booking),
   };
 }
@@ -60,7 +59,6 @@ const isBeforeBoarding = booking => !booking.over && booking.state !== "in_progr
 /** @param {BookingJson} booking */
 function sheetOf(booking) {
   const { step } = history.state;
-  if (step === "share" && hasCar(booking) && booking.live_link) return sharing(booking, booking.live_link);
   if (step === "save" && isBeforeBoarding(booking)) return saving(booking);
   if (step === "cancel" && isBeforeBoarding(booking)) return cancelling(booking);
   return step === "passenger" && isBeforeBoarding(booking) ? passingOn(booking) : overview(booking);
@@ -68,7 +66,7 @@ function sheetOf(booking) {
 
 /** @param {BookingJson} booking */
 function overview(booking) {
-  const { booking_id: id, state: stage, vehicle, eta_ms: eta, over } = booking;
+  const { booking_id: id, state: stage, vehicle, ride_id: rideId, live_link: link, over } = booking;
   const [[title, meaning], last, marks] = [bookingStanding(booking), booking.news.at(-1), marksOf(id)];
   const isAwaited = isBeforeBoarding(booking) && !booking.cancelling;
   const hasCode = isAwaited && Boolean(booking.boarding_code);
@@ -86,7 +84,6 @@ function overview(booking) {
         (isAwaited || (!over && last.code === "booking_alert")) &&
         SETBACKS.includes(last.code) &&
         h("p", { class: "caution", role: "status" }, fromNode(last)),
-      stage === "firm" && !isSilent && eta ? h("p", null, t("There in {time}", { time: span(eta) })) : null,
     ),
     h(
       "div",
@@ -103,10 +100,14 @@ function overview(booking) {
       "div",
       { class: "stack" },
       hasCar(booking) && callLink({ phone: booking.driver_phone }),
+      over && rideId && h("button", { onclick: () => openReceipt(rideId) }, t("Receipt")),
       booking.has_receipt &&
+        !rideId &&
         h("button", { disabled: state.busy, onclick: () => saveBookingReceipt(booking) }, t("Save receipt")),
-      hasCar(booking) && booking.live_link && h("button", { onclick: () => openStep("share") }, t("Share my ride")),
-      stage === "in_progress" && h("small", null, t("To change the route, telephone the co-op.")),
+      hasCar(booking) &&
+        link?.startsWith("http") &&
+        h("a", { href: link, target: "_blank", rel: "noreferrer" }, t("Follow the car")),
+      stage === "in_progress" && !rideId && h("small", null, t("To change the route, telephone the co-op.")),
       callCoop(),
       hasCode && reminderNote(booking.pushes),
       isAwaited && h("button", { class: "stop", onclick: () => openStep("cancel") }, t("Cancel booking")),
@@ -173,14 +174,4 @@ function saving(booking) {
 function passingOn(booking) {
   const onsend = () => markBooking(booking.booking_id, { told: detailsOf(booking) });
   return passOnSheet(bookingText(booking), booking.phone, onsend);
-}
-
-/** @type {(booking: BookingJson, link: string) => unknown} */
-function sharing({ vehicle }, link) {
-  const text = [...vehicleLines(vehicle), t("Follow it live: {link}", { link })].filter(Boolean).join("\n");
-  return [
-    heading("share", t("Share my ride")),
-    preview(text),
-    sendButtons(text, dialled(remembered("emergency-contact"))),
-  ];
 }

@@ -31,10 +31,10 @@ export function bookingStanding({ state: stage, cancelling, refusal, news }) {
       ],
       promised: [
         t("A driver has promised"),
-        t("The ride becomes firm shortly before the time, even if your phone is off."),
+        t("The driver confirms shortly before the time, even if your phone is off."),
       ],
       searching: [t("Looking for cars…"), t("No driver has taken the ride yet")],
-      firm: [t("Firm: your driver is coming")],
+      firm: [t("Your driver has confirmed")],
       arrived: [t("Your driver is here")],
       in_progress: [t("On the way")],
       completed: [t("The ride has ended")],

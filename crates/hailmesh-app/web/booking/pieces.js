@@ -21,7 +21,7 @@ function openBooking(bookingId) {
 
 /**
  * A step has its own entry in the browser's history, so that Back leaves it.
- * @param {"cancel" | "passenger" | "save" | "share"} step
+ * @param {"cancel" | "passenger" | "save"} step
  */
 export const openStep = step => openSubpage("booking", { ...history.state, step });
 

@@ -1,7 +1,8 @@
 // On the way to the rider.
 import { stepRide } from "../actions.js";
-import { t } from "../say.js";
-import { state } from "../store.js";
+import { depart, departureAhead } from "../actions/departure.js";
+import { t, townTime } from "../say.js";
+import { desk, state } from "../store.js";
 import { h } from "../view.js";
 import { arrival } from "./directions.js";
 import { onTheWay } from "./on-map.js";
@@ -12,11 +13,32 @@ import { isOff } from "./tap-guard.js";
 /** @import { PricedRide } from "../ride-states.js" */
 /** @import { Screen } from "../screen.js" */
 
+/** @param {PricedRide} ride */
+export const pickupScreen = ride => (departureAhead() ? beforeDeparture(ride) : underWay(ride));
+
+/** @type {(ride: PricedRide) => Screen} */
+const beforeDeparture = ride => ({
+  ...onTheWay(ride),
+  sheet: [
+    passenger(ride),
+    h(
+      "div",
+      { class: "drive-foot" },
+      h(
+        "div",
+        { class: "row ends" },
+        h("b", { class: "price" }, t("Leave at {time}", { time: townTime(departureAhead(), desk.timeZone) })),
+        h("button", { disabled: isOff(`leave ${ride.ride_id}`), onclick: depart }, t("Leave now")),
+      ),
+    ),
+  ],
+});
+
 /**
  * @param {PricedRide} ride
  * @returns {Screen}
  */
-export const pickupScreen = ride => ({
+const underWay = ride => ({
   ...onTheWay(ride),
   sheet: [
     passenger(ride, arrival()),

@@ -34,7 +34,7 @@ const received = messages => messages.items.filter(one => !one.own).length;
 export const unread = (ride, messages) => Math.max(0, received(messages) - (readCounts()[ride.ride_id] ?? 0));
 
 /** @type {(ride: RideJson, messages: MessagesJson) => void} */
-function markRead(ride, messages) {
+export function markRead(ride, messages) {
   if (document.hidden || !unread(ride, messages)) return;
   const counts = Object.entries({ ...readCounts(), [ride.ride_id]: received(messages) });
   remember("messages-read", Object.fromEntries(counts.slice(-MAX_READ_COUNTS)));
@@ -132,17 +132,23 @@ function whyClosed({ supported }) {
   return h("p", { role: "status" }, supported ? over : tooOld);
 }
 
+/** @param {RideJson} ride that of the open page */
+function readers(ride) {
+  if (isDeskRide(ride)) return t("The co-op's desk reads this, not the passenger.");
+  if (openRecord()?.itinerary.pickup_at) return t("Rider and driver read this. The co-op can, too.");
+  return isDriver() ? t("Only the rider reads this.") : t("Only the driver reads this.");
+}
+
 /** @type {(ride: RideJson, messages: MessagesJson, mayType: boolean) => unknown} */
 function composer(ride, { left }, mayType) {
   /** @param {string} phrase */
   const button = phrase =>
     h("button", { onclick: () => act(() => sendMessage(ride, { phrase })) }, wording({ phrase }));
-  const reader = isDriver() ? t("Only the rider reads this.") : t("Only the driver reads this.");
   const few =
     left <= LOW_MESSAGE_COUNT && t("{n, plural, one {# message is left.} other {# messages are left.}}", { n: left });
   return [
     h("div", { class: "phrases", role: "group", "aria-label": t("Quick messages") }, phrasesFor(ride).map(button)),
-    h("small", null, isDeskRide(ride) ? t("The co-op's desk reads this, not the passenger.") : reader, " ", few),
+    h("small", null, readers(ride), " ", few),
     mayType ? textForm(ride) : h("p", { role: "status" }, t("You are moving. Stop to type a message.")),
   ];
 }

@@ -1,7 +1,7 @@
 // Help for a rider or a driver in danger. It asks the node nothing, so that it works without one and the other
 // side cannot learn of it.
 import { openPage } from "../actions.js";
-import { hasCar } from "../actions/desk.js";
+import { hasCar } from "../actions/booked-ride.js";
 import { driverOf } from "../actions/drivers.js";
 import { labelsOf } from "../actions/own-ride.js";
 import { fix, locate, mayLocate } from "../actions/position.js";

@@ -176,8 +176,13 @@ impl Account {
             if self.offer().is_some() {
                 outcome = coop.ask_status().await.and(outcome);
             }
-            outcome =
-                coop.send_complaints(self.node(), self.desk().ok().map(AsRef::as_ref)).await.and(outcome);
+            let send = |ride, words| async move {
+                match self.desk().ok().filter(|desk| desk.ride(ride, |_| ()).is_some()) {
+                    Some(desk) => desk.complain(ride, words).await,
+                    None => coop.send_complaint(self.node(), ride, words).await,
+                }
+            };
+            outcome = coop.send_complaints(send).await.and(outcome);
         }
         coop.report(self.apply_to_node(coop).await.map_err(SyncError::from).and(outcome));
     }

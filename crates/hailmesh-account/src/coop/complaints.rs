@@ -9,7 +9,6 @@ use serde::{Deserialize, Serialize};
 
 use super::Coop;
 use super::office::SyncError;
-use crate::desk::DeskClient;
 use crate::error::{AccountRefusal, Error};
 
 /// Most complaints that wait, and most that are remembered.
@@ -90,23 +89,15 @@ impl Coop {
         Ok(self.complaints.get()?.iter().rfind(|one| one.ride == ride.to_string()).map(|one| one.status))
     }
 
-    /// Sends those that wait. One that the office cannot take yet holds up no other.
-    pub(crate) async fn send_complaints(
+    /// Sends the complaints that wait. One that the office cannot take yet holds up no other.
+    pub(crate) async fn send_complaints<Sent: Future<Output = Result<(), SyncError>>>(
         &self,
-        node: &NodeHandle,
-        desk: Option<&DeskClient>,
+        send: impl Fn(RideId, Complaint) -> Sent,
     ) -> Result<(), SyncError> {
         let mut outcome = Ok(());
         for filed in self.complaints.get()? {
             let (Some(words), Ok(ride)) = (filed.words.clone(), filed.ride.parse()) else { continue };
-            let sent = match desk.filter(|desk| desk.ride(ride, |_| ()).is_some()) {
-                Some(desk) => desk.complain(ride, words).await,
-                None => self
-                    .post::<IgnoredAny>(COMPLAINTS_PATH, &signed(node, ride, words).await?)
-                    .await
-                    .map(drop),
-            };
-            let status = match sent {
+            let status = match send(ride, words).await {
                 Ok(()) => ComplaintStatus::Sent,
                 Err(SyncError::Refused(_)) => ComplaintStatus::Refused,
                 Err(failure) => {
@@ -123,16 +114,22 @@ impl Coop {
         }
         outcome
     }
-}
 
-async fn signed(node: &NodeHandle, ride: RideId, words: Complaint) -> Result<SignedComplaint, SyncError> {
-    let receipt = Base64(node.receipt(ride).await.map_err(Error::from)?.unwrap_or_default());
-    let complaint = Complaint { receipt, ..words };
-    let sign = Action::SignComplaint { ride, content: complaint.signed_bytes() };
-    let signature = match node.execute(sign).await {
-        Ok(Response::Signature(signature)) => Some(signature),
-        Ok(_) | Err(ActionError::Refused(Refusal::KeyErased)) => None,
-        Err(error) => return Err(Error::from(error).into()),
-    };
-    Ok(SignedComplaint::new(complaint, signature))
+    /// Signs and sends a complaint about a ride of the rider's own node.
+    pub(crate) async fn send_complaint(
+        &self,
+        node: &NodeHandle,
+        ride: RideId,
+        words: Complaint,
+    ) -> Result<(), SyncError> {
+        let receipt = Base64(node.receipt(ride).await.map_err(Error::from)?.unwrap_or_default());
+        let complaint = Complaint { receipt, ..words };
+        let sign = Action::SignComplaint { ride, content: complaint.signed_bytes() };
+        let signature = match node.execute(sign).await {
+            Ok(Response::Signature(signature)) => Some(signature),
+            Ok(_) | Err(ActionError::Refused(Refusal::KeyErased)) => None,
+            Err(error) => return Err(Error::from(error).into()),
+        };
+        self.post::<IgnoredAny>(COMPLAINTS_PATH, &SignedComplaint::new(complaint, signature)).await.map(drop)
+    }
 }

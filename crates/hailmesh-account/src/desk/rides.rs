@@ -204,7 +204,9 @@ impl DeskClient {
         let known = self.ride(ride, |copy| {
             copy.parts.iter().map(|(path, part)| (path.clone(), part.tag.clone())).collect()
         });
-        let question = RideQuestion { secret, ride, known: known.unwrap_or_default(), action, complaint };
+        let mut question = RideQuestion::new(secret, ride);
+        (question.known, question.action, question.complaint) =
+            (known.unwrap_or_default(), action, complaint);
         let answer = self.coop.post::<RideAnswer>(RIDE_PATH, &question).await;
         self.note_outcome(answer.as_ref().err().filter(|error| matches!(error, SyncError::Unreachable(_))));
         let mut all = self.rides.all();

@@ -19,7 +19,7 @@ use crate::account_json::chosen_json;
 use crate::app::App;
 use crate::auth::{Caller, Scope};
 use crate::http::extract::{Body, BookingPath, Params, accepts_json};
-use crate::schemas::{Code, ComplaintJson, Problem, ReceiptJson, RideSummary, RidesJson};
+use crate::schemas::{Code, ComplaintJson, Problem, ReceiptJson};
 
 /// How often a cancellation looks whether the desk's node has ended the ride.
 const CANCEL_POLL_INTERVAL: Duration = Duration::from_millis(400);
@@ -34,18 +34,6 @@ pub(crate) async fn intercept(State(app): State<App>, request: Request, next: Ne
             BookedRide { app: &app, desk, ride }.answer(path, request).await.into_response()
         }
         _ => next.run(request).await,
-    }
-}
-
-/// Adds the booked rides that began within the time of a page.
-pub(super) fn add_to(page: &mut RidesJson, desk: &DeskClient, before: Option<RideId>, limit: usize) {
-    let before = before.map(|ride| ride.to_string());
-    let booked = desk.rides().into_iter().filter_map(|ride| serde_json::from_value::<RideSummary>(ride).ok());
-    page.items.extend(booked.filter(|one| before.as_ref().is_none_or(|before| one.ride_id < *before)));
-    page.items.sort_by(|one, other| other.ride_id.cmp(&one.ride_id));
-    if page.items.len() > limit {
-        page.items.truncate(limit);
-        page.next = page.items.last().map(|last| last.ride_id.clone());
     }
 }
 
@@ -69,10 +57,10 @@ impl BookedRide<'_> {
                 self.read("/driver", true)
             }
             _ => {
-                let query = request.uri().query().unwrap_or_default().to_owned();
+                let mut action = RideAction::new(&method, path);
+                action.query = request.uri().query().unwrap_or_default().into();
                 let body = String::from_request(request, &()).await;
-                let body = body.map_err(|why| Problem::new(Code::BadBody, why.body_text()))?;
-                let action = RideAction { method, path: path.to_owned(), query, body };
+                action.body = body.map_err(|why| Problem::new(Code::BadBody, why.body_text()))?;
                 self.respond(self.desk.ask_ride(self.ride, Some(action)).await?)
             }
         }

@@ -4,6 +4,7 @@ use axum::Json;
 use axum::extract::{Extension, State};
 use axum::http::{HeaderMap, HeaderValue, header};
 use axum::response::{IntoResponse, Response};
+use hailmesh_account::DeskClient;
 use hailmesh_node::market::codes::{BoardingRefusal, Refusal};
 use hailmesh_node::market::{Action, RideId, RideView, Update};
 use hailmesh_node::wire::RideState;
@@ -20,7 +21,7 @@ use crate::json::to_json::{base64, details_json, summary_json};
 use crate::json::trip::Trip;
 use crate::schemas::{
     AcceptQuery, BoardJson, CancelQuery, Code, CompleteJson, CounterJson, DisputeJson, EnRouteJson, Problem,
-    RateJson, ReceiptJson, RideDetailsJson, RideJson, RidesJson,
+    RateJson, ReceiptJson, RideDetailsJson, RideJson, RideSummary, RidesJson,
 };
 
 /// How long an action waits for an automatic answer of the other side's node.
@@ -49,9 +50,21 @@ pub(crate) async fn list(
         && scope.allows(&[Scope::Ride])
         && let Ok(desk) = app.account.desk()
     {
-        super::booked_rides::add_to(&mut page, desk, before, limit);
+        add_booked(&mut page, desk, before, limit);
     }
     Ok(Json(page))
+}
+
+/// Adds the booked rides that began within the time of a page.
+fn add_booked(page: &mut RidesJson, desk: &DeskClient, before: Option<RideId>, limit: usize) {
+    let before = before.map(|ride| ride.to_string());
+    let booked = desk.rides().into_iter().filter_map(|ride| serde_json::from_value::<RideSummary>(ride).ok());
+    page.items.extend(booked.filter(|one| before.as_ref().is_none_or(|before| one.ride_id < *before)));
+    page.items.sort_by(|one, other| other.ride_id.cmp(&one.ride_id));
+    if page.items.len() > limit {
+        page.items.truncate(limit);
+        page.next = page.items.last().map(|last| last.ride_id.clone());
+    }
 }
 
 /// A ride with all data that its user may see.

@@ -74,7 +74,8 @@ export function followBookedRides() {
     openedId = opened.booking_id;
     setAside.delete(openedId);
     history.replaceState(null, "", location.pathname);
-    set({ page: "", ...(opened !== bookingOf(state.ride) && { ride: null }) });
+    assign({ page: "" });
+    set(opened === bookingOf(state.ride) ? {} : { ride: null });
   }
   const before = shownRevisions;
   shownRevisions = bookedRevisions() + ((!state.ride && bookedRideId()) || "");

@@ -46,6 +46,7 @@ const RIDE_ACTIONS: [(&str, &str); 14] = [
 
 /// Asks how a booked ride stands, after an action or a complaint if there is one.
 #[derive(Serialize, Deserialize)]
+#[non_exhaustive]
 pub struct RideQuestion {
     /// The secret of the booking.
     #[serde(with = "text")]
@@ -62,9 +63,18 @@ pub struct RideQuestion {
     pub complaint: Option<Complaint>,
 }
 
+impl RideQuestion {
+    /// Asks for every part of a ride, and does nothing.
+    #[must_use]
+    pub fn new(secret: Hash, ride: RideId) -> Self {
+        Self { secret, ride, known: BTreeMap::new(), action: None, complaint: None }
+    }
+}
+
 /// A request to the API of the desk's node.
 #[derive(Default, Serialize, Deserialize)]
 #[serde(default)]
+#[non_exhaustive]
 pub struct RideAction {
     /// The HTTP method.
     pub method: String,
@@ -77,6 +87,12 @@ pub struct RideAction {
 }
 
 impl RideAction {
+    /// A request without query and body.
+    #[must_use]
+    pub fn new(method: &str, path: &str) -> Self {
+        Self { method: method.to_owned(), path: path.to_owned(), ..Self::default() }
+    }
+
     /// Whether the desk passes the action on.
     #[must_use]
     pub fn is_allowed(&self) -> bool {
@@ -84,8 +100,9 @@ impl RideAction {
     }
 }
 
-/// A response of that API.
-#[derive(Clone, Serialize, Deserialize)]
+/// A response of the API of the desk's node.
+#[derive(Clone, Default, Serialize, Deserialize)]
+#[non_exhaustive]
 pub struct RideReply {
     /// The HTTP status.
     pub status: u16,
@@ -97,6 +114,7 @@ pub struct RideReply {
 
 /// The answer to a [`RideQuestion`].
 #[derive(Default, Serialize, Deserialize)]
+#[non_exhaustive]
 pub struct RideAnswer {
     /// The response to the action.
     pub reply: Option<RideReply>,

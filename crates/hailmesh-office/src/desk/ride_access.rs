@@ -58,26 +58,28 @@ impl NodeApi {
             return Err(OfficeError::node(head.status).into());
         }
         let bytes = to_bytes(body, RESPONSE_BYTES_MAX).await.map_err(OfficeError::node)?;
-        let body = if head.headers.contains_key(header::CONTENT_DISPOSITION) {
+        let mut reply = RideReply::default();
+        reply.status = head.status.as_u16();
+        reply.body = if head.headers.contains_key(header::CONTENT_DISPOSITION) {
             Map::from_iter([("file".to_owned(), json!(Base64(bytes.to_vec())))])
         } else {
             serde_json::from_slice(&bytes).map_err(OfficeError::node)?
         };
-        let tag = Base64(Sha256::digest(&bytes)[..9].to_vec()).to_string();
-        Ok(RideReply { status: head.status.as_u16(), body, tag })
+        reply.tag = Base64(Sha256::digest(&bytes)[..9].to_vec()).to_string();
+        Ok(reply)
     }
 }
 
 impl DeskService {
     pub(crate) async fn answer_ride(&self, from: IpAddr, question: RideQuestion) -> CodedResult<RideAnswer> {
-        let RideQuestion { secret, ride, known, action, complaint } = question;
+        let RideQuestion { secret, ride, known, action, complaint, .. } = question;
         if !self.booking(BookingId::of(&secret)).await?.rides().any(|own| own == ride) {
             return Err(BookingRefusal::Unknown.into());
         }
         let api = self.api.borrow().clone().ok_or_else(|| OfficeError::node("it does not run"))?;
         let view = self.account()?.node().ride(ride).await.map_err(OfficeError::node)?;
-        let is_over = view.ok_or(BookingRefusal::Unknown)?.state.is_over();
-        let mut answer = RideAnswer { is_over, ..RideAnswer::default() };
+        let mut answer = RideAnswer::default();
+        answer.is_over = view.ok_or(BookingRefusal::Unknown)?.state.is_over();
         if let Some(mut action) = action {
             if !action.is_allowed() {
                 return Err(CodedError::invalid(Message::plain("action: not possible in a booked ride")));
@@ -92,8 +94,7 @@ impl DeskService {
         }
         let mut length = ENVELOPE_BYTES + json!(answer.reply).to_string().len();
         for path in RIDE_PARTS.map(str::to_owned) {
-            let read = RideAction { method: "GET".to_owned(), path: path.clone(), ..RideAction::default() };
-            let part = api.call(ride, read).await?;
+            let part = api.call(ride, RideAction::new("GET", &path)).await?;
             if known.get(&path) == Some(&part.tag) {
                 continue;
             }

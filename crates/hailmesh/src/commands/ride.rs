@@ -467,7 +467,7 @@ pub(super) fn vehicle(VehicleJson { colour, model, plate }: &VehicleJson) -> Str
 
 /// The time until the car is at the pickup.
 pub(super) fn eta(ms: u64) -> String {
-    if ms == 0 { "any moment".to_owned() } else { output::span(ms) }
+    if ms == 0 { "a moment".to_owned() } else { output::span(ms) }
 }
 
 /// A request as text, for the driver who decides.

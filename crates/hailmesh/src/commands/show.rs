@@ -174,7 +174,7 @@ fn seen_at(ride: &RideJson) -> Option<String> {
 fn arrival(ride: &RideJson) -> Option<String> {
     // In whole minutes, so that `watch` does not print every second.
     let left = match ride.eta_ms?.div_ceil(60_000) {
-        0 => eta(0),
+        0 => format!("in {}", eta(0)),
         minutes => format!("in {minutes} min"),
     };
     Some(if ride.summary.role() == Some(Role::Rider) { format!("the car is there {left}") } else { left })

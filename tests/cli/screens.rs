@@ -35,7 +35,6 @@ scenarios! {
     unsigned_claims_are_no_earnings: "driver.py" "claims_on_android";
     two_people_write_and_pay: "together.py" "on_native_nodes";
     a_return_trip_goes_stop_by_stop_and_is_changed: "stops.py" "on_native_nodes";
-    no_fare_is_lost_between_rides_back_to_back: "evening.py" "a_busy_evening";
     a_ride_in_indonesian: "language_ride.py" "a_ride_in_indonesian";
     the_language_can_be_chosen_and_may_run_right_to_left: "language_ride.py" "a_choice_of_language";
     a_notification_that_throws_leaks_no_stream: "language_ride.py" "a_throw_leaks_no_stream";
@@ -51,6 +50,7 @@ scenarios! {
     a_booking_is_promised_and_ridden_while_the_riders_page_is_closed: "bookings.py" "promised_and_ridden";
     a_booking_says_truthfully_how_it_stands: "bookings.py" "setbacks";
     a_booking_is_cancelled_for_a_fee: "bookings.py" "reminded_and_cancelled_for_a_fee";
+    no_fare_is_lost_between_rides_back_to_back: "evening.py" "a_busy_evening";
     a_shift_in_a_browser: "driver.py" "shift_in_a_browser";
     two_people_write_and_pay_with_nodes_in_their_browsers: "together.py" "in_browsers";
     a_clerk_approves_renews_and_revokes: "staff.py" "a_clerks_day";

@@ -20,7 +20,8 @@ from stops import SMALL, add_stop, amount, change_to, for_passenger, look, price
 from town import DEADLINE_S, HERE, main
 
 ZONE = "America/New_York"
-ON_THE_WAY = {"latitude": HERE["latitude"] + 0.003, "longitude": HERE["longitude"]}
+AT_A_RANK = {**HERE, "latitude": HERE["latitude"] - 0.004}
+ON_THE_WAY = {**HERE, "latitude": HERE["latitude"] + 0.003}
 # The least that a tariff allows.
 CANCEL_FREE_S = 30
 TERMS = ("--time-zone", ZONE, "--office-number", "555-0100")
@@ -125,7 +126,7 @@ def promised_and_ridden(town):
     code = re.search(r"code: (\d{6})", sms(rider, "android")[1])[1]
     rider.page.close()
 
-    driver = town.member(coop, viewport=SMALL, timezone_id=ZONE)
+    driver = town.member(coop, viewport=SMALL, timezone_id=ZONE, at=AT_A_RANK)
     move_pickups(coop, 19)
     open_list(driver)
     driver.press(r"From Midtown to Riverside.*1 stop.*\$")
@@ -173,6 +174,8 @@ def before_the_time(rider, driver):
     expect(driver.page.get_by_text("the desk")).to_be_hidden()
     driver.page.go_back()
     driver.press("Leave now")
+    driver.sees("region", "Directions")
+    driver.move(**HERE)
     driver.press("I am here")
     rider.sees("heading", "Your driver is early")
     look(rider, "booking-arrived")
@@ -196,6 +199,7 @@ def as_any_ride(rider, driver, coop):
     driver.reads("Waiting for the rider to agree")
     rider.press("^Agree$")
     rider.sees("heading", f"Pay the driver .{total}")
+    expect(rider.page.get_by_text("1 new")).to_be_hidden()
     look(rider, "booking-completed")
     driver.press("^Received")
     rider.sees("heading", "^Paid")

@@ -1,36 +1,36 @@
-"""A busy evening: rides back to back, a slip and a sleeping phone. At its end the driver's sums are what was paid.
+"""A busy evening at a co-op, with the nodes in the browsers: two drivers, three riders, eight rides back to back.
 
     python3 tests/web/evening.py PROGRAM FOLDER BUNDLE PICTURES [SCENARIO]
 
 FOLDER holds town.map, and cert.pem with key.pem. Exits with 1 at the first thing that is wrong.
 """
 
+import dataclasses
 import re
 
-from app import HERE, free_port
+from app import HERE
+from bookings import TERMS, choose_time, day_in, move_pickups
 from playwright.sync_api import expect
-from town import AT, main
+from stops import SMALL, start_ride
+from town import Phone, main
 
 # So near to each other that a rider's node signs the fare of a ride that took seconds.
 SOUTH = (HERE["latitude"], HERE["longitude"])
 NORTH = (SOUTH[0] + 0.002, SOUTH[1])
-FAR_NORTH = (SOUTH[0] + 0.004, SOUTH[1])
-TARIFF = "base=2.50,km=1.20,min=0.30,minimum=1.00,currency=USD"
-SMALL = {"width": 360, "height": 640}
+TOLL_CENTS = 200
+
+
+@dataclasses.dataclass
+class Ride:
+    rider: Phone
+    start: tuple
+    goal: tuple
+    driver: Phone = None
+    cents: int = 0
 
 
 def dollars(cents):
     return rf"\${cents / 100:.2f}"
-
-
-def ask(rider, start, goal):
-    """The app has to find `start` by itself."""
-    rider.sees("button", "^From ")
-    rider.page.get_by_role("searchbox").fill(f"{goal[0]:.4f}, {goal[1]:.4f}")
-    rider.press(f"^{goal[0]:.4f}")
-    with rider.page.expect_request("**/v1/rides") as asked:
-        rider.press("Ask for this ride|Wait for a car")
-    assert asked.value.post_data_json["from"]["lat"] == start[0]
 
 
 def tap(driver, button):
@@ -38,110 +38,183 @@ def tap(driver, button):
     driver.find("button", button).click()
 
 
-def board(driver, rider):
-    """Returns the agreed fare."""
+def choose(rider, start):
+    """The app has to find `start` by itself."""
+    goal = NORTH if start == SOUTH else SOUTH
+    rider.sees("button", "^From ")
+    rider.page.get_by_role("searchbox").fill(f"{goal[0]:.4f}, {goal[1]:.4f}")
+    rider.press(f"^{goal[0]:.4f}")
+    return Ride(rider, start, goal)
+
+
+def ask(rider, start):
+    ride = choose(rider, start)
+    rider.press("Ask for this ride|Wait for a car")
+    rider.sees("button", "^Cancel|^Stop")
+    return ride
+
+
+def book(rider, start, coop):
+    """The desk begins its search at once, and the restart cuts every phone off for a moment."""
+    ride = choose(rider, start)
+    rider.press("^Later")
+    choose_time(rider, day_in(2), "05:00")
+    rider.press("Book this ride")
+    rider.sees("heading", "Noted")
+    move_pickups(coop, 1)
+    return ride
+
+
+def fetch(driver, ride, on_the_way=lambda _driver: None):
+    driver.press("Take this ride")
+    on_the_way(driver)
+    driver.move(*ride.start)
     tap(driver, "I am here")
-    rider.sees("heading", "^Your car is here")
-    driver.find("textbox", "^Boarding code").fill(rider.boarding_code())
-    driver.press("Start the ride")
-    rider.sees("heading", "On the way")
-    return rider.ask("GET", "/v1/rides?limit=1")["items"][0]["fare"]["amount"]
+    ride.rider.sees("heading", "^Your car is here|^Your driver is early")
+    start_ride(driver, ride.rider.boarding_code())
+    ride.rider.sees("heading", "On the way")
+    agreed = next(one for one in driver.ask("GET", "/v1/rides")["items"] if one["state"] == "in_progress")
+    assert driver.ask("GET", f"/v1/rides/{agreed['ride_id']}")["pickup"]["lat"] == round(ride.start[0], 7)
+    ride.driver, ride.cents = driver, agreed["fare"]["amount"]
+    return ride
 
 
-def slip(driver, rider):
+def arrive_too_early(driver):
+    tap(driver, "I am here")
+    driver.reads(r"pickup is still 2\d0 m away")
+    driver.look("evening-arrive-far")
+    driver.press("Drive on")
+
+
+def finish_too_early(ride):
+    driver = ride.driver
     driver.find("textbox", "Toll or extra").fill("2")
     tap(driver, "Finish the ride")
     driver.reads(r"destination is still 2\d0 m away")
     driver.look("evening-finish-far")
     driver.press("Yes, send the bill")
-    rider.press("Do not agree")
+    ride.rider.press("Do not agree")
     driver.reads("did not agree to your bill")
-    driver.sees("heading", "^Drive to the destination")
     expect(driver.page.locator(".directions")).to_be_visible()
     driver.look("evening-declined")
 
 
-def collects(driver, fare):
+def finish(ride, has_toll=False):
+    ride.driver.move(*ride.goal)
+    if has_toll:
+        ride.driver.find("textbox", "Toll or extra").fill(str(TOLL_CENTS // 100))
+        ride.cents += TOLL_CENTS
+    tap(ride.driver, "Finish the ride")
+    if has_toll:
+        ride.rider.press("^Agree$")
+
+
+def collect(ride, button="Received in cash", while_asked=True):
     """The sum stays on the screen while the next request waits."""
-    driver.reads("Someone wants a ride")
-    expect(driver.find("region", "In cash")).to_contain_text(re.compile(dollars(fare)))
+    if while_asked:
+        ride.driver.reads("Someone wants a ride")
+    expect(ride.driver.find("region", "In cash")).to_contain_text(re.compile(dollars(ride.cents)))
+    ride.driver.press(button)
+
+
+def finish_asleep(ride):
+    """The rider's phone has discarded the page."""
+    ride.rider.page.close()
+    finish(ride)
+    ride.driver.reads("not signed yet")
+    collect(ride, while_asked=False)
+
+
+def leave(ride):
+    """Returns the rider, and where the rider now is."""
+    if ride.rider.page.is_closed():
+        ride.rider.open()
+    ride.rider.sees("heading", f"^Paid {dollars(ride.cents)}")
+    ride.rider.move(*ride.goal)
+    ride.rider.press("^Done")
+    return ride.rider, ride.goal
+
+
+def check_list(phone, rides):
+    phone.press("Menu")
+    phone.press("^My rides", "link")
+    paid = [re.compile(f"{dollars(one.cents)} Paid in cash") for one in reversed(rides)]
+    expect(phone.page.get_by_role("listitem")).to_have_text(paid)
+
+
+def check_earnings(driver, rides):
+    total = sum(one.cents for one in rides)
+    driver.sees("heading", f"^Today {dollars(total)}")
+    expect(driver.find("button", "to collect")).to_be_hidden()
+    check_list(driver, rides)
+    driver.look("evening-rides")
+    # A statement counts only what riders have signed.
+    with driver.page.expect_download() as saved:
+        driver.press("Save a statement")
+    assert f"total,,,,{total / 100:.2f},USD" in saved.value.path().read_text()
 
 
 def a_busy_evening(town):
-    car = town.node("driver", "--at", AT, "--accept", "ask", "--tariff", TARIFF)
-    nodes = [town.node("rider", "--bootstrap", car.run("invite"), "--api", f"127.0.0.1:{free_port()}") for _ in "ab"]
-    driver, ana, ben = (town.app(node, viewport=SMALL) for node in (car, *nodes))
-    driver.press("Use my position")
-    ana.locate()
-    ben.move(*NORTH)
-    ben.press("^Use where I am")
-    ben.sees("button", "^From ")
-    ben.hide()
-    ben.move(*SOUTH)
-    ben.hide(False)
+    """Both cars are taken whenever a rider asks, so each request waits for the next ride to end."""
+    coop = town.coop(*TERMS)
+    drivers = red, blue = [town.member(coop, number, viewport=SMALL) for number in (0, 1)]
+    riders = [town.phone(coop.link, viewport=SMALL) for _ in range(3)]
+    rides = []
+    for rider in riders:
+        rider.locate()
+    for driver, rider in zip(drivers, riders, strict=False):
+        driver.press("Go online")
+        rides.append(fetch(driver, ask(rider, SOUTH)))
 
-    ask(ana, SOUTH, NORTH)
-    driver.press("Take this ride")
-    fares = [board(driver, ana)]
-    slip(driver, ana)
-    driver.move(*NORTH)
-    ask(ben, SOUTH, FAR_NORTH)
-    tap(driver, "Finish the ride")
-    collects(driver, fares[0])
-    driver.page.reload()
-    collects(driver, fares[0])
-    driver.press("^Later")
-    driver.press("Take this ride")
+    rides.append(ask(riders[2], SOUTH))
+    finish_too_early(rides[0])
+    finish(rides[0])
+    collect(rides[0], "^Later")
+    fetch(red, rides[2], arrive_too_early)
+    red.page.reload()
+    red.press(f"^{dollars(rides[0].cents)} to collect")
+    red.look("evening-collect")
+    collect(rides[0], while_asked=False)
 
-    tap(driver, "I am here")
-    driver.reads(r"pickup is still 2\d0 m away")
-    driver.look("evening-arrive-far")
-    driver.press("Drive on")
-    driver.move(*SOUTH)
-    driver.sees("button", f"^{dollars(fares[0])} to collect")
-    driver.look("evening-unpaid")
-    driver.press("to collect")
-    driver.look("evening-collect")
-    driver.press("Received in cash")
-    ana.sees("heading", f"^Paid {dollars(fares[0])}")
-    ana.move(*NORTH)
-    ana.press("^Done")
+    rides.append(ask(*leave(rides[0])))
+    finish_asleep(rides[1])
+    fetch(blue, rides[3])
 
-    fares.append(board(driver, ben))
-    driver.move(*FAR_NORTH)
-    ben.hide()
-    nodes[1].stop()
-    ask(ana, NORTH, SOUTH)
-    tap(driver, "Finish the ride")
-    driver.reads("not signed yet")
-    driver.look("evening-unsigned")
-    driver.press("Received in cash")
-    driver.press("Take this ride")
-    driver.sees("button", "I am here")
-    nodes[1].start()
-    ben.hide(False)
+    rides.append(ask(*leave(rides[1])))
+    finish(rides[2], has_toll=True)
+    collect(rides[2])
+    fetch(red, rides[4])
 
-    driver.move(*NORTH)
-    fares.append(board(driver, ana))
-    driver.move(*SOUTH)
-    tap(driver, "Finish the ride")
-    driver.press("^Later")
-    driver.sees("button", "to collect")
-    driver.look("evening-home")
-    driver.press("Earnings")
-    expect(driver.page.get_by_text("Not paid")).to_have_count(1)
-    driver.look("evening-earnings")
-    driver.press("Not paid")
-    driver.press("Received in cash")
-    for rider, fare in (ben, fares[1]), (ana, fares[2]):
-        rider.sees("heading", f"^Paid {dollars(fare)}")
-    driver.page.goto(driver.link)
-    driver.sees("heading", f"^Today {dollars(sum(fares))}")
-    expect(driver.find("button", "to collect")).to_be_hidden()
-    driver.press("Menu")
-    driver.press("My rides", "link")
-    expect(driver.page.get_by_role("listitem")).to_have_text([re.compile(f"{dollars(n)} Paid") for n in fares[::-1]])
-    assert [one["cost"]["amount"] for one in driver.ask("GET", "/v1/rides")["items"] if one["agreement"]] == fares[::-1]
+    # This rider walks back with the phone in a pocket.
+    walker, _ = leave(rides[2])
+    walker.hide()
+    walker.move(*SOUTH)
+    walker.hide(False)
+    rides.append(ask(walker, SOUTH))
+    with town.asleep(rides[3].rider, freezes=True):
+        coop.run("status")
+    finish(rides[3])
+    collect(rides[3])
+    fetch(blue, rides[5])
+
+    rides.append(ask(*leave(rides[3])))
+    finish_asleep(rides[4])
+    fetch(red, rides[6])
+
+    rides.append(book(*leave(rides[4]), coop))
+    finish(rides[5])
+    collect(rides[5])
+    fetch(blue, rides[7])
+
+    leave(rides[5])
+    for ride in rides[6:]:
+        finish(ride)
+        collect(ride, while_asked=False)
+        leave(ride)
+    for driver in drivers:
+        check_earnings(driver, [one for one in rides if one.driver is driver])
+    for rider in riders:
+        check_list(rider, [one for one in rides if one.rider is rider])
 
 
 if __name__ == "__main__":

@@ -61,7 +61,10 @@ def a_ride_in_indonesian(town):
     driver.press("Berhenti terima order")
     driver.ask("PUT", "/v1/offer?online=false", {"tariff": RUPIAH})
     driver.press("Mulai terima order")
-    expect(driver.find("button", "Tarifmu")).to_contain_text(re.compile(r"Rp\s8\.000 \+ Rp\s2\.500/km"))
+    driver.press("Menu")
+    driver.press("Pengaturan", "link")
+    expect(driver.find("button", "Kendaraan saya")).to_contain_text(re.compile(r"Rp\s8\.000 \+ Rp\s2\.500/km"))
+    driver.press("Kembali")
     change = {"tariff": {"cancel_fee": 2_000_000}}
     driver.page.evaluate(CHANGE_OFFER, change)
     capped = re.compile(r"Biaya pembatalan: Rp\s20\.000 diturunkan")

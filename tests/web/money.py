@@ -54,7 +54,9 @@ def say(person, english):
 def ride_in_rupiah(browser, driver, rider, folder):
     """Both have upgraded. Terminal, app and receipt show one sum."""
     d, r = (Person(browser, node, folder, locale="id-ID") for node in (driver, rider))
-    expect(d.find("button", "Tarifmu")).to_contain_text(re.compile(r"Rp\s8\.000 \+ Rp\s2\.500/km"))
+    open_page(d, "Settings")
+    expect(d.find("button", "Kendaraan saya")).to_contain_text(re.compile(r"Rp\s8\.000 \+ Rp\s2\.500/km"))
+    d.press("Kembali")
     # The app shows the end of the last ride only while that is recent, so the rider has seen it.
     r.sees("button", "^Selesai|Pakai lokasi saat ini")
     last = json.loads(rider.run("ride", "list", "--json"))["items"][0]["ride_id"]

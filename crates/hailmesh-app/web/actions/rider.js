@@ -7,7 +7,6 @@ import { laterNotices } from "./notices.js";
 import { keepRequested, openAside, sendLabels } from "./own-ride.js";
 import { renewPickup } from "./places.js";
 import { needs, sure } from "./quotes.js";
-import { agreeToClaim } from "./record.js";
 import { NO_RIDE_PARTS } from "./refresh.js";
 import { endHail, hailed } from "./sticker.js";
 import { plannedRoute, waypoint } from "./stops.js";
@@ -125,22 +124,6 @@ function endLapsedTrip() {
   }
 }
 
-/** The last ride whose fare this page has tried to sign. After a failure its screen has Agree. */
-let signedId = "";
-
-/** Signs an agreed fare that was paid while this phone slept, if neither rider nor node has an objection. */
-function signPaidFare() {
-  const { ride, payment, details } = state;
-  if (ride?.state !== "completed" || !ride.claimed || ride.disputed || signedId === ride.ride_id) return;
-  const { amount } = ride.claimed;
-  if (amount !== ride.fare?.amount || amount !== payment?.paid?.amount.amount || details?.objections.length !== 0)
-    return;
-  signedId = ride.ride_id;
-  agreeToClaim(ride, ride.claimed).catch(() => {});
-}
-
 subscribe(() => {
-  if (isDriver()) return;
-  endLapsedTrip();
-  signPaidFare();
+  if (!isDriver()) endLapsedTrip();
 });

@@ -20,16 +20,11 @@ export const pickupScreen = ride => (departureAhead() ? beforeDeparture(ride) : 
 const beforeDeparture = ride => ({
   ...onTheWay(ride),
   sheet: [
-    passenger(ride),
+    passenger(ride, "", t("Leave at {time}", { time: townTime(departureAhead(), desk.timeZone) })),
     h(
       "div",
       { class: "drive-foot" },
-      h(
-        "div",
-        { class: "row ends" },
-        h("b", { class: "price" }, t("Leave at {time}", { time: townTime(departureAhead(), desk.timeZone) })),
-        h("button", { disabled: isOff(`leave ${ride.ride_id}`), onclick: depart }, t("Leave now")),
-      ),
+      h("button", { disabled: isOff(`leave ${ride.ride_id}`), onclick: depart }, t("Leave now")),
     ),
   ],
 });

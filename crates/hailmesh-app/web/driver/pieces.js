@@ -83,8 +83,9 @@ export function place(point, label, when) {
  * The rider, as far as the driver may know. It is one element, so that a form below it keeps what was typed.
  * @param {PricedRide} ride
  * @param {string} [when] the time to the pickup
+ * @param {string} [title] another heading
  */
-export function passenger(ride, when) {
+export function passenger(ride, when, title) {
   const { name, note } = ride.contact ?? {};
   const cancel = h("button", { class: "stop", onclick: () => askFirst(ride, "cancel") }, t("Cancel ride"));
   const key = ride.state === "arrived" ? "board" : "pickup";
@@ -93,7 +94,7 @@ export function passenger(ride, when) {
     "div",
     { key, class: "stack drive-ride" },
     topLine(ride, cancel),
-    heading(key, name ? t("Pick up {name}", { name }) : t("Pick up your rider")),
+    heading(key, title ?? (name ? t("Pick up {name}", { name }) : t("Pick up your rider"))),
     bookedTimeAndStops(),
     key === "pickup" && where,
     note && h("p", { class: "drive-note", dir: "auto" }, note),

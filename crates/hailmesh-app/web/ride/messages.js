@@ -30,8 +30,15 @@ const readCounts = () => remembered("messages-read") ?? {};
 /** @param {MessagesJson} messages */
 const received = messages => messages.items.filter(one => !one.own).length;
 
-/** @type {(ride: RideJson, messages: MessagesJson) => number} */
-export const unread = (ride, messages) => Math.max(0, received(messages) - (readCounts()[ride.ride_id] ?? 0));
+/**
+ * How many messages are new. Once the rider is on board, those about the pickup are not.
+ * @type {(ride: RideJson, messages: MessagesJson) => number}
+ */
+export function unread(ride, messages) {
+  const boardedMs = Date.parse(ride.history.find(step => step.state === "in_progress")?.at ?? "") || 0;
+  const unopened = messages.items.filter(one => !one.own).slice(readCounts()[ride.ride_id] ?? 0);
+  return unopened.filter(one => Date.parse(one.at) >= boardedMs).length;
+}
 
 /** @type {(ride: RideJson, messages: MessagesJson) => void} */
 export function markRead(ride, messages) {

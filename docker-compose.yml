@@ -9,7 +9,7 @@
 #   docker compose logs coop         the links for riders and staff
 #   docker compose down --volumes
 #
-# docs/operations.md says more.
+# docs/run-a-relay.md says more.
 
 x-node: &node
   image: ${CITY_IMAGE:-hailmesh:local}

@@ -22,11 +22,14 @@ TURN_FILE = ".ci/turn"
 DAY_S = 86_400
 TEST_TIMEOUT_S = 1_200
 # Without an argument, no changed scenario of another share starts later than this: CI must stay under 45 minutes.
-LATEST_START_S = 480
+LATEST_START_S = 240
 CORE = {
+    "cli manual::readme::the_demo_looks_healthy",
     "cli phones::a_driver_enrols_is_hailed_by_its_sticker_and_is_revoked",
     "cli phones::a_ride_outlasts_its_tab_its_relay_its_bundle_and_a_locked_screen",
 }
+# Forty nodes, or five browsers, need both cores to answer within the protocol's timeouts.
+ALONE = {"cli manual::readme::the_demo_looks_healthy", "cli screens::no_fare_is_lost_between_rides_back_to_back"}
 # By test program, filters for the tests that HAILMESH_TEST_ALL makes larger.
 SCALED = {
     "contract": ["every_answer"],
@@ -111,8 +114,8 @@ def main() -> None:
         sys.exit(__doc__)
     messages = list(sys.stdin)
     tests = sorted(slow_tests(messages), key=lambda test: test.name)
-    if missing := CORE - {test.name for test in tests}:
-        sys.exit(f"these tests of the core are not among the slow ones: {missing}")
+    if missing := (CORE | ALONE) - {test.name for test in tests}:
+        sys.exit(f"these tests are not among the slow ones: {missing}")
     share, changed = turn()
     wanted, unmet, due = sys.argv[1] if sys.argv[1:] else str(share), unmet_needs(messages), []
     for test in tests:
@@ -130,7 +133,8 @@ def main() -> None:
     due.sort(key=lambda pair: pair[1] == "changed")
     deadline = math.inf if sys.argv[1:] else time.monotonic() + LATEST_START_S
     with ThreadPoolExecutor(os.cpu_count()) as pool:
-        results = list(pool.map(lambda pair: passes(*pair, deadline), due))
+        results = list(pool.map(lambda pair: passes(*pair, deadline), [one for one in due if one[0].name not in ALONE]))
+    results += [passes(test, why, deadline) for test, why in due if test.name in ALONE]
     sys.exit(not all(results))
 
 

@@ -14,6 +14,7 @@ mod files;
 mod itinerary;
 mod logs;
 mod machine;
+mod manual;
 mod maps;
 mod money;
 mod names;

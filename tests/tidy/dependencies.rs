@@ -6,8 +6,7 @@ use cargo_metadata::{DependencyKind, Metadata, MetadataCommand, PackageId};
 
 use crate::files::{TextFile, Violations, root, text_file};
 
-/// The table of docs/architecture.md: a crate, and the crates of the workspace that it may
-/// use.
+/// Each crate, and the crates of the workspace that it may use.
 const DIRECTION: [(&str, &[&str]); 24] = [
     ("hailmesh-types", &[]),
     ("hailmesh-wire", &["hailmesh-types"]),
@@ -202,7 +201,7 @@ fn our_crates_depend_on_each_other_only_in_one_direction() {
             violations.add(
                 &manifest.path,
                 1,
-                format!("{name} is missing in the table of docs/architecture.md"),
+                format!("{name} is missing in DIRECTION"),
             );
             continue;
         };

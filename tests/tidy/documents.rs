@@ -41,6 +41,21 @@ fn expected_documents_are_there() {
 }
 
 #[test]
+fn every_page_is_in_the_book() {
+    let (summary, redirects) = (text_file("docs/SUMMARY.md"), text_file("docs/book.toml"));
+    let mut violations = Violations::default();
+    for file in text_files().iter().filter(|file| file.path != summary.path) {
+        if let Some(page) = file.path.strip_prefix("docs/").and_then(|page| page.strip_suffix(".md"))
+            && !summary.text.contains(&format!("({page}.md)"))
+            && !redirects.text.contains(&format!("/{page}.html"))
+        {
+            violations.add(&file.path, 1, "is missing in docs/SUMMARY.md");
+        }
+    }
+    violations.assert_none();
+}
+
+#[test]
 fn every_clause_that_is_cited_exists() {
     let defined = defined_clauses(&text_file("docs/protocol.md"));
     assert!(defined.len() > 100, "only {} clauses found in docs/protocol.md", defined.len());

@@ -38,6 +38,7 @@ fn the_dispatcher_runs() {
 fn the_documents_show_the_code_that_runs() -> Outcome {
     let read = |file| std::fs::read_to_string(format!("{}/../../{file}", env!("CARGO_MANIFEST_DIR")));
     assert!(read("README.md")?.contains(include_str!("readme.rs")));
+    assert!(read("docs/building.md")?.contains(include_str!("readme.rs")));
     assert!(read("docs/building.md")?.contains(include_str!("../../examples/ride.rs")));
     Ok(())
 }

@@ -1,0 +1,100 @@
+#!/usr/bin/env python3
+"""Makes the manual's pictures in docs/pictures.
+
+usage: .ci/pictures.py [MAP LAT,LON PICKUP DESTINATION]
+
+The chart comes from the table in docs/performance.md, and the diagram from Cargo's metadata. With a map and places on
+it, the browser test tests/web/tour.py also takes the screenshots; that needs the build of the tests and `.ci/bundle`.
+Needs Graphviz and the Python package matplotlib.
+"""
+
+import json
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+import matplotlib.pyplot as plt
+from PIL import Image, ImageOps
+
+ROOT = Path(__file__).resolve().parent.parent
+PICTURES = ROOT / "docs/pictures"
+SCREENS = {"rider": ["price", "coming", "pay"], "driver": ["request", "directions", "collect"], "desk": ["desk"]}
+GAP_PX = 36
+GREEN, PALE_GREEN, GREY = "#0b5d46", "#dff0e8", "#a9b0ad"
+
+
+def output(*command: str | Path, text: str = "", folder: Path = ROOT) -> str:
+    return subprocess.run(command, input=text, cwd=folder, check=True, stdout=subprocess.PIPE, text=True).stdout
+
+
+def screenshots(folder: Path, town_map: str, *places: str) -> None:
+    shutil.copy(town_map, folder / "town.map")
+    key = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-keyout", "key.pem"]
+    output("openssl", "req", "-x509", *key, "-out", "cert.pem", "-subj", "/CN=localhost", folder=folder)
+    arguments = [ROOT / "target/debug/hailmesh", folder, ROOT / "target/bundle", folder, "a_tour", *places]
+    subprocess.run([sys.executable, "-B", ROOT / "tests/web/tour.py", *arguments], check=True)
+    for name, screens in SCREENS.items():
+        shots = [ImageOps.expand(Image.open(folder / f"tour-{screen}.png"), 2, GREY) for screen in screens]
+        step = shots[0].width + GAP_PX
+        row = Image.new("RGB", (step * len(shots) - GAP_PX, shots[0].height), "white")
+        for number, shot in enumerate(shots):
+            row.paste(shot, (number * step, 0))
+        row.quantize(method=Image.Quantize.MAXCOVERAGE, kmeans=2).save(PICTURES / f"{name}.png", optimize=True)
+
+
+def chart() -> None:
+    pair = r"([\d.]+), ([\d.]+)"
+    row = rf"(?m)^\| `?(\w+)`? \| ([\d,]+) \| {pair} s \|[^|]+\| {pair} % \|[^|]+\| {pair} %"
+    rows = re.findall(row, (ROOT / "docs/performance.md").read_text())
+    if not rows:
+        sys.exit("docs/performance.md has no matching table")
+    plt.rcParams.update({"svg.fonttype": "none", "svg.hashsalt": "hailmesh"})
+    figure, panels = plt.subplots(1, 3, sharey=True, figsize=(9, 5), layout="constrained")
+    for number, title in enumerate(["Mean wait, seconds", "Riders served, %", "Empty kilometres, %"]):
+        panel = panels[number]
+        for side, colour in enumerate([GREEN, GREY]):
+            values = [row[2 + 2 * number + side] for row in rows]
+            places = [place + 0.4 * side - 0.2 for place in range(len(rows))]
+            bars = panel.barh(places, list(map(float, values)), 0.4, color=colour)
+            panel.bar_label(bars, values, padding=3, fontsize=8)
+        panel.set(title=title, xticks=[], xmargin=0.2, ymargin=0.01)
+        panel.spines[["top", "right", "bottom"]].set_visible(False)
+    panels[0].set_yticks(range(len(rows)), [f"{town}, {cars} cars" for town, cars, *_ in rows])
+    panels[0].invert_yaxis()
+    figure.legend(["Hailmesh nodes", "central dispatcher"], loc="outside lower center", ncols=2, frameon=False)
+    figure.savefig(PICTURES / "matching.svg", metadata={"Date": None, "Creator": None})
+
+
+def diagram() -> None:
+    packages = json.loads(output("cargo", "metadata", "--no-deps", "--format-version=1"))["packages"]
+    lines = []
+    for package in packages:
+        name, folder = package["name"], Path(package["manifest_path"]).parent
+        if folder.parent.name == "crates":
+            is_pure = any("The pure crates" in rules.read_text() for rules in folder.glob("clippy.toml"))
+            colour = PALE_GREEN if is_pure else "white"
+            lines.append(f'"{name}" [label="{name.removeprefix("hailmesh-")}" fillcolor="{colour}"]')
+            used = {one["name"] for one in package["dependencies"] if "path" in one and not one["kind"]}
+            lines += [f'"{name}" -> "{other}"' for other in sorted(used)]
+    graph = f"""digraph crates {{
+        graph [ranksep=0.25 nodesep=0.45 fontname="sans-serif" fontsize=11 pad=0.2
+            label="\\nAn arrow means: uses. Arrows that follow from others are left out.
+Green crates are pure: time and seeds are arguments."]
+        node [shape=box style="rounded,filled" height=0.35 fontname="sans-serif" fontsize=12 color="{GREEN}"]
+        edge [color="#68716d" arrowsize=0.6]
+        {"; ".join(lines)}
+    }}"""
+    (PICTURES / "crates.svg").write_text(output("dot", "-Tsvg", text=output("tred", text=graph)))
+
+
+if __name__ == "__main__":
+    if len(sys.argv) not in (1, 5):
+        sys.exit(__doc__)
+    chart()
+    diagram()
+    if sys.argv[1:]:
+        with tempfile.TemporaryDirectory() as temporary:
+            screenshots(Path(temporary), *sys.argv[1:])

@@ -91,6 +91,25 @@ async fn any_member_is_a_way_in() {
     futures::future::join_all(chains.map(a_car_is_heard_through)).await;
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_newcomer_is_not_announced_to_every_peer_at_once() {
+    const DRIVER_COUNT: u64 = 12;
+    let (member, began) = (Spec::driver().start().await, std::time::Instant::now());
+    let lists_sent = || {
+        let metrics = member.node.metrics_text();
+        let count = metrics.lines().find_map(|line| line.strip_prefix("hailmesh_net_peer_lists_total "));
+        count.unwrap().parse::<u64>().unwrap()
+    };
+    let mut drivers = Vec::new();
+    for number in 0..DRIVER_COUNT {
+        let (before, place) = (lists_sent(), format!("{},-73.98", 42 + number));
+        drivers.push(Spec::driver_at(&place).knows(&member).await.start().await);
+        eventually("a list", async || (lists_sent() > before).then_some(())).await;
+    }
+    // The allowance grows with the time, as the routine lists of P15.15 do.
+    assert!(lists_sent() <= 2 * DRIVER_COUNT + began.elapsed().as_secs(), "{}", lists_sent());
+}
+
 #[tokio::test]
 async fn a_rider_without_a_position_knows_that_it_hears_no_cars() {
     for (spec, hears) in [(rider_without_position(), false), (Spec::rider(), true)] {

@@ -49,6 +49,8 @@ pub(crate) struct Metrics {
     pub(crate) relay_refused: Counter,
     /// Peers that this relay has disconnected to make room.
     pub(crate) relay_evicted: Counter,
+    /// Lists of the peer exchange that this node has sent.
+    pub(crate) peer_lists: Counter,
     /// Connected peers.
     pub(crate) peers: Gauge,
     /// Subscribed topics.
@@ -79,6 +81,7 @@ impl Metrics {
             relay_connections: Gauge::default(),
             relay_refused: Counter::default(),
             relay_evicted: Counter::default(),
+            peer_lists: Counter::default(),
             peers: Gauge::default(),
             topics: Gauge::default(),
             backlog: Gauge::default(),
@@ -115,6 +118,7 @@ impl Metrics {
         net.register("relay_refused", "Reservations and connections that this node has refused", refused);
         let evicted = self.relay_evicted.clone();
         net.register("relay_evicted", "Peers that this relay has disconnected to make room", evicted);
+        net.register("peer_lists", "Lists of peers that this node has sent", self.peer_lists.clone());
         net.register("peers", "Connected peers", self.peers.clone());
         net.register("topics", "Subscribed topics", self.topics.clone());
         net.register("events_backlog", "Events waiting beyond the queue", self.backlog.clone());

@@ -1,5 +1,6 @@
 //! Tells peers of the drivers and relays that this node is connected to, and dials those that it lacks (P15.15).
 
+use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use hailmesh_rt::time::{Duration, Instant};
@@ -15,8 +16,15 @@ use crate::gossip;
 
 /// Time between two rounds while no peer says anything new.
 const ROUND_INTERVAL: Duration = Duration::from_secs(1);
-/// A driver is sought when it has not been reached for this long, and until the node has not tried for the second.
-const SEEK_DELAY: Duration = Duration::from_secs(1);
+/// Time between lists to one peer, and between dials, that are not urgent. The time grows with the number of peers,
+/// because every ride changes what each peer of its driver would tell all its own peers.
+const ROUTINE_INTERVAL_PER_PEER: Duration = Duration::from_secs(3);
+const ROUTINE_INTERVAL_MAX: Duration = Duration::from_secs(60);
+/// How long a node waits for the first list of a peer that has dialled it.
+const FIRST_LIST_TIMEOUT: Duration = Duration::from_secs(3);
+/// A driver is sought when it has not been reached for this long. A dial that is merely slow must not alarm all peers.
+const SEEK_DELAY: Duration = Duration::from_secs(5);
+/// A driver is sought until the node has not tried to reach it for this long.
 const SEEK_TTL: Duration = Duration::from_secs(120);
 /// How many drivers of one cell, and how many relays, are enough: they pass on the offers of the others.
 const PEERS_OF_CELL: usize = 2;
@@ -32,8 +40,8 @@ const REDIAL_INTERVAL: Duration = Duration::from_secs(60);
 #[derive(Default)]
 pub(crate) struct PeerLists {
     pub(crate) is_supported: bool,
-    /// What the peer is taken to have; none if that is unknown.
-    pub(crate) sent: Option<PeerList>,
+    /// What the peer is taken to have, and since when; none if that is unknown.
+    pub(crate) sent: Option<(PeerList, Instant)>,
     heard: PeerList,
     /// The peer's listings that this node has dialled lately.
     dialled: Vec<(PeerKey, Listing, Instant)>,
@@ -46,6 +54,7 @@ pub(crate) struct PeerSearch {
     /// Peers without a connection, with the first and the last attempt to reach each.
     missing: BTreeMap<PeerKey, (Instant, Instant)>,
     next_round: Option<Instant>,
+    last_dial: Option<Instant>,
 }
 
 /// The cells in which a node listens to drivers.
@@ -58,7 +67,34 @@ fn driver_cell(topic: &Topic) -> Option<Cell> {
     }
 }
 
+/// Whether a list gives its reader something to act on that the last list did not. `lacks` says whether the reader
+/// listens to a cell whose offers the sender does not forward.
+fn is_urgent(list: &PeerList, last: &PeerList, reader: &Peer, lacks: impl Fn(Cell) -> bool) -> bool {
+    let has_moved = list.own.as_ref().is_some_and(|own| {
+        last.own
+            .as_ref()
+            .is_none_or(|old| own.addrs != old.addrs || own.cell.is_some() && own.cell != old.cell)
+    });
+    let is_needed = |(key, listing): &(PeerKey, Listing)| {
+        let is_first_of_cell = last.others.iter().all(|(_, old)| old.cell != listing.cell);
+        reader.inbound && last.others.is_empty()
+            || listing.is_relay
+            || reader.lists.heard.sought.contains(key)
+            || is_first_of_cell && listing.cell.is_some_and(&lacks)
+    };
+    // Newcomers join through the peers that this node has dialled.
+    has_moved && !reader.inbound
+        || list.wants_peers && !last.wants_peers
+        || list.sought.iter().any(|key| !last.sought.contains(key))
+        || list.others.iter().filter(|entry| !last.others.contains(entry)).any(is_needed)
+}
+
 impl Peer {
+    /// A peer that has dialled sends its list first, so that one answer is enough.
+    fn is_awaited(&self, now: Instant) -> bool {
+        self.inbound && self.lists.heard == PeerList::default() && now < self.since + FIRST_LIST_TIMEOUT
+    }
+
     /// Gossip needs a direct connection, so only such peers take part.
     fn is_direct(&self) -> bool {
         !self.links.values().all(address::is_indirect)
@@ -117,19 +153,31 @@ impl EventLoop {
         let cells: Cells = self.topics.keys().filter_map(driver_cell).collect();
         let wants_peers = self.wants_peers(&cells);
         let own = PeerList { wants_peers, own: self.own_listing(&cells), sought, others: Vec::new() };
-        let partners = self.peers.iter().filter(|(_, state)| state.lists.is_supported && state.is_direct());
+        let partners = self
+            .peers
+            .iter()
+            .filter(|(_, state)| state.lists.is_supported && state.is_direct() && !state.is_awaited(now));
+        let peer_count = u32::try_from(self.peers.len()).unwrap_or(u32::MAX);
+        let routine_wait = ROUTINE_INTERVAL_MAX.min(ROUTINE_INTERVAL_PER_PEER * peer_count);
         let changed = partners.filter_map(|(peer, state)| {
             let list = PeerList { others: self.listings_for(peer, &state.lists.heard), ..own.clone() };
-            (state.lists.sent.as_ref() != Some(&list)).then_some((*peer, list))
+            let lacks = |cell| !cells.contains(&cell) && self.cells_of(peer).contains(&cell);
+            let is_due = state.lists.sent.as_ref().is_none_or(|(last, at)| {
+                list != *last && (*at + routine_wait <= now || is_urgent(&list, last, state, lacks))
+            });
+            is_due.then_some((*peer, list))
         });
         for (peer, list) in changed.collect::<Vec<_>>() {
+            self.metrics.peer_lists.inc();
             self.swarm.behaviour_mut().peer_exchange.send_request(&peer, list.clone());
-            self.peers.entry(peer).and_modify(|state| state.lists.sent = Some(list));
+            self.peers.entry(peer).and_modify(|state| state.lists.sent = Some((list, now)));
         }
         for state in self.peers.values_mut() {
             state.lists.dialled.retain(|(_, _, at)| now < *at + REDIAL_INTERVAL);
         }
-        for (key, (source, listing)) in self.listings_to_dial(&own, &cells) {
+        let is_routine_due = *self.search.last_dial.get_or_insert(now) + routine_wait <= now;
+        for (key, (source, listing)) in self.listings_to_dial(&own, &cells, is_routine_due) {
+            self.search.last_dial = Some(now);
             self.reach_peer(key, &listing.addrs, now);
             self.peers.entry(source).and_modify(|state| state.lists.dialled.push((key, listing, now)));
         }
@@ -193,8 +241,14 @@ impl EventLoop {
             .collect()
     }
 
-    /// The listings to dial now, each with the peer that has sent it.
-    fn listings_to_dial(&self, own: &PeerList, cells: &Cells) -> BTreeMap<PeerKey, (PeerId, Listing)> {
+    /// The listings to dial now, each with the peer that has sent it. A driver's listing is urgent only if no peer
+    /// listens to its cell, and no driver there was dialled lately.
+    fn listings_to_dial(
+        &self,
+        own: &PeerList,
+        cells: &Cells,
+        is_routine_due: bool,
+    ) -> BTreeMap<PeerKey, (PeerId, Listing)> {
         let is_near =
             |listing: &Listing| listing.is_relay || listing.cell.is_some_and(|cell| cells.contains(&cell));
         // Peers that have dialled this node may all be one stranger.
@@ -205,6 +259,11 @@ impl EventLoop {
         // With no driver around it, the node dials one farther away in each round, whose peers may be nearer.
         let explores = chosen().count() < FAR_PEERS_MAX && !named.chain(have.iter().copied()).any(is_near);
         let has_room = own.wants_peers && chosen().count() < NEAR_PEERS_MAX;
+        let covered = LazyCell::new(|| {
+            let dialled =
+                self.peers.values().flat_map(|state| &state.lists.dialled).filter_map(|one| one.1.cell);
+            self.peers.keys().flat_map(|peer| self.cells_of(peer)).chain(dialled).collect::<Cells>()
+        });
         let mut dials = BTreeMap::new();
         for (source, Peer { lists, .. }) in &self.peers {
             let is_new = |(key, listing): &&(PeerKey, Listing)| {
@@ -213,13 +272,16 @@ impl EventLoop {
             };
             let budget = ENTRIES_MAX.saturating_sub(lists.dialled.len());
             let most = ROUND_DIALS_MAX.min(dials.len() + budget);
-            let forwarded = std::cell::LazyCell::new(|| self.cells_of(source));
+            let forwarded = LazyCell::new(|| self.cells_of(source));
             for (key, listing) in lists.heard.others.iter().filter(is_new) {
                 let alike =
                     have.iter().filter(|it| (it.is_relay, it.cell) == (listing.is_relay, listing.cell));
                 let is_lacking = if is_near(listing) {
                     alike.count() < PEERS_OF_CELL
-                        && listing.cell.is_none_or(|cell| !forwarded.contains(&cell))
+                        && listing.cell.is_none_or(|cell| {
+                            !forwarded.contains(&cell)
+                                && (is_routine_due && dials.is_empty() || !covered.contains(&cell))
+                        })
                 } else {
                     explores && dials.is_empty()
                 };

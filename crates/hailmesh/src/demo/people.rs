@@ -12,7 +12,7 @@ use hailmesh_types::{AgreementId, Class, Features, Private, Seats, Text};
 use hailmesh_wire::{Receipt, RideState};
 use rand::{RngExt as _, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;
-use tokio::sync::{Notify, Semaphore, mpsc};
+use tokio::sync::{Notify, Semaphore, SemaphorePermit, mpsc};
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
@@ -71,6 +71,9 @@ pub(super) struct SharedState {
     watch: Arc<Watch>,
     /// Rides that may still begin; a failed ride returns its ticket.
     tickets: Arc<Semaphore>,
+    /// Searches that may run at once. All nodes share one machine, so the number starts at one, and grows whenever
+    /// the first driver asked has answered in time. Links with latency pace the searches by themselves.
+    searches: Semaphore,
     numbers: AtomicU32,
     closing: CancellationToken,
 }
@@ -85,13 +88,14 @@ impl SharedState {
     ) -> Self {
         let rides = config.rides.map_or(Semaphore::MAX_PERMITS, |rides| rides as usize);
         Self {
-            city,
             seed: config.seed,
             meeting: Meeting::default(),
             scenes,
             watch,
             tickets: Arc::new(Semaphore::new(rides)),
+            searches: Semaphore::new(if config.latency_ms.is_some() { city.riders.len() } else { 1 }),
             numbers: AtomicU32::new(0),
+            city,
             closing,
         }
     }
@@ -150,7 +154,10 @@ impl SharedState {
                 Ok(Some(item)) => firm_ride(&item),
             };
             let Some(ride) = ride else { continue };
-            if let Err(why) = self.drive_ride(number, ride, &mut rng).await {
+            // A rider may change to a nearer car (P7.24), which is no fault of this driver.
+            if let Err(why) = self.drive_ride(number, ride, &mut rng).await
+                && !known(node, ride).await.is_ok_and(|view| view.state == RideState::Cancelled)
+            {
                 tracing::warn!(driver = number, %ride, why, "a driver of the demo gave up");
                 let _ = node.execute(Action::Cancel(ride)).await;
             }
@@ -168,9 +175,10 @@ impl SharedState {
         sleep(way).await;
         node.execute(Action::Move(pickup)).await.map_err(said)?;
         node.execute(Action::Arrive(ride)).await.map_err(said)?;
-        let code = timeout(STEP_TIMEOUT, self.meeting.hear(agreement))
-            .await
-            .map_err(|_| "the rider said no code")?;
+        let code = tokio::select! {
+            code = self.meeting.hear(agreement) => code,
+            _ = reach(node, ride, |view| view.state.is_over()) => return Err("the rider said no code".to_owned()),
+        };
         node.execute(Action::Board(ride, code)).await.map_err(said)?;
         reach(node, ride, |view| view.state == RideState::InProgress).await?;
         let drop = known(node, ride).await?.drop;
@@ -222,9 +230,10 @@ impl SharedState {
             phone: Text::default(),
             note: Text::default(),
         };
+        let search = self.searches.acquire().await.map_err(said)?;
         let answer = node.execute(request).await.map_err(said)?;
         let Response::Ride(ride) = answer else { return Err("a request without a ride".to_owned()) };
-        let outcome = self.see_through(rider, node, ride).await;
+        let outcome = self.see_through(rider, node, ride, search).await;
         self.watch.wait(rider, None);
         if outcome.is_err() {
             // The next request needs the slot; this fails if the ride has already ended.
@@ -233,12 +242,20 @@ impl SharedState {
         outcome
     }
 
-    async fn see_through(&self, rider: usize, node: &NodeHandle, ride: RideId) -> Result<(), String> {
+    async fn see_through(
+        &self,
+        rider: usize,
+        node: &NodeHandle,
+        ride: RideId,
+        search: SemaphorePermit<'_>,
+    ) -> Result<(), String> {
         let searching = |view: &RideView| {
             !matches!(view.state, RideState::Requested | RideState::Held | RideState::Committed)
         };
         let view = node.wait_ride(ride, searching, SEARCH_TIMEOUT + STEP_TIMEOUT).await.map_err(said)?;
         let view = view.ok_or("the ride is unknown")?;
+        drop(search);
+        self.searches.add_permits((view.asked == 1).into());
         let is_on = matches!(
             view.state,
             RideState::Firm | RideState::EnRoute | RideState::Arrived | RideState::InProgress
@@ -247,7 +264,6 @@ impl SharedState {
             return Err(format!("{}: {}", view.state, reasons(&view)));
         }
         let number = self.numbers.fetch_add(1, Ordering::Relaxed) + 1;
-        let agreement = view.agreement.ok_or("firm without an agreement")?;
         let (fare, currency) = view.fare.ok_or("firm without a fare")?;
         let money = |minor: u64| Money { amount: minor, currency: currency.to_string() };
         self.tell(Scene::Firm {
@@ -258,8 +274,11 @@ impl SharedState {
             settle: Duration::from_millis(view.settle_ms.unwrap_or_default()),
             asked: view.asked,
         });
+        // The car that comes may be a nearer one than the first, with an agreement and a code of its own.
+        let view = reach(node, ride, |view| matches!(view.state, RideState::Arrived | RideState::InProgress))
+            .await?;
+        let agreement = view.agreement.ok_or("firm without an agreement")?;
         let code = view.boarding_code.ok_or("firm without a boarding code")?;
-        reach(node, ride, |view| matches!(view.state, RideState::Arrived | RideState::InProgress)).await?;
         self.meeting.say(agreement, code.expose().clone());
         self.watch.wait(rider, None);
         // In compressed time every longer ride ends too early for the node, so it asks its user.
@@ -306,24 +325,12 @@ async fn reach(
     ride: RideId,
     wanted: impl Fn(&RideView) -> bool,
 ) -> Result<RideView, String> {
-    let is_over = |view: &RideView| {
-        !matches!(
-            view.state,
-            RideState::Firm
-                | RideState::EnRoute
-                | RideState::Arrived
-                | RideState::InProgress
-                | RideState::Completed
-        )
-    };
-    let view =
-        node.wait_ride(ride, |view| wanted(view) || is_over(view), STEP_TIMEOUT).await.map_err(said)?;
+    let view = node
+        .wait_ride(ride, |view| wanted(view) || view.state.is_over(), STEP_TIMEOUT)
+        .await
+        .map_err(said)?;
     let view = view.ok_or_else(|| "the ride is unknown".to_owned())?;
-    if wanted(&view) {
-        Ok(view)
-    } else {
-        Err(format!("the ride is {} after {} s", view.state, STEP_TIMEOUT.as_secs()))
-    }
+    if wanted(&view) { Ok(view) } else { Err(format!("the ride got no further than {}", view.state)) }
 }
 
 fn reasons(view: &RideView) -> String {

@@ -198,11 +198,7 @@ fn our_crates_depend_on_each_other_only_in_one_direction() {
         }
         let manifest = manifest_of(&metadata, name);
         let Some(may) = allowed.get(name) else {
-            violations.add(
-                &manifest.path,
-                1,
-                format!("{name} is missing in DIRECTION"),
-            );
+            violations.add(&manifest.path, 1, format!("{name} is missing in DIRECTION"));
             continue;
         };
         for dependency in &package.dependencies {

@@ -6,9 +6,9 @@ FOLDER holds town.map, and cert.pem with key.pem. The rider stands at LAT,LON. P
 map; PICKUP is that of the clerk's booking.
 """
 
-from app import SIZES
 from desk import choose
 from guidance import Car, moved
+from playwright.sync_api import expect
 from stops import start_ride
 from town import AT, main
 
@@ -24,7 +24,7 @@ def a_tour(town, at=AT, pickup="Birch Street", destination="Elm Street"):
     here = tuple(map(float, at.split(",")))
     rank = moved(here, 350, 450)
     coop = town.coop("--time-zone", "UTC", currency="EUR")
-    clerk = town.phone(coop.run("coop", "clerk", "link", "One"), viewport=SIZES["desktop"])
+    clerk = town.phone(coop.run("coop", "clerk", "link", "One"), viewport={"width": 1280, "height": 780})
     clerk.press("^Tap for sound")
     driver = town.member(coop, at={"latitude": rank[0], "longitude": rank[1]}, **SHARP)
     driver.page.get_by_label("I start at a rank").click()
@@ -45,7 +45,7 @@ def a_tour(town, at=AT, pickup="Birch Street", destination="Elm Street"):
 
     car = Car(driver, rank)
     car.read_screen()
-    car.drive(8)
+    car.drive(10)
     look(driver, "directions")
     rider.sees("heading", "^Your car is")
     look(rider, "coming")
@@ -75,6 +75,7 @@ def book_a_call(clerk, pickup, destination):
         keys.press(key)
     keys.type("\nCaller One\n2125550177\n\n\n")
     clerk.sees("heading", "^Noted")
+    expect(clerk.page.get_by_text("No bookings")).to_be_hidden()
     clerk.look("tour-desk")
 
 

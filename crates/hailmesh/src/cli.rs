@@ -183,7 +183,7 @@ pub struct DriverArgs {
     /// Drive along a track, GPX or GeoJSON, with the times of the file or at --speed.
     #[arg(long, value_name = "FILE", env = "HAILMESH_ROUTE")]
     pub route: Option<PathBuf>,
-    /// Speed along a track without times, km/h.
+    /// Speed along the track, km/h; it overrides the track's own times.
     #[arg(long, value_name = "KMH", env = "HAILMESH_SPEED", requires = "route", value_parser = clap::value_parser!(u16).range(1..=200))]
     pub speed: Option<u16>,
 }
@@ -289,7 +289,7 @@ pub struct DemoArgs {
 /// `hailmesh verify`.
 #[derive(Debug, Clone, Args)]
 pub struct VerifyArgs {
-    /// File with a receipt or evidence.
+    /// File with a receipt, a proof that the app has saved, or evidence.
     pub file: PathBuf,
     /// Key of an issuer whose credentials count, hexadecimal; repeatable.
     #[arg(long, value_name = "KEY", env = "HAILMESH_ISSUERS", value_delimiter = ',')]

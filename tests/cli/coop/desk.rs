@@ -57,15 +57,18 @@ async fn drive(office: &Office, driver: &Person, booking: &Value) {
     driver.until(&own, |ride| ride["state"] == "en_route").await;
     driver.run(&["ride", "board", "--code", booking["boarding_code"].as_str().expect("a code")]);
     driver.run(&["ride", "complete"]);
-    // The ride has ended long before its time.
-    let billed = shown(office, booking, |one| one["state"] == "completed" || one["bill"].is_object()).await;
-    if let Some(total) = billed["bill"]["total"].as_u64() {
+    // The desk may question the bill: the ride has ended long before its time.
+    let is_signed = driver.place.newest(&driver.place.home("driver"))["state"] == "completed";
+    let billed =
+        shown(office, booking, |one| is_signed || one["state"] == "completed" || one["bill"].is_object())
+            .await;
+    if let Some(total) = billed["bill"]["total"].as_u64().filter(|_| !is_signed) {
         assert_eq!(billed["needs_clerk"], true);
         office.place.refused(1, &["coop", "desk", "accept", id(booking), "0.01"]);
         office.run(&["desk", "accept", id(booking), &format!("{}.{:02}", total / 100, total % 100)]);
     }
-    assert_eq!(shown(office, booking, |one| one["state"] == "completed").await["fare"], booking["fare"]);
     office.run(&["desk", "show", id(booking), "--receipt", id(booking)]);
+    assert_eq!(shown(office, booking, |one| one["state"] == "completed").await["fare"], booking["fare"]);
     office.place.json(0, &["verify", id(booking)]);
 }
 

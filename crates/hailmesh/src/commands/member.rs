@@ -89,7 +89,7 @@ fn print(coop: &CoopJson, out: Output) -> Result<(), Failure> {
     add("credential", member.credential_until.as_ref().map(|until| format!("until {}", day(until))));
     let warning = if member.ends_soon { ": show the clerk new ones soon" } else { "" };
     add("papers", member.papers_end.as_ref().map(|end| format!("until {}{warning}", day(end))));
-    add("not asked", member.flaw.as_ref().map(|flaw| flaw.text.clone()));
+    add("no rides", member.flaw.as_ref().map(|flaw| flaw.text.clone()));
     add("sticker", member.sticker.as_ref().map(|sticker| sticker.link.clone()));
     add("code", member.application.as_ref().and_then(|application| application.code.clone()));
     output::fields(out, lines)?;

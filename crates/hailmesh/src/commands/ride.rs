@@ -279,7 +279,12 @@ async fn accept(homes: &Homes, ride: &RideIdArg, total: Option<&str>, out: Outpu
         }
         action = format!("accept?total={}", total.amount.minor());
     } else if before.summary.role() == Some(Role::Rider) {
-        let failure = Failure::failed("the driver has not proposed a final fare yet");
+        let ride = &before.summary;
+        let failure = Failure::failed(if is_firm(ride) {
+            "the driver has not proposed a final fare yet".to_owned()
+        } else {
+            format!("ride {} is {}: no request or fare waits for an answer", called(ride), state(ride))
+        });
         return Err(match next_step(&before) {
             Some(next) => failure.hint(next),
             None => failure,

@@ -74,7 +74,9 @@ pub(super) async fn promise(node: &Client, given: &str, out: Output) -> Result<(
     match promise.state.as_str() {
         "promised" | "kept" => {
             out.remark(format!("your node declines rides that would run into it; `hailmesh booking withdraw {}` takes it back", short(id)));
-            out.remark("next: be online in time, and accept the desk's request when it comes");
+            out.remark(
+                "next: be online in time; if you decide by hand, accept the desk's request when it comes",
+            );
             Ok(())
         }
         "pending" => Err(unanswered("promise")),

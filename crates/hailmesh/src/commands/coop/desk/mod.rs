@@ -59,8 +59,17 @@ pub(super) async fn run(
             booking
         }
         DeskAction::Show { booking, receipt } => {
-            let booking = desk.find(&booking).await?;
-            receipt.map_or(Ok(()), |file| save_receipt(&booking, &file, out))?;
+            let mut booking = desk.find(&booking).await?;
+            if let Some(file) = receipt {
+                // The desk stores the receipt a moment after the driver has seen the ride end.
+                booking = desk
+                    .wait(booking, EFFECT_TIMEOUT, |one| {
+                        one.ride.receipt.is_some()
+                            || !(BookingState::Firm..=BookingState::Completed).contains(&one.status.state)
+                    })
+                    .await?;
+                save_receipt(&booking, &file, out)?;
+            }
             booking
         }
         DeskAction::Cancel { booking, fee } => desk.cancel(&desk.find(&booking).await?, fee).await?,

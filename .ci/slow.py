@@ -21,8 +21,8 @@ SHARE_COUNT = 5
 TURN_FILE = ".ci/turn"
 DAY_S = 86_400
 TEST_TIMEOUT_S = 1_200
-# Without an argument, no changed scenario of another share starts later than this: CI must stay under 45 minutes.
-LATEST_START_S = 240
+# No changed scenario of another share starts later than this after the start of CI, which must stay under 45 minutes.
+LATEST_START_S = 2_100
 CORE = {
     "cli manual::readme::the_demo_looks_healthy",
     "cli phones::a_driver_enrols_is_hailed_by_its_sticker_and_is_revoked",
@@ -40,7 +40,7 @@ SCALED = {
     "sim": ["adversaries::fake_demand", "adversaries::together", "coop::bookings", "crashes::", "faults::"],
 }
 # A test's share follows from its name, so that a new test moves no other. This salt evens out the shares.
-SHARE_SALT = 76
+SHARE_SALT = 3278
 
 
 @dataclass(frozen=True)
@@ -130,8 +130,10 @@ def main() -> None:
         else:
             print(f"left to share {test.share()}: {test.name}")
     print(f"slow: {len(due)} of {len(tests)} slow tests; share: {wanted}", flush=True)
-    due.sort(key=lambda pair: pair[1] == "changed")
-    deadline = math.inf if sys.argv[1:] else time.monotonic() + LATEST_START_S
+    # Scaled tests are the longest, so they start first.
+    due.sort(key=lambda pair: (pair[1] == "changed", not pair[0].name.endswith("*")))
+    elapsed_s = int(os.environ.get("CI_ELAPSED_S", "0"))
+    deadline = math.inf if sys.argv[1:] else time.monotonic() + LATEST_START_S - elapsed_s
     with ThreadPoolExecutor(os.cpu_count()) as pool:
         results = list(pool.map(lambda pair: passes(*pair, deadline), [one for one in due if one[0].name not in ALONE]))
     results += [passes(test, why, deadline) for test, why in due if test.name in ALONE]

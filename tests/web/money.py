@@ -32,13 +32,13 @@ def offered(driver):
 
 
 def open_page(person, name):
+    """Skips the menu, which would double the time for all currencies."""
     person.sees("heading", f"^{say(person, 'Today')}")
-    person.press(say(person, "Menu"))
-    person.find("link", say(person, name)).click()
+    person.page.evaluate("async name => (await import('/app/actions.js')).openPage(name)", name)
 
 
 def set_prices(person, currency, price):
-    open_page(person, "My car")
+    open_page(person, "car")
     person.page.get_by_label(say(person, "Currency")).fill(currency)
     for label in ("Each ride", "Each km", "Each minute", "Least fare"):
         person.page.get_by_label(say(person, label)).fill(price)
@@ -54,7 +54,7 @@ def say(person, english):
 def ride_in_rupiah(browser, driver, rider, folder):
     """Both have upgraded. Terminal, app and receipt show one sum."""
     d, r = (Person(browser, node, folder, locale="id-ID") for node in (driver, rider))
-    open_page(d, "Settings")
+    open_page(d, "settings")
     expect(d.find("button", "Kendaraan saya")).to_contain_text(re.compile(r"Rp\s8\.000 \+ Rp\s2\.500/km"))
     d.press("Kembali")
     # The app shows the end of the last ride only while that is recent, so the rider has seen it.
@@ -123,7 +123,7 @@ def every_currency(browser, driver, folder, currencies):
         for code, digits in currencies[turn :: len(LOCALES)]:
             minor = 12345 * 10 ** (digits - 1) if digits else 1234
             set_prices(person, code, typed if digits else typed[:-2])
-            open_page(person, "Settings")
+            open_page(person, "settings")
             shown = person.find("button", say(person, "My car")).inner_text().split("+")[0]
             person.press(say(person, "Back"))
             tariff = offered(driver)

@@ -215,6 +215,10 @@ impl Driver {
             return refuse(RejectReason::Busy);
         }
         let (hold, identity) = self.check_rider(shared, request)?;
+        // P6.20: the refusals below depend on the car's place, which its driver does not show now.
+        if !self.online || self.is_home(shared) {
+            return refuse(RejectReason::Busy);
+        }
         if self.cell().is_some_and(|here| shared.is_reserved_against(here, body)) {
             return refuse(RejectReason::Policy);
         }
@@ -232,7 +236,7 @@ impl Driver {
             return refuse(RejectReason::TooFar);
         }
         // P8.9: a signature outside the certificate's time proves nothing later.
-        if !self.online || now < self.shift.from.max(self.quiet_until(shared)) || now >= self.shift.until {
+        if now < self.shift.from.max(self.quiet_until(shared)) || now >= self.shift.until {
             return refuse(RejectReason::Busy);
         }
         // P27.3: the rider would leave this car.

@@ -7,7 +7,9 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use hailmesh_market::matching::{Spot, StraightLine, TravelTime};
 use hailmesh_market::{Action, Response, RideRequest};
 use hailmesh_types::{Cell, Duration, GeoPoint, Resolution};
-use hailmesh_wire::{AcceptMode, AnyStatement, DriverOffer, EnRoute, Extensions, RideState, Signed};
+use hailmesh_wire::{
+    AcceptMode, AnyStatement, DriverOffer, EnRoute, Extensions, RejectReason, RideState, Signed,
+};
 
 use crate::deciding::{agree, rings, shown};
 use crate::scenarios::{HERE, THERE};
@@ -262,6 +264,33 @@ fn a_stranger_who_asks_learns_at_most_the_block_of_a_home_and_nothing_of_a_coars
     assert!(one == other && one.len() >= 6 && one.first() != one.last(), "{one:?} {other:?}");
     assert!(answers(block, AcceptMode::Ask, Resolution::RIDER).is_empty());
     assert!(answers(block, AcceptMode::Auto, Resolution::DRIVER).is_empty(), "only a probe gets its drive");
+}
+
+#[test]
+fn a_car_that_is_at_home_or_offline_answers_alike_at_any_distance() {
+    for (is_home, distance_m) in [(true, 3_000.0), (true, 30_000.0), (false, 3_000.0), (false, 30_000.0)] {
+        let (mut world, start, end) = (World::of(59), north(0.0), north(distance_m));
+        let driver = world.driver_with(
+            &start,
+            |config| config.home = is_home.then(|| Cell::at(end.parse().unwrap(), Resolution::TOPIC)),
+            |profile| (profile.accept_mode, profile.precision) = (AcceptMode::Ask, Resolution::DRIVER),
+        );
+        let rider = listening(&mut world, &start);
+        // The REQUEST is on its way while the car disappears.
+        world.ask(rider, ride_request(&start, THERE));
+        world.execute(driver, Action::Move(place(&end))).unwrap();
+        if !is_home {
+            world.execute(driver, Action::GoOffline).unwrap();
+        }
+        world.run(2_000);
+        let reason = |frame: &[u8]| match statement(frame)? {
+            AnyStatement::Reject(reject) => Some(reject.body().reason),
+            _ => None,
+        };
+        let mut reasons: Vec<_> = world.sent.iter().filter_map(|(.., frame)| reason(frame)).collect();
+        reasons.dedup();
+        assert_eq!(reasons, [RejectReason::Busy], "at home: {is_home}, {distance_m} m");
+    }
 }
 
 #[test]

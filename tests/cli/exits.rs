@@ -191,6 +191,9 @@ fn code_8_for_what_does_not_verify() {
         let answer = place.json(8, &["verify", &path]);
         assert!(answer["clause"].is_string(), "byte {at}: {answer}");
     }
+    std::fs::write(&file, "\u{feff}{\"receipt\": \"gw").expect("written");
+    assert!(place.refused(8, &["verify", &path]).contains("not a valid proof file"));
+    assert_eq!(place.json(8, &["verify", &path])["valid"], false);
     assert!(place.refused(1, &["verify", "nowhere"]).contains("nowhere"));
 }
 

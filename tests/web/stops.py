@@ -173,6 +173,9 @@ def whole_ride(rider, driver, verifier):
         rider.press("Save receipt")
     path = saved.value.path()
     proof = json.loads(path.read_text())
+    for encoding in "utf-8-sig", "utf-16":
+        path.write_text(json.dumps(proof, indent=2), encoding)
+        assert verifier.run("verify", str(path)) == proven, encoding
     for damage in {"change": proof["receipt"]}, {"payment": proof["change"]}, {"change": "?"}, {"total": "1"}:
         path.write_text(json.dumps(proof | damage))
         assert subprocess.run([verifier.program, "verify", path], check=False).returncode == 8, list(damage)

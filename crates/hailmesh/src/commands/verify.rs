@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use hailmesh_node::home::read_within;
 use hailmesh_pay::Payee;
-use hailmesh_types::{FileLimit, Money, PublicKey, visible};
+use hailmesh_types::{FileLimit, Money, PublicKey, plain_text, visible};
 use hailmesh_wire::{ChangeFacts, ChangeProof, DecodeError, Payment, PaymentFacts, Receipt};
 use serde::{Deserialize, Deserializer};
 use serde_json::{Value, json};
@@ -48,10 +48,17 @@ impl<'de> Deserialize<'de> for Part {
 }
 
 impl ProofFile {
-    /// Bytes that are no such object count as a receipt or evidence alone.
-    fn new(bytes: Vec<u8>) -> Self {
-        let parsed = serde_json::from_slice(&bytes);
-        parsed.unwrap_or(Self { receipt: Part(bytes), payment: None, change: None })
+    /// Bytes that do not begin like a JSON object count as a receipt or evidence alone.
+    fn new(bytes: Vec<u8>) -> Result<Self, Refuted> {
+        let text = plain_text(&bytes);
+        if !text.trim_start().starts_with('{') {
+            return Ok(Self { receipt: Part(bytes), payment: None, change: None });
+        }
+        serde_json::from_str(&text).map_err(|error| {
+            // The parser's own message would quote a stranger's text.
+            let what = format!("damaged at line {}, column {}", error.line(), error.column());
+            Refuted { kind: "proof file", error: DecodeError::new("P10.1", what) }
+        })
     }
 }
 
@@ -151,7 +158,16 @@ impl Checked {
 }
 
 pub(super) fn run(args: &VerifyArgs, change: Option<PathBuf>, out: Output) -> Result<Exit, Failure> {
-    let file = ProofFile::new(read(&args.file)?);
+    let refuse = |refuted: Refuted| {
+        if out.json {
+            out.document(&receipt_report::refutation(&refuted))?;
+        }
+        Err(refusal(&refuted))
+    };
+    let file = match ProofFile::new(read(&args.file)?) {
+        Ok(file) => file,
+        Err(refuted) => return refuse(refuted),
+    };
     let Part(bytes) = file.receipt;
     let payment = args.payment.as_deref().map(read).transpose()?.or(file.payment.map(|part| part.0));
     if ChangeProof::decode(&bytes).is_ok() {
@@ -165,12 +181,7 @@ pub(super) fn run(args: &VerifyArgs, change: Option<PathBuf>, out: Output) -> Re
     let change = change.as_deref().map(read).transpose()?.or(file.change.map(|part| part.0));
     match Checked::new(&bytes, &args.issuer, payment.as_deref(), change.as_deref()) {
         Ok(checked) => checked.print(out).map(|()| Exit::Ok),
-        Err(refuted) => {
-            if out.json {
-                out.document(&receipt_report::refutation(&refuted))?;
-            }
-            Err(refusal(&refuted))
-        }
+        Err(refuted) => refuse(refuted),
     }
 }
 
@@ -187,6 +198,7 @@ pub(super) fn refusal(refuted: &Refuted) -> Failure {
         "change file" => {
             "only the FILE.change that `hailmesh ride receipt --out FILE` wrote for the same ride is valid"
         }
+        "proof file" => "save the receipt in the app again",
         _ => "only an unchanged file of `hailmesh ride receipt --out FILE` is valid",
     })
 }

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use crate::coop::office::Office;
 use crate::coop::people::{PLATE, Person, path_of, until};
 use crate::itinerary::STOP;
-use crate::process::{FROM, Node, TO};
+use crate::process::{FROM, Node, TO, texts};
 
 fn request<'a>(time: &'a str, more: &[&'a str]) -> Vec<&'a str> {
     [&["ride", "request", "--from", FROM, "--to", TO, "--pickup-at", time], more].concat()
@@ -43,6 +43,8 @@ async fn a_booking_is_promised_and_ridden_while_its_rider_is_off() {
     assert!(told.contains("the co-op reads") && told.contains("30 days"), "{told}");
     let booking = rider.run(&["booking", "show"]);
     assert_eq!(booking["state"], "noted");
+    let (listed, _) = texts(&rider.place.run(&["booking", "list"]));
+    assert!(listed.contains("at most "), "{listed}");
     rider.node.kill();
 
     serving.kill();

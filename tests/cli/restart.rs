@@ -47,6 +47,7 @@ fn survives(network: &str, victim: &str) {
             let banner = rider.stderr();
             let next = banner.contains(&name) && banner.contains("tell the driver");
             assert_eq!(next, ["firm", "arrived"].contains(&state), "{state}: {banner}");
+            assert_eq!(banner.contains("is at the pickup"), state == "arrived", "{banner}");
         }
     };
     strike("firm");

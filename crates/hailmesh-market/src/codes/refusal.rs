@@ -147,7 +147,10 @@ impl ToArg for RideId {
 }
 
 fn wrong_state(state: RideState, allowed: &[RideState]) -> Wording {
-    let plain = |state: &RideState| state.name().replace('_', " ");
+    let plain = |state: &RideState| match state {
+        RideState::Arrived => "at the pickup".to_owned(),
+        _ => state.name().replace('_', " "),
+    };
     let obstacle = if allowed.contains(&state) {
         "another step comes before this one".to_owned()
     } else {

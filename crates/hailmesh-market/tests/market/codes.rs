@@ -39,7 +39,7 @@ fn a_refusal_never_asks_for_the_state_that_it_has() {
         |state| Refusal::of_state(ride, state, vec![RideState::Arrived, RideState::InProgress]).to_string();
     assert_eq!(
         refused(RideState::EnRoute),
-        "the ride is en route: this can only be done when it is arrived or in progress"
+        "the ride is en route: this can only be done when it is at the pickup or in progress"
     );
     assert_eq!(refused(RideState::InProgress), "the ride is in progress: another step comes before this one");
 }

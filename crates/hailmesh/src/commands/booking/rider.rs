@@ -194,7 +194,9 @@ pub(super) fn print_list(all: &BookingsJson, out: Output) -> Result<(), Failure>
     }
     let clock = &town_clock(&all.offsets, all.time_zone.as_deref());
     let row = |one: &BookingJson| {
-        let fare = one.fare.as_ref().map(output::money).unwrap_or_default();
+        let limit = one.max_fare.as_ref().filter(|_| !one.over);
+        let limit = limit.map(|most| format!("at most {}", output::money(most)));
+        let fare = one.fare.as_ref().map(output::money).or(limit).unwrap_or_default();
         vec![
             short(&one.booking_id),
             town_time(&one.pickup_at, clock),

@@ -28,7 +28,7 @@ const REQUESTS_MAX: usize = 256;
     info(
         title = "Hailmesh local API",
         version = "1",
-        description = "The API of one node, served on loopback. Every path but /healthz and /readyz needs \
+        description = "The API of one node, served on loopback. Every path but /healthz, /readyz and sign-in needs \
                        the bearer token of the node's home. Errors are problem documents (RFC 9457) with a \
                        stable `code`. Times are RFC 3339 UTC, durations `_ms`, distances `_m`, money minor units \
                        with its currency.",

@@ -79,7 +79,7 @@ pub(crate) enum CoopCommand {
         #[arg(long, value_name = "ID", env = "HAILMESH_COOP_CLOSE")]
         close: Option<u32>,
     },
-    /// Copy all but the root key into a folder, also while the co-op is served.
+    /// Copy the co-op into a folder, even while it runs; omits the root key and the desk's receipts.
     ///
     /// The folder is a home. To restore it, put it in the place of the relay's home, or name it with --home.
     Backup {

@@ -121,7 +121,7 @@ def finish_asleep(ride):
     """The rider's phone has discarded the page."""
     ride.rider.page.close()
     finish(ride)
-    ride.driver.reads("not signed yet")
+    ride.driver.reads("has not agreed yet")
     collect(ride, while_asked=False)
 
 

@@ -128,7 +128,7 @@ def drive_to_the_end(rider, driver):
     # It took seconds instead of minutes, so the rider's node asks.
     rider.press("^Agree")
     driver.sees("heading", "Collect the fare")
-    expect(driver.page.get_by_text("not signed yet")).to_be_hidden()
+    expect(driver.page.get_by_text("has not agreed yet")).to_be_hidden()
 
 
 def pay(rider, driver, way):

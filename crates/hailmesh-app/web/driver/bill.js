@@ -95,7 +95,7 @@ export function collectScreen(ride, payment) {
       ),
       hasUnread && contactRow(ride),
       collectPanel(ride, payment, disabled),
-      isOpen(ride) && h("small", { role: "status" }, t("The bill is not signed yet. You need not wait for that.")),
+      isOpen(ride) && h("small", { role: "status" }, t("The rider has not agreed yet. You need not wait for that.")),
       !isPresent &&
         isUnderWay(state.ride) &&
         h("p", { class: "drive-warning", role: "status" }, t("You have a new ride")),

@@ -268,10 +268,16 @@ impl City {
     }
 
     pub(crate) fn announce(&self) {
-        println!("city: seed {}; node settings: {}", self.seed, self.settings.node_settings_in_words());
+        let demand =
+            if self.scenario.is_some() { String::new() } else { format!(", demand seed {}", self.grid.seed) };
+        println!(
+            "city: seed {}{demand}; node settings: {}",
+            self.seed,
+            self.settings.node_settings_in_words()
+        );
     }
 
-    /// Runs the city. It prints the seed first, so that a failure can be replayed.
+    /// Runs the city. It prints the seeds first, so that a failure can be replayed.
     ///
     /// # Panics
     /// When a setting is outside its bounds.

@@ -32,7 +32,6 @@ def offered(driver):
 
 
 def open_page(person, name):
-    """Skips the menu, which would double the time for all currencies."""
     person.sees("heading", f"^{say(person, 'Today')}")
     person.page.evaluate("async name => (await import('/app/actions.js')).openPage(name)", name)
 
@@ -116,27 +115,35 @@ def ride_in_rupiah(browser, driver, rider, folder):
     r.context.close()
 
 
+def saves_price(person, driver, code, price, minor):
+    set_prices(person, code, price)
+    open_page(person, "settings")
+    shown = person.find("button", say(person, "My car")).inner_text().split("+")[0]
+    person.press(say(person, "Back"))
+    tariff = offered(driver)
+    assert (tariff["currency"], tariff["per_km"], digits_of(shown)) == (code, minor, str(minor)), (tariff, shown)
+
+
 def every_currency(browser, driver, folder, currencies):
-    """A typed price is saved as it was meant, is shown with all its digits, and comes back into the form."""
-    for turn, (locale, typed) in enumerate(LOCALES.items()):
+    """A typed price is read as it was meant, is shown with all its digits, and is read back from a field."""
+    # The form is slow, so it gets one currency for each number of digits.
+    in_form = {digits: code for code, digits in currencies}.values()
+    for locale, typed in LOCALES.items():
         person = Person(browser, driver, folder, locale=locale)
-        for code, digits in currencies[turn :: len(LOCALES)]:
-            minor = 12345 * 10 ** (digits - 1) if digits else 1234
-            set_prices(person, code, typed if digits else typed[:-2])
-            open_page(person, "settings")
-            shown = person.find("button", say(person, "My car")).inner_text().split("+")[0]
-            person.press(say(person, "Back"))
-            tariff = offered(driver)
-            assert (tariff["currency"], tariff["per_km"]) == (code, minor), (locale, tariff)
-            assert digits_of(shown) == str(minor), (locale, code, shown)
-            again = person.page.evaluate(
-                """async sum => {
-                    const { editable, readMoney } = await import('/app/money.js');
-                    return readMoney(editable(sum), sum.currency);
+        person.sees("heading", f"^{say(person, 'Today')}")
+        for code, digits in currencies:
+            price, minor = (typed, 12345 * 10 ** (digits - 1)) if digits else (typed[:-2], 1234)
+            read, shown, again = person.page.evaluate(
+                """async ([price, currency]) => {
+                    const { editable, money, readMoney } = await import('/app/money.js');
+                    const sum = { amount: await readMoney(price, currency), currency };
+                    return [sum.amount, money(sum), await readMoney(editable(sum), currency)];
                 }""",
-                {"amount": minor, "currency": code},
+                [price, code],
             )
-            assert again == minor, (locale, code, again)
+            assert (read, digits_of(shown), again) == (minor, str(minor), minor), (locale, code, read, shown, again)
+            if code in in_form:
+                saves_price(person, driver, code, price, minor)
         assert not person.wrong, person.wrong
         person.context.close()
 

@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
-use hailmesh_rt::time::Instant;
+use hailmesh_rt::time::{Duration, Instant};
 use hailmesh_wire::limits::EVIDENCE_BYTES_MAX;
 use libp2p::core::ConnectedPoint;
 use libp2p::metrics::Recorder as _;
@@ -17,11 +17,27 @@ use super::compatibility;
 use super::web::AnnouncedAddresses;
 use super::{EventLoop, Peer};
 use crate::address::peer_key;
-use crate::address::{self, Scope};
+use crate::address::{self, Scope, TransportKind};
 use crate::discovery::peer_exchange;
 use crate::event::{Event, Report, SendFailure, Verdict};
 use crate::exchange;
 use crate::{gossip, platform};
+
+/// How much later than a TCP handshake the QUIC handshake that began with it may end.
+const QUIC_LAG_MAX: Duration = Duration::from_secs(5);
+
+impl Peer {
+    /// Whether a new connection is the slower of two first dials, over TCP and QUIC. The TCP connection is then alive,
+    /// and may carry circuits.
+    fn is_late_quic(&self, addr: &Multiaddr, now: Instant) -> bool {
+        let is_tcp_of_same_host = |old: &Multiaddr| {
+            address::carrier(old) == Some(TransportKind::Tcp) && address::ip(old) == address::ip(addr)
+        };
+        now < self.since + QUIC_LAG_MAX
+            && address::carrier(addr) == Some(TransportKind::Quic)
+            && self.links.values().all(is_tcp_of_same_host)
+    }
+}
 
 /// Most characters stored of a text that a peer sends about itself.
 const TEXT_CHARS_MAX: usize = 64;
@@ -195,7 +211,8 @@ impl EventLoop {
         // started again. They would swallow what this node sends until they time out.
         // Only hole punching makes a second one: the relayed one closes when nothing is under way.
         let is_new = now.duration_since(state.newest) > self.config.discovery.redial_min;
-        let is_lost = state.redial.take().is_some() || is_new && !is_upgrade;
+        let is_lost =
+            state.redial.take().is_some() || is_new && !is_upgrade && !state.is_late_quic(&addr, now);
         let lost: Vec<_> = state.links.keys().copied().filter(|_| is_lost).collect();
         if is_lost {
             // It may have been upgraded.

@@ -77,6 +77,31 @@ async fn a_peer_that_was_killed_and_started_again_hears_the_topics() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_slow_quic_handshake_does_not_replace_the_tcp_connection() {
+    let mut hasty = config(TCP);
+    hasty.listen.push(QUIC.parse().unwrap());
+    hasty.discovery.redial_min = Duration::from_millis(10);
+    let mut hub = Node::start("hub", hasty).await;
+    let (seed, mut diallers, mut connected_count) = (seed("dialler"), Vec::new(), 0);
+    // Two nodes with one key stand for the two dials of one node.
+    for (listen, transport) in [(TCP, "/tcp/"), (QUIC, "/udp/")] {
+        let mut bootstrap = hub.handle.listeners();
+        bootstrap.retain(|addr| addr.to_string().contains(transport));
+        let mut dialler = Node::start_as("dialler", Config { bootstrap, ..config(listen) }, &seed).await;
+        dialler.wait_connected().await;
+        let peer = hub.handle.local_peer();
+        dialler.send(Command::Send { ask: 0, peer, addrs: Vec::new(), frame: vec![1] }).await;
+        hub.wait("a request", |event| {
+            connected_count += usize::from(matches!(event, Event::Connected { .. }));
+            matches!(event, Event::Request { .. }).then_some(())
+        })
+        .await;
+        diallers.push(dialler);
+    }
+    assert_eq!((connected_count, hub.handle.peers().await[0].addrs.len()), (1, 2));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn nodes_of_one_process_can_meet_in_memory() {
     let mut first = Node::start("first", config("/memory/0")).await;
     let mut second = Node::start("second", config("/memory/0")).await;

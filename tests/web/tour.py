@@ -22,7 +22,8 @@ def look(phone, screen):
 
 def a_tour(town, at=AT, pickup="Birch Street", destination="Elm Street"):
     here = tuple(map(float, at.split(",")))
-    rank = moved(here, 350, 450)
+    # Directions need a road, and the tests' town has one due north.
+    rank = moved(here, 0, 450)
     coop = town.coop("--time-zone", "UTC", currency="EUR")
     clerk = town.phone(coop.run("coop", "clerk", "link", "One"), viewport={"width": 1280, "height": 780})
     clerk.press("^Tap for sound")

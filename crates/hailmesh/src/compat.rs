@@ -205,7 +205,7 @@ pub(crate) mod in_sim {
 
     released! {
         enum SimAction = SimCommand, struct SimArgs;
-        Run(args: Box<SimRunArgs>) + demand + drivers, Scale(0: SimScaleArgs), Live(0: SimLiveArgs),
+        Run(args: Box<SimRunArgs>) + demand + drivers, Scale(0: SimScaleArgs), Live(args: SimLiveArgs) + town,
         Import(0: SimImportArgs), Report(0: SimReportArgs), Watch(0: SimWatchArgs),
     }
 }

@@ -14,6 +14,7 @@ use super::sim_compare::SimCompareArgs;
 use super::sim_day::SimDayArgs;
 use super::sim_drivers::SimDriverArgs;
 use super::sim_experiment::ExperimentArgs;
+use super::sim_town::TownArgs;
 
 pub use crate::compat::in_sim::*;
 
@@ -88,10 +89,17 @@ Only the people are simulated: nodes, connections and signatures are those of `h
 gossip, from publishing to a listener, the output has the prediction of the simulator's model for as
 many listeners and the same links.
 
+With a scenario, its cars run with the shipped settings, as phones behind relays or as a mesh. Each rider
+is a new node that orders at once, and each car takes one ride. Where cars stand, riders keep their first
+car, and the simulator matches the same riders for comparison. --latency is that to the relay.
+
 Examples:
   hailmesh sim live
   hailmesh sim live --nodes 100 --rides 50 --json
-  hailmesh sim live --nodes 100 --rides 300 --latency 50ms..200ms";
+  hailmesh sim live --nodes 100 --rides 300 --latency 50ms..200ms
+  hailmesh sim live grid --fleet 70 --latency 300ms --jitter 50ms --kbits 200
+  hailmesh sim live villages --rides 100 --restart
+  hailmesh sim live grid --fleet 100 --relays 0";
 
 const IMPORT_HELP: &str = "\
 A scenario folder needs roads and demand. Import the roads first, then the demand into the same
@@ -143,7 +151,12 @@ pub(crate) enum SimCommand {
     Scale(SimScaleArgs),
     /// Run real nodes in this process, connected over loopback.
     #[command(after_help = LIVE_HELP)]
-    Live(SimLiveArgs),
+    Live {
+        #[command(flatten)]
+        args: SimLiveArgs,
+        #[command(flatten)]
+        town: Box<TownArgs>,
+    },
     /// Make a scenario folder from public data.
     #[command(after_help = IMPORT_HELP)]
     Import(SimImportArgs),
@@ -318,10 +331,10 @@ pub struct SimScaleArgs {
 /// `hailmesh sim live`.
 #[derive(Debug, Clone, Args)]
 pub struct SimLiveArgs {
-    /// Nodes, 2 to 600: a quarter are riders.
+    /// Nodes, 2 to 600: a quarter are riders. A scenario takes --fleet instead.
     #[arg(long, value_name = "N", env = "HAILMESH_SIM_NODES", default_value_t = 40, value_parser = clap::value_parser!(u16).range(2..=600))]
     pub nodes: u16,
-    /// End after this number of completed rides.
+    /// End after this number of completed rides; with a scenario, run its first M riders.
     #[arg(long, value_name = "M", env = "HAILMESH_SIM_RIDES", default_value_t = 20, value_parser = clap::value_parser!(u32).range(1..))]
     pub rides: u32,
     /// Seed of the places of people and their destinations.

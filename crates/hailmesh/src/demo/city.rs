@@ -1,7 +1,7 @@
 //! The nodes of the demo.
 
 use std::collections::BTreeSet;
-use std::net::SocketAddr;
+use std::net::{Ipv4Addr, SocketAddr};
 use std::ops::RangeInclusive;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -151,7 +151,7 @@ fn some(rng: &mut ChaCha8Rng, addresses: &[Multiaddr]) -> Vec<Multiaddr> {
 }
 
 /// The draws of the links to a node.
-fn links(seed: u64, node: usize) -> ChaCha8Rng {
+pub(crate) fn links(seed: u64, node: usize) -> ChaCha8Rng {
     let mut rng = ChaCha8Rng::seed_from_u64(seed);
     rng.set_stream(FIRST_LINK_STREAM + node as u64);
     rng
@@ -200,7 +200,9 @@ impl NodePlan {
             config.home = Some(home);
         }
         let slow_link = match self.links {
-            Some((latency_ms, rng)) => Some(SlowLink::open(latency_ms, rng).await.map_err(Failure::failed)?),
+            Some((latency_ms, rng)) => Some(
+                SlowLink::open(Ipv4Addr::LOCALHOST, latency_ms.into(), rng).await.map_err(Failure::failed)?,
+            ),
             None => None,
         };
         let front = slow_link.as_ref().map(|slow_link| tcp(slow_link.at())).transpose()?;
@@ -224,12 +226,12 @@ impl NodePlan {
     }
 }
 
-fn tcp(at: SocketAddr) -> Result<Multiaddr, Failure> {
+pub(crate) fn tcp(at: SocketAddr) -> Result<Multiaddr, Failure> {
     format!("/ip4/{}/tcp/{}", at.ip(), at.port()).parse().map_err(unreadable)
 }
 
 /// The socket of an address `/ip4/…/tcp/…`.
-fn socket(addr: &Multiaddr) -> Result<SocketAddr, Failure> {
+pub(crate) fn socket(addr: &Multiaddr) -> Result<SocketAddr, Failure> {
     let text = addr.to_string();
     match text.split('/').collect::<Vec<_>>().as_slice() {
         ["", "ip4", ip, "tcp", port] => format!("{ip}:{port}").parse().map_err(unreadable),
@@ -242,7 +244,7 @@ fn unreadable(error: impl std::fmt::Display) -> Failure {
 }
 
 /// Returns when this rider's book holds a driver. Offers cause no events, so it polls.
-async fn sees_a_driver(node: &NodeHandle) -> Result<(), Failure> {
+pub(crate) async fn sees_a_driver(node: &NodeHandle) -> Result<(), Failure> {
     let mut looks = tokio::time::interval(Duration::from_millis(50));
     loop {
         looks.tick().await;

@@ -179,7 +179,7 @@ fn mean(counts: &BTreeMap<Audience, u64>, value: impl Fn(&Audience) -> u32) -> f
 }
 
 /// The sum of the samples of a metric whose labels contain `label`.
-fn total(text: &str, name: &str, label: &str) -> f64 {
+pub(crate) fn total(text: &str, name: &str, label: &str) -> f64 {
     text.lines()
         .filter(|line| line.starts_with(name) && line.contains(label))
         .filter(|line| line[name.len()..].starts_with([' ', '{']))

@@ -23,11 +23,11 @@ const PENDING_MAX: usize = 100_000;
 
 /// Measures the gossip of all nodes of a city.
 #[derive(Debug, Clone, Default)]
-pub(super) struct Meter(Arc<Mutex<MeterState>>);
+pub(crate) struct Meter(Arc<Mutex<MeterState>>);
 
 /// The results.
 #[derive(Debug, Clone, PartialEq)]
-pub(super) struct Measurements {
+pub(crate) struct Measurements {
     /// From publishing to a listener's marketplace.
     pub delivery_ms: Delivery,
     /// Number of deliveries behind these times.
@@ -85,7 +85,7 @@ impl Default for MeterState {
 
 impl Meter {
     /// A tap for the node with this number.
-    pub(super) fn tap(&self, node: usize) -> Tap {
+    pub(crate) fn tap(&self, node: usize) -> Tap {
         let meter = self.clone();
         Tap::new(move |tapped| {
             let now = Instant::now();
@@ -105,13 +105,21 @@ impl Meter {
         act(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
+    /// Takes a node that has ended out of all topics.
+    pub(crate) fn forget(&self, node: usize) {
+        self.with(|passing| {
+            let waiting = passing.under_way.values_mut().map(|message| &mut message.waiting);
+            waiting.chain(passing.listening.values_mut()).for_each(|nodes| _ = nodes.remove(&node));
+        });
+    }
+
     /// Starts measuring.
-    pub(super) fn begin(&self) {
+    pub(crate) fn begin(&self) {
         self.with(|passing| passing.since = Some(Instant::now()));
     }
 
     /// Stops measuring. Pending messages count neither as delivered nor as lost.
-    pub(super) fn finish(&self) -> Measurements {
+    pub(crate) fn finish(&self) -> Measurements {
         self.with(|passing| {
             passing.since = None;
             passing.give_up(Instant::now());

@@ -16,11 +16,11 @@
 //! * `figures`: percentiles, and what gossip cost.
 
 mod audit;
-mod city;
-mod figures;
-mod meter;
-mod people;
-mod slow_link;
+pub(crate) mod city;
+pub(crate) mod figures;
+pub(crate) mod meter;
+pub(crate) mod people;
+pub(crate) mod slow_link;
 mod streets;
 mod watch;
 

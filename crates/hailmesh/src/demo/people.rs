@@ -8,7 +8,7 @@ use std::time::Duration;
 use hailmesh_api::schemas::Money;
 use hailmesh_market::{Action, BillObjection, Completion, Event, Response, RideId, RideRequest, RideView};
 use hailmesh_node::{EventItem, NodeEvent, NodeHandle};
-use hailmesh_types::{AgreementId, Class, Features, Private, Seats, Text};
+use hailmesh_types::{AgreementId, Class, Features, GeoPoint, Private, Seats, Text};
 use hailmesh_wire::{Receipt, RideState};
 use rand::{RngExt as _, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;
@@ -214,22 +214,7 @@ impl SharedState {
     async fn ride(&self, rider: usize, node: &NodeHandle, rng: &mut ChaCha8Rng) -> Result<(), String> {
         let from = self.city.streets.place(rng);
         self.watch.wait(rider, Some(from));
-        let request = RideRequest {
-            from: Private(from),
-            to: Some(Private(self.city.streets.place(rng))),
-            max_fare: None,
-            class: Class::STANDARD,
-            party: Seats::ONE,
-            features: Features::NONE,
-            first: None,
-            patience: hailmesh_types::Duration::from_secs(20),
-            pickup_within: None,
-            open: true,
-            change_car: true,
-            name: Text::default(),
-            phone: Text::default(),
-            note: Text::default(),
-        };
+        let request = ride_request(from, self.city.streets.place(rng));
         let search = self.searches.acquire().await.map_err(said)?;
         let answer = node.execute(request).await.map_err(said)?;
         let Response::Ride(ride) = answer else { return Err("a request without a ride".to_owned()) };
@@ -281,13 +266,7 @@ impl SharedState {
         let code = view.boarding_code.ok_or("firm without a boarding code")?;
         self.meeting.say(agreement, code.expose().clone());
         self.watch.wait(rider, None);
-        // In compressed time every longer ride ends too early for the node, so it asks its user.
-        let billed = |view: &RideView| view.state == RideState::Completed || view.doubt.is_some();
-        let bill = reach(node, ride, billed).await?;
-        if let (Some(BillObjection::Early { .. }), Some(total)) = (bill.doubt, bill.total) {
-            node.execute(Action::AcceptFare(ride, total)).await.map_err(said)?;
-        }
-        let done = reach(node, ride, |view| view.state == RideState::Completed).await?;
+        let done = pay(node, ride).await?;
         let receipt = node.receipt(ride).await.map_err(said)?.ok_or("completed without a receipt")?;
         let facts = Receipt::decode(&receipt).and_then(|receipt| receipt.verify(&[])).map_err(said)?;
         if !facts.cosigned || facts.agreement != agreement {
@@ -304,6 +283,36 @@ impl SharedState {
     }
 }
 
+pub(crate) fn ride_request(from: GeoPoint, to: GeoPoint) -> RideRequest {
+    RideRequest {
+        from: Private(from),
+        to: Some(Private(to)),
+        max_fare: None,
+        class: Class::STANDARD,
+        party: Seats::ONE,
+        features: Features::NONE,
+        first: None,
+        patience: hailmesh_types::Duration::from_secs(20),
+        pickup_within: None,
+        open: true,
+        change_car: true,
+        name: Text::default(),
+        phone: Text::default(),
+        note: Text::default(),
+    }
+}
+
+/// Waits for the bill, and returns the ride once the rider has signed it.
+pub(crate) async fn pay(node: &NodeHandle, ride: RideId) -> Result<RideView, String> {
+    // In compressed time every longer ride ends too early for the node, so it asks its user.
+    let billed = |view: &RideView| view.state == RideState::Completed || view.doubt.is_some();
+    let bill = reach(node, ride, billed).await?;
+    if let (Some(BillObjection::Early { .. }), Some(total)) = (bill.doubt, bill.total) {
+        node.execute(Action::AcceptFare(ride, total)).await.map_err(said)?;
+    }
+    reach(node, ride, |view| view.state == RideState::Completed).await
+}
+
 /// The ride of a driver that has just become firm.
 fn firm_ride(item: &EventItem) -> Option<RideId> {
     match item {
@@ -315,12 +324,12 @@ fn firm_ride(item: &EventItem) -> Option<RideId> {
     }
 }
 
-async fn known(node: &NodeHandle, ride: RideId) -> Result<RideView, String> {
+pub(crate) async fn known(node: &NodeHandle, ride: RideId) -> Result<RideView, String> {
     node.ride(ride).await.map_err(said)?.ok_or_else(|| "the ride is unknown".to_owned())
 }
 
 /// Waits until a ride is in the wanted state.
-async fn reach(
+pub(crate) async fn reach(
     node: &NodeHandle,
     ride: RideId,
     wanted: impl Fn(&RideView) -> bool,
@@ -333,7 +342,7 @@ async fn reach(
     if wanted(&view) { Ok(view) } else { Err(format!("the ride got no further than {}", view.state)) }
 }
 
-fn reasons(view: &RideView) -> String {
+pub(crate) fn reasons(view: &RideView) -> String {
     let Some(no_match) = &view.no_match else { return "no reason was given".to_owned() };
     let answers: Vec<String> = no_match.answers.iter().map(|(reason, n)| format!("{n} × {reason}")).collect();
     let found = &no_match.explain;
@@ -346,6 +355,6 @@ fn reasons(view: &RideView) -> String {
     )
 }
 
-fn said(error: impl std::fmt::Display) -> String {
+pub(crate) fn said(error: impl std::fmt::Display) -> String {
     error.to_string()
 }

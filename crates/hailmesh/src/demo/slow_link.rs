@@ -10,49 +10,88 @@ use std::net::{Ipv4Addr, SocketAddr};
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-use rand::RngExt as _;
+use rand::{RngExt as _, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
-use tokio::net::{TcpListener, TcpStream};
+use tokio::net::{TcpListener, TcpSocket, TcpStream};
 use tokio::sync::{mpsc, watch};
 use tokio::task::{JoinHandle, JoinSet};
 use tokio::time::{Instant, sleep, sleep_until};
 
 /// Connections of one slow link at a time. More connections wait.
-const CONNECTIONS_MAX: usize = 1_024;
-/// Bytes taken from a connection at a time.
-const CHUNK_BYTES: usize = 8_192;
+const CONNECTIONS_MAX: usize = 8_192;
+/// Bytes taken from a connection at a time: one segment of TCP.
+const CHUNK_BYTES: usize = 1_448;
 /// Chunks of one direction of a connection that wait; while there are as many, nothing is
 /// taken.
 const CHUNKS_MAX: usize = 256;
 
+/// The headers of IP and TCP, which take bandwidth too.
+const HEADER_BYTES: usize = 52;
+
+/// What a slow link does to each direction of a connection.
+#[derive(Debug, Clone)]
+pub(crate) struct LinkQuality {
+    /// The range from which each connection draws its one-way latency.
+    pub(crate) latency_ms: RangeInclusive<u32>,
+    /// The longest random delay of a chunk, on top of the latency.
+    pub(crate) jitter: Duration,
+    /// The bandwidth, kbit/s.
+    pub(crate) kbits: Option<u32>,
+}
+
+impl From<RangeInclusive<u32>> for LinkQuality {
+    fn from(latency_ms: RangeInclusive<u32>) -> Self {
+        Self { latency_ms, jitter: Duration::ZERO, kbits: None }
+    }
+}
+
+/// When the chunks of one direction arrive.
+struct Schedule {
+    quality: LinkQuality,
+    latency: Duration,
+    rng: ChaCha8Rng,
+    /// When the last chunk has left.
+    free_at: Instant,
+}
+
+impl Schedule {
+    fn arrival(&mut self, bytes: usize) -> Instant {
+        let at_one_kbit = Duration::from_millis(8 * (bytes + HEADER_BYTES) as u64);
+        let sending = self.quality.kbits.map_or(Duration::ZERO, |kbits| at_one_kbit / kbits);
+        self.free_at = self.free_at.max(Instant::now()) + sending;
+        self.free_at + self.latency + self.quality.jitter.mul_f64(self.rng.random())
+    }
+}
+
 /// A port in front of a node. Dropping it closes the port and every connection through it.
 #[derive(Debug)]
-pub(super) struct SlowLink {
+pub(crate) struct SlowLink {
     at: SocketAddr,
     target: watch::Sender<Option<SocketAddr>>,
     task: JoinHandle<()>,
 }
 
 impl SlowLink {
-    /// Opens a port on loopback. One-way latencies of its connections are drawn from
-    /// `latency_ms`, both ends included.
-    pub(super) async fn open(latency_ms: RangeInclusive<u32>, rng: ChaCha8Rng) -> std::io::Result<Self> {
-        let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?;
+    /// Opens a port at an address of this machine.
+    pub(crate) async fn open(ip: Ipv4Addr, quality: LinkQuality, rng: ChaCha8Rng) -> std::io::Result<Self> {
+        let socket = TcpSocket::new_v4()?;
+        socket.bind((ip, 0).into())?;
+        let listener = socket.listen(CONNECTIONS_MAX as u32)?;
         let at = listener.local_addr()?;
         let target = watch::Sender::new(None);
-        let task = tokio::spawn(serve(listener, target.subscribe(), latency_ms, rng));
+        let task = tokio::spawn(serve(listener, target.subscribe(), quality, rng));
         Ok(Self { at, target, task })
     }
 
     /// Where to dial.
-    pub(super) const fn at(&self) -> SocketAddr {
+    pub(crate) const fn at(&self) -> SocketAddr {
         self.at
     }
 
     /// Where the node itself listens: connections wait until it is known.
-    pub(super) fn leads_to(&self, node: SocketAddr) {
+    pub(crate) fn leads_to(&self, node: SocketAddr) {
         self.target.send_replace(Some(node));
     }
 }
@@ -67,7 +106,7 @@ impl Drop for SlowLink {
 async fn serve(
     listener: TcpListener,
     target: watch::Receiver<Option<SocketAddr>>,
-    latency_ms: RangeInclusive<u32>,
+    quality: LinkQuality,
     mut rng: ChaCha8Rng,
 ) {
     let mut connections = JoinSet::new();
@@ -76,8 +115,14 @@ async fn serve(
             Some(_) = connections.join_next() => {}
             accepted = listener.accept(), if connections.len() < CONNECTIONS_MAX => match accepted {
                 Ok((near, _)) => {
-                    let latency = Duration::from_millis(rng.random_range(latency_ms.clone()).into());
-                    connections.spawn(carry(near, target.clone(), latency));
+                    let latency = Duration::from_millis(rng.random_range(quality.latency_ms.clone()).into());
+                    let schedules = [(); 2].map(|()| Schedule {
+                        quality: quality.clone(),
+                        latency,
+                        rng: ChaCha8Rng::seed_from_u64(rng.random()),
+                        free_at: Instant::now(),
+                    });
+                    connections.spawn(carry(near, target.clone(), schedules));
                 }
                 // Out of descriptors, or the other side has gone already.
                 Err(error) => {
@@ -90,9 +135,9 @@ async fn serve(
 }
 
 /// Carries one connection until both sides are done or one fails.
-async fn carry(near: TcpStream, mut target: watch::Receiver<Option<SocketAddr>>, latency: Duration) {
+async fn carry(near: TcpStream, mut target: watch::Receiver<Option<SocketAddr>>, [up, down]: [Schedule; 2]) {
     let Ok(Some(node)) = target.wait_for(Option::is_some).await.map(|target| *target) else { return };
-    sleep(2 * latency).await;
+    sleep(2 * up.latency).await;
     let far = match TcpStream::connect(node).await {
         Ok(far) => far,
         Err(error) => return tracing::debug!(%error, "the node behind a slow link does not answer"),
@@ -103,17 +148,21 @@ async fn carry(near: TcpStream, mut target: watch::Receiver<Option<SocketAddr>>,
     }
     let ((near_read, near_write), (far_read, far_write)) = (near.into_split(), far.into_split());
     // A failure in one direction closes the other.
-    let _ = tokio::try_join!(delay(near_read, far_write, latency), delay(far_read, near_write, latency));
+    let _ = tokio::try_join!(delay(near_read, far_write, up), delay(far_read, near_write, down));
 }
 
-/// Forwards bytes after this delay, and then the end of the stream.
-async fn delay(mut from: OwnedReadHalf, mut to: OwnedWriteHalf, latency: Duration) -> std::io::Result<()> {
+/// Forwards bytes on this schedule, and then the end of the stream.
+async fn delay(
+    mut from: OwnedReadHalf,
+    mut to: OwnedWriteHalf,
+    mut schedule: Schedule,
+) -> std::io::Result<()> {
     let (chunks, mut waiting) = mpsc::channel::<(Instant, Vec<u8>)>(CHUNKS_MAX);
     let take = async move {
         let mut buffer = vec![0; CHUNK_BYTES];
         loop {
             let count = from.read(&mut buffer).await?;
-            let chunk = (Instant::now() + latency, buffer[..count].to_vec());
+            let chunk = (schedule.arrival(count), buffer[..count].to_vec());
             if chunks.send(chunk).await.is_err() || count == 0 {
                 return Ok(());
             }
@@ -134,13 +183,13 @@ async fn delay(mut from: OwnedReadHalf, mut to: OwnedWriteHalf, latency: Duratio
 
 #[cfg(test)]
 mod tests {
-    use rand::SeedableRng as _;
-
     use super::*;
 
     async fn slow_link(latency_ms: RangeInclusive<u32>) -> (SlowLink, TcpListener) {
         let node = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await.unwrap();
-        let slow_link = SlowLink::open(latency_ms, ChaCha8Rng::seed_from_u64(1)).await.unwrap();
+        let slow_link = SlowLink::open(Ipv4Addr::LOCALHOST, latency_ms.into(), ChaCha8Rng::seed_from_u64(1))
+            .await
+            .unwrap();
         slow_link.leads_to(node.local_addr().unwrap());
         (slow_link, node)
     }

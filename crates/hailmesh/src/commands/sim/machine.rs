@@ -1,4 +1,4 @@
-//! Memory of this process, if the system reports it.
+//! Memory and processor time of a process, if the system reports them.
 
 use std::fs;
 
@@ -10,6 +10,19 @@ pub(super) fn peak_rss_mib() -> Option<f64> {
 /// Memory held now, MiB.
 pub(super) fn rss_mib() -> Option<f64> {
     status("VmRSS:")
+}
+
+/// Memory that another process holds now, MiB.
+pub(super) fn rss_mib_of(process: u32) -> Option<f64> {
+    figure(&fs::read_to_string(format!("/proc/{process}/status")).ok()?, "VmRSS:")
+}
+
+/// Processor time that a process has used so far, milliseconds.
+pub(super) fn cpu_ms(process: u32) -> Option<f64> {
+    let stat = fs::read_to_string(format!("/proc/{process}/stat")).ok()?;
+    // The user's and the system's time, in hundredths of a second.
+    let times = stat.rsplit(") ").next()?.split(' ').skip(11).take(2);
+    times.map(|ticks| Some(ticks.parse::<f64>().ok()? * 10.0)).sum()
 }
 
 /// Resets the peak, if the system allows it; otherwise it stays that of the whole process.

@@ -15,6 +15,7 @@ mod scale;
 mod scenario;
 mod sweep;
 mod table;
+mod town;
 mod watch;
 
 use hailmesh_sim::city::Settings;
@@ -38,7 +39,10 @@ pub(super) async fn run(action: SimCommand, out: Output) -> Result<Exit, Failure
         SimCommand::Scale(args) => tokio::task::block_in_place(|| scale::run(&args, out)),
         SimCommand::Compare(args) => tokio::task::block_in_place(|| compare::run(&args, out)),
         SimCommand::Day(args) => day::run(&args, out),
-        SimCommand::Live(args) => live::run(&args, out).await,
+        SimCommand::Live { args, town } => match &town.scenario {
+            Some(name) => town::run(name, &args, &town, out).await,
+            None => live::run(&args, out).await,
+        },
         SimCommand::Import(args) => tokio::task::block_in_place(|| import::run(&args, out)),
         SimCommand::Report(args) => report::run(&args, out),
         SimCommand::Watch(args) => watch::run(&args, out).await,

@@ -18,7 +18,7 @@ pub(super) const NODE_SETTINGS_LABEL: &str = "node settings";
 /// What precedes the name of a swept flag among the settings of a report.
 pub(super) const SWEPT_LABEL: &str = "swept --";
 /// Links that a message passes between two phones: to the relay, and from it.
-const RELAY_HOPS: u32 = 2;
+pub(super) const RELAY_HOPS: u32 = 2;
 
 /// The conditions of all runs of a command.
 pub(super) struct Setup {
@@ -199,7 +199,11 @@ fn drivers(flags: &SimDriverArgs, settings: &Settings) -> Result<Option<DriverMo
 }
 
 /// Gives nodes the settings that a browser starts its node with, apart from the precisions that are given.
-fn use_phones(settings: &mut Settings, of_drivers: Option<u8>, of_riders: Option<u8>) -> Result<(), Failure> {
+pub(super) fn use_phones(
+    settings: &mut Settings,
+    of_drivers: Option<u8>,
+    of_riders: Option<u8>,
+) -> Result<(), Failure> {
     let phone = hailmesh_node::config::Settings::default();
     settings.node = phone.market_config().map_err(Failure::failed)?;
     // Simulated hosts search for no proof of work.

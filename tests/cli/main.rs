@@ -12,6 +12,7 @@ mod coop;
 mod exits;
 mod files;
 mod itinerary;
+mod live;
 mod logs;
 mod machine;
 mod manual;

@@ -242,6 +242,8 @@ impl Release {
             ext: Extensions::NONE,
         };
         let topic = Topic::drivers(&network(), body.cell.parent(Resolution::TOPIC));
+        // A free car listens to its cell, and a relay takes offers only there.
+        self.swarm.behaviour_mut().gossip().subscribe(&IdentTopic::new(topic.to_string())).unwrap();
         let offer = Verified::sign(&self.key, NetworkId::of(&network()), body);
         self.publish(&topic, offer.bytes().to_vec()).await;
     }

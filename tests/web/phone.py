@@ -3,7 +3,7 @@
     python3 tests/web/phone.py PROGRAM FOLDER BUNDLE PICTURES SCENARIO [ARGUMENT...]
 
 FOLDER holds town.map, and cert.pem with key.pem. Exits with 1 at the first thing that is wrong.
-HAILMESH_TEST_ASLEEP_S says for how long a screen is locked.
+HAILMESH_TEST_ASLEEP_S says for how long a screen is locked, or a driver on a slow line is watched.
 """
 
 import hashlib
@@ -14,8 +14,10 @@ import re
 import time
 import urllib.parse
 
+from app import free_port
 from playwright.sync_api import expect
-from town import AT, main
+from slow_phone import Line, slow_line
+from town import AT, CHROMIUM, main
 
 ASLEEP_S = int(os.environ.get("HAILMESH_TEST_ASLEEP_S", "7"))
 MAX_FILES = 30
@@ -221,6 +223,34 @@ def two_browsers(town):
     assert "valid receipt" in driver.saved_receipt(second)
 
 
+def slow_lines(town, one_way_ms):
+    """Two browsers share a line of 200 kbit/s once their files are loaded. Each keeps one connection."""
+    relay, line, front = town.relay(), Line(), free_port()
+    line.one_way_s, line.jitter_s = int(one_way_ms) / 1000, 0.05
+    port = urllib.parse.urlsplit(relay.link).port
+    slow_line(front, port, line)
+    flags = ["--ignore-certificate-errors", f"--host-resolver-rules=MAP localhost:{port} 127.0.0.1:{front}"]
+    town.browser = town.browser.browser_type.launch(executable_path=CHROMIUM, args=flags)
+    driver, rider = town.phone_driver(relay), town.phone(relay.link)
+    rider.choose()
+    line.bytes_per_s = 200_000 / 8
+
+    def links():
+        return sorted(address for peer in relay.json("peers", "list")["items"] for address in peer["addresses"])
+
+    before = links()
+    assert len(before) == 2, before
+    driver.page.wait_for_timeout(ASLEEP_S * 1000)
+    began = time.monotonic()
+    rider.press("Ask for this ride")
+    driver.press("Take this ride")
+    rider.sees("heading", "^Your car is")
+    print(f"agreed after {time.monotonic() - began:.1f} s")
+    driver.press("I am here")
+    rider.sees("heading", "^Your car is here")
+    assert links() == before
+
+
 def closed_at_each_step(town, side):
     """Whatever a closed tab had stored, both sides end up in one ride, or both are free."""
     relay = town.relay()
@@ -321,4 +351,4 @@ def requests_of_a_ride(town, link, invite):
 
 if __name__ == "__main__":
     alone = [one_ride_through_everything, two_browsers, storage_fails]
-    main([*alone, closed_at_each_step, behind_routers, requests_of_a_ride], __doc__)
+    main([*alone, slow_lines, closed_at_each_step, behind_routers, requests_of_a_ride], __doc__)

@@ -1,8 +1,9 @@
-"""The line and the processor of a cheap phone, for phone_bench.py."""
+"""The line and the processor of a cheap phone."""
 
 import asyncio
 import os
 import pathlib
+import random
 import signal
 import threading
 import time
@@ -12,23 +13,32 @@ RUNNING_S, STOPPED_S = 0.002, 0.006
 SLOWDOWN = (RUNNING_S + STOPPED_S) / RUNNING_S
 
 
-def slow_line(port, to):
+class Line:
+    """The quality of a line, which may change while it is in use."""
+
+    one_way_s, jitter_s, bytes_per_s = ONE_WAY_S, 0, BYTES_PER_S
+
+
+def slow_line(port, to, line=Line):
     """Passes connections on as a mobile network would. All of them share its rate. Returns a count of bytes."""
     carried = {"up": 0, "down": 0}
     free_at = {"up": 0.0, "down": 0.0}
 
     async def carry(reader, writer, way):
         loop = asyncio.get_running_loop()
+        due = 0
         while piece := await reader.read(8192):
             carried[way] += len(piece)
-            free_at[way] = max(free_at[way], loop.time()) + len(piece) / BYTES_PER_S
-            loop.call_at(free_at[way] + ONE_WAY_S, writer.write, piece)
+            free_at[way] = max(free_at[way], loop.time()) + len(piece) / line.bytes_per_s
+            # Jitter never reorders bytes.
+            due = max(due + 1e-6, free_at[way] + line.one_way_s + random.uniform(0, line.jitter_s))
+            loop.call_at(due, writer.write, piece)
             await asyncio.sleep(free_at[way] - loop.time())
-        loop.call_later(ONE_WAY_S, writer.close)
+        loop.call_later(line.one_way_s + line.jitter_s, writer.close)
 
     async def join(reader, writer):
         # The handshake of TCP.
-        await asyncio.sleep(2 * ONE_WAY_S)
+        await asyncio.sleep(2 * line.one_way_s)
         far_reader, far_writer = await asyncio.open_connection("127.0.0.1", to)
         await asyncio.gather(carry(reader, far_writer, "up"), carry(far_reader, writer, "down"), return_exceptions=True)
 

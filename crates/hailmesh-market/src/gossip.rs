@@ -71,6 +71,11 @@ impl Marketplace {
         }
     }
 
+    /// A peer has left a topic. A relay leaves it too, unless another peer needs it.
+    pub fn peer_unsubscribed(&mut self, peer: PeerKey, topic: &Topic) {
+        self.shared.unfollow_listener(topic, &peer);
+    }
+
     pub(crate) fn on_peer_subscribed(&mut self, peer: PeerKey, topic: Topic) {
         let shared = &mut self.shared;
         if topic.network() != &shared.config.network {

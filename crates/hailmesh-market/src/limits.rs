@@ -127,7 +127,7 @@ pub struct Limits {
     pub sticky_span: Duration,
     /// Rows of the outbox; beyond them no new business is taken.
     pub outbox: usize,
-    /// Topics of this node (P13.2): 64, of a relay 512.
+    /// Topics of this node (P13.2): 64, of a relay 16,384.
     pub topics: usize,
 }
 

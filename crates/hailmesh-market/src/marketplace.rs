@@ -20,6 +20,7 @@ use crate::input::{InboundId, Input, Origin, OutboundId};
 use crate::journal::SecretSeed;
 use crate::matching::TravelTime;
 use crate::output::Output;
+use crate::path::NetworkPath;
 use crate::ride::Agreement;
 use crate::rider::{AskFailure, Rider};
 use crate::rules::NodeRules;
@@ -373,6 +374,11 @@ impl Marketplace {
             shared.timers.set_by(Timer::Status(slot), shared.now);
         }
         shared.share_position();
+    }
+
+    /// Sets what the host has measured of the network. Timers that wait for other nodes grow with its round trip (P12.2).
+    pub const fn set_path(&mut self, path: NetworkPath) {
+        self.shared.path = Some(path);
     }
 
     /// A relay has said where a connected peer comes from (P15.14).

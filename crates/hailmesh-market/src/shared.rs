@@ -22,6 +22,7 @@ use crate::journal::{Record, RideId, SlotRef};
 use crate::matching::{Exclusion, Pace, StraightLine, TownPace, TravelTime};
 use crate::notes::PreparedNotes;
 use crate::output::{Event, Output};
+use crate::path::NetworkPath;
 use crate::presence::Presence;
 use crate::proof_of_work::{ProofsOfWork, next_hour};
 use crate::ride::{Agreement, Ride, Seen};
@@ -108,6 +109,8 @@ pub(crate) enum Halt {
 pub(crate) struct Peer {
     pub(crate) origin: Origin,
     pub(crate) is_browser: bool,
+    /// Whether this node has asked the peer for the cars at its present place (P15.4).
+    pub(crate) is_asked: bool,
     /// Frames that no honest node sends.
     abuse: i32,
 }
@@ -142,6 +145,7 @@ pub(crate) struct Shared {
     pub(crate) timers: Timers,
     pub(crate) peers: SortedMap<PeerKey, Peer>,
     pub(crate) presence: Presence,
+    pub(crate) path: Option<NetworkPath>,
     pub(crate) compatibility: Compatibility,
     pub(crate) addresses: Vec<Address>,
     pub(crate) book: OfferBook,
@@ -213,6 +217,7 @@ impl Shared {
             timers: Timers::default(),
             peers: SortedMap::new(),
             presence: Presence::default(),
+            path: None,
             compatibility: Compatibility::default(),
             addresses: Vec::new(),
             book: OfferBook::with_hash_key(limits, hash_key),
@@ -366,7 +371,9 @@ impl Shared {
     // ---- others ----
 
     pub(crate) fn connected(&mut self, peer: PeerKey, origin: Origin) {
-        self.peers.get_or_insert_with(peer, || Peer { origin, is_browser: false, abuse: 0 }).origin = origin;
+        self.peers
+            .get_or_insert_with(peer, || Peer { origin, is_browser: false, is_asked: false, abuse: 0 })
+            .origin = origin;
         self.presence.got_peer(self.now);
     }
 
@@ -382,6 +389,17 @@ impl Shared {
     pub(crate) fn advance_to(&mut self, now: Timestamp) {
         self.presence.runs(now, self.timers.next().map(|(due, _)| due));
         self.now = now;
+    }
+
+    /// The time of so many round trips to another node (P12.2).
+    pub(crate) fn round_trips(&self, count: u32) -> Duration {
+        self.path.map_or(Duration::ZERO, |path| path.round_trip.saturating_mul(count))
+    }
+
+    /// When an answer of this peer is due, with half a round trip to spare. A connection takes two more.
+    pub(crate) fn answer_time(&self, peer: &PeerKey) -> Duration {
+        let trips = if self.peers.contains_key(peer) { 1 } else { 3 };
+        self.round_trips(trips).saturating_add(self.round_trips(1).half())
     }
 
     pub(crate) fn origin(&self, peer: Option<PeerKey>) -> Option<Origin> {

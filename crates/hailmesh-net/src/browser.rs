@@ -12,12 +12,12 @@ use libp2p::core::muxing::StreamMuxerBox;
 use libp2p::core::transport::Boxed;
 use libp2p::core::upgrade::Version;
 use libp2p::identity::Keypair;
-use libp2p::{Multiaddr, PeerId, Transport as _, noise, relay, websocket_websys, yamux};
+use libp2p::{Multiaddr, PeerId, Transport as _, noise, websocket_websys, yamux};
 use prometheus_client::registry::Registry;
 
 use crate::config::Config;
 use crate::error::{Error, ListenReason};
-use crate::shared_transport::Shared;
+use crate::nat::circuits::Circuits;
 
 pub(crate) use libp2p::swarm::dummy::{Behaviour as Mdns, Behaviour as MemoryLimit};
 
@@ -71,6 +71,10 @@ pub(crate) const fn memory_limit(_bytes: u64) -> Option<MemoryLimit> {
     None
 }
 
+pub(crate) const fn is_memory_limit(_cause: &libp2p::swarm::ConnectionDenied) -> bool {
+    false
+}
+
 pub(crate) const fn circuit_life_of_test() -> Option<Duration> {
     None
 }
@@ -89,7 +93,7 @@ pub(crate) fn transport(
     noise: &noise::Config,
     _registry: Option<&mut Registry>,
     _names: UserNames,
-    _circuits: Shared<relay::client::Transport>,
+    _circuits: Circuits,
 ) -> (Boxed<(PeerId, StreamMuxerBox)>, Browsers) {
     let transport = websocket_websys::Transport::default()
         .map(|inner, _| Socket { inner, look: Box::pin(sleep(CLOSE_POLL_INTERVAL)) })

@@ -1,6 +1,7 @@
 //! The commands to the service and its events.
 
 use std::fmt;
+use std::time::Duration;
 
 use hailmesh_types::PeerKey;
 use hailmesh_wire::Topic;
@@ -38,7 +39,7 @@ pub enum Command {
         /// The whole signed message.
         data: Vec<u8>,
     },
-    /// Join a topic of this network; a topic beyond the limit of 64 is refused and logged.
+    /// Join a topic of this network; a topic beyond the limit of 512 (a relay: 16,384) is refused and logged.
     Subscribe(Topic),
     /// Leave a topic.
     Unsubscribe(Topic),
@@ -129,6 +130,22 @@ pub enum Report {
         peer: PeerKey,
         /// The same for all peers at that address behind that relay.
         pseudonym: PeerKey,
+    },
+    /// A peer has left a topic.
+    #[non_exhaustive]
+    Unsubscribed {
+        /// The peer.
+        peer: PeerKey,
+        /// The topic.
+        topic: Topic,
+    },
+    /// The way to other nodes has been measured, or has changed (P12.2).
+    #[non_exhaustive]
+    Path {
+        /// The usual round trip to another driver or rider.
+        round_trip: Duration,
+        /// Whether a relay forwards this node's gossip, and so knows all offers around it.
+        has_relay: bool,
     },
 }
 

@@ -1,7 +1,7 @@
 //! Exchanges `/hailmesh/match/1`: the frame on the stream (P5.1) and the tables of open
 //! exchanges.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
+use std::collections::{BTreeMap, HashMap, VecDeque};
 use std::io;
 use std::time::Duration;
 
@@ -23,9 +23,6 @@ use crate::event::SendFailure;
 pub const MATCH_PROTOCOL: &str = "/hailmesh/match/1";
 /// Most bytes of a frame without its length and filler.
 pub const FRAME_CONTENT_BYTES_MAX: usize = FRAME_BYTES_MAX - 4;
-
-/// After this time without an answer the connection counts as dead.
-pub(crate) const STALL_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The libp2p behaviour for frames.
 pub(crate) type Exchange = Behaviour<FrameCodec>;
@@ -309,13 +306,6 @@ impl OutboundExchanges {
         self.queues.contains_key(peer)
     }
 
-    /// Peers that have not answered for a while, though every node answers at once.
-    pub(crate) fn overdue(&self, now: Instant) -> BTreeSet<PeerId> {
-        let is_sent = |ask: &&OutboundExchange| matches!(ask.state, OutboundState::Sent(_));
-        let late = self.asks.values().take_while(|ask| ask.begun + STALL_TIMEOUT <= now);
-        late.filter(is_sent).map(|ask| ask.peer).collect()
-    }
-
     /// When to call [`Self::expire`] next.
     pub(crate) fn deadline(&self) -> Option<Instant> {
         self.asks.first_key_value().map(|(_, ask)| ask.begun + self.timeout)
@@ -380,9 +370,10 @@ impl InboundRequests {
         exchange
     }
 
-    /// The channel for the answer; only the first call returns it.
-    pub(crate) fn answer(&mut self, exchange: u64) -> Option<ResponseChannel<Vec<u8>>> {
-        Some(self.open.remove(&exchange)?.1)
+    /// The asker and the channel for the answer; only the first call returns them.
+    pub(crate) fn answer(&mut self, exchange: u64) -> Option<(PeerId, ResponseChannel<Vec<u8>>)> {
+        let (id, channel) = self.open.remove(&exchange)?;
+        Some((self.by_id.get(&id)?.1, channel))
     }
 
     /// Whether a request can still be answered.
@@ -482,7 +473,7 @@ mod tests {
     #[test]
     fn a_held_exchange_goes_on_once_or_expires() {
         let (mut asks, peer, now) = asks();
-        for (n, begun) in [(0, now), (1, now + STALL_TIMEOUT)] {
+        for (n, begun) in [(0, now), (1, now + Duration::from_secs(2))] {
             let sending = asks.begin(n, peer, Vec::new(), vec![n as u8], begun).unwrap().unwrap();
             asks.hold(sending.ticket, sending.frame, sending.addrs);
         }

@@ -48,6 +48,7 @@ mod exchange;
 mod gossip;
 mod metrics;
 mod nat;
+mod saturation;
 #[cfg_attr(target_family = "wasm", expect(dead_code, reason = "only a native relay serves browsers"))]
 mod service;
 mod shared_transport;

@@ -12,6 +12,7 @@ use prometheus_client::metrics::histogram::{Histogram, exponential_buckets};
 use prometheus_client::registry::Registry;
 
 use crate::event::{PublishOutcome, SendFailure, Verdict};
+use crate::saturation::Saturation;
 
 #[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
 struct Outcome {
@@ -21,6 +22,7 @@ struct Outcome {
 /// The counters. Without a registry they count, but are not shown.
 pub(crate) struct Metrics {
     pub(crate) libp2p: Option<Libp2p>,
+    pub(crate) saturation: Saturation,
     /// Received messages handed to the node.
     pub(crate) gossip: Counter,
     verdicts: Family<Outcome, Counter>,
@@ -64,6 +66,7 @@ impl Metrics {
     pub(crate) fn new(registry: Option<&mut Registry>) -> Self {
         let mut metrics = Self {
             libp2p: None,
+            saturation: Saturation::default(),
             gossip: Counter::default(),
             verdicts: Family::default(),
             verdicts_late: Counter::default(),
@@ -119,6 +122,11 @@ impl Metrics {
         let evicted = self.relay_evicted.clone();
         net.register("relay_evicted", "Peers that this relay has disconnected to make room", evicted);
         net.register("peer_lists", "Lists of peers that this node has sent", self.peer_lists.clone());
+        net.register(
+            "limit_reached",
+            "Times that something was refused or dropped at a limit",
+            self.saturation.counts.clone(),
+        );
         net.register("peers", "Connected peers", self.peers.clone());
         net.register("topics", "Subscribed topics", self.topics.clone());
         net.register("events_backlog", "Events waiting beyond the queue", self.backlog.clone());

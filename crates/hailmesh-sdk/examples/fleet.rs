@@ -7,8 +7,9 @@ use hailmesh_sdk::prelude::*;
 #[tokio::main]
 pub(crate) async fn main() -> Result<(), Box<dyn std::error::Error>> {
     let network = Network::local().await?;
-    // Ten towns with five stands each. A node checks every offer around it, so one dense town needs `--release`.
-    let stand = |n: u8| GeoPoint::from_degrees(40.0 + 0.003 * f64::from(n % 5), -90.0 + f64::from(n / 5));
+    // One town of 3 by 3 km.
+    let stand =
+        |n: u8| GeoPoint::from_degrees(40.0 + 0.006 * f64::from(n % 5), -90.0 + 0.004 * f64::from(n / 5));
     let mut fleet = BTreeMap::new();
     for number in 0..50 {
         let plate = format!("HM {number}");

@@ -20,6 +20,8 @@ pub const RECEIPT_BYTES_MAX: usize = 16_384;
 pub const NEAR_OFFERS_MAX: usize = 32;
 /// Most topics that a peer may subscribe to (P20): those of a relay for a large city.
 pub const TOPICS_MAX: usize = 512;
+/// Most topics that a relay follows for all its peers together (P13.12).
+pub const RELAY_TOPICS_MAX: usize = 16_384;
 /// Most addresses in a statement (P2, table of types).
 pub const ADDRS_MAX: usize = 3;
 /// Most bytes of an address (P2, table of types).

@@ -25,6 +25,7 @@ fn checks(status: &NodeStatus) -> Vec<CheckJson> {
         ("store", format!("{} works", status.store)),
         ("signing", "the node signs".to_owned()),
         ("files", "the limit of open files is high enough".to_owned()),
+        ("limits", "no limit of the network was reached lately".to_owned()),
         ("clock", "it agrees with the clocks of other nodes".to_owned()),
         ("reach", reach(status)),
         ("peers", format!("{} connected", status.peers)),

@@ -15,7 +15,8 @@ use hailmesh_types::{Duration, PeerKey, Timestamp};
 use crate::input::Origin;
 use crate::tables::sorted::SortedMap;
 
-/// Longest hold that counts as short: an honest rider that takes another car says so within this time.
+/// Longest hold that counts as short: an honest rider that takes another car says so within this time, or within
+/// the time that its answer needs on a slow link.
 const SHORT_HOLD_MAX: Duration = Duration::from_secs(1);
 /// Burst allowance for short holds. It refills by one second in [`PENALTY_FACTOR`].
 const BURST_ALLOWANCE: Duration = Duration::from_secs(3);
@@ -61,8 +62,9 @@ impl HoldBudget {
         from: Option<Origin>,
         browser: Option<PeerKey>,
         kept: Duration,
+        answer_time: Duration,
     ) -> Duration {
-        if kept <= SHORT_HOLD_MAX && self.is_within_burst(now, kept) {
+        if kept <= SHORT_HOLD_MAX.max(answer_time) && self.is_within_burst(now, kept) {
             return Duration::ZERO;
         }
         let costs = kept.saturating_mul(PENALTY_FACTOR);

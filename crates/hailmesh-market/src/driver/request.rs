@@ -331,6 +331,8 @@ impl Driver {
         {
             plan.hold = plan.hold.min(shared.config.limits.hold_short);
         }
+        // The ACCEPT and the CONFIRM take one round trip together.
+        plan.hold = plan.hold.max(shared.round_trips(2));
         let Some((accept, vehicle)) = self.draft_accept(shared, request, &plan) else {
             return to.refuse(RejectReason::Busy);
         };

@@ -148,7 +148,8 @@ impl Driver {
         if !is_desk && (!firm || is_wasted && origin != Some(Origin::Loopback)) {
             let kept = Duration::between(one.bound.at, shared.now);
             let browser = one.is_from_browser.then(|| one.peer());
-            let refused = self.abuse.hold_budget.note(shared.now, origin, browser, kept);
+            let refused =
+                self.abuse.hold_budget.note(shared.now, origin, browser, kept, shared.round_trips(2));
             if refused >= REFUSAL_NOTICE_MIN {
                 shared.tell(Notice::RidersRefused { time_ms: refused });
             }

@@ -4,7 +4,7 @@ pub(crate) mod frames;
 mod outbox;
 mod responder;
 
-use hailmesh_types::{PeerKey, PublicKey, StatementId};
+use hailmesh_types::{PeerKey, PublicKey, Role, StatementId};
 use hailmesh_wire::{Kind, Near};
 
 use crate::input::OutboundId;
@@ -48,6 +48,11 @@ pub(crate) struct Exchanges {
 }
 
 impl Exchanges {
+    /// Whether a question for the cars nearby has no answer yet.
+    pub(crate) fn awaits_cars(&self) -> bool {
+        self.open.values().any(|(_, about)| matches!(about, About::Near(near) if near.side == Role::Driver))
+    }
+
     pub(crate) fn new(limits: &Limits, hash_key: HashKey) -> Self {
         Self {
             open: SortedMap::new(),

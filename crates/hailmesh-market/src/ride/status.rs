@@ -57,7 +57,7 @@ impl Shared {
     }
 
     /// P8.15: a rider has heard nothing of its driver since both agreed, or a driver does not know where to go,
-    /// though an honest node answers within a second.
+    /// though an honest node answers within a round trip.
     pub(crate) fn is_alone(&self, slot: &SlotRef) -> bool {
         let Some(one) = self.agreements.get(slot).filter(|one| one.ended.is_none() && !one.is_boarded())
         else {
@@ -70,7 +70,7 @@ impl Shared {
         };
         is_alone
             && self.presence.can_judge(self.now)
-            && one.firm_at.is_some_and(|at| self.now >= at + one.silence_max)
+            && one.firm_at.is_some_and(|at| self.now >= at + one.silence_max.max(self.round_trips(4)))
     }
 
     /// The other side has answered this statement.

@@ -98,8 +98,17 @@ impl Rider {
         let Some((request, search)) = request.zip(self.searches.get_mut(&ride)) else { return };
         let (id, ttl, now, human) = (request.id(), request.body().ttl, shared.now, driver.decides());
         send_request(shared, &driver, &request);
-        let asked =
-            Asked { offer: driver, request, counter, human, waits: false, is_queued: false, preference };
+        let answer_time = shared.answer_time(&driver.key().to_peer_key());
+        let asked = Asked {
+            offer: driver,
+            request,
+            counter,
+            human,
+            answer_time,
+            waits: false,
+            is_queued: false,
+            preference,
+        };
         if self.lately.len() >= LATELY_MAX {
             self.lately.pop_front();
         }
@@ -112,7 +121,7 @@ impl Rider {
         if let Some(entry) = shared.rides.get_mut(&search.ride) {
             entry.asked += 1;
         }
-        shared.timers.set(Timer::Ask(id), now + ttl);
+        shared.timers.set(Timer::Ask(id), now + ttl.max(answer_time.saturating_mul(2)));
     }
 
     /// A REQUEST to this driver, open or not any more.

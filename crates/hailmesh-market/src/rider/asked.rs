@@ -17,6 +17,8 @@ pub(crate) struct Asked {
     pub(super) request: Verified<Request>,
     pub(super) counter: Option<Verified<Counter>>,
     pub(super) human: bool,
+    /// How long the network needs for the answer of the driver's node.
+    pub(super) answer_time: Duration,
     /// The driver's node has said that its user decides.
     pub(super) waits: bool,
     /// The REQUEST waits behind another one (P5.9).
@@ -33,7 +35,7 @@ impl Asked {
     /// When the driver begins to count as silent; never, if its node has said anything.
     pub(super) fn silent_at(&self) -> Option<Timestamp> {
         let threshold = if self.human { MANUAL_SILENCE_THRESHOLD } else { SILENCE_THRESHOLD };
-        (!self.waits).then(|| self.request.body().issued + threshold)
+        (!self.waits).then(|| self.request.body().issued + threshold.max(self.answer_time))
     }
 
     pub(super) fn is_silent(&self, now: Timestamp) -> bool {

@@ -4,7 +4,7 @@
 use std::cell::{Cell, LazyCell, RefCell};
 
 use hailmesh_types::{Duration, Money, PublicKey, Role, Timestamp};
-use hailmesh_wire::AcceptMode;
+use hailmesh_wire::{AcceptMode, DriverOffer};
 use itertools::Itertools as _;
 
 use super::Rider;
@@ -43,6 +43,11 @@ const ESTIMATE_ERROR_FACTOR_MAX: u32 = 3;
 
 /// How long a rider remembers what cars asked.
 const PRICE_TTL: Duration = Duration::from_secs(3_600);
+/// Where so many of the nearest cars stand idle, a rider asks a car within this drive at once.
+const QUIET_CARS: usize = 8;
+const QUIET_DRIVE_MAX: Duration = Duration::from_secs(240);
+/// An offer that is made so soon after a rider's first question may be the refresh of one that it has not heard yet.
+const CATCH_UP_TIME: Duration = Duration::from_secs(2);
 
 /// What a rider knows from its earlier searches.
 #[derive(Default)]
@@ -411,7 +416,20 @@ fn due_at(
         return search.turn_with(shared, car, drive);
     }
     let together = search.started.max(car.since).min(now);
-    shared.config.reach().due(aged(shared, near, search, car), drive, together)
+    let due = shared.config.reach().due(aged(shared, near, search, car), drive, together);
+    if due > now && drive <= QUIET_DRIVE_MAX && is_quiet(shared, now, search) { together } else { due }
+}
+
+/// Whether the rider has seen no sign that waiting brings a nearer car: no other rider waits, and the nearest cars
+/// were all free before it began to listen. The age of their offers cannot show that, because offers are refreshed.
+fn is_quiet(shared: &Shared, now: Timestamp, search: &Search) -> bool {
+    // Only a node that knows its path waits until it has caught up (P15.4).
+    let can_tell = shared.path.is_some() && search.other_riders == 0;
+    let Some(since) = shared.listening.catch_up.since.filter(|_| can_tell) else {
+        return false;
+    };
+    let nearest = shared.book.nearest::<DriverOffer>(*search.order.request.from.expose(), now);
+    nearest.take(QUIET_CARS).all(|(car, _)| car.since <= since + CATCH_UP_TIME)
 }
 
 /// A rider that has waited long reaches farther. A driver who decides has no reach (P5.17).
@@ -433,7 +451,7 @@ impl Search {
         let choice = Choice {
             driver: *chosen.booked.key(),
             drive: chosen.drive,
-            limit: near.map(|near| shared.config.reach().limit(near, together)),
+            limit: near.map(|near| shared.config.reach().limit(near, together).max(chosen.drive)),
             candidates: survey.ranked.len(),
             explain: survey.explain.clone(),
         };

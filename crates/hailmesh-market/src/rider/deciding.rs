@@ -91,14 +91,14 @@ impl Search {
 
     /// Whether a car was free before this search.
     pub(super) fn was_standing(&self, car: &BookedDriver) -> bool {
-        car.since <= self.started + STANDING_CAR_TOLERANCE
+        car.since <= self.informed + STANDING_CAR_TOLERANCE
     }
 
     /// P5.17: from when on the rider asks a driver who decides, given its drive to the pickup.
     pub(super) fn turn_with(&self, shared: &Shared, car: &BookedDriver, drive: Duration) -> Timestamp {
         let since = self.askable_since(car);
         let weighted = self.weighted_drive(shared, drive, since);
-        if self.paused || since > self.started + STANDING_CAR_TOLERANCE {
+        if self.paused || since > self.informed + STANDING_CAR_TOLERANCE {
             since + priority::ask_delay(weighted, self.other_riders)
         } else {
             (since.min(self.started) + priority::ask_delay(weighted, 0))
@@ -154,7 +154,8 @@ impl Rider {
         }
         let worse = search.waiting.take();
         if asked.human && search.awaits_better(&asked, shared.now).is_some() {
-            let until = shared.now + accept.body().hold.half();
+            let hold = accept.body().hold;
+            let until = shared.now + hold.half().min(hold.saturating_sub(shared.round_trips(2)));
             search.waiting = Some(WaitingAccept { asked, accept: accept.clone(), until });
             to.nothing();
         } else {

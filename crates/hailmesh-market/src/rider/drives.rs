@@ -19,8 +19,10 @@ pub(super) const OPEN_PROBES_MAX: usize = 16;
 const PROBES_MAX: usize = 48;
 /// Most cars whose drive is remembered.
 const TOLD_MAX: usize = 256;
-/// How long a rider waits for the answers to its first probes. Later answers count when they come.
+/// The least time that a rider waits for the answers to its first probes. Later answers count when they come.
 const PROBE_TIMEOUT: Duration = Duration::from_millis(1_250);
+/// The margin beyond the three round trips of a connection and an answer.
+const PROBE_MARGIN: Duration = Duration::from_millis(750);
 /// How long the first probes wait for the routes with which they describe the pickup.
 const ROUTE_TIMEOUT: Duration = Duration::from_millis(500);
 /// How long answers count for a quote: a hidden car moves without a new offer.
@@ -153,9 +155,10 @@ impl Drives {
     }
 
     /// Notes a probe that has been sent.
-    pub(super) fn note_probe(&mut self, car: &BookedDriver, request: StatementId, now: Timestamp) {
+    pub(super) fn note_probe(&mut self, car: &BookedDriver, request: StatementId, shared: &Shared) {
         self.probes.insert(*car.key(), Probe { open: Some(request), cell: car.cell(), drive: None });
-        self.awaited_until.get_or_insert(now + PROBE_TIMEOUT);
+        let timeout = PROBE_TIMEOUT.max(shared.round_trips(3).saturating_add(PROBE_MARGIN));
+        self.awaited_until.get_or_insert(shared.now + timeout);
     }
 
     /// Takes a driver's answer to a REQUEST. Returns false unless that is an open probe.

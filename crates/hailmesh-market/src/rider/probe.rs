@@ -93,7 +93,7 @@ impl Rider {
             let Some(request) = self.sign_request(shared, ride, car, Some(Duration::ZERO), None, None) else {
                 break;
             };
-            self.searches.get_mut(&ride)?.drives.note_probe(car, request.id(), now);
+            self.searches.get_mut(&ride)?.drives.note_probe(car, request.id(), shared);
             send_request(shared, car, &request);
         }
         self.searches.get(&ride)?.drives.awaits_answers(cars, now)
@@ -124,7 +124,7 @@ impl Rider {
                 break;
             };
             let request = shared.sign(signer, body);
-            drives.note_probe(car, request.id(), now);
+            drives.note_probe(car, request.id(), shared);
             send_request(shared, car, &request);
         }
         drives.awaits_answers(cars, now).is_some()

@@ -45,6 +45,8 @@ pub(super) struct Search {
     pub(super) certificates: Certificates,
     /// When the user asked for the ride.
     pub(super) started: Timestamp,
+    /// When the rider had first heard of the cars around it, or the start of the search if that is later.
+    pub(super) informed: Timestamp,
     pub(super) wait: Wait,
     pub(super) attempt: u16,
     pub(super) deadline: Timestamp,
@@ -123,6 +125,7 @@ impl Search {
             ride,
             key,
             started: now,
+            informed: now,
             wait,
             attempt: 1,
             deadline: now + order.request.patience,
@@ -157,7 +160,8 @@ impl Search {
     /// How long the rider waits for the ACK of a driver (P7.11), and then for its first message (P8.15).
     pub(super) fn ack_timeout(&self, shared: &Shared) -> Duration {
         let ack_timeout = shared.config.timers.doubt;
-        if self.attempt > 1 { ack_timeout.min(RETRY_ACK_TIMEOUT) } else { ack_timeout }
+        let least = if self.attempt > 1 { ack_timeout.min(RETRY_ACK_TIMEOUT) } else { ack_timeout };
+        least.max(shared.round_trips(4))
     }
 
     /// P8.16: whether the user would have to be asked about this car, since it knows of a better one: it costs

@@ -1,6 +1,6 @@
 //! The course of a search for a ride: when to ask, and when to give up (P5.8, P7.1 to P7.6).
 
-use hailmesh_types::{Duration, PublicKey, Role};
+use hailmesh_types::{Duration, PublicKey, Role, Timestamp};
 use hailmesh_wire::RideState;
 
 use super::certificates::Certificates;
@@ -26,6 +26,32 @@ const CANDIDATE_COUNT: usize = 8;
 const RANDOM_ESCALATION_MIN: u32 = 4;
 /// Of cars farther away than this, fewer are drawn, in proportion.
 const NEARBY_DRIVE_MAX: Duration = Duration::from_secs(120);
+/// The margin beyond the round trips in which a newcomer hears of the cars around it.
+const CATCH_UP_MARGIN: Duration = Duration::from_secs(1);
+/// Round trips in which a newcomer without a relay gets a list of peers, dials them and asks them.
+const MESH_CATCH_UP_TRIPS: u32 = 8;
+/// A newcomer waits for no further peers if it knows a car that may be as near as this.
+const CLOSE_DRIVE_MAX: Duration = Duration::from_secs(30);
+
+/// P5.13: when a search that begins now publishes its offer. Its probes and its handshake come first, unless the
+/// user wants no delay.
+fn opens_at(shared: &Shared) -> Timestamp {
+    match shared.config.timers.open_after {
+        Duration::ZERO => shared.now,
+        delay => shared.now + delay.max(shared.round_trips(8)),
+    }
+}
+
+/// P15.4: whether a node that has only just come is about to hear of better cars than these.
+fn is_catching_up(shared: &Shared, survey: &Survey) -> bool {
+    let best = survey.ranked.first();
+    let Some(path) = shared.path.filter(|_| best.is_none_or(|best| !best.is_first)) else { return false };
+    let Some(since) = shared.listening.catch_up.since else { return best.is_none() };
+    let trips = if path.has_relay { 1 } else { MESH_CATCH_UP_TRIPS };
+    let awaits_peers = !path.has_relay && best.is_none_or(|best| best.least_drive > CLOSE_DRIVE_MAX);
+    shared.now < since + CATCH_UP_MARGIN + shared.round_trips(trips)
+        && (awaits_peers || shared.exchanges.awaits_cars())
+}
 
 impl Search {
     /// Tells the user, once, that the chosen car costs far more than the others.
@@ -81,7 +107,7 @@ impl Rider {
         let deadline = search.deadline;
         self.searches.insert(ride, Box::new(search));
         shared.timers.set(Timer::Patience.of(ride), deadline);
-        shared.timers.set(Timer::OpenAfter.of(ride), shared.now + shared.config.timers.open_after);
+        shared.timers.set(Timer::OpenAfter.of(ride), opens_at(shared));
         self.listen(shared);
         self.continue_search(shared, ride);
         Ok(Response::Ride(ride))
@@ -102,7 +128,15 @@ impl Rider {
         let timers = shared.config.timers;
         let Some(search) = self.searches.get_mut(&ride) else { return };
         let survey = search.rank_drivers(shared, &self.experience);
+        let is_early = search.first_request.is_none() && !search.opened && is_catching_up(shared, &survey);
+        if is_early {
+            search.informed = now;
+            if !survey.ranked.is_empty() {
+                shared.timers.set(Timer::OpenAfter.of(ride), opens_at(shared));
+            }
+        }
         let answers_due = self.probe(shared, ride, &survey);
+        let answers_due = if is_early { Some(now + DECISION_PERIOD) } else { answers_due };
         let Some(search) = self.searches.get_mut(&ride) else { return };
         search.looked = Some(now);
         search.rate = survey.rate;
@@ -110,7 +144,8 @@ impl Rider {
         let escalation = search.escalation(now);
         search.warn_of_silence(shared);
         let most = usize::from(timers.hedge_max) << escalation;
-        let pause = Duration::from_millis(timers.hedge_step.as_millis() >> escalation);
+        let step = search.asks.values().map(|asked| asked.answer_time).fold(timers.hedge_step, Duration::max);
+        let pause = Duration::from_millis(step.as_millis() >> escalation);
         let is_nobody_left = survey.ranked.is_empty() && search.asks.is_empty();
         search.warn_if_declined(shared, is_nobody_left);
         let widens_at = search.widens_at(now);
@@ -162,8 +197,8 @@ impl Rider {
                 next.into_iter().for_each(|at| shared.timers.set(Timer::Hedge.of(ride), at));
             }
         }
-        if is_nobody_left {
-            // P5.13: there is no driver to ask, so the rider publishes its offer.
+        if is_nobody_left && !is_early {
+            // P5.13: there is no driver to ask, so the rider publishes its offer. Every car around would answer it.
             self.open_search(shared, ride);
         }
         let next = survey.ranked.iter().map(|one| one.due).filter(|due| *due > now).chain(retry).min();
@@ -299,7 +334,7 @@ impl Rider {
             search.changes = CHANGES_MAX;
         }
         shared.timers.set(Timer::Patience.of(ride), search.deadline);
-        shared.timers.set(Timer::OpenAfter.of(ride), now + shared.config.timers.open_after);
+        shared.timers.set(Timer::OpenAfter.of(ride), opens_at(shared));
         shared.timers.set(Timer::Decide.of(ride), now);
         self.listen(shared);
         true

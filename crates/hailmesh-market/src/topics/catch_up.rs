@@ -16,7 +16,7 @@ use crate::admission::News;
 use crate::book::Offer;
 use crate::exchange::{About, Responder};
 use crate::marketplace::{Marketplace, Side};
-use crate::output::Verdict;
+use crate::output::{Output, Verdict};
 use crate::shared::Shared;
 use crate::timers::Timer;
 
@@ -47,6 +47,7 @@ impl Shared {
         let before = catch_up.around.replace(cell);
         if is_new {
             (catch_up.asked, catch_up.turn, catch_up.pause) = (0, 0, INITIAL_PAUSE);
+            self.peers.values_mut().for_each(|peer| peer.is_asked = false);
             for source in &mut catch_up.sources {
                 (source.topic, source.far_m) = (None, f64::INFINITY);
             }
@@ -83,9 +84,26 @@ impl Shared {
         {
             self.ask_first(peer, cell);
         }
+        // Without a relay, each peer knows only the cars of its own cells.
+        if let Some(around) = self.listening.catch_up.around
+            && side == Role::Driver
+            && self.listens_in(side, cell)
+            && self.path.is_some_and(|path| !path.has_relay)
+            && self.mark_asked(&peer)
+        {
+            self.ask_near(peer, Near { side, cell: around, skip: 0 });
+        }
+    }
+
+    /// Notes that a connected peer is asked for cars. Returns false if it has been asked before.
+    pub(super) fn mark_asked(&mut self, peer: &PeerKey) -> bool {
+        self.peers.get_mut(peer).is_some_and(|peer| !std::mem::replace(&mut peer.is_asked, true))
     }
 
     fn ask_first(&mut self, peer: PeerKey, cell: Cell) {
+        if self.listening.catch_up.asked == 0 {
+            self.listening.catch_up.since = Some(self.now);
+        }
         let side = self.own_side();
         self.listening.catch_up.asked += 1;
         self.ask_near(peer, Near { side: side.other(), cell, skip: 0 });
@@ -120,6 +138,9 @@ impl Shared {
 
     /// Asks a peer which offers are near a place.
     pub(crate) fn ask_near(&mut self, peer: PeerKey, near: Near) {
+        if near.side == Role::Driver {
+            self.mark_asked(&peer);
+        }
         let frame = Frame::new(FrameContent::Near(near));
         self.send(&mut Responder::none(), peer, Vec::new(), frame, About::Near(near));
     }
@@ -181,11 +202,7 @@ impl Shared {
 
     /// Whether an offer belongs to what this node listens to.
     fn listens_to(&self, offer: &AnyStatement) -> bool {
-        match offer {
-            AnyStatement::DriverOffer(offer) => self.listens_in(Role::Driver, offer.body().cell),
-            AnyStatement::RiderOffer(offer) => self.listens_in(Role::Rider, offer.body().cell),
-            _ => false,
-        }
+        place_of(offer).is_some_and(|(side, cell)| self.listens_in(side, cell))
     }
 
     /// Whether this node hears the offers of a side in a cell.
@@ -196,7 +213,16 @@ impl Shared {
         } else {
             self.listening.partners.holds(cell)
         };
-        is_near || self.listening.follows(&self.offer_topic(side, cell))
+        is_near || self.role.is_none()
+    }
+}
+
+/// The side and the cell of an offer.
+fn place_of(offer: &AnyStatement) -> Option<(Role, Cell)> {
+    match offer {
+        AnyStatement::DriverOffer(offer) => Some((Role::Driver, offer.body().cell)),
+        AnyStatement::RiderOffer(offer) => Some((Role::Rider, offer.body().cell)),
+        _ => None,
     }
 }
 
@@ -226,6 +252,15 @@ impl Marketplace {
             if judged.verdict == Verdict::Reject {
                 shared.listening.catch_up.forget(&peer);
                 return shared.blame(Some(peer));
+            }
+            // The same offer by gossip would now count as old, and reach no listener.
+            if let (Side::Relay, Verdict::Accept) = (&self.side, judged.verdict)
+                && let Some((side, cell)) = heard.statement().ok().and_then(place_of)
+            {
+                shared.out(Output::Publish {
+                    topic: shared.offer_topic(side, cell),
+                    bytes: heard.bytes().clone(),
+                });
             }
             fresh += u16::from(judged.verdict == Verdict::Accept);
             self.on_news(judged.news);

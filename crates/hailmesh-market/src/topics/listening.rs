@@ -102,20 +102,29 @@ impl Shared {
 
     /// A relay listens to the topics of its peers, so that they reach each other through it.
     pub(crate) fn follow_listener(&mut self, topic: Topic, peer: PeerKey) {
+        let subject = topic.subject();
         let has_room = self.listening.len() < self.config.limits.topics.saturating_sub(EVIDENCE_TOPICS);
         if let Some(listeners) = self.listening.followed.get_mut(&topic) {
             listeners.insert(peer);
         } else if has_room {
             self.listening.followed.insert(topic.clone(), BTreeSet::from([peer]));
-            let about = match topic.subject() {
-                Subject::Drivers(cell) => Some((Role::Driver, cell)),
-                Subject::Riders(cell) => Some((Role::Rider, cell)),
-                Subject::Evidence => None,
-            };
             self.out(Output::Subscribe(topic));
-            if let Some((side, cell)) = about {
+        }
+        // The peer may have published before this relay was there.
+        if let Subject::Drivers(cell) | Subject::Riders(cell) = subject
+            && self.mark_asked(&peer)
+        {
+            for side in [Role::Driver, Role::Rider] {
                 self.ask_near(peer, Near { side, cell, skip: 0 });
             }
+        }
+    }
+
+    pub(crate) fn unfollow_listener(&mut self, topic: &Topic, peer: &PeerKey) {
+        let followed = &mut self.listening.followed;
+        if followed.get_mut(topic).is_some_and(|listeners| listeners.remove(peer) && listeners.is_empty()) {
+            followed.remove(topic);
+            self.out(Output::Unsubscribe(topic.clone()));
         }
     }
 

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use hailmesh_types::{Cell, Duration, PeerKey};
+use hailmesh_types::{Cell, Duration, PeerKey, Timestamp};
 use hailmesh_wire::Topic;
 
 use super::ring::TopicRing;
@@ -50,11 +50,6 @@ impl Listening {
         }
     }
 
-    /// Whether a relay has joined this topic for its peers.
-    pub(crate) fn follows(&self, topic: &Topic) -> bool {
-        self.followed.contains_key(topic)
-    }
-
     /// How many topics of offers are joined in all.
     pub(crate) fn len(&self) -> usize {
         self.partners.len() + usize::from(self.own.is_some()) + self.followed.len()
@@ -74,6 +69,8 @@ pub(crate) struct CatchUp {
     pub(super) told: usize,
     /// Peers asked since the node came there.
     pub(super) asked: usize,
+    /// When the node asked the first of them.
+    pub(crate) since: Option<Timestamp>,
     pub(super) pause: Duration,
 }
 
@@ -95,6 +92,7 @@ impl CatchUp {
             turn: 0,
             told: 0,
             asked: 0,
+            since: None,
             pause: INITIAL_PAUSE,
         }
     }

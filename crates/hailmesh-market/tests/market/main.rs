@@ -29,6 +29,7 @@ mod nearer;
 mod newcomers;
 mod notes;
 mod outbox;
+mod paths;
 mod prices;
 mod probes;
 mod queue;

@@ -69,7 +69,7 @@ impl Default for Limits {
             connections: 256,
             connections_inbound: 224,
             pending_inbound: 64,
-            pending_outbound: 16,
+            pending_outbound: 64,
             per_peer: 4,
             memory_bytes: Some(2 << 30),
             idle: Duration::from_secs(300),
@@ -77,7 +77,7 @@ impl Default for Limits {
             exchanges_per_peer: 4,
             exchanges_waiting: 32,
             exchanges: 4_096,
-            exchange: Duration::from_secs(10),
+            exchange: Duration::from_secs(15),
             frame_read: Duration::from_secs(5),
             remembered: 1_000,
             remembered_per_prefix: 8,
@@ -98,9 +98,9 @@ impl Limits {
         Self {
             connections: 8_192,
             connections_inbound: 8_000,
-            pending_inbound: 512,
+            pending_inbound: 2_048,
             relayed_peers: 4_096,
-            circuits: 1_024,
+            circuits: 4_096,
             ..Self::default()
         }
     }

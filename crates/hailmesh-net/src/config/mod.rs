@@ -170,8 +170,8 @@ impl Default for GossipConfig {
             history_told: 2,
             flood_publish: true,
             queue: 1_000,
-            publish_expiry: Duration::from_secs(2),
-            forward_expiry: Duration::from_millis(500),
+            publish_expiry: Duration::from_secs(5),
+            forward_expiry: Duration::from_secs(3),
             duplicate_cache: Duration::from_secs(180),
             messages_per_packet: 500,
             ids_per_packet: 600,
@@ -290,7 +290,7 @@ impl Config {
 
 impl GossipConfig {
     /// That of a relay: nodes behind routers hear of each other only through it, so it passes every
-    /// message on to all who listen.
+    /// message on to all who listen. With [`Config::is_relay`] it does so whatever the size of its mesh.
     #[must_use]
     pub fn of_a_relay() -> Self {
         Self { mesh: 256, mesh_low: 128, mesh_high: 512, ..Self::default() }

@@ -31,7 +31,9 @@ const OTHER_NETWORK_BACKOFF: Duration = Duration::from_secs(600);
 /// Most stored peers of other networks.
 const OTHER_NETWORK_PEERS_MAX: usize = 1_000;
 /// With more connected peers than this, peers of the local network are not dialled at once.
-const LOCAL_PEERS_MAX: usize = 64;
+const LOCAL_PEERS_MAX: usize = 24;
+/// How long a node with enough peers leaves a bootstrap peer alone that is no relay, and may have had too many.
+const MEMBER_REDIAL_DELAY: Duration = Duration::from_secs(3_600);
 
 /// The pause after a failure. It doubles each time and has a random part, so that the nodes
 /// that lost a bootstrap node do not all return at once.
@@ -79,6 +81,8 @@ struct Bootstrap {
     peer: Option<PeerId>,
     backoff: Backoff,
     dialling: bool,
+    /// Until when the address is dialled only if peers are lacking.
+    spared_until: Instant,
 }
 
 #[derive(Debug)]
@@ -151,7 +155,14 @@ impl Discovery {
             let double = discovery.bootstrap.iter().any(|other| other.addr == *addr);
             if pinned != Some(local) && !double {
                 let backoff = Backoff::new(now);
-                let entry = Bootstrap { addr: addr.clone(), pinned, peer: pinned, backoff, dialling: false };
+                let entry = Bootstrap {
+                    addr: addr.clone(),
+                    pinned,
+                    peer: pinned,
+                    backoff,
+                    dialling: false,
+                    spared_until: now,
+                };
                 discovery.bootstrap.push(entry);
             }
         }
@@ -266,7 +277,8 @@ impl Discovery {
         let mut dials = Vec::new();
         for (index, entry) in self.bootstrap.iter_mut().enumerate() {
             let here = entry.peer.as_ref().is_some_and(&connected);
-            let waits = entry.dialling || !entry.backoff.is_over(now, is_alone);
+            let is_spared = now < entry.spared_until && peers >= self.config.peers_wanted;
+            let waits = is_spared || entry.dialling || !entry.backoff.is_over(now, is_alone);
             if here || waits || self.dials.len() >= self.config.dials {
                 continue;
             }
@@ -388,6 +400,13 @@ impl Discovery {
         if let Some(known) = self.known.get_mut(peer) {
             pause(&mut known.backoff);
             known.last_seen = now;
+        }
+    }
+
+    /// A driver or rider has disconnected. A whole town may have joined through it, and must not return at once.
+    pub(crate) fn spare(&mut self, peer: &PeerId, now: Instant) {
+        for entry in self.bootstrap.iter_mut().filter(|entry| entry.peer.as_ref() == Some(peer)) {
+            entry.spared_until = now + MEMBER_REDIAL_DELAY.mul_f64(jitter());
         }
     }
 

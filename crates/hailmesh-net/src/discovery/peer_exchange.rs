@@ -57,6 +57,14 @@ impl Listing {
 }
 
 impl PeerList {
+    /// The cells of all drivers in the list.
+    pub(crate) fn cells(&self) -> impl Iterator<Item = Cell> {
+        self.own
+            .iter()
+            .chain(self.others.iter().map(|(_, listing)| listing))
+            .filter_map(|listing| listing.cell)
+    }
+
     fn encode(&self) -> Vec<u8> {
         let mut out = vec![self.wants_peers.into()];
         put_list(&mut out, self.own.as_slice(), Listing::encode);

@@ -8,7 +8,7 @@ use std::fmt;
 use libp2p::gossipsub::MetricsConfig;
 use prometheus_client::collector::Collector;
 use prometheus_client::encoding::{DescriptorEncoder, EncodeMetric, text};
-use prometheus_client::metrics::counter::ConstCounter;
+use prometheus_client::metrics::counter::{ConstCounter, Counter};
 use prometheus_client::registry::Registry;
 
 use crate::gossip::Gossip;
@@ -23,6 +23,28 @@ const SUMMED_METRICS: [(&str, &str, &str); 3] = [
     ("topic_msg_recv_counts_total", "gossip_received", "Gossip messages received for the first time"),
     ("topic_msg_sent_counts_total", "gossip_sent", "Gossip messages sent, own and forwarded, to each peer"),
 ];
+
+/// The sums at a relay, which counts for its routers.
+#[derive(Default)]
+pub(super) struct Counts {
+    pub(super) copies: Counter,
+    pub(super) received: Counter,
+    pub(super) sent: Counter,
+}
+
+impl Counts {
+    pub(super) fn new(registry: Option<&mut Registry>) -> Self {
+        let counts = Self::default();
+        if let Some(net) = registry.map(|registry| registry.sub_registry_with_prefix("net")) {
+            for ((_, name, help), counter) in
+                SUMMED_METRICS.into_iter().zip([&counts.copies, &counts.received, &counts.sent])
+            {
+                net.register(name, help, counter.clone());
+            }
+        }
+        counts
+    }
+}
 
 /// Enables the router's metrics, and shows their sums in `registry`.
 pub(crate) fn count(router: Gossip, registry: Option<&mut Registry>) -> Gossip {

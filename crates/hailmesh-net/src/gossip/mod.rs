@@ -1,18 +1,19 @@
 //! Gossip (P13): the router and its settings, scores, and messages that wait for a
 //! subscriber.
 
-pub(crate) mod metrics;
-pub(crate) mod no_relayed_gossip;
+mod metrics;
+mod relay;
+pub(crate) mod router;
 
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
 use hailmesh_rt::time::Instant;
-use hailmesh_types::NetworkName;
-use hailmesh_wire::{Topic, message_id};
+use hailmesh_types::{Cell, NetworkName};
+use hailmesh_wire::{Subject, Topic, message_id};
 use libp2p::PeerId;
 use libp2p::gossipsub::{
-    Behaviour, ConfigBuilder, IdentTopic, IdentityTransform, MaxCountSubscriptionFilter, Message,
+    Behaviour, Config, ConfigBuilder, IdentTopic, IdentityTransform, MaxCountSubscriptionFilter, Message,
     MessageAuthenticity, MessageId, PeerScoreParams, PeerScoreThresholds, PublishError, TopicHash,
     TopicScoreParams, TopicSubscriptionFilter, ValidationMode,
 };
@@ -29,6 +30,11 @@ pub(crate) const GOSSIP_PREFIX: &str = "/hailmesh/gossip";
 const PACKET_BYTES_MAX: usize = 65_536;
 /// Most subscriptions and unsubscriptions in one packet of a peer.
 const SUBSCRIPTIONS_PER_PACKET_MAX: usize = 2 * SUBSCRIPTIONS_MAX;
+/// How long a peer stays out of a mesh that it has left. libp2p's default is 60 s at the peer that stays and 10 s at
+/// the one that has left, so a node that returns to a topic would be refused, and penalised for asking.
+const MESH_BACKOFF: Duration = Duration::from_secs(10);
+/// The time between two decays of all scores. The configuration gives each decay for one second.
+const DECAY_INTERVAL_S: u8 = 5;
 /// Greatest absolute value of the application's part of a score.
 const APP_SCORE_MAX: f64 = 10_000.0;
 /// Most stored scores of disconnected peers.
@@ -39,11 +45,16 @@ pub(crate) type Gossip = Behaviour<IdentityTransform, MaxCountSubscriptionFilter
 
 /// Accepts only topics of this network (P13.1).
 #[derive(Debug, Clone)]
-pub(crate) struct NetworkTopics(NetworkName);
+pub(crate) struct NetworkTopics {
+    network: NetworkName,
+    /// The topic between relays, at a relay.
+    trunk: Option<TopicHash>,
+}
 
 impl TopicSubscriptionFilter for NetworkTopics {
     fn can_subscribe(&mut self, topic: &TopicHash) -> bool {
-        parse(topic).is_some_and(|topic| *topic.network() == self.0)
+        parse(topic).is_some_and(|topic| *topic.network() == self.network)
+            || self.trunk.as_ref() == Some(topic)
     }
 }
 
@@ -52,7 +63,15 @@ impl TopicSubscriptionFilter for NetworkTopics {
 /// # Errors
 /// The error of libp2p, if it refuses a setting.
 pub(crate) fn behaviour(network: &NetworkName, config: &GossipConfig) -> Result<Gossip, String> {
-    let settings = ConfigBuilder::default()
+    let settings = settings(config).build().map_err(|error| error.to_string())?;
+    let mut router = unscored(settings, NetworkTopics { network: network.clone(), trunk: None })?;
+    router.with_peer_score(score_params(&config.score), thresholds(&config.score))?;
+    Ok(router)
+}
+
+fn settings(config: &GossipConfig) -> ConfigBuilder {
+    let mut settings = ConfigBuilder::default();
+    settings
         .protocol_id_prefix(GOSSIP_PREFIX)
         .validation_mode(ValidationMode::Anonymous)
         .validate_messages()
@@ -75,17 +94,20 @@ pub(crate) fn behaviour(network: &NetworkName, config: &GossipConfig) -> Result<
         .max_transmit_size(PACKET_BYTES_MAX)
         .max_publish_messages(config.messages_per_packet)
         .max_control_messages_sent(config.ids_per_packet)
-        .build()
-        .map_err(|error| error.to_string())?;
+        // A relay of release a60c066 or before greets with up to 512 topics in one packet.
+        .max_control_message_size(PACKET_BYTES_MAX)
+        .prune_backoff(MESH_BACKOFF)
+        .unsubscribe_backoff(MESH_BACKOFF);
+    settings
+}
+
+fn unscored(settings: Config, filter: NetworkTopics) -> Result<Gossip, &'static str> {
     let filter = MaxCountSubscriptionFilter {
-        filter: NetworkTopics(network.clone()),
+        filter,
         max_subscribed_topics: SUBSCRIPTIONS_MAX,
         max_subscriptions_per_request: SUBSCRIPTIONS_PER_PACKET_MAX,
     };
-    let mut router: Gossip =
-        Behaviour::new_with_subscription_filter(MessageAuthenticity::Anonymous, settings, filter)?;
-    router.with_peer_score(score_params(&config.score), thresholds(&config.score))?;
-    Ok(router)
+    Behaviour::new_with_subscription_filter(MessageAuthenticity::Anonymous, settings, filter)
 }
 
 fn id_of(message: &Message) -> MessageId {
@@ -101,10 +123,15 @@ fn score_params(score: &ScoreConfig) -> PeerScoreParams {
         ip_colocation_factor_weight: 0.0,
         behaviour_penalty_weight: score.misbehaviour,
         behaviour_penalty_threshold: score.misbehaviour_above,
-        behaviour_penalty_decay: 0.9,
+        behaviour_penalty_decay: decay(0.9),
+        decay_interval: Duration::from_secs(DECAY_INTERVAL_S.into()),
         decay_to_zero: 0.01,
         ..PeerScoreParams::default()
     }
+}
+
+fn decay(per_second: f64) -> f64 {
+    per_second.powi(DECAY_INTERVAL_S.into())
 }
 
 fn thresholds(score: &ScoreConfig) -> PeerScoreThresholds {
@@ -131,21 +158,21 @@ fn topic_params(score: &ScoreConfig, topics: usize) -> TopicScoreParams {
             1.0
         },
         first_message_deliveries_weight: score.first_delivery,
-        first_message_deliveries_decay: score.first_delivery_decay,
+        first_message_deliveries_decay: decay(score.first_delivery_decay),
         first_message_deliveries_cap: score.first_delivery_cap,
         mesh_message_deliveries_weight: 0.0,
         mesh_failure_penalty_weight: 0.0,
         invalid_message_deliveries_weight: score.invalid,
-        invalid_message_deliveries_decay: score.invalid_decay,
+        invalid_message_deliveries_decay: decay(score.invalid_decay),
         ..TopicScoreParams::default()
     }
 }
 
 /// Sets the score parameters of every subscribed topic, whose number has just changed.
 /// libp2p does not score topics without parameters.
-pub(crate) fn weigh_topics(router: &mut Gossip, topics: &BTreeMap<Topic, TopicHash>, score: &ScoreConfig) {
-    for topic in topics.keys() {
-        let set = router.set_topic_params(ident(topic), topic_params(score, topics.len()));
+fn weigh_topics(router: &mut Gossip, topics: &BTreeMap<Topic, TopicHash>, score: &ScoreConfig) {
+    for topic in topics.values() {
+        let set = router.set_topic_params(IdentTopic::new(topic.as_str()), topic_params(score, topics.len()));
         debug_assert!(set.is_ok(), "peer scores are on");
     }
 }
@@ -160,10 +187,12 @@ pub(crate) fn parse(topic: &TopicHash) -> Option<Topic> {
     topic.as_str().parse().ok()
 }
 
-/// Number of connected peers that are subscribed to a topic.
-pub(crate) fn peers_in(router: &Gossip, topic: &Topic) -> usize {
-    let hash = ident(topic).hash();
-    router.all_peers().filter(|(_, topics)| topics.contains(&&hash)).count()
+/// The cell of a topic of offers.
+pub(crate) const fn cell_of(subject: Subject) -> Option<Cell> {
+    match subject {
+        Subject::Drivers(cell) | Subject::Riders(cell) => Some(cell),
+        Subject::Evidence => None,
+    }
 }
 
 /// The token of a message from `source`.
@@ -172,7 +201,7 @@ pub(crate) fn token(id: &MessageId, source: &PeerId) -> Option<MessageToken> {
 }
 
 /// Publishes a message.
-pub(crate) fn publish(router: &mut Gossip, topic: &Topic, data: Vec<u8>) -> PublishOutcome {
+fn publish(router: &mut Gossip, topic: &Topic, data: Vec<u8>) -> PublishOutcome {
     match router.publish(ident(topic), data) {
         Ok(_) => PublishOutcome::Sent,
         Err(PublishError::Duplicate) => PublishOutcome::Duplicate,
@@ -282,7 +311,7 @@ mod tests {
 
     #[test]
     fn topics_of_others_are_filtered() {
-        let mut filter = NetworkTopics("main".parse().unwrap());
+        let mut filter = NetworkTopics { network: "main".parse().unwrap(), trunk: None };
         assert!(filter.can_subscribe(&ident(&topic("main")).hash()));
         for other in ["/hailmesh/1/other/evidence", "/hailmesh/1/main/chat", "blocks", ""] {
             assert!(!filter.can_subscribe(&TopicHash::from_raw(other)), "{other}");

@@ -12,6 +12,7 @@ use libp2p::PeerId;
 use libp2p::relay::Event;
 
 use crate::config::limits::Limits;
+use crate::saturation::Limit;
 
 /// Most circuits that one peer has opened, once the relay is half full. Below that it may open a quarter of all.
 const CIRCUITS_OF_PEER_MAX: usize = 16;
@@ -58,8 +59,8 @@ pub(crate) struct RelayLoad {
     unanswered: BTreeMap<PeerId, usize>,
     /// The peer whose connection has closed last.
     last_closed: Option<PeerId>,
-    /// Peers that the event loop has to disconnect.
-    pub(crate) evicted: Vec<PeerId>,
+    /// Peers that the event loop has to disconnect, and at which limit.
+    pub(crate) evicted: Vec<(PeerId, Limit)>,
 }
 
 impl RelayLoad {
@@ -78,7 +79,7 @@ impl RelayLoad {
         let unanswered = self.unanswered.entry(asker.peer).or_default();
         *unanswered += 1;
         if *unanswered > UNANSWERED_MAX {
-            self.evict(Some(asker.peer));
+            self.evict(Limit::Circuits, Some(asker.peer));
             return false;
         }
         let of_peer = self.sources().filter(|holder| holder.peer == asker.peer).count();
@@ -97,7 +98,7 @@ impl RelayLoad {
                 self.reservations.retain(|holder| holder.peer != *src_peer_id);
                 self.reservations.extend(holder(src_peer_id));
                 if self.reservations.len() > self.reservations_max {
-                    self.evict(self.heaviest(self.reservations.iter().copied(), 0));
+                    self.evict(Limit::Reservations, self.heaviest(self.reservations.iter().copied(), 0));
                 }
             }
             Event::ReservationTimedOut { src_peer_id } => {
@@ -145,17 +146,17 @@ impl RelayLoad {
     fn limit_circuits(&mut self, destination: &PeerId) {
         let inbound = self.circuits.iter().filter(|(_, to)| to == destination).map(|(source, _)| *source);
         if inbound.clone().count() > CIRCUITS_TO_PEER_MAX {
-            self.evict(self.heaviest(inbound, CIRCUITS_GUARANTEED));
+            self.evict(Limit::Circuits, self.heaviest(inbound, CIRCUITS_GUARANTEED));
         }
         if self.circuits.len() > self.circuits_max {
-            self.evict(self.heaviest(self.sources(), CIRCUITS_GUARANTEED));
+            self.evict(Limit::Circuits, self.heaviest(self.sources(), CIRCUITS_GUARANTEED));
         }
     }
 
-    fn evict(&mut self, peer: Option<PeerId>) {
+    fn evict(&mut self, limit: Limit, peer: Option<PeerId>) {
         if let Some(peer) = peer {
             self.forget(&peer);
-            self.evicted.push(peer);
+            self.evicted.push((peer, limit));
         }
     }
 

@@ -1,5 +1,6 @@
 //! How nodes behind NAT are reached: through relays, and then directly.
 
+pub(crate) mod circuits;
 pub(crate) mod load;
 pub(crate) mod origins;
 pub(crate) mod punch;

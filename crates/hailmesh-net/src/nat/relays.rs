@@ -39,12 +39,12 @@ pub(crate) fn behaviour(local: PeerId, load: &SharedLoad) -> relay::Behaviour {
     };
     // Thousands of phones may share the address of their carrier.
     let of_peer = NonZeroU32::new(60).unwrap_or(NonZeroU32::MIN);
-    let of_address = NonZeroU32::new(1_000).unwrap_or(NonZeroU32::MIN);
+    let of_address = NonZeroU32::new(4_096).unwrap_or(NonZeroU32::MIN);
     let mut config = config
         .reservation_rate_per_peer(of_peer, Duration::from_secs(10))
         .reservation_rate_per_ip(of_address, Duration::from_millis(100))
         .circuit_src_per_peer(of_peer, Duration::from_secs(2))
-        .circuit_src_per_ip(of_address, Duration::from_millis(100));
+        .circuit_src_per_ip(of_address, Duration::from_millis(10));
     config.reservation_rate_limiters =
         vec![admission(load, RelayLoad::admits_reservation, config.reservation_rate_limiters)];
     config.circuit_src_rate_limiters =

@@ -15,14 +15,14 @@ use libp2p::core::muxing::StreamMuxerBox;
 use libp2p::core::transport::{DialOpts, ListenerId, PortUse, TransportError, TransportEvent};
 use libp2p::core::upgrade::Version;
 use libp2p::multiaddr::Protocol;
-use libp2p::{Multiaddr, PeerId, Transport, noise, relay, tcp, yamux};
+use libp2p::{Multiaddr, PeerId, Transport, noise, tcp, yamux};
 use tokio::sync::{mpsc, oneshot};
 
 use super::names;
 use crate::address::web::BridgeTarget;
+use crate::nat::circuits::Circuits;
 use crate::nat::relays::{CIRCUIT_BYTES_MAX, CIRCUIT_DURATION_MAX};
 use crate::service::{Handle, Order};
-use crate::shared_transport::Shared;
 
 /// Most connections that wait for the swarm.
 const WAITING_MAX: usize = 256;
@@ -41,7 +41,7 @@ type Connection = (PeerId, StreamMuxerBox);
 pub(crate) struct Browsers {
     noise: noise::Config,
     inlet: mpsc::Sender<(Connection, SocketAddr)>,
-    circuits: Shared<relay::client::Transport>,
+    circuits: Circuits,
 }
 
 impl std::fmt::Debug for Browsers {
@@ -53,10 +53,7 @@ impl std::fmt::Debug for Browsers {
 /// A transport whose inbound connections are made elsewhere.
 pub(super) struct InboundTransport<T>(ListenerId, mpsc::Receiver<(T, SocketAddr)>);
 
-pub(super) fn inlet(
-    noise: noise::Config,
-    circuits: Shared<relay::client::Transport>,
-) -> (InboundTransport<Connection>, Browsers) {
+pub(super) fn inlet(noise: noise::Config, circuits: Circuits) -> (InboundTransport<Connection>, Browsers) {
     let (inlet, connections) = mpsc::channel(WAITING_MAX);
     (InboundTransport(ListenerId::next(), connections), Browsers { noise, inlet, circuits })
 }

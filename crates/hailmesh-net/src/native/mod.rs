@@ -13,11 +13,11 @@ use libp2p::core::transport::{MemoryTransport, OrTransport};
 use libp2p::core::upgrade::Version;
 use libp2p::identity::Keypair;
 use libp2p::metrics::BandwidthTransport;
-use libp2p::{Multiaddr, PeerId, Transport, mdns, noise, quic, relay, yamux};
+use libp2p::{Multiaddr, PeerId, Transport, mdns, noise, quic, yamux};
 use prometheus_client::registry::Registry;
 
 use crate::config::Config;
-use crate::shared_transport::Shared;
+use crate::nat::circuits::Circuits;
 
 pub(crate) use browsers::Browsers;
 pub(crate) use libp2p::mdns::tokio::Behaviour as Mdns;
@@ -35,6 +35,10 @@ const IDLE_TIMEOUT_MS: u32 = 40_000;
 /// Refuses connections while the process takes more than so many bytes.
 pub(crate) fn memory_limit(bytes: u64) -> Option<MemoryLimit> {
     Some(MemoryLimit::with_max_bytes(usize::try_from(bytes).unwrap_or(usize::MAX)))
+}
+
+pub(crate) fn is_memory_limit(cause: &libp2p::swarm::ConnectionDenied) -> bool {
+    cause.downcast_ref::<libp2p::memory_connection_limits::MemoryUsageLimitExceeded>().is_some()
 }
 
 /// A debug build takes a shorter life of circuits from a test, which cannot wait for an hour.
@@ -71,7 +75,7 @@ pub(crate) fn transport(
     noise: &noise::Config,
     registry: Option<&mut Registry>,
     names: UserNames,
-    circuits: Shared<relay::client::Transport>,
+    circuits: Circuits,
 ) -> (names::DnsTransport, Browsers) {
     let (inlet, browsers) = browsers::inlet(noise.clone(), circuits);
     let tcp = tcp::Tcp::new()

@@ -18,16 +18,17 @@ use crate::config::limits::Ed25519Only;
 use crate::discovery::areas::Areas;
 use crate::discovery::peer_exchange::{self, PeerExchange};
 use crate::exchange::{self, Exchange};
-use crate::gossip;
-use crate::gossip::no_relayed_gossip::DirectOnly;
+use crate::gossip::router::Router;
 use crate::metrics::Metrics;
+use crate::nat::circuits::Circuits;
 use crate::nat::load::SharedLoad;
 use crate::nat::punch::HolePunching;
 use crate::nat::{origins, relays};
 use crate::platform::{self, Browsers, Mdns, MemoryLimit, UserNames};
-use crate::shared_transport::Shared;
 
-/// Time for a connection to be established.
+/// Time for a circuit to be established: two round trips over two links, and one in the queue.
+const CIRCUIT_TIMEOUT: Duration = Duration::from_secs(15);
+/// Time for a direct connection to be established.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 /// Time for a peer to answer a ping, which goes out every 15 s.
 const PING_TIMEOUT: Duration = Duration::from_secs(10);
@@ -43,7 +44,7 @@ pub(crate) struct Behaviour {
     connections: connection_limits::Behaviour,
     pub(crate) identities: Ed25519Only,
     memory: Toggle<MemoryLimit>,
-    pub(crate) gossip: DirectOnly,
+    pub(crate) gossip: Router,
     pub(crate) exchange: Exchange,
     identify: identify::Behaviour,
     ping: ping::Behaviour,
@@ -76,7 +77,7 @@ pub(crate) fn swarm(
     load: &SharedLoad,
     registry: Option<&mut Registry>,
     names: UserNames,
-) -> Result<(Swarm<Behaviour>, Browsers), String> {
+) -> Result<(Swarm<Behaviour>, Browsers, Circuits), String> {
     let local = keypair.public().to_peer_id();
     let mut registry = registry;
     let limits = &config.limits;
@@ -95,10 +96,7 @@ pub(crate) fn swarm(
         connections: connection_limits::Behaviour::new(limits.connection_limits()),
         identities: Ed25519Only,
         memory: limits.memory_bytes.and_then(platform::memory_limit).into(),
-        gossip: DirectOnly::new(gossip::metrics::count(
-            gossip::behaviour(&config.network, &config.gossip)?,
-            registry.as_deref_mut(),
-        )),
+        gossip: Router::new(config, &metrics.saturation, registry.as_deref_mut())?,
         exchange: exchange::behaviour(limits, metrics.frames_refused.clone()),
         identify: identify::Behaviour::new(identify),
         ping: ping::Behaviour::new(ping::Config::new().with_timeout(PING_TIMEOUT)),
@@ -109,7 +107,7 @@ pub(crate) fn swarm(
         origins: origins::behaviour(),
         peer_exchange: peer_exchange::behaviour(),
         punch: HolePunching::new(local),
-        areas: Areas::new(local, metrics.areas_refused.clone()),
+        areas: Areas::new(local, metrics.areas_refused.clone(), metrics.saturation.clone()),
     };
     let swarm_config = swarm::Config::with_executor(|task| drop(hailmesh_rt::spawn(task)))
         .with_idle_connection_timeout(limits.idle)
@@ -117,8 +115,9 @@ pub(crate) fn swarm(
         // An exchange takes one round trip instead of two: the request travels with the
         // negotiation of its protocol.
         .with_substream_upgrade_protocol_override(Version::V1Lazy);
-    let (transport, browsers) = transport(keypair, registry, Shared::new(circuits), names)?;
-    Ok((Swarm::new(transport, behaviour, local, swarm_config), browsers))
+    let circuits = Circuits::new(circuits);
+    let (transport, browsers) = transport(keypair, registry, circuits.clone(), names)?;
+    Ok((Swarm::new(transport, behaviour, local, swarm_config), browsers, circuits))
 }
 
 type Connections = Boxed<(PeerId, StreamMuxerBox)>;
@@ -127,7 +126,7 @@ type Connections = Boxed<(PeerId, StreamMuxerBox)>;
 fn transport(
     keypair: &Keypair,
     registry: Option<&mut Registry>,
-    circuits: Shared<relay::client::Transport>,
+    circuits: Circuits,
     names: UserNames,
 ) -> Result<(Connections, Browsers), String> {
     let noise = noise::Config::new(keypair).map_err(|error| error.to_string())?;
@@ -137,6 +136,8 @@ fn transport(
         .authenticate(noise)
         .multiplex(yamux::Config::default())
         .map(|(peer, muxer), _| (peer, StreamMuxerBox::new(muxer)));
+    let circuits = TransportTimeout::new(circuits, CIRCUIT_TIMEOUT);
+    let direct = TransportTimeout::new(direct, CONNECT_TIMEOUT);
     let all = OrTransport::new(circuits, direct).map(|either, _| either.into_inner());
-    Ok((TransportTimeout::new(all, CONNECT_TIMEOUT).boxed(), browsers))
+    Ok((all.boxed(), browsers))
 }

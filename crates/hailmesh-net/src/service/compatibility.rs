@@ -5,6 +5,7 @@
 //! match waits for that message, and does not take place with such a peer. Statements about an existing
 //! agreement, and gossip, pass as with any peer.
 
+use hailmesh_rt::time::Instant;
 use hailmesh_wire::{Frame, FrameContent, Kind, RejectReason};
 use libp2p::PeerId;
 use libp2p::swarm::DialError;
@@ -59,12 +60,18 @@ impl EventLoop {
         let Some(ReadyExchange { ticket, peer, frame, addrs }) = sending else { return };
         let is_compatible = self.peers.get(&peer).and_then(|state| state.is_compatible);
         if is_compatible == Some(true) || !leads_to_match(&frame) {
+            if let Some(state) = self.peers.get_mut(&peer) {
+                let now = Instant::now();
+                state.note_frame(&frame, now);
+                state.liveness.expect_answer(now);
+            }
             let id = self.swarm.behaviour_mut().exchange.send_request_with_addresses(&peer, frame, addrs);
             self.asks.sent(ticket, id);
         } else if is_compatible.is_none() {
             self.asks.hold(ticket, frame, addrs.clone());
             let opts = DialOpts::peer_id(peer).addresses(addrs).extend_addresses_through_behaviour();
             if let Err(error) = self.swarm.dial(opts.build()) {
+                self.note_dial_limit(&error);
                 self.fail_undialled(peer, &error);
             }
         } else {

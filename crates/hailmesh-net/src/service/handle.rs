@@ -15,6 +15,7 @@ use crate::address::{self, Scope};
 use crate::config::Config;
 use crate::event::{Command, Event, PeerInfo, Report};
 use crate::platform::Browsers;
+use crate::saturation::{Limit, Saturation};
 
 /// The orders that the service accepts.
 #[derive(Debug)]
@@ -47,6 +48,7 @@ struct Shared {
     orders: mpsc::Sender<Order>,
     reach: watch::Receiver<OwnAddresses>,
     browsers: Browsers,
+    saturation: Saturation,
 }
 
 /// The service has ended.
@@ -78,9 +80,12 @@ impl Handle {
         orders: mpsc::Sender<Order>,
         reach: watch::Receiver<OwnAddresses>,
         browsers: Browsers,
+        saturation: Saturation,
     ) -> Self {
         let (external, tell_listeners) = (config.external.clone(), config.tell_listeners);
-        Self { shared: Arc::new(Shared { local, external, tell_listeners, orders, reach, browsers }) }
+        Self {
+            shared: Arc::new(Shared { local, external, tell_listeners, orders, reach, browsers, saturation }),
+        }
     }
 
     /// The origins of the sites of connected bootstrap peers.
@@ -104,6 +109,19 @@ impl Handle {
     #[doc(hidden)]
     pub async fn exempt_desk(&self, desk: PeerId) {
         let _ended = self.shared.orders.send(Order::ExemptDesk(desk)).await;
+    }
+
+    /// The limits at which the service has refused or dropped something in the last ten minutes, by their names in the
+    /// metric `net_limit_reached`.
+    #[must_use]
+    pub fn limits_reached(&self) -> Vec<&'static str> {
+        self.shared.saturation.recent()
+    }
+
+    /// Counts that the process cannot open another file.
+    #[doc(hidden)]
+    pub fn note_lack_of_files(&self) {
+        self.shared.saturation.note(Limit::OpenFiles);
     }
 
     pub(crate) fn browsers(&self) -> &Browsers {

@@ -4,13 +4,16 @@ mod areas;
 mod behaviour;
 mod compatibility;
 mod handle;
+mod liveness;
+mod neighbours;
 mod peer_exchange;
-mod redial;
+mod pruning;
 mod relays;
 mod swarm_events;
+mod topics;
 mod web;
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::net::SocketAddr;
 
 use futures::StreamExt;
@@ -18,10 +21,9 @@ use futures::future::BoxFuture;
 use hailmesh_rt::JoinHandle;
 use hailmesh_rt::time::{Duration, Instant, sleep_until, timeout_at};
 use hailmesh_types::PeerKey;
-use hailmesh_wire::limits::EVIDENCE_BYTES_MAX;
-use hailmesh_wire::{Topic, message_id};
+use hailmesh_wire::{Subject, Topic};
 use libp2p::core::transport::ListenerId;
-use libp2p::gossipsub::{MessageAcceptance, MessageId, TopicHash};
+use libp2p::gossipsub::{MessageId, TopicHash};
 use libp2p::identity::Keypair;
 use libp2p::swarm::dial_opts::{DialOpts, PeerCondition};
 use libp2p::swarm::{ConnectionId, Swarm, SwarmEvent};
@@ -32,22 +34,22 @@ use tokio::sync::{mpsc, oneshot, watch};
 use crate::address::unproven::UnprovenDials;
 use crate::address::{self, Scope, TransportKind};
 use crate::address::{peer_id, peer_key};
-use crate::config::{Config, SUBSCRIPTIONS_MAX};
+use crate::config::Config;
 use crate::discovery::Discovery;
 use crate::error::{Error, ListenReason};
-use crate::event::{Command, Event, PeerInfo, PublishOutcome, Report, SendFailure, Verdict};
+use crate::event::{Command, Event, PeerInfo, Report, SendFailure};
 use crate::exchange::{InboundRequests, OutboundExchanges};
-use crate::gossip::{self, Scores, UnsentMessages};
+use crate::gossip::{Scores, UnsentMessages};
 use crate::metrics::Metrics;
+use crate::nat::circuits::Circuits;
 use crate::nat::load::SharedLoad;
 use crate::nat::origins::Origins;
 use crate::nat::relays::Reservations;
 use crate::platform::{UserNames, WEB_ONLY, listenable};
-use crate::tap::Tapped;
+use crate::saturation::Limit;
 use behaviour::Behaviour;
 pub(crate) use handle::Order;
 pub use handle::{Closed, Events, Handle, NotTaken};
-use redial::Redial;
 
 /// Most orders in one turn of the loop.
 const ORDERS_PER_TURN: usize = 64;
@@ -55,8 +57,7 @@ const ORDERS_PER_TURN: usize = 64;
 const LISTEN_TIMEOUT: Duration = Duration::from_secs(2);
 /// How long the other listeners may take after the first: the machine may lack a family.
 const OTHER_LISTENERS_TIMEOUT: Duration = Duration::from_millis(250);
-/// So many peers that listen already are told to a node that joins a topic.
-const REPORTED_LISTENERS_MAX: usize = 4;
+
 /// Least time between two requests for more peers.
 const PEER_REQUEST_INTERVAL: Duration = Duration::from_secs(10);
 /// How long closing the connections may take.
@@ -104,7 +105,7 @@ impl Service {
         let metrics = Metrics::new(registry.as_deref_mut());
         let names = UserNames::new(&config.bootstrap);
         let served = SharedLoad::new(&config.limits);
-        let (swarm, browsers) =
+        let (swarm, browsers, circuits) =
             behaviour::swarm(&config, &keypair, &metrics, &served, registry, names.clone())
                 .map_err(Error::Build)?;
         let local_peer = *swarm.local_peer_id();
@@ -113,7 +114,7 @@ impl Service {
         let (orders, inbox) = mpsc::channel(config.limits.commands);
         let (outbox, events) = mpsc::channel(config.limits.events);
         let (reach, reached) = watch::channel(OwnAddresses::default());
-        let handle = Handle::new(local, &config, orders, reached, browsers);
+        let handle = Handle::new(local, &config, orders, reached, browsers, metrics.saturation.clone());
         let now = Instant::now();
         let memory = config.listen.iter().any(|addr| address::carrier(addr) == Some(TransportKind::Memory));
         let mut running = EventLoop {
@@ -135,8 +136,11 @@ impl Service {
             outbox,
             reach,
             is_dialled: false,
+            is_relay_due: false,
             reservations: Reservations::default(),
             served,
+            circuits,
+            path: None,
             search: Default::default(),
             origins: Origins::new(secret),
             locating: Vec::new(),
@@ -166,15 +170,15 @@ pub(crate) struct Peer {
     pub(crate) links: BTreeMap<ConnectionId, Multiaddr>,
     /// When the newest connection was made.
     pub(crate) newest: Instant,
-    /// Whether it has ever answered a question.
-    pub(crate) has_answered: bool,
-    /// Whether its connections may be dead, so that this node dials it again.
-    pub(crate) redial: Option<Redial>,
+    liveness: liveness::Liveness,
+    /// The topics that it listens to.
+    topics: BTreeSet<Subject>,
     /// Whether it says that it passes connections on.
     pub(crate) is_relay: bool,
     pub(crate) announced: web::AnnouncedAddresses,
-    /// When the last exchange with it began.
+    /// When the last frame passed, and whether that has left a request or a ride open.
     pub(crate) used: Instant,
+    has_business: bool,
     lists: peer_exchange::PeerLists,
 }
 
@@ -216,8 +220,13 @@ pub(crate) struct EventLoop {
     pub(crate) reach: watch::Sender<OwnAddresses>,
     /// Whether others can dial this node at a public address.
     pub(crate) is_dialled: bool,
+    /// Whether this node can be dialled, and does not pass connections on yet.
+    is_relay_due: bool,
     pub(crate) reservations: Reservations,
     pub(crate) served: SharedLoad,
+    circuits: Circuits,
+    /// The content of the last [`Report::Path`].
+    path: Option<(Duration, bool)>,
     search: peer_exchange::PeerSearch,
     pub(crate) origins: Origins,
     /// Bridges that wait to hear where a peer listens.
@@ -332,6 +341,12 @@ impl EventLoop {
     }
 
     pub(crate) fn emit(&mut self, event: Event) {
+        if matches!(
+            event,
+            Event::Connected { .. } | Event::Disconnected { .. } | Event::Listening { .. } | Event::Addresses
+        ) {
+            self.search.wake();
+        }
         self.backlog.push_back(Report::Event(event));
     }
 
@@ -365,7 +380,10 @@ impl EventLoop {
             Order::Locate { target, circuits, tcp } => {
                 let _gone = circuits.send(self.locate(&target, tcp));
             }
-            Order::ListAsDriver => self.search.is_driver = true,
+            Order::ListAsDriver => {
+                self.search.is_driver = true;
+                self.search.wake();
+            }
             Order::ExemptDesk(desk) => self.served.lock().desk = Some(desk),
             Order::Shutdown(reply) => return Some(reply),
         }
@@ -377,29 +395,9 @@ impl EventLoop {
         match command {
             Command::Publish { topic, data } => self.publish(topic, data, now),
             Command::Subscribe(topic) => self.subscribe(topic),
-            Command::Unsubscribe(topic) => {
-                if self.topics.remove(&topic).is_some() {
-                    if let Some(tap) = &self.config.tap {
-                        tap.see(Tapped::Left(&topic));
-                    }
-                    let router = &mut self.swarm.behaviour_mut().gossip;
-                    router.unsubscribe(&gossip::ident(&topic));
-                    gossip::weigh_topics(router, &self.topics, &self.config.gossip.score);
-                    self.count_topics();
-                }
-            }
+            Command::Unsubscribe(topic) => self.unsubscribe(&topic),
             Command::Judge { message, verdict } => {
-                let acceptance = match verdict {
-                    Verdict::Accept => MessageAcceptance::Accept,
-                    Verdict::Ignore => MessageAcceptance::Ignore,
-                    Verdict::Reject => MessageAcceptance::Reject,
-                };
-                let (id, source) = (MessageId::new(&message.id), peer_id(&message.source));
-                let router = &mut self.swarm.behaviour_mut().gossip;
-                self.metrics.verdict(verdict);
-                if !router.report_message_validation_result(&id, &source, acceptance) {
-                    self.metrics.verdicts_late.inc();
-                }
+                self.judge(&MessageId::new(&message.id), &peer_id(&message.source), verdict)
             }
             Command::Send { ask, peer, addrs, frame } => self.ask(ask, peer, &addrs, frame, now),
             Command::Reply { exchange, frame } => self.reply(exchange, frame),
@@ -441,80 +439,8 @@ impl EventLoop {
         self.dial(opts.addresses(addrs).build(), now);
     }
 
-    fn subscribe(&mut self, topic: Topic) {
-        if self.topics.contains_key(&topic) {
-            return;
-        }
-        if self.topics.len() >= SUBSCRIPTIONS_MAX || *topic.network() != self.config.network {
-            tracing::warn!(topics = self.topics.len(), network = %topic.network(), "subscription refused");
-            return;
-        }
-        let ident = gossip::ident(&topic);
-        let hash = ident.hash();
-        self.topics.insert(topic.clone(), hash);
-        let router = &mut self.swarm.behaviour_mut().gossip;
-        // The scores come first: libp2p does not score messages on a topic without
-        // parameters.
-        gossip::weigh_topics(router, &self.topics, &self.config.gossip.score);
-        if let Err(error) = router.subscribe(&ident) {
-            tracing::warn!(%error, "subscription failed");
-            self.topics.remove(&topic);
-        } else if let Some(tap) = &self.config.tap {
-            tap.see(Tapped::Joined(&topic));
-        }
-        let router = &self.swarm.behaviour().gossip;
-        let hash = gossip::ident(&topic).hash();
-        let listeners: Vec<PeerId> = router
-            .all_peers()
-            .filter(|(_, topics)| topics.contains(&&hash))
-            .map(|(peer, _)| *peer)
-            .take(REPORTED_LISTENERS_MAX)
-            .collect();
-        for peer in listeners.iter().filter_map(peer_key) {
-            self.emit(Event::Subscribed { peer, topic: topic.clone() });
-        }
-        self.count_topics();
-    }
-
-    fn count_topics(&self) {
-        self.metrics.topics.set(i64::try_from(self.topics.len()).unwrap_or(i64::MAX));
-        tracing::debug!(topics = self.topics.len(), "subscriptions changed");
-    }
-
-    fn publish(&mut self, topic: Topic, data: Vec<u8>, now: Instant) {
-        let possible = *topic.network() == self.config.network && data.len() <= EVIDENCE_BYTES_MAX;
-        let outcome = if possible {
-            let kept = data.clone();
-            let at = Instant::now();
-            let outcome = gossip::publish(&mut self.swarm.behaviour_mut().gossip, &topic, data);
-            if let Some(tap) = self.config.tap.as_ref().filter(|_| outcome == PublishOutcome::Sent) {
-                let id = message_id(&topic.to_string(), &kept);
-                let peers = gossip::peers_in(&self.swarm.behaviour().gossip, &topic);
-                tap.see(Tapped::Published { topic: &topic, id, at, peers });
-            }
-            if outcome == PublishOutcome::Kept {
-                self.unsent.keep(topic.clone(), kept, now);
-            }
-            outcome
-        } else {
-            PublishOutcome::Refused
-        };
-        self.metrics.published(outcome);
-        self.emit(Event::Published { topic, outcome });
-    }
-
-    /// Publishes the stored messages for `topic`, which has just got a subscriber.
-    pub(crate) fn publish_unsent(&mut self, topic: &Topic, now: Instant) {
-        for data in self.unsent.take(topic, now) {
-            self.publish(topic.clone(), data, now);
-        }
-    }
-
     fn ask(&mut self, ask: u64, key: PeerKey, addrs: &[Vec<u8>], frame: Vec<u8>, now: Instant) {
         let peer = peer_id(&key);
-        if let Some(state) = self.peers.get_mut(&peer) {
-            state.used = now;
-        }
         self.seek(key, now);
         let known = self.addresses_of(&peer, addrs, now);
         let begun = if peer == self.local_peer {
@@ -577,7 +503,8 @@ impl EventLoop {
     }
 
     pub(crate) fn reply(&mut self, exchange: u64, frame: Vec<u8>) {
-        if let Some(channel) = self.requests.answer(exchange) {
+        if let Some((peer, channel)) = self.requests.answer(exchange) {
+            self.peers.entry(peer).and_modify(|state| state.note_frame(&frame, Instant::now()));
             // If the peer is gone, its own timeout handles that.
             let _gone = self.swarm.behaviour_mut().exchange.send_response(channel, frame);
         }
@@ -585,6 +512,9 @@ impl EventLoop {
 
     pub(crate) fn send_failed(&mut self, ask: u64, peer: PeerKey, reason: SendFailure) {
         self.metrics.failed(reason);
+        if reason == SendFailure::Busy {
+            self.metrics.saturation.note(Limit::Exchanges);
+        }
         self.emit(Event::SendFailed { ask, peer, reason });
     }
 
@@ -601,6 +531,7 @@ impl EventLoop {
         error: &libp2p::swarm::DialError,
         now: Instant,
     ) {
+        self.note_dial_limit(error);
         if let Some(failed) = self.discovery.failed(connection, error, now) {
             self.emit(Event::DialFailed {
                 addr: Some(failed.addr),
@@ -627,9 +558,6 @@ impl EventLoop {
     }
 
     fn on_time(&mut self, now: Instant) {
-        for peer in self.asks.overdue(now) {
-            self.suspect_half_open(peer, now);
-        }
         while let Some((ask, next)) = self.asks.expire(now) {
             if let Some(peer) = peer_key(&ask.peer) {
                 self.send_failed(ask.ask, peer, SendFailure::Timeout);
@@ -648,13 +576,16 @@ impl EventLoop {
                 self.look_around(now);
                 self.exchange_peers(now);
             }
-            self.redial_due(now);
+            self.watch_silent_peers(now);
             let is_outside = |addr: &Multiaddr| address::scope(addr) > Scope::Loopback;
             if self.has_moved && self.reach.borrow().listeners.iter().any(is_outside) {
                 self.has_moved = false;
                 self.emit(Event::Moved);
             }
             self.close_circuits(now);
+            self.enable_relay();
+            self.prune_peers(now);
+            self.swarm.behaviour_mut().gossip.keep_up(now);
             self.unsent.expire(now);
         }
     }
@@ -667,20 +598,15 @@ impl EventLoop {
 
     fn peer_infos(&self) -> Vec<PeerInfo> {
         let router = &self.swarm.behaviour().gossip;
-        let mut meshes: BTreeMap<PeerId, usize> = BTreeMap::new();
-        for hash in self.topics.values() {
-            for peer in router.mesh_peers(hash) {
-                *meshes.entry(*peer).or_default() += 1;
-            }
-        }
         let infos = self.peers.iter().filter_map(|(peer, state)| {
+            let (score, mesh_topics) = router.standing(peer).unwrap_or_default();
             Some(PeerInfo {
                 key: peer_key(peer)?,
                 addrs: state.links.values().cloned().collect(),
                 connected_ms: u64::try_from(state.since.elapsed().as_millis()).unwrap_or(u64::MAX),
                 inbound: state.inbound,
-                mesh_topics: meshes.get(peer).copied().unwrap_or(0),
-                score: router.peer_score(peer).unwrap_or(0.0),
+                mesh_topics,
+                score,
                 agent: state.agent.clone(),
             })
         });

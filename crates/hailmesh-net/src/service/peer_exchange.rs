@@ -1,40 +1,38 @@
-//! Tells peers of the drivers and relays that this node is connected to, and dials those that it lacks (P15.15).
+//! Tells peers of the drivers and relays that this node is connected to (P15.15).
 
 use std::cell::LazyCell;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use hailmesh_rt::time::{Duration, Instant};
-use hailmesh_types::{Cell, PeerKey};
+use hailmesh_types::{Cell, GeoPoint, PeerKey};
 use hailmesh_wire::{Subject, Topic};
-use libp2p::PeerId;
 use libp2p::request_response::{Event, Message};
 
+use super::neighbours::{HOME_PEERS, PEERS_OF_CELL};
 use super::{EventLoop, Peer};
 use crate::address::{self, peer_id, peer_key};
 use crate::discovery::peer_exchange::{ENTRIES_MAX, Listing, PeerList};
-use crate::gossip;
+use crate::gossip::cell_of;
+use crate::platform::WEB_ONLY;
 
-/// Time between two rounds while no peer says anything new.
+/// Time between two rounds while the node waits for a dial, a list or a sought driver.
 const ROUND_INTERVAL: Duration = Duration::from_secs(1);
-/// Time between lists to one peer, and between dials, that are not urgent. The time grows with the number of peers,
+/// Time between two rounds while nothing changes.
+const IDLE_ROUND_INTERVAL: Duration = Duration::from_secs(15);
+/// With more peers than this, a round costs too much to be run for each new one.
+const PROMPT_ROUND_PEERS_MAX: usize = 40;
+/// Time between lists to one peer that are not urgent. The time grows with the number of peers,
 /// because every ride changes what each peer of its driver would tell all its own peers.
 const ROUTINE_INTERVAL_PER_PEER: Duration = Duration::from_secs(3);
 const ROUTINE_INTERVAL_MAX: Duration = Duration::from_secs(60);
+/// A list waits so many times as long if only its suggestions have changed.
+const SUGGESTIONS_WAIT_FACTOR: u32 = 4;
 /// How long a node waits for the first list of a peer that has dialled it.
 const FIRST_LIST_TIMEOUT: Duration = Duration::from_secs(3);
 /// A driver is sought when it has not been reached for this long. A dial that is merely slow must not alarm all peers.
 const SEEK_DELAY: Duration = Duration::from_secs(5);
 /// A driver is sought until the node has not tried to reach it for this long.
 const SEEK_TTL: Duration = Duration::from_secs(120);
-/// How many drivers of one cell, and how many relays, are enough: they pass on the offers of the others.
-const PEERS_OF_CELL: usize = 2;
-/// With so many peers that it has dialled, a node dials no more drivers around it, and none farther away.
-const NEAR_PEERS_MAX: usize = 32;
-const FAR_PEERS_MAX: usize = 8;
-/// Most dials in a round.
-const ROUND_DIALS_MAX: usize = 4;
-/// A listing is dialled once in this time. One peer causes at most [`ENTRIES_MAX`] dials in it.
-const REDIAL_INTERVAL: Duration = Duration::from_secs(60);
 
 /// The state of the exchange with one peer.
 #[derive(Default)]
@@ -42,9 +40,10 @@ pub(crate) struct PeerLists {
     pub(crate) is_supported: bool,
     /// What the peer is taken to have, and since when; none if that is unknown.
     pub(crate) sent: Option<(PeerList, Instant)>,
-    heard: PeerList,
+    pub(super) heard: PeerList,
+    has_heard: bool,
     /// The peer's listings that this node has dialled lately.
-    dialled: Vec<(PeerKey, Listing, Instant)>,
+    pub(super) dialled: Vec<(PeerKey, Listing, Instant)>,
 }
 
 /// This node's own part.
@@ -54,33 +53,43 @@ pub(crate) struct PeerSearch {
     /// Peers without a connection, with the first and the last attempt to reach each.
     missing: BTreeMap<PeerKey, (Instant, Instant)>,
     next_round: Option<Instant>,
-    last_dial: Option<Instant>,
+    /// The cell in which this node has last listened or published for its own side.
+    home: Option<Cell>,
 }
 
-/// The cells in which a node listens to drivers.
-type Cells = BTreeSet<Cell>;
-
-fn driver_cell(topic: &Topic) -> Option<Cell> {
-    match topic.subject() {
-        Subject::Drivers(cell) => Some(cell),
-        _ => None,
+impl PeerSearch {
+    /// Makes a round due at the next tick.
+    pub(super) const fn wake(&mut self) {
+        self.next_round = None;
     }
 }
 
-/// Whether a list gives its reader something to act on that the last list did not. `lacks` says whether the reader
-/// listens to a cell whose offers the sender does not forward.
-fn is_urgent(list: &PeerList, last: &PeerList, reader: &Peer, lacks: impl Fn(Cell) -> bool) -> bool {
+/// The connected relays and drivers, by their kind and cell, with the middle of that cell.
+type Groups = BTreeMap<(bool, Option<Cell>), (Option<GeoPoint>, Vec<PeerKey>)>;
+
+/// The cell of a peer: that of a driver's listing, or else the one in which it listens to both sides.
+fn home_of(peer: &Peer) -> Option<Cell> {
+    let cells = || peer.topics.iter().filter_map(|subject| cell_of(*subject));
+    let of_both_sides = || cells().find(|cell| peer.topics.contains(&Subject::Riders(*cell)));
+    peer.listing().and_then(|listing| listing.cell).or_else(of_both_sides).or_else(|| cells().next())
+}
+
+/// Whether a list gives its reader something to act on that the last list did not.
+fn is_urgent(list: &PeerList, last: &PeerList, reader: &Peer) -> bool {
     let has_moved = list.own.as_ref().is_some_and(|own| {
         last.own
             .as_ref()
             .is_none_or(|old| own.addrs != old.addrs || own.cell.is_some() && own.cell != old.cell)
     });
     let is_needed = |(key, listing): &(PeerKey, Listing)| {
-        let is_first_of_cell = last.others.iter().all(|(_, old)| old.cell != listing.cell);
+        let named_before = last.others.iter().filter(|(_, old)| old.cell == listing.cell).count();
+        // Cars of one cell that do not learn of each other form islands, which miss each other's offers.
+        let is_own_cell = reader.listing().is_some_and(|own| own.cell == listing.cell);
+        let is_first_of_cell = named_before < if is_own_cell { HOME_PEERS } else { 1 };
         reader.inbound && last.others.is_empty()
             || listing.is_relay
             || reader.lists.heard.sought.contains(key)
-            || is_first_of_cell && listing.cell.is_some_and(&lacks)
+            || is_first_of_cell && listing.cell.is_some_and(|cell| reader.hears_drivers_of(cell))
     };
     // Newcomers join through the peers that this node has dialled.
     has_moved && !reader.inbound
@@ -90,13 +99,26 @@ fn is_urgent(list: &PeerList, last: &PeerList, reader: &Peer, lacks: impl Fn(Cel
 }
 
 impl Peer {
+    pub(super) const fn listing(&self) -> Option<&Listing> {
+        self.lists.heard.own.as_ref()
+    }
+
+    /// Whether the peer's list shows that it is a driver or a rider.
+    pub(super) fn is_member(&self) -> bool {
+        self.listing().map_or(self.lists.heard.wants_peers, |listing| !listing.is_relay)
+    }
+
+    pub(super) fn hears_drivers_of(&self, cell: Cell) -> bool {
+        self.topics.contains(&Subject::Drivers(cell))
+    }
+
     /// A peer that has dialled sends its list first, so that one answer is enough.
     fn is_awaited(&self, now: Instant) -> bool {
-        self.inbound && self.lists.heard == PeerList::default() && now < self.since + FIRST_LIST_TIMEOUT
+        self.inbound && !self.lists.has_heard && now < self.since + FIRST_LIST_TIMEOUT
     }
 
     /// Gossip needs a direct connection, so only such peers take part.
-    fn is_direct(&self) -> bool {
+    pub(super) fn is_direct(&self) -> bool {
         !self.links.values().all(address::is_indirect)
     }
 }
@@ -108,6 +130,7 @@ impl EventLoop {
         if self.search.is_driver || self.peers.contains_key(&peer_id(&key)) {
             return;
         }
+        self.search.wake();
         let missing = &mut self.search.missing;
         missing.entry(key).or_insert((now, now)).1 = now;
         if missing.len() > ENTRIES_MAX
@@ -117,7 +140,7 @@ impl EventLoop {
         }
     }
 
-    pub(crate) fn on_peer_list(&mut self, event: Event<PeerList, ()>) {
+    pub(crate) fn on_peer_list(&mut self, event: Event<PeerList, ()>, now: Instant) {
         match event {
             Event::Message { peer, message: Message::Request { mut request, channel, .. }, .. } => {
                 let _gone = self.swarm.behaviour_mut().peer_exchange.send_response(channel, ());
@@ -127,13 +150,24 @@ impl EventLoop {
                 }
                 if let Some(state) = self.peers.get_mut(&peer).filter(|state| state.is_direct()) {
                     state.lists.heard = request;
-                    self.search.next_round = None;
+                    let is_first = !std::mem::replace(&mut state.lists.has_heard, true);
+                    self.report_path();
+                    self.exchange_peers_soon(is_first, now);
                 }
             }
             Event::OutboundFailure { peer, .. } => {
                 self.peers.entry(peer).and_modify(|state| state.lists.sent = None);
+                self.search.next_round = self.search.next_round.min(Some(now + ROUND_INTERVAL));
             }
             _ => {}
+        }
+    }
+
+    /// Runs a round at the next tick, or at once for a new peer: a newcomer may need several in a row to find its cell.
+    pub(super) fn exchange_peers_soon(&mut self, is_new_peer: bool, now: Instant) {
+        self.search.wake();
+        if !WEB_ONLY && is_new_peer && self.peers.len() <= PROMPT_ROUND_PEERS_MAX {
+            self.exchange_peers(now);
         }
     }
 
@@ -142,28 +176,46 @@ impl EventLoop {
         if self.search.next_round.is_some_and(|at| now < at) {
             return;
         }
-        self.search.next_round = Some(now + ROUND_INTERVAL);
         let missing = &mut self.search.missing;
         missing.retain(|key, (_, last)| now < *last + SEEK_TTL && !self.peers.contains_key(&peer_id(key)));
-        let sought = missing
-            .iter()
-            .filter(|(_, (first, _))| *first + SEEK_DELAY <= now)
-            .map(|(key, _)| *key)
-            .collect();
-        let cells: Cells = self.topics.keys().filter_map(driver_cell).collect();
-        let wants_peers = self.wants_peers(&cells);
-        let own = PeerList { wants_peers, own: self.own_listing(&cells), sought, others: Vec::new() };
+        let overdue = missing.iter().filter(|(_, (first, _))| *first + SEEK_DELAY <= now);
+        let sought = overdue.map(|(key, _)| *key).collect();
+        let own =
+            PeerList { wants_peers: self.wants_peers(), own: self.own_listing(), sought, others: Vec::new() };
+        self.send_lists(&own, now);
+        let is_dialling = !self.config.is_relay && self.dial_neighbours(&own, now);
+        let is_waiting = is_dialling
+            || !self.search.missing.is_empty()
+            || self.peers.values().any(|state| state.is_awaited(now));
+        let pause = if is_waiting {
+            ROUND_INTERVAL
+        } else {
+            self.routine_wait().clamp(ROUND_INTERVAL, IDLE_ROUND_INTERVAL)
+        };
+        self.search.next_round = Some(now + pause);
+    }
+
+    fn routine_wait(&self) -> Duration {
+        let peer_count = u32::try_from(self.peers.len()).unwrap_or(u32::MAX);
+        ROUTINE_INTERVAL_MAX.min(ROUTINE_INTERVAL_PER_PEER * peer_count)
+    }
+
+    fn send_lists(&mut self, own: &PeerList, now: Instant) {
+        let groups = LazyCell::new(|| self.groups());
         let partners = self
             .peers
             .iter()
             .filter(|(_, state)| state.lists.is_supported && state.is_direct() && !state.is_awaited(now));
-        let peer_count = u32::try_from(self.peers.len()).unwrap_or(u32::MAX);
-        let routine_wait = ROUTINE_INTERVAL_MAX.min(ROUTINE_INTERVAL_PER_PEER * peer_count);
         let changed = partners.filter_map(|(peer, state)| {
-            let list = PeerList { others: self.listings_for(peer, &state.lists.heard), ..own.clone() };
-            let lacks = |cell| !cells.contains(&cell) && self.cells_of(peer).contains(&cell);
+            let asked = &state.lists.heard;
+            let suggested =
+                if asked.wants_peers { suggest(&groups, peer_key(peer)?, state) } else { Vec::new() };
+            let list =
+                PeerList { others: self.listings_of(asked.sought.iter().chain(&suggested)), ..own.clone() };
             let is_due = state.lists.sent.as_ref().is_none_or(|(last, at)| {
-                list != *last && (*at + routine_wait <= now || is_urgent(&list, last, state, lacks))
+                let wait =
+                    self.routine_wait() * if list.own == last.own { SUGGESTIONS_WAIT_FACTOR } else { 1 };
+                list != *last && (*at + wait <= now || is_urgent(&list, last, state))
             });
             is_due.then_some((*peer, list))
         });
@@ -172,125 +224,80 @@ impl EventLoop {
             self.swarm.behaviour_mut().peer_exchange.send_request(&peer, list.clone());
             self.peers.entry(peer).and_modify(|state| state.lists.sent = Some((list, now)));
         }
-        for state in self.peers.values_mut() {
-            state.lists.dialled.retain(|(_, _, at)| now < *at + REDIAL_INTERVAL);
-        }
-        let is_routine_due = *self.search.last_dial.get_or_insert(now) + routine_wait <= now;
-        for (key, (source, listing)) in self.listings_to_dial(&own, &cells, is_routine_due) {
-            self.search.last_dial = Some(now);
-            self.reach_peer(key, &listing.addrs, now);
-            self.peers.entry(source).and_modify(|state| state.lists.dialled.push((key, listing, now)));
+    }
+
+    /// Notes a topic that this node joins, or publishes on.
+    pub(super) fn note_home(&mut self, topic: &Topic) {
+        if let (Subject::Drivers(cell), true) | (Subject::Riders(cell), false) =
+            (topic.subject(), self.search.is_driver)
+        {
+            self.search.home = Some(cell);
         }
     }
 
-    /// The connected drivers and relays.
-    fn listed(&self) -> impl Iterator<Item = (&PeerId, &Listing)> {
-        self.peers.iter().filter_map(|(peer, state)| Some((peer, state.lists.heard.own.as_ref()?)))
+    /// The cell of this node, unless it listens to no offers. A desk has none of its own, and takes any.
+    pub(super) fn home(&self) -> Option<Cell> {
+        let cells = || self.topics.keys().filter_map(|topic| cell_of(topic.subject()));
+        cells().find(|cell| Some(*cell) == self.search.home).or_else(|| cells().next())
+    }
+
+    pub(super) fn has_bootstrap_relay(&self) -> bool {
+        self.peers.iter().any(|(peer, state)| {
+            state.listing().is_some_and(|it| it.is_relay) && self.discovery.is_bootstrap(peer)
+        })
     }
 
     /// A relay that the user has named makes other peers needless. A node that listens nowhere keeps one driver
     /// or relay, for the nodes that join through it.
-    fn wants_peers(&self, cells: &Cells) -> bool {
-        !self.config.is_relay
-            && !self.listed().any(|(peer, listing)| {
-                cells.is_empty() || listing.is_relay && self.discovery.is_bootstrap(peer)
-            })
+    fn wants_peers(&self) -> bool {
+        let has_way_in = || self.peers.values().any(|state| state.listing().is_some());
+        !self.config.is_relay && !self.has_bootstrap_relay() && (self.home().is_some() || !has_way_in())
     }
 
-    fn own_listing(&self, cells: &Cells) -> Option<Listing> {
-        let (reach, is_relay) = (self.reach.borrow(), self.config.is_relay);
+    fn own_listing(&self) -> Option<Listing> {
+        let is_relay = self.config.is_relay;
         (is_relay || self.search.is_driver).then(|| Listing {
             is_relay,
-            cell: cells.first().copied().filter(|_| !is_relay),
-            addrs: reach.offered(&self.config.external, self.config.tell_listeners),
+            cell: if is_relay { None } else { self.home() },
+            addrs: self.reach.borrow().offered(&self.config.external, self.config.tell_listeners),
         })
     }
 
-    fn cells_of(&self, peer: &PeerId) -> Cells {
-        let topics = self.swarm.behaviour().gossip.all_peers().find(|(other, _)| *other == peer);
-        topics
-            .into_iter()
-            .flat_map(|(_, topics)| topics)
-            .filter_map(|hash| driver_cell(&gossip::parse(hash)?))
-            .collect()
+    fn listings_of<'k>(&self, keys: impl Iterator<Item = &'k PeerKey>) -> Vec<(PeerKey, Listing)> {
+        let listed = keys.filter_map(|key| Some((*key, self.peers.get(&peer_id(key))?.listing()?.clone())));
+        listed.take(ENTRIES_MAX).collect()
     }
 
-    /// The drivers that a peer seeks; if it wants more, then relays, the drivers of its cells, and the nearest others.
-    fn listings_for(&self, reader: &PeerId, asked: &PeerList) -> Vec<(PeerKey, Listing)> {
-        let mut ranked = Vec::new();
-        if asked.wants_peers {
-            let (cells, mut counts) = (self.cells_of(reader), BTreeMap::new());
-            for (peer, listing) in self.listed().filter(|(peer, _)| *peer != reader) {
-                let count = counts.entry((listing.is_relay, listing.cell)).or_insert(0);
-                *count += 1;
-                if *count <= PEERS_OF_CELL {
-                    let is_far = listing.cell.is_none_or(|cell| !cells.contains(&cell));
-                    let distance_m = listing
-                        .cell
-                        .zip(cells.first())
-                        .map_or(f64::INFINITY, |(one, other)| one.centre().distance_m(other.centre()));
-                    ranked.push(((!listing.is_relay, is_far, *count), distance_m, peer));
-                }
+    fn groups(&self) -> Groups {
+        let mut groups = Groups::new();
+        for (peer, state) in &self.peers {
+            if let Some(&Listing { is_relay, cell, .. }) = state.listing() {
+                let (_, keys) =
+                    groups.entry((is_relay, cell)).or_insert_with(|| (cell.map(Cell::centre), Vec::new()));
+                keys.extend(peer_key(peer));
             }
-            ranked.sort_by(|one, other| one.0.cmp(&other.0).then(one.1.total_cmp(&other.1)));
         }
-        let keys =
-            asked.sought.iter().copied().chain(ranked.into_iter().filter_map(|(_, _, peer)| peer_key(peer)));
-        keys.filter_map(|key| Some((key, self.peers.get(&peer_id(&key))?.lists.heard.own.clone()?)))
-            .take(ENTRIES_MAX)
-            .collect()
+        groups
     }
+}
 
-    /// The listings to dial now, each with the peer that has sent it. A driver's listing is urgent only if no peer
-    /// listens to its cell, and no driver there was dialled lately.
-    fn listings_to_dial(
-        &self,
-        own: &PeerList,
-        cells: &Cells,
-        is_routine_due: bool,
-    ) -> BTreeMap<PeerKey, (PeerId, Listing)> {
-        let is_near =
-            |listing: &Listing| listing.is_relay || listing.cell.is_some_and(|cell| cells.contains(&cell));
-        // Peers that have dialled this node may all be one stranger.
-        let chosen = || self.peers.values().filter(|state| !state.inbound);
-        let mut have: Vec<&Listing> = chosen().filter_map(|state| state.lists.heard.own.as_ref()).collect();
-        let named =
-            self.peers.values().flat_map(|state| &state.lists.heard.others).map(|(_, listing)| listing);
-        // With no driver around it, the node dials one farther away in each round, whose peers may be nearer.
-        let explores = chosen().count() < FAR_PEERS_MAX && !named.chain(have.iter().copied()).any(is_near);
-        let has_room = own.wants_peers && chosen().count() < NEAR_PEERS_MAX;
-        let covered = LazyCell::new(|| {
-            let dialled =
-                self.peers.values().flat_map(|state| &state.lists.dialled).filter_map(|one| one.1.cell);
-            self.peers.keys().flat_map(|peer| self.cells_of(peer)).chain(dialled).collect::<Cells>()
-        });
-        let mut dials = BTreeMap::new();
-        for (source, Peer { lists, .. }) in &self.peers {
-            let is_new = |(key, listing): &&(PeerKey, Listing)| {
-                !self.peers.contains_key(&peer_id(key))
-                    && !lists.dialled.iter().any(|(tried, at, _)| tried == key && at.addrs == listing.addrs)
-            };
-            let budget = ENTRIES_MAX.saturating_sub(lists.dialled.len());
-            let most = ROUND_DIALS_MAX.min(dials.len() + budget);
-            let forwarded = LazyCell::new(|| self.cells_of(source));
-            for (key, listing) in lists.heard.others.iter().filter(is_new) {
-                let alike =
-                    have.iter().filter(|it| (it.is_relay, it.cell) == (listing.is_relay, listing.cell));
-                let is_lacking = if is_near(listing) {
-                    alike.count() < PEERS_OF_CELL
-                        && listing.cell.is_none_or(|cell| {
-                            !forwarded.contains(&cell)
-                                && (is_routine_due && dials.is_empty() || !covered.contains(&cell))
-                        })
-                } else {
-                    explores && dials.is_empty()
-                };
-                if dials.len() < most && (own.sought.contains(key) || has_room && is_lacking) {
-                    have.push(listing);
-                    dials.insert(*key, (*source, listing.clone()));
-                }
-            }
-        }
-        dials
+/// The peers for a reader: relays, drivers of its cell, and then one driver of each other cell before a second, the
+/// nearest first. Each reader gets other drivers of a cell, so that no driver is dialled by all.
+fn suggest(groups: &Groups, key: PeerKey, reader: &Peer) -> Vec<PeerKey> {
+    let home = home_of(reader).map(Cell::centre);
+    let mut ranked = Vec::new();
+    for ((is_relay, _), (centre, keys)) in groups {
+        let far_m = centre.zip(home).map_or(u32::MAX, |(centre, home)| centre.distance_m(home) as u32);
+        let mut others: Vec<PeerKey> = keys.iter().copied().filter(|other| *other != key).collect();
+        others.sort_by_key(|other| other.as_bytes()[0] ^ key.as_bytes()[0]);
+        others.truncate(if far_m == 0 { HOME_PEERS } else { PEERS_OF_CELL });
+        ranked.extend(
+            others
+                .into_iter()
+                .enumerate()
+                .map(|(place, other)| ((!is_relay, far_m > 0, place, far_m), other)),
+        );
     }
+    ranked.sort_unstable();
+    ranked.into_iter().map(|(_, other)| other).collect()
 }

@@ -1,9 +1,8 @@
 //! Keeps this node's reservations at relays, and makes it a relay once others can dial it (P15.8).
 
-use hailmesh_rt::time::{Duration, Instant};
+use hailmesh_rt::time::Instant;
 use libp2p::core::ConnectedPoint;
 use libp2p::core::transport::ListenerId;
-use libp2p::swarm::ConnectionId;
 use libp2p::{Multiaddr, PeerId, relay, request_response};
 
 use super::{EventLoop, Peer};
@@ -12,12 +11,7 @@ use crate::event::{Event, Report};
 use crate::nat::load::Holder;
 use crate::nat::origins::Note;
 use crate::nat::relays::{Candidate, REFUSED_BACKOFF, RESERVATIONS_WANTED, Reservation};
-
-/// A relayed connection without an exchange is closed after this time.
-const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
-/// The same when there is a direct one, too. An exchange that the other side has just begun on it
-/// would be lost, so it is not closed in the middle of a handshake.
-const REPLACED_IDLE_TIMEOUT: Duration = Duration::from_secs(1);
+use crate::saturation::Limit;
 
 impl EventLoop {
     /// Whether a node that is behind NAT can use this peer as a relay: it says that it is one, and
@@ -41,11 +35,6 @@ impl EventLoop {
             is_web: state.announced.socket.is_some(),
             since: state.since,
         })
-    }
-
-    /// The relays at which this node has a reservation.
-    pub(crate) fn relays(&self) -> Vec<PeerId> {
-        self.reservations.by_relay.keys().copied().collect()
     }
 
     /// Where to look for a peer that has named no address which works here: at the relays of this node.
@@ -87,6 +76,7 @@ impl EventLoop {
             && let Some(reservation) = self.reservations.by_relay.get_mut(relay_peer_id)
         {
             reservation.is_granted = true;
+            self.release_reservations();
             tracing::debug!(relays = self.reservations.addrs().len(), "reachable through a relay");
             self.tell_addresses();
         }
@@ -101,6 +91,13 @@ impl EventLoop {
         if let relay::Event::ReservationReqDenied { .. } | relay::Event::CircuitReqDenied { .. } = event {
             self.metrics.relay_refused.inc();
         }
+        match event {
+            relay::Event::ReservationReqDenied { .. } => self.metrics.saturation.note(Limit::Reservations),
+            relay::Event::CircuitReqDenied { status: relay::StatusCode::ResourceLimitExceeded, .. } => {
+                self.metrics.saturation.note(Limit::Circuits)
+            }
+            _ => {}
+        }
         self.served.lock().record(event, |peer| {
             let mut direct = self.peers.get(peer)?.links.values().filter(|addr| !address::is_relayed(addr));
             Some(Holder { peer: *peer, address: direct.find_map(address::household) })
@@ -111,7 +108,8 @@ impl EventLoop {
     /// Disconnects the peers that have to make room (P20.6), and updates the metrics.
     pub(crate) fn apply_relay_load(&mut self) {
         let mut load = self.served.lock();
-        for peer in load.evicted.drain(..) {
+        for (peer, limit) in load.evicted.drain(..) {
+            self.metrics.saturation.note(limit);
             self.metrics.relay_evicted.inc();
             let _was_connected = self.swarm.disconnect_peer_id(peer);
         }
@@ -187,31 +185,33 @@ impl EventLoop {
         for addr in public {
             self.swarm.add_external_address(addr);
         }
-        self.swarm.behaviour_mut().relay.set_status(Some(relay::Status::Enable));
+        self.is_relay_due = true;
+        self.enable_relay();
         self.swarm.behaviour_mut().areas.serve();
-        for reservation in std::mem::take(&mut self.reservations.by_relay).into_values() {
-            let _was_open = self.swarm.remove_listener(reservation.listener);
-        }
+        self.release_reservations();
         self.tell_addresses();
     }
 
-    /// Closes relayed connections that are of no more use: a direct one has taken their place, or
-    /// nothing has been said for a while.
-    pub(crate) fn close_circuits(&mut self, now: Instant) {
-        let mut idle: Vec<ConnectionId> = Vec::new();
-        for (peer, state) in &self.peers {
-            let relayed = || state.links.iter().filter(|(_, addr)| address::is_indirect(addr));
-            if relayed().next().is_none() || self.asks.is_busy(peer) || self.requests.is_busy(peer) {
-                continue;
-            }
-            let is_replaced = relayed().count() < state.links.len();
-            if now.duration_since(state.used) > if is_replaced { REPLACED_IDLE_TIMEOUT } else { IDLE_TIMEOUT }
-            {
-                idle.extend(relayed().map(|(connection, _)| *connection));
-            }
+    /// Begins to pass connections on once no circuit is open: libp2p would panic in the task of each.
+    pub(super) fn enable_relay(&mut self) {
+        if self.is_relay_due
+            && !self.peers.values().flat_map(|peer| peer.links.values()).any(address::is_relayed)
+        {
+            self.is_relay_due = false;
+            self.swarm.behaviour_mut().relay.set_status(Some(relay::Status::Enable));
         }
-        for connection in idle {
-            let _was_open = self.swarm.close_connection(connection);
+    }
+
+    /// A node that can be dialled keeps only the reservations by which browsers reach it. It gives up none before
+    /// the relay has answered: libp2p would panic at that answer.
+    fn release_reservations(&mut self) {
+        let is_web =
+            |relay: &PeerId| self.peers.get(relay).is_some_and(|state| state.announced.socket.is_some());
+        let is_needed = |relay: &PeerId| !self.is_dialled || !self.config.is_relay && is_web(relay);
+        for (_, needless) in
+            self.reservations.by_relay.extract_if(.., |relay, it| it.is_granted && !is_needed(relay))
+        {
+            let _was_open = self.swarm.remove_listener(needless.listener);
         }
     }
 }

@@ -5,12 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
 use hailmesh_rt::time::{Duration, Instant};
-use hailmesh_wire::limits::EVIDENCE_BYTES_MAX;
 use libp2p::core::ConnectedPoint;
 use libp2p::metrics::Recorder as _;
 use libp2p::request_response::{self, Message};
-use libp2p::swarm::{ConnectionId, DialError, SwarmEvent};
-use libp2p::{Multiaddr, PeerId, gossipsub, identify, ping, relay};
+use libp2p::swarm::{ConnectionDenied, ConnectionId, DialError, ListenError, SwarmEvent};
+use libp2p::{Multiaddr, PeerId, connection_limits, gossipsub, identify, ping, relay};
 
 use super::behaviour::{BROWSER_AGENT_SUFFIX, BehaviourEvent};
 use super::compatibility;
@@ -19,9 +18,10 @@ use super::{EventLoop, Peer};
 use crate::address::peer_key;
 use crate::address::{self, Scope, TransportKind};
 use crate::discovery::peer_exchange;
-use crate::event::{Event, Report, SendFailure, Verdict};
+use crate::event::{Event, Report, SendFailure};
 use crate::exchange;
-use crate::{gossip, platform};
+use crate::platform;
+use crate::saturation::Limit;
 
 /// How much later than a TCP handshake the QUIC handshake that began with it may end.
 const QUIC_LAG_MAX: Duration = Duration::from_secs(5);
@@ -55,7 +55,10 @@ impl EventLoop {
             SwarmEvent::ConnectionEstablished { peer_id, connection_id, endpoint, .. } => {
                 self.on_connected(peer_id, connection_id, &endpoint, now);
             }
-            SwarmEvent::ConnectionClosed { peer_id, connection_id, .. } => {
+            SwarmEvent::ConnectionClosed { peer_id, connection_id, cause, .. } => {
+                if let Some(cause) = cause {
+                    self.metrics.saturation.note_if_out_of_streams(&chain(&cause));
+                }
                 self.on_closed(peer_id, connection_id, now);
             }
             SwarmEvent::OutgoingConnectionError { connection_id, error, peer_id } => {
@@ -70,6 +73,9 @@ impl EventLoop {
             }
             SwarmEvent::IncomingConnectionError { error, .. } => {
                 tracing::debug!(reason = %chain(&error), "inbound connection failed");
+                if let ListenError::Denied { cause } = &error {
+                    self.note_denial(cause);
+                }
             }
             // What a relay says about its addresses does not count: see `relays`.
             SwarmEvent::NewListenAddr { address, .. } | SwarmEvent::ExpiredListenAddr { address, .. }
@@ -146,9 +152,12 @@ impl EventLoop {
             }
             BehaviourEvent::Areas(event) => self.on_areas(&event, now),
             BehaviourEvent::Relay(event) => self.on_relay(&event),
-            BehaviourEvent::PeerExchange(event) => self.on_peer_list(event),
+            BehaviourEvent::PeerExchange(event) => self.on_peer_list(event, now),
             BehaviourEvent::Origins(event) => self.on_origin(event),
             BehaviourEvent::Relayed(event) => self.on_relay_client(&event),
+            BehaviourEvent::Ping(ping::Event { peer, result: Ok(took), .. }) => {
+                self.on_pong(&peer, took, now)
+            }
             // Without the ping a peer that vanished would count as connected until the
             // system closes its socket, a quarter of an hour later.
             BehaviourEvent::Ping(ping::Event {
@@ -197,8 +206,9 @@ impl EventLoop {
             held: Vec::new(),
             links: Default::default(),
             newest: now,
-            has_answered: false,
-            redial: None,
+            liveness: Default::default(),
+            topics: BTreeSet::new(),
+            has_business: false,
             is_relay: false,
             announced: AnnouncedAddresses::default(),
             used: now,
@@ -210,9 +220,10 @@ impl EventLoop {
         // this peer has lost the connections of before, for example because it was killed and
         // started again. They would swallow what this node sends until they time out.
         // Only hole punching makes a second one: the relayed one closes when nothing is under way.
-        let is_new = now.duration_since(state.newest) > self.config.discovery.redial_min;
+        let is_new = now.duration_since(state.newest)
+            > self.config.discovery.redial_min + 2 * state.liveness.round_trip();
         let is_lost =
-            state.redial.take().is_some() || is_new && !is_upgrade && !state.is_late_quic(&addr, now);
+            state.liveness.is_redialled() || is_new && !is_upgrade && !state.is_late_quic(&addr, now);
         let lost: Vec<_> = state.links.keys().copied().filter(|_| is_lost).collect();
         if is_lost {
             // It may have been upgraded.
@@ -221,6 +232,8 @@ impl EventLoop {
         state.newest = now;
         state.lists.sent = None;
         state.links.insert(connection, addr.clone());
+        self.circuits.set_connected(peer, state.is_direct());
+        self.heard_from(&peer, now);
         for old in lost {
             let _was_open = self.swarm.close_connection(old);
         }
@@ -244,7 +257,14 @@ impl EventLoop {
     fn on_closed(&mut self, peer: PeerId, connection: ConnectionId, now: Instant) {
         let Some(state) = self.peers.get_mut(&peer) else { return };
         state.links.remove(&connection);
+        self.circuits.set_connected(peer, state.is_direct());
+        if !state.is_direct() {
+            state.topics.clear();
+        }
         if state.links.is_empty() {
+            if state.is_member() {
+                self.discovery.spare(&peer, now);
+            }
             self.peers.remove(&peer);
             self.served.lock().forget(&peer);
             self.apply_relay_load();
@@ -267,17 +287,15 @@ impl EventLoop {
         if inbound.len() + FREE_SLOTS.min(most / 4) <= most {
             return;
         }
+        self.metrics.saturation.note(Limit::Connections);
         let home = |peer: &Peer| peer.links.values().find_map(address::household);
         let mut crowds: BTreeMap<IpAddr, usize> = BTreeMap::new();
         for home in inbound.iter().filter_map(|(_, peer)| home(peer)) {
             *crowds.entry(home).or_default() += 1;
         }
-        let router = self.swarm.behaviour().gossip.all_peers();
-        let listening: BTreeSet<&PeerId> =
-            router.filter(|(_, topics)| !topics.is_empty()).map(|(peer, _)| peer).collect();
         let others = inbound.iter().filter(|(peer, _)| *peer != newcomer).map(|(peer, state)| {
             let crowd = home(state).and_then(|home| crowds.get(&home)).copied().unwrap_or(1);
-            let crowd = if listening.contains(peer) { crowd } else { usize::MAX };
+            let crowd = if state.topics.is_empty() { usize::MAX } else { crowd };
             (Reverse(crowd), state.since, **peer)
         });
         if let Some((Reverse(crowd), _, peer)) = others.min()
@@ -313,7 +331,7 @@ impl EventLoop {
         }
         self.discovery.confirmed(&peer);
         let Some(state) = self.peers.get_mut(&peer) else { return };
-        state.agent = Some(printable(&info.agent_version));
+        let is_first = state.agent.replace(printable(&info.agent_version)).is_none();
         state.lists.is_supported = info.protocols.contains(&peer_exchange::PROTOCOL)
             && !info.agent_version.ends_with(BROWSER_AGENT_SUFFIX);
         state.is_relay = info.protocols.contains(&relay::HOP_PROTOCOL_NAME);
@@ -338,40 +356,26 @@ impl EventLoop {
             .send_if_modified(|reach| std::mem::replace(&mut reach.is_port_new_for_each, is_new) != is_new);
         self.tell_located(&peer);
         self.look_for_relays(now);
+        self.report_path();
+        self.exchange_peers_soon(is_first, now);
     }
 
-    fn on_gossip(&mut self, event: gossipsub::Event, now: Instant) {
-        match event {
-            gossipsub::Event::Message { propagation_source, message_id, message } => {
-                if message.data.len() > EVIDENCE_BYTES_MAX {
-                    // No statement is that large (P4.1), so the forwarding peer is at
-                    // fault.
-                    let router = &mut self.swarm.behaviour_mut().gossip;
-                    let reject = gossipsub::MessageAcceptance::Reject;
-                    router.report_message_validation_result(&message_id, &propagation_source, reject);
-                    self.metrics.verdict(Verdict::Reject);
-                    return;
-                }
-                let token = gossip::token(&message_id, &propagation_source);
-                if let (Some(token), Some(topic)) = (token, gossip::parse(&message.topic)) {
-                    self.metrics.gossip.inc();
-                    self.emit(Event::Gossip { message: token, topic, data: message.data });
-                }
+    /// Notes the limit at which this node, or a relay, has refused a dial.
+    pub(super) fn note_dial_limit(&self, error: &DialError) {
+        match error {
+            DialError::Denied { cause } => self.note_denial(cause),
+            DialError::Transport(_) if chain(error).contains("resource limit exceeded") => {
+                self.metrics.saturation.note(Limit::Circuits)
             }
-            gossipsub::Event::Subscribed { peer_id, topic } => {
-                if let (Some(peer), Some(topic)) = (peer_key(&peer_id), gossip::parse(&topic)) {
-                    self.publish_unsent(&topic, now);
-                    self.emit(Event::Subscribed { peer, topic });
-                }
-            }
-            gossipsub::Event::SlowPeer { peer_id, failed_messages } => {
-                let dropped = failed_messages.priority + failed_messages.non_priority;
-                self.metrics.dropped.inc_by(dropped as u64);
-                if let Some(peer) = peer_key(&peer_id) {
-                    self.emit(Event::SlowPeer { peer, dropped });
-                }
-            }
-            gossipsub::Event::Unsubscribed { .. } | gossipsub::Event::GossipsubNotSupported { .. } => {}
+            _ => {}
+        }
+    }
+
+    fn note_denial(&self, cause: &ConnectionDenied) {
+        if cause.downcast_ref::<connection_limits::Exceeded>().is_some() {
+            self.metrics.saturation.note(Limit::Connections);
+        } else if platform::is_memory_limit(cause) {
+            self.metrics.saturation.note(Limit::Memory);
         }
     }
 
@@ -380,16 +384,19 @@ impl EventLoop {
             request_response::Event::Message { peer: asker, message, .. } => match message {
                 Message::Request { request_id, request, channel } => {
                     if let Some(state) = self.peers.get_mut(&asker) {
-                        state.used = now;
+                        state.note_frame(&request, now);
                     }
+                    self.heard_from(&asker, now);
                     self.metrics.requests.inc();
                     let exchange = self.requests.begin(asker, request_id, channel);
                     self.receive(asker, exchange, request);
                 }
                 Message::Response { request_id, response } => {
-                    if let Some((ask, next)) = self.asks.end(request_id) {
+                    let ended = self.asks.end(request_id);
+                    self.heard_from(&asker, now);
+                    if let Some((ask, next)) = ended {
                         if let Some(state) = self.peers.get_mut(&asker) {
-                            state.has_answered = true;
+                            state.note_frame(&response, now);
                         }
                         self.metrics.answered((now - ask.begun).as_secs_f64());
                         self.send(next);
@@ -399,10 +406,17 @@ impl EventLoop {
                     }
                 }
             },
-            request_response::Event::OutboundFailure { request_id, error, .. } => {
-                if let Some((ask, next)) = self.asks.end(request_id) {
+            request_response::Event::OutboundFailure { peer, request_id, error, .. } => {
+                self.metrics.saturation.note_if_out_of_streams(&error.to_string());
+                let ended = self.asks.end(request_id);
+                let reason = exchange::failure(&error);
+                // Every other failure comes from the peer, or from a connection that is gone.
+                if reason != SendFailure::Timeout {
+                    self.heard_from(&peer, now);
+                }
+                if let Some((ask, next)) = ended {
                     if let Some(peer) = peer_key(&ask.peer) {
-                        self.send_failed(ask.ask, peer, exchange::failure(&error));
+                        self.send_failed(ask.ask, peer, reason);
                     }
                     self.send(next);
                 }

@@ -10,7 +10,7 @@ use crate::raw::{Raw, RawBehaviourEvent};
 use crate::support::{Node, QUIC, TCP, config, connect};
 
 /// Answers every request with its own bytes in reverse order, until dropped.
-fn echo(mut node: Node) -> tokio::task::JoinHandle<()> {
+pub(crate) fn echo(mut node: Node) -> tokio::task::JoinHandle<()> {
     tokio::spawn(async move {
         while let Some(event) = node.events.next().await {
             if let Event::Request { exchange, mut frame, .. } = event {
@@ -21,11 +21,11 @@ fn echo(mut node: Node) -> tokio::task::JoinHandle<()> {
     })
 }
 
-fn ask(ask: u64, to: &Node, frame: Vec<u8>) -> Command {
+pub(crate) fn ask(ask: u64, to: &Node, frame: Vec<u8>) -> Command {
     Command::Send { ask, peer: to.handle.local_peer(), addrs: to.handle.addresses(), frame }
 }
 
-async fn result(node: &mut Node, name: u64) -> Result<Vec<u8>, SendFailure> {
+pub(crate) async fn result(node: &mut Node, name: u64) -> Result<Vec<u8>, SendFailure> {
     node.wait("the end of an exchange", |event| match event {
         Event::Response { ask, frame, .. } if *ask == name => Some(Ok(frame.clone())),
         Event::SendFailed { ask, reason, .. } if *ask == name => Some(Err(*reason)),

@@ -5,4 +5,5 @@ mod exchange;
 mod gossip;
 mod peers;
 mod raw;
+mod relay;
 mod support;

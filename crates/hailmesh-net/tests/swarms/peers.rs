@@ -329,3 +329,25 @@ async fn a_new_phone_connects_however_many_share_its_address() {
     assert!(relay.handle.peers().await.iter().filter(|peer| peer.inbound).count() <= 16);
     relay.handle.shutdown().await;
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_node_that_is_no_relay_keeps_its_oldest_idle_peers_only() {
+    let mut config = config(TCP);
+    config.discovery.peers_wanted = 0;
+    let mut host = Node::start("host", config.clone()).await;
+    let mut guests = Vec::new();
+    for _ in 0..34 {
+        let mut guest = Node::start("guest", config.clone()).await;
+        crate::support::connect(&mut guest, &mut host).await;
+        guests.push(guest);
+    }
+    for _ in 0..10 {
+        let gone =
+            host.wait("a pruned peer", |event| {
+                if let Event::Disconnected { peer } = event { Some(*peer) } else { None }
+            })
+            .await;
+        assert!(guests[24..].iter().any(|guest| guest.handle.local_peer() == gone));
+    }
+    assert_eq!(host.handle.peers().await.len(), 24);
+}

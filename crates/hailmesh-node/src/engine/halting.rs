@@ -190,6 +190,7 @@ impl Engine {
     /// Gives a new marketplace the settings that the journal does not hold, and resumes.
     async fn go_on(&mut self, mut market: Marketplace) {
         market.set_rules(self.market.rules().clone());
+        market.set_path(self.path);
         let coop = self.market.coop_commands();
         self.market = match self.last.travel.clone() {
             Some(travel) => market.with_travel_time(travel),

@@ -151,6 +151,8 @@ pub(crate) struct Engine {
     /// Connected peers and where they connect from.
     pub(crate) peers: BTreeMap<PeerKey, hailmesh_market::Origin>,
     pub(crate) connected_since: Option<Timestamp>,
+    /// The last measurement of the network, which a new marketplace gets again.
+    pub(crate) path: hailmesh_market::NetworkPath,
     pub(crate) topics: BTreeSet<Topic>,
     /// When the node next stores good peers.
     pub(crate) remember_at: Instant,
@@ -538,7 +540,9 @@ impl Engine {
             }
         }
         self.erase_when_due();
-        self.seen.files = hailmesh_rt::fd_limit::none_left().then(|| self.clock.now()).or(self.seen.files);
+        if hailmesh_rt::fd_limit::none_left() {
+            self.on_lack_of_files();
+        }
         let (now, snapshot) = (self.clock.now(), self.snapshot());
         let mut urgent = diagnostics::urgent(&self.seen, &self.skew, now);
         let flaw = self.market.own_flaw(now);

@@ -6,7 +6,7 @@
 
 use std::collections::BTreeMap;
 
-use hailmesh_market::{InboundId, Input, Origin, OutboundId};
+use hailmesh_market::{InboundId, Input, NetworkPath, Origin, OutboundId};
 use hailmesh_net::{self as net, Event, Report, Service};
 use hailmesh_rt::JoinHandle;
 use hailmesh_types::{PeerKey, Timestamp};
@@ -252,6 +252,15 @@ impl Engine {
                     self.drain().await;
                 }
             }
+            Report::Unsubscribed { peer, topic, .. } if self.halt.is_none() => {
+                self.market.peer_unsubscribed(peer, &topic);
+                self.drain().await;
+            }
+            Report::Path { round_trip, has_relay, .. } => {
+                let round_trip_ms = u32::try_from(round_trip.as_millis()).unwrap_or(u32::MAX);
+                self.path = NetworkPath::new(hailmesh_types::Duration::from_millis(round_trip_ms), has_relay);
+                self.market.set_path(self.path);
+            }
             Report::Browser { peer } => self.market.peer_is_browser(peer),
             Report::Origin { peer, pseudonym } => {
                 self.peers.entry(peer).and_modify(|origin| *origin = Origin::Relay(pseudonym));
@@ -308,7 +317,7 @@ impl Engine {
                 self.reconnect().await;
             }
             Event::ListenFailed { .. } | Event::DialFailed { .. } if hailmesh_rt::fd_limit::none_left() => {
-                self.seen.files = Some(self.clock.now());
+                self.on_lack_of_files();
             }
             Event::ListenFailed { addr, reason } => {
                 let at = addr.map_or_else(|| "an address".to_owned(), |addr| addr.to_string());
@@ -326,6 +335,11 @@ impl Engine {
             Event::Published { outcome, .. } => self.metrics.published(outcome.as_str()),
             Event::SlowPeer { dropped, .. } => tracing::debug!(dropped, "a peer is slow"),
         }
+    }
+
+    pub(super) fn on_lack_of_files(&mut self) {
+        self.seen.files = Some(self.clock.now());
+        self.link.handle.note_lack_of_files();
     }
 
     async fn on_connected(&mut self, peer: PeerKey, addr: &net::Multiaddr) {

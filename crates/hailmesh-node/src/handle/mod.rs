@@ -174,6 +174,8 @@ impl NodeHandle {
             link_local: net.listeners().iter().any(|address| address.to_string().starts_with("/ip6/fe80:")),
             peers: peers.len(),
             mesh_peers,
+            limits_reached: net.limits_reached(),
+            files_max: hailmesh_rt::fd_limit::limit(),
             bootstrap: shared.bootstrap,
             mdns: shared.mdns,
             positioned: core.positioned,

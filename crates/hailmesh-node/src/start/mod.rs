@@ -4,12 +4,12 @@ use std::sync::Arc;
 
 use futures::future::BoxFuture;
 use hailmesh_market::rules::NodeRules;
-use hailmesh_market::{Action, Marketplace, Role};
+use hailmesh_market::{Action, Marketplace, NetworkPath, Role};
 use hailmesh_net as net;
 use hailmesh_rt::JoinHandle;
 use hailmesh_store::{Store, StoreUrl};
 use hailmesh_types::{PeerKey, Private};
-use hailmesh_wire::limits::TOPICS_MAX;
+use hailmesh_wire::limits::RELAY_TOPICS_MAX;
 use prometheus_client::registry::Registry;
 use tokio::sync::{mpsc, watch};
 use zeroize::Zeroizing;
@@ -180,7 +180,7 @@ pub(crate) async fn start(
     settings.check()?;
     let mut market_config = settings.market_config()?;
     if role.is_none() {
-        market_config.limits.topics = TOPICS_MAX;
+        market_config.limits.topics = RELAY_TOPICS_MAX;
     }
     let lock = home.as_ref().map(Home::lock).transpose()?;
     let is_browser = of_browser.is_some();
@@ -288,6 +288,9 @@ impl Opening<'_> {
         )
         .map_err(StartError::Recover)?;
         market.set_rules(rules);
+        // Until the first ping has returned.
+        let path = NetworkPath::new(hailmesh_types::Duration::ZERO, false);
+        market.set_path(path);
         let seed = market.transport_seed().map_or(own_seed, |seed| Zeroizing::new(seed.0));
         let tick = if settings.network.saver { BATTERY_TICK_INTERVAL } else { TICK_INTERVAL };
         let (commits, written) = spawn_writer(journal.clone(), tick);
@@ -336,6 +339,7 @@ impl Opening<'_> {
             link,
             peers: std::collections::BTreeMap::new(),
             connected_since: None,
+            path,
             topics: std::collections::BTreeSet::new(),
             remember_at: hailmesh_rt::time::Instant::now() + crate::engine::PEER_SAVE_DELAY,
             key_replaced: false,
@@ -407,7 +411,7 @@ async fn network_config(
     let remembered =
         remembered.into_iter().filter_map(|(key, addr)| Some((key, addr.parse().ok()?))).collect();
     let is_relay = role.is_none();
-    let config = net::Config {
+    let mut config = net::Config {
         network: settings.network.network_name()?,
         listen: settings.network.listen_addrs()?,
         external: settings.network.external_addrs()?,
@@ -419,6 +423,15 @@ async fn network_config(
         gossip: if is_relay { net::GossipConfig::of_a_relay() } else { net::GossipConfig::default() },
         ..net::Config::default()
     };
+    let saving = net::Config::default().saving();
+    if is_relay {
+        // Each tick looks at every phone.
+        config.tick = saving.tick;
+    }
+    if config.listen.is_empty() {
+        // A node without a port has little mesh to keep up: its relay forwards everything.
+        config.gossip.heartbeat = saving.gossip.heartbeat;
+    }
     Ok(if settings.network.saver { config.saving() } else { config })
 }
 

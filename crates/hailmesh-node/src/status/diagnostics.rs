@@ -59,6 +59,9 @@ pub(crate) struct Facts<'a> {
     pub(crate) link_local: bool,
     pub(crate) peers: usize,
     pub(crate) mesh_peers: usize,
+    pub(crate) limits_reached: Vec<&'static str>,
+    /// The limit of open files.
+    pub(crate) files_max: Option<u64>,
     pub(crate) bootstrap: usize,
     pub(crate) mdns: bool,
     pub(crate) positioned: bool,
@@ -68,6 +71,7 @@ pub(crate) struct Facts<'a> {
 
 /// How long a lack of file descriptors is reported, milliseconds.
 const FILES_MS: u64 = 60_000;
+const FILES_HINT: &str = "raise the limit with `ulimit -n` before the start, or LimitNOFILE= of the service";
 /// After this long without an offer the node reports it, milliseconds.
 const QUIET_MS: u64 = 120_000;
 
@@ -90,6 +94,8 @@ pub(crate) fn findings(facts: &Facts<'_>) -> Vec<Finding> {
     found.extend(later_release(facts));
     peers(facts, &mut found);
     found.extend(reach(facts));
+    found.extend(limits(facts));
+    found.extend(few_files(facts));
     found.extend(other_networks(facts));
     found.extend(refused(facts.snapshot));
     found.extend(position(facts));
@@ -142,8 +148,27 @@ fn files(seen: &Observations, now: Timestamp) -> Option<Finding> {
     seen.files.filter(|at| now.millis_since(*at) < FILES_MS)?;
     let limit =
         hailmesh_rt::fd_limit::limit().map_or_else(String::new, |limit| format!(" ({limit} are allowed)"));
-    let hint = "raise the limit with `ulimit -n` before the start, or LimitNOFILE= of the service";
-    Some(Finding::blocking("files", format!("this process has too many open files{limit}"), hint))
+    Some(Finding::blocking("files", format!("this process has too many open files{limit}"), FILES_HINT))
+}
+
+/// Each phone takes one of a relay's open files.
+fn few_files(facts: &Facts<'_>) -> Option<Finding> {
+    let needed = u64::from(hailmesh_net::Limits::of_a_relay().connections);
+    let applies = facts.snapshot.role.is_none() && files(facts.seen, facts.now).is_none();
+    let allowed = facts.files_max.filter(|allowed| applies && *allowed < needed)?;
+    let what = format!(
+        "only {allowed} open files are allowed: each phone takes one, and a full relay needs {needed}"
+    );
+    let blocks = facts.peers as u64 * 10 >= allowed * 9;
+    Some(Finding { blocks, ..Finding::new("files", what, FILES_HINT) })
+}
+
+/// A stranger can drive a node to a limit, so this finding never blocks.
+fn limits(facts: &Facts<'_>) -> Option<Finding> {
+    let names = facts.limits_reached.join(", ");
+    let what = format!("in the last ten minutes this node has reached its limit of: {names}");
+    let hint = "if that lasts, the town needs another relay or is under attack; see \"Network limits\" in the manual";
+    (!names.is_empty()).then(|| Finding::new("limits", what, hint))
 }
 
 fn clock(skew: &ClockSkew, now: Timestamp) -> Option<Finding> {
@@ -407,6 +432,8 @@ mod tests {
             link_local: false,
             peers,
             mesh_peers: peers,
+            limits_reached: Vec::new(),
+            files_max: None,
             bootstrap: 0,
             mdns: true,
             positioned: true,
@@ -425,6 +452,22 @@ mod tests {
     ) -> String {
         let found = found(snapshot, seen, peers, change);
         found.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n")
+    }
+
+    #[test]
+    fn a_relay_names_its_limits_and_fails_before_its_files_run_out() {
+        let relay = Snapshot { role: None, ..snapshot() };
+        let seen = Observations::default();
+        for (files_max, peers, blocks) in
+            [(65_536, 1_000, None), (1_024, 10, Some(false)), (1_024, 950, Some(true))]
+        {
+            let findings = found(&relay, &seen, peers, |facts| facts.files_max = Some(files_max));
+            assert_eq!(findings.iter().find(|it| it.name == "files").map(|it| it.blocks), blocks);
+        }
+        assert!(
+            told(&relay, &seen, 1, |facts| facts.limits_reached = vec!["circuits"])
+                .contains("limit of: circuits")
+        );
     }
 
     #[test]

@@ -558,8 +558,9 @@ impl Engine {
         self.met(at_ms, from, to);
         let (least, most) = self.shared.settings.latency_ms;
         let mut draws = self.draws(from, to);
-        // One round trip until both sides know each other.
-        let trip = u64::from(draws.between(least, most) + draws.between(least, most));
+        // QUIC takes one round trip. A circuit takes one for the relay, and one for its own handshake.
+        let crossings = if self.shared.options.is_relayed { 4 } else { 2 };
+        let trip: u64 = (0..crossings).map(|_| u64::from(draws.between(least, most))).sum();
         let (here, there) = (self.peer(from), self.peer(to));
         self.deliver(shards, at_ms + trip, from, Arrival::Connected { peer: there, host: to });
         self.deliver(shards, at_ms + trip, to, Arrival::Connected { peer: here, host: from });

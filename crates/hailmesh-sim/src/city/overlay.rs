@@ -58,13 +58,10 @@ const INDEPENDENT_COPIES: u32 = 3;
 /// Heartbeats in which a missed message is still announced (history 6, 2 gossiped).
 const GOSSIP_HEARTBEATS: u32 = 2;
 
-/// The mesh degree of a relay.
-const RELAY_MESH: u32 = 256;
-
 impl Overlay {
-    /// The overlay where a relay passes each message on: its whole mesh hears as soon as an author's own peers do.
+    /// The overlay where a relay passes each message on: every listener hears as soon as an author's own peers do.
     pub(super) const fn through_relay(self) -> Self {
-        Self { flood: RELAY_MESH, ..self }
+        Self { flood: u32::MAX, ..self }
     }
 
     /// Samples of the gossip delay to one of `listeners` nodes, the author included if it

@@ -144,7 +144,7 @@ pub struct Options {
     /// Drivers who decide by hand, in place of [`Settings::acceptance`] and [`Settings::follow`].
     pub drivers: Option<DriverModel>,
     /// Whether all nodes are connected through a relay, as phones are. They know that of each other, and the
-    /// relay passes gossip on to its large mesh. [`Settings::latency_ms`] is that of both links together.
+    /// relay passes gossip on to every listener. [`Settings::latency_ms`] is that of both links together.
     pub is_relayed: bool,
     /// What every car charges.
     pub tariff: Tariff,

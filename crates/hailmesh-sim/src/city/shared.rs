@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use hailmesh_market::matching::TravelTime;
-use hailmesh_market::{Config, Origin};
-use hailmesh_types::{GeoPoint, PeerKey};
+use hailmesh_market::{Config, NetworkPath, Origin};
+use hailmesh_types::{Duration, GeoPoint, PeerKey};
 use hailmesh_wire::{Ed25519, Receipt, ReceiptFacts, Signatures, SimulatedSignatures};
 
 use super::host_faults::origin_of;
@@ -89,6 +89,14 @@ impl Shared {
     /// The driving times of a host.
     pub(super) fn travel(&self, host: u32) -> Arc<dyn TravelTime> {
         Arc::clone(&self.travel[host as usize % self.travel.len()])
+    }
+
+    /// What a real node would measure by its pings. Like a relay, the model of gossip needs no car to forward it.
+    pub(super) fn path(&self, host: u32) -> NetworkPath {
+        let (least_ms, most_ms) = self.settings.latency_ms;
+        // Among faults most hosts take their links for fast, so that more handshakes race.
+        let is_measured = self.settings.faults.is_none() || host.is_multiple_of(4);
+        NetworkPath::new(Duration::from_millis(if is_measured { least_ms + most_ms } else { 0 }), true)
     }
 
     /// Where the connections of a host come from. A relay names each address behind it by a key (P15.14).

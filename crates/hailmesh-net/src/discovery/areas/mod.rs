@@ -5,6 +5,7 @@ mod negotiated_stream;
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::num::NonZeroUsize;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
@@ -25,6 +26,7 @@ use prometheus_client::metrics::counter::Counter;
 
 use crate::address::unproven::UnprovenDials;
 use crate::address::{self, Scope};
+use crate::saturation::{Limit, Saturation};
 use negotiated_stream::Negotiated;
 
 const PROTOCOL: StreamProtocol = StreamProtocol::new("/hailmesh/kad/1");
@@ -32,6 +34,10 @@ const PROTOCOL: StreamProtocol = StreamProtocol::new("/hailmesh/kad/1");
 const AREAS_MAX: usize = 1_024;
 const NODES_MAX: usize = 64;
 const NODES_OF_ADDRESS_MAX: usize = 4;
+/// How many nodes hold each entry. Every query connects to at least as many.
+const REPLICATION: NonZeroUsize = NonZeroUsize::new(5).unwrap();
+/// Most areas in which a node looks for others. Strangers choose the topics of a relay.
+const OWN_AREAS_MAX: usize = 512;
 /// Nodes in one answer.
 const ANSWER_NODES_MAX: usize = 16;
 /// How long an entry lasts, and how often a node repeats its own.
@@ -48,6 +54,7 @@ pub(crate) struct Table {
     own: HashMap<RecordKey, ProviderRecord>,
     others: HashMap<RecordKey, Vec<ProviderRecord>>,
     refused: Counter,
+    saturation: Saturation,
 }
 
 impl Table {
@@ -87,8 +94,11 @@ impl RecordStore for Table {
         record.addresses.retain(|addr| address::scope(addr) == Scope::Global);
         let home = record.addresses.iter().find_map(address::household);
         self.expire();
-        let is_known = self.others.contains_key(&record.key);
-        if home.is_none() || !is_known && self.others.len() >= AREAS_MAX {
+        let is_full = !self.others.contains_key(&record.key) && self.others.len() >= AREAS_MAX;
+        if is_full {
+            self.saturation.note(Limit::Areas);
+        }
+        if home.is_none() || is_full {
             self.refused.inc();
             return Err(Error::MaxProvidedKeys);
         }
@@ -134,15 +144,16 @@ pub(crate) struct Areas {
 }
 
 impl Areas {
-    pub(crate) fn new(local: PeerId, refused: Counter) -> Self {
+    pub(crate) fn new(local: PeerId, refused: Counter, saturation: Saturation) -> Self {
         let mut config = kad::Config::new(PROTOCOL);
         config
+            .set_replication_factor(REPLICATION)
             .set_query_timeout(QUERY_TIMEOUT)
             .set_provider_record_ttl(Some(TTL))
             .set_provider_publication_interval(Some(REPUBLISH_INTERVAL))
             .set_kbucket_inserts(kad::BucketInserts::Manual)
             .set_periodic_bootstrap_interval(None);
-        let table = Table { local, own: HashMap::new(), others: HashMap::new(), refused };
+        let table = Table { local, own: HashMap::new(), others: HashMap::new(), refused, saturation };
         let mut inner = kad::Behaviour::with_config(local, table, config);
         inner.set_mode(Some(Mode::Client));
         Self {
@@ -184,6 +195,7 @@ impl Areas {
             self.inner.stop_providing(&key(network, area));
         }
         here.into_iter()
+            .take(OWN_AREAS_MAX)
             .filter(|area| *self.looks.entry(*area).or_insert(now + FIRST_LOOKUP_DELAY) <= now)
             .collect()
     }
@@ -284,6 +296,13 @@ impl NetworkBehaviour for Areas {
     }
 
     fn poll(&mut self, context: &mut Context<'_>) -> Poll<ToSwarm<Self::ToSwarm, THandlerInEvent<Self>>> {
+        // libp2p refreshes every bucket whenever a small table grows, and so dials most of a town. The search for this
+        // node's own key, which comes first, is enough.
+        for mut query in self.inner.iter_queries_mut() {
+            if matches!(query.info(), kad::QueryInfo::Bootstrap { remaining: Some(_), .. }) {
+                query.finish();
+            }
+        }
         let next = self.inner.poll(context);
         if let Poll::Ready(ToSwarm::Dial { opts }) = &next {
             self.dials.insert(opts.connection_id());
@@ -308,6 +327,7 @@ mod tests {
             own: HashMap::new(),
             others: HashMap::new(),
             refused: Counter::default(),
+            saturation: Saturation::default(),
         }
     }
 

@@ -26,6 +26,8 @@ const PATIENCE_S: u32 = 60;
 /// When a rider's book is compared with its nearest cars, and how many of them count.
 const BOOK_CHECK_DELAY: Duration = Duration::from_secs(5);
 const NEAREST_CARS: usize = 5;
+/// The most offers that one search returns.
+const BOOK_OFFERS_MAX: usize = 500;
 /// Farther cars do not count as near: a rider listens no farther than about this (P13.2).
 const NEAR_M_MAX: f64 = 4_000.0;
 
@@ -97,7 +99,7 @@ impl Rider {
 
     async fn check_book(&self, node: &NodeHandle) -> Result<Vec<bool>, Failure> {
         sleep(BOOK_CHECK_DELAY).await;
-        let all = SearchRequest { limit: self.fleet.cars.len(), ..SearchRequest::default() };
+        let all = SearchRequest { limit: BOOK_OFFERS_MAX, ..SearchRequest::default() };
         let book = node.search(all).await.map_err(Failure::failed)?.items;
         let nearest = self.fleet.nearest(self.trip.from).into_iter().take(NEAREST_CARS);
         let near = nearest.filter(|(distance_m, _)| *distance_m <= NEAR_M_MAX);

@@ -1,0 +1,64 @@
+//! Timers that follow the measured round trip (P12.2), and what a newcomer waits for (P15.4).
+
+use hailmesh_market::{Action, Config, Input, NetworkPath};
+use hailmesh_types::{Cell, Duration, PeerKey, Resolution};
+use hailmesh_wire::{RideState, Topic};
+
+use crate::scenarios::{HERE, THERE};
+use crate::start_cells::north;
+use crate::world::*;
+
+fn set_latency(world: &mut World, one_way_ms: u32) {
+    world.network.latency_ms = (one_way_ms.into(), one_way_ms.into());
+    for market in world.hosts.iter_mut().flat_map(|host| &mut host.market) {
+        market.set_path(NetworkPath::new(Duration::from_millis(2 * one_way_ms), true));
+    }
+}
+
+#[test]
+fn on_a_slow_link_one_car_is_asked_and_its_shortest_hold_is_enough() {
+    let mut world = World::of(71);
+    for metres in [0.0, 300.0, 600.0] {
+        world.driver_with(&north(metres), |config| config.timers.hold = Duration::from_secs(2), |_| {});
+    }
+    let rider = world.rider();
+    world.execute(rider, Action::Move(place(&north(0.0)))).unwrap();
+    world.run(15_000);
+    set_latency(&mut world, 1_200);
+    let ride = world.request(rider, &north(0.0), THERE);
+    world.run(30_000);
+    let view = world.ride(rider, ride).unwrap();
+    assert_eq!((view.state, view.asked), (RideState::EnRoute, 1));
+}
+
+#[test]
+fn a_newcomer_among_idle_cars_neither_publishes_its_offer_nor_waits_for_a_nearer_car() {
+    let mut world = World::of(72);
+    for number in 0..12 {
+        world.driver(&north(600.0 + 20.0 * f64::from(number)));
+    }
+    world.run(15_000);
+    let rider = world.rider();
+    set_latency(&mut world, 20);
+    let ride = world.request(rider, &north(0.0), THERE);
+    assert!(!world.run_until(2_000, |world| world.hosts[rider].offer.is_some()));
+    assert_eq!(world.ride(rider, ride).unwrap().state, RideState::EnRoute);
+}
+
+#[test]
+fn a_relay_leaves_a_topic_with_its_last_listener() {
+    let mut world = World::of(73);
+    let relay = world.join(None, Config::default());
+    let topic =
+        Topic::riders(&world.hosts[relay].config.network, Cell::at(HERE.parse().unwrap(), Resolution::TOPIC));
+    let peers = [1, 2].map(|byte| PeerKey::from_bytes([byte; 32]));
+    for peer in peers {
+        world.input(relay, Input::PeerSubscribed { peer, topic: topic.clone() });
+    }
+    for peer in peers {
+        assert!(world.hosts[relay].topics.contains(&topic));
+        world.hosts[relay].market.as_mut().unwrap().peer_unsubscribed(peer, &topic);
+        world.input(relay, Input::Timeout);
+    }
+    assert!(!world.hosts[relay].topics.contains(&topic));
+}

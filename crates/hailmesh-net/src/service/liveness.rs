@@ -1,0 +1,177 @@
+//! Tells a slow peer from a half-open connection, where one side has a new address (P15.11).
+//!
+//! libp2p notices a dead connection by its pings, after most of a minute. A peer that owes an answer and says
+//! nothing at all gives an earlier sign.
+
+use hailmesh_rt::time::{Duration, Instant};
+use hailmesh_wire::{Frame, FrameContent};
+use libp2p::PeerId;
+use libp2p::swarm::dial_opts::{DialOpts, PeerCondition};
+
+use super::{EventLoop, Peer};
+use crate::event::Report;
+
+/// A wait: a fixed margin, and a number of the peer's round trips.
+struct Wait(Duration, u32);
+
+/// After this silence the node asks its relays, because its own address may have changed.
+const RELAY_CHECK_DELAY: Wait = Wait(Duration::from_millis(500), 2);
+/// After this silence a peer is dialled again. The margin is the time of 50 kB at 200 kbit/s.
+const STALL_TIMEOUT: Wait = Wait(Duration::from_secs(2), 4);
+/// The pause between such dials. The first ones may go through a relay whose connection is dead, too.
+const REDIAL_DELAY: Wait = Wait(Duration::from_millis(700), 4);
+const REDIALS_MAX: u8 = 5;
+/// After this silence a peer is disconnected.
+const SILENCE_MAX: Wait = Wait(Duration::from_secs(10), 8);
+/// A peer gains no more time by answering pings late.
+const ROUND_TRIP_MAX: Duration = Duration::from_secs(3);
+
+/// What a node knows of a peer's speed and silence.
+#[derive(Default)]
+pub(crate) struct Liveness {
+    /// The moving average of its pings.
+    round_trip: Option<Duration>,
+    heard_at: Option<Instant>,
+    silence: Option<Silence>,
+}
+
+/// A time in which a peer owes an answer.
+struct Silence {
+    since: Instant,
+    redials: u8,
+    redialled_at: Option<Instant>,
+}
+
+impl Liveness {
+    pub(super) fn round_trip(&self) -> Duration {
+        self.round_trip.unwrap_or_default()
+    }
+
+    pub(super) fn expect_answer(&mut self, now: Instant) {
+        self.silence.get_or_insert(Silence { since: now, redials: 0, redialled_at: None });
+    }
+
+    pub(super) fn is_redialled(&self) -> bool {
+        self.silence.as_ref().is_some_and(|silence| silence.redials > 0)
+    }
+
+    /// The start of a silence that has lasted so long. A peer that has answered no ping yet is not judged.
+    fn silent_for(&self, Wait(margin, trips): Wait, now: Instant) -> Option<Instant> {
+        let since = self.silence.as_ref()?.since;
+        (since + margin + self.round_trip? * trips <= now).then_some(since)
+    }
+
+    /// Counts a redial if one is due.
+    fn take_redial(&mut self, now: Instant) -> bool {
+        let Wait(margin, trips) = REDIAL_DELAY;
+        let pause = margin + self.round_trip() * trips;
+        let is_stalled = self.silent_for(STALL_TIMEOUT, now).is_some();
+        let Some(silence) = self.silence.as_mut().filter(|_| is_stalled) else { return false };
+        let is_due = silence.redials < REDIALS_MAX && silence.redialled_at.is_none_or(|at| at + pause <= now);
+        if is_due {
+            silence.redials += 1;
+            silence.redialled_at = Some(now);
+        }
+        is_due
+    }
+}
+
+impl EventLoop {
+    /// Anything from a peer ends its silence.
+    pub(super) fn heard_from(&mut self, peer: &PeerId, now: Instant) {
+        let Some(Peer { liveness, .. }) = self.peers.get_mut(peer) else { return };
+        liveness.heard_at = Some(now);
+        liveness.silence = None;
+        if self.asks.is_busy(peer) {
+            liveness.expect_answer(now);
+        }
+    }
+
+    pub(super) fn on_pong(&mut self, peer: &PeerId, took: Duration, now: Instant) {
+        self.heard_from(peer, now);
+        if let Some(Peer { liveness, .. }) = self.peers.get_mut(peer) {
+            let took = took.min(ROUND_TRIP_MAX);
+            liveness.round_trip = Some(liveness.round_trip.map_or(took, |mean| (mean + took) / 2));
+        }
+        self.report_path();
+    }
+
+    /// Tells the node how long an exchange with a stranger takes, if that has changed by an eighth.
+    pub(super) fn report_path(&mut self) {
+        if self.config.is_relay {
+            return;
+        }
+        let Some(round_trip) = self.usual_round_trip() else { return };
+        let has_relay = self.config.listen.is_empty() || self.has_bootstrap_relay();
+        if self
+            .path
+            .is_none_or(|(told, had_relay)| had_relay != has_relay || told.abs_diff(round_trip) > told / 8)
+        {
+            self.path = Some((round_trip, has_relay));
+            self.backlog.push_back(Report::Path { round_trip, has_relay });
+        }
+    }
+
+    /// Behind a relay, the other side's link is taken to be like this node's. Otherwise the median peer counts, of
+    /// those that this node has chosen if there are any.
+    fn usual_round_trip(&self) -> Option<Duration> {
+        let relays = self.reservations.by_relay.keys().filter_map(|relay| self.peers.get(relay));
+        if let Some(to_relay) = relays.filter_map(|relay| relay.liveness.round_trip).min() {
+            return Some(2 * to_relay);
+        }
+        [false, true].into_iter().find_map(|inbound| {
+            let peers = self.peers.values().filter(|peer| peer.inbound == inbound);
+            let mut times: Vec<Duration> = peers.filter_map(|peer| peer.liveness.round_trip).collect();
+            times.sort_unstable();
+            times.get(times.len() / 2).copied()
+        })
+    }
+
+    pub(super) fn watch_silent_peers(&mut self, now: Instant) {
+        // A relay cannot dial its phones, and they return by themselves.
+        if self.config.is_relay {
+            return;
+        }
+        if let Some(since) =
+            self.peers.values().filter_map(|peer| peer.liveness.silent_for(RELAY_CHECK_DELAY, now)).max()
+        {
+            self.check_relays(since, now);
+        }
+        let mut stalled = Vec::new();
+        for (peer, state) in &mut self.peers {
+            if state.liveness.silent_for(SILENCE_MAX, now).is_some() {
+                let _was_connected = self.swarm.disconnect_peer_id(*peer);
+            } else if state.liveness.take_redial(now) {
+                stalled.push(*peer);
+            }
+        }
+        stalled.into_iter().for_each(|peer| self.redial(peer, now));
+    }
+
+    /// Sends an empty frame, which every release refuses, to the relays that have said nothing after `since`.
+    fn check_relays(&mut self, since: Instant, now: Instant) {
+        for relay in self.reservations.by_relay.keys() {
+            if let Some(Peer { liveness, .. }) = self.peers.get_mut(relay)
+                && liveness.silence.is_none()
+                && liveness.heard_at.is_none_or(|at| at <= since)
+            {
+                liveness.expect_answer(now);
+                self.swarm
+                    .behaviour_mut()
+                    .exchange
+                    .send_request(relay, Frame::new(FrameContent::None).encode());
+            }
+        }
+    }
+
+    /// A new connection takes the place of the dead one.
+    fn redial(&mut self, peer: PeerId, now: Instant) {
+        let Some(state) = self.peers.get(&peer) else { return };
+        let links = state.links.values().filter(|_| !state.inbound).cloned();
+        let mut addrs: Vec<_> = links.chain(self.discovery.addresses(&peer).iter().cloned()).collect();
+        if !state.is_relay {
+            addrs.extend(self.common_relays());
+        }
+        self.dial(DialOpts::peer_id(peer).condition(PeerCondition::Always).addresses(addrs).build(), now);
+    }
+}

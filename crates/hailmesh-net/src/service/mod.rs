@@ -39,6 +39,7 @@ use crate::discovery::Discovery;
 use crate::error::{Error, ListenReason};
 use crate::event::{Command, Event, PeerInfo, Report, SendFailure};
 use crate::exchange::{InboundRequests, OutboundExchanges};
+use crate::gossip::held_offers::HeldOffers;
 use crate::gossip::{Scores, UnsentMessages};
 use crate::metrics::Metrics;
 use crate::nat::circuits::Circuits;
@@ -124,6 +125,7 @@ impl Service {
             protocol_version: behaviour::protocol_version(&config),
             topics: BTreeMap::new(),
             unsent: UnsentMessages::new(&config.limits),
+            held_offers: HeldOffers::default(),
             scores: Scores::default(),
             asks: OutboundExchanges::new(&config.limits),
             requests: InboundRequests::default(),
@@ -204,6 +206,7 @@ pub(crate) struct EventLoop {
     pub(crate) protocol_version: String,
     pub(crate) topics: BTreeMap<Topic, TopicHash>,
     pub(crate) unsent: UnsentMessages,
+    held_offers: HeldOffers,
     pub(crate) scores: Scores,
     pub(crate) asks: OutboundExchanges,
     pub(crate) requests: InboundRequests,
@@ -586,6 +589,7 @@ impl EventLoop {
             self.enable_relay();
             self.prune_peers(now);
             self.swarm.behaviour_mut().gossip.keep_up(now);
+            self.forward_held_offers(now);
             self.unsent.expire(now);
         }
     }

@@ -68,7 +68,7 @@ impl PeerSearch {
 type Groups = BTreeMap<(bool, Option<Cell>), (Option<GeoPoint>, Vec<PeerKey>)>;
 
 /// The cell of a peer: that of a driver's listing, or else the one in which it listens to both sides.
-fn home_of(peer: &Peer) -> Option<Cell> {
+pub(super) fn home_of(peer: &Peer) -> Option<Cell> {
     let cells = || peer.topics.iter().filter_map(|subject| cell_of(*subject));
     let of_both_sides = || cells().find(|cell| peer.topics.contains(&Subject::Riders(*cell)));
     peer.listing().and_then(|listing| listing.cell).or_else(of_both_sides).or_else(|| cells().next())

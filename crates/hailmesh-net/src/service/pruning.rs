@@ -3,10 +3,12 @@
 use std::collections::BTreeMap;
 
 use hailmesh_rt::time::{Duration, Instant};
+use hailmesh_types::Cell;
 use hailmesh_wire::{Frame, FrameContent, Kind};
 use libp2p::PeerId;
 use libp2p::swarm::ConnectionId;
 
+use super::peer_exchange::home_of;
 use super::{EventLoop, Peer};
 use crate::address;
 
@@ -17,10 +19,27 @@ const SPARE_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long a circuit is kept beside a direct connection. An exchange that the other side has just begun on it
 /// would be lost, so it is not closed in the middle of a handshake.
 const REPLACED_TIMEOUT: Duration = Duration::from_secs(1);
-/// Most idle peers of a node that is no relay. With those that are just joining, it has about 32.
-const IDLE_PEERS_MAX: usize = 24;
-/// Further drivers of a near cell count for less than the first driver of a far one, which shortens searches.
-const NEIGHBOURS_OF_CELL_MAX: usize = 3;
+/// Most idle peers of a node that is no relay. That leaves room below 32 for those that are just joining.
+const IDLE_PEERS_MAX: usize = 28;
+/// Peers that are reached through this node take the places of others, but leave so many.
+const IDLE_PEERS_MIN: usize = 16;
+/// So many listeners of this node's cell stay before the other peers that have dialled it.
+const CELL_LISTENERS_MAX: usize = 8;
+
+/// Why an idle peer stays; the strongest reason first.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum Use {
+    /// A bootstrap peer, or a relay at which this node is reached.
+    WayIn,
+    /// This node would dial another in its place.
+    Chosen,
+    /// The peer listens to the cars of this node's cell.
+    SharesCell,
+    /// The peer may have chosen this node, and would then dial another. Near peers are the likeliest to have.
+    Inbound { distance_m: u32 },
+    /// Neither side needs the connection, but it shortens the searches of newcomers.
+    Spare,
+}
 
 impl Peer {
     /// Notes a frame from or to the peer. The last statement shows whether more will follow.
@@ -63,36 +82,46 @@ impl EventLoop {
         }
     }
 
-    /// Disconnects the idle peers beyond the limit. The chosen neighbours stay first, then the peers that share
-    /// this node's cell, then other neighbours, then one peer of each far cell.
-    /// Among equals the oldest stay, so a flood displaces none.
+    /// Disconnects the idle peers beyond the limit, by their [`Use`]. Among equals the oldest stay, so a flood
+    /// displaces none.
     pub(super) fn prune_peers(&mut self, now: Instant) {
         if self.config.is_relay || self.peers.len() <= IDLE_PEERS_MAX {
             return;
         }
         let mut idle: Vec<_> =
             self.peers.iter().filter(|(peer, state)| self.is_idle(peer, state, now)).collect();
-        if idle.len() <= IDLE_PEERS_MAX {
+        let reached_here =
+            self.peers.iter().filter(|(peer, state)| self.is_reached_here(peer, state)).count();
+        let most = IDLE_PEERS_MAX.saturating_sub(reached_here).max(IDLE_PEERS_MIN);
+        if idle.len() <= most {
             return;
         }
         idle.sort_by_key(|(_, state)| (state.inbound, state.since));
         let quotas = self.quotas();
+        let home = self.home();
         let mut counts = BTreeMap::new();
-        let rank = |(peer, state): (&PeerId, &Peer)| {
+        let rank = |(age_rank, (peer, state)): (usize, (&PeerId, &Peer))| {
             let cell = state.listing().and_then(|listing| listing.cell);
             let place = *counts.entry(cell).and_modify(|count| *count += 1).or_insert(0);
-            let quota = cell.and_then(|cell| quotas.get(&cell).copied());
-            let is_chosen = !state.inbound && place < quota.unwrap_or(0);
-            let is_way_in =
-                self.discovery.is_bootstrap(peer) || self.reservations.by_relay.contains_key(peer);
-            let is_neighbour = quota.is_some() && place < NEIGHBOURS_OF_CELL_MAX;
-            let shares_cell =
-                place < IDLE_PEERS_MAX / 3 && self.home().is_some_and(|home| state.hears_drivers_of(home));
-            ((!is_way_in, !is_chosen, !shares_cell, !is_neighbour, place, state.since), *peer)
+            let quota = cell.and_then(|cell| quotas.get(&cell).copied()).unwrap_or(0);
+            let is_chosen = place < quota || age_rank < self.config.discovery.peers_wanted;
+            let reason = if self.discovery.is_bootstrap(peer) || self.reservations.by_relay.contains_key(peer)
+            {
+                Use::WayIn
+            } else if !state.inbound && is_chosen {
+                Use::Chosen
+            } else if place < CELL_LISTENERS_MAX && home.is_some_and(|home| state.hears_drivers_of(home)) {
+                Use::SharesCell
+            } else if state.inbound {
+                Use::Inbound { distance_m: home.zip(home_of(state)).map_or(u32::MAX, centres_apart_m) }
+            } else {
+                Use::Spare
+            };
+            ((reason, state.since), *peer)
         };
-        let mut ranked: Vec<_> = idle.into_iter().map(rank).collect();
+        let mut ranked: Vec<_> = idle.into_iter().enumerate().map(rank).collect();
         ranked.sort_unstable();
-        for (_, peer) in ranked.split_off(IDLE_PEERS_MAX) {
+        for (_, peer) in ranked.split_off(most) {
             let _was_connected = self.swarm.disconnect_peer_id(peer);
         }
     }
@@ -100,12 +129,19 @@ impl EventLoop {
     fn is_idle(&self, peer: &PeerId, state: &Peer, now: Instant) -> bool {
         let is_new = now < state.since + SPARE_TIMEOUT;
         let has_business = state.has_business && now < state.used + IDLE_TIMEOUT;
-        let is_reached_here =
-            || !state.is_relay && self.served.lock().reservations.iter().any(|holder| holder.peer == *peer);
-        state.is_direct() && !(is_new || has_business || self.is_exchanging(peer) || is_reached_here())
+        state.is_direct()
+            && !(is_new || has_business || self.is_exchanging(peer) || self.is_reached_here(peer, state))
+    }
+
+    fn is_reached_here(&self, peer: &PeerId, state: &Peer) -> bool {
+        !state.is_relay && self.served.lock().reservations.iter().any(|holder| holder.peer == *peer)
     }
 
     fn is_exchanging(&self, peer: &PeerId) -> bool {
         self.asks.is_busy(peer) || self.requests.is_busy(peer)
     }
+}
+
+fn centres_apart_m((one, other): (Cell, Cell)) -> u32 {
+    one.centre().distance_m(other.centre()) as u32
 }

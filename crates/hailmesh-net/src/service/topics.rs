@@ -3,7 +3,7 @@
 use hailmesh_rt::time::Instant;
 use hailmesh_types::PeerKey;
 use hailmesh_wire::limits::{EVIDENCE_BYTES_MAX, RELAY_TOPICS_MAX};
-use hailmesh_wire::{Topic, message_id};
+use hailmesh_wire::{Subject, Topic, message_id};
 use libp2p::PeerId;
 use libp2p::gossipsub::{self, MessageId};
 
@@ -96,6 +96,27 @@ impl EventLoop {
 
     pub(super) fn judge(&mut self, id: &MessageId, source: &PeerId, verdict: Verdict) {
         self.metrics.verdict(verdict);
+        if !self.held_offers.takes_verdict(id, verdict) {
+            self.pass_verdict(id, source, verdict);
+        }
+    }
+
+    /// Whether a topic has the offers of cars, and only several other cars listen here: no rider waits for them.
+    fn is_among_cars(&self, topic: &Topic) -> bool {
+        let mut listeners = self.peers.values().filter(|state| state.topics.contains(&topic.subject()));
+        self.search.is_driver
+            && matches!(topic.subject(), Subject::Drivers(_))
+            && listeners.clone().count() > 1
+            && listeners.all(|state| state.listing().is_some_and(|listing| !listing.is_relay))
+    }
+
+    pub(super) fn forward_held_offers(&mut self, now: Instant) {
+        for (id, source) in self.held_offers.take_due(now) {
+            self.pass_verdict(&id, &source, Verdict::Accept);
+        }
+    }
+
+    fn pass_verdict(&mut self, id: &MessageId, source: &PeerId, verdict: Verdict) {
         if !self.swarm.behaviour_mut().gossip.judge(id, source, verdict) {
             self.metrics.verdicts_late.inc();
         }
@@ -112,6 +133,9 @@ impl EventLoop {
                 let token = gossip::token(&message_id, &propagation_source);
                 if let (Some(token), Some(topic)) = (token, gossip::parse(&message.topic)) {
                     self.metrics.gossip.inc();
+                    if self.is_among_cars(&topic) {
+                        self.held_offers.hold(message_id, propagation_source, now);
+                    }
                     self.emit(Event::Gossip { message: token, topic, data: message.data });
                 }
             }

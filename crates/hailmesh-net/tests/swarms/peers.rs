@@ -336,7 +336,7 @@ async fn a_node_that_is_no_relay_keeps_its_oldest_idle_peers_only() {
     config.discovery.peers_wanted = 0;
     let mut host = Node::start("host", config.clone()).await;
     let mut guests = Vec::new();
-    for _ in 0..34 {
+    for _ in 0..38 {
         let mut guest = Node::start("guest", config.clone()).await;
         crate::support::connect(&mut guest, &mut host).await;
         guests.push(guest);
@@ -347,7 +347,7 @@ async fn a_node_that_is_no_relay_keeps_its_oldest_idle_peers_only() {
                 if let Event::Disconnected { peer } = event { Some(*peer) } else { None }
             })
             .await;
-        assert!(guests[24..].iter().any(|guest| guest.handle.local_peer() == gone));
+        assert!(guests[28..].iter().any(|guest| guest.handle.local_peer() == gone));
     }
-    assert_eq!(host.handle.peers().await.len(), 24);
+    assert_eq!(host.handle.peers().await.len(), 28);
 }

@@ -47,6 +47,8 @@ const QUERY_TIMEOUT: Duration = Duration::from_secs(10);
 /// How often a node looks for others in an area, the first time once it has peers to ask.
 const LOOKUP_INTERVAL: Duration = Duration::from_secs(600);
 const FIRST_LOOKUP_DELAY: Duration = Duration::from_secs(1);
+/// How soon a node checks again whether its peers still search in its place.
+const SKIPPED_LOOKUP_DELAY: Duration = Duration::from_secs(15);
 
 /// The share of the table that this node holds.
 pub(crate) struct Table {
@@ -141,6 +143,7 @@ pub(crate) struct Areas {
     looks: BTreeMap<Cell, Instant>,
     /// Whether any peer holds a share of the table.
     has_peers: bool,
+    first_refresh: Option<kad::QueryId>,
 }
 
 impl Areas {
@@ -162,6 +165,7 @@ impl Areas {
             unproven: UnprovenDials::default(),
             looks: BTreeMap::new(),
             has_peers: false,
+            first_refresh: None,
         }
     }
 
@@ -209,6 +213,12 @@ impl Areas {
             let _query = self.inner.start_providing(key.clone());
         }
         self.inner.get_providers(key);
+    }
+
+    /// Leaves the search and the entry in an area to other nodes, for now.
+    pub(crate) fn skip(&mut self, network: NetworkId, area: Cell, now: Instant) {
+        self.looks.insert(area, now + SKIPPED_LOOKUP_DELAY);
+        self.inner.stop_providing(&key(network, area));
     }
 
     /// A dial of a node that the table has named.
@@ -296,10 +306,12 @@ impl NetworkBehaviour for Areas {
     }
 
     fn poll(&mut self, context: &mut Context<'_>) -> Poll<ToSwarm<Self::ToSwarm, THandlerInEvent<Self>>> {
-        // libp2p refreshes every bucket whenever a small table grows, and so dials most of a town. The search for this
-        // node's own key, which comes first, is enough.
+        // libp2p refreshes every bucket whenever a small table grows, and so dials most of a town. Its first search for
+        // this node's own key is enough.
         for mut query in self.inner.iter_queries_mut() {
-            if matches!(query.info(), kad::QueryInfo::Bootstrap { remaining: Some(_), .. }) {
+            if let kad::QueryInfo::Bootstrap { remaining, .. } = query.info()
+                && (remaining.is_some() || *self.first_refresh.get_or_insert(query.id()) != query.id())
+            {
                 query.finish();
             }
         }

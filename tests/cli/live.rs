@@ -46,3 +46,15 @@ fn flags_that_need_a_scenario_or_a_relay_say_so() {
     );
     assert!(place.refused(2, &["sim", "live", "grid", "--fleet", "201"]).contains("200"));
 }
+
+#[test]
+#[cfg_attr(lacks = "namespaces", ignore = "needs user namespaces and ip")]
+fn public_nodes_ride_without_a_relay_and_reach_no_limit() {
+    let mut place = Place::new("live-public");
+    let script = "ip link set lo up && ip addr add 198.18.0.1/32 dev lo && exec \"$0\" \"$@\"";
+    place.go_through(&["unshare", "-rn", "sh", "-c", script]);
+    let line = "sim live grid --relays 0 --address 198.18.0.1 --fleet 12 --rides 1 --idle 6s";
+    let report = place.json(0, &line.split(' ').collect::<Vec<_>>());
+    assert_eq!(report["completed"], 1, "{report}");
+    assert_eq!(report["limits_reached"], serde_json::json!([]), "{report}");
+}

@@ -55,6 +55,8 @@ pub(crate) struct Metrics {
     pub(crate) peer_lists: Counter,
     /// Connected peers.
     pub(crate) peers: Gauge,
+    /// Areas in which this node announces itself.
+    pub(crate) areas: Gauge,
     /// Subscribed topics.
     pub(crate) topics: Gauge,
     /// Events waiting beyond the queue of the node.
@@ -86,6 +88,7 @@ impl Metrics {
             relay_evicted: Counter::default(),
             peer_lists: Counter::default(),
             peers: Gauge::default(),
+            areas: Gauge::default(),
             topics: Gauge::default(),
             backlog: Gauge::default(),
         };
@@ -128,6 +131,7 @@ impl Metrics {
             self.saturation.counts.clone(),
         );
         net.register("peers", "Connected peers", self.peers.clone());
+        net.register("areas", "Areas in which this node announces itself", self.areas.clone());
         net.register("topics", "Subscribed topics", self.topics.clone());
         net.register("events_backlog", "Events waiting beyond the queue", self.backlog.clone());
     }

@@ -27,11 +27,13 @@ impl EventLoop {
         public.iter().for_each(|addr| self.swarm.add_external_address((*addr).clone()));
         for area in due {
             if self.is_represented_in(area, !public.is_empty()) {
-                self.swarm.behaviour_mut().areas.skip(network, area, now);
+                self.swarm.behaviour_mut().areas.withdraw(network, area);
             } else {
                 self.swarm.behaviour_mut().areas.search(network, area, !public.is_empty(), now);
             }
         }
+        let announced = self.swarm.behaviour_mut().areas.announced_count();
+        self.metrics.areas.set(i64::try_from(announced).unwrap_or(i64::MAX));
     }
 
     /// Whether public peers that this node has dialled search and register in an area in its place. Each search costs

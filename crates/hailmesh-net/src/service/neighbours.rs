@@ -80,7 +80,7 @@ impl EventLoop {
     fn listings_to_dial(&self, own: &PeerList, now: Instant) -> BTreeMap<PeerKey, (PeerId, Listing)> {
         let quotas = self.quotas();
         let mut chosen = self.chosen(now);
-        let is_new = |(key, listing): &&(PeerKey, Listing)| {
+        let is_new = |key: &PeerKey, listing: &Listing| {
             !self.peers.contains_key(&peer_id(key))
                 && !self.dialled().any(|(tried, at, _)| tried == key && at.addrs == listing.addrs)
         };
@@ -88,10 +88,10 @@ impl EventLoop {
         for (source, state) in &self.peers {
             let most =
                 ROUND_DIALS_MAX.min(dials.len() + ENTRIES_MAX.saturating_sub(state.lists.dialled.len()));
-            for (key, listing) in state.lists.heard.others.iter().filter(is_new) {
+            for (key, listing) in &state.lists.heard.others {
                 let is_wanted =
                     own.sought.contains(key) || own.wants_peers && is_lacking(listing, &chosen, &quotas);
-                if is_wanted && dials.len() < most {
+                if is_wanted && dials.len() < most && is_new(key, listing) {
                     chosen.insert(peer_id(key), listing);
                     dials.insert(*key, (*source, listing.clone()));
                 }

@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use hailmesh_rt::time::{Duration, Instant};
 use hailmesh_types::{Cell, GeoPoint, PeerKey};
 use hailmesh_wire::{Subject, Topic};
+use libp2p::PeerId;
 use libp2p::request_response::{Event, Message};
 
 use super::neighbours::{HOME_PEERS, PEERS_OF_CELL};
@@ -42,6 +43,8 @@ pub(crate) struct PeerLists {
     pub(crate) sent: Option<(PeerList, Instant)>,
     pub(super) heard: PeerList,
     has_heard: bool,
+    /// Until when the peer's list need not be drawn up again, unless what it is made of changes.
+    pub(super) current_until: Option<Instant>,
     /// The peer's listings that this node has dialled lately.
     pub(super) dialled: Vec<(PeerKey, Listing, Instant)>,
 }
@@ -55,6 +58,8 @@ pub(crate) struct PeerSearch {
     next_round: Option<Instant>,
     /// The cell in which this node has last listened or published for its own side.
     home: Option<Cell>,
+    /// This node's own part of a list and the listings of its peers, in the last round.
+    last_sources: (PeerList, Vec<(PeerId, Listing)>),
 }
 
 impl PeerSearch {
@@ -150,6 +155,7 @@ impl EventLoop {
                 }
                 if let Some(state) = self.peers.get_mut(&peer).filter(|state| state.is_direct()) {
                     state.lists.heard = request;
+                    state.lists.current_until = None;
                     let is_first = !std::mem::replace(&mut state.lists.has_heard, true);
                     self.report_path();
                     self.exchange_peers_soon(is_first, now);
@@ -201,12 +207,21 @@ impl EventLoop {
     }
 
     fn send_lists(&mut self, own: &PeerList, now: Instant) {
+        let listings = self.peers.iter().filter_map(|(peer, state)| Some((*peer, state.listing()?.clone())));
+        let sources = (own.clone(), listings.collect());
+        let has_changed = sources != self.search.last_sources;
+        self.search.last_sources = sources;
+        let is_outdated = |lists: &PeerLists| {
+            has_changed || lists.sent.is_none() || lists.current_until.is_none_or(|until| until <= now)
+        };
         let groups = LazyCell::new(|| self.groups());
-        let partners = self
-            .peers
-            .iter()
-            .filter(|(_, state)| state.lists.is_supported && state.is_direct() && !state.is_awaited(now));
-        let changed = partners.filter_map(|(peer, state)| {
+        let partners = self.peers.iter().filter(|(_, state)| {
+            state.lists.is_supported
+                && is_outdated(&state.lists)
+                && state.is_direct()
+                && !state.is_awaited(now)
+        });
+        let drawn_up = partners.filter_map(|(peer, state)| {
             let asked = &state.lists.heard;
             let suggested =
                 if asked.wants_peers { suggest(&groups, peer_key(peer)?, state) } else { Vec::new() };
@@ -217,12 +232,17 @@ impl EventLoop {
                     self.routine_wait() * if list.own == last.own { SUGGESTIONS_WAIT_FACTOR } else { 1 };
                 list != *last && (*at + wait <= now || is_urgent(&list, last, state))
             });
-            is_due.then_some((*peer, list))
+            Some((*peer, is_due.then_some(list)))
         });
-        for (peer, list) in changed.collect::<Vec<_>>() {
-            self.metrics.peer_lists.inc();
-            self.swarm.behaviour_mut().peer_exchange.send_request(&peer, list.clone());
-            self.peers.entry(peer).and_modify(|state| state.lists.sent = Some((list, now)));
+        let current_until = Some(now + self.routine_wait());
+        for (peer, due) in drawn_up.collect::<Vec<_>>() {
+            let Some(Peer { lists, .. }) = self.peers.get_mut(&peer) else { continue };
+            lists.current_until = current_until;
+            if let Some(list) = due {
+                self.metrics.peer_lists.inc();
+                self.swarm.behaviour_mut().peer_exchange.send_request(&peer, list.clone());
+                lists.sent = Some((list, now));
+            }
         }
     }
 

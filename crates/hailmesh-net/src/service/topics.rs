@@ -146,6 +146,7 @@ impl EventLoop {
                     self.metrics.saturation.note(Limit::Topics);
                 }
                 if state.lists.heard.wants_peers {
+                    state.lists.current_until = None;
                     self.search.wake();
                 }
                 self.publish_unsent(&topic, now);

@@ -351,3 +351,71 @@ async fn a_node_that_is_no_relay_keeps_its_oldest_idle_peers_only() {
     }
     assert_eq!(host.handle.peers().await.len(), 28);
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_full_node_drops_its_own_spare_connections_before_those_that_others_have_chosen() {
+    let mut config = config(TCP);
+    config.discovery.peers_wanted = 0;
+    let mut host = Node::start("host", config.clone()).await;
+    let mut others = Vec::new();
+    for number in 0..30 {
+        let mut other = Node::start("other", config.clone()).await;
+        if number < 2 {
+            connect(&mut host, &mut other).await
+        } else {
+            connect(&mut other, &mut host).await
+        }
+        others.push(other);
+    }
+    let gone =
+        host.wait(
+            "a pruned peer",
+            |event| if let Event::Disconnected { peer } = event { Some(*peer) } else { None },
+        );
+    let gone = gone.await;
+    assert!(others[..2].iter().any(|dialled| dialled.handle.local_peer() == gone));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_public_node_leaves_an_area_to_two_peers_with_lower_ids() {
+    let [shared, own] = ["40.758,-73.985", "48.857,2.352"]
+        .map(|at| Topic::drivers(&NetworkName::default(), place(at.parse().unwrap())));
+    let mut seeds = [[1; 32], [2; 32], [3; 32]];
+    seeds.sort_by_key(|seed| {
+        libp2p::identity::Keypair::ed25519_from_bytes(*seed).unwrap().public().to_peer_id()
+    });
+    // A name counts as a public address.
+    let public = Config { external: vec!["/dns4/localhost/tcp/1".parse().unwrap()], ..config(TCP) };
+    let mut bootstrap = Vec::new();
+    let mut lower = Vec::new();
+    for seed in &seeds[..2] {
+        let node = Node::start_as("lower", public.clone(), seed).await;
+        node.send(Command::Subscribe(shared.clone())).await;
+        bootstrap.push(node.addr().to_string().replace("/ip4/127.0.0.1", "/dns4/localhost").parse().unwrap());
+        lower.push(node);
+    }
+    let mut registry = Registry::default();
+    let (handle, mut events, _task) =
+        Service::start(Config { bootstrap, ..public }, &seeds[2], Some(&mut registry)).await.unwrap();
+    let announced = async {
+        for _ in &lower {
+            while !matches!(events.next().await.unwrap(), Event::Subscribed { .. }) {}
+        }
+        for topic in [shared, own] {
+            handle.send(Command::Subscribe(topic)).await.unwrap();
+        }
+        // No event tells of an announcement.
+        let mut polls = tokio::time::interval(Duration::from_millis(50));
+        loop {
+            polls.tick().await;
+            let mut text = String::new();
+            prometheus_client::encoding::text::encode(&mut text, &registry).unwrap();
+            if let Some(line) =
+                text.lines().find(|line| line.starts_with("net_areas ") && *line != "net_areas 0")
+            {
+                break line.to_owned();
+            }
+        }
+    };
+    assert_eq!(timeout(crate::support::DEADLINE, announced).await.unwrap(), "net_areas 1");
+}

@@ -20,6 +20,8 @@ use super::figures::{Delivery, histogram, ms};
 const DELIVERY_TIMEOUT: Duration = Duration::from_secs(5);
 /// Most pending messages; beyond it the oldest time out early.
 const PENDING_MAX: usize = 100_000;
+/// Most remembered deliveries of messages that the meter does not know yet.
+const EARLY_MAX: usize = 1_024;
 
 /// Measures the gossip of all nodes of a city.
 #[derive(Debug, Clone, Default)]
@@ -64,6 +66,8 @@ struct MeterState {
     under_way: BTreeMap<[u8; 16], Message>,
     /// The ids of the messages, the oldest first.
     order: VecDeque<[u8; 16]>,
+    /// A tap reports a message after the router has it, so a listener on another thread can report it first.
+    early: VecDeque<([u8; 16], usize, Instant)>,
     delays: Histogram<u64>,
     audiences: BTreeMap<Audience, u64>,
     missed: u64,
@@ -76,6 +80,7 @@ impl Default for MeterState {
             listening: BTreeMap::new(),
             under_way: BTreeMap::new(),
             order: VecDeque::new(),
+            early: VecDeque::new(),
             delays: histogram(),
             audiences: BTreeMap::new(),
             missed: 0,
@@ -155,10 +160,19 @@ impl MeterState {
         if self.under_way.insert(id, message).is_none() {
             self.order.push_back(id);
         }
+        let early: Vec<_> = self.early.iter().filter(|(early, ..)| *early == id).copied().collect();
+        for (_, listener, received_at) in early {
+            self.received(listener, id, received_at);
+        }
     }
 
     fn received(&mut self, node: usize, id: [u8; 16], now: Instant) {
-        let Some(message) = self.under_way.get_mut(&id) else { return };
+        let Some(message) = self.under_way.get_mut(&id) else {
+            if self.early.len() == EARLY_MAX {
+                self.early.pop_front();
+            }
+            return self.early.push_back((id, node, now));
+        };
         if message.waiting.remove(&node) {
             let us = now.saturating_duration_since(message.at).as_micros();
             self.delays.saturating_record(u64::try_from(us).unwrap_or(u64::MAX).max(1));
@@ -225,6 +239,18 @@ mod tests {
         // Too late.
         passing.received(4, [1; 16], now + 2 * DELIVERY_TIMEOUT);
         assert_eq!(passing.measured().deliveries, 2);
+    }
+
+    #[test]
+    fn counts_a_delivery_that_is_reported_before_its_message() {
+        let meter = Meter::default();
+        let listener = meter.tap(1);
+        listener.see(Tapped::Joined(&topic()));
+        meter.begin();
+        let at = Instant::now();
+        listener.see(Tapped::Received { id: [1; 16], data: &[] });
+        meter.tap(0).see(Tapped::Published { topic: &topic(), id: [1; 16], at, peers: 1 });
+        assert_eq!(meter.finish().deliveries, 1);
     }
 
     #[test]

@@ -44,11 +44,11 @@ const ANSWER_NODES_MAX: usize = 16;
 const TTL: Duration = Duration::from_secs(600);
 const REPUBLISH_INTERVAL: Duration = Duration::from_secs(240);
 const QUERY_TIMEOUT: Duration = Duration::from_secs(10);
-/// How often a node looks for others in an area, the first time once it has peers to ask.
+/// How often a node looks for others in an area.
 const LOOKUP_INTERVAL: Duration = Duration::from_secs(600);
-const FIRST_LOOKUP_DELAY: Duration = Duration::from_secs(1);
-/// How soon a node checks again whether its peers still search in its place.
-const SKIPPED_LOOKUP_DELAY: Duration = Duration::from_secs(15);
+/// How often a node checks whether its peers do that in its place, the first time soon after it has peers to ask.
+const CHECK_INTERVAL: Duration = Duration::from_secs(15);
+const FIRST_CHECK_DELAY: Duration = Duration::from_secs(1);
 
 /// The share of the table that this node holds.
 pub(crate) struct Table {
@@ -139,11 +139,16 @@ pub(crate) struct Areas {
     inner: kad::Behaviour<Table>,
     dials: BTreeSet<ConnectionId>,
     unproven: UnprovenDials,
-    /// When to look for others next, by area.
-    looks: BTreeMap<Cell, Instant>,
+    schedules: BTreeMap<Cell, Schedule>,
     /// Whether any peer holds a share of the table.
     has_peers: bool,
     first_refresh: Option<kad::QueryId>,
+}
+
+/// When a node next checks whether it has to search in an area, and from when on it searches again.
+struct Schedule {
+    check_at: Instant,
+    search_from: Instant,
 }
 
 impl Areas {
@@ -163,7 +168,7 @@ impl Areas {
             inner,
             dials: BTreeSet::new(),
             unproven: UnprovenDials::default(),
-            looks: BTreeMap::new(),
+            schedules: BTreeMap::new(),
             has_peers: false,
             first_refresh: None,
         }
@@ -182,7 +187,7 @@ impl Areas {
         }
     }
 
-    /// Leaves the areas in which none of these topics lies, and returns those in which a search is due.
+    /// Leaves the areas in which none of these topics lies, and returns those in which a check is due.
     pub(crate) fn due<'a>(
         &mut self,
         network: NetworkId,
@@ -193,32 +198,43 @@ impl Areas {
             return Vec::new();
         }
         let here = areas_of(topics);
-        let left: Vec<Cell> = self.looks.keys().filter(|area| !here.contains(area)).copied().collect();
+        let left: Vec<Cell> = self.schedules.keys().filter(|area| !here.contains(area)).copied().collect();
         for area in left {
-            self.looks.remove(&area);
+            self.schedules.remove(&area);
             self.inner.stop_providing(&key(network, area));
         }
-        here.into_iter()
-            .take(OWN_AREAS_MAX)
-            .filter(|area| *self.looks.entry(*area).or_insert(now + FIRST_LOOKUP_DELAY) <= now)
-            .collect()
+        let is_due = |area: &Cell| {
+            let first = Schedule { check_at: now + FIRST_CHECK_DELAY, search_from: now };
+            let schedule = self.schedules.entry(*area).or_insert(first);
+            let is_due = schedule.check_at <= now;
+            if is_due {
+                schedule.check_at = now + CHECK_INTERVAL;
+            }
+            is_due
+        };
+        here.into_iter().take(OWN_AREAS_MAX).filter(is_due).collect()
     }
 
-    /// Searches for others in an area. A node with a public address also announces itself there.
+    /// Searches for others in an area, unless it has lately. A node with a public address also announces itself there.
     pub(crate) fn search(&mut self, network: NetworkId, area: Cell, is_public: bool, now: Instant) {
-        self.looks.insert(area, now + LOOKUP_INTERVAL);
         let key = key(network, area);
         if is_public && !self.inner.store_mut().own.contains_key(&key) {
             // It fails only if the store does, and this one takes every own record.
             let _query = self.inner.start_providing(key.clone());
         }
-        self.inner.get_providers(key);
+        if let Some(schedule) = self.schedules.get_mut(&area).filter(|it| it.search_from <= now) {
+            schedule.search_from = now + LOOKUP_INTERVAL;
+            self.inner.get_providers(key);
+        }
     }
 
-    /// Leaves the search and the entry in an area to other nodes, for now.
-    pub(crate) fn skip(&mut self, network: NetworkId, area: Cell, now: Instant) {
-        self.looks.insert(area, now + SKIPPED_LOOKUP_DELAY);
+    /// Stops announcing this node in an area.
+    pub(crate) fn withdraw(&mut self, network: NetworkId, area: Cell) {
         self.inner.stop_providing(&key(network, area));
+    }
+
+    pub(crate) fn announced_count(&mut self) -> usize {
+        self.inner.store_mut().own.len()
     }
 
     /// A dial of a node that the table has named.

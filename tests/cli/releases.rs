@@ -2,7 +2,7 @@
 //! releases from the history of the repository, which takes minutes, so they run only when asked for:
 //!
 //! ```text
-//! cargo test --workspace --test program --test cli releases:: -- --ignored
+//! cargo test-cli releases:: -- --ignored
 //! ```
 //!
 //! `RELEASE_396FBE8`, and such a variable for each other commit, names a program that is built already.
@@ -33,6 +33,12 @@ fn release_063f4c3_rides_with_this_program_in_both_roles() {
 #[ignore = "builds release 396fbe8; run it with --ignored"]
 fn release_396fbe8_rides_with_this_program_in_both_roles() {
     rides_in_both_roles("396fbe8");
+}
+
+#[test]
+#[ignore = "builds release a60c066; run it with --ignored"]
+fn release_a60c066_rides_with_this_program_in_both_roles() {
+    rides_in_both_roles("a60c066");
 }
 
 /// Release 396fbe8 neither probes nor tells its drive (P5.20).

@@ -1,4 +1,4 @@
-//! The program on the co-op that 063f4c3 has stored: its office, its backup, a member and a rider. The clock stands
+//! The program on the co-ops that releases have stored: each one's office, its backup, a member and a rider. The clock stands
 //! just after the co-op stopped, and all runs in a network namespace, since the profile names fixed ports.
 
 use std::process::Command;
@@ -15,9 +15,25 @@ use crate::upgrade::{assert_holds, fixture};
 #[test]
 #[cfg_attr(any(lacks = "faketime", lacks = "namespaces"), ignore = "needs faketime, user namespaces and ip")]
 fn the_co_op_of_063f4c3_opens_whole() {
+    opens_whole("063f4c3");
+}
+
+#[test]
+#[cfg_attr(any(lacks = "faketime", lacks = "namespaces"), ignore = "needs faketime, user namespaces and ip")]
+fn the_co_op_of_396fbe8_opens_whole() {
+    opens_whole("396fbe8");
+}
+
+#[test]
+#[cfg_attr(any(lacks = "faketime", lacks = "namespaces"), ignore = "needs faketime, user namespaces and ip")]
+fn the_co_op_of_a60c066_opens_whole() {
+    opens_whole("a60c066");
+}
+
+fn opens_whole(release: &str) {
     let mut place = Place::new("unused");
     let mut tar = Command::new("tar");
-    tar.arg("-xpzf").arg(fixture("063f4c3", "coop.tar.gz")).args(["--no-same-owner", "--strip-components=1"]);
+    tar.arg("-xpzf").arg(fixture(release, "coop.tar.gz")).args(["--no-same-owner", "--strip-components=1"]);
     assert!(tar.current_dir(place.path("")).status().expect("tar is there").success());
     let expected: Value = read(&place, "expected.json");
     let stopped: jiff::Timestamp = expected["stopped_at"].as_str().expect("a time").parse().expect("a time");
@@ -41,7 +57,12 @@ fn the_co_op_of_063f4c3_opens_whole() {
             let signed = place.json(0, &["--home", home, "coop", "sign", "--root-key", "root.key"]);
             let first: Value = read(&place, "new-at-backup/coop.json");
             let first: Value = serde_json::from_str(first["text"].as_str().expect("a text")).expect("JSON");
-            assert_eq!((&signed["profile"]["number"], &signed["profile"]["map"]), (&2.into(), &first["map"]));
+            assert_eq!(
+                signed["profile"]["number"].as_u64(),
+                first["number"].as_u64().map(|number| number + 1)
+            );
+            // Later releases have stored a newer import beside the signed map.
+            assert_eq!(signed["profile"]["map"] == first["map"], release == "063f4c3");
         }
         assert_eq!(office.terminate(), Some(0));
     }

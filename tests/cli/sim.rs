@@ -349,7 +349,6 @@ fn flags_out_of_range_exit_2_and_say_what_is_allowed() {
     }
     for (flags, named) in [
         (["--preset=co-op", "--declined=95%"], "together is 1.05"),
-        (["--policy=batched:5", "--loss=0.2"], "--loss would be ignored"),
         (["--acceptance=1", "--declined=0"], "--declined"),
     ] {
         let message = place.refused(2, &[&["sim", "run", "grid"], &flags[..]].concat());

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use hailmesh_types::Resolution;
 
 use super::engine::{Run, run};
-use super::settings::{Partition, RunError, Settings, SettingsError, Signing};
+use super::settings::{Partition, RunError, Settings, Signing};
 use crate::adversary::Behaviour;
 use crate::checker::AttackTally;
 use crate::outcome::RunOutcome;
@@ -31,7 +31,7 @@ pub struct City {
     seed: u64,
     settings: Settings,
     hostile_share: f64,
-    /// The last setting of made-up demand, which a given scenario would ignore.
+    /// The last setting of made-up demand, which a given scenario ignores.
     demand_setting: Option<&'static str>,
 }
 
@@ -247,7 +247,7 @@ impl City {
     /// Runs the city.
     ///
     /// # Errors
-    /// A setting that is outside its bounds or would be ignored.
+    /// A setting that is outside its bounds.
     pub fn try_run(&self) -> Result<Report, RunError> {
         let (scenario, settings, drivers, seed) = self.plan()?;
         Ok(Report { seed, run: run(&scenario, &settings, drivers, seed, Policy::PeerToPeer, &mut |_| {})? })
@@ -255,9 +255,8 @@ impl City {
 
     /// The scenario, settings, fleet and seed of a run.
     pub(crate) fn plan(&self) -> Result<(Arc<Scenario>, Settings, u32, u64), RunError> {
-        if let Some(what) = self.demand_setting.filter(|_| self.scenario.is_some()) {
-            let expected = "none with from_scenario, whose trips are given";
-            return Err(SettingsError { what, value: "set".to_owned(), expected }.into());
+        if let Some(setting) = self.demand_setting.filter(|_| self.scenario.is_some()) {
+            eprintln!("warning: {setting} is ignored, because the trips of from_scenario are given");
         }
         let scenario = self.scenario()?;
         let cars = u32::try_from(scenario.vehicles.len()).unwrap_or(u32::MAX);

@@ -73,7 +73,7 @@ impl City {
         city::City::of(grid).into()
     }
 
-    /// A city with given trips. A run fails if `riders_per_hour`, `minutes` or `demand_seed` is set, too.
+    /// A city with given trips. A run ignores `riders_per_hour`, `minutes` and `demand_seed`, with a warning.
     pub fn from_scenario(scenario: Arc<Scenario>) -> Self {
         city::City::from_scenario(scenario).into()
     }
@@ -156,7 +156,7 @@ impl City {
     /// Runs the nodes.
     ///
     /// # Errors
-    /// A setting that is outside its bounds or would be ignored.
+    /// A setting that is outside its bounds.
     pub fn try_run(&self) -> Result<Report, RunError> {
         let (scenario, settings, fleet, seed) = self.base.plan()?;
         city::run_ruled(&scenario, &settings, &self.options, &self.rules, fleet, seed, &mut |_| {})

@@ -196,7 +196,6 @@ fn impossible_orders_and_ignored_settings_are_errors() {
         (town().driver_rule(0.6, Surge(1.0)).driver_rule(0.6, Surge(1.0)).try_run(), "at most 1"),
         (town().driver_rule(0.01, Surge(1.0)).try_run(), "one node"),
         (town().fare_limit(f64::NAN).try_run(), "fare limit"),
-        (City::from_scenario(grid().generate().unwrap().into()).minutes(5).try_run(), "minutes is set"),
     ] {
         let error = result.unwrap_err().to_string();
         assert!(error.contains(named), "{error}");
@@ -206,4 +205,11 @@ fn impossible_orders_and_ignored_settings_are_errors() {
 #[test]
 fn a_city_can_have_the_settings_of_real_nodes() {
     let _city = City::grid().real_node_settings().with(|settings| assert!(settings.has_real_node_settings()));
+}
+
+#[test]
+fn given_trips_run_whatever_is_set_of_made_up_ones() {
+    let given = hailmesh_sim::city::City::from_scenario(grid().generate().unwrap().into());
+    let changed = given.clone().minutes(1).riders_per_hour(1.0);
+    assert_eq!(changed.run().outcome().rides, given.run().outcome().rides);
 }

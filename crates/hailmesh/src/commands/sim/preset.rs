@@ -9,6 +9,7 @@ use crate::cli::sim::{Latency, Signatures, SimRunArgs};
 use crate::cli::sim_drivers::{Preset, SimDriverArgs};
 use crate::cli::sim_experiment::ExperimentArgs;
 use crate::exit::Failure;
+use crate::output::say;
 
 /// The names of the settings in a report that say what the preset is, and how drivers decide.
 pub(super) const PRESET_LABEL: &str = "preset";
@@ -69,7 +70,7 @@ impl Setup {
         })
     }
 
-    /// The setup of `hailmesh sim run`. A value that none of its policies would use is an error.
+    /// The setup of `hailmesh sim run`. A value that none of its policies uses gets a warning.
     pub(super) fn of_run(
         args: SimRunArgs,
         flags: &SimDriverArgs,
@@ -80,19 +81,18 @@ impl Setup {
         (setup.options.tariff, setup.options.fare_limit) = (more.tariff(), more.fare_limit);
         setup.options.check_prices().map_err(Failure::usage)?;
         if flags.offer_to.is_some() && args.policy.iter().all(|policy| *policy == Policy::PeerToPeer) {
-            return Err(
-                Failure::usage("--offer-to would be ignored: no dispatcher runs").hint("add one to --policy")
-            );
+            say("warning: --offer-to is ignored, because no dispatcher runs: add one to --policy");
         }
-        match setup.flag_for_nodes(&args).filter(|_| !args.policy.contains(&Policy::PeerToPeer)) {
-            Some(flag) => Err(Failure::usage(format!("--{flag} would be ignored: no nodes run"))
-                .hint("add p2p to --policy")),
-            None => Ok(setup),
+        if !args.policy.contains(&Policy::PeerToPeer) {
+            for flag in setup.flags_for_nodes(&args) {
+                say(format!("warning: --{flag} is ignored, because no nodes run: add p2p to --policy"));
+            }
         }
+        Ok(setup)
     }
 
-    /// A flag that these dispatchers ignore, and whose value is neither the default nor that of the preset.
-    fn flag_for_nodes(&self, args: &SimRunArgs) -> Option<&'static str> {
+    /// The flags that these dispatchers ignore, and whose values are neither the default nor those of the preset.
+    fn flags_for_nodes(&self, args: &SimRunArgs) -> Vec<&'static str> {
         let (given, usual, decide) = (&args.conditions, Settings::default(), self.options.drivers.is_some());
         let moves = args.policy.iter().any(|policy| matches!(policy, Policy::Dispatcher { moves: true, .. }));
         let (hops, follow) =
@@ -114,7 +114,7 @@ impl Setup {
             ("signatures", given.signatures == Signatures::Real),
             ("knowledge", args.knowledge.is_some()),
         ];
-        flags.into_iter().find_map(|(flag, is_set)| is_set.then_some(flag))
+        flags.into_iter().filter_map(|(flag, is_set)| is_set.then_some(flag)).collect()
     }
 
     /// What nodes know of a scenario that has so much, if that is set.

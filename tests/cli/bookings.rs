@@ -141,6 +141,13 @@ async fn a_booked_ride_has_the_routes_of_any_ride_and_outlasts_the_desk() {
 
     until(async || office.run(&["desk", "show", short_id(&booking)]), |it| it["state"] == "completed").await;
     rider.run(&["booking", "show", short_id(&booking)]);
+    office.run(&["backup", "backup"]);
+    serving.kill();
+    let serving = office.serve();
+    until(async || json!(post("/messages", json!({ "text": "Thanks" })).await.is_ok()), |it| *it == true)
+        .await;
+    let kept = rider.until(&format!("{ride}/driver"), |_| true).await;
+    assert_eq!([&kept["name"], &kept["photo"]], [&vouched["name"], &vouched["photo"]]);
     office.run(&["desk", "erase", short_id(&booking)]);
     assert_eq!(post("/complaint", json!({ "text": "And rude" })).await.expect("filed")["complaint"], "sent");
     serving.kill();
@@ -154,6 +161,12 @@ async fn a_booked_ride_has_the_routes_of_any_ride_and_outlasts_the_desk() {
     api.delete::<Value>("/v1/contacts").await.expect("erased");
     let kept = std::fs::read_to_string(rider.place.home("rider").join("booked-rides.json")).expect("read");
     assert!(!kept.contains(PLATE) && !kept.contains("At the gate"));
+
+    std::fs::remove_dir_all(office.place.home("relay")).expect("removed");
+    std::fs::rename(office.place.path("backup"), office.place.home("relay")).expect("restored");
+    let _serving = office.serve();
+    office.run(&["desk", "show", short_id(&booking), "--receipt", "receipt"]);
+    assert_eq!(office.place.json(0, &["verify", "receipt"])["total"], total);
 }
 
 #[tokio::test(flavor = "multi_thread")]

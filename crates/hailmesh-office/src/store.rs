@@ -20,12 +20,13 @@ use crate::time::{column, now};
 /// Name of the store in the home.
 pub const STORE_FILE: &str = "office.sqlite";
 /// The files of `migrations/office`. The macro of sqlx would compile SQLite a second time.
-pub(crate) const MIGRATIONS: [(i64, &str, &str); 5] = [
+pub(crate) const MIGRATIONS: [(i64, &str, &str); 6] = [
     (1, "members", include_str!("../../../migrations/office/0001_members.sql")),
     (2, "staff", include_str!("../../../migrations/office/0002_staff.sql")),
     (3, "audit_codes", include_str!("../../../migrations/office/0003_audit_codes.sql")),
     (4, "bookings", include_str!("../../../migrations/office/0004_bookings.sql")),
     (5, "booking_changes", include_str!("../../../migrations/office/0005_booking_changes.sql")),
+    (6, "receipts", include_str!("../../../migrations/office/0006_receipts.sql")),
 ];
 /// How long a process waits for the transaction of another.
 const BUSY_TIMEOUT: Duration = Duration::from_secs(20);

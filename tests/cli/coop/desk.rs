@@ -303,9 +303,6 @@ async fn a_clerk_hears_of_odd_numbers_duplicates_and_new_prices_and_can_correct_
         ["coop", "desk", "book", "--from", FROM, "--to", TO, "--phone", phone, "--pickup-at", time]
     };
     let book = |phone, time| office.run(&args(phone, time)[1..]);
-    for phone in ["O8125550O177", "0812555O177", "call me"] {
-        assert!(office.place.refused(2, &args(phone, "+2h")).contains("cannot be dialled"));
-    }
     let first = book("+62 812 5550 0188", "tomorrow 17h30");
     assert_eq!(first["pickup_at"].as_u64().unwrap() % 86_400_000, 630 * 60_000);
     let second = book("0812/5550-0188 ext 12", "tomorrow 5:30 p.m.");
@@ -335,6 +332,53 @@ async fn a_clerk_hears_of_odd_numbers_duplicates_and_new_prices_and_can_correct_
     assert_eq!(codes(&warned["alerts"]), ["booking_prices_risen", "booking_zone_changed"]);
     office.place.refused(1, &["coop", "desk", "requote", id(&first), "1.00"]);
     assert_eq!(office.run(&["desk", "requote", id(&first), "999.00"])["quote"], warned["new_quote"]);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_call_is_booked_whatever_its_phone_number_looks_like() {
+    let office = Office::init("odd-numbers");
+    let _serving = office.serve();
+    let odd =
+        ["room 12", "22123", "2125550177, 2125550188", "+1 212 555 0177, +1 212 555 0188", "0812555O177"];
+    for phone in odd {
+        let line = ["desk", "book", "--from", FROM, "--to", TO, "--note", "gate", "--pickup-at", "+2h"];
+        let booked = office.run(&[&line[..], &["--phone", phone]].concat());
+        let edited = office.run(&["desk", "edit", id(&booked), "--seats", "2"]);
+        for booking in [booked, edited] {
+            assert_eq!(booking["order"]["note"], format!("☎ {phone} gate"));
+            assert!(codes(&booking["remarks"]).contains(&"remark_phone"), "{booking}");
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_number_that_begins_like_its_country_code_is_whole() {
+    let office = Office::init("country-codes");
+    let (file, _serving) = (office.place.home("relay").join("coop.toml"), office.serve());
+    let draft = fs::read_to_string(&file).unwrap();
+    for (zone, code, number) in [
+        ("Asia/Kolkata", 91, "9123456789"),
+        ("America/Sao_Paulo", 55, "55991234567"),
+        ("Europe/Rome", 39, "3931234567"),
+        ("Europe/Oslo", 47, "47123456"),
+        ("Asia/Singapore", 65, "65123456"),
+    ] {
+        fs::write(&file, draft.replace("\ntime_zone = ", &format!("\ntime_zone = '{zone}' # "))).unwrap();
+        let booking = office.run(&[
+            "desk",
+            "book",
+            "--from",
+            FROM,
+            "--to",
+            TO,
+            "--phone",
+            number,
+            "--pickup-at",
+            "+2h",
+        ]);
+        assert!(!codes(&booking["remarks"]).contains(&"remark_phone"), "{number}");
+        assert_eq!(office.run(&["desk", "list", &format!("+{code}{number}")])["total"], 1, "{number}");
+    }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

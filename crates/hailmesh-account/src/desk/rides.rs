@@ -58,11 +58,29 @@ impl RideCopy {
         }
     }
 
+    /// The desk's node forgets a driver's card when it restarts, so the copy keeps what it has of that driver.
+    fn keep_card(&self, answer: &mut RideAnswer) {
+        let Some(driver) = answer.parts.get_mut("/driver").filter(|_| !answer.is_driver_erased) else {
+            return;
+        };
+        if driver.body.get("key") != self.field("/driver", "key") {
+            return;
+        }
+        for name in ["name", "photo"] {
+            if let Some(kept) = self.field("/driver", name)
+                && driver.body.get(name).is_none_or(Value::is_null)
+            {
+                driver.body.insert(name.to_owned(), kept.clone());
+            }
+        }
+    }
+
     /// Returns whether the answer is worth storing: a car that has only moved is not.
     fn take(&mut self, mut answer: RideAnswer) -> bool {
         let stage = |copy: &Self| (copy.field("", "state").cloned(), copy.ended_ms, copy.is_final);
         let (before, now) = (stage(self), now().as_millis());
         answer.parts.retain(|path, _| RIDE_PARTS.contains(&path.as_str()));
+        self.keep_card(&mut answer);
         let has_news =
             answer.parts.keys().any(|path| answer.is_over || !["", "/details"].contains(&path.as_str()));
         self.revision = self.revision.wrapping_add((!answer.parts.is_empty()).into());

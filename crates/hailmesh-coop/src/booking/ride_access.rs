@@ -122,4 +122,7 @@ pub struct RideAnswer {
     pub parts: BTreeMap<String, RideReply>,
     /// Whether the ride has ended, and no changed part was left out for lack of room.
     pub is_over: bool,
+    /// Whether the co-op has erased the ride's driver, so that the rider keeps no name or photograph either.
+    #[serde(default)]
+    pub is_driver_erased: bool,
 }

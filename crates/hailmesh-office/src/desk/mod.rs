@@ -11,6 +11,7 @@ mod phone;
 mod pickup_time;
 mod pushes;
 mod questions;
+mod receipts;
 mod remarks;
 mod ride_access;
 mod rides;

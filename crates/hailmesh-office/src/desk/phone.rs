@@ -4,11 +4,15 @@ use hailmesh_coop::booking::Order;
 use hailmesh_types::Text;
 use hailmesh_wire::PhoneNumber;
 use phonenumber::country::Id;
+use phonenumber::metadata::DATABASE;
 
 use crate::messages::DeskRefusal;
 
 /// Two forms of one number share at least so many last digits. Comparing those first spares most parsing.
 const SHARED_DIGITS: usize = 6;
+/// The sizes of these fields in a ride request.
+const PHONE_BYTES_MAX: usize = 24;
+const NOTE_BYTES_MAX: usize = 200;
 
 /// Reads numbers as they are dialled in a country, if the desk knows its own.
 #[derive(Clone, Copy)]
@@ -17,25 +21,47 @@ pub(super) struct PhoneReader(pub(super) Option<Id>);
 impl PhoneReader {
     /// Without a country, Germany's rules only strip a leading 0, as most countries' do.
     fn parse(self, text: &str) -> Option<phonenumber::PhoneNumber> {
-        phonenumber::parse(Some(self.0.unwrap_or(Id::DE)).filter(|_| !text.starts_with('+')), text).ok()
+        let country = Some(self.0.unwrap_or(Id::DE)).filter(|_| !text.starts_with('+'));
+        self.parse_as_national(text).or_else(|| phonenumber::parse(country, text).ok())
     }
 
-    /// Leaves an order with a number that a driver can dial, or none. An extension moves to the note.
+    /// A valid national number that begins with the digits of its country's code, which `phonenumber` would strip.
+    fn parse_as_national(self, text: &str) -> Option<phonenumber::PhoneNumber> {
+        let code = DATABASE.by_id(self.0?.as_ref())?.country_code().to_string();
+        let international = text.starts_with(&code).then(|| format!("+{code}{text}"))?;
+        phonenumber::parse(None, international).ok().filter(phonenumber::PhoneNumber::is_valid)
+    }
+
+    /// Gives the driver, in the note, what its phone cannot dial: an extension, or else the whole text. Without room
+    /// in the note the order stays as it is. [`Self::is_doubtful`] then makes the clerk read the number back.
     pub(super) fn clean(self, order: &mut Order) -> Result<(), DeskRefusal> {
         let typed = Text::<64>::phone(&order.phone).map_err(|_| DeskRefusal::BadPhone)?.to_string();
         if typed.is_empty() || PhoneNumber::from_text(&typed).is_some() {
             return Ok(());
         }
-        let start = typed.find(|c: char| c.is_alphabetic() || ",;#~".contains(c)).unwrap_or(0);
-        let (number, rest) = typed.split_at(start);
-        if PhoneNumber::from_text(number).is_none()
-            || self.parse(&typed).is_none_or(|it| it.extension().is_none())
-        {
-            return Err(DeskRefusal::BadPhone);
+        let (number, rest) = self.split_extension(&typed).unwrap_or((&typed, &typed));
+        let remark = format!("☎ {rest}");
+        let note = if order.note.contains(&remark) {
+            order.note.clone()
+        } else {
+            format!("{remark} {}", order.note)
+        };
+        if Text::<NOTE_BYTES_MAX>::typed(&note).is_ok() {
+            note.trim_end().clone_into(&mut order.note);
+            // Two numbers are longer than the field.
+            let kept = &number[..number.floor_char_boundary(PHONE_BYTES_MAX)];
+            let is_cut_number = kept != number && PhoneNumber::from_text(kept).is_some();
+            order.phone = if is_cut_number { String::new() } else { kept.trim().to_owned() };
         }
-        order.note = format!("☎ {rest} {}", order.note).trim_end().to_owned();
-        number.trim().clone_into(&mut order.phone);
         Ok(())
+    }
+
+    /// The number and its extension, if the text has one.
+    fn split_extension(self, typed: &str) -> Option<(&str, &str)> {
+        let (number, rest) = typed.split_at(typed.find(|c: char| c.is_alphabetic() || ",;#~".contains(c))?);
+        PhoneNumber::from_text(number)?;
+        self.parse(typed)?.extension()?;
+        PhoneNumber::from_text(rest.trim_start_matches([',', ';'])).is_none().then_some((number, rest))
     }
 
     /// Whether a number cannot be dialled, or does not fit the numbering plan of its country.

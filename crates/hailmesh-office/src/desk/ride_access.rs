@@ -73,7 +73,8 @@ impl NodeApi {
 impl DeskService {
     pub(crate) async fn answer_ride(&self, from: IpAddr, question: RideQuestion) -> CodedResult<RideAnswer> {
         let RideQuestion { secret, ride, known, action, complaint, .. } = question;
-        if !self.booking(BookingId::of(&secret)).await?.rides().any(|own| own == ride) {
+        let booking = self.booking(BookingId::of(&secret)).await?;
+        if !booking.rides().any(|own| own == ride) {
             return Err(BookingRefusal::Unknown.into());
         }
         let api = self.api.borrow().clone().ok_or_else(|| OfficeError::node("it does not run"))?;
@@ -105,6 +106,9 @@ impl DeskService {
             } else if !answer.parts.is_empty() {
                 answer.is_over = false;
             }
+        }
+        if answer.parts.contains_key("/driver") {
+            answer.is_driver_erased = booking.has_erased_driver(&self.issuer_and_conditions().await?.1);
         }
         Ok(answer)
     }

@@ -15,6 +15,7 @@ use sqlx::Row as _;
 use tokio::time::{Instant, timeout};
 
 use super::DeskService;
+use super::receipts::StaleReceipts;
 use super::ride_access::Pushed;
 use crate::error::{OfficeError, Result};
 use crate::time::{column, end_of, shown};
@@ -34,6 +35,7 @@ struct Progress {
     /// The bookings of which clerks have been notified.
     waiting: BTreeSet<BookingId>,
     pushed: BTreeMap<BookingId, Pushed>,
+    receipts: StaleReceipts,
 }
 
 impl DeskService {
@@ -70,6 +72,9 @@ impl DeskService {
         }
         let rides = self.with_desk(|desk| desk.live_rides().collect()).await?;
         let mut reports = reports(node, rides).await.map_err(OfficeError::node)?;
+        // Before a booking counts as ended, the store has its receipt.
+        progress.receipts.add_ended(reports.values().map(|report| &report.view));
+        self.copy_receipts(node, &mut progress.receipts).await?;
         let advanced = self.with_desk(|desk| {
             let now = now();
             desk.review(now, &conditions);
@@ -129,7 +134,7 @@ impl DeskService {
     }
 
     /// The issuer's key, and what bookings rely on. Terminal commands change both.
-    async fn issuer_and_conditions(&self) -> Result<(SecretSeed, Conditions)> {
+    pub(super) async fn issuer_and_conditions(&self) -> Result<(SecretSeed, Conditions)> {
         let mut tx = self.office.begin_read().await?;
         let secret: Vec<u8> =
             sqlx::query_scalar("SELECT issuer_secret FROM office").fetch_one(&mut *tx.sql).await?;

@@ -101,7 +101,11 @@ impl DeskService {
         let (account, ride) =
             (self.account().ok()?, booking.ride().filter(|_| is_over || booking.has_car())?);
         let node = account.node();
-        let (view, notes) = (node.ride(ride).await.ok()??, node.notes(ride).await.ok()?);
+        let Some(view) = node.ride(ride).await.ok()? else {
+            let receipt = self.copied_receipt(ride).await.filter(|bytes| bytes.len() <= RECEIPT_BYTES_MAX)?;
+            return is_over.then(|| BookedRide { receipt: Some(Base64(receipt)), ..BookedRide::default() });
+        };
+        let notes = node.notes(ride).await.ok()?;
         let mut shown = BookedRide { id: view.agreement.map(|_| ride), ..BookedRide::default() };
         if booking.status.car.is_some() {
             shown.driver_name = node.vouched(ride).await.ok()?.and_then(|it| Some(it.card?.name.to_string()));

@@ -58,7 +58,7 @@ RULES
 
 /// An internet of its own.
 pub(crate) struct Internet {
-    place: Place,
+    pub(crate) place: Place,
     holder: Node,
 }
 
@@ -86,20 +86,20 @@ impl Internet {
     }
 
     /// Runs a script on a machine; `$0` is its argument.
-    fn shell(&self, machine: &str, script: &str, argument: &str) {
+    pub(crate) fn shell(&self, machine: &str, script: &str, argument: &str) {
         let way = self.way(machine);
         let ran = Command::new(&way[0]).args(&way[1..]).args(["sh", "-c", script, argument]).status();
         assert!(ran.is_ok_and(|status| status.success()), "{script}");
     }
 
     /// All further commands of the program run on this machine.
-    fn go_to(&mut self, machine: &str) {
+    pub(crate) fn go_to(&mut self, machine: &str) {
         let way = self.way(machine);
         self.place.go_through(&way.each_ref().map(String::as_str));
     }
 
     /// Starts a node with a home of its own on a machine.
-    fn node(&mut self, machine: &str, role: &str, bootstrap: &str) -> Node {
+    pub(crate) fn node(&mut self, machine: &str, role: &str, bootstrap: &str) -> Node {
         self.node_at(machine, role, bootstrap, AT)
     }
 
@@ -118,18 +118,18 @@ impl Internet {
     }
 
     /// Runs a command of the program on the machine of a node.
-    fn run(&mut self, machine: &str, args: &[&str]) -> Value {
+    pub(crate) fn run(&mut self, machine: &str, args: &[&str]) -> Value {
         self.go_to(machine);
         let home = text(&self.place.path(machine));
         self.place.json(0, &[&["--home", &home], args].concat())
     }
 
-    fn invite(&mut self, machine: &str) -> String {
+    pub(crate) fn invite(&mut self, machine: &str) -> String {
         self.run(machine, &["invite"])["invite"].as_str().expect("a line").to_owned()
     }
 
     /// Agrees on a ride. Returns what both sides call it.
-    fn agree(&mut self, driver: &str, rider: &str) -> (String, String) {
+    pub(crate) fn agree(&mut self, driver: &str, rider: &str) -> (String, String) {
         let (theirs, ours, settled) = self.agree_timed(driver, rider);
         assert!(settled < 2_000, "{driver} and {rider} took {settled} ms");
         (theirs, ours)
@@ -158,8 +158,10 @@ impl Internet {
     }
 
     /// The ride goes on to its end.
-    fn finish(&mut self, driver: &str, theirs: &str, rider: &str, ours: &str) {
-        self.run(driver, &["ride", "arrive", theirs]);
+    pub(crate) fn finish(&mut self, driver: &str, theirs: &str, rider: &str, ours: &str) {
+        if self.run(driver, &["ride", "show", theirs])["state"] != "arrived" {
+            self.run(driver, &["ride", "arrive", theirs]);
+        }
         self.go_to(rider);
         let arrived = self.place.wait_state(&self.place.path(rider), ours, "arrived");
         let code = arrived["boarding_code"].as_str().expect("a code").to_owned();

@@ -85,14 +85,16 @@ async fn examine(global: &Global, homes: &Homes, home: &Path, checks: &mut Vec<C
     let of_office = health::of_office_at_rest(global, homes, home).await;
     // A co-op's relay waits for others to dial it.
     let is_coop = !of_office.is_empty();
+    let running = Client::open(home).await;
     if let Some(settings) = &settings {
-        store::examine(global, home, settings, checks).await;
+        let in_use = running.as_ref().ok().map(|(_, node)| node.store.as_str());
+        store::examine(global, home, settings, in_use, checks).await;
         if !is_coop || !settings.network.bootstrap.is_empty() {
             bootstrap(settings, checks).await;
         }
     }
     checks.extend(of_office.iter().map(Check::json));
-    match Client::open(home).await {
+    match running {
         Ok((client, node)) => {
             checks.push(ok("api", format!("{} answers at {}", node.role, client.file().url)));
             match client.get::<DiagnosticsJson>("/v1/diagnostics").await {

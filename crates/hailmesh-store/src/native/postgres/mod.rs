@@ -8,6 +8,7 @@
 mod pooler;
 
 use std::future::Future;
+use std::hash::{BuildHasher as _, RandomState};
 use std::str::FromStr;
 use std::sync::LazyLock;
 use std::time::Duration;
@@ -58,6 +59,9 @@ pub(crate) struct Postgres {
     schema: String,
     /// The advisory lock: the first 8 bytes of the identity.
     lock: i64,
+    /// A random number that every session of this store holds as a shared advisory lock. After an outage the
+    /// server may keep a session, with the journal's lock, that this store has given up.
+    session_tag: i64,
     timeout: Duration,
 }
 
@@ -79,7 +83,8 @@ impl Postgres {
             .disable_statement_logging();
         let digits: String = identity[..16].iter().map(|byte| format!("{byte:02x}")).collect();
         let lock = identity[..8].iter().fold(0, |lock, byte| lock << 8 | i64::from(*byte));
-        Ok(Self { options, what, schema: format!("hailmesh_{digits}"), lock, timeout })
+        let session_tag = RandomState::new().hash_one(lock).cast_signed();
+        Ok(Self { options, what, schema: format!("hailmesh_{digits}"), lock, session_tag, timeout })
     }
 
     /// Reads the journal without its lock, and writes nothing.
@@ -90,7 +95,7 @@ impl Postgres {
             if identity.is_none() {
                 return Ok(Inspection::empty(Condition::Unknown));
             }
-            if !session.ask(&self.holders_sql()).await?.is_empty() {
+            if !session.ask(&holders_sql(self.lock)).await?.is_empty() {
                 return Err(Error::InUse { what: self.what.clone() });
             }
             let begin = "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY";
@@ -116,22 +121,28 @@ impl Postgres {
         Ok(Session { connection, what: self.what.clone(), timeout, locked_by: None })
     }
 
-    /// The query for the server processes that hold the advisory lock.
-    fn holders_sql(&self) -> String {
-        let lock = self.lock.cast_unsigned();
-        format!(
-            "SELECT pid FROM pg_locks WHERE locktype = 'advisory' AND granted AND objsubid = 1 \
-             AND classid::bigint = {} AND objid::bigint = {} \
-             AND database = (SELECT oid FROM pg_database WHERE datname = current_database())",
-            lock >> 32,
-            lock & 0xffff_ffff
-        )
-    }
-
     /// Whether the schema holds a journal, or the beginning of one.
     async fn has_journal(&self, session: &mut Session) -> Result<bool, Error> {
         let sql = "SELECT 1 FROM pg_tables WHERE schemaname = $1 AND tablename = '_sqlx_migrations'";
         Ok(!session.fetch(sql, &[self.schema.as_str().into()]).await?.is_empty())
+    }
+
+    /// Ends the sessions that this store has lost, and tags the new one. Once they are gone, a commit whose answer was
+    /// lost has either happened or never will.
+    async fn replace_lost_sessions(&self, session: &mut Session) -> Result<(), Error> {
+        let deadline = tokio::time::Instant::now() + LOCK_TIMEOUT.min(self.timeout);
+        let holders = holders_sql(self.session_tag);
+        let end_them = format!(
+            "SELECT pg_terminate_backend(pid)::int FROM ({holders}) AS lost WHERE pid <> pg_backend_pid()"
+        );
+        while !session.ask(&end_them).await?.is_empty() {
+            if tokio::time::Instant::now() >= deadline {
+                let detail = "the server has not yet ended this node's lost session".to_owned();
+                return Err(Error::Unavailable { what: self.what.clone(), detail });
+            }
+            tokio::time::sleep(LOCK_RETRY_DELAY).await;
+        }
+        session.run(format!("SELECT pg_advisory_lock_shared(CAST('{}' AS BIGINT))", self.session_tag)).await
     }
 
     /// Takes the advisory lock. The server frees the lock of an ended process only a moment
@@ -142,7 +153,7 @@ impl Postgres {
         let sql = format!(
             "SELECT CASE WHEN pg_backend_pid() IN ({}) THEN -1 \
              ELSE CAST(pg_try_advisory_lock(CAST('{}' AS BIGINT)) AS INT) END",
-            self.holders_sql(),
+            holders_sql(self.lock),
             self.lock
         );
         loop {
@@ -172,13 +183,15 @@ impl Postgres {
             .await?;
         // With these settings both sides notice a lost connection within half a minute, and
         // the server frees the lock. Unix sockets do not support them.
-        session
-            .run(
-                "SET tcp_keepalives_idle = 10; SET tcp_keepalives_interval = 5; SET tcp_keepalives_count = 3"
-                    .to_owned(),
-            )
-            .await
-            .ok();
+        for setting in [
+            "keepalives_idle = 10",
+            "keepalives_interval = 5",
+            "keepalives_count = 3",
+            "user_timeout = 25000",
+        ] {
+            session.run(format!("SET tcp_{setting}")).await.ok();
+        }
+        self.replace_lost_sessions(session).await?;
         self.take_lock(session).await?;
         session.locked_by = Some(process);
         if session.fetch("SHOW fsync", &[]).await? == [[Cell::Text("off".to_owned())]] {
@@ -333,6 +346,18 @@ impl Connection for Session {
         }
         self.hang_up().await;
     }
+}
+
+/// The query for the server processes that hold an advisory lock.
+fn holders_sql(lock: i64) -> String {
+    let lock = lock.cast_unsigned();
+    format!(
+        "SELECT pid FROM pg_locks WHERE locktype = 'advisory' AND granted AND objsubid = 1 \
+         AND classid::bigint = {} AND objid::bigint = {} \
+         AND database = (SELECT oid FROM pg_database WHERE datname = current_database())",
+        lock >> 32,
+        lock & 0xffff_ffff
+    )
 }
 
 async fn within<T>(

@@ -17,8 +17,21 @@ use crate::commands::passphrase;
 const DAMAGED_HINT: &str = "keep a copy of the journal; without it the node starts with no rides and replaces its \
                        shift and ride keys";
 
-pub(super) async fn examine(global: &Global, dir: &Path, settings: &Settings, checks: &mut Vec<CheckJson>) {
-    match settings.store_url(Some(dir)).parse() {
+/// `in_use` is the kind of store of the running node, which may have got it by a flag.
+pub(super) async fn examine(
+    global: &Global,
+    dir: &Path,
+    settings: &Settings,
+    in_use: Option<&str>,
+    checks: &mut Vec<CheckJson>,
+) {
+    let url =
+        if in_use == Some("memory") { Ok(StoreUrl::Memory) } else { settings.store_url(Some(dir)).parse() };
+    match url {
+        // That node reports the faults of its store itself.
+        Ok(StoreUrl::Sqlite(_) | StoreUrl::Memory) if in_use == Some("postgres") => {
+            checks.push(ok("store", "the running node keeps its journal in Postgres".to_owned()));
+        }
         Ok(StoreUrl::Memory) => checks.push(warning(
             "store",
             "memory: the node loses its rides when it stops".to_owned(),

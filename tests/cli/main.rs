@@ -9,6 +9,7 @@ mod client;
 mod compat;
 mod containers;
 mod coop;
+mod database;
 mod exits;
 mod files;
 mod itinerary;
@@ -21,6 +22,7 @@ mod money;
 mod names;
 mod notes;
 mod one_price;
+mod overwriting;
 mod package;
 mod payment_codes;
 mod people;
@@ -31,6 +33,9 @@ mod releases;
 mod restart;
 mod routers;
 mod screens;
+#[expect(dead_code, reason = "shared with the tests of the store")]
+#[path = "../store/server.rs"]
+mod server;
 mod settings;
 mod shift_start;
 mod sim;

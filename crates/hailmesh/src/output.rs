@@ -3,6 +3,7 @@
 //! Text goes to a terminal only through this module, which writes control and direction characters as
 //! escapes. Line breaks stay, so a text from elsewhere goes through [`one_line`] or [`theirs`] first.
 
+pub(crate) mod file;
 pub(crate) mod inert;
 
 use std::io::{self, IsTerminal as _, Write as _};

@@ -115,6 +115,9 @@ pub(super) async fn map(
         Home::open(dir).map_err(Failure::failed)?;
     }
     let is_staged = super::coop::prepare_import(global, homes, &target).await?;
+    if target.is_file() && Region::open(&target).await.is_err() {
+        crate::output::file::save_aside(&target)?;
+    }
     out.remark(format!("reading {}; a large town takes a minute", extract.display()));
     let made = hailmesh_region::import_with_rights(extract, &speeds, rights, &target).await;
     let made = made.map_err(|error| Failure::failed(format!("{}: {error}", extract.display())))?;
@@ -144,7 +147,7 @@ async fn pack(homes: &Homes, file: &Path, out: Output) -> Result<Exit, Failure> 
     let bytes = region.pack().await.map_err(Failure::failed)?.to_bytes();
     let failed = |why: &dyn std::fmt::Display| Failure::failed(format!("{}: {why}", file.display()));
     PACK_LIMIT.check(bytes.len() as u64).map_err(|error| failed(&error))?;
-    std::fs::write(file, &bytes).map_err(|error| failed(&error))?;
+    crate::output::file::write(file, &bytes)?;
     out.remark(format!("{} holds the town in {:.1} MB", file.display(), bytes.len() as f64 / 1e6));
     Ok(Exit::Ok)
 }

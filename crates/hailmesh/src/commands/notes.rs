@@ -54,8 +54,7 @@ pub(super) async fn pay(homes: &Homes, args: &PayArgs, out: Output) -> Result<()
     if let Some(file) = &args.out {
         let proof = found.path("payment-proof");
         let bytes = found.node.file_at(&proof, "application/octet-stream", client::REQUEST_TIMEOUT).await?;
-        std::fs::write(file, bytes)
-            .map_err(|error| Failure::failed(format!("{}: {error}", file.display())))?;
+        crate::output::file::write(file, &bytes)?;
         out.remark(format!("`hailmesh verify RECEIPT --payment {}` checks it anywhere", file.display()));
     }
     print(&payment, out)

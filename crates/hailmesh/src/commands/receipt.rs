@@ -12,7 +12,7 @@ use crate::cli::RideIdArg;
 use crate::client::{self, Client};
 use crate::exit::Failure;
 use crate::homes::Homes;
-use crate::output::Output;
+use crate::output::{Output, file};
 
 pub(super) async fn run(
     homes: &Homes,
@@ -43,7 +43,9 @@ pub(super) fn deliver(
     out: Output,
 ) -> Result<(), Failure> {
     if let Some(path) = file {
-        std::fs::write(path, bytes).map_err(|error| failure(path, &error))?;
+        if let Some(aside) = file::write(path, bytes)? {
+            keep_change_with(&aside, &verify::change_path(path))?;
+        }
         out.remark(format!(
             "wrote the receipt of {name} to {0}: `hailmesh verify {0}` checks it anywhere",
             path.display()
@@ -73,20 +75,28 @@ pub(super) fn deliver(
     out.raw(bytes)
 }
 
-fn replace_change(path: &Path, change: Option<&[u8]>, out: Output) -> Result<(), Failure> {
-    if let Some(bytes) = change {
-        std::fs::write(path, bytes).map_err(|error| failure(path, &error))?;
-        out.remark(format!("wrote its change to {}: keep both files together", path.display()));
-    } else if path.is_file() && verify::read(path).is_ok_and(|bytes| ChangeProof::decode(&bytes).is_ok()) {
-        std::fs::remove_file(path).map_err(|error| failure(path, &error))?;
-        out.remark(format!(
-            "removed {}, which belonged to the receipt that was there before",
-            path.display()
-        ));
+/// A change file belongs beside its receipt, also when that is saved aside.
+fn keep_change_with(receipt: &Path, change: &Path) -> Result<(), Failure> {
+    if let Some(bytes) = read_change(change) {
+        file::write(&verify::change_path(receipt), &bytes)?;
+        std::fs::remove_file(change).map_err(|error| file::unwritable(change, &error))?;
     }
     Ok(())
 }
 
-fn failure(path: &Path, error: &io::Error) -> Failure {
-    Failure::failed(format!("{}: {error}", path.display()))
+fn replace_change(path: &Path, change: Option<&[u8]>, out: Output) -> Result<(), Failure> {
+    if let Some(bytes) = change {
+        file::write(path, bytes)?;
+        out.remark(format!("wrote its change to {}: keep both files together", path.display()));
+    } else if read_change(path).is_some() {
+        // `verify` would take it for the change of this receipt.
+        file::save_aside(path)?;
+        std::fs::remove_file(path).map_err(|error| file::unwritable(path, &error))?;
+    }
+    Ok(())
+}
+
+fn read_change(path: &Path) -> Option<Vec<u8>> {
+    let bytes = path.is_file().then(|| verify::read(path).ok())??;
+    ChangeProof::decode(&bytes).is_ok().then_some(bytes)
 }

@@ -79,7 +79,7 @@ fn poster(office: &Office, file: Option<&Path>, out: Output) -> Result<(), Failu
             out.raw(html.as_bytes())
         };
     };
-    std::fs::write(file, html).map_err(|error| Failure::failed(format!("{}: {error}", file.display())))?;
+    crate::output::file::write(file, html.as_bytes())?;
     if out.json {
         return out.document(&json!({ "link": link, "file": file.to_string_lossy() }));
     }

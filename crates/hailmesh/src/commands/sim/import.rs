@@ -10,10 +10,10 @@ use hailmesh_sim::scenario::{EDGES, NODES, REQUESTS, TABLE_LIMIT, VEHICLES};
 use hailmesh_types::FileLimit;
 use serde_json::json;
 
-use super::run::unwritable;
 use super::scenario;
 use crate::cli::sim::{ImportFormat, SimImportArgs};
 use crate::exit::{Exit, Failure};
+use crate::output::file::{self, unwritable};
 use crate::output::{Output, say};
 
 pub(super) fn run(args: &SimImportArgs, out: Output) -> Result<Exit, Failure> {
@@ -128,6 +128,5 @@ fn open(path: &Path, limit: FileLimit) -> Result<BufReader<File>, Failure> {
 
 fn write(folder: &Path, name: &str, text: &str) -> Result<(), Failure> {
     fs::create_dir_all(folder).map_err(|error| unwritable(folder, &error))?;
-    let path = folder.join(name);
-    fs::write(&path, text).map_err(|error| unwritable(&path, &error))
+    file::write(&folder.join(name), text.as_bytes()).map(drop)
 }

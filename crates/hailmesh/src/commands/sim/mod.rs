@@ -3,6 +3,7 @@
 
 mod compare;
 mod day;
+mod files;
 mod import;
 mod live;
 mod machine;

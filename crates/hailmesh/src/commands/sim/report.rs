@@ -1,19 +1,17 @@
 //! `hailmesh sim report`.
 
-use std::fs;
-
 use hailmesh_node::home::read_within;
 use hailmesh_sim::report::{REPORT_LIMIT, Report};
 use hailmesh_types::plain_text;
 
-use super::run::{pages, unwritable};
+use super::files::{Folder, REPORT_FILE};
 use super::table::{DriverRuns, show};
 use crate::cli::sim::SimReportArgs;
 use crate::exit::{Exit, Failure};
 use crate::output::Output;
 
 pub(super) fn run(args: &SimReportArgs, out: Output) -> Result<Exit, Failure> {
-    let path = if args.report.is_dir() { args.report.join("report.json") } else { args.report.clone() };
+    let path = if args.report.is_dir() { args.report.join(REPORT_FILE) } else { args.report.clone() };
     let bytes = read_within(&path, REPORT_LIMIT).map_err(|error| {
         Failure::new(Exit::BadConfig, format!("{}: {error}", path.display()))
             .hint("`hailmesh sim run SCENARIO --out DIR` writes a report.json")
@@ -26,10 +24,7 @@ pub(super) fn run(args: &SimReportArgs, out: Output) -> Result<Exit, Failure> {
     })?;
     let beside = path.parent().map(std::path::Path::to_path_buf).unwrap_or_default();
     let folder = args.out.clone().unwrap_or(beside);
-    if !folder.as_os_str().is_empty() {
-        fs::create_dir_all(&folder).map_err(|error| unwritable(&folder, &error))?;
-    }
-    pages(&folder, &report, &drivers)?;
+    Folder::create(&folder)?.pages(&report, &drivers)?;
     show(&report, &drivers, out)?;
     out.remark(format!("the report is {}", folder.join("report.html").display()));
     Ok(Exit::Ok)

@@ -1,9 +1,6 @@
 //! `hailmesh sim run`.
 
-use std::fs::{self, File};
-use std::io::{BufWriter, Write as _};
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Instant;
 
@@ -11,12 +8,10 @@ use clap::CommandFactory as _;
 use hailmesh_sim::city::settings::RunError;
 use hailmesh_sim::city::{self, Settings, Violation};
 use hailmesh_sim::policy::P2P_ALIASES;
-use hailmesh_sim::report::{
-    self, Curves, DriverFigures, DriverTable, Failed, Figures, Map, Replay, Report, Summary,
-};
-use hailmesh_sim::{Policy, RunOutcome, Scenario};
-use serde::Serialize;
+use hailmesh_sim::report::{Curves, DriverFigures, Failed, Figures, Map, Replay, Report, Summary};
+use hailmesh_sim::{Policy, Scenario};
 
+use super::files::Files;
 use super::preset::{NODE_SETTINGS_LABEL, Setup};
 use super::table::{DriverRuns, KNOWLEDGE_LABEL, show};
 use super::{machine, progress, replay, scenario};
@@ -33,19 +28,8 @@ pub(super) struct Case {
     pub(super) seed: u64,
 }
 
-/// What `hailmesh sim watch` plays.
-pub(super) const REPLAY_FILE: &str = "replay.json";
 /// The largest fleet of the synthetic city.
 const FLEET_MAX: u32 = 1_000_000;
-
-/// What `report.json` holds.
-#[derive(Serialize)]
-struct SavedReport<'a> {
-    #[serde(flatten)]
-    report: &'a Report,
-    #[serde(flatten)]
-    drivers: &'a DriverRuns,
-}
 
 /// What came of one run.
 pub(super) struct Ran {
@@ -137,7 +121,7 @@ pub(super) fn run(setup: &Setup, out: Output) -> Result<(Exit, Vec<Figures>), Fa
         show(&report, &asked, out)?;
     }
     if let (Some(files), Some(replay)) = (files, replay) {
-        files.report(&SavedReport { report: &report, drivers: &asked }, &replay, out)?;
+        files.report(&report, &asked, &replay, out)?;
     }
     Ok((bench.verdict(&broken, &failed, &seeds, &names)?, report.summary.runs))
 }
@@ -290,62 +274,6 @@ fn described(args: &SimRunArgs) -> Vec<(String, String)> {
         settings.push(("speed everywhere".to_owned(), format!("{kmh} km/h")));
     }
     settings
-}
-
-/// The files of `--out`. Large ones are written during the runs.
-struct Files {
-    folder: PathBuf,
-    rides: BufWriter<File>,
-    is_empty: bool,
-}
-
-impl Files {
-    fn create(folder: &Path) -> Result<Self, Failure> {
-        fs::create_dir_all(folder).map_err(|error| unwritable(folder, &error))?;
-        let path = folder.join("rides.csv");
-        let file = File::create(&path).map_err(|error| unwritable(&path, &error))?;
-        Ok(Self { folder: folder.to_path_buf(), rides: BufWriter::new(file), is_empty: true })
-    }
-
-    fn rides(&mut self, csv: &str) -> Result<(), Failure> {
-        let is_first = std::mem::take(&mut self.is_empty);
-        // The header is written once for all runs.
-        let text = if is_first { csv } else { csv.split_once('\n').map_or("", |(_, rows)| rows) };
-        let written = self.rides.write_all(text.as_bytes());
-        written.map_err(|error| unwritable(&self.folder.join("rides.csv"), &error))
-    }
-
-    fn trips(&self, outcome: &RunOutcome, scenario: &Scenario) -> Result<(), Failure> {
-        let text = report::trips_geojson(outcome, &scenario.roads, scenario.boarding_ms);
-        write(&self.folder, "trips.geojson", &text)
-    }
-
-    fn report(mut self, saved: &SavedReport<'_>, replay: &Replay, out: Output) -> Result<(), Failure> {
-        self.rides.flush().map_err(|error| unwritable(&self.folder.join("rides.csv"), &error))?;
-        write(&self.folder, "report.json", &(serde_json::to_string(saved).map_err(Failure::failed)? + "\n"))?;
-        write(&self.folder, REPLAY_FILE, &serde_json::to_string(replay).map_err(Failure::failed)?)?;
-        pages(&self.folder, saved.report, saved.drivers)?;
-        out.remark(format!("the report is {}", self.folder.join("report.html").display()));
-        out.remark(format!("watch the city with: hailmesh sim watch {}", self.folder.display()));
-        Ok(())
-    }
-}
-
-/// The pages that can be drawn from a report.
-pub(super) fn pages(folder: &Path, report: &Report, asked: &DriverRuns) -> Result<(), Failure> {
-    let drivers = DriverTable::of(&report.summary.runs, &asked.drivers);
-    write(folder, "report.html", &report::html_with(report, &drivers))?;
-    write(folder, "report.md", &report::markdown_with(report, &drivers))
-}
-
-fn write(folder: &Path, name: &str, text: &str) -> Result<(), Failure> {
-    let path = folder.join(name);
-    fs::write(&path, text).map_err(|error| unwritable(&path, &error))
-}
-
-/// A file or folder that cannot be written.
-pub(super) fn unwritable(path: &Path, error: &std::io::Error) -> Failure {
-    Failure::failed(format!("{}: {error}", path.display()))
 }
 
 /// Removes duplicates and keeps the order.

@@ -11,7 +11,7 @@ use hailmesh_types::{FileLimit, is_utf16, plain_text};
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 
-use super::run::REPLAY_FILE;
+use super::files::REPLAY_FILE;
 use crate::cli::sim::SimWatchArgs;
 use crate::exit::{Exit, Failure};
 use crate::output::Output;

@@ -8,7 +8,7 @@ use hailmesh_types::GeoPoint;
 
 use crate::corner::{Divisions, StreetPair};
 use crate::house::{estimated, leading, named_at};
-use crate::index::{EntryRef, Group, PlaceIndex, street_of};
+use crate::index::{EntryRef, Group, PlaceIndex, Word, forms_of, street_of};
 use crate::kinds::{Naming, Prominence, WORSHIP};
 use crate::matching::{Grade, Query, Setting, Verdict, WORDS_MAX};
 use crate::ranking::{Match, sort};
@@ -44,7 +44,7 @@ impl Gazetteer {
     /// only if none has all that was typed.
     #[must_use]
     pub fn search(&self, text: &str, near: GeoPoint, limit: usize) -> Vec<Found> {
-        listed(&self.ranked(&Query::all(&words(text), &self.indexes), near), limit)
+        listed(&self.ranked(text, &Query::all(&words(text), &self.indexes), near), limit)
     }
 
     /// [`Gazetteer::search`], and the streets whose corner the text may mean instead, the likeliest first. Only
@@ -59,10 +59,10 @@ impl Gazetteer {
     ) -> (Vec<Found>, Vec<StreetPair>) {
         let typed: Vec<String> = words(text).into_iter().take(WORDS_MAX).collect();
         let queries = Query::all(&typed, &self.indexes);
-        let matches = self.ranked(&queries, near);
+        let matches = self.ranked(text, &queries, near);
         let Divisions { parts, is_stated, has_sign } = Divisions::of(text, &typed);
         let is_answered = matches.iter().any(|Match { verdict, .. }| match (is_stated, has_sign) {
-            (false, _) => verdict.grade <= Grade::Mistyped,
+            (false, _) => verdict.grade <= Grade::Mistyped && !verdict.ignores_ending,
             (true, false) => verdict.grade <= Grade::Words && !verdict.needs_surroundings,
             (true, true) => verdict.grade <= Grade::Short && !verdict.needs_surroundings,
         });
@@ -72,12 +72,17 @@ impl Gazetteer {
             Some(((first.0.max(second.0), first.0.min(second.0)), [first.1, second.1]))
         };
         let mut pairs: Vec<_> = parts.into_iter().filter(|_| !is_answered).filter_map(pair).collect();
+        // After a comma comes a town, unless the text says "corner" or has the whole names of two streets.
+        let names_street = matches.iter().any(|one| one.verdict.ignores_ending);
+        if !is_stated {
+            pairs.retain(|((worse, _), _)| *worse == Grade::Exact || !names_street);
+        }
         pairs.sort_by_key(|(grades, _)| *grades);
         (listed(&matches, limit), pairs.into_iter().take(STREET_PAIRS_MAX).map(|(_, pair)| pair).collect())
     }
 
     /// The matches of all readings of the typed words, the best first.
-    fn ranked<'g>(&'g self, queries: &[Query<'g>], near: GeoPoint) -> Vec<Match<'g>> {
+    fn ranked<'g>(&'g self, text: &str, queries: &[Query<'g>], near: GeoPoint) -> Vec<Match<'g>> {
         let Some(query) = queries.first() else { return Vec::new() };
         let mut matches = matches_of(queries);
         let is_found = matches.iter().any(|one| one.verdict.grade <= Grade::Words);
@@ -86,7 +91,38 @@ impl Gazetteer {
             let fitting = more.filter(|one| one.verdict.grade <= Grade::Begun);
             matches.extend(fitting.map(|one| Match { is_respaced: true, ..one }));
         }
+        if !matches.iter().any(|one| one.verdict.grade <= Grade::Begun) {
+            matches.extend(self.before_comma(text));
+        }
         sort(&mut matches, near);
+        matches
+    }
+
+    /// The places whose whole name comes before a comma. Postcode, town and country follow, which a map may lack.
+    fn before_comma(&self, text: &str) -> Vec<Match<'_>> {
+        let Some((first, rest)) = text.split_once(',') else { return Vec::new() };
+        let name = words(first);
+        let with_number = [name.clone(), words(rest.split(',').next().unwrap_or_default())].concat();
+        let without_number = name.iter().filter(|word| !is_number(word)).cloned().collect();
+        let whole_names = |typed: Vec<String>| {
+            let mut matches = matches_of(&Query::all(&typed, &self.indexes));
+            matches.retain(|one| {
+                matches!(one.verdict.grade, Grade::Exact | Grade::Short | Grade::Estimated)
+                    && !one.verdict.is_kind_only
+            });
+            let best = matches.iter().map(|one| one.verdict.grade).min()?;
+            matches.retain(|one| one.verdict.grade == best);
+            Some(matches)
+        };
+        let mut readings = [with_number, name, without_number].into_iter().filter(|typed| !typed.is_empty());
+        let mut matches = readings.find_map(whole_names).unwrap_or_default();
+        for Match { verdict, .. } in &mut matches {
+            // The place may be in another town, so it is never sure.
+            if verdict.grade != Grade::Estimated {
+                verdict.grade = Grade::Begun;
+            }
+            verdict.ignores_ending = true;
+        }
         matches
     }
 }
@@ -150,6 +186,7 @@ fn found(one: &Match<'_>, is_sure: bool) -> Found {
     }
     let fit = match one.verdict.grade {
         _ if is_sure => Fit::Sure,
+        _ if one.verdict.ignores_ending => Fit::Similar,
         Grade::Estimated | Grade::Mistyped | Grade::Lacks(_) => Fit::Similar,
         _ => Fit::Possible,
     };
@@ -179,6 +216,15 @@ impl<'g> Candidate<'g, '_> {
     fn judge(self, setting: Setting<'_>) -> Verdict {
         let verdicts = self.group.names().map(|name| self.query.judge(name, setting));
         verdicts.min().unwrap_or(Verdict::of(Grade::Lacks(usize::MAX)))
+    }
+
+    /// Whether its own name matches so well, and not only another such as an earlier one.
+    fn has_own_name_of(self, grade: Grade, setting: Setting<'_>) -> bool {
+        let own: Vec<Vec<String>> = forms_of(self.entry.name()).collect();
+        let text = |word: &Word| self.query.index.words.get(*word);
+        let mut names =
+            self.group.names().filter(|name| own.iter().any(|form| name.iter().map(text).eq(form)));
+        names.any(|name| self.query.judge(name, setting).grade <= grade)
     }
 
     /// `number` are the typed words that are its number, as bits.
@@ -224,13 +270,16 @@ impl<'g, 'q> Search<'g, 'q> {
         let is_abbreviated = prominence <= Prominence::Landmark
             && group.names().any(|name| query.abbreviates(name, naming.words));
         let verdict = if naming.is_all && (is_touched || entry.kind() != WORSHIP) {
-            Verdict::of(Grade::Exact)
+            Verdict { is_kind_only: true, ..Verdict::of(Grade::Exact) }
         } else if is_touched || naming.is_named || is_abbreviated {
             let (is_street, borrows_name) = (entry.kind() == "street", prominence.borrows_name());
             // The code of an airport is typed together with words of its other names.
             let names = group.names().filter(|_| entry.kind() == "aerodrome");
             let kind = names.fold(naming.words, |bits, name| bits | query.shared_with(name));
-            let verdict = place.judge(Setting { kind, is_street, borrows_name, ..place.setting() });
+            let setting = Setting { kind, is_street, borrows_name, ..place.setting() };
+            let mut verdict = place.judge(setting);
+            verdict.is_other_name =
+                is_street && verdict.grade <= Grade::Begun && !place.has_own_name_of(verdict.grade, setting);
             if is_abbreviated { verdict.min(Verdict::of(Grade::Begun)) } else { verdict }
         } else {
             return;

@@ -59,7 +59,7 @@ pub(crate) fn street_of<'n>(name: &'n str, number: &str) -> &'n str {
 }
 
 /// The words of all spellings of a text.
-fn forms_of(text: &str) -> impl Iterator<Item = Vec<String>> {
+pub(crate) fn forms_of(text: &str) -> impl Iterator<Item = Vec<String>> {
     [words(text)].into_iter().chain(other_spellings(text).map(|form| words(&form)))
 }
 

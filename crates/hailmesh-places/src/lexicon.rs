@@ -41,6 +41,8 @@ const STREETS: [&str; 38] = [
     "passeig pg",
     "piazza pza",
 ];
+/// Kinds of street that are mostly named after a larger street beside them.
+pub(crate) const SIDE_STREETS: &str = "travessa lane court terrace gang sokak sokagi";
 /// More kinds of street.
 const UNABBREVIATED: &str = "triq viale alameda شارع ถนน";
 /// Other words with their abbreviations and other forms.

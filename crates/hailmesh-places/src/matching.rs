@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use crate::index::{PlaceIndex, Word};
 use crate::kinds::{kind_words, translations};
-use crate::lexicon::{equivalents, is_filler, is_generic};
+use crate::lexicon::{SIDE_STREETS, equivalents, has, is_filler, is_generic};
 use crate::words::{is_number, is_unspaced};
 
 /// Most words of a search that count.
@@ -91,11 +91,29 @@ pub(crate) struct Verdict {
     pub(crate) missing: u8,
     /// Whether a kind of place was typed that it is not, as "hospital" for Hospital Road.
     pub(crate) is_named_after: bool,
+    /// Whether its name says that it is a side street, and the typed words do not.
+    pub(crate) is_side_street: bool,
+    /// Whether it is a street that matches only by another name than its own.
+    pub(crate) is_other_name: bool,
+    /// Whether nothing but its kind was typed.
+    pub(crate) is_kind_only: bool,
+    /// Whether it matches only what was typed before a comma.
+    pub(crate) ignores_ending: bool,
 }
 
 impl Verdict {
     pub(crate) const fn of(grade: Grade) -> Self {
-        Self { grade, is_translated: false, needs_surroundings: false, missing: 0, is_named_after: false }
+        Self {
+            grade,
+            is_translated: false,
+            needs_surroundings: false,
+            missing: 0,
+            is_named_after: false,
+            is_side_street: false,
+            is_other_name: false,
+            is_kind_only: false,
+            ignores_ending: false,
+        }
     }
 }
 
@@ -241,11 +259,14 @@ impl<'v> Query<'v> {
             0 => Grade::Short,
         };
         Verdict {
-            grade,
             is_translated,
             needs_surroundings,
             missing: u8::try_from(telling).unwrap_or(u8::MAX),
             is_named_after: is_other_kind && (grade != Grade::Exact || setting.borrows_name),
+            is_side_street: setting.is_street
+                && grade <= Grade::Begun
+                && missing.iter().any(|word| has(SIDE_STREETS, self.index.words.get(*word))),
+            ..Verdict::of(grade)
         }
     }
 

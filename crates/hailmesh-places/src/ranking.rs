@@ -14,6 +14,9 @@ const NAMED_AFTER_M: f64 = 1_000.0;
 const SAME_NAME_M: f64 = 300.0;
 const SAME_AIRPORT_M: f64 = 5_000.0;
 
+/// How much more it counts that a landmark is well known, if only its kind was typed.
+const MAIN_PLACE_FACTOR: f64 = 3.0;
+
 /// A place that matches a search.
 #[derive(Clone, Copy)]
 pub(crate) struct Match<'g> {
@@ -42,7 +45,7 @@ pub(crate) fn sort(matches: &mut [Match<'_>], near: GeoPoint) {
 impl Match<'_> {
     /// How unlikely it is meant. A word such as "street" that was not typed costs 10, and so do 9 km of distance.
     fn cost(&self, near: GeoPoint) -> f64 {
-        let Verdict { grade, is_translated, needs_surroundings, missing, is_named_after } = self.verdict;
+        let Verdict { grade, is_translated, needs_surroundings, missing, is_named_after, .. } = self.verdict;
         let missing = f64::from(missing.min(4));
         let name = match grade {
             Grade::Exact => 0.0,
@@ -68,10 +71,15 @@ impl Match<'_> {
             (is_named_after, 12.0),
             (self.is_respaced, 6.0),
             (is_translated, 6.0),
+            (self.verdict.is_side_street, 6.0),
+            (self.verdict.is_other_name, 12.0),
         ];
         let doubt: f64 = doubts.iter().filter(|(holds, _)| *holds).map(|(_, cost)| cost).sum();
         let distance = 5.0 * (1.0 + self.entry.at().distance_m(near) / 3_000.0).log2();
-        name + kind + doubt + distance + 2.0 * f64::from(self.entry.weight()) - self.importance()
+        let obscurity = 2.0 * f64::from(self.entry.weight()) - self.importance();
+        // "Hospital" means the town's main one, and "pharmacy" the nearest.
+        let means_main = self.verdict.is_kind_only && self.prominence <= Prominence::Landmark;
+        name + kind + doubt + distance + if means_main { MAIN_PLACE_FACTOR * obscurity } else { obscurity }
     }
 
     /// What sets the main airport or station apart from others of its kind or name: an IATA code, or many names.

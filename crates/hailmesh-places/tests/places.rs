@@ -286,3 +286,44 @@ fn a_link_gives_its_place_and_not_the_middle_of_its_view() {
     }
     assert_eq!(position("30 W 26th St"), Ok(None));
 }
+
+#[test]
+fn the_meant_place_comes_before_a_nearer_lesser_match() {
+    let other_names = |name: &str| vec![name.to_owned()];
+    let town = Gazetteer::new(vec![
+        Entry::new("Travessa de Passos Manuel", "street", at(1.0), 2),
+        Entry::new("Rua de Passos Manuel", "street", at(4.0), 2),
+        Entry { other_names: other_names("Mill Road"), ..Entry::new("Harbour Way", "street", at(1.0), 2) },
+        Entry::new("Mill Road", "street", at(20.0), 2),
+        Entry::new("Saint Anne", "hospital", at(1.0), 2),
+        Entry::new("County General", "hospital", at(25.0), 0),
+        Entry::new("Green Cross", "pharmacy", at(1.0), 2),
+        Entry::new("Old Apothecary", "pharmacy", at(25.0), 0),
+        Entry::new("Testford Arena", "stadium", at(1.0), 0),
+        Entry { number: "12".to_owned(), ..Entry::new("Mill Road 12", "address", at(21.0), 3) },
+    ]);
+    for (text, name) in [
+        ("passos manuel", "Rua de Passos Manuel"),
+        ("travessa passos manuel", "Travessa de Passos Manuel"),
+        ("Mill Road", "Mill Road"),
+        ("hospital", "County General"),
+        ("pharmacy", "Green Cross"),
+        ("Mill Road 12, 4000-123 Testford, Portugal", "Mill Road 12"),
+        ("Mill Road, 12, Testford", "Mill Road 12"),
+        ("Harbour Way 3, 4000 Testford", "Harbour Way"),
+    ] {
+        assert_eq!(first(&town, text).0, name, "{text}");
+    }
+    assert_eq!(first(&town, "Mill Road 12, Elsewhere").1, Fit::Similar);
+}
+
+#[test]
+fn a_town_after_a_comma_is_no_crossing_street() {
+    let streets = ["Rua do Monte", "Rua Monte dos Pipos", "Rua Porto Mouro", "Rua do Porto"];
+    let town = Gazetteer::new(streets.map(|name| Entry::new(name, "street", at(1.0), 2)).into());
+    let (found, corners) = town.search_with_streets("Rua do Monte, Porto", at(0.0), 3);
+    assert_eq!((found[0].entry.name.as_str(), corners.len()), ("Rua do Monte", 0));
+    for corner in ["Rua do Monte, Rua do Porto", "Rua do Monte & Porto"] {
+        assert!(!town.search_with_streets(corner, at(0.0), 3).1.is_empty(), "{corner}");
+    }
+}

@@ -5,6 +5,8 @@ use std::ops::Range;
 
 use hailmesh_osm::{Members, Tags, tag};
 use hailmesh_types::GeoPoint;
+use rstar::RTree;
+use rstar::primitives::Rectangle;
 
 use crate::access::Rights;
 use crate::label::{Label, LabelTable, short_text};
@@ -147,6 +149,31 @@ impl Builder {
             }
         }
         true
+    }
+
+    /// Takes the private service roads within airfields for aprons, where a ride ends only if no other road is near.
+    /// An airfield is given by its south-west and its north-east corner.
+    #[doc(hidden)]
+    pub fn mark_aprons(&mut self, airfields: &[[GeoPoint; 2]], position: &dyn Fn(i64) -> Option<GeoPoint>) {
+        let index = RTree::bulk_load(
+            airfields
+                .iter()
+                .map(|field| field.map(|at| [at.lon(), at.lat()]))
+                .map(|[low, high]| Rectangle::from_corners(low, high))
+                .collect(),
+        );
+        for Way { refs, profile, label, .. } in &mut self.ways {
+            let is_private = profile.rules.restricted.iter().any(|direction| direction.private != 0);
+            if is_private
+                && profile.can_stop
+                && self.labels.labels[*label as usize].is_service()
+                && let Some(middle) = refs.get(refs.len() / 2).and_then(|id| position(*id))
+                && index.locate_at_point([middle.lon(), middle.lat()]).is_some()
+            {
+                profile.can_stop = false;
+                profile.rules.is_fallback_stop = true;
+            }
+        }
     }
 
     /// Cuts the roads into links. A road ends where `position` does not know one of its points.

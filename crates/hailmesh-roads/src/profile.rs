@@ -51,7 +51,7 @@ pub(crate) struct Profile {
 pub(crate) struct LinkRules {
     /// For each direction.
     pub(crate) restricted: [Restricted; 2],
-    /// Whether a ride can begin or end on it where no other road is near: on a bridge that is no motorway.
+    /// Whether a ride can begin or end on it where no other road is near: on a bridge that is no motorway, or an apron.
     pub(crate) is_fallback_stop: bool,
 }
 

@@ -17,10 +17,12 @@ const HEADING_RADIUS_M: f64 = 30.0;
 const HEADING_DEGREES_MAX: f64 = 60.0;
 /// In the choice among such roads, a degree weighs as much as this distance.
 const METRES_PER_DEGREE_OFF: f64 = 0.3;
-/// A place is on a private street, or on a private service road such as an airport's apron, only if each public road
+/// A place is on a private street, or on a private service road, only if each public road
 /// is so much farther away, metres.
 const PRIVATE_STREET_MARGIN_M: f64 = 20.0;
 const PRIVATE_SERVICE_MARGIN_M: f64 = 100.0;
+/// A place so near to a private drive lies on it or beside it, metres. Its distance then counts as that from a street.
+const DRIVE_REACH_M: f64 = 25.0;
 /// The margin for a vehicle that is under way on any private road.
 const PRIVATE_MOVING_MARGIN_M: f64 = 10.0;
 /// The margin for other roads that are closed to through traffic, so that their mouths belong to the public road.
@@ -176,13 +178,22 @@ impl Router {
                 break;
             }
             for link in links.iter().filter(|link| wanted.admits(link)) {
-                let (shape, margin_m) = (sector.shape(link), wanted.margin_m(sector, link));
-                if let Some(on) = plane.project(place, shape, least_m.min(SNAP_M))
-                    && on.away_m + margin_m <= least_m
-                    && (on.away_m + margin_m < least_m
-                        || nearest.as_ref().is_none_or(|&(_, other, _)| rank(shape) < rank(other)))
+                let shape = sector.shape(link);
+                let Some(on) = plane.project(place, shape, least_m.min(SNAP_M)) else { continue };
+                let mut margin_m = wanted.margin_m(sector, link);
+                if margin_m == PRIVATE_SERVICE_MARGIN_M
+                    && on.away_m <= DRIVE_REACH_M
+                    && self.is_drive(link, wanted.vehicle)?
                 {
-                    (least_m, nearest) = (on.away_m + margin_m, Some((link, shape, on)));
+                    margin_m = PRIVATE_STREET_MARGIN_M;
+                }
+                let cost_m = on.away_m + margin_m;
+                if cost_m < least_m
+                    || cost_m == least_m
+                        && nearest.as_ref().is_none_or(|&(_, other, _)| rank(shape) < rank(other))
+                {
+                    least_m = cost_m;
+                    nearest = Some((link, shape, on));
                 }
             }
         }
@@ -196,6 +207,12 @@ impl Router {
         } else {
             Endpoint::on_link(arms, &on, share, wanted.vehicle)
         }))
+    }
+
+    /// Whether a private link leads into a property, unlike the road of a yard between two public streets.
+    fn is_drive(&self, link: &SectorLink, vehicle: Vehicle) -> Result<bool, MissingSector> {
+        let ends = [self.arm(link.arms[0])?, self.arm(link.arms[1])?];
+        Ok(ends.into_iter().any(|end| end.siblings().all(|arm| arm.link().is_private(vehicle))))
     }
 
     /// The point of the road that best fits a vehicle's place and heading. It can be left only forwards.

@@ -174,3 +174,28 @@ async fn a_corner_is_found_however_it_is_written() {
         assert!(search(&town, text).await.iter().all(|found| found.entry.kind != "corner"), "{text}");
     }
 }
+
+#[tokio::test]
+async fn an_airport_is_at_the_terminal_of_its_passengers_however_large_another_is() {
+    let terminal = ("aeroway", "terminal");
+    let small = ring((1, 1), (2, 2));
+    let cases: [(Tags<'_>, Spot, Tags<'_>); 4] = [
+        (&[terminal, ("name", "Departures")], (9, 9), &[("bench", "yes")]),
+        (&[terminal, ("building", "yes")], (9, 9), &[("bench", "yes")]),
+        (&[terminal], (1, 1), &[("entrance", "main")]),
+        (&[terminal], (2, 2), &[("aeroway", "aerodrome"), ("name", "Testford Airport")]),
+    ];
+    for (tags, point, point_tags) in cases {
+        let things: [(&[Spot], Tags<'_>); 5] = [
+            (&[(0, 0), (0, 20), (20, 20)], &[("highway", "residential")]),
+            (&ring((-1, -1), (19, 19)), &[("aeroway", "aerodrome"), ("name", "Testford Airport")]),
+            (&ring((14, 14), (18, 18)), &[terminal]),
+            (&small, tags),
+            (&[point], point_tags),
+        ];
+        let dir = tempfile::tempdir().unwrap();
+        let town = imported(dir.path(), &extract(&things)).await.unwrap();
+        let (north, east) = spot(&search(&town, "Testford Airport").await[0]);
+        assert!(north <= 2 && east <= 2, "{tags:?} {point_tags:?}: {north}, {east}");
+    }
+}

@@ -1,7 +1,7 @@
 //! Roads and gates that are closed to through traffic.
 
 use hailmesh_roads::Vehicle::{Car, Motorbike};
-use hailmesh_roads::{Kerbs, Network, Roads, Speeds};
+use hailmesh_roads::{Builder, Kerbs, Network, Roads, Speeds};
 use hailmesh_types::Duration;
 use miniz_oxide::deflate::compress_to_vec_zlib;
 use miniz_oxide::inflate::decompress_to_vec_zlib;
@@ -74,4 +74,28 @@ fn the_part_of_a_network_that_earlier_releases_read_keeps_private_roads_closed()
     let lengths: Vec<_> =
         (0..whole.len()).filter_map(beginning).map(|network| across(&Roads::new(network, 20), Car)).collect();
     assert_eq!(lengths, [[10, 10]; 2], "the formats of 063f4c3 and 396fbe8");
+}
+
+#[test]
+fn a_place_on_or_beside_a_private_drive_is_reached_by_it_unless_it_is_an_apron() {
+    let position = |id: i64| match id {
+        1 => Some(at(0.0, 0.0)),
+        2 => Some(at(2.0, 0.0)),
+        3 => Some(at(2.0, 2.0)),
+        4 => Some(at(0.0, 2.0)),
+        // The drive ends 60 m before the road behind it.
+        5 => Some(at(1.88, 1.0)),
+        _ => Some(at(0.0, 1.0)),
+    };
+    for (airfields, end) in [(vec![], at(1.88, 1.0)), (vec![[at(0.5, 0.5), at(1.95, 1.5)]], at(2.0, 1.0))] {
+        let mut builder = Builder::default();
+        builder.way(1, &[1, 2, 3, 4, 6, 1], &[STREET]);
+        builder.way(2, &[6, 5], &[("highway", "service"), ("access", "private")]);
+        builder.mark_aprons(&airfields, &position);
+        let roads = Roads::new(builder.finish(&position, &Speeds::default()).unwrap().network, 20);
+        for place in [at(1.88, 1.0), at(1.88, 1.03)] {
+            let reached = roads.ride(at(0.0, 0.5), place, Car).unwrap().line.pop().unwrap();
+            assert!(reached.distance_m(end) < 20.0, "{} m", reached.distance_m(end));
+        }
+    }
 }

@@ -1,5 +1,6 @@
 //! Moves the point of an area to where a car can stop.
 
+use std::cmp::Reverse;
 use std::io;
 
 use hailmesh_roads::Kerbs;
@@ -18,6 +19,7 @@ const OUTLINE_SAMPLES: u32 = 32;
 const WALK_FACTOR: f64 = 4.0;
 /// The terminals of an airport that is mapped as a point are within this distance, metres.
 const TERMINAL_RADIUS_M: f64 = 3_000.0;
+const CARGO_WORDS: [&str; 6] = ["cargo", "carga", "kargo", "fracht", "fret", "freight"];
 const IATA_LETTERS: usize = 3;
 /// What is added to the weight of a place that no road comes near.
 const OFF_ROAD_WEIGHT: u8 = 4;
@@ -105,20 +107,42 @@ fn samples(outline: &[GeoPoint]) -> Vec<GeoPoint> {
     samples
 }
 
-/// Moves each airport to its largest terminal for passengers, and gives its terminals its name and codes.
+/// How likely a terminal is the main one for passengers; the likeliest has the highest rank. Size counts last, since
+/// hangars and piers are mapped as terminals too. `marks` are the airports that are mapped as points.
+fn terminal_rank(terminal: &PlaceDraft, marks: &[GeoPoint]) -> (bool, usize, u64) {
+    let name = terminal.entry.name.to_lowercase();
+    let is_for_passengers = !CARGO_WORDS.iter().any(|word| name.contains(word));
+    let (middle, size_m) = extent(&terminal.outline).unwrap_or((terminal.entry.at, 0.0));
+    let signs = [
+        !name.is_empty(),
+        !name.is_empty() && !terminal.outline.is_empty(),
+        terminal.is_building,
+        terminal.entrance.is_some(),
+        marks.iter().any(|mark| mark.distance_m(middle) <= size_m / 2.0 + WALK_DISTANCE_M),
+    ];
+    (is_for_passengers, signs.into_iter().filter(|sign| *sign).count(), size_m as u64)
+}
+
+/// The south-west and the north-east corner of each airport that is mapped as an area.
+pub(crate) fn airfields(places: &[PlaceDraft]) -> Vec<[GeoPoint; 2]> {
+    places
+        .iter()
+        .filter(|place| place.entry.kind == "aerodrome")
+        .filter_map(|place| bounds(&place.outline))
+        .collect()
+}
+
+/// Moves each airport to its main terminal for passengers, and gives its terminals its name and codes.
 pub(crate) fn move_to_terminals(places: &mut [PlaceDraft], budget: &mut Budget) -> io::Result<()> {
     let of_kind = |kind: &str| -> Vec<usize> {
         (0..places.len()).filter(|at| places[*at].entry.kind == kind).collect()
     };
-    let (airports, terminals) = (of_kind("aerodrome"), of_kind("terminal"));
-    let rank = |terminal: &PlaceDraft| {
-        let name = terminal.entry.name.to_lowercase();
-        let is_for_passengers =
-            !["cargo", "carga", "kargo", "fracht", "fret", "freight"].iter().any(|word| name.contains(word));
-        (is_for_passengers, extent(&terminal.outline).map_or(0.0, |(_, size_m)| size_m))
-    };
-    let mut terminals: Vec<_> = terminals.into_iter().map(|at| (rank(&places[at]), at)).collect();
-    terminals.sort_by(|(a, _), (b, _)| b.0.cmp(&a.0).then(b.1.total_cmp(&a.1)));
+    let airports = of_kind("aerodrome");
+    let mut terminals = of_kind("terminal");
+    let as_points = airports.iter().map(|at| &places[*at]).filter(|airport| airport.outline.is_empty());
+    let marks: Vec<GeoPoint> = as_points.map(|airport| airport.entry.at).collect();
+    budget.spend(terminals.len() * marks.len() * DISTANCE_STEPS)?;
+    terminals.sort_by_cached_key(|at| Reverse(terminal_rank(&places[*at], &marks)));
     for airport in airports {
         budget.spend(terminals.len() * DISTANCE_STEPS)?;
         let (entry, field) = (places[airport].entry.clone(), bounds(&places[airport].outline));
@@ -129,9 +153,8 @@ pub(crate) fn move_to_terminals(places: &mut [PlaceDraft], budget: &mut Budget) 
             None => at.distance_m(entry.at) <= TERMINAL_RADIUS_M,
         };
         let middle = |place: &PlaceDraft| point_of(&place.outline).unwrap_or(place.entry.at);
-        budget.spend(terminals.iter().map(|(_, at)| places[*at].outline.len() * POINT_STEPS).sum())?;
-        let own: Vec<usize> =
-            terminals.iter().map(|(_, at)| *at).filter(|at| is_own(middle(&places[*at]))).collect();
+        budget.spend(terminals.iter().map(|at| places[*at].outline.len() * POINT_STEPS).sum())?;
+        let own: Vec<usize> = terminals.iter().copied().filter(|at| is_own(middle(&places[*at]))).collect();
         for &terminal in &own {
             budget.spend(PLACE_STEPS + 2 * places[terminal].entry.postal.len())?;
             let terminal = &mut places[terminal].entry;

@@ -75,13 +75,14 @@ pub(crate) struct PlaceDraft {
     /// Empty unless it is an area.
     pub(crate) outline: Vec<GeoPoint>,
     pub(crate) entrance: Option<GeoPoint>,
+    pub(crate) is_building: bool,
 }
 
 impl From<Entry> for PlaceDraft {
     /// The detail of an address is its town.
     fn from(entry: Entry) -> Self {
         let town = if entry.kind == "address" { entry.detail.clone() } else { String::new() };
-        Self { entry, town, outline: Vec::new(), entrance: None }
+        Self { entry, town, outline: Vec::new(), entrance: None, is_building: false }
     }
 }
 
@@ -149,7 +150,8 @@ pub(crate) fn named(tags: Tags<'_>, at: GeoPoint) -> Option<PlaceDraft> {
         ..Entry::new(&inert(name(tags).unwrap_or_default()), &inert(kind), at, weight)
     };
     let town = tag(tags, "addr:city").filter(|_| !is_settlement(kind));
-    Some(PlaceDraft { town: inert(town.unwrap_or_default()), ..entry.into() })
+    let is_building = tag(tags, "building").is_some_and(|value| value != "no");
+    Some(PlaceDraft { town: inert(town.unwrap_or_default()), is_building, ..entry.into() })
 }
 
 pub(crate) fn street(name: &str, tags: Tags<'_>, at: GeoPoint) -> Entry {

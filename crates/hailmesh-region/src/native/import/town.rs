@@ -10,7 +10,7 @@ use hailmesh_places::Entry;
 use hailmesh_roads::{Builder, Built, Kerbs, Network, NetworkError, Rights, Speeds};
 use hailmesh_types::GeoPoint;
 
-use super::access_points::{move_to_roads, move_to_terminals, point_of};
+use super::access_points::{airfields, move_to_roads, move_to_terminals, point_of};
 use super::budget::{Budget, DISTANCE_STEPS, PLACE_STEPS, POINT_STEPS, SHAPE_STEPS};
 use super::districts::{Boundary, admin_level, describe, find_towns};
 use super::houses::{Houses, Id};
@@ -169,8 +169,9 @@ impl Town {
             let leaps = PbfError::Io(io::Error::new(io::ErrorKind::InvalidData, what));
             return Err(if reading.has_leaps { leaps.into() } else { RegionError::Empty });
         }
-        let roads = std::mem::take(&mut reading.roads);
+        let mut roads = std::mem::take(&mut reading.roads);
         reading.sort();
+        roads.mark_aprons(&airfields(&reading.places.0), &|id| reading.position(id));
         let roads = roads.finish(&|id| reading.position(id), speeds);
         let town = reading.finish(roads.as_ref().ok().map(|roads| &roads.network)).map_err(PbfError::Io)?;
         Ok((town, roads))

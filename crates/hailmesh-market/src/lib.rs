@@ -16,6 +16,41 @@
 //!
 //! [`Action`], [`Effect`] and [`Update`] may gain variants. Refusals and notices carry [`codes`].
 //!
+//! # The caller's loop
+//!
+//! ```
+//! use hailmesh_market::{Action, Config, Effect, Input, Keys, Marketplace, Output, Role};
+//! use hailmesh_types::{Private, Timestamp};
+//!
+//! let mut now = Timestamp::from_millis(1_800_000_000_000)?;
+//! let identity = hailmesh_wire::SigningKey::from_bytes(&[1; 32]);
+//! let keys = Keys { role: Some(Role::Rider), identity, transport: None, lost: false, new_host: false };
+//! let mut market = Marketplace::new(Config::default(), keys, [2; 32], now)?;
+//! market.execute(now, Action::Move(Private("40.758,-73.985".parse()?)))?;
+//!
+//! let mut journal = Vec::new();
+//! let mut network = Vec::new();
+//! for _turn in 0..3 {
+//!     // Carry out the effects, in their order.
+//!     while let Some(effect) = market.poll_effect() {
+//!         match effect {
+//!             // A real caller waits here until the disk has the records.
+//!             Effect::Output(Output::Persist(records)) => journal.extend(records),
+//!             Effect::Output(output) => network.push(output),
+//!             Effect::Notify(update) => println!("{update:?}"),
+//!             _ => {}
+//!         }
+//!     }
+//!     // Wait for a message, an action of the user, or the next timer. Here only time passes.
+//!     let Some((due, _)) = market.poll_timeout() else { break };
+//!     now = due;
+//!     market.handle_input(now, Input::Timeout);
+//! }
+//! assert!(!journal.is_empty(), "the rider has stored a key");
+//! assert!(network.iter().any(|output| matches!(output, Output::Subscribe(_))));
+//! # Ok::<(), Box<dyn std::error::Error>>(())
+//! ```
+//!
 //! # Where to find what
 //!
 //! * `marketplace`: the entry point; `shared`: what both sides of the market use; `driver`, `rider`:

@@ -19,7 +19,7 @@ pub struct LinkRequestJson {
 pub struct LinkJson {
     /// The address to open. It works once.
     pub url: String,
-    /// How long it works.
+    /// How long the link works.
     pub valid_ms: u64,
     /// For a phone: the QR code of `url`, row by row, with 1 for a dark module.
     pub qr: Vec<String>,
@@ -50,15 +50,15 @@ pub struct JoinedJson {
 pub struct SessionJson {
     /// The session's id.
     pub id: String,
-    /// What it may do.
+    /// What the session may do.
     pub scope: String,
     /// The name of the device.
     pub device: String,
-    /// When it was signed in.
+    /// When the browser was signed in.
     pub since: String,
     /// When it was last used, to the hour.
     pub used: String,
-    /// Whether it is the one that asks.
+    /// Whether this request comes from that session.
     pub own: bool,
 }
 

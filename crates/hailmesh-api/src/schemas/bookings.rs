@@ -13,7 +13,7 @@ use super::{MessageSchema, Money, PassengerTextJson, Point, VehicleJson, Waypoin
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[doc(hidden)]
 pub struct DeskJson {
-    /// The town's, by its IANA name.
+    /// The town's time zone, by its IANA name.
     pub time_zone: String,
     /// The offsets of that zone by the desk's rules, which count. Empty with an office of an earlier release.
     #[serde(default)]
@@ -21,7 +21,7 @@ pub struct DeskJson {
     pub offsets: TownClock,
     /// How far ahead a pickup must be.
     pub lead_min_ms: u32,
-    /// How far ahead it may be.
+    /// How far ahead a pickup may be.
     pub lead_max_ms: u32,
     /// The co-op reads a booking, and erases it so long after its end. Tell the rider so.
     pub retention_days: u32,
@@ -121,7 +121,7 @@ pub struct BookingRequestJson {
     /// A note for the driver.
     #[serde(default)]
     pub note: String,
-    /// Whether it is for someone else. Then the node's settings fill neither `name` nor `phone`.
+    /// Whether the ride is for someone else. Then the node's settings fill neither `name` nor `phone`.
     #[serde(default)]
     pub for_passenger: bool,
     /// Whether the user will read the ride's messages and bills under `ride_id`. Otherwise the driver is told that the
@@ -159,7 +159,7 @@ pub struct BookingJson {
     pub name: String,
     /// The passenger's number.
     pub phone: String,
-    /// Whether it is for someone else.
+    /// Whether the ride is for someone else.
     pub for_passenger: bool,
     /// The note for the driver.
     pub note: String,
@@ -189,7 +189,7 @@ pub struct BookingJson {
     pub car_at: Option<Point>,
     /// The fee of cancelling now.
     pub cancel_fee: Option<Money>,
-    /// Whoever opens it sees the car.
+    /// A link that shows the car to anyone who opens it.
     pub live_link: Option<String>,
     /// Whether there is a receipt.
     pub has_receipt: bool,
@@ -217,7 +217,7 @@ pub struct BookingJson {
 pub struct BookingsJson {
     /// Open ones by their time, and then ended ones, the newest first.
     pub items: Vec<BookingJson>,
-    /// The town's, once the desk has named it.
+    /// The town's time zone, once the desk has named it.
     pub time_zone: Option<String>,
     /// The offsets of that zone by the desk's rules, which count. Empty with an office of an earlier release.
     #[serde(default)]
@@ -251,7 +251,7 @@ pub struct OpenBookingJson {
     pub ride_time_ms: u32,
     /// The fare by this driver's tariff, or as it was promised.
     pub fare: Money,
-    /// Why this driver cannot promise it.
+    /// Why this driver cannot promise the booking.
     #[schema(value_type = Option<MessageSchema>)]
     pub obstacle: Option<Message>,
 }
@@ -267,7 +267,7 @@ pub struct OpenBookingsJson {
     /// For each `agreement` that binds this driver to the desk now: whether its rider reads messages and bills.
     #[serde(default)]
     pub followed: BTreeMap<String, bool>,
-    /// The town's.
+    /// The town's time zone.
     pub time_zone: Option<String>,
     /// The offsets of that zone by the desk's rules, which count. Empty with an office of an earlier release.
     #[serde(default)]
@@ -295,7 +295,7 @@ pub struct PromiseJson {
 pub struct PromisesJson {
     /// Open ones first, each kind by its time.
     pub items: Vec<PromiseJson>,
-    /// The town's, once the desk has named it.
+    /// The town's time zone, once the desk has named it.
     pub time_zone: Option<String>,
     /// The offsets of that zone by the desk's rules, which count. Empty with an office of an earlier release.
     #[serde(default)]
@@ -303,7 +303,7 @@ pub struct PromisesJson {
     pub offsets: TownClock,
     /// Since when the desk has not answered about the open ones.
     pub desk_silent_since: Option<String>,
-    /// Why it has not.
+    /// Why the desk has not answered.
     #[schema(value_type = Option<MessageSchema>)]
     pub problem: Option<Message>,
 }

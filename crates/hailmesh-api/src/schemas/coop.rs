@@ -109,7 +109,7 @@ pub struct MemberJson {
     pub credential_until: Option<String>,
     /// When the first of licence and insurance ends.
     pub papers_end: Option<String>,
-    /// Whether that is within two weeks.
+    /// Whether the licence or the insurance ends within two weeks.
     pub ends_soon: bool,
     /// Why riders do not take this driver: `no_credential`, `ended`, `revoked`, `other_class`, `other_vehicle`
     /// or `outside_band`.
@@ -189,7 +189,7 @@ pub struct StickerJson {
 pub struct VouchedJson {
     /// The driver's identity key, which stays over shifts.
     pub key: String,
-    /// The name of its co-op.
+    /// The name of the driver's co-op.
     pub coop: Option<String>,
     /// Whether the vehicle of the ride is that of the credential.
     pub checked: bool,

@@ -52,7 +52,7 @@ pub struct PassengerTextJson {
     pub boarding_code: String,
     /// The boarding code as 26 characters, which work while the booker's node is off.
     pub boarding_secret: Option<String>,
-    /// Whoever opens it sees the car. Null before the ride is firm, and if no site takes it.
+    /// A link that shows the car to anyone who opens it. Null before the ride is firm, and if no site takes it.
     pub live_link: Option<String>,
 }
 
@@ -127,10 +127,10 @@ pub(crate) struct NewRouteJson {
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct ChangeRequestJson {
-    /// As in its quote.
+    /// The same value as in the change's quote.
     #[schema(max_items = 3)]
     pub(crate) via: Option<Vec<WaypointJson>>,
-    /// As in its quote.
+    /// The same value as in the change's quote.
     pub(crate) to: Option<WaypointJson>,
     /// The total that the user has seen, minor units.
     pub(crate) total: u64,

@@ -293,9 +293,9 @@ pub struct OfferJson {
     pub tariff: Option<TariffJson>,
     /// The highest fare, of a rider.
     pub max_fare: Option<Money>,
-    /// Time since it was issued.
+    /// Time since the offer was issued.
     pub age_ms: u64,
-    /// Time until it expires.
+    /// Time until the offer expires.
     pub expires_ms: u64,
 }
 
@@ -332,11 +332,11 @@ pub struct PeersJson {
 pub struct PeerJson {
     /// libp2p peer id.
     pub peer_id: String,
-    /// The addresses of its connections.
+    /// The addresses of the peer's connections.
     pub addresses: Vec<String>,
     /// The peer's software, as the peer says.
     pub agent: Option<String>,
-    /// How long it has been connected.
+    /// How long the peer has been connected.
     pub connected_ms: u64,
     /// Whether the peer dialled.
     pub inbound: bool,

@@ -74,9 +74,9 @@ pub struct EarnedJson {
 pub struct EarnedRideJson {
     /// The ride.
     pub ride_id: String,
-    /// The name that both sides use for it.
+    /// The name that both sides use for the ride.
     pub name: Option<String>,
-    /// How it ended.
+    /// How the ride ended.
     pub state: String,
     /// When it began, Unix milliseconds.
     pub created_ms: u64,
@@ -94,7 +94,7 @@ pub struct EarnedRideJson {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct CoopFareJson {
-    /// By its default prices.
+    /// The fare by the co-op's default prices.
     pub usual: Money,
     /// The most that its fare band lets a member ask.
     pub most: Money,

@@ -23,7 +23,7 @@ pub struct MessagesJson {
     pub drop: Option<String>,
     /// Since when the waiting of a car at the pickup counts.
     pub waiting_since: Option<String>,
-    /// Until when it costs nothing.
+    /// Until when waiting costs nothing.
     pub waiting_free_until: Option<String>,
     /// From when its driver may claim a no-show.
     pub no_show_at: Option<String>,
@@ -35,7 +35,7 @@ pub struct MessagesJson {
 pub struct MessageJson {
     /// `driver` or `rider`.
     pub by: String,
-    /// Whether this side has sent it.
+    /// Whether this side is the sender.
     pub own: bool,
     /// When, by the sender's clock.
     pub at: String,
@@ -122,7 +122,7 @@ pub struct PaidJson {
     pub amount: Money,
     /// `cash` or `transfer`.
     pub method: String,
-    /// When it has said so.
+    /// When that side confirmed the payment.
     pub at: String,
 }
 

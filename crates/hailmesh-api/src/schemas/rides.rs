@@ -222,7 +222,7 @@ pub struct RideSummary {
     /// What only the driver of the ended ride has signed.
     #[serde(default)]
     pub claimed: Option<Money>,
-    /// Whether a side disputes it.
+    /// Whether a side disputes the ride.
     #[serde(default)]
     pub disputed: bool,
     /// When it began, milliseconds since 1970.
@@ -238,7 +238,7 @@ pub struct RideJson {
     pub summary: RideSummary,
     /// Every state of the ride, oldest first.
     pub history: Vec<StepJson>,
-    /// When it began.
+    /// When the ride began.
     pub created: String,
     /// The final fare of the driver.
     pub total: Option<Money>,

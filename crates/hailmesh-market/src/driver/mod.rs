@@ -1,7 +1,7 @@
 //! The driver's side: it offers rides, answers REQUESTs, and drives.
 //!
 //! * `offer`, `own_offers`: what it publishes; `invite`: which waiting rider it invites to send a REQUEST.
-//! * `request`: what a REQUEST gets, `queue` and `pending` when not at once; `firm`: from there to the end.
+//! * `request`: what a REQUEST gets, `plan` on which terms, `queue` and `pending` when not at once; `firm`: from there to the end.
 //! * `drives`: how far a pickup is, for the user and for an asking rider.
 //! * `transition`: signs, stores and sends what the handshake's table asks for.
 //! * `ride`, `boarding`: the user's commands on the way; `misstated`: a ride that is not the requested one.
@@ -20,6 +20,7 @@ mod misstated;
 mod offer;
 mod own_offers;
 mod pending;
+mod plan;
 mod queue;
 mod repositioning;
 mod request;
@@ -241,7 +242,20 @@ impl Driver {
             Action::SharePosition(_) => Err(Refusal::DriverAlwaysShares),
             Action::Order(_) => Err(Refusal::DriverCannotRequest),
             Action::AcceptFare(..) => Err(Refusal::RidersOnly),
-            _ => Ok(Response::Done),
+            // The marketplace carries these out itself, for both sides alike.
+            #[expect(deprecated, reason = "it is flattened before")]
+            Action::Command(_)
+            | Action::Background(_)
+            | Action::Coop(_)
+            | Action::Dispute(..)
+            | Action::HideStart(_)
+            | Action::Move(_)
+            | Action::Note(_)
+            | Action::Probe(_)
+            | Action::Rate(..)
+            | Action::Route(_)
+            | Action::Shutdown
+            | Action::SignComplaint { .. } => Ok(Response::Done),
         }
     }
 

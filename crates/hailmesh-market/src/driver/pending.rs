@@ -4,7 +4,7 @@
 use hailmesh_types::{Amount, Duration, PeerKey, PublicKey, Role, StatementId, Timestamp};
 use hailmesh_wire::{Counter, Extensions, Frame, Reject, RejectReason, Request, RideState, Verified};
 
-use super::request::Plan;
+use super::plan::Plan;
 use super::{Collected, Driver, Pending, Requests};
 use crate::action::Response;
 use crate::codes::{Reason, Refusal};

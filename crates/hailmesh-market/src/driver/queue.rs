@@ -6,7 +6,7 @@ use hailmesh_wire::{Frame, FrameContent, RejectReason, Request, Verified};
 
 use super::Driver;
 use super::drives::Drives;
-use super::request::Plan;
+use super::plan::Plan;
 use crate::exchange::Responder;
 use crate::exchange::frames::Rejection;
 use crate::matching::{TimeExtension, priority, rounded_up};

@@ -1,23 +1,20 @@
-//! How a driver answers a REQUEST: the checks of P6.20, and the ACCEPT that uses up a slot.
+//! How a driver answers a REQUEST: with a refusal, or with the ACCEPT that uses up a slot.
 
 use std::sync::Arc;
 
-use hailmesh_types::{Amount, CashStep, Cell, Currency, Duration, Money, PublicKey, Resolution, Role};
+use hailmesh_types::{Cell, Duration, Money, PublicKey, Role};
 use hailmesh_wire::{
-    Accept, AcceptMode, Counter, DriverOffer, Extensions, FareKind, Frame, FrameContent, Kind, Opening,
-    Outcome, Prev, Purpose, RejectReason, Request, RideState, Verified, agreement_id, commit, fare_limit,
-    pow_ok, tariff_hash,
+    Accept, AcceptMode, Extensions, FareKind, Frame, FrameContent, Kind, Opening, Outcome, Prev, Purpose,
+    RejectReason, Request, RideState, Verified, agreement_id, commit, pow_ok, tariff_hash,
 };
 
 use super::Driver;
+use super::plan::Plan;
 use crate::exchange::Responder;
 use crate::exchange::frames::Rejection;
 use crate::handshake::{DriverEvent, DriverWrite, Guard};
 use crate::journal::{Bound, Record, SecretPurpose};
-use crate::matching::{
-    DRIVE_MAX, StraightLine, TimeExtension, TravelTime, desk_pickup_at, is_probe, least_ride_time, may_offer,
-    rounded_up,
-};
+use crate::matching::{DRIVE_MAX, desk_pickup_at, is_probe, rounded_up};
 use crate::ride::Agreement;
 use crate::ride::agreement::opening_bytes;
 use crate::shared::Shared;
@@ -26,24 +23,6 @@ use crate::trust::certificates::Level;
 
 /// How much later than the estimate a pickup may be: half of it, and at least this.
 const PICKUP_SLACK: Duration = Duration::from_secs(180);
-
-/// The terms of an ACCEPT, if the driver agrees.
-pub(super) struct Plan {
-    offer: Verified<DriverOffer>,
-    counter: Option<Verified<Counter>>,
-    pub(super) fare: Amount,
-    /// The fare by the tariff of the offer.
-    pub(super) by_tariff: Amount,
-    hold: Duration,
-    /// The rider's identity key, if an issuer vouches for it.
-    identity: Option<PublicKey>,
-}
-
-impl Plan {
-    pub(super) fn currency(&self) -> Currency {
-        self.offer.body().live.as_ref().map_or(Currency::USD, |terms| terms.tariff.currency)
-    }
-}
 
 /// P16.5: the least level of riders that a driver serves; L0 without issuers.
 pub(super) fn rider_level(shared: &Shared) -> Level {
@@ -57,7 +36,7 @@ fn may_be_vouched(shared: &Shared, request: &Request) -> bool {
 }
 
 /// Whether a REQUEST shows the proof of work of its signer (P16.6).
-fn has_worked(shared: &Shared, request: &Request, signer: &PublicKey) -> bool {
+pub(super) fn has_worked(shared: &Shared, request: &Request, signer: &PublicKey) -> bool {
     let bits = shared.config.pow_bits;
     bits == 0 || request.pow.is_some_and(|pow| pow_ok(shared.network, signer, 0, request.issued, &pow, bits))
 }
@@ -171,149 +150,6 @@ impl Driver {
         let drivers = shared.book.live_count(Role::Driver, shared.now) + 1;
         let topics = shared.listening.partners.len().max(1);
         shared.book.live_count(Role::Rider, shared.now) > drivers * topics
-    }
-
-    /// Whether this rider may ask (P16.5, P20). Returns its hold, and its identity if an issuer vouches for it.
-    fn check_rider(
-        &mut self,
-        shared: &mut Shared,
-        request: &Verified<Request>,
-    ) -> Result<(Duration, Option<PublicKey>), Guard> {
-        let refuse = |reason| Err(Guard::Refuse(reason));
-        let (now, body) = (shared.now, request.body());
-        let standing = shared.admission.verify_certificates(
-            now,
-            request.signer(),
-            Role::Rider,
-            body.issued,
-            body.cert_id,
-            &body.certs,
-        );
-        let Ok(standing) = standing else { return refuse(RejectReason::Credential) };
-        if shared.admission.is_banned(request.signer(), standing.identity.as_ref(), now) {
-            return refuse(RejectReason::Policy);
-        }
-        let is_desk = desk_pickup_at(body).is_some();
-        let is_vouched =
-            standing.level.is_credentialed() || !is_desk && has_worked(shared, body, request.signer());
-        if standing.level < rider_level(shared) || !is_vouched {
-            return refuse(RejectReason::Credential);
-        }
-        // A desk's credential is no sign that other riders can get one (P20.1).
-        if !is_desk {
-            self.abuse.note_level(now, standing.level);
-        }
-        let hold = self.abuse.hold_for(shared, standing.level, standing.identity)?;
-        Ok((hold, standing.identity.filter(|_| standing.level.is_credentialed())))
-    }
-
-    /// P6.20: whether this REQUEST gets an ACCEPT, and on which terms.
-    pub(super) fn plan(&mut self, shared: &mut Shared, request: &Verified<Request>) -> Result<Plan, Guard> {
-        let refuse = |reason| Err(Guard::Refuse(reason));
-        let (now, body) = (shared.now, request.body());
-        if !shared.has_room() {
-            return refuse(RejectReason::Busy);
-        }
-        let (hold, identity) = self.check_rider(shared, request)?;
-        // P6.20: the refusals below depend on the car's place, which its driver does not show now.
-        if !self.online || self.is_home(shared) {
-            return refuse(RejectReason::Busy);
-        }
-        if self.cell().is_some_and(|here| shared.is_reserved_against(here, body)) {
-            return refuse(RejectReason::Policy);
-        }
-        let promise = shared.promise_of(body);
-        if promise.is_none() && self.cell().is_some_and(|here| !is_near(shared, here, body.pickup_cell)) {
-            return refuse(RejectReason::TooFar);
-        }
-        let drive = |here| shared.unless_guessed(|| shared.drive(here, body.pickup_cell));
-        // A driver that tells its drive checks the limit later, from where the car is.
-        let limit = TimeExtension::PickupLimit.read(&body.ext).filter(|_| !self.tells_drive(body));
-        if limit
-            .zip(self.cell())
-            .is_some_and(|(limit, here)| limit == Duration::ZERO || drive(here) > Some(limit))
-        {
-            return refuse(RejectReason::TooFar);
-        }
-        // P8.9: a signature outside the certificate's time proves nothing later.
-        if now < self.shift.from.max(self.quiet_until(shared)) || now >= self.shift.until {
-            return refuse(RejectReason::Busy);
-        }
-        // P27.3: the rider would leave this car.
-        if self.shift.has_old_vehicle(shared) {
-            return refuse(RejectReason::Busy);
-        }
-        let offer = match self.offer.history.honoured(&body.offer_id, now, &*shared.signatures) {
-            Ok(offer) => offer,
-            Err(reason) => return refuse(reason),
-        };
-        if body.driver_slot > self.lane.slot {
-            return refuse(RejectReason::SlotAhead);
-        }
-        let Some(terms) = offer.body().live.clone() else { return refuse(RejectReason::Unknown) };
-        if body.class != terms.class || !terms.features.contains(body.features) {
-            return refuse(RejectReason::Class);
-        }
-        if body.party > terms.seats {
-            return refuse(RejectReason::Seats);
-        }
-        // A coarser cell would hide the length of most rides.
-        if let Some(drop) = body.drop_cell
-            && (drop.resolution() < Resolution::TOPIC
-                || f64::from(body.dist) + 1.0 < body.pickup_cell.least_distance_m(drop))
-        {
-            return refuse(RejectReason::Bad);
-        }
-        // The centre of a cell may lie across a river, where a router of roads needs long: both must agree.
-        let is_hurried =
-            |travel: &dyn TravelTime, drop| body.ride_time < least_ride_time(travel, body.pickup_cell, drop);
-        let line = StraightLine { speed_kmh: shared.config.speed_kmh };
-        if body.drop_cell.is_some_and(|drop| is_hurried(&line, drop) && is_hurried(&*shared.travel, drop)) {
-            return refuse(RejectReason::Tariff);
-        }
-        let counter = match body.counter_id {
-            None => None,
-            Some(id) => match self.requests.counters.get(&id) {
-                Some(counter) if counter.body().to == *request.signer() => Some(counter.clone()),
-                _ => return refuse(RejectReason::Unknown),
-            },
-        };
-        let Ok(ask) = terms.tariff.fare(body.dist, body.ride_time, Duration::ZERO) else {
-            return refuse(RejectReason::Tariff);
-        };
-        // P9.9: a rider repeats the step of the offer, or knows of none.
-        let (step, named) = (offer.body().ext.cash_step(), body.ext.cash_step());
-        if named != step && named != CashStep::ONE {
-            return refuse(RejectReason::Tariff);
-        }
-        // The offer is from before the node knew its co-op's step. The rider asks again with the next one.
-        if step != shared.coop.cash_step(terms.tariff.currency) {
-            return refuse(RejectReason::Busy);
-        }
-        let ask = named.round(ask.total).min(promise.map_or(Amount::MAX, |promise| promise.fare));
-        // The driver sees what a rider offers below the tariff: P9.2 binds to that.
-        let profile = self.profile.as_ref();
-        let is_offer = self.decides() && may_offer(body.max_fare, ask);
-        if counter.is_none() && ask > body.max_fare && !is_offer {
-            let discount = u64::from(profile.map_or(0, |profile| profile.discount.min(1_000)));
-            let least = ask.minor() - ask.minor() * discount / 1_000;
-            let more =
-                self.requests.counters_to(request.signer()) < usize::from(shared.config.limits.counters);
-            return Err(if discount > 0 && body.max_fare.minor() >= least && more {
-                Guard::Counter
-            } else {
-                Guard::Refuse(RejectReason::Tariff)
-            });
-        }
-        let limit = fare_limit(&terms.tariff, body, counter.as_ref().map(|counter| counter.body()));
-        let limit = limit.map(|limit| promise.map_or(limit, |promise| limit.min(promise.fare)));
-        let mut fares = limit.into_iter().flat_map(|limit| [step.round(limit), limit]);
-        match fares.find(|fare| promise.is_some() || shared.coop.allows_fare(body, *fare)) {
-            Some(fare) => {
-                Ok(Plan { offer, counter, fare, by_tariff: step.round(ask).max(fare), hold, identity })
-            }
-            None => refuse(RejectReason::Tariff),
-        }
     }
 
     /// P6.1: signs the ACCEPT that uses up the open slot.

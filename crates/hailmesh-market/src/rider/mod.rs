@@ -188,7 +188,20 @@ impl Rider {
             | Action::Arrive(ride)
             | Action::Board(ride, _)
             | Action::Complete(ride, _) => Err(Refusal::UnknownRide { ride }),
-            _ => Ok(Response::Done),
+            // The marketplace carries these out itself, for both sides alike.
+            #[expect(deprecated, reason = "it is flattened before")]
+            Action::Command(_)
+            | Action::Background(_)
+            | Action::Coop(_)
+            | Action::Dispute(..)
+            | Action::HideStart(_)
+            | Action::Move(_)
+            | Action::Note(_)
+            | Action::Probe(_)
+            | Action::Rate(..)
+            | Action::Route(_)
+            | Action::Shutdown
+            | Action::SignComplaint { .. } => Ok(Response::Done),
         }
     }
 

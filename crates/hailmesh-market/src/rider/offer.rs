@@ -16,17 +16,19 @@ impl Rider {
             return;
         }
         shared.timers.clear(Timer::OpenAfter.of(ride));
-        if let Some(search) =
-            self.searches.get_mut(&ride).filter(|search| search.order.request.open && !search.opened)
+        if let Some(search) = self
+            .searches
+            .get_mut(&ride)
+            .filter(|search| search.order.request.open && !search.is_open_to_invites)
         {
-            search.opened = true;
+            search.is_open_to_invites = true;
             self.publish(shared, ride);
         }
     }
 
     /// Whether drivers may hear of this search.
     pub(crate) fn is_open(&self, ride: RideId) -> bool {
-        self.is_shopping(ride) && self.searches.get(&ride).is_some_and(|search| search.opened)
+        self.is_shopping(ride) && self.searches.get(&ride).is_some_and(|search| search.is_open_to_invites)
     }
 
     /// Sequence number and time of the offer that is out.

@@ -74,14 +74,15 @@ pub(super) struct Search {
     /// How many drivers have not answered since the last one that did.
     unanswered: u32,
     /// The user has been told that many drivers do not answer.
-    told: bool,
+    has_warned_of_silence: bool,
     /// The user has been told of a fare far above the others.
-    pub(super) warned: bool,
+    pub(super) has_warned_of_fare: bool,
     /// The lowest fare that a driver has proposed instead.
     pub(super) countered: Option<Money>,
     /// The rider offer that is out, if one is.
     pub(super) offer: Option<Verified<RiderOffer>>,
-    pub(super) opened: bool,
+    /// Whether the rider publishes its offer, so that drivers can invite it (P5.13).
+    pub(super) is_open_to_invites: bool,
     /// The rider is bound. It asks no other driver, except for one that is nearer (P7.24).
     pub(super) paused: bool,
     /// How often the rider has changed to a nearer car.
@@ -146,11 +147,11 @@ impl Search {
             silent: BTreeMap::new(),
             vanished: BTreeSet::new(),
             unanswered: 0,
-            told: false,
-            warned: false,
+            has_warned_of_silence: false,
+            has_warned_of_fare: false,
             countered: None,
             offer: None,
-            opened: false,
+            is_open_to_invites: false,
             paused: false,
             changes: 0,
             agreed: None,
@@ -294,8 +295,8 @@ impl Search {
 
     /// Tells the user, once, that many drivers do not answer.
     pub(super) fn warn_of_silence(&mut self, shared: &mut Shared) {
-        if self.silent.values().sum::<u32>() >= SILENT_DRIVERS_THRESHOLD && !self.told {
-            self.told = true;
+        if self.silent.values().sum::<u32>() >= SILENT_DRIVERS_THRESHOLD && !self.has_warned_of_silence {
+            self.has_warned_of_silence = true;
             shared.tell(Notice::CarsSilent { count: SILENT_DRIVERS_THRESHOLD });
         }
     }

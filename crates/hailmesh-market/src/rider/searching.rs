@@ -53,12 +53,74 @@ fn is_catching_up(shared: &Shared, survey: &Survey) -> bool {
         && (awaits_peers || shared.exchanges.awaits_cars())
 }
 
+/// When a search looks at the market again without an event: when a car's turn or a retry comes, within bounds.
+fn next_look(survey: &Survey, retry: Option<Timestamp>, now: Timestamp) -> Timestamp {
+    let next = survey.ranked.iter().map(|one| one.due).filter(|due| *due > now).chain(retry).min();
+    let latest = now + DECISION_PERIOD.saturating_mul(IDLE_DECISION_PERIODS);
+    next.unwrap_or(latest).clamp(now + DECISION_PERIOD, latest)
+}
+
 impl Search {
+    /// Puts the start of the search off while its node catches up. Returns whether it has.
+    fn defer_if_catching_up(&mut self, shared: &mut Shared, survey: &Survey) -> bool {
+        let is_early =
+            self.first_request.is_none() && !self.is_open_to_invites && is_catching_up(shared, survey);
+        if is_early {
+            self.informed = shared.now;
+            if !survey.ranked.is_empty() {
+                shared.timers.set(Timer::OpenAfter.of(self.ride), opens_at(shared));
+            }
+        }
+        is_early
+    }
+
+    /// The car to ask next. Until drivers have been silent, that is the best one, once the probes have their answers.
+    fn pick<'s>(
+        &self,
+        shared: &mut Shared,
+        survey: &'s Survey,
+        escalation: u32,
+        answers_due: Option<Timestamp>,
+    ) -> Option<&'s Ranked> {
+        let now = shared.now;
+        let candidates = survey.ranked.iter().filter(|one| self.has_room_for(one, now));
+        if escalation > 0 {
+            return self.draw(shared, candidates, escalation);
+        }
+        if let Some(due) = answers_due {
+            shared.timers.set_by(Timer::Decide.of(self.ride), due);
+            return None;
+        }
+        self.first_due(candidates, now)
+    }
+
+    /// The cheapest cars may all be fakes. With each escalation the rider looks farther, and at last leaves it to chance.
+    fn draw<'s>(
+        &self,
+        shared: &mut Shared,
+        candidates: impl Iterator<Item = &'s Ranked>,
+        escalation: u32,
+    ) -> Option<&'s Ranked> {
+        let is_random = escalation >= RANDOM_ESCALATION_MIN && self.asks.len() % 2 == 1;
+        let salt = u64::from_le_bytes(shared.random());
+        candidates.take(CANDIDATE_COUNT << (2 * escalation)).min_by_key(|one| {
+            let key = one.booked.key();
+            let is_unknown = is_random && !shared.peers.contains_key(&key.to_peer_key());
+            let far = u64::from(one.drive.max(NEARBY_DRIVE_MAX).as_millis());
+            // A cell is drawn first, so hundreds of cars at one corner count as one.
+            let cell = shuffled(one.booked.offer.body().cell.index(), salt).saturating_mul(far);
+            let [a, b, c, d, e, f, g, h, ..] = *key.as_bytes();
+            let draw =
+                is_random.then(|| (cell, shuffled(u64::from_le_bytes([a, b, c, d, e, f, g, h]), salt)));
+            (is_unknown, self.silent_beside(&one.booked, shared.now), draw)
+        })
+    }
+
     /// Tells the user, once, that the chosen car costs far more than the others.
     fn warn_of_fare(&mut self, shared: &mut Shared, chosen: &Ranked, survey: &Survey) {
         let is_dear = survey.rate.is_some_and(|rate| rate.is_exceeded_tenfold(chosen.fare_ms));
-        if let Some(fare) = chosen.fare.filter(|_| is_dear && !self.warned) {
-            self.warned = true;
+        if let Some(fare) = chosen.fare.filter(|_| is_dear && !self.has_warned_of_fare) {
+            self.has_warned_of_fare = true;
             shared.tell(Notice::FareHigh { sum: fare });
         }
     }
@@ -125,86 +187,70 @@ impl Rider {
             return;
         }
         let now = shared.now;
-        let timers = shared.config.timers;
         let Some(search) = self.searches.get_mut(&ride) else { return };
         let survey = search.rank_drivers(shared, &self.experience);
-        let is_early = search.first_request.is_none() && !search.opened && is_catching_up(shared, &survey);
-        if is_early {
-            search.informed = now;
-            if !survey.ranked.is_empty() {
-                shared.timers.set(Timer::OpenAfter.of(ride), opens_at(shared));
-            }
-        }
-        let answers_due = self.probe(shared, ride, &survey);
-        let answers_due = if is_early { Some(now + DECISION_PERIOD) } else { answers_due };
+        let is_early = search.defer_if_catching_up(shared, &survey);
+        let probes_due = self.probe(shared, ride, &survey);
+        let answers_due = if is_early { Some(now + DECISION_PERIOD) } else { probes_due };
+
         let Some(search) = self.searches.get_mut(&ride) else { return };
         search.looked = Some(now);
         search.rate = survey.rate;
         self.experience.note_rate(now, survey.rate, survey.length);
         let escalation = search.escalation(now);
-        search.warn_of_silence(shared);
-        let most = usize::from(timers.hedge_max) << escalation;
-        let step = search.asks.values().map(|asked| asked.answer_time).fold(timers.hedge_step, Duration::max);
-        let pause = Duration::from_millis(step.as_millis() >> escalation);
         let is_nobody_left = survey.ranked.is_empty() && search.asks.is_empty();
+        search.warn_of_silence(shared);
         search.warn_if_declined(shared, is_nobody_left);
-        let widens_at = search.widens_at(now);
         let retry = search.next_retry(now);
-        let could = survey.ranked.iter().filter(|one| search.has_room_for(one, now));
-        let pick = if let Some(due) = answers_due.filter(|_| escalation == 0) {
-            shared.timers.set_by(Timer::Decide.of(ride), due);
-            None
-        } else if escalation == 0 {
-            search.first_due(could, now)
-        } else {
-            // The cheapest may all be fakes. At a high escalation, look farther and leave it to chance.
-            let is_random = escalation >= RANDOM_ESCALATION_MIN && search.asks.len() % 2 == 1;
-            let salt = u64::from_le_bytes(shared.random());
-            could.take(CANDIDATE_COUNT << (2 * escalation)).min_by_key(|one| {
-                let key = one.booked.key();
-                let is_unknown = is_random && !shared.peers.contains_key(&key.to_peer_key());
-                let far = u64::from(one.drive.max(NEARBY_DRIVE_MAX).as_millis());
-                // A cell is drawn first, so hundreds of cars at one corner count as one.
-                let cell = shuffled(one.booked.offer.body().cell.index(), salt).saturating_mul(far);
-                let [a, b, c, d, e, f, g, h, ..] = *key.as_bytes();
-                let draw =
-                    is_random.then(|| (cell, shuffled(u64::from_le_bytes([a, b, c, d, e, f, g, h]), salt)));
-                (is_unknown, search.silent_beside(&one.booked, now), draw)
-            })
-        };
-        // Drivers who decide have their own pauses (`has_room_for`).
-        let is_manual = escalation == 0 && pick.is_some_and(Ranked::is_human);
-        let pause = if is_manual { pause.min(DECISION_PERIOD) } else { pause };
-        let step_over = search.last_request.filter(|_| !is_manual).map(|last| last + pause);
-        let room = search.unanswered_count(now) < most;
-        match (pick, step_over) {
-            (Some(_), Some(due)) if room && !search.asks.is_empty() && due > now => {
-                shared.timers.set(Timer::Hedge.of(ride), due);
-            }
-            (Some(chosen), _) if room => {
-                let open = search.asks.len();
-                search.warn_of_fare(shared, chosen, &survey);
-                search.note_choice(shared, chosen, &survey);
-                let limit = survey.limit_for(chosen);
-                self.ask(shared, ride, (chosen.booked.clone(), chosen.preference()), limit, None, None);
-                let is_sent = self.searches.get(&ride).is_some_and(|search| search.asks.len() > open);
-                let is_awaited = !(is_sent && chosen.booked.is_background());
-                shared.timers.set(Timer::Hedge.of(ride), if is_awaited { now + pause } else { now });
-            }
-            _ => {
-                let silent = search.asks.values().filter_map(Asked::silent_at);
-                let next = silent.chain(widens_at.into_iter().flatten()).filter(|at| *at > now).min();
-                next.into_iter().for_each(|at| shared.timers.set(Timer::Hedge.of(ride), at));
-            }
-        }
+
+        let pick = search.pick(shared, &survey, escalation, answers_due);
+        self.ask_in_turn(shared, ride, &survey, pick, escalation);
         if is_nobody_left && !is_early {
             // P5.13: there is no driver to ask, so the rider publishes its offer. Every car around would answer it.
             self.open_search(shared, ride);
         }
-        let next = survey.ranked.iter().map(|one| one.due).filter(|due| *due > now).chain(retry).min();
-        let soon = now + DECISION_PERIOD;
-        let later = now + DECISION_PERIOD.saturating_mul(IDLE_DECISION_PERIODS);
-        shared.timers.set_by(Timer::Decide.of(ride), next.unwrap_or(later).clamp(soon, later));
+        shared.timers.set_by(Timer::Decide.of(ride), next_look(&survey, retry, now));
+    }
+
+    /// Asks the picked car if the open REQUESTs leave room and time for it (P5.14), and sets when to ask the next.
+    fn ask_in_turn(
+        &mut self,
+        shared: &mut Shared,
+        ride: RideId,
+        survey: &Survey,
+        pick: Option<&Ranked>,
+        escalation: u32,
+    ) {
+        let now = shared.now;
+        let timers = shared.config.timers;
+        let Some(search) = self.searches.get_mut(&ride) else { return };
+        let has_room = search.unanswered_count(now) < usize::from(timers.hedge_max) << escalation;
+        let Some(chosen) = pick.filter(|_| has_room) else {
+            let silent = search.asks.values().filter_map(Asked::silent_at);
+            let changes = silent.chain(search.widens_at(now).into_iter().flatten());
+            if let Some(next) = changes.filter(|at| *at > now).min() {
+                shared.timers.set(Timer::Hedge.of(ride), next);
+            }
+            return;
+        };
+        let step = search.asks.values().map(|asked| asked.answer_time).fold(timers.hedge_step, Duration::max);
+        let pause = Duration::from_millis(step.as_millis() >> escalation);
+        // Drivers who decide have their own pauses (`has_room_for`).
+        let is_manual = escalation == 0 && chosen.is_human();
+        let pause = if is_manual { pause.min(DECISION_PERIOD) } else { pause };
+        let step_over =
+            search.last_request.filter(|_| !is_manual && !search.asks.is_empty()).map(|last| last + pause);
+        if let Some(due) = step_over.filter(|due| *due > now) {
+            return shared.timers.set(Timer::Hedge.of(ride), due);
+        }
+        let open = search.asks.len();
+        search.warn_of_fare(shared, chosen, survey);
+        search.note_choice(shared, chosen, survey);
+        let limit = survey.limit_for(chosen);
+        self.ask(shared, ride, (chosen.booked.clone(), chosen.preference()), limit, None, None);
+        let is_sent = self.searches.get(&ride).is_some_and(|search| search.asks.len() > open);
+        let is_awaited = !(is_sent && chosen.booked.is_background());
+        shared.timers.set(Timer::Hedge.of(ride), if is_awaited { now + pause } else { now });
     }
 
     /// Ends a search if there is no other driver to ask, and only the user can agree to a proposed
@@ -323,7 +369,7 @@ impl Rider {
         }
         let Some(chain) = self.chains.get_mut(&search.key) else { return false };
         chain.chain.transition(RiderEvent::Want);
-        (search.paused, search.opened) = (false, false);
+        (search.paused, search.is_open_to_invites) = (false, false);
         search.attempt = search.attempt.saturating_add(1);
         search.asks.clear();
         if let Some(driver) = failed {

@@ -1,0 +1,221 @@
+//! Whether a REQUEST gets an ACCEPT, and on which terms: the checks of P6.20, in their order.
+
+use hailmesh_types::{Amount, CashStep, Currency, Duration, PublicKey, Resolution, Role};
+use hailmesh_wire::{Counter, DriverOffer, DriverTerms, RejectReason, Request, Verified, fare_limit};
+
+use super::Driver;
+use super::request::{has_worked, is_near, rider_level};
+use crate::handshake::Guard;
+use crate::matching::{StraightLine, TimeExtension, TravelTime, desk_pickup_at, least_ride_time, may_offer};
+use crate::shared::Shared;
+
+/// The terms of an ACCEPT.
+pub(super) struct Plan {
+    pub(super) offer: Verified<DriverOffer>,
+    pub(super) counter: Option<Verified<Counter>>,
+    pub(super) fare: Amount,
+    /// The fare by the tariff of the offer.
+    pub(super) by_tariff: Amount,
+    pub(super) hold: Duration,
+    /// The rider's identity key, if an issuer vouches for it.
+    pub(super) identity: Option<PublicKey>,
+}
+
+impl Plan {
+    pub(super) fn currency(&self) -> Currency {
+        self.offer.body().live.as_ref().map_or(Currency::USD, |terms| terms.tariff.currency)
+    }
+}
+
+const fn refuse<T>(reason: RejectReason) -> Result<T, Guard> {
+    Err(Guard::Refuse(reason))
+}
+
+impl Driver {
+    pub(super) fn plan(&mut self, shared: &mut Shared, request: &Verified<Request>) -> Result<Plan, Guard> {
+        let body = request.body();
+        if !shared.has_room() {
+            return refuse(RejectReason::Busy);
+        }
+        let (hold, identity) = self.check_rider(shared, request)?;
+        let promised_fare = shared.promise_of(body).map(|promise| promise.fare);
+        self.check_pickup(shared, body, promised_fare.is_some())?;
+        self.check_shift(shared)?;
+        let (offer, terms) = self.requested_offer(shared, body)?;
+        check_trip(shared, body, &terms)?;
+        let counter = self.answered_counter(request)?;
+        let ask = asked_fare(shared, body, offer.body(), &terms)?.min(promised_fare.unwrap_or(Amount::MAX));
+        if counter.is_none() {
+            self.check_max_fare(shared, request, ask)?;
+        }
+        let step = offer.body().ext.cash_step();
+        let limit = fare_limit(&terms.tariff, body, counter.as_ref().map(|counter| counter.body()));
+        let limit = limit.map(|limit| limit.min(promised_fare.unwrap_or(Amount::MAX)));
+        let mut fares = limit.into_iter().flat_map(|limit| [step.round(limit), limit]);
+        match fares.find(|fare| promised_fare.is_some() || shared.coop.allows_fare(body, *fare)) {
+            Some(fare) => {
+                Ok(Plan { offer, counter, fare, by_tariff: step.round(ask).max(fare), hold, identity })
+            }
+            None => refuse(RejectReason::Tariff),
+        }
+    }
+
+    /// Whether this rider may ask (P16.5, P20). Returns its hold, and its identity if an issuer vouches for it.
+    fn check_rider(
+        &mut self,
+        shared: &mut Shared,
+        request: &Verified<Request>,
+    ) -> Result<(Duration, Option<PublicKey>), Guard> {
+        let now = shared.now;
+        let body = request.body();
+        let standing = shared.admission.verify_certificates(
+            now,
+            request.signer(),
+            Role::Rider,
+            body.issued,
+            body.cert_id,
+            &body.certs,
+        );
+        let Ok(standing) = standing else { return refuse(RejectReason::Credential) };
+        if shared.admission.is_banned(request.signer(), standing.identity.as_ref(), now) {
+            return refuse(RejectReason::Policy);
+        }
+        let is_desk = desk_pickup_at(body).is_some();
+        let is_vouched =
+            standing.level.is_credentialed() || !is_desk && has_worked(shared, body, request.signer());
+        if standing.level < rider_level(shared) || !is_vouched {
+            return refuse(RejectReason::Credential);
+        }
+        // A desk's credential is no sign that other riders can get one (P20.1).
+        if !is_desk {
+            self.abuse.note_level(now, standing.level);
+        }
+        let hold = self.abuse.hold_for(shared, standing.level, standing.identity)?;
+        Ok((hold, standing.identity.filter(|_| standing.level.is_credentialed())))
+    }
+
+    /// Whether the car is on offer, and near enough to the pickup.
+    fn check_pickup(&self, shared: &Shared, body: &Request, is_promised: bool) -> Result<(), Guard> {
+        // The refusals below depend on the car's place, which its driver does not show now.
+        if !self.online || self.is_home(shared) {
+            return refuse(RejectReason::Busy);
+        }
+        let Some(here) = self.cell() else { return Ok(()) };
+        if shared.is_reserved_against(here, body) {
+            return refuse(RejectReason::Policy);
+        }
+        if !is_promised && !is_near(shared, here, body.pickup_cell) {
+            return refuse(RejectReason::TooFar);
+        }
+        let drive = || shared.unless_guessed(|| shared.drive(here, body.pickup_cell));
+        // A driver that tells its drive checks the limit later, from where the car is.
+        let limit = TimeExtension::PickupLimit.read(&body.ext).filter(|_| !self.tells_drive(body));
+        if limit.is_some_and(|limit| limit == Duration::ZERO || drive() > Some(limit)) {
+            return refuse(RejectReason::TooFar);
+        }
+        Ok(())
+    }
+
+    /// Whether the shift key may sign now.
+    fn check_shift(&self, shared: &Shared) -> Result<(), Guard> {
+        // P8.9: a signature outside the certificate's time proves nothing later.
+        let is_in_time =
+            (self.shift.from.max(self.quiet_until(shared))..self.shift.until).contains(&shared.now);
+        // P27.3: the rider would leave a car that is not that of the credential.
+        if !is_in_time || self.shift.has_old_vehicle(shared) {
+            return refuse(RejectReason::Busy);
+        }
+        Ok(())
+    }
+
+    /// The offer that a REQUEST names, with its terms, if the driver still honours it.
+    fn requested_offer(
+        &mut self,
+        shared: &Shared,
+        body: &Request,
+    ) -> Result<(Verified<DriverOffer>, DriverTerms), Guard> {
+        let offer = self
+            .offer
+            .history
+            .honoured(&body.offer_id, shared.now, &*shared.signatures)
+            .map_err(Guard::Refuse)?;
+        if body.driver_slot > self.lane.slot {
+            return refuse(RejectReason::SlotAhead);
+        }
+        let Some(terms) = offer.body().live.clone() else { return refuse(RejectReason::Unknown) };
+        Ok((offer, terms))
+    }
+
+    /// The COUNTER that a REQUEST answers, if it names one.
+    fn answered_counter(&self, request: &Verified<Request>) -> Result<Option<Verified<Counter>>, Guard> {
+        let Some(id) = request.body().counter_id else { return Ok(None) };
+        match self.requests.counters.get(&id) {
+            Some(counter) if counter.body().to == *request.signer() => Ok(Some(counter.clone())),
+            _ => refuse(RejectReason::Unknown),
+        }
+    }
+
+    /// Whether the rider pays what is asked. If it pays nearly that, it gets a COUNTER.
+    fn check_max_fare(&self, shared: &Shared, request: &Verified<Request>, ask: Amount) -> Result<(), Guard> {
+        let max_fare = request.body().max_fare;
+        // The driver sees what a rider offers below the tariff: P9.2 binds to that.
+        if ask <= max_fare || self.decides() && may_offer(max_fare, ask) {
+            return Ok(());
+        }
+        let discount = u64::from(self.profile.as_ref().map_or(0, |profile| profile.discount.min(1_000)));
+        let least = ask.minor() - ask.minor() * discount / 1_000;
+        let may_counter =
+            self.requests.counters_to(request.signer()) < usize::from(shared.config.limits.counters);
+        if discount > 0 && max_fare.minor() >= least && may_counter {
+            return Err(Guard::Counter);
+        }
+        refuse(RejectReason::Tariff)
+    }
+}
+
+/// Whether the trip fits the vehicle, and is stated no shorter or quicker than it can be.
+fn check_trip(shared: &Shared, body: &Request, terms: &DriverTerms) -> Result<(), Guard> {
+    if body.class != terms.class || !terms.features.contains(body.features) {
+        return refuse(RejectReason::Class);
+    }
+    if body.party > terms.seats {
+        return refuse(RejectReason::Seats);
+    }
+    let Some(drop) = body.drop_cell else { return Ok(()) };
+    // A coarser cell would hide the length of most rides.
+    if drop.resolution() < Resolution::TOPIC
+        || f64::from(body.dist) + 1.0 < body.pickup_cell.least_distance_m(drop)
+    {
+        return refuse(RejectReason::Bad);
+    }
+    // The centre of a cell may lie across a river, where a router of roads needs long: both must agree.
+    let is_hurried =
+        |travel: &dyn TravelTime| body.ride_time < least_ride_time(travel, body.pickup_cell, drop);
+    if is_hurried(&StraightLine { speed_kmh: shared.config.speed_kmh }) && is_hurried(&*shared.travel) {
+        return refuse(RejectReason::Tariff);
+    }
+    Ok(())
+}
+
+/// The fare by the offer's tariff, rounded as the rider has rounded it.
+fn asked_fare(
+    shared: &Shared,
+    body: &Request,
+    offer: &DriverOffer,
+    terms: &DriverTerms,
+) -> Result<Amount, Guard> {
+    let Ok(ask) = terms.tariff.fare(body.dist, body.ride_time, Duration::ZERO) else {
+        return refuse(RejectReason::Tariff);
+    };
+    // P9.9: a rider repeats the step of the offer, or knows of none.
+    let step = offer.ext.cash_step();
+    let named = body.ext.cash_step();
+    if named != step && named != CashStep::ONE {
+        return refuse(RejectReason::Tariff);
+    }
+    // The offer is from before the node knew its co-op's step. The rider asks again with the next one.
+    if step != shared.coop.cash_step(terms.tariff.currency) {
+        return refuse(RejectReason::Busy);
+    }
+    Ok(named.round(ask.total))
+}

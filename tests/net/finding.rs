@@ -2,6 +2,8 @@
 
 use std::net::{Ipv4Addr, TcpListener};
 
+use hailmesh_node::NodeEvent;
+use hailmesh_node::config::Settings;
 use libp2p::multiaddr::Protocol;
 
 use crate::city::{HERE, NEAR, Person, Ride, Spec, eventually, point};
@@ -115,4 +117,58 @@ async fn a_rider_without_a_position_knows_that_it_hears_no_cars() {
     for (spec, hears) in [(rider_without_position(), false), (Spec::rider(), true)] {
         assert_eq!(spec.start().await.node.hears_cars_at(*point(NEAR).expose()).await.unwrap(), hears);
     }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_node_that_makes_its_connections_anew_does_not_warn_of_its_own_port() {
+    let port = std::net::UdpSocket::bind((Ipv4Addr::LOCALHOST, 0)).unwrap().local_addr().unwrap().port();
+    let on = |port: u16| {
+        move |settings: &mut Settings| {
+            settings.network.listen = vec![format!("/ip4/127.0.0.1/udp/{port}/quic-v1")]
+        }
+    };
+    let member = Spec::driver().with(on(0)).start().await;
+    let driver = Spec::driver().with(on(port)).knows(&member).await.start().await;
+    driver.sees_drivers(1).await;
+    let seen = driver.node.last_event_id();
+    driver.node.reconnect().await.unwrap();
+    let first = driver.event("a new connection", seen, |event| match event {
+        NodeEvent::Problem(problem) => Some(Err(problem.what.clone())),
+        NodeEvent::PeerUp { .. } => Some(Ok(())),
+        _ => None,
+    });
+    assert_eq!(first.await, Ok(()));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_offer_crosses_each_connection_between_the_cars_of_a_cell_about_once() {
+    const CAR_COUNT: usize = 5;
+    let mut cars: Vec<Person> = Vec::new();
+    for _ in 0..CAR_COUNT {
+        let mut spec = Spec::driver();
+        for other in &cars {
+            spec = spec.knows(other).await;
+        }
+        cars.push(spec.start().await);
+    }
+    let total = |name: &str| -> f64 {
+        let of = |car: &Person| {
+            car.node
+                .metrics_text()
+                .lines()
+                .find_map(|line| line.strip_prefix(name)?.trim().parse::<f64>().ok())
+        };
+        cars.iter().filter_map(of).sum()
+    };
+    let counts = || [total("hailmesh_net_gossip_received_total"), total("hailmesh_net_gossip_copies_total")];
+    for car in &cars {
+        car.sees_drivers(CAR_COUNT - 1).await;
+    }
+    let before = counts();
+    // Each car publishes twice after its start, and four others hear it.
+    let after =
+        eventually("the refreshes", async || Some(counts()).filter(|now| now[0] >= before[0] + 20.0)).await;
+    // Ten connections carry an offer to four cars. Forwarded at once, it would come to each four times.
+    let copies = (after[1] - before[1]) / (after[0] - before[0]);
+    assert!(copies <= 2.9, "{copies}");
 }

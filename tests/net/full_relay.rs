@@ -124,6 +124,7 @@ async fn member(mut spec: Spec, relay: &NodeHandle, host: u8) -> Person {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[cfg_attr(lacks = "loopback-range", ignore = "needs the address 127.0.0.2")]
 async fn members_ride_over_a_relay_that_a_stranger_has_filled() {
     let relay = start_relay(24).await;
     let sink = Client::at(&relay, 10).await.reserve().await;
@@ -154,6 +155,7 @@ async fn members_ride_over_a_relay_that_a_stranger_has_filled() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[cfg_attr(lacks = "loopback-range", ignore = "needs the address 127.0.0.2")]
 async fn the_desk_keeps_more_circuits_than_any_other_peer_gets() {
     let relay = start_relay(40).await;
     let sink = Client::at(&relay, 10).await.reserve().await;
@@ -170,6 +172,7 @@ async fn the_desk_keeps_more_circuits_than_any_other_peer_gets() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[cfg_attr(lacks = "loopback-range", ignore = "needs the address 127.0.0.2")]
 async fn circuits_to_one_peer_leave_room_for_a_member() {
     let relay = start_relay(hailmesh_net::Limits::of_a_relay().circuits).await;
     let target = Client::at(&relay, 2).await.reserve().await;

@@ -109,6 +109,7 @@ crashes! {
 /// The rider restarts with another identity, then the driver at another address: the driver
 /// finds the rider by the stored address (W12).
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[cfg_attr(lacks = "loopback-range", ignore = "needs the address 127.0.0.2")]
 async fn a_rider_and_then_its_driver_who_is_elsewhere() {
     let folder = tempfile::tempdir().unwrap();
     let driver = Spec::driver().at_home(&folder.path().join("driver")).start().await;

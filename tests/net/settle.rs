@@ -100,6 +100,7 @@ async fn a_rider_who_is_first_is_found_by_a_driver_who_comes_later() {
 
 /// A system gives a port to a node on one interface although another program has it on another.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[cfg_attr(lacks = "loopback-range", ignore = "needs the address 127.0.0.2")]
 async fn a_node_dials_while_its_port_is_taken_on_another_interface() {
     let driver = Spec::driver().start().await;
     let (_other_program, port) = loop {

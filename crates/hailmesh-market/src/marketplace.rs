@@ -237,7 +237,7 @@ impl Marketplace {
         let shared = &mut self.shared;
         let answer = match (&mut self.side, action) {
             (side, Action::Move(point)) => {
-                shared.moved(point);
+                shared.located(point);
                 let place = *point.expose();
                 match side {
                     Side::Driver(driver) => driver.on_move(shared, place),
@@ -573,7 +573,9 @@ impl Marketplace {
                 self.shared.outbox.forget(&id);
             }
             (_, About::Board(slot)) if reason == RejectReason::Rate => {
-                boarding_refused(&mut self.shared, slot, BoardingRefusal::NoMoreCodes);
+                if let Side::Driver(driver) = &self.side {
+                    driver.on_code_limited(&mut self.shared, slot);
+                }
             }
             (_, About::Board(slot)) => boarding_refused(&mut self.shared, slot, BoardingRefusal::Refused),
             _ => {}

@@ -158,6 +158,8 @@ pub(crate) struct Shared {
     pub(crate) here: Option<Seen>,
     /// The cells in which shifts began, if others learn no more of them (P14.9).
     pub(crate) starts: Vec<Cell>,
+    /// How many further jumps of the position count as the start of the shift. None once the car has driven off.
+    pub(crate) start_corrections_left: u8,
     /// Whether the driver shows those places only coarsely.
     pub(crate) hides_start: bool,
     /// Whether the driver of a firm ride may see where this rider is (P8.10).
@@ -229,6 +231,7 @@ impl Shared {
             own_offer: None,
             here: None,
             starts: Vec::new(),
+            start_corrections_left: 0,
             shares_position: config.share_position,
             agreements: SortedMap::new(),
             rides: SortedMap::new(),

@@ -99,6 +99,7 @@ async fn every_attack_meets_real_nodes_and_harms_none() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[cfg_attr(lacks = "loopback-range", ignore = "needs the address 127.0.0.2")]
 async fn forty_silent_cars_hide_no_honest_one() {
     fakes::silent_cars_hide_no_honest_one().await;
 }

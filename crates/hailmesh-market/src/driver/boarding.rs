@@ -75,11 +75,26 @@ impl Driver {
 
     /// A BOARD_ASK, or its answer, was lost.
     pub(crate) fn on_code_lost(&self, shared: &mut Shared, slot: SlotRef) {
+        self.repeat_code(shared, slot, BoardingRefusal::RiderUnreachable);
+    }
+
+    /// The rider's node answers RATE when it takes no more codes, and also to too many exchanges. The second passes.
+    pub(crate) fn on_code_limited(&self, shared: &mut Shared, slot: SlotRef) {
+        let most = shared.config.limits.wrong_codes;
+        if shared.agreements.get(&slot).is_some_and(|one| one.wrong_codes >= most) {
+            boarding_refused(shared, slot, BoardingRefusal::NoMoreCodes);
+        } else {
+            self.repeat_code(shared, slot, BoardingRefusal::NoMoreCodes);
+        }
+    }
+
+    /// Repeats the BOARD_ASK soon, or tells the user `refusal` once its time is over.
+    fn repeat_code(&self, shared: &mut Shared, slot: SlotRef, refusal: BoardingRefusal) {
         let next = shared.now + BOARD_ASK_RETRY_DELAY;
         if self.asking.as_ref().is_some_and(|asking| asking.slot == slot && next <= asking.until) {
             shared.timers.set(Timer::Code, next);
         } else {
-            boarding_refused(shared, slot, BoardingRefusal::RiderUnreachable);
+            boarding_refused(shared, slot, refusal);
         }
     }
 

@@ -34,6 +34,10 @@ const STEP_M: f64 = 50.0;
 const STALL_TIMEOUT: Duration = Duration::from_secs(180);
 /// Places that stay hidden because a shift began there, the latest.
 const STARTS_MAX: usize = 4;
+/// So many corrections of a shift's first position are hidden too. More would displace the first from the list.
+const START_CORRECTIONS_MAX: u8 = 3;
+/// A receiver's fix moves by less than this while the car stands, metres.
+const FIX_DRIFT_M: f64 = 100.0;
 /// The accuracy that is stated, since none is measured, metres.
 const ACCURACY_M: u16 = 10;
 /// The accuracy with which a car repeats its last position when it has entered a cell where a shift began, metres.
@@ -72,15 +76,20 @@ impl Agreement {
     /// was there, too, or the ride leads there: then the last that counted was the wrong one.
     fn believes(&mut self, next: Seen) -> bool {
         let follows = |before: Seen| next.is_reachable_from(&before);
+        let is_possible =
+            self.seen.is_none_or(follows) || self.jump.is_some_and(follows) || self.leads_to(next.point.0);
+        self.jump = (!is_possible).then_some(next);
+        is_possible
+    }
+
+    /// Whether the car's next goal in this ride is in sight of a place.
+    fn leads_to(&self, point: GeoPoint) -> bool {
         let goal = if self.is_boarded() {
             self.next_stop().or_else(|| self.destination())
         } else {
             self.pickup().map(|it| it.point)
         };
-        let is_at_goal = goal.is_some_and(|goal| goal.distance_m(*next.point.expose()) < IN_SIGHT_M);
-        let is_possible = self.seen.is_none_or(follows) || self.jump.is_some_and(follows) || is_at_goal;
-        self.jump = (!is_possible).then_some(next);
-        is_possible
+        goal.is_some_and(|goal| goal.distance_m(point) < IN_SIGHT_M)
     }
 
     /// How far the car was from the pickup when it was last seen, metres, if that is too far to be there
@@ -165,14 +174,38 @@ impl Shared {
         }
     }
 
+    /// Notes a position that the user or its receiver has given. Many receivers report an old position until they have a
+    /// fix, so a jump before the car has driven off may lead to the true start of the shift (P14.9).
+    pub(crate) fn located(&mut self, point: Private<GeoPoint>) {
+        if let Some(before) = self.here
+            && self.start_corrections_left > 0
+            && !self.starts.contains(&Cell::at(point.0, START_RESOLUTION))
+        {
+            let driven_m = f64::from(Duration::between(before.at, self.now).as_millis()) * FASTEST_M_MS;
+            let is_jump = before.point.0.distance_m(point.0) > FIX_DRIFT_M + driven_m;
+            if is_jump && !self.agreements.values().any(|one| one.leads_to(point.0)) {
+                self.start_corrections_left -= 1;
+                self.hide_start_at(point.0);
+            } else {
+                self.start_corrections_left = 0;
+            }
+        }
+        self.moved(point);
+    }
+
     /// The driver may live where the car is now (P14.9).
     pub(crate) fn begin_shift(&mut self) {
         if let Some(here) = self.here {
-            let start = Cell::at(*here.point.expose(), START_RESOLUTION);
-            self.starts.retain(|known| *known != start);
-            self.starts.insert(0, start);
-            self.starts.truncate(STARTS_MAX);
+            self.start_corrections_left = START_CORRECTIONS_MAX;
+            self.hide_start_at(here.point.0);
         }
+    }
+
+    fn hide_start_at(&mut self, point: GeoPoint) {
+        let start = Cell::at(point, START_RESOLUTION);
+        self.starts.retain(|known| *known != start);
+        self.starts.insert(0, start);
+        self.starts.truncate(STARTS_MAX);
     }
 
     /// The cells in which this driver shows no finer place (P14.9).

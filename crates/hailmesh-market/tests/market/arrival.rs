@@ -142,7 +142,8 @@ fn a_car_at_its_rank_is_shown_by_its_published_cell_and_its_time_counts_down() {
 fn a_car_that_passes_its_rank_repeats_its_last_position_as_a_rough_one() {
     let (beyond, outside) = (off(-1_200.0, 0.0), off(1_200.0, 0.0));
     let mut pair = Pair::of(709, |config| config.hide_start = true, |request| request.from = place(&beyond));
-    pair.world.run(2_000);
+    // A car that came there at once would have begun its shift there.
+    pair.world.run(60_000);
     pair.move_car(&outside, 60_000);
     let seen = pair.both(|view| view.seen_at)[1];
     pair.move_car(HERE, 1_000);

@@ -2,9 +2,9 @@
 
 use hailmesh_market::{Action, Config, Input, NetworkPath};
 use hailmesh_types::{Cell, Duration, PeerKey, Resolution};
-use hailmesh_wire::{RideState, Topic};
+use hailmesh_wire::{Frame, FrameContent, RejectReason, RideState, Topic};
 
-use crate::scenarios::{HERE, THERE};
+use crate::scenarios::{HERE, THERE, firm_pair};
 use crate::start_cells::north;
 use crate::world::*;
 
@@ -61,4 +61,22 @@ fn a_relay_leaves_a_topic_with_its_last_listener() {
         world.input(relay, Input::Timeout);
     }
     assert!(!world.hosts[relay].topics.contains(&topic));
+}
+
+#[test]
+fn a_limit_on_the_rate_only_delays_the_right_boarding_code() {
+    let mut world = World::of(74);
+    let (driver, rider, ride) = firm_pair(&mut world);
+    world.run(2_000);
+    world.network.latency_ms = (1, 1);
+    let peer = world.ride(rider, ride).unwrap().counterparty.unwrap().to_peer_key();
+    let ask = Frame::new(FrameContent::None).encode();
+    let limited = Frame::new(FrameContent::Refused(RejectReason::Rate)).encode();
+    assert!((0..100).any(|_| world.ask_by_hand(peer, rider, ask.clone()).as_ref() == Some(&limited)));
+    let code = world.ride(rider, ride).unwrap().boarding_code.unwrap().0;
+    let job = world.rides(driver)[0].ride;
+    world.execute(driver, Action::Board(job, code)).unwrap();
+    let has_boarded = |world: &World| world.ride(driver, job).unwrap().state == RideState::InProgress;
+    assert!(!world.run_until(500, has_boarded));
+    assert!(world.run_until(2_000, has_boarded));
 }

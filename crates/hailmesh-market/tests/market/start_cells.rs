@@ -81,3 +81,27 @@ fn a_crowd_in_one_coarse_cell_does_not_hide_the_other_cars() {
     // Two equal cars ring together, and the second is chosen from all but the first.
     assert_eq!(world.view(rider, ride).choice.unwrap().candidates, 70);
 }
+
+#[test]
+fn a_jump_from_a_wrong_first_position_reveals_no_home() {
+    let home = north(0.0);
+    for wrong in [
+        vec![north(1_300.0)],
+        vec![north(900_000.0), north(-5_000.0)],
+        vec![north(5_000.0), home.clone(), north(9_000.0)],
+    ] {
+        let mut world = World::of(46);
+        let driver = hidden(&mut world, &wrong[0]);
+        for at in wrong.iter().chain([&home]) {
+            world.run(3_000);
+            world.execute(driver, Action::Move(place(at))).unwrap();
+        }
+        assert_eq!(published(&mut world, driver), Resolution::RIDER, "{wrong:?}");
+        // Once the car has driven off, a jump is no start.
+        world.run(300_000);
+        for at in [north(2_500.0), north(20_000.0)] {
+            world.execute(driver, Action::Move(place(&at))).unwrap();
+            assert_eq!(published(&mut world, driver), profile().precision, "{wrong:?}");
+        }
+    }
+}

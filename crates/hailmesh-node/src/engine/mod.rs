@@ -496,8 +496,14 @@ impl Engine {
             let _ = reply.send(Err(Refusal::StoreUnavailable.into()));
             return;
         }
+        let action = action.flattened();
+        if matches!(action, Action::Move(point) if point.0.lat_e7() == 0 && point.0.lon_e7() == 0) {
+            tracing::warn!("the position 0,0 is ignored: receivers report it until they have a fix");
+            let _ = reply.send(Ok(Response::Done));
+            return;
+        }
         let result = self.market.execute(self.clock.now(), action.clone());
-        match action.flattened() {
+        match action {
             Action::Note(note @ (NoteCommand::Card(_) | NoteCommand::Places(..))) => {
                 self.last.notes = Some(note)
             }

@@ -9,6 +9,7 @@ use std::collections::BTreeMap;
 use hailmesh_market::{InboundId, Input, NetworkPath, Origin, OutboundId};
 use hailmesh_net::{self as net, Event, Report, Service};
 use hailmesh_rt::JoinHandle;
+use hailmesh_rt::time::{Duration, Instant};
 use hailmesh_types::{PeerKey, Timestamp};
 use hailmesh_wire::{Address, AnyStatement, Heard};
 use prometheus_client::registry::Registry;
@@ -20,6 +21,9 @@ use super::Engine;
 use super::translate;
 use crate::events::NodeEvent;
 use crate::platform::home::Home;
+
+/// QUIC holds its port for up to this long after its service has ended, until its connections have drained.
+const PORT_RELEASE_TIME: Duration = Duration::from_secs(10);
 
 /// The state of the network that outlives a service.
 pub(crate) struct Link {
@@ -42,6 +46,8 @@ pub(crate) struct Link {
     exchange_last: u64,
     published: bool,
     retry_at: Option<Timestamp>,
+    /// When the last service was ended.
+    ended_at: Option<Instant>,
 }
 
 /// The running service.
@@ -52,15 +58,17 @@ pub(crate) struct Current {
 }
 
 impl Link {
-    /// Starts the first service.
+    /// Starts the first service. With `keeps_ports` it takes the ports of the last run where any would do.
     pub(crate) async fn start(
         config: net::Config,
         seed: Zeroizing<[u8; 32]>,
         home: Option<Home>,
         is_driver: bool,
+        keeps_ports: bool,
     ) -> Result<Self, net::Error> {
+        let last_run = home.as_ref().filter(|_| keeps_ports);
         let mut listen =
-            home.as_ref().map_or_else(|| config.listen.clone(), |home| home.with_last_ports(&config.listen));
+            last_run.map_or_else(|| config.listen.clone(), |home| home.with_last_ports(&config.listen));
         let (current, events, task) = loop {
             match service(&net::Config { listen: listen.clone(), ..config.clone() }, &seed).await {
                 // A port of the last run is taken: any free one serves.
@@ -93,6 +101,7 @@ impl Link {
             exchange_last: 0,
             published: false,
             retry_at: None,
+            ended_at: None,
         };
         link.set_up_service().await;
         Ok(link)
@@ -206,6 +215,7 @@ impl Link {
         self.events = None;
         self.handle.shutdown().await;
         let Some(task) = self.task.take() else { return };
+        self.ended_at = Some(Instant::now());
         if let Err(error) = task.await {
             tracing::warn!(%error, "the network service ended with an error");
         }
@@ -427,10 +437,13 @@ impl Engine {
             Err(error) => {
                 let now = self.clock.now();
                 self.link.retry_at = Some(now + hailmesh_types::Duration::from_secs(1));
-                self.problem(
-                    &error.to_string(),
-                    "free the port or the address; the node tries again every second",
-                );
+                let is_own_port =
+                    matches!(error, net::Error::Listen { reason: net::ListenReason::InUse, .. })
+                        && self.link.ended_at.is_some_and(|at| at.elapsed() < PORT_RELEASE_TIME);
+                if !is_own_port {
+                    let hint = "free the port or the address; the node tries again every second";
+                    self.problem(&error.to_string(), hint);
+                }
             }
         }
     }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use futures::future::BoxFuture;
 use hailmesh_market::rules::NodeRules;
-use hailmesh_market::{Action, Marketplace, NetworkPath, Role};
+use hailmesh_market::{Action, Marketplace, NetworkPath, Record, Role};
 use hailmesh_net as net;
 use hailmesh_rt::JoinHandle;
 use hailmesh_store::{Store, StoreUrl};
@@ -279,6 +279,7 @@ impl Opening<'_> {
         let transport = (role != Some(Role::Driver)).then(|| peer_of(&own_seed));
         let identity = Identity { role, key, transport };
         let now = clock.now();
+        let stored_keys: Vec<PeerKey> = records.iter().filter_map(stored_key).collect();
         let mut market = Marketplace::recover(
             market_config.clone(),
             identity.keys(lost, new_host),
@@ -307,7 +308,11 @@ impl Opening<'_> {
         }
         let mut network = network_config(role, settings, journal.store()).await?;
         change(&mut network);
-        let link = Link::start(network, seed, home.cloned(), role == Some(Role::Driver)).await?;
+        // P15.16: the same ports under a new key would link two shifts. Invite lines end with their key, too.
+        let keeps_key = role.is_none() || stored_keys.contains(&peer_of(&seed));
+        let has_open_ride = start.market.rides(now).iter().any(|ride| ride.state.is_open());
+        let keeps_ports = keeps_key || has_open_ride;
+        let link = Link::start(network, seed, home.cloned(), role == Some(Role::Driver), keeps_ports).await?;
         let Start { market, queue } = start;
         let shared = Shared {
             role,
@@ -469,6 +474,10 @@ fn random() -> Result<Zeroizing<[u8; 32]>, StartError> {
     let mut bytes = Zeroizing::new([0; 32]);
     getrandom::fill(bytes.as_mut()).map_err(|error| StartError::Random(error.to_string()))?;
     Ok(bytes)
+}
+
+fn stored_key(record: &Record) -> Option<PeerKey> {
+    if let Record::Key(key) = record { Some(key.key.to_peer_key()) } else { None }
 }
 
 fn peer_of(seed: &[u8; 32]) -> PeerKey {

@@ -143,7 +143,7 @@ services:
       <<: *bootstrap
       HAILMESH_RIDER__AT: 40.7580,-73.9855
       HAILMESH_API__ADDR: 127.0.0.1:7784
-      HAILMESH_API__ALLOW_HOSTS: rider:7784
+      HAILMESH_API__ALLOW_HOSTS: rider:7784,127.0.0.1:${CITY_RIDER_PORT:-7784},localhost:${CITY_RIDER_PORT:-7784}
       TOKEN_NAME: rider
     volumes: ["rider-home:/data", "tokens:/tokens"]
     networks: [city]
@@ -159,7 +159,8 @@ services:
     networks: [database]
     restart: unless-stopped
     healthcheck:
-      test: ["CMD-SHELL", "pg_isready --username hailmesh --dbname hailmesh"]
+      # At its first start, the image answers on its Unix socket before it listens on TCP.
+      test: ["CMD-SHELL", "pg_isready --host 127.0.0.1 --username hailmesh --dbname hailmesh"]
       interval: 5s
       timeout: 5s
       start_period: 20s

@@ -11,8 +11,8 @@ use std::time::{Duration, UNIX_EPOCH};
 use std::{env, fs};
 
 use Thing::{
-    AllTests, Bundle, ContainerEngine, Module, Namespaces, Package, Postgres, PostgresPrograms, Program,
-    RushHour,
+    AllTests, Bundle, ContainerEngine, LoopbackRange, Module, Namespaces, Package, Postgres,
+    PostgresPrograms, Program, RushHour,
 };
 
 /// The names of the needs, and what each consists of.
@@ -26,9 +26,11 @@ const NEEDS: &[(&str, &[Thing])] = &[
     ("faketime", &[Program("faketime")]),
     ("firefox", &[Program("firefox-esr"), Module("cryptography"), Module("websockets")]),
     ("initdb", &[PostgresPrograms]),
+    ("loopback-range", &[LoopbackRange]),
     ("mmdebstrap", &[Program("dpkg-deb"), Program("mmdebstrap"), Program("unshare"), Namespaces]),
     ("namespaces", &[Program("unshare"), Program("nsenter"), Program("ip"), Namespaces]),
     ("pebble", &[Program("pebble"), Module("playwright")]),
+    ("perl", &[Program("perl")]),
     ("phone", &[Program("chromium"), Module("playwright"), Bundle]),
     ("pgbouncer", &[PostgresPrograms, Program("pgbouncer")]),
     ("postgres", &[Postgres]),
@@ -63,6 +65,8 @@ enum Thing {
     Postgres,
     /// A kernel that lets this user make user, network and mount namespaces.
     Namespaces,
+    /// Further addresses on loopback, such as 127.0.0.2. macOS has none.
+    LoopbackRange,
     /// A running container engine with Compose.
     ContainerEngine,
     /// The folder [`rush_hour`], whose records the repository may not hold.
@@ -142,7 +146,7 @@ fn rush_hour() -> PathBuf {
 
 impl Thing {
     fn is_installable(self) -> bool {
-        !matches!(self, Namespaces | ContainerEngine | RushHour | AllTests)
+        !matches!(self, Namespaces | LoopbackRange | ContainerEngine | RushHour | AllTests)
     }
 }
 
@@ -175,6 +179,7 @@ impl Survey {
                 let tried = Command::new("unshare").args(["-rnm", "true"]).output();
                 !tried.is_ok_and(|tried| !tried.status.success())
             }
+            LoopbackRange => std::net::UdpSocket::bind("127.0.0.2:0").is_ok(),
             ContainerEngine => output("docker", &["compose", "version"])
                 .and_then(|_| output("docker", &["version"]))
                 .is_some(),

@@ -143,3 +143,40 @@ fn a_city_of_containers_takes_a_ride_while_each_of_them_starts_again() {
     let up = answer["data"]["result"].as_array().expect("one for each target");
     assert!(up.len() == 5 && up.iter().all(|target| target["value"][1] == "1"), "{answer}");
 }
+
+#[test]
+#[cfg_attr(any(lacks = "loopback-range", lacks = "perl"), ignore = "needs perl and the address 127.0.0.2")]
+fn open_streams_do_not_block_the_forwarder_of_a_container() {
+    use std::io::{Read as _, Write as _};
+    use std::net::{TcpListener, TcpStream};
+
+    let node = TcpListener::bind("127.0.0.1:0").expect("a port");
+    let port = node.local_addr().expect("an address").port();
+    std::thread::spawn(move || {
+        let greet = |mut stream: TcpStream| stream.write_all(b"!").map(|()| stream);
+        node.incoming().flatten().flat_map(greet).collect::<Vec<_>>()
+    });
+    let mut perl = Command::new("perl");
+    perl.arg(Path::new(env!("CARGO_MANIFEST_DIR")).join("../deploy/forward.pl"))
+        .args(["127.0.0.2", &port.to_string()]);
+    let forwarder = crate::process::Node::spawn(perl);
+    forwarder.wait_line("forwarding");
+    let open = |_| {
+        let mut stream = TcpStream::connect(("127.0.0.2", port)).expect("it listens");
+        stream.set_read_timeout(Some(crate::process::DEADLINE)).expect("a timeout");
+        stream.read_exact(&mut [0]).expect("the node's greeting");
+        stream
+    };
+    assert_eq!((0..20).map(open).collect::<Vec<_>>().len(), 20);
+}
+
+#[test]
+fn every_service_that_restarts_pauses_long_enough_to_go_on_trying() {
+    let deploy = Path::new(env!("CARGO_MANIFEST_DIR")).join("../deploy");
+    let files = [deploy.join("linux"), deploy]
+        .into_iter()
+        .flat_map(|folder| std::fs::read_dir(folder).expect("a folder"));
+    let units = files.flatten().filter_map(|file| std::fs::read_to_string(file.path()).ok());
+    let restarting: Vec<String> = units.filter(|unit| unit.contains("\nRestart=")).collect();
+    assert!(restarting.len() >= 5 && restarting.iter().all(|unit| unit.contains("\nRestartSec=5")));
+}

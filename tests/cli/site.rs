@@ -135,6 +135,7 @@ async fn oversized_and_slow_clients_are_closed() {
 }
 
 #[tokio::test]
+#[cfg_attr(lacks = "loopback-range", ignore = "needs the address 127.0.0.2")]
 async fn a_flood_evicts_only_its_own_connections() {
     hailmesh_rt::fd_limit::raise_limit();
     let place = Place::new("flood");

@@ -91,11 +91,15 @@ impl Options {
         Box::pin(async move {
             let settings = self.settings(network).await?;
             let mut config = NodeConfig::ephemeral(Some(self.role), settings).map_err(Error::start)?;
+            hailmesh_rt::fd_limit::raise_limit();
             let setup = self.open_files(network, &mut config).await?;
             let (settings, is_local) = (config.settings.clone(), matches!(network.0, Kind::Local(_)));
-            // A home may remember the peers of a real network.
-            let starting =
-                Node::start_with_rules(config, self.rules, move |net| net.remembered.retain(|_| !is_local));
+            let starting = Node::start_with_rules(config, self.rules, move |net| {
+                // A home may remember the peers of a real network.
+                net.remembered.retain(|_| !is_local);
+                // libp2p would count the memory of the whole application.
+                net.limits.memory_bytes = None;
+            });
             let closing = CancellationToken::new();
             let account = Account::start(starting.await.map_err(Error::start)?.0, setup, closing.clone());
             let _alive = (closing.drop_guard(), network.clone());

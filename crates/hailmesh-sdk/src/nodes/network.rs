@@ -22,7 +22,8 @@ impl Network {
     pub async fn local() -> Result<Self, Error> {
         let settings = Settings { network: loopback(Vec::new()), ..Settings::default() };
         let config = NodeConfig::ephemeral(None, settings).map_err(Error::start)?;
-        Ok(Self(Kind::Local(Node::start(config).await.map_err(Error::start)?.0)))
+        let starting = Node::start_with_network(config, |net| net.limits.memory_bytes = None);
+        Ok(Self(Kind::Local(starting.await.map_err(Error::start)?.0)))
     }
 
     /// A real network; the public one is named `main`. `invite` is a line of `hailmesh invite`, or a peer's

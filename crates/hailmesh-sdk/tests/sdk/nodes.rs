@@ -116,3 +116,14 @@ async fn a_bad_option_is_named() -> Outcome {
     assert!(Network::coop("no link").is_err());
     Ok(())
 }
+
+#[tokio::test]
+async fn nodes_find_each_other_in_a_process_of_over_two_gibibytes() -> Outcome {
+    let ballast = std::hint::black_box(vec![1_u8; 2_100 << 20]);
+    let network = Network::local().await?;
+    let _driver = Driver::at(place(0.0)).start(&network).await?;
+    let rider = Rider::at(place(0.0)).start(&network).await?;
+    rider.request(trip()).await?;
+    drop(ballast);
+    Ok(())
+}

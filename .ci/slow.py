@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs the slow tests of this turn: the core, the scenarios whose scripts changed, and one share of the rest.
+"""Runs the slow tests of this turn: the core, those that guard changed files, and one share of the rest.
 
 usage: cargo test --workspace --no-run --message-format json | .ci/slow.py [all | SHARE]
 """
@@ -18,8 +18,10 @@ from dataclasses import dataclass
 from pathlib import Path
 
 SHARE_COUNT = 5
-TURN_FILE = ".ci/turn"
-DAY_S = 86_400
+# The share and the commit of the last run that passed.
+TURN_FILE = Path(os.environ.get("CARGO_TARGET_DIR", "target")) / "ci" / "turn"
+# Without that commit, the changes of so long before the last commit count as new.
+RECENT_S = 43_200
 TEST_TIMEOUT_S = 1_200
 # No changed scenario of another share starts later than this after the start of CI, which must stay under 45 minutes.
 LATEST_START_S = 2_100
@@ -38,6 +40,13 @@ SCALED = {
     "model": [""],
     "net": ["attack::every_attack"],
     "sim": ["adversaries::fake_demand", "adversaries::together", "coop::bookings", "crashes::", "faults::"],
+}
+# By crate, how the names of the slow tests begin that run after every change to its source.
+SAFETY_TESTS = ("sim crashes::", "sim faults::", "fuzz ", "net attack::")
+GUARDS = {
+    "hailmesh-market": SAFETY_TESTS,
+    "hailmesh-wire": SAFETY_TESTS,
+    "hailmesh-net": ("net attack::", "cli routers::", "cli live::"),
 }
 # A test's share follows from its name, so that a new test moves no other. This salt evens out the shares.
 SHARE_SALT = 3278
@@ -62,6 +71,11 @@ class SlowTest:
         row = re.findall(rf'\b{re.escape(function)}: "(\w+\.py)"', text)
         return set(row or re.findall(r'(\w+\.py)"', text))
 
+    def guards(self, path: str) -> bool:
+        return any(
+            path.startswith(f"crates/{crate}/src/") and self.name.startswith(tests) for crate, tests in GUARDS.items()
+        )
+
 
 def output(*command: str) -> str:
     return subprocess.run(command, check=True, stdout=subprocess.PIPE, text=True).stdout
@@ -81,13 +95,14 @@ def slow_tests(messages: Iterable[str]) -> Iterator[SlowTest]:
                 yield SlowTest(f"{target} {name}", [program, "--ignored", "--exact", name], folder, reason)
 
 
-def turn() -> tuple[int, set[str]]:
-    """This turn's share, and the names of the files that have changed since the turn before."""
-    turns = [line.split() for line in output("git", "log", "-2", "--format=%H %ct", "--", TURN_FILE).splitlines()]
-    # If a submission forgets to raise the number, the share still moves on with each day.
-    days = max(0, int(output("git", "log", "-1", "--format=%ct")) - int(turns[0][1])) // DAY_S
-    changed = output("git", "diff", "--name-only", turns[-1][0]).splitlines()
-    return (int(Path(TURN_FILE).read_text()) + days) % SHARE_COUNT, {Path(path).name for path in changed}
+def turn() -> tuple[int, list[str]]:
+    """The share after the last one that passed, and the files that have changed since that run."""
+    commits = [line.split() for line in output("git", "log", "--format=%H %ct").splitlines()]
+    share, passed = TURN_FILE.read_text().split() if TURN_FILE.is_file() else (str(len(commits)), "")
+    bases = [commit for commit, _ in commits if commit == passed]
+    bases += [commit for commit, at in commits if int(at) < int(commits[0][1]) - RECENT_S]
+    changed = output("git", "diff", "--name-only", bases[0]) if bases else output("git", "ls-files")
+    return (int(share) + 1) % SHARE_COUNT, changed.splitlines()
 
 
 def unmet_needs(messages: Iterable[str]) -> list[str]:
@@ -116,6 +131,8 @@ def main() -> None:
     tests = sorted(slow_tests(messages), key=lambda test: test.name)
     if missing := (CORE | ALONE) - {test.name for test in tests}:
         sys.exit(f"these tests are not among the slow ones: {missing}")
+    if idle := [start for starts in GUARDS.values() for start in starts if not any(t.name.startswith(start) for t in tests)]:
+        sys.exit(f"these guards name no slow test: {idle}")
     share, changed = turn()
     wanted, unmet, due = sys.argv[1] if sys.argv[1:] else str(share), unmet_needs(messages), []
     for test in tests:
@@ -125,7 +142,9 @@ def main() -> None:
             due.append((test, "core"))
         elif wanted in ("all", str(test.share())):
             due.append((test, f"share {test.share()}"))
-        elif test.scripts() & changed:
+        elif any(map(test.guards, changed)):
+            due.append((test, "guard"))
+        elif test.scripts() & {Path(path).name for path in changed}:
             due.append((test, "changed"))
         else:
             print(f"left to share {test.share()}: {test.name}")
@@ -137,6 +156,9 @@ def main() -> None:
     with ThreadPoolExecutor(os.cpu_count()) as pool:
         results = list(pool.map(lambda pair: passes(*pair, deadline), [one for one in due if one[0].name not in ALONE]))
     results += [passes(test, why, deadline) for test, why in due if test.name in ALONE]
+    if all(results) and not sys.argv[1:]:
+        TURN_FILE.parent.mkdir(parents=True, exist_ok=True)
+        TURN_FILE.write_text(f"{share} {output('git', 'rev-parse', 'HEAD')}")
     sys.exit(not all(results))
 
 

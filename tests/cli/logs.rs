@@ -62,11 +62,33 @@ fn logs(format: &str) -> (String, Vec<String>) {
 #[test]
 fn a_whole_ride_leaves_no_secrets_in_json_logs() {
     let (log, secrets) = logs("json");
-    for line in log.lines().filter(|line| *line != "Ready.") {
-        assert!(serde_json::from_str::<Value>(line).is_ok_and(|line| line.is_object()), "not JSON: {line}");
-    }
     assert!(log.contains("ride"), "something was logged");
-    assert_clean(&log, &secrets);
+    assert_clean(&json_values(&log), &secrets);
+}
+
+#[test]
+fn the_check_of_json_logs_finds_numbers_and_nested_fields() {
+    let values =
+        json_values(r#"{"timestamp":"2026-01-01T00:00:40.758012Z","lat":40.7580,"span":[{"code":302238}]}"#);
+    let found = |secret| values.lines().filter(|line| holds(line, secret)).count();
+    assert_eq!([found("40.75"), found("302238"), found("758012")], [1, 1, 0]);
+}
+
+/// Every name and value of a JSON log but the times, one on each line.
+fn json_values(log: &str) -> String {
+    fn lines(value: &Value) -> String {
+        match value {
+            Value::Object(fields) => {
+                let fields = fields.iter().filter(|(name, _)| *name != "timestamp");
+                fields.map(|(name, value)| [name, "\n", &lines(value)].concat()).collect()
+            }
+            Value::Array(items) => items.iter().map(lines).collect(),
+            other => format!("{other}\n"),
+        }
+    }
+    let parse =
+        |line| serde_json::from_str(line).map(Value::Object).unwrap_or_else(|_| panic!("not JSON: {line}"));
+    log.lines().filter(|line| *line != "Ready.").map(|line| lines(&parse(line))).collect()
 }
 
 #[test]

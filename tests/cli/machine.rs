@@ -252,3 +252,19 @@ fn an_app_goes_on_after_a_restart_until_its_token_is_taken_back() {
     assert_eq!(place.json(0, &["status"])["role"], "rider");
     second.kill();
 }
+
+#[test]
+fn the_tests_notice_a_program_that_is_older_than_its_sources() {
+    use hailmesh_tests::process::newer_source;
+
+    let program = crate::process::program();
+    // Another checkout, in which one file was saved just now.
+    for (source, is_linked) in
+        [("crates/hailmesh-market/src/lib.rs", true), ("crates/hailmesh-model/src/lib.rs", false)]
+    {
+        let place = Place::new("stale");
+        std::fs::create_dir_all(place.path(source).parent().expect("a folder")).expect("made");
+        std::fs::write(place.path(source), "").expect("written");
+        assert_eq!(newer_source(&program, &place.path("")), is_linked.then(|| source.into()));
+    }
+}

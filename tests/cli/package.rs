@@ -15,7 +15,8 @@ fn run(command: &mut Command) -> String {
 pub(crate) fn make(out: &Path) -> String {
     let place = Place::new("bundle");
     let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("../deploy/package");
-    let mut package = Command::new(script);
+    let mut package = Command::new("bash");
+    package.arg(script);
     // xz takes minutes for a debug build.
     package.env("DPKG_DEB_COMPRESSOR_TYPE", "none");
     package.arg("--bundle").arg(crate::site::bundle(&place));

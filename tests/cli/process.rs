@@ -19,7 +19,7 @@ pub(crate) const TO: &str = "40.7484,-73.9857";
 /// The program under test, which is beside the tests.
 pub(crate) fn program() -> PathBuf {
     let program = built_program();
-    assert!(program.exists(), "{} is missing: run `cargo build -p hailmesh` first", program.display());
+    assert!(program.exists(), "{} is missing: run `cargo test-cli`", program.display());
     program
 }
 

@@ -4,10 +4,10 @@
 //! same code.
 //!
 //! ```text
-//! cargo test -p hailmesh-tests --test kill -- --nocapture
-//! HAILMESH_KILLS=2000 cargo test -p hailmesh-tests --test kill sqlite -- --nocapture
-//! HAILMESH_TEST_ALL=1 HAILMESH_KILLS=500 cargo test -p hailmesh-tests --test kill postgres -- --nocapture
-//! HAILMESH_KILL_ONLY=sqlite/ride/0.W1.0.sent/0.0 cargo test -p hailmesh-tests --test kill one -- --nocapture
+//! cargo test --test kill -- --nocapture
+//! HAILMESH_KILLS=2000 cargo test --test kill sqlite -- --nocapture
+//! HAILMESH_TEST_ALL=1 HAILMESH_KILLS=500 cargo test --test kill postgres -- --nocapture
+//! HAILMESH_KILL_ONLY=sqlite/ride/0.W1.0.sent/0.0 cargo test --test kill one -- --nocapture
 //! ```
 
 mod audit;

@@ -1,21 +1,61 @@
 //! Starts, signals and ends child processes. Nothing sleeps: a wait blocks until the process exits or
 //! [`DEADLINE`] passes.
 
+use std::fs;
 use std::io::{self, Read, Write as _};
 use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStderr, ChildStdout, Command, ExitStatus, Output, Stdio};
+use std::sync::LazyLock;
 use std::sync::mpsc::{Receiver, channel};
 use std::time::Duration;
 
 /// Timeout of every wait for a process or for a line of its output.
 pub const DEADLINE: Duration = Duration::from_secs(60);
 
+/// The libraries of the workspace that the program does not use.
+const UNLINKED_CRATES: [&str; 4] = ["hailmesh_fuzz", "hailmesh_model", "hailmesh_tests", "hailmesh_web"];
+
 /// Where Cargo puts the `hailmesh` program of the profile of the running test or bench.
+///
+/// # Panics
+/// When the program is older than one of its sources. Cargo builds it only for the tests of its own package.
 #[must_use]
 pub fn built_program() -> PathBuf {
-    let this = std::env::current_exe().expect("this program has a path");
-    let folder = this.parent().and_then(Path::parent).expect("target/PROFILE/deps/PROGRAM");
-    folder.join(format!("hailmesh{}", std::env::consts::EXE_SUFFIX))
+    static CHECKED: LazyLock<PathBuf> = LazyLock::new(|| {
+        let this = std::env::current_exe().expect("this program has a path");
+        let folder = this.parent().and_then(Path::parent).expect("target/PROFILE/deps/PROGRAM");
+        let program = folder.join(format!("hailmesh{}", std::env::consts::EXE_SUFFIX));
+        let workspace = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
+        if let Some(source) = newer_source(&program, &workspace) {
+            let remedy = "run `cargo test-cli`, or add `--test program`";
+            panic!("{} is older than {}: {remedy}", program.display(), source.display());
+        }
+        program
+    });
+    CHECKED.clone()
+}
+
+/// A source file of the program that has changed since its build. The compiler lists the sources of each library in a
+/// file `deps/NAME-HASH.d`, with paths from the root of the workspace.
+#[must_use]
+pub fn newer_source(program: &Path, workspace: &Path) -> Option<PathBuf> {
+    let changed_at = |path: &Path| path.metadata().and_then(|it| it.modified()).ok();
+    let built_at = changed_at(program)?;
+    let is_linked = |name: &str| {
+        let library = name.split('-').next().unwrap_or_default();
+        library.starts_with("hailmesh") && !UNLINKED_CRATES.contains(&library)
+    };
+    let lists = fs::read_dir(program.with_file_name("deps")).ok()?.flatten().map(|entry| entry.path());
+    let lists = lists.filter(|list| list.extension().is_some_and(|ending| ending == "d"));
+    let lists = lists.filter(|list| list.file_name().and_then(|name| name.to_str()).is_some_and(is_linked));
+    // The lists of unit tests and of Clippy name no library.
+    let texts = lists.filter_map(|list| fs::read_to_string(list).ok()).filter(|text| text.contains(".rlib:"));
+    texts
+        .flat_map(|text| {
+            Vec::from_iter(text.lines().filter_map(|line| line.strip_suffix(':')).map(PathBuf::from))
+        })
+        .filter(|source| source.is_relative())
+        .find(|source| changed_at(&workspace.join(source)).is_some_and(|at| at > built_at))
 }
 
 /// Removes all environment variables except those that any program needs.

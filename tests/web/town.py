@@ -20,7 +20,9 @@ from platforms import imitate
 from playwright.sync_api import expect, sync_playwright
 
 AT = f"{HERE['latitude']},{HERE['longitude']}"
-CHROMIUM = str(pathlib.Path(__file__).with_name("chromium"))
+LAUNCHER = pathlib.Path(__file__).with_name("chromium")
+# A checkout may lack executable bits. Chromium then starts a little slower.
+CHROMIUM = str(LAUNCHER) if os.access(LAUNCHER, os.X_OK) else shutil.which("chromium")
 DEADLINE_S = int(os.environ.get("HAILMESH_TEST_DEADLINE_S", "60"))
 expect.set_options(timeout=DEADLINE_S * 1000)
 

@@ -42,7 +42,7 @@ fn main() -> ExitCode {
         None => ExitCode::SUCCESS,
         Some(first) => {
             println!(
-                "replay: HAILMESH_FAULT_SEED={} cargo test -p hailmesh-sim --test sim faults:: -- --nocapture",
+                "replay: HAILMESH_FAULT_SEED={} cargo test --test sim faults:: -- --nocapture",
                 first.trial.seed
             );
             ExitCode::FAILURE

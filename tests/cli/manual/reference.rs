@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 use super::{path, read};
 
-const UPDATE: &str = "UPDATE_MANUAL=1 cargo test --workspace --test cli manual::reference";
+const UPDATE: &str = "UPDATE_MANUAL=1 cargo test-cli manual::reference";
 
 /// Compares a page with these blocks of Markdown.
 fn assert_current(file: &str, blocks: &[String]) {

@@ -51,6 +51,8 @@ pub struct Trial {
     capped: bool,
     /// Share of the nodes that freeze now and then.
     freezing: f64,
+    /// Whether the nodes reach each other through a relay.
+    is_relayed: bool,
 }
 
 impl Trial {
@@ -79,7 +81,9 @@ impl Trial {
             cap(&mut draws, &mut settings.node);
         }
         let freezing = if draws.chance(0.3) { *pick(&mut draws, &[0.3, 1.0]) } else { 0.0 };
-        Self { seed, drivers, riders, settings, capped, freezing }
+        settings.node.hide_start = draws.chance(0.5);
+        let is_relayed = draws.chance(0.5);
+        Self { seed, drivers, riders, settings, capped, freezing, is_relayed }
     }
 
     /// Sets the share of nodes that freeze now and then, as phones with locked screens do.
@@ -104,7 +108,7 @@ impl Trial {
     /// A setting or a parameter outside its bounds.
     pub fn run(&self) -> Result<Run, RunError> {
         let scenario = Arc::new(self.scenario()?);
-        let options = Options { freezing: self.freezing, ..Options::default() };
+        let options = Options { freezing: self.freezing, is_relayed: self.is_relayed, ..Options::default() };
         run_with(&scenario, &self.settings, &options, self.drivers, self.seed, &mut |_| {})
             .map(|(run, _)| run)
     }
@@ -240,6 +244,11 @@ impl fmt::Display for Trial {
             "seed {}: {} drivers, {} riders, latency {:?} ms",
             self.seed, self.drivers, self.riders, settings.latency_ms
         )?;
+        for (is_set, name) in [(settings.node.hide_start, "hidden starts"), (self.is_relayed, "relayed")] {
+            if is_set {
+                write!(f, ", {name}")?;
+            }
+        }
         let mut share = |name: &str, value: f64| {
             if value > 0.0 { write!(f, ", {name} {value}") } else { Ok(()) }
         };

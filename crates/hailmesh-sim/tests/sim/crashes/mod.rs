@@ -1,7 +1,7 @@
 //! Marketplaces crash at every persistence point, and the network loses, repeats or reorders the
 //! messages around the crash. [`hailmesh_sim::cluster`] runs them, and its checker judges.
 //!
-//! `HAILMESH_CRASH_ONLY=SCHEDULE cargo test -p hailmesh-sim --test sim one_schedule -- --nocapture`
+//! `HAILMESH_CRASH_ONLY=SCHEDULE cargo test --test sim one_schedule -- --nocapture`
 //! runs a single schedule by its name and shows what happened.
 
 mod notes;

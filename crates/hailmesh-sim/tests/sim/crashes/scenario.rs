@@ -116,6 +116,7 @@ pub(crate) fn scenarios() -> Vec<Scenario> {
             ..plain("two-drivers")
         },
         Scenario { drivers: 2, nearer_ms: Some(3_000), ..plain("nearer-car") },
+        Scenario { drivers: 2, tune: |config| config.hide_start = true, ..plain("hidden-cars") },
         Scenario { riders: 2, ..plain("two-riders") },
         Scenario { writes: true, ..plain("notes") },
         Scenario { changes: Some(2), ..plain("changes") },

@@ -62,6 +62,7 @@ async fn a_peer_that_was_killed_and_started_again_hears_the_topics() {
     let process = tokio::runtime::Runtime::new().unwrap();
     let bootstrap = vec![survivor.addr()];
     let at = Config { bootstrap, ..config(QUIC) };
+    let began = std::time::Instant::now();
     let killed = process.spawn({
         let at = at.clone();
         async move { Node::start_as("killed", at, &seed).await }
@@ -69,8 +70,8 @@ async fn a_peer_that_was_killed_and_started_again_hears_the_topics() {
     let mut killed = killed.await.unwrap();
     killed.wait_subscribed(&evidence(), 1).await;
     survivor.wait_connected().await;
-    // Connections of the same moment are two dials that crossed.
-    tokio::time::sleep(apart).await;
+    // Connections within two round trips are two dials that crossed.
+    tokio::time::sleep(apart + 2 * began.elapsed()).await;
     process.shutdown_background();
     let mut again = Node::start_as("again", at, &seed).await;
     again.wait_subscribed(&evidence(), 1).await;

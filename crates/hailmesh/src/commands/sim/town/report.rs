@@ -40,6 +40,17 @@ pub(super) struct Rides {
     failed_exchanges: f64,
     circuits_max: Option<usize>,
     simulated: Option<Comparison>,
+    /// One for each agreed ride, in the order of the riders.
+    agreements: Vec<AgreedRide>,
+}
+
+#[derive(Debug, Serialize)]
+struct AgreedRide {
+    rider: usize,
+    start_to_agreement_s: f64,
+    cars_asked: u32,
+    distance_m: Option<f64>,
+    simulated_distance_m: Option<f64>,
 }
 
 #[derive(Debug, Clone, Copy, Serialize)]
@@ -63,7 +74,20 @@ impl Rides {
         let after_offer =
             |rider: &Outcome| Some(rider.agreement.as_ref()?.after.saturating_sub(rider.first_offer?));
         let knew = riders.iter().flat_map(|rider| &rider.knew_nearest);
+        let agreed_ride = |rider: &Outcome| {
+            let agreement = rider.agreement.as_ref()?;
+            Some(AgreedRide {
+                rider: rider.number,
+                start_to_agreement_s: rounded(agreement.after.as_secs_f64(), 2),
+                cars_asked: agreement.cars_asked,
+                distance_m: agreement.distance_m.map(f64::round),
+                simulated_distance_m: simulated_m.and_then(|all| *all.get(rider.number)?).map(f64::round),
+            })
+        };
+        let mut agreed_rides: Vec<_> = riders.iter().filter_map(agreed_ride).collect();
+        agreed_rides.sort_by_key(|ride| ride.rider);
         Self {
+            agreements: agreed_rides,
             riders: riders.len(),
             agreed: agreements().count(),
             completed: riders.iter().filter(|rider| rider.is_completed).count(),

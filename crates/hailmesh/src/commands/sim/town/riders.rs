@@ -59,6 +59,7 @@ pub(super) struct Agreement {
     /// None if the car had been taken and left again by another rider.
     pub(super) distance_m: Option<f64>,
     pub(super) circuits: usize,
+    pub(super) cars_asked: u32,
 }
 
 impl Rider {
@@ -136,7 +137,7 @@ impl Rider {
         sleep(PICKUP_DELAY).await;
         let links = node.peers().await.into_iter().flat_map(|peer| peer.addrs);
         let circuits = links.filter(|addr| addr.to_string().contains("/p2p-circuit")).count();
-        Ok(Agreement { after, distance_m, circuits })
+        Ok(Agreement { after, distance_m, circuits, cars_asked: view.asked })
     }
 
     /// Boards, rides and pays. The car then stays offline, so that all matches are first matches.

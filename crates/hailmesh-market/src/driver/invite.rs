@@ -5,7 +5,7 @@
 use hailmesh_types::{Cell, Duration, PublicKey, Role, Timestamp};
 use hailmesh_wire::{Attachment, DriverOffer, Extensions, Frame, Invite, RiderOffer, Verified};
 
-use super::request::rider_level;
+use super::plan::rider_level;
 use super::{Driver, OpenInvite, Requests};
 use crate::book::BookedRider;
 use crate::exchange::{About, Responder};

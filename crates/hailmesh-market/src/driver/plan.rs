@@ -1,13 +1,15 @@
 //! Whether a REQUEST gets an ACCEPT, and on which terms: the checks of P6.20, in their order.
 
-use hailmesh_types::{Amount, CashStep, Currency, Duration, PublicKey, Resolution, Role};
-use hailmesh_wire::{Counter, DriverOffer, DriverTerms, RejectReason, Request, Verified, fare_limit};
+use hailmesh_types::{Amount, CashStep, Cell, Currency, Duration, PublicKey, Resolution, Role};
+use hailmesh_wire::{Counter, DriverOffer, DriverTerms, RejectReason, Request, Verified, fare_limit, pow_ok};
 
 use super::Driver;
-use super::request::{has_worked, is_near, rider_level};
 use crate::handshake::Guard;
-use crate::matching::{StraightLine, TimeExtension, TravelTime, desk_pickup_at, least_ride_time, may_offer};
+use crate::matching::{
+    DRIVE_MAX, StraightLine, TimeExtension, TravelTime, desk_pickup_at, least_ride_time, may_offer,
+};
 use crate::shared::Shared;
+use crate::trust::certificates::Level;
 
 /// The terms of an ACCEPT.
 pub(super) struct Plan {
@@ -25,6 +27,23 @@ impl Plan {
     pub(super) fn currency(&self) -> Currency {
         self.offer.body().live.as_ref().map_or(Currency::USD, |terms| terms.tariff.currency)
     }
+}
+
+/// P16.5: the least level of riders that a driver serves; L0 without issuers.
+pub(super) fn rider_level(shared: &Shared) -> Level {
+    if shared.config.issuers.is_empty() { Level::L0 } else { shared.config.rider_level }
+}
+
+/// Whether a REQUEST shows the proof of work of its signer (P16.6).
+pub(super) fn has_worked(shared: &Shared, request: &Request, signer: &PublicKey) -> bool {
+    let bits = shared.config.pow_bits;
+    bits == 0 || request.pow.is_some_and(|pow| pow_ok(shared.network, signer, 0, request.issued, &pow, bits))
+}
+
+/// Whether a pickup is within the longest drive that this driver makes for one.
+fn is_near(shared: &Shared, here: Cell, pickup: Cell) -> bool {
+    let drive = shared.drive(here, pickup);
+    drive <= shared.config.pickup_max && drive < DRIVE_MAX
 }
 
 const fn refuse<T>(reason: RejectReason) -> Result<T, Guard> {

@@ -2,14 +2,14 @@
 
 use std::sync::Arc;
 
-use hailmesh_types::{Cell, Duration, Money, PublicKey, Role};
+use hailmesh_types::{Duration, Money, PublicKey, Role};
 use hailmesh_wire::{
     Accept, AcceptMode, Extensions, FareKind, Frame, FrameContent, Kind, Opening, Outcome, Prev, Purpose,
-    RejectReason, Request, RideState, Verified, agreement_id, commit, pow_ok, tariff_hash,
+    RejectReason, Request, RideState, Verified, agreement_id, commit, tariff_hash,
 };
 
 use super::Driver;
-use super::plan::Plan;
+use super::plan::{Plan, has_worked};
 use crate::exchange::Responder;
 use crate::exchange::frames::Rejection;
 use crate::handshake::{DriverEvent, DriverWrite, Guard};
@@ -19,26 +19,14 @@ use crate::ride::Agreement;
 use crate::ride::agreement::opening_bytes;
 use crate::shared::Shared;
 use crate::timers::Timer;
-use crate::trust::certificates::Level;
 
 /// How much later than the estimate a pickup may be: half of it, and at least this.
 const PICKUP_SLACK: Duration = Duration::from_secs(180);
-
-/// P16.5: the least level of riders that a driver serves; L0 without issuers.
-pub(super) fn rider_level(shared: &Shared) -> Level {
-    if shared.config.issuers.is_empty() { Level::L0 } else { shared.config.rider_level }
-}
 
 /// Whether an issuer may stand behind the rider. Without issuers, no certificate replaces the
 /// work (P20.1).
 fn may_be_vouched(shared: &Shared, request: &Request) -> bool {
     request.cert_id.is_some() && !shared.config.issuers.is_empty()
-}
-
-/// Whether a REQUEST shows the proof of work of its signer (P16.6).
-pub(super) fn has_worked(shared: &Shared, request: &Request, signer: &PublicKey) -> bool {
-    let bits = shared.config.pow_bits;
-    bits == 0 || request.pow.is_some_and(|pow| pow_ok(shared.network, signer, 0, request.issued, &pow, bits))
 }
 
 impl Driver {
@@ -274,10 +262,4 @@ impl Driver {
         };
         Some(Prev { outcome: past.outcome, accept_id: Some(past.held.accept), proof })
     }
-}
-
-/// Whether a pickup is within the longest drive that this driver makes for one.
-pub(super) fn is_near(shared: &Shared, here: Cell, pickup: Cell) -> bool {
-    let drive = shared.drive(here, pickup);
-    drive <= shared.config.pickup_max && drive < DRIVE_MAX
 }

@@ -54,6 +54,8 @@ async fn a_driver_that_moves_away_is_seen_where_it_is_and_then_no_more() {
     let rider = Spec::rider().knows(&relay).await.start().await;
     rider.listens().await;
     let driver = Spec::driver().knows(&relay).await.with(short).start().await;
+    // The jump below would count as the true start of the shift, which is hidden (P14.9).
+    driver.execute(Action::HideStart(false)).await;
     rider.sees_drivers(1).await;
     let [item] = &rider.search().await.items[..] else { panic!("one driver") };
     assert!(item.bounds.upper_m < 2_000.0, "{:?}", item.bounds);

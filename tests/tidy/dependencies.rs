@@ -117,6 +117,7 @@ const DIRECTION: [(&str, &[&str]); 24] = [
             "hailmesh-market",
             "hailmesh-node",
             "hailmesh-region",
+            "hailmesh-rt",
             "hailmesh-sim",
             "hailmesh-types",
         ],

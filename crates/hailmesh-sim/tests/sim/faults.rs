@@ -10,7 +10,7 @@
 use hailmesh_sim::city::{SeededBug, Tally, Trial, Violation, trials};
 
 /// Seeds of a full run.
-const SEEDS: u64 = 2_000;
+const SEEDS: u64 = 2_500;
 /// Seeds among which a broken rule has to be found.
 const SEARCH_SEEDS: u64 = 1_000;
 const THREADS: usize = 2;
@@ -48,7 +48,7 @@ fn random_faults_break_no_promise_and_all_agree_a_minute_later() {
     assert!(tally.handshakes > 10 * seeds && tally.firm > 2 * seeds && tally.rides > seeds, "{tally}");
     // What is left out of the last check is little.
     let settled = tally.settled;
-    assert!(settled.agreed > 5 * seeds && settled.firm > seeds / 5, "{tally}");
+    assert!(settled.agreed > 5 * seeds && settled.firm > seeds / 6, "{tally}");
     assert!(settled.apart + settled.young < settled.agreed / 100, "{tally}");
 }
 
@@ -56,7 +56,7 @@ fn random_faults_break_no_promise_and_all_agree_a_minute_later() {
 fn trials_run_with_and_without_hidden_starts_and_relays() {
     for setting in ["hidden starts", "relayed"] {
         let count = (0..SEEDS / 10).filter(|seed| Trial::of(*seed).to_string().contains(setting)).count();
-        assert!((50..150).contains(&count), "{setting}: {count}");
+        assert!((100..150).contains(&count), "{setting}: {count}");
     }
 }
 

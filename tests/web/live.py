@@ -57,7 +57,9 @@ def phones(town):
     viewer.reads("The exact position appears when the car leaves this area")
     viewer.reads("Pickup about")
 
-    # The car leaves the place where its shift began, which stays hidden.
+    # The car leaves the place where its shift began, which stays hidden. It passes the pickup, because a jump to any
+    # other place would count as the true start of the shift.
+    driver.ask("PUT", "/v1/position", {"lat": HERE["latitude"] + 0.0005, "lon": HERE["longitude"]})
     driver.ask("PUT", "/v1/position", {"lat": 40.7620, "lon": HERE["longitude"]})
     sees_car(viewer, 40.7620)
     viewer.reads("Pickup about .* min")

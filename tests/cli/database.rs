@@ -63,6 +63,13 @@ impl Scene {
         self.internet.place.run(&["--home", &home, "ride", "arrive", &self.at_driver]).status.success()
     }
 
+    /// The driver says that it has arrived. Its node either stores that late, or halts and resumes.
+    fn outlast_outage(&mut self) {
+        if !self.arrive() {
+            self.driver.wait_any_line(&["state=arrived", RESUMED_LOG]);
+        }
+    }
+
     fn finish(mut self) {
         self.internet.finish("driver", &self.at_driver, "rider", &self.at_rider);
         assert_eq!(self.driver.terminate(), Some(0));
@@ -111,9 +118,7 @@ fn start(internet: &Internet) -> Node {
 fn a_node_takes_the_lock_from_its_own_lost_session_and_a_second_node_does_not() {
     let mut scene = Scene::new(true);
     scene.filter(r#"nft "add rule ip outage in tcp sport $port drop""#);
-    if !scene.arrive() {
-        scene.driver.wait_line(RESUMED_LOG);
-    }
+    scene.outlast_outage();
     let place = &scene.internet.place;
     let checks = place.run(&["--home", &text(&place.path("driver")), "doctor", "--no-mdns"]);
     assert!(texts(&checks).0.contains("keeps its journal in Postgres"), "{checks:?}");
@@ -168,9 +173,7 @@ fn a_ride_goes_on_after_all_packets_were_dropped_for_5_to_60_seconds() {
             nft 'add rule ip outage in tcp dport @cut drop; add rule ip outage out tcp sport @cut drop'
             nft 'add element ip outage cut {{ 5432 timeout {seconds}s }}'"
         ));
-        if !scene.arrive() {
-            scene.driver.wait_line(RESUMED_LOG);
-        }
+        scene.outlast_outage();
         scene.finish();
     };
     std::thread::scope(|scope| {

@@ -227,7 +227,12 @@ impl Node {
 
     /// Waits for a line on stderr.
     pub(crate) fn wait_line(&self, wanted: &str) -> String {
-        let found = self.errors.wait(|line| line.contains(wanted));
+        self.wait_any_line(&[wanted])
+    }
+
+    /// Waits for a line on stderr that has one of these texts.
+    pub(crate) fn wait_any_line(&self, wanted: &[&str]) -> String {
+        let found = self.errors.wait(|line| wanted.iter().any(|text| line.contains(text)));
         found.unwrap_or_else(|why| panic!("{wanted:?}: {why}\n{}", self.errors.text()))
     }
 

@@ -183,7 +183,10 @@ impl Shared {
         {
             let driven_m = f64::from(Duration::between(before.at, self.now).as_millis()) * FASTEST_M_MS;
             let is_jump = before.point.0.distance_m(point.0) > FIX_DRIFT_M + driven_m;
-            if is_jump && !self.agreements.values().any(|one| one.leads_to(point.0)) {
+            let is_on_the_way =
+                |one: &Agreement| one.ended.is_none() && (one.is_boarded() || one.leads_to(point.0));
+            let has_driven_off = self.agreements.values().any(is_on_the_way);
+            if is_jump && !has_driven_off {
                 self.start_corrections_left -= 1;
                 self.hide_start_at(point.0);
             } else {

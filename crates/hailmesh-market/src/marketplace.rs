@@ -542,7 +542,7 @@ impl Marketplace {
         let shared = &mut self.shared;
         match (&mut self.side, about) {
             // ACCEPT and CONFIRM are only answered by what follows them.
-            (_, About::Row(_, Kind::Accept | Kind::Confirm) | About::Once) => {}
+            (_, About::Row(_, Kind::Accept | Kind::Confirm) | About::Status(_) | About::Once) => {}
             (_, About::Row(id, Kind::Note)) => shared.on_note_answered(&id, true),
             (_, About::Row(id, _)) => {
                 let about_it = |one: &&Agreement| !from.attachments.is_empty() && one.knows(&id);
@@ -572,6 +572,7 @@ impl Marketplace {
             {
                 self.shared.outbox.forget(&id);
             }
+            (_, About::Status(slot)) if reason == RejectReason::Rate => self.shared.on_status_limited(slot),
             (_, About::Board(slot)) if reason == RejectReason::Rate => {
                 if let Side::Driver(driver) = &self.side {
                     driver.on_code_limited(&mut self.shared, slot);

@@ -30,6 +30,8 @@ pub(crate) enum About {
     Near(Near),
     /// A question for the card of the driver of this slot.
     Card(SlotRef),
+    /// A STATUS about this slot.
+    Status(SlotRef),
     /// Anything whose answer changes nothing by itself.
     Once,
 }

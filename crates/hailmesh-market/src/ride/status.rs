@@ -32,7 +32,21 @@ impl Shared {
         now.millis_since(one.heard) > u64::from(self.config.timers.unreach.as_millis())
     }
 
+    /// The other side has refused a STATUS at its rate limit. An open ride sends the next one anyway.
+    pub(crate) fn on_status_limited(&mut self, slot: SlotRef) {
+        if self.is_awaiting_notes(slot) {
+            self.timers.set(Timer::Status(slot), self.now + self.config.timers.status);
+        }
+    }
+
+    fn is_awaiting_notes(&self, slot: SlotRef) -> bool {
+        self.awaits_notes_after_restart().is_some_and(|one| one.slot() == slot)
+    }
+
     pub(crate) fn on_status_due(&mut self, slot: SlotRef) {
+        if self.is_awaiting_notes(slot) {
+            return self.send_status(slot);
+        }
         let now = self.now;
         let Some(one) = self.agreements.get(&slot).filter(|one| one.ended.is_none()) else { return };
         let periods = self.config.timers;
@@ -92,7 +106,7 @@ impl Shared {
                 Status { to, issued, nonce, reply_to: None, entries: vec![entry], ext: Extensions::NONE };
             let status = self.sign(&signer, body);
             let frame = Frame::statement(status.bytes());
-            self.send(&mut Responder::none(), peer, addrs, frame, About::Once);
+            self.send(&mut Responder::none(), peer, addrs, frame, About::Status(slot));
         }
     }
 

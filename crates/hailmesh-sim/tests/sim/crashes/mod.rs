@@ -121,6 +121,22 @@ fn every_seeded_bug_is_found() {
 #[test]
 fn runs_one_schedule_by_its_name() {
     let name = setting("HAILMESH_CRASH_ONLY").unwrap_or_else(|| EXAMPLE.to_owned());
+    let (crashes, _log) = replay(&name);
+    assert!(crashes == 1 || name != EXAMPLE, "{name} crashed no node");
+}
+
+#[test]
+fn a_payment_reaches_a_rider_whose_status_was_refused_after_two_restarts() {
+    let (crashes, log) = replay("notes/1.17.sent+1.20.before/twice");
+    assert_eq!(crashes, 2);
+    assert!(
+        log.iter().any(|line| line.contains("Refused(rate)")),
+        "the schedule no longer reaches the limit"
+    );
+}
+
+/// Runs a schedule that must break no guarantee. Returns its number of crashes and its log.
+fn replay(name: &str) -> (usize, Vec<String>) {
     let plan: Plan = name.parse().unwrap();
     let scenario = scenarios().into_iter().find(|one| one.name == plan.scenario).expect("a scenario");
     let calm = run(scenario, &Plan::calm(scenario.name), None, None, false);
@@ -132,5 +148,5 @@ fn runs_one_schedule_by_its_name() {
         println!("{violation}");
     }
     assert_eq!(ran.violations, []);
-    assert!(ran.crashes == 1 || name != EXAMPLE, "{name} crashed no node");
+    (ran.crashes, ran.log)
 }

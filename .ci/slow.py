@@ -131,7 +131,8 @@ def main() -> None:
     tests = sorted(slow_tests(messages), key=lambda test: test.name)
     if missing := (CORE | ALONE) - {test.name for test in tests}:
         sys.exit(f"these tests are not among the slow ones: {missing}")
-    if idle := [start for starts in GUARDS.values() for start in starts if not any(t.name.startswith(start) for t in tests)]:
+    prefixes = {prefix for guard in GUARDS.values() for prefix in guard}
+    if idle := [prefix for prefix in prefixes if not any(test.name.startswith(prefix) for test in tests)]:
         sys.exit(f"these guards name no slow test: {idle}")
     share, changed = turn()
     wanted, unmet, due = sys.argv[1] if sys.argv[1:] else str(share), unmet_needs(messages), []

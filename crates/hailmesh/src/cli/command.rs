@@ -21,7 +21,6 @@ use super::{
 #[derive(Debug, Parser)]
 #[command(
     name = "hailmesh",
-    bin_name = "hailmesh",
     about = "A peer-to-peer ride marketplace without a central server",
     version,
     help_template = HELP_TEMPLATE,

@@ -293,7 +293,8 @@ async fn a_revoked_driver_loses_a_firm_booking_whose_caller_is_then_erased() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_clerk_hears_of_odd_numbers_duplicates_and_new_prices_and_can_correct_a_booking() {
     let office = Office::init("clerks");
-    let (file, _serving) = (office.place.home("relay").join("coop.toml"), office.serve());
+    let file = office.place.home("relay").join("coop.toml");
+    let _serving = office.serve();
     let set = |key: &str, value: &str| {
         let text = fs::read_to_string(&file).unwrap();
         fs::write(&file, text.replace(&format!("\n{key} = "), &format!("\n{key} = {value} # "))).unwrap();
@@ -354,7 +355,8 @@ async fn a_call_is_booked_whatever_its_phone_number_looks_like() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_number_that_begins_like_its_country_code_is_whole() {
     let office = Office::init("country-codes");
-    let (file, _serving) = (office.place.home("relay").join("coop.toml"), office.serve());
+    let file = office.place.home("relay").join("coop.toml");
+    let _serving = office.serve();
     let draft = fs::read_to_string(&file).unwrap();
     for (zone, code, number) in [
         ("Asia/Kolkata", 91, "9123456789"),
@@ -385,7 +387,8 @@ async fn a_number_that_begins_like_its_country_code_is_whole() {
 async fn the_time_zone_is_that_of_the_file_or_else_the_machines() {
     let mut office = Office::init("zones");
     office.place.go_through(&["env", "TZ=Asia/Jakarta"]);
-    let (file, _serving) = (office.place.home("relay").join("coop.toml"), office.serve());
+    let file = office.place.home("relay").join("coop.toml");
+    let _serving = office.serve();
     let without = fs::read_to_string(&file).unwrap().replace("\ntime_zone", "\n# time_zone");
     for (line, zone) in
         [("", "Asia/Jakarta"), ("\u{feff}time_zone = 'europe/lisbon' # ours\r\n", "Europe/Lisbon")]

@@ -127,10 +127,10 @@ pub(crate) struct NewRouteJson {
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct ChangeRequestJson {
-    /// The same value as in the change's quote.
+    /// The stops, as in the change's quote.
     #[schema(max_items = 3)]
     pub(crate) via: Option<Vec<WaypointJson>>,
-    /// The same value as in the change's quote.
+    /// The destination, as in the change's quote.
     pub(crate) to: Option<WaypointJson>,
     /// The total that the user has seen, minor units.
     pub(crate) total: u64,

@@ -23,7 +23,7 @@ const REPLACED_TIMEOUT: Duration = Duration::from_secs(1);
 const IDLE_PEERS_MAX: usize = 28;
 /// Peers that are reached through this node take the places of others, but leave so many.
 const IDLE_PEERS_MIN: usize = 16;
-/// So many listeners of this node's cell stay before the other peers that have dialled it.
+/// Most listeners of this node's cell that pruning prefers to the other peers that have dialled this node.
 const CELL_LISTENERS_MAX: usize = 8;
 
 /// Why an idle peer stays; the strongest reason first.

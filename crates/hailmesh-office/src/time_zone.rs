@@ -3,7 +3,7 @@
 use std::io::ErrorKind;
 use std::path::PathBuf;
 
-use hailmesh_coop::booking::TownClock;
+use hailmesh_coop::booking::{Desk, TownClock};
 use hailmesh_node::home::{SMALL_FILE_LIMIT, read_within};
 use hailmesh_types::plain_text;
 use jiff::tz::TimeZone;
@@ -61,18 +61,35 @@ impl Office {
         Ok(TownClock::of(&self.time_zone()?, shown(column(crate::now()))))
     }
 
+    /// Compares the bookings with the time zone of this moment. An editor empties or removes `coop.toml` while it
+    /// saves the file, which is no change of the zone.
+    pub(crate) fn review_time_zone(&self, desk: &mut Desk) {
+        let bytes = self.draft_bytes().ok().filter(|bytes| !bytes.is_empty());
+        if let Some(zone) = bytes.and_then(|bytes| self.time_zone_in(&bytes).ok()) {
+            desk.review_time_zone(&TownClock::of(&zone, shown(column(crate::now()))));
+        }
+    }
+
+    fn draft_bytes(&self) -> Result<Vec<u8>> {
+        let path = self.dir.join(DRAFT_FILE);
+        match read_within(&path, SMALL_FILE_LIMIT) {
+            Err(error) if error.kind() == ErrorKind::NotFound => Ok(Vec::new()),
+            read => read.map_err(OfficeError::io(&path)),
+        }
+    }
+
     /// That of `coop.toml`, or else the machine's. A mistake in another line of the file does not stop the desk.
     ///
     /// # Errors
     /// When the file names no valid zone.
     #[doc(hidden)]
     pub fn time_zone(&self) -> Result<TimeZone> {
+        self.time_zone_in(&self.draft_bytes()?)
+    }
+
+    fn time_zone_in(&self, draft: &[u8]) -> Result<TimeZone> {
         let path = self.dir.join(DRAFT_FILE);
-        let bytes = match read_within(&path, SMALL_FILE_LIMIT) {
-            Err(error) if error.kind() == ErrorKind::NotFound => Vec::new(),
-            read => read.map_err(OfficeError::io(&path))?,
-        };
-        let text = plain_text(&bytes);
+        let text = plain_text(draft);
         let is_it = |line: &&str| line.trim_start().trim_start_matches(['"', '\'']).starts_with("time_zone");
         let Some(line) = text.split(['\r', '\n']).find(is_it) else { return Ok(of_machine()) };
         let written = toml::from_str::<ZoneToml>(line).map_err(|_| "expected a name in quotes".to_owned());

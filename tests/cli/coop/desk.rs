@@ -326,10 +326,17 @@ async fn a_clerk_hears_of_odd_numbers_duplicates_and_new_prices_and_can_correct_
     assert_eq!(codes(&edited["remarks"]), ["remark_phone", "remark_seats"]);
     assert_eq!(edited["boarding_code"], second["boarding_code"]);
 
+    // An editor is in the middle of saving the file.
+    let whole = fs::read(&file).unwrap();
+    fs::write(&file, "").unwrap();
+    office.run(&["desk", "edit", id(&second), "--seats", "2"]);
+    fs::write(&file, whole).unwrap();
+
     set("per_km", "'9.00'");
     assert!(office.place.refused(0, &["coop", "sign", "--root-key", "root.key"]).contains(id(&first)));
+    shown(&office, &first, |one| one["alert_count"] != 0).await;
     set("time_zone", "'Asia/Makassar'");
-    let warned = shown(&office, &first, |one| one["alert_count"] == 2).await;
+    let warned = shown(&office, &first, |one| one["alert_count"] != 1).await;
     assert_eq!(codes(&warned["alerts"]), ["booking_prices_risen", "booking_zone_changed"]);
     office.place.refused(1, &["coop", "desk", "requote", id(&first), "1.00"]);
     assert_eq!(office.run(&["desk", "requote", id(&first), "999.00"])["quote"], warned["new_quote"]);

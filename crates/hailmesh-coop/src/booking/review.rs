@@ -38,8 +38,16 @@ impl Desk {
                 }
                 booking.review_driver(now, conditions);
                 booking.review_prices(&conditions.profile);
-                conditions.clock.iter().for_each(|clock| booking.review_time_zone(clock));
             });
+        }
+        conditions.clock.iter().for_each(|clock| self.review_time_zone(clock));
+    }
+
+    /// Compares the open bookings with the town's time zone. A new booking takes it as the zone of its pickup time.
+    #[doc(hidden)]
+    pub fn review_time_zone(&mut self, clock: &TownClock) {
+        for id in self.ids(|one| !one.status.state.is_over()) {
+            let _known = self.change(id, |booking| booking.review_time_zone(clock));
         }
     }
 

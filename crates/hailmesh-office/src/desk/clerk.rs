@@ -55,8 +55,11 @@ impl DeskService {
             ClerkAction::Edit { mut order } => {
                 self.phones().clean(&mut order).map_err(CodedError::invalid)?;
                 let quote = self.quote(&order).await?;
-                let change =
-                    |desk: &mut Desk| desk.edit(now(), id, *order, quote).map_err(CodedError::invalid);
+                let change = |desk: &mut Desk| {
+                    desk.edit(now(), id, *order, quote).map_err(CodedError::invalid)?;
+                    self.office.review_time_zone(desk);
+                    Ok(())
+                };
                 self.change_as(act(AuditAction::EditedBooking), change).await?;
             }
             ClerkAction::Requote { max_fare } => {

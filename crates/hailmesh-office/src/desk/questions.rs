@@ -88,7 +88,9 @@ impl DeskService {
         }
         let quote = self.quote(&question.order).await?;
         let take = |desk: &mut Desk| {
-            desk.book(now(), question, quote, source).map_err(|why| {
+            let booked = desk.book(now(), question, quote, source);
+            self.office.review_time_zone(desk);
+            booked.map_err(|why| {
                 let is_full = why.code == BookingRefusal::Full.message().code;
                 CodedError::new(if is_full { OfficeError::Full } else { OfficeError::Invalid }, why)
             })

@@ -78,6 +78,7 @@ impl DeskService {
         let advanced = self.with_desk(|desk| {
             let now = now();
             desk.review(now, &conditions);
+            self.office.review_time_zone(desk);
             let actions = desk.advance(now, &issuer, |ride| reports.remove(&ride));
             let erasable = desk.may_erase().then(|| now - RETENTION_TIME);
             (actions, erasable, desk.bookings().filter(|one| one.has_car()).cloned().collect::<Vec<_>>())
@@ -153,8 +154,9 @@ impl DeskService {
                 members.insert(key, (member, end_of(store::parsed(&row, "papers_end")?)));
             }
         }
-        let (profile, clock) = (tx.profile.clone(), self.office.town_clock().ok());
-        tx.commit().await.map(|()| (SecretSeed(secret), Conditions { profile, members, erased, clock }))
+        // The time zone is read later, under the lock of the bookings: one may be made before these are used.
+        let conditions = Conditions { profile: tx.profile.clone(), members, erased, clock: None };
+        tx.commit().await.map(|()| (SecretSeed(secret), conditions))
     }
 }
 

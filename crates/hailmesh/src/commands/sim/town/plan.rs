@@ -51,6 +51,9 @@ impl Plan {
             car.point = town.roads.point(car.junction);
         }
         town.hour_ms = town.requests.last().map_or(0, |last| last.t_ms) + 1_000;
+        // Real riders take a car from as far as their node allows, so simulated ones wait that long.
+        town.patience_ms = hailmesh_market::Config::default().pickup_max.as_millis().into();
+        town.drain_ms = town.patience_ms;
         // No simulated car becomes free for a second match.
         town.boarding_ms = town.end_ms();
         let scenario = Arc::new(town.with_knowledge(Knowledge::NoMap).map_err(Failure::failed)?);
@@ -77,6 +80,7 @@ fn simulate(
         duplication: 0.0,
         follow: 0.0,
         change_car: false,
+        rider_lead_ms: 0,
         ..Settings::default()
     };
     preset::use_phones(&mut settings, None, None)?;

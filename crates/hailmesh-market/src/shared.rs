@@ -22,7 +22,7 @@ use crate::journal::{Record, RideId, SlotRef};
 use crate::matching::{Exclusion, Pace, StraightLine, TownPace, TravelTime};
 use crate::notes::PreparedNotes;
 use crate::output::{Event, Output};
-use crate::path::NetworkPath;
+use crate::path::{NetworkPath, SLOW_ROUND_TRIP_MIN};
 use crate::presence::Presence;
 use crate::proof_of_work::{ProofsOfWork, next_hour};
 use crate::ride::{Agreement, Ride, Seen};
@@ -397,6 +397,11 @@ impl Shared {
     /// The time of so many round trips to another node (P12.2).
     pub(crate) fn round_trips(&self, count: u32) -> Duration {
         self.path.map_or(Duration::ZERO, |path| path.round_trip.saturating_mul(count))
+    }
+
+    /// Whether a search saves round trips at the cost of spare connections and holds (P12.2).
+    pub(crate) fn is_link_slow(&self) -> bool {
+        self.round_trips(1) >= SLOW_ROUND_TRIP_MIN
     }
 
     /// When an answer of this peer is due, with half a round trip to spare. A connection takes two more.

@@ -2,6 +2,8 @@
 //!
 //! All of it is a function of published cells (P6.20, P14.6).
 
+use std::cell::LazyCell;
+
 use hailmesh_types::{Cell, Duration, PublicKey, Role, Timestamp};
 use hailmesh_wire::{Attachment, DriverOffer, Extensions, Frame, Invite, RiderOffer, Verified};
 
@@ -14,6 +16,7 @@ use crate::matching::{
 };
 use crate::shared::Shared;
 use crate::timers::Timer;
+use crate::topics::DENSE_RADIUS_M;
 
 /// Most open INVITEs (P5.11).
 const INVITES_MAX: usize = 3;
@@ -29,6 +32,10 @@ const IDLE_DECISION_PERIODS: u32 = 50;
 const MANUAL_INVITE_DELAY: Duration = Duration::from_secs(6);
 /// Seconds of drive per second of further delay, so that the nearer of the drivers who decide invite first.
 const MANUAL_INVITE_DIVISOR: u32 = 100;
+/// A car invites without a further delay if at most so many free cars are likely to be nearer to the rider.
+const NEARER_CARS_MAX: f64 = 12.0;
+/// Beyond that, the greatest further delay for each nearer car, milliseconds.
+const DELAY_PER_NEARER_CAR_MS: f64 = 3_000.0;
 /// The next best car is searched among this many cars near the pickup.
 const NEXT_BEST_CANDIDATES: usize = 8;
 
@@ -100,6 +107,7 @@ impl Driver {
     fn waiting(&self, shared: &Shared, here: Cell, riders: &[Candidate<RiderOffer>]) -> Vec<Waiting> {
         let now = shared.now;
         let near = shared.near(now, Role::Rider);
+        let free_cars = LazyCell::new(|| self.free_cars_near(shared, here));
         let mut waiting: Vec<Waiting> = riders
             .iter()
             .filter_map(|one| {
@@ -109,6 +117,7 @@ impl Driver {
                     return None;
                 }
                 let (drive, due) = self.turn_of(shared, here, near, &one.booked);
+                let due = due.max(self.turn_in_crowd(*free_cars, here, &one.booked));
                 let key = *one.booked.key();
                 let is_near = drive <= shared.config.pickup_max && drive < DRIVE_MAX;
                 (is_near && !self.was_invited(&key, terms.attempt)).then_some(Waiting { key, drive, due })
@@ -152,6 +161,24 @@ impl Driver {
         let since = (self.free_since, self.open_since);
         let due = shared.config.reach().due_of_car(near, drive, since, rider.since, shared.now);
         (drive, due)
+    }
+
+    /// About how many other cars are free within [`DENSE_RADIUS_M`].
+    fn free_cars_near(&self, shared: &Shared, here: Cell) -> usize {
+        let least = if self.ignores_other_cars(shared) { shared.config.idle_crowd } else { 0 };
+        shared.count_near::<DriverOffer>(here.centre()).max(least)
+    }
+
+    /// P5.11: hundreds of free cars may hear one rider, and a relay passes only 48 connections to it (P20.6). So they
+    /// invite at random times, the later the more of them are nearer. Few INVITEs a second remain.
+    fn turn_in_crowd(&self, free_cars: usize, here: Cell, rider: &BookedRider) -> Timestamp {
+        let away_m = here.centre().distance_m(rider.cell().centre()) + here.radius_m();
+        let nearer_cars = free_cars as f64 * (away_m / DENSE_RADIUS_M).powi(2);
+        if nearer_cars <= NEARER_CARS_MAX {
+            return rider.since;
+        }
+        let share = f64::from(self.shift.key.as_bytes()[0] ^ rider.key().as_bytes()[0]) / 256.0;
+        rider.since + Duration::from_millis((share * nearer_cars * DELAY_PER_NEARER_CAR_MS) as u32)
     }
 
     /// A new rider waits: the driver invites it when its turn comes.

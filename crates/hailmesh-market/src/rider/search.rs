@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use hailmesh_types::{Duration, Money, PublicKey, StatementId, Tariff, Timestamp};
-use hailmesh_wire::{Address, RiderOffer, Verified};
+use hailmesh_wire::{Address, RejectReason, RiderOffer, Verified};
 
 use super::asked::WaitingAccept;
 use super::certificates::Certificates;
@@ -56,6 +56,10 @@ pub(super) struct Search {
     pub(super) waiting: Option<WaitingAccept>,
     pub(super) refused: BTreeMap<PublicKey, Backoff>,
     pub(super) declined: Declined,
+    /// Whether a car has answered that another rider has it.
+    pub(super) has_met_busy_car: bool,
+    /// The cars to which the rider has connected ahead of a REQUEST.
+    pub(super) dialled: BTreeSet<PublicKey>,
     /// How many other riders this rider heard at its last look.
     pub(super) other_riders: usize,
     pub(super) drives: Drives,
@@ -139,6 +143,8 @@ impl Search {
             waiting: None,
             refused: BTreeMap::new(),
             declined: Declined::None,
+            has_met_busy_car: false,
+            dialled: BTreeSet::new(),
             other_riders: 0,
             looked: None,
             rate: None,
@@ -283,6 +289,7 @@ impl Search {
         if self.refused.len() < REFUSALS_MAX {
             self.refused.insert(driver, Backoff { until: now + pause, over, is_silence: why.is_silence() });
         }
+        self.has_met_busy_car |= matches!(why, AskFailure::Refused(RejectReason::Busy));
         self.all_answered &= !why.is_silence();
         *self.answers.entry(why.name()).or_default() += 1;
     }

@@ -14,6 +14,7 @@ use crate::handshake::{RiderChain, RiderEvent};
 use crate::journal::RideId;
 use crate::matching::DECISION_PERIOD;
 use crate::order::RideOrder;
+use crate::output::Output;
 use crate::shared::Shared;
 use crate::timers::Timer;
 use crate::view::NoMatch;
@@ -32,6 +33,9 @@ const CATCH_UP_MARGIN: Duration = Duration::from_secs(1);
 const MESH_CATCH_UP_TRIPS: u32 = 8;
 /// A newcomer waits for no further peers if it knows a car that may be as near as this.
 const CLOSE_DRIVE_MAX: Duration = Duration::from_secs(30);
+/// On a slow link, a search connects to so many of the best cars ahead of its REQUESTs, and to so many in all.
+const DIALLED_BEST_CARS: usize = 4;
+const DIALLED_CARS_MAX: usize = 12;
 
 /// P5.13: when a search that begins now publishes its offer. Its probes and its handshake come first, unless the
 /// user wants no delay.
@@ -72,6 +76,31 @@ impl Search {
             }
         }
         is_early
+    }
+
+    /// P12.2: a connection takes two round trips. On a slow link they pass while the rider still listens or asks
+    /// another car.
+    fn dial_best(&mut self, shared: &mut Shared, survey: &Survey) {
+        if !shared.is_link_slow() {
+            return;
+        }
+        for car in survey.ranked.iter().take(DIALLED_BEST_CARS).map(|one| &one.booked) {
+            let peer = car.key().to_peer_key();
+            let has_room = self.dialled.len() < DIALLED_CARS_MAX;
+            if has_room && !shared.peers.contains_key(&peer) && self.dialled.insert(*car.key()) {
+                shared.out(Output::Dial { peer, addrs: car.offer.body().addrs.clone() });
+            }
+        }
+    }
+
+    /// The time from one REQUEST to the next while the first has no answer (P5.8).
+    fn hedge_step(&self, shared: &Shared) -> Duration {
+        let least = shared.config.timers.hedge_step;
+        // Rivals take the cars here, and on a slow link the rider hears of that late.
+        if shared.is_link_slow() && self.has_met_busy_car {
+            return least;
+        }
+        self.asks.values().map(|asked| asked.answer_time).fold(least, Duration::max)
     }
 
     /// The car to ask next. Until drivers have been silent, that is the best one, once the probes have their answers.
@@ -189,6 +218,7 @@ impl Rider {
         let now = shared.now;
         let Some(search) = self.searches.get_mut(&ride) else { return };
         let survey = search.rank_drivers(shared, &self.experience);
+        search.dial_best(shared, &survey);
         let is_early = search.defer_if_catching_up(shared, &survey);
         let probes_due = self.probe(shared, ride, &survey);
         let answers_due = if is_early { Some(now + DECISION_PERIOD) } else { probes_due };
@@ -233,8 +263,7 @@ impl Rider {
             }
             return;
         };
-        let step = search.asks.values().map(|asked| asked.answer_time).fold(timers.hedge_step, Duration::max);
-        let pause = Duration::from_millis(step.as_millis() >> escalation);
+        let pause = Duration::from_millis(search.hedge_step(shared).as_millis() >> escalation);
         // Drivers who decide have their own pauses (`has_room_for`).
         let is_manual = escalation == 0 && chosen.is_human();
         let pause = if is_manual { pause.min(DECISION_PERIOD) } else { pause };

@@ -18,7 +18,7 @@ use crate::timers::Timer;
 const SPARSE_THRESHOLD: usize = 8;
 /// With this many live offers within the distance below, a node listens to near topics only.
 const DENSE_THRESHOLD: usize = 100;
-const DENSE_RADIUS_M: f64 = 1_500.0;
+pub(crate) const DENSE_RADIUS_M: f64 = 1_500.0;
 /// Once it listens less far, the number must fall by this factor before it listens farther again.
 /// Otherwise it would join and leave topics in turn.
 const HYSTERESIS_FACTOR: usize = 2;

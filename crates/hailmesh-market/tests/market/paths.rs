@@ -1,8 +1,8 @@
 //! Timers that follow the measured round trip (P12.2), and what a newcomer waits for (P15.4).
 
-use hailmesh_market::{Action, Config, Input, NetworkPath};
+use hailmesh_market::{Action, Config, Input, NetworkPath, Output, RideRequest, RideView, Role};
 use hailmesh_types::{Cell, Duration, PeerKey, Resolution};
-use hailmesh_wire::{Frame, FrameContent, RejectReason, RideState, Topic};
+use hailmesh_wire::{Frame, FrameContent, Kind, RejectReason, RideState, Topic};
 
 use crate::scenarios::{HERE, THERE, firm_pair};
 use crate::start_cells::north;
@@ -29,6 +29,44 @@ fn on_a_slow_link_one_car_is_asked_and_its_shortest_hold_is_enough() {
     world.run(30_000);
     let view = world.ride(rider, ride).unwrap();
     assert_eq!((view.state, view.asked), (RideState::EnRoute, 1));
+}
+
+/// Five cars in a row, and riders at the first one who have heard them. A message takes 650 ms.
+fn slow_street(riders: usize) -> (World, Vec<Name>) {
+    let mut world = World::of(76);
+    for metres in [0.0, 200.0, 400.0, 600.0, 800.0] {
+        world.driver(&north(metres));
+    }
+    let riders: Vec<Name> = (0..riders).map(|_| world.rider()).collect();
+    for rider in &riders {
+        world.execute(*rider, Action::Move(place(&north(0.0)))).unwrap();
+    }
+    world.run(15_000);
+    set_latency(&mut world, 650);
+    (world, riders)
+}
+
+#[test]
+fn on_a_slow_link_a_rider_connects_to_its_four_best_cars_ahead() {
+    let (mut world, riders) = slow_street(1);
+    for car in world.names(Role::Driver) {
+        world.input(riders[0], Input::PeerGone { peer: world.peer(car) });
+    }
+    let now = world.time(riders[0]);
+    let market = world.hosts[riders[0]].market.as_mut().unwrap();
+    market.execute(now, ride_request(&north(0.0), THERE)).unwrap();
+    let outputs = std::iter::from_fn(|| market.poll_effect()).map(Output::from);
+    assert_eq!(outputs.filter(|output| matches!(output, Output::Dial { .. })).count(), 4);
+}
+
+#[test]
+fn on_a_slow_link_the_last_of_three_rivals_needs_under_four_round_trips() {
+    let (mut world, riders) = slow_street(3);
+    let rides: Vec<_> =
+        riders.iter().map(|rider| (*rider, world.request(*rider, &north(0.0), THERE))).collect();
+    let has_car = |view: RideView| matches!(view.state, RideState::Firm | RideState::EnRoute);
+    let have_cars = |world: &World| rides.iter().all(|(rider, ride)| has_car(world.view(*rider, *ride)));
+    assert!(world.run_until(5_100, have_cars), "{}", world.transcript());
 }
 
 #[test]
@@ -79,4 +117,23 @@ fn a_limit_on_the_rate_only_delays_the_right_boarding_code() {
     let has_boarded = |world: &World| world.ride(driver, job).unwrap().state == RideState::InProgress;
     assert!(!world.run_until(500, has_boarded));
     assert!(world.run_until(2_000, has_boarded));
+}
+
+#[test]
+fn a_crowd_of_cars_invites_a_rider_over_fewer_circuits_than_a_relay_allows() {
+    let mut world = World::of(75);
+    let cars: Vec<Name> = (0..90).map(|number| world.driver(&north(25.0 * f64::from(number)))).collect();
+    world.run(15_000);
+    let rider = world.rider();
+    // No car is near enough for this rider, so it asks none and publishes its offer.
+    let pickup_within = Some(Duration::from_secs(1));
+    world.ask(rider, RideRequest { pickup_within, ..ride_request(&north(-1_500.0), THERE) });
+    let invites = |world: &World| cars.iter().map(|car| world.times_sent(*car, Kind::Invite)).sum::<usize>();
+    // The circuit of an INVITE stays open for ten seconds.
+    for _ in 0..6 {
+        let before = invites(&world);
+        world.run(10_000);
+        assert!(invites(&world) - before <= 24, "{before}, then {}", invites(&world));
+    }
+    assert!(invites(&world) > 0);
 }

@@ -1,6 +1,6 @@
 //! Timers that follow the measured round trip (P12.2), and what a newcomer waits for (P15.4).
 
-use hailmesh_market::{Action, Config, Input, NetworkPath, Output, RideRequest, RideView, Role};
+use hailmesh_market::{Action, Config, Input, NetworkPath, Output, RideRequest, Role};
 use hailmesh_types::{Cell, Duration, PeerKey, Resolution};
 use hailmesh_wire::{Frame, FrameContent, Kind, RejectReason, RideState, Topic};
 
@@ -34,7 +34,7 @@ fn on_a_slow_link_one_car_is_asked_and_its_shortest_hold_is_enough() {
 /// Five cars in a row, and riders at the first one who have heard them. A message takes 650 ms.
 fn slow_street(riders: usize) -> (World, Vec<Name>) {
     let mut world = World::of(76);
-    for metres in [0.0, 200.0, 400.0, 600.0, 800.0] {
+    for metres in [0.0, 400.0, 800.0, 1_000.0, 1_200.0] {
         world.driver(&north(metres));
     }
     let riders: Vec<Name> = (0..riders).map(|_| world.rider()).collect();
@@ -60,13 +60,14 @@ fn on_a_slow_link_a_rider_connects_to_its_four_best_cars_ahead() {
 }
 
 #[test]
-fn on_a_slow_link_the_last_of_three_rivals_needs_under_four_round_trips() {
+fn on_a_slow_link_two_taken_cars_cost_a_rider_less_than_two_round_trips() {
     let (mut world, riders) = slow_street(3);
-    let rides: Vec<_> =
-        riders.iter().map(|rider| (*rider, world.request(*rider, &north(0.0), THERE))).collect();
-    let has_car = |view: RideView| matches!(view.state, RideState::Firm | RideState::EnRoute);
-    let have_cars = |world: &World| rides.iter().all(|(rider, ride)| has_car(world.view(*rider, *ride)));
-    assert!(world.run_until(5_100, have_cars), "{}", world.transcript());
+    world.request(riders[0], &north(0.0), THERE);
+    world.request(riders[1], &north(400.0), THERE);
+    world.run(100);
+    let ride = world.request(riders[2], &north(0.0), THERE);
+    assert!(world.run_until(4_500, |world| world.state(riders[2], ride) == Some(RideState::Firm)));
+    assert!(world.view(riders[2], ride).asked >= 3);
 }
 
 #[test]

@@ -80,7 +80,6 @@ fn simulate(
         duplication: 0.0,
         follow: 0.0,
         change_car: false,
-        rider_lead_ms: 0,
         ..Settings::default()
     };
     preset::use_phones(&mut settings, None, None)?;

@@ -21,6 +21,10 @@ pub struct RideOrder {
     pub via: Vec<Waypoint>,
     /// Whether someone else rides. The driver then gets name and number with the pickup (P30.12).
     pub is_for_passenger: bool,
+    /// Whether the ride runs beside the node's other rides, as those of a hotel's guests do (P3.4).
+    pub is_parallel: bool,
+    /// The id that the ride gets. A second order with the id of a ride that the node remembers does nothing.
+    pub id: Option<RideId>,
     /// The terms of a desk. With them, the ride runs beside the node's other rides.
     #[doc(hidden)]
     pub desk: Option<Box<DeskTerms>>,
@@ -28,7 +32,7 @@ pub struct RideOrder {
 
 impl From<RideRequest> for RideOrder {
     fn from(request: RideRequest) -> Self {
-        Self { request, via: Vec::new(), is_for_passenger: false, desk: None }
+        Self { request, via: Vec::new(), is_for_passenger: false, is_parallel: false, id: None, desk: None }
     }
 }
 

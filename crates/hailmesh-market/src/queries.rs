@@ -27,6 +27,12 @@ impl Marketplace {
         self.shared.rides.keys().rev().filter_map(|ride| self.ride(*ride, now)).collect()
     }
 
+    /// An id for [`RideOrder::id`].
+    #[doc(hidden)]
+    pub fn new_ride_id(&mut self, now: Timestamp) -> RideId {
+        RideId::new(now, u128::from_le_bytes(self.shared.random()))
+    }
+
     /// One ride.
     #[must_use]
     pub fn ride(&self, ride: RideId, now: Timestamp) -> Option<RideView> {

@@ -410,6 +410,11 @@ impl Shared {
         self.round_trips(trips).saturating_add(self.round_trips(1).half())
     }
 
+    /// Whether the user has exempted this rider from the limits by address (P32.5).
+    pub(crate) fn is_customer(&self, peer: Option<PeerKey>) -> bool {
+        peer.is_some_and(|peer| self.rules.customers.contains(&peer))
+    }
+
     pub(crate) fn origin(&self, peer: Option<PeerKey>) -> Option<Origin> {
         self.peers.get(&peer?).map(|peer| peer.origin)
     }

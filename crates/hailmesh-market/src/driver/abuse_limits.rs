@@ -57,6 +57,7 @@ impl AbuseLimits {
     pub(super) fn allows_origin(&mut self, shared: &Shared, from: &Responder) -> bool {
         match shared.origin(from.peer) {
             None | Some(Origin::Loopback) => true,
+            Some(_) if shared.is_customer(from.peer) => true,
             Some(origin) => self.by_origin.take(&origin, shared.now),
         }
     }

@@ -76,6 +76,7 @@ impl Driver {
         };
         let is_allowed = match plan.identity {
             Some(identity) => self.abuse.by_identity.take(&identity, shared.now),
+            None if shared.is_customer(to.peer) => true,
             None => {
                 let from = || shared.origin(to.peer);
                 if let Some(until) = self.abuse.hold_budget.refused_until(shared.now, from, to.peer) {
@@ -151,6 +152,7 @@ impl Driver {
         let Some(peer) = to.peer else { return };
         let mut plan = plan;
         if plan.identity.is_none()
+            && !shared.is_customer(to.peer)
             && self.abuse.hold_budget.is_known(shared.now, shared.origin(to.peer), to.peer)
         {
             plan.hold = plan.hold.min(shared.config.limits.hold_short);

@@ -145,7 +145,8 @@ impl Driver {
         let is_wasted = is_silent || is_misstated || is_left(&one, outcome, shared.now);
         // A desk's address does not answer for its callers (P31.8).
         let is_desk = desk_pickup_at(one.request.body()).is_some();
-        if !is_desk && (!firm || is_wasted && origin != Some(Origin::Loopback)) {
+        let is_exempt = is_desk || shared.is_customer(Some(one.peer()));
+        if !is_exempt && (!firm || is_wasted && origin != Some(Origin::Loopback)) {
             let kept = Duration::between(one.bound.at, shared.now);
             let browser = one.is_from_browser.then(|| one.peer());
             let refused =

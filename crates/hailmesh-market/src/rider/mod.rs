@@ -62,6 +62,8 @@ pub(crate) struct Rider {
     searches: BTreeMap<RideId, Box<Search>>,
     /// Whether the rider is a desk, which asks for many rides at once (P31.7).
     is_desk: bool,
+    /// Whether the user has ordered a ride beside others. The node then listens at all pickups.
+    has_parallel_rides: bool,
     pub(crate) experience: Experience,
     /// The last REQUESTs of this node, the oldest first. An answer that comes after the search may
     /// still contradict the offer, and the witness keeps it longer than statements of strangers.
@@ -90,6 +92,7 @@ impl Rider {
             chains: SortedMap::new(),
             searches: BTreeMap::new(),
             is_desk: false,
+            has_parallel_rides: false,
             experience: Experience::default(),
             lately: VecDeque::new(),
             here: None,
@@ -222,7 +225,7 @@ impl Rider {
 
     /// Joins and leaves topics by place and search.
     pub(crate) fn listen(&mut self, shared: &mut Shared) {
-        if self.is_desk {
+        if self.is_desk || self.has_parallel_rides {
             return self.listen_for_all(shared);
         }
         let Some(here) = self.here else { return };
@@ -242,14 +245,16 @@ impl Rider {
         }
     }
 
-    /// A desk listens around each pickup that needs a car, or around the member who has promised it.
+    /// Listens around each pickup that needs a car, or around the member who has promised it. Unlike a desk, a rider
+    /// also listens where it is.
     fn listen_for_all(&self, shared: &mut Shared) {
         let place = |search: &Search| {
             let member = search.order.desk.as_ref().and_then(|desk| desk.member_area);
             member.map_or_else(|| Cell::at(search.order.request.from.0, Resolution::RIDER), |area| area.0)
         };
-        let places: Vec<Cell> =
-            self.searches.values().filter(|search| !search.paused).map(|search| place(search)).collect();
+        let here = self.here.filter(|_| !self.is_desk).map(|here| Cell::at(here.0, Resolution::RIDER));
+        let pickups = self.searches.values().filter(|search| !search.paused).map(|search| place(search));
+        let places: Vec<Cell> = here.into_iter().chain(pickups).collect();
         shared.hear_partners_around_all(&places);
     }
 
@@ -270,7 +275,8 @@ impl Rider {
             return shared.timers.set_by(Timer::Listen, shared.now + LISTEN_PERIOD);
         }
         let crowded = shared.book.len() >= shared.config.listen_crowd;
-        if shared.config.timers.listen_ahead != Duration::ZERO && crowded && !self.is_desk {
+        let has_one_ride = !self.is_desk && !self.has_parallel_rides;
+        if shared.config.timers.listen_ahead != Duration::ZERO && crowded && has_one_ride {
             self.away = true;
             shared.leave_topics();
         }

@@ -156,25 +156,20 @@ impl Search {
 }
 
 impl Rider {
-    /// P7.1: the user wants a ride. It gets one at a time (P3.4), unless it is a desk.
+    /// P7.1: the user wants a ride. It gets one at a time (P3.4), unless it orders for others.
     pub(crate) fn request_ride(
         &mut self,
         shared: &mut Shared,
         order: RideOrder,
     ) -> Result<Response, Refusal> {
         let ride_request = &order.request;
-        if let Some(desk) = &order.desk {
-            if shared.rides.contains_key(&desk.ride) {
-                return Ok(Response::Ride(desk.ride));
-            }
-            self.is_desk = true;
+        let id = order.desk.as_ref().map(|desk| desk.ride).or(order.id);
+        if let Some(ride) = id.filter(|id| shared.rides.contains_key(id)) {
+            return Ok(Response::Ride(ride));
         }
-        if let Some(search) = self.searches.values().next().filter(|_| order.desk.is_none()) {
-            return Err(Refusal::Busy { ride: search.ride });
-        }
-        if let Some(slot) = self.bound() {
-            let ride = shared.agreements.get(&slot).map(|one| one.bound.ride);
-            return Err(ride.map_or(Refusal::StoreUnavailable, |ride| Refusal::Busy { ride }));
+        self.is_desk |= order.desk.is_some();
+        if order.desk.is_none() && !order.is_parallel {
+            self.check_is_free(shared)?;
         }
         if ride_request.patience.as_millis() < 1_000 {
             return Err(Refusal::PatienceTooShort { time_ms: ride_request.patience });
@@ -182,12 +177,13 @@ impl Rider {
         order.check()?;
         let (signer, until) = self.take_ride_key(shared);
         let key = PublicKey::from(signer.verifying_key());
-        let (ride, certificates) = match &order.desk {
-            Some(desk) => {
-                (shared.begin_ride(desk.ride, Role::Rider), Certificates::issue(shared, &desk.issuer, key))
-            }
-            None => (shared.new_ride(Role::Rider), Certificates::default()),
+        let ride = match id {
+            Some(id) => shared.begin_ride(id, Role::Rider),
+            None => shared.new_ride(Role::Rider),
         };
+        let certificates = order.desk.as_ref().map(|desk| Certificates::issue(shared, &desk.issuer, key));
+        let certificates = certificates.unwrap_or_default();
+        self.has_parallel_rides |= order.is_parallel;
         let mut chain = Chain { signer, until, chain: RiderChain::default(), seq: 0, seq_limit: 0 };
         chain.chain.transition(RiderEvent::Want);
         shared.keys.add(key, &chain.signer);
@@ -202,6 +198,16 @@ impl Rider {
         self.listen(shared);
         self.continue_search(shared, ride);
         Ok(Response::Ride(ride))
+    }
+
+    /// Refuses a further ride while one is sought or under way.
+    fn check_is_free(&self, shared: &Shared) -> Result<(), Refusal> {
+        if let Some(search) = self.searches.values().next() {
+            return Err(Refusal::Busy { ride: search.ride });
+        }
+        let Some(slot) = self.bound() else { return Ok(()) };
+        let ride = shared.agreements.get(&slot).map(|one| one.bound.ride);
+        Err(ride.map_or(Refusal::StoreUnavailable, |ride| Refusal::Busy { ride }))
     }
 
     /// Looks at the market again and asks the driver whose turn it is.

@@ -4,12 +4,18 @@
 //! person twice or reveal a place. Each method's default is what a node does without a rule.
 //!
 //! A rule must be a quick function of its arguments. One that reads a clock or keeps state makes a simulation
-//! unrepeatable, and one that panics stops its node.
+//! unrepeatable. If a rule panics, its node refuses that request or car and raises a problem, as it does for a slow
+//! rule. A panic in a simulated node fails the test. [`SampleMarket`] tests a rule without any node.
 
+mod samples;
+
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use hailmesh_types::{Cell, GeoPoint, Money, PublicKey, Resolution, Role, Timestamp};
+use hailmesh_types::{Cell, GeoPoint, Money, PeerKey, PublicKey, Resolution, Role, Timestamp};
+
+pub use samples::SampleMarket;
 
 /// Which requests a driver takes, what it charges, and where it waits.
 pub trait DriverRule: Send + Sync + 'static {
@@ -55,6 +61,34 @@ pub trait RiderRule: Send + Sync + 'static {
     }
 }
 
+impl DriverRule for Box<dyn DriverRule> {
+    fn name(&self) -> &str {
+        self.as_ref().name()
+    }
+
+    fn takes(&self, request: &Request, around: &Surroundings<'_>) -> bool {
+        self.as_ref().takes(request, around)
+    }
+
+    fn surge(&self, around: &Surroundings<'_>) -> Option<f64> {
+        self.as_ref().surge(around)
+    }
+
+    fn waits_at(&self, usual: Option<GeoPoint>, around: &Surroundings<'_>) -> Option<GeoPoint> {
+        self.as_ref().waits_at(usual, around)
+    }
+}
+
+impl RiderRule for Box<dyn RiderRule> {
+    fn name(&self) -> &str {
+        self.as_ref().name()
+    }
+
+    fn cost(&self, car: &Car, usual: Duration) -> Option<Duration> {
+        self.as_ref().cost(car, usual)
+    }
+}
+
 /// The rules of a marketplace. Each side uses only its own.
 #[derive(Clone, Default)]
 #[non_exhaustive]
@@ -63,6 +97,8 @@ pub struct NodeRules {
     pub driver: Option<Arc<dyn DriverRule>>,
     /// The rule of a rider.
     pub rider: Option<Arc<dyn RiderRule>>,
+    /// The transport keys of the riders whom a driver exempts from its limits by address (P32.5).
+    pub customers: BTreeSet<PeerKey>,
 }
 
 impl std::fmt::Debug for NodeRules {

@@ -46,6 +46,8 @@ pub use map::{Map, MapSource, OpenMap};
 pub use remote_travel::{RemoteTravel, TripAnswer};
 pub use setup::AccountSetup;
 pub use site::Sites;
+#[doc(hidden)]
+pub use storage::Saved;
 pub use storage::{Document, Storage};
 pub use user::choices::{Choice, ChosenDriver};
 pub use user::details::{SavedPlace, UserDetails};

@@ -94,22 +94,25 @@ impl Document {
 
 /// A value and its document. One that cannot be read is never overwritten.
 #[derive(Debug)]
-pub(crate) struct Saved<T> {
+pub struct Saved<T> {
     document: Document,
     value: Mutex<Result<T, String>>,
 }
 
 impl<T: Clone + Default + PartialEq + Serialize + DeserializeOwned> Saved<T> {
-    pub(crate) fn open(document: Document) -> Self {
+    /// Reads the value; a missing document has the default.
+    #[must_use]
+    pub fn open(document: Document) -> Self {
         Self { value: Mutex::new(document.read_whole().map(Option::unwrap_or_default)), document }
     }
 
-    pub(crate) fn get(&self) -> Result<T, Error> {
+    /// The value, unless its document is damaged.
+    pub fn get(&self) -> Result<T, Error> {
         self.value.lock().unwrap_or_else(PoisonError::into_inner).clone().map_err(Error::Storage)
     }
 
     /// Changes the value, once the change is stored.
-    pub(crate) fn change(&self, change: impl FnOnce(&mut T) -> Result<(), Error>) -> Result<T, Error> {
+    pub fn change(&self, change: impl FnOnce(&mut T) -> Result<(), Error>) -> Result<T, Error> {
         let mut known = self.value.lock().unwrap_or_else(PoisonError::into_inner);
         let known = known.as_mut().map_err(|error| Error::Storage(error.clone()))?;
         let mut changed = known.clone();

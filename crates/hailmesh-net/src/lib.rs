@@ -73,6 +73,8 @@ pub use error::{Error, ListenReason};
 pub use event::{Command, Event, MessageToken, PeerInfo, PublishOutcome, Report, SendFailure, Verdict};
 pub use exchange::{FRAME_CONTENT_BYTES_MAX, MATCH_PROTOCOL};
 pub use libp2p::{Multiaddr, PeerId};
+#[doc(hidden)]
+pub use service::detached;
 pub use service::{Closed, Events, Handle, NotTaken, Service, Started};
 pub use tap::{Tap, Tapped};
 

@@ -8,7 +8,7 @@
 
 use std::time::Duration;
 
-use hailmesh_rt::clock::{Instant, SystemTime};
+use hailmesh_rt::clock::{Instant, SystemTime, of_timers};
 use hailmesh_types::Timestamp;
 
 /// Differences up to this are drift, not a jump, milliseconds.
@@ -22,6 +22,8 @@ pub struct Clock {
     anchor_ms: i64,
     /// How far this clock is ahead of the machine's, milliseconds.
     offset_ms: i64,
+    /// Whether the time is that of a simulation, which ignores the wall clock.
+    is_simulated: bool,
     #[cfg(test)]
     faults: std::sync::Arc<crate::faults::Faults>,
 }
@@ -37,12 +39,13 @@ impl Clock {
     /// A clock that begins now.
     #[must_use]
     pub fn start() -> Self {
-        let now = Instant::now();
+        let now = of_timers();
         Self {
             started: now,
             anchor: now,
             anchor_ms: wall_ms(),
             offset_ms: 0,
+            is_simulated: false,
             #[cfg(test)]
             faults: std::sync::Arc::default(),
         }
@@ -56,6 +59,11 @@ impl Clock {
         Self { anchor_ms: right.anchor_ms.saturating_add(ms), offset_ms: ms, ..right }
     }
 
+    /// A clock that shows this time now, and follows the timers alone.
+    pub(crate) fn simulated(now: Timestamp) -> Self {
+        Self { anchor_ms: now.as_millis().cast_signed(), is_simulated: true, ..Self::start() }
+    }
+
     /// This clock with a wall clock that tests can set.
     #[cfg(test)]
     pub(crate) fn faulty(self, faults: &std::sync::Arc<crate::faults::Faults>) -> Self {
@@ -66,13 +74,13 @@ impl Clock {
     /// protocol reads as the nearest time inside.
     #[must_use]
     pub fn now(&self) -> Timestamp {
-        in_range(self.anchored_ms(Instant::now()))
+        in_range(self.anchored_ms(of_timers()))
     }
 
     /// The monotonic time at which the clock shows `at`; now if that has passed.
     #[must_use]
     pub fn instant_of(&self, at: Timestamp) -> Instant {
-        let now = Instant::now();
+        let now = of_timers();
         let ahead = i64::try_from(at.as_millis()).unwrap_or(i64::MAX) - self.anchored_ms(now);
         now + Duration::from_millis(u64::try_from(ahead).unwrap_or(0))
     }
@@ -80,15 +88,18 @@ impl Clock {
     /// Time since the clock was started.
     #[must_use]
     pub fn uptime(&self) -> Duration {
-        self.started.elapsed()
+        of_timers().saturating_duration_since(self.started)
     }
 
     /// Compares the clock with the wall clock, and follows it after a jump.
     pub fn check(&mut self) -> Option<Jump> {
+        if self.is_simulated {
+            return None;
+        }
         let wall_ms = wall_ms().saturating_add(self.offset_ms);
         #[cfg(test)]
         let wall_ms = wall_ms + self.faults.clock_ms.load(std::sync::atomic::Ordering::SeqCst);
-        self.follow(Instant::now(), wall_ms)
+        self.follow(of_timers(), wall_ms)
     }
 
     fn follow(&mut self, now: Instant, wall_ms: i64) -> Option<Jump> {

@@ -2,13 +2,14 @@
 
 use std::collections::VecDeque;
 use std::pin::Pin;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Poll};
 
 use futures::{FutureExt, Stream, StreamExt};
 use hailmesh_market::{Event, Role, Update};
 use hailmesh_types::Timestamp;
-use tokio::sync::watch;
+use tokio::sync::Notify;
 
 use crate::status::Problem;
 
@@ -84,7 +85,9 @@ pub struct NodeUpdate {
 #[derive(Debug)]
 pub(crate) struct EventLog {
     kept: Mutex<VecDeque<(Numbered, Option<Update>)>>,
-    last: watch::Sender<u64>,
+    is_closed: AtomicBool,
+    /// Wakes readers in the order in which they began to wait, so that a simulation repeats. A `watch` does not.
+    changed: Notify,
     pub(crate) offset: u64,
 }
 
@@ -95,7 +98,8 @@ impl EventLog {
             OFFSET_MIN + (random.iter().fold(0_u64, |bits, byte| (bits << 8) | u64::from(*byte)) >> 12);
         Arc::new(Self {
             kept: Mutex::new(VecDeque::with_capacity(EVENTS_KEPT)),
-            last: watch::Sender::new(0),
+            is_closed: AtomicBool::new(false),
+            changed: Notify::new(),
             offset,
         })
     }
@@ -111,25 +115,39 @@ impl EventLog {
     /// Adds an event of the marketplace.
     pub(crate) fn push_of(&self, at: Timestamp, event: NodeEvent, update: Option<Update>, ride: RideTag) {
         let mut kept = self.kept();
-        let id = *self.last.borrow() + 1;
+        let id = kept.back().map_or(0, |(last, _)| last.id) + 1;
         if kept.len() == EVENTS_KEPT {
             kept.pop_front();
         }
         kept.push_back((Numbered { id, at, event, ride }, update));
-        // Sent under the lock, so that a reader that sees the id finds the event.
-        self.last.send_replace(id);
+        drop(kept);
+        self.changed.notify_waiters();
     }
 
     pub(crate) fn last_id(&self) -> u64 {
-        *self.last.borrow()
+        self.kept().back().map_or(0, |(last, _)| last.id)
+    }
+
+    /// Ends the streams, once they have been read.
+    pub(crate) fn close(&self) {
+        self.is_closed.store(true, Ordering::SeqCst);
+        self.changed.notify_waiters();
+    }
+
+    /// Waits for the event with this id. Returns false if the log closes first.
+    async fn reaches(self: Arc<Self>, id: u64) -> bool {
+        loop {
+            let changed = self.changed.notified();
+            let is_closed = self.is_closed.load(Ordering::SeqCst);
+            if self.last_id() >= id || is_closed {
+                return !is_closed;
+            }
+            changed.await;
+        }
     }
 
     /// Everything after `after`; without it only new events.
-    pub(crate) fn stream(
-        self: &Arc<Self>,
-        after: Option<u64>,
-        closed: watch::Receiver<bool>,
-    ) -> UpdateStream {
+    pub(crate) fn stream(self: &Arc<Self>, after: Option<u64>) -> UpdateStream {
         let last = self.last_id();
         let next = after.map_or(last + 1, |after| after.saturating_add(1));
         let ahead = next > last + 1;
@@ -137,7 +155,6 @@ impl EventLog {
             log: Arc::clone(self),
             next: if ahead { 1 } else { next },
             lagged: ahead.then_some(0),
-            closed,
             wait: None,
         }
     }
@@ -151,7 +168,6 @@ pub struct UpdateStream {
     log: Arc<EventLog>,
     next: u64,
     lagged: Option<u64>,
-    closed: watch::Receiver<bool>,
     wait: Option<Wait>,
 }
 
@@ -193,19 +209,8 @@ impl Stream for UpdateStream {
             if let Some(item) = self.take_next() {
                 return Poll::Ready(Some(item));
             }
-            let next = self.next;
-            if self.wait.is_none() {
-                let mut last = self.log.last.subscribe();
-                let mut closed = self.closed.clone();
-                self.wait = Some(Box::pin(async move {
-                    tokio::select! {
-                        biased;
-                        arrived = last.wait_for(|id| *id >= next) => arrived.is_ok(),
-                        _ended = closed.wait_for(|closed| *closed) => false,
-                    }
-                }));
-            }
-            let Some(wait) = self.wait.as_mut() else { continue };
+            let (log, next) = (Arc::clone(&self.log), self.next);
+            let wait = self.wait.get_or_insert_with(|| Box::pin(log.reaches(next)));
             match wait.poll_unpin(context) {
                 Poll::Pending => return Poll::Pending,
                 Poll::Ready(arrived) => {
@@ -246,11 +251,10 @@ mod tests {
     #[tokio::test]
     async fn ids_rise_by_one_and_the_past_can_be_read() {
         let log = log_of(5);
-        let closed = watch::Sender::new(false);
-        let mut stream = log.stream(Some(2), closed.subscribe());
-        let mut fresh = log.stream(None, closed.subscribe());
+        let mut stream = log.stream(Some(2));
+        let mut fresh = log.stream(None);
         log.push(Timestamp::MIN, NodeEvent::PeerDown { peers: 0 });
-        closed.send_replace(true);
+        log.close();
         assert_eq!(ids(&mut stream, 9).await, [3, 4, 5, 6]);
         assert_eq!(ids(&mut fresh, 9).await, [6]);
     }
@@ -258,8 +262,8 @@ mod tests {
     #[tokio::test]
     async fn a_slow_reader_is_told_what_it_lost() {
         let log = log_of(EVENTS_KEPT as u64 + 10);
-        let closed = watch::Sender::new(true);
-        let mut stream = log.stream(Some(3), closed.subscribe());
+        log.close();
+        let mut stream = log.stream(Some(3));
         assert_eq!(stream.next().await.map(|next| next.item), Some(EventItem::Lagged { missed: 7 }));
         assert_eq!(ids(&mut stream, 2).await, [11, 12]);
     }
@@ -267,8 +271,8 @@ mod tests {
     #[tokio::test]
     async fn a_reader_of_an_earlier_run_begins_anew() {
         let log = log_of(2);
-        let closed = watch::Sender::new(true);
-        let mut stream = log.stream(Some(900), closed.subscribe());
+        log.close();
+        let mut stream = log.stream(Some(900));
         assert_eq!(stream.next().await.map(|next| next.item), Some(EventItem::Lagged { missed: 0 }));
         assert_eq!(ids(&mut stream, 9).await, [1, 2]);
     }
@@ -276,8 +280,7 @@ mod tests {
     #[tokio::test]
     async fn waits_for_what_comes() {
         let log = log_of(0);
-        let closed = watch::Sender::new(false);
-        let mut stream = log.stream(None, closed.subscribe());
+        let mut stream = log.stream(None);
         let reader = hailmesh_rt::spawn(async move { ids(&mut stream, 2).await });
         tokio::task::yield_now().await;
         log.push(Timestamp::MIN, NodeEvent::PeerUp { peers: 1 });

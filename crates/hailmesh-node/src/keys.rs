@@ -4,7 +4,7 @@ use std::io;
 use std::path::PathBuf;
 
 use ed25519_dalek::SigningKey;
-use hailmesh_types::{FileLimit, PublicKey, Timestamp};
+use hailmesh_types::{FileLimit, PeerKey, PublicKey, Timestamp};
 use zeroize::Zeroizing;
 
 use crate::home_types::HomeError;
@@ -124,6 +124,11 @@ impl IdentityKey {
         Zeroizing::new(blake3::derive_key("hailmesh relay transport key, version 1", secret.as_ref()))
     }
 
+    /// The transport key of a rider whom drivers know as a customer (P32.5). It does not reveal the identity.
+    pub(crate) fn customer_seed(&self) -> Zeroizing<[u8; 32]> {
+        Zeroizing::new(blake3::derive_key("hailmesh customer transport key, version 1", self.0.as_bytes()))
+    }
+
     /// The transport key of a rider in a browser. A page is loaded again and again, so the key lasts for a day
     /// and not for a run. It does not reveal the identity.
     pub(crate) fn seed_of_day(&self, now: Timestamp) -> Zeroizing<[u8; 32]> {
@@ -131,4 +136,9 @@ impl IdentityKey {
         hasher.update(self.0.as_bytes()).update(&(now.as_millis() / 86_400_000).to_be_bytes());
         Zeroizing::new(hasher.finalize().into())
     }
+}
+
+/// The transport identity with this secret.
+pub(crate) fn peer_of(seed: &[u8; 32]) -> PeerKey {
+    PeerKey::from_bytes(SigningKey::from_bytes(seed).verifying_key().to_bytes())
 }

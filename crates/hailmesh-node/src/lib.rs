@@ -42,6 +42,8 @@ pub mod invite;
 pub mod keys;
 mod search;
 mod settings;
+#[doc(hidden)]
+pub mod simulation;
 mod start;
 pub mod status;
 
@@ -68,6 +70,8 @@ pub use handle::NodeHandle;
 pub use handle::history::{RIDES_MAX, RidesPage};
 pub use platform::home;
 pub use search::{QuoteAnswer, SearchAnswer, SearchItem, SearchRequest};
+#[doc(hidden)]
+pub use start::StartOptions;
 pub use start::{Node, NodeConfig, Started};
 pub use status::diagnostics::Finding;
 pub use status::{NodeStatus, Problem};

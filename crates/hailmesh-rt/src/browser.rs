@@ -43,6 +43,10 @@ pub(crate) const fn deadline(at: Monotonic) -> Instant {
     at
 }
 
+pub(crate) const fn monotonic(at: Instant) -> Monotonic {
+    at
+}
+
 /// A browser opens no files, and never lacks any.
 pub mod fd_limit {
     /// There is no limit.

@@ -36,6 +36,13 @@ pub mod clock {
     pub use crate::platform::set_source;
     pub use crate::platform::{Monotonic as Instant, SystemTime, now};
 
+    /// The monotonic clock as timers see it. It stands still while tokio's is paused.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn of_timers() -> Instant {
+        crate::platform::monotonic(crate::time::Instant::now())
+    }
+
     /// The timer's instant for a reading of the monotonic clock.
     #[must_use]
     pub fn deadline(at: Instant) -> crate::time::Instant {

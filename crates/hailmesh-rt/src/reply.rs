@@ -8,6 +8,7 @@ use tokio::sync::{mpsc, oneshot};
 /// with its end of that channel, for as long as the queue has a sender.
 pub async fn reply<R, T>(queue: &mpsc::Sender<R>, mut answer: oneshot::Receiver<T>) -> Option<T> {
     tokio::select! {
+        biased;
         answer = &mut answer => answer.ok(),
         () = queue.closed() => answer.try_recv().ok(),
     }

@@ -109,12 +109,12 @@ impl Handle {
         let _room = one.try_send((Box::new(stream) as Stream, from));
         let mut handshakes = InboundTransport(ListenerId::next(), streams)
             .upgrade(Version::V1Lazy)
-            .authenticate(self.browsers().noise.clone())
+            .authenticate(self.browsers()?.noise.clone())
             .multiplex(yamux::Config::default())
             .boxed();
         let (handshake, _) =
             handshakes.select_next_some().await.into_incoming().ok_or(io::ErrorKind::Other)?;
-        let sent = self.browsers().inlet.send((handshake.await?, from)).await;
+        let sent = self.browsers()?.inlet.send((handshake.await?, from)).await;
         sent.map_err(|_| io::ErrorKind::NotConnected.into())
     }
 
@@ -148,7 +148,7 @@ impl Handle {
         let mut ways: Vec<BoxFuture<'_, io::Result<Stream>>> = vec![direct.boxed()];
         for addr in circuits {
             let opts = DialOpts { role: Endpoint::Dialer, port_use: PortUse::Reuse };
-            if let Ok(dial) = self.browsers().circuits.clone().dial(addr.with(Protocol::P2p(peer)), opts) {
+            if let Ok(dial) = self.browsers()?.circuits.clone().dial(addr.with(Protocol::P2p(peer)), opts) {
                 ways.push(async { Ok(Box::new(dial.await.map_err(io::Error::other)?) as Stream) }.boxed());
             }
         }

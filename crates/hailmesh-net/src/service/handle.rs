@@ -47,7 +47,8 @@ struct Shared {
     tell_listeners: bool,
     orders: mpsc::Sender<Order>,
     reach: watch::Receiver<OwnAddresses>,
-    browsers: Browsers,
+    /// None without libp2p.
+    browsers: Option<Browsers>,
     saturation: Saturation,
 }
 
@@ -79,7 +80,7 @@ impl Handle {
         config: &Config,
         orders: mpsc::Sender<Order>,
         reach: watch::Receiver<OwnAddresses>,
-        browsers: Browsers,
+        browsers: Option<Browsers>,
         saturation: Saturation,
     ) -> Self {
         let (external, tell_listeners) = (config.external.clone(), config.tell_listeners);
@@ -124,8 +125,8 @@ impl Handle {
         self.shared.saturation.note(Limit::OpenFiles);
     }
 
-    pub(crate) fn browsers(&self) -> &Browsers {
-        &self.shared.browsers
+    pub(crate) fn browsers(&self) -> std::io::Result<&Browsers> {
+        self.shared.browsers.as_ref().ok_or_else(|| std::io::ErrorKind::Unsupported.into())
     }
 
     /// The key of this node's transport identity.

@@ -7,6 +7,7 @@
 
 mod erasing;
 pub(crate) mod fail_point;
+mod guarded_rules;
 mod halting;
 pub(crate) mod journal;
 mod network;
@@ -45,6 +46,7 @@ use proof_of_work::Found;
 use queue::Queue;
 
 pub(crate) use erasing::Erasing;
+pub(crate) use guarded_rules::RuleFaults;
 use halting::Halt;
 pub(crate) use network::{Current, Link};
 pub(crate) use reading::{EngineStatus, Lookup};
@@ -168,6 +170,7 @@ pub(crate) struct Engine {
     /// Since when riders do not take this driver.
     pub(crate) flawed_since: Option<Timestamp>,
     pub(crate) last: LastSettings,
+    pub(crate) rule_faults: RuleFaults,
     /// The published offer of this node, as sent.
     pub(crate) offer_out: Option<Arc<[u8]>>,
     pub(crate) last_error: Option<Problem>,
@@ -224,6 +227,7 @@ impl Engine {
                 _ = tick.tick() => self.on_tick().await,
                 () = sleep_until(remember_at) => self.remember_peers(),
             }
+            self.report_rule_faults();
             if std::mem::take(&mut self.key_replaced) {
                 self.follow_key().await;
             }
@@ -465,8 +469,10 @@ impl Engine {
         self.key_replaced |= matches!(event, Event::KeyReplaced { .. });
         let now = self.clock.now();
         let view = event.ride().and_then(|ride| self.market.ride(ride, now));
+        let event = NodeEvent::Market(event);
+        self.link.city().into_iter().for_each(|city| city.observe_event(&event, view.as_ref()));
         let ride = view.map(|view| RideTag { name: view.name, cancelled_by: view.cancelled_by });
-        self.log.push_of(now, NodeEvent::Market(event), Some(update), ride.unwrap_or_default());
+        self.log.push_of(now, event, Some(update), ride.unwrap_or_default());
     }
 
     async fn on_request(&mut self, request: Request) {
@@ -503,6 +509,7 @@ impl Engine {
             return;
         }
         let result = self.market.execute(self.clock.now(), action.clone());
+        self.link.city().into_iter().for_each(|city| city.observe_action(&action, &result));
         match action {
             Action::Note(note @ (NoteCommand::Card(_) | NoteCommand::Places(..))) => {
                 self.last.notes = Some(note)
@@ -546,7 +553,7 @@ impl Engine {
             }
         }
         self.erase_when_due();
-        if hailmesh_rt::fd_limit::none_left() {
+        if self.link.city().is_none() && hailmesh_rt::fd_limit::none_left() {
             self.on_lack_of_files();
         }
         let (now, snapshot) = (self.clock.now(), self.snapshot());
@@ -583,7 +590,9 @@ impl Engine {
         tracing::warn!(hint, "{what}");
         let problem = Problem { at, what: what.to_owned(), hint: hint.to_owned() };
         self.last_error = Some(problem.clone());
-        self.log.push(at, NodeEvent::Problem(problem));
+        let event = NodeEvent::Problem(problem);
+        self.link.city().into_iter().for_each(|city| city.observe_event(&event, None));
+        self.log.push(at, event);
     }
 
     /// Tells the marketplace that an exchange failed.

@@ -20,7 +20,9 @@ use zeroize::Zeroizing;
 use super::Engine;
 use super::translate;
 use crate::events::NodeEvent;
+use crate::keys::peer_of;
 use crate::platform::home::Home;
+use crate::simulation::{self, CityLink};
 
 /// QUIC holds its port for up to this long after its service has ended, until its connections have drained.
 const PORT_RELEASE_TIME: Duration = Duration::from_secs(10);
@@ -29,6 +31,8 @@ const PORT_RELEASE_TIME: Duration = Duration::from_secs(10);
 pub(crate) struct Link {
     config: net::Config,
     home: Option<Home>,
+    /// What stands in for libp2p in a simulation.
+    city: Option<Arc<dyn CityLink>>,
     is_driver: bool,
     /// The peer that a relay exempts from its limits.
     desk: Option<net::PeerId>,
@@ -63,6 +67,7 @@ impl Link {
         config: net::Config,
         seed: Zeroizing<[u8; 32]>,
         home: Option<Home>,
+        city: Option<Arc<dyn CityLink>>,
         is_driver: bool,
         keeps_ports: bool,
     ) -> Result<Self, net::Error> {
@@ -70,7 +75,9 @@ impl Link {
         let mut listen =
             last_run.map_or_else(|| config.listen.clone(), |home| home.with_last_ports(&config.listen));
         let (current, events, task) = loop {
-            match service(&net::Config { listen: listen.clone(), ..config.clone() }, &seed).await {
+            match service(&net::Config { listen: listen.clone(), ..config.clone() }, &seed, city.clone())
+                .await
+            {
                 // A port of the last run is taken: any free one serves.
                 Err(net::Error::Listen { addr, .. }) if listen != config.listen => {
                     match listen
@@ -87,6 +94,7 @@ impl Link {
         };
         let link = Self {
             home,
+            city,
             is_driver,
             desk: None,
             config,
@@ -127,6 +135,10 @@ impl Link {
 
     pub(crate) fn watch(&self) -> watch::Receiver<Current> {
         self.current.subscribe()
+    }
+
+    pub(super) fn city(&self) -> Option<&dyn CityLink> {
+        self.city.as_deref()
     }
 
     pub(super) fn handle(&self) -> net::Handle {
@@ -229,7 +241,7 @@ impl Link {
             self.config.remembered = good;
         }
         self.seed = seed;
-        let (current, events, task) = service(&self.config, &self.seed).await?;
+        let (current, events, task) = service(&self.config, &self.seed, self.city.clone()).await?;
         self.exchange_base = self.exchange_last + 1;
         self.handle = current.handle.clone();
         self.events = Some(events);
@@ -243,11 +255,15 @@ impl Link {
 async fn service(
     config: &net::Config,
     seed: &Zeroizing<[u8; 32]>,
+    city: Option<Arc<dyn CityLink>>,
 ) -> Result<(Current, net::Events, JoinHandle<()>), net::Error> {
     // libp2p needs a registry of its own at its start, and the metrics of a replaced
     // service go with it.
     let mut registry = Registry::with_prefix("hailmesh");
-    let (handle, events, task) = Service::start(config.clone(), seed, Some(&mut registry)).await?;
+    let (handle, events, task) = match city {
+        Some(city) => simulation::service(config, peer_of(seed), city),
+        None => Service::start(config.clone(), seed, Some(&mut registry)).await?,
+    };
     Ok((Current { handle, registry: Arc::new(registry) }, events, task))
 }
 

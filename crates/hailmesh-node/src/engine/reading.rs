@@ -30,6 +30,8 @@ pub(crate) enum Lookup {
     Itinerary(RideId, Reply<Option<Itinerary>>),
     DriveRanges(Vec<PublicKey>, Box<RideRequest>, Reply<Vec<Option<[Duration; 2]>>>),
     Pace(Reply<f64>),
+    Now(Reply<Timestamp>),
+    NewRideId(Reply<RideId>),
     Estimate(Vec<GeoPoint>, Class, Reply<(u32, Duration)>),
     Rides(Reply<Vec<RideView>>),
     Ride(RideId, Reply<Option<RideView>>),
@@ -76,6 +78,8 @@ impl Engine {
                 drop(reply.send(Ok(self.market.drive_ranges(&drivers, &request))))
             }
             Lookup::Pace(reply) => drop(reply.send(Ok(self.market.pace()))),
+            Lookup::Now(reply) => drop(reply.send(Ok(self.clock.now()))),
+            Lookup::NewRideId(reply) => drop(reply.send(Ok(self.market.new_ride_id(self.clock.now())))),
             Lookup::Coop(reply) => drop(reply.send(Ok(self.market.coop_view(self.clock.now())))),
             Lookup::Vouched(ride, reply) => {
                 self.when_durable(reply, |engine, _| engine.market.vouched(ride)).await

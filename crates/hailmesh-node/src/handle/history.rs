@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 
 use hailmesh_market::{Record, RideId, RideView, StoredRide};
-use hailmesh_wire::Ed25519;
 
 use super::NodeHandle;
 use crate::error::NodeError;
@@ -35,7 +34,7 @@ impl NodeHandle {
         let mut found = BTreeMap::new();
         // One more than requested shows whether there are older ones.
         for records in self.shared.journal.ended(before, limit + 1).await.map_err(NodeError::of_store)? {
-            if let Some(stored) = read(records)? {
+            if let Some(stored) = self.read_stored(records)? {
                 let view = stored.view();
                 found.insert(view.ride, view);
             }
@@ -59,15 +58,15 @@ impl NodeHandle {
 
     /// A ride that only the store holds.
     pub(crate) async fn stored_ride(&self, ride: RideId) -> Result<Option<StoredRide>, NodeError> {
-        read(self.shared.journal.ride(ride).await.map_err(NodeError::of_store)?)
+        self.read_stored(self.shared.journal.ride(ride).await.map_err(NodeError::of_store)?)
+    }
+
+    fn read_stored(&self, records: Vec<Record>) -> Result<Option<StoredRide>, NodeError> {
+        StoredRide::read(records, self.signatures()).map_err(|error| NodeError::History(error.to_string()))
     }
 }
 
 /// Whether an ended ride in memory has no statements any more.
 pub(crate) fn lacks_statements(view: &RideView) -> bool {
     view.agreement.is_none() && !view.state.is_open()
-}
-
-fn read(records: Vec<Record>) -> Result<Option<StoredRide>, NodeError> {
-    StoredRide::read(records, &Ed25519).map_err(|error| NodeError::History(error.to_string()))
 }

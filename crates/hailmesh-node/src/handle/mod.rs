@@ -13,8 +13,8 @@ use hailmesh_market::{Action, Response, RideId, RideView, Role};
 use hailmesh_net::{Multiaddr, PeerId, PeerInfo, peer_id};
 use hailmesh_rt::time::{Duration, timeout};
 use hailmesh_store::Store;
-use hailmesh_types::{Cell, GeoPoint, NetworkName, Resolution};
-use hailmesh_wire::Topic;
+use hailmesh_types::{Cell, GeoPoint, NetworkName, Resolution, Timestamp};
+use hailmesh_wire::{Signatures, Topic};
 use prometheus_client::registry::Registry;
 use tokio::sync::{mpsc, oneshot, watch};
 
@@ -47,6 +47,7 @@ pub(crate) struct Shared {
     pub(crate) retention: Retention,
     /// For reading ended rides only.
     pub(crate) journal: Store,
+    pub(crate) signatures: Arc<dyn Signatures>,
     pub(crate) registry: Registry,
     pub(crate) log: Arc<EventLog>,
     pub(crate) current: watch::Receiver<Current>,
@@ -240,6 +241,25 @@ impl NodeHandle {
         Ok(core.topics.contains(&Topic::drivers(&self.shared.network, Cell::at(place, Resolution::TOPIC))))
     }
 
+    /// The time by this node's clock.
+    #[doc(hidden)]
+    pub async fn now(&self) -> Result<Timestamp, NodeError> {
+        self.read(Lookup::Now).await
+    }
+
+    /// An id for a ride that is about to be ordered.
+    #[doc(hidden)]
+    pub async fn new_ride_id(&self) -> Result<RideId, NodeError> {
+        self.read(Lookup::NewRideId).await
+    }
+
+    /// The signature scheme of this node: Ed25519, except in a simulation.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn signatures(&self) -> &dyn Signatures {
+        &*self.shared.signatures
+    }
+
     /// One line for `--bootstrap` on another machine.
     ///
     /// # Errors
@@ -254,7 +274,7 @@ impl NodeHandle {
     /// come.
     #[must_use]
     pub fn updates(&self, after: Option<u64>) -> UpdateStream {
-        self.shared.log.stream(after, self.shared.closed.clone())
+        self.shared.log.stream(after)
     }
 
     /// The id of the latest event; 0 before the first.

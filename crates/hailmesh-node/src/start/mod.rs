@@ -9,6 +9,7 @@ use hailmesh_net as net;
 use hailmesh_rt::JoinHandle;
 use hailmesh_store::{Store, StoreUrl};
 use hailmesh_types::{PeerKey, Private};
+use hailmesh_wire::Ed25519;
 use hailmesh_wire::limits::RELAY_TOPICS_MAX;
 use prometheus_client::registry::Registry;
 use tokio::sync::{mpsc, watch};
@@ -21,15 +22,16 @@ use crate::engine::journal::{Journal, spawn_writer};
 use crate::engine::proof_of_work::spawn_worker;
 use crate::engine::queue::Queue;
 use crate::engine::{
-    BATTERY_TICK_INTERVAL, Engine, Erasing, Identity, LastSettings, Link, Queued, TICK_INTERVAL,
+    BATTERY_TICK_INTERVAL, Engine, Erasing, Identity, LastSettings, Link, Queued, RuleFaults, TICK_INTERVAL,
 };
 use crate::error::{NodeError, StartError};
 use crate::events::EventLog;
 use crate::handle::{NodeHandle, Shared};
 use crate::home_types::{ABSENT_MARK, Mark, agree};
-use crate::keys::IdentityKey;
+use crate::keys::{IdentityKey, peer_of};
 use crate::platform::home::{Home, HomeLock};
 use crate::settings::Settings;
+use crate::simulation::Simulation;
 use crate::status::Observations;
 use crate::status::clock_skew::ClockSkew;
 use crate::status::metrics::Metrics;
@@ -62,6 +64,20 @@ impl NodeConfig {
         let identity = IdentityKey::ephemeral()?;
         Ok(Self { role, settings, home: None, identity, registry: Registry::default() })
     }
+}
+
+/// What a program that embeds a node decides beyond its settings.
+#[derive(Debug, Default)]
+#[non_exhaustive]
+pub struct StartOptions {
+    /// The rules that the node follows from its first offer on.
+    pub rules: NodeRules,
+    /// Whether a driver publishes no offer until it is told to.
+    pub is_offline: bool,
+    /// Whether a rider has the same transport key at each start, so that drivers know it (P32.5).
+    pub is_customer: bool,
+    /// The simulated city in which the node runs.
+    pub simulation: Option<Simulation>,
 }
 
 /// The entry point for starting a node.
@@ -97,7 +113,7 @@ impl Node {
     pub fn start_in_browser(config: NodeConfig, store: Store) -> BoxFuture<'static, Started> {
         Box::pin(async move {
             let (handle, task, _) =
-                start(config, Some(store), Clock::start(), None, NodeRules::default(), Box::new(|_| {}))
+                start(config, Some(store), Clock::start(), None, StartOptions::default(), Box::new(|_| {}))
                     .await?;
             handle.execute(Action::GoOffline).await.ok();
             Ok((handle, task))
@@ -110,7 +126,7 @@ impl Node {
     /// As [`Node::start`].
     #[must_use]
     pub fn start_with_clock(config: NodeConfig, clock: Clock) -> BoxFuture<'static, Started> {
-        boxed(config, clock, None, NodeRules::default(), Box::new(|_| {}))
+        boxed(config, clock, None, StartOptions::default(), Box::new(|_| {}))
     }
 
     /// Starts a node with `change` applied to the configuration of the network, for options that are not
@@ -136,7 +152,22 @@ impl Node {
         rules: NodeRules,
         change: impl FnOnce(&mut net::Config) + Send + 'static,
     ) -> BoxFuture<'static, Started> {
-        boxed(config, Clock::start(), None, rules, Box::new(change))
+        Self::start_with_options(config, StartOptions { rules, ..StartOptions::default() }, change)
+    }
+
+    /// Starts a node like [`Node::start_with_network`], with further options.
+    ///
+    /// # Errors
+    /// As [`Node::start`].
+    #[doc(hidden)]
+    #[must_use]
+    pub fn start_with_options(
+        config: NodeConfig,
+        options: StartOptions,
+        change: impl FnOnce(&mut net::Config) + Send + 'static,
+    ) -> BoxFuture<'static, Started> {
+        let clock = options.simulation.as_ref().map_or_else(Clock::start, |city| Clock::simulated(city.now));
+        boxed(config, clock, None, options, Box::new(change))
     }
 
     /// Starts a node like [`Node::start_with_network`], with a callback for its commits, for tests that
@@ -150,7 +181,7 @@ impl Node {
         points: FailPoints,
         change: impl FnOnce(&mut net::Config) + Send + 'static,
     ) -> BoxFuture<'static, Started> {
-        boxed(config, Clock::start(), Some(points), NodeRules::default(), Box::new(change))
+        boxed(config, Clock::start(), Some(points), StartOptions::default(), Box::new(change))
     }
 }
 
@@ -158,11 +189,11 @@ fn boxed(
     config: NodeConfig,
     clock: Clock,
     points: Option<FailPoints>,
-    rules: NodeRules,
+    options: StartOptions,
     change: Change,
 ) -> BoxFuture<'static, Started> {
     Box::pin(async move {
-        let (handle, task, _) = start(config, None, clock, points, rules, change).await?;
+        let (handle, task, _) = start(config, None, clock, points, options, change).await?;
         Ok((handle, task))
     })
 }
@@ -173,7 +204,7 @@ pub(crate) async fn start(
     of_browser: Option<Store>,
     clock: Clock,
     points: Option<FailPoints>,
-    rules: NodeRules,
+    options: StartOptions,
     change: Change,
 ) -> Result<(NodeHandle, JoinHandle<Result<(), NodeError>>, Journal), StartError> {
     let NodeConfig { role, settings, home, identity, mut registry } = config;
@@ -184,7 +215,7 @@ pub(crate) async fn start(
     }
     let lock = home.as_ref().map(Home::lock).transpose()?;
     let is_browser = of_browser.is_some();
-    let store = match of_browser {
+    let store = match of_browser.or_else(|| Some(options.simulation.as_ref()?.store.clone())) {
         Some(store) => store,
         None => {
             let url: StoreUrl = settings.store_url(home.as_ref().map(Home::dir)).parse()?;
@@ -201,7 +232,7 @@ pub(crate) async fn start(
         journal: &journal,
         closed: &closed,
     };
-    let opened = opening.open(identity, clock, market_config, rules, &mut registry, change).await;
+    let opened = opening.open(identity, clock, market_config, options, &mut registry, change).await;
     let (engine, shared, requests) = match opened {
         Ok(opened) => opened,
         Err(error) => {
@@ -210,17 +241,31 @@ pub(crate) async fn start(
             return Err(error);
         }
     };
+    let end = End { closed, log: Arc::clone(&shared.log) };
     let handle = NodeHandle { requests, shared: Arc::new(Shared { registry, ..shared }) };
-    let task = hailmesh_rt::spawn(run(engine, lock, closed));
+    let task = hailmesh_rt::spawn(run(engine, lock, end));
     Ok((handle, task, journal))
 }
 
 /// Runs the loop and holds the lock of the home; then it signals the end.
-async fn run(engine: Engine, lock: Option<HomeLock>, closed: watch::Sender<bool>) -> Result<(), NodeError> {
+async fn run(engine: Engine, lock: Option<HomeLock>, end: End) -> Result<(), NodeError> {
     let outcome = engine.run().await;
     drop(lock);
-    closed.send_replace(true);
+    drop(end);
     outcome
+}
+
+/// Tells the handles that the node has ended, also when its task is aborted.
+struct End {
+    closed: watch::Sender<bool>,
+    log: Arc<EventLog>,
+}
+
+impl Drop for End {
+    fn drop(&mut self) {
+        self.closed.send_replace(true);
+        self.log.close();
+    }
 }
 
 type Opened = (Engine, Shared, mpsc::Sender<crate::engine::Request>);
@@ -241,11 +286,15 @@ impl Opening<'_> {
         key: IdentityKey,
         clock: Clock,
         market_config: hailmesh_market::Config,
-        rules: NodeRules,
+        options: StartOptions,
         registry: &mut Registry,
         change: Change,
     ) -> Result<Opened, StartError> {
         let Self { role, is_browser, settings, home, journal, closed } = *self;
+        let StartOptions { rules, is_offline, is_customer, simulation } = options;
+        let random = |purpose| random(simulation.as_ref(), purpose);
+        let signatures =
+            simulation.as_ref().map_or_else(|| Arc::new(Ed25519) as _, |city| Arc::clone(&city.signatures));
         #[cfg(test)]
         let clock = clock.faulty(&journal.faults);
         let marks = Marks::compare(home, journal.store()).await?;
@@ -274,21 +323,25 @@ impl Opening<'_> {
         let own_seed = match role {
             None => key.relay_seed(),
             Some(_) if is_browser => key.seed_of_day(clock.now()),
-            Some(_) => random()?,
+            Some(_) if is_customer => key.customer_seed(),
+            Some(_) => random("transport")?,
         };
         let transport = (role != Some(Role::Driver)).then(|| peer_of(&own_seed));
         let identity = Identity { role, key, transport };
         let now = clock.now();
         let stored_keys: Vec<PeerKey> = records.iter().filter_map(stored_key).collect();
-        let mut market = Marketplace::recover(
+        let mut market = Marketplace::recover_with(
             market_config.clone(),
             identity.keys(lost, new_host),
-            *random()?,
+            *random("market")?,
             records,
             now,
+            Arc::clone(&signatures),
         )
         .map_err(StartError::Recover)?;
-        market.set_rules(rules);
+        let rule_faults = RuleFaults::default();
+        market.set_rules(rule_faults.guard(rules));
+        simulation.iter().for_each(|city| market.set_travel_time(Arc::clone(&city.travel)));
         // Until the first ping has returned.
         let path = NetworkPath::new(hailmesh_types::Duration::ZERO, false);
         market.set_path(path);
@@ -297,7 +350,7 @@ impl Opening<'_> {
         let (commits, written) = spawn_writer(journal.clone(), tick);
         let (work, work_done) = spawn_worker();
         let (requests, inbox) = mpsc::channel(PENDING_REQUESTS_MAX);
-        let log = EventLog::new(&*random()?);
+        let log = EventLog::new(&*random("events")?);
         let mut start = Start { market, queue: Queue::default() };
         // A key may sign or be named only when it is durable (W9).
         start.settle(journal).await?;
@@ -312,7 +365,9 @@ impl Opening<'_> {
         let keeps_key = role.is_none() || stored_keys.contains(&peer_of(&seed));
         let has_open_ride = start.market.rides(now).iter().any(|ride| ride.state.is_open());
         let keeps_ports = keeps_key || has_open_ride;
-        let link = Link::start(network, seed, home.cloned(), role == Some(Role::Driver), keeps_ports).await?;
+        let city = simulation.map(|city| city.link);
+        let link =
+            Link::start(network, seed, home.cloned(), city, role == Some(Role::Driver), keeps_ports).await?;
         let Start { market, queue } = start;
         let shared = Shared {
             role,
@@ -322,6 +377,7 @@ impl Opening<'_> {
             speed_kmh: market_config.speed_kmh,
             retention,
             journal: journal.store().clone(),
+            signatures,
             registry: Registry::default(),
             log: Arc::clone(&log),
             current: link.watch(),
@@ -354,6 +410,7 @@ impl Opening<'_> {
             reported: Vec::new(),
             flawed_since: None,
             last: LastSettings::default(),
+            rule_faults,
             offer_out: None,
             last_error: None,
             log,
@@ -361,7 +418,7 @@ impl Opening<'_> {
             tick,
             requests: inbox,
         };
-        if let Err(error) = engine.begin(first_commands(role, settings)?).await {
+        if let Err(error) = engine.begin(first_commands(role, settings, is_offline)?).await {
             engine.abandon().await;
             return Err(error);
         }
@@ -393,7 +450,11 @@ impl Start {
 }
 
 /// The first commands to the marketplace: position and profile from the settings.
-fn first_commands(role: Option<Role>, settings: &Settings) -> Result<Vec<Action>, StartError> {
+fn first_commands(
+    role: Option<Role>,
+    settings: &Settings,
+    is_offline: bool,
+) -> Result<Vec<Action>, StartError> {
     let position = match role {
         Some(Role::Driver) => settings.driver.position()?,
         Some(Role::Rider) => settings.rider.position()?,
@@ -401,7 +462,7 @@ fn first_commands(role: Option<Role>, settings: &Settings) -> Result<Vec<Action>
     };
     let position = position.map(|point| Action::Move(Private(point)));
     let profile = match role {
-        Some(Role::Driver) => Some(Action::GoOnline(settings.driver.profile()?)),
+        Some(Role::Driver) if !is_offline => Some(Action::GoOnline(settings.driver.profile()?)),
         _ => None,
     };
     Ok(position.into_iter().chain(profile).collect())
@@ -458,7 +519,7 @@ impl<'a> Marks<'a> {
         let file = home.start_marks()?;
         let journal = store.start_mark().await?;
         let lost = !agree(journal, &file);
-        Ok(Some(Self { home, journal, mark: *random()?, lost }))
+        Ok(Some(Self { home, journal, mark: *random(None, "mark")?, lost }))
     }
 
     /// Writes the new mark to both. The file keeps the old one until the journal has the
@@ -470,7 +531,11 @@ impl<'a> Marks<'a> {
     }
 }
 
-fn random() -> Result<Zeroizing<[u8; 32]>, StartError> {
+/// Random bytes of the system, or those that follow from a simulation's seed.
+fn random(simulation: Option<&Simulation>, purpose: &str) -> Result<Zeroizing<[u8; 32]>, StartError> {
+    if let Some(city) = simulation {
+        return Ok(Zeroizing::new(blake3::keyed_hash(&city.seed, purpose.as_bytes()).into()));
+    }
     let mut bytes = Zeroizing::new([0; 32]);
     getrandom::fill(bytes.as_mut()).map_err(|error| StartError::Random(error.to_string()))?;
     Ok(bytes)
@@ -478,10 +543,6 @@ fn random() -> Result<Zeroizing<[u8; 32]>, StartError> {
 
 fn stored_key(record: &Record) -> Option<PeerKey> {
     if let Record::Key(key) = record { Some(key.key.to_peer_key()) } else { None }
-}
-
-fn peer_of(seed: &[u8; 32]) -> PeerKey {
-    PeerKey::from_bytes(ed25519_dalek::SigningKey::from_bytes(seed).verifying_key().to_bytes())
 }
 
 #[cfg(test)]

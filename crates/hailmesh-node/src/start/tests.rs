@@ -10,7 +10,7 @@ use hailmesh_rt::time::{Duration, timeout};
 use hailmesh_types::{Class, Features, Private, Seats, StatementId, Text, Timestamp};
 use hailmesh_wire::{Receipt, RideState};
 
-use super::{NodeConfig, start};
+use super::{NodeConfig, StartOptions, start};
 use crate::clock::Clock;
 use crate::engine::journal::Journal;
 use crate::events::{EventItem, NodeEvent};
@@ -46,8 +46,16 @@ async fn run(role: Role, network: &str, bootstrap: Vec<String>) -> Running {
     let config = NodeConfig::ephemeral(Some(role), settings).unwrap();
     let mut rules = NodeRules::default();
     rules.driver = Some(std::sync::Arc::new(Surge));
-    let (node, task, journal) =
-        start(config, None, Clock::start(), None, rules, Box::new(|_| {})).await.unwrap();
+    let (node, task, journal) = start(
+        config,
+        None,
+        Clock::start(),
+        None,
+        StartOptions { rules, ..StartOptions::default() },
+        Box::new(|_| {}),
+    )
+    .await
+    .unwrap();
     Running { node, task, journal }
 }
 

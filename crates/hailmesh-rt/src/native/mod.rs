@@ -17,3 +17,7 @@ pub fn now() -> SystemTime {
 pub(crate) fn deadline(at: Monotonic) -> Instant {
     at.into()
 }
+
+pub(crate) fn monotonic(at: Instant) -> Monotonic {
+    at.into()
+}

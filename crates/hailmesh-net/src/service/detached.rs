@@ -1,0 +1,90 @@
+//! The channels of a service without libp2p behind them. A simulation holds their other ends.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use hailmesh_types::PeerKey;
+use libp2p::Multiaddr;
+use tokio::sync::{Semaphore, mpsc, watch};
+
+use super::{Events, Handle, Order, OwnAddresses};
+use crate::config::Config;
+use crate::event::{Command, Event, PeerInfo, Report};
+use crate::saturation::Saturation;
+
+/// The commands of a node.
+#[derive(Debug)]
+pub struct Commands {
+    orders: mpsc::Receiver<Order>,
+    reporter: Reporter,
+    _addresses: watch::Sender<OwnAddresses>,
+}
+
+/// The way to a node's [`Events`].
+#[derive(Debug, Clone)]
+pub struct Reporter {
+    reports: mpsc::Sender<Report>,
+    peers: Arc<Mutex<BTreeMap<PeerKey, PeerInfo>>>,
+}
+
+/// The node's ends of the channels, and the simulation's.
+#[must_use]
+pub fn open(config: &Config, local: PeerKey) -> ((Handle, Events), (Commands, Reporter)) {
+    let (orders, inbox) = mpsc::channel(config.limits.commands);
+    // A simulation cannot wait for the node, which reads all reports before simulated time goes on.
+    let (reports, events) = mpsc::channel(Semaphore::MAX_PERMITS);
+    let (_addresses, reach) = watch::channel(OwnAddresses::default());
+    let handle = Handle::new(local, config, orders, reach, None, Saturation::default());
+    let reporter = Reporter { reports, peers: Arc::default() };
+    (
+        (handle, Events::new(events)),
+        (Commands { orders: inbox, reporter: reporter.clone(), _addresses }, reporter),
+    )
+}
+
+impl Commands {
+    /// The next command; none when the node has ended the service, or is gone.
+    pub async fn next(&mut self) -> Option<Command> {
+        loop {
+            let order = tokio::select! {
+                biased;
+                order = self.orders.recv() => order?,
+                () = self.reporter.reports.closed() => return None,
+            };
+            match order {
+                Order::Command(command) => return Some(command),
+                Order::Shutdown(_) => return None,
+                Order::Peers(reply) => drop(reply.send(self.reporter.peers().values().cloned().collect())),
+                // A question without an answer counts as an empty list.
+                _ => {}
+            }
+        }
+    }
+}
+
+impl Reporter {
+    /// Gives the node a report, unless it is gone.
+    pub fn report(&self, report: Report) {
+        match &report {
+            Report::Event(Event::Connected { peer, addr, inbound }) => {
+                self.peers().insert(*peer, connected(*peer, addr.clone(), *inbound));
+            }
+            Report::Event(Event::Disconnected { peer }) => drop(self.peers().remove(peer)),
+            _ => {}
+        }
+        let _gone = self.reports.try_send(report);
+    }
+
+    /// Tells the node the usual round trip to another one, through a relay that forwards its gossip.
+    pub fn report_path(&self, round_trip: std::time::Duration) {
+        self.report(Report::Path { round_trip, has_relay: true });
+    }
+
+    fn peers(&self) -> MutexGuard<'_, BTreeMap<PeerKey, PeerInfo>> {
+        self.peers.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+fn connected(key: PeerKey, addr: Multiaddr, inbound: bool) -> PeerInfo {
+    PeerInfo { key, addrs: vec![addr], connected_ms: 0, inbound, mesh_topics: 1, score: 0.0, agent: None }
+}

@@ -1,7 +1,7 @@
 //! Cities with faults, which may cost rides but never break a guarantee.
 
 use hailmesh_sim::RideOutcome;
-use hailmesh_sim::city::{City, Report};
+use hailmesh_sim::{City, Report};
 
 fn city() -> City {
     City::grid().drivers(80).riders_per_hour(300.0).minutes(20)

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use hailmesh_sim::city::City;
+use hailmesh_sim::City;
 use hailmesh_sim::{Scenario, baseline};
 
 #[test]

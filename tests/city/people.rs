@@ -1,6 +1,6 @@
 //! Cities without faults: most riders reach their destination.
 
-use hailmesh_sim::city::City;
+use hailmesh_sim::City;
 use hailmesh_sim::scenario::GridCity;
 use hailmesh_types::Resolution;
 

@@ -4,7 +4,7 @@
 //! is told what reaches it (gossip, requests, answers, the time) and says what to do about
 //! it ([`Action`]); an [`Attacker`] is one attacking node with its program. Nothing here knows
 //! of a simulator, so that the same programs attack the cities of this crate
-//! ([`crate::city::City::adversary`]) and real nodes over real connections.
+//! ([`crate::City::adversary`]) and real nodes over real connections.
 //!
 //! Each [`Behaviour`] says what stops it and whether it can be exposed. Attackers report to the
 //! [checker](crate::checker): [`Action::Contradiction`] names statements that contradict each

@@ -1,6 +1,8 @@
 //! What a driver does: it goes to the pickup that its node names, lets the rider in, drives to
 //! the destination, and waits for the next ride.
 
+use hailmesh_market::codes::Refusal;
+use hailmesh_market::route::RouteCommand;
 use hailmesh_market::rules::NodeRules;
 use hailmesh_market::{Action, Completion, DriverProfile, RideId};
 use hailmesh_types::{AgreementId, Class, Features, GeoPoint, Private, Seats, Text};
@@ -14,7 +16,7 @@ use super::shared::Shared;
 use crate::roads::Junction;
 
 /// How often a moving car tells its node where it is, milliseconds.
-const POSITION_INTERVAL_MS: u64 = 15_000;
+pub(super) const POSITION_INTERVAL_MS: u64 = 15_000;
 /// How long a driver waits at a pickup for a rider whose node is silent, milliseconds.
 const PICKUP_TIMEOUT_MS: u64 = 300_000;
 /// How often a free driver looks whether it is of more use elsewhere, milliseconds.
@@ -32,6 +34,10 @@ pub(super) struct DriverPerson {
     break_ms: u64,
     /// When a car that has changed its plan between two junctions reaches the next one.
     turn_ms: u64,
+    /// Where the passenger of a ride without a destination wants to go.
+    direction: Option<Junction>,
+    /// How many stops of the ride are behind the car.
+    stops_passed: usize,
     /// Breaks so far, and requests answered.
     draws: u64,
     /// Road driven without and with a passenger, metres. A trip counts in full when it begins, as under a dispatcher.
@@ -126,6 +132,8 @@ impl DriverPerson {
             online: false,
             break_ms: u64::MAX,
             turn_ms: 0,
+            direction: None,
+            stops_passed: 0,
             draws: 0,
             empty_m: 0,
             full_m: 0,
@@ -352,6 +360,7 @@ impl Host {
         let leg = Leg::new(shared, from, to, left_ms);
         let person = self.driver();
         person.next_ms = Some(leg.next_fix(at_ms));
+        person.stops_passed = 0;
         person.task = Task::ToPickup(Trip { ride, agreement, leg });
     }
 
@@ -365,10 +374,11 @@ impl Host {
     /// A rider at the car says something.
     pub(super) fn driver_is_told(&mut self, shared: &Shared, at_ms: u64, _from: u32, remark: Remark) {
         match remark {
-            Remark::Code { agreement, code } => {
+            Remark::Code { agreement, code, direction } => {
                 let Task::Boarding { trip, code: known, .. } = &mut self.driver().task else { return };
                 if trip.agreement == agreement && known.is_none() {
                     *known = Some(code);
+                    self.driver().direction = direction;
                     self.proceed(shared, at_ms);
                 }
             }
@@ -427,6 +437,10 @@ impl Host {
             }
             Task::ToDrop(trip) => {
                 let trip = *trip;
+                if self.next_stop(shared, at_ms, trip.ride).is_some() {
+                    self.move_to(shared, at_ms, place);
+                    return self.pass_stop(shared, at_ms, trip);
+                }
                 let person = self.driver();
                 person.task = Task::Paying(trip);
                 person.next_ms = Some(at_ms + REPEAT_DELAY_MS);
@@ -435,7 +449,7 @@ impl Host {
                     OutgoingKind::Call { agreement: trip.agreement, remark: Remark::There { at_ms } },
                 );
                 self.move_to(shared, at_ms, place);
-                self.execute(shared, at_ms, Action::Complete(trip.ride, Completion::default()));
+                self.bill(shared, at_ms, trip);
             }
             Task::Paying(trip) => {
                 // A node that was down when we arrived has not been told yet.
@@ -443,10 +457,44 @@ impl Host {
                 self.driver().next_ms = Some(at_ms + 10 * REPEAT_DELAY_MS);
                 let told = self.ride(at_ms, trip.ride).is_some_and(|view| view.total.is_some());
                 if !told {
-                    self.execute(shared, at_ms, Action::Complete(trip.ride, Completion::default()));
+                    self.bill(shared, at_ms, trip);
                 }
             }
         }
+    }
+
+    fn bill(&mut self, shared: &Shared, at_ms: u64, trip: Trip) {
+        let dist_m = self.driver().direction.map(|_| trip.leg.drive_m);
+        self.execute(
+            shared,
+            at_ms,
+            Action::Complete(trip.ride, Completion { dist_m, ..Completion::default() }),
+        );
+    }
+
+    /// The first stop that is still ahead. Only the rides of an open run have stops.
+    fn next_stop(&mut self, shared: &Shared, at_ms: u64, ride: RideId) -> Option<GeoPoint> {
+        let passed = self.driver().stops_passed;
+        let market = self.market.as_ref().filter(|_| shared.options.is_open)?;
+        Some(market.itinerary(ride, self.clock.reads(at_ms))?.via.get(passed)?.point.0)
+    }
+
+    fn pass_stop(&mut self, shared: &Shared, at_ms: u64, trip: Trip) {
+        self.driver().stops_passed += 1;
+        let passed = RouteCommand::Passed(trip.ride, self.driver().stops_passed);
+        self.execute(shared, at_ms, passed.into());
+        self.depart(shared, at_ms, trip);
+    }
+
+    /// Ends a ride whose passenger has not come. Returns false while it is too early to claim a no-show.
+    fn give_up(&mut self, shared: &Shared, at_ms: u64, ride: RideId) -> bool {
+        let claim = shared.options.is_open.then(|| self.execute(shared, at_ms, Action::NoShow(ride)));
+        match claim.flatten() {
+            Some(Err(Refusal::TooEarly { .. })) => return false,
+            Some(Ok(_)) => {}
+            _ => drop(self.execute(shared, at_ms, Action::Cancel(ride))),
+        }
+        true
     }
 
     /// Tells the rider that the car is here.
@@ -479,8 +527,8 @@ impl Host {
             let ready = arrived_ms + shared.boarding_ms;
             if at_ms < ready {
                 self.driver().next_ms = Some(ready);
-            } else {
-                self.depart(shared, at_ms, ride);
+            } else if let Task::Boarding { trip, .. } = self.driver().task {
+                self.depart(shared, at_ms, trip);
             }
             return;
         }
@@ -489,8 +537,7 @@ impl Host {
             self.execute(shared, at_ms, Action::Arrive(ride));
         }
         let Some(code) = code else {
-            if at_ms >= arrived_ms + PICKUP_TIMEOUT_MS {
-                self.execute(shared, at_ms, Action::Cancel(ride));
+            if at_ms >= arrived_ms + PICKUP_TIMEOUT_MS && self.give_up(shared, at_ms, ride) {
                 self.driver().next_ms = Some(at_ms + REPEAT_DELAY_MS);
             } else {
                 self.knock(at_ms);
@@ -510,15 +557,15 @@ impl Host {
         }
     }
 
-    fn depart(&mut self, shared: &Shared, at_ms: u64, ride: RideId) {
-        let Task::Boarding { trip, .. } = &self.driver().task else { return };
-        let (from, agreement) = (trip.leg.to, trip.agreement);
-        let Some(drop) = self.ride(at_ms, ride).and_then(|view| view.drop) else {
+    /// Drives from the end of a leg to the next stop, or to the destination.
+    fn depart(&mut self, shared: &Shared, at_ms: u64, Trip { ride, agreement, leg }: Trip) {
+        let goal = self.next_stop(shared, at_ms, ride).or_else(|| Some(self.ride(at_ms, ride)?.drop?.0));
+        let Some(to) = goal.map(|goal| shared.roads().snap(goal)).or(self.driver().direction) else {
             // The destination comes with the boarding; look again in a moment.
             self.driver().next_ms = Some(at_ms + REPEAT_DELAY_MS / 4);
             return;
         };
-        let to = shared.roads().snap(*drop.expose());
+        let from = leg.to;
         let leg = Leg::new(shared, from, to, at_ms);
         let person = self.driver();
         person.full_m += u64::from(leg.drive_m);

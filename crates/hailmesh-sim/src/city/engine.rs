@@ -3,6 +3,7 @@
 mod count;
 mod fault_log;
 mod gossip;
+pub(super) mod open;
 mod sample;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -31,10 +32,11 @@ use crate::driver_model::DriverCounts;
 use crate::experiment::{Report, Shares};
 use crate::outcome::{Moment, RideOutcome, RunOutcome, Traffic};
 use crate::policy::Policy;
-use crate::scenario::Scenario;
+use crate::roads::{Junction, Roads};
+use crate::scenario::{Scenario, VehicleStart};
 
 /// Nodes are up this long before the first request, so that they know each other.
-pub(super) const WARM_UP_MS: u64 = 60_000;
+pub(crate) const WARM_UP_MS: u64 = 60_000;
 /// Drivers come online one after the other over this long.
 const RAMP_UP_MS: u32 = 20_000;
 
@@ -116,28 +118,8 @@ pub(crate) fn run_ruled(
     settings.check()?;
     options.check_prices()?;
     let vehicles = scenario.fleet(fleet, seed)?;
-    let rules = rules.assign(vehicles.len(), scenario.requests.len(), seed)?;
-    let shared = Arc::new(Shared::new(scenario, settings, options, rules, fleet, seed));
-    shared.drivers.check()?;
-    let length_ms = u64::from(settings.latency_ms.0);
-    let threads = u32::try_from(settings.threads).unwrap_or(1);
-    let mut shards: Vec<Shard> = (0..threads).map(|_| Shard::new(threads, length_ms)).collect();
-    for (id, vehicle) in (0..).zip(&vehicles) {
-        let mut draws = Draws::of(seed, 0x5742, u64::from(id), 0);
-        let start_ms = u64::from(draws.between(0, RAMP_UP_MS));
-        let person = Person::Driver(DriverPerson::new(vehicle.junction, vehicle.seats));
-        let host = Host::new(&shared, id, person, start_ms);
-        shards[(id % threads) as usize].add(host);
-    }
-    // Attackers stand at the places of the cars that are not in the fleet.
-    for (number, behaviour) in (0..).zip(&shared.attackers) {
-        let vehicle = &scenario.vehicles[(fleet + number) as usize % scenario.vehicles.len()];
-        let id = shared.first_hostile + number;
-        let person = Person::Hostile(Hostile::new(*behaviour, vehicle.junction));
-        let start_ms = u64::from(Draws::of(seed, 0x5742, u64::from(id), 0).between(0, RAMP_UP_MS));
-        shards[(id % threads) as usize].add(Host::new(&shared, id, person, start_ms));
-    }
-    let mut engine = Engine::new(Arc::clone(&shared), fleet, length_ms);
+    let (mut engine, mut shards) = populate(scenario, settings, options, rules, &vehicles, seed)?;
+    let (shared, threads) = (Arc::clone(&engine.shared), shards.len());
     std::thread::scope(|scope| {
         let mut workers = Vec::new();
         for _ in 1..threads {
@@ -149,22 +131,38 @@ pub(crate) fn run_ruled(
         }
         engine.run(&mut shards, &workers, progress);
     });
-    let mut counts = DriverCounts::default();
-    for host in shards.iter().flat_map(Shard::hosts) {
-        if let Person::Driver(person) = &host.person {
-            counts.shown += person.screen.counts.shown;
-            counts.yeses += person.screen.counts.yeses;
-        }
+    Ok(engine.report(shards))
+}
+
+/// The engine of a run, and its shards with the cars and the attackers.
+fn populate(
+    scenario: &Arc<Scenario>,
+    settings: &Settings,
+    options: &Options,
+    rules: &Shares,
+    vehicles: &[VehicleStart],
+    seed: u64,
+) -> Result<(Engine, Vec<Shard>), RunError> {
+    let fleet = u32::try_from(vehicles.len()).unwrap_or(u32::MAX);
+    let rules = rules.assign(vehicles.len(), scenario.requests.len(), seed)?;
+    let shared = Arc::new(Shared::new(scenario, settings, options, rules, fleet, seed));
+    shared.drivers.check()?;
+    let length_ms = u64::from(settings.latency_ms.0);
+    let threads = u32::try_from(settings.threads).unwrap_or(1);
+    let mut shards: Vec<Shard> = (0..threads).map(|_| Shard::new(threads, length_ms)).collect();
+    let mut add = |id: u32, person: Person| {
+        let start_ms = u64::from(Draws::of(seed, 0x5742, u64::from(id), 0).between(0, RAMP_UP_MS));
+        shards[(id % threads) as usize].add(Host::new(&shared, id, person, start_ms));
+    };
+    for (id, vehicle) in (0..).zip(vehicles) {
+        add(id, Person::Driver(DriverPerson::new(vehicle.junction, vehicle.seats)));
     }
-    Ok(Report {
-        fares: shards.iter_mut().flat_map(|shard| std::mem::take(&mut shard.fares)).collect(),
-        base: super::Report { seed, run: engine.finish(shards, fleet) },
-        name: Policy::PeerToPeer.to_string(),
-        scenario: Arc::clone(scenario),
-        currency: options.tariff.currency,
-        rules: shared.rules.clone(),
-        asked: shared.drivers_decide.then_some(counts),
-    })
+    // Attackers stand at the places of the cars that are not in the fleet.
+    for (number, behaviour) in (0..).zip(&shared.attackers) {
+        let vehicle = &scenario.vehicles[(fleet + number) as usize % scenario.vehicles.len()];
+        add(shared.first_hostile + number, Person::Hostile(Hostile::new(*behaviour, vehicle.junction)));
+    }
+    Ok((Engine::new(shared, fleet, length_ms), shards))
 }
 
 /// A window's work for one thread.
@@ -288,50 +286,46 @@ impl Engine {
     }
 
     fn run(&mut self, shards: &mut [Shard], workers: &[Worker], progress: &mut dyn FnMut(Progress)) {
-        loop {
-            let rider = self.next_rider.map(|(at, _)| at / self.length_ms);
-            let gossip = self.gossip.first().map(|spread| spread.message.at_ms / self.length_ms + 1);
-            let next = shards.iter().filter_map(|shard| shard.next()).chain(rider).chain(gossip).min();
-            let Some(index) = next else { return };
-            let window = Window { index, length_ms: self.length_ms };
-            if window.start_ms() >= self.end_ms {
-                return;
-            }
-            self.bring_riders(shards, window);
-            if window.start_ms() >= self.next_sample {
-                self.next_sample += SAMPLE_INTERVAL_MS;
-                self.sample(shards, window.start_ms());
-                let events = shards.iter().map(|shard| shard.events).sum();
-                let at_ms = window.start_ms().saturating_sub(WARM_UP_MS);
-                let moment = self.moments.last().copied().unwrap_or_default();
-                progress(Progress { at_ms, end_ms: self.end_ms - WARM_UP_MS, events, moment });
-            }
-            self.run_window(shards, workers, window);
-            self.exchange(shards);
+        while let Some(window) = self.next_window(shards)
+            && window.start_ms() < self.end_ms
+        {
+            self.step(shards, workers, window, progress);
         }
+    }
+
+    /// The next window in which something happens.
+    fn next_window(&self, shards: &[Shard]) -> Option<Window> {
+        let rider = self.next_rider.map(|(at, _)| at / self.length_ms);
+        let gossip = self.gossip.first().map(|spread| spread.message.at_ms / self.length_ms + 1);
+        let index = shards.iter().filter_map(|shard| shard.next()).chain(rider).chain(gossip).min()?;
+        Some(Window { index, length_ms: self.length_ms })
+    }
+
+    fn step(
+        &mut self,
+        shards: &mut [Shard],
+        workers: &[Worker],
+        window: Window,
+        progress: &mut dyn FnMut(Progress),
+    ) {
+        self.bring_riders(shards, window);
+        if window.start_ms() >= self.next_sample {
+            self.next_sample += SAMPLE_INTERVAL_MS;
+            self.sample(shards, window.start_ms());
+            let events = shards.iter().map(|shard| shard.events).sum();
+            let at_ms = window.start_ms().saturating_sub(WARM_UP_MS);
+            let moment = self.moments.last().copied().unwrap_or_default();
+            progress(Progress { at_ms, end_ms: self.end_ms - WARM_UP_MS, events, moment });
+        }
+        self.run_window(shards, workers, window);
+        self.exchange(shards);
     }
 
     fn bring_riders(&mut self, shards: &mut [Shard], window: Window) {
         while let Some((at_ms, index)) = self.next_rider.filter(|(at_ms, _)| *at_ms < window.until_ms()) {
             let trip = self.shared.request(index);
-            let drive = self.shared.roads().drive(trip.from_junction, trip.to_junction);
-            let outcome = RideOutcome {
-                request: index,
-                requested_ms: WARM_UP_MS + trip.t_ms,
-                vehicle: None,
-                matched_ms: None,
-                changes: 0,
-                promised_ms: None,
-                picked_up_ms: None,
-                dropped_ms: None,
-                set_out: None,
-                from: trip.from_junction,
-                to: trip.to_junction,
-                pickup_m: 0,
-                pickup_ms: 0,
-                trip_m: drive.m,
-                trip_ms: drive.ms,
-            };
+            let ends = (trip.from_junction, trip.to_junction);
+            let outcome = unserved(self.shared.roads(), index, WARM_UP_MS + trip.t_ms, ends);
             let id = self.fleet + index;
             let person = Person::Rider(RiderPerson::new(index, outcome));
             let place = id as usize % shards.len();
@@ -369,10 +363,14 @@ impl Engine {
         }
         said.sort_by_key(|one| (one.at_ms, one.from, one.number));
         for outgoing in said {
-            self.order += 1;
-            self.note(&outgoing);
-            self.route(shards, outgoing);
+            self.pass_on(shards, outgoing);
         }
+    }
+
+    fn pass_on(&mut self, shards: &mut [Shard], outgoing: Outgoing) {
+        self.order += 1;
+        self.note(&outgoing);
+        self.route(shards, outgoing);
     }
 
     /// Everything that happened goes into the trace; signatures do not, so that runs with
@@ -579,7 +577,28 @@ impl Engine {
         self.forget_offer(host);
     }
 
-    fn finish(mut self, shards: Vec<Shard>, fleet: u32) -> Run {
+    fn report(self, mut shards: Vec<Shard>) -> Report {
+        let shared = Arc::clone(&self.shared);
+        let mut counts = DriverCounts::default();
+        for host in shards.iter().flat_map(Shard::hosts) {
+            if let Person::Driver(person) = &host.person {
+                counts.shown += person.screen.counts.shown;
+                counts.yeses += person.screen.counts.yeses;
+            }
+        }
+        Report {
+            fares: shards.iter_mut().flat_map(|shard| std::mem::take(&mut shard.fares)).collect(),
+            base: super::Report { seed: shared.seed, run: self.finish(shards) },
+            name: Policy::PeerToPeer.to_string(),
+            scenario: Arc::clone(&shared.scenario),
+            currency: shared.options.tariff.currency,
+            rules: shared.rules.clone(),
+            asked: shared.drivers_decide.then_some(counts),
+            stories: String::new(),
+        }
+    }
+
+    fn finish(mut self, shards: Vec<Shard>) -> Run {
         let (settled, fault_counts) = self.settle(&shards);
         let (mut events, mut empty_m, mut full_m, mut node_ms) = (0, 0, 0, 0);
         (self.traffic.messages, self.traffic.bytes) = self.traffic_of(&shards);
@@ -629,7 +648,7 @@ impl Engine {
         self.traffic.double_bookings = self.checker.bookings.double_bookings();
         let outcome = RunOutcome {
             policy: Policy::PeerToPeer,
-            fleet,
+            fleet: self.fleet,
             seed: self.shared.seed,
             rides: self.rides,
             patience_ms: self.shared.patience_ms,
@@ -650,5 +669,27 @@ impl Engine {
             fault_counts,
             settled,
         }
+    }
+}
+
+/// The outcome of a request that has no car yet.
+fn unserved(roads: &Roads, request: u32, requested_ms: u64, (from, to): (Junction, Junction)) -> RideOutcome {
+    let drive = roads.drive(from, to);
+    RideOutcome {
+        request,
+        requested_ms,
+        vehicle: None,
+        matched_ms: None,
+        changes: 0,
+        promised_ms: None,
+        picked_up_ms: None,
+        dropped_ms: None,
+        set_out: None,
+        from,
+        to,
+        pickup_m: 0,
+        pickup_ms: 0,
+        trip_m: drive.m,
+        trip_ms: drive.ms,
     }
 }

@@ -40,6 +40,20 @@ pub(super) struct GossipMessage {
     pub(super) passes_on: bool,
 }
 
+impl GossipMessage {
+    /// The message as one listener gets it.
+    pub(super) fn input_of(&self, shared: &Shared, host: u32) -> Input {
+        // As in a mesh, one of a few neighbours has forwarded the message, and often the same
+        // one for the same author. A message that no node forwards comes from its author.
+        let way = if self.passes_on { u64::from(self.from) & 7 } else { 8 + u64::from(self.from) };
+        let mut draws = Draws::of(shared.seed, u64::from(host), way, 0x6e);
+        let mut source = [0; 32];
+        source[..8].copy_from_slice(&draws.next().to_le_bytes());
+        let message = MessageRef { id: self.id, source: PeerKey::from_bytes(source) };
+        Input::Gossip { message, topic: self.topic.clone(), heard: self.heard.clone() }
+    }
+}
+
 /// Something that reaches a host.
 pub(super) enum Arrival {
     Gossip(Arc<GossipMessage>),
@@ -429,18 +443,9 @@ impl Host {
             }
             _ if !is_up => {}
             Arrival::Gossip(message) => {
-                // As in a mesh, one of a few neighbours has forwarded the message, and often the same
-                // one for the same author. A message that no node forwards comes from its author.
-                let way =
-                    if message.passes_on { u64::from(message.from) & 7 } else { 8 + u64::from(message.from) };
-                let mut draws = Draws::of(shared.seed, u64::from(self.id), way, 0x6e);
-                let mut source = [0; 32];
-                source[..8].copy_from_slice(&draws.next().to_le_bytes());
-                let source = PeerKey::from_bytes(source);
-                let reference = MessageRef { id: message.id, source };
-                let (topic, heard) = (message.topic.clone(), message.heard.clone());
+                let input = message.input_of(shared, self.id);
                 let before = shared.hostile(message.from).and_then(|_| self.stopped());
-                self.input(shared, at_ms, Input::Gossip { message: reference, topic, heard });
+                self.input(shared, at_ms, input);
                 self.note_hostile(shared, at_ms, &message, before);
             }
             Arrival::Connected { peer, host } => {

@@ -138,7 +138,11 @@ impl Host {
             }
             Arrival::Remark { from, remark: Remark::Here(car) } => {
                 let Some(secret) = attacker.boarding_secret(&car.agreement) else { return };
-                let remark = Remark::Code { agreement: car.agreement, code: write_boarding_secret(&secret) };
+                let remark = Remark::Code {
+                    agreement: car.agreement,
+                    code: write_boarding_secret(&secret),
+                    direction: None,
+                };
                 return self.say(at_ms, OutgoingKind::Remark { to: from, remark });
             }
             Arrival::Remark { remark: Remark::There { .. }, .. } => return attacker.driven(),

@@ -9,15 +9,15 @@
 //! is a hash of the seed and the message, not a shared stream. So one seed gives one trace with any
 //! number of threads.
 //!
-//! * [`settings`]: the settings of a run; `builder`: a city for a test in a few lines.
+//! * [`settings`]: the settings of a run; `report`: what came of it.
 //! * `link`, `overlay`: how long messages take, which are lost, how gossip spreads.
 //! * `host`: one marketplace with its journal and its failures; `clock`: its clock.
 //! * `driver`, `screen`, `rider`: what people do; `hostile`: what attackers do.
 //! * `shard`, `engine`: windows, threads, order; `shared`, `decoded`: what all hosts share.
+//! * `engine::open`: a run that an application's nodes join; `unusual`: the rarer requests of its riders.
 //! * `travel`: the driving times that nodes expect.
 //! * [`fault`], `host_faults`: what goes wrong, by a plan; `trial`: random plans.
 
-mod builder;
 mod clock;
 mod decoded;
 mod driver;
@@ -30,6 +30,7 @@ mod hostile;
 mod link;
 mod overlay;
 mod people;
+mod report;
 mod rider;
 mod screen;
 pub mod settings;
@@ -37,15 +38,18 @@ mod shard;
 mod shared;
 mod travel;
 mod trial;
+mod unusual;
 
 pub use crate::checker::{AttackTally, Settled, Violation};
 pub use crate::cluster::SeededBug;
-pub use builder::{City, Report};
-pub(crate) use engine::run_ruled;
+#[doc(hidden)]
+pub use engine::open::{ExternalId, OpenRun, ToExternal};
 pub use engine::{Progress, Run, run, run_with};
+pub(crate) use engine::{WARM_UP_MS, run_ruled};
 pub use fault::{FaultCounts, Faults};
 pub(crate) use link::Draws;
 pub use overlay::Overlay;
+pub use report::Report;
 pub use settings::{Options, Partition, RunError, Settings, SettingsError, Signing};
 pub use travel::RoadTimes;
 pub use trial::{Failure, Tally, Trial, trials};

@@ -8,6 +8,7 @@ use super::host::{Host, OutgoingKind, Person};
 use super::link::Draws;
 use super::people::{Arrival, Remark};
 use super::shared::Shared;
+use super::unusual::Unusual;
 use crate::outcome::RideOutcome;
 
 /// How long a rider waits before it asks again, milliseconds.
@@ -222,7 +223,8 @@ impl Host {
             phone: Text::default(),
             note: Text::default(),
         };
-        let answer = self.execute(shared, at_ms, Action::from(request));
+        let order = shared.order_of(self.rider().request, request);
+        let answer = self.execute(shared, at_ms, order.into());
         match answer {
             Some(Ok(Response::Ride(ride))) => {
                 let person = self.rider();
@@ -272,7 +274,9 @@ impl Host {
         let by_code = by_code && !arrival.show_secret;
         let code = if by_code { view.boarding_code } else { view.boarding_secret };
         let Some(code) = code else { return };
-        let remark = Remark::Code { agreement, code: code.expose().clone() };
+        let RiderPerson { request, outcome: RideOutcome { to, .. }, .. } = *self.rider();
+        let direction = (shared.unusual(request) == Some(Unusual::NoDestination)).then_some(to);
+        let remark = Remark::Code { agreement, code: code.expose().clone(), direction };
         self.say(at_ms, OutgoingKind::Remark { to: from, remark });
         let person = self.rider();
         person.mood = Phase::Riding;

@@ -152,6 +152,8 @@ pub struct Options {
     pub fare_limit: Option<FareLimit>,
     /// Share of the hosts that freeze now and then while there are faults, 0 to 1.
     pub(super) freezing: f64,
+    /// Whether an application's nodes may join. Riders then send unusual requests too, and drivers claim no-shows.
+    pub(super) is_open: bool,
 }
 
 /// A setting outside its bounds.

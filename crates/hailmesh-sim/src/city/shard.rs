@@ -51,6 +51,15 @@ enum Payload {
     Other(Box<Arrival>),
 }
 
+impl From<Payload> for Arrival {
+    fn from(payload: Payload) -> Self {
+        match payload {
+            Payload::Gossip(message) => Self::Gossip(message),
+            Payload::Other(arrival) => *arrival,
+        }
+    }
+}
+
 /// The hosts whose numbers leave the same remainder.
 pub(super) struct Shard {
     of: u32,
@@ -60,6 +69,8 @@ pub(super) struct Shard {
     inbox: BTreeMap<u64, Vec<Delivery>>,
     wakes: BTreeMap<u64, Vec<u32>>,
     pub(super) out: Vec<Outgoing>,
+    /// What has reached the nodes of an application, with the time and the host.
+    pub(super) to_external: Vec<(u64, u32, Arrival)>,
     /// Rides of riders whose nodes have ended.
     pub(super) finished: Vec<RideOutcome>,
     /// The fare of each served request.
@@ -85,6 +96,7 @@ impl Shard {
             inbox: BTreeMap::new(),
             wakes: BTreeMap::new(),
             out: Vec::new(),
+            to_external: Vec::new(),
             finished: Vec::new(),
             fares: BTreeMap::new(),
             events: 0,
@@ -188,7 +200,11 @@ impl Shard {
             let place = (id / self.of) as usize;
             let Some(mut host) = self.hosts.get_mut(place).and_then(Option::take) else {
                 while let Some(delivery) = arrivals.next_if(|delivery| delivery.host == id) {
-                    self.bounce(delivery);
+                    if id >= shared.first_external() {
+                        self.to_external.push((delivery.at_ms, id, delivery.what.into()));
+                    } else {
+                        self.bounce(delivery);
+                    }
                 }
                 continue;
             };
@@ -208,17 +224,22 @@ impl Shard {
         }
     }
 
+    /// A host joins a topic, or leaves it.
+    pub(super) fn listen(&mut self, host: u32, topic: Topic, joins: bool) {
+        let list = self.listeners.entry(topic).or_default();
+        match (list.binary_search(&host), joins) {
+            (Err(place), true) => list.insert(place, host),
+            (Ok(place), false) => {
+                list.remove(place);
+            }
+            _ => {}
+        }
+    }
+
     /// Takes a host back after its turn.
     fn settle(&mut self, window: Window, mut host: Box<Host>) {
         for (topic, joins) in std::mem::take(&mut host.joined) {
-            let list = self.listeners.entry(topic).or_default();
-            match (list.binary_search(&host.id), joins) {
-                (Err(place), true) => list.insert(place, host.id),
-                (Ok(place), false) => {
-                    list.remove(place);
-                }
-                _ => {}
-            }
+            self.listen(host.id, topic, joins);
         }
         // Most turns send nothing. Thousands of hosts must not keep memory for the few that send much.
         self.out.append(&mut std::mem::take(&mut host.out));
@@ -234,11 +255,7 @@ impl Shard {
         if matches!(&host.person, Person::Rider(person) if person.done) {
             host.stop(window.until_ms());
             for (topic, _) in host.joined.drain(..) {
-                if let Some(list) = self.listeners.get_mut(&topic)
-                    && let Ok(place) = list.binary_search(&host.id)
-                {
-                    list.remove(place);
-                }
+                self.listen(host.id, topic, false);
             }
             self.out.append(&mut host.out);
             self.node_ms += window.until_ms().saturating_sub(host.started_ms);
@@ -300,10 +317,7 @@ fn run_host(shared: &Shared, window: Window, host: &mut Host, arrivals: impl Ite
             host.meet_fate(shared, cursor);
         } else if next == arrival {
             let Some(delivery) = arrivals.next() else { return };
-            match delivery.what {
-                Payload::Gossip(message) => host.arrive(shared, cursor, Arrival::Gossip(message)),
-                Payload::Other(arrival) => host.arrive(shared, cursor, *arrival),
-            }
+            host.arrive(shared, cursor, delivery.what.into());
         } else if next == timer {
             host.input(shared, cursor, Input::Timeout);
         } else {

@@ -124,6 +124,11 @@ impl Shared {
         self.attackers.get(number as usize).copied()
     }
 
+    /// The first host of an application's nodes, which come after the attackers.
+    pub(super) fn first_external(&self) -> u32 {
+        self.first_hostile + self.attackers.len() as u32
+    }
+
     /// Whether attackers stand between these two.
     pub(super) fn is_eclipsed(&self, from: u32, to: u32) -> bool {
         !self.eclipsed.is_empty()

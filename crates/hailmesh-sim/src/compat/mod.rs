@@ -1,6 +1,7 @@
 //! Superseded names that released programs use. The note of each says what replaces it.
 #![expect(deprecated, missing_docs, reason = "superseded names")]
 
+mod city;
 #[deprecated(note = "use `checker`")]
 pub mod judge;
 #[deprecated(note = "use `checker`, and `cluster::people` for `cast`")]
@@ -9,7 +10,7 @@ pub mod promises;
 use hailmesh_market::coop::CoopCommand;
 use hailmesh_market::{Answer, Command, CommandError, NoteCommand, RideView};
 
-use crate::city::{City, SeededBug, Trial};
+use crate::city::{SeededBug, Trial};
 use crate::cluster::people::{DriverHabit, RiderHabit};
 use crate::cluster::{Cluster, Name};
 use crate::policy::{Policy, Rule};
@@ -26,14 +27,6 @@ impl SeededBug {
     pub const KeepsKeysOfBackup: Self = Self::KeepsLostKeys;
     #[deprecated(note = "use `IgnoresFailure`")]
     pub const SendsWhatWasNotKept: Self = Self::IgnoresFailure;
-}
-
-impl City {
-    #[deprecated(note = "use `restart_all`")]
-    #[must_use]
-    pub fn restart_everybody(self, minute: u32) -> Self {
-        self.restart_all(minute)
-    }
 }
 
 impl Trial {
@@ -94,6 +87,8 @@ pub(crate) mod in_adversary {
 }
 
 pub(crate) mod in_city {
+    pub use super::city::City;
+
     #[deprecated(note = "use `FaultCounts`")]
     pub type Mischief = crate::city::FaultCounts;
 

@@ -1,4 +1,4 @@
-//! A city with rules, prices or a dispatcher of one's own.
+//! The city of a test: its settings, with rules, prices or a dispatcher of one's own.
 
 mod prices;
 mod results;
@@ -13,8 +13,10 @@ pub use self::prices::FareLimit;
 pub use self::results::{ByRule, Report, RuleFigures};
 pub(crate) use self::shares::{Assigned, Shares};
 use crate::adversary::Behaviour;
-use crate::city::{self, Options, RunError, Settings, SettingsError};
-use crate::scenario::{GridCity, Scenario};
+use crate::city::{
+    self, OpenRun, Options, Partition, RunError, Settings, SettingsError, Signing, WARM_UP_MS,
+};
+use crate::scenario::{GridCity, Scenario, ScenarioError};
 use crate::{Dispatcher, DriverModel, Policy, Rule, baseline};
 
 /// A simulated city in which every car and every rider is a node. Equal settings give equal results.
@@ -26,7 +28,7 @@ use crate::{Dispatcher, DriverModel, Policy, Rule, baseline};
 /// impl DriverRule for Dear {
 ///     fn surge(&self, _: &Surroundings<'_>) -> Option<f64> { Some(3.0) }
 /// }
-/// let city = City::grid().drivers(20).riders_per_hour(120.0).minutes(10);
+/// let city = City::grid().drivers(20).riders_per_hour(120.0).minutes(10).real_node_settings();
 /// let report = city.fare_limit(1.5).driver_rule(0.5, Dear).run();
 /// report.assert_sound();
 /// assert!(report.by_rule()["Dear"].rides < report.by_rule()["default"].rides, "{report}");
@@ -34,87 +36,162 @@ use crate::{Dispatcher, DriverModel, Policy, Rule, baseline};
 #[derive(Debug, Clone)]
 #[must_use]
 pub struct City {
-    base: city::City,
+    pub(crate) grid: GridCity,
+    scenario: Option<Arc<Scenario>>,
+    pub(crate) drivers: Option<u32>,
+    pub(crate) seed: u64,
+    pub(crate) settings: Settings,
+    pub(crate) hostile_share: f64,
+    /// The last setting of made-up demand, which a given scenario ignores.
+    pub(crate) demand_setting: Option<&'static str>,
     options: Options,
     rules: Shares,
 }
 
-/// Setters that [`city::City`] implements.
-macro_rules! setters {
-    ($($(#[$doc:meta])+ $name:ident($($argument:ident: $kind:ty),*);)+) => {$(
-        $(#[$doc])+
-        pub fn $name(self, $($argument: $kind),*) -> Self {
-            Self { base: self.base.$name($($argument),*), ..self }
-        }
-    )+};
-}
-
-impl From<city::City> for City {
-    fn from(base: city::City) -> Self {
-        Self { base, options: Options::default(), rules: Shares::default() }
-    }
+/// The time of a minute of the run.
+fn minute_ms(minute: u32) -> u64 {
+    WARM_UP_MS + u64::from(minute) * 60_000
 }
 
 impl City {
-    /// Gives the nodes the settings of real ones, which makes a run slower. Without it, cars show where their shifts
-    /// begin and exchange fewer messages during a ride, and a run prints "not those of a real node".
-    pub fn real_node_settings(self) -> Self {
-        let real = hailmesh_market::Config { hide_start: true, ..hailmesh_market::Config::default() };
-        Self { base: self.base.with(|settings| settings.node = real), ..self }
-    }
-
     /// A downtown of 6 × 4 km with 200 cars and 600 riders in an hour. Its south-west corner is at 40, -74.
     pub fn grid() -> Self {
-        city::City::grid().into()
+        Self::of(GridCity::default())
     }
 
     /// A synthetic city with these parameters.
     pub fn of(grid: GridCity) -> Self {
-        city::City::of(grid).into()
+        Self {
+            grid,
+            scenario: None,
+            drivers: None,
+            seed: 1,
+            settings: Settings { verify_receipts: true, ..Settings::default() },
+            hostile_share: 0.0,
+            demand_setting: None,
+            options: Options::default(),
+            rules: Shares::default(),
+        }
     }
 
     /// A city with given trips. A run ignores `riders_per_hour`, `minutes` and `demand_seed`, with a warning.
     pub fn from_scenario(scenario: Arc<Scenario>) -> Self {
-        city::City::from_scenario(scenario).into()
+        Self { scenario: Some(scenario), ..Self::grid() }
     }
 
-    setters! {
-        /// The number of cars.
-        drivers(drivers: u32);
-        /// The mean number of requests an hour. A rider gives up after ten minutes.
-        riders_per_hour(riders: f64);
-        /// How long demand lasts. The run takes ten minutes more.
-        minutes(minutes: u32);
-        /// The seed of the fleet, of the nodes that get a rule, and of all random events. The trips stay.
-        seed(seed: u64);
-        /// The seed of the trips, of the cars' starts and of the streets' speeds.
-        demand_seed(seed: u64);
-        /// The share of messages that a link loses, 0 to 0.9.
-        loss(loss: f64);
-        /// One-way latency, milliseconds.
-        latency_ms(least: u32, most: u32);
-        /// The share of the nodes that crash in a minute, 0 to 1.
-        churn_per_min(churn: f64);
-        /// The greatest error and drift of clocks.
-        clocks(skew_ms: u32, drift_ppm: u32);
-        /// Cuts this share of the nodes off from one minute of the run to another.
-        partition(from_min: u32, until_min: u32, share: f64);
-        /// Every node crashes at this minute, and comes back with its journal and its rule.
-        restart_all(minute: u32);
-        /// How finely drivers and waiting riders tell where they are.
-        precision(drivers: Resolution, riders: Resolution);
-        /// Drivers decide by hand, within seconds, and agree to this share of requests.
-        acceptance(share: f64);
-        /// The mean number of a driver's breaks, of 5 to 15 minutes each.
-        breaks_per_hour(breaks: f64);
-        /// Adds attackers of one kind.
-        adversary(behaviour: Behaviour, nodes: u32);
-        /// Adds attackers of every kind, until they are this share of all nodes, 0 to 0.9.
-        adversaries(share: f64);
-        /// Worker threads; the result is the same.
-        threads(threads: usize);
-        /// Changes any other setting.
-        with(change: impl FnOnce(&mut Settings));
+    /// Gives the nodes the settings of real ones, which makes a run slower. Without it, cars show where their shifts
+    /// begin, so a rule sees other drives than in a real node, and a run prints "not those of a real node".
+    pub fn real_node_settings(self) -> Self {
+        let real = hailmesh_market::Config { hide_start: true, ..hailmesh_market::Config::default() };
+        self.with(|settings| settings.node = real)
+    }
+
+    /// The number of cars.
+    pub fn drivers(self, drivers: u32) -> Self {
+        Self { drivers: Some(drivers), ..self }
+    }
+
+    /// The mean number of requests an hour. A rider gives up after ten minutes.
+    pub fn riders_per_hour(self, riders: f64) -> Self {
+        self.with_demand("riders_per_hour", |grid| grid.riders_per_hour = riders)
+    }
+
+    /// How long demand lasts. The run takes ten minutes more.
+    pub fn minutes(self, minutes: u32) -> Self {
+        self.with_demand("minutes", |grid| grid.hours = f64::from(minutes) / 60.0)
+    }
+
+    /// The seed of the trips, of the cars' starts and of the streets' speeds.
+    pub fn demand_seed(self, seed: u64) -> Self {
+        self.with_demand("demand_seed", |grid| grid.seed = seed)
+    }
+
+    fn with_demand(mut self, setting: &'static str, change: impl FnOnce(&mut GridCity)) -> Self {
+        change(&mut self.grid);
+        Self { demand_setting: Some(setting), ..self }
+    }
+
+    /// The seed of the fleet, of the nodes that get a rule, and of all random events. The trips stay.
+    pub fn seed(self, seed: u64) -> Self {
+        Self { seed, ..self }
+    }
+
+    /// The share of messages that a link loses, 0 to 0.9.
+    pub fn loss(self, loss: f64) -> Self {
+        self.with(|settings| settings.loss = loss)
+    }
+
+    /// One-way latency, milliseconds.
+    pub fn latency_ms(self, least: u32, most: u32) -> Self {
+        self.with(|settings| settings.latency_ms = (least, most))
+    }
+
+    /// The share of the nodes that crash in a minute, 0 to 1.
+    pub fn churn_per_min(self, churn: f64) -> Self {
+        self.with(|settings| settings.churn_per_min = churn)
+    }
+
+    /// The greatest error and drift of clocks.
+    pub fn clocks(self, skew_ms: u32, drift_ppm: u32) -> Self {
+        self.with(|settings| (settings.skew_ms, settings.drift_ppm) = (skew_ms, drift_ppm))
+    }
+
+    /// Cuts this share of the nodes off from one minute of the run to another.
+    pub fn partition(self, from_min: u32, until_min: u32, share: f64) -> Self {
+        let partition =
+            Partition { from_ms: minute_ms(from_min), until_ms: minute_ms(until_min), share, one_way: false };
+        self.with(|settings| settings.partitions.push(partition))
+    }
+
+    /// Every node crashes at this minute, and comes back with its journal and its rule.
+    pub fn restart_all(self, minute: u32) -> Self {
+        self.with(|settings| settings.restart_all_ms = Some(minute_ms(minute)))
+    }
+
+    /// How finely drivers and waiting riders tell where they are.
+    pub fn precision(self, drivers: Resolution, riders: Resolution) -> Self {
+        self.with(|settings| (settings.driver_precision, settings.rider_precision) = (drivers, riders))
+    }
+
+    /// Drivers decide by hand, within seconds, and agree to this share of requests.
+    pub fn acceptance(self, share: f64) -> Self {
+        self.with(|settings| settings.acceptance = share)
+    }
+
+    /// The mean number of a driver's breaks, of 5 to 15 minutes each.
+    pub fn breaks_per_hour(self, breaks: f64) -> Self {
+        self.with(|settings| settings.breaks_per_h = breaks)
+    }
+
+    /// Adds attackers of one kind.
+    pub fn adversary(self, behaviour: Behaviour, nodes: u32) -> Self {
+        self.with(|settings| settings.adversaries.push((behaviour, nodes)))
+    }
+
+    /// Adds attackers of every kind, until they are this share of all nodes, 0 to 0.9.
+    pub fn adversaries(self, share: f64) -> Self {
+        Self { hostile_share: share.clamp(0.0, 0.9), ..self }
+    }
+
+    /// Adds nodes that cheat; five attacks take turns.
+    pub fn cheats(self, cheats: u32) -> Self {
+        self.with(|settings| settings.cheats = cheats)
+    }
+
+    /// Signs with Ed25519, as real nodes do, instead of a stand-in that is hundreds of times faster.
+    pub fn real_signatures(self) -> Self {
+        self.with(|settings| settings.signing = Signing::Real)
+    }
+
+    /// Worker threads; the result is the same.
+    pub fn threads(self, threads: usize) -> Self {
+        self.with(|settings| settings.threads = threads)
+    }
+
+    /// Changes any other setting.
+    pub fn with(mut self, change: impl FnOnce(&mut Settings)) -> Self {
+        change(&mut self.settings);
+        self
     }
 
     /// Gives a rule to a share of the cars, 0 to 1. Each call takes other cars, so the shares add up to at most 1.
@@ -143,13 +220,72 @@ impl City {
         self
     }
 
+    /// The roads, cars and trips that a run has.
+    ///
+    /// # Errors
+    /// A parameter of the synthetic city outside its bounds.
+    pub fn scenario(&self) -> Result<Arc<Scenario>, ScenarioError> {
+        if let Some(scenario) = &self.scenario {
+            return Ok(Arc::clone(scenario));
+        }
+        let vehicles = self.grid.vehicles.max(self.drivers.unwrap_or(0));
+        Ok(Arc::new(GridCity { vehicles, ..self.grid.clone() }.generate()?))
+    }
+
+    /// The scenario, settings, fleet and seed of a run.
+    fn plan(&self) -> Result<(Arc<Scenario>, Settings, u32, u64), RunError> {
+        if let Some(setting) = self.demand_setting.filter(|_| self.scenario.is_some()) {
+            eprintln!("warning: {setting} is ignored, because the trips of from_scenario are given");
+        }
+        let scenario = self.scenario()?;
+        let cars = u32::try_from(scenario.vehicles.len()).unwrap_or(u32::MAX);
+        let drivers = self.drivers.unwrap_or(cars);
+        let mut settings = self.settings.clone();
+        settings.adversaries.extend(self.attackers(drivers as usize + scenario.requests.len()));
+        Ok((scenario, settings, drivers, self.seed))
+    }
+
+    /// The attackers that make up the wanted share of all nodes, beside the `honest` ones.
+    fn attackers(&self, honest: usize) -> Vec<(Behaviour, u32)> {
+        let share = self.hostile_share;
+        let all = (honest as f64 * share / (1.0 - share)).ceil() as usize;
+        let kinds = Behaviour::ALL.len();
+        let of = |place: usize| u32::try_from((all + kinds - 1 - place) / kinds).unwrap_or(u32::MAX);
+        Behaviour::ALL.iter().enumerate().map(|(place, behaviour)| (*behaviour, of(place))).collect()
+    }
+
+    fn announce(&self) {
+        println!("city: {}; node settings: {}", self.seeds(), self.settings.node_settings_in_words());
+    }
+
+    fn seeds(&self) -> String {
+        match self.scenario {
+            Some(_) => format!("seed {}", self.seed),
+            None => format!("seed {}, demand seed {}", self.seed, self.grid.seed),
+        }
+    }
+
+    /// Begins a run that nodes of an application can join. Prints the seed.
+    #[doc(hidden)]
+    pub fn open(&self) -> Result<OpenRun, RunError> {
+        let real = hailmesh_market::Timers::default();
+        let city = self.clone().with(|settings| {
+            settings.node.hide_start = true;
+            settings.node.timers.status = real.status;
+            settings.node.timers.unreach = real.unreach;
+        });
+        city.announce();
+        let (scenario, settings, fleet, seed) = city.plan()?;
+        OpenRun::new(&scenario, &settings, &self.options, &self.rules, (fleet, seed), self.seeds())
+    }
+
     /// Runs the nodes. Prints the seed first, so that a failure can be repeated.
     ///
     /// # Panics
     /// On an error of [`City::try_run`].
     #[must_use]
     pub fn run(&self) -> Report {
-        self.base.announce();
+        self.announce();
         self.try_run().unwrap_or_else(|error| panic!("{error}"))
     }
 
@@ -158,7 +294,7 @@ impl City {
     /// # Errors
     /// A setting that is outside its bounds.
     pub fn try_run(&self) -> Result<Report, RunError> {
-        let (scenario, settings, fleet, seed) = self.base.plan()?;
+        let (scenario, settings, fleet, seed) = self.plan()?;
         city::run_ruled(&scenario, &settings, &self.options, &self.rules, fleet, seed, &mut |_| {})
     }
 
@@ -176,7 +312,7 @@ impl City {
     /// # Errors
     /// An impossible order, a setting outside its bounds, or one that only nodes have, such as a rule or loss.
     pub fn try_dispatch(&self, every_s: u32, mut dispatcher: impl Dispatcher) -> Result<Report, RunError> {
-        let (scenario, mut settings, fleet, seed) = self.base.plan()?;
+        let (scenario, mut settings, fleet, seed) = self.plan()?;
         settings.check()?;
         let refuse = |what, value, expected| Err(SettingsError { what, value, expected }.into());
         let name = dispatcher.name().to_owned();

@@ -23,6 +23,8 @@ pub struct Report {
     /// The fare of each served request.
     pub(crate) fares: BTreeMap<u32, Amount>,
     pub(crate) rules: Assigned,
+    /// The stories of an application's rides around the first violation.
+    pub(crate) stories: String,
     /// What drivers were asked, if they decided by hand.
     pub asked: Option<DriverCounts>,
 }
@@ -88,6 +90,7 @@ impl Report {
             currency,
             fares,
             rules: Assigned::default(),
+            stories: String::new(),
             asked,
         }
     }
@@ -97,6 +100,27 @@ impl Report {
     #[must_use]
     pub fn name(&self) -> &str {
         &self.name
+    }
+
+    /// Checks what must hold in every city: no person is in two live agreements, both sides have signed every
+    /// agreement, all tables stay in bounds, every hold ends in time, and no rule of an application's node panics.
+    ///
+    /// # Panics
+    /// When something did not hold, with the seed and the stories of an application's rides at that time.
+    #[track_caller]
+    pub fn assert_sound(&self) {
+        if let Some(first) = self.run.violations.first().filter(|_| !self.stories.is_empty()) {
+            panic!("seed {}: {first}\n{}", self.seed, self.stories);
+        }
+        self.base.assert_sound();
+    }
+
+    /// The text of `replay.json`, which `hailmesh sim watch` plays.
+    #[must_use]
+    pub fn replay_json(&self) -> String {
+        let mut replay = report::Replay::of(&self.scenario);
+        replay.add(&self.scenario, self.outcome());
+        serde_json::to_string(&replay).unwrap_or_default()
     }
 
     /// The fare of a served request, from its verified receipt: the total that both sides signed, or else the agreed
@@ -112,7 +136,8 @@ impl Report {
         self.fares.values().map(|fare| fare.minor()).sum::<u64>() as f64 / self.currency.unit() as f64
     }
 
-    /// The results by the rule that a car ran: `by_rule()["Dear"].earnings`. Cars without a rule are `"default"`.
+    /// The results by the rule that a car ran: `by_rule()["Dear"].earnings`. Cars without a rule are `"default"`,
+    /// and an application's own are `"application"`.
     #[must_use]
     pub fn by_rule(&self) -> ByRule {
         self.split(0..self.outcome().fleet, |ride| ride.vehicle)

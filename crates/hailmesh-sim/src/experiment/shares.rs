@@ -9,6 +9,9 @@ use crate::city::{Draws, SettingsError};
 /// The name of the nodes without a rule.
 pub(super) const DEFAULT_NAME: &str = "default";
 
+/// The name of an application's own nodes.
+const APPLICATION_NAME: &str = "application";
+
 #[derive(Debug, Clone)]
 struct Share {
     name: String,
@@ -73,6 +76,19 @@ impl Shares {
 impl Assigned {
     fn of(&self, host: u32) -> Option<&Share> {
         self.0.get(host as usize)?.as_deref()
+    }
+
+    /// Puts the cars of an application behind the simulated ones, and its riders behind the first simulated riders.
+    pub(crate) fn add_application(
+        &mut self,
+        (cars, riders): (usize, usize),
+        (own_cars, own_riders): (usize, usize),
+    ) {
+        let share = Share { name: APPLICATION_NAME.to_owned(), share: 0.0, rules: NodeRules::default() };
+        let own = Some(Arc::new(share));
+        self.0.truncate(cars + riders);
+        self.0.extend(vec![own.clone(); own_riders]);
+        self.0.splice(cars..cars, vec![own; own_cars]);
     }
 
     pub(crate) fn rules(&self, host: u32) -> Option<&NodeRules> {

@@ -116,10 +116,13 @@ impl Scenario {
         if size == 0 || size as usize > all {
             return Err(ScenarioError::Fleet { scenario: self.name.clone(), fleet: size, vehicles: all });
         }
-        let first =
-            u64::try_from(u128::from(seed) * 997 % all as u128).expect("less than the number of cars");
-        let from_first = self.vehicles.iter().cycle().skip(usize::try_from(first).expect("as above"));
+        let from_first = self.vehicles.iter().cycle().skip(Self::first_vehicle(all, seed));
         Ok(from_first.take(size as usize).copied().collect())
+    }
+
+    /// The row with which the fleet of a seed begins, among so many vehicles.
+    pub(crate) fn first_vehicle(all: usize, seed: u64) -> usize {
+        (u128::from(seed) * 997 % all.max(1) as u128) as usize
     }
 
     /// The end of the run, milliseconds: demand and drain.

@@ -2,7 +2,8 @@
 
 use std::sync::Arc;
 
-use hailmesh_sim::city::{self, City, Options, Settings};
+use hailmesh_sim::City;
+use hailmesh_sim::city::{self, Options, Settings};
 use hailmesh_sim::report::{DriverFigures, Figures};
 use hailmesh_sim::scenario::GridCity;
 use hailmesh_sim::{DriverCounts, DriverModel, RunOutcome, Scenario, baseline};

@@ -209,7 +209,7 @@ fn a_city_can_have_the_settings_of_real_nodes() {
 
 #[test]
 fn given_trips_run_whatever_is_set_of_made_up_ones() {
-    let given = hailmesh_sim::city::City::from_scenario(grid().generate().unwrap().into());
+    let given = City::from_scenario(grid().generate().unwrap().into());
     let changed = given.clone().minutes(1).riders_per_hour(1.0);
     assert_eq!(changed.run().outcome().rides, given.run().outcome().rides);
 }

@@ -2,7 +2,7 @@
 //! promised, and attackers that contradicted themselves were exposed.
 
 use hailmesh_sim::adversary::{Behaviour, DRIVEN, Exposure, SHOWN, TOLD};
-use hailmesh_sim::city::{City, Report};
+use hailmesh_sim::{City, Report};
 
 /// A few drivers, a few riders, some attackers.
 fn small(behaviour: Behaviour) -> City {

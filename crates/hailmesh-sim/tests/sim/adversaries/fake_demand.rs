@@ -1,7 +1,7 @@
 //! Fake rider offers at many places, in a quiet town.
 
+use hailmesh_sim::City;
 use hailmesh_sim::adversary::Behaviour;
-use hailmesh_sim::city::City;
 
 #[test]
 fn fake_demand_all_over_a_town_hardly_delays_its_riders() {

@@ -1,7 +1,7 @@
 //! All behaviours at once, one node in five hostile.
 
+use hailmesh_sim::City;
 use hailmesh_sim::adversary::Behaviour;
-use hailmesh_sim::city::City;
 
 /// The seed of the city: 1, or what `HAILMESH_ATTACK_SEED` says.
 #[expect(clippy::disallowed_methods, reason = "which city is run is said from outside")]

@@ -1,0 +1,118 @@
+//! The application's cars on the roads, and its people beside the simulated ones.
+
+use hailmesh_types::{AgreementId, GeoPoint};
+
+use super::{ExternalId, OpenRun};
+use crate::city::driver::POSITION_INTERVAL_MS;
+use crate::city::host::OutgoingKind;
+use crate::city::people::{Arrival, Remark};
+use crate::roads::{Junction, Roads};
+
+/// Where a car of the application is, and how far it has driven.
+pub(super) struct Odometer {
+    pub(super) start: Junction,
+    pub(super) at: Junction,
+    pub(super) has_passenger: bool,
+    pub(super) empty_m: u64,
+    pub(super) full_m: u64,
+}
+
+impl Odometer {
+    pub(super) fn at(roads: &Roads, place: GeoPoint) -> Self {
+        let at = roads.snap(place);
+        Self { start: at, at, has_passenger: false, empty_m: 0, full_m: 0 }
+    }
+}
+
+/// What the two people of an agreement know of each other, if one of them is the application's.
+#[derive(Default)]
+pub(super) struct Meeting {
+    /// The host of the car, and where it has set out.
+    pub(super) car: Option<(u32, Junction)>,
+    /// When the application's driver first called its passenger.
+    called_ms: Option<u64>,
+    /// The code that the passenger gives, and where to go without a destination.
+    code: Option<(String, Option<Junction>)>,
+}
+
+impl OpenRun {
+    /// The positions of a car that drives to a place by road, each with the milliseconds since the one before.
+    #[must_use]
+    pub fn route(&self, id: ExternalId, goal: GeoPoint) -> Vec<(u64, GeoPoint)> {
+        let roads = self.engine.shared.roads();
+        let path = roads.timed_path(self.nodes[id.0].odometer.at, roads.snap(goal));
+        let mut positions = Vec::new();
+        let mut told_ms = 0;
+        for (junction, at_ms) in &path {
+            if u64::from(*at_ms) >= told_ms + POSITION_INTERVAL_MS {
+                positions.push((u64::from(*at_ms) - told_ms, roads.point(*junction)));
+                told_ms = u64::from(*at_ms);
+            }
+        }
+        let end_ms = path.last().map_or(0, |(_, at_ms)| u64::from(*at_ms));
+        positions.push((end_ms - told_ms, goal));
+        positions
+    }
+
+    /// A car of the application is at this place now.
+    pub fn move_car(&mut self, id: ExternalId, place: GeoPoint) {
+        let roads = self.engine.shared.roads();
+        let odometer = &mut self.nodes[id.0].odometer;
+        let to = roads.snap(place);
+        let driven_m = u64::from(roads.drive(odometer.at, to).m);
+        *(if odometer.has_passenger { &mut odometer.full_m } else { &mut odometer.empty_m }) += driven_m;
+        odometer.at = to;
+    }
+
+    /// The application's driver calls its simulated passenger. Returns the answer to an earlier call: the code, and
+    /// where to go if the ride has no destination.
+    pub fn call_passenger(
+        &mut self,
+        id: ExternalId,
+        agreement: AgreementId,
+    ) -> Option<(String, Option<GeoPoint>)> {
+        let roads = self.engine.shared.roads();
+        let meeting = self.meetings.entry(agreement).or_default();
+        if let Some((code, direction)) = meeting.code.take() {
+            return Some((code, direction.map(|junction| roads.point(junction))));
+        }
+        let here = self.nodes[id.0].odometer.at;
+        let set_out = meeting.car.map_or(here, |(_, set_out)| set_out);
+        let drive = roads.drive(set_out, here);
+        let at_ms = *meeting.called_ms.get_or_insert(self.now_ms);
+        let arrival =
+            Arrival { agreement, at_ms, set_out, drive_m: drive.m, drive_ms: drive.ms, show_secret: false };
+        self.say(id, OutgoingKind::Call { agreement, remark: Remark::Here(arrival) });
+        None
+    }
+
+    /// The application's passenger gives this code whenever its simulated driver asks.
+    pub fn give_code(&mut self, agreement: AgreementId, code: String) {
+        self.meetings.entry(agreement).or_default().code = Some((code, None));
+    }
+
+    /// A simulated person says something to one of the application.
+    pub(super) fn hear(&mut self, id: ExternalId, from: u32, remark: Remark) {
+        match remark {
+            Remark::Code { agreement, code, direction } => {
+                self.meetings.entry(agreement).or_default().code = Some((code, direction));
+            }
+            Remark::Here(Arrival { agreement, set_out, .. }) => {
+                // A passenger without a destination goes to where the car has come from.
+                let direction = self.has_no_destination(agreement).then_some(set_out);
+                let meeting = self.meetings.entry(agreement).or_default();
+                meeting.car = Some((from, set_out));
+                if let Some((code, _)) = meeting.code.clone() {
+                    self.say(
+                        id,
+                        OutgoingKind::Remark {
+                            to: from,
+                            remark: Remark::Code { agreement, code, direction },
+                        },
+                    );
+                }
+            }
+            Remark::Gone { .. } | Remark::There { .. } => {}
+        }
+    }
+}

@@ -5,6 +5,7 @@
 //! |---|---|---|
 //! | `node` (default) | real nodes, on tokio | `Network`, `Driver`, `Rider` |
 //! | `sim` (default) | the simulator; no network stack, database or runtime | `City`, `Dispatcher` |
+//! | both | your own nodes in a simulated city | `OpenCity` |
 //! | `postgres` | journals in Postgres | `Builder::store` |
 //!
 //! # A ride
@@ -41,20 +42,24 @@ pub use hailmesh_sim::{self as sim, City, Dispatcher, Report};
 #[doc(inline)]
 pub use hailmesh_types as types;
 #[cfg(feature = "node")]
-pub use nodes::{Builder, Driver, Error, Job, Network, Receipt, Ride, Rider, Trip};
+pub use nodes::{Ask, Builder, Driver, Ending, Error, Job, Network, Passenger, Receipt, Ride, Rider, Trip};
+#[cfg(all(feature = "node", feature = "sim"))]
+pub use nodes::{OnNode, OpenCity, SimulatedPassenger};
 
-/// What a node reports, and its full interface: quotes, stops, messages, ratings and disputes.
+/// What a node reports, and its full interface, which adds ratings, disputes and changes of a route.
 #[cfg(feature = "node")]
 pub mod node {
     #[doc(inline)]
     pub use hailmesh_market::{
-        Action, Completion, DriverProfile, Event, NoMatch, NoteCommand, Response, RideId, RideOrder,
-        RideRequest, RideView, Update, Waypoint,
+        Action, Completion, DriverProfile, Event, NoMatch, NoteCommand, Quote, Response, RideId, RideOrder,
+        RideRequest, RideView, Update, Wanted, Waypoint,
         codes::{BoardingRefusal, Refusal},
+        notes::Message,
+        route::{ChangeState, ChangeView, Itinerary},
     };
     #[doc(inline)]
     pub use hailmesh_node::{
-        ActionError, EventItem, NodeError, NodeEvent, NodeHandle, NodeStatus, NodeUpdate, Numbered,
+        ActionError, EventItem, NodeError, NodeEvent, NodeHandle, NodeStatus, NodeUpdate, Numbered, Problem,
         QuoteAnswer, SearchAnswer, SearchRequest, StartError, UpdateStream, config,
         wire::{ReceiptFacts, RideState},
     };
@@ -70,20 +75,23 @@ pub mod prelude {
     #[doc(no_inline)]
     pub use std::time::Duration;
 
+    #[cfg(all(feature = "node", feature = "sim"))]
+    #[doc(no_inline)]
+    pub use crate::OpenCity;
     #[cfg(feature = "sim")]
     #[doc(no_inline)]
     pub use crate::sim::{Batch, City, Dispatcher, FareLimit, Order, Report};
     #[doc(no_inline)]
     pub use crate::{
-        rules::{Car, DriverRule, Request, RiderRule, Surroundings},
+        rules::{Car, DriverRule, Request, RiderRule, SampleMarket, Surroundings},
         types::{Amount, Currency, GeoPoint, Money, Tariff},
     };
     #[cfg(feature = "node")]
     #[doc(no_inline)]
     pub use {
         crate::{
-            Driver, Job, Network, Receipt, Ride, Rider, Trip,
-            node::{RideState, Update},
+            Ask, Driver, Ending, Job, Network, Passenger, Receipt, Ride, Rider, Trip,
+            node::{Completion, RideId, RideState, Update},
         },
         futures::{Stream, StreamExt},
     };

@@ -7,18 +7,20 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
-use hailmesh_account::{Account, AccountSetup, Coop, MapFiles, folder};
+use hailmesh_account::{Account, AccountSetup, Coop, Document, MapFiles, Storage, folder};
 use hailmesh_coop::Link;
-use hailmesh_market::rules::NodeRules;
 use hailmesh_node::config::Settings;
 use hailmesh_node::home::Home;
 use hailmesh_node::keys::IdentityKey;
-use hailmesh_node::{Node, NodeConfig};
+use hailmesh_node::{Node, NodeConfig, StartOptions};
 use hailmesh_region::Region;
 use hailmesh_types::{GeoPoint, Place, Role};
+use tokio::task::AbortHandle;
 use tokio_util::sync::CancellationToken;
 
+use super::driver::{SHIFT_FILE, Shift};
 use super::network::Kind;
+use super::orders::{ORDERS_FILE, Orders};
 use super::running::Running;
 use super::{Error, Network};
 use crate::joining::{self, OfficeClient};
@@ -32,19 +34,30 @@ const DEFAULT_TIMEOUT: Duration = Duration::from_secs(60);
 pub struct Builder<Side>(pub(super) Options, PhantomData<Side>);
 
 pub(super) struct Options {
-    role: Role,
+    pub(super) role: Role,
+    #[cfg(feature = "sim")]
+    pub(super) place: GeoPoint,
     keys: BTreeMap<String, String>,
-    home: Option<PathBuf>,
+    pub(super) home: Option<PathBuf>,
     map: Option<PathBuf>,
     timeout: Duration,
-    pub(super) rules: NodeRules,
+    pub(super) start: StartOptions,
 }
 
 impl<Side> Builder<Side> {
     pub(super) fn new(role: Role, place: GeoPoint) -> Self {
         let keys = [(format!("{role}.at"), Place { point: place, sure: true }.to_string())].into();
-        let rules = NodeRules::default();
-        Self(Options { role, keys, home: None, map: None, timeout: DEFAULT_TIMEOUT, rules }, PhantomData)
+        let options = Options {
+            role,
+            #[cfg(feature = "sim")]
+            place,
+            keys,
+            home: None,
+            map: None,
+            timeout: DEFAULT_TIMEOUT,
+            start: StartOptions::default(),
+        };
+        Self(options, PhantomData)
     }
 
     /// Keeps the identity and a SQLite journal in this folder, so that rides outlast a restart. The folder is
@@ -67,8 +80,9 @@ impl<Side> Builder<Side> {
         self
     }
 
-    /// How long a call waits for the other side before [`Error::Timeout`]: 60 s by default, and without end for
-    /// `Duration::MAX`.
+    /// How long the calls that name this timeout wait for the other side before [`Error::Timeout`]: 60 s by default,
+    /// and without end for `Duration::MAX`. A search ends by its trip's patience instead. The other calls that wait have
+    /// no limit: put them into `tokio::time::timeout`.
     pub fn timeout(mut self, timeout: Duration) -> Self {
         self.0.timeout = timeout;
         self
@@ -91,22 +105,52 @@ impl Options {
         Box::pin(async move {
             let settings = self.settings(network).await?;
             let mut config = NodeConfig::ephemeral(Some(self.role), settings).map_err(Error::start)?;
+            if let Some(file) = &self.map {
+                Region::open(file).await.map_err(Error::invalid)?;
+            }
+            let needs_home =
+                matches!(network.0, Kind::Coop(_)) || config.settings.store_url(None) != "memory";
+            if needs_home && self.home.is_none() {
+                return Err(Error::invalid("a node with a co-op or a store needs a home for its identity"));
+            }
+            #[cfg(feature = "sim")]
+            if let Kind::City(world) = &network.0 {
+                return world.start(self, config, network).await;
+            }
             hailmesh_rt::fd_limit::raise_limit();
             let setup = self.open_files(network, &mut config).await?;
-            let (settings, is_local) = (config.settings.clone(), matches!(network.0, Kind::Local(_)));
-            let starting = Node::start_with_rules(config, self.rules, move |net| {
-                // A home may remember the peers of a real network.
-                net.remembered.retain(|_| !is_local);
-                // libp2p would count the memory of the whole application.
-                net.limits.memory_bytes = None;
-            });
-            let closing = CancellationToken::new();
-            let account = Account::start(starting.await.map_err(Error::start)?.0, setup, closing.clone());
-            let _alive = (closing.drop_guard(), network.clone());
-            account.map().open().await;
-            account.restore_coop().await;
-            Ok(Arc::new(Running { account, settings, timeout: self.timeout, _alive }))
+            Ok(self.launch(config, setup, network).await?.0)
         })
+    }
+
+    /// Starts the node and its account. Also returns what aborts the node's task.
+    pub(super) async fn launch(
+        mut self,
+        config: NodeConfig,
+        setup: AccountSetup,
+        network: &Network,
+    ) -> Result<(Arc<Running>, AbortHandle), Error> {
+        let document = |name| Document::new(setup.storage.clone(), name);
+        let shift = Shift::open(document(SHIFT_FILE));
+        let orders = Arc::new(Orders::open(document(ORDERS_FILE)));
+        self.start.is_offline |= self.role == Role::Driver && shift.is_offline()?;
+        let (settings, is_local) = (config.settings.clone(), matches!(network.0, Kind::Local(_)));
+        let starting = Node::start_with_options(config, self.start, move |net| {
+            // A home may remember the peers of a real network.
+            net.remembered.retain(|_| !is_local);
+            // libp2p would count the memory of the whole application.
+            net.limits.memory_bytes = None;
+        });
+        let (node, task) = starting.await.map_err(Error::start)?;
+        let closing = CancellationToken::new();
+        let account = Account::start(node, setup, closing.clone());
+        let _alive = (closing.drop_guard(), network.clone());
+        account.map().open().await;
+        account.restore_coop().await;
+        let (last_job, last_ask) = Default::default();
+        let running =
+            Running { account, settings, timeout: self.timeout, shift, orders, last_job, last_ask, _alive };
+        Ok((Arc::new(running), task.abort_handle()))
     }
 
     async fn settings(&self, network: &Network) -> Result<Settings, Error> {
@@ -119,35 +163,39 @@ impl Options {
         Ok(settings)
     }
 
-    /// Opens the map and the home, and completes `config` from the home and the co-op.
+    /// Opens the home, and completes `config` from it and from the co-op.
     async fn open_files(&self, network: &Network, config: &mut NodeConfig) -> Result<AccountSetup, Error> {
-        if let Some(file) = &self.map {
-            Region::open(file).await.map_err(Error::invalid)?;
-        }
         config.home = self.home.as_ref().map(Home::open).transpose().map_err(Error::start)?;
-        let file = self.map.clone().or_else(|| config.home.as_ref().map(Home::map));
-        let map = Arc::new(MapFiles::new(file.into_iter().collect()));
-        let Some(home) = &config.home else {
-            if matches!(network.0, Kind::Coop(_)) || config.settings.store_url(None) != "memory" {
-                return Err(Error::invalid("a node with a co-op or a store needs a home for its identity"));
-            }
-            let mut setup = AccountSetup::default();
-            setup.map = map;
-            return Ok(setup);
-        };
-        config.identity = IdentityKey::load_or_create(home, None).map_err(Error::start)?;
+        let Some(home) = config.home.clone() else { return self.setup(None, None, None, config) };
+        config.identity = IdentityKey::load_or_create(&home, None).map_err(Error::start)?;
         let coop = match &network.0 {
-            Kind::Coop(link) => Some(join(link, home, &config.identity).await?),
+            Kind::Coop(link) => Some(join(link, &home, &config.identity).await?),
             _ => None,
         };
-        let is_set = |key: &str| self.keys.contains_key(key);
-        let setup =
-            AccountSetup::read(config.role, folder(home.dir()), coop, map, &mut config.settings, is_set);
-        let mut setup = setup.map_err(Error::Invalid)?;
+        let mut setup = self.setup(Some(folder(home.dir())), coop, Some(home.map()), config)?;
         if !matches!(network.0, Kind::Local(_)) {
             setup.transport = Some(Box::new(OfficeClient));
         }
         Ok(setup)
+    }
+
+    /// The account of a node with these documents. They may complete `config`.
+    pub(super) fn setup(
+        &self,
+        documents: Option<Arc<dyn Storage>>,
+        coop: Option<Coop>,
+        map_of_home: Option<PathBuf>,
+        config: &mut NodeConfig,
+    ) -> Result<AccountSetup, Error> {
+        let map = Arc::new(MapFiles::new(self.map.clone().or(map_of_home).into_iter().collect()));
+        let Some(documents) = documents else {
+            let mut setup = AccountSetup::default();
+            setup.map = map;
+            return Ok(setup);
+        };
+        let is_set = |key: &str| self.keys.contains_key(key);
+        AccountSetup::read(config.role, documents, coop, map, &mut config.settings, is_set)
+            .map_err(Error::Invalid)
     }
 }
 

@@ -33,6 +33,9 @@ pub enum Error {
     /// The named step did not happen within [`Builder::timeout`](crate::Builder::timeout). It may still happen.
     #[error("timed out waiting for {0}")]
     Timeout(&'static str),
+    /// A file of the home cannot be read or written.
+    #[error("{0}")]
+    Home(String),
     /// The call is not allowed in this state, or with this value.
     #[error(transparent)]
     Refused(#[from] Refusal),
@@ -52,6 +55,14 @@ impl Error {
 
     pub(super) fn start(error: impl Into<StartError>) -> Self {
         Self::Start(Box::new(error.into()))
+    }
+
+    pub(super) fn of_account(error: hailmesh_account::Error) -> Self {
+        match error {
+            hailmesh_account::Error::Node(error) => error.into(),
+            hailmesh_account::Error::Storage(text) => Self::Home(text),
+            error => Self::invalid(error),
+        }
     }
 }
 

@@ -1,15 +1,32 @@
-//! Real nodes: `network` and `builder` start them, and `driver` and `rider` use what `running` shares.
+//! Real nodes. `network` and `builder` start them, and `running` is what both sides share.
+//!
+//! * `driver`, `job`: a car and its side of a ride; `rider`, `ride`, `trip`: the other side.
+//! * `orders`, `saved_order`: what makes an order safe to repeat; `ending`: how a ride has ended.
+//! * `city`: the same nodes in a simulated city.
 
 mod builder;
+#[cfg(feature = "sim")]
+mod city;
 mod driver;
+mod ending;
 mod error;
+mod job;
 mod network;
+mod orders;
+mod ride;
 mod rider;
 mod running;
+mod saved_order;
+mod trip;
 
 pub use builder::Builder;
-pub use driver::{Driver, Job};
+#[cfg(feature = "sim")]
+pub use city::{OnNode, OpenCity, SimulatedPassenger};
+pub use driver::{Ask, Driver};
+pub use ending::{Ending, Receipt};
 pub use error::Error;
+pub use job::Job;
 pub use network::Network;
-pub use rider::{Ride, Rider, Trip};
-pub use running::Receipt;
+pub use ride::Ride;
+pub use rider::Rider;
+pub use trip::{Passenger, Trip};

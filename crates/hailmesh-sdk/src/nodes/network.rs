@@ -6,19 +6,31 @@ use hailmesh_node::{Node, NodeConfig, NodeHandle};
 
 use super::Error;
 
-/// Where nodes meet. There is no default, so a test cannot call a real car by accident.
+/// Where nodes meet. There is no default, so a test cannot call a real car by accident. A program that takes its
+/// network as an argument also runs in a simulated city, whose network is `OpenCity::network`.
+///
+/// ```no_run
+#[doc = include_str!("../../tests/sdk/rustdoc/network.rs")]
+/// ```
 #[derive(Debug, Clone)]
 pub struct Network(pub(super) Kind);
 
 #[derive(Debug, Clone)]
 pub(super) enum Kind {
     Local(NodeHandle),
-    Open { name: String, invite: String },
+    Open {
+        name: String,
+        invite: String,
+    },
     Coop(Link),
+    #[cfg(feature = "sim")]
+    City(std::sync::Arc<super::city::World>),
 }
 
 impl Network {
     /// A new network for tests, which uses only loopback. Its relay runs until it and its nodes are dropped.
+    ///
+    /// If the future is dropped, no relay runs.
     pub async fn local() -> Result<Self, Error> {
         let settings = Settings { network: loopback(Vec::new()), ..Settings::default() };
         let config = NodeConfig::ephemeral(None, settings).map_err(Error::start)?;
@@ -45,6 +57,8 @@ impl Network {
             Kind::Local(_) => key.starts_with("network."),
             Kind::Open { .. } => key == "network.name",
             Kind::Coop(_) => ["network.name", "network.issuers", "network.pow_bits"].contains(&key),
+            #[cfg(feature = "sim")]
+            Kind::City(_) => false,
         }
     }
 
@@ -57,6 +71,12 @@ impl Network {
             }
             // The account applies the co-op's profile.
             Kind::Coop(_) => {}
+            // The program's settings for its real network do not count here.
+            #[cfg(feature = "sim")]
+            Kind::City(world) => {
+                *settings =
+                    NetworkSettings { name: world.network_name(), pow_bits: Some(0), ..loopback(Vec::new()) };
+            }
         }
         Ok(())
     }

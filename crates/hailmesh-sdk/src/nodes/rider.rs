@@ -1,59 +1,54 @@
-//! A rider, its request, and its side of a ride.
+//! A rider's node, its quotes and its orders.
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use hailmesh_types::{Amount, Class, Features, GeoPoint, Money, Private, Role, Seats, Text};
+use hailmesh_types::{GeoPoint, PeerKey, Private, Role};
+use tokio::time::{Instant, sleep, timeout};
 
 use super::running::Running;
-use super::{Builder, Error, Network, Receipt};
+use super::{Builder, Error, Network, Passenger, Ride, Trip};
 use crate::node::RideState::{Arrived, Completed, EnRoute, Firm, InProgress};
-use crate::node::{Action, NodeHandle, Response, RideId, RideOrder, RideRequest, RideView, UpdateStream};
+use crate::node::{Action, NodeHandle, Quote, RideId, RideOrder, UpdateStream};
 use crate::rules::RiderRule;
 
-const DEFAULT_PATIENCE: Duration = Duration::from_secs(60);
+/// How long a quote waits for the first car, and how often it looks.
+const QUOTE_TIMEOUT: Duration = Duration::from_secs(10);
+const QUOTE_POLL_INTERVAL: Duration = Duration::from_millis(100);
+/// How long a quote waits for further cars, if the node has only just heard of the first.
+const FURTHER_CARS_DELAY: Duration = Duration::from_secs(1);
 
-/// What a rider asks for.
-#[derive(Debug, Clone, Copy)]
-#[must_use]
-pub struct Trip {
-    from: GeoPoint,
-    to: GeoPoint,
-    max_fare: Option<Money>,
-    patience: Duration,
-}
-
-impl Trip {
-    /// A trip for one person, in a standard car or the co-op's usual class. [`Rider::order`] takes any other.
-    pub const fn new(from: GeoPoint, to: GeoPoint) -> Self {
-        Self { from, to, max_fare: None, patience: DEFAULT_PATIENCE }
-    }
-
-    /// The most to pay, waiting included. Without a limit, the rider passes over unusually dear cars (P14.7).
-    pub const fn max_fare(self, limit: Money) -> Self {
-        Self { max_fare: Some(limit), ..self }
-    }
-
-    /// How long to search before [`Error::NoCar`]; 60 s by default.
-    pub const fn patience(self, patience: Duration) -> Self {
-        Self { patience, ..self }
-    }
-}
-
-/// A rider's node, with one ride at a time. It runs until it is stopped or its clones and rides are all dropped.
+/// A rider's node. It has one ride of its own at a time, and any number for [passengers](Self::begin_for). It runs
+/// until it is stopped or its clones and rides are all dropped.
+///
+/// ```no_run
+#[doc = include_str!("../../tests/sdk/rustdoc/rider.rs")]
+/// ```
 #[derive(Debug, Clone)]
-pub struct Rider(Arc<Running>);
+pub struct Rider(pub(super) Arc<Running>);
 
 impl Builder<Rider> {
     /// Ranks cars by this rule. A home does not keep the rule, so give it at each start.
     pub fn rule(mut self, rule: impl RiderRule) -> Self {
-        self.0.rules.rider = Some(Arc::new(rule));
+        self.0.start.rules.rider = Some(Arc::new(rule));
         self
     }
 
-    /// Starts the node, which listens to the cars around it.
+    /// Keeps one [`customer_key`](Rider::customer_key) for as long as the [home](Self::home) lasts, so that drivers
+    /// can [exempt](Builder::customer) this rider. Every peer can then tell that its rides belong together.
+    pub fn known_customer(mut self) -> Self {
+        self.0.start.is_customer = true;
+        self
+    }
+
+    /// Starts the node, which listens to the cars around it. With a home, it goes on with the rides and searches of
+    /// its last run.
+    ///
+    /// If the future is dropped, no node runs.
     pub async fn start(self, network: &Network) -> Result<Rider, Error> {
-        self.0.start(network).await.map(Rider)
+        let rider = self.0.start(network).await?;
+        rider.resume_searches().await?;
+        Ok(Rider(rider))
     }
 }
 
@@ -63,52 +58,128 @@ impl Rider {
         Builder::new(Role::Rider, place)
     }
 
-    /// Returns when a driver has agreed, or [`Error::NoCar`] after the trip's patience. If the future is dropped,
-    /// the search goes on, and [`open_ride`](Self::open_ride) finds it.
+    fn handle(&self, id: RideId) -> Ride {
+        Ride { rider: Arc::clone(&self.0), id }
+    }
+
+    /// The fare with each car that the node would ask, the best first; none if it hears of no car within 10 s. The
+    /// node moves to the pickup if it does not listen there.
+    ///
+    /// Dropping the future orders nothing.
+    pub async fn quote(&self, trip: Trip) -> Result<Vec<Quote>, Error> {
+        let order = trip.order(&self.0, None)?;
+        order.check()?;
+        let quotes = || async { Ok::<_, Error>(self.node().quote_order(order.clone()).await?.items) };
+        if self.node().hears_cars_at(order.request.from.0).await? {
+            let known = quotes().await?;
+            if !known.is_empty() {
+                return Ok(known);
+            }
+        } else {
+            self.move_to(order.request.from.0).await?;
+        }
+        let deadline = Instant::now() + QUOTE_TIMEOUT;
+        while quotes().await?.is_empty() {
+            if Instant::now() >= deadline {
+                return Ok(Vec::new());
+            }
+            sleep(QUOTE_POLL_INTERVAL).await;
+        }
+        sleep(FURTHER_CARS_DELAY).await;
+        quotes().await
+    }
+
+    /// Begins to look for a car for the rider itself, and returns at once. [`Ride::agreed`] waits for the car.
+    ///
+    /// The `key` is your own name of this order, such as its number. The call is safe to repeat, with a home also after
+    /// a crash: it returns the key's ride if that is open or has had a car, and otherwise searches again. A key with
+    /// other places, seats or another name is [`Error::Invalid`]. The last 2,000 keys are remembered.
+    ///
+    /// If the future is dropped, the order may be placed all the same, and [`ride_of`](Self::ride_of) finds it.
+    pub async fn begin(&self, key: &str, trip: Trip) -> Result<Ride, Error> {
+        Ok(self.handle(self.0.place(Some(key), trip.order(&self.0, None)?).await?))
+    }
+
+    /// As [`begin`](Self::begin), for someone else, such as a hotel's guest. Such rides run side by side.
+    ///
+    /// If the future is dropped, the order may be placed all the same.
+    pub async fn begin_for(&self, passenger: &Passenger, key: &str, trip: Trip) -> Result<Ride, Error> {
+        Ok(self.handle(self.0.place(Some(key), trip.order(&self.0, Some(passenger))?).await?))
+    }
+
+    /// Returns when a driver has agreed, or [`Error::NoCar`] after the trip's patience. [`begin`](Self::begin) is the
+    /// call to use where a timeout or a crash may come between.
+    ///
+    /// If the future is dropped, the search goes on, and [`open_ride`](Self::open_ride) finds it.
     pub async fn request(&self, trip: Trip) -> Result<Ride, Error> {
-        let settings = &self.0.settings.rider;
-        let patience_ms = trip.patience.as_millis().try_into().unwrap_or(u32::MAX);
-        let request = RideRequest {
-            from: Private(trip.from),
-            to: Some(Private(trip.to)),
-            max_fare: trip.max_fare,
-            class: self.0.account.usual_class().unwrap_or(Class::STANDARD),
-            party: Seats::ONE,
-            features: Features::NONE,
-            first: None,
-            patience: hailmesh_types::Duration::from_millis(patience_ms),
-            pickup_within: None,
-            open: settings.open,
-            change_car: settings.change_car,
-            name: Text::typed(&settings.name).map_err(Error::invalid)?,
-            phone: Text::phone(&settings.phone).map_err(Error::invalid)?,
-            note: Text::default(),
-        };
-        self.order(request.into()).await
+        self.order(trip.order(&self.0, None)?).await
     }
 
-    /// As [`request`](Self::request), with every field: seats, class, stops and more.
+    /// As [`request`](Self::request), with every field, such as for a ride without a destination.
+    ///
+    /// If the future is dropped, the search goes on.
     pub async fn order(&self, order: RideOrder) -> Result<Ride, Error> {
-        let timeout = self.0.timeout.saturating_add(order.request.patience.into());
-        let Response::Ride(id) = self.node().execute(order).await? else {
-            return Err(Error::invalid("the order began no ride"));
-        };
-        self.0.until(id, &[Firm, EnRoute, Arrived, InProgress, Completed], "an agreement", timeout).await?;
-        Ok(Ride { rider: Arc::clone(&self.0), id })
+        let limit = self.0.timeout.saturating_add(order.request.patience.into());
+        let ride = self.handle(self.0.place(None, order).await?);
+        self.0
+            .until(ride.id, &[Firm, EnRoute, Arrived, InProgress, Completed], "an agreement", limit)
+            .await?;
+        // The vehicle may follow the agreement by a message. The ride is the caller's in any case.
+        let _vehicle_shown = timeout(self.0.timeout, ride.agreed()).await;
+        Ok(ride)
     }
 
-    /// The ride or search under way, also after a restart from a home.
+    /// The ride with this [id](Ride::id), open or not. A search that has found no car is forgotten at a restart.
+    ///
+    /// Dropping the future changes nothing.
+    pub async fn ride(&self, id: RideId) -> Result<Option<Ride>, Error> {
+        Ok(self.node().ride(id).await?.map(|_| self.handle(id)))
+    }
+
+    /// The last ride that was [begun](Self::begin) with this key, as [`ride`](Self::ride) finds it.
+    ///
+    /// Dropping the future changes nothing.
+    pub async fn ride_of(&self, key: &str) -> Result<Option<Ride>, Error> {
+        Ok(self.0.ride_of(key).await?.map(|view| self.handle(view.ride)))
+    }
+
+    /// The ride or search under way, also after a restart from a home; of several, the newest.
+    ///
+    /// Dropping the future changes nothing.
     pub async fn open_ride(&self) -> Result<Option<Ride>, Error> {
-        let open = self.node().rides().await?.into_iter().find(|view| view.state.is_open());
-        Ok(open.map(|view| Ride { rider: Arc::clone(&self.0), id: view.ride }))
+        Ok(self.open_rides().await?.pop())
+    }
+
+    /// All rides and searches under way, the oldest first.
+    ///
+    /// Dropping the future changes nothing.
+    pub async fn open_rides(&self) -> Result<Vec<Ride>, Error> {
+        let open = self.node().rides().await?.into_iter().rev().filter(|view| view.state.is_open());
+        Ok(open.map(|view| self.handle(view.ride)).collect())
+    }
+
+    /// What an operator needs to [exempt](Builder::customer) this rider. It outlasts a restart only for a
+    /// [known customer](Builder::known_customer).
+    #[must_use]
+    pub fn customer_key(&self) -> PeerKey {
+        self.node().net().local_peer()
+    }
+
+    /// Waits until the node has a peer. A node starts without one, and keeps trying.
+    ///
+    /// Dropping the future changes nothing.
+    pub async fn connected(&self) -> Result<(), Error> {
+        self.0.connected().await
     }
 
     /// Tells the node its new position.
+    ///
+    /// If the future is dropped, the position may be set all the same.
     pub async fn move_to(&self, place: GeoPoint) -> Result<(), Error> {
         self.0.execute(Action::Move(Private(place))).await
     }
 
-    /// The node's events from now on, as a `Stream` that ends with the node.
+    /// The node's events from now on, its problems among them, as a `Stream` that ends with the node.
     #[must_use]
     pub fn events(&self) -> UpdateStream {
         self.node().updates(None)
@@ -120,65 +191,11 @@ impl Rider {
         self.0.node()
     }
 
-    /// Stops the node, and returns when its home is free. An agreed ride stays agreed.
+    /// Stops the node, and returns when its home is free. An agreed ride stays agreed, so [cancel](Ride::cancel) what
+    /// nobody will take.
+    ///
+    /// If the future is dropped, the node may stop all the same.
     pub async fn stop(&self) {
         self.0.stop().await;
-    }
-}
-
-/// A rider's side of a ride. Until the car arrives, the node may change to a nearer one (`rider.change_car`).
-#[derive(Debug, Clone)]
-pub struct Ride {
-    rider: Arc<Running>,
-    id: RideId,
-}
-
-impl Ride {
-    /// The ride now: its id, state, fare and vehicle. Its `agreement` is the same on both sides.
-    pub async fn view(&self) -> Result<RideView, Error> {
-        self.rider.view(self.id).await
-    }
-
-    /// Waits until the car has arrived, and returns the code for [`Job::board`](crate::Job::board): six digits, or
-    /// 26 characters after too many wrong tries.
-    pub async fn code(&self) -> Result<String, Error> {
-        self.rider.until(self.id, &[Arrived, InProgress], "the car", self.rider.timeout).await?;
-        let view = self.view().await?;
-        let code = view.boarding_code.or(view.boarding_secret);
-        code.map(|code| code.0)
-            .ok_or_else(|| Error::Invalid(format!("a ride that is {} has no code", view.state)))
-    }
-
-    /// Confirms that the trip is done: waits for the bill, signs it, and returns the receipt. No money moves.
-    ///
-    /// A bill above the agreed fare that the node cannot vouch for, as with a toll, is [`Error::Bill`].
-    pub async fn pay(&self) -> Result<Receipt, Error> {
-        let is_billed = |view: &RideView| view.doubt.is_some() || view.state.is_over();
-        let view = self.rider.node().wait_ride(self.id, is_billed, self.rider.timeout).await?;
-        let view = view.filter(is_billed).ok_or(Error::Timeout("the bill"))?;
-        match view.total.zip(view.fare).filter(|_| view.state.is_open() && !view.signed) {
-            Some((amount, (agreed, currency))) if amount > agreed => {
-                Err(Error::Bill(Money { amount, currency }))
-            }
-            Some((amount, _)) => self.accept_bill(amount).await,
-            None => self.receipt().await,
-        }
-    }
-
-    /// Signs the bill if it has this total, as after [`Error::Bill`].
-    pub async fn accept_bill(&self, total: Amount) -> Result<Receipt, Error> {
-        self.rider.execute(Action::AcceptFare(self.id, total)).await?;
-        self.receipt().await
-    }
-
-    /// Waits until the ride is completed, and consents to nothing. The node signs a plausible bill by itself (P9.4).
-    /// A ride that ends long before its estimated time, as in a test, needs [`pay`](Self::pay).
-    pub async fn receipt(&self) -> Result<Receipt, Error> {
-        self.rider.receipt(self.id).await
-    }
-
-    /// Ends the search, or the ride before boarding. [`RideView::cancel_fee`] says what that costs.
-    pub async fn cancel(&self) -> Result<(), Error> {
-        self.rider.execute(Action::Cancel(self.id)).await
     }
 }

@@ -1,32 +1,34 @@
 //! What drivers and riders share: a running node, and waiting for its rides.
 
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use hailmesh_account::Account;
 use hailmesh_node::config::Settings;
-use hailmesh_node::wire;
-use hailmesh_types::Money;
+use hailmesh_types::{Private, Text};
+use tokio::time::sleep;
 use tokio_util::sync::DropGuard;
 
+use super::driver::Shift;
+use super::orders::Orders;
 use super::{Error, Network};
-use crate::node::{Action, NodeError, NodeHandle, ReceiptFacts, Refusal, RideId, RideState, RideView};
+use crate::node::{
+    Action, EventItem, Itinerary, Message, NodeError, NodeEvent, NodeHandle, NoteCommand, Refusal, RideId,
+    RideState, RideView,
+};
 
-/// The verified record of a completed ride.
-#[derive(Debug, Clone)]
-#[non_exhaustive]
-pub struct Receipt {
-    /// The driver's final fare. `facts.cosigned` says whether the rider has signed it too.
-    pub total: Money,
-    /// All that the signatures prove.
-    pub facts: ReceiptFacts,
-    /// The receipt as a file, which `hailmesh verify` reads.
-    pub bytes: Vec<u8>,
-}
+/// How often a call without a timeout looks whether the store works again.
+const STORE_RETRY_INTERVAL: Duration = Duration::from_secs(1);
 
 pub(super) struct Running {
     pub(super) account: Account,
     pub(super) settings: Settings,
     pub(super) timeout: Duration,
+    pub(super) shift: Shift,
+    pub(super) orders: Arc<Orders>,
+    /// The last job and the last request that the program has been given.
+    pub(super) last_job: Mutex<Option<RideId>>,
+    pub(super) last_ask: Mutex<Option<RideId>>,
     /// Keeps the account's tasks and a local relay running.
     pub(super) _alive: (DropGuard, Network),
 }
@@ -38,17 +40,82 @@ impl std::fmt::Debug for Running {
     }
 }
 
+/// Looks at the node now, and after each event that matters, until it finds something. It outlasts an outage of the
+/// store.
+pub(super) async fn watch<T, Look: Future<Output = Result<Option<T>, Error>>>(
+    node: &NodeHandle,
+    matters: impl Fn(&NodeEvent) -> bool,
+    look: impl Fn() -> Look,
+) -> Result<T, Error> {
+    // The stream begins before the first look, so that no event is missed.
+    let mut events = node.updates(None);
+    loop {
+        match look().await {
+            Ok(Some(found)) => return Ok(found),
+            Ok(None) => loop {
+                match events.next().await.ok_or(NodeError::Stopped)?.item {
+                    EventItem::Numbered(numbered) if !matters(&numbered.event) => {}
+                    _ => break,
+                }
+            },
+            Err(Error::Node(NodeError::Store(_))) => sleep(STORE_RETRY_INTERVAL).await,
+            Err(error) => return Err(error),
+        }
+    }
+}
+
+/// Waits until a ride is as wanted, or is over.
+pub(super) async fn watch_ride(
+    node: &NodeHandle,
+    ride: RideId,
+    is_wanted: impl Fn(&RideView) -> bool,
+) -> Result<RideView, Error> {
+    let is_of_ride =
+        |event: &NodeEvent| matches!(event, NodeEvent::Market(event) if event.ride() == Some(ride));
+    watch(node, is_of_ride, || async {
+        let view = node.ride(ride).await?.ok_or(Refusal::UnknownRide { ride })?;
+        Ok((is_wanted(&view) || view.state.is_over()).then_some(view))
+    })
+    .await
+}
+
+/// Why a ride that is over does not reach a step.
+pub(super) fn ended(view: RideView) -> Error {
+    match view.no_match {
+        Some(why) if view.cancelled_by.is_none() => Error::NoCar(Box::new(why)),
+        _ => Error::Ended(view.state),
+    }
+}
+
 impl Running {
     pub(super) fn node(&self) -> &NodeHandle {
         self.account.node()
     }
 
-    pub(super) async fn execute(&self, action: Action) -> Result<(), Error> {
+    pub(super) async fn execute(&self, action: impl Into<Action>) -> Result<(), Error> {
         Ok(self.node().execute(action).await.map(drop)?)
     }
 
     pub(super) async fn view(&self, ride: RideId) -> Result<RideView, Error> {
         Ok(self.node().ride(ride).await?.ok_or(Refusal::UnknownRide { ride })?)
+    }
+
+    pub(super) async fn watch_ride(
+        &self,
+        ride: RideId,
+        is_wanted: impl Fn(&RideView) -> bool,
+    ) -> Result<RideView, Error> {
+        watch_ride(self.node(), ride, is_wanted).await
+    }
+
+    /// Waits without a timeout for a step of a ride.
+    pub(super) async fn reach(
+        &self,
+        ride: RideId,
+        is_reached: impl Fn(&RideView) -> bool,
+    ) -> Result<RideView, Error> {
+        let view = self.watch_ride(ride, &is_reached).await?;
+        if is_reached(&view) { Ok(view) } else { Err(ended(view)) }
     }
 
     /// Waits until a ride is in one of these states, or has ended in another.
@@ -62,23 +129,58 @@ impl Running {
         let is_decided = |view: &RideView| states.contains(&view.state) || view.state.is_over();
         let view =
             self.node().wait_ride(ride, is_decided, timeout).await?.ok_or(Refusal::UnknownRide { ride })?;
-        match (view.state, view.no_match) {
-            (state, _) if states.contains(&state) => Ok(()),
-            (state, _) if !state.is_over() => Err(Error::Timeout(step)),
-            (_, Some(why)) if view.cancelled_by.is_none() => Err(Error::NoCar(Box::new(why))),
-            (state, _) => Err(Error::Ended(state)),
+        match view.state {
+            state if states.contains(&state) => Ok(()),
+            state if !state.is_over() => Err(Error::Timeout(step)),
+            _ => Err(ended(view)),
         }
     }
 
-    pub(super) async fn receipt(&self, ride: RideId) -> Result<Receipt, Error> {
-        self.until(ride, &[RideState::Completed], "the end of the ride", self.timeout).await?;
-        let unbilled = || Error::Ended(RideState::Completed);
-        let bytes = self.node().receipt(ride).await?.ok_or_else(unbilled)?;
-        let issuers = self.node().coop_view().await?.issuers;
-        let facts = wire::Receipt::decode(&bytes).and_then(|receipt| receipt.verify(&issuers));
-        let facts = facts.map_err(|error| NodeError::History(error.to_string()))?;
-        let amount = facts.total.or(facts.asked).ok_or_else(unbilled)?;
-        Ok(Receipt { total: Money { amount, currency: facts.fare.1 }, facts, bytes })
+    /// Waits for a ride that is as wanted, and is not the `last` one that this has returned.
+    pub(super) async fn next_new(
+        &self,
+        last: &Mutex<Option<RideId>>,
+        is_wanted: fn(&RideView) -> bool,
+    ) -> Result<RideView, Error> {
+        use crate::node::Event::{Asked, Ride};
+        let changes_a_ride =
+            |event: &NodeEvent| matches!(event, NodeEvent::Market(Ride { .. } | Asked { .. }));
+        watch(self.node(), changes_a_ride, || async {
+            let found = self.node().rides().await?.into_iter().rfind(is_wanted);
+            let mut last = last.lock().unwrap_or_else(PoisonError::into_inner);
+            Ok(found.filter(|view| last.replace(view.ride) != Some(view.ride)))
+        })
+        .await
+    }
+
+    pub(super) async fn connected(&self) -> Result<(), Error> {
+        let is_new_peer = |event: &NodeEvent| matches!(event, NodeEvent::PeerUp { .. });
+        watch(self.node(), is_new_peer, || async {
+            Ok((!self.node().peers().await.is_empty()).then_some(()))
+        })
+        .await
+    }
+
+    pub(super) async fn itinerary(&self, ride: RideId) -> Result<Itinerary, Error> {
+        Ok(self.node().itinerary(ride).await?)
+    }
+
+    pub(super) async fn send_message(&self, ride: RideId, text: &str) -> Result<(), Error> {
+        let text = Text::typed(text).map_err(|_| Refusal::MessageMalformed)?;
+        self.execute(NoteCommand::Text(ride, Private(text))).await
+    }
+
+    pub(super) async fn messages(&self, ride: RideId) -> Result<Vec<Message>, Error> {
+        Ok(self.node().notes(ride).await?.messages)
+    }
+
+    /// Waits for a message of the other side, by its number among those.
+    pub(super) async fn received_message(&self, ride: RideId, number: usize) -> Result<Message, Error> {
+        let is_notice = |event: &NodeEvent| matches!(event, NodeEvent::Market(crate::node::Event::Notice(_)));
+        watch(self.node(), is_notice, || async {
+            Ok(self.messages(ride).await?.into_iter().filter(|message| !message.is_own).nth(number))
+        })
+        .await
     }
 
     pub(super) async fn stop(&self) {

@@ -4,14 +4,53 @@
 mod dispatcher;
 #[path = "../../examples/fleet.rs"]
 mod fleet;
+#[path = "../../examples/gateway.rs"]
+mod gateway;
+#[path = "../../examples/hotel.rs"]
+mod hotel;
 mod nodes;
+mod open_city;
+mod orders;
 mod readme;
 #[path = "../../examples/ride.rs"]
 mod ride;
+mod rules;
+mod rustdoc;
 #[path = "../../examples/surge.rs"]
 mod surge;
+mod working_day;
+
+use hailmesh_sdk::prelude::*;
 
 type Outcome = Result<(), Box<dyn std::error::Error>>;
+
+/// A place in the middle of the grid, or so many degrees north of it.
+fn place(north: f64) -> GeoPoint {
+    GeoPoint::from_degrees(40.01 + north, -73.965).unwrap()
+}
+
+fn trip() -> Trip {
+    Trip::new(place(0.0), place(0.02))
+}
+
+/// Runs a test in a city that has only the test's own nodes, and loses no message.
+fn alone_in_a_city(test: impl AsyncFnOnce(OpenCity) -> Outcome) {
+    OpenCity::run(&City::grid().drivers(0).riders_per_hour(0.0).loss(0.0), test).assert_sound();
+}
+
+/// A car and a rider at the pickup, with an agreed ride.
+async fn agreed(network: &Network) -> Result<(Job, Ride), hailmesh_sdk::Error> {
+    let car = Driver::at(place(0.0)).home("car").start(network).await?;
+    let ride = Rider::at(place(0.0)).home("rider").start(network).await?.begin("first", trip()).await?;
+    ride.agreed().await?;
+    Ok((car.next_job().await?, ride))
+}
+
+async fn board(job: &Job, ride: &Ride) -> Result<(), hailmesh_sdk::Error> {
+    job.arrive().await?;
+    ride.arrived().await?;
+    job.board(ride.boarding_code().await?).await
+}
 
 fn read(file: &str) -> std::io::Result<String> {
     std::fs::read_to_string(format!("{}/../../{file}", env!("CARGO_MANIFEST_DIR")))
@@ -31,6 +70,16 @@ fn the_fleet_runs() -> Outcome {
 #[test]
 fn the_surge_runs() -> Outcome {
     surge::main()
+}
+
+#[test]
+fn the_gateway_runs() -> Outcome {
+    gateway::main()
+}
+
+#[test]
+fn the_hotel_runs() -> Outcome {
+    hotel::main()
 }
 
 #[test]

@@ -6,15 +6,7 @@ use hailmesh_sdk::Error;
 use hailmesh_sdk::node::{Action, Completion};
 use hailmesh_sdk::prelude::*;
 
-use crate::Outcome;
-
-fn place(north: f64) -> GeoPoint {
-    GeoPoint::from_degrees(40.758 + north, -73.9855).unwrap()
-}
-
-fn trip() -> Trip {
-    Trip::new(place(0.0), place(0.02))
-}
+use crate::{Outcome, place, trip};
 
 #[tokio::test]
 async fn a_ride_outlasts_a_restart_of_both_sides_a_wrong_code_and_a_toll() -> Outcome {

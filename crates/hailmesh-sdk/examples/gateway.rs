@@ -1,0 +1,195 @@
+//! A taxi firm's gateway: a node for each car, and the firm's books. One test runs it on loopback and in a city, and
+//! another gives it a shift among simulated riders, with a crash.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::sync::{Arc, Mutex};
+
+use hailmesh_sdk::{Error, node::BoardingRefusal, prelude::*};
+use tokio::sync::mpsc;
+use tokio::task::JoinSet;
+
+type Outcome = Result<(), Box<dyn std::error::Error>>;
+
+/// The firm's database: how each job has ended.
+type Books = Arc<Mutex<BTreeMap<RideId, Ending>>>;
+
+/// The firm takes no ride whose pickup is farther.
+const PICKUP_MAX: Duration = Duration::from_secs(480);
+
+/// The application. It knows nothing of cities.
+struct Gateway {
+    cars: Vec<Driver>,
+    /// They end when the gateway is dropped.
+    _tasks: JoinSet<Result<(), Error>>,
+}
+
+impl Gateway {
+    /// Starts a node for each stand. Each job goes to the terminal in its car, after a restart again.
+    async fn start(
+        network: &Network,
+        homes: &Path,
+        stands: &[GeoPoint],
+        books: &Books,
+    ) -> Result<(Self, mpsc::UnboundedReceiver<Job>), Error> {
+        let (terminals, jobs) = mpsc::unbounded_channel();
+        let mut cars = Vec::new();
+        let mut tasks = JoinSet::new();
+        for (number, stand) in stands.iter().enumerate() {
+            let options = Driver::at(*stand).home(homes.join(format!("car-{number}"))).by_hand();
+            let car = options.set("driver.vehicle.plate", format!("HM {number}")).start(network).await?;
+            tasks.spawn(answer_requests(car.clone()));
+            tasks.spawn(keep_books(car.clone(), terminals.clone(), Arc::clone(books)));
+            cars.push(car);
+        }
+        Ok((Self { cars, _tasks: tasks }, jobs))
+    }
+
+    async fn end_shift(&self) -> Result<(), Error> {
+        for car in &self.cars {
+            car.go_offline().await?;
+        }
+        Ok(())
+    }
+}
+
+async fn answer_requests(car: Driver) -> Result<(), Error> {
+    loop {
+        let ask = car.next_ask().await?;
+        if Duration::from(ask.wanted().pickup) <= PICKUP_MAX {
+            ask.accept().await?;
+        } else {
+            ask.decline().await?;
+        }
+    }
+}
+
+async fn keep_books(car: Driver, terminals: mpsc::UnboundedSender<Job>, books: Books) -> Result<(), Error> {
+    loop {
+        let job = car.next_job().await?;
+        let _terminal_is_off = terminals.send(job.clone());
+        let ending = job.ended().await?;
+        books.lock().expect("no panic").insert(job.id(), ending);
+    }
+}
+
+fn earnings(books: &Books) -> u64 {
+    books
+        .lock()
+        .expect("no panic")
+        .values()
+        .filter_map(|ending| ending.signed)
+        .map(|sum| sum.amount.minor())
+        .sum()
+}
+
+/// A customer rides over a toll bridge, and finds no car after the shift. This passes on any network.
+async fn a_ride_with_a_toll(network: &Network, homes: &Path) -> Outcome {
+    let (stand, goal) = ("40.018,-73.965".parse()?, "40.030,-73.950".parse()?);
+    let (gateway, mut jobs) = Gateway::start(network, homes, &[stand], &Books::default()).await?;
+    let customer = Rider::at(stand).start(network).await?;
+    let trip = Trip::new(stand, goal).seats(2);
+    let quote = customer.quote(trip).await?.first().ok_or("no car")?.fare;
+
+    let ride = customer.begin("to the airport", trip).await?;
+    let job = jobs.recv().await.ok_or("the gateway has ended")?;
+    job.send_message("I am the blue one").await?;
+    assert_eq!(ride.received_message(0).await?.text.expose(), "I am the blue one");
+    job.arrive().await?;
+    ride.arrived().await?;
+    job.board(ride.boarding_code().await?).await?;
+    job.complete_with(Completion { extra: Some(Amount::from_minor(300)?), ..Completion::default() }).await?;
+    let bill = ride.billed().await?;
+    assert_eq!(bill.amount.minor(), quote.amount.minor() + 300);
+    ride.accept_bill(bill.amount).await?;
+    assert_eq!(job.ended().await?.signed, Some(bill));
+
+    gateway.end_shift().await?;
+    let too_late = customer.begin("back", Trip::new(goal, stand).patience(Duration::from_secs(2))).await?;
+    assert!(matches!(too_late.agreed().await, Err(Error::NoCar(_))));
+    Ok(())
+}
+
+/// Plays the person at the wheel, from whichever step the job has reached.
+async fn drive(city: OpenCity, job: Job) -> Result<(), Error> {
+    if job.view().await?.state == RideState::EnRoute {
+        let pickup = job.pickup().await?;
+        tokio::select! {
+            biased;
+            () = city.drive(&job, pickup) => job.arrive().await?,
+            ending = job.ended() => return ending.map(drop),
+        }
+    }
+    let mut route = Vec::new();
+    let mut dist_m = None;
+    let view = job.view().await?;
+    if view.state == RideState::Arrived {
+        let passenger = city.passenger(&job).await?;
+        // The driver types the code again when a message is lost.
+        while let Err(error) = job.board(&passenger.code).await {
+            if !matches!(error, Error::Boarding(BoardingRefusal::RiderUnreachable)) {
+                return Err(error);
+            }
+        }
+        route.extend(passenger.direction);
+    }
+    route.extend(job.route().await?);
+    if job.view().await?.drop.is_none() {
+        let pickup = job.pickup().await?;
+        dist_m = Some(route.last().map_or(0.0, |end| end.distance_m(pickup)) as u32);
+    }
+    for place in route {
+        city.drive(&job, place).await;
+    }
+    job.complete_with(Completion { dist_m, ..Completion::default() }).await
+}
+
+/// Lets the firm's people drive its jobs for a while.
+async fn work(city: &OpenCity, jobs: &mut mpsc::UnboundedReceiver<Job>, time: Duration) {
+    let mut drivers = JoinSet::new();
+    let _over = tokio::time::timeout(time, async {
+        while let Some(job) = jobs.recv().await {
+            drivers.spawn(drive(city.clone(), job));
+        }
+    })
+    .await;
+}
+
+/// Three cars work among ten simulated ones, and the gateway crashes after eight minutes.
+pub(crate) fn a_shift_with_a_crash(seed: u64) -> Report {
+    let books = Books::default();
+    let city = City::grid().drivers(10).riders_per_hour(120.0).minutes(20).seed(seed);
+    let report = OpenCity::run(&city, async |city| {
+        let network = city.network();
+        let stands = ["40.012,-73.980".parse()?, "40.018,-73.965".parse()?, "40.024,-73.950".parse()?];
+        let (gateway, mut jobs) = Gateway::start(&network, Path::new("homes"), &stands, &books).await?;
+        work(&city, &mut jobs, Duration::from_secs(8 * 60)).await;
+        for car in city.drivers() {
+            city.crash(&car).await;
+        }
+        drop(gateway);
+
+        let (gateway, mut jobs) = Gateway::start(&network, Path::new("homes"), &stands, &books).await?;
+        work(&city, &mut jobs, Duration::from_secs(45 * 60)).await;
+        Ok(gateway.end_shift().await?)
+    });
+    report.assert_sound();
+    let completed =
+        books.lock().expect("no panic").values().filter(|ending| ending.receipt.is_some()).count();
+    assert_eq!(completed, report.by_rule()["application"].rides, "the books have every ride");
+    assert!(earnings(&books) > 0);
+    report
+}
+
+pub(crate) fn main() -> Outcome {
+    let homes = tempfile::tempdir()?;
+    tokio::runtime::Runtime::new()?
+        .block_on(async { a_ride_with_a_toll(&Network::local().await?, homes.path()).await })?;
+
+    let empty = City::grid().drivers(0).riders_per_hour(0.0).loss(0.0);
+    OpenCity::run(&empty, async |city| a_ride_with_a_toll(&city.network(), homes.path()).await)
+        .assert_sound();
+
+    println!("{}", a_shift_with_a_crash(1));
+    Ok(())
+}

@@ -1,0 +1,297 @@
+//! A simulated city that the nodes of an application join.
+
+mod documents;
+mod world;
+
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+
+use hailmesh_sim::city::ExternalId;
+use hailmesh_sim::{City, Report};
+use hailmesh_types::{GeoPoint, Private, Role};
+use tokio::time::{sleep, sleep_until};
+
+use self::world::State;
+pub(super) use self::world::World;
+use super::network::Kind;
+use super::running::{Running, ended};
+use super::{Driver, Error, Job, Network, Ride, Rider};
+use crate::node::{Action, RideState, RideView};
+
+/// How long a test may go on after the city's end before it counts as hanging.
+const OVERTIME_MAX: Duration = Duration::from_secs(3_600);
+/// How often a driver calls a passenger who has not answered.
+const CALL_INTERVAL: Duration = Duration::from_millis(500);
+/// The shortest sleep. Simulated time moves only when every task has done all that it can.
+const MOMENT: Duration = Duration::from_millis(1);
+
+/// A [`City`] whose [`network`](Self::network) your own drivers and riders join, on simulated time.
+///
+/// ```no_run
+#[doc = include_str!("../../../tests/sdk/rustdoc/open_city.rs")]
+/// ```
+///
+/// # What is simulated
+///
+/// * **Time.** `tokio::time` is the city's clock, and jumps ahead whenever all tasks wait. `std::time` is not. Time also
+///   passes while a task waits for a socket or for another thread, except in `spawn_blocking`, so give your program a
+///   store in memory.
+/// * **Homes.** A home is only a name, under which the city keeps the journal until the test ends. No file is written
+///   and no socket opened. The options `store` and `network.*` are ignored. Without a `map`, a node knows the roads as
+///   the simulated ones do.
+/// * **Links** take 50 to 200 ms and lose one message in a hundred, unless the city says otherwise. Nodes repeat what
+///   is lost, except a boarding code.
+/// * **Signatures** are stand-ins that prove nothing outside the test, unless the city has
+///   [`real_signatures`](City::real_signatures).
+/// * **People.** Simulated riders call your cars, and wait ten minutes at most. Of eight, one names no destination, one
+///   has a stop, and one orders for four others. Simulated drivers fetch your riders, and claim a no-show after five
+///   minutes. Your own people are the test's to play: [`drive`](Self::drive), [`passenger`](Self::passenger) and
+///   [`board`](Self::board).
+///
+/// One seed gives one result, unless your program brings chance of its own: a `select!` that is not `biased`, several
+/// tasks on one `watch` channel, or the order of a `HashMap`.
+#[derive(Debug, Clone)]
+pub struct OpenCity(Arc<World>);
+
+/// What a simulated passenger tells the driver.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct SimulatedPassenger {
+    /// The code for [`Job::board`].
+    pub code: String,
+    /// Where to go, if the ride has no destination. Its bill then needs the distance.
+    pub direction: Option<GeoPoint>,
+}
+
+/// A handle that names one of your nodes in a city: a [`Driver`], [`Job`], [`Rider`] or [`Ride`]. It names the node
+/// over all restarts from its home.
+pub trait OnNode: sealed::Handle {}
+
+mod sealed {
+    use super::{Arc, Running};
+
+    pub trait Handle {
+        fn node_of(&self) -> NodeRef<'_>;
+    }
+
+    pub struct NodeRef<'a>(pub(super) &'a Arc<Running>);
+}
+
+macro_rules! on_node {
+    ($($handle:ident.$field:tt),+) => {$(
+        impl OnNode for $handle {}
+
+        impl sealed::Handle for $handle {
+            fn node_of(&self) -> sealed::NodeRef<'_> {
+                sealed::NodeRef(&self.$field)
+            }
+        }
+    )+};
+}
+on_node!(Driver.0, Job.driver, Rider.0, Ride.rider);
+
+impl OpenCity {
+    /// Runs a test in the city, on a runtime of its own, so call it from a plain `#[test]`. The test begins when the
+    /// first riders may come, and the city ends with the test. All nodes have a real node's settings, and the city may
+    /// have no cars or riders of its own. The report has your nodes under the name `"application"`.
+    ///
+    /// # Panics
+    /// When the test fails or panics, or still waits an hour after the city's [end](Self::until_end): with the seed and
+    /// the stories of the rides in question. Also for a setting outside its bounds.
+    #[must_use = "call `assert_sound`"]
+    #[track_caller]
+    pub fn run(
+        city: &City,
+        test: impl AsyncFnOnce(Self) -> Result<(), Box<dyn std::error::Error>>,
+    ) -> Report {
+        let run = city.open().unwrap_or_else(|error| panic!("{error}"));
+        let limit = Duration::from_millis(run.end_ms()) + OVERTIME_MAX;
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build();
+        let runtime = runtime.expect("a runtime without threads or sockets");
+        let world = runtime.block_on(async { World::new(run) });
+        let testing = async {
+            tokio::select! {
+                biased;
+                () = world.run(world.opened + limit) => Err("the test still waits an hour after the city's end".into()),
+                outcome = test(Self(Arc::clone(&world))) => outcome,
+            }
+        };
+        let outcome = catch_unwind(AssertUnwindSafe(|| runtime.block_on(testing)));
+        runtime.block_on(async { world.with(|_| {}) });
+        let State { run, replay_dir, .. } = world.close().expect("only this closes the city");
+        drop(runtime);
+
+        let stories = run.stories_in_question();
+        let report = run.finish();
+        replay_dir.into_iter().for_each(|dir| write_replay(&report, &dir));
+        match outcome {
+            Ok(Ok(())) => report,
+            Ok(Err(error)) => panic!("{error}\n{stories}"),
+            Err(panic) => {
+                eprintln!("{stories}");
+                resume_unwind(panic)
+            }
+        }
+    }
+
+    /// Where your drivers and riders start.
+    #[must_use]
+    pub fn network(&self) -> Network {
+        Network(Kind::City(Arc::clone(&self.0)))
+    }
+
+    /// The simulated time since the test began.
+    #[must_use]
+    pub fn elapsed(&self) -> Duration {
+        self.0.opened.elapsed()
+    }
+
+    /// Waits until the city's [`minutes`](City::minutes) are over, and ten more for the last riders.
+    ///
+    /// Dropping the future changes nothing.
+    pub async fn until_end(&self) {
+        sleep_until(self.0.opened + Duration::from_millis(self.0.with(|state| state.run.end_ms()))).await;
+    }
+
+    /// Your drivers that run now, in the order of their first starts. A test needs no access to your program's own.
+    #[must_use]
+    pub fn drivers(&self) -> Vec<Driver> {
+        self.running(Role::Driver).into_iter().map(Driver).collect()
+    }
+
+    /// Your riders that run now, in the order of their first starts.
+    #[must_use]
+    pub fn riders(&self) -> Vec<Rider> {
+        self.running(Role::Rider).into_iter().map(Rider).collect()
+    }
+
+    fn running(&self, role: Role) -> Vec<Arc<Running>> {
+        self.0.with(|state| {
+            state.nodes.iter().filter(|node| node.role == role).filter_map(|node| node.running()).collect()
+        })
+    }
+
+    /// The number of a node among the application's, and its id in the run.
+    #[track_caller]
+    fn find(&self, node: &impl OnNode) -> (usize, ExternalId) {
+        let wanted = Arc::as_ptr(node.node_of().0);
+        let found = self.0.with(|state| {
+            let number = state
+                .nodes
+                .iter()
+                .position(|node| node.starts.iter().any(|start| start.as_ptr() == wanted))?;
+            Some((number, state.nodes[number].id))
+        });
+        found.expect("the node was started on this city's network")
+    }
+
+    /// Drives a car along the roads, and returns when it is there. Its node gets a position about every 15 s. The car
+    /// drives on while the node is down.
+    ///
+    /// If the future is dropped, the car stops where it is.
+    pub async fn drive(&self, car: &impl OnNode, to: GeoPoint) {
+        let (number, id) = self.find(car);
+        for (ms, place) in self.0.with(|state| state.run.route(id, to)) {
+            sleep(Duration::from_millis(ms)).await;
+            let running = self.0.with(|state| {
+                state.run.move_car(id, place);
+                state.nodes[number].running()
+            });
+            if let Some(running) = running {
+                let _down = running.execute(Action::Move(Private(place))).await;
+            }
+        }
+    }
+
+    /// Plays your driver at the pickup: calls the simulated passenger, and waits for the code. It fails when the ride
+    /// ends first, as when the rider has given up. For a no-show, do not call it.
+    ///
+    /// Dropping the future changes nothing, and the passenger answers again.
+    pub async fn passenger(&self, job: &Job) -> Result<SimulatedPassenger, Error> {
+        let (_, id) = self.find(job);
+        loop {
+            let view = job.view().await?;
+            let Some(agreement) = view.agreement.filter(|_| view.state.is_open()) else {
+                return Err(ended(view));
+            };
+            if let Some((code, direction)) = self.0.with(|state| state.run.call_passenger(id, agreement)) {
+                return Ok(SimulatedPassenger { code, direction });
+            }
+            sleep(CALL_INTERVAL).await;
+        }
+    }
+
+    /// Plays your passenger: gives this code to the simulated driver at the pickup, and waits until the passenger is on
+    /// board. It fails when the ride ends first, as after a wrong code. For a no-show, do not call it.
+    ///
+    /// If the future is dropped, the passenger goes on giving the code to a car that has arrived.
+    pub async fn board(&self, ride: &Ride, code: impl Into<String>) -> Result<(), Error> {
+        ride.arrived().await?;
+        if let Some(agreement) = ride.view().await?.agreement {
+            self.0.with(|state| state.run.give_code(agreement, code.into()));
+        }
+        let is_on_board =
+            |view: &RideView| matches!(view.state, RideState::InProgress | RideState::Completed);
+        ride.rider.reach(ride.id, is_on_board).await.map(drop)
+    }
+
+    /// Cuts a node off from all others until it is [healed](Self::heal), also over restarts.
+    #[track_caller]
+    pub fn cut(&self, node: &impl OnNode) {
+        let (_, id) = self.find(node);
+        self.0.with(|state| state.run.set_cut(id, true));
+    }
+
+    /// Connects a node that was [cut](Self::cut) off.
+    #[track_caller]
+    pub fn heal(&self, node: &impl OnNode) {
+        let (_, id) = self.find(node);
+        self.0.with(|state| state.run.set_cut(id, false));
+    }
+
+    /// Delays each message from and to a node by this time from now on, also over restarts. Zero ends that.
+    #[track_caller]
+    pub fn delay(&self, node: &impl OnNode, one_way: Duration) {
+        let (_, id) = self.find(node);
+        self.0.with(|state| state.run.set_delay(id, one_way.as_millis().try_into().unwrap_or(u32::MAX)));
+    }
+
+    /// Kills a node as a power cut would, and returns when its home is free. Calls on its handles fail with
+    /// [`Error::Node`] from then on. To restart it with what was durable, start a node with the same home.
+    ///
+    /// Your own tasks go on. For a crash of your whole program, abort them and drop its state, too.
+    ///
+    /// If the future is dropped after its first poll, the node has crashed.
+    pub async fn crash(&self, node: &impl OnNode) {
+        let (number, _) = self.find(node);
+        self.0.with(|state| state.crash(number));
+        sleep(MOMENT).await;
+    }
+
+    /// What has happened in a ride so far, one step a line, for the message of an assertion. `id` is that of a job or a
+    /// ride of this node.
+    #[must_use]
+    #[track_caller]
+    pub fn story(&self, node: &impl OnNode, id: crate::node::RideId) -> String {
+        let (_, node) = self.find(node);
+        self.0.with(|state| state.run.story(node, id))
+    }
+
+    /// Writes `replay.json` into this folder when the test ends, whether it passes or fails. `hailmesh sim watch DIR`
+    /// plays it.
+    pub fn replay_to(&self, dir: impl Into<PathBuf>) {
+        self.0.with(|state| state.replay_dir = Some(dir.into()));
+    }
+}
+
+/// A failure to write must not hide that of the test.
+fn write_replay(report: &Report, dir: &Path) {
+    let written = std::fs::create_dir_all(dir)
+        .and_then(|()| std::fs::write(dir.join("replay.json"), report.replay_json()));
+    match written {
+        Ok(()) => eprintln!("replay: hailmesh sim watch {}", dir.display()),
+        Err(error) => eprintln!("the replay is not written: {}: {error}", dir.display()),
+    }
+}

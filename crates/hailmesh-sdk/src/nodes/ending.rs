@@ -1,0 +1,72 @@
+//! How a ride has ended, and its receipt.
+
+use hailmesh_node::wire;
+use hailmesh_types::{Money, Role};
+
+use super::Error;
+use super::running::Running;
+use crate::node::{NodeError, ReceiptFacts, RideId, RideState, RideView};
+
+/// The verified record of a completed ride.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct Receipt {
+    /// The driver's final fare. Charge it only if it [`is_signed`](Self::is_signed).
+    pub total: Money,
+    /// Whether the rider has signed the total too: as the bill (`facts.cosigned`), or afterwards as the driver's claim.
+    pub is_signed: bool,
+    /// All that the signatures in `bytes` prove.
+    pub facts: ReceiptFacts,
+    /// The receipt as a file, which `hailmesh verify` reads.
+    pub bytes: Vec<u8>,
+}
+
+/// The end of a ride or of a search, whichever it is.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct Ending {
+    /// Such as `Completed`, `Cancelled` or `NoShow`. A search without a car is `Expired` or `Declined`.
+    pub state: RideState,
+    /// The side that has cancelled, if one has.
+    pub cancelled_by: Option<Role>,
+    /// What the rider has signed to pay: the fare, or the fee for cancelling.
+    pub signed: Option<Money>,
+    /// What only the driver has signed: the fee for a no-show, or a bill that the rider has not answered.
+    pub claimed: Option<Money>,
+    /// The receipt, if the ride is completed.
+    pub receipt: Option<Receipt>,
+}
+
+impl Running {
+    pub(super) async fn ending(&self, ride: RideId) -> Result<Ending, Error> {
+        let view = self.watch_ride(ride, |view| view.state.is_over()).await?;
+        let money = |amount| view.fare.map(|(_, currency)| Money { amount, currency });
+        let receipt = if view.state == RideState::Completed { self.receipt_of(&view).await? } else { None };
+        Ok(Ending {
+            state: view.state,
+            cancelled_by: view.cancelled_by,
+            signed: view.total.filter(|_| view.signed).or(view.conceded).and_then(money),
+            claimed: view.claimed.and_then(money),
+            receipt,
+        })
+    }
+
+    /// Waits until the ride is completed.
+    pub(super) async fn receipt(&self, ride: RideId, timeout: std::time::Duration) -> Result<Receipt, Error> {
+        self.until(ride, &[RideState::Completed], "the end of the ride", timeout).await?;
+        self.receipt_of(&self.view(ride).await?).await?.ok_or(Error::Ended(RideState::Completed))
+    }
+
+    /// None without a bill.
+    async fn receipt_of(&self, view: &RideView) -> Result<Option<Receipt>, Error> {
+        let Some(bytes) = self.node().receipt(view.ride).await? else { return Ok(None) };
+        let issuers = self.node().coop_view().await?.issuers;
+        let verify = |receipt: wire::Receipt| receipt.verify_with(&issuers, self.node().signatures());
+        let facts = wire::Receipt::decode(&bytes).and_then(verify);
+        let facts = facts.map_err(|error| NodeError::History(error.to_string()))?;
+        let signed = facts.total.or(view.total.filter(|_| view.signed));
+        let Some(amount) = signed.or(facts.asked) else { return Ok(None) };
+        let total = Money { amount, currency: facts.fare.1 };
+        Ok(Some(Receipt { total, is_signed: signed.is_some(), facts, bytes }))
+    }
+}

@@ -1,0 +1,206 @@
+//! A driver's side of a ride.
+
+use std::sync::Arc;
+
+use hailmesh_market::route::RouteCommand;
+use hailmesh_types::GeoPoint;
+use tokio::time::timeout;
+
+use super::running::{Running, ended};
+use super::{Ending, Error, Passenger, Receipt};
+use crate::node::RideState::{Arrived, InProgress};
+use crate::node::{Action, Completion, Itinerary, Message, Refusal, RideId, RideView, Update};
+
+/// A driver's side of an agreed ride: [`arrive`](Self::arrive), [`board`](Self::board), [`complete`](Self::complete),
+/// [`ended`](Self::ended). A step out of turn is [`Error::Refused`], so after a restart go on from the
+/// [`view`](Self::view)'s state. The rider may cancel at any time before boarding. Dropping a `Job` does not cancel it.
+///
+/// ```no_run
+#[doc = include_str!("../../tests/sdk/rustdoc/job.rs")]
+/// ```
+#[derive(Debug, Clone)]
+pub struct Job {
+    pub(super) driver: Arc<Running>,
+    pub(super) id: RideId,
+}
+
+impl Job {
+    /// The ride's id on this node, by which [`Driver::job`](crate::Driver::job) finds it. It prints and parses.
+    #[must_use]
+    pub const fn id(&self) -> RideId {
+        self.id
+    }
+
+    /// The ride now: its id, state, places and fare. Its `agreement` is the same on both sides.
+    ///
+    /// Dropping the future changes nothing.
+    pub async fn view(&self) -> Result<RideView, Error> {
+        self.driver.view(self.id).await
+    }
+
+    /// Where the passenger waits.
+    ///
+    /// Dropping the future changes nothing.
+    pub async fn pickup(&self) -> Result<GeoPoint, Error> {
+        let view = self.driver.watch_ride(self.id, |view| view.pickup.is_some()).await?;
+        view.pickup.map(|pickup| pickup.0).ok_or_else(|| ended(view))
+    }
+
+    /// Who rides, once the rider's node has said so: at the arrival, or with the pickup if someone else has ordered.
+    ///
+    /// Dropping the future changes nothing.
+    pub async fn passenger(&self) -> Result<Option<Passenger>, Error> {
+        Ok(self.view().await?.contact.map(|contact| {
+            let [name, phone, note] = contact.0;
+            Passenger::new(name, phone).note(note)
+        }))
+    }
+
+    /// Records that the car is at the pickup. The node tells the rider.
+    ///
+    /// If the future is dropped, the arrival may be recorded all the same.
+    pub async fn arrive(&self) -> Result<(), Error> {
+        self.driver.execute(Action::Arrive(self.id)).await
+    }
+
+    /// Returns when the rider's node has taken its [code](crate::Ride::boarding_code), within the node's
+    /// [timeout](crate::Builder::timeout). A wrong code, or a rider's node out of reach, is [`Error::Boarding`].
+    ///
+    /// If the future is dropped, the passenger may be on board all the same.
+    pub async fn board(&self, code: impl Into<String>) -> Result<(), Error> {
+        let mut events = self.driver.node().updates(None);
+        self.driver.execute(Action::Board(self.id, code.into())).await?;
+        let refused = async {
+            loop {
+                if let Some(Update::BoardingRefused { ride, refusal }) = events.next().await?.update
+                    && ride == self.id
+                {
+                    return Some(refusal);
+                }
+            }
+        };
+        tokio::select! {
+            biased;
+            boarded = self.driver.until(self.id, &[InProgress], "boarding", self.driver.timeout) => boarded,
+            Some(refusal) = refused => Err(Error::Boarding(refusal)),
+        }
+    }
+
+    /// Waits at the pickup for as long as the tariff demands, and then ends the ride with a claim of the no-show fee.
+    /// It fails as soon as the passenger is on board or the ride is over.
+    ///
+    /// If the future is dropped while it waits, nothing is claimed. So `select!` between this and the passenger's code.
+    pub async fn no_show(&self) -> Result<(), Error> {
+        loop {
+            match self.driver.execute(Action::NoShow(self.id)).await {
+                Err(Error::Refused(Refusal::TooEarly { time_ms })) => {
+                    let has_moved_on = self.driver.watch_ride(self.id, |view| view.state != Arrived);
+                    let _waited = timeout(time_ms.into(), has_moved_on).await;
+                }
+                claimed => return claimed,
+            }
+        }
+    }
+
+    /// Where to drive with the passenger on board: the stops that are still ahead, and then the destination. It is
+    /// empty for a ride without a destination, which goes by the meter.
+    ///
+    /// Dropping the future changes nothing.
+    pub async fn route(&self) -> Result<Vec<GeoPoint>, Error> {
+        let has_all_stops = || async {
+            let itinerary = self.itinerary().await?;
+            let is_known = itinerary.via.len() >= itinerary.stops || self.view().await?.state != InProgress;
+            Ok(is_known.then_some(itinerary))
+        };
+        // The stops follow the boarding by a message.
+        let known =
+            timeout(self.driver.timeout, super::running::watch(self.driver.node(), |_| true, has_all_stops));
+        let itinerary = known.await.map_err(|_| Error::Timeout("the stops"))??;
+        Ok(itinerary.ahead().map(|place| place.point.0).collect())
+    }
+
+    /// Records that so many stops are behind the car. The node also notices that by itself when the car leaves a stop.
+    ///
+    /// If the future is dropped, the stops may be recorded all the same.
+    pub async fn pass_stops(&self, count: usize) -> Result<(), Error> {
+        self.driver.execute(RouteCommand::Passed(self.id, count)).await
+    }
+
+    /// Accepts or declines the rider's change of the route, by its `number` in the [`itinerary`](Self::itinerary).
+    /// Only a car that answers [by hand](crate::Builder::by_hand) has to.
+    ///
+    /// If the future is dropped, the answer may be given all the same.
+    pub async fn answer_change(&self, number: u8, accepts: bool) -> Result<(), Error> {
+        let answer = if accepts { RouteCommand::Accept } else { RouteCommand::Decline };
+        self.driver.execute(answer(self.id, number)).await
+    }
+
+    /// Signs the bill for the agreed fare and any waiting. The node sends it to the rider, who [pays](crate::Ride::pay).
+    /// The car is then at the destination, unless your program has moved it during the ride.
+    ///
+    /// If the future is dropped, the bill may be sent all the same. It is safe to repeat.
+    pub async fn complete(&self) -> Result<(), Error> {
+        self.complete_with(Completion::default()).await
+    }
+
+    /// As [`complete`](Self::complete), with tolls (`extra`), a `discount`, or the `dist_m` that a ride without a
+    /// destination needs. A rider must consent to tolls; without an answer in two minutes, the node bills without them.
+    ///
+    /// If the future is dropped, the bill may be sent all the same. Each call sends another bill, five at most.
+    pub async fn complete_with(&self, figures: Completion) -> Result<(), Error> {
+        self.driver.execute(Action::Complete(self.id, figures)).await
+    }
+
+    /// Waits until the rider has signed the bill, or the node has ended the ride alone after two minutes. The node's
+    /// [timeout](crate::Builder::timeout) counts on top of those.
+    ///
+    /// Dropping the future changes nothing.
+    pub async fn receipt(&self) -> Result<Receipt, Error> {
+        // The node waits a second time for a bill without its tolls.
+        let bills = if self.view().await?.total.is_some() { 2 } else { 0 };
+        let unsigned = std::time::Duration::from_millis(self.driver.settings.timers.cosign_ms) * bills;
+        self.driver.receipt(self.id, self.driver.timeout.saturating_add(unsigned)).await
+    }
+
+    /// Ends the ride before boarding. The rider's node may look for another car.
+    ///
+    /// If the future is dropped, the ride may be cancelled all the same.
+    pub async fn cancel(&self) -> Result<(), Error> {
+        self.driver.execute(Action::Cancel(self.id)).await
+    }
+
+    /// Where the ride goes: its stops, how many are passed, and its last change.
+    ///
+    /// Dropping the future changes nothing.
+    pub async fn itinerary(&self) -> Result<Itinerary, Error> {
+        self.driver.itinerary(self.id).await
+    }
+
+    /// Sends the rider up to 600 bytes of text. The node repeats the message until the other node has it.
+    ///
+    /// If the future is dropped, the message may be sent all the same.
+    pub async fn send_message(&self, text: &str) -> Result<(), Error> {
+        self.driver.send_message(self.id, text).await
+    }
+
+    /// The messages of both sides so far, the oldest first.
+    ///
+    /// Dropping the future changes nothing.
+    pub async fn messages(&self) -> Result<Vec<Message>, Error> {
+        self.driver.messages(self.id).await
+    }
+
+    /// Waits for the rider's message with this number, counted from 0. One can come for a day after the ride.
+    ///
+    /// Dropping the future changes nothing.
+    pub async fn received_message(&self, number: usize) -> Result<Message, Error> {
+        self.driver.received_message(self.id, number).await
+    }
+
+    /// Waits until the ride is over in any way, and says what is owed.
+    ///
+    /// Dropping the future changes nothing.
+    pub async fn ended(&self) -> Result<Ending, Error> {
+        self.driver.ending(self.id).await
+    }
+}

@@ -1,0 +1,196 @@
+//! A rider's side of a ride.
+
+use std::sync::Arc;
+
+use hailmesh_types::{Amount, Money};
+
+use super::running::{Running, ended};
+use super::{Ending, Error, Receipt};
+use crate::node::RideState::{Arrived, Completed, EnRoute, Firm, InProgress};
+use crate::node::{Action, Itinerary, Message, RideId, RideView};
+
+/// A rider's side of a ride: [`agreed`](Self::agreed), [`arrived`](Self::arrived), [`billed`](Self::billed),
+/// [`pay`](Self::pay). The first three wait without a timeout, and fail if the ride ends before their step.
+///
+/// Until the car arrives, the node may change to another: a nearer one (`rider.change_car`), or the next after a
+/// driver has cancelled. The ride keeps its id. Dropping a `Ride` does not cancel it.
+///
+/// ```no_run
+#[doc = include_str!("../../tests/sdk/rustdoc/ride.rs")]
+/// ```
+#[derive(Debug, Clone)]
+pub struct Ride {
+    pub(super) rider: Arc<Running>,
+    pub(super) id: RideId,
+}
+
+/// Whether the driver's bill has come, or none will.
+fn is_billed(view: &RideView) -> bool {
+    view.doubt.is_some() || view.state.is_over()
+}
+
+/// What the driver asks for a ride that is billed: by its bill, or by its claim once it has ended the ride alone.
+fn bill_of(view: RideView) -> Result<Money, Error> {
+    let amount = match view.state {
+        Completed if !view.signed => view.claimed,
+        state if state == Completed || state.is_open() => view.total,
+        _ => None,
+    };
+    let bill = amount.zip(view.fare).map(|(amount, (_, currency))| Money { amount, currency });
+    bill.ok_or_else(|| ended(view))
+}
+
+fn code_of(view: RideView) -> Result<String, Error> {
+    let code = view.boarding_code.or(view.boarding_secret);
+    code.map(|code| code.0)
+        .ok_or_else(|| Error::Invalid(format!("a ride that is {} has no code", view.state)))
+}
+
+impl Ride {
+    /// The ride's id on this node, by which [`Rider::ride`](crate::Rider::ride) finds it. It prints and parses.
+    #[must_use]
+    pub const fn id(&self) -> RideId {
+        self.id
+    }
+
+    /// The ride now: its id, state, fare and vehicle. Its `agreement` is the same on both sides.
+    ///
+    /// Dropping the future changes nothing.
+    pub async fn view(&self) -> Result<RideView, Error> {
+        self.rider.view(self.id).await
+    }
+
+    /// Waits until a driver has agreed, and returns the ride with its fare and vehicle. After the trip's patience it
+    /// is [`Error::NoCar`].
+    ///
+    /// If the future is dropped, the search goes on until you [`cancel`](Self::cancel).
+    pub async fn agreed(&self) -> Result<RideView, Error> {
+        let has_car = |view: &RideView| match view.state {
+            Firm | EnRoute | Arrived => view.vehicle.is_some(),
+            state => matches!(state, InProgress | Completed),
+        };
+        self.rider.reach(self.id, has_car).await
+    }
+
+    /// Waits until the car is at the pickup, or has been.
+    ///
+    /// Dropping the future changes nothing.
+    pub async fn arrived(&self) -> Result<(), Error> {
+        self.rider
+            .reach(self.id, |view| matches!(view.state, Arrived | InProgress | Completed))
+            .await
+            .map(drop)
+    }
+
+    /// The code that the passenger gives the driver of the present car: six digits, or 26 characters after too many
+    /// wrong tries. Each car has another, so it is final only once the car has [`arrived`](Self::arrived).
+    ///
+    /// Dropping the future changes nothing.
+    pub async fn boarding_code(&self) -> Result<String, Error> {
+        code_of(self.view().await?)
+    }
+
+    /// [`arrived`](Self::arrived) within the node's [timeout](crate::Builder::timeout), and then
+    /// [`boarding_code`](Self::boarding_code).
+    ///
+    /// Dropping the future changes nothing.
+    pub async fn code(&self) -> Result<String, Error> {
+        self.rider.until(self.id, &[Arrived, InProgress], "the car", self.rider.timeout).await?;
+        self.boarding_code().await
+    }
+
+    /// Waits for the driver's bill, and returns its total. The node signs a plausible bill by itself (P9.4).
+    ///
+    /// Dropping the future changes nothing.
+    pub async fn billed(&self) -> Result<Money, Error> {
+        bill_of(self.rider.watch_ride(self.id, is_billed).await?)
+    }
+
+    /// Confirms that the trip is done: waits for the bill within the node's [timeout](crate::Builder::timeout), signs
+    /// it, and returns the receipt. It succeeds only with a signed total, also when it is repeated. No money moves.
+    ///
+    /// A bill above the agreed fare that the node cannot vouch for, as with a toll, is [`Error::Bill`]. A driver who
+    /// gets no answer for two minutes ends the ride with a claim, which this signs in the same way for a day.
+    ///
+    /// If the future is dropped, the bill may be signed all the same.
+    pub async fn pay(&self) -> Result<Receipt, Error> {
+        let view = self.rider.node().wait_ride(self.id, is_billed, self.rider.timeout).await?;
+        let view = view.filter(is_billed).ok_or(Error::Timeout("the bill"))?;
+        let limit = view.fare.filter(|_| !view.signed).map_or(Amount::MAX, |(agreed, _)| agreed);
+        let bill = bill_of(view)?;
+        if bill.amount > limit { Err(Error::Bill(bill)) } else { self.accept_bill(bill.amount).await }
+    }
+
+    /// Signs the bill if it has this total, as after [`Error::Bill`]. It is safe to repeat.
+    ///
+    /// If the future is dropped, the bill may be signed all the same.
+    pub async fn accept_bill(&self, total: Amount) -> Result<Receipt, Error> {
+        if let Err(error) = self.rider.execute(Action::AcceptFare(self.id, total)).await {
+            let view = self.view().await?;
+            if !view.signed || view.total != Some(total) {
+                return Err(error);
+            }
+        }
+        let receipt = self.receipt().await?;
+        if receipt.is_signed { Ok(receipt) } else { Err(Error::Bill(receipt.total)) }
+    }
+
+    /// Refuses the bill. The driver can send another, or end the ride with a claim.
+    ///
+    /// If the future is dropped, the bill may be refused all the same.
+    pub async fn decline_bill(&self) -> Result<(), Error> {
+        self.rider.execute(Action::Decline(self.id)).await
+    }
+
+    /// Waits within the node's [timeout](crate::Builder::timeout) until the ride is completed, and consents to nothing.
+    /// A ride that ends long before its estimated time, as on loopback, needs [`pay`](Self::pay).
+    ///
+    /// Dropping the future changes nothing.
+    pub async fn receipt(&self) -> Result<Receipt, Error> {
+        self.rider.receipt(self.id, self.rider.timeout).await
+    }
+
+    /// Ends the search, or the ride before boarding. [`RideView::cancel_fee`] says what that costs.
+    ///
+    /// If the future is dropped, the ride may be cancelled all the same.
+    pub async fn cancel(&self) -> Result<(), Error> {
+        // First, so that no crash brings the search back. A full disk must not keep a rider from cancelling.
+        let _forgotten = self.rider.orders.end_search(self.id);
+        self.rider.execute(Action::Cancel(self.id)).await
+    }
+
+    /// Where the ride goes: its stops, how many are passed, and its last change.
+    ///
+    /// Dropping the future changes nothing.
+    pub async fn itinerary(&self) -> Result<Itinerary, Error> {
+        self.rider.itinerary(self.id).await
+    }
+
+    /// Sends the driver up to 600 bytes of text. The node repeats the message until the other node has it.
+    ///
+    /// If the future is dropped, the message may be sent all the same.
+    pub async fn send_message(&self, text: &str) -> Result<(), Error> {
+        self.rider.send_message(self.id, text).await
+    }
+
+    /// The messages of both sides so far, the oldest first.
+    ///
+    /// Dropping the future changes nothing.
+    pub async fn messages(&self) -> Result<Vec<Message>, Error> {
+        self.rider.messages(self.id).await
+    }
+
+    /// Waits for the driver's message with this number, counted from 0. One can come for a day after the ride.
+    ///
+    /// Dropping the future changes nothing.
+    pub async fn received_message(&self, number: usize) -> Result<Message, Error> {
+        self.rider.received_message(self.id, number).await
+    }
+
+    /// Waits until the ride is over in any way, and says what is owed.
+    ///
+    /// Dropping the future changes nothing.
+    pub async fn ended(&self) -> Result<Ending, Error> {
+        self.rider.ending(self.id).await
+    }
+}

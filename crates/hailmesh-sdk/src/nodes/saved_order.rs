@@ -1,0 +1,102 @@
+//! An order as `orders.json` holds it.
+
+use hailmesh_types::{Amount, Class, Duration, Features, GeoPoint, Money, Private, Seats, Text};
+use serde::{Deserialize, Serialize};
+
+use crate::node::{RideOrder, RideRequest, Waypoint};
+
+/// Latitude and longitude in 1e-7 degrees.
+type Place = (i32, i32);
+
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct SavedOrder {
+    from: Place,
+    to: Option<Place>,
+    /// Each stop with its label.
+    via: Vec<(Place, String)>,
+    /// Minor units, and the currency.
+    max_fare: Option<(u64, String)>,
+    class: u16,
+    seats: u8,
+    features: u32,
+    first_driver: Option<String>,
+    patience_ms: u32,
+    pickup_within_ms: Option<u32>,
+    open: bool,
+    change_car: bool,
+    name: String,
+    phone: String,
+    note: String,
+    is_for_passenger: bool,
+    is_parallel: bool,
+}
+
+impl SavedOrder {
+    pub(super) fn of(order: &RideOrder) -> Self {
+        let place = |point: Private<GeoPoint>| (point.0.lat_e7(), point.0.lon_e7());
+        let request = &order.request;
+        Self {
+            from: place(request.from),
+            to: request.to.map(place),
+            via: order.via.iter().map(|stop| (place(stop.point), stop.label.0.as_str().to_owned())).collect(),
+            max_fare: request.max_fare.map(|limit| (limit.amount.minor(), limit.currency.to_string())),
+            class: request.class.code(),
+            seats: request.party.get(),
+            features: request.features.bits(),
+            first_driver: request.first.map(|key| key.to_string()),
+            patience_ms: request.patience.as_millis(),
+            pickup_within_ms: request.pickup_within.map(Duration::as_millis),
+            open: request.open,
+            change_car: request.change_car,
+            name: request.name.as_str().to_owned(),
+            phone: request.phone.as_str().to_owned(),
+            note: request.note.as_str().to_owned(),
+            is_for_passenger: order.is_for_passenger,
+            is_parallel: order.is_parallel,
+        }
+    }
+
+    /// What makes two orders the same: where they go, and for whom.
+    pub(super) fn identity(&self) -> String {
+        serde_json::json!([self.from, self.to, self.via, self.seats, self.name]).to_string()
+    }
+
+    /// The order after it has waited for so long; none if the file has a value that no order has.
+    pub(super) fn resumed(&self, waited: Duration) -> Option<RideOrder> {
+        let point = |(lat_e7, lon_e7): Place| GeoPoint::from_e7(lat_e7, lon_e7).ok();
+        let money = |(minor, currency): &(u64, String)| {
+            Some(Money { amount: Amount::from_minor(*minor).ok()?, currency: currency.parse().ok()? })
+        };
+        let left = |ms| Duration::from_millis(ms).saturating_sub(waited);
+        let mut order = RideOrder::from(RideRequest {
+            from: Private(point(self.from)?),
+            to: optional(self.to, point)?.map(Private),
+            max_fare: optional(self.max_fare.as_ref(), money)?,
+            class: Class::from_code(self.class),
+            party: Seats::new(self.seats).ok()?,
+            features: Features::from_bits(self.features),
+            first: optional(self.first_driver.as_ref(), |key| key.parse().ok())?,
+            patience: left(self.patience_ms),
+            pickup_within: self.pickup_within_ms.map(left),
+            open: self.open,
+            change_car: self.change_car,
+            name: Text::new(&self.name).ok()?,
+            phone: Text::new(&self.phone).ok()?,
+            note: Text::new(&self.note).ok()?,
+        });
+        for (place, label) in &self.via {
+            order.via.push(Waypoint::new(point(*place)?, Text::new(label).ok()?));
+        }
+        order.is_for_passenger = self.is_for_passenger;
+        order.is_parallel = self.is_parallel;
+        Some(order)
+    }
+}
+
+/// Reads a field that may be missing; none if it is there and is invalid.
+fn optional<Saved, Value>(
+    field: Option<Saved>,
+    read: impl Fn(Saved) -> Option<Value>,
+) -> Option<Option<Value>> {
+    field.map_or(Some(None), |saved| read(saved).map(Some))
+}

@@ -1,0 +1,149 @@
+//! What a rider asks for, and for whom.
+
+use std::time::Duration;
+
+use hailmesh_market::STOPS_MAX;
+use hailmesh_types::{Class, Features, GeoPoint, Money, Private, Seats, Text};
+
+use super::Error;
+use super::running::Running;
+use crate::node::{Refusal, RideOrder, RideRequest, Waypoint};
+
+const DEFAULT_PATIENCE: Duration = Duration::from_secs(60);
+
+/// What a rider asks for.
+///
+/// ```no_run
+#[doc = include_str!("../../tests/sdk/rustdoc/trip.rs")]
+/// ```
+#[derive(Debug, Clone, Copy)]
+#[must_use]
+pub struct Trip {
+    from: GeoPoint,
+    to: GeoPoint,
+    stops: [Option<GeoPoint>; STOPS_MAX],
+    /// It may be above the limit, which an order then refuses.
+    stop_count: usize,
+    seats: u8,
+    class: Option<Class>,
+    features: Features,
+    max_fare: Option<Money>,
+    patience: Duration,
+}
+
+impl Trip {
+    /// A trip for one person, in a standard car or the co-op's usual class.
+    pub const fn new(from: GeoPoint, to: GeoPoint) -> Self {
+        Self {
+            from,
+            to,
+            stops: [None; STOPS_MAX],
+            stop_count: 0,
+            seats: 1,
+            class: None,
+            features: Features::NONE,
+            max_fare: None,
+            patience: DEFAULT_PATIENCE,
+        }
+    }
+
+    /// Adds a stop on the way, after the earlier ones. A trip can have three.
+    pub const fn stop_at(mut self, place: GeoPoint) -> Self {
+        if self.stop_count < STOPS_MAX {
+            self.stops[self.stop_count] = Some(place);
+        }
+        Self { stop_count: self.stop_count + 1, ..self }
+    }
+
+    /// How many people ride, 1 to 16.
+    pub const fn seats(self, seats: u8) -> Self {
+        Self { seats, ..self }
+    }
+
+    /// The class of the vehicle, such as `Class::LARGE`.
+    pub const fn class(self, class: Class) -> Self {
+        Self { class: Some(class), ..self }
+    }
+
+    /// What the vehicle must have, such as `Features::CHILD_SEAT`.
+    pub const fn features(self, features: Features) -> Self {
+        Self { features, ..self }
+    }
+
+    /// The most to pay, waiting included. Without a limit, the rider passes over unusually dear cars (P14.7).
+    pub const fn max_fare(self, limit: Money) -> Self {
+        Self { max_fare: Some(limit), ..self }
+    }
+
+    /// How long to search before [`Error::NoCar`]; 60 s by default.
+    pub const fn patience(self, patience: Duration) -> Self {
+        Self { patience, ..self }
+    }
+
+    /// The order of this trip, for a passenger or else for the rider of the settings.
+    pub(super) fn order(self, rider: &Running, passenger: Option<&Passenger>) -> Result<RideOrder, Error> {
+        if self.stop_count > STOPS_MAX {
+            return Err(Refusal::BadStops { count: self.stop_count }.into());
+        }
+        let settings = &rider.settings.rider;
+        let own = Passenger::new(&settings.name, &settings.phone);
+        let Passenger { name, phone, note } = passenger.unwrap_or(&own);
+        let invalid =
+            |what: &'static str| move |error| Error::Invalid(format!("the passenger's {what}: {error}"));
+        let patience_ms = self.patience.as_millis().try_into().unwrap_or(u32::MAX);
+        let mut order = RideOrder::from(RideRequest {
+            from: Private(self.from),
+            to: Some(Private(self.to)),
+            max_fare: self.max_fare,
+            class: self.class.or_else(|| rider.account.usual_class()).unwrap_or(Class::STANDARD),
+            party: Seats::new(self.seats).map_err(Error::invalid)?,
+            features: self.features,
+            first: None,
+            patience: hailmesh_types::Duration::from_millis(patience_ms),
+            pickup_within: None,
+            open: settings.open,
+            change_car: settings.change_car,
+            name: Text::typed(name).map_err(invalid("name"))?,
+            phone: Text::phone(phone).map_err(invalid("phone"))?,
+            note: Text::typed(note).map_err(invalid("note"))?,
+        });
+        order.via =
+            self.stops.into_iter().flatten().map(|stop| Waypoint::new(stop, Text::default())).collect();
+        order.is_for_passenger = passenger.is_some();
+        order.is_parallel = passenger.is_some();
+        Ok(order)
+    }
+}
+
+/// Who rides. Only the driver of the agreed ride sees this, and each text may be empty.
+#[derive(Clone, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Passenger {
+    /// At most 32 bytes.
+    pub name: String,
+    /// At most 24 bytes.
+    pub phone: String,
+    /// Where to meet, or what to know; at most 200 bytes.
+    pub note: String,
+}
+
+impl Passenger {
+    /// A passenger without a note.
+    #[must_use]
+    pub fn new(name: impl Into<String>, phone: impl Into<String>) -> Self {
+        Self { name: name.into(), phone: phone.into(), note: String::new() }
+    }
+
+    /// Adds a note for the driver.
+    #[must_use]
+    pub fn note(self, note: impl Into<String>) -> Self {
+        Self { note: note.into(), ..self }
+    }
+}
+
+/// Shows no personal details, which a log must not get by accident.
+impl std::fmt::Debug for Passenger {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Passenger").finish_non_exhaustive()
+    }
+}

@@ -1,0 +1,167 @@
+//! The city that an application's nodes join: its clock, its faults, its report, and what a failure prints.
+
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::Arc;
+
+use hailmesh_sdk::node::wire;
+use hailmesh_sdk::sim::Scenario;
+use hailmesh_sdk::{Error, prelude::*};
+use tokio::time::{Instant, sleep, timeout};
+
+use crate::{agreed, alone_in_a_city, board, gateway, hotel, place, trip};
+
+fn failure_of(run: impl FnOnce()) -> String {
+    *catch_unwind(AssertUnwindSafe(run)).unwrap_err().downcast().unwrap()
+}
+
+#[test]
+fn one_seed_gives_one_result() {
+    for run in [gateway::a_shift_with_a_crash, hotel::a_morning_with_a_crash] {
+        let [first, again, other] = [2, 2, 3].map(run);
+        assert_eq!(first.outcome(), again.outcome());
+        assert_eq!(first.earnings(), again.earnings());
+        assert_ne!(first.outcome().trace_hash, other.outcome().trace_hash);
+    }
+}
+
+#[test]
+fn nodes_run_on_tokios_clock_with_no_file_and_no_address() {
+    let dir = tempfile::tempdir().unwrap();
+    alone_in_a_city(async |city| {
+        let options =
+            || Driver::at(place(0.0)).home(dir.path().join("car")).store("postgres://nobody@127.0.0.1:1/x");
+        let network = city.network();
+        let car = options().set("network.mdns", true).start(&network).await?;
+        car.connected().await?;
+        assert!(matches!(options().start(&network).await, Err(Error::Start(_))), "the home is in use");
+        let began = Instant::now();
+        sleep(Duration::from_secs(1_800)).await;
+        let status = car.node().status().await?;
+        assert_eq!(u128::from(status.uptime_ms / 1_000), began.elapsed().as_millis() / 1_000);
+        assert!(status.listen.is_empty() && status.last_error.is_none(), "{status:?}");
+        Ok(())
+    });
+    assert_eq!(std::fs::read_dir(dir.path()).unwrap().count(), 0);
+}
+
+#[test]
+fn a_cut_holds_messages_back_until_it_heals_also_over_a_restart() {
+    alone_in_a_city(async |city| {
+        let (job, ride) = agreed(&city.network()).await?;
+        city.cut(&job);
+        job.arrive().await?;
+        city.crash(&job).await;
+        let _car = Driver::at(place(0.0)).home("car").start(&city.network()).await?;
+        assert!(timeout(Duration::from_secs(40), ride.arrived()).await.is_err());
+        assert!(ride.view().await?.silent);
+        city.heal(&job);
+        timeout(Duration::from_secs(40), ride.arrived()).await??;
+        Ok(())
+    });
+}
+
+#[test]
+fn a_car_that_is_healed_gets_riders_again() {
+    alone_in_a_city(async |city| {
+        let car = Driver::at(place(0.0)).start(&city.network()).await?;
+        city.cut(&car);
+        let rider = Rider::at(place(0.0)).start(&city.network()).await?;
+        assert!(matches!(rider.request(trip()).await, Err(Error::NoCar(_))));
+        city.heal(&car);
+        rider.request(trip()).await?;
+        Ok(())
+    });
+}
+
+#[test]
+fn a_delay_counts_in_both_directions_until_it_ends() {
+    alone_in_a_city(async |city| {
+        let (job, ride) = agreed(&city.network()).await?;
+        sleep(Duration::from_secs(5)).await;
+        for (number, delay_s) in [(0, 2), (1, 0)] {
+            city.delay(&ride, Duration::from_secs(delay_s));
+            let began = Instant::now();
+            ride.send_message("Where are you?").await?;
+            job.received_message(number).await?;
+            job.send_message("Here").await?;
+            ride.received_message(number).await?;
+            assert_eq!(began.elapsed().as_secs(), 2 * delay_s);
+            sleep(Duration::from_secs(10)).await;
+        }
+        Ok(())
+    });
+}
+
+#[test]
+fn a_failure_names_its_seed_tells_the_story_and_leaves_a_replay() {
+    let dir = tempfile::tempdir().unwrap();
+    let text = failure_of(|| {
+        let _ = OpenCity::run(&City::grid().drivers(0).riders_per_hour(0.0).seed(41), async |city| {
+            city.replay_to(dir.path());
+            let (job, ride) = agreed(&city.network()).await?;
+            board(&job, &ride).await?;
+            sleep(Duration::from_secs(1)).await;
+            city.crash(&job).await;
+            let job = Driver::at(place(0.0)).home("car").start(&city.network()).await?.next_job().await?;
+            Ok(job.arrive().await?)
+        });
+    });
+    let steps = [
+        "seed 41",
+        "of driver 1 (car), still open",
+        "en route",
+        "in progress",
+        "crashes",
+        "starts",
+        "refused",
+    ];
+    let story = steps.iter().try_fold(text.as_str(), |rest, step| Some(rest.split_once(step)?.1));
+    assert!(story.is_some(), "{text}");
+    let replay: serde_json::Value =
+        serde_json::from_slice(&std::fs::read(dir.path().join("replay.json")).unwrap()).unwrap();
+    assert_eq!(replay["runs"][0]["rides"][0]["car"], 0, "{replay}");
+}
+
+#[test]
+fn a_test_that_waits_for_ever_fails() {
+    let text = failure_of(|| alone_in_a_city(async |_| std::future::pending().await));
+    assert!(text.contains("still waits"), "{text}");
+}
+
+#[test]
+fn a_rider_who_never_boards_is_not_served() {
+    let report = OpenCity::run(&City::grid().drivers(0).riders_per_hour(60.0).minutes(10), async |city| {
+        let job = Driver::at(place(0.01)).start(&city.network()).await?.next_job().await?;
+        job.arrive().await?;
+        city.passenger(&job).await?;
+        Ok(())
+    });
+    assert_eq!((report.served(), report.earnings()), (0, 0.0));
+}
+
+#[test]
+fn simulated_cars_serve_the_unusual_requests_too() {
+    let city = City::grid().drivers(30).riders_per_hour(60.0).minutes(10);
+    let report = OpenCity::run(&city, async |city| {
+        city.until_end().await;
+        sleep(Duration::from_secs(1_800)).await;
+        Ok(())
+    });
+    report.assert_sound();
+    let rides = &report.outcome().rides;
+    assert!(rides.len() > 6 && rides.iter().all(|ride| ride.dropped_ms.is_some()), "{rides:?}");
+}
+
+#[test]
+fn receipts_of_given_trips_verify_anywhere_with_real_signatures() {
+    let grid = City::grid().riders_per_hour(0.0).scenario().unwrap();
+    let city = City::from_scenario(Arc::new(Scenario::clone(&grid))).drivers(0).real_signatures();
+    let report = OpenCity::run(&city, async |city| {
+        let (job, ride) = agreed(&city.network()).await?;
+        board(&job, &ride).await?;
+        job.complete().await?;
+        assert!(wire::Receipt::decode(&ride.pay().await?.bytes)?.verify(&[])?.cosigned);
+        Ok(())
+    });
+    assert_eq!((report.run.agreements, report.by_rule()["application"].rides), (1, 1));
+}

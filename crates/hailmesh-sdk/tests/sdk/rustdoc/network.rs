@@ -1,0 +1,9 @@
+use hailmesh_sdk::{Error, prelude::*};
+
+/// The public network if there is a line of `hailmesh invite`, and loopback otherwise.
+pub(crate) async fn network(invite: Option<&str>) -> Result<Network, Error> {
+    match invite {
+        Some(invite) => Ok(Network::join("main", invite)),
+        None => Network::local().await,
+    }
+}

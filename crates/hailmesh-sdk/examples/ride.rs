@@ -9,10 +9,11 @@ pub(crate) async fn main() -> Result<(), Box<dyn std::error::Error>> {
     let driver = Driver::at(pickup).start(&network).await?;
     let rider = Rider::at(pickup).start(&network).await?;
 
-    let ride = rider.request(Trip::new(pickup, goal)).await?;
-    let job = driver.next_ride().await?;
+    let ride = rider.begin("order-1", Trip::new(pickup, goal)).await?;
+    let job = driver.next_job().await?;
     job.arrive().await?;
-    job.board(ride.code().await?).await?;
+    ride.arrived().await?;
+    job.board(ride.boarding_code().await?).await?;
     job.complete().await?;
     println!("the ride cost {}", ride.pay().await?.total);
     Ok(())

@@ -23,10 +23,11 @@
 //! # In tests of your own crate
 //!
 //! There Cargo does not optimise dependencies, unless your `Cargo.toml` says so. A city spends its time in these
-//! four:
+//! crates:
 //!
 //! ```toml
 //! [profile.dev.package]
+//! curve25519-dalek.opt-level = 2
 //! hailmesh-market.opt-level = 2
 //! hailmesh-roads.opt-level = 2
 //! hailmesh-sim.opt-level = 2

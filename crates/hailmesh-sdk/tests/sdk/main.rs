@@ -92,6 +92,7 @@ fn the_documents_show_the_code_that_runs() -> Outcome {
     assert!(read("README.md")?.contains(include_str!("readme.rs")));
     assert!(read("docs/building.md")?.contains(include_str!("readme.rs")));
     assert!(read("docs/building.md")?.contains(include_str!("../../examples/ride.rs")));
+    assert!(read("docs/building.md")?.contains(include_str!("rustdoc/open_city.rs")));
     Ok(())
 }
 

@@ -39,12 +39,16 @@ impl Marketplace {
         let mut view = Itinerary { is_supported: true, ..Itinerary::default() };
         match &self.side {
             Side::Driver(driver) => {
-                view.stops = driver.pending_request(ride).map_or(0, |it| it.ext.stop_count())
+                if let Some(request) = driver.pending_request(ride) {
+                    view.stops = request.ext.stop_count();
+                    view.has_destination = request.drop_cell.is_some();
+                }
             }
             Side::Rider(rider) => {
                 if let Some(order) = rider.order_of(ride) {
                     let label = self.shared.prepared.drop_label(ride).unwrap_or_default();
                     view.to = order.request.to.map(|to| Waypoint::new(to.0, label));
+                    view.has_destination = view.to.is_some();
                     (view.stops, view.via) = (order.via.len(), order.via.clone());
                     view.is_for_passenger = order.is_for_passenger;
                 }
@@ -76,6 +80,7 @@ impl Agreement {
             via: self.stops().to_vec(),
             passed: progress.passed.into(),
             is_at_stop: self.is_firm() && self.route.reached == Some(progress),
+            has_destination: in_force.is_some() || self.request.body().drop_cell.is_some(),
             to: self.labelled_destination(None),
             total: Some(self.money(self.fare())),
             is_supported: self.supports_routes(),

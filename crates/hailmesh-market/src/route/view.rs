@@ -17,6 +17,8 @@ pub struct Itinerary {
     pub passed: usize,
     /// Whether the car is at the next stop.
     pub is_at_stop: bool,
+    /// Whether the ride has a destination. A driver knows that before it knows where that is.
+    pub has_destination: bool,
     /// The destination in force.
     pub to: Option<Waypoint>,
     /// The fare in force, without waiting.

@@ -169,6 +169,14 @@ impl Driver {
         Ok(self.node().ride(id).await?.map(|_| self.handle(id)))
     }
 
+    /// The latest jobs, open or not, the newest first. After a restart the node has those among its last 256 agreements.
+    ///
+    /// Dropping the future changes nothing.
+    pub async fn jobs(&self) -> Result<Vec<Job>, Error> {
+        let was_firm = |view: &&RideView| view.history.iter().any(|step| step.state == Firm);
+        Ok(self.node().rides().await?.iter().filter(was_firm).map(|view| self.handle(view.ride)).collect())
+    }
+
     /// Where the free car should wait, by [`DriverRule::waits_at`] and to about 200 m; none to stay.
     ///
     /// Dropping the future changes nothing.

@@ -13,7 +13,14 @@ use crate::node::{Action, Completion, Itinerary, Message, Refusal, RideId, RideV
 
 /// A driver's side of an agreed ride: [`arrive`](Self::arrive), [`board`](Self::board), [`complete`](Self::complete),
 /// [`ended`](Self::ended). A step out of turn is [`Error::Refused`], so after a restart go on from the
-/// [`view`](Self::view)'s state. The rider may cancel at any time before boarding. Dropping a `Job` does not cancel it.
+/// [`view`](Self::view). The rider may cancel at any time before boarding. Dropping a `Job` does not cancel it.
+///
+/// | the view's state | next step |
+/// |---|---|
+/// | `Firm`, `EnRoute` | drive to the pickup, and `arrive` |
+/// | `Arrived` | `board`, or `no_show` |
+/// | `InProgress` without a `total` | drive the `route`, and `complete` |
+/// | `InProgress` with a `total`, or any other | `ended` |
 ///
 /// ```no_run
 #[doc = include_str!("../../tests/sdk/rustdoc/job.rs")]
@@ -102,20 +109,21 @@ impl Job {
         }
     }
 
-    /// Where to drive with the passenger on board: the stops that are still ahead, and then the destination. It is
-    /// empty for a ride without a destination, which goes by the meter.
+    /// Where to drive with the passenger on board: the stops that are still ahead, and then the destination. These
+    /// come a moment after the boarding, so it waits for them within the node's [timeout](crate::Builder::timeout). It
+    /// is empty only for a ride without a destination, which goes by the meter.
     ///
     /// Dropping the future changes nothing.
     pub async fn route(&self) -> Result<Vec<GeoPoint>, Error> {
-        let has_all_stops = || async {
+        let has_all_places = || async {
             let itinerary = self.itinerary().await?;
-            let is_known = itinerary.via.len() >= itinerary.stops || self.view().await?.state != InProgress;
-            Ok(is_known.then_some(itinerary))
+            let has_stops = itinerary.via.len() >= itinerary.stops;
+            let is_known = has_stops && itinerary.to.is_some() == itinerary.has_destination;
+            Ok((is_known || self.view().await?.state.is_over()).then_some(itinerary))
         };
-        // The stops follow the boarding by a message.
         let known =
-            timeout(self.driver.timeout, super::running::watch(self.driver.node(), |_| true, has_all_stops));
-        let itinerary = known.await.map_err(|_| Error::Timeout("the stops"))??;
+            timeout(self.driver.timeout, super::running::watch(self.driver.node(), |_| true, has_all_places));
+        let itinerary = known.await.map_err(|_| Error::Timeout("the stops and the destination"))??;
         Ok(itinerary.ahead().map(|place| place.point.0).collect())
     }
 

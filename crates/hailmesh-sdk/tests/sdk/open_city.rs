@@ -165,3 +165,20 @@ fn receipts_of_given_trips_verify_anywhere_with_real_signatures() {
     });
     assert_eq!((report.run.agreements, report.by_rule()["application"].rides), (1, 1));
 }
+
+#[test]
+fn a_route_waits_for_its_destination_and_an_ended_job_is_listed_after_a_restart() {
+    alone_in_a_city(async |city| {
+        let (job, ride) = agreed(&city.network()).await?;
+        let (route, boarded) = tokio::join!(job.route(), board(&job, &ride));
+        boarded?;
+        assert_eq!(route?, [place(0.02)]);
+        job.complete().await?;
+        ride.pay().await?;
+        job.ended().await?;
+        city.crash(&job).await;
+        let car = Driver::at(place(0.0)).home("car").start(&city.network()).await?;
+        assert_eq!(car.jobs().await?.iter().map(Job::id).collect::<Vec<_>>(), [job.id()]);
+        Ok(())
+    });
+}

@@ -43,7 +43,7 @@ pub struct RuleFigures {
     pub riders: usize,
     /// The rides that came to a pickup.
     pub rides: usize,
-    /// The sum of the rides' [fares](Report::fare).
+    /// The sum of the rides' [fares](Report::fare), without fees for cancellations and no-shows.
     pub earnings: f64,
     /// The mean fare; 0 without a ride.
     pub mean_fare: f64,

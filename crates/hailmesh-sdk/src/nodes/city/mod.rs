@@ -188,7 +188,7 @@ impl OpenCity {
     }
 
     /// Drives a car along the roads, and returns when it is there. Its node gets a position about every 15 s. The car
-    /// drives on while the node is down.
+    /// drives on while the node is down. It has no odometer: for a bill by the meter, take [`GeoPoint::distance_m`].
     ///
     /// If the future is dropped, the car stops where it is.
     pub async fn drive(&self, car: &impl OnNode, to: GeoPoint) {

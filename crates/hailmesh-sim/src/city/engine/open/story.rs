@@ -66,6 +66,8 @@ impl OpenRun {
             (Action::Arrive(ride), _) => (ride, "reports the arrival"),
             (Action::Board(ride, _), _) => (ride, "enters a code"),
             (Action::Complete(ride, _), _) => (ride, "sends a bill"),
+            // The SDK asks early to learn how long it has to wait.
+            (Action::NoShow(_), Err(Refusal::TooEarly { .. })) => return,
             (Action::NoShow(ride), _) => (ride, "claims a no-show"),
             _ => return,
         };

@@ -268,3 +268,16 @@ fn the_tests_notice_a_program_that_is_older_than_its_sources() {
         assert_eq!(newer_source(&program, &place.path("")), is_linked.then(|| source.into()));
     }
 }
+
+#[test]
+#[cfg_attr(lacks = "namespaces", ignore = "needs unshare, nsenter and user namespaces")]
+fn two_nodes_of_one_user_meet_on_a_machine_without_a_network() {
+    let mut place = Place::new("unused");
+    place.go_through(&["unshare", "-rn", "sh", "-c", "ip link set lo up && exec \"$@\"", "sh"]);
+    let driver = Node::spawn(place.command(&["driver", "--at", AT]));
+    driver.wait_ready();
+    place.go_through(&["nsenter", "-t", driver.id(), "-U", "-n", "--preserve-credentials"]);
+    let rider = Node::spawn(place.command(&["rider"]));
+    rider.wait_ready();
+    assert_eq!(place.json(0, &["ride", "request", "--from", FROM, "--to", TO])["state"], "firm");
+}

@@ -24,6 +24,8 @@ pub struct RideEarnings {
     pub tip: u64,
     /// What the driver claims besides, and the rider has neither signed nor paid.
     pub claimed: u64,
+    /// Whether only the driver has signed `total`, and has collected it.
+    pub is_driver_signed: bool,
     /// The rider's stars, 1 to 5.
     pub stars: Option<u8>,
 }
@@ -44,11 +46,14 @@ pub struct Totals {
     pub tips: u64,
     /// Open claims.
     pub claimed: u64,
+    /// The part of `total` that only the driver has signed.
+    pub driver_signed: u64,
 }
 
 impl Account {
     /// What each ride of [`Account::ended_rides`] has brought, if it was ever agreed. A fare or fee counts once the
-    /// rider has signed it, also if it is disputed. A claim counts as far as the driver has received it.
+    /// rider has signed it, also if it is disputed. A claim counts as far as the driver has received it, and so does
+    /// a toll in the unsigned bill behind it.
     ///
     /// # Errors
     /// When the node is no driver, or its rides cannot be read.
@@ -88,7 +93,9 @@ impl Account {
         let notes = self.node().notes(ride.ride).await?;
         let [signed, claim] = sums.map(|sum| sum.map_or(0, Amount::minor));
         let paid = notes.paid.map(|paid| paid.amount.amount.minor());
-        let total = signed.max(claim.min(paid.unwrap_or(0)));
+        // A toll is in the bill, but in no claim.
+        let billed = ride.total.filter(|_| claim > 0).map_or(0, Amount::minor);
+        let total = signed.max(claim.max(billed).min(paid.unwrap_or(0)));
         // What is rounded off a payment is no open claim, and no smaller tip.
         let step = self.cash_step(currency);
         let is_paid = |sum: u64| {
@@ -99,7 +106,8 @@ impl Account {
         let tip =
             paid.filter(|_| !is_paid(total + promised)).map_or(promised, |paid| paid.saturating_sub(total));
         let claimed = if is_paid(claim) { 0 } else { claim.saturating_sub(total) };
-        Ok(Some(RideEarnings { ride, currency, total, tip, claimed, stars: notes.stars }))
+        let is_driver_signed = total > signed;
+        Ok(Some(RideEarnings { ride, currency, total, tip, claimed, is_driver_signed, stars: notes.stars }))
     }
 }
 
@@ -109,7 +117,15 @@ pub fn totals<'a>(rides: impl IntoIterator<Item = &'a RideEarnings>) -> Vec<Tota
     for earned in rides {
         let currency = earned.currency;
         let at = all.iter().position(|sum| sum.currency == currency).unwrap_or_else(|| {
-            all.push(Totals { currency, rides: 0, completed: 0, total: 0, tips: 0, claimed: 0 });
+            all.push(Totals {
+                currency,
+                rides: 0,
+                completed: 0,
+                total: 0,
+                tips: 0,
+                claimed: 0,
+                driver_signed: 0,
+            });
             all.len() - 1
         });
         let sum = &mut all[at];
@@ -118,6 +134,7 @@ pub fn totals<'a>(rides: impl IntoIterator<Item = &'a RideEarnings>) -> Vec<Tota
         sum.total += earned.total;
         sum.tips += earned.tip;
         sum.claimed += earned.claimed;
+        sum.driver_signed += if earned.is_driver_signed { earned.total } else { 0 };
     }
     all
 }

@@ -75,13 +75,16 @@ pub(crate) fn earned_ride_json(earned: &RideEarnings) -> EarnedRideJson {
         total,
         tip,
         claimed,
+        driver_signed: earned.is_driver_signed,
         stars: earned.stars,
     }
 }
 
 pub(crate) fn earned_json(totals: &Totals) -> EarnedJson {
     let [total, tips, claimed] = sums(totals.currency, [totals.total, totals.tips, totals.claimed]);
-    EarnedJson { rides: totals.rides, completed: totals.completed, total, tips, claimed }
+    let driver_signed =
+        (totals.driver_signed > 0).then(|| Money { amount: totals.driver_signed, ..total.clone() });
+    EarnedJson { rides: totals.rides, completed: totals.completed, total, tips, claimed, driver_signed }
 }
 
 fn sums(currency: Currency, amounts: [u64; 3]) -> [Money; 3] {

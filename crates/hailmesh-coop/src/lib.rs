@@ -43,7 +43,9 @@ pub use pass::{Pass, PassError, Vehicle};
 pub use profile::{Fares, MapHashes, Profile, ProfileError};
 pub use refusal::{CodedRefusal, OfficeRefusal};
 pub use sealed::{Sealable, Sealed};
-pub use statement::{STATEMENT_FILE_BYTES_MAX, SignedRide, Total, write_statement};
+pub use statement::{
+    RideProof, STATEMENT_FILE_BYTES_MAX, SignedRide, Total, write_statement, write_statement_of,
+};
 pub use statement_reader::StatementReading;
 pub use text::{Base64, FieldError, is_blank};
 pub use waiting::{WAITING_MAX, eviction_candidate};

@@ -1,11 +1,11 @@
 //! A driver's statement: a table for spreadsheets, with a row for each ride and a total for each currency. Every
-//! figure comes from the receipt in the last column.
+//! figure comes from the proof in the last column.
 
 use std::collections::BTreeMap;
 use std::fmt;
 
 use hailmesh_types::{AgreementId, Amount, Currency, NetworkName, PublicKey, Timestamp, csv_field};
-use hailmesh_wire::{DecodeError, Receipt};
+use hailmesh_wire::{DecodeError, Payment, Receipt, ReceiptFacts, agreed_claim};
 use jiff::tz::Offset;
 
 use crate::Base64;
@@ -17,7 +17,54 @@ pub(crate) const HEADINGS: [&str; 7] = ["time", "ride", "kind", "disputed", "amo
 /// The first cell of a row that holds a total.
 pub(crate) const TOTAL_LABEL: &str = "total";
 
-/// A fare or fee that a rider has signed, as its receipt proves it.
+/// What proves a row of a statement. Its cell has each part in Base64, with a space between.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct RideProof {
+    /// The receipt.
+    pub receipt: Vec<u8>,
+    /// The note that settles the driver's claim: the rider's agreement to it, or else the driver's word that it is paid.
+    pub note: Option<Vec<u8>>,
+}
+
+impl RideProof {
+    /// A receipt, with the note that settles its claim.
+    #[must_use]
+    pub const fn new(receipt: Vec<u8>, note: Option<Vec<u8>>) -> Self {
+        Self { receipt, note }
+    }
+
+    /// The proof in a cell.
+    pub(crate) fn of_cell(cell: &str) -> Option<Self> {
+        let bytes =
+            |text: &str| text.parse::<Base64>().ok().map(|part| part.0).filter(|part| !part.is_empty());
+        match cell.split_once(' ') {
+            Some((receipt, note)) => Some(Self::new(bytes(receipt)?, Some(bytes(note)?))),
+            None => Some(Self::new(bytes(cell)?, None)),
+        }
+    }
+
+    fn cell(&self) -> String {
+        let parts = [&self.receipt].into_iter().chain(&self.note);
+        parts.map(|part| Base64(part.clone()).to_string()).collect::<Vec<_>>().join(" ")
+    }
+
+    /// The sum of the ride, and whether only the driver has signed it.
+    fn sum(&self, facts: &ReceiptFacts) -> Result<(Amount, bool), DecodeError> {
+        let signed = facts.total.or(facts.fee_conceded).unwrap_or_default();
+        let claim = facts.fee_claimed.filter(|claim| *claim > signed && !facts.cosigned);
+        let Some((claim, note)) = claim.zip(self.note.as_deref()) else { return Ok((signed, false)) };
+        if agreed_claim(note, facts) == Some(claim) {
+            return Ok((claim, false));
+        }
+        let paid = Payment { paid: note.into(), payee: None }.verify(facts)?.amount.amount;
+        // What was paid beyond the claim and the bill is a tip.
+        let collected = paid.min(claim.max(facts.asked.unwrap_or_default()));
+        Ok((collected.max(signed), collected > signed))
+    }
+}
+
+/// A fare or fee that a rider has signed or a driver has collected, as its receipt proves it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct SignedRide {
@@ -35,7 +82,9 @@ pub struct SignedRide {
     pub is_fee: bool,
     /// Whether a party disputes the ride. The amount counts all the same.
     pub is_disputed: bool,
-    /// What the rider has signed; more than zero.
+    /// Whether only the driver has signed the amount, and that it has collected it.
+    pub is_driver_signed: bool,
+    /// What the rider has signed, or the driver has collected; more than zero.
     pub amount: Amount,
     /// Its currency.
     pub currency: Currency,
@@ -47,27 +96,39 @@ impl SignedRide {
     /// # Errors
     /// When the receipt is not valid.
     pub fn of(receipt: &[u8]) -> Result<Option<Self>, DecodeError> {
-        let facts = Receipt::decode(receipt)?.verify(&[])?;
-        let amount = facts.total.or(facts.fee_conceded).filter(|amount| *amount > Amount::ZERO);
-        Ok(amount.map(|amount| Self {
+        Self::of_proof(&RideProof::new(receipt.to_vec(), None))
+    }
+
+    /// Verifies a receipt and its note. None if no fare or fee is signed by the rider, or collected.
+    ///
+    /// # Errors
+    /// When the receipt or the note is not valid.
+    pub fn of_proof(proof: &RideProof) -> Result<Option<Self>, DecodeError> {
+        let facts = Receipt::decode(&proof.receipt)?.verify(&[])?;
+        let (amount, is_driver_signed) = proof.sum(&facts)?;
+        // A claim after the boarding is a fare.
+        let is_claimed_fare = proof.note.is_some() && facts.boarded;
+        Ok((amount > Amount::ZERO).then(|| Self {
             agreement: facts.agreement,
             network: facts.network,
             driver: facts.driver_identity,
             at: facts.agreed_at,
             name: facts.request.spoken(),
-            is_fee: facts.total.is_none(),
+            is_fee: facts.total.is_none() && !is_claimed_fare,
+            is_driver_signed,
             is_disputed: !facts.disputes.is_empty(),
             amount,
             currency: facts.fare.1,
         }))
     }
 
-    /// The cells of its row, but the receipt.
+    /// The cells of its row, but the proof.
     pub(crate) fn cells(&self, offset: Offset) -> [String; 6] {
+        let signer = if self.is_driver_signed { "driver-signed " } else { "" };
         [
             self.second().display_with_offset(offset).to_string(),
             self.name.clone(),
-            if self.is_fee { "fee" } else { "fare" }.to_owned(),
+            format!("{signer}{}", if self.is_fee { "fee" } else { "fare" }),
             // Spreadsheets translate `true` and `false`.
             if self.is_disputed { "yes" } else { "no" }.to_owned(),
             number(self.amount.minor(), self.currency),
@@ -91,6 +152,8 @@ pub struct Total {
     pub rides: u64,
     /// How many of them are disputed.
     pub disputed: u64,
+    /// How many of them only the driver has signed.
+    pub driver_signed: u64,
     /// Their sum, minor units.
     pub amount: u64,
 }
@@ -101,9 +164,16 @@ impl Total {
         let mut totals = BTreeMap::new();
         for ride in rides {
             let currency = ride.currency;
-            let total = totals.entry(currency).or_insert(Self { currency, rides: 0, disputed: 0, amount: 0 });
+            let total = totals.entry(currency).or_insert(Self {
+                currency,
+                rides: 0,
+                disputed: 0,
+                driver_signed: 0,
+                amount: 0,
+            });
             total.rides += 1;
             total.disputed += u64::from(ride.is_disputed);
+            total.driver_signed += u64::from(ride.is_driver_signed);
             total.amount = total.amount.saturating_add(ride.amount.minor());
         }
         totals.into_values().collect()
@@ -122,15 +192,21 @@ impl fmt::Display for Total {
 /// without figures, so that it neither vanishes nor keeps the other rides from the driver.
 #[must_use]
 pub fn write_statement(receipts: impl IntoIterator<Item = Vec<u8>>, offset: Offset) -> String {
+    write_statement_of(receipts.into_iter().map(|receipt| RideProof::new(receipt, None)), offset)
+}
+
+/// As [`write_statement`], also with the claims that a note settles.
+#[must_use]
+pub fn write_statement_of(proofs: impl IntoIterator<Item = RideProof>, offset: Offset) -> String {
     let (mut text, mut rides) = (String::new(), Vec::new());
     let mut row = |cells: [&str; 7]| {
         text.push_str(&cells.map(csv_field).join(","));
         text.push('\n');
     };
     row(HEADINGS);
-    for receipt in receipts {
-        let (read, receipt) = (SignedRide::of(&receipt), Base64(receipt).to_string());
-        match read {
+    for proof in proofs {
+        let receipt = proof.cell();
+        match SignedRide::of_proof(&proof) {
             Ok(Some(ride)) => {
                 let [time, name, kind, disputed, amount, currency] = &ride.cells(offset);
                 row([time, name, kind, disputed, amount, currency, &receipt]);

@@ -8,7 +8,7 @@ use hailmesh_types::{AgreementId, Currency, Money, plain_text};
 use jiff::tz::Offset;
 
 use crate::statement::{HEADINGS, TOTAL_LABEL, number};
-use crate::{Base64, STATEMENT_FILE_BYTES_MAX, SignedRide, Total};
+use crate::{RideProof, STATEMENT_FILE_BYTES_MAX, SignedRide, Total};
 
 /// Most bytes of a row: the longest receipt takes a third of them.
 const ROW_BYTES_MAX: usize = 64 << 10;
@@ -94,9 +94,8 @@ impl StatementReader {
     }
 
     fn take_ride(&mut self, line: usize, cells: &[String; 7]) -> Result<(), String> {
-        let receipt = cells[6].parse::<Base64>().ok().filter(|receipt| !receipt.0.is_empty());
-        let receipt = receipt.ok_or("the receipt is missing or damaged")?;
-        let ride = SignedRide::of(&receipt.0)
+        let proof = RideProof::of_cell(&cells[6]).ok_or("the receipt is missing or damaged")?;
+        let ride = SignedRide::of_proof(&proof)
             .map_err(|error| format!("the receipt is not valid ({})", error.clause))?
             .ok_or("the receipt holds no fare or fee that the rider has signed")?;
         let first = *self.lines.entry(ride.agreement).or_insert(line);

@@ -71,6 +71,8 @@ pub enum Action {
     Board(RideId, String),
     /// The ride is over.
     Complete(RideId, Completion),
+    /// The ride goes on after all: take back its bill, unless the rider has signed it (drivers; P9.12).
+    WithdrawBill(RideId),
     /// End a ride after boarding without the other side's signature (P6.18, P7.17).
     EndAlone(RideId),
     /// The other side did not come (P9.6).

@@ -56,7 +56,7 @@
 //! * `marketplace`: the entry point; `shared`: what both sides of the market use; `driver`, `rider`:
 //!   the two sides, which do not know each other.
 //! * `ride`: an agreement from its first signature to its receipt; `exchange`: frames to and from
-//!   one peer; `gossip`: what is heard; [`topics`]: how far around.
+//!   one peer; `mail`: what waits at a relay instead; `gossip`: what is heard; [`topics`]: how far around.
 //! * [`notes`]: what the two people of a ride tell each other; [`route`]: its stops and changes.
 //! * [`admission`] lets an offer into the [`book`] in the order of P13.7; [`trust`] knows
 //!   certificates, contradictions and bans; [`coop`]: what an issuer adds.
@@ -83,6 +83,8 @@ pub mod handshake;
 pub mod input;
 pub mod journal;
 pub mod limits;
+#[doc(hidden)]
+pub mod mail;
 mod marketplace;
 pub mod matching;
 pub mod notes;

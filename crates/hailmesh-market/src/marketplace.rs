@@ -165,7 +165,10 @@ impl Marketplace {
             Input::Timeout => {}
         }
         match (&mut self.side, sender.is_some()) {
-            (Side::Driver(driver), true) => driver.check_route(&mut self.shared),
+            (Side::Driver(driver), true) => {
+                driver.check_route(&mut self.shared);
+                driver.resume_code(&mut self.shared, sender);
+            }
             (Side::Rider(rider), true) => rider.leave_if_other_vehicle(&mut self.shared, sender),
             _ => {}
         }
@@ -360,6 +363,7 @@ impl Marketplace {
         }
         shared.connected(peer, origin);
         shared.outbox.wake(&peer, shared.now);
+        shared.resume_mail(peer);
         shared.arm_outbox();
         // P8.8: on every connect, to every counterparty with something open.
         let bound = shared.agreements.values().filter(|one| one.ended.is_none() && one.peer() == peer);
@@ -444,6 +448,7 @@ impl Marketplace {
         }
         shared.flush();
         shared.halted = Some(Halt::Shutdown);
+        shared.post_before_end();
         shared.timers.clear(Timer::Publish);
         shared.timers.clear(Timer::Invite);
     }
@@ -484,8 +489,10 @@ impl Marketplace {
         if asked != peer {
             return;
         }
-        if let About::Card(slot) = about {
-            return self.shared.take_card(slot, frame);
+        match about {
+            About::Card(slot) => return self.shared.take_card(slot, frame),
+            About::Mail(posted) => return self.on_mail_answer(peer, posted, frame),
+            _ => {}
         }
         self.shared.outbox.answered(id);
         let mut from = Responder::answered_by(peer, about);
@@ -522,6 +529,7 @@ impl Marketplace {
             (Side::Rider(rider), About::Request(request)) if self.shared.is_incompatible(&peer) => {
                 rider.on_request_withheld(&mut self.shared, request);
             }
+            (_, About::Mail(posted)) => self.shared.on_mail_failed(peer, posted),
             _ => self.on_no_answer(about, AskFailure::Unreachable),
         }
         self.shared.arm_outbox();
@@ -574,7 +582,7 @@ impl Marketplace {
             }
             (_, About::Status(slot)) if reason == RejectReason::Rate => self.shared.on_status_limited(slot),
             (_, About::Board(slot)) if reason == RejectReason::Rate => {
-                if let Side::Driver(driver) = &self.side {
+                if let Side::Driver(driver) = &mut self.side {
                     driver.on_code_limited(&mut self.shared, slot);
                 }
             }
@@ -613,7 +621,7 @@ impl Marketplace {
         self.dispatch(to, statement);
     }
 
-    fn dispatch(&mut self, to: &mut Responder, statement: AnyVerified) {
+    pub(crate) fn dispatch(&mut self, to: &mut Responder, statement: AnyVerified) {
         let shared = &mut self.shared;
         match (&mut self.side, statement) {
             (_, AnyVerified::Status(status)) => shared.on_status(to, &status),

@@ -19,6 +19,7 @@ use crate::coop::Coop;
 use crate::exchange::{Exchanges, Outbox};
 use crate::input::{Origin, WorkOrder};
 use crate::journal::{Record, RideId, SlotRef};
+use crate::mail::Mail;
 use crate::matching::{Exclusion, Pace, StraightLine, TownPace, TravelTime};
 use crate::notes::PreparedNotes;
 use crate::output::{Event, Output};
@@ -168,6 +169,7 @@ pub(crate) struct Shared {
     pub(crate) rides: SortedMap<RideId, Ride>,
     pub(crate) exchanges: Exchanges,
     pub(crate) outbox: Outbox,
+    pub(crate) mail: Box<Mail>,
     pub(crate) prepared: Box<PreparedNotes>,
     pub(crate) coop: Box<Coop>,
     /// Evidence that this node found, on its way out.
@@ -237,6 +239,7 @@ impl Shared {
             rides: SortedMap::new(),
             exchanges: Exchanges::new(limits, hash_key),
             outbox: Outbox::default(),
+            mail: Box::default(),
             prepared: Box::default(),
             coop: Box::default(),
             evidence: Vec::new(),

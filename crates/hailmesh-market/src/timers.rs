@@ -11,7 +11,7 @@ pub enum Timer {
     Hold(SlotRef),
     /// A rider's ACK timeout ends (P7.11).
     Doubt(SlotRef),
-    /// The outbox has something due (P11.3).
+    /// The outbox has something due (P11.3), or mail is to be posted or fetched (P33.4).
     Outbox,
     /// STATUS to the other side of an agreement (P8.8).
     Status(SlotRef),

@@ -124,6 +124,12 @@ pub enum Report {
         /// The peer.
         peer: PeerKey,
     },
+    /// A connected bootstrap peer says that it keeps mail (P33.4).
+    #[non_exhaustive]
+    KeepsMail {
+        /// The peer.
+        peer: PeerKey,
+    },
     /// The relay of a connected peer has given a pseudonym of its address (P15.14).
     Origin {
         /// The peer.

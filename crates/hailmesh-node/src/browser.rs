@@ -4,6 +4,7 @@
 pub mod home {
     use std::path::Path;
 
+    use hailmesh_market::mail::StoredLetter;
     use hailmesh_net::Multiaddr;
 
     use crate::error::StartError;
@@ -34,6 +35,14 @@ pub mod home {
         }
 
         pub(crate) const fn set_last_ports(&self, _: &[Multiaddr], _: &[Multiaddr]) {
+            match *self {}
+        }
+
+        pub(crate) const fn letters(&self) -> Vec<StoredLetter> {
+            match *self {}
+        }
+
+        pub(crate) const fn set_letter(&self, _: &StoredLetter) -> std::io::Result<()> {
             match *self {}
         }
 

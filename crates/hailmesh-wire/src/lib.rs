@@ -45,6 +45,8 @@ mod hash;
 mod heard;
 mod kind;
 pub mod limits;
+#[doc(hidden)]
+pub mod mail;
 mod payment;
 mod place;
 mod receipt;
@@ -78,7 +80,7 @@ pub use hash::{
 };
 pub use heard::Heard;
 pub use kind::Kind;
-pub use payment::{Payment, PaymentFacts};
+pub use payment::{Payment, PaymentFacts, agreed_claim};
 pub use place::{ContactCard, DropPlace, PickupPlace, VehicleCard};
 pub use receipt::{ClaimGrade, Receipt, ReceiptFacts};
 pub use route::Waypoint;

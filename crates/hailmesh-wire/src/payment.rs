@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use hailmesh_types::{Money, Private, Timestamp};
+use hailmesh_types::{Amount, Money, Private, PublicKey, Timestamp};
 
 use crate::codec::{self, Bytes, U8, record};
 use crate::limits::STATEMENT_BYTES_MAX;
@@ -89,12 +89,24 @@ impl Payment {
     }
 }
 
+/// The sum to which the rider of a receipt agrees by this note (P9.10); none for any other bytes.
+#[must_use]
+pub fn agreed_claim(note: &[u8], receipt: &ReceiptFacts) -> Option<Amount> {
+    let note = Signed::<Note>::decode(note.to_vec()).ok()?.verify().ok()?;
+    let NoteContent::Agreed(sum) = note.body().read()? else { return None };
+    is_between(&note, receipt, [receipt.rider, receipt.driver]).then_some(sum)
+}
+
+/// Whether a note is about the ride of a receipt, from the first key to the second.
+fn is_between(note: &Verified<Note>, receipt: &ReceiptFacts, keys: [PublicKey; 2]) -> bool {
+    note.network() == NetworkId::of(&receipt.network)
+        && note.body().agreement_id == receipt.agreement
+        && [*note.signer(), note.body().to] == keys
+}
+
 fn drivers_note(bytes: &Arc<[u8]>, receipt: &ReceiptFacts) -> Result<Verified<Note>, DecodeError> {
     let note = Signed::<Note>::decode(Arc::clone(bytes))?.verify()?;
-    let is_of_ride = note.network() == NetworkId::of(&receipt.network)
-        && *note.signer() == receipt.driver
-        && (note.body().to, note.body().agreement_id) == (receipt.rider, receipt.agreement);
-    if is_of_ride {
+    if is_between(&note, receipt, [receipt.driver, receipt.rider]) {
         Ok(note)
     } else {
         Err(DecodeError::new(CLAUSE, "a note is not by the driver of this receipt, or about another ride"))

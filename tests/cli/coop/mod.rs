@@ -17,6 +17,7 @@ mod faults;
 mod fleet;
 mod headless;
 mod health;
+mod mail;
 mod maps;
 pub(crate) mod office;
 mod outage;

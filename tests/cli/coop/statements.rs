@@ -111,7 +111,7 @@ fn a_report_counts_no_ride_of_a_stranger() {
 /// `rides` are all that this member has driven, each with a fare.
 pub(super) fn add_up_in_the_report(office: &Office, driver: &Person, rides: &[Value]) {
     let sum: u64 = rides.iter().map(|ride| ride["cost"]["amount"].as_u64().expect("a fare")).sum();
-    let totals = json!([{ "rides": rides.len(), "disputed": 0, "amount": sum, "currency": "USD" }]);
+    let totals = json!([{ "rides": rides.len(), "disputed": 0, "driver_signed": 0, "amount": sum, "currency": "USD" }]);
     let (file, period) = (office.place.path("one.csv"), ["statement", "--from", "2020-01-01"]);
     assert_eq!(driver.run(&[&period[..], &["--out", &text(&file)]].concat())["totals"], totals);
     let days = driver.run(&["earnings"])["items"].take();

@@ -123,8 +123,13 @@ impl DeskClient {
             }
             Err(_) => None,
         };
-        let changed =
-            self.records.update(|records| records.schedule.update(now(), verdicts.as_deref())).await?;
+        let hails_late = board.as_ref().ok().map(|board| board.hails_late);
+        let changed = self.records.update(|records| {
+            let schedule = &mut records.schedule;
+            schedule.is_hailed_late = hails_late.unwrap_or(schedule.is_hailed_late);
+            schedule.update(now(), verdicts.as_deref())
+        });
+        let changed = changed.await?;
         self.tell(changed.iter().filter_map(|own| BookingNotice::of_verdict(own.booking.id, own.state)));
         self.remind(&self.reserve().await?, is_online);
         board.map_err(|error| Error::WrongState(error.message()))

@@ -10,8 +10,9 @@ use crate::schemas::NextJson;
 /// The text shown as the destination when none was agreed. The driver then says how far the ride went.
 pub const NAMED_ON_THE_WAY: &str = "the destination that the rider names";
 
-/// The next step of a ride's user, if there is one. Without `reveal` it has no code and no place.
-pub(crate) fn next_step(ride: &RideView, reveal: bool) -> Option<NextJson> {
+/// The next step of a ride's user, if there is one. `paid` is what the driver has received. Without `reveal` the step
+/// has no code and no place.
+pub(crate) fn next_step(ride: &RideView, paid: Option<Money>, reveal: bool) -> Option<NextJson> {
     let step =
         |action: Option<&str>, text: String| Some(NextJson { action: action.map(str::to_owned), text });
     let drive = |place: Option<Private<GeoPoint>>, called: &str| match place.filter(|_| reveal) {
@@ -25,6 +26,9 @@ pub(crate) fn next_step(ride: &RideView, reveal: bool) -> Option<NextJson> {
         currency.map_or_else(|| amount.to_string(), |currency| Money { amount, currency }.to_string())
     };
     let cause = if ride.state == RideState::NoShow { "not coming to the car" } else { "cancelling" };
+    if let Some(paid) = paid {
+        return step(Some("receipt"), format!("the ride is paid, with {paid}; keep the receipt"));
+    }
     match (ride.role, ride.state) {
         (Role::Driver, RideState::Requested) if ride.wanted.is_some() => {
             step(Some("accept"), "accept, decline or propose another fare".to_owned())
@@ -77,9 +81,10 @@ pub(crate) fn next_step(ride: &RideView, reveal: bool) -> Option<NextJson> {
             let why = if ride.state == RideState::NoShow { format!(" for {cause}") } else { String::new() };
             step(Some("accept"), format!("the driver claims {claimed}{why}, which you have not signed"))
         }
-        (Role::Rider, RideState::Completed) if !ride.signed => {
-            step(None, "the driver may claim the fare, which you have not signed".to_owned())
-        }
+        (Role::Rider, RideState::Completed) if !ride.signed => step(
+            None,
+            "the driver has not confirmed a payment; pay the agreed fare unless you have".to_owned(),
+        ),
         (Role::Rider, RideState::Completed) => {
             let total = ride.total.map(money).unwrap_or_default();
             step(Some("receipt"), format!("pay the driver {total}, and keep the receipt"))

@@ -369,7 +369,7 @@ impl RideJson {
                 countered: no_match.countered.map(|fare| money(fare.amount, fare.currency)),
             }),
             wanted: ride.wanted.as_ref().map(wanted_json),
-            next: next_step(ride, reveal),
+            next: next_step(ride, details.paid, reveal),
         }
     }
 }
@@ -406,6 +406,7 @@ pub(crate) fn details_json(details: &RideDetails, trip: Trip, reveal: bool) -> R
             until: time(car.until),
         }),
         at_pickup: details.is_at_pickup,
+        overdue_at: details.overdue_at.map(time),
         dist_m: trip.dist_m,
         duration_ms: trip.duration.map(|time| time.as_millis().into()),
     }

@@ -227,7 +227,8 @@ pub(crate) async fn arrive(
     act(&app, scope, ride, Action::Arrive(ride)).await
 }
 
-/// Says that the rider is on board, with the rider's code.
+/// Says that the rider is on board, with the rider's code. After `rider_unreachable` the node keeps the code, and the
+/// ride begins when the rider's node takes it.
 #[utoipa::path(post, path = "/v1/rides/{id}/board", tag = "rides", params(("id" = String, Path, description = "Ride id")), request_body = BoardJson,
     responses((status = 200, body = RideJson), (status = 404, body = Problem, description = "No such ride"), (status = 409, body = Problem, description = "Not possible in this state, or a wrong code")))]
 pub(crate) async fn board(
@@ -239,6 +240,10 @@ pub(crate) async fn board(
     // The rider's node compares the code: its answer comes as an event.
     let mut updates = app.node.updates(Some(app.node.last_event_id()));
     app.node.execute(Action::Board(ride, body.code)).await?;
+    let is_on_board = app.node.ride(ride).await?.is_some_and(|view| view.state == RideState::InProgress);
+    if is_on_board {
+        return answer(&app, scope, ride).await;
+    }
     let answered = async {
         while let Some(next) = updates.next().await {
             match next.update {
@@ -252,7 +257,7 @@ pub(crate) async fn board(
         Ok(())
     };
     timeout(BOARDING_TIMEOUT, answered).await.unwrap_or_else(|_| {
-        let what = "the rider's node has not answered: try again, or type the 26 characters that it shows";
+        let what = "the rider's node has not answered: the ride begins when it does, or with the long code";
         Err(Problem::with_message(
             Code::Boarding,
             BoardingRefusal::RiderUnreachable.message().with_text(what),
@@ -273,6 +278,17 @@ pub(crate) async fn complete(
     let command = Action::Complete(ride, completion_from_json(&body)?);
     // The rider's node co-signs by itself when the figures are right (P9.4).
     act_until(&app, scope, ride, command, |view| view.state != RideState::InProgress).await
+}
+
+/// Takes the bill back, because the ride goes on. A bill that the rider has signed meanwhile stands. For drivers.
+#[utoipa::path(post, path = "/v1/rides/{id}/withdraw-bill", tag = "rides", params(("id" = String, Path, description = "Ride id")),
+    responses((status = 200, body = RideJson), (status = 404, body = Problem, description = "No such ride"), (status = 409, body = Problem, description = "Not possible in this state")))]
+pub(crate) async fn withdraw_bill(
+    State(app): State<App>,
+    Extension(Caller(scope)): Extension<Caller>,
+    RidePath(ride): RidePath,
+) -> Result<RideAnswer, Problem> {
+    act(&app, scope, ride, Action::WithdrawBill(ride)).await
 }
 
 /// Claims that the other side did not come.

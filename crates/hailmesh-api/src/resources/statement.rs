@@ -3,7 +3,7 @@
 use axum::extract::State;
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
-use hailmesh_coop::{STATEMENT_FILE_BYTES_MAX, write_statement};
+use hailmesh_coop::{RideProof, STATEMENT_FILE_BYTES_MAX, write_statement_of};
 use jiff::fmt::temporal::Pieces;
 use jiff::tz::Offset;
 use serde::Deserialize;
@@ -29,9 +29,10 @@ pub(crate) struct StatementQuery {
     to: Option<String>,
 }
 
-/// A driver's statement: a table for spreadsheets with a row for each ride whose rider has signed a fare or a
-/// fee, oldest first, and a total for each currency. Amounts are in whole units. The last column holds the
-/// receipt in Base64, which proves the row.
+/// A driver's statement: a table for spreadsheets with a row for each fare or fee in the earnings, oldest first,
+/// and a total for each currency. Amounts are in whole units. The kinds `driver-signed fare` and `driver-signed fee`
+/// are collected without the rider's signature. The last column holds the receipt in Base64, which proves the row;
+/// for a claim, the note that settles it follows behind a space.
 #[utoipa::path(get, path = "/v1/statement", tag = "rides", params(StatementQuery), responses(
     (status = 200, description = "The statement", content((String = "text/csv"))),
     (status = 409, description = "This node is no driver", body = Problem)
@@ -41,20 +42,20 @@ pub(crate) async fn statement(
     Params(query): Params<StatementQuery>,
 ) -> Result<Response, Problem> {
     let (from, to) = period(query.from.as_deref(), query.to.as_deref())?;
-    let (mut receipts, mut bytes) = (Vec::new(), 0);
-    for ride in app.account.ended_rides(from, to).await? {
-        if (ride.signed || ride.conceded.is_some())
-            && let Some(receipt) = app.node.receipt(ride.ride).await?
-        {
-            bytes += receipt.len();
-            receipts.push(receipt);
-        }
+    let (mut proofs, mut bytes) = (Vec::new(), 0);
+    for earned in app.account.earnings(from, to).await?.into_iter().filter(|earned| earned.total > 0) {
+        let Some(receipt) = app.node.receipt(earned.ride.ride).await? else { continue };
+        let notes = app.node.notes(earned.ride.ride).await?;
+        let paid_note = notes.paid.filter(|_| earned.is_driver_signed).map(|paid| paid.proof.paid);
+        let settling_note = notes.agreed_note.or(paid_note).map(|note| note.to_vec());
+        bytes += receipt.len() + settling_note.as_ref().map_or(0, Vec::len);
+        proofs.push(RideProof::new(receipt, settling_note));
         if bytes > RECEIPTS_BYTES_MAX {
             let detail = "from, to: too many rides for one statement; choose a shorter period";
             return Err(Problem::new(Code::BadParameter, detail));
         }
     }
     let offset = query.from.and_then(|text| Pieces::parse(&text).ok()?.to_numeric_offset());
-    let table = write_statement(receipts.into_iter().rev(), offset.unwrap_or(Offset::UTC));
+    let table = write_statement_of(proofs.into_iter().rev(), offset.unwrap_or(Offset::UTC));
     Ok(([(header::CONTENT_TYPE, "text/csv; charset=utf-8")], table).into_response())
 }

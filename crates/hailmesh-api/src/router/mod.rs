@@ -154,6 +154,7 @@ operations! {
         rides::arrive => Drive,
         rides::board => Drive,
         rides::complete => Drive,
+        rides::withdraw_bill => Drive,
         rides::no_show => RideOrDrive,
         rides::rate => RideOrDrive,
         rides::dispute => RideOrDrive,

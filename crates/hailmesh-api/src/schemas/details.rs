@@ -43,6 +43,8 @@ pub struct RideDetailsJson {
     pub dist_m: Option<u32>,
     /// The time from boarding to the bill, by the driver's clock.
     pub duration_ms: Option<u64>,
+    /// From when a rider's ride should be over. If the driver is silent then, ask the rider whether it is.
+    pub overdue_at: Option<String>,
 }
 
 /// A cell in which a place is.

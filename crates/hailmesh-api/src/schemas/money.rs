@@ -66,6 +66,8 @@ pub struct EarnedJson {
     pub tips: Money,
     /// What the driver claims besides, and riders have neither signed nor paid.
     pub claimed: Money,
+    /// The part of `total` that the driver has collected, and only the driver has signed.
+    pub driver_signed: Option<Money>,
 }
 
 /// What one ride has brought.
@@ -86,6 +88,9 @@ pub struct EarnedRideJson {
     pub tip: Money,
     /// What the driver claims besides, and the rider has neither signed nor paid.
     pub claimed: Money,
+    /// Whether only the driver has signed `total`, and has collected it.
+    #[serde(default)]
+    pub driver_signed: bool,
     /// The rider's stars, 1 to 5.
     pub stars: Option<u8>,
 }

@@ -424,6 +424,7 @@ pub(crate) async fn rides<'d>(driver: &mut Party<'d>, rider: &mut Party<'d>) {
         .call("POST", "/v1/rides/{id}/messages", &theirs, Some(json!({ "phrase": "i-am-here" })), 200)
         .await;
     driver.call("POST", "/v1/rides/{id}/board", &theirs, Some(json!({ "code": code })), 200).await;
+    driver.call("POST", "/v1/rides/{id}/withdraw-bill", &theirs, None, 200).await;
     driver.call("POST", "/v1/rides/{id}/complete", &theirs, Some(json!({})), 200).await;
     // It ended long before its time, so the rider's node asks its user.
     let bill = rider.ride_until(&id, "the bill arrives", |ride| !ride["doubt"].is_null()).await;

@@ -61,6 +61,7 @@ impl Desk {
                 own.for_each(|one| one.is_told = true);
                 if state == PromiseState::Promised && booking.is_reminded && is_next {
                     booking.member_area = area.or(booking.member_area);
+                    booking.member_online_until = area.and_then(|_| online_until(now));
                 }
                 state
             });
@@ -74,6 +75,7 @@ impl Desk {
             verdicts,
             open: open.by_ref().take(PAGE_SIZE).collect(),
             has_more: open.next().is_some(),
+            hails_late: true,
             ..Board::default()
         }
     }
@@ -83,6 +85,11 @@ impl Desk {
             self.promised_by(member).filter(|one| one.status.id != new.booking).filter_map(Booking::promised);
         others.clone().count() < PROMISES_MAX && !others.any(|other| other.promise.overlaps(new))
     }
+}
+
+/// A member who asks now counts as online for one or two minutes. Whole minutes spare a write for each question.
+fn online_until(now: Timestamp) -> Option<Timestamp> {
+    Timestamp::from_millis((now.as_millis() / 60_000 + 2) * 60_000).ok()
 }
 
 impl Booking {

@@ -15,8 +15,8 @@ use super::record::{Attempt, AttemptPhase, Booking};
 use super::recovery::DeskTime;
 use super::status::{BookedCar, BookingNews, BookingState};
 use super::times::{
-    HAIL_LEAD_TIME, LATE_MAX, ON_TIME_TOLERANCE, REMINDER_LEAD_TIME, RETENTION_TIME, SEARCH_LEAD_TIME,
-    SEARCH_TIME, drive_between, minutes,
+    HAIL_LEAD_TIME, LATE_HAIL_LEAD_TIME, LATE_MAX, LATE_SEARCH_LEAD_TIME, ON_TIME_TOLERANCE,
+    REMINDER_LEAD_TIME, RETENTION_TIME, SEARCH_LEAD_TIME, SEARCH_TIME, drive_between, minutes,
 };
 
 /// How long one hail lasts. The next one listens where the member is by then.
@@ -25,6 +25,8 @@ const HAIL_TIME: Duration = minutes(1);
 const ATTEMPT_INTERVAL_MIN: Duration = Duration::from_secs(10);
 /// What a member who is far away gets beyond its drive.
 const DRIVE_MARGIN: Duration = minutes(12);
+/// What a member who is online gets beyond twice its drive, if that is less: a long drive is less certain.
+const ONLINE_DRIVE_MARGIN: Duration = minutes(5);
 /// A car that would come later than this after the passenger is ready is not asked.
 const DELAY_MAX: Duration = minutes(30);
 /// A firm car that is out of reach for so long is replaced, but not earlier before the pickup than the second time:
@@ -68,15 +70,26 @@ impl Booking {
     fn next_attempt_at(&self) -> Timestamp {
         let ends = self.member_area.zip(self.order.from.cell(Resolution::RIDER));
         let drive = ends.map_or(Duration::ZERO, |(from, to)| drive_between(from, to));
-        let lead = match self.status.state {
+        let before_pickup = |lead: Duration| self.status.pickup_at - lead;
+        let at = match self.status.state {
             BookingState::Promised => {
-                drive.saturating_add(DRIVE_MARGIN).clamp(HAIL_LEAD_TIME, REMINDER_LEAD_TIME)
+                let early = before_pickup(
+                    drive.saturating_add(DRIVE_MARGIN).clamp(HAIL_LEAD_TIME, REMINDER_LEAD_TIME),
+                );
+                let needed = drive.saturating_mul(2).saturating_add(ONLINE_DRIVE_MARGIN);
+                let late = before_pickup(needed.max(LATE_HAIL_LEAD_TIME));
+                self.member_online_until.map_or(early, |until| until.min(late).max(early))
             }
-            BookingState::Noted => SEARCH_LEAD_TIME,
-            _ => REMINDER_LEAD_TIME,
+            BookingState::Noted => before_pickup(SEARCH_LEAD_TIME),
+            _ => before_pickup(REMINDER_LEAD_TIME),
         };
-        (self.status.pickup_at - lead)
-            .max(self.attempt.map_or(Timestamp::MIN, |last| last.started + ATTEMPT_INTERVAL_MIN))
+        at.max(self.attempt.map_or(Timestamp::MIN, |last| last.started + ATTEMPT_INTERVAL_MIN))
+    }
+
+    /// From when the desk seeks another car than that of a member who does not answer.
+    fn member_deadline(&self, now: Timestamp) -> Timestamp {
+        let is_online = self.member_online_until.is_some_and(|until| now < until);
+        self.status.pickup_at - if is_online { LATE_SEARCH_LEAD_TIME } else { SEARCH_LEAD_TIME }
     }
 
     /// One step. `report` is that of its live ride, if the node knows it.
@@ -297,9 +310,7 @@ impl Booking {
                 self.lose_driver(now, BookingNews::DriverWithdrew)
             }
             (_, BookingState::Promised) if has_declined => self.lose_driver(now, BookingNews::DriverWithdrew),
-            (_, BookingState::Promised)
-                if time.may_end() && now + SEARCH_LEAD_TIME >= self.status.pickup_at =>
-            {
+            (_, BookingState::Promised) if time.may_end() && now >= self.member_deadline(now) => {
                 self.lose_driver(now, BookingNews::DriverSilent);
             }
             _ => {}

@@ -106,6 +106,9 @@ pub struct Board {
     /// For each agreement by which the member is bound to the desk now, whether its rider follows the ride.
     #[serde(default)]
     pub followed: BTreeMap<String, bool>,
+    /// Whether the desk leaves a member who is online free until shortly before the pickup (P31.6).
+    #[serde(default)]
+    pub hails_late: bool,
 }
 
 /// What members see of a booking: no address, and no name.

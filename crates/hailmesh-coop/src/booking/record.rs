@@ -68,6 +68,9 @@ pub struct Booking {
     pub(super) is_reminded: bool,
     #[serde(skip)]
     pub(super) member_area: Option<Cell>,
+    /// Until when the member who has promised counts as online.
+    #[serde(skip)]
+    pub(super) member_online_until: Option<Timestamp>,
 }
 
 #[derive(Clone, PartialEq, Serialize, Deserialize)]
@@ -149,6 +152,7 @@ impl Booking {
             replacements: 0,
             is_reminded: false,
             member_area: None,
+            member_online_until: None,
         };
         booking.begin_again(now);
         booking
@@ -244,7 +248,7 @@ impl Booking {
             // A member whose promise has become a ride hears of its end through that ride.
             (one.is_told, one.state) = (one.state == PromiseState::Kept, state);
         }
-        self.member_area = None;
+        (self.member_area, self.member_online_until) = (None, None);
     }
 
     /// The driver that the rider knows of will not come.

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use super::order::{BookingId, Place};
 use super::promise::{BoardQuestion, OpenBooking, PROMISES_MAX, Promise, PromiseState, Verdict};
 use super::refusal::BookingRefusal;
-use super::times::{LATE_MAX, REMINDER_LEAD_TIME, drive_between, minutes};
+use super::times::{LATE_HAIL_LEAD_TIME, LATE_MAX, REMINDER_LEAD_TIME, drive_between, minutes};
 use crate::sealed::Sealed;
 
 /// How long after its time a promise is still listed.
@@ -21,6 +21,9 @@ const LISTED_TIME: Duration = minutes(24 * 60);
 pub struct Schedule {
     /// By their numbers.
     promises: Vec<OwnPromise>,
+    /// Whether the desk's last answer says that it [hails late](super::Board::hails_late).
+    #[serde(default)]
+    pub is_hailed_late: bool,
 }
 
 /// A promise with its booking.
@@ -191,7 +194,11 @@ impl Schedule {
     pub fn promised_times(&self) -> Vec<PromisedTime> {
         let time = |one: &OwnPromise| {
             Some(PromisedTime {
-                from: one.promise.from,
+                from: if self.is_hailed_late {
+                    one.booking.pickup_at - LATE_HAIL_LEAD_TIME
+                } else {
+                    one.promise.from
+                },
                 pickup_at: one.booking.pickup_at,
                 until: one.booking.pickup_at + LATE_MAX,
                 pickup: Private(one.booking.from.cell(Resolution::RIDER)?),

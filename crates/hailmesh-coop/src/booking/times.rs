@@ -14,8 +14,13 @@ pub const LEAD_TIME_MIN: Duration = minutes(30);
 pub const LEAD_TIME_MAX: Duration = minutes(30 * 24 * 60);
 /// So long before the pickup both sides are reminded.
 pub const REMINDER_LEAD_TIME: Duration = minutes(60);
-/// So long before it at the latest, the desk asks the member who has promised.
+/// So long before it, the member who has promised is online. The desk asks one that is not.
 pub const HAIL_LEAD_TIME: Duration = minutes(20);
+/// So long before it at the latest, the desk asks a member who is online, and has taken other rides until then. A
+/// rider's node warns ten minutes before the pickup if no car is bound or sought.
+pub(super) const LATE_HAIL_LEAD_TIME: Duration = minutes(11);
+/// So long before it the desk gives that member up.
+pub(super) const LATE_SEARCH_LEAD_TIME: Duration = minutes(9);
 /// So long before it the desk asks any driver, if none has promised or that member has not answered.
 pub(super) const SEARCH_LEAD_TIME: Duration = minutes(15);
 /// A car that is there so soon after the booked time is on time.

@@ -46,6 +46,12 @@ impl Shared {
         credential_of(&one.offer).is_some_and(|it| certificates.is_revoked(it.signer(), it.body().serial))
     }
 
+    /// Whether an issuer of this rider vouches for the driver, and for the vehicle that it has shown.
+    pub(crate) fn is_vetted(&self, one: &Agreement) -> bool {
+        let has_shown_vehicle = || vouched(one).is_some_and(|vouched| vouched.vehicle.is_some());
+        one.is_driver_vouched && has_shown_vehicle() && !self.is_revoked(one)
+    }
+
     /// P27.6: tells a rider, once, that the driver of its firm ride is revoked.
     pub(crate) fn warn_if_revoked(&mut self, slot: SlotRef) {
         let is_news = |one: &&Agreement| one.is_firm() && !one.was_told_revoked && self.is_revoked(one);

@@ -1,6 +1,6 @@
 //! Boarding: the code that the rider says, and the secret that shows that the two met (P8.4, P8.6).
 
-use hailmesh_types::{Duration, Timestamp};
+use hailmesh_types::{Duration, PeerKey, Timestamp};
 use hailmesh_wire::{Attachment, BoardAsk, Boarded, Extensions, Frame, RideState, board_hash};
 
 use super::Driver;
@@ -22,8 +22,19 @@ const BOARD_ASK_RETRY_DELAY: Duration = Duration::from_secs(1);
 /// The BOARD_ASK with the code that was typed last.
 pub(super) struct PendingBoardAsk {
     slot: SlotRef,
+    code: [u8; 6],
     frame: Vec<u8>,
     until: Timestamp,
+    stage: AskStage,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum AskStage {
+    Sent,
+    /// The user has been told that the rider's node does not answer.
+    Waiting,
+    /// The rider's node has been heard since.
+    Resumed,
 }
 
 impl Driver {
@@ -36,8 +47,11 @@ impl Driver {
         code: &str,
     ) -> Result<Response, Refusal> {
         let phases = [RideState::Firm, RideState::EnRoute, RideState::Arrived];
-        let slot = shared.firm_slot(ride, &phases)?;
         let text: String = code.chars().filter(|c| !c.is_whitespace() && *c != '-').collect();
+        if self.has_boarded_late(shared, ride, &text) {
+            return Ok(Response::Ride(ride));
+        }
+        let slot = shared.firm_slot(ride, &phases)?;
         if let Some(secret) = read_boarding_secret(&text) {
             return if self.boarded(shared, slot, secret) {
                 Ok(Response::Ride(ride))
@@ -59,9 +73,29 @@ impl Driver {
         };
         let ask = shared.sign(&self.shift.signer, body);
         let frame = Frame::statement(ask.bytes()).encode();
-        self.asking = Some(PendingBoardAsk { slot, frame, until: shared.now + BOARD_ASK_TIMEOUT });
+        let until = shared.now + BOARD_ASK_TIMEOUT;
+        self.asking = Some(PendingBoardAsk { slot, code, frame, until, stage: AskStage::Sent });
         self.send_code(shared);
         Ok(Response::Ride(ride))
+    }
+
+    /// Whether this code has begun the ride after its user was told to try again. That try is no mistake.
+    fn has_boarded_late(&self, shared: &Shared, ride: RideId, code: &str) -> bool {
+        let slot = shared.firm_slot(ride, &[RideState::InProgress]).ok();
+        self.asking.as_ref().is_some_and(|asking| {
+            asking.stage == AskStage::Resumed && Some(asking.slot) == slot && asking.code == code.as_bytes()
+        })
+    }
+
+    /// A frame has come. If it is of a rider whose node did not answer the last code, that code goes again.
+    pub(crate) fn resume_code(&mut self, shared: &mut Shared, sender: Option<PeerKey>) {
+        let Some(asking) = self.asking.as_mut().filter(|asking| asking.stage == AskStage::Waiting) else {
+            return;
+        };
+        if shared.agreements.get(&asking.slot).is_some_and(|one| Some(one.peer()) == sender) {
+            (asking.stage, asking.until) = (AskStage::Resumed, shared.now + BOARD_ASK_TIMEOUT);
+            self.send_code(shared);
+        }
     }
 
     /// Sends the last BOARD_ASK, unless the ride has begun or ended.
@@ -74,12 +108,12 @@ impl Driver {
     }
 
     /// A BOARD_ASK, or its answer, was lost.
-    pub(crate) fn on_code_lost(&self, shared: &mut Shared, slot: SlotRef) {
+    pub(crate) fn on_code_lost(&mut self, shared: &mut Shared, slot: SlotRef) {
         self.repeat_code(shared, slot, BoardingRefusal::RiderUnreachable);
     }
 
     /// The rider's node answers RATE when it takes no more codes, and also to too many exchanges. The second passes.
-    pub(crate) fn on_code_limited(&self, shared: &mut Shared, slot: SlotRef) {
+    pub(crate) fn on_code_limited(&mut self, shared: &mut Shared, slot: SlotRef) {
         let most = shared.config.limits.wrong_codes;
         if shared.agreements.get(&slot).is_some_and(|one| one.wrong_codes >= most) {
             boarding_refused(shared, slot, BoardingRefusal::NoMoreCodes);
@@ -89,13 +123,14 @@ impl Driver {
     }
 
     /// Repeats the BOARD_ASK soon, or tells the user `refusal` once its time is over.
-    fn repeat_code(&self, shared: &mut Shared, slot: SlotRef, refusal: BoardingRefusal) {
+    fn repeat_code(&mut self, shared: &mut Shared, slot: SlotRef, refusal: BoardingRefusal) {
         let next = shared.now + BOARD_ASK_RETRY_DELAY;
-        if self.asking.as_ref().is_some_and(|asking| asking.slot == slot && next <= asking.until) {
-            shared.timers.set(Timer::Code, next);
-        } else {
-            boarding_refused(shared, slot, refusal);
+        match self.asking.as_mut().filter(|asking| asking.slot == slot) {
+            Some(asking) if next <= asking.until => return shared.timers.set(Timer::Code, next),
+            Some(asking) if refusal == BoardingRefusal::RiderUnreachable => asking.stage = AskStage::Waiting,
+            _ => {}
         }
+        boarding_refused(shared, slot, refusal);
     }
 
     /// The rider's node gave the secret for the code.

@@ -237,6 +237,7 @@ impl Driver {
             Action::Arrive(ride) => self.arrive(shared, ride),
             Action::Board(ride, code) => self.board(shared, ride, &code),
             Action::Complete(ride, figures) => self.complete(shared, ride, figures),
+            Action::WithdrawBill(ride) => self.withdraw_bill(shared, ride),
             Action::EndAlone(ride) => self.end_alone(shared, ride),
             Action::NoShow(ride) => self.claim_no_show(shared, ride),
             Action::SharePosition(_) => Err(Refusal::DriverAlwaysShares),

@@ -2,8 +2,8 @@
 
 use hailmesh_types::{Amount, Cell, Duration, Money, Resolution, StatementId, Timestamp};
 use hailmesh_wire::{
-    Arrived, Complete, EnRoute, EndReason, Extensions, FareKind, Figures, ItemCode, Kind, RideState,
-    final_fare, tariff_of,
+    Arrived, Complete, EnRoute, EndReason, Extensions, FareKind, Figures, ItemCode, Kind, NoteContent,
+    RideState, final_fare, tariff_of,
 };
 
 use super::Driver;
@@ -180,6 +180,22 @@ impl Driver {
         }
         self.apply(shared, &mut Responder::none(), slot.key, DriverEvent::Complete { complete: id });
         shared.timers.set(Timer::Cosign(slot), shared.now + shared.config.timers.cosign);
+        Ok(Response::Ride(ride))
+    }
+
+    /// P9.12: takes the bills back. The ride needs another one to end.
+    pub(super) fn withdraw_bill(&self, shared: &mut Shared, ride: RideId) -> Result<Response, Refusal> {
+        let slot = shared.firm_slot(ride, &[RideState::InProgress])?;
+        let Some(one) = shared.agreements.get(&slot).filter(|one| one.complete.is_some()) else {
+            return Ok(Response::Ride(ride));
+        };
+        let bills = one.completes();
+        if bills.len() >= usize::from(shared.config.limits.complete) {
+            return Err(Refusal::TooManyBills);
+        }
+        shared.send_note(slot, NoteContent::BillsWithdrawn(bills))?;
+        shared.heard_where(&slot, |kind| kind == Kind::Complete);
+        shared.timers.clear(Timer::Cosign(slot));
         Ok(Response::Ride(ride))
     }
 

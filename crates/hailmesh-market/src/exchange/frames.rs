@@ -49,6 +49,7 @@ impl Shared {
         let (to, peer) = (one.counterparty(), one.peer());
         let periods = self.config.timers;
         self.outbox.put(slot, statement, kind, peer, Arc::clone(bytes), due, &periods);
+        self.post_unless_delivered(slot, kind, due);
         self.arm_outbox();
         Some(Record::OutboxPut { slot, statement, to, peer, bytes: Arc::clone(bytes), at: due })
     }
@@ -132,7 +133,7 @@ impl Shared {
         if kind == Kind::Ack { one.vehicle_shown().fold(frame, Frame::with) } else { frame }
     }
 
-    /// Sends the statements of the outbox that are due.
+    /// Sends the statements of the outbox that are due, directly and by mail.
     pub(crate) fn send_due(&mut self) {
         let periods = self.config.timers;
         for row in self.outbox.due(self.now) {
@@ -146,12 +147,13 @@ impl Shared {
             let ask = self.send(&mut Responder::none(), row.peer, addrs, frame, about);
             self.outbox.sent(&row.statement, ask, self.now, &periods);
         }
+        self.on_mail_due();
         self.arm_outbox();
     }
 
     pub(crate) fn arm_outbox(&mut self) {
-        let due = self.outbox.next_due();
-        self.timers.set_or_clear(Timer::Outbox, due.filter(|due| *due != Timestamp::MAX));
+        let due = self.outbox.next_due().filter(|due| *due != Timestamp::MAX);
+        self.timers.set_or_clear(Timer::Outbox, due.into_iter().chain(self.mail.next_due()).min());
     }
 
     /// The peer has received a statement of the outbox. No output waits for the record of that.

@@ -32,6 +32,8 @@ pub(crate) enum About {
     Card(SlotRef),
     /// A STATUS about this slot.
     Status(SlotRef),
+    /// A POST of the letter about this slot, or else a FETCH.
+    Mail(Option<SlotRef>),
     /// Anything whose answer changes nothing by itself.
     Once,
 }

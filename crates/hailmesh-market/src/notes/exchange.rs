@@ -24,6 +24,7 @@ const MESSAGES_MAX: usize = 22;
 const fn weight(content: &NoteContent) -> usize {
     match content {
         NoteContent::Phrase(_) | NoteContent::Text(_) | NoteContent::PushToken(_) => 1,
+        NoteContent::BillsWithdrawn(_) => 1,
         NoteContent::Route(RouteNote::Stops(_) | RouteNote::Progress(_)) => 1,
         NoteContent::LiveLink(Some(_)) | NoteContent::Route(RouteNote::Places(_)) => 2,
         _ => 0,
@@ -67,13 +68,14 @@ fn hurdle(one: &Agreement, book: &Notebook, content: &NoteContent) -> Option<Ref
         NoteContent::Paid { .. } if one.ended.is_none() => Refusal::PaymentTooEarly,
         NoteContent::Tip(_) if one.state() != RideState::Completed => Refusal::TipTooEarly,
         _ if is_payment && book.paid().is_some() => Refusal::AlreadyPaid,
-        NoteContent::PushToken(_) | NoteContent::LiveLink(Some(_))
-            if !one.is_firm() || one.complete.is_some() =>
-        {
+        NoteContent::PushToken(_) | NoteContent::LiveLink(Some(_)) if !one.is_firm() || one.was_billed() => {
             Refusal::MessagesClosed
         }
         // Each side's own records need its word, whether or not the other's node takes it.
-        NoteContent::Paid { .. } | NoteContent::Agreed(_) | NoteContent::LiveLink(_)
+        NoteContent::Paid { .. }
+        | NoteContent::Agreed(_)
+        | NoteContent::LiveLink(_)
+        | NoteContent::BillsWithdrawn(_)
             if book.room_for(content) > 0 =>
         {
             return None;
@@ -180,6 +182,10 @@ impl Shared {
         let Some(one) = self.agreements.get_mut(&slot) else { return };
         let (records, ride) = (one.keep_notebook(book), one.bound.ride);
         self.persist(records);
+        if book.undelivered().is_some() {
+            self.post_unless_delivered(slot, Kind::Note, self.now);
+            self.arm_outbox();
+        }
         self.queue_note(slot);
         self.notify(Event::Seen { ride });
     }
@@ -226,6 +232,19 @@ impl Shared {
         }
     }
 
+    /// The other side's letter says that it has so many notes (P33.5).
+    pub(crate) fn on_notes_delivered(&mut self, slot: SlotRef, count: u8) {
+        let Some(mut book) = self.agreements.get(&slot).map(Agreement::notebook) else { return };
+        let delivered = count.min(book.sent);
+        if delivered > book.delivered {
+            if let Some(note) = book.undelivered() {
+                self.outbox.forget(&note.id());
+            }
+            book.delivered = delivered;
+            self.keep_notes(slot, &book);
+        }
+    }
+
     /// A note of the other side has come.
     pub(crate) fn on_note(&mut self, to: &mut Responder, note: Verified<Note>) {
         let body = note.body();
@@ -241,7 +260,8 @@ impl Shared {
             self.follow_peer(one.slot(), peer);
             return to.nothing();
         }
-        if one.ended.is_some() && !one.takes_notes(self.now) {
+        // A note that comes by mail, and so from no peer, may have waited for days.
+        if one.ended.is_some() && !one.takes_notes(self.now) && to.peer.is_some() {
             return to.refuse(RejectReason::Expired);
         }
         if one.firm_at.is_none() || body.counter > book.heard {

@@ -6,7 +6,7 @@
 
 use std::sync::Arc;
 
-use hailmesh_types::{Amount, Duration, Text, Timestamp};
+use hailmesh_types::{Amount, Duration, StatementId, Text, Timestamp};
 use hailmesh_wire::route::{Progress, RouteNote};
 use hailmesh_wire::{Note, NoteContent, Signed};
 
@@ -85,6 +85,28 @@ impl Notebook {
         self.entries.iter().find(is_next).map(|entry| &entry.note).filter(|_| !self.is_refused)
     }
 
+    /// The notes of this side that have not arrived, in order.
+    pub(crate) fn undelivered_envelopes(&self) -> impl Iterator<Item = &[u8]> {
+        let own =
+            |counter| self.entries.iter().find(|entry| entry.is_own && entry.note.body().counter == counter);
+        (self.delivered..self.sent)
+            .filter(|_| !self.is_refused)
+            .map_while(own)
+            .map(|entry| &entry.note.bytes()[..])
+    }
+
+    /// How many notes of the other side have come.
+    pub(crate) const fn heard(&self) -> u8 {
+        self.heard
+    }
+
+    /// Whether the driver has withdrawn this bill (P9.12).
+    pub(crate) fn is_withdrawn(&self, bill: &StatementId) -> bool {
+        let names_it =
+            |content: &NoteContent| matches!(content, NoteContent::BillsWithdrawn(ids) if ids.contains(bill));
+        self.entries.iter().any(|entry| names_it(&entry.content))
+    }
+
     /// The envelopes that outlast an erasure, or the others, each behind its length.
     fn envelopes(&self, are_lasting: bool) -> Vec<u8> {
         let lasts = |entry: &Entry| {
@@ -93,6 +115,7 @@ impl Notebook {
                 NoteContent::Tip(_)
                     | NoteContent::Paid { .. }
                     | NoteContent::Agreed(_)
+                    | NoteContent::BillsWithdrawn(_)
                     | NoteContent::Route(RouteNote::Change(_) | RouteNote::Answer(..))
             )
         };
@@ -116,6 +139,19 @@ impl Agreement {
     /// Whether notes pass now.
     pub(crate) fn takes_notes(&self, now: Timestamp) -> bool {
         self.firm_at.is_some() && self.ended.is_none_or(|ended| now < ended.at + WINDOW_AFTER_END)
+    }
+
+    /// Whether a note of this side has not arrived.
+    pub(crate) fn has_undelivered_notes(&self) -> bool {
+        matches!(self.secret(SecretPurpose::Notes), [sent, delivered, ..] if delivered < sent)
+    }
+
+    /// What the driver has received, by its own word.
+    pub(crate) fn paid_amount(&self) -> Option<Amount> {
+        self.ended?;
+        self.notebook().first(|entry| {
+            if let NoteContent::Paid { amount, .. } = entry.content { Some(amount) } else { None }
+        })
     }
 
     /// The driver's claim, if the rider has agreed to it (P9.10).
@@ -144,13 +180,17 @@ impl Agreement {
         self.keep_notebook(&Notebook { stops, owes_stops, is_for_passenger, ..Notebook::default() })
     }
 
-    /// Reads the route anew from the secrets.
-    pub(crate) fn restore_route(&mut self) {
+    /// Reads anew from the secrets what follows from the notes.
+    pub(crate) fn restore_notes(&mut self) {
         self.route = Default::default();
-        self.read_route(&self.notebook());
+        self.follow_notes(&self.notebook());
     }
 
-    fn read_route(&mut self, book: &Notebook) {
+    /// Takes the route from the notes, and drops a bill that they withdraw.
+    fn follow_notes(&mut self, book: &Notebook) {
+        if self.complete.as_ref().is_some_and(|bill| book.is_withdrawn(&bill.id())) && !self.is_cosigned() {
+            self.complete = None;
+        }
         let notes = book.entries.iter().filter_map(|entry| match &entry.content {
             NoteContent::Route(content) => Some((&entry.note, content)),
             _ => None,
@@ -201,7 +241,7 @@ impl Agreement {
 
     /// Keeps a notebook, and returns the records of what has changed.
     pub(super) fn keep_notebook(&mut self, book: &Notebook) -> Vec<Record> {
-        self.read_route(book);
+        self.follow_notes(book);
         let flags = u8::from(book.is_refused) * REFUSED
             + u8::from(book.has_payee) * HAS_PAYEE
             + u8::from(book.owes_stops) * OWES_STOPS

@@ -74,7 +74,7 @@ impl Notebook {
         is_car_hidden: bool,
     ) -> Option<LiveView> {
         let (link, is_stopped) = self.live_link()?;
-        let is_ended = is_stopped || !one.is_firm() || one.complete.is_some();
+        let is_ended = is_stopped || !one.is_firm() || one.was_billed();
         let (class, car) = (one.request.body().class, car.filter(|_| !is_ended));
         Some(LiveView { link: link.clone(), is_ended, class, car, is_car_hidden })
     }

@@ -67,6 +67,8 @@ pub struct RideNotes {
     pub claimed: Option<Money>,
     /// Whether this side is the rider, and can still agree to the driver's claim.
     pub may_agree: bool,
+    /// The envelope of the note by which the rider has agreed to the driver's claim.
+    pub agreed_note: Option<Arc<[u8]>>,
     /// The tip that the rider adds to the total.
     pub tip: Amount,
     /// The driver's code for transfers, as it came.
@@ -129,6 +131,8 @@ pub(crate) fn notes_of(one: &Agreement, may_send: bool) -> RideNotes {
         claimed,
         stars: one.stars_received(),
         may_agree: may_send && claimed.is_some() && one.role() == Role::Rider,
+        agreed_note: book
+            .first(|entry| matches!(entry.content, NoteContent::Agreed(_)).then(|| envelope(entry))),
         tip: book
             .last(|entry| if let NoteContent::Tip(tip) = entry.content { Some(tip) } else { None })
             .unwrap_or_default(),

@@ -112,6 +112,8 @@ pub(crate) struct Agreement {
     /// A place was opened that the driver has not compared with the REQUEST yet (P9.8).
     pub(crate) has_new_place: bool,
     pub(crate) card: CardState,
+    /// Whether an issuer of this rider vouches for the driver; false after a restart.
+    pub(crate) is_driver_vouched: bool,
     pub(crate) route: Route,
     /// The rider's user has been told that the driver is revoked (P27.6).
     pub(crate) was_told_revoked: bool,
@@ -173,6 +175,7 @@ impl Agreement {
             neared_at: None,
             has_new_place: false,
             card: CardState::Unasked,
+            is_driver_vouched: false,
             route: Route::default(),
             was_told_revoked: false,
         }
@@ -420,6 +423,11 @@ impl Agreement {
         let bill = self.complete.as_ref().map(|complete| complete.id());
         let mut disputes = self.disputes(self.role() == Role::Rider);
         bill.is_some_and(|bill| disputes.any(|dispute| dispute.body().about == bill))
+    }
+
+    /// Whether the driver has sent a bill, even one that it has withdrawn.
+    pub(crate) fn was_billed(&self) -> bool {
+        self.statements.iter().any(|stored| stored.kind == Kind::Complete)
     }
 
     /// Whether the rider has signed a bill.

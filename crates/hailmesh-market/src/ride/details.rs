@@ -42,7 +42,7 @@ pub struct RideDetails {
     pub dispute_reasons: Vec<Option<Reason>>,
     /// What the driver may claim if the rider does not come (P9.6).
     pub no_show_fee: Option<Money>,
-    /// Until when cancelling is free by the tariff (P9.5).
+    /// Until when cancelling is free by the tariff, or because a booked car need not leave yet (P9.5).
     pub cancel_free_until: Option<Timestamp>,
     /// The cell of the pickup, while a driver decides on the REQUEST (P4.5).
     pub pickup_cell: Option<Private<Cell>>,
@@ -54,6 +54,10 @@ pub struct RideDetails {
     pub is_at_pickup: bool,
     /// When the passenger is ready, if a desk has booked the ride (P31.8).
     pub pickup_at: Option<Timestamp>,
+    /// From when a rider's ride should be over. If its driver does not answer then, ask the user (P8.18).
+    pub overdue_at: Option<Timestamp>,
+    /// What the driver has received, by its own word.
+    pub paid: Option<Money>,
 }
 
 /// A bill as people read it: `ride` + `waiting` + `extra` − `discount` is its total.
@@ -102,6 +106,8 @@ impl Marketplace {
         details.is_undelivered = shared.outbox.holds_row_of(one.bound.slot);
         details.is_out_of_reach = one.is_firm() && shared.is_out_of_reach(now, one);
         if one.role() == Role::Rider {
+            details.cancel_free_until =
+                details.cancel_free_until.map(|at| at.max(shared.departure_at(one).unwrap_or(at)));
             let from = shared.origin(Some(one.peer()));
             details.objections = if one.ended.is_none() {
                 one.objections(from)
@@ -141,6 +147,8 @@ impl Agreement {
         RideDetails {
             bill: bill.map(|bill| self.parts(bill.body())),
             settled,
+            overdue_at: self.overdue_at(),
+            paid: self.paid_amount().map(money),
             pickup_at: desk_pickup_at(self.request.body()),
             dispute_reasons: disputes(self).iter().map(|(_, dispute)| Reason::of_dispute(dispute)).collect(),
             no_show_fee: self.no_show_fee().map(money),

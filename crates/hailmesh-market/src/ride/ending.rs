@@ -8,9 +8,15 @@ use hailmesh_wire::{
 use super::agreement::{Agreement, Ending, decoded};
 use crate::codes::{Reason, Refusal};
 use crate::journal::{Record, RideId, SlotRef};
+use crate::matching::{Spot, desk_pickup_at};
 use crate::shared::Shared;
 use crate::timers::Timer;
 use crate::trust::certificates::Level;
+
+/// How long after its expected end a ride is overdue.
+const OVERDUE_MARGIN: Duration = Duration::from_secs(120);
+/// How long before the booked time a driver plans to be at the pickup.
+const BOOKED_PICKUP_MARGIN: Duration = Duration::from_secs(120);
 
 /// Why a slot ends, as its end statement says it.
 #[derive(Debug, Clone, Copy)]
@@ -40,15 +46,35 @@ impl Agreement {
         let fee = Amount::from_minor(tariff_of(self.offer.body())?.no_show_fee.into()).ok()?;
         Some(fee.min(self.accept.body().fare))
     }
+
+    /// From when a rider's firm ride should be over, also if its node has missed the boarding (P8.18).
+    pub(crate) fn overdue_at(&self) -> Option<Timestamp> {
+        let latest_start = || self.accept.body().pickup_by.max(self.waits_since().unwrap_or(Timestamp::MIN));
+        let start = self.boarded_at.unwrap_or_else(latest_start);
+        (self.role() == Role::Rider && self.is_firm()).then(|| start + self.ride_time() + OVERDUE_MARGIN)
+    }
 }
 
 impl Shared {
+    /// When the car of a booked ride has to leave for its pickup, until it is there.
+    pub(crate) fn departure_at(&self, one: &Agreement) -> Option<Timestamp> {
+        let pickup_at = desk_pickup_at(one.request.body()).filter(|_| one.arrived_at.is_none())?;
+        let car = one.seen.map_or(Spot::Cell(one.offer.body().cell), |seen| Spot::Point(seen.point.0));
+        let drive = self.drive_by(one.request.body().class, car, Spot::Point(one.pickup()?.point));
+        (one.role() == Role::Rider).then(|| pickup_at - BOOKED_PICKUP_MARGIN - drive)
+    }
+
     /// P9.5: what it costs this side to cancel now, at most the agreed fare. Nothing if the car is or
     /// will be late or has stalled, while the other side is out of reach, if the car was elsewhere when its driver said
-    /// ARRIVED, if the driver is revoked, or if the user disputes the ride.
+    /// ARRIVED, if the driver is revoked, or if the user disputes the ride. Nothing, too, before a booked car has to
+    /// leave, and for an overdue ride whose driver is gone.
     pub(crate) fn fee_to_cancel(&self, now: Timestamp, one: &Agreement) -> Amount {
         let Some(tariff) = tariff_of(one.offer.body()) else { return Amount::ZERO };
         let since_ack = one.firm_at.map_or(Duration::ZERO, |at| Duration::between(at, now));
+        let is_gone = one.overdue_at().is_some_and(|at| now >= at) && !self.peers.contains_key(&one.peer());
+        if is_gone || self.departure_at(one).is_some_and(|at| now < at) {
+            return Amount::ZERO;
+        }
         let is_silent = self.is_out_of_reach(now, one);
         let accept = one.accept.body();
         let comes_at = now + self.eta_left(now, one).unwrap_or_default();

@@ -108,7 +108,7 @@ impl Marketplace {
                 one.secrets.remove(&SecretPurpose::of_counterparty(one.role()));
                 one.secrets.remove(&SecretPurpose::PersonalNotes);
                 one.card = CardState::Unasked;
-                one.restore_route();
+                one.restore_notes();
             }
         }
     }
@@ -234,7 +234,7 @@ pub(crate) fn restore_agreement(
         }
     }
     one.restore_arrival();
-    one.restore_route();
+    one.restore_notes();
     one.wrong_codes = draft.wrong_codes;
     one.ended = draft.ended;
     if one.role() == Role::Driver

@@ -79,6 +79,8 @@ impl Shared {
         match one.role() {
             Role::Rider if to.peer != Some(one.counterparty().to_peer_key()) => Vec::new(),
             Role::Rider if one.is_boarded() => one.shown(Stage::OnBoard).collect(),
+            // The rider's phone may be locked when the car arrives, and an issuer knows who this driver is.
+            Role::Rider if self.is_vetted(one) => one.shown(Stage::There).collect(),
             // A stranger who is not here yet need not know who waits. Nor does a car that is here at once,
             // for the next STATUS brings it: names would cost a collector nothing but a lie.
             Role::Rider if one.is_car_there() && one.firm_at.is_some_and(|at| at + soon <= self.now) => {

@@ -300,6 +300,7 @@ impl Rider {
             accept.clone(),
         );
         one.confirm = Some(draft.confirm.clone());
+        one.is_driver_vouched = !shared.config.issuers.is_empty() && offer.level.is_credentialed();
         records.push(Record::Bound(bound));
         records.extend(one.note(&offer.offer, false));
         records.extend(counter.as_ref().and_then(|counter| one.note(counter, false)));

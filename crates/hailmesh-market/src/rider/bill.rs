@@ -154,6 +154,9 @@ impl Rider {
         if one.firm_at.is_none() {
             return to.refuse(RejectReason::Busy);
         }
+        if one.notebook().is_withdrawn(&complete.id()) {
+            return to.nothing();
+        }
         let known = one.knows(&complete.id());
         if !known && one.count_heard(Kind::Complete) >= most {
             return to.refuse(RejectReason::Rate);

@@ -181,6 +181,7 @@ impl Rider {
             | Action::EnRoute(ride, _)
             | Action::Arrive(ride)
             | Action::Board(ride, _)
+            | Action::WithdrawBill(ride)
             | Action::Complete(ride, _)
                 if shared.rides.contains_key(&ride) =>
             {
@@ -190,6 +191,7 @@ impl Rider {
             | Action::EnRoute(ride, _)
             | Action::Arrive(ride)
             | Action::Board(ride, _)
+            | Action::WithdrawBill(ride)
             | Action::Complete(ride, _) => Err(Refusal::UnknownRide { ride }),
             // The marketplace carries these out itself, for both sides alike.
             #[expect(deprecated, reason = "it is flattened before")]

@@ -14,6 +14,10 @@ use crate::ride::Agreement;
 use crate::ride::ending::EndingTerms;
 use crate::shared::Shared;
 
+/// For so long after the latest pickup, a rider whose driver cancels still waits for a car. One that reads of it in the
+/// evening does not.
+const SEARCH_AGAIN_PERIOD: Duration = Duration::from_secs(1_800);
+
 impl Rider {
     /// Applies an event to the chain of a slot and does what it asks for.
     pub(super) fn apply(
@@ -25,7 +29,8 @@ impl Rider {
         record: Option<Record>,
         terms: EndingTerms,
     ) {
-        let Some(chain) = self.chains.get_mut(&slot.key) else { return };
+        // Mail may come after the key is erased.
+        let Some(chain) = self.chains.get_mut(&slot.key) else { return shared.persist(record) };
         let was_firm = shared.agreements.get(&slot).is_some_and(|one| one.firm_at.is_some());
         let step = chain.chain.transition(event);
         let mut records: Vec<Record> = record.into_iter().collect();
@@ -181,8 +186,13 @@ impl Rider {
         let on_board = one.boarded_at.map(|at| Duration::between(at, shared.now));
         let early = on_board.filter(|span| outcome == Outcome::Completed && one.is_early(*span));
         let theirs = shared.drivers_end(&slot);
+        let is_current = shared.now < one.accept.body().pickup_by + SEARCH_AGAIN_PERIOD;
         let mut was_left = false;
-        if was_firm && outcome == Outcome::CounterpartyVoid && theirs == Some(Outcome::DriverCancelled) {
+        if was_firm
+            && is_current
+            && outcome == Outcome::CounterpartyVoid
+            && theirs == Some(Outcome::DriverCancelled)
+        {
             // The next driver may only want to know where people wait: then the user decides.
             was_left = self.experience.standings.left(shared.now, driver);
             if self.experience.standings.leavers(shared.now) == 2 {

@@ -304,3 +304,21 @@ fn a_blocked_driver_stays_blocked_under_its_next_key() {
     let other = world.join_coop(Some(Role::Rider));
     world.book(other);
 }
+
+#[test]
+fn a_member_gets_the_riders_number_with_the_pickup_and_a_stranger_does_not() {
+    for is_member in [true, false] {
+        let mut world = World::of(7460);
+        let driver = if is_member { world.member(FAR) } else { world.driver(FAR) };
+        let rider = if is_member { world.coop_rider() } else { world.rider() };
+        let phone = Text::new("+351 912 000 111").unwrap();
+        let ride = world.ask(rider, RideRequest { phone, ..ride_request(NEAR, THERE) });
+        assert!(world.run_until(60_000, |world| world.state(rider, ride) == Some(RideState::EnRoute)));
+        world.freeze(rider);
+        world.run(60_000);
+        let shown = world.last_ride(driver).unwrap();
+        assert!(shown.pickup.is_some());
+        let number = shown.contact.map(|contact| contact.0[1].clone());
+        assert_eq!(number.as_deref(), is_member.then_some("+351 912 000 111"));
+    }
+}

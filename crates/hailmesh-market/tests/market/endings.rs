@@ -327,3 +327,49 @@ fn a_bill_that_is_declined_on_the_way_does_not_end_the_ride() {
         assert_eq!(pair.state(), RideState::Completed);
     }
 }
+
+#[test]
+fn a_bill_that_is_withdrawn_is_gone_on_both_sides_also_after_a_restart() {
+    for is_declined in [false, true] {
+        let mut pair = Pair::under_way(7450);
+        pair.board();
+        pair.part();
+        pair.send_bill(300);
+        if is_declined {
+            pair.ride(Action::Decline).unwrap();
+            pair.world.run(1_000);
+        }
+        assert!(pair.both(|view| view.total).iter().all(Option::is_some));
+        pair.drive(Action::WithdrawBill).unwrap();
+        for restarted in [pair.driver, pair.rider] {
+            pair.world.run(600_000);
+            let shown = pair.both(|view| (view.state, view.total, view.declined));
+            assert_eq!(shown, [(RideState::InProgress, None, false); 2], "{}", pair.world.transcript());
+            pair.world.crash(restarted);
+            pair.world.start(restarted);
+        }
+        pair.world.run(30_000);
+        assert!(pair.ride(Action::Accept).is_err(), "no bill is open");
+        pair.send_bill(100);
+        let total = pair.world.view(pair.rider, pair.ride).total.unwrap();
+        pair.ride(|ride| Action::AcceptFare(ride, total)).unwrap();
+        pair.world.run(1_000);
+        let [at_driver, at_rider] = pair.both(|view| (view.state, view.total, view.signed));
+        assert_eq!((at_driver, at_rider.0, at_rider.2), (at_rider, RideState::Completed, true));
+        assert_eq!(pair.world.checker.violations, []);
+    }
+}
+
+#[test]
+fn a_signature_that_crosses_the_withdrawal_of_its_bill_stands() {
+    let mut pair = Pair::under_way(7451);
+    pair.board();
+    pair.part();
+    pair.send_bill(300);
+    pair.drive(Action::WithdrawBill).unwrap();
+    pair.ride(Action::Accept).unwrap();
+    pair.world.run(10_000);
+    let [at_driver, at_rider] = pair.both(|view| (view.state, view.total, view.signed));
+    assert_eq!((at_driver, at_rider.0, at_rider.2), (at_rider, RideState::Completed, true));
+    assert_eq!(pair.world.checker.violations, []);
+}

@@ -137,19 +137,20 @@ fn a_rider_that_wakes_no_longer_sees_a_car_that_has_gone_offline() {
 }
 
 #[test]
-fn a_code_that_is_typed_once_waits_some_seconds_for_the_riders_phone() {
-    for (away_ms, refusals, state) in [
-        (RECONNECT_MS, vec![], RideState::InProgress),
-        (20_000, vec!["the rider cannot be reached"], RideState::EnRoute),
-    ] {
+fn a_code_that_is_typed_once_waits_for_the_riders_phone() {
+    for (away_ms, refusals) in [(RECONNECT_MS, vec![]), (20_000, vec!["the rider cannot be reached"])] {
         let mut trip = Trip::at(RideState::EnRoute);
         let code = trip.code();
         trip.world.down_ms = Some(away_ms);
         trip.world.crash(trip.rider);
         trip.type_code(&code);
         trip.world.run(30_000);
+        trip.assert_both(RideState::InProgress);
+        // A driver who types it once more has made no mistake.
+        if !refusals.is_empty() {
+            trip.type_code(&code);
+        }
         assert_eq!(trip.refusals(), refusals, "{}", trip.world.transcript());
-        trip.assert_both(state);
     }
 }
 

@@ -37,6 +37,8 @@ const DIAL_CONCURRENCY: NonZeroU8 = NonZeroU8::new(4).unwrap();
 
 /// How the agent of a node in a browser ends.
 pub(crate) const BROWSER_AGENT_SUFFIX: &str = " (browser)";
+/// How the agent of a relay ends that keeps mail (P33.4).
+pub(crate) const MAIL_AGENT_SUFFIX: &str = " (mail)";
 
 /// The protocols on each connection. Those that can refuse connections come first.
 #[derive(NetworkBehaviour)]
@@ -81,11 +83,12 @@ pub(crate) fn swarm(
     let local = keypair.public().to_peer_id();
     let mut registry = registry;
     let limits = &config.limits;
-    let agent = format!(
-        "hailmesh/{}{}",
-        env!("CARGO_PKG_VERSION"),
-        if platform::WEB_ONLY { BROWSER_AGENT_SUFFIX } else { "" }
-    );
+    let suffix = match (platform::WEB_ONLY, config.is_relay) {
+        (true, _) => BROWSER_AGENT_SUFFIX,
+        (false, true) => MAIL_AGENT_SUFFIX,
+        (false, false) => "",
+    };
+    let agent = format!("hailmesh/{}{suffix}", env!("CARGO_PKG_VERSION"));
     let identify = identify::Config::new(protocol_version(config), keypair.public())
         .with_agent_version(agent)
         .with_cache_size(0)

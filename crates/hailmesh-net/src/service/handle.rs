@@ -125,6 +125,12 @@ impl Handle {
         self.shared.saturation.note(Limit::OpenFiles);
     }
 
+    /// Counts that a relay has refused mail.
+    #[doc(hidden)]
+    pub fn note_refused_mail(&self) {
+        self.shared.saturation.note(Limit::Mail);
+    }
+
     pub(crate) fn browsers(&self) -> std::io::Result<&Browsers> {
         self.shared.browsers.as_ref().ok_or_else(|| std::io::ErrorKind::Unsupported.into())
     }

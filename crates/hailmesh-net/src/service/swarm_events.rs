@@ -11,7 +11,7 @@ use libp2p::request_response::{self, Message};
 use libp2p::swarm::{ConnectionDenied, ConnectionId, DialError, ListenError, SwarmEvent};
 use libp2p::{Multiaddr, PeerId, connection_limits, gossipsub, identify, ping, relay};
 
-use super::behaviour::{BROWSER_AGENT_SUFFIX, BehaviourEvent};
+use super::behaviour::{BROWSER_AGENT_SUFFIX, BehaviourEvent, MAIL_AGENT_SUFFIX};
 use super::compatibility;
 use super::web::AnnouncedAddresses;
 use super::{EventLoop, Peer};
@@ -330,6 +330,9 @@ impl EventLoop {
             return;
         }
         self.discovery.confirmed(&peer);
+        if info.agent_version.ends_with(MAIL_AGENT_SUFFIX) && self.discovery.is_bootstrap(&peer) {
+            self.backlog.push_back(Report::KeepsMail { peer: key });
+        }
         let Some(state) = self.peers.get_mut(&peer) else { return };
         let is_first = state.agent.replace(printable(&info.agent_version)).is_none();
         state.lists.is_supported = info.protocols.contains(&peer_exchange::PROTOCOL)

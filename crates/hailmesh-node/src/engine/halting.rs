@@ -208,6 +208,9 @@ impl Engine {
         for (peer, origin) in self.peers.clone() {
             self.input(Input::PeerConnected { peer, origin }).await;
         }
+        for relay in &self.mail_relays {
+            self.market.peer_keeps_mail(self.clock.now(), *relay);
+        }
         self.input(Input::Addresses(self.link.offered())).await;
         self.reapply_settings().await;
         for topic in left.difference(&self.topics.clone()) {

@@ -10,6 +10,7 @@ pub(crate) mod fail_point;
 mod guarded_rules;
 mod halting;
 pub(crate) mod journal;
+mod mail;
 mod network;
 pub(crate) mod proof_of_work;
 pub(crate) mod queue;
@@ -48,6 +49,7 @@ use queue::Queue;
 pub(crate) use erasing::Erasing;
 pub(crate) use guarded_rules::RuleFaults;
 use halting::Halt;
+pub(crate) use mail::MailService;
 pub(crate) use network::{Current, Link};
 pub(crate) use reading::{EngineStatus, Lookup};
 
@@ -150,6 +152,10 @@ pub(crate) struct Engine {
     pub(crate) queue: Queue<Queued>,
     pub(crate) erasing: Erasing,
     pub(crate) link: Link,
+    /// The mail that a relay keeps for others.
+    pub(crate) mail: Option<MailService>,
+    /// The relays that keep mail for this node, which a new marketplace gets again.
+    pub(crate) mail_relays: BTreeSet<PeerKey>,
     /// Connected peers and where they connect from.
     pub(crate) peers: BTreeMap<PeerKey, hailmesh_market::Origin>,
     pub(crate) connected_since: Option<Timestamp>,
@@ -553,6 +559,7 @@ impl Engine {
             }
         }
         self.erase_when_due();
+        self.mail.iter().for_each(|mail| mail.expire(self.clock.now()));
         if self.link.city().is_none() && hailmesh_rt::fd_limit::none_left() {
             self.on_lack_of_files();
         }
@@ -610,13 +617,13 @@ impl Engine {
         }
     }
 
-    /// Whether no handshake is in progress that a few more seconds could finish.
+    /// Whether no handshake and no mail is in progress that a few more seconds could finish.
     fn is_settled(&self) -> bool {
         if self.halt.is_some() {
             return true;
         }
         let bound = matches!(self.snapshot().side_state(), SideState::Held | SideState::Committed);
-        !bound && self.queue.is_empty()
+        !bound && self.queue.is_empty() && !self.market.is_exchanging_mail()
     }
 
     async fn end(mut self) {

@@ -11,6 +11,7 @@ use hailmesh_net::{self as net, Event, Report, Service};
 use hailmesh_rt::JoinHandle;
 use hailmesh_rt::time::{Duration, Instant};
 use hailmesh_types::{PeerKey, Timestamp};
+use hailmesh_wire::mail::MailFrame;
 use hailmesh_wire::{Address, AnyStatement, Heard};
 use prometheus_client::registry::Registry;
 use std::sync::Arc;
@@ -18,6 +19,7 @@ use tokio::sync::watch;
 use zeroize::Zeroizing;
 
 use super::Engine;
+use super::mail::MailRequest;
 use super::translate;
 use crate::events::NodeEvent;
 use crate::keys::peer_of;
@@ -287,6 +289,12 @@ impl Engine {
                 self.path = NetworkPath::new(hailmesh_types::Duration::from_millis(round_trip_ms), has_relay);
                 self.market.set_path(self.path);
             }
+            Report::KeepsMail { peer, .. } => {
+                if self.mail_relays.insert(peer) && self.halt.is_none() {
+                    self.market.peer_keeps_mail(self.clock.now(), peer);
+                    self.drain().await;
+                }
+            }
             Report::Browser { peer } => self.market.peer_is_browser(peer),
             Report::Origin { peer, pseudonym } => {
                 self.peers.entry(peer).and_modify(|origin| *origin = Origin::Relay(pseudonym));
@@ -312,6 +320,12 @@ impl Engine {
             }
             Event::Request { exchange, peer, frame } => {
                 self.link.tap(net::Tapped::Asked { peer, frame: &frame });
+                if let Some((mail, origin)) = self.mail.as_ref().zip(self.peers.get(&peer).copied())
+                    && let Ok(frame) = MailFrame::decode(&frame)
+                {
+                    let request = MailRequest { frame, peer, origin, exchange, net: self.link.handle() };
+                    return mail.answer(self.clock.now(), request);
+                }
                 let exchange = self.link.exchange(exchange);
                 self.input(Input::Request { exchange, peer, frame }).await;
             }

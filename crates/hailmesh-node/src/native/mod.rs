@@ -5,4 +5,5 @@ pub mod home;
 mod host_mark;
 mod key_file;
 mod last_ports;
+mod mail_files;
 mod start_mark;

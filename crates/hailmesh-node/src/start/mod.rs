@@ -22,7 +22,8 @@ use crate::engine::journal::{Journal, spawn_writer};
 use crate::engine::proof_of_work::spawn_worker;
 use crate::engine::queue::Queue;
 use crate::engine::{
-    BATTERY_TICK_INTERVAL, Engine, Erasing, Identity, LastSettings, Link, Queued, RuleFaults, TICK_INTERVAL,
+    BATTERY_TICK_INTERVAL, Engine, Erasing, Identity, LastSettings, Link, MailService, Queued, RuleFaults,
+    TICK_INTERVAL,
 };
 use crate::error::{NodeError, StartError};
 use crate::events::EventLog;
@@ -351,6 +352,7 @@ impl Opening<'_> {
         let (work, work_done) = spawn_worker();
         let (requests, inbox) = mpsc::channel(PENDING_REQUESTS_MAX);
         let log = EventLog::new(&*random("events")?);
+        let mail_seed = random("mail")?;
         let mut start = Start { market, queue: Queue::default() };
         // A key may sign or be named only when it is durable (W9).
         start.settle(journal).await?;
@@ -398,6 +400,8 @@ impl Opening<'_> {
             queue,
             erasing: Erasing::new(retention, now),
             link,
+            mail: role.is_none().then(|| MailService::start(home.cloned(), &mail_seed)),
+            mail_relays: std::collections::BTreeSet::new(),
             peers: std::collections::BTreeMap::new(),
             connected_since: None,
             path,

@@ -72,6 +72,8 @@ impl Job {
 
     /// Returns when the rider's node has taken its [code](crate::Ride::boarding_code), within the node's
     /// [timeout](crate::Builder::timeout). A wrong code, or a rider's node out of reach, is [`Error::Boarding`].
+    /// In the second case the node keeps the code, and the ride begins when the rider's node takes it. Another call with
+    /// that code then succeeds.
     ///
     /// If the future is dropped, the passenger may be on board all the same.
     pub async fn board(&self, code: impl Into<String>) -> Result<(), Error> {

@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use hailmesh_market::Record;
 use hailmesh_types::{PublicKey, StatementId};
+use hailmesh_wire::mail::MailFrame;
 use hailmesh_wire::{
     AnyStatement, AnyVerified, Attachment, CardFrame, EvidenceKind, Frame, FrameContent, Kind, Outcome,
     Signatures, evidence,
@@ -139,7 +140,7 @@ impl Checker {
     /// Checks a frame that a host sends: a statement that binds its signer must be in the journal by now (P11.1).
     pub fn sent(&mut self, host: usize, journal: &Journal, frame: &[u8]) {
         let Ok(frame) = Frame::decode(frame) else {
-            if CardFrame::decode(frame).is_err() {
+            if CardFrame::decode(frame).is_err() && MailFrame::decode(frame).is_err() {
                 self.violation("R", format!("host {host} sends a frame that cannot be read"));
             }
             return;

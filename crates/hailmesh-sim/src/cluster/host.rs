@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use hailmesh_market::mail::MailStore;
 use hailmesh_market::{
     Config, Event, Input, Marketplace, Origin, RideId, RideView, Role, Verdict, WorkOrder,
 };
@@ -53,6 +54,9 @@ pub struct Host {
     pub is_moved: bool,
     /// The offer that was published last.
     pub offer: Option<Arc<[u8]>>,
+    /// The mail that a relay keeps.
+    #[doc(hidden)]
+    pub mail: Option<MailStore>,
     /// What the node showed just before a crash, when all of it was durable.
     pub(super) shown: Vec<RideView>,
     /// While the host is frozen, the inputs that wait for it.
@@ -89,6 +93,7 @@ impl Cluster {
             is_restored: false,
             is_moved: false,
             offer: None,
+            mail: None,
             shown: Vec::new(),
             waiting: None,
         });
@@ -101,7 +106,9 @@ impl Cluster {
         let host = &mut self.hosts[name];
         host.run += 1;
         host.is_online = false;
-        let mut keys = people::keys(seed, name, host.role, host.crashes);
+        // A relay that others have named keeps its key.
+        let process = if host.mail.is_some() { 0 } else { host.crashes };
+        let mut keys = people::keys(seed, name, host.role, process);
         keys.lost = std::mem::take(&mut host.is_restored) && self.bug != Some(SeededBug::KeepsLostKeys);
         keys.new_host = std::mem::take(&mut host.is_moved);
         let records = match self.bug {
@@ -133,6 +140,8 @@ impl Cluster {
                 let peer = self.hosts[other].peer;
                 self.input(name, Input::PeerConnected { peer, origin: self.origin(other) });
                 self.input(other, Input::PeerConnected { peer: own, origin: self.origin(name) });
+                self.announce_mail(name, other);
+                self.announce_mail(other, name);
                 for topic in self.hosts[other].topics.clone() {
                     self.input(name, Input::PeerSubscribed { peer, topic });
                 }
@@ -151,7 +160,7 @@ impl Cluster {
         }
     }
 
-    const fn origin(&self, name: Name) -> Origin {
+    pub(super) const fn origin(&self, name: Name) -> Origin {
         if self.has_addresses { Origin::Prefix((name as u64).to_le_bytes()) } else { Origin::Loopback }
     }
 

@@ -29,7 +29,7 @@
 //! * `people`: places, ride requests, and what a person does next;
 //! * `network`: how long messages take, and which are lost, doubled or late;
 //! * `storage`: journals, how they fail, and bugs that the tests must find;
-//! * `host`: how a host starts and crashes; `sleep`: how it freezes;
+//! * `host`: how a host starts and crashes; `sleep`: how it freezes; `mail`: what a relay keeps for it;
 //! * `attackers`: how they get their turn; `coop`: rules, credentials and revocations;
 //! * `ending`: how a run comes to its end.
 //!
@@ -41,6 +41,7 @@ mod attackers;
 mod coop;
 mod ending;
 mod host;
+mod mail;
 mod network;
 pub mod people;
 mod sleep;
@@ -56,6 +57,7 @@ use hailmesh_market::{
     Role,
 };
 use hailmesh_types::{PeerKey, Timestamp};
+use hailmesh_wire::mail::MailFrame;
 use hailmesh_wire::{
     AnyStatement, Attachment, CardFrame, Frame, FrameContent, Heard, RideState, Signatures, Subject, Topic,
     message_id,
@@ -458,7 +460,9 @@ impl Cluster {
                 let exchange = self.next_exchange;
                 self.next_exchange += 1;
                 self.exchanges.insert(exchange, Exchange { asker: from, run, ask, asked: to });
-                self.input(to, Input::Request { exchange: InboundId(exchange), peer, frame });
+                if !self.answer_mail(to, (from, peer), InboundId(exchange), &frame) {
+                    self.input(to, Input::Request { exchange: InboundId(exchange), peer, frame });
+                }
             }
             Arrival::Gossip { from, topic, heard } => {
                 let id = message_id(&topic.to_string(), heard.bytes());
@@ -493,7 +497,9 @@ impl Cluster {
 /// What a frame says, for the log.
 fn described(frame: &[u8]) -> String {
     let Ok(frame) = Frame::decode(frame) else {
-        return CardFrame::decode(frame).map_or_else(|_| "garbage".to_owned(), |frame| format!("{frame:?}"));
+        let card = CardFrame::decode(frame).map(|frame| format!("{frame:?}"));
+        let known = card.or_else(|_| MailFrame::decode(frame).map(|frame| format!("{frame:?}")));
+        return known.unwrap_or_else(|_| "garbage".to_owned());
     };
     let name = |bytes: &[u8]| match AnyStatement::decode(bytes) {
         Ok(AnyStatement::Reject(reject)) => format!("REJECT({})", reject.body().reason),

@@ -191,6 +191,7 @@ impl Car {
         let board = answer.flatten().filter(|_| !self.draws.chance(loss));
         self.schedule.update(now, board.as_ref().map(|board| &board.verdicts[..]));
         let board = board.unwrap_or_default();
+        self.schedule.is_hailed_late |= board.hails_late;
         if cluster.now_ms >= self.next_look_ms {
             self.next_look_ms = cluster.now_ms + BOARD_INTERVAL_MS;
             let known: Vec<_> = self.schedule.promises().iter().map(|own| own.booking.id).collect();

@@ -184,6 +184,9 @@ pub enum NoteContent {
     /// Stops, a change, or the answer to one.
     #[doc(hidden)]
     Route(RouteNote),
+    /// The driver drives on, and asks for no signature of these bills any more.
+    #[doc(hidden)]
+    BillsWithdrawn(Vec<StatementId>),
 }
 
 impl NoteContent {
@@ -203,6 +206,7 @@ impl NoteContent {
             Self::PushToken(_) => 10,
             Self::LiveLink(_) => 11,
             Self::Route(note) => note.content_type(),
+            Self::BillsWithdrawn(_) => 17,
         }
     }
 
@@ -219,6 +223,7 @@ impl NoteContent {
             Self::Phrase(_) | Self::Text(_) | Self::Phone(_) => true,
             Self::Payee(_)
             | Self::Paid { .. }
+            | Self::BillsWithdrawn(_)
             | Self::Route(RouteNote::Answer(..) | RouteNote::Progress(_)) => side == Role::Driver,
             Self::Tip(_)
             | Self::PickupLabel(_)
@@ -250,6 +255,7 @@ impl NoteContent {
             Self::Phone(number) => number.as_str().into(),
             Self::PickupLabel(label) | Self::DropLabel(label) => label.as_str().into(),
             Self::Route(note) => note.encode(),
+            Self::BillsWithdrawn(bills) => bills.iter().flat_map(StatementId::as_bytes).copied().collect(),
             Self::PushToken(token) => token.encode(),
             Self::LiveLink(link) => link.as_ref().map(LiveLink::encode).unwrap_or_default(),
         };
@@ -281,6 +287,12 @@ impl NoteContent {
             (11, []) => Some(Self::LiveLink(None)),
             (11, _) => LiveLink::decode(bytes).map(|link| Self::LiveLink(Some(link))),
             (12..=16, _) => RouteNote::decode(content_type, bytes).map(Self::Route),
+            (17, _) => match bytes.as_chunks() {
+                (bills @ [_, ..], []) => {
+                    Some(Self::BillsWithdrawn(bills.iter().copied().map(StatementId::from_bytes).collect()))
+                }
+                _ => None,
+            },
             _ => return Ok(None),
         };
         let malformed = || DecodeError::new("P26.2", format!("a malformed note of type {content_type}"));

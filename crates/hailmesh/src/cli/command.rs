@@ -149,7 +149,7 @@ pub(crate) enum Command {
     },
     /// Print the OpenAPI document of the local API.
     Openapi,
-    /// Write the driver's statement for a period: a table (CSV) of the fares and fees that riders have signed.
+    /// Write the driver's statement for a period: a table (CSV) of the fares and fees that are signed or collected.
     ///
     /// Each row holds its receipt, so that a co-op or a tax adviser can verify the sum. Days are those of this
     /// machine's time zone. Tips, and what a rider has not signed, are left out; disputed rides count and are marked.

@@ -33,6 +33,7 @@ pub(crate) enum RideCommand {
     /// List the rides of the node, newest first.
     List(ListArgs),
     /// Show a ride: its history, the boarding code, the other side.
+    #[command(alias = "status")]
     Show(RideIdArg),
     /// Follow a ride until it is over.
     Watch(RideIdArg),
@@ -94,7 +95,7 @@ pub(crate) enum RideCommand {
         #[arg(long, env = "HAILMESH_SHARE_OFF", action = ArgAction::SetTrue, value_parser = FalseyValueParser::new())]
         off: bool,
     },
-    /// Say that the rider is on board.
+    /// Say that the rider is on board. Six digits in place of RIDE are the code.
     Board {
         #[command(flatten)]
         ride: RideIdArg,
@@ -104,6 +105,7 @@ pub(crate) enum RideCommand {
     },
     /// End the ride and send the bill. A fare that was agreed for a destination does not depend on the
     /// figures.
+    #[command(alias = "finish")]
     Complete {
         #[command(flatten)]
         ride: RideIdArg,

@@ -38,6 +38,7 @@ pub(super) async fn run(homes: &Homes, days: u16, out: Output) -> Result<Exit, F
                 "total": sum.total,
                 "tips": sum.tips,
                 "claimed": sum.claimed,
+                "driver_signed": sum.driver_signed,
                 "online_ms": online_ms(day),
             })
         });
@@ -62,6 +63,12 @@ pub(super) async fn run(homes: &Homes, days: u16, out: Output) -> Result<Exit, F
         rows.iter_mut().for_each(|row| row.truncate(columns.len()));
     }
     out.table(&columns, rows)?;
+    for (day, sum) in sums.iter().rev().filter_map(|(day, sum)| Some((day, sum.driver_signed.as_ref()?))) {
+        out.remark(format!(
+            "{day}: {} of that you have collected without the rider's signature",
+            output::money(sum)
+        ));
+    }
     Ok(Exit::Ok)
 }
 

@@ -1,6 +1,7 @@
 //! `hailmesh driver`, `rider` and `relay`: run a node until a signal comes.
 
 mod desk;
+mod siblings;
 
 use std::io::IsTerminal as _;
 use std::net::SocketAddr;
@@ -268,6 +269,10 @@ impl NodeLaunch<'_> {
         let url = server.as_ref().map(Server::url);
         let teller = tokio::spawn(tell(node.clone(), events, home.clone(), url, self.out));
         let drive = self.track.map(|track| tokio::spawn(drive(node.clone(), track)));
+        if self.settings.network.mdns {
+            let network = self.settings.network.name.clone();
+            tokio::spawn(siblings::connect(node.clone(), network, dir.to_owned(), self.homes.candidates()));
+        }
         output::say("Ready.");
         if let Some(link) =
             server.as_ref().filter(|_| self.opens_app).and_then(|server| server.sign_in_link().ok())

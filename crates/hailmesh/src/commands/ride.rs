@@ -5,7 +5,7 @@ use std::io::{self, IsTerminal as _};
 
 use hailmesh_api::schemas::{
     self, BoardJson, CompleteJson, CounterJson, DisputeJson, DoneJson, EnRouteJson, ItineraryJson, NextJson,
-    RateJson, RideDetailsJson, RideJson, RideSummary, RidesJson, VehicleJson, WantedJson,
+    PaymentJson, RateJson, RideDetailsJson, RideJson, RideSummary, RidesJson, VehicleJson, WantedJson,
 };
 use hailmesh_types::{Money, Place, Role};
 use hailmesh_wire::RideState;
@@ -71,10 +71,14 @@ pub(super) async fn run(homes: &Homes, action: RideCommand, out: Output) -> Resu
         RideCommand::Arrive(ride) => act(homes, &ride, "arrive", &nothing, out).await?,
         RideCommand::Share { ride, at, off } => share(homes, &ride, at.filter(|_| !off), out).await?,
         RideCommand::Board { ride, code } => {
-            let code = match code {
-                Some(code) => code,
-                None => ask_code()?,
+            let is_code = |word: &String| word.len() == 6 && word.bytes().all(|byte| byte.is_ascii_digit());
+            let (ride, code) = match (ride.ride, code) {
+                (ride, Some(code)) => (ride, code),
+                // No ride's name or id begins with six digits.
+                (Some(word), None) if is_code(&word) => (None, word),
+                (ride, None) => (ride, ask_code()?),
             };
+            let ride = RideIdArg { ride };
             act(homes, &ride, "board", &BoardJson { code }, out).await?;
         }
         RideCommand::Complete { ride, distance, duration, extra, discount } => {
@@ -116,7 +120,10 @@ async fn list(homes: &Homes, args: &ListArgs, out: Output) -> Result<(), Failure
             let mut query = vec![("limit", args.limit.to_string())];
             query.extend(before.take().map(|ride| ("before", ride)));
             let page: RidesJson = node.query("/v1/rides", &query).await?;
-            found.extend(page.items.into_iter().map(|ride| (ride.ride_id.clone(), ride)));
+            for ride in page.items {
+                let ride = if out.json { ride } else { without_paid_claim(&node, ride).await };
+                found.insert(ride.ride_id.clone(), ride);
+            }
             before = page.next;
             if !args.all || before.is_none() {
                 more |= before.is_some();
@@ -179,6 +186,19 @@ pub(super) fn row_of(ride: &RideSummary) -> Vec<String> {
         cost(ride),
         output::moment(ride.created_ms),
     ]
+}
+
+/// A ride as people should read it: a sum that is paid is its cost, and no claim.
+pub(super) async fn without_paid_claim(node: &Client, ride: RideSummary) -> RideSummary {
+    if ride.claimed.is_none() {
+        return ride;
+    }
+    match node.get(&format!("/v1/rides/{}/payment", ride.ride_id)).await {
+        Ok(PaymentJson { paid: Some(paid), .. }) => {
+            RideSummary { cost: Some(paid.amount), claimed: None, ..ride }
+        }
+        _ => ride,
+    }
 }
 
 /// What a ride costs or has cost.
@@ -367,6 +387,9 @@ async fn post(found: &SelectedRide, action: &str, body: &impl Serialize) -> Resu
     {
         let sum = output::money(bill).replace(' ', "");
         return Err(Failure::usage(format!("{}: add --total {sum}", refused.message)));
+    }
+    if code == "rider_unreachable" {
+        return Err(refused.hint("ask the rider to open the app: the ride begins when it answers"));
     }
     if action == "board" && select_ride::fits("board", &now.summary) {
         return Err(refused.hint("ask the rider for the code again"));

@@ -8,7 +8,7 @@ use hailmesh_wire::RideState;
 
 use super::ride::{
     called, cost, details, eta, next_step, next_step_on, objections, refusal, state, state_in_words, vehicle,
-    wanted,
+    wanted, without_paid_claim,
 };
 use super::select_ride::SelectedRide;
 use super::{drivers, itinerary, notes};
@@ -41,7 +41,7 @@ pub(super) async fn run(found: &SelectedRide, out: Output) -> Result<(), Failure
         }
         return out.document(&document);
     }
-    let summary = &ride.summary;
+    let summary = &without_paid_claim(&found.node, ride.summary.clone()).await;
     let details = details(&found.node, &summary.ride_id).await;
     let warning = warning(found, ride).await;
     let mut lines = vec![

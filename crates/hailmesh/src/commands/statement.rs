@@ -57,7 +57,15 @@ pub(super) async fn run(homes: &Homes, args: &StatementArgs, out: Output) -> Res
 
 /// Sums for `--json`, in minor units.
 pub(super) fn totals_json(totals: &[Total]) -> Vec<Value> {
-    let one = |it: &Total| json!({ "rides": it.rides, "disputed": it.disputed, "amount": it.amount, "currency": it.currency.as_str() });
+    let one = |total: &Total| {
+        json!({
+            "rides": total.rides,
+            "disputed": total.disputed,
+            "driver_signed": total.driver_signed,
+            "amount": total.amount,
+            "currency": total.currency.as_str(),
+        })
+    };
     totals.iter().map(one).collect()
 }
 
@@ -88,13 +96,14 @@ fn save(file: &Path, table: &[u8]) -> Result<(), Failure> {
 
 fn in_words(totals: &[Total]) -> String {
     if totals.is_empty() {
-        return "no ride with a fare or fee that its rider has signed".to_owned();
+        return "no ride with a fare or fee that is signed or collected".to_owned();
     }
     let one = |total: &Total| {
         let rides = if total.rides == 1 { "ride" } else { "rides" };
-        let disputed =
-            if total.disputed > 0 { format!(" ({} disputed)", total.disputed) } else { String::new() };
-        format!("{total} for {} {rides}{disputed}", total.rides)
+        let counts = [(total.disputed, "disputed"), (total.driver_signed, "signed by the driver alone")];
+        let remarks =
+            counts.iter().filter(|(count, _)| *count > 0).map(|(count, what)| format!(" ({count} {what})"));
+        format!("{total} for {} {rides}{}", total.rides, remarks.collect::<String>())
     };
     totals.iter().map(one).collect::<Vec<_>>().join(", ")
 }

@@ -83,6 +83,26 @@ fn a_promise_keeps_its_driver_only_from_rides_that_would_run_into_it() {
 }
 
 #[test]
+fn a_member_near_the_pickup_is_free_until_shortly_before_and_so_is_the_cancellation() {
+    let (mut town, _, id) = promised(|_| {});
+    town.run_minutes(71);
+    assert_eq!(state(&mut town, id), BookingState::Promised, "19 minutes before");
+    town.request(Trip::new(place(NEAR).0, place(HERE).0)).unwrap();
+    town.run_minutes(7);
+    let is_firm = (0..120).any(|_| {
+        town.tick();
+        state(&mut town, id) == BookingState::Firm
+    });
+    assert!(is_firm);
+    let (desk, pickup_at) = (town.desk(), town.status(id).unwrap().pickup_at);
+    let (ride, now) = (town.cluster.rides(desk)[0].ride, town.cluster.time(desk));
+    let details = town.cluster.hosts[desk].market.as_ref().unwrap().details(ride, now).unwrap();
+    assert!(details.cancel_free_until.unwrap() > pickup_at - Duration::from_secs(300), "{details:?}");
+    let report = settle(&mut town);
+    assert_eq!((report.street.served, report.on_time), (1, 1));
+}
+
+#[test]
 fn a_member_beyond_the_topics_of_the_pickup_is_asked_in_time_for_the_drive() {
     let mut town = Town::new(49);
     town.add_car(place("40.845,-73.98").0, Habits::RELIABLE);
@@ -107,7 +127,7 @@ fn another_car_comes_if_the_promised_one_fails() {
     ];
     for (habits, when_firm, told) in failures {
         let (mut town, car, id) = promised(habits);
-        town.run_minutes(70);
+        town.run_minutes(79);
         (0..20).for_each(|_| town.tick());
         when_firm(&mut town, car);
         let other = town.add_car(place(THERE).0, Habits::RELIABLE);

@@ -70,8 +70,12 @@ impl Report<'_> {
             } else if !self.members.iter().any(|member| Some(member.identity) == ride.driver) {
                 faults.push((line, "a receipt of a driver who is not a member".to_owned()));
             } else if let Some(known) = self.rides.get_mut(&ride.agreement) {
-                // A later statement may know of a later dispute.
-                known.is_disputed |= ride.is_disputed;
+                // A later statement may know of a later dispute, or of the rider's signature.
+                let is_disputed = known.is_disputed || ride.is_disputed;
+                if known.is_driver_signed && !ride.is_driver_signed {
+                    *known = ride;
+                }
+                known.is_disputed = is_disputed;
                 self.repeated += 1;
             } else {
                 self.rides.insert(ride.agreement, ride);
@@ -110,7 +114,8 @@ impl Report<'_> {
 
     fn print(&self, out: Output) -> Result<(), Failure> {
         let row = |who: [String; 3], total: &Total| {
-            [who, [total.rides.to_string(), total.disputed.to_string(), total.to_string()]].concat()
+            let counts = [total.rides, total.disputed, total.driver_signed].map(|count| count.to_string());
+            [&who[..], &counts, &[total.to_string()]].concat()
         };
         let (mut rows, mut without) = (Vec::new(), 0);
         for (member, totals) in self.by_member() {
@@ -123,7 +128,7 @@ impl Report<'_> {
         if rows.is_empty() {
             out.line("no ride of a member in these files")?;
         } else {
-            out.table(&["MEMBER", "NAME", "PLATE", "RIDES", "DISPUTED", "SUM"], rows)?;
+            out.table(&["MEMBER", "NAME", "PLATE", "RIDES", "DISPUTED", "DRIVER-SIGNED", "SUM"], rows)?;
         }
         if self.repeated > 0 {
             out.remark(format!("repeated rides, which count once: {}", self.repeated));

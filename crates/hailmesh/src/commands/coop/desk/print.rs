@@ -79,7 +79,8 @@ pub(super) fn booking(one: &ClerkBooking, clock: &TownClock, out: Output) -> Res
     fields.push(("car", quoted(status.car.iter().flat_map(|car| [&car.plate, &car.colour, &car.model]))));
     fields.push((if status.state > BookingState::Completed { "fee" } else { "fare" }, fare));
     fields.extend((status.state < BookingState::InProgress).then(|| ("code", status.boarding_code.clone())));
-    fields.extend(ride.eta_ms.filter(|ms| *ms > 0).map(|ms| ("away", output::span(ms.into()))));
+    fields
+        .extend(ride.eta_ms.filter(|ms| *ms > 0).map(|ms| ("away", format!("{} min", ms.div_ceil(60_000)))));
     fields.extend([("pickup", clock.shown(pickup(one))), ("from", place(&order.from))]);
     fields.extend(order.via.iter().map(|stop| ("stop", place(stop))));
     fields.extend([
@@ -115,7 +116,7 @@ pub(super) fn booking(one: &ClerkBooking, clock: &TownClock, out: Output) -> Res
     } else if let Some(quote) = &one.new_quote {
         let [usual, most] = [quote.usual_fare, quote.max_fare]
             .map(|sum| Money { currency: quote.currency, ..money(one, sum) });
-        fields.push(("new quote", format!("about {usual}, at most {most}")));
+        fields.push(("new quote", format!("about {usual}, at most {most}, plus waiting")));
         fields.push((
             "next",
             format!("ask the passenger; then hailmesh coop desk requote {id} {}", most.number()),

@@ -1,0 +1,107 @@
+//! What a side of a ride writes into its letter, and what it takes from the other side's (P33.2, P33.5).
+
+use hailmesh_types::{Role, StatementId};
+use hailmesh_wire::mail::{ACKNOWLEDGED_MAX, Letter, Mailbox};
+use hailmesh_wire::{AnyStatement, AnyVerified, Kind};
+
+use crate::exchange::Responder;
+use crate::journal::{SecretPurpose, SlotRef};
+use crate::marketplace::Marketplace;
+use crate::output::Event;
+use crate::ride::Agreement;
+use crate::ride::agreement::StoredStatement;
+use crate::shared::Shared;
+
+/// Whether statements of a kind go by mail. None of the handshake does, so mail never makes a ride firm.
+pub(super) const fn is_mailed(kind: Kind) -> bool {
+    use Kind::{Arrived, Boarded, Complete, Cosign, Dispute, NoShow, Note, Rating, Release, Void};
+    matches!(kind, Arrived | Boarded | Complete | Cosign | Release | Void | NoShow | Dispute | Rating | Note)
+}
+
+impl Agreement {
+    /// The mailbox into which this side posts, or else the other side. A ride has them once it is firm, and its
+    /// driver has the pickup.
+    pub(super) fn mailbox(&self, is_own: bool) -> Option<Mailbox> {
+        self.firm_at?;
+        let sender = if is_own == (self.role() == Role::Driver) { Role::Driver } else { Role::Rider };
+        Some(Mailbox::of(&self.bound.agreement, &self.opening(SecretPurpose::Pickup)?, sender))
+    }
+}
+
+impl Shared {
+    /// Whether the other side may lack something that this side has signed.
+    pub(super) fn is_undelivered(&self, one: &Agreement) -> bool {
+        self.outbox.holds_row_of(one.slot()) || one.has_undelivered_notes()
+    }
+
+    /// The letter of this side. With `acknowledges`, it also answers that of the other side.
+    pub(super) fn letter(&self, one: &Agreement, acknowledges: bool) -> Letter {
+        let (mut letter, book) = (Letter::default(), one.notebook());
+        if acknowledges {
+            let heard = one.statements.iter().rev().filter(|stored| !stored.own && is_mailed(stored.kind));
+            letter.heard = heard.take(ACKNOWLEDGED_MAX).map(|stored| stored.id).collect();
+            letter.notes_heard = book.heard();
+        }
+        let statements = self.lacking_statements(one, acknowledges).map(|stored| &stored.bytes[..]);
+        for envelope in statements.chain(book.undelivered_envelopes()) {
+            if !letter.add(envelope) {
+                break;
+            }
+        }
+        letter
+    }
+
+    /// The statements of the outbox. A VOID brings the steps before it, which its end has taken out of the outbox. It
+    /// also answers a RELEASE, which gives it no row (P5.5).
+    fn lacking_statements<'a>(
+        &'a self,
+        one: &'a Agreement,
+        acknowledges: bool,
+    ) -> impl Iterator<Item = &'a StoredStatement> {
+        let void = one.last_statement(Kind::Void, true);
+        let has_void = void.is_some_and(|void| acknowledges || self.outbox.contains(&void.id));
+        let bill = one.complete.as_ref().map(|bill| bill.id());
+        one.own_statements().filter(move |stored| match stored.kind {
+            Kind::Complete if Some(stored.id) != bill => false,
+            Kind::Arrived | Kind::Boarded | Kind::Complete | Kind::Void if has_void => true,
+            kind => is_mailed(kind) && self.outbox.contains(&stored.id),
+        })
+    }
+
+    /// An envelope of a letter, if it is a new statement of the other side, of a kind that goes by mail.
+    fn mailed_statement(&self, slot: SlotRef, envelope: Vec<u8>) -> Option<AnyVerified> {
+        let (one, statement) = (self.agreements.get(&slot)?, AnyStatement::decode(envelope).ok()?);
+        let is_of_ride = statement.network() == self.network
+            && *statement.signer() == one.counterparty()
+            && statement.to() == Some(&slot.key);
+        let is_understood = is_mailed(statement.kind()) && statement.ext().unknown_critical().is_none();
+        let is_wanted = is_of_ride && is_understood && !one.knows(&statement.id());
+        is_wanted.then(|| statement.verify_with(&*self.signatures).ok())?
+    }
+
+    /// The other side has these statements and so many notes of this side.
+    fn take_acknowledgement(&mut self, slot: SlotRef, heard: &[StatementId], notes_heard: u8) {
+        let Some(one) = self.agreements.get(&slot) else { return };
+        let own = one.own_statements().filter(|stored| is_mailed(stored.kind) && heard.contains(&stored.id));
+        for id in own.map(|stored| stored.id).collect::<Vec<_>>() {
+            self.heard(&id);
+        }
+        self.on_notes_delivered(slot, notes_heard);
+    }
+}
+
+impl Marketplace {
+    /// Handles each statement of a letter as if it had come alone, and then the letter's acknowledgement.
+    pub(super) fn take_letter(&mut self, slot: SlotRef, letter: Letter) {
+        for envelope in letter.statements {
+            if let Some(statement) = self.shared.mailed_statement(slot, envelope) {
+                self.dispatch(&mut Responder::none(), statement);
+            }
+        }
+        self.shared.take_acknowledgement(slot, &letter.heard, letter.notes_heard);
+        // A statement after the end changes no state, but what the user sees.
+        if let Some(ride) = self.shared.agreements.get(&slot).map(|one| one.bound.ride) {
+            self.shared.notify(Event::Seen { ride });
+        }
+    }
+}

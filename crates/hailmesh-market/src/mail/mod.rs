@@ -1,0 +1,61 @@
+//! Mail: what the outbox cannot deliver waits at a relay for the absent side of a ride (P33).
+//!
+//! * `letter`: what a side writes, and what it takes from a letter.
+//! * `delivery`: when a node posts and fetches.
+//! * `store`: what a relay keeps.
+
+mod delivery;
+mod letter;
+mod store;
+
+use std::collections::BTreeMap;
+
+use hailmesh_types::{Duration, PeerKey, Timestamp};
+use hailmesh_wire::mail::{LETTER_LIFETIME, LetterTag};
+
+use crate::journal::SlotRef;
+
+pub use store::{MAILBOXES_MAX, MAILBOXES_PER_ORIGIN_MAX, MailAnswer, MailStore, StoredLetter};
+
+/// For so long after its end, a ride has mail: a letter may wait for a week, and so may its answer.
+const MAIL_PERIOD: Duration = LETTER_LIFETIME.saturating_mul(2);
+
+/// What a node remembers of its relays' mailboxes. After a restart it finds that out again.
+#[derive(Default)]
+pub(crate) struct Mail {
+    relays: BTreeMap<PeerKey, MailRelay>,
+    /// When to post what has not arrived by then.
+    post_at: Option<Timestamp>,
+    /// When to fetch next, and from when that includes older rides.
+    fetch_at: Option<Timestamp>,
+    fetch_all_at: Option<Timestamp>,
+}
+
+/// A relay that keeps mail.
+#[derive(Default)]
+struct MailRelay {
+    /// The letters that this node has posted on the present connection.
+    posted: BTreeMap<SlotRef, LetterTag>,
+    /// The letters that this node has read there.
+    read: BTreeMap<SlotRef, ReadLetter>,
+    /// Whether an exchange is open. With one at a time, no letter overtakes a later one.
+    is_busy: bool,
+    is_post_due: bool,
+    /// How many more FETCHes may follow now. A relay cannot keep a node asking.
+    fetches_left: usize,
+    /// How long after their end those FETCHes ask about rides.
+    fetched_period: Duration,
+}
+
+#[derive(Clone, Copy, Default)]
+struct ReadLetter {
+    tag: LetterTag,
+    /// Whether the letter had statements, which this side then acknowledges.
+    has_statements: bool,
+}
+
+impl Mail {
+    pub(crate) fn next_due(&self) -> Option<Timestamp> {
+        self.post_at.into_iter().chain(self.fetch_at).min()
+    }
+}

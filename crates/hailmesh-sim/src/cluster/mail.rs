@@ -1,0 +1,46 @@
+//! A relay that keeps mail (P33). Its letters outlast a crash, as its files do.
+
+use hailmesh_market::mail::MailStore;
+use hailmesh_market::tables::HashKey;
+use hailmesh_market::{Config, InboundId, Output};
+use hailmesh_types::PeerKey;
+use hailmesh_wire::mail::MailFrame;
+
+use super::{Cluster, Name};
+
+impl Cluster {
+    /// Adds and starts a relay that keeps mail, and that every other host has named.
+    pub fn add_mail_relay(&mut self) -> Name {
+        let relay = self.add(None, Config::default());
+        self.hosts[relay].mail = Some(MailStore::new([], HashKey::new([self.seed, 0])));
+        self.start(relay);
+        relay
+    }
+
+    /// Tells a host that has just connected to another one whether that keeps mail.
+    pub(super) fn announce_mail(&mut self, to: Name, other: Name) {
+        let (now, peer) = (self.time(to), self.hosts[other].peer);
+        let is_heard = self.hosts[other].mail.is_some() && self.hosts[to].waiting.is_none();
+        if let Some(market) = self.hosts[to].market.as_mut().filter(|_| is_heard) {
+            market.peer_keeps_mail(now, peer);
+            self.drain(to);
+        }
+    }
+
+    /// Answers a request if it is mail for a relay that keeps it. Returns whether it was.
+    pub(super) fn answer_mail(
+        &mut self,
+        relay: Name,
+        (from, peer): (Name, PeerKey),
+        exchange: InboundId,
+        frame: &[u8],
+    ) -> bool {
+        let (now, origin) = (self.time(relay), self.origin(from));
+        let Some(store) = self.hosts[relay].mail.as_mut() else { return false };
+        let Ok(frame) = MailFrame::decode(frame) else { return false };
+        store.expire(now);
+        let frame = store.answer(now, peer, origin, frame).reply;
+        self.carry_out(relay, Output::Reply { exchange, frame });
+        true
+    }
+}

@@ -129,7 +129,7 @@ def promised_and_ridden(town):
     driver = town.member(coop, viewport=SMALL, timezone_id=ZONE, at=AT_A_RANK)
     move_pickups(coop, 19)
     open_list(driver)
-    driver.press(r"From Midtown to Riverside.*1 stop.*\$")
+    driver.press(r"From near Midtown to near Riverside.*1 stop.*\$")
     fare = price(driver)
     driver.press("Promise this ride")
     driver.sees("heading", "Promised: be online by")

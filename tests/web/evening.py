@@ -1,4 +1,5 @@
 """A busy evening at a co-op, with the nodes in the browsers: two drivers, three riders, eight rides back to back.
+Then a rider returns after her driver has left.
 
     python3 tests/web/evening.py PROGRAM FOLDER BUNDLE PICTURES [SCENARIO]
 
@@ -80,6 +81,8 @@ def fetch(driver, ride, on_the_way=lambda _driver: None):
 
 
 def arrive_too_early(driver):
+    driver.fits_small(driver.find("button", "to collect"), driver.find("button", "I am here"))
+    driver.look("evening-to-collect")
     tap(driver, "I am here")
     driver.reads(r"pickup is still 2\d0 m away")
     driver.look("evening-arrive-far")
@@ -95,8 +98,13 @@ def finish_too_early(ride):
     driver.press("Yes, send the bill")
     ride.rider.press("Do not agree")
     driver.reads("did not agree to your bill")
+    driver.sees("button", "End without agreement")
     expect(driver.page.locator(".directions")).to_be_visible()
     driver.look("evening-declined")
+    tap(driver, "Drive on")
+    driver.sees("heading", "Drive to the destination")
+    ride.rider.sees("button", "Change the route")
+    expect(ride.rider.page.get_by_text("You did not agree")).to_be_hidden()
 
 
 def finish(ride, has_toll=False):
@@ -112,7 +120,9 @@ def finish(ride, has_toll=False):
 def collect(ride, button="Received in cash", while_asked=True):
     """The sum stays on the screen while the next request waits."""
     if while_asked:
-        ride.driver.reads("Someone wants a ride")
+        expect(ride.driver.find("region", "Ride request")).to_contain_text(re.compile(r"\$\d.* away.*0:\d\d"))
+        ride.driver.sees("button", "Emergency")
+        ride.driver.look("evening-request-strip")
     expect(ride.driver.find("region", "In cash")).to_contain_text(re.compile(dollars(ride.cents)))
     ride.driver.press(button)
 
@@ -148,10 +158,83 @@ def check_earnings(driver, rides):
     expect(driver.find("button", "to collect")).to_be_hidden()
     check_list(driver, rides)
     driver.look("evening-rides")
-    # A statement counts only what riders have signed.
     with driver.page.expect_download() as saved:
         driver.press("Save a statement")
     assert f"total,,,,{total / 100:.2f},USD" in saved.value.path().read_text()
+
+
+def board_asleep(driver, ride):
+    """The rider has remembered her code, and opens the app only when the driver asks her to."""
+    driver.press("Take this ride")
+    ride.rider.sees("heading", "^Your car is (about )?\\d|^Your car is on its way|^Your car is at the pickup")
+    code = ride.rider.boarding_code()
+    ride.rider.page.close()
+    driver.move(*ride.start)
+    tap(driver, "I am here")
+    driver.sees("link", "Call")
+    driver.find("textbox", "Boarding code").fill(code)
+    driver.press("Start the ride")
+    driver.reads("Ask the rider to open the app")
+    expect(driver.page.get_by_role("alert")).to_be_hidden()
+    driver.fits_small(driver.find("button", "Use the long code"), driver.find("link", "Call"))
+    driver.look("evening-code-waits")
+    ride.rider.open()
+    ride.rider.sees("heading", "On the way")
+    agreed = next(one for one in driver.ask("GET", "/v1/rides")["items"] if one["state"] == "in_progress")
+    ride.driver, ride.cents = driver, agreed["fare"]["amount"]
+
+
+def return_after_the_driver(ride):
+    """Their pages are never open together after she has boarded."""
+    driver, rider = ride.driver, ride.rider
+    rider.page.close()
+    driver.move(*ride.goal)
+    driver.find("textbox", "Toll or extra").fill(str(TOLL_CENTS // 100))
+    ride.cents += TOLL_CENTS
+    tap(driver, "Finish the ride")
+    driver.sees("button", "with the toll")
+    driver.look("evening-toll-in-cash")
+    driver.press(f"^Received {dollars(ride.cents)} in cash")
+    check_earnings(driver, [ride])
+    driver.reads("Only you have signed this sum")
+    driver.page.close()
+
+    rider.open()
+    rider.sees("heading", f"^Paid {dollars(ride.cents)}")
+    expect(rider.page.get_by_text("claim")).to_be_hidden()
+    rider.look("evening-paid-by-mail")
+    rider.press("^Receipt")
+    rider.press("^Message")
+    rider.find("textbox", "Your message").fill("I left my bag")
+    rider.press("^Send")
+    rider.reads("Not delivered")
+    rider.look("evening-not-delivered")
+    rider.page.go_back()
+    rider.page.go_back()
+    leave(ride)
+    rider.sees("searchbox", "")
+    rider.page.close()
+
+    driver.open()
+    driver.sees("button", "New message")
+    driver.look("evening-lost-bag")
+    driver.press("New message")
+    driver.reads("I left my bag")
+    driver.press("^Back")
+
+
+def end_overdue(ride):
+    """The driver's page is closed in mid-ride, and sends nothing more."""
+    rider = ride.rider
+    ride.driver.page.close()
+    rider.page.evaluate("() => { const { now } = hailmeshBackend; hailmeshBackend.now = () => now() + 300_000; }")
+    rider.reads("Has your ride ended")
+    rider.look("evening-overdue")
+    rider.press("Yes, it has ended")
+    rider.sees("heading", f"^Agreed price {dollars(ride.cents)}")
+    rider.look("evening-ended-alone")
+    rider.press("^Done")
+    rider.sees("searchbox", "")
 
 
 def a_busy_evening(town):
@@ -217,5 +300,22 @@ def a_busy_evening(town):
         check_list(rider, [one for one in rides if one.rider is rider])
 
 
+def a_late_return(town):
+    coop = town.coop(*TERMS)
+    driver, rider = town.member(coop, viewport=SMALL), town.phone(coop.link, viewport=SMALL)
+    rider.locate()
+    driver.press("Go online")
+    ride = choose(rider, SOUTH)
+    rider.find("textbox", "Your phone").fill("+1 212 555 0147")
+    rider.press("Ask for this ride|Wait for a car")
+    board_asleep(driver, ride)
+    return_after_the_driver(ride)
+    driver.page.goto(coop.link)
+    driver.sees("heading", "^Today")
+    driver.move(*NORTH)
+    rider.open()
+    end_overdue(fetch(driver, ask(rider, NORTH)))
+
+
 if __name__ == "__main__":
-    main([a_busy_evening], __doc__)
+    main([a_busy_evening, a_late_return], __doc__)

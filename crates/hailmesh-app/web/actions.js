@@ -55,7 +55,7 @@ export function openSubpage(page, subject) {
 
 /**
  * Calls an operation of the present ride; its answer is the ride as it is then.
- * @param {"accept" | "arrive" | "board" | "cancel" | "decline" | "dispute" | "end" | "no-show"} operation
+ * @param {"accept" | "arrive" | "cancel" | "decline" | "dispute" | "end" | "no-show" | "withdraw-bill"} operation
  * @param {Pick<Arguments, "query" | "body">} [given]
  */
 export const stepRide = (operation, given) =>

@@ -107,7 +107,7 @@ function content() {
         "header",
         { class: page ? "bar solid" : "bar" },
         bar ?? menuButton(),
-        h("span", { class: "end" }, rest.chip && h("span", { class: "chip" }, rest.chip), isUnderWay(state.ride) && !isUrgent && emergencyButton()),
+        h("span", { class: "end" }, rest.chip && h("span", { class: "chip" }, rest.chip), (isUnderWay(state.ride) || rest.mayBeAboard) && !isUrgent && emergencyButton()),
       ),
       rest.overlay ?? h("section", { key: "directions", hidden: true }),
       page && h("main", { key: state.page, class: "page", "data-page": state.page }, h("div", null, news(), page)),

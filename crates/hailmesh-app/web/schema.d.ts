@@ -218,6 +218,7 @@ export interface Answers {
   "POST /v1/rides/{id}/rate": RideJson;
   "GET /v1/rides/{id}/receipt": ReceiptJson;
   "POST /v1/rides/{id}/tip": PaymentJson;
+  "POST /v1/rides/{id}/withdraw-bill": RideJson;
   "GET /v1/route": RouteJson;
   "GET /v1/sessions": SessionsJson;
   "POST /v1/sessions": JoinedJson;
@@ -420,6 +421,7 @@ export interface PeriodJson {
 export interface EarnedJson {
   claimed: Money;
   completed: number;
+  driver_signed?: Money | null;
   rides: number;
   tips: Money;
   total: Money;
@@ -427,6 +429,7 @@ export interface EarnedJson {
 export interface EarnedRideJson {
   claimed: Money;
   created_ms: number;
+  driver_signed?: boolean;
   name?: string | null;
   ride_id: string;
   stars?: number | null;
@@ -903,6 +906,7 @@ export interface RideDetailsJson {
   no_show_fee?: Money | null;
   objections: Message[];
   out_of_reach: boolean;
+  overdue_at?: string | null;
   pickup_area?: AreaJson | null;
   refused: boolean;
   refused_until?: string | null;

@@ -7,6 +7,7 @@
  * @property {unknown} [bar] the start of the top bar; the menu's button without it
  * @property {() => void} [onback] what the browser's Back does on a step of the main screen
  * @property {unknown} [chip] a short text at the end of the bar
+ * @property {boolean} [mayBeAboard] keeps Emergency after the end of a ride, while two may still share the car
  * @property {unknown} [sheet] what lies over the map
  * @property {unknown} [page] what covers the map, in place of a sheet
  * @property {Record<string, unknown>} [things] cars, pins, areas, cells and the line on the map

@@ -9,7 +9,7 @@ import { remembered } from "./settings.js";
  * @typedef {Point & { name: string, isUnnamed?: boolean }} Place an unnamed one has a name of the app's, such as "here"
  * @typedef {"to" | "from" | "home" | "work" | "stop" | "destination"} PlacePurpose the last is that of a change
  * @typedef {{ name: string, phone: string }} Person
- * @typedef {{ ride: RideJson, payment: PaymentJson, due: Money }} UnpaidRide
+ * @typedef {{ ride: RideJson, payment: PaymentJson, details: RideDetailsJson, due: Money }} UnpaidRide
  *
  * @typedef {object} State
  * @property {boolean} signedIn

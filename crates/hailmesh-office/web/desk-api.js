@@ -82,7 +82,7 @@ export const sumOf = ({ quote }, amount) => money({ amount, currency: quote.curr
 
 /** @param {Quote} quote */
 export const estimate = ({ usual_fare: usual, max_fare: most, currency }) =>
-  t("About {usual}, at most {most}", {
+  t("About {usual}, at most {most}, plus waiting", {
     usual: money({ amount: usual, currency }),
     most: money({ amount: most, currency }),
   });

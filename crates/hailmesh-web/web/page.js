@@ -1,6 +1,8 @@
 // Starts the node of this page in its workers, and offers it to the app (`app/backend.js`).
 // @ts-expect-error: only the bundle has the app at this path.
 import { keysOf } from "/app/link.js";
+// @ts-expect-error: only the bundle has the app at this path.
+import { remembered } from "/app/settings.js";
 import { keepBundle, ownBundle } from "./bundle.js";
 import { watchSleep } from "./sleep.js";
 
@@ -19,8 +21,11 @@ const FATAL_TROUBLES = ["elsewhere", "cleared", "failed"];
 /** What the map's worker answers. */
 const MAP_REQUEST_PATTERN = /^GET \/v1\/(map|places|route)\b/;
 
+/** A driver whose page has run within this time is on shift. */
+const SHIFT_BREAK_MS = 1_800_000;
+
 const isDriver = location.pathname === "/drive";
-const { root } = keysOf(location.hash);
+const { root, hail } = keysOf(location.hash);
 /** What the node's clock adds to the monotonic one of this page. */
 let clockOrigin = Date.now() - performance.now();
 /** @type {Workers | undefined} */
@@ -167,7 +172,14 @@ function startWorkers() {
   return { node, map, pow };
 }
 
+/** Whether a member on shift has opened the co-op's poster. The app's own link for a ride has a query. */
+function isPosterOnShift() {
+  const isPoster = !isDriver && root && !hail && !location.search;
+  return isPoster && !remembered("has-ride") && Date.now() - (remembered("shift") ?? 0) < SHIFT_BREAK_MS;
+}
+
 async function start() {
+  if (isPosterOnShift()) return location.replace(`/drive${location.hash}`);
   // A link that opens behind another tab leaves that one its node.
   while (document.hidden) await new Promise(resolve => addEventListener("visibilitychange", resolve, { once: true }));
   backend.bundle = (await ownBundle()) || "";

@@ -1,5 +1,5 @@
 // What riders and members do at the co-op's desk: book and cancel, promise and withdraw.
-import { act, download, openSubpage, problemOf } from "../actions.js";
+import { act, download, openSubpage, problemOf, saveMe } from "../actions.js";
 import { askNode } from "../client.js";
 import { redraw, state, trip } from "../store.js";
 import { markBooking, readBoard, readOwnBookings, useTimeZone } from "./desk.js";
@@ -53,6 +53,7 @@ export async function book(at) {
   openSubpage("booking", { bookingId: booking.booking_id });
   // After a refusal, Back leads to the form as it was.
   if (booking.state === "refused") return;
+  if (!trip.passenger && trip.booker) await saveMe({ name: trip.booker.name.trim(), phone: trip.booker.phone.trim() });
   endTrip();
   await keepRecent(to);
 }

@@ -4,11 +4,13 @@ import { events } from "../api.js";
 import { isRefusal } from "../client.js";
 import { isOpen } from "../ride-states.js";
 import { assign, isDriver, set, state } from "../store.js";
+import { hearCodeRefusal } from "./boarding.js";
 import { isToldByRide } from "./booked-ride.js";
 import { rereadCoop } from "./coop.js";
 import { awaitsDesk, readOwnBookings } from "./desk.js";
 import { hearNotice } from "./notices.js";
 import { refresh, refreshSoon } from "./refresh.js";
+import { findUnread } from "./unread.js";
 
 /** @import { EventJson, LaggedJson } from "../schema.js" */
 
@@ -42,6 +44,8 @@ function handle(event, asOf) {
   lastEventId = event.id;
   if (event.type === "notice" && !isToldByRide(event)) hearNotice(event);
   if (event.type === "notice" && "booking" in event.args) readOwnBookings();
+  if (event.type === "notice" && event.code === "new_message") findUnread();
+  if (event.type === "boarding_refused" && event.message) hearCodeRefusal(event.message);
   if (event.id <= asOf) return;
   if (COOP_EVENTS.includes(event.type)) rereadCoop();
   if (REFRESH_EVENTS.includes(event.type)) refreshSoon();
@@ -64,6 +68,7 @@ export async function followEvents() {
       await refresh();
       set({ gone: false });
       readOwnBookings();
+      findUnread();
       let asOf = state.market?.as_of_event ?? 0;
       lastEventId ??= asOf;
       await events(lastEventId, stream.signal, event => {

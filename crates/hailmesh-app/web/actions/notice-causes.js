@@ -55,6 +55,8 @@ const OTHER_NOTICE_CAUSES = {
   promise_kept: never,
   promise_withdrawn: never,
 
+  // A driver's home screen has a row for it.
+  new_message: () => !isDriver() || isOpen(state.ride),
   promise_due: () => state.market?.state === "offline",
   riders_refused: forItsTime,
   at_home: () => state.market?.state === "free" && !state.market.offer,

@@ -57,5 +57,10 @@ async function readIfUnpaid(id) {
   const payment = await askNode("GET /v1/rides/{id}/payment", { id });
   if (payment.paid) return notePaid(id);
   const { due } = payment;
-  return due?.amount ? { ride: await askNode("GET /v1/rides/{id}", { id }), payment, due } : undefined;
+  if (!due?.amount) return undefined;
+  const [ride, details] = await Promise.all([
+    askNode("GET /v1/rides/{id}", { id }),
+    askNode("GET /v1/rides/{id}/details", { id }),
+  ]);
+  return { ride, payment, details, due };
 }

@@ -38,7 +38,10 @@ export function promiseStanding({ state: stage, online_by: by }) {
 }
 
 /** @param {WaypointJson} area */
-const areaName = area => area.label || districtOrStreetAt(area) || "…";
+function areaName(area) {
+  const name = area.label || districtOrStreetAt(area);
+  return name ? t("near {name}", { name }) : "…";
+}
 
 /** @param {OpenBookingJson} booking */
 export const bookingLines = ({ from, to, stops, seats, dist_m: dist, ride_time_ms: time }) => [

@@ -5,23 +5,23 @@ import { endUnsigned, sendBill } from "../actions/driver.js";
 import { metresShortOf } from "../actions/guidance.js";
 import { isDeskRide } from "../actions/record.js";
 import { refresh } from "../actions/refresh.js";
-import { isRequest } from "../actions/requests.js";
 import { collect } from "../actions/unpaid.js";
 import { money } from "../money.js";
 import { heading } from "../parts.js";
 import { isOpen, isUnderWay } from "../ride-states.js";
-import { collectPanel } from "../ride/collect.js";
+import { collectPanel, tollInCash } from "../ride/collect.js";
 import { contactRow, unread } from "../ride/messages.js";
 import { t } from "../say.js";
 import { remembered } from "../settings.js";
 import { state } from "../store.js";
 import { h } from "../view.js";
 import { onTheWay } from "./on-map.js";
-import { endAlone, place, topLine, troubles } from "./pieces.js";
+import { driveOn, endAlone, place, topLine, troubles } from "./pieces.js";
+import { requestStrip } from "./request.js";
 import { isOff } from "./tap-guard.js";
 
 /** @import { PricedRide } from "../ride-states.js" */
-/** @import { Money, PaymentJson, RideJson } from "../schema.js" */
+/** @import { Money, PaymentJson, RideDetailsJson, RideJson } from "../schema.js" */
 /** @import { Screen } from "../screen.js" */
 
 /**
@@ -37,7 +37,7 @@ export function billScreen(ride, total) {
   const { payment, details } = state;
   // The agreed fare is owed without a further signature; an extra is not.
   const hasExtra = toll || (details?.bill?.extra.amount && total.amount > ride.fare.amount);
-  if (payment && !hasExtra) return collectScreen(ride, { ...payment, total, due: total });
+  if (payment && !hasExtra) return collectScreen(ride, { ...payment, total, due: total }, details);
   const isDesk = isDeskRide(ride);
   const waiting = isDesk ? t("Waiting for the co-op's desk to agree…") : t("Waiting for the rider to agree…");
   const disabled = isOff(`bill ${ride.ride_id}`);
@@ -50,6 +50,8 @@ export function billScreen(ride, total) {
       topLine(ride, ride.next?.action === "end" && endAlone(ride)),
       heading("billed", t("You asked for {price}", { price: money(total) })),
       h("p", { role: "status" }, isCutOff() ? t("Waiting for a connection…") : waiting),
+      driveOn(ride),
+      ride.silent && tollInCash(ride, disabled),
       contactRow(ride),
       troubles(ride),
       toll && [
@@ -69,12 +71,14 @@ export function billScreen(ride, total) {
 /**
  * @param {RideJson} ride one that has ended, or whose bill is not signed yet
  * @param {PaymentJson} payment
+ * @param {RideDetailsJson | null} details
  * @returns {Screen}
  */
-export function collectScreen(ride, payment) {
+export function collectScreen(ride, payment, details) {
   const isPresent = state.ride?.ride_id === ride.ride_id;
   const isFare = isOpen(ride) || ride.state === "completed";
-  const disabled = isOff(`collect ${ride.ride_id}`);
+  const request = state.ride?.state === "requested" ? state.ride : null;
+  const disabled = isOff(`collect ${ride.ride_id} ${request?.ride_id}`);
   const later = () =>
     act(async () => {
       if (isOpen(ride)) await endUnsigned(ride).then(refresh);
@@ -83,9 +87,9 @@ export function collectScreen(ride, payment) {
   const addCode = () => openPage("payee");
   const hasUnread = isPresent && state.messages && unread(ride, state.messages) > 0;
   // The node ends a ride some minutes after an unsigned bill, even if the rider is still on board.
-  const mayBeAboard = isFare && !ride.cost && metresShortOf(ride.drop) > 0;
+  const isEarly = isFare && !ride.cost && metresShortOf(ride.drop) > 0;
   return {
-    chip: isRequest(state.ride) ? t("Someone wants a ride") : undefined,
+    mayBeAboard: true,
     page: [
       h(
         "div",
@@ -94,14 +98,16 @@ export function collectScreen(ride, payment) {
         h("button", { disabled, onclick: later }, t("Later")),
       ),
       hasUnread && contactRow(ride),
-      collectPanel(ride, payment, disabled),
+      driveOn(ride),
+      collectPanel(ride, payment, details?.bill, disabled),
       isOpen(ride) && h("small", { role: "status" }, t("The rider has not agreed yet. You need not wait for that.")),
       !isPresent &&
         isUnderWay(state.ride) &&
         h("p", { class: "drive-warning", role: "status" }, t("You have a new ride")),
-      mayBeAboard && place(ride.drop, isPresent ? state.messages?.drop : null),
+      isEarly && place(ride.drop, isPresent ? state.messages?.drop : null),
       !hasUnread && isOpen(ride) && contactRow(ride),
       !payment.payee && h("button", { class: "quiet", onclick: addCode }, t("Add your bank's code for later rides")),
+      request?.wanted && requestStrip(request, request.wanted, disabled),
     ],
   };
 }

@@ -1,5 +1,5 @@
 // At the pickup: waiting, and the rider's code.
-import { stepRide } from "../actions.js";
+import { isCodeWaiting, sendCode } from "../actions/boarding.js";
 import { now } from "../backend.js";
 import { money } from "../money.js";
 import { countdown, t } from "../say.js";
@@ -65,7 +65,7 @@ function codeForm(ride) {
   const start = event => {
     event.preventDefault();
     markShownRead(ride);
-    stepRide("board", { body: { code: String(new FormData(event.target).get("code")).replaceAll(" ", "") } });
+    sendCode(ride, String(new FormData(event.target).get("code")).replaceAll(" ", ""));
   };
   const change = () => {
     longFor = isLong ? "" : ride.ride_id;
@@ -84,23 +84,22 @@ function codeForm(ride) {
   });
   const how = isLong ? t("The long code works without a connection.") : t("Ask the rider for the six digits.");
   const other = isLong ? t("Use the six digits") : t("Use the long code");
-  return [
+  const hint = isCodeWaiting(ride) && !isLong ? h("b", null, t("Ask the rider to open the app.")) : how;
+  return h(
+    "div",
+    { class: "drive-foot" },
     h(
       "div",
       { class: "row ends drive-how" },
-      h("small", null, how),
+      h("small", { role: "status" }, hint),
       h("button", { class: "quiet", onclick: change }, other),
     ),
+    waiting(ride),
     h(
-      "div",
-      { class: "drive-foot" },
-      waiting(ride),
-      h(
-        "form",
-        { key: ride.ride_id, class: isLong ? "stack" : "pair drive-code", onsubmit: start },
-        h("label", { class: isLong ? "field" : "field code-field" }, input),
-        h("button", { class: "main", disabled: state.busy }, t("Start the ride")),
-      ),
+      "form",
+      { key: ride.ride_id, class: isLong ? "stack" : "pair drive-code", onsubmit: start },
+      h("label", { class: isLong ? "field" : "field code-field" }, input),
+      h("button", { class: "main", disabled: state.busy }, t("Start the ride")),
     ),
-  ];
+  );
 }

@@ -8,7 +8,7 @@ import { state } from "../store.js";
 import { h } from "../view.js";
 import { arrival } from "./directions.js";
 import { onTheWay } from "./on-map.js";
-import { troubles } from "./pieces.js";
+import { driveOn, troubles } from "./pieces.js";
 
 /** @import { RideJson } from "../schema.js" */
 /** @import { Screen } from "../screen.js" */
@@ -26,6 +26,7 @@ export function drivingScreen(ride) {
       "div",
       { key: "driving", class: "stack drive-ride" },
       h("div", { class: "row ends drive-top" }, h("b", null, arrival()), details),
+      driveOn(ride),
       newMessage(ride),
       troubles(ride),
     ),

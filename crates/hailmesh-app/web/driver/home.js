@@ -3,9 +3,11 @@ import { act, openPage } from "../actions.js";
 import { canSound } from "../actions/alerts.js";
 import { setHidesStart } from "../actions/driver.js";
 import { whyLost } from "../actions/notices.js";
+import { openRidePage } from "../actions/record.js";
 import { mayBeLateTap } from "../actions/requests.js";
 import { goOffline, goOnline, whyUnheard } from "../actions/shift.js";
 import { streetAt } from "../actions/town.js";
+import { conversations } from "../actions/unread.js";
 import { boardItem, upcoming } from "../booking/index.js";
 import { memberWarnings, membershipItem } from "../coop/membership.js";
 import { money } from "../money.js";
@@ -13,7 +15,7 @@ import { navigate } from "../navigate.js";
 import { heading, item, toggle } from "../parts.js";
 import { unpaidRow } from "../ride/collect.js";
 import { contactRow, unread } from "../ride/messages.js";
-import { span, t } from "../say.js";
+import { hour, span, t, weekday } from "../say.js";
 import { inAppWarning } from "../shell/storage.js";
 import { state } from "../store.js";
 import { h } from "../view.js";
@@ -40,6 +42,7 @@ export function homeScreen() {
       h(
         "div",
         { key: "home", class: "stack" },
+        earlierMessage(),
         today(),
         unpaidRow(),
         upcoming(),
@@ -60,6 +63,18 @@ export function homeScreen() {
       ),
     ],
   };
+}
+
+/** The newest of the earlier rides whose rider has written something that the driver has not read. */
+function earlierMessage() {
+  const earlier = conversations().filter(one => one.ride.ride_id !== state.ride?.ride_id);
+  const written = earlier.find(one => unread(one.ride, one.messages) > 0)?.ride;
+  if (!written) return null;
+  const onclick = () => openRidePage("messages", written.ride_id);
+  const text = t("New message: the ride of {time}", {
+    time: `${weekday(written.created_ms)} ${hour(written.created_ms)}`,
+  });
+  return h("button", { key: "message", class: "unpaid", onclick }, text);
 }
 
 /** A driver who has switched the hiding off sees that all the time, since the next shift may begin at home. */

@@ -25,7 +25,7 @@ import { tripScreen } from "./trip.js";
 export function driveScreen() {
   const { ride } = state;
   const unpaid = beingCollected();
-  if (unpaid) return collectScreen(unpaid.ride, unpaid.payment);
+  if (unpaid) return collectScreen(unpaid.ride, unpaid.payment, unpaid.details);
   if (ride && isOpen(ride)) return screenOf(ride);
   return standingScreen() || homeScreen();
 }

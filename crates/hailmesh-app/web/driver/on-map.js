@@ -1,16 +1,20 @@
 // What a driver's map shows.
 import { guidance } from "../actions/guidance.js";
 import { nextPlace, stopsAhead } from "../actions/stops.js";
+import { metres } from "../distance.js";
 import { routePins } from "../ride/stops.js";
 import { t } from "../say.js";
 import { state } from "../store.js";
 import { directions } from "./directions.js";
 
-/** @import { AreaJson, RideJson } from "../schema.js" */
+/** @import { AreaJson, Point, RideJson } from "../schema.js" */
 /** @import { Screen } from "../screen.js" */
 
 /** The attributes of a sheet that leaves the map a third of a phone's height. */
 export const LOW_SHEET = { "data-low": true };
+
+/** A line to the centre of an area that is so many of its radii away errs by at most 20°. */
+const MIN_LEG_RADII = 3;
 
 export function ownCar() {
   const { from } = state;
@@ -42,10 +46,22 @@ export function requestedAreas(ride) {
     labelled(pickup, t("Pickup"), isNorthOfCar),
   ];
   return {
-    things: { cars: ownCar(), cells, line: [...ownCar(), pickup.centre, ...(drop ? [drop.centre] : [])] },
+    things: { cars: ownCar(), cells, line: roughLine(pickup, drop) },
     scene: `request ${ride.ride_id}`,
     points: [...ownCar(), ...cells.flatMap(cell => cell.outline)],
   };
+}
+
+/**
+ * The line from the car over the centres of the areas, without a leg whose direction is not known.
+ * @type {(pickup: AreaJson, drop: AreaJson | null | undefined) => Point[]}
+ */
+function roughLine(pickup, drop) {
+  /** @type {(from: Point, to: AreaJson) => boolean} */
+  const isFar = (from, to) => metres(from, to.centre) > MIN_LEG_RADII * metres(to.centre, to.outline[0]);
+  const before = ownCar().filter(car => isFar(car, pickup));
+  const after = drop && isFar(pickup.centre, drop) ? [drop.centre] : [];
+  return before.length + after.length > 0 ? [...before, pickup.centre, ...after] : [];
 }
 
 /**

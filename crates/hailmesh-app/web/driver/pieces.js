@@ -1,15 +1,15 @@
 // Pieces that several of a driver's screens share.
-import { act } from "../actions.js";
+import { act, stepRide } from "../actions.js";
 import { isCutOff } from "../actions/connection.js";
+import { metresShortOf } from "../actions/guidance.js";
 import { isAboutRide } from "../actions/notice-causes.js";
 import { isDeskRide } from "../actions/record.js";
-import { passStops } from "../actions/stops.js";
+import { passStops, stopsAhead } from "../actions/stops.js";
 import { streetAt } from "../actions/town.js";
 import { money } from "../money.js";
 import { navigate } from "../navigate.js";
 import { heading } from "../parts.js";
 import { isBillDeclined, objections } from "../ride-states.js";
-import { unpaidRow } from "../ride/collect.js";
 import { contactRow, markRead } from "../ride/messages.js";
 import { stopCount } from "../ride/stops.js";
 import { t, townTime } from "../say.js";
@@ -101,7 +101,6 @@ export function passenger(ride, when, title) {
     contactRow(ride),
     key === "board" && where,
     troubles(ride),
-    key === "pickup" && unpaidRow(),
   );
 }
 
@@ -109,12 +108,25 @@ export function passenger(ride, when, title) {
 const silence = ride =>
   isDeskRide(ride) ? t("The desk does not answer now.") : t("The rider's phone does not answer now.");
 
-/** @param {RideJson} ride */
-export const troubles = ride => [
-  complaints(ride),
-  ride.silent && !isCutOff() && h("p", { role: "status" }, silence(ride)),
-  warnings(),
-];
+/**
+ * A passenger's phone may sleep until a bill needs it.
+ * @param {RideJson} ride
+ */
+export function troubles(ride) {
+  const isPhoneNeeded = ride.state !== "in_progress" || Boolean(ride.total);
+  const isSilent = ride.silent && isPhoneNeeded && !isCutOff();
+  return [complaints(ride), isSilent && h("p", { role: "status" }, silence(ride)), warnings()];
+}
+
+/**
+ * Takes back a bill that was sent before the destination.
+ * @param {RideJson} ride
+ */
+export function driveOn(ride) {
+  const isEarly = !ride.drop || metresShortOf(ride.drop) > 0 || stopsAhead().length > 0;
+  if (ride.state !== "in_progress" || !ride.total || !isEarly) return null;
+  return h("button", { disabled: state.busy, onclick: () => stepRide("withdraw-bill") }, t("Drive on"));
+}
 
 export function bookedTimeAndStops() {
   const { pickup_at: at, stops } = state.itinerary ?? {};

@@ -4,7 +4,7 @@ import { districtAt, districtOrStreetAt } from "../actions/town.js";
 import { now } from "../backend.js";
 import { money, roughly } from "../money.js";
 import { heading } from "../parts.js";
-import { span, t, way } from "../say.js";
+import { countdown, span, t, way } from "../say.js";
 import { desk, state } from "../store.js";
 import { h } from "../view.js";
 import { requestedAreas } from "./on-map.js";
@@ -73,6 +73,25 @@ export function requestScreen(ride, { fare, pickup_ms: there, dist_m: dist, ride
       ),
     ],
   };
+}
+
+/**
+ * A request at the foot of the page on which the driver collects the last fare.
+ * @type {(ride: RideJson, wanted: WantedJson, disabled: boolean) => unknown}
+ */
+export function requestStrip(ride, { fare, pickup_ms: there, until }, disabled) {
+  const left = countdown(Math.max(0, Date.parse(until) - now()));
+  return h(
+    "section",
+    { key: "request", class: "row ends drive-strip", "aria-label": t("Ride request") },
+    h(
+      "div",
+      { class: "wide" },
+      h("small", { class: "drive-line", role: "status" }, t("Someone wants a ride")),
+      h("b", null, `${money(fare)} · `, t("{time} away", { time: span(there) })),
+    ),
+    h("button", { disabled, onclick: () => answerRequest(ride, "accept") }, t("Take"), h("small", null, left)),
+  );
 }
 
 /** A request names no booking. But a node rings for no other ride at the time of a promise. */

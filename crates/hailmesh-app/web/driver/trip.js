@@ -15,6 +15,7 @@ import { arrival } from "./directions.js";
 import { onTheWay } from "./on-map.js";
 import {
   declinedBill,
+  driveOn,
   endAlone,
   isOfDeclinedBill,
   markShownRead,
@@ -61,6 +62,7 @@ export function tripScreen(ride) {
         topLine(ride, isDeclined && endAlone(ride)),
         heading("driving", isAboutSum && !shownNotices().some(isOfDeclinedBill) ? declinedBill() : task()),
         isAboutSum && h("p", null, t("Talk it over, and send another one.")),
+        driveOn(ride),
         destination(ride),
         contactRow(ride),
         troubles(ride),

@@ -12,7 +12,8 @@ import { h } from "../view.js";
  * Whether a rider can still sign a claim. The node names a sum to pay once it is too late for that.
  * @type {(ride: RideJson, payment: PaymentJson | null) => boolean}
  */
-export const mayAgree = (ride, payment) => Boolean(ride.role === "rider" && ride.claimed && payment && !payment.due);
+export const mayAgree = (ride, payment) =>
+  Boolean(ride.role === "rider" && ride.claimed && payment && !payment.due && !payment.paid);
 
 /**
  * What the driver claims and why, with Agree while that is possible.
@@ -22,17 +23,21 @@ export const mayAgree = (ride, payment) => Boolean(ride.role === "rider" && ride
  */
 export function claimPanel(ride, payment, details) {
   const { claimed, fare } = ride;
-  if (!claimed || !fare || ride.role !== "rider" || (payment?.paid && payment.due)) return null;
+  if (!claimed || !fare || ride.role !== "rider" || payment?.paid) return null;
   const isNoShow = ride.state === "no_show";
   const agreed = ride.state === "completed" ? fare.amount : (isNoShow && details?.no_show_fee?.amount) || 0;
   const more = { more: money({ ...fare, amount: claimed.amount - agreed }), price: money({ ...fare, amount: agreed }) };
+  const isAgreedFare = ride.state === "completed" && claimed.amount === agreed && !details?.objections.length;
+  const sum = isAgreedFare
+    ? t("Agreed price: {price}", { price: money(claimed) })
+    : t("The driver claims {price}. You have not agreed to that.", { price: money(claimed) });
   const agree = () => act(() => agreeToClaim(ride, claimed));
   return h(
     "div",
     { key: "claim", class: "stack" },
     isNoShow && h("p", null, t("The driver says that you did not come.")),
     ride.state === "completed" && h("p", null, t("The driver ended the ride before you agreed to a bill.")),
-    h("p", null, h("b", null, t("The driver claims {price}. You have not agreed to that.", { price: money(claimed) }))),
+    h("p", null, h("b", null, sum)),
     claimed.amount > agreed &&
       h("p", { class: "caution" }, t("That is {more} more than the {price} that you agreed on.", more)),
     details?.objections.map(objection => h("p", { class: "said caution" }, fromNode(objection))),

@@ -8,7 +8,7 @@ import { state } from "../store.js";
 import { h } from "../view.js";
 import { payeeLines, qrCode } from "./bank.js";
 
-/** @import { Money, PaidJson, PaymentJson, RideJson } from "../schema.js" */
+/** @import { Money, PaidJson, PaymentJson, RideDetailsJson, RideJson } from "../schema.js" */
 
 /** What the driver has put off. One fare opens at once, and several lead to the list of rides. */
 export function unpaidRow() {
@@ -22,8 +22,35 @@ export function unpaidRow() {
   return h("button", { key: "unpaid", class: "unpaid", onclick }, t("{price} to collect", { price }));
 }
 
-/** @type {(ride: RideJson, payment: PaymentJson, disabled?: boolean) => unknown} */
-export function collectPanel(ride, { total, tip, due, cash, payee, paid }, disabled = state.busy) {
+/**
+ * For a passenger who hands over a bill's whole sum, while the phone that has to agree to its toll sleeps.
+ * @type {(ride: RideJson, disabled: boolean) => unknown}
+ */
+export function tollInCash(ride, disabled) {
+  const { total } = ride;
+  if (!total) return null;
+  const onclick = () => act(() => confirmPayment(ride, { method: "cash", amount: total.amount }));
+  return h("button", { disabled, onclick }, t("Received {price} in cash, with the toll", { price: money(total) }));
+}
+
+/**
+ * Why a fare is not the agreed price.
+ * @param {RideDetailsJson["bill"]} bill
+ */
+function billParts(bill) {
+  if (!bill || bill.waiting.amount + bill.extra.amount === 0) return null;
+  /** @type {(name: string, sum: Money) => string[]} */
+  const part = (name, sum) => (sum.amount ? [`${name} ${money(sum)}`] : []);
+  const parts = [
+    ...part(t("Agreed price"), bill.ride),
+    ...part(t("Waiting"), bill.waiting),
+    ...part(t("Toll or extra"), bill.extra),
+  ];
+  return h("small", { class: "below" }, parts.join(" + "));
+}
+
+/** @type {(ride: RideJson, payment: PaymentJson, bill: RideDetailsJson["bill"], disabled?: boolean) => unknown} */
+export function collectPanel(ride, { total, tip, due, cash, payee, paid }, bill, disabled = state.busy) {
   if (paid || !due?.amount) return null;
   const inCash = cash?.amount ? cash : due;
   /**
@@ -60,10 +87,12 @@ export function collectPanel(ride, { total, tip, due, cash, payee, paid }, disab
       "p",
       { role: "status" },
       h("b", null, total ? parts : t("You claim {price}, not agreed by the rider.", { price: money(due) })),
+      total && billParts(bill),
     ),
     // The code comes first, so that a small screen shows all of it even below a message.
     code && way("transfer", due, t("By transfer"), t("Received by transfer"), code),
     way("cash", inCash, t("In cash"), t("Received in cash"), rounded),
+    !total && (ride.total?.amount ?? 0) > due.amount && tollInCash(ride, disabled),
     h("small", null, t("Confirm only once you have the money. You cannot undo it.")),
     payee && h("small", null, t("Look in your bank's app first: Hailmesh cannot see your account.")),
   );

@@ -10,7 +10,7 @@ import { toStart } from "../shell/bar.js";
 import { redraw } from "../store.js";
 import { h } from "../view.js";
 import { unread, unreadMark } from "./messages.js";
-import { outcome } from "./receipt.js";
+import { outcome, timeOf } from "./receipt.js";
 import { openReceipt } from "./record.js";
 
 /** @import { RideRecord } from "../actions/record.js" */
@@ -51,9 +51,9 @@ export function historyScreen({ title = t("My rides"), above, below } = {}) {
     read();
   }
   const { records, starts, next, problem } = list;
-  const dates = [...new Set(records?.map(one => date(one.ride.created_ms)))];
+  const dates = [...new Set(records?.map(one => date(timeOf(one))))];
   /** @param {string} day */
-  const ridesOn = day => records?.filter(one => date(one.ride.created_ms) === day).map(row);
+  const ridesOn = day => records?.filter(one => date(timeOf(one)) === day).map(row);
   const none = starts.length > 1 ? t("There are no older rides.") : t("No rides yet");
   return {
     bar: toStart(),
@@ -83,10 +83,13 @@ export function historyScreen({ title = t("My rides"), above, below } = {}) {
 }
 
 /** @param {RideRecord} record */
-function row({ ride, messages, payment, from, to }) {
+function row(record) {
+  const { ride, messages, payment, from, to } = record;
   const onclick = () => (isOpen(ride) ? openPage("") : openReceipt(ride.ride_id));
   const isClaim = !payment.paid && !ride.cost?.amount && Boolean(ride.claimed?.amount);
-  const sum = isClaim ? ride.claimed : (payment.paid?.amount ?? payment.due ?? ride.cost);
+  const agreed = ride.state === "completed" ? ride.fare : null;
+  const sum = isClaim ? ride.claimed : (payment.paid?.amount ?? payment.due ?? ride.cost ?? agreed);
+  const isDriverSigned = ride.role === "driver" && Boolean(payment.paid) && !ride.cost;
   const isUnpaid = ride.role === "driver" && Boolean(payment.due?.amount);
   const paid = payment.paid && (payment.paid.method === "cash" ? t("Paid in cash") : t("Paid by transfer"));
   const note = isClaim ? t("Claimed, not agreed") : paid || (isUnpaid && h("mark", null, t("Not paid")));
@@ -104,7 +107,9 @@ function row({ ride, messages, payment, from, to }) {
         " ",
         to && from && h("small", null, t("From {name}", { name: `\u2068${from}\u2069` })),
         " ",
-        h("small", null, [hour(ride.created_ms), outcome(ride), reference].filter(Boolean).join(" · ")),
+        h("small", null, [hour(timeOf(record)), outcome(ride), reference].filter(Boolean).join(" · ")),
+        " ",
+        isDriverSigned && h("small", null, t("Only you have signed this sum")),
         " ",
         starRow(starsOf(ride)),
         " ",

@@ -2,7 +2,9 @@
 import { act } from "../actions.js";
 import { fix } from "../actions/position.js";
 import { isDeskRide, openRecord, openRidePage, sendMessage } from "../actions/record.js";
+import { callCoop } from "../coop/pieces.js";
 import { heading } from "../parts.js";
+import { isOpen } from "../ride-states.js";
 import { hour, t } from "../say.js";
 import { remember, remembered } from "../settings.js";
 import { leavePage } from "../shell/bar.js";
@@ -93,11 +95,12 @@ export function messagesScreen() {
   markRead(ride, messages);
   const canSend = messages.supported && messages.left > 0;
   const mayType = !isMoving();
+  const isLeftWaiting = !isDriver() && !isOpen(ride) && messages.items.some(one => one.own && !one.delivered);
   return {
     bar: leavePage(),
     page: [
       h("div", { class: "row ends wrap" }, title, canSend && mayType && numberPart(ride)),
-      h("div", { class: "buttons" }, callLink(messages)),
+      h("div", { class: "buttons" }, callLink(messages), isLeftWaiting && callCoop()),
       h(
         "div",
         { class: "talk", role: "log", tabindex: "0", "aria-label": t("Messages") },

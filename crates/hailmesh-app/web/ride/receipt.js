@@ -33,13 +33,20 @@ export function outcome(ride) {
   return ride.state === "no_show" ? t("Did not meet") : t("Not completed");
 }
 
+/**
+ * A booked ride is agreed long before it begins.
+ * @param {RideRecord} record
+ * @returns {number} ms since 1970
+ */
+export const timeOf = ({ ride, itinerary }) => Date.parse(itinerary.pickup_at ?? "") || ride.created_ms;
+
 export function receiptScreen() {
   const record = openRecord();
   const title = heading("receipt", t("Receipt"));
   if (!record) return { bar: leavePage(), page: [title, noRecord()] };
   const { ride, messages, payment, details, itinerary } = record;
   const isUnpaid = !payment.paid && Boolean(payment.due?.amount);
-  const settle = ride.role === "driver" ? collectPanel(ride, payment) : payPanel(ride, payment);
+  const settle = ride.role === "driver" ? collectPanel(ride, payment, null) : payPanel(ride, payment);
   const settling = ride.role === "driver" ? t("Collect the fare") : t("How to pay");
   const driver = !isOpen(ride) && afterRide(ride);
   const hasNextStep = mayAgree(ride, payment) || (isUnpaid && ride.role === "driver");
@@ -78,7 +85,8 @@ const line = (name, value, kind) =>
   value ? h("div", { class: kind }, h("dt", null, name), " ", h("dd", null, h("bdi", null, value))) : null;
 
 /** @param {RideRecord} record */
-function paper({ ride, payment, details, itinerary, from, to }) {
+function paper(record) {
+  const { ride, payment, details, itinerary, from, to } = record;
   const { vehicle } = ride;
   const objections = (ride.disputes ?? [])
     .filter(one => one.text)
@@ -95,7 +103,7 @@ function paper({ ride, payment, details, itinerary, from, to }) {
     h(
       "dl",
       null,
-      line(t("Date"), `${date(ride.created_ms)}, ${hour(ride.created_ms)}`),
+      line(t("Date"), `${date(timeOf(record))}, ${hour(timeOf(record))}`),
       line(t("From"), from),
       line(t("Stops"), itinerary.via.map(waypointName).join(" · ") || itinerary.stops),
       line(t("To"), to),
@@ -106,7 +114,7 @@ function paper({ ride, payment, details, itinerary, from, to }) {
       line(t("Reference"), ride.name),
     ),
     h("dl", null, sums(ride, payment, details)),
-    h("p", { class: "soft" }, signers(ride), " ", howPaid(payment)),
+    h("p", { class: "soft" }, signers(ride, payment), " ", howPaid(payment)),
     itinerary.has_proof && h("p", { class: "soft" }, t("Both agreed to a change of the route on the way.")),
     settled.length > 0 && h("p", { class: "soft" }, settled.join(" ")),
     objections.length > 0 && h("dl", null, objections),
@@ -130,15 +138,17 @@ function sums({ state: stage, fare, cost, claimed }, { tip, due, paid, payee }, 
     line(stage === "completed" ? t("Fare") : t("Fee"), cost?.amount && money(cost)),
     line(t("Tip"), tip?.amount && money(tip)),
     line(t("Total"), total && money(total), "total"),
-    line(t("Claimed, not agreed"), claimed?.amount && money(claimed)),
+    line(t("Claimed, not agreed"), !paid && claimed?.amount && money(claimed)),
     paid && line(paid.method === "cash" ? t("Paid in cash") : t("Paid by transfer"), money(paid.amount)),
     paid?.method === "transfer" && line(t("Payee"), [payee?.name, payee?.account].filter(Boolean).join(" · ")),
   ];
 }
 
-/** @param {RideJson} ride */
-function signers({ state: stage, cost, claimed }) {
-  if (claimed?.amount) return t("Only the driver has signed the claim. The rider has not agreed to it.");
+/** @type {(ride: RideJson, payment: PaymentJson) => string} */
+function signers({ state: stage, cost, claimed }, { paid }) {
+  if (claimed?.amount && !paid) return t("Only the driver has signed the claim. The rider has not agreed to it.");
+  if (!cost && (paid || stage === "completed"))
+    return t("Rider and driver signed the agreed price, but no final bill.");
   if (!cost?.amount) return t("Rider and driver signed the agreed price. Nothing is due.");
   return stage === "completed" ? t("Rider and driver have both signed the fare.") : t("The rider has signed the fee.");
 }

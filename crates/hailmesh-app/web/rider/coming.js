@@ -17,6 +17,7 @@ import { h } from "../view.js";
 import { terms } from "./cancel.js";
 import { carOnMap, isRough, positionNote, staleFor, vehicleRow } from "./car.js";
 import { lockNote } from "./lock-note.js";
+import { overdueQuestion } from "./overdue.js";
 import { passOnButton } from "./passenger.js";
 import { LOW_SHEET } from "./pieces.js";
 import { problemButton } from "./problem.js";
@@ -55,7 +56,7 @@ export function comingScreen(ride) {
         // Until the driver is on its way it may lack the pickup, and a phone that sleeps now loses the ride (P8.17).
         ride.state === "firm" && h("p", { role: "status" }, t("Keep the screen on for a moment.")),
         agreements(ride).length > 1 && h("p", { class: "caution", role: "status" }, nearer()),
-        positionNote(ride),
+        overdueQuestion(ride) ?? positionNote(ride),
         isHere && !earlyTitle(ride) && waiting(ride),
       ),
       vehicleRow(ride),

@@ -9,9 +9,7 @@ import { claimPanel, mayAgree } from "../ride/claim.js";
 import { contactRow } from "../ride/messages.js";
 import { payPanel } from "../ride/pay.js";
 import { openReceipt } from "../ride/record.js";
-import { emergencyButton } from "../safety/emergency.js";
 import { t } from "../say.js";
-import { menuButton } from "../shell/bar.js";
 import { state } from "../store.js";
 import { h } from "../view.js";
 import { refusal } from "./asking.js";
@@ -20,9 +18,6 @@ import { problemButton } from "./problem.js";
 
 /** @import { RideJson } from "../schema.js" */
 /** @import { Screen } from "../screen.js" */
-
-/** A driver can end a ride while the rider is still in the car, so that Emergency stays. */
-export const barAfterBoarding = () => [menuButton(), emergencyButton()];
 
 /**
  * @param {RideJson} ride
@@ -40,7 +35,7 @@ export function endedScreen(ride) {
   const mayAskAgain = to && (ride.no_match || (ride.cancelled_by && !isOpenMatter));
   const why = details?.refused ? refusal(details) : !isStopped(ride) && ride.no_match && reason(ride.no_match);
   return {
-    bar: ride.history.some(one => one.state === "in_progress") ? barAfterBoarding() : undefined,
+    mayBeAboard: ride.history.some(one => one.state === "in_progress"),
     things: carsAround(),
     sheet: [
       heading("ended", title(ride)),

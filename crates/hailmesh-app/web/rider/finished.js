@@ -9,11 +9,10 @@ import { openReceipt } from "../ride/record.js";
 import { t } from "../say.js";
 import { setTrip, state, trip } from "../store.js";
 import { h } from "../view.js";
-import { barAfterBoarding } from "./ended.js";
 import { problemButton } from "./problem.js";
 
 /** @import { PricedRide } from "../ride-states.js" */
-/** @import { Money } from "../schema.js" */
+/** @import { Money, PaymentJson } from "../schema.js" */
 /** @import { Screen } from "../screen.js" */
 
 /**
@@ -33,7 +32,7 @@ export function finishedScreen(ride) {
       endTrip();
     });
   return {
-    bar: barAfterBoarding(),
+    mayBeAboard: true,
     role: { class: "sheet tall" },
     things: { pins: [pickup, drop && { ...drop, square: true }].filter(Boolean) },
     scene: "finished",
@@ -44,10 +43,10 @@ export function finishedScreen(ride) {
         null,
         heading(
           "receipt",
-          h("span", { class: "lead" }, payment?.paid ? t("Paid") : t("You are there. Pay the driver"), " "),
+          h("span", { class: "lead" }, lead(ride, payment), " "),
           h("span", { class: "big" }, money(shown)),
         ),
-        h("small", null, signed(ride.cost, shown)),
+        h("small", null, signed(ride, payment, shown)),
       ),
       h("div", { class: "stack" }, payPanel(ride, payment, shown)),
       h(
@@ -74,11 +73,22 @@ export function finishedScreen(ride) {
 }
 
 /**
- * @param {Money | null | undefined} cost
+ * A rider who has ended the ride alone may have paid already.
+ * @type {(ride: PricedRide, payment: PaymentJson | null) => string}
+ */
+function lead({ cost }, payment) {
+  if (payment?.paid) return t("Paid");
+  return cost ? t("You are there. Pay the driver") : t("Agreed price");
+}
+
+/**
+ * @param {PricedRide} ride
+ * @param {PaymentJson | null} payment
  * @param {Money} shown with a tip, or rounded for cash
  */
-function signed(cost, shown) {
-  if (!cost) return t("The driver has not confirmed it yet");
+function signed({ cost, fare }, payment, shown) {
+  if (!cost && payment?.paid) return t("Agreed price: {price}", { price: money(fare) });
+  if (!cost) return t("If you have paid, nothing is left to do. The driver's receipt comes later.");
   if (cost.amount === shown.amount) return t("Agreed by both of you");
   return t("Agreed price: {price}", { price: money(cost) });
 }

@@ -44,5 +44,6 @@ function ofRide(ride) {
   if (!hasFare(ride)) return endedScreen(ride);
   if (ride.state === "in_progress") return ridingScreen(ride);
   if (isOpen(ride)) return compareScreen(ride) ?? comingScreen(ride);
-  return ride.state === "completed" && !ride.claimed ? finishedScreen(ride) : endedScreen(ride);
+  const isSettled = !ride.claimed || Boolean(state.payment?.paid);
+  return ride.state === "completed" && isSettled ? finishedScreen(ride) : endedScreen(ride);
 }

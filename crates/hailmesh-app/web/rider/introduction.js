@@ -20,7 +20,7 @@ export function introductionFields() {
     { class: "lines" },
     person && [
       contactFields([t("Your name"), t("Your phone")], person, booker => setTrip({ booker })),
-      h("small", null, t("Optional. Your driver gets them at the pickup.")),
+      h("small", null, t("Optional. Your driver gets them for the pickup.")),
     ],
   );
 }

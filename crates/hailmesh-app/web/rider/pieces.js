@@ -54,7 +54,7 @@ export function reason({ peers, passed_over: dear, heard, in_range: near, asked,
   if (dear) return t("The other cars cost {price} or more.", { price: money(dear) });
   if (hailed() && asked) return t("Its driver did not take the ride.");
   if (hailed()) return t("It is not free, or the co-op does not vouch for it. Do not get in without a booking.");
-  if (!heard) return t("No driver is near. The app goes on looking.");
+  if (!heard) return t("No free driver is near. The app goes on looking.");
   if (!near) return t("The nearest cars are too far away.");
   if (asked) return t("The drivers near you did not take it.");
   if (refusal(excluded)) return refusal(excluded);
@@ -78,7 +78,7 @@ export const priceRow = (name, detail, price) =>
 export const coopPrice = ({ usual, most }) =>
   priceRow(
     t("The co-op's price"),
-    most.amount > usual.amount ? t("A driver may ask up to {price}.", { price: money(most) }) : "",
+    most.amount > usual.amount ? t("A driver may ask up to {price}, plus waiting.", { price: money(most) }) : "",
     money(usual),
   );
 

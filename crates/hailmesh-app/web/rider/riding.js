@@ -13,15 +13,13 @@ import { state } from "../store.js";
 import { h } from "../view.js";
 import { carOnMap, positionNote, staleFor, vehicleRow } from "./car.js";
 import { changeNote } from "./change.js";
+import { overdueQuestion } from "./overdue.js";
 import { LOW_SHEET } from "./pieces.js";
 import { problemButton } from "./problem.js";
 import { shareButton } from "./sharing.js";
 
 /** @import { PricedRide } from "../ride-states.js" */
 /** @import { Screen } from "../screen.js" */
-
-/** So long after boarding, a driver who does not answer may have ended the ride and the shift. */
-const ABANDONED_RIDE_AGE_MS = 1_800_000;
 
 /**
  * @param {PricedRide} ride
@@ -34,7 +32,7 @@ export function ridingScreen(ride) {
   const mayChange = canChange || (supported === false && !ride.total);
   const name = labelsOf(ride).drop;
   const isRefused = Boolean(ride.total && ride.doubt);
-  const isLeft = ride.silent && now() - Date.parse(ride.history.at(-1)?.at ?? "") > ABANDONED_RIDE_AGE_MS;
+  const question = overdueQuestion(ride);
   return {
     role: LOW_SHEET,
     things: { ...carOnMap(ride), pins: routePins(via, drop, passed), ...course },
@@ -60,11 +58,13 @@ export function ridingScreen(ride) {
             t("We have been at stop {n}", { n: passed + 1 }),
           ),
         name && h("p", { class: "soft" }, t("To {name}", { name })),
-        !isRefused && [arrival(ride, course.timeMs), changeNote(ride), positionNote(ride)],
+        !isRefused && !question && [arrival(ride, course.timeMs), changeNote(ride), positionNote(ride)],
       ),
+      question,
       isRefused &&
         h("p", { class: "caution", role: "status" }, t("You did not agree. The driver can send another bill.")),
-      (isRefused || isLeft) &&
+      isRefused &&
+        !question &&
         h("button", { disabled: state.busy, onclick: () => stepRide("end") }, t("End without the driver")),
       vehicleRow(ride),
       h("div", { class: "stack" }, contactRow(ride)),

@@ -25,7 +25,7 @@ export function deviceScreen() {
       heading("device", state.node?.peers ? t("You are connected") : t("Connecting…")),
       h(
         "a",
-        { class: "button", href: (isDriver() ? "/" : "/drive") + rootHash() },
+        { class: "button", href: (isDriver() ? "/?ride" : "/drive") + rootHash() },
         isDriver() ? t("Get a ride instead") : t("Drive instead"),
       ),
       card(

@@ -25,7 +25,7 @@ function warnings() {
   const isAboard = ride?.state === "in_progress";
   const found = [];
   if (isCutOff()) found.push([t("You are offline."), t("Check your internet. The app goes on as soon as it is back.")]);
-  else if (isUnderWay(ride) && details?.out_of_reach) {
+  else if (isUnderWay(ride) && details?.out_of_reach && !(isAboard && isDriver())) {
     found.push([
       isDriver()
         ? t("The rider has been out of reach for a while.")

@@ -87,6 +87,8 @@ impl Office {
             // Every time has the same length, so only the first needs room on the disk.
             tracing::warn!(%error, "the backup is complete, but its time is not recorded");
         }
+        // Closing is not enough while another thread starts a child process.
+        let _ = record.unlock();
         written
     }
 }

@@ -49,6 +49,8 @@ impl Drop for HomeLock {
     fn drop(&mut self) {
         // An empty lock file says that no process uses the home.
         let _ = self.file.set_len(0);
+        // Closing is not enough: a child process that another thread is starting holds a copy of the file.
+        let _ = self.file.unlock();
     }
 }
 
@@ -238,7 +240,7 @@ impl Home {
             Err(source) => return Err(HomeError::io("open", &path)(source)),
         };
         match file.try_lock_shared() {
-            Ok(()) => Ok(None),
+            Ok(()) => file.unlock().map(|()| None).map_err(HomeError::io("unlock", &path)),
             Err(TryLockError::WouldBlock) => Ok(Some(read_pid(&mut file).unwrap_or(0))),
             Err(TryLockError::Error(source)) => Err(HomeError::io("lock", &path)(source)),
         }

@@ -84,6 +84,21 @@ fn one_process_has_a_home() {
 }
 
 #[test]
+fn a_home_is_free_at_once_although_another_thread_starts_programs() {
+    let (_dir, home) = new_home();
+    let starter = std::thread::spawn(|| {
+        for _ in 0..100 {
+            std::process::Command::new("true").status().unwrap();
+        }
+    });
+    while !starter.is_finished() {
+        drop(home.lock().unwrap());
+        assert_eq!(home.running().unwrap(), None);
+    }
+    starter.join().unwrap();
+}
+
+#[test]
 fn a_passphrase_protects_the_key() {
     let (_dir, home) = new_home();
     let pass = |text: &str| Some(SecretString::from(text.to_owned()));

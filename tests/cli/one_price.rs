@@ -53,8 +53,9 @@ async fn a_ride_in_rupiah_has_one_price_and_its_tip_is_shown_apart() {
     let (api, _) = Client::open(&driver).await.expect("the node runs");
     let earnings: Value =
         api.get("/v1/earnings?split=2020-01-01T00:00:00Z,2099-01-01T00:00:00Z").await.expect("sums");
-    let totals =
-        json!([{ "rides": 1, "completed": 1, "total": price, "tips": rupiah(2_000), "claimed": rupiah(0) }]);
+    let totals = json!([{
+        "rides": 1, "completed": 1, "total": price, "tips": rupiah(2_000), "claimed": rupiah(0), "driver_signed": null,
+    }]);
     let periods = [0, 1, 2].map(|number| &earnings["periods"][number]["totals"]);
     assert_eq!((&earnings["totals"], periods), (&totals, [&json!([]), &totals, &json!([])]));
     assert!(api.get::<Value>("/v1/earnings?split=2099-01-01T00:00:00Z,2020-01-01T00:00:00Z").await.is_err());

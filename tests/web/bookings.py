@@ -316,7 +316,7 @@ def reminded_and_cancelled_for_a_fee(town):
     rider.notices("sounds")
 
     driver.press("1 open booking")
-    driver.press("From Midtown")
+    driver.press("From near Midtown")
     driver.press("Promise this ride")
     driver.sees("heading", "Promised")
     driver.page.go_back()

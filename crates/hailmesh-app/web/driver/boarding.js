@@ -85,15 +85,18 @@ function codeForm(ride) {
   const how = isLong ? t("The long code works without a connection.") : t("Ask the rider for the six digits.");
   const other = isLong ? t("Use the six digits") : t("Use the long code");
   const hint = isCodeWaiting(ride) && !isLong ? h("b", null, t("Ask the rider to open the app.")) : how;
-  return h(
+  const choice = h(
+    "div",
+    { class: "row ends drive-how" },
+    h("small", { role: "status" }, hint),
+    h("button", { class: "quiet", onclick: change }, other),
+  );
+  // After a failure the other code must stay in sight. Until then the rider's messages get that room.
+  const isUrgent = isCodeWaiting(ride) || Boolean(state.error);
+  const foot = h(
     "div",
     { class: "drive-foot" },
-    h(
-      "div",
-      { class: "row ends drive-how" },
-      h("small", { role: "status" }, hint),
-      h("button", { class: "quiet", onclick: change }, other),
-    ),
+    h("div", { class: "drive-slot" }, isUrgent && choice),
     waiting(ride),
     h(
       "form",
@@ -102,4 +105,5 @@ function codeForm(ride) {
       h("button", { class: "main", disabled: state.busy }, t("Start the ride")),
     ),
   );
+  return [h("div", { class: "drive-slot" }, !isUrgent && choice), foot];
 }

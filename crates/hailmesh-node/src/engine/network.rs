@@ -290,7 +290,8 @@ impl Engine {
                 self.market.set_path(self.path);
             }
             Report::KeepsMail { peer, .. } => {
-                if self.mail_relays.insert(peer) && self.halt.is_none() {
+                let is_new = self.mail_relays.insert(peer);
+                if is_new && self.halt.is_none() {
                     self.market.peer_keeps_mail(self.clock.now(), peer);
                     self.drain().await;
                 }

@@ -12,11 +12,10 @@ use super::{Driver, OpenInvite, Requests};
 use crate::book::BookedRider;
 use crate::exchange::{About, Responder};
 use crate::matching::{
-    Candidate, DECISION_PERIOD, DRIVE_MAX, Exclusion, Query, RiderWant, search_riders, worth,
+    Candidate, DECISION_PERIOD, DENSE_RADIUS_M, DRIVE_MAX, Exclusion, Query, RiderWant, search_riders, worth,
 };
 use crate::shared::Shared;
 use crate::timers::Timer;
-use crate::topics::DENSE_RADIUS_M;
 
 /// Most open INVITEs (P5.11).
 const INVITES_MAX: usize = 3;

@@ -69,7 +69,8 @@ impl Shared {
 
     /// Posts and fetches, as far as that is due.
     pub(crate) fn on_mail_due(&mut self) {
-        let (now, mail) = (self.now, &mut *self.mail);
+        let now = self.now;
+        let mail = &mut *self.mail;
         let is_post_due = mail.post_at.take_if(|at| *at <= now).is_some();
         let is_fetch_due = mail.fetch_at.is_some_and(|at| at <= now);
         if is_fetch_due {
@@ -142,7 +143,8 @@ impl Shared {
     /// The first letter that differs from the one that the relay holds.
     fn next_post(&self, relay: &MailRelay) -> Option<(SlotRef, LetterTag, MailFrame)> {
         self.rides_with_mail(MAIL_PERIOD).into_iter().find_map(|one| {
-            let (posted, read) = (relay.posted.get(&one.slot()), relay.read.get(&one.slot()));
+            let posted = relay.posted.get(&one.slot());
+            let read = relay.read.get(&one.slot());
             // A ride that has never used mail has no letter to delete.
             let has_used_mail = posted.is_some() || read.is_some();
             let mailbox = (has_used_mail || self.is_undelivered(one)).then(|| one.mailbox(true))??;

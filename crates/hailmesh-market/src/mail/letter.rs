@@ -36,7 +36,8 @@ impl Shared {
 
     /// The letter of this side. With `acknowledges`, it also answers that of the other side.
     pub(super) fn letter(&self, one: &Agreement, acknowledges: bool) -> Letter {
-        let (mut letter, book) = (Letter::default(), one.notebook());
+        let mut letter = Letter::default();
+        let book = one.notebook();
         if acknowledges {
             let heard = one.statements.iter().rev().filter(|stored| !stored.own && is_mailed(stored.kind));
             letter.heard = heard.take(ACKNOWLEDGED_MAX).map(|stored| stored.id).collect();
@@ -70,7 +71,8 @@ impl Shared {
 
     /// An envelope of a letter, if it is a new statement of the other side, of a kind that goes by mail.
     fn mailed_statement(&self, slot: SlotRef, envelope: Vec<u8>) -> Option<AnyVerified> {
-        let (one, statement) = (self.agreements.get(&slot)?, AnyStatement::decode(envelope).ok()?);
+        let one = self.agreements.get(&slot)?;
+        let statement = AnyStatement::decode(envelope).ok()?;
         let is_of_ride = statement.network() == self.network
             && *statement.signer() == one.counterparty()
             && statement.to() == Some(&slot.key);

@@ -21,6 +21,8 @@ pub(crate) const BESIDE_DRIVE_MAX: Duration = Duration::from_secs(20);
 const RIDE_MAX: Duration = Duration::from_secs(12 * 3_600);
 /// The time at a stop that the fare includes.
 const STOP_TIME: Duration = Duration::from_secs(180);
+/// The time between the boarding code and the bill in which a car stands. A drive to a pickup has none of it.
+const STANDING_TIME: Duration = Duration::from_secs(30);
 /// A node that starts, or gets a new map, learns from so many of its last rides. Each costs a route.
 const RELEARNED_RIDES_MAX: usize = 64;
 /// How far a stated distance may be below the great circle, for rounding, metres.
@@ -155,7 +157,8 @@ impl Shared {
         let (from, to) = (one.pickup()?.point, one.destination()?);
         let (_, expected) = self.travel.ride(from, to, one.request.body().class)?;
         let boarded = one.boarded_at?;
-        self.pace.learn(boarded, expected, Duration::between(boarded, bill.issued.min(ended.at)));
+        let on_board = Duration::between(boarded, bill.issued.min(ended.at));
+        self.pace.learn(boarded, expected, on_board.saturating_sub(STANDING_TIME));
         Some(())
     }
 

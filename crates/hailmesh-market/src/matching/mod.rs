@@ -40,6 +40,8 @@ pub(crate) const TOLD_DRIVE_STEP: Duration = Duration::from_secs(10);
 pub(crate) const RIDE_MAX_M: u32 = 500_000;
 /// Shortest time between two decisions on the offers.
 pub(crate) const DECISION_PERIOD: Duration = Duration::from_millis(100);
+/// The radius within which a node counts offers to judge how dense its market is, metres.
+pub(crate) const DENSE_RADIUS_M: f64 = 1_500.0;
 /// Greatest benefit of one car for a rider: all greater ones count the same.
 const WORTH_MAX: Duration = Duration::from_secs(600);
 

@@ -417,6 +417,9 @@ fn due_at(
     }
     let together = search.started.max(car.since).min(now);
     let due = shared.config.reach().due(aged(shared, near, search, car), drive, together);
+    // A far car is better than none, and the other half of the patience is for cars that refuse.
+    let latest = together + Duration::between(together, search.deadline).half();
+    let due = if search.paused { due } else { due.min(latest) };
     if due > now && drive <= QUIET_DRIVE_MAX && is_quiet(shared, now, search) { together } else { due }
 }
 

@@ -6,8 +6,7 @@ use hailmesh_types::{Cell, GeoPoint, Money, PublicKey, Resolution, Role, Timesta
 
 use super::{Car, PublicMarket, Request, Surroundings, to_std};
 use crate::config::Config;
-use crate::matching::{DETOUR_FACTOR, Spot, StraightLine, TravelTime as _};
-use crate::topics::DENSE_RADIUS_M;
+use crate::matching::{DENSE_RADIUS_M, DETOUR_FACTOR, Spot, StraightLine, TravelTime as _};
 
 /// A made-up market around a car, whose [`surroundings`](Self::surroundings) a test passes to a rule.
 ///

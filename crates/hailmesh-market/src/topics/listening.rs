@@ -9,6 +9,7 @@ use hailmesh_wire::{DriverOffer, Near, RiderOffer, Subject, Topic};
 use super::ring::{RingChange, Width};
 use super::state::{EVIDENCE_TOPICS, OWN_TOPICS};
 use crate::book::Offer;
+use crate::matching::DENSE_RADIUS_M;
 use crate::output::Output;
 use crate::shared::Shared;
 use crate::timers::Timer;
@@ -16,9 +17,8 @@ use crate::timers::Timer;
 /// With fewer live offers than this of each side, a node listens farther around (P13.2). A car among
 /// many cars does not: it gains nothing from more of them.
 const SPARSE_THRESHOLD: usize = 8;
-/// With this many live offers within the distance below, a node listens to near topics only.
+/// With this many live offers within [`DENSE_RADIUS_M`], a node listens to near topics only.
 const DENSE_THRESHOLD: usize = 100;
-pub(crate) const DENSE_RADIUS_M: f64 = 1_500.0;
 /// Once it listens less far, the number must fall by this factor before it listens farther again.
 /// Otherwise it would join and leave topics in turn.
 const HYSTERESIS_FACTOR: usize = 2;

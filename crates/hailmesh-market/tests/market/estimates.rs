@@ -181,7 +181,8 @@ fn a_new_rider_takes_the_pace_of_drivers_for_the_pickup_and_not_for_the_fare() {
         let Pair { mut world, driver, rider, ride, .. } = pair(Some(PLAIN), Some(PLAIN), &to);
         board(&mut world, driver, rider, ride);
         let planned = world.statements::<Request>(rider, Whose::Own)[0].body().ride_time;
-        world.run(u64::from(planned.as_millis()) * (100 + slower_percent) / 100);
+        let boarding_ms = 30_000;
+        world.run(boarding_ms + u64::from(planned.as_millis()) * (100 + slower_percent) / 100);
         complete(&mut world, driver, rider, ride);
         let new = world.rider();
         give(&mut world, new, Some(PLAIN));

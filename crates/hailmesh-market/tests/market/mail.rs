@@ -57,13 +57,15 @@ impl Phones {
         let mut world = World::of(seed);
         world.down_ms = None;
         let relay = world.add_mail_relay();
-        let (driver, rider) = (world.driver(HERE), world.rider());
+        let driver = world.driver(HERE);
+        let rider = world.rider();
         let name = Text::new("Ana Sousa").unwrap();
         let ride = world.ask(rider, RideRequest { name, ..ride_request(NEAR, THERE) });
         assert!(world.run_until(20_000, |world| world.state(rider, ride) == Some(state)));
         let at_driver = world.last_ride(driver).unwrap().ride;
         let long_code = world.view(rider, ride).boarding_secret.unwrap().0;
-        let (away, glance_ms) = (Vec::new(), GLANCE_MS);
+        let away = Vec::new();
+        let glance_ms = GLANCE_MS;
         Self { world, relay, driver, rider, at_driver, ride, long_code, absence, away, glance_ms }
     }
 
@@ -123,7 +125,10 @@ impl Phones {
     }
 
     fn take(&mut self, step: Step) {
-        let (driver, rider, at_driver, ride) = (self.driver, self.rider, self.at_driver, self.ride);
+        let driver = self.driver;
+        let rider = self.rider;
+        let at_driver = self.at_driver;
+        let ride = self.ride;
         if self.away.contains(&self.actor(step)) {
             self.switch_to(self.actor(step));
         }
@@ -158,7 +163,8 @@ impl Phones {
             if !self.away.is_empty() {
                 self.switch_to(name);
             }
-            let (view, notes) = (self.world.view(name, ride), self.world.notes(name, ride).unwrap());
+            let view = self.world.view(name, ride);
+            let notes = self.world.notes(name, ride).unwrap();
             Outcome {
                 state: view.state,
                 cancelled_by: view.cancelled_by,
@@ -183,7 +189,8 @@ impl Phones {
         self.come_back(self.driver);
         self.come_back(self.rider);
         self.world.go_online_at(self.driver, NEAR, profile());
-        let (rider, next) = (self.rider, self.world.request(self.rider, NEAR, THERE));
+        let rider = self.rider;
+        let next = self.world.request(self.rider, NEAR, THERE);
         let is_agreed = |world: &World| world.state(rider, next) == Some(RideState::EnRoute);
         assert!(self.world.run_until(60_000, is_agreed), "{case}\n{}", self.world.transcript());
         assert_eq!(self.world.checker.violations, [], "{case}");
@@ -223,7 +230,8 @@ fn either_side_goes_away_at_any_step_and_they_return_in_any_order() {
             for (is_rider_first, meet) in returns {
                 let case = format!("{absence:?} {leaves_at} {is_rider} {is_rider_first} {meet}");
                 let mut phones = Phones::new(7400, absence);
-                let (driver, rider) = (phones.driver, phones.rider);
+                let driver = phones.driver;
+                let rider = phones.rider;
                 STORY[..leaves_at].iter().for_each(|step| phones.take(*step));
                 phones.leave(if is_rider { rider } else { driver });
                 STORY[leaves_at..].iter().for_each(|step| phones.take(*step));
@@ -419,7 +427,8 @@ fn a_letter_carries_nothing_of_a_handshake() {
     phones.take_turns(phones.rider);
     phones.come_back(phones.driver);
     phones.come_back(phones.rider);
-    let (driver, rider) = (phones.driver, phones.rider);
+    let driver = phones.driver;
+    let rider = phones.rider;
     phones.world.go_online_at(driver, NEAR, profile());
     phones.world.network.drops = Some(|kind, _| kind == Kind::Ack);
     let next = phones.world.request(rider, NEAR, THERE);
@@ -458,7 +467,8 @@ fn drivers_mailbox(phones: &Phones) -> Mailbox {
 #[test]
 fn strangers_fill_their_share_of_a_relay_and_push_out_no_letter() {
     let mut phones = Phones::after_payment(7440, Absence::Locked);
-    let (mut now, stranger) = (phones.world.time(phones.relay), phones.world.peer(phones.relay));
+    let mut now = phones.world.time(phones.relay);
+    let stranger = phones.world.peer(phones.relay);
     let store = phones.world.hosts[phones.relay].mail.as_mut().unwrap();
     let mut flood = |store: &mut MailStore, address: u8, count: usize, pause: Duration| {
         for number in 0..count {
@@ -483,7 +493,8 @@ fn strangers_fill_their_share_of_a_relay_and_push_out_no_letter() {
 fn without_mail_a_rider_ends_an_overdue_ride_and_learns_of_its_payment_later() {
     for has_seen_boarding in [true, false] {
         let mut phones = Phones::new(7441, Absence::Closed);
-        let (rider, ride) = (phones.rider, phones.ride);
+        let rider = phones.rider;
+        let ride = phones.ride;
         phones.world.crash(phones.relay);
         phones.take(Step::Arrive);
         if !has_seen_boarding {
@@ -496,7 +507,8 @@ fn without_mail_a_rider_ends_an_overdue_ride_and_learns_of_its_payment_later() {
         phones.world.run(HOUR_MS);
         phones.switch_to(rider);
         phones.world.run(30_000);
-        let (now, view) = (phones.world.time(rider), phones.world.view(rider, ride));
+        let now = phones.world.time(rider);
+        let view = phones.world.view(rider, ride);
         let details = phones.world.hosts[rider].market.as_ref().unwrap().details(ride, now).unwrap();
         assert!(view.silent && details.overdue_at.is_some_and(|at| at < now), "{view:?}");
         assert_eq!(view.cancel_fee.unwrap_or_default(), Amount::ZERO);

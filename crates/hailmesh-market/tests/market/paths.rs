@@ -85,6 +85,23 @@ fn a_newcomer_among_idle_cars_neither_publishes_its_offer_nor_waits_for_a_nearer
 }
 
 #[test]
+fn a_rider_among_far_cars_asks_one_before_its_patience_is_over() {
+    let mut world = World::of(77);
+    let rider = world.rider();
+    world.execute(rider, Action::Move(place(&north(0.0)))).unwrap();
+    for number in 0..7 {
+        world.driver(&north(3_500.0 + 20.0 * f64::from(number)));
+    }
+    world.run(3_000);
+    let patience = Duration::from_secs(10);
+    let ride = world.ask(rider, RideRequest { patience, open: false, ..ride_request(&north(0.0), THERE) });
+    world.run(4_000);
+    assert_eq!(world.ride(rider, ride).unwrap().asked, 0, "it hopes for a nearer car");
+    world.run(3_000);
+    assert_eq!(world.ride(rider, ride).unwrap().state, RideState::EnRoute);
+}
+
+#[test]
 fn a_relay_leaves_a_topic_with_its_last_listener() {
     let mut world = World::of(73);
     let relay = world.join(None, Config::default());

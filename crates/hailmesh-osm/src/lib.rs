@@ -1,5 +1,5 @@
 //! Reads extracts of OpenStreetMap in their packed form, as described at
-//! <https://wiki.openstreetmap.org/wiki/PBF_Format>.
+//! <https://wiki.openstreetmap.org/wiki/PBF_Format>, and as the XML that its website exports.
 //!
 //! Only what roads and maps need: positions, ways, members of relations, and tags. The libraries for
 //! this format bring a compiler of schemas, which took a tenth of the time of every first build.
@@ -7,14 +7,25 @@
 
 mod blobs;
 pub mod sample;
+mod xml;
 
-use std::io::{self, Read};
+use std::io::{self, BufReader, Read};
 
 use blobs::{Blobs, too_large};
 
 /// Most entries of a list of one way or relation. OpenStreetMap allows 2,000 places in a way and
 /// 32,000 members in a relation.
 const LIST_MAX: usize = 1_000_000;
+
+/// So many bytes show the form of a file.
+const SNIFFED_BYTES: u64 = 64;
+/// The first bytes of packed files, with the packer and the command that unpacks them.
+const PACKERS: [(&[u8], &str, &str); 4] = [
+    (b"\x1f\x8b", "gzip", "gunzip"),
+    (b"BZh", "bzip2", "bunzip2"),
+    (b"\xfd7zXZ", "xz", "unxz"),
+    (b"PK\x03\x04", "zip", "unzip"),
+];
 
 /// Keys and values.
 pub type Tags<'b> = &'b [(&'b str, &'b str)];
@@ -64,7 +75,7 @@ pub enum Element<'b> {
 #[derive(Debug, thiserror::Error)]
 pub enum PbfError {
     /// The file has another form.
-    #[error("this is no OpenStreetMap file: a .osm.pbf file is needed")]
+    #[error("this is no OpenStreetMap file: a .osm.pbf or .osm file is needed")]
     NotPbf,
     /// The blocks are packed in another way.
     #[error(
@@ -113,7 +124,17 @@ pub fn try_read(reader: impl Read, each: Each<'_>) -> Found<()> {
 ///
 /// # Errors
 /// Those of [`try_read`].
-pub fn try_read_with_places(reader: impl Read, each: EachWithPlaces<'_>) -> Found<()> {
+pub fn try_read_with_places(mut reader: impl Read, each: EachWithPlaces<'_>) -> Found<()> {
+    let mut start = Vec::new();
+    reader.by_ref().take(SNIFFED_BYTES).read_to_end(&mut start)?;
+    let reader = start.as_slice().chain(reader);
+    if start.strip_prefix(b"\xef\xbb\xbf").unwrap_or(&start).trim_ascii_start().starts_with(b"<") {
+        return xml::read(BufReader::new(reader), each);
+    }
+    if let Some((_, packer, command)) = PACKERS.iter().find(|(signature, ..)| start.starts_with(signature)) {
+        let how = format!("this is packed with {packer}: unpack it with `{command} FILE` first");
+        return Err(io::Error::new(io::ErrorKind::Unsupported, how).into());
+    }
     let mut blobs = Blobs::new(reader);
     while let Some(bytes) = blobs.next_block()? {
         block(&bytes, each)?;

@@ -23,6 +23,7 @@ mod names;
 mod notes;
 mod one_price;
 mod overwriting;
+mod own_trips;
 mod package;
 mod payment_codes;
 mod people;

@@ -51,7 +51,10 @@ fn a_run_prints_the_document_of_the_contract_and_writes_its_report() {
     let document = place.json(0, &line);
     let fields =
         |value: &Value| value.as_object().expect("an object").keys().cloned().collect::<Vec<_>>().join(" ");
-    assert_eq!(fields(&document), "knowledge peak_rss_mib real_node_settings requests runs scenario wall_s");
+    assert_eq!(
+        fields(&document),
+        "currency knowledge peak_rss_mib real_node_settings requests runs scenario wall_s"
+    );
     assert_eq!(document["real_node_settings"], false);
     assert_eq!(document["scenario"], "town");
     let runs = document["runs"].as_array().expect("runs");
@@ -64,8 +67,8 @@ fn a_run_prints_the_document_of_the_contract_and_writes_its_report() {
         assert_eq!(
             fields(run),
             "bytes_per_node_s bytes_per_ride changes_per_ride conflicts_per_ride delivery_ms double_bookings earnings_per_h \
-             empty_km_share events fleet handshakes_per_ride late_share messages_per_ride pickup_s policy seed served served_share trace_hash view_share \
-             wait_s wall_s"
+             empty_km_share events fleet handshakes_per_ride late_share messages_per_ride pickup_s policy seed served served_share trace_hash unserved \
+             view_share wait_s wall_s"
         );
         assert_eq!(fields(&run["wait_s"]), "all_mean mean p50 p95");
         // Dispatchers use no gossip.
@@ -314,7 +317,7 @@ fn an_import_says_what_it_left_out() {
     );
     std::fs::write(&file, "<?xml version=\"1.0\"?><osm/>").expect("written");
     let message = place.refused(7, &["sim", "import", "osm", &text(&file), "--out", &out]);
-    assert!(message.contains("this is OSM XML") && message.contains("osmium cat"), "{message}");
+    assert!(message.contains("nothing to import: 0 places"), "{message}");
 }
 
 #[test]
@@ -430,7 +433,8 @@ fn a_row_of_the_comparison_is_the_mean_of_runs_on_different_demands() {
     let run = |more: &[&str]| {
         place.json(
             0,
-            &[&["sim", "run", &town, "--preset", "co-op", "--policy", "p2p,batched:5"], more].concat(),
+            &[&["sim", "run", &town, "--preset", "co-op", "--policy", "p2p,batched:5,rematch:5"], more]
+                .concat(),
         )
     };
     let runs = ["1", "2"].map(|seed| run(&["--demand-seed", seed]));
@@ -440,7 +444,7 @@ fn a_row_of_the_comparison_is_the_mean_of_runs_on_different_demands() {
 
     let line = ["sim", "compare", &town, "--preset", "co-op", "--fleet", "12", "--demand-seed", "1,2"];
     let table = place.json(0, &line);
-    for (policy, side) in ["nodes", "dispatcher"].into_iter().enumerate() {
+    for (policy, side) in ["nodes", "dispatcher", "rematch"].into_iter().enumerate() {
         let waits = runs.iter().filter_map(|run| run["runs"][policy]["wait_s"]["all_mean"].as_f64());
         let mean = table["rows"][0][side]["wait_s"].as_f64().expect("a wait");
         assert!((mean - waits.sum::<f64>() / 2.0).abs() < 1e-6, "{side}: {table}");
@@ -471,7 +475,7 @@ fn a_sweep_over_prices_writes_the_ids_fares_and_places_of_own_trips() {
         let rides = std::fs::read_to_string(format!("{out}/minimum={minimum}/rides.csv")).expect("rides");
         let rows: Vec<&str> = rides.lines().collect();
         assert!(
-            rows[1].ends_with(&format!(",a1,{fare},40.700000,-74.000000,40.710000,-74.000000")),
+            rows[1].contains(&format!(",a1,{fare},40.700000,-74.000000,40.710000,-74.000000,")),
             "{rides}"
         );
         assert!(rows[2].contains(",\"'=b,2\","), "{rides}");

@@ -61,7 +61,7 @@ pub mod scenario;
 pub use baseline::dispatcher::batch::{Batch, BuiltIn, Dispatcher, FreeCar, Order, WaitingRequest};
 pub use compat::*;
 pub use driver_model::{DriverCounts, DriverModel};
-pub use experiment::{ByRule, City, FareLimit, Report, RuleFigures};
+pub use experiment::{ByRule, City, FareLimit, Reason, Report, RuleFigures, Unserved};
 pub use outcome::{Moment, RideOutcome, RunOutcome, Traffic};
 pub use policy::{Policy, PolicyError, Rule};
 pub use roads::{Junction, Knowledge, Roads};

@@ -20,6 +20,7 @@ pub(crate) mod sim_day;
 pub(crate) mod sim_drivers;
 pub(crate) mod sim_experiment;
 pub(crate) mod sim_town;
+pub(crate) mod sim_trips;
 pub mod statement;
 pub mod trip;
 pub(crate) mod web;

@@ -8,7 +8,7 @@ pub(crate) mod inert;
 
 use std::io::{self, IsTerminal as _, Write as _};
 
-use comfy_table::{ContentArrangement, Table, presets};
+use comfy_table::{ColumnConstraint, ContentArrangement, Table, Width, presets};
 use hailmesh_api::schemas::{ExplainJson, Money, TariffJson};
 use hailmesh_types::{Amount, Duration, Tariff};
 use serde::Serialize;
@@ -91,6 +91,14 @@ impl Output {
         table.set_header(columns.to_vec());
         // Escapes count for the width of a column.
         table.add_rows(rows.iter().map(|row| row.iter().map(|cell| inert::lines(cell))));
+        let longest_word = |text: &str| text.split(' ').map(|word| word.chars().count()).max().unwrap_or(0);
+        for (index, column) in table.column_iter_mut().enumerate() {
+            let cells = rows.iter().filter_map(|row| row.get(index)).map(String::as_str);
+            let longest = cells.chain(columns.get(index).copied()).map(longest_word).max().unwrap_or(0);
+            let least =
+                u16::try_from(longest.min(UNBROKEN_WORD_MAX)).unwrap_or_default() + column.padding_width();
+            column.set_constraint(ColumnConstraint::LowerBoundary(Width::Fixed(least)));
+        }
         self.line(table.trim_fmt())
     }
 }
@@ -109,6 +117,8 @@ pub fn fields(out: Output, fields: Vec<(&str, String)>) -> Result<(), Failure> {
     Ok(())
 }
 
+/// A table breaks no word up to this length. Longer ones are keys and addresses.
+const UNBROKEN_WORD_MAX: usize = 24;
 /// Narrower terminals get whole lines.
 const WIDTH_MIN: u16 = 40;
 /// The longest line of a stranger's text, in columns.

@@ -8,10 +8,12 @@ use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
 use self::offers::Offers;
+use super::Dispatched;
 use super::fleet::Fleet;
 use super::toward::toward;
 use crate::city::Draws;
-use crate::driver_model::{DriverCounts, DriverModel};
+use crate::driver_model::DriverModel;
+use crate::experiment::Refusals;
 use crate::outcome::{RideOutcome, RunOutcome};
 use crate::policy::Policy;
 use crate::scenario::{Scenario, TripRequest, VehicleStart};
@@ -112,7 +114,7 @@ impl<'a> Dispatch<'a> {
         }
     }
 
-    pub(super) fn finish(mut self, policy: Policy) -> (RunOutcome, DriverCounts) {
+    pub(super) fn finish(mut self, policy: Policy) -> Dispatched {
         let end_ms = self.scenario.end_ms();
         self.pick_up_until(end_ms);
         self.fleet.advance(end_ms);
@@ -133,7 +135,10 @@ impl<'a> Dispatch<'a> {
             events: self.events,
             trace_hash: *self.trace.finalize().as_bytes(),
         };
-        (outcome, self.offers.counts)
+        let too_dear =
+            (0..).zip(&self.too_dear).filter(|(_, is_too_dear)| **is_too_dear).map(|(number, _)| number);
+        let refusals = Refusals { declined: self.offers.refused, too_dear: too_dear.collect() };
+        Dispatched { outcome, asked: self.offers.counts, refusals }
     }
 
     fn request(&self, number: u32) -> &'a TripRequest {

@@ -60,6 +60,7 @@ mod toward;
 
 use crate::city::{Options, RunError, SettingsError};
 use crate::driver_model::{DriverCounts, DriverModel};
+use crate::experiment::Refusals;
 use crate::outcome::RunOutcome;
 use crate::policy::{DISPATCHERS, Policy, Rule};
 use crate::scenario::{Scenario, ScenarioError};
@@ -99,7 +100,7 @@ pub enum BaselineError {
 /// When the fleet is none or larger than the scenario's, or the policy is `p2p`.
 pub fn run(scenario: &Scenario, fleet: u32, seed: u64, policy: Policy) -> Result<RunOutcome, BaselineError> {
     let ran = best_run(scenario, fleet, seed, policy, &Options::default(), None);
-    ran.map(|(outcome, _)| outcome).map_err(|error| refusal(error, policy))
+    ran.map(|ran| ran.outcome).map_err(|error| refusal(error, policy))
 }
 
 /// The error of a built-in dispatcher with the default prices.
@@ -126,7 +127,16 @@ pub fn run_with(
     drivers.check()?;
     let mut options = Options::default();
     options.drivers = Some(*drivers);
-    Ok(best_run(scenario, fleet, seed, policy, &options, offer_to).map_err(|error| refusal(error, policy))?)
+    let ran = best_run(scenario, fleet, seed, policy, &options, offer_to)
+        .map_err(|error| refusal(error, policy))?;
+    Ok((ran.outcome, ran.asked))
+}
+
+/// What came of a dispatcher's run.
+pub(crate) struct Dispatched {
+    pub(crate) outcome: RunOutcome,
+    pub(crate) asked: DriverCounts,
+    pub(crate) refusals: Refusals,
 }
 
 /// [`run_with`] for the drivers and prices of `options`.
@@ -137,12 +147,12 @@ pub(crate) fn best_run(
     policy: Policy,
     options: &Options,
     offer_to: Option<u8>,
-) -> Result<(RunOutcome, DriverCounts), RunError> {
+) -> Result<Dispatched, RunError> {
     let run = |most: u8| dispatch(scenario, fleet, seed, policy, options, most.max(1), None);
     if offer_to.is_some() || options.drivers.is_none() {
         return run(offer_to.unwrap_or(1));
     }
-    let waited_ms = |(run, _): &(RunOutcome, DriverCounts)| -> u64 {
+    let waited_ms = |Dispatched { outcome: run, .. }: &Dispatched| -> u64 {
         run.rides.iter().map(|ride| ride.wait_ms().unwrap_or(run.patience_ms)).sum()
     };
     Ok(std::cmp::min_by_key(run(1)?, run(SEVERAL_DRIVERS)?, waited_ms))
@@ -157,7 +167,7 @@ pub(crate) fn dispatch(
     options: &Options,
     offer_to: u8,
     own: Option<&mut dyn Dispatcher>,
-) -> Result<(RunOutcome, DriverCounts), RunError> {
+) -> Result<Dispatched, RunError> {
     let Policy::Dispatcher { rule, moves } = policy else {
         return Err(SettingsError { what: "policy", value: policy.to_string(), expected: DISPATCHERS }.into());
     };

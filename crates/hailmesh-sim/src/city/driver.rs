@@ -38,7 +38,7 @@ pub(super) struct DriverPerson {
     direction: Option<Junction>,
     /// How many stops of the ride are behind the car.
     stops_passed: usize,
-    /// Breaks so far, and requests answered.
+    /// How many random choices the driver has made.
     draws: u64,
     /// Road driven without and with a passenger, metres. A trip counts in full when it begins, as under a dispatcher.
     pub(super) empty_m: u64,
@@ -242,7 +242,7 @@ impl Host {
         }
     }
 
-    pub(super) fn driver_draws(&mut self, shared: &Shared) -> Draws {
+    fn driver_draws(&mut self, shared: &Shared) -> Draws {
         let id = self.id;
         let driver = self.driver();
         driver.draws += 1;

@@ -4,11 +4,12 @@ mod count;
 mod fault_log;
 mod gossip;
 pub(super) mod open;
+mod results;
 mod sample;
+mod workers;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-use std::sync::mpsc::{Receiver, RecvError, Sender, channel};
 
 use hailmesh_market::tables::HashKey;
 use hailmesh_types::{AgreementId, PeerKey, Role};
@@ -18,6 +19,7 @@ use hashbrown::HashMap;
 use self::count::delays_of;
 use self::fault_log::FaultLog;
 use self::sample::SAMPLE_INTERVAL_MS;
+use self::workers::{Worker, run_window};
 use super::driver::DriverPerson;
 use super::fault::FaultCounts;
 use super::host::{Arrival, EXCHANGE_TIMEOUT_MS, Host, Outgoing, OutgoingKind, Person};
@@ -119,16 +121,10 @@ pub(crate) fn run_ruled(
     options.check_prices()?;
     let vehicles = scenario.fleet(fleet, seed)?;
     let (mut engine, mut shards) = populate(scenario, settings, options, rules, &vehicles, seed)?;
-    let (shared, threads) = (Arc::clone(&engine.shared), shards.len());
+    let shared = Arc::clone(&engine.shared);
+    let threads = shards.len();
     std::thread::scope(|scope| {
-        let mut workers = Vec::new();
-        for _ in 1..threads {
-            let (to, inbox) = channel::<Job>();
-            let (outbox, from) = channel::<Shard>();
-            let shared = Arc::clone(&shared);
-            scope.spawn(move || work(&shared, &inbox, &outbox));
-            workers.push((to, from));
-        }
+        let workers: Vec<Worker> = (1..threads).map(|_| Worker::spawn(scope, &shared)).collect();
         engine.run(&mut shards, &workers, progress);
     });
     Ok(engine.report(shards))
@@ -163,42 +159,6 @@ fn populate(
         add(shared.first_hostile + number, Person::Hostile(Hostile::new(*behaviour, vehicle.junction)));
     }
     Ok((Engine::new(shared, fleet, length_ms), shards))
-}
-
-/// A window's work for one thread.
-struct Job {
-    shard: Shard,
-    window: Window,
-    gossip: Arc<Vec<Broadcast>>,
-}
-
-type Worker = (Sender<Job>, Receiver<Shard>);
-
-/// How often a thread looks for a message before it sleeps: about a millisecond, as long as most windows
-/// take. To wake a thread for each takes longer.
-const SPINS_MAX: u32 = 20_000;
-const SPINS_PER_YIELD: u32 = 200;
-
-/// The next message, as soon as it comes.
-fn receive<T>(from: &Receiver<T>) -> Result<T, RecvError> {
-    for look in 0..SPINS_MAX {
-        if let Ok(message) = from.try_recv() {
-            return Ok(message);
-        }
-        // On a busy machine, the sender may be waiting for this core.
-        if look % SPINS_PER_YIELD == 0 { std::thread::yield_now() } else { std::hint::spin_loop() }
-    }
-    from.recv()
-}
-
-fn work(shared: &Shared, inbox: &Receiver<Job>, outbox: &Sender<Shard>) {
-    while let Ok(Job { mut shard, window, gossip }) = receive(inbox) {
-        shard.run(shared, window, &gossip);
-        drop(gossip);
-        if outbox.send(shard).is_err() {
-            return;
-        }
-    }
 }
 
 /// What the engine knows between windows.
@@ -317,7 +277,7 @@ impl Engine {
             let moment = self.moments.last().copied().unwrap_or_default();
             progress(Progress { at_ms, end_ms: self.end_ms - WARM_UP_MS, events, moment });
         }
-        self.run_window(shards, workers, window);
+        run_window(&self.shared, shards, workers, window, std::mem::take(&mut self.gossip));
         self.exchange(shards);
     }
 
@@ -331,26 +291,6 @@ impl Engine {
             let place = id as usize % shards.len();
             shards[place].add(Host::new(&self.shared, id, person, at_ms.max(window.start_ms())));
             self.next_rider = self.to_come.next();
-        }
-    }
-
-    /// Runs one window on all threads.
-    fn run_window(&mut self, shards: &mut [Shard], workers: &[Worker], window: Window) {
-        let gossip = Arc::new(std::mem::take(&mut self.gossip));
-        let (first, others) = shards.split_at_mut(1);
-        let mut sent = 0;
-        for (shard, (to, _)) in others.iter_mut().zip(workers) {
-            let shard = std::mem::replace(shard, Shard::new(1, 1));
-            let job = Job { shard, window, gossip: Arc::clone(&gossip) };
-            if to.send(job).is_ok() {
-                sent += 1;
-            }
-        }
-        first[0].run(&self.shared, window, &gossip);
-        for (shard, (_, from)) in others.iter_mut().zip(workers).take(sent) {
-            if let Ok(back) = receive(from) {
-                *shard = back;
-            }
         }
     }
 
@@ -575,27 +515,6 @@ impl Engine {
             self.deliver(shards, at_ms + self.length_ms, other, Arrival::Gone { peer });
         }
         self.forget_offer(host);
-    }
-
-    fn report(self, mut shards: Vec<Shard>) -> Report {
-        let shared = Arc::clone(&self.shared);
-        let mut counts = DriverCounts::default();
-        for host in shards.iter().flat_map(Shard::hosts) {
-            if let Person::Driver(person) = &host.person {
-                counts.shown += person.screen.counts.shown;
-                counts.yeses += person.screen.counts.yeses;
-            }
-        }
-        Report {
-            fares: shards.iter_mut().flat_map(|shard| std::mem::take(&mut shard.fares)).collect(),
-            base: super::Report { seed: shared.seed, run: self.finish(shards) },
-            name: Policy::PeerToPeer.to_string(),
-            scenario: Arc::clone(&shared.scenario),
-            currency: shared.options.tariff.currency,
-            rules: shared.rules.clone(),
-            asked: shared.drivers_decide.then_some(counts),
-            stories: String::new(),
-        }
     }
 
     fn finish(mut self, shards: Vec<Shard>) -> Run {

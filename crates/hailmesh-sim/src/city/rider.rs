@@ -1,6 +1,6 @@
 //! What a rider does: it asks for a ride, waits, boards, and leaves at the destination.
 
-use hailmesh_market::{Action, Record, Response, RideId, RideRequest, Role};
+use hailmesh_market::{Action, Record, Response, RideId, RideOrder, RideRequest, Role};
 use hailmesh_types::{AgreementId, Amount, Class, Duration, Features, Private, Seats, Text};
 use hailmesh_wire::RideState;
 
@@ -9,6 +9,7 @@ use super::link::Draws;
 use super::people::{Arrival, Remark};
 use super::shared::Shared;
 use super::unusual::Unusual;
+use crate::experiment::route_fare;
 use crate::outcome::RideOutcome;
 
 /// How long a rider waits before it asks again, milliseconds.
@@ -23,8 +24,10 @@ pub(super) struct RiderPerson {
     pub(super) request: u32,
     pub(super) next_ms: Option<u64>,
     pub(super) outcome: RideOutcome,
-    /// The fare on the receipt, until the shard takes it.
-    pub(super) fare: Option<Amount>,
+    /// The fare on the receipt and that of the fastest route, until the shard takes them.
+    pub(super) fares: Option<(Amount, Option<Amount>)>,
+    /// Whether the rider's node has passed over a car for its fare.
+    pub(super) is_too_dear: bool,
     pub(super) mood: Phase,
     pub(super) ride: Option<RideId>,
     /// The agreement to which the rider's node was bound last.
@@ -55,7 +58,8 @@ impl RiderPerson {
             request,
             next_ms,
             outcome,
-            fare: None,
+            fares: None,
+            is_too_dear: false,
             mood: Phase::Early,
             ride: None,
             agreed: None,
@@ -98,18 +102,34 @@ impl Host {
     }
 
     /// Reads the fare from the receipt of the ride that the rider has boarded.
-    fn read_receipt(&mut self, shared: &Shared) {
+    fn read_receipt(&mut self, shared: &Shared, at_ms: u64) {
         let person = self.rider();
         let ride = person.ride.filter(|_| person.outcome.picked_up_ms.is_some());
         let receipt = ride.and_then(|ride| self.market.as_ref()?.receipt(ride));
         if let Some(facts) = receipt.and_then(|bytes| shared.check_receipt(&bytes).ok()) {
-            self.rider().fare = Some(facts.total.unwrap_or(facts.fare.0));
+            let (request, tariff) =
+                (self.rider().request, ride.and_then(|ride| self.ride(at_ms, ride)?.tariff));
+            // An unusual request has another route than its trip.
+            let tariff = tariff.filter(|_| shared.unusual(request).is_none());
+            let by_route = tariff.and_then(|tariff| route_fare(&tariff, &shared.scenario, request));
+            let limit = shared.options.limit_of(&shared.scenario, shared.seed, request);
+            let by_route = by_route.map(|fare| limit.map_or(fare, |limit| fare.min(limit.amount)));
+            self.rider().fares = Some((facts.total.unwrap_or(facts.fare.0), by_route));
         }
+    }
+
+    /// Notes whether a rider who gives up sees only cars that are too dear, however long it would wait.
+    fn note_prices(&mut self, shared: &Shared, at_ms: u64) {
+        let order = self.order(shared, Duration::from_secs(1));
+        let order = RideOrder::from(RideRequest { pickup_within: None, ..order.request });
+        let Some(market) = self.market.as_mut() else { return };
+        let (quotes, explain) = market.quote_order(self.clock.reads(at_ms), &order);
+        self.rider().is_too_dear = quotes.is_empty() && explain.passed_over.is_some();
     }
 
     pub(super) fn rider_hears(&mut self, shared: &Shared, at_ms: u64, ride: RideId, state: RideState) {
         if state == RideState::Completed {
-            self.read_receipt(shared);
+            self.read_receipt(shared, at_ms);
         }
         if self.rider().mood != Phase::Waiting || self.rider().ride.is_some_and(|own| own != ride) {
             return;
@@ -167,6 +187,7 @@ impl Host {
                 self.ask(shared, at_ms);
             }
             Phase::Waiting if at_ms >= deadline => {
+                self.note_prices(shared, at_ms);
                 let ride = self.rider().ride;
                 let person = self.rider();
                 person.mood = Phase::Leaving;
@@ -198,18 +219,11 @@ impl Host {
         }
     }
 
-    fn ask(&mut self, shared: &Shared, at_ms: u64) {
-        let deadline = self.deadline(shared);
-        let left = deadline.saturating_sub(at_ms);
-        if self.market.is_none() || left < 1_000 {
-            self.rider().next_ms = Some(deadline.max(at_ms + 1));
-            return;
-        }
-        let patience = Duration::from_millis(u32::try_from(left).unwrap_or(u32::MAX));
+    fn order(&mut self, shared: &Shared, patience: Duration) -> RideOrder {
         let trip = shared.request(self.rider().request);
         let request = RideRequest {
             from: Private(shared.pickup(self.rider().request)),
-            to: Some(Private(trip.to)),
+            to: Some(Private(shared.roads().point(trip.to_junction))),
             max_fare: shared.options.limit_of(&shared.scenario, shared.seed, self.rider().request),
             class: Class::STANDARD,
             party: Seats::new(trip.party.clamp(1, 16)).unwrap_or(Seats::ONE),
@@ -223,7 +237,18 @@ impl Host {
             phone: Text::default(),
             note: Text::default(),
         };
-        let order = shared.order_of(self.rider().request, request);
+        shared.order_of(self.rider().request, request)
+    }
+
+    fn ask(&mut self, shared: &Shared, at_ms: u64) {
+        let deadline = self.deadline(shared);
+        let left = deadline.saturating_sub(at_ms);
+        if self.market.is_none() || left < 1_000 {
+            self.rider().next_ms = Some(deadline.max(at_ms + 1));
+            return;
+        }
+        let patience = Duration::from_millis(u32::try_from(left).unwrap_or(u32::MAX));
+        let order = self.order(shared, patience);
         let answer = self.execute(shared, at_ms, order.into());
         match answer {
             Some(Ok(Response::Ride(ride))) => {
@@ -289,6 +314,6 @@ impl Host {
         outcome.set_out = Some(arrival.set_out);
         outcome.pickup_m = arrival.drive_m;
         outcome.pickup_ms = arrival.drive_ms;
-        self.read_receipt(shared);
+        self.read_receipt(shared, at_ms);
     }
 }

@@ -7,6 +7,7 @@ use hailmesh_types::PublicKey;
 use hailmesh_wire::{AnyStatement, Frame, FrameContent, Kind, RideState};
 
 use super::host::{Host, Person};
+use super::link::Draws;
 use super::shared::Shared;
 use crate::driver_model::{Decision, DriverCounts};
 
@@ -21,6 +22,8 @@ pub(super) struct Screen {
     senders: VecDeque<(PublicKey, u32)>,
     /// The hosts of the riders whom the driver has declined. A node forgets a rider who asks with a new key.
     declined: Vec<u32>,
+    /// The hosts of the riders to whom the driver has given no yes.
+    pub(super) refused: Vec<u32>,
     pub(super) counts: DriverCounts,
 }
 
@@ -63,8 +66,11 @@ impl Host {
             return;
         }
         screen.counts.shown += 1;
-        let decision = shared.drivers.decide(at_ms, self.driver_draws(shared));
-        self.driver().screen.shown = Some((Request { ride, rider: sender }, decision));
+        // By the count alone, a driver would give the same answers in every town and to every demand.
+        let decision = shared.drivers.decide(at_ms, Draws::of(shared.seed, 0x0ffe, self.id.into(), at_ms));
+        let screen = &mut self.driver().screen;
+        screen.refused.extend(sender.filter(|_| decision.is_none_or(|decision| !decision.is_yes)));
+        screen.shown = Some((Request { ride, rider: sender }, decision));
     }
 
     /// Clears the request if it is gone.

@@ -75,6 +75,10 @@ pub(super) struct Shard {
     pub(super) finished: Vec<RideOutcome>,
     /// The fare of each served request.
     pub(super) fares: BTreeMap<u32, Amount>,
+    /// The same by the fastest route.
+    pub(super) route_fares: BTreeMap<u32, Amount>,
+    /// The requests whose node has passed over a car for its fare.
+    pub(super) too_dear: Vec<u32>,
     pub(super) events: u64,
     pub(super) restarts: u64,
     pub(super) node_ms: u64,
@@ -99,6 +103,8 @@ impl Shard {
             to_external: Vec::new(),
             finished: Vec::new(),
             fares: BTreeMap::new(),
+            route_fares: BTreeMap::new(),
+            too_dear: Vec::new(),
             events: 0,
             restarts: 0,
             node_ms: 0,
@@ -129,6 +135,11 @@ impl Shard {
         let inbox = self.inbox.keys().next();
         let wakes = self.wakes.keys().next();
         [inbox, wakes].into_iter().flatten().min().copied()
+    }
+
+    /// How many arrivals and timers are due in a window.
+    pub(super) fn events_in(&self, window: Window) -> usize {
+        self.inbox.get(&window.index).map_or(0, Vec::len) + self.wakes.get(&window.index).map_or(0, Vec::len)
     }
 
     pub(super) fn deliver(&mut self, at_ms: u64, host: u32, order: u64, arrival: Arrival) {
@@ -249,7 +260,11 @@ impl Shard {
             *self.judged.entry(what).or_default() += count;
         }
         if let Person::Rider(person) = &mut host.person {
-            self.fares.extend(person.fare.take().map(|fare| (person.request, fare)));
+            if let Some((fare, by_route)) = person.fares.take() {
+                self.fares.insert(person.request, fare);
+                self.route_fares.extend(by_route.map(|fare| (person.request, fare)));
+            }
+            self.too_dear.extend(std::mem::take(&mut person.is_too_dear).then_some(person.request));
         }
         let next = next_ms(&host);
         if matches!(&host.person, Person::Rider(person) if person.done) {

@@ -37,7 +37,8 @@ impl Shared {
             None => {}
             Some(Unusual::NoDestination) => order.request.to = None,
             Some(Unusual::Stop) => {
-                let (trip, roads) = (self.request(request), self.roads());
+                let trip = self.request(request);
+                let roads = self.roads();
                 let halfway_ms = roads.drive(trip.from_junction, trip.to_junction).ms / 2;
                 let stop = roads.junction_after(trip.from_junction, trip.to_junction, halfway_ms);
                 order.via.push(Waypoint::new(roads.point(stop), Text::default()));

@@ -19,7 +19,8 @@ impl Cluster {
 
     /// Tells a host that has just connected to another one whether that keeps mail.
     pub(super) fn announce_mail(&mut self, to: Name, other: Name) {
-        let (now, peer) = (self.time(to), self.hosts[other].peer);
+        let now = self.time(to);
+        let peer = self.hosts[other].peer;
         let is_heard = self.hosts[other].mail.is_some() && self.hosts[to].waiting.is_none();
         if let Some(market) = self.hosts[to].market.as_mut().filter(|_| is_heard) {
             market.peer_keeps_mail(now, peer);
@@ -35,7 +36,8 @@ impl Cluster {
         exchange: InboundId,
         frame: &[u8],
     ) -> bool {
-        let (now, origin) = (self.time(relay), self.origin(from));
+        let now = self.time(relay);
+        let origin = self.origin(from);
         let Some(store) = self.hosts[relay].mail.as_mut() else { return false };
         let Ok(frame) = MailFrame::decode(frame) else { return false };
         store.expire(now);

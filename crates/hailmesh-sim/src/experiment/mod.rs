@@ -3,6 +3,7 @@
 mod prices;
 mod results;
 mod shares;
+mod unserved;
 
 use std::sync::Arc;
 
@@ -10,8 +11,11 @@ use hailmesh_market::rules::{DriverRule, RiderRule};
 use hailmesh_types::{Resolution, Tariff};
 
 pub use self::prices::FareLimit;
+pub(crate) use self::prices::fare as route_fare;
 pub use self::results::{ByRule, Report, RuleFigures};
 pub(crate) use self::shares::{Assigned, Shares};
+pub(crate) use self::unserved::Refusals;
+pub use self::unserved::{Reason, Unserved};
 use crate::adversary::Behaviour;
 use crate::city::{
     self, OpenRun, Options, Partition, RunError, Settings, SettingsError, Signing, WARM_UP_MS,

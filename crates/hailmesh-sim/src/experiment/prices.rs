@@ -82,7 +82,7 @@ impl Options {
 }
 
 /// The fare of a request on the fastest route.
-pub(super) fn fare(tariff: &Tariff, scenario: &Scenario, request: u32) -> Option<Amount> {
+pub(crate) fn fare(tariff: &Tariff, scenario: &Scenario, request: u32) -> Option<Amount> {
     let trip = scenario.requests.get(request as usize)?;
     let drive = scenario.roads.drive(trip.from_junction, trip.to_junction);
     tariff.fare(drive.m, Duration::from_millis(drive.ms), Duration::ZERO).ok().map(|fare| fare.total)

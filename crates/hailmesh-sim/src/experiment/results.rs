@@ -7,10 +7,13 @@ use std::sync::Arc;
 
 use hailmesh_types::{Amount, Currency, Money};
 
-use super::{Assigned, Shares, prices};
+use super::{Assigned, Reason, Refusals, Shares, prices, unserved};
+use crate::baseline::Dispatched;
 use crate::city::{self, Options, Progress, Run, RunError, Settings};
 use crate::quoted::inert;
 use crate::report::{self, Assertion, Curves, Figures, Summary};
+use crate::roads::Junction;
+use crate::scenario::Ids;
 use crate::{DriverCounts, Policy, RideOutcome, RunOutcome, Scenario, baseline};
 
 /// What came of a [`City`](crate::City). It prints as a summary, with a table of the rules if there are any.
@@ -22,6 +25,9 @@ pub struct Report {
     pub(crate) currency: Currency,
     /// The fare of each served request.
     pub(crate) fares: BTreeMap<u32, Amount>,
+    /// What the tariff of each of those rides gives for its fastest route, where that differs by policy.
+    pub(crate) route_fares: BTreeMap<u32, Amount>,
+    pub(crate) refusals: Refusals,
     pub(crate) rules: Assigned,
     /// The stories of an application's rides around the first violation.
     pub(crate) stories: String,
@@ -73,7 +79,7 @@ impl Report {
         name: String,
         scenario: &Arc<Scenario>,
         options: &Options,
-        (outcome, asked): (RunOutcome, DriverCounts),
+        Dispatched { outcome, asked, refusals }: Dispatched,
     ) -> Self {
         let served = outcome.rides.iter().filter(|ride| ride.picked_up_ms.is_some());
         let fare =
@@ -89,6 +95,8 @@ impl Report {
             scenario: Arc::clone(scenario),
             currency,
             fares,
+            route_fares: BTreeMap::new(),
+            refusals,
             rules: Assigned::default(),
             stories: String::new(),
             asked,
@@ -169,10 +177,26 @@ impl Report {
         rows
     }
 
-    /// The figures that `hailmesh sim run --json` prints, under this run's name. `wall_s` is 0.
+    /// The fare of a served request by its ride's tariff and its fastest route, which is the same under every policy.
+    /// A [receipt](Report::fare) has the estimate of the rider's node instead.
+    fn route_fare(&self, request: u32) -> Option<Money> {
+        let amount = *self.route_fares.get(&request).or_else(|| self.fares.get(&request))?;
+        Some(Money { amount, currency: self.currency })
+    }
+
+    /// The figures that `hailmesh sim run --json` prints, under this run's name. `wall_s` is 0. Earnings are by the
+    /// fastest route of each trip, so that the same drives earn the same under every policy.
     #[must_use]
     pub fn figures(&self) -> Figures {
-        Figures { policy: self.name.clone(), ..Figures::with_earnings(self.outcome(), 0.0, self.earnings()) }
+        let fares = self.fares.keys().filter_map(|request| self.route_fare(*request));
+        let earned = fares.map(|fare| fare.amount.minor()).sum::<u64>() as f64 / self.currency.unit() as f64;
+        Figures { policy: self.name.clone(), ..Figures::with_earnings(self.outcome(), 0.0, earned) }
+    }
+
+    /// Why each request was not served; none for one that was. Collect the reasons into [`Unserved`](crate::Unserved).
+    #[must_use]
+    pub fn reasons(&self) -> Vec<Option<Reason>> {
+        unserved::reasons(&self.scenario, self.outcome(), &self.refusals)
     }
 
     /// Checks this run and the others by their names and [`Figures`]: `Mine.wait_s.mean <= 1.1 * p2p.wait_s.mean`.
@@ -202,25 +226,47 @@ impl Report {
         let (scenario, left_out) = (self.scenario.name.clone(), self.scenario.left_out.clone());
         let requests = self.scenario.requests.len() as u64;
         let summary = Summary { scenario, requests, left_out, wall_s: 0.0, peak_rss_mib: None, runs };
-        let settings = vec![("currency of earnings".to_owned(), self.currency.to_string())];
+        let settings = vec![(report::CURRENCY_LABEL.to_owned(), self.currency.to_string())];
         report::Report { summary, command: String::new(), settings, curves, map: None }
     }
 
     /// The text of `rides.csv`. `ids` come from [`Scenario::with_request_ids`]; without them requests are numbered.
     #[must_use]
     pub fn rides_csv(&self, ids: &[String]) -> String {
+        self.rides_csv_with(&Ids { requests: ids.to_vec(), ..Ids::default() })
+    }
+
+    /// The text of `rides.csv`, with the ids of a user's tables.
+    #[must_use]
+    pub fn rides_csv_with(&self, ids: &Ids) -> String {
         let plain = report::rides_csv([self.outcome()]);
         let (head, rows) = plain.split_once('\n').unwrap_or_default();
-        let mut csv = format!("{head},request_id,fare,o_lat,o_lon,d_lat,d_lon\n");
-        for (row, ride) in rows.lines().zip(&self.outcome().rides) {
+        let own = "request_id,fare,o_lat,o_lon,d_lat,d_lon,vehicle_id,set_out_node,from_node,to_node,receipt_fare,unserved";
+        let mut csv = format!("{head},{own}\n");
+        let first_car = Scenario::first_vehicle(self.scenario.vehicles.len(), self.seed);
+        let vehicle_id =
+            |car: u32| ids.vehicles.get((first_car + car as usize) % self.scenario.vehicles.len());
+        let node = |junction: Junction| ids.junctions.get(junction.index()).map(u64::to_string);
+        for ((row, ride), reason) in rows.lines().zip(&self.outcome().rides).zip(self.reasons()) {
             let (_, row) = row.split_once(',').unwrap_or_default();
-            let id = ids.get(ride.request as usize).map_or_else(|| ride.request.to_string(), |id| cell(id));
-            let fare = self.fare(ride.request).map(Money::number).unwrap_or_default();
+            let id = ids
+                .requests
+                .get(ride.request as usize)
+                .map_or_else(|| ride.request.to_string(), |id| cell(id));
+            let [fare, receipt_fare] = [self.route_fare(ride.request), self.fare(ride.request)]
+                .map(|fare| fare.map(Money::number).unwrap_or_default());
             let trip = &self.scenario.requests[ride.request as usize];
             let [from, to] =
                 [trip.from, trip.to].map(|place| format!("{:.6},{:.6}", place.lat(), place.lon()));
+            let car = ride.vehicle.and_then(vehicle_id).map(|id| cell(id)).unwrap_or_default();
+            let nodes = [ride.set_out, Some(ride.from), Some(ride.to)]
+                .map(|at| at.and_then(node).unwrap_or_default());
+            let name = &self.name;
+            let nodes = nodes.join(",");
+            let reason = reason.map_or("", Reason::name);
             // Writing to a String cannot fail.
-            let _ = writeln!(csv, "{},{row},{id},{fare},{from},{to}", self.name);
+            let _ =
+                writeln!(csv, "{name},{row},{id},{fare},{from},{to},{car},{nodes},{receipt_fare},{reason}");
         }
         csv
     }

@@ -14,7 +14,6 @@ use hailmesh_types::{FileLimit, GeoPoint};
 use crate::scenario::{ScenarioError, Sheet};
 
 pub use osm::{RoadFiles, roads};
-pub(crate) use tlc::time;
 pub use tlc::{Skipped, TripFiles, Window, trips, trips_with_warning};
 
 /// The largest file of trip records: a month of New York's yellow cabs has less than 3 GiB.

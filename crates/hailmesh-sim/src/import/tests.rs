@@ -208,8 +208,8 @@ fn a_car_has_seats_for_all_whom_its_cab_carried() {
 #[test]
 fn files_of_other_kinds_are_named_with_what_to_do() {
     let cases: [(&[u8], &str, &str); 7] = [
-        (b"<?xml version='1.0'?><osm/>", "this is OSM XML; a .osm.pbf file is needed: `osmium cat", "XML"),
-        (b"\xef\xbb\xbf <osm version='0.6'>", "this is OSM XML", "XML"),
+        (b"<?xml version='1.0'?><osm/>", "0 roads for cars", "XML"),
+        (b"\xef\xbb\xbf <osm version='0.6'>", "ends early", "XML"),
         (b"\x1f\x8b\x08", "packed with gzip", "unpack it first"),
         (b"PK\x03\x04", "ZIP", "save the sheet"),
         (b"PAR1", "Parquet", "duckdb"),

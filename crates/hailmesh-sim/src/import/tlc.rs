@@ -13,7 +13,7 @@ use rand_chacha::ChaCha8Rng;
 
 use super::{Area, TRIPS_LIMIT};
 use crate::quoted::quoted;
-use crate::scenario::{LeftOut, Row, RowFilter, ScenarioError, Sheet};
+use crate::scenario::{DEFAULT_SEATS, DateOrder, LeftOut, Row, RowFilter, ScenarioError, Sheet, Written};
 
 /// Which trips to take.
 #[derive(Debug, Clone, PartialEq)]
@@ -84,28 +84,8 @@ const COLUMNS: [(&str, &[&str]); 7] = [
 ];
 /// The cab: only the records of 2010 to 2013 name it.
 const CAB_COLUMN: (&str, &[&str]) = ("medallion", &["medallion"]);
-/// Other ways to write a time; the first is that of jiff itself.
-const TIME_FORMATS: [&str; 12] = [
-    "%Y-%m-%d %H:%M",
-    "%m/%d/%Y %I:%M:%S %p",
-    "%m/%d/%Y %H:%M:%S",
-    "%m/%d/%Y %H:%M",
-    "%m/%d/%Y %I:%M %p",
-    "%Y-%m-%d %H:%M:%S",
-    "%Y/%m/%d %H:%M:%S",
-    "%Y/%m/%d %H:%M",
-    "%d.%m.%Y %H:%M:%S",
-    "%d.%m.%Y %H:%M",
-    "%d %b %Y %H:%M:%S",
-    "%Y %b %d %I:%M:%S %p",
-];
-/// The formats in which a spreadsheet of the United States saves a time.
-const SHORT_YEAR_FORMATS: [&str; 4] =
-    ["%m/%d/%y %H:%M", "%m/%d/%y %H:%M:%S", "%m/%d/%y %I:%M %p", "%m/%d/%y %I:%M:%S %p"];
 const EXPECTED_TIME: &str = "a local time such as 2013-11-18 16:00:00 or 11/18/2013 04:00:00 PM";
 const MAX_HOURS: u32 = 168;
-/// Seats of a car, unless its cab carried more people.
-const DEFAULT_SEATS: u8 = 4;
 
 struct Trip {
     pickup: DateTime,
@@ -128,11 +108,9 @@ struct Dates {
 impl Dates {
     fn note(&mut self, row: &Row<'_>, read: DateTime) {
         let written = row.text("pickup_datetime");
-        if !matches!(written.as_bytes(), [_, b'/', ..] | [_, _, b'/', ..]) {
-            return;
-        }
-        self.is_month_first |= read.day() > 12;
-        if self.warning.is_none() && read.day() != read.month() {
+        let Some(date) = Written::read(written) else { return };
+        self.is_month_first |= date.shown_order() == Some(DateOrder::MonthFirst);
+        if self.warning.is_none() && date.is_ambiguous() {
             self.warning = Some(format!(
                 "{}, line {}: \"{}\" is read with the month first, as {}; if the day comes first, save the \
                  times as YYYY-MM-DD",
@@ -299,10 +277,7 @@ fn explain(error: ScenarioError) -> ScenarioError {
 
 fn read(row: &Row<'_>) -> Result<Trip, ScenarioError> {
     let at = |column| time(row.text(column)).ok_or_else(|| row.refuse(column, EXPECTED_TIME));
-    // A meter writes 0 when the driver has not set it.
-    let party = row
-        .people("passenger_count")
-        .or_else(|error| row.whole("passenger_count", 0, 0).map(|_| 1).map_err(|_| error))?;
+    let party = row.party("passenger_count")?;
     let cab = row.text(CAB_COLUMN.0);
     Ok(Trip {
         pickup: at("pickup_datetime")?,
@@ -314,12 +289,9 @@ fn read(row: &Row<'_>) -> Result<Trip, ScenarioError> {
     })
 }
 
-pub(crate) fn time(text: &str) -> Option<DateTime> {
-    let own = text.parse().ok();
-    // `%Y` also reads the 13 of `11/18/13`, and the 11 of `11/12/13`.
-    let read = |format| DateTime::strptime(format, text).ok().filter(|time| time.year() >= 1_000);
-    own.or_else(|| TIME_FORMATS.iter().find_map(read))
-        .or_else(|| SHORT_YEAR_FORMATS.iter().find_map(|format| DateTime::strptime(format, text).ok()))
+/// A time on the writer's clock, or the midnight of a date. The Commission writes the month first.
+fn time(text: &str) -> Option<DateTime> {
+    Written::read(text).map_or_else(|| text.parse().ok(), |written| written.local(DateOrder::MonthFirst))
 }
 
 /// Fisher and Yates.

@@ -12,7 +12,7 @@ use plotters::style::RGBColor;
 
 use super::curves::{Bin, Curves, Look};
 use super::document::Report;
-use super::group::{Group, groups};
+use super::group::groups;
 use crate::quoted::inert;
 
 /// Width and height of a plot; pages scale it.
@@ -112,43 +112,19 @@ fn looked(
     plot(report, ("time (min)", unit), (0.0, top(most)), &lines, SeriesLabelPosition::LowerRight)
 }
 
-/// A bar for each group that has a figure.
-pub(super) fn bars(report: &Report, metric: &str, unit: &str, factor: f64) -> Option<String> {
-    let groups = groups(&report.summary.runs);
-    // Dispatchers have no nodes that could say or know anything.
-    let nodes = groups.iter().filter(|group| group.is_nodes());
-    let bars: Vec<(&Group<'_>, f64)> =
-        nodes.filter_map(|group| Some((group, group.mean(metric)? * factor))).collect();
-    let most = bars.iter().map(|(_, value)| *value).fold(0.0, f64::max);
-    let most = if most > 0.0 { most * 1.15 } else { 1.0 };
-    if bars.is_empty() || !AXIS_LENGTHS.contains(&most) {
-        return None;
-    }
-    draw(|area| {
-        let mut chart = ChartBuilder::on(area)
-            .margin(12)
-            .set_label_area_size(LabelAreaPosition::Left, 70)
-            .set_label_area_size(LabelAreaPosition::Bottom, 36)
-            .build_cartesian_2d(0.0..bars.len() as f64, 0.0..most)?;
-        let name = |at: &f64| {
-            let bar = (at - 0.5).round();
-            let is_middle = (at - 0.5 - bar).abs() < 0.01 && bar >= 0.0;
-            match bars.get(bar as usize) {
-                Some((group, _)) if is_middle => format!("{} · {}", inert(group.policy), group.fleet),
-                _ => String::new(),
-            }
-        };
-        axes(&mut chart, "", unit, Some((bars.len(), &name)))?;
-        for (place, (group, value)) in bars.iter().enumerate() {
-            let left = place as f64;
-            let fill = colour(report, group.policy).mix(0.85).filled();
-            chart.draw_series([Rectangle::new([(left + 0.25, 0.0), (left + 0.75, *value)], fill)])?;
-            let style = ("sans-serif", 14).into_font().color(&TEXT_COLOUR);
-            let text = if *value >= 100.0 { format!("{value:.0}") } else { format!("{value:.2}") };
-            chart.draw_series([Text::new(text, (left + 0.44, value + most * 0.06), style)])?;
+/// A figure against the number of cars, with a line for each policy that has run with several fleets.
+pub(super) fn by_fleet(report: &Report, metric: &str, unit: &str, factor: f64) -> Option<String> {
+    let mut lines: Vec<Line> = Vec::new();
+    for group in groups(&report.summary.runs) {
+        let point = group.mean(metric).map(|mean| (f64::from(group.fleet), mean * factor));
+        match lines.iter_mut().find(|line| line.name == group.policy) {
+            Some(line) => line.points.extend(point),
+            None => lines.push(Line { name: group.policy.to_owned(), points: Vec::from_iter(point) }),
         }
-        Ok(())
-    })
+    }
+    lines.retain(|line| line.points.len() > 1);
+    let most = lines.iter().flat_map(|line| &line.points).map(|point| point.1).fold(0.0, f64::max);
+    plot(report, ("cars", unit), (0.0, most * 1.05), &lines, SeriesLabelPosition::LowerRight)
 }
 
 /// A line for each policy of a fleet; the curves of its seeds become one.
@@ -209,7 +185,7 @@ fn plot(
             .set_label_area_size(LabelAreaPosition::Left, 56)
             .set_label_area_size(LabelAreaPosition::Bottom, 44)
             .build_cartesian_2d(0.0..right, range.0..range.1)?;
-        axes(&mut chart, x, y, None)?;
+        axes(&mut chart, (x, right), (y, range.1 - range.0))?;
         for line in lines {
             let colour = colour(report, &line.name);
             chart
@@ -228,36 +204,33 @@ fn plot(
     })
 }
 
-/// Axes and a faint grid. `bars` names the bars of a chart that has no numbers below.
+/// Axes and a faint grid. Each axis has its title and its length.
 fn axes(
     chart: &mut Chart<'_, '_>,
-    x: &str,
-    y: &str,
-    bars: Option<(usize, Name<'_>)>,
+    (x, width): (&str, f64),
+    (y, height): (&str, f64),
 ) -> Result<(), DrawError> {
-    let mut mesh = chart.configure_mesh();
-    mesh.light_line_style(TRANSPARENT)
+    // About ten labels stand on an axis, and no two may read the same.
+    let label = |length: f64| {
+        let decimals = (1.0 - length.log10().floor()).max(0.0) as usize;
+        move |value: &f64| format!("{value:.decimals$}")
+    };
+    chart
+        .configure_mesh()
+        .light_line_style(TRANSPARENT)
         .bold_line_style(TEXT_COLOUR.mix(0.12))
         .axis_style(TEXT_COLOUR.mix(0.5))
         .label_style(("sans-serif", 13).into_font().color(&TEXT_COLOUR))
         .axis_desc_style(("sans-serif", 13).into_font().color(&TEXT_COLOUR))
+        .x_desc(x)
         .y_desc(y)
-        .y_label_formatter(&|value| {
-            if *value < 10.0 { format!("{value:.1}") } else { format!("{value:.0}") }
-        });
-    match bars {
-        // A label at every half: the middles of the bars are among them.
-        Some((count, name)) => {
-            mesh.disable_x_mesh().x_labels(2 * count + 1).x_label_formatter(name).draw()?
-        }
-        None => mesh.x_desc(x).x_label_formatter(&|value| format!("{value:.0}")).draw()?,
-    }
+        .x_label_formatter(&label(width))
+        .y_label_formatter(&label(height))
+        .draw()?;
     Ok(())
 }
 
 type Chart<'a, 'b> = ChartContext<'a, SVGBackend<'b>, Cartesian2d<RangedCoordf64, RangedCoordf64>>;
-/// The label of a position on the x axis.
-type Name<'a> = &'a dyn Fn(&f64) -> String;
 type Area<'a> = DrawingArea<SVGBackend<'a>, plotters::coord::Shift>;
 type DrawError = Box<dyn std::error::Error>;
 
@@ -286,7 +259,7 @@ mod tests {
             waited(&report, 10),
             said(&report, 10),
             viewed(&report, 10),
-            bars(&report, "messages_per_ride", "messages", 1.0),
+            by_fleet(&report, "served_share", "%", 100.0),
         ];
         for plot in plots {
             let plot = plot.expect("drawn");
@@ -303,8 +276,8 @@ mod tests {
         assert_eq!(waits(&report, 99), None);
         report.curves.iter_mut().for_each(|curve| curve.wait_bin_s = f64::MAX);
         assert_eq!(waits(&report, 10), None);
-        report.summary.runs.retain(|run| run.policy != "p2p");
-        assert_eq!(bars(&report, "messages_per_ride", "messages", 1.0), None);
+        report.summary.runs.retain(|run| run.fleet == 10);
+        assert_eq!(by_fleet(&report, "served_share", "%", 100.0), None);
         report.curves.clear();
         assert_eq!(served(&report, 10), None);
     }

@@ -53,9 +53,15 @@ pub const LEGEND: &str = "\
 p50 and p95: half of the riders, and 95 of 100, waited at most this long. Lost incl.: the mean wait if those \
 who got no car count with their whole patience. Pickup: the car's drive to the rider. Late: picked up more \
 than 30 s later than first told. Changes: how often a rider got another car before the pickup. Earned/h: \
-fares for each car and hour.";
+fares by the fastest routes, for each car and hour.";
 
 impl Column {
+    /// The unit, for a report whose earnings are in this currency.
+    #[must_use]
+    pub fn unit_in<'a>(&self, currency: &'a str) -> &'a str {
+        if self.metric == "earnings_per_h" { currency } else { self.unit }
+    }
+
     /// The mean over a group's seeds, without the unit; none if a run has no value.
     #[must_use]
     pub fn cell(&self, group: &Group<'_>) -> Option<String> {
@@ -64,8 +70,8 @@ impl Column {
     }
 
     /// The head with the unit, for tables whose cells have none.
-    pub(super) fn title(&self) -> String {
-        format!("{} {}", self.head, self.unit).trim_end().to_owned()
+    pub(super) fn title(&self, currency: &str) -> String {
+        format!("{} {}", self.head, self.unit_in(currency)).trim_end().to_owned()
     }
 }
 

@@ -7,6 +7,11 @@ use crate::outcome::{Moment, RunOutcome};
 
 /// Bins of time at most: a plot is not finer than a screen.
 const BINS_MAX: u64 = 120;
+/// With few requests, bins are wider, down to so many: a share of two or three requests shows only noise.
+const BINS_MIN: u64 = 8;
+const REQUESTS_PER_BIN: u64 = 12;
+/// Most samples of a run. Those of a month would make its report tens of megabytes.
+const LOOKS_MAX: usize = 240;
 /// Bins of waits.
 const WAIT_BINS: u64 = 60;
 
@@ -68,8 +73,9 @@ impl Curves {
     #[must_use]
     pub fn of(run: &RunOutcome) -> Self {
         let last = run.rides.iter().map(|ride| ride.requested_ms).max().unwrap_or(0);
+        let most_bins = (run.rides.len() as u64 / REQUESTS_PER_BIN).clamp(BINS_MIN, BINS_MAX);
         // Whole minutes, as many of them as it takes.
-        let bin_ms = 60_000 * (last / 60_000 + 1).div_ceil(BINS_MAX);
+        let bin_ms = 60_000 * (last / 60_000 + 1).div_ceil(most_bins);
         let mut bins = vec![Bin::default(); (last / bin_ms + 1) as usize];
         let longest = run.rides.iter().filter_map(|ride| ride.wait_ms()).max().unwrap_or(0);
         let wait_bin_ms = (run.patience_ms.max(longest).max(1)).div_ceil(WAIT_BINS);
@@ -107,17 +113,22 @@ impl Curves {
 
 /// Rates between moments. The first covers the time before the first request.
 fn looks(moments: &[Moment]) -> Vec<Look> {
-    let pairs = moments.iter().zip(moments.iter().skip(1));
-    let looks = pairs.map(|(before, moment)| {
+    let step = moments.len().div_ceil(LOOKS_MAX).max(1);
+    let spans = moments.iter().step_by(step).zip(moments.get(1..).unwrap_or_default().chunks(step));
+    let looks = spans.map(|(before, span)| {
+        let moment = span.last().unwrap_or(before);
         let span_s = moment.at_ms.saturating_sub(before.at_ms).max(1) as f64 / 1_000.0;
-        let rate = |n: u64| rounded(count(n) / span_s / f64::from(moment.nodes.max(1)), 2);
+        let rate = |of: fn(&Moment) -> u64| {
+            let per_node = span.iter().map(|one| count(of(one)) / f64::from(one.nodes.max(1)));
+            rounded(per_node.sum::<f64>() / span_s, 2)
+        };
         Look {
             at_s: rounded(moment.at_ms as f64 / 1_000.0, 1),
             nodes: moment.nodes,
             cars: moment.cars,
             riders: moment.riders,
-            messages: rate(moment.messages),
-            bytes: rate(moment.bytes),
+            messages: rate(|one| one.messages),
+            bytes: rate(|one| one.bytes),
             view: moment.view.map(|thousandths| f64::from(thousandths) / 1_000.0),
         }
     });
@@ -147,6 +158,17 @@ mod tests {
         assert_eq!((curves.bins.len(), curves.bin_s), (120, 720.0));
         assert_eq!(curves.requested(), 1_440);
         assert!(Curves::of(&run("p2p", 1, 0, &[])).bins.iter().all(|bin| bin.requested == 0));
+    }
+
+    #[test]
+    fn a_quiet_month_has_few_bins_and_samples() {
+        let mut outcome = run("p2p", 1, 0, &[Some(1); 120]);
+        let moment =
+            |number: u64| Moment { at_ms: number * 30_000, nodes: 10, messages: 600, ..Moment::default() };
+        outcome.moments = (0..86_400).map(moment).collect();
+        let curves = Curves::of(&outcome);
+        assert_eq!((curves.bins.len(), curves.looks.len()), (10, 240));
+        assert!(curves.looks.iter().all(|look| look.messages == 2.0));
     }
 
     #[test]

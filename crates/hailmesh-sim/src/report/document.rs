@@ -79,7 +79,16 @@ pub enum ReportError {
     Path(String),
 }
 
+/// The name of the setting in a report that holds the currency of its earnings.
+pub const CURRENCY_LABEL: &str = "currency of earnings";
+
 impl Report {
+    /// The code of the currency of the earnings.
+    #[must_use]
+    pub fn currency(&self) -> &str {
+        self.settings.iter().find(|(name, _)| name == CURRENCY_LABEL).map_or("USD", |(_, code)| code)
+    }
+
     /// The report as one line of JSON.
     #[must_use]
     pub fn to_json(&self) -> String {

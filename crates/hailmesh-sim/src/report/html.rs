@@ -7,6 +7,7 @@ use super::columns::{Column, LEGEND, NODES, PEOPLE};
 use super::document::Report;
 use super::drivers::DriverTable;
 use super::group::{Group, groups};
+use super::verdict::{UnservedTable, verdict};
 use crate::quoted::inert;
 
 /// The look: the colours of the reader's system, one column on a phone.
@@ -28,6 +29,7 @@ svg{display:block;width:100%;height:auto}\
 svg.map{max-height:85vh}.roads{fill:none;stroke:currentColor;stroke-opacity:.22;stroke-width:1}\
 .rides path{fill:none;stroke-width:1.6;stroke-opacity:.55;stroke-linejoin:round}\
 .rides .lost{stroke:currentColor;stroke-dasharray:3 4}\
+.verdict{font-size:1.2em}.legend{font-size:.85em}.settings :is(th,td){text-align:left;white-space:normal}\
 .hash{font-size:.85em;word-break:break-all;white-space:normal;text-align:left}";
 
 /// A report as one page: it loads nothing, and reads as well offline and on a phone.
@@ -39,37 +41,43 @@ pub fn html(report: &Report) -> String {
 /// A report as one HTML page, with what the runs asked of drivers who decide.
 #[must_use]
 pub fn html_with(report: &Report, drivers: &DriverTable) -> String {
+    html_of(report, drivers, &UnservedTable::default())
+}
+
+/// The page with the tables of drivers and of unserved riders.
+#[must_use]
+pub fn html_of(report: &Report, drivers: &DriverTable, unserved: &UnservedTable) -> String {
     let summary = &report.summary;
     let mut page = String::new();
     let name = escape(&summary.scenario);
-    let rss =
-        summary.peak_rss_mib.map_or_else(String::new, |mib| format!(", {mib:.0} MiB of memory at most"));
     // Writing to a String cannot fail.
     let _ = write!(
         page,
         "<!doctype html>\n<html lang=\"en\"><head><meta charset=\"utf-8\">\
          <meta name=\"viewport\" content=\"width=device-width,initial-scale=1\">\
          <title>Hailmesh: {name}</title><style>{STYLE}</style></head><body>\n\
-         <h1>{name}</h1>\n<p>{} requests. {} runs took {:.1} s{rss}.</p>\n<pre><code>{}</code></pre>\n",
-        summary.requests,
-        summary.runs.len(),
-        summary.wall_s,
-        escape(&report.command)
+         <h1>{name}</h1>\n<p class=\"verdict\">{}</p>\n",
+        escape(&verdict(summary))
     );
     for rows in &summary.left_out {
         let _ = writeln!(page, "<p>{}</p>", escape(&rows.to_string()));
     }
-    if !report.settings.is_empty() {
-        page.push_str("<p>");
-        for (name, value) in &report.settings {
-            let _ = write!(page, "{} <code>{}</code> &nbsp; ", escape(name), escape(value));
-        }
-        page.push_str("</p>\n");
-    }
+    let by_fleet = [
+        ("Share served", charts::by_fleet(report, "served_share", "share served (%)", 100.0)),
+        ("Wait", charts::by_fleet(report, "wait_s.mean", "mean wait of the served (s)", 1.0)),
+    ];
+    section(&mut page, "By the number of cars", &by_fleet);
     let all = groups(&summary.runs);
-    let _ = writeln!(page, "<h2>Means over seeds</h2>\n<p>{LEGEND}</p>");
+    page.push_str("<h2>Means over seeds</h2>\n");
     table(&mut page, report, &PEOPLE, &all);
-    driver_table(&mut page, drivers);
+    let _ = writeln!(page, "<p class=\"legend\">{LEGEND}</p>");
+    text_table(
+        &mut page,
+        [UnservedTable::TITLE, UnservedTable::LEGEND],
+        &UnservedTable::columns(),
+        &unserved.rows,
+    );
+    text_table(&mut page, [DriverTable::TITLE, DriverTable::LEGEND], DriverTable::COLUMNS, &drivers.rows);
     let mut fleets: Vec<u32> = summary.runs.iter().map(|run| run.fleet).collect();
     fleets.sort_unstable();
     fleets.dedup();
@@ -83,15 +91,9 @@ pub fn html_with(report: &Report, drivers: &DriverTable) -> String {
         ];
         section(&mut page, &format!("{fleet} cars"), &plots);
     }
-    let nodes = [
-        ("Messages a ride", charts::bars(report, "messages_per_ride", "messages", 1.0)),
-        ("Bytes a node and second", charts::bars(report, "bytes_per_node_s", "bytes/s", 1.0)),
-        ("View: live offers that a node knew", charts::bars(report, "view_share", "%", 100.0)),
-        ("Requests to drivers a ride", charts::bars(report, "handshakes_per_ride", "handshakes", 1.0)),
-    ];
-    section(&mut page, "What nodes said and knew", &nodes);
     let nodes: Vec<Group<'_>> = all.into_iter().filter(Group::is_nodes).collect();
     if !nodes.is_empty() {
+        page.push_str("<h2>What nodes said and knew</h2>\n");
         table(&mut page, report, &NODES, &nodes);
     }
     if let Some(map) = &report.map {
@@ -104,6 +106,7 @@ pub fn html_with(report: &Report, drivers: &DriverTable) -> String {
             map.svg()
         );
     }
+    settings(&mut page, report);
     runs(&mut page, report);
     page.push_str("</body></html>\n");
     page
@@ -123,9 +126,9 @@ fn section(page: &mut String, title: &str, plots: &[(&str, Option<String>)]) {
 }
 
 fn table(page: &mut String, report: &Report, columns: &[Column], groups: &[Group<'_>]) {
-    page.push_str("<div class=\"wide\"><table><tr><th>policy</th><th>fleet</th><th>seeds</th>");
+    page.push_str("<div class=\"wide\"><table><tr><th>policy</th><th>fleet</th><th>runs</th>");
     for column in columns {
-        let _ = write!(page, "<th>{}</th>", escape(&column.title()));
+        let _ = write!(page, "<th>{}</th>", escape(&column.title(report.currency())));
     }
     page.push_str("</tr>\n");
     for group in groups {
@@ -135,7 +138,7 @@ fn table(page: &mut String, report: &Report, columns: &[Column], groups: &[Group
             "<tr><td><span style=\"color:rgb({red},{green},{blue})\">&#9632;</span> {}</td><td>{}</td><td>{}</td>",
             escape(group.policy),
             group.fleet,
-            group.seeds()
+            group.runs.len()
         );
         for column in columns {
             let _ = write!(page, "<td>{}</td>", column.cell(group).as_deref().unwrap_or("–"));
@@ -145,18 +148,39 @@ fn table(page: &mut String, report: &Report, columns: &[Column], groups: &[Group
     page.push_str("</table></div>\n");
 }
 
-fn driver_table(page: &mut String, drivers: &DriverTable) {
-    if drivers.rows.is_empty() {
+/// A table of texts under its title and above its legend; nothing without rows.
+fn text_table(page: &mut String, [title, legend]: [&str; 2], columns: &[&str], rows: &[Vec<String>]) {
+    if rows.is_empty() {
         return;
     }
-    let _ = writeln!(page, "<h2>{}</h2>\n<p>{}</p>", DriverTable::TITLE, DriverTable::LEGEND);
-    let titles = DriverTable::COLUMNS.join("</th><th>");
-    let _ = writeln!(page, "<div class=\"wide\"><table><tr><th>{titles}</th></tr>");
-    for row in &drivers.rows {
+    let _ = writeln!(
+        page,
+        "<h2>{title}</h2>\n<div class=\"wide\"><table><tr><th>{}</th></tr>",
+        columns.join("</th><th>")
+    );
+    for row in rows {
         let cells: Vec<String> = row.iter().map(|cell| escape(cell)).collect();
         let _ = writeln!(page, "<tr><td>{}</td></tr>", cells.join("</td><td>"));
     }
-    page.push_str("</table></div>\n");
+    let _ = writeln!(page, "</table></div>\n<p class=\"legend\">{legend}</p>");
+}
+
+fn settings(page: &mut String, report: &Report) {
+    let summary = &report.summary;
+    let rss =
+        summary.peak_rss_mib.map_or_else(String::new, |mib| format!(", {mib:.0} MiB of memory at most"));
+    let _ = writeln!(
+        page,
+        "<h2>Settings</h2>\n<pre><code>{}</code></pre>\n<p>{} requests. {} runs took {:.1} s{rss}.</p>\n<table class=\"settings\">",
+        escape(&report.command),
+        summary.requests,
+        summary.runs.len(),
+        summary.wall_s
+    );
+    for (name, value) in &report.settings {
+        let _ = writeln!(page, "<tr><th>{}</th><td>{}</td></tr>", escape(name), escape(value));
+    }
+    page.push_str("</table>\n");
 }
 
 fn runs(page: &mut String, report: &Report) {
@@ -221,8 +245,8 @@ mod tests {
             assert!(!foreign.contains(reference), "{reference}");
         }
         assert!(page.contains("a &lt;small&gt; city") && !page.contains("<small>"));
-        // Two fleets with five plots each, four of what nodes say, one map.
-        assert_eq!(page.matches("<svg").count(), 2 * 5 + 4 + 1);
+        // Two fleets with five plots each, two by the number of cars, one map.
+        assert_eq!(page.matches("<svg").count(), 2 * 5 + 2 + 1);
         assert_eq!(page.matches("<figure>").count(), page.matches("</figure>").count());
         assert!(page.contains("prefers-color-scheme:dark") && page.contains("width=device-width"));
     }

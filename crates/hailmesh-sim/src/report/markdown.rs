@@ -6,6 +6,7 @@ use super::columns::{Column, LEGEND, NODES, PEOPLE};
 use super::document::Report;
 use super::drivers::DriverTable;
 use super::group::{Group, groups};
+use super::verdict::{UnservedTable, verdict};
 use crate::quoted::inert;
 
 /// A report as Markdown: how it was made, means over seeds, every run.
@@ -17,22 +18,43 @@ pub fn markdown(report: &Report) -> String {
 /// A report as Markdown, with what the runs asked of drivers who decide.
 #[must_use]
 pub fn markdown_with(report: &Report, drivers: &DriverTable) -> String {
+    markdown_of(report, drivers, &UnservedTable::default())
+}
+
+/// The text with the tables of drivers and of unserved riders.
+#[must_use]
+pub fn markdown_of(report: &Report, drivers: &DriverTable, unserved: &UnservedTable) -> String {
     let summary = &report.summary;
     let mut text = String::new();
     let rss = summary.peak_rss_mib.map_or_else(String::new, |mib| format!(", {mib:.0} MiB at most"));
     // Writing to a String cannot fail.
+    let _ = write!(text, "# {}\n\n{}\n\n", plain(&summary.scenario), plain(&verdict(summary)));
+    for rows in &summary.left_out {
+        let _ = write!(text, "{}\n\n", plain(&rows.to_string()));
+    }
+    let _ = write!(text, "## Means over seeds\n\n{LEGEND}\n\n");
+    let groups = groups(&summary.runs);
+    table(&mut text, report, &PEOPLE, &groups);
+    text_table(
+        &mut text,
+        [UnservedTable::TITLE, UnservedTable::LEGEND],
+        &UnservedTable::columns(),
+        &unserved.rows,
+    );
+    text_table(&mut text, [DriverTable::TITLE, DriverTable::LEGEND], DriverTable::COLUMNS, &drivers.rows);
+    let nodes: Vec<Group<'_>> = groups.into_iter().filter(Group::is_nodes).collect();
+    if !nodes.is_empty() {
+        text.push_str("\n## What nodes did\n\n");
+        table(&mut text, report, &NODES, &nodes);
+    }
     let _ = write!(
         text,
-        "# {}\n\n{} requests. {} runs took {:.1} s{rss}.\n\n```sh\n{}\n```\n\n",
-        plain(&summary.scenario),
+        "\n## Settings\n\n{} requests. {} runs took {:.1} s{rss}.\n\n```sh\n{}\n```\n\n",
         summary.requests,
         summary.runs.len(),
         summary.wall_s,
         inert(&report.command).replace("```", "")
     );
-    for rows in &summary.left_out {
-        let _ = write!(text, "{}\n\n", plain(&rows.to_string()));
-    }
     if !report.settings.is_empty() {
         text.push_str("| setting | value |\n|---|---|\n");
         for (name, value) in &report.settings {
@@ -40,16 +62,7 @@ pub fn markdown_with(report: &Report, drivers: &DriverTable) -> String {
         }
         text.push('\n');
     }
-    let _ = write!(text, "## Means over seeds\n\n{LEGEND}\n\n");
-    let groups = groups(&summary.runs);
-    table(&mut text, &PEOPLE, &groups);
-    driver_table(&mut text, drivers);
-    let nodes: Vec<Group<'_>> = groups.into_iter().filter(Group::is_nodes).collect();
-    if !nodes.is_empty() {
-        text.push_str("\n## What nodes did\n\n");
-        table(&mut text, &NODES, &nodes);
-    }
-    text.push_str("\n## Runs\n\n| fleet | policy | seed | served | events | wall s | trace hash |\n");
+    text.push_str("## Runs\n\n| fleet | policy | seed | served | events | wall s | trace hash |\n");
     text.push_str("|---:|---|---:|---:|---:|---:|---|\n");
     for run in &summary.runs {
         let _ = writeln!(
@@ -67,10 +80,10 @@ pub fn markdown_with(report: &Report, drivers: &DriverTable) -> String {
     text
 }
 
-fn table(text: &mut String, columns: &[Column], groups: &[Group<'_>]) {
+fn table(text: &mut String, report: &Report, columns: &[Column], groups: &[Group<'_>]) {
     text.push_str("| fleet | policy | seeds |");
     for column in columns {
-        let _ = write!(text, " {} |", column.title());
+        let _ = write!(text, " {} |", plain(&column.title(report.currency())));
     }
     let _ = writeln!(text, "\n|---:|---|---|{}", "---:|".repeat(columns.len()));
     for group in groups {
@@ -82,14 +95,14 @@ fn table(text: &mut String, columns: &[Column], groups: &[Group<'_>]) {
     }
 }
 
-fn driver_table(text: &mut String, drivers: &DriverTable) {
-    if drivers.rows.is_empty() {
+/// A table of texts under its title and legend; nothing without rows.
+fn text_table(text: &mut String, [title, legend]: [&str; 2], columns: &[&str], rows: &[Vec<String>]) {
+    if rows.is_empty() {
         return;
     }
-    let _ = writeln!(text, "\n## {}\n\n{}\n", DriverTable::TITLE, DriverTable::LEGEND);
-    let columns = DriverTable::COLUMNS;
+    let _ = writeln!(text, "\n## {title}\n\n{legend}\n");
     let _ = writeln!(text, "| {} |\n|{}", columns.join(" | "), "---:|".repeat(columns.len()));
-    for row in &drivers.rows {
+    for row in rows {
         let cells: Vec<String> = row.iter().map(|cell| plain(cell)).collect();
         let _ = writeln!(text, "| {} |", cells.join(" | "));
     }

@@ -6,6 +6,7 @@
 //! * [`Figures`]: the figures of one run, named as `hailmesh sim run --json` prints them,
 //!   and [`Figures::metric`] to find one by its name;
 //! * [`DriverFigures`], [`DriverTable`]: what a run asked of drivers who decide by hand;
+//! * [`verdict()`], [`UnservedTable`]: how the policies compare, and why riders got no car;
 //! * [`Group`]: the runs of one policy and one fleet, averaged over their seeds;
 //! * [`Summary`], [`Report`]: all runs of a command; a report also holds what its plots and
 //!   its map are drawn from, so that it can be drawn again without running anything;
@@ -26,17 +27,19 @@ mod markdown;
 mod replay;
 mod rides;
 mod trips;
+mod verdict;
 
 pub use assertion::{Assertion, AssertionError, Failed};
 pub use columns::{Column, LEGEND, NODES, PEOPLE};
 pub use curves::{Bin, Curves};
-pub use document::{REPORT_LIMIT, Report, ReportError, Summary};
+pub use document::{CURRENCY_LABEL, REPORT_LIMIT, Report, ReportError, Summary};
 pub use drivers::{DriverFigures, DriverTable};
 pub use figures::{Figures, METRICS, Pickup, Wait, metric_names};
 pub use group::{Group, groups};
-pub use html::{html, html_with};
+pub use html::{html, html_of, html_with};
 pub use map::{Map, MapRide};
-pub use markdown::{markdown, markdown_with};
+pub use markdown::{markdown, markdown_of, markdown_with};
 pub use replay::Replay;
 pub use rides::rides_csv;
 pub use trips::{EPOCH_S, trips_geojson};
+pub use verdict::{UnservedTable, verdict};

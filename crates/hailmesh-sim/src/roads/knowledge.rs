@@ -120,19 +120,25 @@ impl Roads {
     }
 }
 
-/// The junctions and links of the largest part of a graph in which each junction can be reached from each other.
-pub(crate) fn largest_component(graph: &JunctionGraph) -> (Vec<GeoPoint>, Vec<Link>) {
-    let ends = graph.streets.iter().map(|street| (street.ends[0], street.ends[1]));
+/// The junctions of the largest part of these links in which each junction can be reached from each other, in order.
+pub(crate) fn largest_part(ends: impl Iterator<Item = (u32, u32)>) -> Vec<u32> {
     let parts = kosaraju_scc(&DiGraph::<(), ()>::from_edges(ends));
-    let mut kept = parts.into_iter().max_by_key(Vec::len).unwrap_or_default();
-    kept.sort_unstable();
-    let junction = |end: u32| u32::try_from(kept.binary_search(&end.into()).ok()?).ok().map(Junction);
+    let largest = parts.into_iter().max_by_key(Vec::len).unwrap_or_default();
+    let mut junctions: Vec<u32> = largest.into_iter().map(|node| node.index() as u32).collect();
+    junctions.sort_unstable();
+    junctions
+}
+
+/// The junctions and links of the [`largest_part`] of a graph.
+pub(crate) fn largest_component(graph: &JunctionGraph) -> (Vec<GeoPoint>, Vec<Link>) {
+    let kept = largest_part(graph.streets.iter().map(|street| (street.ends[0], street.ends[1])));
+    let junction = |end: u32| u32::try_from(kept.binary_search(&end).ok()?).ok().map(Junction);
     let link = |street: &Street| {
         let length_km = (street.length_m / 1_000.0).clamp(0.001, MAX_LINK_KM);
         let speed_kmh = length_km * 3_600_000.0 / f64::from(street.time.as_millis().max(1));
         let (from, to) = (junction(street.ends[0])?, junction(street.ends[1])?);
         Some(Link { from, to, length_km, speed_kmh: speed_kmh.clamp(MIN_SPEED_KMH, MAX_SPEED_KMH) })
     };
-    let points = kept.iter().map(|node| graph.junctions[node.index()]).collect();
+    let points = kept.iter().map(|node| graph.junctions[*node as usize]).collect();
     (points, graph.streets.iter().filter_map(link).collect())
 }

@@ -33,8 +33,8 @@ use std::sync::Arc;
 use hailmesh_types::GeoPoint;
 
 use cost::Cost;
-pub(crate) use knowledge::largest_component;
 pub use knowledge::{Knowledge, KnowledgeError};
+pub(crate) use knowledge::{largest_component, largest_part};
 pub use lattice::Lattice;
 pub(crate) use network::MAX_JUNCTIONS;
 use network::Network;

@@ -1,6 +1,6 @@
 //! Scenarios described in TOML.
 
-use serde::Deserialize;
+use serde::{Deserialize, Deserializer, de};
 
 use super::number::some_count;
 use super::{DESCRIPTION_LIMIT, GridCity, Scenario, ScenarioError};
@@ -16,6 +16,10 @@ use crate::quoted::quoted;
 /// drain_s = 600
 /// uniform_speed_kmh = 20  # instead of all speeds
 /// roads = "porto"         # instead of the streets of [grid]
+///
+/// [prices]
+/// currency = "INR"
+/// per_km = 20             # also base, per_min and minimum
 ///
 /// [grid]                  # or: folder = "data/manhattan-rush-hour"
 /// blocks_x = 12
@@ -34,9 +38,42 @@ pub struct Description {
     /// A map, or a folder with `nodes.csv` and `edges.csv`, named as in [`Source::Folder`]. The riders and cars of
     /// the synthetic city are in the middle of these roads.
     pub roads: Option<String>,
+    prices: Prices,
     patience_s: Option<u32>,
     boarding_s: Option<u32>,
     drain_s: Option<u32>,
+}
+
+/// What all cars charge, as far as a user has said it. Sums are in whole units, as people write them.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+#[non_exhaustive]
+pub struct Prices {
+    /// The code of the currency.
+    pub currency: Option<String>,
+    /// The price of starting a ride.
+    #[serde(deserialize_with = "sum")]
+    pub base: Option<String>,
+    /// The price of a kilometre.
+    #[serde(deserialize_with = "sum")]
+    pub per_km: Option<String>,
+    /// The price of a minute.
+    #[serde(deserialize_with = "sum")]
+    pub per_min: Option<String>,
+    /// The lowest fare.
+    #[serde(deserialize_with = "sum")]
+    pub minimum: Option<String>,
+}
+
+/// A sum in TOML: a number or a text.
+fn sum<'de, D: Deserializer<'de>>(from: D) -> Result<Option<String>, D::Error> {
+    match toml::Value::deserialize(from)? {
+        toml::Value::String(text) => Ok(Some(text)),
+        toml::Value::Integer(number) => Ok(Some(number.to_string())),
+        // With four decimals, 1.125 dinars cannot be taken for 1,125.
+        toml::Value::Float(number) => Ok(Some(format!("{number:.4}"))),
+        _ => Err(de::Error::custom("expected a sum such as 2.50")),
+    }
 }
 
 /// The source of a scenario's demand, cars and roads.
@@ -55,6 +92,8 @@ struct RawDescription {
     folder: Option<String>,
     grid: Option<GridCity>,
     roads: Option<String>,
+    #[serde(default)]
+    prices: Prices,
     uniform_speed_kmh: Option<f64>,
     #[serde(default, deserialize_with = "some_count")]
     patience_s: Option<u32>,
@@ -110,11 +149,18 @@ impl Description {
             name: written.name,
             source,
             roads: written.roads,
+            prices: written.prices,
             uniform_speed_kmh: written.uniform_speed_kmh,
             patience_s: written.patience_s,
             boarding_s: written.boarding_s,
             drain_s: written.drain_s,
         })
+    }
+
+    /// The table `[prices]`. The caller makes a tariff of it.
+    #[must_use]
+    pub const fn prices(&self) -> &Prices {
+        &self.prices
     }
 
     /// Applies name, patience, boarding and drain to a scenario made from the source. The

@@ -2,19 +2,14 @@
 
 use std::collections::BTreeMap;
 use std::io::Read;
-use std::sync::Arc;
 
 use hailmesh_types::GeoPoint;
 
-use super::left_out::RowFilter;
 use super::sheet::{Row, Sheet};
-use super::times::{HOUR_MS, Times};
-use super::{
-    BOARDING_MS, DRAIN_MS, LeftOut, PATIENCE_MS, Scenario, ScenarioError, TripRequest, VehicleStart,
-};
+use super::{LeftOut, Reading, Scenario, ScenarioError, TripFormat};
 use crate::quoted::quoted;
 use crate::roads::{
-    Junction, Link, MAX_JUNCTIONS, MAX_LINK_KM, MAX_SPEED_KMH, MIN_SPEED_KMH, Roads, RoadsError,
+    Junction, Link, MAX_JUNCTIONS, MAX_LINK_KM, MAX_SPEED_KMH, MIN_SPEED_KMH, Roads, RoadsError, largest_part,
 };
 
 /// File of the junctions: `node,lat,lon`.
@@ -40,28 +35,95 @@ pub struct Files<R> {
     pub vehicles: R,
 }
 
-/// A place farther from every junction is not on these roads, metres. Nearer ones are served
-/// by nodes and dispatchers alike; from far away nodes hear nothing of each other, while a
-/// dispatcher would pick all of them up at the edge of the city.
-pub(crate) const SNAP_DISTANCE_MAX_M: f64 = 5_000.0;
+/// Roads, and what else their tables say.
+#[derive(Debug)]
+pub struct RoadReading {
+    pub(super) roads: Roads,
+    /// The `node` of each junction.
+    pub(super) numbers: Vec<u64>,
+    pub(super) left_out: Vec<LeftOut>,
+}
+
+impl From<Roads> for RoadReading {
+    fn from(roads: Roads) -> Self {
+        Self { roads, numbers: Vec::new(), left_out: Vec::new() }
+    }
+}
+
+impl RoadReading {
+    /// Reads [`NODES`] and [`EDGES`], and keeps the largest part in which each junction can be reached from each other.
+    ///
+    /// # Errors
+    /// The first fault in the nodes or edges, or a network of which no part has more than half of the junctions.
+    pub fn of_tables(
+        folder: &str,
+        nodes: impl Read,
+        edges: impl Read,
+        uniform_speed_kmh: Option<f64>,
+    ) -> Result<Self, ScenarioError> {
+        let nodes = Nodes::read(path(folder, NODES), nodes)?;
+        let links = read_links(path(folder, EDGES), edges, &nodes, uniform_speed_kmh)?;
+        let mut kept = largest_part(links.iter().map(|link| (link.from.0, link.to.0)));
+        if kept.len() * 2 <= nodes.points.len() {
+            kept = (0..).take(nodes.points.len()).collect();
+        }
+        let junction = |old: Junction| u32::try_from(kept.binary_search(&old.0).ok()?).ok().map(Junction);
+        let link = |link: Link| Some(Link { from: junction(link.from)?, to: junction(link.to)?, ..link });
+        let points = kept.iter().map(|old| nodes.points[*old as usize]).collect();
+        let roads = Roads::new(points, links.into_iter().filter_map(link).collect());
+        let roads = roads.map_err(|error| nodes.explain(path(folder, EDGES), error))?;
+        let mut rows: Vec<(Junction, u64, u64)> =
+            nodes.numbers.iter().map(|(number, (old, line))| (*old, *number, *line)).collect();
+        rows.sort_unstable();
+        let (rows, cut_off): (Vec<_>, Vec<_>) =
+            rows.into_iter().partition(|(old, ..)| junction(*old).is_some());
+        let left_out = cut_off.first().map(|(_, number, line)| LeftOut {
+            reason: "cut_off".to_owned(),
+            rows: cut_off.len() as u64,
+            example: format!(
+                "{}, line {line}: junction {number} has no way to the others and back",
+                nodes.file
+            ),
+        });
+        let numbers = rows.into_iter().map(|(_, number, _)| number).collect();
+        Ok(Self { roads, numbers, left_out: Vec::from_iter(left_out) })
+    }
+
+    /// The roads, and what was left out of them.
+    #[must_use]
+    pub fn into_parts(self) -> (Roads, Vec<LeftOut>) {
+        (self.roads, self.left_out)
+    }
+}
+
+fn read_folder(
+    name: &str,
+    folder: &str,
+    roads: RoadReading,
+    requests: impl Read,
+    vehicles: impl Read,
+) -> Result<Reading, ScenarioError> {
+    let trips = Reading::of_trips(name, roads, (&path(folder, REQUESTS), requests), &TripFormat::default())?;
+    trips.with_cars(&path(folder, VEHICLES), vehicles)
+}
 
 impl Scenario {
     /// Reads a scenario folder. `folder` names it in errors; `uniform_speed_kmh` replaces
-    /// the speeds of all links (which still have to be valid). Requests and cars more than
-    /// 5 km from every junction are left out ([`Scenario::left_out`]).
+    /// the speeds of all links (which still have to be valid). Wrong requests and cars, those more than
+    /// 5 km from every junction, and junctions that are cut off are left out ([`Scenario::left_out`]).
     ///
     /// # Errors
     /// The first fault in the order of nodes, edges, requests, vehicles: file, line,
-    /// column, value, and what is allowed. When most requests or most cars are far from the
-    /// roads, the files do not belong together, and that is a fault, too.
+    /// column, value, and what is allowed. A wrong request or car is a fault only if most
+    /// rows of its file are wrong.
     pub fn from_files<R: Read>(
         name: &str,
         folder: &str,
         files: Files<R>,
         uniform_speed_kmh: Option<f64>,
     ) -> Result<Self, ScenarioError> {
-        let roads = Roads::from_files(folder, files.nodes, files.edges, uniform_speed_kmh)?;
-        Self::on_roads(name, folder, roads, files.requests, files.vehicles)
+        let roads = RoadReading::of_tables(folder, files.nodes, files.edges, uniform_speed_kmh)?;
+        read_folder(name, folder, roads, files.requests, files.vehicles).map(|reading| reading.scenario)
     }
 
     /// Reads a scenario's requests and cars onto the given roads, such as those of a map ([`Roads::of_map`]).
@@ -89,23 +151,8 @@ impl Scenario {
         requests: R,
         vehicles: R,
     ) -> Result<(Self, Vec<String>), ScenarioError> {
-        let (requests, mut left_out) = read_requests(path(folder, REQUESTS), requests, &roads)?;
-        let (requests, ids): (Vec<_>, _) = requests.into_iter().unzip();
-        let (vehicles, too_far) = read_vehicles(path(folder, VEHICLES), vehicles, &roads)?;
-        left_out.extend(too_far);
-        let last = requests.last().map_or(0, |request| request.t_ms);
-        let scenario = Self {
-            name: name.to_owned(),
-            roads: Arc::new(roads),
-            requests,
-            vehicles,
-            hour_ms: (last / HOUR_MS + 1) * HOUR_MS,
-            drain_ms: DRAIN_MS,
-            patience_ms: PATIENCE_MS,
-            boarding_ms: BOARDING_MS,
-            left_out,
-        };
-        Ok((scenario, ids))
+        let reading = read_folder(name, folder, roads.into(), requests, vehicles)?;
+        Ok((reading.scenario, reading.ids.requests))
     }
 }
 
@@ -120,9 +167,7 @@ impl Roads {
         edges: R,
         uniform_speed_kmh: Option<f64>,
     ) -> Result<Self, ScenarioError> {
-        let nodes = Nodes::read(path(folder, NODES), nodes)?;
-        let links = read_links(path(folder, EDGES), edges, &nodes, uniform_speed_kmh)?;
-        Self::new(nodes.points.clone(), links).map_err(|error| nodes.explain(path(folder, EDGES), error))
+        RoadReading::of_tables(folder, nodes, edges, uniform_speed_kmh).map(|reading| reading.roads)
     }
 }
 
@@ -227,73 +272,4 @@ fn read_links(
         links.push(Link { from, to, length_km, speed_kmh: uniform_speed_kmh.unwrap_or(speed_kmh) });
     }
     Ok(links)
-}
-
-type Rows<T> = (Vec<T>, Vec<LeftOut>);
-
-fn read_requests(
-    file: String,
-    reader: impl Read,
-    roads: &Roads,
-) -> Result<Rows<(TripRequest, String)>, ScenarioError> {
-    let mut requests = Vec::new();
-    let mut sieve = RowFilter::default();
-    let mut times = Times::default();
-    let columns = ["request_id", "t_s", "o_lat", "o_lon", "d_lat", "d_lon", "passengers"];
-    let mut sheet = Sheet::open(&file, reader, &columns)?;
-    while let Some(row) = sheet.next()? {
-        let t_ms = times.read(&row)?;
-        let (from, to) = (row.point("o_lat", "o_lon")?, row.point("d_lat", "d_lon")?);
-        let party = row.people("passengers")?;
-        let ends = junction(roads, &file, row.line, from)
-            .and_then(|start| Ok((start, junction(roads, &file, row.line, to)?)));
-        let Some((from_junction, to_junction)) = sieve.sift(ends)? else { continue };
-        let request = TripRequest { t_ms, from, to, from_junction, to_junction, party };
-        requests.push((request, row.text("request_id").to_owned()));
-    }
-    requests.sort_by_key(|(request, _)| request.t_ms);
-    let start_ms = times.start_ms(requests.first().map_or(0, |(request, _)| request.t_ms))?;
-    requests.iter_mut().for_each(|(request, _)| request.t_ms -= start_ms);
-    Ok((requests, sieve.finish()?))
-}
-
-fn read_vehicles(
-    file: String,
-    reader: impl Read,
-    roads: &Roads,
-) -> Result<Rows<VehicleStart>, ScenarioError> {
-    let mut vehicles = Vec::new();
-    let mut sieve = RowFilter::default();
-    let mut sheet = Sheet::open(&file, reader, &["vehicle_id", "lat", "lon", "seats"])?;
-    while let Some(row) = sheet.next()? {
-        let (point, seats) = (row.point("lat", "lon")?, row.people("seats")?);
-        if let Some(junction) = sieve.sift(junction(roads, &file, row.line, point))? {
-            vehicles.push(VehicleStart { point, junction, seats });
-        }
-    }
-    Ok((vehicles, sieve.finish()?))
-}
-
-/// The junction nearest to a place that is near the roads.
-fn junction(roads: &Roads, file: &str, line: u64, point: GeoPoint) -> Result<Junction, ScenarioError> {
-    let nearest = |point: GeoPoint| {
-        let junction = roads.snap(point);
-        (junction, roads.point(junction).distance_m(point))
-    };
-    let (junction, metres) = nearest(point);
-    if metres <= SNAP_DISTANCE_MAX_M {
-        return Ok(junction);
-    }
-    let shown = |point: GeoPoint| format!("{},{}", point.lat(), point.lon());
-    let meant = point.swapped().filter(|point| nearest(*point).1 <= SNAP_DISTANCE_MAX_M);
-    Err(ScenarioError::FarFromRoads {
-        file: file.to_owned(),
-        line,
-        place: shown(point),
-        km: metres / 1_000.0,
-        expected: match meant {
-            Some(meant) => format!("did you mean {}? Latitude and longitude are exchanged", shown(meant)),
-            None => format!("expected a place within {} km of {NODES}", SNAP_DISTANCE_MAX_M / 1_000.0),
-        },
-    })
 }

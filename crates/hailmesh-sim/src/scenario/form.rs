@@ -60,12 +60,12 @@ pub(crate) fn not_csv(start: &[u8]) -> Option<String> {
     Some(format!("this is {what}; a CSV file is needed: {how}"))
 }
 
-/// The error text for a map file whose first bytes show another format than PBF.
+/// The error text for a map file whose first bytes show another format than PBF or XML.
 pub(crate) fn not_pbf(start: &[u8]) -> Option<String> {
     const CONVERT_HINT: &str = "`osmium cat FILE -o CITY.osm.pbf` makes one of it";
     const DOWNLOAD_HINT: &str = "download.geofabrik.de and extract.bbbike.org have extracts in this form";
     let (what, how) = match form(start)? {
-        Form::Xml => ("OSM XML".to_owned(), CONVERT_HINT),
+        Form::Xml => return None,
         Form::O5m => ("an .o5m file".to_owned(), CONVERT_HINT),
         // As a rule packed XML, which osmium reads by its name.
         Form::Packed(packer @ ("gzip" | "bzip2")) => (format!("packed with {packer}"), CONVERT_HINT),

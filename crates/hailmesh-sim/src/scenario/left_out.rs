@@ -9,7 +9,7 @@ use super::ScenarioError;
 /// Rows of a file that were left out for one reason.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LeftOut {
-    /// `far_from_roads`, `fields` for rows of the wrong length, or the column whose value
+    /// `far_from_roads`, `cut_off` for junctions without a way there and back, `fields` for rows of the wrong length, or the column whose value
     /// is wrong.
     pub reason: String,
     /// The number of rows left out.
@@ -62,6 +62,12 @@ impl RowFilter {
         self.bad += 1;
         let first = self.first.get_or_insert(error);
         if self.bad > self.taken + EXCESS_BAD_ROWS_MAX { Err(first.clone()) } else { Ok(None) }
+    }
+
+    /// Counts a row as bad that [`RowFilter::sift`] has taken.
+    pub(crate) fn take_back(&mut self, error: ScenarioError) -> Result<(), ScenarioError> {
+        self.taken -= 1;
+        self.sift::<()>(Err(error)).map(drop)
     }
 
     /// What was left out.

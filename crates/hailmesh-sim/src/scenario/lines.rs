@@ -1,5 +1,6 @@
 //! The lines of a text file, read in pieces and up to a limit.
 
+use std::collections::VecDeque;
 use std::io::{self, BufRead, BufReader, Cursor, Read};
 
 use hailmesh_types::{FileLimit, is_utf16};
@@ -19,6 +20,8 @@ pub(super) struct Lines<'a> {
     number: u64,
     /// The last one ended with a carriage return, and a line feed may belong to it.
     after_return: bool,
+    /// Lines that were looked at before their turn.
+    ahead: VecDeque<String>,
 }
 
 impl<'a> Lines<'a> {
@@ -35,7 +38,8 @@ impl<'a> Lines<'a> {
         } else {
             Box::new(reader)
         };
-        Ok(Self { reader, line: Vec::new(), text: String::new(), number: 0, after_return: false })
+        let ahead = VecDeque::new();
+        Ok(Self { reader, line: Vec::new(), text: String::new(), number: 0, after_return: false, ahead })
     }
 
     /// The number of the line that was read last, from 1.
@@ -46,11 +50,14 @@ impl<'a> Lines<'a> {
     pub(super) fn next(&mut self) -> Result<Option<&str>, String> {
         for _ in 0..=BLANK_LINES_MAX {
             self.number += 1;
-            if !self.read()? {
+            if let Some(text) = self.ahead.pop_front() {
+                self.text = text;
+            } else if self.read()? {
+                self.text.clear();
+                self.text.push_str(String::from_utf8_lossy(&self.line).trim_start_matches('\u{feff}'));
+            } else {
                 return Ok(None);
             }
-            self.text.clear();
-            self.text.push_str(String::from_utf8_lossy(&self.line).trim_start_matches('\u{feff}'));
             // Spreadsheets write rows of nothing but separators, and DOS ends a file with U+001A.
             if !self.text.chars().all(|c| c.is_whitespace() || matches!(c, ',' | ';' | '|' | '"' | '\u{1a}'))
             {
@@ -58,6 +65,20 @@ impl<'a> Lines<'a> {
             }
         }
         Err(format!("line {}: more blank lines in a row than the limit of {BLANK_LINES_MAX}", self.number))
+    }
+
+    /// The line that follows after so many others, even if it is blank.
+    pub(super) fn peek(&mut self, after: usize) -> Result<Option<&str>, String> {
+        while self.ahead.len() <= after && self.read()? {
+            self.ahead.push_back(String::from_utf8_lossy(&self.line).into_owned());
+        }
+        Ok(self.ahead.get(after).map(String::as_str))
+    }
+
+    /// Passes over so many lines that [`Lines::peek`] has shown.
+    pub(super) fn skip(&mut self, lines: usize) {
+        self.ahead.drain(..lines);
+        self.number += lines as u64;
     }
 
     /// Reads a line without its end; false: there is none.

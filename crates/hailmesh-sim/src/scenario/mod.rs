@@ -1,9 +1,11 @@
 //! Who wants to go where, and which cars there are.
 //!
-//! A [`Scenario`] comes from a folder of four CSV files ([`Files`]), from a synthetic
+//! A [`Scenario`] comes from a folder of four CSV files ([`Files`]), from a user's trips ([`Reading`]), from a synthetic
 //! [`GridCity`], or from a TOML [`Description`] that names one of them. Nothing here opens
 //! a file: readers are arguments, and names are given only for error messages.
 
+mod columns;
+mod dates;
 mod description;
 mod error;
 mod files;
@@ -12,8 +14,11 @@ mod grid;
 mod left_out;
 mod lines;
 mod number;
+mod places;
+mod reading;
 mod sheet;
 mod times;
+mod trips;
 
 use std::sync::Arc;
 
@@ -21,16 +26,22 @@ use hailmesh_types::{FileLimit, GeoPoint};
 
 use crate::roads::{Junction, Knowledge, KnowledgeError, Roads, RoadsError};
 
-pub use description::{Description, Source};
+pub use columns::TRIP_COLUMNS;
+pub use dates::DateOrder;
+pub use description::{Description, Prices, Source};
 pub use error::ScenarioError;
-pub use files::{EDGES, Files, NODES, REQUESTS, VEHICLES};
+pub use files::{EDGES, Files, NODES, REQUESTS, RoadReading, VEHICLES};
 pub use grid::{Centre, GridCity};
 pub use left_out::LeftOut;
+pub use reading::{Ids, Reading};
+pub use trips::TripFormat;
 
-pub(crate) use files::SNAP_DISTANCE_MAX_M;
+pub(crate) use dates::Written;
 pub(crate) use form::not_pbf;
 pub(crate) use left_out::RowFilter;
 pub(crate) use lines::Limited;
+pub(crate) use places::SNAP_DISTANCE_MAX_M;
+pub(crate) use reading::DEFAULT_SEATS;
 pub(crate) use sheet::{Row, Sheet};
 
 /// The size limit of each of the four [`Files`].

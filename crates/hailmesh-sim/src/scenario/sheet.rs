@@ -12,19 +12,22 @@ use crate::quoted::quoted;
 
 /// The header is one of so many first lines that are not blank: a title or comments may be above it.
 const HEADER_LINES_MAX: usize = 50;
+/// Most further lines of a row whose quoted field has line breaks.
+const CONTINUED_LINES_MAX: usize = 16;
 /// Most people of a party and most seats of a car: what nodes can say.
 const MAX_PEOPLE: u64 = 16;
 
 /// A CSV file with named columns, in UTF-8 or UTF-16, separated by commas, semicolons, tabs,
-/// bars or what a line `sep=` names. A row is a line, so that a forgotten quote costs that row and not all that
-/// follow.
+/// bars or what a line `sep=` names. A quoted field may have line breaks if that makes its row whole, so that a
+/// forgotten quote costs one row and not all that follow.
 pub(crate) struct Sheet<'a> {
     file: String,
     lines: Lines<'a>,
     splitter: Splitter,
-    /// Names and indices of the wanted columns.
-    indices: Vec<(&'static str, usize)>,
+    wanted: Vec<FoundColumn>,
     columns: usize,
+    /// The line on which the last row begins.
+    line: u64,
     /// The line of the header, which tables that were joined repeat.
     header: String,
     rows: u64,
@@ -33,19 +36,31 @@ pub(crate) struct Sheet<'a> {
 /// A column: its name here, and how files spell it.
 type Column<'s> = (&'static str, &'s [&'s str]);
 
+/// A wanted column, and where the file has it.
+pub(crate) struct FoundColumn {
+    pub(crate) name: &'static str,
+    pub(crate) index: usize,
+    /// Its name in errors.
+    pub(crate) shown: String,
+}
+
+/// What a line is as a header: the wanted columns, or how many of them it has and what is wrong.
+pub(crate) type Finding = Result<Vec<FoundColumn>, (usize, ScenarioError)>;
+
 /// A line that may be the header.
 struct Header {
     line: u64,
     text: String,
     splitter: Splitter,
-    names: Vec<String>,
+    finding: Finding,
 }
 
 impl Header {
     /// The first line that has all columns, or else the first with most of them.
-    fn find(lines: &mut Lines<'_>, columns: &[Column<'_>]) -> Result<Option<Self>, String> {
+    fn find(lines: &mut Lines<'_>, find: &dyn Fn(&[&str]) -> Finding) -> Result<Option<Self>, String> {
+        let score = |finding: &Finding| finding.as_ref().map_or_else(|(found, _)| *found, |_| usize::MAX);
         let mut separator = None;
-        let mut best: Option<(usize, Self)> = None;
+        let mut best: Option<Self> = None;
         for _ in 0..HEADER_LINES_MAX {
             let Some(text) = lines.next()?.map(str::to_owned) else { break };
             if let Some(named) = named_separator(&text) {
@@ -54,31 +69,30 @@ impl Header {
             }
             let mut splitter = Splitter::of(&text, separator);
             splitter.split(&text);
-            let names: Vec<String> = (0..splitter.fields).map(|index| name(splitter.field(index))).collect();
-            let is_there = |column: &&Column<'_>| names.iter().any(|name| column.1.contains(&name.as_str()));
-            let found = columns.iter().filter(is_there).count();
-            if best.as_ref().is_none_or(|(most, _)| found > *most) {
-                best = Some((found, Self { line: lines.number(), text, splitter, names }));
+            let finding = find(&(0..splitter.fields).map(|index| splitter.field(index)).collect::<Vec<_>>());
+            let is_whole = finding.is_ok();
+            if best.as_ref().is_none_or(|best| score(&finding) > score(&best.finding)) {
+                best = Some(Self { line: lines.number(), text, splitter, finding });
             }
-            if found == columns.len() {
+            if is_whole {
                 break;
             }
         }
-        Ok(best.map(|(_, header)| header))
+        Ok(best)
     }
 
     /// The errors of a header name line 1, so that of a later one becomes text.
-    fn locate(&self, error: ScenarioError) -> ScenarioError {
+    fn locate(line: u64, error: ScenarioError) -> ScenarioError {
         let (file, what) = match error {
-            ScenarioError::MissingColumn { file, column, found } if self.line > 1 => {
+            ScenarioError::MissingColumn { file, column, found } if line > 1 => {
                 (file, format!("column \"{column}\" is missing: found {found}"))
             }
-            ScenarioError::DuplicateColumn { file, column } if self.line > 1 => {
+            ScenarioError::DuplicateColumn { file, column } if line > 1 => {
                 (file, format!("column \"{column}\" is there twice: expected it once"))
             }
             error => return error,
         };
-        ScenarioError::Unreadable { file, reason: format!("line {}: {what}", self.line) }
+        ScenarioError::Unreadable { file, reason: format!("line {line}: {what}") }
     }
 }
 
@@ -92,7 +106,7 @@ fn named_separator(line: &str) -> Option<u8> {
 }
 
 /// The name of a column in small letters, with `_` between its words. numpy begins a header with `#`.
-fn name(field: &str) -> String {
+pub(super) fn name(field: &str) -> String {
     let words = field.trim_start_matches('#').split(|c: char| c.is_whitespace() || c == '-');
     words.filter(|word| !word.is_empty()).collect::<Vec<_>>().join("_").to_ascii_lowercase()
 }
@@ -118,60 +132,53 @@ impl<'a> Sheet<'a> {
         columns: &[Column<'_>],
         optional: &[Column<'_>],
     ) -> Result<Self, ScenarioError> {
+        let names = columns.iter().map(|(name, _)| *name).collect::<Vec<_>>().join(",");
+        Self::open_with(file, reader, limit, &names, &|header| find_spelled(file, header, columns, optional))
+    }
+
+    /// Reads the header, whose columns `find` recognises. An empty file is told to have the columns `expected`.
+    pub(crate) fn open_with(
+        file: &str,
+        reader: impl Read + 'a,
+        limit: FileLimit,
+        expected: &str,
+        find: &dyn Fn(&[&str]) -> Finding,
+    ) -> Result<Self, ScenarioError> {
         let unreadable = |reason| ScenarioError::Unreadable { file: file.to_owned(), reason };
         let mut lines = Lines::open(reader, limit).map_err(unreadable)?;
-        let names = columns.iter().map(|(name, _)| *name).collect::<Vec<_>>().join(",");
-        let Some(header) = Header::find(&mut lines, columns).map_err(unreadable)? else {
-            return Err(ScenarioError::Empty { file: file.to_owned(), columns: names });
+        let Some(Header { line, text, splitter, finding }) =
+            Header::find(&mut lines, find).map_err(unreadable)?
+        else {
+            return Err(ScenarioError::Empty { file: file.to_owned(), columns: expected.to_owned() });
         };
-        let names = &header.names;
-        let mut indices = Vec::new();
-        let needed = columns.iter().map(|column| (column, true));
-        for (&(column, spellings), needed) in needed.chain(optional.iter().map(|column| (column, false))) {
-            let mut found = (0..names.len()).filter(|&index| spellings.contains(&names[index].as_str()));
-            match (found.next(), found.next()) {
-                (Some(index), None) => indices.push((column, index)),
-                (Some(_), Some(_)) => {
-                    return Err(header.locate(ScenarioError::DuplicateColumn {
-                        file: file.to_owned(),
-                        column: column.to_owned(),
-                    }));
-                }
-                (None, _) if !needed => {}
-                (None, _) => {
-                    return Err(header.locate(ScenarioError::MissingColumn {
-                        file: file.to_owned(),
-                        column: spellings.join("\" or \""),
-                        found: quoted(&names.join(",")),
-                    }));
-                }
-            }
-        }
-        let Header { text, splitter, names, .. } = header;
-        Ok(Self {
-            file: file.to_owned(),
-            lines,
-            splitter,
-            indices,
-            columns: names.len(),
-            header: text,
-            rows: 0,
-        })
+        let wanted = finding.map_err(|(_, error)| Header::locate(line, error))?;
+        let columns = splitter.fields;
+        Ok(Self { file: file.to_owned(), lines, splitter, wanted, columns, line, header: text, rows: 0 })
+    }
+
+    /// The wanted columns that the file has.
+    pub(crate) fn columns(&self) -> &[FoundColumn] {
+        &self.wanted
     }
 
     /// The next row; a file without any is an error. After an error of a row
     /// ([`ScenarioError::of_row`]) the next one can be read.
     pub(crate) fn next(&mut self) -> Result<Option<Row<'_>>, ScenarioError> {
         loop {
-            let line = self
-                .lines
-                .next()
-                .map_err(|reason| ScenarioError::Unreadable { file: self.file.clone(), reason })?;
-            let Some(line) = line else { break };
+            let unreadable = |reason| ScenarioError::Unreadable { file: self.file.clone(), reason };
+            let Some(line) = self.lines.next().map_err(unreadable)? else { break };
             if line == self.header {
                 continue;
             }
             self.splitter.split(line);
+            let unclosed = has_open_quote(line).then(|| line.to_owned());
+            self.line = self.lines.number();
+            if let Some(first) = unclosed {
+                let row = self.continued(&first);
+                let row =
+                    row.map_err(|reason| ScenarioError::Unreadable { file: self.file.clone(), reason })?;
+                self.splitter.split(row.as_ref().unwrap_or(&first));
+            }
             // A row may hold nothing but the separator that `sep=` names.
             if self.splitter.fields > 0 {
                 self.rows += 1;
@@ -179,23 +186,77 @@ impl<'a> Sheet<'a> {
             }
         }
         if self.rows == 0 {
-            let columns = self.indices.iter().map(|(name, _)| *name).collect::<Vec<_>>().join(",");
+            let columns = self.wanted.iter().map(|column| column.name).collect::<Vec<_>>().join(",");
             return Err(ScenarioError::Empty { file: self.file.clone(), columns });
         }
         Ok(None)
     }
 
+    /// The row that begins with a line that ends within a quoted field, if the next lines make it whole.
+    fn continued(&mut self, first: &str) -> Result<Option<String>, String> {
+        let mut row = first.to_owned();
+        let is_whole_alone = self.splitter.written == self.columns;
+        for taken in 0..CONTINUED_LINES_MAX {
+            let Some(next) = self.lines.peek(taken)? else { break };
+            self.splitter.split(next);
+            if is_whole_alone && self.splitter.written == self.columns {
+                break;
+            }
+            row.extend(["\n", next]);
+            if !has_open_quote(&row) {
+                self.splitter.split(&row);
+                let is_whole = self.splitter.written == self.columns;
+                self.lines.skip(if is_whole { taken + 1 } else { 0 });
+                return Ok(is_whole.then_some(row));
+            }
+        }
+        Ok(None)
+    }
+
     fn row(&self) -> Result<Row<'_>, ScenarioError> {
-        let Self { file, lines, splitter, indices, columns, .. } = self;
-        let line = lines.number();
+        let Self { file, splitter, wanted, columns, .. } = self;
+        let line = self.line;
         // A row that is too short was cut off; one with more than empty fields beyond the
         // header has a separator too many, at an unknown place.
         if splitter.written < *columns || splitter.fields > *columns {
             let found = splitter.written as u64;
             return Err(ScenarioError::Fields { file: file.clone(), line, found, expected: *columns as u64 });
         }
-        Ok(Row { file, line, indices, fields: splitter })
+        Ok(Row { file, line, wanted, fields: splitter })
     }
+}
+
+fn has_open_quote(line: &str) -> bool {
+    line.bytes().filter(|byte| *byte == b'"').count() % 2 == 1
+}
+
+/// Finds columns that each have one of several spellings.
+fn find_spelled(file: &str, header: &[&str], columns: &[Column<'_>], optional: &[Column<'_>]) -> Finding {
+    let names: Vec<String> = header.iter().map(|field| name(field)).collect();
+    let is_there = |column: &&Column<'_>| names.iter().any(|name| column.1.contains(&name.as_str()));
+    let count = columns.iter().filter(is_there).count();
+    let file = file.to_owned();
+    let mut wanted = Vec::new();
+    let needed = columns.iter().map(|column| (column, true));
+    for (&(name, spellings), is_needed) in needed.chain(optional.iter().map(|column| (column, false))) {
+        // The first spelling counts before the others.
+        let usual = spellings.get(..1).filter(|usual| names.iter().any(|name| name == usual[0]));
+        let spellings = usual.unwrap_or(spellings);
+        let mut found = (0..names.len()).filter(|&index| spellings.contains(&names[index].as_str()));
+        match (found.next(), found.next()) {
+            (Some(index), None) => wanted.push(FoundColumn { name, index, shown: name.to_owned() }),
+            (Some(_), Some(_)) => {
+                return Err((count, ScenarioError::DuplicateColumn { file, column: name.to_owned() }));
+            }
+            (None, _) if !is_needed => {}
+            (None, _) => {
+                let column = spellings.join("\" or \"");
+                let found = quoted(&names.join(","));
+                return Err((count, ScenarioError::MissingColumn { file, column, found }));
+            }
+        }
+    }
+    Ok(wanted)
 }
 
 /// Cuts lines into fields.
@@ -239,7 +300,8 @@ impl Splitter {
         let start = if index == 0 { 0 } else { self.ends[index - 1] };
         let text = std::str::from_utf8(&self.text[start..self.ends[index]]).unwrap_or_default();
         // The CSV reader does not treat a quote after a space as a quote.
-        text.trim().trim_matches('"').trim()
+        let is_quoted = text.starts_with(char::is_whitespace) && text.trim_start().starts_with('"');
+        if is_quoted { text.trim().trim_matches('"').trim() } else { text.trim() }
     }
 }
 
@@ -247,15 +309,23 @@ impl Splitter {
 pub(crate) struct Row<'a> {
     pub(crate) file: &'a str,
     pub(crate) line: u64,
-    indices: &'a [(&'static str, usize)],
+    wanted: &'a [FoundColumn],
     fields: &'a Splitter,
 }
 
 impl Row<'_> {
     /// What is written in a column, without blanks around it; nothing if it is missing.
     pub(crate) fn text(&self, column: &str) -> &str {
-        let index = self.indices.iter().find(|(name, _)| *name == column);
-        index.map_or("", |&(_, index)| self.fields.field(index))
+        self.found(column).map_or("", |found| self.fields.field(found.index))
+    }
+
+    fn found(&self, column: &str) -> Option<&FoundColumn> {
+        self.wanted.iter().find(|found| found.name == column)
+    }
+
+    /// Whether the file has a column.
+    pub(crate) fn has(&self, column: &str) -> bool {
+        self.found(column).is_some()
     }
 
     /// The error of a value.
@@ -263,7 +333,7 @@ impl Row<'_> {
         ScenarioError::Value {
             file: self.file.to_owned(),
             line: self.line,
-            column: column.to_owned(),
+            column: self.found(column).map_or(column, |found| &found.shown).to_owned(),
             value: quoted(self.text(column)),
             expected: expected.into(),
         }
@@ -297,7 +367,7 @@ impl Row<'_> {
     /// The decimal mark of the row, if its numbers show just one.
     fn mark(&self) -> Option<DecimalMark> {
         let mut marks =
-            self.indices.iter().filter_map(|&(_, index)| DecimalMark::of(self.fields.field(index)));
+            self.wanted.iter().filter_map(|found| DecimalMark::of(self.fields.field(found.index)));
         marks.next().filter(|first| marks.all(|mark| mark == *first))
     }
 
@@ -306,6 +376,12 @@ impl Row<'_> {
         let people = self.whole(column, 1, MAX_PEOPLE)?;
         u8::try_from(people)
             .map_err(|_| self.refuse(column, format!("a whole number from 1 to {MAX_PEOPLE}")))
+    }
+
+    /// The people of a trip. A meter writes 0, or nothing, when the driver has not set it.
+    pub(crate) fn party(&self, column: &str) -> Result<u8, ScenarioError> {
+        let is_unset = self.text(column).is_empty() || self.whole(column, 0, 0).is_ok();
+        if is_unset { Ok(1) } else { self.people(column) }
     }
 
     /// A position from two columns.

@@ -124,6 +124,17 @@ fn the_better_way_to_offer_is_reported() {
     }
 }
 
+/// Otherwise the luck of a small fleet's first answers repeats in every town and demand, and no mean evens it out.
+#[test]
+fn a_drivers_first_answer_differs_between_demands() {
+    let is_served = |at_s: &u64| {
+        let (outcome, _) = run(&street(3, &[0], &[(*at_s, 1, 2)]), "p2p", drivers(2, 0.5, 0.0), None);
+        outcome.rides[0].picked_up_ms.is_some()
+    };
+    let served = (1..=40).filter(is_served).count();
+    assert!((10..=30).contains(&served), "{served}");
+}
+
 #[test]
 fn rematch_lets_a_car_go_only_at_the_yes_of_the_next() {
     // Car 0 is on its way to 5 when car 1 gets idle there, at 98 s.

@@ -28,10 +28,13 @@ fn load() -> Scenario {
     load_with("nodes", "node", "node").unwrap()
 }
 
-/// The message of the error that a replacement leads to.
+/// The message of the error that a replacement leads to, or of the row that it leaves out.
 fn message(file: &str, from: &str, to: &str) -> String {
     match load_with(file, from, to) {
-        Ok(_) => panic!("{file}: {from:?} -> {to:?} was accepted"),
+        Ok(scenario) => match &scenario.left_out[..] {
+            [only] if only.rows == 1 => only.example.clone(),
+            _ => panic!("{file}: {from:?} -> {to:?} was accepted"),
+        },
         Err(error) => error.to_string(),
     }
 }
@@ -97,12 +100,12 @@ fn missing_and_double_columns_are_named() {
         ("edges", "speed_kmh"),
         ("edges", "from"),
         ("requests", "t_s"),
-        ("requests", "passengers"),
-        ("vehicles", "seats"),
+        ("requests", "d_lon"),
+        ("vehicles", "lon"),
     ] {
         let message = message(file, column, "other");
-        let start = format!("cities/ring/{file}.csv, line 1: column \"{column}\" is missing: found ");
-        assert!(message.starts_with(&start), "{message}");
+        let start = format!("cities/ring/{file}.csv, line 1: column \"{column}\" ");
+        assert!(message.starts_with(&start) && message.contains(" is missing: found "), "{message}");
     }
     let twice = message("vehicles", "available_from_s", "seats");
     assert!(twice.contains("vehicles.csv, line 1: column \"seats\" is there twice"), "{twice}");
@@ -126,7 +129,7 @@ fn wrong_values_are_named_with_line_and_column() {
         ("requests", "0.5", "soon", 2, "t_s", "soon"),
         ("requests", "3700", "nan", 3, "t_s", "nan"),
         ("requests", "40.0099", "-95", 2, "d_lat", "-95"),
-        ("requests", "-74.0,4", "-74.0,0", 3, "passengers", "0"),
+        ("requests", "-74.0,4", "-74.0,17", 3, "passengers", "17"),
         ("requests", "-74.0,4", "-74.0,1.5", 3, "passengers", "1.5"),
         ("vehicles", "-74.0,4", "-74.0,none", 2, "seats", "none"),
         ("vehicles", "-73.99,5", "-73.99,17", 3, "seats", "17"),
@@ -174,9 +177,11 @@ fn requests_may_have_dates_and_any_order() {
     ] {
         assert_eq!(times(first, second), Ok([3_540, 3_660]), "{first}");
     }
-    for (first, named) in [("5", "seconds as in"), ("2016-01-02 10:00", "a year"), ("1/3/2026 10:00", "YYYY")]
+    for (first, named) in
+        [("5", "seconds, as in"), ("2016-01-02 10:00", "a year"), ("1/3/2026 10:00", "YYYY")]
     {
-        assert!(times(first, "2026-01-02 10:00").unwrap_err().to_string().contains(named), "{first}");
+        let rows = REQUESTS.replace(",0.5,", &format!(",{first},")).replace("3700", "2026-01-02 10:00");
+        assert!(message("requests", REQUESTS, &rows).contains(named), "{first}");
     }
 }
 
@@ -231,13 +236,14 @@ fn empty_files_are_named() {
 #[test]
 fn disconnected_networks_are_named() {
     let one_way_out = message("edges", "41,700,1.4,36", "3,700,1.4,36");
-    assert_eq!(
-        one_way_out,
-        "cities/ring/edges.csv: the road network is disconnected: junction 700 (cities/ring/nodes.csv, line 2) \
-         cannot be reached from junction 41; expected a way from every junction to every other"
+    assert_eq!(one_way_out, "cities/ring/nodes.csv, line 4: junction 41 has no way to the others and back");
+    let in_pieces = message("edges", "41,700,1.4,36", "700,41,1.4,36");
+    assert!(
+        in_pieces.starts_with("cities/ring/edges.csv: the road network is disconnected: junction 700 ("),
+        "{in_pieces}"
     );
     let island = message("edges", "3,41,1.11,30", "3,700,1.11,30");
-    assert!(island.contains("junction 41 (cities/ring/nodes.csv, line 4)"), "{island}");
+    assert!(island.contains("nodes.csv, line 4: junction 41"), "{island}");
 }
 
 #[test]

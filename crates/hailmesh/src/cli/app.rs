@@ -47,8 +47,8 @@ pub(crate) enum MapCommand {
     },
     /// Make the map of a town from an extract of OpenStreetMap. Running nodes use it at once.
     Import {
-        /// The extract, such as helsinki.osm.pbf. Sites such as download.geofabrik.de and
-        /// extract.bbbike.org have them.
+        /// The extract, such as helsinki.osm.pbf, or the .osm file that openstreetmap.org exports. Sites such as
+        /// download.geofabrik.de and extract.bbbike.org have larger ones.
         #[arg(value_name = "TOWN.osm.pbf")]
         extract: PathBuf,
         /// Typical speeds of streets, as OSRM reads them: lines of FROM,TO,KM/H, where FROM and TO are the

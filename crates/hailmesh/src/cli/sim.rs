@@ -22,13 +22,14 @@ const RUN_HELP: &str = "\
 SCENARIO is one of these:
   grid     a synthetic downtown with 200 cars and 600 riders an hour
   a .map   the same cars and riders in the middle of a town that `hailmesh map import` has made
+  a .csv   your own trips, on the roads of --map; nodes are compared with batched:5 unless --policy is given
   a folder requests.csv and vehicles.csv, with nodes.csv and edges.csv or with town.map
   a .toml  a file that describes a city: a folder, or made-up cars and riders on a grid or on real roads
-The columns: requests.csv has request_id,t_s,o_lat,o_lon,d_lat,d_lon,passengers, with seconds or dates in t_s
-and rows in any order; vehicles.csv has vehicle_id,lat,lon,seats; nodes.csv has node,lat,lon; edges.csv has
+Trips need a time, a pickup and a destination. Their columns are request_id,t_s,o_lat,o_lon,d_lat,d_lon,passengers,
+or have other usual names. vehicles.csv has vehicle_id,lat,lon,seats; nodes.csv has node,lat,lon; edges.csv has
 from,to,length_km,speed_kmh.
-Requests and cars more than 5 km from every junction are left out for all policies, counted and shown;
-when most are, the files do not belong together and the run is refused.
+Wrong rows, and places more than 5 km from every junction, are left out for all policies, counted and shown;
+when most are, the run is refused.
 
 Policies: p2p (every car and every rider is a node of its own) and dispatchers that see everything:
   first-come            each request takes the nearest idle car at once
@@ -50,9 +51,11 @@ In the table:
   pickup      the car's drive to the rider
   late        riders who were picked up more than 30 s later than first told
   changes     how often a rider got another car before the pickup
-  earned/h    fares on receipts for each car and hour; rides under way at the end count in full
+  earned/h    fares by the fastest routes, for each car and hour; rides under way at the end count in full
   shown/ride  requests on drivers' screens for each pickup
   in vain     yeses that led to no pickup, for each pickup
+  too far     unserved riders whom no free car could have reached in time
+  missed      unserved riders whom a free car could have reached in time
 
 Assertions: POLICY.METRIC OP LIMIT with one of >= <= > < == !=. METRIC is a field of a run such as
 served_share or wait_s.all_mean; LIMIT is a number, or [NUMBER*]POLICY.METRIC[+NUMBER|-NUMBER].
@@ -62,6 +65,7 @@ not hold, the exit code is 10; the results are still printed and written.
 Examples:
   hailmesh sim run grid
   hailmesh sim run grid --preset co-op --policy p2p,batched:5,rematch:5
+  hailmesh sim run trips.csv --map town.map --fleet 5,10,20 --currency INR --per-km 20 --out report
   hailmesh sim run data/manhattan-rush-hour --fleet 3200 --policy p2p,batched:5,first-come --json
   hailmesh sim run grid --seed 0,1,2 --loss 0.05 --churn 0.05/min --out report
   hailmesh sim run grid --fare-limit 1.2x..2x --sweep surge=1,1.5 --sweep demand-seed=1,2
@@ -107,7 +111,7 @@ folder.
 
 The roads are those that `hailmesh map import` finds for cars, with their speeds without traffic. Cars
 obey turn restrictions, and pass no bollard, block or locked or private gate. Ferries are ignored. Other
-forms of maps become a .osm.pbf file with `osmium cat FILE -o CITY.osm.pbf`.
+forms of maps than .osm.pbf and .osm become a .osm.pbf file with `osmium cat FILE -o CITY.osm.pbf`.
 
 Tables may be in UTF-8 or UTF-16, with commas, semicolons, tabs or what a first line sep= names. A wrong
 row is left out; each reason is printed with the number of rows and the first of them. When most rows
@@ -173,7 +177,7 @@ pub(crate) enum SimCommand {
 /// `hailmesh sim run`.
 #[derive(Debug, Clone, Args)]
 pub struct SimRunArgs {
-    /// Scenario folder, TOML file, map, or `grid`.
+    /// Trip file, scenario folder, TOML file, map, or `grid`.
     #[arg(value_name = "SCENARIO")]
     pub scenario: String,
     /// Number of cars; several with commas. Without it all cars of the scenario.

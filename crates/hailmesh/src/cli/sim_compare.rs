@@ -14,6 +14,7 @@ In the table, the first figure is that of nodes and the second that of the dispa
   served    share of the riders who were picked up in time
   empty     share of the kilometres without a passenger
   in vain   yeses at nodes that led to no pickup, for each pickup
+The last column has the wait and the share served of rematch:5, which may change a car until the pickup.
 
 Examples:
   hailmesh sim compare andorra.map porto.map grid --preset co-op

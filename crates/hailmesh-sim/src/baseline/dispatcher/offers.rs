@@ -1,5 +1,7 @@
 //! Offers to drivers who decide by hand.
 
+use std::collections::BTreeSet;
+
 use hailmesh_market::Config;
 
 use super::{Dispatch, Event, NONE};
@@ -23,6 +25,8 @@ pub(super) struct Offers {
     of_car: Vec<bool>,
     /// The cars whose drivers have declined each request.
     declined: Vec<Vec<u32>>,
+    /// The requests that a driver has declined or left unanswered.
+    pub(super) refused: BTreeSet<u32>,
     /// The request to which each car was sent, until it is idle again.
     pub(super) sent_to: Vec<Option<u32>>,
 }
@@ -46,6 +50,7 @@ impl Offers {
             of_request: vec![0; requests],
             of_car: vec![false; cars],
             declined: vec![Vec::new(); requests],
+            refused: BTreeSet::new(),
             sent_to: vec![None; cars],
         }
     }
@@ -135,6 +140,7 @@ impl Dispatch<'_> {
             offers.counts.yeses += 1;
             offers.open[place].due_ms = None;
         } else {
+            offers.refused.insert(number);
             offers.declined[number as usize].extend(is_yes.map(|_| car));
             ended.push(offers.close(place));
         }

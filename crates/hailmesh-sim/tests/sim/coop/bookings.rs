@@ -94,8 +94,10 @@ fn a_member_near_the_pickup_is_free_until_shortly_before_and_so_is_the_cancellat
         state(&mut town, id) == BookingState::Firm
     });
     assert!(is_firm);
-    let (desk, pickup_at) = (town.desk(), town.status(id).unwrap().pickup_at);
-    let (ride, now) = (town.cluster.rides(desk)[0].ride, town.cluster.time(desk));
+    let desk = town.desk();
+    let pickup_at = town.status(id).unwrap().pickup_at;
+    let ride = town.cluster.rides(desk)[0].ride;
+    let now = town.cluster.time(desk);
     let details = town.cluster.hosts[desk].market.as_ref().unwrap().details(ride, now).unwrap();
     assert!(details.cancel_free_until.unwrap() > pickup_at - Duration::from_secs(300), "{details:?}");
     let report = settle(&mut town);

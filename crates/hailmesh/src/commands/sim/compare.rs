@@ -13,15 +13,20 @@ use crate::exit::{Exit, Failure};
 use crate::output::{Output, one_line};
 
 /// The dispatcher with which nodes are compared.
-const DISPATCHER: &str = "batched:5";
+pub(super) const DISPATCHER: &str = "batched:5";
+/// The stronger dispatcher, which may change a rider's car until the pickup.
+const REMATCH: &str = "rematch:5";
 
 /// One town with one fleet.
 #[derive(Serialize)]
 struct Row<'a> {
     town: &'a str,
     fleet: u32,
+    /// The requests of all demands together.
+    requests: usize,
     nodes: Means,
     dispatcher: Means,
+    rematch: Means,
 }
 
 /// The figures of one policy, as means over the demands.
@@ -46,7 +51,8 @@ impl Means {
 
 pub(crate) fn run(args: &SimCompareArgs, out: Output) -> Result<Exit, Failure> {
     let (fleets, demands) = (unique(&args.fleet), unique(&args.demand_seed));
-    let policies = [Policy::PeerToPeer, DISPATCHER.parse().map_err(Failure::failed)?];
+    let policy = |name: &str| name.parse().map_err(Failure::failed);
+    let policies = [Policy::PeerToPeer, policy(DISPATCHER)?, policy(REMATCH)?];
     let setup_of = |town: &String, demand: u64| {
         let flags = SimRunArgs {
             scenario: town.clone(),
@@ -71,9 +77,11 @@ pub(crate) fn run(args: &SimCompareArgs, out: Output) -> Result<Exit, Failure> {
     let (mut rows, mut past, mut places) = (Vec::new(), PastRuns::default(), 0..);
     for town in &args.towns {
         let mut means: Vec<_> = of_demand.iter().map(|_| Means::default()).collect();
+        let mut requests = 0;
         for demand in &demands {
             let setup = setup_of(town, *demand)?;
             let runner = Runner::new(&setup, out)?;
+            requests += runner.scenario.requests.len();
             for ((case, means), place) in of_demand.iter().zip(&mut means).zip(&mut places) {
                 let ran = runner.run(*case, past.outlook(&cases, place))?;
                 if let Some(violation) = ran.violations.first() {
@@ -84,12 +92,14 @@ pub(crate) fn run(args: &SimCompareArgs, out: Output) -> Result<Exit, Failure> {
                 means.add(&ran, demands.len());
             }
         }
-        for (fleet, [nodes, dispatcher]) in fleets.iter().zip(means.as_chunks_mut().0) {
+        for (fleet, [nodes, dispatcher, rematch]) in fleets.iter().zip(means.as_chunks_mut().0) {
             rows.push(Row {
                 town,
                 fleet: *fleet,
+                requests,
                 nodes: std::mem::take(nodes),
                 dispatcher: std::mem::take(dispatcher),
+                rematch: std::mem::take(rematch),
             });
         }
     }
@@ -103,7 +113,7 @@ fn show(rows: &[Row<'_>], demands: &[u64], setup: &Setup, out: Output) -> Result
         let document = json!({ "dispatcher": DISPATCHER, "demand_seeds": demands, "real_node_settings": is_real, "rows": rows });
         return out.document(&document);
     }
-    let cells = |Row { town, fleet, nodes, dispatcher }: &Row<'_>| {
+    let cells = |Row { town, fleet, nodes, dispatcher, rematch, .. }: &Row<'_>| {
         let shares = |share: fn(&Means) -> f64| {
             let [own, other] = [nodes, dispatcher].map(|means| 100.0 * share(means));
             [format!("{own:.1}, {other:.1} %"), format!("{:+.1}", own - other)]
@@ -111,10 +121,11 @@ fn show(rows: &[Row<'_>], demands: &[u64], setup: &Setup, out: Output) -> Result
         let wait = format!("{:.0}, {:.0} s", nodes.wait_s, dispatcher.wait_s);
         let ratio = format!("{:.3}", nodes.wait_s / dispatcher.wait_s);
         let first = [one_line(town).into_owned(), fleet.to_string(), wait, ratio];
-        let last = [format!("{:.2}", nodes.yeses_in_vain_per_ride)];
+        let rival = format!("{:.0} s, {:.1} %", rematch.wait_s, 100.0 * rematch.served_share);
+        let last = [format!("{:.2}", nodes.yeses_in_vain_per_ride), rival];
         [&first[..], &shares(|it| it.served_share), &shares(|it| it.empty_km_share), &last].concat()
     };
-    let heads = ["town", "fleet", "wait", "ratio", "served", "points", "empty", "points", "in vain"];
+    let heads = ["town", "fleet", "wait", "ratio", "served", "points", "empty", "points", "in vain", REMATCH];
     out.table(&heads, rows.iter().map(cells).collect())?;
     let demands = demands.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");
     out.line(format!("\nfirst nodes, then {DISPATCHER}; means over the demand seeds {demands}"))?;

@@ -5,12 +5,12 @@ use std::io::{BufWriter, Write as _};
 use std::path::{Path, PathBuf};
 
 use hailmesh_node::home::read_within;
-use hailmesh_sim::report::{self, DriverTable, REPORT_LIMIT, Replay, Report};
+use hailmesh_sim::report::{self, DriverTable, REPORT_LIMIT, Replay, Report, UnservedTable};
 use hailmesh_sim::{RunOutcome, Scenario};
 use hailmesh_types::plain_text;
 use serde::Serialize;
 
-use super::table::DriverRuns;
+use super::table::RunDetails;
 use crate::exit::Failure;
 use crate::output::Output;
 use crate::output::file::{self, unwritable};
@@ -26,7 +26,7 @@ struct SavedReport<'a> {
     #[serde(flatten)]
     report: &'a Report,
     #[serde(flatten)]
-    drivers: &'a DriverRuns,
+    drivers: &'a RunDetails,
 }
 
 /// The folder of a report.
@@ -45,10 +45,11 @@ impl Folder {
     }
 
     /// The pages that can be drawn from a report.
-    pub(super) fn pages(&self, report: &Report, asked: &DriverRuns) -> Result<(), Failure> {
+    pub(super) fn pages(&self, report: &Report, asked: &RunDetails) -> Result<(), Failure> {
         let drivers = DriverTable::of(&report.summary.runs, &asked.drivers);
-        self.write("report.html", &report::html_with(report, &drivers))?;
-        self.write("report.md", &report::markdown_with(report, &drivers))
+        let unserved = UnservedTable::of(&report.summary.runs, &asked.unserved);
+        self.write("report.html", &report::html_of(report, &drivers, &unserved))?;
+        self.write("report.md", &report::markdown_of(report, &drivers, &unserved))
     }
 
     fn write(&self, name: &str, text: &str) -> Result<(), Failure> {
@@ -93,7 +94,7 @@ impl Files {
     pub(super) fn report(
         mut self,
         report: &Report,
-        drivers: &DriverRuns,
+        drivers: &RunDetails,
         replay: &Replay,
         out: Output,
     ) -> Result<(), Failure> {

@@ -34,7 +34,7 @@ pub(super) fn run(args: &SimImportArgs, out: Output) -> Result<Exit, Failure> {
     if missing.is_empty() {
         // Roads and demand come from two sources: a mismatch must show now, not at the
         // first run.
-        scenario::load(&folder.display().to_string(), None, None, out)?;
+        scenario::load(&folder.display().to_string(), None, out)?;
         out.remark(format!("{} is complete; run it with: hailmesh sim run {0}", folder.display()));
     } else {
         out.remark(format!("{} still lacks {}", folder.display(), missing.join(", ")));
@@ -83,6 +83,15 @@ fn demand(file: &Path, folder: &Path, window: &Window, out: Output) -> Result<()
         import::trips_with_warning(&name, open(file, TRIPS_LIMIT)?, window).map_err(scenario::bad)?;
     if let Some(warning) = warning {
         say(format!("warning: {warning}"));
+    }
+    if window.from.is_none() && made.skipped.other_time > made.trips {
+        say(format!(
+            "warning: the window begins with the earliest trip, at {}, and holds only {} of {} trips: choose another \
+             with --from and --hours",
+            made.from,
+            made.trips,
+            made.trips + made.skipped.other_time
+        ));
     }
     write(folder, REQUESTS, &made.requests)?;
     write(folder, VEHICLES, &made.vehicles)?;

@@ -8,6 +8,7 @@ mod import;
 mod live;
 mod machine;
 mod preset;
+mod prices;
 mod progress;
 mod replay;
 mod report;
@@ -17,6 +18,7 @@ mod scenario;
 mod sweep;
 mod table;
 mod town;
+mod trips;
 mod watch;
 
 use hailmesh_sim::city::Settings;

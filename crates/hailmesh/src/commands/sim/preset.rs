@@ -5,9 +5,11 @@ use std::fmt::Write as _;
 use hailmesh_sim::city::{Options, Settings};
 use hailmesh_sim::{DriverModel, Knowledge, Policy};
 
+use super::prices::Pricing;
 use crate::cli::sim::{Latency, Signatures, SimRunArgs};
 use crate::cli::sim_drivers::{Preset, SimDriverArgs};
 use crate::cli::sim_experiment::ExperimentArgs;
+use crate::cli::sim_trips::TripArgs;
 use crate::exit::Failure;
 use crate::output::say;
 
@@ -33,6 +35,7 @@ pub(super) struct Setup {
     pub(super) demand_seed: Option<u64>,
     /// The flags for prices that were given, with their values.
     pub(super) prices: Vec<(String, String)>,
+    pub(super) trips: TripArgs,
     pub(super) swept: super::sweep::Point,
 }
 
@@ -58,7 +61,7 @@ impl Setup {
             return Err(Failure::usage("--offer-to needs drivers who decide")
                 .hint("add --preset co-op, --decision-time, --declined or --unanswered"));
         }
-        Ok(Self {
+        let setup = Self {
             args,
             settings,
             options,
@@ -66,20 +69,33 @@ impl Setup {
             offer_to,
             demand_seed: None,
             prices: Vec::new(),
+            trips: TripArgs::default(),
             swept: Vec::new(),
-        })
+        };
+        setup.priced(&ExperimentArgs::default())
+    }
+
+    /// Takes the prices of these flags, and of the scenario's file.
+    fn priced(mut self, flags: &ExperimentArgs) -> Result<Self, Failure> {
+        let Pricing { tariff, limit, flags } =
+            Pricing::of(flags, &super::scenario::prices(&self.args.scenario)?)?;
+        (self.options.tariff, self.options.fare_limit, self.prices) = (tariff, limit, flags);
+        self.options.check_prices().map_err(Failure::usage)?;
+        Ok(self)
     }
 
     /// The setup of `hailmesh sim run`. A value that none of its policies uses gets a warning.
     pub(super) fn of_run(
-        args: SimRunArgs,
+        mut args: SimRunArgs,
         flags: &SimDriverArgs,
         more: &ExperimentArgs,
     ) -> Result<Self, Failure> {
-        let mut setup =
-            Self { demand_seed: more.demand_seed, prices: more.prices(), ..Self::new(args.clone(), flags)? };
-        (setup.options.tariff, setup.options.fare_limit) = (more.tariff(), more.fare_limit);
-        setup.options.check_prices().map_err(Failure::usage)?;
+        if super::trips::is_trip_file(&args.scenario, &more.trips) && !super::run::is_policy_given() {
+            args.policy.push(super::compare::DISPATCHER.parse().map_err(Failure::failed)?);
+        }
+        let demand_seed = more.demand_seed;
+        let trips = more.trips.clone();
+        let setup = Self { demand_seed, trips, ..Self::new(args.clone(), flags)? }.priced(more)?;
         if flags.offer_to.is_some() && args.policy.iter().all(|policy| *policy == Policy::PeerToPeer) {
             say("warning: --offer-to is ignored, because no dispatcher runs: add one to --policy");
         }
@@ -155,6 +171,9 @@ impl Setup {
         // Writing to a String cannot fail.
         for (flag, value) in &self.prices {
             let _ = write!(line, " --{flag} {value}");
+        }
+        for (flag, value) in self.trips.given() {
+            let _ = write!(line, " --{flag} {}", super::replay::quoted(&value));
         }
         if let Some(seed) = self.demand_seed {
             let _ = write!(line, " --demand-seed {seed}");

@@ -5,7 +5,7 @@ use hailmesh_sim::report::{REPORT_LIMIT, Report};
 use hailmesh_types::plain_text;
 
 use super::files::{Folder, REPORT_FILE};
-use super::table::{DriverRuns, show};
+use super::table::{RunDetails, show};
 use crate::cli::sim::SimReportArgs;
 use crate::exit::{Exit, Failure};
 use crate::output::Output;
@@ -19,7 +19,7 @@ pub(super) fn run(args: &SimReportArgs, out: Output) -> Result<Exit, Failure> {
     let text = plain_text(&bytes);
     let bad = |error: String| Failure::new(Exit::BadConfig, format!("{}: {error}", path.display()));
     let report = Report::from_json(&text).map_err(|error| bad(error.to_string()))?;
-    let drivers: DriverRuns = serde_json::from_str(&text).map_err(|error| {
+    let drivers: RunDetails = serde_json::from_str(&text).map_err(|error| {
         bad(format!("line {}, column {}: expected the figures of drivers", error.line(), error.column()))
     })?;
     let beside = path.parent().map(std::path::Path::to_path_buf).unwrap_or_default();

@@ -1,19 +1,24 @@
 //! `hailmesh sim run`.
 
+use std::ffi::OsString;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 use std::time::Instant;
 
 use clap::CommandFactory as _;
+use clap::parser::ValueSource;
 use hailmesh_sim::city::settings::RunError;
 use hailmesh_sim::city::{self, Settings, Violation};
 use hailmesh_sim::policy::P2P_ALIASES;
-use hailmesh_sim::report::{Curves, DriverFigures, Failed, Figures, Map, Replay, Report, Summary};
-use hailmesh_sim::{Policy, Scenario};
+use hailmesh_sim::report::{
+    CURRENCY_LABEL, Curves, DriverFigures, Failed, Figures, Map, Replay, Report, Summary,
+};
+use hailmesh_sim::scenario::{Ids, Reading};
+use hailmesh_sim::{Policy, Scenario, Unserved};
 
 use super::files::Files;
 use super::preset::{NODE_SETTINGS_LABEL, Setup};
-use super::table::{DriverRuns, KNOWLEDGE_LABEL, show};
+use super::table::{KNOWLEDGE_LABEL, REMARK_LABEL, RunDetails, show};
 use super::{machine, progress, replay, scenario};
 use crate::cli::CommandLine;
 use crate::cli::sim::SimRunArgs;
@@ -42,8 +47,10 @@ pub(super) struct Ran {
 /// The common parts of all runs of a command.
 pub(super) struct Runner<'a> {
     setup: &'a Setup,
-    scenario: Arc<Scenario>,
-    request_ids: Vec<String>,
+    pub(super) scenario: Arc<Scenario>,
+    ids: Ids,
+    /// How the scenario's files were read.
+    remarks: Vec<String>,
     out: Output,
 }
 
@@ -77,7 +84,7 @@ pub(super) fn run(setup: &Setup, out: Output) -> Result<(Exit, Vec<Figures>), Fa
     let shown = cases.iter().position(|case| matches!(case.policy, Policy::PeerToPeer)).unwrap_or_default();
     let (mut runs, mut curves, mut map, mut broken) = (Vec::new(), Vec::new(), None, Vec::new());
     let mut replay = files.as_ref().map(|_| Replay::of(&bench.scenario));
-    let mut asked = DriverRuns::default();
+    let mut asked = RunDetails::default();
     let mut past = progress::PastRuns::default();
     for (place, case) in cases.iter().enumerate() {
         let Ran { result, figures, drivers, violations } = bench.run(*case, past.outlook(&cases, place))?;
@@ -85,7 +92,7 @@ pub(super) fn run(setup: &Setup, out: Output) -> Result<(Exit, Vec<Figures>), Fa
         if let Some(files) = &mut files {
             let outcome = result.outcome();
             curves.push(Curves::of(outcome));
-            files.rides(&result.rides_csv(&bench.request_ids))?;
+            files.rides(&result.rides_csv_with(&bench.ids))?;
             // One run of each policy, so that all show the same riders and cars.
             if let Some(replay) = replay.as_mut().filter(|_| place < policies.len()) {
                 replay.add(&bench.scenario, outcome);
@@ -100,6 +107,7 @@ pub(super) fn run(setup: &Setup, out: Output) -> Result<(Exit, Vec<Figures>), Fa
         }
         runs.push(figures);
         asked.drivers.push(drivers);
+        asked.unserved.push(result.reasons().into_iter().flatten().collect());
     }
     let summary = Summary {
         scenario: bench.scenario.name.clone(),
@@ -111,7 +119,9 @@ pub(super) fn run(setup: &Setup, out: Output) -> Result<(Exit, Vec<Figures>), Fa
     };
     let failed: Vec<Failed> = args.assertions.iter().flat_map(|one| one.judge(&summary.runs)).collect();
     let command = setup.command(&fleets, &seeds, &names);
-    let mut settings = [setup.described(), described(args)].concat();
+    let remarks = bench.remarks.iter().map(|remark| (REMARK_LABEL.to_owned(), remark.clone()));
+    let mut settings: Vec<_> = remarks.chain(setup.described()).chain(described(args)).collect();
+    settings.push((CURRENCY_LABEL.to_owned(), setup.options.tariff.currency.to_string()));
     settings.extend(knowledge.map(|knowledge| (KNOWLEDGE_LABEL.to_owned(), knowledge.to_string())));
     let node_settings = setup.settings.node_settings_in_words();
     settings.extend(knowledge.map(|_| (NODE_SETTINGS_LABEL.to_owned(), node_settings.to_owned())));
@@ -120,26 +130,59 @@ pub(super) fn run(setup: &Setup, out: Output) -> Result<(Exit, Vec<Figures>), Fa
     if out.json || setup.swept.is_empty() {
         show(&report, &asked, out)?;
     }
+    explain_unserved(setup, &asked.unserved, out);
     if let (Some(files), Some(replay)) = (files, replay) {
         files.report(&report, &asked, &replay, out)?;
     }
     Ok((bench.verdict(&broken, &failed, &seeds, &names)?, report.summary.runs))
 }
 
-/// The other names of `p2p` that the user gave; a parsed policy no longer shows them.
-fn aliases() -> Vec<&'static str> {
+/// Names the causes of unserved requests that lie in the user's input.
+fn explain_unserved(setup: &Setup, unserved: &[Unserved], out: Output) {
+    let most = |count: fn(&Unserved) -> u64| unserved.iter().map(count).max().unwrap_or_default();
+    match most(|run| run.too_many_people) {
+        0 => {}
+        1 => out.remark("1 request fits no car: it has more passengers than any car has seats"),
+        count => out
+            .remark(format!("{count} requests fit no car: they have more passengers than any car has seats")),
+    }
+    if most(|run| run.too_dear) > 0 && setup.options.fare_limit.is_none() {
+        out.remark(format!(
+            "riders' nodes refuse these prices as too dear in {}: name the right --currency, or add --fare-limit 2x",
+            setup.options.tariff.currency
+        ));
+    }
+}
+
+/// The policies as the user has typed them; none if the default counts.
+fn typed_policies() -> Vec<OsString> {
     let line = CommandLine::command().try_get_matches().ok();
     let run = line.as_ref().and_then(|line| line.subcommand_matches("sim")?.subcommand_matches("run"));
-    let given: Vec<_> = run.and_then(|run| run.get_raw("policy")).into_iter().flatten().collect();
-    P2P_ALIASES.into_iter().filter(|alias| given.iter().any(|name| name == alias)).collect()
+    let run = run.filter(|run| run.value_source("policy") != Some(ValueSource::DefaultValue));
+    run.and_then(|run| run.get_raw("policy")).into_iter().flatten().map(ToOwned::to_owned).collect()
+}
+
+pub(super) fn is_policy_given() -> bool {
+    !typed_policies().is_empty()
+}
+
+/// The other names of `p2p` that the user gave; a parsed policy no longer shows them.
+fn aliases() -> Vec<&'static str> {
+    let typed = typed_policies();
+    P2P_ALIASES.into_iter().filter(|alias| typed.iter().any(|name| name == alias)).collect()
 }
 
 impl<'a> Runner<'a> {
     /// Loads the scenario, and checks that it has the cars of every fleet.
     pub(super) fn new(setup: &'a Setup, out: Output) -> Result<Self, Failure> {
         let args = &setup.args;
-        let (mut scenario, request_ids) =
-            scenario::load(&args.scenario, args.uniform_speed, setup.demand_seed, out)?;
+        let wanted = scenario::Wanted {
+            uniform_speed_kmh: args.uniform_speed,
+            demand_seed: setup.demand_seed,
+            trips: &setup.trips,
+            fleet: args.fleet.iter().max().map(|most| FLEET_MAX.min(*most)),
+        };
+        let Reading { mut scenario, ids, remarks, .. } = scenario::read(&args.scenario, &wanted, out)?;
         if let Some(knowledge) = setup.knowledge(scenario.roads.knowledge()) {
             scenario = scenario.with_knowledge(knowledge).map_err(|error| {
                 Failure::usage(error)
@@ -156,7 +199,7 @@ impl<'a> Runner<'a> {
         for fleet in if args.fleet.is_empty() { std::slice::from_ref(&all) } else { &args.fleet } {
             scenario.fleet(*fleet, 0).map_err(scenario::bad)?;
         }
-        Ok(Self { setup, scenario: Arc::new(scenario), request_ids, out })
+        Ok(Self { setup, scenario: Arc::new(scenario), ids, remarks, out })
     }
 
     /// One run.

@@ -39,12 +39,16 @@ pub(super) fn run(sweeps: &[Sweep], out: Output) -> Result<Exit, Failure> {
         exit = if exit == Exit::Ok { verdict } else { exit };
         let values: Vec<String> = setup.swept.iter().map(|(_, value)| value.clone()).collect();
         rows.extend(
-            table::rows(&PEOPLE, &groups(&runs)).into_iter().map(|row| [values.clone(), row].concat()),
+            table::rows(&PEOPLE, &groups(&runs), setup.options.tariff.currency.as_str())
+                .into_iter()
+                .map(|row| [values.clone(), row].concat()),
         );
     }
     if !out.json {
-        let flags: Vec<&str> = sweeps.iter().map(|sweep| sweep.flag.as_str()).collect();
-        out.table(&[flags, table::heads(&PEOPLE)].concat(), rows)?;
+        let currency = setups.first().map_or("", |setup| setup.options.tariff.currency.as_str());
+        let figures = table::heads(&PEOPLE, currency);
+        let heads = sweeps.iter().map(|sweep| &sweep.flag).chain(&figures);
+        out.table(&Vec::from_iter(heads.map(String::as_str)), rows)?;
     }
     Ok(exit)
 }

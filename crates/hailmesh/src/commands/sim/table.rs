@@ -1,11 +1,14 @@
 //! Prints the figures of runs, as tables or as JSON.
 
 use std::collections::BTreeMap;
+use std::io::{self, IsTerminal as _};
 
-use hailmesh_sim::Knowledge;
 use hailmesh_sim::city::settings::REAL_NODE_SETTINGS;
-use hailmesh_sim::report::{self, Column, DriverFigures, DriverTable, Figures, Group, Report, Summary};
+use hailmesh_sim::report::{
+    self, Column, DriverFigures, DriverTable, Figures, Group, Report, Summary, UnservedTable,
+};
 use hailmesh_sim::scenario::LeftOut;
+use hailmesh_sim::{Knowledge, Unserved};
 use serde::{Deserialize, Serialize};
 
 use super::preset::{DRIVERS_LABEL, NODE_SETTINGS_LABEL, PRESET_LABEL, SWEPT_LABEL};
@@ -15,12 +18,18 @@ use crate::output::{Output, one_line};
 /// The name of the setting in a report that says what nodes knew.
 pub(super) const KNOWLEDGE_LABEL: &str = "nodes had";
 
+/// The name of the settings in a report that say how its files were read.
+pub(super) const REMARK_LABEL: &str = "input";
+
 /// What `report.json` holds beside its [`Report`].
 #[derive(Default, Serialize, Deserialize)]
-pub(super) struct DriverRuns {
+pub(super) struct RunDetails {
     /// One for each run; none for a run whose drivers did not decide.
     #[serde(default)]
     pub(super) drivers: Vec<Option<DriverFigures>>,
+    /// One for each run; none in a report of an earlier release.
+    #[serde(default)]
+    pub(super) unserved: Vec<Unserved>,
 }
 
 /// What `--json` prints: the fields of a [`Summary`], and more.
@@ -28,6 +37,11 @@ pub(super) struct DriverRuns {
 struct JsonOutput<'a> {
     scenario: &'a str,
     requests: u64,
+    /// The currency of the earnings.
+    currency: &'a str,
+    /// How the files were read.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    remarks: Vec<&'a str>,
     #[serde(skip_serializing_if = "<[_]>::is_empty")]
     left_out: &'a [LeftOut],
     wall_s: f64,
@@ -56,10 +70,12 @@ struct JsonRun<'a> {
     figures: &'a Figures,
     #[serde(flatten)]
     drivers: Option<DriverFigures>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    unserved: Option<Unserved>,
 }
 
 /// Prints the result.
-pub(super) fn show(report: &Report, asked: &DriverRuns, out: Output) -> Result<(), Failure> {
+pub(super) fn show(report: &Report, asked: &RunDetails, out: Output) -> Result<(), Failure> {
     let setting =
         |label: &str| report.settings.iter().find(|(name, _)| name == label).map(|(_, value)| value.as_str());
     let is_named = |one: &Knowledge| setting(KNOWLEDGE_LABEL) == Some(&one.to_string());
@@ -67,8 +83,14 @@ pub(super) fn show(report: &Report, asked: &DriverRuns, out: Output) -> Result<(
     let [preset, drivers, node_settings] = [PRESET_LABEL, DRIVERS_LABEL, NODE_SETTINGS_LABEL].map(setting);
     let Summary { scenario, requests, left_out, wall_s, peak_rss_mib, runs } = &report.summary;
     if out.json {
-        let asked = asked.drivers.iter().copied().chain(std::iter::repeat(None));
-        let runs = runs.iter().zip(asked).map(|(figures, drivers)| JsonRun { figures, drivers }).collect();
+        let run = |(index, figures): (usize, _)| JsonRun {
+            figures,
+            drivers: asked.drivers.get(index).copied().flatten(),
+            unserved: asked.unserved.get(index).copied(),
+        };
+        let runs = runs.iter().enumerate().map(run).collect();
+        let remarks =
+            report.settings.iter().filter(|(name, _)| name == REMARK_LABEL).map(|(_, text)| text.as_str());
         let (requests, wall_s, peak_rss_mib) = (*requests, *wall_s, *peak_rss_mib);
         let sweep = report
             .settings
@@ -77,6 +99,8 @@ pub(super) fn show(report: &Report, asked: &DriverRuns, out: Output) -> Result<(
         let json = JsonOutput {
             scenario,
             requests,
+            currency: report.currency(),
+            remarks: remarks.collect(),
             left_out,
             wall_s,
             peak_rss_mib,
@@ -89,7 +113,7 @@ pub(super) fn show(report: &Report, asked: &DriverRuns, out: Output) -> Result<(
         };
         return out.document(&json);
     }
-    print(&report.summary, &DriverTable::of(runs, &asked.drivers), out)?;
+    print(report, asked, out)?;
     let lines = [
         preset.map(|text| format!("{PRESET_LABEL} {}", one_line(text))),
         drivers.map(|text| format!("{DRIVERS_LABEL} {}", one_line(text))),
@@ -99,25 +123,32 @@ pub(super) fn show(report: &Report, asked: &DriverRuns, out: Output) -> Result<(
     lines.into_iter().flatten().try_for_each(|line| out.line(line))
 }
 
-/// What each run asked of drivers who decide.
-fn driver_table(drivers: &DriverTable, out: Output) -> Result<(), Failure> {
-    if drivers.rows.is_empty() {
+/// A further table; nothing without rows.
+fn text_table(columns: &[&str], rows: &[Vec<String>], out: Output) -> Result<(), Failure> {
+    if rows.is_empty() {
         return Ok(());
     }
-    let rows = drivers.rows.iter().map(|row| row.iter().map(|cell| one_line(cell).into_owned()).collect());
+    let rows = rows.iter().map(|row| row.iter().map(|cell| one_line(cell).into_owned()).collect());
     out.line("")?;
-    out.table(DriverTable::COLUMNS, rows.collect())
+    out.table(columns, rows.collect())
 }
 
-/// The figures as text: each run, and the mean of several seeds.
-fn print(summary: &Summary, drivers: &DriverTable, out: Output) -> Result<(), Failure> {
+/// The figures as text: the verdict, each run, and the mean of several seeds.
+fn print(report: &Report, details: &RunDetails, out: Output) -> Result<(), Failure> {
+    let summary = &report.summary;
+    let table = |columns: &[Column], groups: &[Group<'_>]| {
+        let heads = heads(columns, report.currency());
+        out.table(&Vec::from_iter(heads.iter().map(String::as_str)), rows(columns, groups, report.currency()))
+    };
     let groups = report::groups(&summary.runs);
-    table(&report::PEOPLE, &groups, out)?;
-    driver_table(drivers, out)?;
+    out.line(format!("{}\n", one_line(&report::verdict(summary))))?;
+    table(&report::PEOPLE, &groups)?;
+    text_table(&UnservedTable::columns(), &UnservedTable::of(&summary.runs, &details.unserved).rows, out)?;
+    text_table(DriverTable::COLUMNS, &DriverTable::of(&summary.runs, &details.drivers).rows, out)?;
     let nodes: Vec<Group<'_>> = groups.into_iter().filter(Group::is_nodes).collect();
     if !nodes.is_empty() {
         out.line("")?;
-        table(&report::NODES, &nodes, out)?;
+        table(&report::NODES, &nodes)?;
     }
     let rss = summary.peak_rss_mib.map_or_else(String::new, |mib| format!(", {mib:.0} MiB at most"));
     let left_out: u64 = summary.left_out.iter().map(|rows| rows.rows).sum();
@@ -130,22 +161,28 @@ fn print(summary: &Summary, drivers: &DriverTable, out: Output) -> Result<(), Fa
     ))
 }
 
-fn table(columns: &[Column], groups: &[Group<'_>], out: Output) -> Result<(), Failure> {
-    out.table(&heads(columns), rows(columns, groups))
+/// A terminal would wrap each cell between its figure and its unit, so there the units stand in the heads.
+fn are_units_in_heads() -> bool {
+    io::stdout().is_terminal()
 }
 
-pub(super) fn heads(columns: &[Column]) -> Vec<&'static str> {
-    ["fleet", "policy", "seed"].into_iter().chain(columns.iter().map(|column| column.head)).collect()
+fn with_unit(text: &str, column: &Column, currency: &str) -> String {
+    format!("{text} {}", one_line(column.unit_in(currency))).trim_end().to_owned()
 }
 
-pub(super) fn rows(columns: &[Column], groups: &[Group<'_>]) -> Vec<Vec<String>> {
+pub(super) fn heads(columns: &[Column], currency: &str) -> Vec<String> {
+    let head = |column: &Column| {
+        if are_units_in_heads() { with_unit(column.head, column, currency) } else { column.head.to_owned() }
+    };
+    ["fleet", "policy", "seed"].map(str::to_owned).into_iter().chain(columns.iter().map(head)).collect()
+}
+
+pub(super) fn rows(columns: &[Column], groups: &[Group<'_>], currency: &str) -> Vec<Vec<String>> {
     let row = |group: &Group<'_>, seed: String| {
-        let cells = columns.iter().map(|column| {
-            let value = column.cell(group);
-            value.map_or_else(
-                || "-".to_owned(),
-                |value| format!("{value} {}", column.unit).trim_end().to_owned(),
-            )
+        let cells = columns.iter().map(|column| match column.cell(group) {
+            Some(value) if are_units_in_heads() => value,
+            Some(value) => with_unit(&value, column, currency),
+            None => "-".to_owned(),
         });
         [group.fleet.to_string(), one_line(group.policy).into_owned(), seed]
             .into_iter()

@@ -151,7 +151,8 @@ impl OpenRun {
     /// Sends an output whose delay is over.
     pub(super) fn carry_out(&mut self, id: ExternalId, output: Output) {
         let link = self.link(id);
-        let (is_up, run) = (link.is_up(), link.connection);
+        let is_up = link.is_up();
+        let run = link.connection;
         match output {
             Output::Subscribe(topic) if link.topics.insert(topic.clone()) && is_up => {
                 self.listen(id, topic, true)

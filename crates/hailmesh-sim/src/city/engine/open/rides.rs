@@ -189,8 +189,10 @@ impl OpenRun {
     fn ordered(&self, log: &RideLog) -> Option<Ordered> {
         let roads = self.engine.shared.roads();
         let request = &log.order.as_ref()?.request;
-        let (from, to) = (request.from.0, request.to.unwrap_or(request.from).0);
-        let (from_junction, to_junction) = (roads.snap(from), roads.snap(to));
+        let from = request.from.0;
+        let to = request.to.unwrap_or(request.from).0;
+        let from_junction = roads.snap(from);
+        let to_junction = roads.snap(to);
         let t_ms = log.entered.first()?.1 - WARM_UP_MS;
         let trip = TripRequest { t_ms, from, to, from_junction, to_junction, party: request.party.get() };
         let waiting = unserved(roads, 0, t_ms, (from_junction, to_junction));

@@ -32,7 +32,7 @@ impl Plan {
     pub(super) fn new(name: &str, live: &SimLiveArgs, args: &TownArgs, out: Output) -> Result<Self, Failure> {
         let mut town = match name {
             VILLAGES => villages(args.fleet.unwrap_or(VILLAGES_DEFAULT))?,
-            _ => scenario::load(name, None, scenario::is_synthetic(name).then_some(live.seed), out)?.0,
+            _ => scenario::load(name, scenario::is_synthetic(name).then_some(live.seed), out)?,
         };
         if let Some(fleet) = args.fleet {
             town.vehicles = town.fleet(fleet, 0).map_err(Failure::usage)?;

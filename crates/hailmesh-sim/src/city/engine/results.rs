@@ -1,0 +1,39 @@
+//! Collects what the shards know at the end of a run.
+
+use std::sync::Arc;
+
+use super::Engine;
+use crate::city::host::Person;
+use crate::city::shard::Shard;
+use crate::experiment::Refusals;
+use crate::{DriverCounts, Policy, Report, city};
+
+impl Engine {
+    pub(super) fn report(self, mut shards: Vec<Shard>) -> Report {
+        let shared = Arc::clone(&self.shared);
+        let mut counts = DriverCounts::default();
+        let mut refusals = Refusals::default();
+        for host in shards.iter().flat_map(Shard::hosts) {
+            if let Person::Driver(person) = &host.person {
+                counts.shown += person.screen.counts.shown;
+                counts.yeses += person.screen.counts.yeses;
+                refusals
+                    .declined
+                    .extend(person.screen.refused.iter().filter_map(|rider| rider.checked_sub(self.fleet)));
+            }
+        }
+        refusals.too_dear.extend(shards.iter().flat_map(|shard| &shard.too_dear));
+        Report {
+            fares: shards.iter_mut().flat_map(|shard| std::mem::take(&mut shard.fares)).collect(),
+            route_fares: shards.iter_mut().flat_map(|shard| std::mem::take(&mut shard.route_fares)).collect(),
+            refusals,
+            base: city::Report { seed: shared.seed, run: self.finish(shards) },
+            name: Policy::PeerToPeer.to_string(),
+            scenario: Arc::clone(&shared.scenario),
+            currency: shared.options.tariff.currency,
+            rules: shared.rules.clone(),
+            asked: shared.drivers_decide.then_some(counts),
+            stories: String::new(),
+        }
+    }
+}

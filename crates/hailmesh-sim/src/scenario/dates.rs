@@ -1,0 +1,139 @@
+//! Dates with times, as programs and spreadsheets write them.
+
+use jiff::Timestamp;
+use jiff::civil::{Date, DateTime, Time};
+use jiff::fmt::temporal::Pieces;
+use jiff::tz::Offset;
+
+/// Formats of a date that can be read in one way only.
+const DATE_FORMATS: [&str; 15] = [
+    "%Y-%m-%d",
+    "%Y/%m/%d",
+    "%Y.%m.%d",
+    "%d.%m.%Y",
+    "%d.%m.%y",
+    "%d %b %Y",
+    "%d %B %Y",
+    "%d-%b-%Y",
+    "%d-%b-%y",
+    "%d/%b/%Y",
+    "%Y %b %d",
+    "%b %d, %Y",
+    "%B %d, %Y",
+    "%b %d %Y",
+    "%a, %d %b %Y",
+];
+const MONTH_FIRST_FORMATS: [&str; 3] = ["%m/%d/%Y", "%m/%d/%y", "%m-%d-%Y"];
+const DAY_FIRST_FORMATS: [&str; 3] = ["%d/%m/%Y", "%d/%m/%y", "%d-%m-%Y"];
+const TIME_FORMATS: [&str; 6] =
+    ["%H:%M:%S%.f", "%H:%M", "%I:%M:%S%.f %p", "%I:%M %p", "%I:%M:%S%p", "%I:%M%p"];
+/// Seconds since 1970 that are taken for such: from 1980 to 2100.
+const UNIX_SECONDS: std::ops::Range<f64> = 315_532_800.0..4_102_444_800.0;
+const UNIX_DIGITS_MIN: usize = 9;
+
+/// Whether the day or the month comes first in a date such as `3/4/2026`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum DateOrder {
+    /// `3/4/2026` is in April.
+    DayFirst,
+    /// `3/4/2026` is in March.
+    MonthFirst,
+}
+
+/// A date with a time.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Written {
+    month_first: Option<DateTime>,
+    day_first: Option<DateTime>,
+    pub(crate) offset: Option<Offset>,
+}
+
+impl Written {
+    const fn plain(at: DateTime, offset: Option<Offset>) -> Self {
+        Self { month_first: Some(at), day_first: Some(at), offset }
+    }
+
+    /// Reads a text that has a date and a time of day, or a count of seconds or their fractions since 1970.
+    pub(crate) fn read(text: &str) -> Option<Self> {
+        if let Ok(pieces) = Pieces::parse(text)
+            && let Some(time) = pieces.time()
+        {
+            return Some(Self::plain(pieces.date().to_datetime(time), pieces.to_numeric_offset()));
+        }
+        let Some(colon) = text.find(':') else { return Self::of_digits(text) };
+        let date = text[..colon].trim_end_matches(|c: char| c.is_ascii_digit());
+        let (time, offset) = time_and_offset(&text[date.len()..])?;
+        let date = date.trim_end_matches([' ', ',', 'T']);
+        let read = |formats: &[&str]| read_date(date, formats).map(|date| date.to_datetime(time));
+        if let Some(at) = read(&DATE_FORMATS) {
+            return Some(Self::plain(at, offset));
+        }
+        let month_first = read(&MONTH_FIRST_FORMATS);
+        let day_first = read(&DAY_FIRST_FORMATS);
+        month_first.or(day_first).map(|_| Self { month_first, day_first, offset })
+    }
+
+    fn of_digits(text: &str) -> Option<Self> {
+        if let Some(at) = DateTime::strptime("%Y%m%d%H%M%S", text).ok().filter(|_| text.len() == 14) {
+            return Some(Self::plain(at, None));
+        }
+        // A spreadsheet saves `1.77385E+09`, which has lost the hour.
+        let mantissa = text.split(['e', 'E']).next()?;
+        let has_seconds = mantissa.bytes().filter(u8::is_ascii_digit).count() >= UNIX_DIGITS_MIN;
+        let count: f64 = text.parse().ok().filter(|_| has_seconds)?;
+        let seconds = [1.0, 1e3, 1e6, 1e9]
+            .map(|per_second| count / per_second)
+            .into_iter()
+            .find(|seconds| UNIX_SECONDS.contains(seconds))?;
+        let at = Timestamp::from_millisecond((seconds * 1_000.0).round() as i64).ok()?;
+        Some(Self::plain(Offset::UTC.to_datetime(at), Some(Offset::UTC)))
+    }
+
+    /// The time on the writer's clock, if the date can be read in this order.
+    pub(crate) const fn local(self, order: DateOrder) -> Option<DateTime> {
+        match order {
+            DateOrder::DayFirst => self.day_first,
+            DateOrder::MonthFirst => self.month_first,
+        }
+    }
+
+    /// The order in which alone the date can be read.
+    pub(crate) const fn shown_order(self) -> Option<DateOrder> {
+        match (self.month_first, self.day_first) {
+            (Some(_), None) => Some(DateOrder::MonthFirst),
+            (None, Some(_)) => Some(DateOrder::DayFirst),
+            _ => None,
+        }
+    }
+
+    /// Whether the two orders give two dates.
+    pub(crate) fn is_ambiguous(self) -> bool {
+        self.month_first.zip(self.day_first).is_some_and(|(one, other)| one != other)
+    }
+}
+
+fn read_date(text: &str, formats: &[&str]) -> Option<Date> {
+    // `%Y` also reads the 13 of `11/18/13`.
+    formats.iter().find_map(|format| Date::strptime(format, text).ok().filter(|date| date.year() >= 1_000))
+}
+
+/// A time of day, such as `16:02` or `4:02:30 PM`.
+pub(super) fn time_of_day(text: &str) -> Option<Time> {
+    TIME_FORMATS.iter().find_map(|format| Time::strptime(format, text).ok())
+}
+
+/// A time of day with what may follow it: `Z`, `UTC`, `+05:30`, `+0000 UTC`, or a zone's abbreviation.
+fn time_and_offset(text: &str) -> Option<(Time, Option<Offset>)> {
+    if let Some(time) = time_of_day(text) {
+        return Some((time, None));
+    }
+    let unnamed = text.trim_end_matches(|c: char| c.is_ascii_uppercase());
+    let is_utc = ["Z", "UTC", "GMT"].contains(&&text[unnamed.len()..]);
+    let Some(sign) = unnamed.find(['+', '-']) else {
+        return Some((time_of_day(unnamed.trim_end())?, is_utc.then_some(Offset::UTC)));
+    };
+    let time = unnamed[..sign].trim_end().trim_end_matches("UTC").trim_end_matches("GMT").trim_end();
+    let with_date = format!("2000-01-01T00:00{}", unnamed[sign..].trim_end());
+    Some((time_of_day(time)?, Some(Pieces::parse(&with_date).ok()?.to_numeric_offset()?)))
+}

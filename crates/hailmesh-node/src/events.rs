@@ -209,7 +209,8 @@ impl Stream for UpdateStream {
             if let Some(item) = self.take_next() {
                 return Poll::Ready(Some(item));
             }
-            let (log, next) = (Arc::clone(&self.log), self.next);
+            let log = Arc::clone(&self.log);
+            let next = self.next;
             let wait = self.wait.get_or_insert_with(|| Box::pin(log.reaches(next)));
             match wait.poll_unpin(context) {
                 Poll::Pending => return Poll::Pending,

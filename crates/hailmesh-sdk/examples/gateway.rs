@@ -85,7 +85,8 @@ fn earnings(books: &Books) -> u64 {
 
 /// A customer rides over a toll bridge, and finds no car after the shift. This passes on any network.
 async fn a_ride_with_a_toll(network: &Network, homes: &Path) -> Outcome {
-    let (stand, goal) = ("40.018,-73.965".parse()?, "40.030,-73.950".parse()?);
+    let stand = "40.018,-73.965".parse()?;
+    let goal = "40.030,-73.950".parse()?;
     let (gateway, mut jobs) = Gateway::start(network, homes, &[stand], &Books::default()).await?;
     let customer = Rider::at(stand).start(network).await?;
     let trip = Trip::new(stand, goal).seats(2);

@@ -119,7 +119,8 @@ pub(crate) fn a_morning_with_a_crash(seed: u64) -> Report {
     let city = City::grid().drivers(40).riders_per_hour(60.0).minutes(10).seed(seed);
     let report = OpenCity::run(&city, async |city| {
         let (door, trip) = places()?;
-        let (network, register) = (city.network(), Register::default());
+        let network = city.network();
+        let register = Register::default();
         let mut desk = Desk::start(&network, Path::new("desk"), door, &register).await?;
         for room in 1..=8 {
             desk.order(room, trip).await?;

@@ -42,7 +42,8 @@ pub(crate) async fn statement(
     Params(query): Params<StatementQuery>,
 ) -> Result<Response, Problem> {
     let (from, to) = period(query.from.as_deref(), query.to.as_deref())?;
-    let (mut proofs, mut bytes) = (Vec::new(), 0);
+    let mut proofs = Vec::new();
+    let mut bytes = 0;
     for earned in app.account.earnings(from, to).await?.into_iter().filter(|earned| earned.total > 0) {
         let Some(receipt) = app.node.receipt(earned.ride.ride).await? else { continue };
         let notes = app.node.notes(earned.ride.ride).await?;

@@ -134,7 +134,8 @@ impl Options {
         let shift = Shift::open(document(SHIFT_FILE));
         let orders = Arc::new(Orders::open(document(ORDERS_FILE)));
         self.start.is_offline |= self.role == Role::Driver && shift.is_offline()?;
-        let (settings, is_local) = (config.settings.clone(), matches!(network.0, Kind::Local(_)));
+        let settings = config.settings.clone();
+        let is_local = matches!(network.0, Kind::Local(_));
         let starting = Node::start_with_options(config, self.start, move |net| {
             // A home may remember the peers of a real network.
             net.remembered.retain(|_| !is_local);

@@ -136,7 +136,8 @@ impl Running {
         key: Option<&str>,
         order: RideOrder,
     ) -> Result<RideId, Error> {
-        let (rider, key) = (Arc::clone(self), key.map(str::to_owned));
+        let rider = Arc::clone(self);
+        let key = key.map(str::to_owned);
         let placing = tokio::spawn(async move {
             let _one_at_a_time = rider.orders.placing.lock().await;
             match key {
@@ -188,7 +189,8 @@ impl Running {
             self.orders.end_search(ride)?;
             return Err(error);
         }
-        let (node, orders) = (self.node().clone(), Arc::clone(&self.orders));
+        let node = self.node().clone();
+        let orders = Arc::clone(&self.orders);
         tokio::spawn(self.account.closing().clone().run_until_cancelled_owned(async move {
             let has_car =
                 |view: &RideView| !matches!(view.state, RideState::Requested | RideState::Committed);

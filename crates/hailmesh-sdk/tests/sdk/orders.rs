@@ -102,8 +102,10 @@ fn a_search_that_is_cancelled_or_too_old_sends_no_car_after_a_crash() {
 
 #[tokio::test]
 async fn a_home_keeps_names_only_during_a_search_and_a_damaged_file_stays() -> Outcome {
-    let (network, dir) = (Network::local().await?, tempfile::tempdir()?);
-    let (home, guest) = (dir.path().join("rider"), Passenger::new("Room Quux", ""));
+    let network = Network::local().await?;
+    let dir = tempfile::tempdir()?;
+    let home = dir.path().join("rider");
+    let guest = Passenger::new("Room Quux", "");
     let saved = || std::fs::read_to_string(home.join("orders.json"));
     let rider = Rider::at(place(0.0)).home(&home).start(&network).await?;
     let id = rider.begin_for(&guest, "key-xyzzy", trip().stop_at(place(0.01)).seats(3)).await?.id();

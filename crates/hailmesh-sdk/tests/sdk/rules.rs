@@ -75,7 +75,8 @@ async fn a_rule_that_panics_refuses_and_a_slow_one_is_reported() -> Outcome {
     let car = Driver::at(place(0.0)).rule(Fragile).start(&network).await?;
     let _van = Driver::at(place(0.0)).set("driver.seats", 7).start(&network).await?;
     let rider = Rider::at(place(0.0)).rule(Fragile).start(&network).await?;
-    let (mut of_car, mut of_rider) = (car.events(), rider.events());
+    let mut of_car = car.events();
+    let mut of_rider = rider.events();
 
     let party = rider.begin("party", trip().seats(3).patience(Duration::from_secs(120))).await?;
     problem_about(&mut of_car, "Fragile has panicked in `takes`").await?;

@@ -59,7 +59,8 @@ fn pay_signs_an_honest_claim_late_and_can_be_repeated() {
 fn each_job_comes_once_although_its_bill_is_not_signed() {
     alone_in_a_city(async |city| {
         let (job, ride) = agreed(&city.network()).await?;
-        let (car, rider) = (city.drivers().remove(0), city.riders().remove(0));
+        let car = city.drivers().remove(0);
+        let rider = city.riders().remove(0);
         board(&job, &ride).await?;
         job.complete().await?;
         assert!(timeout(MINUTE, car.next_job()).await.is_err());

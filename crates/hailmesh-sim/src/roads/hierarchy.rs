@@ -1,5 +1,6 @@
 //! Fastest paths on demand, for networks whose table would be too large.
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::{Mutex, PoisonError};
 
@@ -9,11 +10,16 @@ use super::Junction;
 use super::cost::Cost;
 use super::network::Network;
 
+/// Most costs that are remembered.
+const KNOWN_COSTS_MAX: usize = 65_536;
+
 /// A contraction hierarchy and the scratch space of the threads that ask it.
 pub(super) struct Hierarchy {
     graph: FastGraph,
     /// A calculator for each thread that asks at the same time; their state never reaches a result.
     idle: Mutex<Vec<PathCalculator>>,
+    /// A dispatcher asks for the drive between a standing car and a waiting rider in every batch.
+    known: Mutex<BTreeMap<(Junction, Junction), Cost>>,
 }
 
 impl Hierarchy {
@@ -24,14 +30,24 @@ impl Hierarchy {
             input.add_edge(from.index(), to.index(), weight);
         }
         input.freeze();
-        Self { graph: fast_paths::prepare(&input), idle: Mutex::new(Vec::new()) }
+        Self { graph: fast_paths::prepare(&input), idle: Mutex::default(), known: Mutex::default() }
     }
 
     pub(super) fn cost(&self, from: Junction, to: Junction) -> Cost {
         if from == to {
             return Cost::default();
         }
-        Cost::from_packed(self.ask(from, to).get_weight() as u64)
+        let known = || self.known.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(cost) = known().get(&(from, to)) {
+            return *cost;
+        }
+        let cost = Cost::from_packed(self.ask(from, to).get_weight() as u64);
+        let mut known = known();
+        if known.len() >= KNOWN_COSTS_MAX {
+            known.clear();
+        }
+        known.insert((from, to), cost);
+        cost
     }
 
     pub(super) fn path(&self, from: Junction, to: Junction) -> Vec<Junction> {

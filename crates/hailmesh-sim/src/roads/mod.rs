@@ -132,7 +132,7 @@ pub enum RoadsError {
 }
 
 /// A road network: cheap to share between threads (`Arc<Roads>`), never changed.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct Roads {
     kind: Kind,
     /// The map that the roads were made from.

@@ -1,14 +1,15 @@
 //! Opens scenarios.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
+use std::sync::{Mutex, PoisonError};
 
 use hailmesh_node::config::expand_home;
 use hailmesh_node::home::read_within;
-use hailmesh_sim::Scenario;
 use hailmesh_sim::scenario::{
-    DESCRIPTION_LIMIT, Description, GridCity, Prices, Reading, ScenarioError, Source,
+    DESCRIPTION_LIMIT, Description, GridCity, LeftOut, Prices, Reading, ScenarioError, Source,
 };
-use hailmesh_types::plain_text;
+use hailmesh_sim::{Roads, Scenario};
+use hailmesh_types::{GeoPoint, plain_text};
 
 use super::trips;
 use crate::cli::sim_trips::TripArgs;
@@ -117,9 +118,29 @@ fn grid(city: &GridCity, uniform_speed_kmh: Option<f64>) -> Result<Scenario, Fai
 
 /// The cars and riders of a synthetic city in the middle of a map, or of the roads in a folder.
 fn grid_on(city: &GridCity, path: &Path, uniform_speed_kmh: Option<f64>) -> Result<Scenario, Failure> {
-    let (roads, left_out) = trips::roads(path, uniform_speed_kmh)?.into_parts();
-    let centre = roads.downtown();
-    Ok(Scenario { left_out, ..city.generate_on(roads, centre).map_err(bad)? })
+    /// A sweep or a comparison puts many demands on one town, whose routes take seconds to prepare.
+    static LAST_TOWN: Mutex<Option<Town>> = Mutex::new(None);
+    let mut last = LAST_TOWN.lock().unwrap_or_else(PoisonError::into_inner);
+    let known = last.take().filter(|town| town.path == path && town.uniform_speed_kmh == uniform_speed_kmh);
+    let town = last.insert(known.map_or_else(|| Town::read(path, uniform_speed_kmh), Ok)?);
+    let scenario = city.generate_on(town.roads.clone(), town.centre).map_err(bad)?;
+    Ok(Scenario { left_out: town.left_out.clone(), ..scenario })
+}
+
+/// The roads of a file, with the place where they are densest.
+struct Town {
+    path: PathBuf,
+    uniform_speed_kmh: Option<f64>,
+    roads: Roads,
+    centre: GeoPoint,
+    left_out: Vec<LeftOut>,
+}
+
+impl Town {
+    fn read(path: &Path, uniform_speed_kmh: Option<f64>) -> Result<Self, Failure> {
+        let (roads, left_out) = trips::roads(path, uniform_speed_kmh)?.into_parts();
+        Ok(Self { path: path.to_owned(), uniform_speed_kmh, centre: roads.downtown(), roads, left_out })
+    }
 }
 
 fn description(path: &Path, shown: &str) -> Result<Description, Failure> {

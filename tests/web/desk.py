@@ -289,6 +289,8 @@ def a_promise(town):
     clerk.look("desk-warning")
     clerk.press("^Acknowledge")
     expect(clerk.find("button", "^Show booking")).to_be_hidden()
+    # A member near the pickup would stay free for another eight minutes.
+    driver.run("here", f"{HERE['latitude'] + 0.035},{HERE['longitude']}")
     promise(driver, second)
     drivers.wait("promise_due")
     riders.wait("booking_firm")

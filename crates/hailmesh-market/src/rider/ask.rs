@@ -22,6 +22,8 @@ use crate::timers::Timer;
 const BUSY_BACKOFF: Duration = Duration::from_secs(3);
 /// Least time between two REQUESTs to a driver, whatever times its answers name.
 const ASK_INTERVAL_MIN: Duration = Duration::from_secs(1);
+/// The first pause after a person has let a REQUEST expire. Among few cars, that driver may be the only one in time.
+const UNANSWERED_BACKOFF: Duration = Duration::from_secs(5);
 /// Longest pause that a driver can ask for: the life of an offer.
 const AWAY_MAX: Duration = Duration::from_secs(120);
 /// Longest pause that a driver with a full queue asks for: the longest life of a REQUEST (P5.9).
@@ -167,7 +169,7 @@ impl Rider {
             shared,
             &request,
             AskFailure::NoAnswer,
-            if human { REFUSAL_BACKOFF } else { BUSY_BACKOFF },
+            if human { UNANSWERED_BACKOFF } else { BUSY_BACKOFF },
             false,
         );
     }

@@ -423,16 +423,19 @@ fn due_at(
     if due > now && drive <= QUIET_DRIVE_MAX && is_quiet(shared, now, search) { together } else { due }
 }
 
-/// Whether the rider has seen no sign that waiting brings a nearer car: no other rider waits, and the nearest cars
+/// Whether the rider has seen no sign that waiting brings a nearer car: no other rider competes, and the nearest cars
 /// were all free before it began to listen. The age of their offers cannot show that, because offers are refreshed.
 fn is_quiet(shared: &Shared, now: Timestamp, search: &Search) -> bool {
     // Only a node that knows its path waits until it has caught up (P15.4).
-    let can_tell = shared.path.is_some() && search.other_riders == 0;
-    let Some(since) = shared.listening.catch_up.since.filter(|_| can_tell) else {
+    let Some(since) = shared.listening.catch_up.since.filter(|_| shared.path.is_some()) else {
         return false;
     };
-    let nearest = shared.book.nearest::<DriverOffer>(*search.order.request.from.expose(), now);
-    nearest.take(QUIET_CARS).all(|(car, _)| car.since <= since + CATCH_UP_TIME)
+    let pickup = *search.order.request.from.expose();
+    let mut nearest = shared.book.nearest::<DriverOffer>(pickup, now).take(QUIET_CARS);
+    // Riders who leave so many cars standing do not want them, or do not exist.
+    let has_spare_cars = || shared.count_near::<DriverOffer>(pickup) >= QUIET_CARS;
+    nearest.all(|(car, _)| car.since <= since + CATCH_UP_TIME)
+        && (search.other_riders == 0 || has_spare_cars())
 }
 
 /// A rider that has waited long reaches farther. A driver who decides has no reach (P5.17).

@@ -220,9 +220,11 @@ fn a_phone_that_nobody_looks_at_rings_ever_more_seldom() {
     let mut street = Street::new(1);
     street.world.run(16_000);
     assert!(street.is_declined());
-    street.world.run(590_000);
-    let rung = rings(&street.world, street.drivers[0]);
-    assert!((3..=6).contains(&rung), "{rung}");
+    let rung = [9_000, 281_000, 300_000].map(|ms| {
+        street.world.run(ms);
+        rings(&street.world, street.drivers[0])
+    });
+    assert_eq!(rung, [2, 6, 7], "soon again, and only once in the last five minutes");
 }
 
 #[test]

@@ -229,8 +229,8 @@ fn delayed_request(seed: u64, ms: u64) -> (World, Name, Name, RideId) {
 fn a_driver_decides_once_on_a_request_that_was_long_on_its_way() {
     // The driver answers before the rider asks again, or after that.
     for thinks_ms in [500, 14_000] {
-        let (mut world, driver, rider, ride) = delayed_request(1106, 28_000);
-        world.run(28_100 + thinks_ms);
+        let (mut world, driver, rider, ride) = delayed_request(1106, 16_000);
+        world.run(16_100 + thinks_ms);
         let asked = world.rides(driver);
         assert_eq!(asked.len(), 1, "{}", world.transcript());
         assert_eq!(world.times_sent(rider, Kind::Request), if thinks_ms == 500 { 1 } else { 2 });

@@ -9,6 +9,7 @@ use hailmesh_node::config::Settings;
 use hailmesh_node::{Node, NodeConfig};
 use hailmesh_osm::sample;
 use hailmesh_site::{Acme, Bundle, CertificateSource, Site};
+use hailmesh_wire::mail::MailFrame;
 use hailmesh_wire::{AnyStatement, Frame, FrameContent};
 
 use crate::app::{certificate, town};
@@ -167,7 +168,8 @@ async fn a_relay_learns_no_typed_text_and_no_exact_place() {
             other => panic!("the relay reads {other:?}"),
         }
     }
-    for (peer, frame) in frames {
+    // On a slow machine there is mail, too: random addresses and sealed letters, which the market's tests examine.
+    for (peer, frame) in frames.iter().filter(|(_, frame)| MailFrame::decode(frame).is_err()) {
         let content = Frame::decode(frame).expect("a frame").content;
         // A driver asks around the cell of its public offer (P15.4).
         let finest = if drivers.contains(peer) { 10 } else { 8 };

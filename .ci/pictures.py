@@ -52,7 +52,7 @@ def chart() -> None:
     if not rows:
         sys.exit("docs/performance.md has no matching table")
     plt.rcParams.update({"svg.fonttype": "none", "svg.hashsalt": "hailmesh"})
-    figure, panels = plt.subplots(1, 3, sharey=True, figsize=(9, 5), layout="constrained")
+    figure, panels = plt.subplots(1, 3, sharey=True, figsize=(9, 8), layout="constrained")
     for number, title in enumerate(["Mean wait, seconds", "Riders served, %", "Empty kilometres, %"]):
         panel = panels[number]
         for side, colour in enumerate([GREEN, GREY]):

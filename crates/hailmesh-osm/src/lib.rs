@@ -17,7 +17,7 @@ use blobs::{Blobs, too_large};
 /// 32,000 members in a relation.
 const LIST_MAX: usize = 1_000_000;
 
-/// So many bytes show the form of a file.
+/// The number of first bytes that show a file's form.
 const SNIFFED_BYTES: u64 = 64;
 /// The first bytes of packed files, with the packer and the command that unpacks them.
 const PACKERS: [(&[u8], &str, &str); 4] = [

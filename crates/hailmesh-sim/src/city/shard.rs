@@ -75,7 +75,7 @@ pub(super) struct Shard {
     pub(super) finished: Vec<RideOutcome>,
     /// The fare of each served request.
     pub(super) fares: BTreeMap<u32, Amount>,
-    /// The same by the fastest route.
+    /// The fare of each served request by its fastest route.
     pub(super) route_fares: BTreeMap<u32, Amount>,
     /// The requests whose node has passed over a car for its fare.
     pub(super) too_dear: Vec<u32>,

@@ -25,7 +25,7 @@ enum Word {
     Route,
     People,
     Id,
-    /// It adds nothing.
+    /// A word that adds no meaning.
     Filler,
 }
 

@@ -40,7 +40,7 @@ type Column<'s> = (&'static str, &'s [&'s str]);
 pub(crate) struct FoundColumn {
     pub(crate) name: &'static str,
     pub(crate) index: usize,
-    /// Its name in errors.
+    /// The column's name in errors.
     pub(crate) shown: String,
 }
 

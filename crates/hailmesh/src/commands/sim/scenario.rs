@@ -23,7 +23,7 @@ pub(super) const GRID: &str = "grid";
 #[derive(Clone, Copy)]
 pub(super) struct Wanted<'a> {
     pub(super) uniform_speed_kmh: Option<f64>,
-    /// It takes the place of a made-up city's seed.
+    /// The seed that replaces a made-up city's own.
     pub(super) demand_seed: Option<u64>,
     pub(super) trips: &'a TripArgs,
     /// The largest fleet, for trips without a table of cars.

@@ -250,6 +250,41 @@ fn a_few_wrong_rows_are_left_out_and_counted_and_many_are_refused() {
 }
 
 #[test]
+fn a_refusal_names_the_commonest_fault() {
+    let file = original("requests.csv").replace("2026-03-18 16:02:00", "soon").replace(",20.0", ",25.0");
+    let said = Town::with_trips(&file).refused();
+    assert!(
+        said.contains("line 3") && said.contains("km of the roads") && said.contains("most rows"),
+        "{said}"
+    );
+}
+
+#[test]
+fn a_file_of_several_years_runs_its_busiest_month_or_the_chosen_days() {
+    let header = "request_id,t_s,o_lat,o_lon,d_lat,d_lon,passengers";
+    let mut file = trips(header, |cells| cells.join(","));
+    for year in 2020..2026 {
+        for time in ["01 23:59", "02 00:00", "02 00:20", "03 00:00"] {
+            file += &format!("old,{year}-05-{time},20.0,30.004,20.012,30.008,1\n");
+        }
+    }
+    let town = Town::with_trips(&file);
+    let busiest = town.run(&[]);
+    busiest.assert_left_out(24, "the busiest 30 days");
+    assert_eq!(busiest.rides, Town::new().run(&[]).rides);
+    for (days, served) in [("2021-05-02", 2), ("2021-04-01..2021-05-02", 3)] {
+        let chosen = town.run(&["--days", days]);
+        chosen.assert_left_out(36 - served, days);
+        assert_eq!(chosen.of_runs("served"), [served; 2]);
+    }
+    let refused = |code, days| town.place.refused(code, &["sim", "run", "city", "--days", days]);
+    assert!(refused(7, "2019-05-02").contains("no trip lies on the days"));
+    for wrong in ["May", "2021-05-02..2021-05-01", "2020-05-02..2022-05-02"] {
+        assert!(refused(2, wrong).contains("expected a day"), "{wrong}");
+    }
+}
+
+#[test]
 fn quotes_and_line_breaks_stay_in_their_cells() {
     let expected = Town::new().run(&[]).of_runs("trace_hash");
     let address = |cells: &[&str]| match cells[0] {
@@ -339,6 +374,18 @@ fn every_unserved_request_has_its_reason() {
         let counts = unserved.as_object().expect("counts").values().filter_map(Value::as_u64);
         assert_eq!(counts.sum::<u64>() + served.as_u64().expect("a count"), 12);
         assert!(unserved["no_free_car"].as_u64() > Some(0), "{unserved}");
+    }
+}
+
+#[test]
+fn one_idle_car_far_away_does_not_hide_a_shortage() {
+    let outcome = Town::with_trips(&with_times(|_| "0".to_owned()))
+        .with("nodes.csv", &(original("nodes.csv") + "77,20.1,30.1\n"))
+        .with("edges.csv", &(original("edges.csv") + "15,77,15,30\n77,15,15,30\n"))
+        .with("vehicles.csv", "lat,lon\n20.0,30.004\n20.1,30.1\n")
+        .run(&[]);
+    for unserved in outcome.of_runs("unserved") {
+        assert!(unserved["too_far"] == 0 && unserved["no_free_car"].as_u64() > Some(5), "{unserved}");
     }
 }
 

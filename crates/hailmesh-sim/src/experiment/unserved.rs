@@ -21,9 +21,9 @@ pub enum Reason {
     TooDear,
     /// A driver has declined the request, or left it unanswered.
     Declined,
-    /// Every car with enough seats was busy at the request, and none became free in time.
+    /// Every car was busy at the request, or every car within reach was, and none became free in time.
     NoFreeCar,
-    /// Cars were free at the request, but none could have come in time.
+    /// Cars were free at the request, but neither they nor the busy ones were within reach.
     TooFar,
     /// A free car could have come in time by the true driving times, and was not sent.
     Missed,
@@ -132,15 +132,18 @@ pub(super) fn reasons(scenario: &Scenario, run: &RunOutcome, refusals: &Refusals
         let trip = scenario.requests.get(ride.request as usize).filter(|_| ride.picked_up_ms.is_none())?;
         let deadline_ms = ride.requested_ms + run.patience_ms;
         let fitting = cars.iter().zip(&free).filter(|(car, _)| car.has_seats_for(trip));
-        let during_wait = fitting.clone().flat_map(|(_, times)| {
-            let later = &times[times.partition_point(|time| time.until_ms <= ride.requested_ms)..];
-            later.iter().take_while(|time| time.from_ms < deadline_ms)
-        });
+        let later = fitting
+            .clone()
+            .map(|(_, times)| &times[times.partition_point(|time| time.until_ms <= ride.requested_ms)..]);
+        let during_wait =
+            later.clone().flat_map(|times| times.iter().take_while(|time| time.from_ms < deadline_ms));
         let start_ms = |time: &FreeTime| time.from_ms.max(ride.requested_ms);
         let mut free = during_wait.filter(|time| time.until_ms >= start_ms(time) + FREE_TIME_MIN_MS);
-        let is_in_time = |time: &FreeTime| {
-            start_ms(time) + u64::from(scenario.roads.drive(time.at, ride.from).ms) <= deadline_ms
-        };
+        let drive_ms = |time: &FreeTime| u64::from(scenario.roads.drive(time.at, ride.from).ms);
+        let is_in_time = |time: &FreeTime| start_ms(time) + drive_ms(time) <= deadline_ms;
+        // A busy car counts where its ride ends.
+        let is_any_within_reach =
+            || later.clone().filter_map(<[_]>::first).any(|time| drive_ms(time) <= run.patience_ms);
         Some(if fitting.clone().next().is_none() {
             Reason::TooManyPeople
         } else if refusals.too_dear.contains(&ride.request) {
@@ -149,7 +152,7 @@ pub(super) fn reasons(scenario: &Scenario, run: &RunOutcome, refusals: &Refusals
             Reason::Declined
         } else if free.clone().any(is_in_time) {
             Reason::Missed
-        } else if free.any(|time| time.from_ms <= ride.requested_ms) {
+        } else if free.any(|time| time.from_ms <= ride.requested_ms) && !is_any_within_reach() {
             Reason::TooFar
         } else {
             Reason::NoFreeCar

@@ -1,5 +1,8 @@
 //! Dates with times, as programs and spreadsheets write them.
 
+use std::fmt;
+use std::str::FromStr;
+
 use jiff::Timestamp;
 use jiff::civil::{Date, DateTime, Time};
 use jiff::fmt::temporal::Pieces;
@@ -30,6 +33,8 @@ const TIME_FORMATS: [&str; 6] =
 /// Seconds since 1970 that are taken for such: from 1980 to 2100.
 const UNIX_SECONDS: std::ops::Range<f64> = 315_532_800.0..4_102_444_800.0;
 const UNIX_DIGITS_MIN: usize = 9;
+/// The most days that one run covers.
+pub(super) const RUN_DAYS_MAX: i64 = 365;
 
 /// Whether the day or the month comes first in a date such as `3/4/2026`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -39,6 +44,39 @@ pub enum DateOrder {
     DayFirst,
     /// `3/4/2026` is in March.
     MonthFirst,
+}
+
+/// One day or several in a row, written as `2026-03-02` or `2026-03-02..2026-03-08`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Days {
+    first: Date,
+    last: Date,
+}
+
+impl Days {
+    pub(super) fn contains(self, day: Date) -> bool {
+        (self.first..=self.last).contains(&day)
+    }
+}
+
+impl FromStr for Days {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        let (first, last) = text.split_once("..").unwrap_or((text, text));
+        match [first, last].map(|day| read_date(day.trim(), &DATE_FORMATS)) {
+            [Some(first), Some(last)] if (0..RUN_DAYS_MAX).contains(&(last - first).get_days().into()) => {
+                Ok(Self { first, last })
+            }
+            _ => Err("expected a day, or the first and the last of up to 365: 2026-03-02..2026-03-08"),
+        }
+    }
+}
+
+impl fmt::Display for Days {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}..{}", self.first, self.last)
+    }
 }
 
 /// A date with a time.

@@ -1,5 +1,6 @@
 //! Rows that are left out, so that one bad row does not fail the whole file.
 
+use std::cmp::Reverse;
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
@@ -9,8 +10,8 @@ use super::ScenarioError;
 /// Rows of a file that were left out for one reason.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LeftOut {
-    /// `far_from_roads`, `cut_off` for junctions without a way there and back, `fields` for rows of the wrong length, or the column whose value
-    /// is wrong.
+    /// `far_from_roads`, `cut_off` for junctions without a way there and back, `fields` for rows of the wrong
+    /// length, `other_time` for trips outside the time of the run, or the column whose value is wrong.
     pub reason: String,
     /// The number of rows left out.
     pub rows: u64,
@@ -30,55 +31,78 @@ impl fmt::Display for LeftOut {
 /// A file is not read to its end once it has so many more bad rows than good ones.
 const EXCESS_BAD_ROWS_MAX: u64 = 1_000_000;
 
+/// The rows that are left out for one reason.
+struct Tally {
+    reason: String,
+    rows: u64,
+    first: ScenarioError,
+}
+
 /// Takes the good rows of a file and counts the others.
 #[derive(Default)]
 pub(crate) struct RowFilter {
-    taken: u64,
+    good: u64,
     bad: u64,
-    first: Option<ScenarioError>,
-    left_out: Vec<LeftOut>,
+    /// The good rows that are not wanted.
+    skipped: Option<Tally>,
+    faults: Vec<Tally>,
 }
 
 impl RowFilter {
     /// The row, if it is good.
     ///
     /// # Errors
-    /// What concerns more than this row, and the first bad row of a file that has hardly any good ones.
+    /// What concerns more than this row, and the commonest fault of a file that has hardly any good rows.
     pub(crate) fn sift<T>(&mut self, row: Result<T, ScenarioError>) -> Result<Option<T>, ScenarioError> {
         let error = match row {
             Ok(row) => {
-                self.taken += 1;
+                self.good += 1;
                 return Ok(Some(row));
             }
             Err(error) => error,
         };
         let Some(reason) = error.of_row() else { return Err(error) };
-        match self.left_out.iter_mut().find(|known| known.reason == reason) {
+        match self.faults.iter_mut().find(|known| known.reason == reason) {
             Some(known) => known.rows += 1,
-            None => {
-                self.left_out.push(LeftOut { reason: reason.to_owned(), rows: 1, example: error.to_string() })
-            }
+            None => self.faults.push(Tally { reason: reason.to_owned(), rows: 1, first: error }),
         }
         self.bad += 1;
-        let first = self.first.get_or_insert(error);
-        if self.bad > self.taken + EXCESS_BAD_ROWS_MAX { Err(first.clone()) } else { Ok(None) }
+        self.check_excess(EXCESS_BAD_ROWS_MAX).map(|()| None)
     }
 
     /// Counts a row as bad that [`RowFilter::sift`] has taken.
     pub(crate) fn take_back(&mut self, error: ScenarioError) -> Result<(), ScenarioError> {
-        self.taken -= 1;
+        self.good -= 1;
         self.sift::<()>(Err(error)).map(drop)
+    }
+
+    /// Leaves out a good row that lies outside the time of the run.
+    pub(crate) fn skip(&mut self, why: ScenarioError) {
+        self.skipped
+            .get_or_insert_with(|| Tally { reason: "other_time".to_owned(), rows: 0, first: why })
+            .rows += 1;
+    }
+
+    /// Refuses the file for its commonest fault, if the bad rows exceed the good ones by more than `allowed`.
+    fn check_excess(&self, allowed: u64) -> Result<(), ScenarioError> {
+        match self.faults.iter().min_by_key(|fault| Reverse(fault.rows)) {
+            Some(commonest) if self.bad > self.good + allowed => Err(commonest.first.clone()),
+            _ => Ok(()),
+        }
     }
 
     /// What was left out.
     ///
     /// # Errors
-    /// The first of the bad rows when there are more of them than good ones: then it is the
-    /// file that is wrong.
+    /// When most rows are bad, so that the file itself is wrong, or when no row is left.
     pub(crate) fn finish(self) -> Result<Vec<LeftOut>, ScenarioError> {
-        match self.first {
-            Some(first) if self.bad > self.taken => Err(first),
-            _ => Ok(self.left_out),
+        self.check_excess(0)?;
+        if let Some(all) = self.skipped.as_ref().filter(|skipped| skipped.rows == self.good) {
+            return Err(all.first.clone());
         }
+        let tallies = self.faults.into_iter().chain(self.skipped);
+        Ok(tallies
+            .map(|Tally { reason, rows, first }| LeftOut { reason, rows, example: first.to_string() })
+            .collect())
     }
 }

@@ -14,6 +14,7 @@ mod grid;
 mod left_out;
 mod lines;
 mod number;
+mod period;
 mod places;
 mod reading;
 mod sheet;
@@ -27,7 +28,7 @@ use hailmesh_types::{FileLimit, GeoPoint};
 use crate::roads::{Junction, Knowledge, KnowledgeError, Roads, RoadsError};
 
 pub use columns::TRIP_COLUMNS;
-pub use dates::DateOrder;
+pub use dates::{DateOrder, Days};
 pub use description::{Description, Prices, Source};
 pub use error::ScenarioError;
 pub use files::{EDGES, Files, NODES, REQUESTS, RoadReading, VEHICLES};

@@ -2,7 +2,7 @@
 
 use hailmesh_types::GeoPoint;
 
-use super::{NODES, ScenarioError};
+use super::ScenarioError;
 use crate::roads::{Junction, Roads};
 
 /// A place farther from every junction is not on these roads, metres. Nearer ones are served
@@ -62,7 +62,7 @@ impl<'a> Places<'a> {
             km: metres / 1_000.0,
             expected: match meant {
                 Some(meant) => format!("did you mean {}? Latitude and longitude are exchanged", shown(meant)),
-                None => format!("expected a place within {} km of {NODES}", SNAP_DISTANCE_MAX_M / 1_000.0),
+                None => format!("expected a place within {} km of the roads", SNAP_DISTANCE_MAX_M / 1_000.0),
             },
         }
     }

@@ -5,9 +5,9 @@ use std::sync::Arc;
 
 use super::files::RoadReading;
 use super::left_out::RowFilter;
+use super::period::HOUR_MS;
 use super::places::Places;
 use super::sheet::{Row, Sheet};
-use super::times::HOUR_MS;
 use super::trips::{self, TripFormat};
 use super::{
     BOARDING_MS, DRAIN_MS, PATIENCE_MS, Scenario, ScenarioError, TABLE_LIMIT, TripRequest, VehicleStart,
@@ -50,7 +50,8 @@ impl Reading {
     /// Reads trips onto roads; `file` names the table in errors. The scenario has no cars yet.
     ///
     /// # Errors
-    /// When a column is missing or ambiguous, the dates are ambiguous, or most rows are wrong.
+    /// When a column is missing or ambiguous, the dates are ambiguous, most rows are wrong, or the chosen days have
+    /// no trip.
     pub fn of_trips(
         name: &str,
         RoadReading { roads, numbers, mut left_out }: RoadReading,

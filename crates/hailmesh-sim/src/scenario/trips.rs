@@ -4,11 +4,12 @@ use std::io::Read;
 
 use hailmesh_types::GeoPoint;
 
-use super::dates::DateOrder;
+use super::dates::{DateOrder, Days};
 use super::left_out::RowFilter;
+use super::period::HOUR_MS;
 use super::places::Places;
 use super::sheet::{Row, Sheet};
-use super::times::{Clock, HOUR_MS, RowTime, TIME};
+use super::times::{Clock, RowTime, TIME};
 use super::{LeftOut, ScenarioError, TABLE_LIMIT, TripRequest, columns};
 use crate::quoted::quoted;
 use crate::roads::Roads;
@@ -21,6 +22,8 @@ pub struct TripFormat {
     pub columns: Vec<(String, String)>,
     /// The order in dates such as `3/4/2026`.
     pub date_order: Option<DateOrder>,
+    /// The days to run, on the clock of the file.
+    pub days: Option<Days>,
 }
 
 /// The requests of a file in the order of their times, each with its id.
@@ -65,14 +68,15 @@ pub(super) fn read(
         expected,
     };
     let times: Vec<RowTime> = pending.iter().map(|trip| trip.time).collect();
-    let clock = Clock::of(&times, format.date_order).map_err(|index| {
+    let clock = Clock::of(&times, format.date_order, format.days).map_err(|index| {
         let expected = "YYYY-MM-DD, because no date shows whether the day or the month comes first";
         refuse(&pending[index], expected.to_owned())
     })?;
     let mut requests = Vec::new();
     for trip in pending {
         match clock.since_start(trip.time) {
-            Ok(t_ms) => requests.push((TripRequest { t_ms, ..trip.request }, trip.id)),
+            Ok(Some(t_ms)) => requests.push((TripRequest { t_ms, ..trip.request }, trip.id)),
+            Ok(None) => filter.skip(refuse(&trip, clock.period.expected.clone())),
             Err(expected) => filter.take_back(refuse(&trip, expected))?,
         }
     }

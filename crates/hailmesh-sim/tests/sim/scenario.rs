@@ -195,7 +195,7 @@ fn places_far_from_the_roads_are_left_out_and_counted() {
         left_out,
         [
             "2 rows left out, the first: cities/ring/requests.csv, line 4: 0,0 is 8651 km from the nearest junction: \
-          expected a place within 5 km of nodes.csv"
+          expected a place within 5 km of the roads"
         ]
     );
     let scenario = load_with("vehicles", "8,0,40.0", "8,0,41.0").unwrap();

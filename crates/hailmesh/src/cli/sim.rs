@@ -54,7 +54,7 @@ In the table:
   earned/h    fares by the fastest routes, for each car and hour; rides under way at the end count in full
   shown/ride  requests on drivers' screens for each pickup
   in vain     yeses that led to no pickup, for each pickup
-  too far     unserved riders whom no free car could have reached in time
+  too far     unserved riders beyond the reach of every car, while some were free
   missed      unserved riders whom a free car could have reached in time
 
 Assertions: POLICY.METRIC OP LIMIT with one of >= <= > < == !=. METRIC is a field of a run such as

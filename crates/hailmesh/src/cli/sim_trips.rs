@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use clap::{Args, ValueEnum};
-use hailmesh_sim::scenario::{DateOrder, TRIP_COLUMNS, TripFormat};
+use hailmesh_sim::scenario::{DateOrder, Days, TRIP_COLUMNS, TripFormat};
 
 /// A user's own trips.
 #[derive(Debug, Clone, Default, Args)]
@@ -21,6 +21,9 @@ pub(crate) struct TripArgs {
     /// How to read 3/4/2026, if no date of the file shows it.
     #[arg(long, value_name = "ORDER", env = "HAILMESH_SIM_DATE_ORDER", value_enum)]
     pub(crate) date_order: Option<Order>,
+    /// Run only these days: 2026-03-02, or 2026-03-02..2026-03-08. Without it all, or the busiest 30 of over a year.
+    #[arg(long, value_name = "FIRST..LAST", env = "HAILMESH_SIM_DAYS")]
+    pub(crate) days: Option<Days>,
 }
 
 /// The order in a date.
@@ -38,6 +41,7 @@ impl TripArgs {
             Order::DayFirst => DateOrder::DayFirst,
             Order::MonthFirst => DateOrder::MonthFirst,
         });
+        format.days = self.days;
         format
     }
 
@@ -48,7 +52,9 @@ impl TripArgs {
             files.into_iter().filter_map(|(flag, file)| Some((flag, file.as_ref()?.display().to_string())));
         let columns = self.column.iter().map(|(column, name)| ("column", format!("{column}={name}")));
         let order = self.date_order.and_then(|order| order.to_possible_value());
-        files.chain(columns).chain(order.map(|order| ("date-order", order.get_name().to_owned()))).collect()
+        let order = order.map(|order| ("date-order", order.get_name().to_owned()));
+        let days = self.days.map(|days| ("days", days.to_string()));
+        files.chain(columns).chain(order).chain(days).collect()
     }
 }
 

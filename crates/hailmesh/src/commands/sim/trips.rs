@@ -137,6 +137,10 @@ fn explain(error: ScenarioError) -> Failure {
     } else if text.contains("is missing: found") || text.ends_with("name one of them") {
         bad(error)
             .hint("name a column with a flag such as --column t_s=Abfahrt or --column 'o_lat=Start Breite'")
+    } else if text.contains("expected a time on the days") {
+        bad(error).hint("no trip lies on the days of --days")
+    } else if matches!(error, ScenarioError::Value { .. } | ScenarioError::FarFromRoads { .. }) {
+        bad(error).hint("most rows cannot be used, and this is their commonest fault")
     } else {
         bad(error)
     }

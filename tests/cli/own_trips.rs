@@ -213,6 +213,16 @@ fn columns_are_known_by_their_usual_names() {
 }
 
 #[test]
+fn a_column_of_days_is_reported_only_if_the_times_need_it() {
+    for (times, is_read) in [("2026-03-18,16:02", true), ("3,1773849720", false)] {
+        let file =
+            format!("start_day,start_time,o_lat,o_lon,d_lat,d_lon\n{times},20.0,30.004,20.012,30.008\n");
+        let said = Town::with_trips(&file).run(&[]).said;
+        assert_eq!(said.contains("date is \"start_day\""), is_read, "{said}");
+    }
+}
+
+#[test]
 fn a_column_that_is_unknown_or_ambiguous_is_named_by_a_flag() {
     let row = |cells: &[&str]| format!("2026-03-18 09:00,{}", cells[1..6].join(","));
     let expected = Town::new().run(&[]).of_runs("trace_hash");

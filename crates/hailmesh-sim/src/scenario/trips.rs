@@ -4,12 +4,12 @@ use std::io::Read;
 
 use hailmesh_types::GeoPoint;
 
-use super::dates::{DateOrder, Days};
+use super::dates::{DateOrder, Days, Written};
 use super::left_out::RowFilter;
 use super::period::HOUR_MS;
 use super::places::Places;
 use super::sheet::{Row, Sheet};
-use super::times::{Clock, RowTime, TIME};
+use super::times::{Clock, DATE, RowTime, TIME};
 use super::{LeftOut, ScenarioError, TABLE_LIMIT, TripRequest, columns};
 use crate::quoted::quoted;
 use crate::roads::Roads;
@@ -72,6 +72,7 @@ pub(super) fn read(
         let expected = "YYYY-MM-DD, because no date shows whether the day or the month comes first";
         refuse(&pending[index], expected.to_owned())
     })?;
+    let needs_date = pending.iter().any(|trip| Written::read(&trip.time_text).is_none());
     let mut requests = Vec::new();
     for trip in pending {
         match clock.since_start(trip.time) {
@@ -82,7 +83,8 @@ pub(super) fn read(
     }
     let left_out = filter.finish()?;
     requests.sort_by_key(|(request, _)| request.t_ms);
-    let remarks = [how_read(file, &sheet, &clock), empty_hours(&requests, &clock), places.remark()];
+    let remarks =
+        [how_read(file, &sheet, &clock, needs_date), empty_hours(&requests, &clock), places.remark()];
     Ok(Trips { requests, left_out, remarks: remarks.into_iter().flatten().collect() })
 }
 
@@ -126,8 +128,9 @@ fn place(row: &Row<'_>, [lat, lon, both]: [&str; 3]) -> Result<GeoPoint, Scenari
 }
 
 /// Which column was read as what; nothing for the columns of a scenario folder with plain times.
-fn how_read(file: &str, sheet: &Sheet<'_>, clock: &Clock) -> Option<String> {
-    let renamed = sheet.columns().iter().filter(|column| super::sheet::name(&column.shown) != column.name);
+fn how_read(file: &str, sheet: &Sheet<'_>, clock: &Clock, needs_date: bool) -> Option<String> {
+    let used = sheet.columns().iter().filter(|column| needs_date || column.name != DATE);
+    let renamed = used.filter(|column| super::sheet::name(&column.shown) != column.name);
     let mut parts: Vec<String> =
         renamed.map(|column| format!("{} is \"{}\"", column.name, column.shown)).collect();
     if !sheet.columns().iter().any(|column| column.name == "passengers") {

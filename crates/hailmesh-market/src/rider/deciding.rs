@@ -121,7 +121,8 @@ impl Search {
             return drive;
         }
         let waited = Duration::between(self.wait.since, at);
-        priority::weighted_drive(drive, waited, longest_drive(shared, at, &self.order.request, Some(self)))
+        let limit = longest_drive(shared, at, &self.order.request, Some(self));
+        priority::weighted_drive(drive, waited, limit, self.other_riders)
     }
 
     /// Until when a better car than this one may still say yes.

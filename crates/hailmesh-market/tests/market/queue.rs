@@ -176,3 +176,29 @@ fn a_long_wait_outweighs_a_new_rider_beside_the_car() {
     decline(&mut world, driver);
     assert_eq!(party(&world, driver), Some(2));
 }
+
+/// The weighted drive that a rider tells among so many others after a wait of 75 s, milliseconds.
+fn weighted_drive_among(others: usize) -> u32 {
+    let mut world = World::of(46);
+    // These parties fit no car, so they only count.
+    for _ in 0..others {
+        rider(&mut world, 400.0, 16);
+    }
+    let asking = rider(&mut world, 400.0, 1);
+    world.run(75_000);
+    let driver = person(&mut world, HERE);
+    assert!(world.run_until(10_000, |world| party(world, driver).is_some()));
+    world.execute(driver, Action::Accept(shown(&world, driver).unwrap())).unwrap();
+    world.run(1_000);
+    let requests = world.statements::<Request>(asking, Whose::Own);
+    let told = requests[0].body().ext.get(0x0052).unwrap();
+    u32::from_be_bytes(told.try_into().unwrap())
+}
+
+#[test]
+fn a_dense_crowd_halves_the_base_drive() {
+    let [few, many, dense] = [5, 50, 120].map(weighted_drive_among);
+    assert!(few.abs_diff(many) < 1_500, "{few}, {many}");
+    // That wait leaves two thirds of the 15 s.
+    assert!(many.abs_diff(dense + 10_000) < 1_500, "{many}, {dense}");
+}

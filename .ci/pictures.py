@@ -48,7 +48,8 @@ def screenshots(folder: Path, town_map: str, *places: str) -> None:
 def chart() -> None:
     pair = r"([\d.]+), ([\d.]+)"
     row = rf"(?m)^\| `?(\w+)`? \| ([\d,]+) \| {pair} s \|[^|]+\| {pair} % \|[^|]+\| {pair} %"
-    rows = re.findall(row, (ROOT / "docs/performance.md").read_text())
+    fleets = (ROOT / "docs/performance.md").read_text().partition("### Other towns")[0]
+    rows = re.findall(row, fleets)
     if not rows:
         sys.exit("docs/performance.md has no matching table")
     plt.rcParams.update({"svg.fonttype": "none", "svg.hashsalt": "hailmesh"})

@@ -41,6 +41,12 @@ fn release_a60c066_rides_with_this_program_in_both_roles() {
     rides_in_both_roles("a60c066");
 }
 
+#[test]
+#[ignore = "builds release a8a16c0; run it with --ignored"]
+fn release_a8a16c0_rides_with_this_program_in_both_roles() {
+    rides_in_both_roles("a8a16c0");
+}
+
 /// Release 396fbe8 neither probes nor tells its drive (P5.20).
 #[test]
 #[ignore = "builds release 396fbe8; run it with --ignored"]

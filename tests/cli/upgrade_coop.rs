@@ -30,6 +30,12 @@ fn the_co_op_of_a60c066_opens_whole() {
     opens_whole("a60c066");
 }
 
+#[test]
+#[cfg_attr(any(lacks = "faketime", lacks = "namespaces"), ignore = "needs faketime, user namespaces and ip")]
+fn the_co_op_of_a8a16c0_opens_whole() {
+    opens_whole("a8a16c0");
+}
+
 fn opens_whole(release: &str) {
     let mut place = Place::new("unused");
     let mut tar = Command::new("tar");
@@ -102,5 +108,7 @@ fn a_newcomer_gets_map_and_revocations(place: &Place, home: &str, expected: &Val
     place.json(0, &["--home", home, "member", "--refresh"]);
     let [Base64(list)] = read(place, &format!("{home}/revocations.json"));
     let list = Signed::<Revocation>::decode(list).expect("a revocation");
-    assert_eq!(serde_json::json!(list.body().serials), expected["revoked_serials"]);
+    let mut revoked: Vec<u64> = serde_json::from_value(expected["revoked_serials"].clone()).expect("serials");
+    revoked.sort_unstable();
+    assert_eq!(list.body().serials, revoked);
 }

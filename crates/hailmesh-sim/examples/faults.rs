@@ -1,20 +1,20 @@
-//! Tiny cities with random faults, as many as there is time for.
+//! Tiny cities with random faults, as many as there is time for. With `--towns`, whole towns with the checks of service.
 //!
 //! ```text
-//! cargo run --release -p hailmesh-sim --example faults -- --seeds 0..1000000 [--threads 2]
+//! cargo run --release -p hailmesh-sim --example faults -- --seeds 0..1000000 [--threads 2] [--towns]
 //! ```
 
 use std::ops::Range;
 use std::process::ExitCode;
 
-use hailmesh_sim::city::{Tally, trials};
+use hailmesh_sim::city::{Tally, town_trials, trials};
 
 /// So many seeds between two progress reports.
 const SEEDS_PER_REPORT: u64 = 1_000;
-const USAGE: &str = "usage: faults --seeds FROM..TO [--threads N]";
+const USAGE: &str = "usage: faults --seeds FROM..TO [--threads N] [--towns]";
 
 fn main() -> ExitCode {
-    let Some((seeds, threads)) = arguments() else {
+    let Some((seeds, threads, in_towns)) = arguments() else {
         eprintln!("{USAGE}");
         return ExitCode::from(2);
     };
@@ -22,7 +22,9 @@ fn main() -> ExitCode {
     let mut from = seeds.start;
     while from < seeds.end {
         let until = (from + SEEDS_PER_REPORT).min(seeds.end);
-        match trials(from..until, threads, None) {
+        let tally =
+            if in_towns { town_trials(from..until, threads) } else { trials(from..until, threads, None) };
+        match tally {
             Ok(tally) => {
                 for failure in &tally.failures {
                     println!("{failure}");
@@ -41,8 +43,9 @@ fn main() -> ExitCode {
     match all.failures.first() {
         None => ExitCode::SUCCESS,
         Some(first) => {
+            let test = if in_towns { "random_towns" } else { "faults::" };
             println!(
-                "replay: HAILMESH_FAULT_SEED={} cargo test --test sim faults:: -- --nocapture",
+                "replay: HAILMESH_FAULT_SEED={} cargo test --test sim {test} -- --nocapture",
                 first.trial.seed
             );
             ExitCode::FAILURE
@@ -50,10 +53,15 @@ fn main() -> ExitCode {
     }
 }
 
-fn arguments() -> Option<(Range<u64>, usize)> {
+fn arguments() -> Option<(Range<u64>, usize, bool)> {
     let (mut seeds, mut threads) = (None, 2);
+    let mut in_towns = false;
     let mut arguments = std::env::args().skip(1);
     while let Some(argument) = arguments.next() {
+        if argument == "--towns" {
+            in_towns = true;
+            continue;
+        }
         let value = arguments.next()?;
         match argument.as_str() {
             "--seeds" => {
@@ -64,5 +72,5 @@ fn arguments() -> Option<(Range<u64>, usize)> {
             _ => return None,
         }
     }
-    Some((seeds?, threads))
+    Some((seeds?, threads, in_towns))
 }

@@ -57,6 +57,10 @@ impl Bookings {
         self.live.remove(&host);
     }
 
+    pub(crate) fn is_bound(&self, host: u32) -> bool {
+        self.live.get(&host).is_some_and(|open| !open.is_empty())
+    }
+
     /// How often a host was bound to a second agreement.
     #[must_use]
     pub const fn double_bookings(&self) -> u64 {

@@ -14,15 +14,18 @@
 //! | `bookings` | what nodes tell their users: one agreement at a time | S1, S3 |
 //! | `changes` | that changes, answers and bills give one total | P30.7 |
 //! | `attacks` | that attackers are exposed, and honest people are not accused | S6 |
+//! | `service`, `dealings` | that a rider who can be served is served | served, near, unharmed |
 //! | `points` | which clause asks for a batch of records | P11.1 |
 
 mod attacks;
 mod bookings;
 mod changes;
+mod dealings;
 mod endings;
 mod journal;
 mod points;
 mod receipts;
+mod service;
 mod statements;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -35,11 +38,13 @@ use hailmesh_wire::{AnyVerified, Signatures};
 
 pub use attacks::{AttackTally, Attacks, EXPOSED_WITHIN_MS};
 pub use bookings::Bookings;
+pub(crate) use dealings::{Fate, Message, Step};
 pub(crate) use endings::agree;
 pub use endings::{Parties, Settled, settled};
 pub use journal::{Journal, Slot, by_accept, sides};
 pub use points::{Clause, Point, clause_of, clauses_of, clears, queued};
 pub use receipts::Receipts;
+pub(crate) use service::{Car, Order, Service, Town};
 use statements::Statements;
 
 /// Violations that a run keeps; one is a failure already.
@@ -50,7 +55,7 @@ const VIOLATIONS_MAX: usize = 100;
 pub struct Violation {
     /// S1 to S7 and L1 of P1.5, E3 and E8 for evidence of that kind, P11.1 for a statement that
     /// was sent before it was durable, P8.7 for something that was never shown, R for a
-    /// journal that does not give back what was in it.
+    /// journal that does not give back what was in it. The checks of service are `served`, `near` and `unharmed`.
     pub property: &'static str,
     /// Milliseconds since the start of the run.
     pub at_ms: u64,

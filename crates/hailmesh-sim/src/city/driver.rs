@@ -157,6 +157,19 @@ impl DriverPerson {
         (at, self.turn_ms.max(at_ms))
     }
 
+    /// Whether the driver wants a ride.
+    pub(super) const fn is_free(&self) -> bool {
+        self.online && matches!(self.task, Task::Idle { .. } | Task::Roaming(_))
+    }
+
+    /// Where the car would set out from, or has set out from for its ride.
+    pub(super) fn set_out_from(&self, shared: &Shared, at_ms: u64) -> Junction {
+        match &self.task {
+            Task::ToPickup(trip) | Task::ToDrop(trip) => trip.leg.from,
+            _ => self.at(shared, at_ms),
+        }
+    }
+
     fn ride(&self) -> Option<RideId> {
         match &self.task {
             Task::Idle { .. } | Task::Break { .. } | Task::Roaming(_) => None,
@@ -177,13 +190,13 @@ impl DriverPerson {
     }
 }
 
-fn profile(shared: &Shared, seats: u8) -> DriverProfile {
+fn profile(shared: &Shared, host: u32, seats: u8) -> DriverProfile {
     DriverProfile {
         class: Class::STANDARD,
         seats: Seats::new(seats.clamp(1, 16)).unwrap_or(Seats::ONE),
         features: Features::NONE,
         tariff: shared.options.tariff,
-        accept_mode: if shared.drivers_decide { AcceptMode::Ask } else { AcceptMode::Auto },
+        accept_mode: if shared.decides(host) { AcceptMode::Ask } else { AcceptMode::Auto },
         precision: shared.settings.driver_precision,
         discount: 0,
         vehicle: VehicleCard {
@@ -234,7 +247,7 @@ impl Host {
     }
 
     fn go_online(&mut self, shared: &Shared, at_ms: u64) {
-        let online = Action::GoOnline(profile(shared, self.driver().seats));
+        let online = Action::GoOnline(profile(shared, self.id, self.driver().seats));
         self.driver().online = true;
         if let Some(Err(error)) = self.execute(shared, at_ms, online) {
             let text = format!("driver {} cannot go online: {error}", self.id);
@@ -404,6 +417,12 @@ impl Host {
     fn proceed(&mut self, shared: &Shared, at_ms: u64) {
         let here = self.driver().at(shared, at_ms);
         let place = shared.roads().point(here);
+        if let Task::ToPickup(trip) = self.driver().task
+            && shared.cancels(self.id, trip.leg.left_ms)
+            && let Some(Ok(_)) = self.execute(shared, at_ms, Action::Cancel(trip.ride))
+        {
+            return;
+        }
         match &mut self.driver().task {
             Task::Idle { .. } => self.rest_or_reposition(shared, at_ms),
             Task::Break { .. } => self.end_break(shared, at_ms),

@@ -2,10 +2,13 @@
 
 mod count;
 mod fault_log;
+mod frames;
 mod gossip;
 pub(super) mod open;
+mod relay;
 mod results;
 mod sample;
+mod service;
 mod workers;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -18,13 +21,16 @@ use hashbrown::HashMap;
 
 use self::count::delays_of;
 use self::fault_log::FaultLog;
+use self::frames::Exchange;
+use self::relay::{RELAY_HOST, Relays};
 use self::sample::SAMPLE_INTERVAL_MS;
+use self::service::ServiceLog;
 use self::workers::{Worker, run_window};
 use super::driver::DriverPerson;
 use super::fault::FaultCounts;
-use super::host::{Arrival, EXCHANGE_TIMEOUT_MS, Host, Outgoing, OutgoingKind, Person};
+use super::host::{Arrival, Host, Outgoing, OutgoingKind, Person};
 use super::hostile::Hostile;
-use super::link::{Draws, frame_delays, is_cut};
+use super::link::Draws;
 use super::rider::RiderPerson;
 use super::settings::{Options, RunError, Settings};
 use super::shard::{Broadcast, Shard, Window};
@@ -199,6 +205,9 @@ struct Engine {
     rides: Vec<RideOutcome>,
     /// In runs with a plan of faults.
     fault_log: Option<Box<FaultLog>>,
+    /// In runs with the checks of service.
+    service: Option<Box<ServiceLog>>,
+    relays: Relays,
 }
 
 impl Engine {
@@ -241,6 +250,8 @@ impl Engine {
             held: BTreeMap::new(),
             rides: Vec::new(),
             fault_log: shared.settings.faults.as_ref().map(|_| Box::default()),
+            service: shared.options.checks_service.then(Box::default),
+            relays: Relays::new(&shared),
             shared,
         }
     }
@@ -249,6 +260,9 @@ impl Engine {
         while let Some(window) = self.next_window(shards)
             && window.start_ms() < self.end_ms
         {
+            if self.is_look_due(window.start_ms()) {
+                self.check_service(shards, window.start_ms(), BTreeMap::new(), Vec::new());
+            }
             self.step(shards, workers, window, progress);
         }
     }
@@ -334,7 +348,10 @@ impl Engine {
             OutgoingKind::Moved(_) => (14, 0),
             OutgoingKind::Hint(_, addresses) => (15, addresses.len()),
             // These only tell the checker something. Nothing happens.
-            OutgoingKind::HostileKey(_) | OutgoingKind::Contradiction { .. } | OutgoingKind::Read { .. } => {
+            OutgoingKind::Defended(_)
+            | OutgoingKind::HostileKey(_)
+            | OutgoingKind::Contradiction { .. }
+            | OutgoingKind::Read { .. } => {
                 return;
             }
         };
@@ -356,6 +373,14 @@ impl Engine {
                 self.down.remove(&from);
                 self.identities.insert(peer, from);
                 self.peers.insert(from, peer);
+                if self.shared.has_relay(from) && from < self.shared.first_external() {
+                    self.deliver(
+                        shards,
+                        soon,
+                        from,
+                        Arrival::Connected { peer: self.relays.key_for(from), host: RELAY_HOST },
+                    );
+                }
             }
             OutgoingKind::Down => {
                 self.down.insert(from);
@@ -371,66 +396,15 @@ impl Engine {
             }
             OutgoingKind::Publish { topic, bytes } => self.publish(at_ms, from, topic, &bytes),
             OutgoingKind::Send { to, run, ask, frame } => {
-                self.count_frame(&frame);
-                self.count_request(&frame);
-                self.overheard(&frame);
-                self.asked(from, run, ask, at_ms);
-                let Some(host) = self.identities.get(&to).copied() else {
-                    let failed = Arrival::Failed { run, ask, peer: to };
-                    return self.deliver(shards, soon + self.length_ms, from, failed);
-                };
-                if !self.can_dial(from, host, at_ms) {
-                    let failed = Arrival::Failed { run, ask, peer: to };
-                    return self.deliver(shards, at_ms + EXCHANGE_TIMEOUT_MS, from, failed);
-                }
-                let dialled = self.connect(shards, at_ms, from, host);
-                let cut = is_cut(&self.shared.settings, self.shared.seed, from, host, at_ms);
-                let mut draws = self.draws(from, host);
-                let delays = frame_delays(self.shared.at(at_ms), &mut draws);
-                let late = self.shared.late_ms(from, host, at_ms, &mut draws);
-                self.was_late(late);
-                let arrivals = delays.map(|delay| Some(at_ms + dialled + u64::from(delay? + late)));
-                self.sent(from, host, at_ms, cut, &arrivals);
-                let mut heard = false;
-                for arrives_ms in arrivals.into_iter().flatten().filter(|_| !cut) {
-                    // The receiver also hears a frame that arrives after the sender has given up.
-                    heard |= arrives_ms <= at_ms + EXCHANGE_TIMEOUT_MS;
-                    let peer = self.peer(from);
-                    let request = Arrival::Request { from, peer, run, ask, frame: frame.clone() };
-                    self.deliver(shards, arrives_ms, host, request);
-                }
-                if !heard {
-                    let failed = Arrival::Failed { run, ask, peer: to };
-                    self.deliver(shards, at_ms + EXCHANGE_TIMEOUT_MS, from, failed);
-                }
+                self.send(shards, at_ms, Exchange { asker: from, run, ask, peer: to }, frame)
             }
-            OutgoingKind::Reply { to, run, ask, frame } => {
-                self.count_frame(&frame);
-                self.count_refusal(&frame);
-                self.overheard(&frame);
-                let cut = is_cut(&self.shared.settings, self.shared.seed, from, to, at_ms);
-                let mut draws = self.draws(from, to);
-                let peer = self.peer(from);
-                let delay = frame_delays(self.shared.at(at_ms), &mut draws)[0];
-                let late = self.shared.late_ms(from, to, at_ms, &mut draws);
-                self.was_late(late);
-                let arrives_ms = delay.map(|delay| at_ms + u64::from(delay + late));
-                self.sent(from, to, at_ms, cut, &[arrives_ms]);
-                match arrives_ms.filter(|_| !cut) {
-                    Some(arrives_ms) => {
-                        if let Some(over_ms) = self.too_late(to, run, ask, arrives_ms) {
-                            let failed = Arrival::Failed { run, ask, peer };
-                            return self.deliver(shards, over_ms.max(soon), to, failed);
-                        }
-                        let response = Arrival::Response { from, run, ask, peer, frame };
-                        self.deliver(shards, arrives_ms, to, response);
-                    }
-                    None => {
-                        let failed = Arrival::Failed { run, ask, peer };
-                        self.deliver(shards, at_ms + EXCHANGE_TIMEOUT_MS, to, failed);
-                    }
-                }
-            }
+            OutgoingKind::Reply { to, run, ask, frame } => self.reply(
+                shards,
+                at_ms,
+                from,
+                Exchange { asker: to, run, ask, peer: self.peer(from) },
+                frame,
+            ),
             OutgoingKind::Fail { to, run, ask } => {
                 let peer = self.peer(from);
                 self.deliver(shards, soon, to, Arrival::Failed { run, ask, peer });
@@ -449,6 +423,9 @@ impl Engine {
                 if role == Role::Rider && live {
                     self.passengers.insert(agreement, from);
                 }
+                if let Some(log) = self.service.as_mut().filter(|_| role == Role::Driver) {
+                    log.cars.insert(agreement, from);
+                }
                 self.checker.bound(from, role, agreement, live);
             }
             OutgoingKind::Exposed { accused, bytes } => {
@@ -466,6 +443,7 @@ impl Engine {
             OutgoingKind::Read { from: author, statement } => {
                 self.checker.attacks.read(at_ms, from, author, statement);
             }
+            OutgoingKind::Defended(what) => self.harmed(at_ms, from, &what),
             OutgoingKind::Dial(to) => self.dial(shards, at_ms, from, to),
             OutgoingKind::Moved(address) => self.moved(from, address),
             OutgoingKind::Hint(peer, addresses) => self.hinted(from, peer, addresses),

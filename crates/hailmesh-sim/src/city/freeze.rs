@@ -11,6 +11,9 @@ use super::shared::Shared;
 const AWAKE_MS: (u32, u32) = (1_000, 60_000);
 const FROZEN_MS: (u32, u32) = (1_000, 45_000);
 
+/// A phone that sleeps all day is awake and frozen so many times as long.
+const ALL_DAY_FACTORS: (u32, u32) = (20, 4);
+
 /// The next or the present freeze of a host.
 pub(super) struct Freeze {
     from_ms: u64,
@@ -22,12 +25,16 @@ pub(super) struct Freeze {
 impl Freeze {
     /// The first freeze of a host after a time, if it is one that freezes and faults are not over by then.
     pub(super) fn after(shared: &Shared, host: u32, at_ms: u64) -> Option<Box<Self>> {
-        let calm_ms = shared
-            .calm_from()
-            .filter(|_| Draws::of(shared.seed, 0xf0e2, host.into(), 0).chance(shared.freezing))?;
+        let (calm_ms, (awake_factor, frozen_factor)) = match shared.options.everyday {
+            Some(_) => (Some(shared.evening_ms()), ALL_DAY_FACTORS),
+            None => (shared.calm_from(), (1, 1)),
+        };
+        let calm_ms =
+            calm_ms.filter(|_| Draws::of(shared.seed, 0xf0e2, host.into(), 0).chance(shared.freezing))?;
         let mut draws = Draws::of(shared.seed, 0xf0e3, host.into(), at_ms);
-        let from_ms = at_ms + u64::from(draws.between(AWAKE_MS.0, AWAKE_MS.1));
-        let until_ms = calm_ms.min(from_ms + u64::from(draws.between(FROZEN_MS.0, FROZEN_MS.1)));
+        let from_ms = at_ms + u64::from(awake_factor * draws.between(AWAKE_MS.0, AWAKE_MS.1));
+        let until_ms =
+            calm_ms.min(from_ms + u64::from(frozen_factor * draws.between(FROZEN_MS.0, FROZEN_MS.1)));
         (from_ms < until_ms).then(|| Box::new(Self { from_ms, until_ms, waiting: None }))
     }
 }
@@ -48,6 +55,7 @@ impl Host {
         let Some(freeze) = self.freeze.as_mut() else { return };
         let Some(waiting) = freeze.waiting.replace(Vec::new()) else { return };
         self.freeze = Freeze::after(shared, self.id, at_ms);
+        self.awake_ms = at_ms;
         // Its timers fire before it hears anything.
         self.input(shared, at_ms, Input::Timeout);
         for arrival in waiting {

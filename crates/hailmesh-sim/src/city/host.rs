@@ -4,6 +4,7 @@
 use std::sync::Arc;
 
 use ed25519_dalek::SigningKey;
+use hailmesh_market::admission::Stop;
 use hailmesh_market::codes::Refusal;
 use hailmesh_market::{
     Action, Event, InboundId, Input, Keys, Marketplace, MessageRef, OutboundId, Output, Record, Response,
@@ -146,6 +147,8 @@ pub(super) enum OutgoingKind {
         from: u32,
         statement: StatementId,
     },
+    /// A defence of this node has struck, in words.
+    Defended(String),
     /// A property that does not hold, and what happened.
     Violation(&'static str, String),
 }
@@ -179,6 +182,8 @@ pub(super) struct Host {
     /// When the shard is to look at it; `u64::MAX`: nothing is planned.
     pub(super) wake_ms: u64,
     pub(super) started_ms: u64,
+    /// When its node last started or thawed.
+    pub(super) awake_ms: u64,
     pub(super) peer: PeerKey,
     /// Inputs and commands so far.
     pub(super) events: u64,
@@ -218,6 +223,7 @@ impl Host {
             back_ms: Some(at_ms),
             wake_ms: u64::MAX,
             started_ms: at_ms,
+            awake_ms: at_ms,
             peer: PeerKey::from_bytes([0; 32]),
             events: 0,
             restarts: 0,
@@ -292,6 +298,7 @@ impl Host {
         let seed = seed_of(b"market", self.run);
         match Marketplace::recover_with(config, keys, seed, self.journal.clone(), now, signatures) {
             Ok(mut market) => {
+                self.awake_ms = at_ms;
                 market.set_rules(shared.rules.rules(self.id).cloned().unwrap_or_default());
                 market.set_path(shared.path(self.id));
                 let travel = shared.travel(self.id);
@@ -445,7 +452,14 @@ impl Host {
             Arrival::Gossip(message) => {
                 let input = message.input_of(shared, self.id);
                 let before = shared.hostile(message.from).and_then(|_| self.stopped());
+                let limited = self.limited_offers(shared);
                 self.input(shared, at_ms, input);
+                if self.limited_offers(shared) > limited {
+                    self.say(
+                        at_ms,
+                        OutgoingKind::Defended(format!("drops an offer of host {} at a limit", message.from)),
+                    );
+                }
                 self.note_hostile(shared, at_ms, &message, before);
             }
             Arrival::Connected { peer, host } => {
@@ -481,6 +495,18 @@ impl Host {
                 }
             }
         }
+    }
+
+    /// How many offers a ban or a limit has stopped, in a run with the checks of service.
+    fn limited_offers(&self, shared: &Shared) -> Option<u64> {
+        use Stop::{AuthorRate, Banned, Full, PeerRate, PoolRate, Share, VerificationRate};
+        let stats = self.market.as_ref().filter(|_| shared.options.checks_service)?.admission_stats();
+        Some(
+            [Banned, PeerRate, AuthorRate, PoolRate, VerificationRate, Share, Full]
+                .map(|stop| stats.count(stop))
+                .iter()
+                .sum(),
+        )
     }
 
     /// Does what the marketplace asks for, until it asks for nothing more. A journal in
@@ -542,6 +568,9 @@ impl Host {
                     self.joined.push((topic, false));
                 }
                 Output::Notify(event) => events.push(event),
+                Output::Score { .. } if shared.options.checks_service => {
+                    self.say(at_ms, OutgoingKind::Defended("blames a peer".to_owned()))
+                }
                 Output::Judge { .. } | Output::Score { .. } | Output::Work(_) => {}
             }
         }

@@ -16,12 +16,13 @@
 //! * `shard`, `engine`: windows, threads, order; `shared`, `decoded`: what all hosts share.
 //! * `engine::open`: a run that an application's nodes join; `unusual`: the rarer requests of its riders.
 //! * `travel`: the driving times that nodes expect.
-//! * [`fault`], `host_faults`: what goes wrong, by a plan; `trial`: random plans.
+//! * [`fault`], `host_faults`: what goes wrong, by a plan; `everyday`: all day; `trial`: random plans and towns.
 
 mod clock;
 mod decoded;
 mod driver;
 mod engine;
+mod everyday;
 pub mod fault;
 mod freeze;
 mod host;
@@ -52,6 +53,6 @@ pub use overlay::Overlay;
 pub use report::Report;
 pub use settings::{Options, Partition, RunError, Settings, SettingsError, Signing};
 pub use travel::RoadTimes;
-pub use trial::{Failure, Tally, Trial, trials};
+pub use trial::{Failure, Tally, Trial, town_trials, trials};
 
 pub use crate::compat::in_city::*;

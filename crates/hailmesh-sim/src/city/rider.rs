@@ -31,7 +31,7 @@ pub(super) struct RiderPerson {
     pub(super) mood: Phase,
     pub(super) ride: Option<RideId>,
     /// The agreement to which the rider's node was bound last.
-    agreed: Option<AgreementId>,
+    pub(super) agreed: Option<AgreementId>,
     /// Whether the rider's node is no longer needed.
     pub(super) done: bool,
 }
@@ -49,6 +49,8 @@ pub(super) enum Phase {
     Paying,
     /// The rider has paid, or has given up.
     Leaving,
+    /// The rider has closed the app, whose journal is still to be checked.
+    Gone,
 }
 
 impl RiderPerson {
@@ -65,6 +67,30 @@ impl RiderPerson {
             agreed: None,
             done: false,
         }
+    }
+}
+
+impl Shared {
+    /// The order of a request.
+    pub(super) fn order(&self, index: u32, patience: Duration) -> RideOrder {
+        let trip = self.request(index);
+        let request = RideRequest {
+            from: Private(self.pickup(index)),
+            to: Some(Private(self.roads().point(trip.to_junction))),
+            max_fare: self.options.limit_of(&self.scenario, self.seed, index),
+            class: Class::STANDARD,
+            party: Seats::new(trip.party.clamp(1, 16)).unwrap_or(Seats::ONE),
+            features: Features::NONE,
+            first: None,
+            patience,
+            pickup_within: Some(patience),
+            open: true,
+            change_car: self.settings.change_car,
+            name: Text::default(),
+            phone: Text::default(),
+            note: Text::default(),
+        };
+        self.order_of(index, request)
     }
 }
 
@@ -120,7 +146,7 @@ impl Host {
 
     /// Notes whether a rider who gives up sees only cars that are too dear, however long it would wait.
     fn note_prices(&mut self, shared: &Shared, at_ms: u64) {
-        let order = self.order(shared, Duration::from_secs(1));
+        let order = shared.order(self.rider().request, Duration::from_secs(1));
         let order = RideOrder::from(RideRequest { pickup_within: None, ..order.request });
         let Some(market) = self.market.as_mut() else { return };
         let (quotes, explain) = market.quote_order(self.clock.reads(at_ms), &order);
@@ -204,7 +230,7 @@ impl Host {
                     self.rider().next_ms = Some(deadline);
                 }
             }
-            Phase::Riding => {}
+            Phase::Riding | Phase::Gone => {}
             Phase::Paying => {
                 let person = self.rider();
                 (person.mood, person.next_ms) = (Phase::Leaving, Some(at_ms + LINGER_MS - BILL_READING_MS));
@@ -214,30 +240,21 @@ impl Host {
                     self.execute(shared, at_ms, Action::Accept(view.ride));
                 }
             }
+            Phase::Leaving if shared.options.everyday.is_some() => self.close_app(shared, at_ms),
             // With a plan of faults the node stays up until everything is delivered.
             Phase::Leaving => self.rider().done = shared.settings.faults.is_none(),
         }
     }
 
-    fn order(&mut self, shared: &Shared, patience: Duration) -> RideOrder {
-        let trip = shared.request(self.rider().request);
-        let request = RideRequest {
-            from: Private(shared.pickup(self.rider().request)),
-            to: Some(Private(shared.roads().point(trip.to_junction))),
-            max_fare: shared.options.limit_of(&shared.scenario, shared.seed, self.rider().request),
-            class: Class::STANDARD,
-            party: Seats::new(trip.party.clamp(1, 16)).unwrap_or(Seats::ONE),
-            features: Features::NONE,
-            first: None,
-            patience,
-            pickup_within: Some(patience),
-            open: true,
-            change_car: shared.settings.change_car,
-            name: Text::default(),
-            phone: Text::default(),
-            note: Text::default(),
-        };
-        shared.order_of(self.rider().request, request)
+    /// In a town, a rider closes the app after its ride, once no crash can bring the node back.
+    fn close_app(&mut self, shared: &Shared, at_ms: u64) {
+        self.rider().next_ms =
+            shared.calm_from().filter(|calm_ms| at_ms <= *calm_ms).map(|calm_ms| calm_ms + LINGER_MS);
+        if self.rider().next_ms.is_none() {
+            self.rider().mood = Phase::Gone;
+            self.freeze = None;
+            self.stop(at_ms);
+        }
     }
 
     fn ask(&mut self, shared: &Shared, at_ms: u64) {
@@ -248,7 +265,7 @@ impl Host {
             return;
         }
         let patience = Duration::from_millis(u32::try_from(left).unwrap_or(u32::MAX));
-        let order = self.order(shared, patience);
+        let order = shared.order(self.rider().request, patience);
         let answer = self.execute(shared, at_ms, order.into());
         match answer {
             Some(Ok(Response::Ride(ride))) => {

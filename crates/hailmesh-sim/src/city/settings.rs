@@ -3,6 +3,7 @@
 use hailmesh_market::Config;
 use hailmesh_types::{Duration, Resolution, Tariff};
 
+use super::everyday::Everyday;
 use super::fault::Faults;
 use super::overlay::Overlay;
 use crate::FareLimit;
@@ -154,6 +155,12 @@ pub struct Options {
     pub(super) freezing: f64,
     /// Whether an application's nodes may join. Riders then send unusual requests too, and drivers claim no-shows.
     pub(super) is_open: bool,
+    /// Whether half of the relayed nodes have another relay.
+    pub(super) has_second_relay: bool,
+    /// What happens to phones all day, in the trial of a town.
+    pub(super) everyday: Option<Everyday>,
+    /// Whether the run has the checks of service, which cost time.
+    pub(crate) checks_service: bool,
 }
 
 /// A setting outside its bounds.

@@ -158,6 +158,7 @@ impl Shard {
     /// Puts a gossip message on its way to all hosts of this shard that listen.
     fn spread(&mut self, shared: &Shared, message: &GossipMessage, order: u64, listeners: u32) {
         let Some(here) = self.listeners.get(&message.topic) else { return };
+        let Some(sent_ms) = shared.gossip_passes_ms(message.from, message.at_ms) else { return };
         // Each shard has a copy, so that threads do not share a reference count.
         let own = Arc::new(GossipMessage { heard: decoded::read(message.heard.bytes()), ..message.clone() });
         let settings = shared.at(message.at_ms);
@@ -179,7 +180,9 @@ impl Shard {
             self.delivered_bytes += message.heard.bytes().len() as u64;
             count_delay(&mut self.delays, delay);
             let late = shared.late_ms(message.from, *host, message.at_ms, &mut draws);
-            let at_ms = message.at_ms + u64::from(delay + late);
+            let Some(at_ms) = shared.gossip_passes_ms(*host, sent_ms + u64::from(delay + late)) else {
+                continue;
+            };
             let what = Payload::Gossip(Arc::clone(&own));
             self.inbox.entry(at_ms / self.length_ms).or_default().push(Delivery {
                 at_ms,

@@ -22,6 +22,8 @@ use crate::scenario::{Scenario, TripRequest};
 /// What all hosts of a run share, and no host can change.
 pub(super) struct Shared {
     pub(super) seed: u64,
+    /// The number of cars, whose hosts come first.
+    pub(super) fleet: u32,
     pub(super) settings: Settings,
     /// The settings without loss and duplication, for the time after the last fault.
     calm: Option<Box<Settings>>,
@@ -63,6 +65,7 @@ impl Shared {
         let calm = || Box::new(Settings { loss: 0.0, duplication: 0.0, ..settings.clone() });
         Self {
             seed,
+            fleet,
             eclipsed: eclipsed(&attackers, first_hostile, seed),
             attackers,
             first_hostile,
@@ -91,16 +94,23 @@ impl Shared {
         Arc::clone(&self.travel[host as usize % self.travel.len()])
     }
 
-    /// What a real node would measure by its pings. Like a relay, the model of gossip needs no car to forward it.
+    /// What a real node would measure by its pings. Like a relay, the model of gossip needs no car to forward it,
+    /// so only the nodes of a town's trial know when they have none.
     pub(super) fn path(&self, host: u32) -> NetworkPath {
         let (least_ms, most_ms) = self.settings.latency_ms;
+        let is_town = self.options.everyday.is_some();
         // Among faults most hosts take their links for fast, so that more handshakes race.
-        let is_measured = self.settings.faults.is_none() || host.is_multiple_of(4);
-        NetworkPath::new(Duration::from_millis(if is_measured { least_ms + most_ms } else { 0 }), true)
+        let is_measured = self.settings.faults.is_none() || is_town || host.is_multiple_of(4);
+        NetworkPath::new(
+            Duration::from_millis(if is_measured { least_ms + most_ms } else { 0 }),
+            self.options.is_relayed || !is_town,
+        )
     }
 
     /// Where the connections of a host come from. A relay names each address behind it by a key (P15.14).
     pub(super) fn origin(&self, host: u32) -> Origin {
+        let host =
+            self.options.everyday.and_then(|everyday| everyday.addresses).map_or(host, |count| host % count);
         if !self.options.is_relayed {
             return origin_of(host);
         }
@@ -153,6 +163,17 @@ impl Shared {
     /// When the faults of a plan are over.
     pub(super) fn calm_from(&self) -> Option<u64> {
         self.settings.faults.as_ref().map(|faults| faults.until_ms)
+    }
+
+    /// When the plan of faults and the latest partition that has begun by a time are over.
+    pub(super) fn calm_since_ms(&self, at_ms: u64) -> u64 {
+        let begun = self.settings.partitions.iter().filter(|partition| partition.from_ms <= at_ms);
+        begun.map(|partition| partition.until_ms).chain(self.calm_from()).max().unwrap_or(0)
+    }
+
+    /// Whether a host asks a relay for the offers that it has missed, instead of other hosts.
+    pub(super) fn has_relay(&self, host: u32) -> bool {
+        self.options.is_relayed && host < self.first_hostile || host >= self.first_external()
     }
 
     /// How much longer a message takes by the plan of faults.

@@ -299,7 +299,9 @@ impl City {
     /// A setting that is outside its bounds.
     pub fn try_run(&self) -> Result<Report, RunError> {
         let (scenario, settings, fleet, seed) = self.plan()?;
-        city::run_ruled(&scenario, &settings, &self.options, &self.rules, fleet, seed, &mut |_| {})
+        let mut options = self.options;
+        options.checks_service = true;
+        city::run_ruled(&scenario, &settings, &options, &self.rules, fleet, seed, &mut |_| {})
     }
 
     /// Runs the same trips and cars without nodes. The dispatcher gets a batch every 1 to 600 seconds.

@@ -31,6 +31,8 @@ pub struct Report {
     pub(crate) rules: Assigned,
     /// The stories of an application's rides around the first violation.
     pub(crate) stories: String,
+    /// What the checks of service have found; none for a run without them.
+    pub(crate) service_faults: Option<Vec<city::Violation>>,
     /// What drivers were asked, if they decided by hand.
     pub asked: Option<DriverCounts>,
 }
@@ -99,6 +101,7 @@ impl Report {
             refusals,
             rules: Assigned::default(),
             stories: String::new(),
+            service_faults: None,
             asked,
         }
     }
@@ -121,6 +124,32 @@ impl Report {
             panic!("seed {}: {first}\n{}", self.seed, self.stories);
         }
         self.base.assert_sound();
+    }
+
+    /// Checks that every rider who could be served was served, an application's riders included:
+    ///
+    /// * *served*: no rider waits for 30 s while a fitting free car could come well in time, unless that driver has been asked.
+    /// * *near*: no agreed car is over three minutes farther than such a car.
+    /// * *unharmed*: without attackers, no defence refuses or blames a node.
+    ///
+    /// # Panics
+    /// When a check has failed, with the seed and the order's story. Also for a dispatcher's run, which has no nodes.
+    #[track_caller]
+    pub fn assert_served(&self) {
+        let faults = self.service_faults.as_ref().expect("only a run of nodes has the checks of service");
+        assert!(
+            faults.is_empty(),
+            "seed {}: {} faults of service, first {}",
+            self.seed,
+            faults.len(),
+            faults[0]
+        );
+    }
+
+    /// The first hundred faults for which [`Report::assert_served`] fails.
+    #[must_use]
+    pub fn service_faults(&self) -> &[city::Violation] {
+        self.service_faults.as_deref().unwrap_or_default()
     }
 
     /// The text of `replay.json`, which `hailmesh sim watch` plays.

@@ -10,8 +10,9 @@ use hailmesh_types::PeerKey;
 use super::Engine;
 use crate::checker::{Journal, Parties, Settled, settled};
 use crate::city::fault::FaultCounts;
-use crate::city::host::{Arrival, EXCHANGE_TIMEOUT_MS};
+use crate::city::host::{Arrival, EXCHANGE_TIMEOUT_MS, Person};
 use crate::city::link::is_cut;
+use crate::city::rider::Phase;
 use crate::city::shard::Shard;
 
 /// Drift from which on a clock counts as wrong, parts per million.
@@ -84,13 +85,14 @@ impl Engine {
     /// Whether one host can reach another, if need be by dialling it. A connection needs a network
     /// that works both ways, a host that knows the address, and a host at that address.
     pub(super) fn can_dial(&self, from: u32, to: u32, at_ms: u64) -> bool {
-        if self.down.contains(&to) {
+        if self.down.contains(&to) || self.shared.signal_wait_ms([from, to], at_ms).is_none() {
             return false;
         }
         if self.fault_log.is_none() || self.are_connected(from, to) {
             return true;
         }
-        if !self.knows(from, to) {
+        // A relay finds each of its phones (P15.8).
+        if !self.shared.options.is_relayed && !self.knows(from, to) {
             return false;
         }
         let cut = |from, to| is_cut(&self.shared.settings, self.shared.seed, from, to, at_ms);
@@ -175,10 +177,14 @@ impl Engine {
             }
         }
         let (mut journals, mut lost) = (BTreeMap::new(), BTreeSet::new());
+        let mut absent = BTreeSet::new();
         self.checker.now_ms = self.end_ms;
         for host in shards.iter().flat_map(Shard::hosts) {
             let Some(host_faults) = host.host_faults.as_ref() else { continue };
-            if host.market.is_none() {
+            let has_left = matches!(&host.person, Person::Rider(rider) if rider.mood == Phase::Gone);
+            if has_left || self.shared.signal_since_ms(host.id, self.end_ms) > self.end_ms {
+                absent.insert(host.id);
+            } else if host.market.is_none() {
                 self.checker.violation("L1", format!("host {} has not come back", host.id));
             }
             lost.extend(&host_faults.lost);
@@ -200,7 +206,8 @@ impl Engine {
             let is_named = self.peer(driver) == pair.key.to_peer_key();
             let since = log.since.get(&(driver.min(rider), driver.max(rider)));
             let finds = (is_named && self.knows(rider, driver)) || (follows && self.knows(driver, rider));
-            finds.then(|| since.copied().unwrap_or(0))
+            (finds && !absent.contains(&driver) && !absent.contains(&rider))
+                .then(|| since.copied().unwrap_or(0))
         };
         let times = (self.shared.calm_from().unwrap_or(0), self.end_ms);
         let (settled, violations) = settled(&journals, &lost, times, &reach);

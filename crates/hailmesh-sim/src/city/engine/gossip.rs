@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use hailmesh_wire::{AnyStatement, Heard, Topic, message_id};
 
 use super::Engine;
+use super::relay::RELAY_HOST;
 use crate::city::decoded;
 use crate::city::host::{Arrival, GossipMessage};
 use crate::city::hostile::is_sound;
@@ -14,8 +15,13 @@ use crate::city::shard::{Broadcast, Shard};
 impl Engine {
     pub(super) fn joined(&mut self, shards: &mut [Shard], at_ms: u64, from: u32, topic: Topic) {
         let list = self.listeners.entry(topic.clone()).or_default();
-        let Err(place) = list.binary_search(&from) else { return };
-        list.insert(place, from);
+        if let Err(place) = list.binary_search(&from) {
+            list.insert(place, from);
+        }
+        if self.shared.has_relay(from) {
+            let subscribed = Arrival::Subscribed { peer: self.relays.key_for(from), topic };
+            return self.deliver(shards, at_ms + self.latency_ms(from, RELAY_HOST), from, subscribed);
+        }
         let (least, most) = self.shared.settings.latency_ms;
         let all = u32::try_from(list.len()).unwrap_or(u32::MAX);
         let mut draws = Draws::of(self.shared.seed, self.order, u64::from(from), 0x6a01);
@@ -24,10 +30,19 @@ impl Engine {
             .filter(|listener| *listener != from)
             .collect();
         for listener in told {
-            let at_ms = at_ms + u64::from(draws.between(least, most));
+            let is_town = self.shared.options.everyday.is_some();
+            let connected_ms =
+                if is_town { self.connect_peers(shards, at_ms, from, listener) } else { at_ms };
+            let at_ms = connected_ms + u64::from(draws.between(least, most));
             let subscribed = Arrival::Subscribed { peer: self.peer(listener), topic: topic.clone() };
             self.deliver(shards, at_ms, from, subscribed);
         }
+    }
+
+    /// Connects two peers of a mesh. Returns a time by which both know of it.
+    fn connect_peers(&mut self, shards: &mut [Shard], at_ms: u64, from: u32, to: u32) -> u64 {
+        self.connect(shards, at_ms, from, to);
+        at_ms + 2 * u64::from(self.shared.settings.latency_ms.1)
     }
 
     pub(super) fn publish(&mut self, at_ms: u64, from: u32, topic: Topic, bytes: &[u8]) {
@@ -38,6 +53,7 @@ impl Engine {
         let passes_on = self.shared.hostile(from).is_none() || is_sound(&heard, &*self.shared.signatures);
         let message = GossipMessage { from, topic, heard, id, at_ms, passes_on };
         let listeners = u32::try_from(listeners).unwrap_or(u32::MAX);
+        self.relays.hear(&self.shared, self.order, &message, self.peer(from));
         self.gossip.push(Broadcast { message, order: self.order, listeners });
     }
 
@@ -46,6 +62,10 @@ impl Engine {
         // A node need not know the offers of attackers.
         if self.shared.hostile(from).is_some() {
             return;
+        }
+        if let (Some(log), Ok(AnyStatement::DriverOffer(offer))) = (self.service.as_mut(), heard.statement())
+        {
+            log.terms.extend(offer.body().live.clone().map(|terms| (from, terms)));
         }
         let (live, ttl) = match heard.statement() {
             Ok(AnyStatement::DriverOffer(offer)) => (offer.body().is_live(), offer.body().ttl),
@@ -64,6 +84,13 @@ impl Engine {
         } else {
             offers.remove(&from);
         }
+    }
+
+    pub(super) fn has_live_offer(&self, author: u32) -> bool {
+        self.offers_on
+            .get(&author)
+            .and_then(|topic| self.offers.get(topic))
+            .is_some_and(|offers| offers.contains_key(&author))
     }
 
     pub(super) fn forget_offer(&mut self, author: u32) {

@@ -9,7 +9,7 @@ use crate::experiment::Refusals;
 use crate::{DriverCounts, Policy, Report, city};
 
 impl Engine {
-    pub(super) fn report(self, mut shards: Vec<Shard>) -> Report {
+    pub(super) fn report(mut self, mut shards: Vec<Shard>) -> Report {
         let shared = Arc::clone(&self.shared);
         let mut counts = DriverCounts::default();
         let mut refusals = Refusals::default();
@@ -27,6 +27,7 @@ impl Engine {
             fares: shards.iter_mut().flat_map(|shard| std::mem::take(&mut shard.fares)).collect(),
             route_fares: shards.iter_mut().flat_map(|shard| std::mem::take(&mut shard.route_fares)).collect(),
             refusals,
+            service_faults: self.service.take().map(|log| log.checks.violations),
             base: city::Report { seed: shared.seed, run: self.finish(shards) },
             name: Policy::PeerToPeer.to_string(),
             scenario: Arc::clone(&shared.scenario),

@@ -8,16 +8,16 @@ use hailmesh_types::{Duration, PeerKey};
 use hailmesh_wire::Topic;
 
 use super::{Due, ExternalId, OpenRun, ToExternal};
+use crate::city::engine::relay::RELAY_HOST;
 use crate::city::host::{Arrival, EXCHANGE_TIMEOUT_MS, OutgoingKind};
 use crate::city::host_faults::origin_of;
-
-/// The relay through which a node seems to be connected. The city's model of gossip does its work.
-const RELAY: PeerKey = PeerKey::from_bytes([0xff; 32]);
 
 #[derive(Default)]
 pub(super) struct Link {
     /// Counts how often the node has connected: at each start, and with each new key.
     pub(super) connection: u32,
+    /// When it last did so.
+    pub(super) connected_ms: u64,
     /// The transport key, while the node runs.
     peer: Option<PeerKey>,
     is_cut: bool,
@@ -25,6 +25,8 @@ pub(super) struct Link {
     delay_ms: u32,
     /// Before this time the node is still connecting to its relay, and its outputs wait.
     ready_ms: u64,
+    /// When the node last came up, or its delay changed.
+    up_ms: u64,
     topics: BTreeSet<Topic>,
     /// The last message for each topic that could not be sent. As libp2p's service does, the link sends it later.
     unsent: BTreeMap<Topic, Arc<[u8]>>,
@@ -39,6 +41,11 @@ pub(super) struct Link {
 impl Link {
     pub(super) fn is_current(&self, connection: u32) -> bool {
         self.connection == connection && self.peer.is_some()
+    }
+
+    /// Since when no fault has struck the node; in the future while one lasts.
+    pub(super) const fn reachable_ms(&self) -> u64 {
+        if self.is_up() && self.delay_ms == 0 { self.up_ms } else { u64::MAX }
     }
 
     const fn is_up(&self) -> bool {
@@ -58,6 +65,7 @@ impl OpenRun {
         let ready_ms = self.now_ms + 2 * u64::from(self.engine.shared.settings.latency_ms.1);
         *self.link(id) = Link {
             connection: connection + 1,
+            connected_ms: self.now_ms,
             peer: Some(peer),
             is_cut,
             delay_ms,
@@ -88,6 +96,7 @@ impl OpenRun {
     pub fn set_delay(&mut self, id: ExternalId, delay_ms: u32) {
         self.note_fault(id, &format!("has a delay of {delay_ms} ms"));
         self.link(id).delay_ms = delay_ms;
+        self.link(id).up_ms = self.now_ms;
         self.tell_round_trip(id);
     }
 
@@ -108,7 +117,9 @@ impl OpenRun {
         let unsent = std::mem::take(&mut link.unsent);
         let ready_ms = link.ready_ms;
         self.say(id, OutgoingKind::Identity(peer));
-        self.arrive(id, self.now_ms.max(ready_ms), Arrival::Connected { peer: RELAY, host: u32::MAX });
+        self.link(id).up_ms = self.now_ms;
+        let relay = self.engine.relays.key_for(self.nodes[id.0].host);
+        self.arrive(id, self.now_ms.max(ready_ms), Arrival::Connected { peer: relay, host: RELAY_HOST });
         self.tell_round_trip(id);
         for topic in topics {
             self.listen(id, topic, true);

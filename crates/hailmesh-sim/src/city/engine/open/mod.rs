@@ -97,7 +97,7 @@ impl OpenRun {
         }
         let vehicles = if fleet == 0 { Vec::new() } else { scenario.fleet(fleet, seed)? };
         let settings = Settings { threads: 1, ..settings.clone() };
-        let options = Options { is_open: true, ..*options };
+        let options = Options { is_open: true, checks_service: true, ..*options };
         let (engine, shards) = populate(scenario, &settings, &options, rules, &vehicles, seed)?;
         let mut run = Self {
             engine,
@@ -132,6 +132,7 @@ impl OpenRun {
                 return (next_ms < u64::MAX).then(|| next_ms - WARM_UP_MS);
             }
             if let Some(window) = window.filter(|_| window_ms <= due_ms) {
+                self.check_service(window.start_ms());
                 self.engine.step(&mut self.shards, &[], window, &mut |_| {});
                 for (at_ms, host, arrival) in std::mem::take(&mut self.shards[0].to_external) {
                     let id = ExternalId((host - self.engine.shared.first_external()) as usize);

@@ -10,6 +10,7 @@ use hailmesh_wire::RideState;
 
 use super::story::Line;
 use super::{External, ExternalId, OpenRun};
+use crate::checker::{Car, Order};
 use crate::city::engine::{WARM_UP_MS, unserved};
 use crate::city::host::OutgoingKind;
 use crate::city::people::Remark;
@@ -110,9 +111,47 @@ impl OpenRun {
         match view.role {
             Role::Rider => drop(self.engine.passengers.insert(agreement, node.host)),
             Role::Driver => {
+                if let Some(log) = self.engine.service.as_mut() {
+                    log.cars.insert(agreement, node.host);
+                }
                 self.meetings.entry(agreement).or_default().car = Some((node.host, node.odometer.at))
             }
         }
+    }
+
+    /// Runs the checks of service if they are due, with the application's cars and orders.
+    pub(super) fn check_service(&mut self, at_ms: u64) {
+        let engine = &self.engine;
+        let Some(service) = engine.service.as_ref().filter(|_| engine.is_look_due(at_ms)) else { return };
+        let cars = self.nodes.iter().filter_map(|node| {
+            let car = Car {
+                at: node.odometer.at,
+                terms: service.terms.get(&node.host)?.clone(),
+                is_free: engine.has_live_offer(node.host) && !engine.checker.bookings.is_bound(node.host),
+                reachable_ms: node.link.reachable_ms(),
+            };
+            Some((node.host, car))
+        });
+        let orders = self.rides.iter().filter_map(|((id, _), log)| {
+            let node = &self.nodes[id.0];
+            let (state, entered_ms) = *log.entered.last()?;
+            // A restart ends a search without an event.
+            let is_current = log.bound.is_some() || entered_ms >= node.link.connected_ms;
+            let order = log
+                .order
+                .as_ref()
+                .filter(|_| is_current && state.is_open() && state != RideState::InProgress)?;
+            Some(Order {
+                host: node.host,
+                placed_ms: log.entered.first()?.1,
+                request: order.request.clone(),
+                reachable_ms: node.link.reachable_ms(),
+                car: log.bound.and_then(|agreement| service.cars.get(&agreement).copied()),
+            })
+        });
+        let cars = cars.collect();
+        let orders = orders.collect();
+        self.engine.check_service(&self.shards, at_ms, cars, orders);
     }
 
     /// Counts something that a node has done as a violation.

@@ -3,6 +3,10 @@
 //! A trial has a few cars, and a few more riders who ask in bursts, so that they want the same cars.
 //! Faults of random kinds and strengths happen for some minutes. Then nothing goes wrong for a
 //! minute. Everything follows from one seed.
+//!
+//! A trial in a [`town`] also draws the town, lasts up to two days, and has the checks of service.
+
+mod town;
 
 use std::fmt;
 use std::ops::Range;
@@ -12,12 +16,14 @@ use std::sync::{Arc, Mutex};
 use hailmesh_market::Config;
 use hailmesh_types::Duration;
 
-use super::engine::{Run, WARM_UP_MS, run_with};
+use self::town::Town;
+use super::engine::{Run, WARM_UP_MS, run_ruled};
 use super::fault::{FaultCounts, Faults, Slow, Spike};
 use super::link::Draws;
 use super::settings::{Options, Partition, RunError, Settings};
 use crate::checker::{Settled, Violation};
 use crate::cluster::SeededBug;
+use crate::experiment::Shares;
 use crate::scenario::{GridCity, Scenario};
 
 /// The speed of the streets, and that which nodes expect. It is high so that rides end within the trial.
@@ -37,7 +43,7 @@ const FAILURES_MAX: usize = 20;
 /// When they end.
 const FAULTS_END_MS: u64 = WARM_UP_MS + DEMAND_MS as u64 + FAULT_TAIL_MS;
 
-/// A tiny city and what goes wrong in it.
+/// A city and what goes wrong in it.
 #[derive(Debug, Clone)]
 pub struct Trial {
     /// The seed from which the trial's city and faults are drawn.
@@ -49,14 +55,13 @@ pub struct Trial {
     /// The settings of the run, with its plan of faults.
     pub settings: Settings,
     capped: bool,
-    /// Share of the nodes that freeze now and then.
-    freezing: f64,
-    /// Whether the nodes reach each other through a relay.
-    is_relayed: bool,
+    options: Options,
+    /// None for a tiny city.
+    town: Option<Town>,
 }
 
 impl Trial {
-    /// The trial of a seed.
+    /// The trial of a seed in a tiny city.
     #[must_use]
     pub fn of(seed: u64) -> Self {
         let mut draws = Draws::of(seed, 0x7e57, 0, 0);
@@ -83,13 +88,14 @@ impl Trial {
         let freezing = if draws.chance(0.3) { *pick(&mut draws, &[0.3, 1.0]) } else { 0.0 };
         settings.node.hide_start = draws.chance(0.5);
         let is_relayed = draws.chance(0.5);
-        Self { seed, drivers, riders, settings, capped, freezing, is_relayed }
+        let options = Options { freezing, is_relayed, ..Options::default() };
+        Self { seed, drivers, riders, settings, capped, options, town: None }
     }
 
     /// Sets the share of nodes that freeze now and then, as phones with locked screens do.
     #[must_use]
     pub const fn with_freezing(mut self, share: f64) -> Self {
-        self.freezing = share;
+        self.options.freezing = share;
         self
     }
 
@@ -108,12 +114,24 @@ impl Trial {
     /// A setting or a parameter outside its bounds.
     pub fn run(&self) -> Result<Run, RunError> {
         let scenario = Arc::new(self.scenario()?);
-        let options = Options { freezing: self.freezing, is_relayed: self.is_relayed, ..Options::default() };
-        run_with(&scenario, &self.settings, &options, self.drivers, self.seed, &mut |_| {})
-            .map(|(run, _)| run)
+        let report = run_ruled(
+            &scenario,
+            &self.settings,
+            &self.options,
+            &Shares::default(),
+            self.drivers,
+            self.seed,
+            &mut |_| {},
+        )?;
+        let mut run = report.base.run;
+        run.violations.extend(report.service_faults.into_iter().flatten());
+        Ok(run)
     }
 
     fn scenario(&self) -> Result<Scenario, RunError> {
+        if let Some(town) = &self.town {
+            return town.scenario(self.riders);
+        }
         let mut draws = Draws::of(self.seed, 0x7e57, 1, 0);
         let grid = GridCity {
             blocks_x: 6,
@@ -244,7 +262,14 @@ impl fmt::Display for Trial {
             "seed {}: {} drivers, {} riders, latency {:?} ms",
             self.seed, self.drivers, self.riders, settings.latency_ms
         )?;
-        for (is_set, name) in [(settings.node.hide_start, "hidden starts"), (self.is_relayed, "relayed")] {
+        if let Some((town, everyday)) = self.town.as_ref().zip(self.options.everyday) {
+            write!(f, ", {town}, {everyday}, riders open the app {} ms ahead", settings.rider_lead_ms)?;
+        }
+        for (is_set, name) in [
+            (settings.node.hide_start, "hidden starts"),
+            (self.options.is_relayed, "relayed"),
+            (self.options.has_second_relay, "two relays"),
+        ] {
             if is_set {
                 write!(f, ", {name}")?;
             }
@@ -281,8 +306,8 @@ impl fmt::Display for Trial {
             let way = if *one_way { "one way" } else { "both ways" };
             write!(f, ", {way} cut {from_ms}..{until_ms} of {share}")?;
         }
-        if self.freezing > 0.0 {
-            write!(f, ", {} of the nodes freeze", self.freezing)?;
+        if self.options.freezing > 0.0 {
+            write!(f, ", {} of the nodes freeze", self.options.freezing)?;
         }
         if self.capped {
             write!(f, ", small limits")?;
@@ -425,12 +450,28 @@ impl fmt::Display for Tally {
 /// # Errors
 /// A setting or a parameter outside its bounds, which no seed draws.
 pub fn trials(seeds: Range<u64>, threads: usize, bug: Option<SeededBug>) -> Result<Tally, RunError> {
+    run_all(seeds, threads, &|seed| bug.into_iter().fold(Trial::of(seed), Trial::with_bug))
+}
+
+/// Runs the trials of these seeds [in towns](Trial::in_town), on `threads` threads.
+///
+/// # Errors
+/// A setting or a parameter outside its bounds, which no seed draws.
+pub fn town_trials(seeds: Range<u64>, threads: usize) -> Result<Tally, RunError> {
+    run_all(seeds, threads, &Trial::in_town)
+}
+
+fn run_all(
+    seeds: Range<u64>,
+    threads: usize,
+    draw: &(dyn Fn(u64) -> Trial + Sync),
+) -> Result<Tally, RunError> {
     let next = AtomicU64::new(seeds.start);
     let all = Mutex::new(Ok(Tally::default()));
     std::thread::scope(|scope| {
         for _ in 0..threads.max(1) {
             scope.spawn(|| {
-                let tally = work(&next, seeds.end, bug);
+                let tally = work(&next, seeds.end, draw);
                 // A thread that panicked has poisoned it, and the scope panics with it.
                 let Ok(mut all) = all.lock() else { return };
                 match (all.as_mut(), tally) {
@@ -444,17 +485,14 @@ pub fn trials(seeds: Range<u64>, threads: usize, bug: Option<SeededBug>) -> Resu
     all.into_inner().unwrap_or_else(|_| Ok(Tally::default()))
 }
 
-fn work(next: &AtomicU64, end: u64, bug: Option<SeededBug>) -> Result<Tally, RunError> {
+fn work(next: &AtomicU64, end: u64, draw: &dyn Fn(u64) -> Trial) -> Result<Tally, RunError> {
     let mut tally = Tally::default();
     loop {
         let seed = next.fetch_add(1, Ordering::Relaxed);
         if seed >= end {
             return Ok(tally);
         }
-        let mut trial = Trial::of(seed);
-        if let Some(bug) = bug {
-            trial = trial.with_bug(bug);
-        }
+        let trial = draw(seed);
         let run = trial.run()?;
         tally.count(trial, run);
     }

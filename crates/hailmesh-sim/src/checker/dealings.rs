@@ -1,0 +1,155 @@
+//! What riders and cars have told each other before a ride: the answers that excuse a car in the checks of service,
+//! and the story that a failed check prints.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::fmt::Write as _;
+
+use hailmesh_wire::{AnyStatement, Frame, FrameContent, Kind, Outcome, RejectReason};
+
+/// Most steps in a story, the latest.
+const STEPS_MAX: usize = 30;
+
+/// A frame of a search.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum Message {
+    Statement(Kind),
+    Wait,
+    Refusal(RejectReason),
+    Void(Outcome),
+}
+
+impl Message {
+    /// None for a frame that belongs to no search.
+    pub(crate) fn of(frame: &[u8]) -> Option<Self> {
+        match Frame::peek_kind(frame) {
+            Some(
+                kind @ (Kind::Request
+                | Kind::Invite
+                | Kind::Accept
+                | Kind::Confirm
+                | Kind::Ack
+                | Kind::Release),
+            ) => {
+                return Some(Self::Statement(kind));
+            }
+            Some(Kind::Reject | Kind::Void) | None => {}
+            Some(_) => return None,
+        }
+        match Frame::decode(frame).ok()?.content {
+            FrameContent::Wait { .. } => Some(Self::Wait),
+            FrameContent::Refused(reason) => Some(Self::Refusal(reason)),
+            FrameContent::Statement(bytes) => match AnyStatement::decode(bytes).ok()? {
+                AnyStatement::Reject(reject) => Some(Self::Refusal(reject.body().reason)),
+                AnyStatement::Void(void) => Some(Self::Void(void.body().outcome)),
+                _ => None,
+            },
+            _ => None,
+        }
+    }
+
+    fn in_words(self) -> String {
+        match self {
+            Self::Statement(kind) => format!("{kind:?}").to_uppercase(),
+            Self::Wait => "WAIT".to_owned(),
+            Self::Refusal(reason) => format!("refusal ({reason})"),
+            Self::Void(outcome) => format!("VOID ({outcome})"),
+        }
+    }
+}
+
+/// What has become of a frame.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum Fate {
+    Delivered,
+    /// The network has lost the frame, although both nodes may be well.
+    Lost,
+    /// One of the two nodes has no signal.
+    NoSignal,
+}
+
+/// One frame between two hosts.
+#[derive(Clone, Copy)]
+pub(crate) struct Step {
+    pub(crate) at_ms: u64,
+    pub(crate) from: u32,
+    pub(crate) to: u32,
+    pub(crate) message: Message,
+    pub(crate) fate: Fate,
+}
+
+/// When things last happened between a rider and a car, milliseconds.
+#[derive(Clone, Copy, Default)]
+struct Pair {
+    lost_ms: u64,
+    /// The driver's node has taken a request for its user to decide.
+    shown_ms: u64,
+    /// The driver has declined or cancelled.
+    declined_ms: u64,
+}
+
+#[derive(Default)]
+pub(crate) struct Dealings {
+    pairs: BTreeMap<(u32, u32), Pair>,
+    /// For each car, the rider who has last wanted it, and when.
+    wanted: BTreeMap<u32, (u32, u64)>,
+    stories: BTreeMap<u32, VecDeque<Step>>,
+}
+
+impl Dealings {
+    pub(crate) fn note(&mut self, step: Step) {
+        let Step { at_ms, from, to, message, fate } = step;
+        if fate == Fate::Lost {
+            for pair in [(from, to), (to, from)] {
+                self.pairs.entry(pair).or_default().lost_ms = at_ms;
+            }
+        }
+        match message {
+            Message::Wait => self.pairs.entry((to, from)).or_default().shown_ms = at_ms,
+            Message::Refusal(RejectReason::Policy) | Message::Void(Outcome::DriverCancelled) => {
+                self.pairs.entry((to, from)).or_default().declined_ms = at_ms;
+            }
+            _ => {}
+        }
+        if let Message::Wait | Message::Statement(Kind::Accept) = message {
+            self.wanted.insert(from, (to, at_ms));
+        }
+        for host in [from, to] {
+            let story = self.stories.entry(host).or_default();
+            story.truncate(STEPS_MAX - 1);
+            story.push_front(step);
+        }
+    }
+
+    /// When another rider has last wanted a car, or a frame between it and this rider was lost.
+    pub(super) fn disturbed_ms(&self, rider: u32, car: u32) -> u64 {
+        let wanted_ms = self.wanted.get(&car).filter(|(by, _)| *by != rider).map_or(0, |(_, at_ms)| *at_ms);
+        wanted_ms.max(self.pair(rider, car).lost_ms)
+    }
+
+    /// Whether a driver has said no to an order, or has been asked about it since the car became free.
+    pub(super) fn has_answered(&self, rider: u32, car: u32, placed_ms: u64, free_ms: u64) -> bool {
+        let pair = self.pair(rider, car);
+        pair.declined_ms >= placed_ms || pair.shown_ms >= placed_ms.max(free_ms)
+    }
+
+    fn pair(&self, rider: u32, car: u32) -> Pair {
+        self.pairs.get(&(rider, car)).copied().unwrap_or_default()
+    }
+
+    /// The last frames of a host, each on a new line.
+    pub(super) fn story(&self, host: u32) -> String {
+        let Some(steps) = self.stories.get(&host) else { return "; it has asked no car".to_owned() };
+        let mut story = String::new();
+        for Step { at_ms, from, to, message, fate } in steps.iter().rev() {
+            let other = if *from == host { format!("to {to}") } else { format!("from {from}") };
+            let fate = match fate {
+                Fate::Delivered => "",
+                Fate::Lost => ": lost",
+                Fate::NoSignal => ": no signal",
+            };
+            // Writing to a String cannot fail.
+            let _ = write!(story, "\n{at_ms:>16} ms  {} {other}{fate}", message.in_words());
+        }
+        story
+    }
+}

@@ -1,0 +1,218 @@
+//! The checks of service: what must happen, where the other checks say what must not.
+//!
+//! | check | fails when |
+//! |---|---|
+//! | served | a fitting free car could come well in time, and the rider has neither a car nor that driver's answer |
+//! | near | the agreed car is over three minutes farther than such a car |
+//! | unharmed | in a town without attackers, a defence refuses or blames a node, or a limit drops its offer |
+//!
+//! docs/guarantees.md names every case that these checks excuse.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use hailmesh_market::RideRequest;
+use hailmesh_market::matching::{Spot, TravelTime};
+use hailmesh_types::{Duration, Money, Tariff};
+use hailmesh_wire::DriverTerms;
+
+use super::dealings::Dealings;
+use super::{VIOLATIONS_MAX, Violation};
+use crate::roads::{Junction, Roads};
+
+/// How long two reachable nodes may take to find each other, milliseconds.
+const GRACE_MS: u64 = 30_000;
+/// How much farther than another free car the agreed one may be, milliseconds.
+const FARTHER_MAX_MS: u64 = 180_000;
+/// A drive or a fare is well within a limit if it takes at most this share of it.
+const WITHIN_PERCENT_MAX: u64 = 80;
+/// The drive that a published cell may hide, milliseconds.
+const CELL_DRIVE_MS: u64 = 60_000;
+
+/// A car, as it truly is.
+#[derive(Clone)]
+pub(crate) struct Car {
+    pub(crate) at: Junction,
+    pub(crate) terms: DriverTerms,
+    /// Whether its driver is online and has no ride.
+    pub(crate) is_free: bool,
+    /// Since when its node runs and has a signal; in the future while it does not.
+    pub(crate) reachable_ms: u64,
+}
+
+/// An order whose passenger has not boarded.
+pub(crate) struct Order {
+    pub(crate) host: u32,
+    pub(crate) placed_ms: u64,
+    pub(crate) request: RideRequest,
+    /// As [`Car::reachable_ms`].
+    pub(crate) reachable_ms: u64,
+    /// The host of the agreed car.
+    pub(crate) car: Option<u32>,
+}
+
+/// What holds for all orders of a town.
+pub(crate) struct Town<'a> {
+    pub(crate) roads: &'a Roads,
+    /// The driving times that nodes expect.
+    pub(crate) travel: &'a dyn TravelTime,
+    pub(crate) pickup_max: Duration,
+    /// The usual tariff. A rider without a limit may pass over a dearer car.
+    pub(crate) tariff: Tariff,
+}
+
+/// Names an order by its host, its time and its pickup.
+type OrderKey = (u32, u64, Junction);
+
+/// Checks the service of a run, from regular looks at its cars and orders.
+#[derive(Default)]
+pub(crate) struct Service {
+    pub(crate) violations: Vec<Violation>,
+    pub(crate) dealings: Dealings,
+    /// Since when each free car has been free.
+    free_ms: BTreeMap<u32, u64>,
+    /// Since when each order has been without a car; none for one that has a car.
+    waiting_ms: BTreeMap<OrderKey, Option<u64>>,
+    /// The checks that have failed for a host. Each is reported once.
+    failed: BTreeSet<(&'static str, u32)>,
+}
+
+impl Service {
+    /// Checks *served* for the orders that wait, and *near* for those that have got a car since the last look.
+    pub(crate) fn look(&mut self, now_ms: u64, town: &Town<'_>, cars: &BTreeMap<u32, Car>, orders: &[Order]) {
+        let free = cars.iter().filter(|(_, car)| car.is_free);
+        self.free_ms =
+            free.map(|(host, _)| (*host, self.free_ms.get(host).copied().unwrap_or(now_ms))).collect();
+        let before = std::mem::take(&mut self.waiting_ms);
+        for order in orders {
+            let pickup = town.roads.snap(order.request.from.0);
+            let key = (order.host, order.placed_ms, pickup);
+            let waiting_ms = before.get(&key).copied().unwrap_or(Some(now_ms));
+            let case = Case { service: self, town, cars, order, pickup, now_ms };
+            let fault = match (waiting_ms, order.car) {
+                (Some(since_ms), None) => case.unserved(since_ms).map(|what| ("served", what)),
+                (Some(_), Some(car)) => case.passed_over(car).map(|what| ("near", what)),
+                (None, _) => None,
+            };
+            if let Some((check, what)) = fault {
+                self.fail(now_ms, check, order.host, &what);
+            }
+            self.waiting_ms.insert(key, order.car.is_none().then(|| waiting_ms.unwrap_or(now_ms)));
+        }
+    }
+
+    /// A defence has struck a host in a town without attackers.
+    pub(crate) fn harmed(&mut self, now_ms: u64, host: u32, what: &str) {
+        self.fail(now_ms, "unharmed", host, what);
+    }
+
+    fn fail(&mut self, at_ms: u64, property: &'static str, host: u32, what: &str) {
+        if self.violations.len() < VIOLATIONS_MAX && self.failed.insert((property, host)) {
+            let what = format!("host {host} {what}{}", self.dealings.story(host));
+            self.violations.push(Violation { property, at_ms, what });
+        }
+    }
+}
+
+/// One order at one look.
+struct Case<'a> {
+    service: &'a Service,
+    town: &'a Town<'a>,
+    cars: &'a BTreeMap<u32, Car>,
+    order: &'a Order,
+    pickup: Junction,
+    now_ms: u64,
+}
+
+impl Case<'_> {
+    fn unserved(&self, waiting_ms: u64) -> Option<String> {
+        if !self.has_lasted(waiting_ms.max(self.order.reachable_ms)) {
+            return None;
+        }
+        let (host, car) = self.able_cars().min_by_key(|(_, car)| self.drive_ms(car))?;
+        let waited_s = (self.now_ms - waiting_ms) / 1_000;
+        let drive_s = self.drive_ms(car) / 1_000;
+        Some(format!("has had no car for {waited_s} s, while car {host} is free {drive_s} s away"))
+    }
+
+    fn passed_over(&self, agreed_host: u32) -> Option<String> {
+        let is_by_distance = self.order.request.first.is_none();
+        let agreed = self
+            .cars
+            .get(&agreed_host)
+            .filter(|car| is_by_distance && self.drive_ms(car) > FARTHER_MAX_MS)?;
+        let is_far_better = |car: &Car| {
+            self.drive_ms(car) + FARTHER_MAX_MS < self.drive_ms(agreed)
+                && self.expected_ms(car) + FARTHER_MAX_MS < self.expected_ms(agreed)
+                && self.costs_at_most(car, self.fare(&agreed.terms.tariff), 100)
+        };
+        let (host, car) = self.able_cars().find(|(_, car)| is_far_better(car))?;
+        let [agreed_s, nearer_s] = [agreed, car].map(|car| self.drive_ms(car) / 1_000);
+        Some(format!("has car {agreed_host}, {agreed_s} s away, while car {host} is free {nearer_s} s away"))
+    }
+
+    /// The cars that could serve the order, and have not answered it.
+    fn able_cars(&self) -> impl Iterator<Item = (u32, &Car)> {
+        let Service { free_ms, dealings, .. } = self.service;
+        let rider = self.order.host;
+        free_ms.iter().filter_map(move |(&host, &free_ms)| {
+            let car = self.cars.get(&host)?;
+            let is_able = self
+                .has_lasted(free_ms.max(car.reachable_ms).max(dealings.disturbed_ms(rider, host)))
+                && !dealings.has_answered(rider, host, self.order.placed_ms, free_ms)
+                && self.is_in_time(car)
+                && self.fits(car);
+            is_able.then_some((host, car))
+        })
+    }
+
+    const fn has_lasted(&self, since_ms: u64) -> bool {
+        since_ms.saturating_add(GRACE_MS) <= self.now_ms
+    }
+
+    fn is_in_time(&self, car: &Car) -> bool {
+        let waited_ms = self.now_ms.saturating_sub(self.order.placed_ms);
+        let left_ms =
+            self.order.request.pickup_within.map_or(u64::MAX, |within| ms(within).saturating_sub(waited_ms));
+        let most_ms = left_ms.min(ms(self.town.pickup_max)) * WITHIN_PERCENT_MAX / 100;
+        self.drive_ms(car) + CELL_DRIVE_MS <= most_ms && self.expected_ms(car) + CELL_DRIVE_MS <= most_ms
+    }
+
+    fn fits(&self, car: &Car) -> bool {
+        let request = &self.order.request;
+        let is_affordable = match request.max_fare {
+            Some(most) => self.costs_at_most(car, Some(most), WITHIN_PERCENT_MAX),
+            None => self.costs_at_most(car, self.fare(&self.town.tariff), 100),
+        };
+        car.terms.class == request.class
+            && car.terms.seats >= request.party
+            && car.terms.features.contains(request.features)
+            && is_affordable
+    }
+
+    fn costs_at_most(&self, car: &Car, limit: Option<Money>, percent: u64) -> bool {
+        self.fare(&car.terms.tariff).zip(limit).is_some_and(|(fare, limit)| {
+            fare.currency == limit.currency && fare.amount.minor() <= limit.amount.minor() * percent / 100
+        })
+    }
+
+    fn fare(&self, tariff: &Tariff) -> Option<Money> {
+        let roads = self.town.roads;
+        let trip = roads.drive(self.pickup, self.order.request.to.map_or(self.pickup, |to| roads.snap(to.0)));
+        let fare = tariff.fare(trip.m, Duration::from_millis(trip.ms), Duration::ZERO).ok()?;
+        Some(Money { amount: fare.total, currency: tariff.currency })
+    }
+
+    fn drive_ms(&self, car: &Car) -> u64 {
+        self.town.roads.drive(car.at, self.pickup).ms.into()
+    }
+
+    /// The drive that a node would expect if it knew where the car is.
+    fn expected_ms(&self, car: &Car) -> u64 {
+        let [from, to] = [car.at, self.pickup].map(|junction| Spot::Point(self.town.roads.point(junction)));
+        ms(self.town.travel.drive(from, to))
+    }
+}
+
+fn ms(time: Duration) -> u64 {
+    time.as_millis().into()
+}

@@ -1,0 +1,138 @@
+//! Shows the checks of service the truth about a city: its cars, its orders, and the frames between them.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use hailmesh_market::OutboundId;
+use hailmesh_types::{AgreementId, Duration};
+use hailmesh_wire::{DriverTerms, Frame, Kind, RejectReason};
+
+use super::Engine;
+use super::frames::Exchange;
+use crate::checker::{Car, Fate, Message, Order, Service, Step, Town};
+use crate::city::host::{Host, Person};
+use crate::city::rider::Phase;
+use crate::city::shard::Shard;
+
+/// The time between two looks, milliseconds.
+const LOOK_INTERVAL_MS: u64 = 5_000;
+
+/// What the engine keeps for the checks of service.
+#[derive(Default)]
+pub(super) struct ServiceLog {
+    pub(super) checks: Service,
+    next_look_ms: u64,
+    /// The terms of each car's last offer.
+    pub(super) terms: BTreeMap<u32, DriverTerms>,
+    /// The car of each agreement.
+    pub(super) cars: BTreeMap<AgreementId, u32>,
+    /// The open exchanges of rides under way. Their limits pace a repeated message, and drop nothing.
+    repeated: BTreeSet<(u32, OutboundId)>,
+}
+
+impl Engine {
+    pub(super) fn is_look_due(&self, at_ms: u64) -> bool {
+        self.service.as_ref().is_some_and(|log| log.next_look_ms <= at_ms)
+    }
+
+    /// Checks the service of the simulated cars and orders, together with these of an application.
+    pub(super) fn check_service(
+        &mut self,
+        shards: &[Shard],
+        at_ms: u64,
+        mut cars: BTreeMap<u32, Car>,
+        mut orders: Vec<Order>,
+    ) {
+        for host in shards.iter().flat_map(Shard::hosts) {
+            cars.extend(self.car_of(host, at_ms).map(|car| (host.id, car)));
+            orders.extend(self.order_of(host, at_ms));
+        }
+        orders.sort_by_key(|order| order.host);
+        let shared = &self.shared;
+        let calm_ms = shared.calm_since_ms(at_ms);
+        cars.values_mut().for_each(|car| car.reachable_ms = car.reachable_ms.max(calm_ms));
+        let travel = shared.travel(0);
+        let town = Town {
+            roads: shared.roads(),
+            travel: &*travel,
+            pickup_max: shared.config.pickup_max,
+            tariff: shared.options.tariff,
+        };
+        if let Some(log) = self.service.as_mut() {
+            log.next_look_ms = at_ms + LOOK_INTERVAL_MS;
+            log.checks.look(at_ms, &town, &cars, &orders);
+        }
+    }
+
+    fn car_of(&self, host: &Host, at_ms: u64) -> Option<Car> {
+        let Person::Driver(driver) = &host.person else { return None };
+        Some(Car {
+            at: driver.set_out_from(&self.shared, at_ms),
+            terms: self.service.as_ref()?.terms.get(&host.id)?.clone(),
+            is_free: driver.is_free() && !self.checker.bookings.is_bound(host.id),
+            reachable_ms: self.reachable_ms(host, at_ms),
+        })
+    }
+
+    /// The order of a waiting rider. A rider with a rule of its own may pass over any car.
+    fn order_of(&self, host: &Host, at_ms: u64) -> Option<Order> {
+        let Person::Rider(rider) = &host.person else { return None };
+        let shared = &self.shared;
+        let log = self
+            .service
+            .as_ref()
+            .filter(|_| rider.mood == Phase::Waiting && shared.rules.rules(host.id).is_none())?;
+        let patience = Duration::from_millis(u32::try_from(shared.patience_ms).unwrap_or(u32::MAX));
+        let agreement = rider.agreed.filter(|_| self.checker.bookings.is_bound(host.id));
+        Some(Order {
+            host: host.id,
+            placed_ms: rider.outcome.requested_ms,
+            request: shared.order(rider.request, patience).request,
+            reachable_ms: self.reachable_ms(host, at_ms),
+            car: agreement.and_then(|agreement| log.cars.get(&agreement).copied()),
+        })
+    }
+
+    fn reachable_ms(&self, host: &Host, at_ms: u64) -> u64 {
+        let runs = host.market.is_some() && !host.is_frozen();
+        if runs { host.awake_ms.max(self.shared.signal_since_ms(host.id, at_ms)) } else { u64::MAX }
+    }
+
+    /// Notes the frame that begins an exchange.
+    pub(super) fn note_request(&mut self, at_ms: u64, exchange: Exchange, to: u32, frame: &[u8], fate: Fate) {
+        let Some(log) = self.service.as_mut() else { return };
+        if let Some(message) = Message::of(frame) {
+            log.checks.dealings.note(Step { at_ms, from: exchange.asker, to, message, fate });
+        } else if Frame::peek_kind(frame) == Some(Kind::Status)
+            || Frame::decode(frame)
+                .is_ok_and(|frame| matches!(frame.content, hailmesh_wire::FrameContent::Position(_)))
+        {
+            log.repeated.insert((exchange.asker, exchange.ask));
+        }
+    }
+
+    /// Notes the answer in an exchange.
+    pub(super) fn note_answer(
+        &mut self,
+        at_ms: u64,
+        exchange: Exchange,
+        from: u32,
+        frame: &[u8],
+        fate: Fate,
+    ) {
+        let Some(log) = self.service.as_mut() else { return };
+        let is_repeated = log.repeated.remove(&(exchange.asker, exchange.ask));
+        let Some(message) = Message::of(frame).filter(|_| !is_repeated) else { return };
+        log.checks.dealings.note(Step { at_ms, from, to: exchange.asker, message, fate });
+        if message == Message::Refusal(RejectReason::Rate) {
+            self.harmed(at_ms, exchange.asker, &format!("is refused by a limit of host {from}"));
+        }
+    }
+
+    /// A defence has struck a host. That is a fault unless the town has attackers, or its network is failing.
+    pub(super) fn harmed(&mut self, at_ms: u64, host: u32, what: &str) {
+        let is_peaceful = self.shared.attackers.is_empty() && self.shared.calm_since_ms(at_ms) <= at_ms;
+        if let Some(log) = self.service.as_mut().filter(|_| is_peaceful) {
+            log.checks.harmed(at_ms, host, what);
+        }
+    }
+}

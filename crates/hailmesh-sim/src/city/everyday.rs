@@ -1,0 +1,111 @@
+//! What happens to real phones and people all day, long after a [plan of faults](super::fault) has ended.
+
+use std::fmt;
+use std::ops::Range;
+
+use super::engine::WARM_UP_MS;
+use super::link::Draws;
+use super::shared::Shared;
+
+/// A phone has at most one tunnel in each period of this length, milliseconds.
+const TUNNEL_PERIOD_MS: u32 = 600_000;
+const TUNNEL_MS: (u32, u32) = (3_000, 90_000);
+/// The length of the gap in which a rider orders, and how long after the order it may begin, milliseconds.
+const ORDER_GAP_MS: (u32, u32) = (3_000, 10_000);
+const ORDER_GAP_DELAY_MAX_MS: u32 = 2_000;
+/// TCP delivers a frame if the signal returns within this time. Later the node replaces the connection (P15.11).
+const RETRANSMISSION_MAX_MS: u64 = 2_000;
+
+/// The everyday conditions of a town. Shares are from 0 to 1.
+#[derive(Debug, Clone, Copy, PartialEq)]
+pub(super) struct Everyday {
+    /// The share of the drivers whose nodes accept for them.
+    pub(super) automatic: f64,
+    /// The share of the rides that their driver cancels on the way to the pickup.
+    pub(super) cancelled: f64,
+    /// The share of the orders, and of each phone's periods, with a gap in the signal.
+    pub(super) gaps: f64,
+    /// The share of the phones that lose their signal for good.
+    pub(super) vanishing: f64,
+    /// How many addresses all phones share; none if each has its own.
+    pub(super) addresses: Option<u32>,
+}
+
+impl fmt::Display for Everyday {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { automatic, cancelled, gaps, vanishing, addresses } = self;
+        write!(f, "automatic {automatic}, cancelled {cancelled}, gaps {gaps}, vanishing {vanishing}")?;
+        addresses.map_or(Ok(()), |count| write!(f, ", {count} addresses"))
+    }
+}
+
+impl Shared {
+    /// Whether the driver of a car decides on each request.
+    pub(super) fn decides(&self, host: u32) -> bool {
+        let automatic = self.options.everyday.map_or(0.0, |everyday| everyday.automatic);
+        self.drivers_decide && !Draws::of(self.seed, 0xa070, host.into(), 0).chance(automatic)
+    }
+
+    /// Whether a driver cancels the ride for which it has set out at this time.
+    pub(super) fn cancels(&self, host: u32, left_ms: u64) -> bool {
+        let cancelled = self.options.everyday.map_or(0.0, |everyday| everyday.cancelled);
+        Draws::of(self.seed, 0xca9c, host.into(), left_ms).chance(cancelled)
+    }
+
+    /// The end of a host's latest gap in the signal that has begun by a time: 0 without one, and `u64::MAX` if the
+    /// signal never returns.
+    pub(super) fn signal_since_ms(&self, host: u32, at_ms: u64) -> u64 {
+        let Some(everyday) = &self.options.everyday else { return 0 };
+        let period = at_ms / u64::from(TUNNEL_PERIOD_MS);
+        let gaps = [
+            self.tunnel(everyday, host, period.saturating_sub(1)),
+            self.tunnel(everyday, host, period),
+            self.gap_at_order(everyday, host),
+            self.vanishing(everyday, host),
+        ];
+        gaps.into_iter().flatten().filter(|gap| gap.start <= at_ms).map(|gap| gap.end).max().unwrap_or(0)
+    }
+
+    /// When gossip from or to a host goes on, which waits for the signal; none if that never returns.
+    pub(super) fn gossip_passes_ms(&self, host: u32, at_ms: u64) -> Option<u64> {
+        Some(self.signal_since_ms(host, at_ms).max(at_ms)).filter(|ms| *ms < u64::MAX)
+    }
+
+    /// How long a frame waits for the signal of two hosts; none if its connection does not outlast the gap.
+    pub(super) fn signal_wait_ms(&self, hosts: [u32; 2], at_ms: u64) -> Option<u64> {
+        let [one, other] = hosts.map(|host| self.signal_since_ms(host, at_ms));
+        Some(one.max(other).saturating_sub(at_ms)).filter(|wait_ms| *wait_ms <= RETRANSMISSION_MAX_MS)
+    }
+
+    /// When the last rider has given up. Phones have no new trouble after that, so that all rides can end.
+    pub(super) fn evening_ms(&self) -> u64 {
+        WARM_UP_MS + self.scenario.hour_ms + self.patience_ms
+    }
+
+    fn tunnel(&self, everyday: &Everyday, host: u32, period: u64) -> Option<Range<u64>> {
+        let mut draws = Draws::of(self.seed, 0x7a99, host.into(), period);
+        let from_ms = period * u64::from(TUNNEL_PERIOD_MS) + u64::from(draws.between(0, TUNNEL_PERIOD_MS));
+        let until_ms = from_ms + u64::from(draws.between(TUNNEL_MS.0, TUNNEL_MS.1));
+        (draws.chance(everyday.gaps) && until_ms < self.evening_ms()).then_some(from_ms..until_ms)
+    }
+
+    fn gap_at_order(&self, everyday: &Everyday, host: u32) -> Option<Range<u64>> {
+        let mut draws = Draws::of(self.seed, 0x7a9a, host.into(), 0);
+        let from_ms = self.order_ms(host)? + u64::from(draws.between(0, ORDER_GAP_DELAY_MAX_MS));
+        let until_ms = from_ms + u64::from(draws.between(ORDER_GAP_MS.0, ORDER_GAP_MS.1));
+        draws.chance(everyday.gaps).then_some(from_ms..until_ms)
+    }
+
+    fn vanishing(&self, everyday: &Everyday, host: u32) -> Option<Range<u64>> {
+        let mut draws = Draws::of(self.seed, 0x7a9b, host.into(), 0);
+        let life = self.order_ms(host).map_or(0..self.evening_ms(), |ms| ms..ms + self.patience_ms);
+        let from_ms = life.start + draws.next() % (life.end - life.start);
+        draws.chance(everyday.vanishing).then_some(from_ms..u64::MAX)
+    }
+
+    /// When the rider of a host orders; none for a car.
+    fn order_ms(&self, host: u32) -> Option<u64> {
+        let request = self.scenario.requests.get(host.checked_sub(self.fleet)? as usize)?;
+        Some(WARM_UP_MS + request.t_ms)
+    }
+}

@@ -1,0 +1,146 @@
+//! The town that a seed draws: its size, roads, fleet, people and network, with the settings of a real node.
+
+use std::fmt;
+use std::sync::Arc;
+
+use hailmesh_market::Config;
+
+use super::{RECOVERY_MS, Trial, faults, pick};
+use crate::city::everyday::Everyday;
+use crate::city::fault::Faults;
+use crate::city::link::Draws;
+use crate::city::settings::{Options, RunError, Settings};
+use crate::driver_model::DriverModel;
+use crate::roads::Knowledge;
+use crate::scenario::{Centre, GridCity, Scenario};
+
+const MINUTE_MS: u32 = 60_000;
+const HOUR_MS: u32 = 60 * MINUTE_MS;
+/// The longest block that a grid can have, metres.
+const BLOCK_MAX_M: u32 = 2_000;
+/// The share of the towns whose demand outlasts a shift key.
+const LONG_SHARE: f64 = 0.03;
+
+#[derive(Debug, Clone)]
+pub(super) struct Town {
+    grid: GridCity,
+    knowledge: Knowledge,
+    patience_ms: u32,
+    demand_ms: u32,
+}
+
+impl Trial {
+    /// The trial of a seed in a whole town, with a real node's settings. It also has the checks of service.
+    ///
+    /// The town has 1 to 50 km a side, 1 to 40 cars, and up to two days of demand. Half of the towns begin with the
+    /// faults of [`Trial::of`]. All day, phones may sleep or lose their signal, and drivers may cancel.
+    #[must_use]
+    pub fn in_town(seed: u64) -> Self {
+        let draws = &mut Draws::of(seed, 0x7011, 0, 0);
+        let drivers = log_uniform(draws, 1, 40);
+        let riders = draws.between(3, 10 + 2 * drivers);
+        let town = Town::draw(draws, seed, drivers, riders);
+        let mut settings = Settings {
+            latency_ms: *pick(draws, &[(20, 60), (100, 400), (500, 700)]),
+            loss: 0.0,
+            duplication: 0.0,
+            down_ms: (500, 20_000),
+            rider_lead_ms: *pick(draws, &[0, 5_000, 60_000]),
+            breaks_per_h: *pick(draws, &[0.0, 0.5]),
+            verify_receipts: true,
+            node: Config { hide_start: true, ..Config::default() },
+            ..Settings::default()
+        };
+        settings.faults =
+            Some(if draws.chance(0.5) { faults(draws, &mut settings) } else { Faults::default() });
+        Self { seed, drivers, riders, settings, capped: false, options: options(draws), town: Some(town) }
+    }
+}
+
+impl Town {
+    fn draw(draws: &mut Draws, seed: u64, drivers: u32, riders: u32) -> Self {
+        let side_m = log_uniform(draws, 1_000, 50_000);
+        let blocks = draws.between(6, 20).max(side_m.div_ceil(BLOCK_MAX_M));
+        let village =
+            |draws: &mut Draws| Centre { x: draws.unit(), y: draws.unit(), weight: 0.3, spread_m: 500.0 };
+        let grid = GridCity {
+            blocks_x: blocks,
+            blocks_y: blocks,
+            block_m: side_m / blocks,
+            speed_kmh: log_uniform(draws, 15, 70).into(),
+            centres: (0..draws.between(0, 3)).map(|_| village(draws)).collect(),
+            // More than wanted, because the number of a Poisson process varies. The rest is cut off.
+            riders_per_hour: f64::from(riders) * 2.0,
+            vehicles: drivers,
+            seed,
+            lat: f64::from(draws.between(0, 120)) - 60.0,
+            ..GridCity::default()
+        };
+        let (least_ms, most_ms) = if draws.chance(LONG_SHARE) {
+            (12 * HOUR_MS, 48 * HOUR_MS)
+        } else {
+            (5 * MINUTE_MS, 3 * HOUR_MS)
+        };
+        Self {
+            grid,
+            knowledge: *pick(draws, &[Knowledge::NoMap, Knowledge::Map, Knowledge::MapWithSpeeds]),
+            patience_ms: draws.between(2, 45) * MINUTE_MS,
+            demand_ms: log_uniform(draws, least_ms, most_ms),
+        }
+    }
+
+    pub(super) fn scenario(&self, riders: u32) -> Result<Scenario, RunError> {
+        let mut draws = Draws::of(self.grid.seed, 0x7011, 1, 0);
+        let mut scenario = self.grid.generate()?;
+        if let Ok(roads) = scenario.roads.with_knowledge(self.knowledge) {
+            scenario.roads = Arc::new(roads);
+        }
+        scenario.requests.truncate(riders as usize);
+        // A third of the riders come in two crowds, the first while faults may last.
+        let crowds_ms = [draws.between(0, 2 * MINUTE_MS), draws.between(0, self.demand_ms - MINUTE_MS)];
+        for request in &mut scenario.requests {
+            let in_crowd_ms = pick(&mut draws, &crowds_ms) + draws.between(0, 10_000);
+            request.t_ms =
+                if draws.chance(1.0 / 3.0) { in_crowd_ms } else { draws.between(0, self.demand_ms) }.into();
+        }
+        scenario.requests.sort_by_key(|request| request.t_ms);
+        scenario.hour_ms = self.demand_ms.into();
+        scenario.patience_ms = self.patience_ms.into();
+        scenario.drain_ms = scenario.patience_ms + RECOVERY_MS;
+        Ok(scenario)
+    }
+}
+
+impl fmt::Display for Town {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { grid, knowledge, patience_ms, demand_ms } = self;
+        let side_km = f64::from(grid.blocks_x * grid.block_m) / 1_000.0;
+        write!(f, "{side_km:.1} km a side at {} km/h, {knowledge}, ", grid.speed_kmh)?;
+        write!(f, "{} min of demand, {} min of patience", demand_ms / MINUTE_MS, patience_ms / MINUTE_MS)
+    }
+}
+
+fn options(draws: &mut Draws) -> Options {
+    let relays = draws.between(0, 2);
+    let everyday = Everyday {
+        automatic: *pick(draws, &[0.0, 0.5, 1.0]),
+        cancelled: *pick(draws, &[0.0, 0.2]),
+        gaps: *pick(draws, &[0.0, 0.2, 1.0]),
+        vanishing: *pick(draws, &[0.0, 0.0, 0.2]),
+        addresses: *pick(draws, &[None, None, Some(1), Some(3)]),
+    };
+    Options {
+        drivers: Some(DriverModel::CO_OP),
+        is_relayed: relays > 0,
+        has_second_relay: relays > 1,
+        freezing: *pick(draws, &[0.0, 0.0, 0.3]),
+        everyday: Some(everyday),
+        checks_service: true,
+        ..Options::default()
+    }
+}
+
+/// A number between both whose logarithm is evenly spread.
+fn log_uniform(draws: &mut Draws, least: u32, most: u32) -> u32 {
+    (f64::from(least) * (f64::from(most) / f64::from(least)).powf(draws.unit())).round() as u32
+}

@@ -3,7 +3,7 @@
 use hailmesh_types::{Cell, Duration, Money, NetworkName, PublicKey, Resolution, Text};
 
 use crate::limits::Limits;
-use crate::matching::{DRIVE_MAX, Reach};
+use crate::matching::DRIVE_MAX;
 use crate::trust::certificates::Level;
 
 /// Network parameters, policy and timers of one marketplace. Timers are those of P12.
@@ -56,9 +56,9 @@ pub struct Config {
 /// Time constants of P12; the default is the protocol's, bounds as there.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Timers {
-    /// How long a rider waits for an ACCEPT of a node that auto-accepts, 1–30 s.
+    /// How long a rider waits for the first answer of a node that auto-accepts, 1–30 s.
     pub ask_auto: Duration,
-    /// How long a rider waits for an ACCEPT of a driver who decides by hand, 1–30 s.
+    /// How long a REQUEST may wait in a car's queue and for its driver's decision, 1–30 s.
     pub ask_human: Duration,
     /// Time between two parallel asks.
     pub hedge_step: Duration,
@@ -94,8 +94,7 @@ pub struct Timers {
     pub offer_change: Duration,
     /// Greatest random delay before the withdrawal at FIRM (P6.21).
     pub withdraw: Duration,
-    /// Least assumed life of an offer, 0 to 600 s ([`Reach`]). Zero: riders and drivers do not wait
-    /// for a better partner.
+    /// Zero: riders and drivers do not wait for a better partner (P5.17). With any other value up to 600 s they do.
     pub turnover: Duration,
     /// Greatest random delay before a driver publishes its offer after a ride, at most 3 s (P13.9).
     /// It is shorter than for other changes, because a rider may wait.
@@ -180,10 +179,9 @@ pub struct ConfigError {
 }
 
 impl Config {
-    /// The rule for how far apart a rider and a driver may be to match.
-    #[must_use]
-    pub const fn reach(&self) -> Reach {
-        Reach { turnover: self.timers.turnover }
+    /// Whether riders and cars wait for their turns (P5.17).
+    pub(crate) fn has_turns(&self) -> bool {
+        self.timers.turnover > Duration::ZERO
     }
 
     /// Checks every value against the bounds of P12 and P16.6.

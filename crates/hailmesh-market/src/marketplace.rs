@@ -21,11 +21,12 @@ use crate::journal::SecretSeed;
 use crate::matching::TravelTime;
 use crate::output::Output;
 use crate::path::NetworkPath;
+use crate::presence::link_check::LinkCheck;
 use crate::ride::Agreement;
 use crate::rider::{AskFailure, Rider};
 use crate::rules::NodeRules;
 use crate::shared::{Halt, Keys, Shared};
-use crate::timers::{Timer, TimerKey};
+use crate::timers::{Owner, Timer, TimerKey};
 use crate::update::Effect;
 
 /// The marketplace of one node. See the crate's documentation for its contract.
@@ -123,10 +124,13 @@ impl Marketplace {
     pub fn set_travel_time(&mut self, travel: Arc<dyn TravelTime>) {
         self.shared.travel = travel;
         self.shared.relearn();
-        // A driver's check of its ride, or a rider's search, may have waited for a route.
+        // A driver's check of its ride or of a REQUEST, or a rider's search, may have waited for a route.
         if self.shared.travel.guesses() > 0 {
             match &mut self.side {
-                Side::Driver(driver) => driver.check_route(&mut self.shared),
+                Side::Driver(driver) => {
+                    driver.check_route(&mut self.shared);
+                    self.shared.timers.set_by(Timer::Collect, self.shared.now);
+                }
                 Side::Rider(rider) => rider.wake_searches(&mut self.shared),
                 _ => {}
             }
@@ -148,6 +152,9 @@ impl Marketplace {
             Input::Request { peer, .. } | Input::Response { peer, .. } => Some(peer),
             _ => None,
         };
+        if sender.is_some() || matches!(input, Input::Gossip { .. }) {
+            self.on_link_proven();
+        }
         match input {
             Input::Gossip { message, topic, heard } => self.on_gossip(message, &topic, &heard),
             Input::Request { exchange, peer, frame } => self.on_request(exchange, peer, &frame),
@@ -326,7 +333,7 @@ impl Marketplace {
                 _ => shared.on_status_due(slot),
             },
             Timer::Share => shared.share_position(),
-            Timer::CatchUp => shared.catch_up(),
+            Timer::CatchUp if key.owner == Owner::Node => shared.catch_up(),
             Timer::Evidence => shared.gossip_evidence(),
             Timer::Flush => shared.flush(),
             Timer::Expiry => {
@@ -352,14 +359,24 @@ impl Marketplace {
 
     // ---- peers ----
 
+    fn on_link_proven(&mut self) {
+        let Side::Rider(rider) = &mut self.side else { return };
+        match self.shared.note_heard() {
+            Some(LinkCheck::HadGap) => {
+                self.shared.catch_up_again();
+                rider.on_reconnected(&mut self.shared);
+            }
+            Some(LinkCheck::Passed) => rider.wake_searches(&mut self.shared),
+            None => {}
+        }
+    }
+
     fn on_peer_connected(&mut self, peer: PeerKey, origin: Origin) {
         let shared = &mut self.shared;
         if let Side::Rider(rider) = &mut self.side
             && shared.presence.is_cut_off()
         {
-            for ride in rider.searching_rides().collect::<Vec<_>>() {
-                rider.on_reconnected(shared, ride);
-            }
+            rider.on_reconnected(shared);
         }
         shared.connected(peer, origin);
         shared.outbox.wake(&peer, shared.now);
@@ -475,6 +492,8 @@ impl Marketplace {
                     FrameContent::Statement(bytes) => self.receive(&mut to, bytes),
                     FrameContent::Position(position) => shared.on_position(&mut to, &position),
                     FrameContent::Near(near) => shared.answer_near(&mut to, &near),
+                    // P8.17: the peer checks its link.
+                    FrameContent::None => to.nothing(),
                     _ => to.refuse(RejectReason::Bad),
                 }
                 self.receive_attached(&to);
@@ -529,6 +548,7 @@ impl Marketplace {
             (Side::Rider(rider), About::Request(request)) if self.shared.is_incompatible(&peer) => {
                 rider.on_request_withheld(&mut self.shared, request);
             }
+            (_, About::LinkCheck) => self.shared.on_link_check_failed(),
             (_, About::Mail(posted)) => self.shared.on_mail_failed(peer, posted),
             _ => self.on_no_answer(about, AskFailure::Unreachable),
         }

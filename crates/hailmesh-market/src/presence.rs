@@ -1,5 +1,7 @@
 //! Since when this node could have heard from others (P8.17). A phone or a laptop sleeps, and loses its
-//! connections; the silence of that time counts against no peer.
+//! connections or its signal; the silence of that time counts against no peer.
+
+pub(crate) mod link_check;
 
 use hailmesh_types::{Duration, Timestamp};
 
@@ -14,6 +16,10 @@ pub(crate) struct Presence {
     back_at: Option<Timestamp>,
     /// Whether the node has lost its last peer.
     is_cut_off: bool,
+    /// When the last message of any peer came.
+    heard_at: Option<Timestamp>,
+    /// When the node began to check its link, if no message has come since.
+    checked_at: Option<Timestamp>,
 }
 
 impl Presence {
@@ -45,6 +51,11 @@ impl Presence {
 
     /// Whether silence says something about the other side.
     pub(crate) fn can_judge(&self, now: Timestamp) -> bool {
-        !self.is_cut_off && self.grace_until(now).is_none()
+        !self.is_cut_off && !self.doubts_link(now) && self.grace_until(now).is_none()
+    }
+
+    /// Whether the node waits for the answer to a check. The checked peers may be silent too, so that wait is bounded.
+    pub(crate) fn doubts_link(&self, now: Timestamp) -> bool {
+        self.checked_at.is_some_and(|at| (at..at + GRACE_PERIOD).contains(&now))
     }
 }

@@ -13,7 +13,7 @@ use crate::marketplace::{Marketplace, Side};
 use crate::matching::{DriverWant, Explain, Query, RiderWant, SearchReport, search_drivers, search_riders};
 use crate::order::RideOrder;
 use crate::ride::view::receipt_of;
-use crate::rider::{Experience, quotes};
+use crate::rider::quotes;
 use crate::shared::Halt;
 use crate::view::{Quote, Repositioning, RideView, SideState, Snapshot};
 
@@ -66,13 +66,20 @@ impl Marketplace {
     }
 
     /// The fare of a ride with stops for each car that this node would ask, and why it would not ask the others.
+    /// Without a near car, a rider asks its peers for far ones at its next timeout, and later quotes show them.
     pub fn quote_order(&mut self, now: Timestamp, order: &RideOrder) -> (Vec<Quote>, Explain) {
-        let mut none = Experience::default();
-        let experience = match &mut self.side {
-            Side::Rider(rider) => &mut rider.experience,
-            _ => &mut none,
+        let rider = match &mut self.side {
+            Side::Rider(rider) => Some(&mut **rider),
+            _ => None,
         };
-        quotes(&self.shared, experience, now, order)
+        quotes(&mut self.shared, rider, now, order)
+    }
+
+    /// Whether a search or a quote lacks a near car. In a mesh, the host then connects to drivers of further cells.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn seeks_far_cars(&self) -> bool {
+        matches!(&self.side, Side::Rider(rider) if rider.seeks_far_cars(self.shared.now))
     }
 
     /// The shortest and the longest likely drive to a pickup, for each quoted car that shows only a coarse cell

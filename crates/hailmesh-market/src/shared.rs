@@ -39,6 +39,8 @@ use crate::update::{Effect, Update};
 /// The cost of one abuse of an exchange for a peer (P13.11), and how many count.
 const ABUSE_SCORE: i32 = -20;
 const ABUSE_MAX: i32 = 100;
+/// A rider listens to the cars of a ring of cells, and to the riders of its own cell only (P13.2).
+const RIDER_EXTRA_TOPICS_MIN: i8 = 6;
 
 /// A signing key. All users share it, so the secret is in memory once.
 pub(crate) type Signer = Arc<SigningKey>;
@@ -112,6 +114,12 @@ pub(crate) struct Peer {
     pub(crate) is_browser: bool,
     /// Whether this node has asked the peer for the cars at its present place (P15.4).
     pub(crate) is_asked: bool,
+    /// Whether the peer has joined a topic of drivers, and so may know of cars.
+    pub(crate) hears_cars: bool,
+    /// How many more topics of drivers than of riders the peer has joined.
+    pub(crate) extra_car_topics: i8,
+    /// When the peer's limit for questions (P15.5) has recovered from those of this node.
+    pub(crate) nears_refilled_at: Timestamp,
     /// Frames that no honest node sends.
     abuse: i32,
 }
@@ -378,7 +386,15 @@ impl Shared {
 
     pub(crate) fn connected(&mut self, peer: PeerKey, origin: Origin) {
         self.peers
-            .get_or_insert_with(peer, || Peer { origin, is_browser: false, is_asked: false, abuse: 0 })
+            .get_or_insert_with(peer, || Peer {
+                origin,
+                is_browser: false,
+                is_asked: false,
+                hears_cars: false,
+                extra_car_topics: 0,
+                nears_refilled_at: Timestamp::MIN,
+                abuse: 0,
+            })
             .origin = origin;
         self.presence.got_peer(self.now);
     }
@@ -411,6 +427,20 @@ impl Shared {
     pub(crate) fn answer_time(&self, peer: &PeerKey) -> Duration {
         let trips = if self.peers.contains_key(peer) { 1 } else { 3 };
         self.round_trips(trips).saturating_add(self.round_trips(1).half())
+    }
+
+    /// The connected peers that listen to cars: relays, drivers and riders.
+    pub(crate) fn car_listeners(&self) -> impl Iterator<Item = PeerKey> {
+        self.peers.iter().filter(|(_, peer)| peer.hears_cars).map(|(key, _)| *key)
+    }
+
+    /// The peers that a wide search asks (P15.17). In a mesh, other riders know only what their drivers do.
+    pub(crate) fn far_car_sources(&self) -> impl Iterator<Item = PeerKey> {
+        let has_relay = self.path.is_some_and(|path| path.has_relay);
+        let is_source = move |peer: &Peer| {
+            peer.hears_cars && (has_relay || peer.extra_car_topics < RIDER_EXTRA_TOPICS_MIN)
+        };
+        self.peers.iter().filter(move |(_, peer)| is_source(peer)).map(|(key, _)| *key)
     }
 
     /// Whether the user has exempted this rider from the limits by address (P32.5).

@@ -33,7 +33,7 @@ pub enum Timer {
     OpenAfter,
     /// The rider's patience is over (P7.6).
     Patience,
-    /// The driver answers the best of the REQUESTs it collected (P6.22).
+    /// The driver turns to the REQUESTs that wait in its queue (P5.17), or for a route.
     Collect,
     /// A ride that waits for its user's answer is too old (P5.9).
     Pending(RideId),
@@ -61,23 +61,39 @@ pub enum Timer {
     Flush,
 }
 
-/// A timer, and the ride whose search it belongs to. Each search of a rider has its own deadlines.
+/// A timer, and what it belongs to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct TimerKey {
     pub(crate) timer: Timer,
-    pub(crate) search: Option<RideId>,
+    pub(crate) owner: Owner,
+}
+
+/// What has deadlines of its own.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Owner {
+    Node,
+    Search(RideId),
+    WideSearch,
+    LinkCheck,
+}
+
+impl TimerKey {
+    /// A peer is to be asked for far cars (P15.17).
+    pub(crate) const WIDE_SEARCH: Self = Self { timer: Timer::CatchUp, owner: Owner::WideSearch };
+    /// A driver's answer is due, so the rider may have to check its own link (P8.17).
+    pub(crate) const LINK_CHECK: Self = Self { timer: Timer::CatchUp, owner: Owner::LinkCheck };
 }
 
 impl Timer {
     /// This timer of the search for a ride.
     pub(crate) const fn of(self, ride: RideId) -> TimerKey {
-        TimerKey { timer: self, search: Some(ride) }
+        TimerKey { timer: self, owner: Owner::Search(ride) }
     }
 }
 
 impl From<Timer> for TimerKey {
     fn from(timer: Timer) -> Self {
-        Self { timer, search: None }
+        Self { timer, owner: Owner::Node }
     }
 }
 

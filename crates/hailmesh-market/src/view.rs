@@ -266,9 +266,7 @@ pub struct Choice {
     pub driver: PublicKey,
     /// The expected drive to the pickup.
     pub drive: Duration,
-    /// The longest drive that would have done at that moment; none: any ([`Reach`]).
-    ///
-    /// [`Reach`]: crate::matching::Reach
+    /// The longest drive that would have done at that moment; none: any. Nodes of this version set no such limit.
     pub limit: Option<Duration>,
     /// How many candidates there were to choose from.
     pub candidates: usize,

@@ -65,7 +65,9 @@ pub(crate) async fn hide(State(app): State<App>) -> Result<Json<DoneJson>, Probl
     Ok(Json(DoneJson {}))
 }
 
-/// The fare of a ride with each car that this node would ask. Without `probe` the node sends no messages.
+/// The fare of a ride with each car that this node would ask. Without `probe` the node asks no driver.
+///
+/// A node without a near car asks its peers for far ones, which later quotes show.
 #[utoipa::path(post, path = "/v1/quotes", tag = "rides", params(QuoteQuery), request_body = QuoteRequestJson, responses(
     (status = 200, body = QuotesJson),
     (status = 409, description = "Street hails are not allowed", body = Problem),

@@ -532,7 +532,8 @@ impl Admission {
             news.extend(cert.verify_with(&*self.signatures).map(News::Shift));
         }
         // 18, with the charge of 16
-        book.record(entry, &offer, now);
+        // A peer may pass on an offer long after its author has paid for it (P15.5).
+        book.record(entry, &offer, if matches!(route, Route::Direct(_)) { since } else { now });
         if late {
             self.stats.add_late();
         }

@@ -5,54 +5,58 @@ use hailmesh_wire::{Extensions, Reject, RejectReason, Request, Verified};
 
 use super::Driver;
 use crate::exchange::Responder;
-use crate::matching::{Spot, TimeExtension, is_probe, priority};
+use crate::matching::{DRIVE_MAX, Spot, TimeExtension, is_probe, priority};
 use crate::shared::Shared;
 
 /// The expected drive to a pickup.
 pub(super) struct Drives {
-    /// The drive from the car's exact place. The user sees it, and a rider learns it only with the user's yes.
-    pub(super) exact: Duration,
-    /// The drive on which all answers before the user's yes depend.
+    /// The drive that the ACCEPT names. A user who decides sees it, from the car's exact place.
+    pub(super) agreed: Duration,
+    /// The drive on which all answers before the ACCEPT depend.
     pub(super) told: Duration,
 }
 
-impl Driver {
-    /// Whether an asking rider learns more of the drive than the published cell shows. A driver who has chosen a
-    /// coarser cell than the default tells nothing finer. A node that auto-accepts answers only where it is hidden.
-    pub(super) fn answers_probes(&self) -> bool {
-        let is_hidden = self.cell().is_some_and(|cell| cell.resolution() < Resolution::DRIVER);
-        (self.decides() || is_hidden)
-            && self.profile.as_ref().is_some_and(|profile| profile.precision == Resolution::DRIVER)
+impl Drives {
+    /// Whether the pickup is beyond the limit of its rider (P5.16), or beyond that of a driver who has promised nothing.
+    pub(super) fn is_too_far(&self, shared: &Shared, request: &Request) -> bool {
+        let is_beyond_own = self.told > shared.config.pickup_max || self.told >= DRIVE_MAX;
+        is_probe(request)
+            || TimeExtension::PickupLimit.read(&request.ext).is_some_and(|limit| self.told > limit)
+            || is_beyond_own && shared.promise_of(request).is_none()
     }
+}
 
-    /// Whether the pickup limit of a REQUEST applies to the told drive, and not to that from the published cell.
-    pub(super) fn tells_drive(&self, request: &Request) -> bool {
-        self.answers_probes() && (self.decides() || is_probe(request))
+impl Driver {
+    /// Whether an asking rider learns the drive to its block. A driver who has chosen a coarser cell than the default
+    /// tells nothing finer than that cell.
+    pub(super) fn tells_drive(&self) -> bool {
+        self.profile.as_ref().is_some_and(|profile| profile.precision == Resolution::DRIVER)
     }
 
     /// The drives to the pickup of a REQUEST; none without a position.
     pub(super) fn drives_to(&self, shared: &Shared, request: &Request) -> Option<Drives> {
         let (here, published) = (self.place()?, self.cell()?);
-        let exact = shared.drive_to_pickup(Spot::Point(here), request);
-        let told = if !self.tells_drive(request) {
+        let from = |spot| shared.drive_to_pickup(spot, request);
+        // P6.20: without a user who decides, no answer follows from the exact place.
+        let exact = self.decides().then(|| from(Spot::Point(here)));
+        let told = if !self.tells_drive() {
             shared.drive(published, request.pickup_cell)
         } else if published.resolution() < Resolution::DRIVER {
             // Several answers together locate the car. Where its driver may live, they lead to no door (P14.9).
-            shared.drive_to_pickup(Spot::Cell(shared.block_of(shared.class, here)), request)
+            from(Spot::Cell(shared.block_of(shared.class, here)))
         } else {
-            exact
+            exact.unwrap_or_else(|| from(Spot::Cell(published)))
         };
-        Some(Drives { exact, told })
+        Some(Drives { agreed: exact.unwrap_or(told), told })
     }
 
-    /// Whether the drives for a screen or a probe are guesses, because their routes are still being searched.
+    /// Whether the drives to a pickup are guesses, because their routes are still being searched.
     pub(super) fn lacks_route(&self, shared: &Shared, request: &Request) -> bool {
-        (self.decides() || is_probe(request))
-            && shared.unless_guessed(|| self.drives_to(shared, request)).is_none()
+        shared.unless_guessed(|| self.drives_to(shared, request)).is_none()
     }
 
-    /// Refuses a REQUEST for its pickup limit, and says how long the drive is.
-    pub(super) fn tell_drive(
+    /// Refuses a REQUEST for its distance, with the drive if this driver tells it.
+    pub(super) fn refuse_as_too_far(
         &self,
         shared: &mut Shared,
         to: &mut Responder,
@@ -66,7 +70,8 @@ impl Driver {
             reason: RejectReason::TooFar,
             slot: Some(self.lane.slot),
             retry: Duration::ZERO,
-            ext: TimeExtension::Drive.append(Extensions::NONE, Some(priority::rounded(drive))),
+            ext: TimeExtension::Drive
+                .append(Extensions::NONE, self.tells_drive().then(|| priority::rounded(drive))),
         };
         shared.send_reject(to, &self.shift.signer, body);
     }

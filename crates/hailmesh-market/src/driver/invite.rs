@@ -1,10 +1,10 @@
-//! Which rider a free driver invites and when (P5.11), and which of several it answers (P6.22).
+//! Which rider a free driver invites and when (P5.11).
 //!
 //! All of it is a function of published cells (P6.20, P14.6).
 
 use std::cell::LazyCell;
 
-use hailmesh_types::{Cell, Duration, PublicKey, Role, Timestamp};
+use hailmesh_types::{Cell, Duration, PublicKey, Timestamp};
 use hailmesh_wire::{Attachment, DriverOffer, Extensions, Frame, Invite, RiderOffer, Verified};
 
 use super::plan::rider_level;
@@ -12,7 +12,7 @@ use super::{Driver, OpenInvite, Requests};
 use crate::book::BookedRider;
 use crate::exchange::{About, Responder};
 use crate::matching::{
-    Candidate, DECISION_PERIOD, DENSE_RADIUS_M, DRIVE_MAX, Exclusion, Query, RiderWant, search_riders, worth,
+    Candidate, DECISION_PERIOD, DENSE_RADIUS_M, DRIVE_MAX, Exclusion, Query, RiderWant, search_riders,
 };
 use crate::shared::Shared;
 use crate::timers::Timer;
@@ -27,16 +27,14 @@ const INVITED_MAX: usize = 256;
 const VIEW_MAX: usize = 64;
 /// Without an event, the driver looks at the market again after this many decision periods.
 const IDLE_DECISION_PERIODS: u32 = 50;
-/// Time without a REQUEST after which a driver who decides invites: most riders hear its offer anyway.
-const MANUAL_INVITE_DELAY: Duration = Duration::from_secs(6);
-/// Seconds of drive per second of further delay, so that the nearer of the drivers who decide invite first.
-const MANUAL_INVITE_DIVISOR: u32 = 100;
+/// Time without a REQUEST after which a driver invites: most riders hear its offer anyway.
+const INVITE_DELAY: Duration = Duration::from_secs(6);
+/// Seconds of drive per second of further delay, so that the nearer cars invite first.
+const INVITE_DIVISOR: u32 = 100;
 /// A car invites without a further delay if at most so many free cars are likely to be nearer to the rider.
 const NEARER_CARS_MAX: f64 = 12.0;
 /// Beyond that, the greatest further delay for each nearer car, milliseconds.
 const DELAY_PER_NEARER_CAR_MS: f64 = 3_000.0;
-/// The next best car is searched among this many cars near the pickup.
-const NEXT_BEST_CANDIDATES: usize = 8;
 
 /// A rider that could be invited.
 struct Waiting {
@@ -63,8 +61,8 @@ impl Driver {
         self.requests.invites.retain(|invite| invite.until > now || invite.slot == slot);
         let is_open = |invite: &&OpenInvite| invite.until > now && invite.slot == slot;
         let open = self.requests.invites.iter().filter(is_open).count();
-        let Requests { pending, queue, collected, .. } = &self.requests;
-        let engaged = !(pending.is_empty() && queue.is_empty() && collected.is_empty());
+        let Requests { pending, queue, unrouted, .. } = &self.requests;
+        let engaged = !(pending.is_empty() && queue.is_empty() && unrouted.is_empty());
         if engaged || open >= limit || now < self.quiet_until(shared) {
             return shared.timers.set(Timer::Invite, later.max(self.quiet_until(shared)));
         }
@@ -105,7 +103,6 @@ impl Driver {
     /// The waiting riders that this driver has not invited, the nearest first.
     fn waiting(&self, shared: &Shared, here: Cell, riders: &[Candidate<RiderOffer>]) -> Vec<Waiting> {
         let now = shared.now;
-        let near = shared.near(now, Role::Rider);
         let free_cars = LazyCell::new(|| self.free_cars_near(shared, here));
         let mut waiting: Vec<Waiting> = riders
             .iter()
@@ -116,7 +113,7 @@ impl Driver {
                 if is_refused && !shared.is_customer(Some(terms.peer)) {
                     return None;
                 }
-                let (drive, due) = self.turn_of(shared, here, near, &one.booked);
+                let (drive, due) = self.turn_of(shared, here, &one.booked);
                 let due = due.max(self.turn_in_crowd(*free_cars, here, &one.booked));
                 let key = *one.booked.key();
                 let is_near = drive <= shared.config.pickup_max && drive < DRIVE_MAX;
@@ -145,22 +142,14 @@ impl Driver {
     }
 
     /// The expected drive to a rider who waits, and from when on it would be invited.
-    fn turn_of(
-        &self,
-        shared: &Shared,
-        here: Cell,
-        near: Option<Duration>,
-        rider: &BookedRider,
-    ) -> (Duration, Timestamp) {
+    fn turn_of(&self, shared: &Shared, here: Cell, rider: &BookedRider) -> (Duration, Timestamp) {
         let drive = shared.drive(here, rider.offer.body().cell);
-        if self.decides() {
-            let unasked = self.free_since.max(self.open_since) + MANUAL_INVITE_DELAY;
-            let delay = Duration::from_millis(drive.as_millis() / MANUAL_INVITE_DIVISOR);
-            return (drive, unasked.max(rider.since + delay));
+        if !shared.config.has_turns() {
+            return (drive, rider.since);
         }
-        let since = (self.free_since, self.open_since);
-        let due = shared.config.reach().due_of_car(near, drive, since, rider.since, shared.now);
-        (drive, due)
+        let unasked = self.free_since.max(self.open_since) + INVITE_DELAY;
+        let delay = Duration::from_millis(drive.as_millis() / INVITE_DIVISOR);
+        (drive, unasked.max(rider.since + delay))
     }
 
     /// About how many other cars are free within [`DENSE_RADIUS_M`].
@@ -184,8 +173,7 @@ impl Driver {
     /// A new rider waits: the driver invites it when its turn comes.
     pub(crate) fn on_rider_heard(&mut self, shared: &mut Shared, booked: &BookedRider) {
         let Some(here) = self.cell().filter(|_| self.online && self.is_free()) else { return };
-        let near = shared.near(shared.now, Role::Rider);
-        let (_, due) = self.turn_of(shared, here, near, booked);
+        let (_, due) = self.turn_of(shared, here, booked);
         shared.timers.set_by(Timer::Invite, due.max(shared.now));
     }
 
@@ -229,15 +217,5 @@ impl Driver {
         let own = self.current_offer(shared, cell)?;
         self.offer.drafted = true;
         Some(own)
-    }
-
-    /// P6.22: how much it helps that this driver serves a pickup.
-    pub(super) fn worth_of(&self, shared: &Shared, pickup: Cell) -> i64 {
-        let Some(here) = self.cell() else { return i64::MIN };
-        let drive = |from: Cell| shared.drive(from, pickup);
-        let others = shared.book.nearest_drivers(pickup.centre(), shared.now);
-        let others = others.filter(|(booked, _)| *booked.key() != self.shift.key).take(NEXT_BEST_CANDIDATES);
-        let next = others.map(|(booked, _)| drive(booked.offer.body().cell)).min();
-        worth(drive(here), next)
     }
 }

@@ -59,9 +59,7 @@ impl Driver {
         // Without a relay, only the cars of a cell can tell a newcomer of each other.
         let is_needed = shared.path.is_some_and(|path| !path.has_relay);
         let stays = is_needed || shared.config.timers.listen_ahead == Duration::ZERO;
-        // Where riders wait, a car needs to know the others to choose among riders (P6.22).
-        let crowd = shared.config.idle_crowd + shared.book.live_count(Role::Rider, shared.now);
-        let few = || shared.count_near::<DriverOffer>(cell.centre()) < crowd;
+        let few = || shared.count_near::<DriverOffer>(cell.centre()) < shared.config.idle_crowd;
         let pause = if stays || !self.offer.live || few() {
             COUNT_DELAY
         } else {

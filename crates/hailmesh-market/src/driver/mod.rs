@@ -75,7 +75,7 @@ pub(crate) struct Driver {
     position: Option<PublishedPosition>,
     /// Since when the driver has waited for a ride.
     free_since: Timestamp,
-    /// Since when the open slot can be taken, and no REQUEST has waited for the user.
+    /// Since when no REQUEST has waited for the user.
     open_since: Timestamp,
     asking: Option<PendingBoardAsk>,
     /// When the ride under way is expected to end.
@@ -95,11 +95,11 @@ pub(crate) struct Driver {
 struct Requests {
     /// The REQUEST that the user sees.
     pending: BTreeMap<RideId, Pending>,
-    /// The REQUESTs that wait for the user's screen, the best first.
+    /// The REQUESTs that wait for their turn, the best first.
     queue: Vec<Queued>,
     /// When all riders around last began to ask for this car (P5.17).
     contested_since: Option<Timestamp>,
-    collected: Vec<Collected>,
+    unrouted: Vec<Unrouted>,
     counters: BTreeMap<StatementId, Verified<Counter>>,
     invites: Vec<OpenInvite>,
     /// Ride keys whose ride the user has declined or cancelled: the node neither invites them nor
@@ -114,8 +114,8 @@ struct Pending {
     wanted: Wanted,
 }
 
-/// A REQUEST that waits for others to be compared with (P6.22), or for the route to its pickup.
-struct Collected {
+/// A REQUEST that waits for the route to its pickup.
+struct Unrouted {
     since: Timestamp,
     exchange: Option<InboundId>,
     peer: PeerKey,
@@ -266,7 +266,7 @@ impl Driver {
             Timer::Cosign(slot) => self.on_cosign_overdue(shared, slot),
             Timer::EnRoute(slot) => self.on_en_route_due(shared, slot),
             Timer::Code => self.send_code(shared),
-            Timer::Collect => self.on_collected(shared),
+            Timer::Collect => self.serve_requests(shared),
             Timer::Pending(ride) => self.on_pending_overdue(shared, ride),
             Timer::Invite => self.invite(shared),
             Timer::Publish => self.publish(shared),

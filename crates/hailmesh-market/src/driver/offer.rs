@@ -196,12 +196,11 @@ impl Driver {
     /// A slot has ended and the next one is open. After a ride a rider may wait for this car,
     /// so it says so soon, and invites at once.
     pub(super) fn slot_opened(&mut self, shared: &mut Shared, after_ride: bool) {
-        self.open_since = shared.now;
         if self.shift.lacks_credential(shared) || shared.now >= self.shift.until {
             shared.timers.set_by(Timer::Rotate, shared.now);
         }
         if !after_ride {
-            self.requests.show_next_soon(shared);
+            self.requests.serve_next_soon(shared);
             self.offer_changed(shared);
             return shared.timers.set_by(Timer::Invite, shared.now);
         }
@@ -275,7 +274,10 @@ impl Driver {
         {
             return Some(draft.clone());
         }
-        if !self.offer.rate_limit.take(shared.config.limits.author, shared.now) {
+        // Offers differ in their delay, so an author stays a tenth below the rate that its peers allow.
+        let mut rate = shared.config.limits.author;
+        rate.every_us = rate.every_us.saturating_add(rate.every_us / 10);
+        if !self.offer.rate_limit.take(rate, shared.now) {
             return None;
         }
         let offer = self.draft_offer(shared, cell, true)?;
@@ -324,7 +326,7 @@ impl Driver {
         let step = shared.coop.cash_step(profile.tariff.currency);
         let ext = TimeExtension::Pace.append(Extensions::of_cash_step(step), shared.pace.to_tell(shared.now));
         let ext = TimeExtension::Background.append(ext, self.is_background.then_some(BACKGROUND_REFRESH));
-        let ext = if self.answers_probes() { with_drive_mark(ext) } else { ext };
+        let ext = if self.tells_drive() { with_drive_mark(ext) } else { ext };
         let ttl = shared.config.timers.offer_ttl;
         let mut body = DriverOffer {
             seq,

@@ -1,17 +1,18 @@
 //! REQUESTs that are not answered at once: they get a counter-offer, or wait for the user's decision, or briefly
-//! for competing REQUESTs (P5.9, P5.10, P6.22).
+//! for the route to their pickup (P5.9, P5.10).
 
 use hailmesh_types::{Amount, Duration, PeerKey, PublicKey, Role, StatementId, Timestamp};
 use hailmesh_wire::{Counter, Extensions, Frame, Reject, RejectReason, Request, RideState, Verified};
 
 use super::plan::Plan;
-use super::{Collected, Driver, Pending, Requests};
+use super::{Driver, Pending, Requests, Unrouted};
 use crate::action::Response;
 use crate::codes::{Reason, Refusal};
 use crate::exchange::frames::Rejection;
 use crate::exchange::{About, Responder};
 use crate::handshake::{DriverEvent, Guard};
 use crate::journal::RideId;
+use crate::matching::{DECISION_PERIOD, is_probe};
 use crate::output::Event;
 use crate::shared::Shared;
 use crate::timers::Timer;
@@ -21,8 +22,6 @@ use crate::view::{Trip, Wanted};
 const DECLINED_MAX: usize = 64;
 /// How long a COUNTER is valid (P12).
 const COUNTER_TTL: Duration = Duration::from_secs(20);
-/// How long a driver collects REQUESTs when several riders may want it (P6.22).
-const COLLECT_WINDOW: Duration = Duration::from_millis(150);
 /// How long a REQUEST waits for the route to its pickup. A rider takes a longer wait for silence (P5.14).
 const ROUTE_TIMEOUT: Duration = Duration::from_secs(1);
 
@@ -40,7 +39,7 @@ impl Requests {
     }
 
     /// The screen may be free for the next REQUEST, once the user has been told what became of the last.
-    pub(super) fn show_next_soon(&self, shared: &mut Shared) {
+    pub(super) fn serve_next_soon(&self, shared: &mut Shared) {
         if !self.queue.is_empty() {
             shared.timers.set(Timer::Collect, shared.now);
         }
@@ -63,7 +62,7 @@ impl Driver {
         let pending = pending.ok_or_else(|| shared.wrong_state(ride, &[RideState::Requested]))?;
         shared.timers.clear(Timer::Pending(ride));
         self.open_since = shared.now;
-        self.requests.show_next_soon(shared);
+        self.requests.serve_next_soon(shared);
         shared.timers.set_by(Timer::Invite, shared.now);
         Ok(pending)
     }
@@ -253,33 +252,37 @@ impl Driver {
         Ok(Response::Ride(ride))
     }
 
-    /// Waits a little: for other REQUESTs (P6.22), or for the route to this one's pickup.
-    pub(super) fn collect(&mut self, shared: &mut Shared, to: &mut Responder, request: Verified<Request>) {
+    /// Keeps a REQUEST until a map on another thread has the route to its pickup.
+    pub(super) fn await_route(
+        &mut self,
+        shared: &mut Shared,
+        to: &mut Responder,
+        request: Verified<Request>,
+    ) {
         let Some(peer) = to.peer else { return };
-        if self.requests.collected.len() >= shared.config.limits.pending_asks.max(16) {
+        let unrouted = &mut self.requests.unrouted;
+        // One REQUEST and one probe per rider: otherwise one rider could keep the others out.
+        let is_alike = |one: &Unrouted| {
+            one.request.signer() == request.signer()
+                && is_probe(one.request.body()) == is_probe(request.body())
+        };
+        if unrouted.len() >= shared.config.limits.pending_asks.max(16) || unrouted.iter().any(is_alike) {
             return to.refuse(RejectReason::Busy);
         }
-        self.requests.collected.push(Collected { exchange: to.defer(), peer, request, since: shared.now });
-        shared.timers.set_by(Timer::Collect, shared.now + COLLECT_WINDOW);
+        unrouted.push(Unrouted { exchange: to.defer(), peer, request, since: shared.now });
+        shared.timers.set_by(Timer::Collect, shared.now + DECISION_PERIOD);
     }
 
-    /// Answers or shows the REQUEST that is worth most first.
-    pub(super) fn on_collected(&mut self, shared: &mut Shared) {
-        self.show_next(shared);
-        let collected = std::mem::take(&mut self.requests.collected);
-        // Equal worth: by the number of the request, which no rider chooses freely.
-        let mut ranked: Vec<(i64, Collected)> = collected
-            .into_iter()
-            .map(|one| (self.worth_of(shared, one.request.body().pickup_cell), one))
-            .collect();
-        ranked.sort_by(|a, b| b.0.cmp(&a.0).then(a.1.request.id().cmp(&b.1.request.id())));
-        for (_, one) in ranked {
+    /// Serves the queue, and answers the REQUESTs whose routes have come or are overdue.
+    pub(super) fn serve_requests(&mut self, shared: &mut Shared) {
+        self.serve_next(shared);
+        for one in std::mem::take(&mut self.requests.unrouted) {
             if shared.now < one.since + ROUTE_TIMEOUT && self.lacks_route(shared, one.request.body()) {
-                self.requests.collected.push(one);
-                shared.timers.set_by(Timer::Collect, shared.now + COLLECT_WINDOW);
+                self.requests.unrouted.push(one);
+                shared.timers.set_by(Timer::Collect, shared.now + DECISION_PERIOD);
                 continue;
             }
-            let Collected { exchange, peer, request, .. } = one;
+            let Unrouted { exchange, peer, request, .. } = one;
             let (id, rider) = (request.id(), *request.signer());
             let mut to = match exchange {
                 Some(exchange) => Responder::asked_by(peer, exchange),

@@ -1,13 +1,11 @@
 //! Whether a REQUEST gets an ACCEPT, and on which terms: the checks of P6.20, in their order.
 
-use hailmesh_types::{Amount, CashStep, Cell, Currency, Duration, PublicKey, Resolution, Role};
+use hailmesh_types::{Amount, CashStep, Currency, Duration, PublicKey, Resolution, Role};
 use hailmesh_wire::{Counter, DriverOffer, DriverTerms, RejectReason, Request, Verified, fare_limit, pow_ok};
 
 use super::Driver;
 use crate::handshake::Guard;
-use crate::matching::{
-    DRIVE_MAX, StraightLine, TimeExtension, TravelTime, desk_pickup_at, least_ride_time, may_offer,
-};
+use crate::matching::{StraightLine, TravelTime, desk_pickup_at, least_ride_time, may_offer};
 use crate::shared::Shared;
 use crate::trust::certificates::Level;
 
@@ -40,12 +38,6 @@ pub(super) fn has_worked(shared: &Shared, request: &Request, signer: &PublicKey)
     bits == 0 || request.pow.is_some_and(|pow| pow_ok(shared.network, signer, 0, request.issued, &pow, bits))
 }
 
-/// Whether a pickup is within the longest drive that this driver makes for one.
-fn is_near(shared: &Shared, here: Cell, pickup: Cell) -> bool {
-    let drive = shared.drive(here, pickup);
-    drive <= shared.config.pickup_max && drive < DRIVE_MAX
-}
-
 const fn refuse<T>(reason: RejectReason) -> Result<T, Guard> {
     Err(Guard::Refuse(reason))
 }
@@ -58,7 +50,7 @@ impl Driver {
         }
         let (hold, identity) = self.check_rider(shared, request)?;
         let promised_fare = shared.promise_of(body).map(|promise| promise.fare);
-        self.check_pickup(shared, body, promised_fare.is_some())?;
+        self.check_pickup(shared, body)?;
         self.check_shift(shared)?;
         let (offer, terms) = self.requested_offer(shared, body)?;
         check_trip(shared, body, &terms)?;
@@ -113,8 +105,8 @@ impl Driver {
         Ok((hold, standing.identity.filter(|_| standing.level.is_credentialed())))
     }
 
-    /// Whether the car is on offer, and near enough to the pickup.
-    fn check_pickup(&self, shared: &Shared, body: &Request, is_promised: bool) -> Result<(), Guard> {
+    /// Whether the car is on offer for this pickup.
+    fn check_pickup(&self, shared: &Shared, body: &Request) -> Result<(), Guard> {
         // The refusals below depend on the car's place, which its driver does not show now.
         if !self.online || self.is_home(shared) {
             return refuse(RejectReason::Busy);
@@ -122,15 +114,6 @@ impl Driver {
         let Some(here) = self.cell() else { return Ok(()) };
         if shared.is_reserved_against(here, body) {
             return refuse(RejectReason::Policy);
-        }
-        if !is_promised && !is_near(shared, here, body.pickup_cell) {
-            return refuse(RejectReason::TooFar);
-        }
-        let drive = || shared.unless_guessed(|| shared.drive(here, body.pickup_cell));
-        // A driver that tells its drive checks the limit later, from where the car is.
-        let limit = TimeExtension::PickupLimit.read(&body.ext).filter(|_| !self.tells_drive(body));
-        if limit.is_some_and(|limit| limit == Duration::ZERO || drive() > Some(limit)) {
-            return refuse(RejectReason::TooFar);
         }
         Ok(())
     }

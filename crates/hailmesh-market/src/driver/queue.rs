@@ -1,5 +1,5 @@
-//! The REQUESTs that wait for the screen of a driver who decides (P5.9). The user sees one at a time, and always
-//! the best that the node has: the order in which they arrive says more about connections than about riders.
+//! The REQUESTs that wait for a car (P5.9). It serves the best that it has: the order in which they arrive says more
+//! about connections than about riders. A driver who decides sees one at a time, and an automatic one says yes at once.
 
 use hailmesh_types::{Duration, PeerKey, Timestamp};
 use hailmesh_wire::{Frame, FrameContent, RejectReason, Request, Verified};
@@ -20,7 +20,7 @@ const DELAY_TTL_PERCENT_MAX: u32 = 25;
 /// Least `retry` in a refusal: zero would name no time.
 const RETRY_MIN: Duration = Duration::from_millis(1);
 
-/// A REQUEST that the user has not seen.
+/// A REQUEST whose turn has not come.
 pub(super) struct Queued {
     pub(super) request: Verified<Request>,
     peer: PeerKey,
@@ -41,40 +41,38 @@ impl Queued {
 }
 
 impl Driver {
-    /// Gives a REQUEST its place, unless the car is beyond its pickup limit. Without room, the last one is refused.
+    /// Gives a REQUEST its place. Without room, the last one is refused.
     pub(super) fn enqueue(
         &mut self,
         shared: &mut Shared,
         to: &mut Responder,
         request: Verified<Request>,
-        plan: &Plan,
+        plan: Plan,
+        drives: &Drives,
     ) {
-        let Some((peer, Drives { exact: drive, told: told_drive })) =
-            to.peer.zip(self.drives_to(shared, request.body()))
-        else {
-            return;
-        };
+        let Some(peer) = to.peer else { return };
         let (id, body) = (request.id(), request.body());
         let (ttl, until) = (body.ttl, shared.now + body.ttl);
         // A time below the `ttl` tells the rider that its REQUEST waits behind another.
         let wait = |is_behind| Frame::new(FrameContent::Wait { ms: ttl.as_millis() - u32::from(is_behind) });
-        let limit = TimeExtension::PickupLimit.read(&body.ext).filter(|_| self.tells_drive(body));
-        if limit.is_some_and(|limit| told_drive > limit) {
-            return self.tell_drive(shared, to, &request, told_drive);
-        }
-        if let Some((_, shown)) = self.shown_as(&request, plan) {
-            self.ask_user(shared, peer, request, plan, shown.pickup, until);
+        if let Some((_, shown)) = self.shown_as(&request, &plan) {
+            self.ask_user(shared, peer, request, &plan, shown.pickup, until);
             return to.answer(wait(false));
         }
         let told = TimeExtension::WeightedDrive.read(&body.ext);
-        let weighted_drive = priority::credible(told, told_drive);
+        let weighted_drive = priority::credible(told, drives.told);
         let shown_until = self.requests.pending.values().map(|pending| pending.wanted.until).next();
         let room = shared.config.limits.pending_asks.saturating_sub(self.requests.pending.len());
         let queue = &mut self.requests.queue;
         // One REQUEST per rider: otherwise one rider could keep the others out.
         queue.retain(|one| one.request.signer() != request.signer());
         let place = queue.partition_point(|one| one.weighted_drive <= weighted_drive);
-        queue.insert(place, Queued { request, peer, drive, weighted_drive, until });
+        let queued = Queued { request, peer, drive: drives.agreed, weighted_drive, until };
+        if place == 0 && !self.decides() && self.turn_of_request(shared, &queued) <= shared.now {
+            return self.bind(shared, to, &queued.request, plan);
+        }
+        let queue = &mut self.requests.queue;
+        queue.insert(place, queued);
         if queue.len() > room
             && let Some(last) = queue.pop()
         {
@@ -85,11 +83,11 @@ impl Driver {
             self.put_off(shared, &mut last.responder(), &last, retry);
         }
         to.answer(wait(place > 0 || shown_until.is_some()));
-        self.show_next(shared);
+        self.serve_next(shared);
     }
 
-    /// Shows the first REQUEST, if the screen is free and no better one can be on its way.
-    pub(super) fn show_next(&mut self, shared: &mut Shared) {
+    /// Shows or accepts the first REQUEST, if the driver is free and no better one can be on its way.
+    pub(super) fn serve_next(&mut self, shared: &mut Shared) {
         let now = shared.now;
         while self.is_free() && self.requests.pending.is_empty() {
             let is_stale = |one: &mut Queued| now > one.until - one.part_of_ttl(SHOWN_TTL_PERCENT_MIN);
@@ -98,14 +96,15 @@ impl Driver {
                 self.put_off(shared, &mut stale.responder(), &stale, Duration::ZERO);
             }
             let Some(first) = self.requests.queue.first() else { return };
-            let delay =
-                priority::show_delay(first.weighted_drive).min(first.part_of_ttl(DELAY_TTL_PERCENT_MAX));
-            let due = self.requests.contested_since.map_or(now, |since| since + delay);
+            let due = self.turn_of_request(shared, first);
             if now < due {
                 return shared.timers.set_by(Timer::Collect, due);
             }
             let first = self.requests.queue.remove(0);
             match self.plan(shared, &first.request) {
+                Ok(plan) if !self.decides() => {
+                    self.bind(shared, &mut first.responder(), &first.request, plan)
+                }
                 Ok(plan) => self.ask_user(
                     shared,
                     first.peer,
@@ -117,6 +116,15 @@ impl Driver {
                 Err(_) => self.turn_down(shared, &mut first.responder(), &first.request, RejectReason::Busy),
             }
         }
+    }
+
+    /// When better REQUESTs than this one have had time to arrive. A rider without a rival does not wait.
+    fn turn_of_request(&self, shared: &Shared, one: &Queued) -> Timestamp {
+        let has_rival = TimeExtension::WeightedDrive.read(&one.request.body().ext).is_some()
+            || shared.book.riders().any(|rider| rider.key() != one.request.signer());
+        let delay = priority::show_delay(one.weighted_drive).min(one.part_of_ttl(DELAY_TTL_PERCENT_MAX));
+        let since = self.requests.contested_since.filter(|_| has_rival && shared.config.has_turns());
+        since.map_or(shared.now, |since| since + delay)
     }
 
     /// Tells a rider when to ask again.

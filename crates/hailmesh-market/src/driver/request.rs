@@ -14,7 +14,7 @@ use crate::exchange::Responder;
 use crate::exchange::frames::Rejection;
 use crate::handshake::{DriverEvent, DriverWrite, Guard};
 use crate::journal::{Bound, Record, SecretPurpose};
-use crate::matching::{DRIVE_MAX, desk_pickup_at, is_probe, rounded_up};
+use crate::matching::{DRIVE_MAX, desk_pickup_at, rounded_up};
 use crate::ride::Agreement;
 use crate::ride::agreement::opening_bytes;
 use crate::shared::Shared;
@@ -52,17 +52,15 @@ impl Driver {
     pub(crate) fn on_request(&mut self, shared: &mut Shared, to: &mut Responder, request: Verified<Request>) {
         let (key, rider, id) = (request.body().to, *request.signer(), request.id());
         let refused = |guard| DriverEvent::Request { request: id, rider, guard, accept: id };
+        if self.is_held_for(shared, &request) {
+            return shared.send_last(to, self.slot_ref(self.lane.slot), Kind::Accept);
+        }
         // The driver is bound, or knows this REQUEST: the table has the answer without any check.
         let known = !self.is_free() || self.lane.past.values().any(|past| past.held.request == id);
         if self.shift.key != key || known {
             return self.apply(shared, to, key, refused(Guard::Refuse(RejectReason::Unknown)));
         }
-        // One REQUEST per rider is collected: otherwise one could keep the others out.
-        let is_collected = !self.decides()
-            && self.requests.collected.iter().any(|one| {
-                one.request.signer() == &rider && is_probe(one.request.body()) == is_probe(request.body())
-            });
-        if is_collected || self.requests.pending.values().any(|pending| pending.request.id() == id) {
+        if self.requests.pending.values().any(|pending| pending.request.id() == id) {
             let ms = request.body().ttl.as_millis();
             return to.answer(Frame::new(FrameContent::Wait { ms }));
         }
@@ -93,10 +91,23 @@ impl Driver {
         if self.is_ruled_out(shared, request.body(), Money { amount: plan.fare, currency: plan.currency() }) {
             return self.turn_down(shared, to, &request, RejectReason::Policy);
         }
-        if !self.decides() && self.has_choice(shared) || self.lacks_route(shared, request.body()) {
-            return self.collect(shared, to, request);
+        if self.lacks_route(shared, request.body()) {
+            return self.await_route(shared, to, request);
         }
         self.agree_or_ask(shared, to, request, plan);
+    }
+
+    /// P8.17: whether a REQUEST is of the search that holds this car. Its rider has then missed the ACCEPT.
+    fn is_held_for(&self, shared: &Shared, request: &Verified<Request>) -> bool {
+        let search_of = |request: &Verified<Request>| {
+            let Request { to, attempt, rider_slot, .. } = *request.body();
+            (*request.signer(), to, attempt, rider_slot)
+        };
+        let held = shared
+            .agreements
+            .get(&self.slot_ref(self.lane.slot))
+            .filter(|_| !self.is_free() && !self.is_firm());
+        held.is_some_and(|one| search_of(&one.request) == search_of(request))
     }
 
     /// Whether the user decides on each REQUEST (P5.9).
@@ -112,33 +123,18 @@ impl Driver {
         request: Verified<Request>,
         plan: Plan,
     ) {
-        if is_probe(request.body()) {
-            return match self.drives_to(shared, request.body()) {
-                Some(drives) => self.tell_drive(shared, to, &request, drives.told),
-                None => to.refuse(RejectReason::TooFar),
-            };
+        let Some(drives) = self.drives_to(shared, request.body()) else {
+            return to.refuse(RejectReason::Busy);
+        };
+        if drives.is_too_far(shared, request.body()) {
+            return self.refuse_as_too_far(shared, to, &request, drives.told);
         }
-        // If the fare is from a COUNTER of the user, the user has already agreed.
-        if self.decides() && plan.counter.is_none() {
-            self.enqueue(shared, to, request, &plan);
+        // If the fare is from a COUNTER, the driver has already agreed.
+        if plan.counter.is_none() {
+            self.enqueue(shared, to, request, plan, &drives);
         } else {
             self.bind(shared, to, &request, plan);
         }
-    }
-
-    /// Whether several riders may want this car: it has invited them, or more riders wait than drivers
-    /// are free in an area of the same size, as far as this node hears.
-    fn has_choice(&self, shared: &Shared) -> bool {
-        if self.ignores_other_cars(shared) {
-            return false;
-        }
-        if self.requests.invites.iter().filter(|invite| invite.until > shared.now).count() > 1 {
-            return true;
-        }
-        // The node listens to one topic of drivers, and to more of riders.
-        let drivers = shared.book.live_count(Role::Driver, shared.now) + 1;
-        let topics = shared.listening.partners.len().max(1);
-        shared.book.live_count(Role::Rider, shared.now) > drivers * topics
     }
 
     /// P6.1: signs the ACCEPT that uses up the open slot.
@@ -216,10 +212,12 @@ impl Driver {
         let prev = self.prev(shared, slot)?;
         let terms = plan.offer.body().live.as_ref()?;
         let vehicle = shared.vehicle_to_show(&self.profile.as_ref()?.vehicle).to_opening(salt);
-        // P14.6: an ACCEPT names the time that the user has seen. Without a user it follows from the published cell.
-        let (here, pickup) = (self.cell()?, request.body().pickup_cell);
+        // P14.6: an ACCEPT names the time that the user has seen. Without a user it is the told drive.
         let shown = self.requests.pending.values().find(|pending| pending.request.id() == request.id());
-        let eta = shown.map_or_else(|| shared.eta(here, pickup), |shown| shown.wanted.pickup);
+        let eta = match shown {
+            Some(shown) => shown.wanted.pickup,
+            None => rounded_up(self.drives_to(shared, request.body())?.told),
+        };
         let fixed = request.body().drop_cell.is_some();
         let slack = eta.half().max(PICKUP_SLACK);
         // Waiting and lateness count from this time, so it is not before that of a booking.

@@ -2,17 +2,18 @@
 
 use std::sync::Arc;
 
-use hailmesh_types::{Duration, PeerKey, PublicKey, StatementId, Timestamp};
+use hailmesh_types::{Duration, PeerKey, PublicKey, Role, StatementId, Timestamp};
 use hailmesh_wire::{
     Address, AnyStatement, Attachment, Extensions, Frame, Header, Kind, Reject, RejectReason,
 };
 
-use super::{About, Responder};
+use super::{About, Open, Responder, SILENCE_THRESHOLD};
 use crate::input::OutboundId;
 use crate::journal::{Record, SlotRef};
 use crate::output::Output;
+use crate::ride::Agreement;
 use crate::shared::{Shared, Signer};
-use crate::timers::Timer;
+use crate::timers::{Timer, TimerKey};
 
 /// The longest `retry` of a REJECT (P4.8), and the extension that holds a longer one (P20.2).
 const RETRY_MAX: Duration = Duration::from_secs(600);
@@ -81,7 +82,20 @@ impl Shared {
     ) -> OutboundId {
         let ask = OutboundId(self.exchanges.next);
         self.exchanges.next += 1;
-        self.exchanges.open.insert(ask, (peer, about));
+        let is_judged = match about {
+            About::Request(_) | About::Row(_, Kind::Confirm) => true,
+            About::Near(near) => self.role == Some(Role::Rider) && near.side == Role::Driver,
+            About::Status(slot) => {
+                self.role == Some(Role::Rider)
+                    && self.agreements.get(&slot).is_some_and(Agreement::is_unheard)
+            }
+            _ => false,
+        };
+        let due = is_judged.then(|| self.now + SILENCE_THRESHOLD.max(self.answer_time(&peer)));
+        if let Some(due) = due {
+            self.timers.set_by(TimerKey::LINK_CHECK, due);
+        }
+        self.exchanges.open.insert(ask, Open { peer, about, due });
         self.out(Output::Send { ask, peer, addrs, frame });
         ask
     }
@@ -95,7 +109,7 @@ impl Shared {
 
     /// An exchange that this node began is over. Returns its purpose.
     pub(crate) fn answered(&mut self, id: OutboundId) -> Option<(PeerKey, About)> {
-        self.exchanges.open.remove(&id)
+        self.exchanges.open.remove(&id).map(|open| (open.peer, open.about))
     }
 
     /// Sends a stored statement of a slot with its opening, and notes that in the outbox if the

@@ -4,7 +4,7 @@ pub(crate) mod frames;
 mod outbox;
 mod responder;
 
-use hailmesh_types::{PeerKey, PublicKey, Role, StatementId};
+use hailmesh_types::{Duration, PeerKey, PublicKey, Role, StatementId, Timestamp};
 use hailmesh_wire::{Kind, Near};
 
 use crate::input::OutboundId;
@@ -16,6 +16,9 @@ use crate::tables::sorted::SortedMap;
 
 pub(crate) use outbox::{Outbox, outlives_end};
 pub(crate) use responder::{ReplyCache, Responder};
+
+/// Time without an answer after which a driver counts as silent: a node that exists answers at once.
+pub(crate) const SILENCE_THRESHOLD: Duration = Duration::from_millis(800);
 
 /// What an exchange of ours is about.
 #[derive(Debug, Clone, Copy)]
@@ -34,13 +37,23 @@ pub(crate) enum About {
     Status(SlotRef),
     /// A POST of the letter about this slot, or else a FETCH.
     Mail(Option<SlotRef>),
+    /// An empty frame, whose answer shows that this node has a signal.
+    LinkCheck,
     /// Anything whose answer changes nothing by itself.
     Once,
 }
 
+/// An exchange of ours without an answer.
+struct Open {
+    peer: PeerKey,
+    about: About,
+    /// When the answer is due, if a rider's choice of car depends on it.
+    due: Option<Timestamp>,
+}
+
 /// Exchanges that are open, and how many a peer may begin.
 pub(crate) struct Exchanges {
-    open: SortedMap<OutboundId, (PeerKey, About)>,
+    open: SortedMap<OutboundId, Open>,
     next: u64,
     pub(crate) begun: Buckets<PeerKey>,
     /// Questions for offers that a peer may ask.
@@ -54,7 +67,27 @@ pub(crate) struct Exchanges {
 impl Exchanges {
     /// Whether a question for the cars nearby has no answer yet.
     pub(crate) fn awaits_cars(&self) -> bool {
-        self.open.values().any(|(_, about)| matches!(about, About::Near(near) if near.side == Role::Driver))
+        self.open.values().any(|open| matches!(open.about, About::Near(near) if near.side == Role::Driver))
+    }
+
+    /// Whether a question to this peer for the offers nearby has no answer yet.
+    pub(crate) fn awaits_offers_of(&self, peer: &PeerKey) -> bool {
+        self.open.values().any(|open| open.peer == *peer && matches!(open.about, About::Near(_)))
+    }
+
+    /// The peers that a check of the link leaves out: they have one, or are the silent drivers.
+    pub(crate) fn silent_peers(&self, now: Timestamp) -> impl Iterator<Item = PeerKey> {
+        let is_silent = move |open: &&Open| match open.about {
+            About::LinkCheck => true,
+            About::Near(_) => false,
+            _ => open.due.is_some_and(|due| due <= now),
+        };
+        self.open.values().filter(is_silent).map(|open| open.peer)
+    }
+
+    /// When the answers are due on which a rider's choice depends.
+    pub(crate) fn answers_due(&self) -> impl Iterator<Item = Timestamp> {
+        self.open.values().filter_map(|open| open.due)
     }
 
     pub(crate) fn new(limits: &Limits, hash_key: HashKey) -> Self {

@@ -255,7 +255,9 @@ fn search<O: Offer, W>(
             reason = "at most half the globe"
         )]
         explain.nearest_m.get_or_insert(distance.centre_m as u32);
-        if candidates.len() + too_far >= query.limit || explain.examined >= in_range {
+        // Many cars across a river may be nearer by the straight line than the only one that can come.
+        let counted = candidates.len() + if candidates.is_empty() { 0 } else { too_far };
+        if counted >= query.limit || explain.examined >= in_range {
             break;
         }
         if radius_m.is_some_and(|radius| distance.bounds().lower_m > radius) {

@@ -5,6 +5,8 @@ use hailmesh_wire::{AcceptMode, DriverOffer, Extensions, Request};
 
 /// In a driver's offer: its node answers a probe with the drive from where the car is (P5.20).
 const ANSWERS_PROBES: u16 = 0x005a;
+/// The value of that mark. An automatic car of 0.1.3 or earlier has 1, and tells its drive only to a probe.
+const CHECKS_LIMITS: u8 = 2;
 /// In a REQUEST to such a driver: a [`FinePickup`].
 const FINE_PICKUP: u16 = 0x005c;
 /// A driver believes that a pickup is at most so much nearer than its cell, seconds.
@@ -15,7 +17,7 @@ const NEARER_MAX_S: i16 = 120;
 pub(crate) enum TimeExtension {
     /// In a REQUEST: the longest drive to the pickup that helps its rider (P5.16).
     PickupLimit = 0x0051,
-    /// In a REQUEST: its place in the queue of a driver who decides (P5.17).
+    /// In a REQUEST: its place in the car's queue (P5.17).
     WeightedDrive = 0x0052,
     /// In a driver's offer: how long a minute of its map has taken (P14.10).
     Pace = 0x0053,
@@ -46,9 +48,9 @@ pub(crate) fn desk_pickup_at(request: &Request) -> Option<Timestamp> {
     Some(request.issued + TimeExtension::PickupDelay.read(&request.ext)?)
 }
 
-/// The other extensions of an offer, and the mark of a car that answers probes.
+/// The other extensions of an offer, and the mark of a car that tells its drive.
 pub(crate) fn with_drive_mark(others: Extensions) -> Extensions {
-    with(others, ANSWERS_PROBES, &[1])
+    with(others, ANSWERS_PROBES, &[CHECKS_LIMITS])
 }
 
 /// Whether the author of an offer answers a probe with the drive from where its car is (P5.20).
@@ -56,9 +58,10 @@ pub(crate) fn answers_probes(offer: &DriverOffer) -> bool {
     offer.ext.get(ANSWERS_PROBES).is_some()
 }
 
-/// Whether the author of an offer also holds that drive against every pickup limit, before its phone rings.
+/// Whether the author of an offer also holds that drive against every pickup limit.
 pub(crate) fn tells_drive(offer: &DriverOffer) -> bool {
-    answers_probes(offer) && offer.live.as_ref().is_some_and(|terms| terms.accept_mode == AcceptMode::Ask)
+    let decides = offer.live.as_ref().is_some_and(|terms| terms.accept_mode == AcceptMode::Ask);
+    offer.ext.get(ANSWERS_PROBES).is_some_and(|mark| decides || mark == [CHECKS_LIMITS])
 }
 
 /// Whether a REQUEST asks only for the drive, and never leads to a ride (P5.20).

@@ -2,7 +2,7 @@
 //!
 //! [`candidates`](search_drivers) answers a search from the book. A rider asks the car that costs
 //! it least in time and money together ([`fare_as_time`]), a free driver invites the nearest rider,
-//! and [`Reach`] says *when*: a pair that is far apart waits for its turn. [`TravelTime`] is how far
+//! and a car serves the rider with the least weighted drive (P5.17). [`TravelTime`] is how far
 //! apart they are. Two riders may ask one driver: the handshake refuses one, and a round trip is
 //! lost, never a booking.
 
@@ -12,11 +12,11 @@ mod extensions;
 mod pace;
 mod price;
 pub(crate) mod priority;
-mod reach;
 mod travel;
 
 use hailmesh_types::{Amount, Duration};
 
+pub use crate::compat::in_matching::*;
 pub use candidates::{
     Candidate, DriverWant, Exclusion, Explain, Query, RiderWant, SearchReport, search_drivers, search_riders,
 };
@@ -28,7 +28,6 @@ pub(crate) use price::{
     COMPARED_CARS_MIN, GoingRate, inflated, is_high, ride_length, usual_ms, with_headroom,
 };
 pub use price::{fare_as_time, hour_value};
-pub use reach::Reach;
 pub(crate) use travel::{DETOUR_FACTOR, least_ride_time};
 pub use travel::{DRIVE_MAX, Spot, StraightLine, TravelTime};
 
@@ -42,8 +41,6 @@ pub(crate) const RIDE_MAX_M: u32 = 500_000;
 pub(crate) const DECISION_PERIOD: Duration = Duration::from_millis(100);
 /// The radius within which a node counts offers to judge how dense its market is, metres.
 pub(crate) const DENSE_RADIUS_M: f64 = 1_500.0;
-/// Greatest benefit of one car for a rider: all greater ones count the same.
-const WORTH_MAX: Duration = Duration::from_secs(600);
 
 /// The time a car takes over a great-circle distance, rounded up to 30 s and at most two
 /// hours (P14.6): 1.3 times the distance at this mean speed. Metres and km/h.
@@ -57,17 +54,6 @@ pub fn eta_over(distance_m: f64, speed_kmh: u16) -> Duration {
 pub fn rounded_up(drive: Duration) -> Duration {
     let steps = drive.as_millis().div_ceil(ETA_STEP.as_millis());
     ETA_STEP.saturating_mul(steps).min(DRIVE_MAX)
-}
-
-/// How much it helps that this car serves a request, milliseconds: how much later the next best car
-/// would arrive. Of several riders, the driver serves the one it helps most, because the others
-/// find another car more easily. Without another car the wait is unknown and long, 600 s, so that
-/// the nearest of such riders is served. The value comes from public offers: no node has to believe
-/// another.
-#[must_use]
-pub fn worth(drive: Duration, next_best: Option<Duration>) -> i64 {
-    let next = next_best.map_or(WORTH_MAX, |next| next.min(WORTH_MAX));
-    i64::from(next.as_millis()) - i64::from(drive.as_millis())
 }
 
 /// Whether a rider may offer a driver who decides this much instead of the fare by tariff.
@@ -88,15 +74,5 @@ mod tests {
         assert_eq!(eta_over(1_000.0, 20), Duration::from_secs(240));
         assert_eq!(eta_over(2e7, 20), Duration::from_secs(7_200));
         assert_eq!(rounded_up(Duration::from_secs(30)), Duration::from_secs(30));
-    }
-
-    #[test]
-    fn a_rider_without_another_car_gains_most() {
-        let secs = Duration::from_secs;
-        let (alone, far) = (worth(secs(90), None), worth(secs(90), Some(secs(300))));
-        let next_door = worth(secs(30), Some(secs(40)));
-        assert!(alone > far && far > next_door);
-        assert!(worth(secs(60), None) > alone, "of those without another car, the nearest");
-        assert!(worth(secs(60), Some(secs(30))) < 0);
     }
 }

@@ -1,4 +1,4 @@
-//! Which rider a driver who decides sees first (P5.17): the one with the least *weighted drive*.
+//! Which rider a car serves first (P5.17): the one with the least *weighted drive*.
 //!
 //! The nearest rider frees the car soonest. But if the nearest always won, those at the edge of a shortage would
 //! wait until they give up. So a drive weighs less the longer its rider has waited.
@@ -24,24 +24,15 @@ const CROWD_DIVISOR: u64 = 2_000;
 const NEARBY_DRIVE_MAX: Duration = Duration::from_secs(50);
 /// Most riders that count for that: they may not exist.
 const COUNTED_RIDERS_MAX: usize = 100;
-/// Beyond so many other riders, the base drive and the nearby drive shrink in proportion.
-const DENSE_RIDERS_MIN: usize = 50;
 
-/// The weighted drive to a rider who has waited so long without a car, and needs one within `limit`, among so
-/// many other riders.
-pub(crate) fn weighted_drive(drive: Duration, waited: Duration, limit: Duration, riders: usize) -> Duration {
-    let unaged = drive.saturating_add(for_density(BASE_DRIVE, riders));
+/// The weighted drive to a rider who has waited so long without a car, and needs one within `limit`.
+pub(crate) fn weighted_drive(drive: Duration, waited: Duration, limit: Duration) -> Duration {
+    let unaged = without_wait(drive);
     let aged = ms(unaged) * ms(HALF_WEIGHT_WAIT) / (ms(HALF_WEIGHT_WAIT) + ms(waited));
     // A drive that only just fits may be in vain, so it weighs up to twice as much.
-    let needed_percent = (ms(without_wait(drive)) * 100 / ms(limit).max(1)).min(100);
+    let needed_percent = (ms(unaged) * 100 / ms(limit).max(1)).min(100);
     let late_percent = needed_percent.pow(6) / 100_u64.pow(5);
     time(aged * (100 + late_percent) / 100)
-}
-
-/// A short drive, scaled to the density of riders. In a dense crowd, several wait within a minute of every car. At
-/// full length, the drive would hide which is nearest, and the jitter of their connections would decide.
-fn for_density(drive: Duration, riders: usize) -> Duration {
-    time(ms(drive) * DENSE_RIDERS_MIN as u64 / riders.clamp(DENSE_RIDERS_MIN, COUNTED_RIDERS_MAX) as u64)
 }
 
 /// The weighted drive to a rider who has not waited.
@@ -62,7 +53,7 @@ pub(crate) fn credible(told: Option<Duration>, drive: Duration) -> Duration {
 
 /// How long after a car has become free a rider asks it, among so many other riders.
 pub(crate) fn ask_delay(weighted: Duration, riders: usize) -> Duration {
-    let beyond = ms(weighted.saturating_sub(for_density(NEARBY_DRIVE_MAX, riders)));
+    let beyond = ms(weighted.saturating_sub(NEARBY_DRIVE_MAX));
     let in_crowd = beyond * riders.min(COUNTED_RIDERS_MAX) as u64 / CROWD_DIVISOR;
     time((ms(weighted) * ms(TURN_SCALE)).isqrt().max(in_crowd))
 }

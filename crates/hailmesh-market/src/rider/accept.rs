@@ -138,15 +138,14 @@ impl Rider {
         self.continue_search(shared, ride);
     }
 
-    /// P7.20: a person need not decide again because a REQUEST was long on its way, while the search that sent it
+    /// P7.20: a driver need not agree again because a REQUEST was long on its way, while the search that sent it
     /// goes on.
     pub(super) fn still_wants(&self, late: &Asked, key: &PublicKey) -> bool {
         let request = late.request.body();
         let is_same = |search: &Search| {
             search.key == *key && search.attempt == request.attempt && self.is_shopping(search.ride)
         };
-        late.human
-            && late.request.signer() == key
+        late.request.signer() == key
             && self.searches.values().any(|search| is_same(search))
             && self.chains.get(key).is_some_and(|chain| chain.chain.next_slot() == request.rider_slot)
     }
@@ -387,6 +386,10 @@ impl Rider {
         shared.set_ride(ride, RideState::Firm, news);
         shared.warn_of_unseen_stops(slot);
         self.experience.standings.answered(ack.signer());
+        // The rider may have learned of a nearer car since it asked this one.
+        if self.leavable(shared, ride).is_some() {
+            shared.timers.set(Timer::Decide.of(ride), now + silence.half());
+        }
         self.leave_if_firm(shared);
     }
 

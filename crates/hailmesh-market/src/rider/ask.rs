@@ -62,7 +62,6 @@ impl Rider {
         driver: &BookedDriver,
         limit: Option<Duration>,
         counter_id: Option<StatementId>,
-        invite_id: Option<StatementId>,
     ) -> Option<Verified<Request>> {
         let search = self.searches.get(&ride)?;
         let chain = self.chains.get(&search.key)?;
@@ -75,7 +74,6 @@ impl Rider {
             rider_slot: chain.chain.next_slot(),
             attempt: search.attempt,
             counter_id,
-            invite_id,
             cert_id: search.certificates.leaf,
             certs: search.certificates.bytes.clone(),
             ext: TimeExtension::WeightedDrive
@@ -93,12 +91,13 @@ impl Rider {
         (driver, preference): (BookedDriver, u64),
         limit: Option<Duration>,
         counter: Option<Verified<Counter>>,
-        invite: Option<StatementId>,
     ) {
-        let request =
-            self.sign_request(shared, ride, &driver, limit, counter.as_ref().map(|it| it.id()), invite);
+        let request = self.sign_request(shared, ride, &driver, limit, counter.as_ref().map(|it| it.id()));
         let Some((request, search)) = request.zip(self.searches.get_mut(&ride)) else { return };
-        let (id, ttl, now, human) = (request.id(), request.body().ttl, shared.now, driver.decides());
+        let id = request.id();
+        let now = shared.now;
+        let human = driver.decides();
+        let timeout = if human { request.body().ttl } else { shared.config.timers.ask_auto };
         send_request(shared, &driver, &request);
         let answer_time = shared.answer_time(&driver.key().to_peer_key());
         let asked = Asked {
@@ -123,7 +122,7 @@ impl Rider {
         if let Some(entry) = shared.rides.get_mut(&search.ride) {
             entry.asked += 1;
         }
-        shared.timers.set(Timer::Ask(id), now + ttl.max(answer_time.saturating_mul(2)));
+        shared.timers.set(Timer::Ask(id), now + timeout.max(answer_time.saturating_mul(2)));
     }
 
     /// A REQUEST to this driver, open or not any more.
@@ -136,21 +135,20 @@ impl Rider {
         self.lately.iter().any(|asked| asked.request.signer() == key && asked.offer.key() == driver)
     }
 
-    /// WAIT says that the driver's user decides; it never extends the time that the rider gave
-    /// (P5.9).
+    /// WAIT says that the REQUEST waits for its turn or for the driver's user; it never extends the time that the
+    /// rider gave (P5.9).
     pub(crate) fn on_wait(&mut self, shared: &mut Shared, request: StatementId, ms: u32) {
         let open =
             self.searches.iter_mut().find_map(|(ride, search)| Some((*ride, search.asks.get_mut(&request)?)));
         if let Some((ride, asked)) = open {
-            (asked.human, asked.waits) = (true, true);
+            asked.waits = true;
             let body = asked.request.body();
             asked.is_queued = ms < body.ttl.as_millis();
             if asked.is_queued {
                 shared.timers.set_by(Timer::Hedge.of(ride), shared.now);
             }
             let own = body.issued + body.ttl;
-            let most = shared.now + shared.config.timers.ask_human;
-            let due = own.min(shared.now + Duration::from_millis(ms)).min(most);
+            let due = own.min(shared.now + Duration::from_millis(ms));
             shared.timers.set(Timer::Ask(request), due);
         } else if let Some(late) = self.lately.iter().find(|asked| asked.request.id() == request)
             && !self.still_wants(late, late.request.signer())
@@ -176,7 +174,16 @@ impl Rider {
 
     /// A REQUEST has got no answer.
     pub(crate) fn on_request_failed(&mut self, shared: &mut Shared, request: StatementId, why: AskFailure) {
-        self.drop_ask(shared, &request, why, REFUSAL_BACKOFF, false);
+        let search = self.searches.values_mut().find(|search| search.asks.contains_key(&request));
+        // P8.17: an exchange also fails when this node replaces a connection of its own, so one is sent again.
+        if let Some(search) =
+            search.filter(|search| !search.has_resent && matches!(why, AskFailure::Unreachable))
+        {
+            search.has_resent = true;
+            search.close_ask(shared, &request);
+            return shared.timers.set_by(Timer::Decide.of(search.ride), shared.now);
+        }
+        self.drop_ask(shared, &request, why, BUSY_BACKOFF, false);
     }
 
     /// P25.3: the driver is incompatible, so the REQUEST has not left this node. That is neither silence
@@ -248,7 +255,8 @@ impl Rider {
         let standings = &mut self.experience.standings;
         let pause = if why.is_silence() && !asked.waits {
             search.note_silent(&asked.offer, false);
-            standings.stayed_silent(now, driver, pause)
+            // Without another car, the rider goes on trying one that may be in a tunnel.
+            standings.stayed_silent(now, driver, pause).min(shared.config.timers.ask_human)
         } else if why.is_silence() && asked.is_queued {
             // The driver's user may never have seen the REQUEST.
             search.note_answer();
@@ -325,7 +333,7 @@ impl Rider {
         let agreeable = limit.is_none_or(|limit| fare <= limit.amount)
             && by_tariff.is_some_and(|by_tariff| fare <= by_tariff.total);
         if agreeable && asked.counter.is_none() {
-            return self.ask(shared, ride, (asked.offer, asked.preference), None, Some(counter), None);
+            return self.ask(shared, ride, (asked.offer, asked.preference), None, Some(counter));
         }
         if let Some(tariff) = tariff {
             search.note_countered(Money { amount: fare, currency: tariff.currency });
@@ -338,9 +346,6 @@ impl Rider {
     /// P5.11, P7.5: a driver invites this rider to ask it.
     pub(crate) fn on_invite(&mut self, shared: &mut Shared, from: &mut Responder, invite: &Verified<Invite>) {
         let (body, driver, now) = (invite.body(), *invite.signer(), shared.now);
-        if !self.invites.take(&shared.origin(from.peer), now) {
-            return from.refuse(RejectReason::Rate);
-        }
         let Some(ride) = self.ride_of_key(&body.to) else { return from.refuse(RejectReason::Unknown) };
         let is_shopping = self.is_shopping(ride);
         let current = self.searches.get_mut(&ride).filter(|search| {
@@ -348,6 +353,14 @@ impl Rider {
             is_shopping && offer.is_some_and(|own| own.id() == body.rider_offer_id)
         });
         let Some(search) = current else { return from.refuse(RejectReason::Unknown) };
+        // All cars of a town may share an address, so only an INVITE that changes something counts.
+        let is_known = shared.book.driver(&driver).is_some_and(|car| car.offer.id() == body.offer_id);
+        if is_known && !search.refused.contains_key(&driver) {
+            return from.nothing();
+        }
+        if !self.invites.take(&shared.origin(from.peer), now) {
+            return if is_known { from.nothing() } else { from.refuse(RejectReason::Rate) };
+        }
         from.nothing();
         search.forgive(&driver);
         let offered = from.attachments.iter().find_map(|attachment| match attachment {
@@ -359,23 +372,8 @@ impl Rider {
             self.on_news(shared, judged.news);
         }
         let Some(search) = self.searches.get(&ride) else { return };
-        // An inviting driver who decides is ranked like any other, so a street of them costs one look at the book.
-        if shared.book.driver(&driver).is_none_or(BookedDriver::decides) {
-            let soonest = search.looked.map_or(now, |looked| looked + DECISION_PERIOD);
-            return shared.timers.set_by(Timer::Decide.of(ride), soonest.max(now));
-        }
-        let survey = search.rank_drivers(shared, &self.experience);
-        let is_it = |booked: &BookedDriver| *booked.key() == driver && booked.offer.id() == body.offer_id;
-        let Some(one) = survey.ranked.iter().find(|one| is_it(&one.booked)) else { return };
-        if one.due > now {
-            shared.timers.set_by(Timer::Decide.of(ride), one.due);
-        } else if search.unanswered_count(now) < usize::from(shared.config.timers.hedge_max)
-            && search.waiting.is_none()
-            && search.has_room_for(one, now)
-        {
-            search.note_choice(shared, one, &survey);
-            self.ask(shared, ride, (one.booked.clone(), one.preference()), None, None, Some(invite.id()));
-            shared.timers.set_by(Timer::Hedge.of(ride), now + shared.config.timers.hedge_step);
-        }
+        // An inviting driver is ranked like any other, so a street of them costs one look at the book.
+        let soonest = search.looked.map_or(now, |looked| looked + DECISION_PERIOD);
+        shared.timers.set_by(Timer::Decide.of(ride), soonest.max(now));
     }
 }

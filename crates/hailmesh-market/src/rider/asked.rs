@@ -4,9 +4,8 @@ use hailmesh_types::{Duration, PublicKey, StatementId, Timestamp};
 use hailmesh_wire::{Accept, Counter, RejectReason, Request, Verified};
 
 use crate::book::BookedDriver;
+use crate::exchange::SILENCE_THRESHOLD;
 
-/// Time without an answer after which a driver counts as silent: a node that exists answers at once.
-const SILENCE_THRESHOLD: Duration = Duration::from_millis(800);
 /// The silence threshold for a driver who decides: each further REQUEST rings a phone, and phones connect slowly.
 const MANUAL_SILENCE_THRESHOLD: Duration = Duration::from_secs(2);
 
@@ -19,7 +18,7 @@ pub(crate) struct Asked {
     pub(super) human: bool,
     /// How long the network needs for the answer of the driver's node.
     pub(super) answer_time: Duration,
-    /// The driver's node has said that its user decides.
+    /// The driver's node has answered WAIT.
     pub(super) waits: bool,
     /// The REQUEST waits behind another one (P5.9).
     pub(super) is_queued: bool,
@@ -36,6 +35,11 @@ impl Asked {
     pub(super) fn silent_at(&self) -> Option<Timestamp> {
         let threshold = if self.human { MANUAL_SILENCE_THRESHOLD } else { SILENCE_THRESHOLD };
         (!self.waits).then(|| self.request.body().issued + threshold.max(self.answer_time))
+    }
+
+    /// Whether the answer takes longer than a round trip: a person decides, or the car waits for other riders.
+    pub(super) const fn takes_time(&self) -> bool {
+        self.human || self.waits
     }
 
     pub(super) fn is_silent(&self, now: Timestamp) -> bool {

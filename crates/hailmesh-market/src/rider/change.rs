@@ -5,8 +5,8 @@
 //! nothing for it, and a driver who dislikes it shortens the free time. The car that is left is free
 //! again and nearer to another rider, which is why the whole city waits less.
 
-use hailmesh_types::{Amount, Duration, Money, Timestamp};
-use hailmesh_wire::{Accept, AcceptMode, EndReason, Outcome, Verified};
+use hailmesh_types::{Amount, Duration, Money};
+use hailmesh_wire::{Accept, EndReason, Outcome, Verified};
 
 use super::Rider;
 use super::choice::Ranked;
@@ -23,19 +23,11 @@ use crate::timers::Timer;
 use crate::trust::certificates::Level;
 
 /// Longest drive of a car that is worth a change.
-const DRIVE_MAX: Duration = Duration::from_secs(180);
-/// Beyond this drive, riders without a car take longer to ask it: it is left over a second later for every
-/// three seconds more.
-const NEARBY_DRIVE_MAX: Duration = Duration::from_secs(90);
+const DRIVE_MAX: Duration = Duration::from_secs(600);
+/// The nearest topics (P13.2) have the cars within this drive.
+const NEAR_TOPICS_DRIVE_MAX: Duration = Duration::from_secs(180);
 /// What the first change has to save; each later one as much more.
 const GAIN_MIN: Duration = Duration::from_secs(30);
-/// What the first change has to save where drivers decide, whose nodes check the drive from the exact place (P5.20).
-const MANUAL_GAIN_MIN: Duration = Duration::from_secs(20);
-/// How long a car must stay untaken to be left over: riders without a car come first. By then most
-/// cars that were taken have withdrawn their offers, too (P6.21).
-const UNTAKEN_TIME_MIN: Duration = Duration::from_secs(3);
-/// The longest drive for a driver who decides, whose node sorts the REQUESTs (P5.17).
-const MANUAL_DRIVE_MAX: Duration = Duration::from_secs(600);
 /// Most open REQUESTs for a nearer car. All but one wait behind those of other riders.
 const ASKS_MAX: usize = 4;
 
@@ -44,18 +36,16 @@ pub(super) struct ReplaceableCar {
     slot: SlotRef,
     /// The longest drive to the pickup of a car that may replace this one.
     within: Duration,
-    /// Whether this car's driver decides.
-    is_manual: bool,
 }
 
 impl ReplaceableCar {
-    /// Whether the cars that could replace this one are beside the rider. Its driver shows how local drivers answer.
+    /// Whether the cars that could replace this one are beside the rider.
     pub(super) fn is_near(&self) -> bool {
-        !self.is_manual || self.within <= DRIVE_MAX
+        self.within <= NEAR_TOPICS_DRIVE_MAX
     }
 
-    fn is_beaten_by(&self, other: &BookedDriver, drive: Duration) -> bool {
-        drive <= self.within.min(drive_max(other))
+    fn is_beaten_by(&self, drive: Duration) -> bool {
+        drive <= self.within.min(DRIVE_MAX)
     }
 }
 
@@ -75,11 +65,8 @@ impl Rider {
         }
         let is_free = shared.fee_to_cancel(shared.now, one) == Amount::ZERO;
         let left = shared.eta_left(shared.now, one).filter(|_| is_free)?;
-        let is_manual =
-            one.offer.body().live.as_ref().is_some_and(|terms| terms.accept_mode == AcceptMode::Ask);
-        let gain = if is_manual { MANUAL_GAIN_MIN } else { GAIN_MIN };
-        let within = left.saturating_sub(gain.saturating_add(GAIN_MIN.saturating_mul(search.changes)));
-        (within > Duration::ZERO).then(|| ReplaceableCar { slot: one.slot(), within, is_manual })
+        let within = left.saturating_sub(GAIN_MIN.saturating_mul(search.changes + 1));
+        (within > Duration::ZERO).then(|| ReplaceableCar { slot: one.slot(), within })
     }
 
     /// A driver's offer came in while another car is on its way.
@@ -90,11 +77,11 @@ impl Rider {
         booked: &BookedDriver,
         drive: Duration,
     ) {
-        if drive <= drive_max(booked)
-            && self.leavable(shared, ride).is_some_and(|car| car.is_beaten_by(booked, drive))
+        if drive <= DRIVE_MAX
+            && self.leavable(shared, ride).is_some_and(|car| car.is_beaten_by(drive))
             && let Some(search) = self.searches.get(&ride)
         {
-            shared.timers.set_by(Timer::Decide.of(ride), left_over_at(shared, search, booked, drive));
+            shared.timers.set_by(Timer::Decide.of(ride), search.turn_with(shared, booked, drive));
         }
     }
 
@@ -128,7 +115,7 @@ impl Rider {
             let is_other = *key != agreed.counterparty() && (has_time || !one.is_human());
             // A sure car is not left for one that may not come.
             let is_trusted = one.booked.level >= level && !self.experience.standings.is_poor(now, key);
-            car.is_beaten_by(&one.booked, one.drive)
+            car.is_beaten_by(one.drive)
                 && is_no_dearer
                 && is_other
                 && is_trusted
@@ -136,7 +123,7 @@ impl Rider {
         };
         let better = survey.ranked.iter().filter(is_better);
         let Some((at, chosen)) = better
-            .map(|one| (left_over_at(shared, search, &one.booked, one.drive).max(now), one))
+            .map(|one| (search.turn_with(shared, &one.booked, one.drive).max(now), one))
             .min_by_key(|(at, one)| (*at, one.drive))
         else {
             return;
@@ -144,7 +131,7 @@ impl Rider {
         if at > now {
             return shared.timers.set_by(Timer::Decide.of(ride), at);
         }
-        self.ask(shared, ride, (chosen.booked.clone(), chosen.preference()), Some(car.within), None, None);
+        self.ask(shared, ride, (chosen.booked.clone(), chosen.preference()), Some(car.within), None);
     }
 
     /// Whether this ACCEPT is of a car that is worth the change.
@@ -182,18 +169,4 @@ impl Rider {
         let terms = EndingTerms { reason: EndReason::NearerCar, ..EndingTerms::default() };
         self.end_slot(shared, slot, Outcome::RiderCancelled, false, terms)
     }
-}
-
-fn drive_max(car: &BookedDriver) -> Duration {
-    if car.decides() { MANUAL_DRIVE_MAX } else { DRIVE_MAX }
-}
-
-/// From when on a rider that has a car may ask this one.
-fn left_over_at(shared: &Shared, search: &Search, car: &BookedDriver, drive: Duration) -> Timestamp {
-    if car.decides() {
-        return search.turn_with(shared, car, drive);
-    }
-    car.since
-        + UNTAKEN_TIME_MIN
-        + Duration::from_millis(drive.saturating_sub(NEARBY_DRIVE_MAX).as_millis() / 3)
 }

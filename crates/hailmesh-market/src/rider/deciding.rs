@@ -8,13 +8,11 @@ use hailmesh_types::{Duration, Timestamp};
 use hailmesh_wire::{Accept, Extensions, Frame, Reject, RejectReason, Verified};
 
 use super::asked::WaitingAccept;
-use super::choice::{Ranked, longest_drive};
+use super::choice::Ranked;
 use super::search::Search;
 use super::{Asked, Rider};
-use crate::book::BookedDriver;
 use crate::exchange::{About, Responder};
 use crate::journal::RideId;
-use crate::matching::priority;
 use crate::shared::Shared;
 use crate::timers::Timer;
 
@@ -30,21 +28,17 @@ const DECIDING_MAX: usize = 4;
 pub(super) const QUEUED_MAX: usize = 12;
 /// A car that is better by this much is asked at once, and is worth keeping a yes waiting. Closer cars are equal.
 const BETTER_BY_MIN: Duration = Duration::from_secs(15);
-/// The rider passes over no car whose turn comes within this time.
-const AWAITED_TURN_MAX: Duration = Duration::from_secs(3);
-/// A car that is free within this time after a search starts was there before, and other riders have had their
-/// turn. The rider asks it within `STANDING_CAR_DELAY_MAX`, in which a new node hears of the nearer cars.
-const STANDING_CAR_TOLERANCE: Duration = Duration::from_secs(2);
-const STANDING_CAR_DELAY_MAX: Duration = Duration::from_millis(1_500);
 
 fn is_clearly_better(cost: u64, than: u64) -> bool {
     cost.saturating_add(BETTER_BY_MIN.as_millis().into()) <= than
 }
 
 impl Search {
-    /// The open REQUESTs that are, or will soon be, on a driver's screen.
+    /// The open REQUESTs that are, or will soon be, on a driver's screen or first in a car's queue.
     pub(super) fn deciding(&self, now: Timestamp) -> impl Iterator<Item = &Asked> + Clone {
-        self.asks.values().filter(move |asked| asked.human && !asked.is_queued && asked.is_awaited(now))
+        self.asks
+            .values()
+            .filter(move |asked| asked.takes_time() && !asked.is_queued && asked.is_awaited(now))
     }
 
     /// How many open REQUESTs count against K: not those that wait for a person.
@@ -62,7 +56,7 @@ impl Search {
     /// Whether the drivers who are deciding leave room for this one.
     pub(super) fn has_room_for(&self, one: &Ranked, now: Timestamp) -> bool {
         // A node answers within a moment, so no phone rings meanwhile.
-        if one.is_human() && self.asks.values().any(|asked| !asked.human && asked.is_awaited(now)) {
+        if one.is_human() && self.asks.values().any(|asked| !asked.takes_time() && asked.is_awaited(now)) {
             return false;
         }
         let Some([second, all]) = self.widens_at(now) else { return true };
@@ -74,63 +68,24 @@ impl Search {
         // Two equal cars ring together: whichever driver is quicker, the rider loses nothing.
         let is_equal =
             |asked: &Asked| one.is_human() && !is_clearly_better(asked.preference, one.preference());
-        (now >= second || self.deciding(now).all(is_equal)) && (count < 2 || !one.is_human())
-    }
-
-    /// The first of these cars whose turn has come, unless that of a better driver who decides comes soon. A rider
-    /// that knows of no other, and has waited for an answer in vain, waits for no turn.
-    pub(super) fn first_due<'a>(
-        &self,
-        mut cars: impl Iterator<Item = &'a Ranked>,
-        now: Timestamp,
-    ) -> Option<&'a Ranked> {
-        let skips_turn = self.other_riders == 0 && self.widens_at(now).is_some_and(|[_, all]| now >= all);
-        let is_due = |one: &&Ranked| one.due <= now || skips_turn && !one.is_high;
-        cars.find(|one| is_due(one) || one.is_human() && one.due <= now + AWAITED_TURN_MAX).filter(is_due)
-    }
-
-    /// Whether a car was free before this search.
-    pub(super) fn was_standing(&self, car: &BookedDriver) -> bool {
-        car.since <= self.informed + STANDING_CAR_TOLERANCE
-    }
-
-    /// P5.17: from when on the rider asks a driver who decides, given its drive to the pickup.
-    pub(super) fn turn_with(&self, shared: &Shared, car: &BookedDriver, drive: Duration) -> Timestamp {
-        let since = self.askable_since(car);
-        let weighted = self.weighted_drive(shared, drive, since);
-        if self.paused || since > self.informed + STANDING_CAR_TOLERANCE {
-            since + priority::ask_delay(weighted, self.other_riders)
-        } else {
-            (since.min(self.started) + priority::ask_delay(weighted, 0))
-                .min(self.started + STANDING_CAR_DELAY_MAX)
-        }
-    }
-
-    /// P5.17: the weighted drive for a REQUEST. A rider tells none while it has no sign of competition.
-    pub(super) fn weighted_drive_to_tell(&self, shared: &Shared, car: &BookedDriver) -> Option<Duration> {
-        let competes = self.other_riders > 0 || shared.now > self.wait.since + shared.config.timers.ask_human;
-        (car.decides() && competes).then(|| {
-            let [_, drive] = self.drives.of(shared, car);
-            self.weighted_drive(shared, priority::rounded(drive), shared.now)
-        })
-    }
-
-    fn weighted_drive(&self, shared: &Shared, drive: Duration, at: Timestamp) -> Duration {
-        if self.paused {
-            // A change frees another car, so only the drive counts.
-            return drive;
-        }
-        let waited = Duration::between(self.wait.since, at);
-        let limit = longest_drive(shared, at, &self.order.request, Some(self));
-        priority::weighted_drive(drive, waited, limit, self.other_riders)
+        (now >= second || self.deciding(now).all(is_equal)) && count < 2
     }
 
     /// Until when a better car than this one may still say yes.
     fn awaits_better(&self, than: &Asked, now: Timestamp) -> Option<Timestamp> {
-        let better = self.deciding(now).filter(|asked| is_clearly_better(asked.preference, than.preference));
-        let answered = better.map(|asked| asked.request.body().issued + ANSWER_TIME).max()?;
-        let [_, widened] = self.widens_at(now)?;
-        Some(answered.min(widened + WIDENED_CHOICE_TIME)).filter(|until| now < *until)
+        // Where cars stay silent, one that has said nothing yet is unlikely to exist.
+        let are_answering = self.escalation(now) == 0;
+        let awaited = self.asks.values().filter(|asked| {
+            !asked.is_queued && asked.is_awaited(now) && (are_answering || asked.takes_time())
+        });
+        let better = awaited.filter(|asked| is_clearly_better(asked.preference, than.preference));
+        let answered = better
+            .map(|asked| asked.silent_at().unwrap_or(asked.request.body().issued + ANSWER_TIME))
+            .max()?;
+        let latest = self.widens_at(now).map_or(answered, |[_, widened]| {
+            if than.human { widened + WIDENED_CHOICE_TIME } else { widened }
+        });
+        Some(answered.min(latest)).filter(|until| now < *until)
     }
 }
 
@@ -154,7 +109,7 @@ impl Rider {
             _ => {}
         }
         let worse = search.waiting.take();
-        if asked.human && search.awaits_better(&asked, shared.now).is_some() {
+        if search.awaits_better(&asked, shared.now).is_some() {
             let hold = accept.body().hold;
             let until = shared.now + hold.half().min(hold.saturating_sub(shared.round_trips(2)));
             search.waiting = Some(WaitingAccept { asked, accept: accept.clone(), until });
@@ -185,7 +140,7 @@ impl Rider {
     pub(super) fn dismiss_deciding(&mut self, shared: &mut Shared, ride: RideId) {
         let Some(search) = self.searches.get_mut(&ride) else { return };
         let waiting = search.waiting.take();
-        let deciding: Vec<_> = search.asks.extract_if(.., |_, asked| asked.human).collect();
+        let deciding: Vec<_> = search.asks.extract_if(.., |_, asked| asked.takes_time()).collect();
         for (request, asked) in deciding {
             shared.timers.clear(Timer::Ask(request));
             // Without a WAIT the REQUEST may be on its way still: it is withdrawn when the WAIT comes.

@@ -85,7 +85,8 @@ impl Drives {
         }
         let drive = shared.drive_by(self.class, Spot::Cell(cell), Spot::Point(*self.pickup.expose()));
         let drive = if cell == self.pickup_cell { drive.min(BESIDE_DRIVE_MAX) } else { drive };
-        if !tells_drive(car.offer.body()) {
+        // An automatic car tells the drive from its fine cell, which the rider has just estimated.
+        if !tells_drive(car.offer.body()) || !car.decides() && cell.resolution() >= Resolution::DRIVER {
             return [drive; 2];
         }
         // A pickup in the middle of a coarse cell is not beside the car for that.
@@ -161,6 +162,12 @@ impl Drives {
         self.awaited_until.get_or_insert(shared.now + timeout);
     }
 
+    /// Lets the cars that have not answered be probed again.
+    pub(super) fn forget_open_probes(&mut self) {
+        self.probes.retain(|_, probe| probe.open.is_none());
+        self.awaited_until = None;
+    }
+
     /// Takes a driver's answer to a REQUEST. Returns false unless that is an open probe.
     pub(super) fn note_answer(
         &mut self,
@@ -175,12 +182,15 @@ impl Drives {
         true
     }
 
-    /// Remembers a drive that a car has named in another way. Returns whether it is the first that counts of that car.
+    /// Remembers a drive that a car has named in another way. Returns whether it is the first from its present cell.
     pub(super) fn note_told(&mut self, driver: PublicKey, offer: &DriverOffer, drive: Duration) -> bool {
         let has_room = self.probes.len() < TOLD_MAX || self.probes.contains_key(&driver);
         let probe = Probe { open: None, cell: offer.cell, drive: Some(drive) };
         has_room
             && tells_drive(offer)
-            && self.probes.insert(driver, probe).is_none_or(|before| before.drive.is_none())
+            && self
+                .probes
+                .insert(driver, probe)
+                .is_none_or(|before| before.drive.is_none() || before.cell != offer.cell)
     }
 }

@@ -2,14 +2,16 @@
 //!
 //! * `searching`: when to ask and when to give up; `choice`: which driver; `request`, `ask`: the REQUEST and
 //!   its answers; `standing`: what is known of drivers; `offer`: how drivers hear of a rider who waits.
+//! * `admission`: which cars could come; `turn`: when each is asked.
 //! * `deciding`: drivers who decide by hand; `drives`: how far cars are; `probe`: asking them for that.
 //! * `search`, `asked`: the state of one search, and of one REQUEST; `certificates`: what a desk presents.
 //! * `accept`: from an ACCEPT to the end of the ride. `ride`: what the driver says on the way.
 //! * `transition`: signs, stores and sends what the handshake's table asks for.
-//! * `change`: a nearer car while the first one is on its way.
+//! * `change`: a nearer car while the first one is on its way. `need`, `wide_search`: cars beyond the topics.
 //! * `bill`: what the driver asks in the end. `ride_key`: the key of one wanted ride.
 
 mod accept;
+mod admission;
 mod ask;
 mod asked;
 mod bill;
@@ -18,6 +20,7 @@ mod change;
 mod choice;
 mod deciding;
 mod drives;
+mod need;
 mod offer;
 mod probe;
 mod request;
@@ -28,7 +31,9 @@ mod search;
 mod searching;
 mod standing;
 mod transition;
+mod turn;
 mod wait;
+mod wide_search;
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -42,13 +47,15 @@ use crate::journal::{RideId, SlotRef};
 use crate::shared::{Shared, Signer};
 use crate::tables::rates::{Bucket, Buckets};
 use crate::tables::sorted::SortedMap;
-use crate::timers::{Timer, TimerKey};
+use crate::timers::{Owner, Timer, TimerKey};
 use crate::topics::Width;
 use crate::view::SideState;
 
 pub(crate) use asked::{AskFailure, Asked};
 pub(crate) use choice::{Experience, quotes};
 use search::Search;
+pub(crate) use wide_search::Page;
+use wide_search::WideSearch;
 
 /// A rider who waits checks this often whether it has to listen farther around: cars may have left.
 const LISTEN_PERIOD: Duration = Duration::from_secs(20);
@@ -65,6 +72,7 @@ pub(crate) struct Rider {
     /// Whether the user has ordered a ride beside others. The node then listens at all pickups.
     has_parallel_rides: bool,
     pub(crate) experience: Experience,
+    wide_search: WideSearch,
     /// The last REQUESTs of this node, the oldest first. An answer that comes after the search may
     /// still contradict the offer, and the witness keeps it longer than statements of strangers.
     lately: VecDeque<Asked>,
@@ -94,6 +102,7 @@ impl Rider {
             is_desk: false,
             has_parallel_rides: false,
             experience: Experience::default(),
+            wide_search: WideSearch::default(),
             lately: VecDeque::new(),
             here: None,
             away: false,
@@ -211,13 +220,15 @@ impl Rider {
     }
 
     pub(crate) fn on_timer(&mut self, shared: &mut Shared, key: TimerKey) {
-        match (key.timer, key.search) {
+        match (key.timer, key.owner) {
             (Timer::Doubt(slot), _) => self.on_ack_timeout(shared, slot),
             (Timer::Ask(request), _) => self.on_ask_overdue(shared, request),
-            (Timer::Hedge | Timer::Decide, Some(ride)) => self.continue_search(shared, ride),
-            (Timer::OpenAfter, Some(ride)) => self.open_search(shared, ride),
-            (Timer::Patience, Some(ride)) => self.on_patience_over(shared, ride),
-            (Timer::Publish, Some(ride)) => self.publish(shared, ride),
+            (Timer::Hedge | Timer::Decide, Owner::Search(ride)) => self.continue_search(shared, ride),
+            (Timer::OpenAfter, Owner::Search(ride)) => self.open_search(shared, ride),
+            (Timer::Patience, Owner::Search(ride)) => self.on_patience_over(shared, ride),
+            (Timer::Publish, Owner::Search(ride)) => self.publish(shared, ride),
+            (_, Owner::LinkCheck) if !self.searches.is_empty() => shared.check_link(),
+            (_, Owner::WideSearch) => self.ask_for_far_cars(shared),
             (Timer::Ring | Timer::Listen, _) => self.on_more_known(shared),
             _ => {}
         }

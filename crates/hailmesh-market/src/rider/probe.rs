@@ -11,6 +11,7 @@ use super::choice::{Ranked, Survey, rank};
 use super::drives::{Drives, OPEN_PROBES_MAX};
 use super::request::{draft_request, send_request};
 use super::search::Search;
+use super::searching::CLOSE_DRIVE_MAX;
 use super::{Asked, Rider};
 use crate::book::BookedDriver;
 use crate::command::RideRequest;
@@ -30,23 +31,31 @@ fn is_coarse(car: &BookedDriver) -> bool {
     car.cell().resolution() < Resolution::DRIVER
 }
 
+impl Ranked {
+    /// Whether the car may be nearer than it seems. On a slow link, only a ringing phone is worth the round trip (P12.2).
+    fn is_worth_probing(&self, shared: &Shared) -> bool {
+        self.least_drive < self.drive && (self.is_human() || !shared.is_link_slow())
+    }
+}
+
 impl Survey {
     /// The pickup limit for a car that has named no drive yet, so that its phone rings only if it is a good choice.
-    pub(super) fn limit_for(&self, chosen: &Ranked) -> Option<Duration> {
+    pub(super) fn limit_for(&self, shared: &Shared, chosen: &Ranked) -> Option<Duration> {
         let rival = self.ranked.iter().find(|one| one.booked.key() != chosen.booked.key())?;
-        let is_uncertain = !chosen.is_first && chosen.least_drive < chosen.drive;
+        let is_uncertain = !chosen.is_first && chosen.is_worth_probing(shared);
         is_uncertain.then(|| rival.drive.max(chosen.drive).saturating_add(RIVAL_MARGIN))
     }
 }
 
 impl Search {
     /// The cars whose answers may change which one is the best, the likeliest first. None if the user has chosen a car.
-    fn contenders<'s>(&self, survey: &'s Survey, now: Timestamp) -> Vec<&'s Ranked> {
+    fn contenders<'s>(&self, shared: &Shared, survey: &'s Survey) -> Vec<&'s Ranked> {
         let Some(best) = survey.ranked.first().filter(|best| !best.is_first) else { return Vec::new() };
-        let to_beat = self.deciding(now).map(|asked| asked.preference).fold(best.preference(), u64::min);
+        let to_beat =
+            self.deciding(shared.now).map(|asked| asked.preference).fold(best.preference(), u64::min);
         let may_win = |one: &&Ranked| {
             let least = one.least_drive.saturating_add(TOLD_DRIVE_STEP);
-            one.least_drive < one.drive && one.fare_ms.saturating_add(least.as_millis().into()) < to_beat
+            one.is_worth_probing(shared) && one.fare_ms.saturating_add(least.as_millis().into()) < to_beat
         };
         let mut contenders: Vec<_> = survey.ranked.iter().filter(may_win).collect();
         if contenders.iter().all(|one| one.booked.key() == best.booked.key()) {
@@ -78,9 +87,15 @@ impl Search {
 
 impl Rider {
     /// Probes the cars that may be the best. Returns until when the search waits for routes or answers, if it does.
-    pub(super) fn probe(&mut self, shared: &mut Shared, ride: RideId, survey: &Survey) -> Option<Timestamp> {
+    pub(super) fn probe(
+        &mut self,
+        shared: &mut Shared,
+        ride: RideId,
+        survey: &Survey,
+        may_ask: bool,
+    ) -> Option<Timestamp> {
         let (now, search) = (shared.now, self.searches.get(&ride)?);
-        let contenders = search.contenders(survey, now);
+        let contenders = search.contenders(shared, survey);
         let cars = contenders.iter().map(|one| &one.booked);
         // Other riders ask a car that has just become free, so there is no time for a probe.
         let new =
@@ -89,8 +104,22 @@ impl Rider {
         if search.drives.awaits_routes(shared, new.iter().copied().chain(best)) {
             return Some(now + ANSWER_BATCH_TIME);
         }
+        // An automatic car that may stand beside the rider can say yes in the round trip of the probes.
+        let is_first_question = search.first_request.is_none();
+        let beside = survey.ranked.first().filter(|best| {
+            is_first_question
+                && !best.is_human()
+                && best.due <= now
+                && best.least_drive <= CLOSE_DRIVE_MAX
+                && may_ask
+        });
         for car in new {
-            let Some(request) = self.sign_request(shared, ride, car, Some(Duration::ZERO), None, None) else {
+            if let Some(best) = beside.filter(|best| best.booked.key() == car.key()) {
+                self.searches.get(&ride)?.note_choice(shared, best, survey);
+                self.ask(shared, ride, (car.clone(), best.preference()), Some(CLOSE_DRIVE_MAX), None);
+                continue;
+            }
+            let Some(request) = self.sign_request(shared, ride, car, Some(Duration::ZERO), None) else {
                 break;
             };
             self.searches.get_mut(&ride)?.drives.note_probe(car, request.id(), shared);

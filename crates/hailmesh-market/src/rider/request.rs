@@ -71,7 +71,7 @@ pub(super) fn draft_request(
         class: ride_request.class,
         features: ride_request.features,
         max_fare,
-        ttl: if driver.decides() { timers.ask_human } else { timers.ask_auto },
+        ttl: if driver.decides() { timers.ask_human } else { timers.ask_human.max(timers.ask_auto) },
         counter_id: None,
         invite_id: None,
         cert_id: None,

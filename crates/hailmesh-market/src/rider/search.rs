@@ -8,6 +8,7 @@ use hailmesh_wire::{Address, RejectReason, RiderOffer, Verified};
 use super::asked::WaitingAccept;
 use super::certificates::Certificates;
 use super::drives::Drives;
+use super::need::Need;
 use super::wait::Wait;
 use super::{AskFailure, Asked};
 use crate::book::BookedDriver;
@@ -16,6 +17,7 @@ use crate::journal::RideId;
 use crate::matching::GoingRate;
 use crate::order::RideOrder;
 use crate::shared::Shared;
+use crate::timers::Timer;
 
 /// How long a rider does not ask a driver again that has declined.
 pub(super) const REFUSAL_BACKOFF: Duration = Duration::from_secs(20);
@@ -58,11 +60,15 @@ pub(super) struct Search {
     pub(super) declined: Declined,
     /// Whether a car has answered that another rider has it.
     pub(super) has_met_busy_car: bool,
+    /// Whether a REQUEST has failed without counting against its car.
+    pub(super) has_resent: bool,
     /// The cars to which the rider has connected ahead of a REQUEST.
     pub(super) dialled: BTreeSet<PublicKey>,
     /// How many other riders this rider heard at its last look.
     pub(super) other_riders: usize,
     pub(super) drives: Drives,
+    /// None while a fitting car is near.
+    pub(super) need: Option<Need>,
     /// When the rider last looked at the market.
     pub(super) looked: Option<Timestamp>,
     /// The lowest going rate so far. Cars that are busy, or have been asked, still show what is
@@ -114,7 +120,7 @@ pub(super) struct Backoff {
     /// once.
     over: Option<u64>,
     /// The driver has said nothing.
-    pub(super) is_silence: bool,
+    is_silence: bool,
 }
 
 impl Search {
@@ -144,8 +150,10 @@ impl Search {
             refused: BTreeMap::new(),
             declined: Declined::None,
             has_met_busy_car: false,
+            has_resent: false,
             dialled: BTreeSet::new(),
             other_riders: 0,
+            need: None,
             looked: None,
             rate: None,
             answers: BTreeMap::new(),
@@ -191,11 +199,12 @@ impl Search {
         self.started + self.order.request.patience.half().min(HIGH_FARE_DELAY)
     }
 
-    /// Whether the rider does not ask a driver, whose newest offer has this number, for now.
-    pub(super) fn leaves_alone(&self, driver: &PublicKey, newest: impl Fn() -> u64, now: Timestamp) -> bool {
+    /// Whether the rider does not ask a car for now.
+    pub(super) fn leaves_alone(&self, car: &BookedDriver, now: Timestamp) -> bool {
+        let driver = car.key();
         let refusal = self.refused.get(driver).filter(|refusal| refusal.until > now);
         self.asks.values().any(|asked| asked.offer.key() == driver)
-            || refusal.is_some_and(|refusal| refusal.over.is_none_or(|over| newest() <= over))
+            || refusal.is_some_and(|refusal| refusal.over.is_none_or(|over| car.offer.body().seq <= over))
     }
 
     /// When the rider may next ask a driver again that has refused or not answered.
@@ -298,6 +307,25 @@ impl Search {
     /// longer count.
     pub(super) fn forgive(&mut self, driver: &PublicKey) {
         self.refused.remove(driver);
+    }
+
+    /// Forgets all silence, and the REQUESTs and probes without an answer.
+    pub(super) fn forgive_silence(&mut self, shared: &mut Shared) {
+        for (request, _) in self.asks.extract_if(.., |_, asked| !asked.waits) {
+            shared.timers.clear(Timer::Ask(request));
+        }
+        self.drives.forget_open_probes();
+        self.silent.clear();
+        self.vanished.clear();
+        self.note_answer();
+        self.refused.retain(|_, refusal| !refusal.is_silence);
+        self.need = None;
+    }
+
+    /// An agreement has ended before the ride, perhaps because a message did not arrive.
+    pub(super) fn note_fell_through(&mut self, now: Timestamp, driver: PublicKey, is_silence: bool) {
+        self.note_misfit(now, driver, "fell through");
+        self.refused.entry(driver).and_modify(|refusal| refusal.is_silence = is_silence);
     }
 
     /// Tells the user, once, that many drivers do not answer.

@@ -5,6 +5,7 @@ use hailmesh_wire::RideState;
 
 use super::certificates::Certificates;
 use super::choice::{Ranked, Survey};
+use super::need::Need;
 use super::search::{CHANGES_MAX, Declined, Search};
 use super::wait::Wait;
 use super::{Asked, Chain, Rider};
@@ -31,8 +32,8 @@ const NEARBY_DRIVE_MAX: Duration = Duration::from_secs(120);
 const CATCH_UP_MARGIN: Duration = Duration::from_secs(1);
 /// Round trips in which a newcomer without a relay gets a list of peers, dials them and asks them.
 const MESH_CATCH_UP_TRIPS: u32 = 8;
-/// A newcomer waits for no further peers if it knows a car that may be as near as this.
-const CLOSE_DRIVE_MAX: Duration = Duration::from_secs(30);
+/// A rider waits for no further peers or probes if a car may be as near as this.
+pub(super) const CLOSE_DRIVE_MAX: Duration = Duration::from_secs(30);
 /// On a slow link, a search connects to so many of the best cars ahead of its REQUESTs, and to so many in all.
 const DIALLED_BEST_CARS: usize = 4;
 const DIALLED_CARS_MAX: usize = 12;
@@ -46,11 +47,15 @@ fn opens_at(shared: &Shared) -> Timestamp {
     }
 }
 
-/// P15.4: whether a node that has only just come is about to hear of better cars than these.
-fn is_catching_up(shared: &Shared, survey: &Survey) -> bool {
+/// Whether a node that has only just come (P15.4), or begun a wide search, is about to hear of better cars than these.
+fn is_catching_up(shared: &Shared, survey: &Survey, need: Option<Need>) -> bool {
     let best = survey.ranked.first();
     let Some(path) = shared.path.filter(|_| best.is_none_or(|best| !best.is_first)) else { return false };
-    let Some(since) = shared.listening.catch_up.since else { return best.is_none() };
+    let asked = shared.listening.catch_up.since;
+    if asked.is_none() && best.is_none() {
+        return true;
+    }
+    let Some(since) = asked.max(need.map(|need| need.since)) else { return false };
     let trips = if path.has_relay { 1 } else { MESH_CATCH_UP_TRIPS };
     let awaits_peers = !path.has_relay && best.is_none_or(|best| best.least_drive > CLOSE_DRIVE_MAX);
     shared.now < since + CATCH_UP_MARGIN + shared.round_trips(trips)
@@ -65,10 +70,11 @@ fn next_look(survey: &Survey, retry: Option<Timestamp>, now: Timestamp) -> Times
 }
 
 impl Search {
-    /// Puts the start of the search off while its node catches up. Returns whether it has.
+    /// Puts the search off while its node catches up. Returns whether it has.
     fn defer_if_catching_up(&mut self, shared: &mut Shared, survey: &Survey) -> bool {
-        let is_early =
-            self.first_request.is_none() && !self.is_open_to_invites && is_catching_up(shared, survey);
+        let is_new = self.first_request.is_none() && !self.is_open_to_invites;
+        let is_back = shared.presence.grace_until(shared.now).is_some();
+        let is_early = (is_new || is_back) && is_catching_up(shared, survey, self.need);
         if is_early {
             self.informed = shared.now;
             if !survey.ranked.is_empty() {
@@ -112,6 +118,10 @@ impl Search {
         answers_due: Option<Timestamp>,
     ) -> Option<&'s Ranked> {
         let now = shared.now;
+        shared.check_link();
+        if shared.presence.doubts_link(now) {
+            return None;
+        }
         let candidates = survey.ranked.iter().filter(|one| self.has_room_for(one, now));
         if escalation > 0 {
             return self.draw(shared, candidates, escalation);
@@ -224,9 +234,13 @@ impl Rider {
         let now = shared.now;
         let Some(search) = self.searches.get_mut(&ride) else { return };
         let survey = search.rank_drivers(shared, &self.experience);
+        if search.note_need(shared, &survey) {
+            self.ask_for_far_cars(shared);
+        }
+        let Some(search) = self.searches.get_mut(&ride) else { return };
         search.dial_best(shared, &survey);
         let is_early = search.defer_if_catching_up(shared, &survey);
-        let probes_due = self.probe(shared, ride, &survey);
+        let probes_due = self.probe(shared, ride, &survey, !is_early);
         let answers_due = if is_early { Some(now + DECISION_PERIOD) } else { probes_due };
 
         let Some(search) = self.searches.get_mut(&ride) else { return };
@@ -281,8 +295,8 @@ impl Rider {
         let open = search.asks.len();
         search.warn_of_fare(shared, chosen, survey);
         search.note_choice(shared, chosen, survey);
-        let limit = survey.limit_for(chosen);
-        self.ask(shared, ride, (chosen.booked.clone(), chosen.preference()), limit, None, None);
+        let limit = survey.limit_for(shared, chosen);
+        self.ask(shared, ride, (chosen.booked.clone(), chosen.preference()), limit, None);
         let is_sent = self.searches.get(&ride).is_some_and(|search| search.asks.len() > open);
         let is_awaited = !(is_sent && chosen.booked.is_background());
         shared.timers.set(Timer::Hedge.of(ride), if is_awaited { now + pause } else { now });
@@ -300,13 +314,15 @@ impl Rider {
         }
     }
 
-    /// P8.17: this node was cut off, so the drivers that have not answered it may never have been asked.
-    pub(crate) fn on_reconnected(&mut self, shared: &mut Shared, ride: RideId) {
-        if self.is_shopping(ride)
-            && let Some(search) = self.searches.get_mut(&ride)
-        {
-            search.refused.retain(|_, refusal| !refusal.is_silence);
-            shared.timers.set_by(Timer::Decide.of(ride), shared.now);
+    /// P8.17: this node was cut off, so the drivers that have not answered it may never have been asked. It asks the
+    /// best one again before it reads the late answers of the others.
+    pub(crate) fn on_reconnected(&mut self, shared: &mut Shared) {
+        self.experience.standings.forgive_silence();
+        self.wide_search.begin_again();
+        for ride in self.searching_rides().collect::<Vec<_>>() {
+            let Some(search) = self.searches.get_mut(&ride) else { continue };
+            search.forgive_silence(shared);
+            self.continue_search(shared, ride);
         }
     }
 
@@ -394,7 +410,8 @@ impl Rider {
         &mut self,
         shared: &mut Shared,
         ride: RideId,
-        failed: Option<PublicKey>,
+        failed: PublicKey,
+        is_silence: bool,
     ) -> bool {
         let now = shared.now;
         self.dismiss_deciding(shared, ride);
@@ -405,11 +422,10 @@ impl Rider {
         let Some(chain) = self.chains.get_mut(&search.key) else { return false };
         chain.chain.transition(RiderEvent::Want);
         (search.paused, search.is_open_to_invites) = (false, false);
+        search.need = None;
         search.attempt = search.attempt.saturating_add(1);
         search.asks.clear();
-        if let Some(driver) = failed {
-            search.note_misfit(now, driver, "fell through");
-        }
+        search.note_fell_through(now, failed, is_silence);
         if search.changes > 0 {
             // The nearer car has failed, and cars that do so may be many.
             search.changes = CHANGES_MAX;

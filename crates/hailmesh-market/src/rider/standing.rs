@@ -60,6 +60,12 @@ impl Standings {
         }
     }
 
+    /// The silence may have been this node's own.
+    pub(super) fn forgive_silence(&mut self) {
+        let drivers: Vec<PublicKey> = self.0.keys().copied().collect();
+        drivers.iter().for_each(|driver| self.answered(driver));
+    }
+
     /// How many drivers have cancelled a firm ride within the hour.
     pub(super) fn leavers(&self, now: Timestamp) -> usize {
         self.0.values().filter(|standing| standing.has_left && now < standing.until).count()

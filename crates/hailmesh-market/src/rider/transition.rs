@@ -225,8 +225,15 @@ impl Rider {
             _ => None,
         };
         let again = matches!(outcome, Outcome::NoAck | Outcome::CounterpartyVoid) && !was_firm;
-        if (again || was_alone || was_left || was_other) && self.search_again(shared, ride, Some(driver)) {
-            return shared.set_ride(ride, RideState::Requested, reason);
+        let is_silence = outcome == Outcome::NoAck || was_alone || theirs == Some(Outcome::HoldLapsed);
+        if (again || was_alone || was_left || was_other)
+            && self.search_again(shared, ride, driver, is_silence)
+        {
+            shared.set_ride(ride, RideState::Requested, reason);
+            if is_silence && shared.presence.grace_until(shared.now).is_some() {
+                self.on_reconnected(shared);
+            }
+            return;
         }
         let shown = shared.shown(&slot, outcome);
         // The view of a cancelled ride already says who cancelled, see `RideView::cancelled_by`.

@@ -16,9 +16,11 @@ use crate::admission::News;
 use crate::book::Offer;
 use crate::exchange::{About, Responder};
 use crate::marketplace::{Marketplace, Side};
+use crate::matching::DECISION_PERIOD;
 use crate::output::{Output, Verdict};
+use crate::rider::Page;
 use crate::shared::Shared;
-use crate::timers::Timer;
+use crate::timers::{Timer, TimerKey};
 
 /// Peers that a node asks as soon as it listens at a place: one may know nothing, or hide what it knows.
 const INITIAL_PEERS: usize = 4;
@@ -36,6 +38,8 @@ const COARSE_CELL_OFFERS_MAX: usize = 8;
 const CONTESTED_RIDERS_MIN: usize = 8;
 /// Room that an answer leaves for the frame around its offers, bytes.
 const FRAME_OVERHEAD_BYTES: usize = 64;
+/// The size of the length in front of each offer, bytes.
+const LENGTH_BYTES_MAX: usize = 3;
 
 impl Shared {
     /// The node listens around this place. It has missed everything if it did not listen near there
@@ -75,6 +79,13 @@ impl Shared {
             Subject::Riders(cell) => (Role::Rider, cell),
             Subject::Evidence => return,
         };
+        if let Some(state) = self.peers.get_mut(&peer).filter(|_| self.role == Some(Role::Rider)) {
+            state.extra_car_topics =
+                state.extra_car_topics.saturating_add(if side == Role::Driver { 1 } else { -1 });
+            if side == Role::Driver && !std::mem::replace(&mut state.hears_cars, true) {
+                self.timers.set_by(TimerKey::WIDE_SEARCH, self.now + DECISION_PERIOD);
+            }
+        }
         // A peer that listens to this node's side may be of the other one, and then has its own offer.
         let topic = (side != self.own_side()).then_some(cell);
         let catch_up = &mut self.listening.catch_up;
@@ -141,8 +152,26 @@ impl Shared {
         if near.side == Role::Driver {
             self.mark_asked(&peer);
         }
+        let interval = self.near_interval();
+        if let Some(state) = self.peers.get_mut(&peer) {
+            state.nears_refilled_at = state.nears_refilled_at.max(self.now) + interval;
+        }
         let frame = Frame::new(FrameContent::Near(near));
         self.send(&mut Responder::none(), peer, Vec::new(), frame, About::Near(near));
+    }
+
+    /// The time in which a peer allows one further question (P15.5).
+    pub(crate) fn near_interval(&self) -> Duration {
+        Duration::from_millis(
+            u32::try_from(self.config.limits.nears.every_us / 1_000).unwrap_or(u32::MAX).max(1),
+        )
+    }
+
+    /// Whether a peer has answered, and a further question leaves two thirds of its burst for those of a newcomer.
+    pub(crate) fn may_ask_near(&self, peer: &PeerKey) -> bool {
+        let latest = self.now + self.near_interval().saturating_mul(self.config.limits.nears.burst / 3);
+        self.peers.get(peer).is_some_and(|state| state.nears_refilled_at <= latest)
+            && !self.exchanges.awaits_offers_of(peer)
     }
 
     /// A peer asks: the nearest offers that this node knows, and its own.
@@ -192,17 +221,11 @@ impl Shared {
         let withdrawn =
             self.listening.withdrawals.near(near.cell, self.now).filter(|_| O::SIDE == Role::Driver);
         for bytes in revocations.chain(live).chain(withdrawn).take(NEAR_OFFERS_MAX) {
-            // Each has up to three bytes for its length in front.
-            let Some(left) = room.checked_sub(bytes.len() + 3) else { break };
+            let Some(left) = room.checked_sub(bytes.len() + LENGTH_BYTES_MAX) else { break };
             room = left;
             offers.push(bytes.to_vec());
         }
         offers
-    }
-
-    /// Whether an offer belongs to what this node listens to.
-    fn listens_to(&self, offer: &AnyStatement) -> bool {
-        place_of(offer).is_some_and(|(side, cell)| self.listens_in(side, cell))
     }
 
     /// Whether this node hears the offers of a side in a cell.
@@ -215,6 +238,13 @@ impl Shared {
         };
         is_near || self.role.is_none()
     }
+}
+
+/// Whether an answer may have had no room for a further offer.
+fn is_full(offers: &[Vec<u8>]) -> bool {
+    let bytes: usize = offers.iter().map(|offer| offer.len() + LENGTH_BYTES_MAX).sum();
+    offers.len() >= NEAR_OFFERS_MAX
+        || bytes + LENGTH_BYTES_MAX + STATEMENT_BYTES_MAX + FRAME_OVERHEAD_BYTES > FRAME_BYTES_MAX
 }
 
 /// The side and the cell of an offer.
@@ -231,6 +261,18 @@ impl Marketplace {
     pub(crate) fn on_offers(&mut self, peer: PeerKey, asked: Near, offers: Vec<Vec<u8>>) {
         let mut count = u16::try_from(offers.len()).unwrap_or(u16::MAX);
         let mut fresh = 0;
+        let range_m = self.far_range_m(asked);
+        let is_in_range = |side, cell: Cell| {
+            side == Role::Driver
+                && range_m.is_some_and(|most_m| cell.centre().distance_m(asked.cell.centre()) <= most_m)
+        };
+        let last_car = offers
+            .last()
+            .filter(|_| range_m.is_some() && is_full(&offers))
+            .map(|bytes| (self.shared.read_offer)(bytes));
+        let has_more = last_car.is_some_and(|heard| {
+matches!(heard.statement(), Ok(AnyStatement::DriverOffer(car)) if car.body().is_live() && is_in_range(Role::Driver, car.body().cell))
+});
         for bytes in offers {
             let shared = &mut self.shared;
             let heard = (shared.read_offer)(&bytes);
@@ -245,24 +287,35 @@ impl Marketplace {
             let is_known = heard.header().is_ok_and(|header| {
                 shared.keys.signs_as(&header.signer) || shared.book.holds(&header.signer, heard.bytes())
             });
-            if is_known || heard.statement().is_ok_and(|offer| !shared.listens_to(offer)) {
+            if is_known {
+                continue;
+            }
+            let place = heard.statement().ok().and_then(place_of);
+            let is_heard = place.is_some_and(|(side, cell)| shared.listens_in(side, cell));
+            if heard.statement().is_ok()
+                && !is_heard
+                && !place.is_some_and(|(side, cell)| is_in_range(side, cell))
+            {
                 continue;
             }
             let judged = shared.admission.admit_direct(&mut shared.book, shared.now, peer, &heard);
             if judged.verdict == Verdict::Reject {
                 shared.listening.catch_up.forget(&peer);
+                if let Some(state) = shared.peers.get_mut(&peer) {
+                    state.hears_cars = false;
+                }
                 return shared.blame(Some(peer));
             }
             // The same offer by gossip would now count as old, and reach no listener.
             if let (Side::Relay, Verdict::Accept) = (&self.side, judged.verdict)
-                && let Some((side, cell)) = heard.statement().ok().and_then(place_of)
+                && let Some((side, cell)) = place
             {
                 shared.out(Output::Publish {
                     topic: shared.offer_topic(side, cell),
                     bytes: heard.bytes().clone(),
                 });
             }
-            fresh += u16::from(judged.verdict == Verdict::Accept);
+            fresh += u16::from(is_heard && judged.verdict == Verdict::Accept);
             self.on_news(judged.news);
         }
         // A peer that knows nothing still has its own offer.
@@ -270,6 +323,17 @@ impl Marketplace {
         let skip = asked.skip.saturating_add(count);
         if fresh > 0 && fresh >= count / 2 && skip < OFFERS_MAX {
             self.shared.ask_near(peer, Near { skip, ..asked });
+        }
+        if let (Side::Rider(rider), Some(_)) = (&mut self.side, range_m) {
+            rider.on_page(&mut self.shared, peer, Page { asked, next_skip: has_more.then_some(skip) });
+        }
+    }
+
+    /// Up to which distance the answer to a question may bring cars from beyond this node's topics, metres (P15.17).
+    fn far_range_m(&self, asked: Near) -> Option<f64> {
+        match (&self.side, asked.side) {
+            (Side::Rider(rider), Role::Driver) => rider.far_range_m(&self.shared, asked.cell),
+            _ => None,
         }
     }
 

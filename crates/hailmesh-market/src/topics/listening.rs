@@ -3,11 +3,11 @@
 
 use std::collections::BTreeSet;
 
-use hailmesh_types::{Cell, Duration, GeoPoint, PeerKey, Resolution, Role, Timestamp};
+use hailmesh_types::{Cell, GeoPoint, PeerKey, Resolution, Role};
 use hailmesh_wire::{DriverOffer, Near, RiderOffer, Subject, Topic};
 
 use super::ring::{RingChange, Width};
-use super::state::{EVIDENCE_TOPICS, OWN_TOPICS};
+use super::state::EVIDENCE_TOPICS;
 use crate::book::Offer;
 use crate::matching::DENSE_RADIUS_M;
 use crate::output::Output;
@@ -22,8 +22,8 @@ const DENSE_THRESHOLD: usize = 100;
 /// Once it listens less far, the number must fall by this factor before it listens farther again.
 /// Otherwise it would join and leave topics in turn.
 const HYSTERESIS_FACTOR: usize = 2;
-/// Mean area of a resolution-7 cell, km² (P14.1).
-const TOPIC_KM2: f64 = 5.161;
+/// About how far two rings of topics reach, metres.
+const WIDE_RADIUS_M: f64 = 6_000.0;
 
 impl Shared {
     /// The side that this node stands on. A relay listens as riders do.
@@ -162,8 +162,13 @@ impl Shared {
         let (sparse, crowd) = (slack(width != Width::Wide), slack(width == Width::Near));
         // Other riders are no reason for a rider to listen less far: where many wait, the free cars are far away.
         let counts_riders = self.role != Some(Role::Rider);
-        let has_few = |side| self.book.live_count(side, self.now) < SPARSE_THRESHOLD / sparse;
-        let is_sparse = has_few(Role::Driver) && (!counts_riders || has_few(Role::Rider));
+        let enough = SPARSE_THRESHOLD / sparse;
+        let has_few = |side| self.book.live_count(side, self.now) < enough;
+        let is_sparse = if counts_riders {
+            has_few(Role::Driver) && has_few(Role::Rider)
+        } else {
+            !self.has_cars_around(cell.centre(), enough)
+        };
         if is_sparse {
             return Width::Wide;
         }
@@ -177,31 +182,18 @@ impl Shared {
         }
     }
 
+    /// Whether this node knows so many free cars that its topics can reach. Those of a wide search do not count.
+    fn has_cars_around(&self, here: GeoPoint, least: usize) -> bool {
+        self.book
+            .nearest_drivers(here, self.now)
+            .nth(least - 1)
+            .is_some_and(|(_, away)| away.centre_m <= WIDE_RADIUS_M)
+    }
+
     /// How many offers of a side are within 1.5 km. Of its own side a node hears one cell, which has
     /// about two thirds of them.
     pub(crate) fn count_near<O: Offer>(&self, here: GeoPoint) -> usize {
         let known = self.book.count_within::<O>(here, DENSE_RADIUS_M, self.now);
         if O::SIDE == self.own_side() { known + known / 2 } else { known }
-    }
-
-    /// Where waiting for a better partner begins to pay; see [`Reach`].
-    ///
-    /// [`Reach`]: crate::matching::Reach
-    pub(crate) fn near(&self, now: Timestamp, partner: Role) -> Option<Duration> {
-        let reach = self.config.reach();
-        // The node listens to a different area for each side.
-        let flow_per_km2 = |side: Role| {
-            let is_own = side == self.own_side();
-            if is_own && self.listening.own.is_none() {
-                return 0.0; // what is left in the book is of before
-            }
-            let topics = if is_own { OWN_TOPICS } else { self.listening.partners.len().max(1) };
-            #[expect(clippy::cast_precision_loss, reason = "at most 64 topics")]
-            let area_km2 = topics as f64 * TOPIC_KM2;
-            let without = usize::from(side == partner);
-            self.book.flow_per_s(now, side, without, reach.turnover) / area_km2
-        };
-        let flow = flow_per_km2(Role::Driver) + flow_per_km2(Role::Rider);
-        reach.near(flow, self.config.speed_kmh)
     }
 }

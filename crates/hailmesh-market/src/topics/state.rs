@@ -15,7 +15,7 @@ pub(super) const INITIAL_PAUSE: Duration = Duration::from_secs(1);
 /// Peers remembered that may know more.
 const SOURCES_MAX: usize = 16;
 /// The topic of a node's own side in its cell.
-pub(super) const OWN_TOPICS: usize = 1;
+const OWN_TOPICS: usize = 1;
 /// The topic of evidence, which every node joins.
 pub(super) const EVIDENCE_TOPICS: usize = 1;
 

@@ -11,8 +11,6 @@ use hailmesh_wire::{DriverOffer, Signed};
 const KEPT_MAX: usize = 256;
 /// Withdrawals in one answer, the nearest.
 const TOLD_MAX: usize = 8;
-/// No node listens farther than this (P13.2), metres.
-const FAR_M: f64 = 8_000.0;
 
 /// The last withdrawal of each driver that has not offered again, the oldest first.
 #[derive(Default)]
@@ -30,11 +28,11 @@ impl Withdrawals {
         }
     }
 
-    /// Those near a place whose offers may still be in a book.
+    /// The nearest to a place whose offers may still be in a book.
     pub(super) fn near(&self, cell: Cell, now: Timestamp) -> impl Iterator<Item = &Arc<[u8]>> {
         let recent = self.0.iter().rev().filter(|one| now < one.body().issued + one.body().ttl);
         let apart = recent.map(|one| (one.body().cell.centre().distance_m(cell.centre()), one));
-        let mut near: Vec<_> = apart.filter(|(metres, _)| *metres <= FAR_M).collect();
+        let mut near: Vec<_> = apart.collect();
         near.sort_by(|(a, _), (b, _)| a.total_cmp(b));
         near.into_iter().take(TOLD_MAX).map(|(_, one)| one.bytes())
     }

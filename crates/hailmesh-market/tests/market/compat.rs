@@ -79,3 +79,10 @@ fn an_error_has_the_english_of_its_refusal() {
         CommandError::Boarding("this ride is rated already")
     );
 }
+
+#[test]
+fn the_reach_and_the_worth_are_still_computed() {
+    use hailmesh_market::matching::{Reach, worth};
+    assert_eq!(Config::default().reach(), Reach::default());
+    assert_eq!(worth(Duration::from_secs(60), Some(Duration::from_secs(90))), 30_000);
+}

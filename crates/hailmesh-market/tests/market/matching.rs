@@ -105,8 +105,8 @@ fn a_freed_car_takes_the_nearest_waiting_rider() {
         let middle = waiting(&mut world, &off(-1_000.0, 900.0));
         world.run(30_000);
         finish(&mut world, driver, rider, ride);
-        // Firm within about a second of becoming free, before gossip could tell any rider.
-        assert!(world.run_until(1_500, |world| is_taken(world, nearest)), "{}", world.transcript());
+        // The car waits about two seconds for better requests (P5.17).
+        assert!(world.run_until(3_000, |world| is_taken(world, nearest)), "{}", world.transcript());
         assert!(!is_taken(&world, far) && !is_taken(&world, middle));
         assert_eq!(counterparty(&world, nearest), counterparty(&world, (rider, ride)));
     }
@@ -142,13 +142,12 @@ fn a_scarce_car_waits_for_a_near_rider_but_no_rider_starves() {
     let driver = parked(&mut world, HERE, Config::default());
     world.run(2_000);
     world.execute(driver, Action::GoOnline(profile())).unwrap();
-    world.run(3_000);
+    world.run(2_000);
     assert!(far.iter().all(|rider| !is_taken(&world, *rider)), "too early for a long drive");
     let newcomer = waiting(&mut world, &off(200.0, 200.0));
     assert!(world.run_until(3_000, |world| is_taken(world, newcomer)), "{}", world.transcript());
     let why = world.view(newcomer.0, newcomer.1).choice.unwrap();
-    // It has not heard of riders in other cells, so it knows no bound.
-    assert!(why.limit.is_none_or(|limit| limit >= why.drive) && why.candidates == 1, "{why:?}");
+    assert!(why.limit.is_none() && why.candidates == 1, "{why:?}");
     assert_eq!(why.explain.heard, 1);
     finish(&mut world, driver, newcomer.0, newcomer.1);
     // With no rider nearby, the car goes twelve minutes far.
@@ -193,8 +192,12 @@ fn an_unheard_car_finds_its_rider() {
     let rider = waiting(&mut world, NEAR);
     world.run(15_000);
     world.network.deaf.insert(rider.0);
-    world.driver(HERE);
-    assert!(world.run_until(5_000, |world| is_taken(world, rider)), "{}", world.transcript());
+    let driver = world.driver(HERE);
+    // The driver is no peer of the rider either, so it gets no question for cars.
+    world.input(rider.0, hailmesh_market::Input::PeerGone { peer: world.peer(driver) });
+    let flights: Vec<_> = std::iter::from_fn(|| world.network.take(0)).collect();
+    flights.into_iter().filter(|flight| flight.from == Some(driver)).for_each(|flight| world.arrive(flight));
+    assert!(world.run_until(8_000, |world| is_taken(world, rider)), "{}", world.transcript());
     assert!(world.transcript().contains("INVITE"));
 }
 
@@ -452,4 +455,42 @@ fn among_waiting_riders_a_node_passes_on_no_car_of_a_topic_that_it_has_left() {
         let answer = world.say_frame(world.peer(far_car), listener, near.encode()).unwrap().content;
         assert!(matches!(answer, FrameContent::Offers(told) if told.len() == offers), "{riders} riders");
     }
+}
+
+#[test]
+fn invitations_of_many_cars_at_one_address_meet_no_limit() {
+    let mut world = World::of(125);
+    for car in 0..14 {
+        world.driver(&off(700.0, f64::from(car) * 10.0));
+    }
+    let rider = world.rider();
+    world.run(30_000);
+    world.ask(
+        rider,
+        RideRequest { pickup_within: Some(Duration::from_secs(60)), ..ride_request(HERE, THERE) },
+    );
+    world.run(59_000);
+    let transcript = world.transcript();
+    assert!(
+        transcript.matches("INVITE").count() > 10 && !transcript.to_lowercase().contains("refused(rate"),
+        "{transcript}"
+    );
+}
+
+#[test]
+fn a_driver_who_publishes_as_often_as_it_may_loses_no_offer_to_jitter() {
+    let mut world = World::of(126);
+    world.network.latency_ms = (5, 900);
+    let rider = world.rider();
+    world.execute(rider, Action::Move(place(HERE))).unwrap();
+    let driver = world.driver_with(HERE, |config| config.timers.offer_change = Duration::ZERO, |_| {});
+    for step in 0..1_000 {
+        let mut dearer = profile();
+        dearer.tariff.base += step;
+        world.execute(driver, Action::GoOnline(dearer)).unwrap();
+        world.run(if step < 3 { 2_000 } else { 200 });
+    }
+    let stats = world.hosts[rider].market.as_ref().unwrap().admission_stats();
+    assert_eq!(stats.count(hailmesh_market::admission::Stop::AuthorRate), 0);
+    assert!(stats.accepted() > 15);
 }

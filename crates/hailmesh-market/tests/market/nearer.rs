@@ -40,14 +40,14 @@ fn a_rider_takes_a_nearer_car_while_leaving_the_first_one_is_free() {
 }
 
 #[test]
-fn a_car_two_minutes_away_is_left_to_others_for_longer_and_then_replaces_a_far_one() {
+fn a_car_two_minutes_away_replaces_a_far_one_in_its_turn() {
     let mut world = World::of(6);
     let (far, rider) = (world.driver(THERE), world.rider());
     world.run(500);
     world.request(rider, NEAR, HERE);
     assert!(world.run_until(5_000, |world| is_under_way(world, far)));
     let nearer = world.driver("40.7590,-73.9832");
-    assert!(!world.run_until(6_000, |world| is_under_way(world, nearer)));
+    assert!(!world.run_until(1_000, |world| is_under_way(world, nearer)));
     assert!(world.run_until(30_000, |world| is_under_way(world, nearer)), "{}", world.transcript());
 }
 
@@ -80,7 +80,7 @@ fn nobody_pays_for_a_change_and_nobody_has_to_take_part() {
 /// A driver who fishes for fees has a second car turn up just as leaving begins to cost.
 #[test]
 fn no_moment_of_a_nearer_car_makes_the_rider_owe_a_fee() {
-    let changed: Vec<bool> = (26_900..27_100).step_by(10).map(|ms| changes(ms, |_| {}, true)).collect();
+    let changed: Vec<bool> = (29_400..30_100).step_by(10).map(|ms| changes(ms, |_| {}, true)).collect();
     assert!(changed.contains(&true) && changed.contains(&false), "the last free moment is among them");
 }
 

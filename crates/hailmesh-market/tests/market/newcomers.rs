@@ -105,3 +105,15 @@ fn a_driver_that_finds_a_relay_says_so_at_once() {
     let offer = Signed::<DriverOffer>::decode(offer).unwrap();
     assert_eq!(offer.body().addrs, [relayed]);
 }
+
+#[test]
+fn an_old_offer_from_a_peer_leaves_its_author_the_whole_burst() {
+    use crate::common::{Node, driver_offer, home, key, peer, secs, sign, start};
+    let mut node = Node::new(Default::default());
+    let old = sign(&key(1), driver_offer(1, start() - secs(40), home()));
+    node.admission.admit_direct(&mut node.book, start(), peer(2), &old.into());
+    for seq in 2..5 {
+        node.hear(&sign(&key(1), driver_offer(seq, start(), home())));
+    }
+    assert_eq!(node.admission.stats().accepted(), 4);
+}

@@ -85,7 +85,7 @@ fn a_newcomer_among_idle_cars_neither_publishes_its_offer_nor_waits_for_a_nearer
 }
 
 #[test]
-fn a_rider_among_far_cars_asks_one_before_its_patience_is_over() {
+fn a_rider_among_far_cars_that_stand_asks_one_at_once() {
     let mut world = World::of(77);
     let rider = world.rider();
     world.execute(rider, Action::Move(place(&north(0.0)))).unwrap();
@@ -95,9 +95,7 @@ fn a_rider_among_far_cars_asks_one_before_its_patience_is_over() {
     world.run(3_000);
     let patience = Duration::from_secs(10);
     let ride = world.ask(rider, RideRequest { patience, open: false, ..ride_request(&north(0.0), THERE) });
-    world.run(4_000);
-    assert_eq!(world.ride(rider, ride).unwrap().asked, 0, "it hopes for a nearer car");
-    world.run(3_000);
+    world.run(2_000);
     assert_eq!(world.ride(rider, ride).unwrap().state, RideState::EnRoute);
 }
 

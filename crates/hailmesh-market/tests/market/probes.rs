@@ -259,11 +259,11 @@ fn a_stranger_who_asks_learns_at_most_the_block_of_a_home_and_nothing_of_a_coars
         (-4..2).for_each(|step| ask_from(&mut world, rider, &north(f64::from(step) * 100.0)));
         told(&world, driver)
     };
-    let [one, other] =
-        [-45.0, 45.0].map(|north_m| answers(door(north_m), AcceptMode::Ask, Resolution::DRIVER));
-    assert!(one == other && one.len() >= 6 && one.first() != one.last(), "{one:?} {other:?}");
-    assert!(answers(block, AcceptMode::Ask, Resolution::RIDER).is_empty());
-    assert!(answers(block, AcceptMode::Auto, Resolution::DRIVER).is_empty(), "only a probe gets its drive");
+    for mode in [AcceptMode::Ask, AcceptMode::Auto] {
+        let [one, other] = [-45.0, 45.0].map(|north_m| answers(door(north_m), mode, Resolution::DRIVER));
+        assert!(one == other && one.len() >= 6 && one.first() != one.last(), "{one:?} {other:?}");
+        assert!(answers(block, mode, Resolution::RIDER).is_empty());
+    }
 }
 
 #[test]
@@ -434,4 +434,64 @@ fn a_driver_whose_yes_shows_that_the_car_is_too_far_is_not_rung_again() {
     world.execute(driver, Action::Accept(shown(&world, driver).unwrap())).unwrap();
     world.run(90_000);
     assert_eq!(rings(&world, driver), 1);
+}
+
+/// An automatic driver with a real node's settings, whose shift begins there.
+fn automatic(world: &mut World, at: &str) -> Name {
+    world.driver_with(at, |config| config.hide_start = true, |profile| profile.precision = Resolution::DRIVER)
+}
+
+#[test]
+fn of_hidden_automatic_cars_the_nearest_comes() {
+    for seed in 0..8 {
+        let mut world = World::of(seed);
+        let [_, _, near] = [-400.0, -200.0, 350.0].map(|metres| automatic(&mut world, &north(metres)));
+        let rider = listening(&mut world, &north(400.0));
+        world.request(rider, &north(400.0), THERE);
+        world.run(1_000);
+        assert_eq!(world.last_state(near), Some(RideState::EnRoute), "{}", world.transcript());
+    }
+}
+
+#[test]
+fn a_lone_rider_beside_an_automatic_car_is_firm_after_two_round_trips() {
+    let mut world = World::of(59);
+    world.network.latency_ms = (300, 300);
+    let _cars = [400.0, 800.0].map(|metres| automatic(&mut world, &north(metres)));
+    let rider = listening(&mut world, &north(400.0));
+    let ride = world.request(rider, &north(400.0), THERE);
+    assert!(
+        world.run_until(1_200, |world| world.state(rider, ride) == Some(RideState::Firm)),
+        "{}",
+        world.transcript()
+    );
+}
+
+#[test]
+fn an_automatic_car_waits_for_its_route_and_names_a_drive_beyond_its_own_limit() {
+    let mut world = World::of(59);
+    let map = Arc::<Late>::default();
+    let driver = automatic(&mut world, &north(0.0));
+    world.hosts[driver].market.as_mut().unwrap().set_travel_time(map.clone());
+    let rider = listening(&mut world, &north(3_500.0));
+    let ride = world.request(rider, &north(3_500.0), THERE);
+    world.run(300);
+    map.0.store(true, Ordering::Relaxed);
+    world.run(55_000);
+    assert_eq!((world.view(rider, ride).asked, told(&world, driver).len()), (1, 1), "{}", world.transcript());
+}
+
+#[test]
+fn a_car_that_has_moved_may_name_its_drive_again_without_being_passed_over() {
+    let mut world = World::of(59);
+    let driver = starting(&mut world, &north(-400.0));
+    let rider = listening(&mut world, &north(400.0));
+    let pickup_within = Some(Duration::from_secs(150));
+    world.ask(rider, RideRequest { pickup_within, open: false, ..ride_request(&north(400.0), THERE) });
+    world.run(1_000);
+    world.execute(driver, Action::Move(place(&north(1_300.0)))).unwrap();
+    assert!(world.run_until(40_000, |world| told(world, driver).len() == 2), "{}", world.transcript());
+    world.run(60_000);
+    let answers = world.last_ride(rider).unwrap().no_match.unwrap().answers;
+    assert!(answers.is_empty(), "{answers:?}");
 }

@@ -196,9 +196,7 @@ fn weighted_drive_among(others: usize) -> u32 {
 }
 
 #[test]
-fn a_dense_crowd_halves_the_base_drive() {
-    let [few, many, dense] = [5, 50, 120].map(weighted_drive_among);
+fn the_weighted_drive_does_not_depend_on_the_size_of_the_crowd() {
+    let [few, many] = [5, 120].map(weighted_drive_among);
     assert!(few.abs_diff(many) < 1_500, "{few}, {many}");
-    // That wait leaves two thirds of the 15 s.
-    assert!(many.abs_diff(dense + 10_000) < 1_500, "{many}, {dense}");
 }

@@ -99,8 +99,8 @@ fn compete(seed: u64, north: f64) -> (Vec<String>, usize) {
         rider
     });
     let mut firm = 0;
-    for _ in 0..60 {
-        cluster.run(1_000);
+    for _ in 0..600 {
+        cluster.run(100);
         let drivers = riders
             .iter()
             .flat_map(|rider| cluster.rides(*rider))

@@ -77,6 +77,9 @@ fn nor_do_silent_cars_all_over_the_district() {
 #[test]
 fn a_rider_whom_silent_cars_keep_waiting_is_told_once() {
     let (mut world, rider) = street(410, 40, 0.0);
+    // Its relay answers, so the rider knows that it has a signal.
+    let relay = world.join(None, Default::default());
+    world.execute(relay, Action::Move(place(HERE))).unwrap();
     world.network.cut.extend((1..=HONEST.len()).map(|honest| (rider, rider + honest)));
     world.ask(rider, ride_request(HERE, THERE));
     assert!(world.run_until(5_000, |world| world.warned(rider, "may not exist") > 0));

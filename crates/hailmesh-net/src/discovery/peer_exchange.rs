@@ -34,6 +34,8 @@ pub(crate) struct PeerList {
     /// Drivers that the sender does not reach at the addresses that it has.
     pub(crate) sought: Vec<PeerKey>,
     pub(crate) others: Vec<(PeerKey, Listing)>,
+    /// Whether the sender wants to learn of a driver in any further cell at once (P15.17).
+    pub(crate) seeks_far_cars: bool,
 }
 
 impl Listing {
@@ -73,6 +75,7 @@ impl PeerList {
             out.extend(key.as_bytes());
             listing.encode(out);
         });
+        out.extend(self.seeks_far_cars.then_some(1));
         out
     }
 
@@ -83,6 +86,7 @@ impl PeerList {
             own: take_list(input, 1, Listing::decode)?.pop(),
             sought: take_list(input, ENTRIES_MAX, key)?,
             others: take_list(input, ENTRIES_MAX, |input| key(input).zip(Listing::decode(input)))?,
+            seeks_far_cars: take(input) == Some([1]),
         })
     }
 }
@@ -164,12 +168,17 @@ mod tests {
         let listing = Listing { is_relay: false, cell, addrs: vec![vec![7; ADDR_BYTES_MAX]; ADDRS_MAX] };
         let key = PeerKey::from_bytes([1; 32]);
         let others = vec![(key, listing.clone()); ENTRIES_MAX];
-        let mut list =
-            PeerList { wants_peers: true, own: Some(listing), sought: vec![key; ENTRIES_MAX], others };
+        let mut list = PeerList {
+            wants_peers: true,
+            own: Some(listing),
+            sought: vec![key; ENTRIES_MAX],
+            others,
+            seeks_far_cars: true,
+        };
         let bytes = list.encode();
         assert!(bytes.len() as u64 <= MESSAGE_BYTES_MAX);
         assert_eq!(PeerList::decode(&mut bytes.as_slice()).as_ref(), Some(&list));
-        assert!((0..bytes.len()).step_by(97).all(|end| PeerList::decode(&mut &bytes[..end]).is_none()));
+        assert!((0..bytes.len() - 1).step_by(97).all(|end| PeerList::decode(&mut &bytes[..end]).is_none()));
         list.sought.push(key);
         assert_eq!(PeerList::decode(&mut list.encode().as_slice()), None);
     }

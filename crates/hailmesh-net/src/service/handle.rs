@@ -30,6 +30,7 @@ pub(crate) enum Order {
         tcp: oneshot::Sender<SocketAddr>,
     },
     ListAsDriver,
+    SeekFarCars(bool),
     ExemptDesk(PeerId),
     Shutdown(oneshot::Sender<()>),
 }
@@ -104,6 +105,12 @@ impl Handle {
     #[doc(hidden)]
     pub async fn list_as_driver(&self) {
         let _ended = self.shared.orders.send(Order::ListAsDriver).await;
+    }
+
+    /// Sets whether a node without a relay connects to a driver in every cell of which it learns (P15.17).
+    #[doc(hidden)]
+    pub async fn seek_far_cars(&self, seeks: bool) {
+        let _ended = self.shared.orders.send(Order::SeekFarCars(seeks)).await;
     }
 
     /// Exempts one peer, in place of an earlier one, from this relay's limits (P20.6).

@@ -388,6 +388,10 @@ impl EventLoop {
                 self.search.is_driver = true;
                 self.search.wake();
             }
+            Order::SeekFarCars(seeks) => {
+                self.search.lacks_car_since = seeks.then(Instant::now);
+                self.search.wake();
+            }
             Order::ExemptDesk(desk) => self.served.lock().desk = Some(desk),
             Order::Shutdown(reply) => return Some(reply),
         }

@@ -20,8 +20,10 @@ pub(super) const HOME_PEERS: usize = 3;
 pub(super) const PEERS_OF_CELL: usize = 2;
 /// The number of nearest cells: as many as a cell and its ring.
 const NEAREST_CELLS: usize = 7;
+/// In a wide search, a rider has a driver in so many of the nearest cells (P15.17).
+const FAR_CELLS_MAX: usize = 48;
 /// With so many peers that it has dialled, a node dials only drivers that it seeks.
-const DIALLED_PEERS_MAX: usize = 64;
+pub(super) const DIALLED_PEERS_MAX: usize = 64;
 const ROUND_DIALS_MAX: usize = 16;
 /// A dial counts as a peer for this long. Then another driver of its cell is tried.
 const DIAL_PATIENCE: Duration = Duration::from_secs(3);
@@ -36,15 +38,15 @@ impl EventLoop {
         if let Some(home) = self.home().map(Cell::centre) {
             nearest.extend(&known);
             nearest.sort_by_cached_key(|cell| cell.centre().distance_m(home) as u32);
-            nearest.truncate(NEAREST_CELLS);
+            nearest.truncate(if self.search.seeks_far_cars { FAR_CELLS_MAX } else { NEAREST_CELLS });
         }
         let quota = |cell: Cell| {
             let listens = self.topics.contains_key(&Topic::drivers(&self.config.network, cell));
-            match (listens, nearest.contains(&cell)) {
+            match (listens, nearest.iter().position(|near| *near == cell)) {
                 _ if self.home() == Some(cell) => Some(HOME_PEERS),
-                (true, true) => Some(PEERS_OF_CELL),
-                (true, false) | (false, true) => Some(1),
-                (false, false) => None,
+                (true, Some(..NEAREST_CELLS)) => Some(PEERS_OF_CELL),
+                (true, _) | (_, Some(_)) => Some(1),
+                (false, None) => None,
             }
         };
         known.iter().filter_map(|cell| Some((*cell, quota(*cell)?))).collect()

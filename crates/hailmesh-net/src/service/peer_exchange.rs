@@ -32,6 +32,8 @@ const SUGGESTIONS_WAIT_FACTOR: u32 = 4;
 const FIRST_LIST_TIMEOUT: Duration = Duration::from_secs(3);
 /// A driver is sought when it has not been reached for this long. A dial that is merely slow must not alarm all peers.
 const SEEK_DELAY: Duration = Duration::from_secs(5);
+/// A rider dials far drivers only after this time, in which a newcomer hears of the near ones.
+const FAR_CARS_DELAY: Duration = Duration::from_secs(2);
 /// A driver is sought until the node has not tried to reach it for this long.
 const SEEK_TTL: Duration = Duration::from_secs(120);
 
@@ -53,6 +55,9 @@ pub(crate) struct PeerLists {
 #[derive(Default)]
 pub(crate) struct PeerSearch {
     pub(crate) is_driver: bool,
+    /// Since when a search or a quote has had no near car.
+    pub(crate) lacks_car_since: Option<Instant>,
+    pub(super) seeks_far_cars: bool,
     /// Peers without a connection, with the first and the last attempt to reach each.
     missing: BTreeMap<PeerKey, (Instant, Instant)>,
     next_round: Option<Instant>,
@@ -94,11 +99,15 @@ fn is_urgent(list: &PeerList, last: &PeerList, reader: &Peer) -> bool {
         reader.inbound && last.others.is_empty()
             || listing.is_relay
             || reader.lists.heard.sought.contains(key)
-            || is_first_of_cell && listing.cell.is_some_and(|cell| reader.hears_drivers_of(cell))
+            || is_first_of_cell
+                && listing
+                    .cell
+                    .is_some_and(|cell| reader.lists.heard.seeks_far_cars || reader.hears_drivers_of(cell))
     };
     // Newcomers join through the peers that this node has dialled.
     has_moved && !reader.inbound
         || list.wants_peers && !last.wants_peers
+        || list.seeks_far_cars && !last.seeks_far_cars
         || list.sought.iter().any(|key| !last.sought.contains(key))
         || list.others.iter().filter(|entry| !last.others.contains(entry)).any(is_needed)
 }
@@ -186,11 +195,16 @@ impl EventLoop {
         missing.retain(|key, (_, last)| now < *last + SEEK_TTL && !self.peers.contains_key(&peer_id(key)));
         let overdue = missing.iter().filter(|(_, (first, _))| *first + SEEK_DELAY <= now);
         let sought = overdue.map(|(key, _)| *key).collect();
+        let wants_peers = self.wants_peers();
+        let lacks_car_since = self.search.lacks_car_since.filter(|_| wants_peers);
+        let seeks_far_cars = lacks_car_since.is_some_and(|since| since + FAR_CARS_DELAY <= now);
+        self.search.seeks_far_cars = seeks_far_cars;
         let own =
-            PeerList { wants_peers: self.wants_peers(), own: self.own_listing(), sought, others: Vec::new() };
+            PeerList { wants_peers, seeks_far_cars, own: self.own_listing(), sought, others: Vec::new() };
         self.send_lists(&own, now);
         let is_dialling = !self.config.is_relay && self.dial_neighbours(&own, now);
         let is_waiting = is_dialling
+            || lacks_car_since.is_some()
             || !self.search.missing.is_empty()
             || self.peers.values().any(|state| state.is_awaited(now));
         let pause = if is_waiting {

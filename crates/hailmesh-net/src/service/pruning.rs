@@ -8,6 +8,7 @@ use hailmesh_wire::{Frame, FrameContent, Kind};
 use libp2p::PeerId;
 use libp2p::swarm::ConnectionId;
 
+use super::neighbours::DIALLED_PEERS_MAX;
 use super::peer_exchange::home_of;
 use super::{EventLoop, Peer};
 use crate::address;
@@ -92,7 +93,8 @@ impl EventLoop {
             self.peers.iter().filter(|(peer, state)| self.is_idle(peer, state, now)).collect();
         let reached_here =
             self.peers.iter().filter(|(peer, state)| self.is_reached_here(peer, state)).count();
-        let most = IDLE_PEERS_MAX.saturating_sub(reached_here).max(IDLE_PEERS_MIN);
+        let room = if self.search.seeks_far_cars { DIALLED_PEERS_MAX } else { IDLE_PEERS_MAX };
+        let most = room.saturating_sub(reached_here).max(IDLE_PEERS_MIN);
         if idle.len() <= most {
             return;
         }

@@ -21,7 +21,8 @@ const REPORTED_LISTENERS_MAX: usize = 4;
 impl EventLoop {
     pub(super) fn subscribe(&mut self, topic: Topic) {
         if self.topics.contains_key(&topic) {
-            return;
+            // A marketplace that is rebuilt from its journal knows no listeners.
+            return self.report_listeners(&topic);
         }
         if *topic.network() != self.config.network {
             return tracing::warn!(network = %topic.network(), "subscription refused");
@@ -37,7 +38,11 @@ impl EventLoop {
         self.topics.insert(topic.clone(), gossip::ident(&topic).hash());
         self.note_home(&topic);
         self.on_topics_changed(&topic, Tapped::Joined(&topic));
-        for peer in self.listeners(&topic).take(REPORTED_LISTENERS_MAX).collect::<Vec<_>>() {
+        self.report_listeners(&topic);
+    }
+
+    fn report_listeners(&mut self, topic: &Topic) {
+        for peer in self.listeners(topic).take(REPORTED_LISTENERS_MAX).collect::<Vec<_>>() {
             self.emit(Event::Subscribed { peer, topic: topic.clone() });
         }
     }

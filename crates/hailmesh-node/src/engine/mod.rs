@@ -305,6 +305,7 @@ impl Engine {
     }
 
     async fn collect(&mut self) {
+        self.link.seek_far_cars(self.market.seeks_far_cars()).await;
         while let Some(effect) = self.market.poll_effect() {
             match Queued::from(effect) {
                 Queued::Output(Output::Persist(records)) => {

@@ -36,6 +36,7 @@ pub(crate) struct Link {
     /// What stands in for libp2p in a simulation.
     city: Option<Arc<dyn CityLink>>,
     is_driver: bool,
+    seeks_far_cars: bool,
     /// The peer that a relay exempts from its limits.
     desk: Option<net::PeerId>,
     seed: Zeroizing<[u8; 32]>,
@@ -98,6 +99,7 @@ impl Link {
             home,
             city,
             is_driver,
+            seeks_far_cars: false,
             desk: None,
             config,
             seed,
@@ -125,8 +127,17 @@ impl Link {
         if self.is_driver {
             self.handle.list_as_driver().await;
         }
+        if self.seeks_far_cars {
+            self.handle.seek_far_cars(true).await;
+        }
         if let Some(desk) = self.desk {
             self.handle.exempt_desk(desk).await;
+        }
+    }
+
+    pub(super) async fn seek_far_cars(&mut self, seeks: bool) {
+        if std::mem::replace(&mut self.seeks_far_cars, seeks) != seeks {
+            self.handle.seek_far_cars(seeks).await;
         }
     }
 

@@ -481,9 +481,9 @@ macro_rules! timer_settings {
 }
 
 timer_settings! {
-    /// How long a rider waits for a node with auto-accept, 1,000 to 30,000.
+    /// How long a rider waits for the first answer of a node with auto-accept, 1,000 to 30,000.
     ask_auto_ms: ask_auto,
-    /// How long a rider waits for a driver who decides, 1,000 to 30,000.
+    /// How long a rider waits in a car's queue and for a driver who decides, 1,000 to 30,000.
     ask_human_ms: ask_human,
     /// Time between two parallel requests.
     hedge_step_ms: hedge_step,
@@ -518,8 +518,7 @@ timer_settings! {
     offer_change_ms: offer_change,
     /// Greatest random delay before an offer is withdrawn when a ride is firm.
     withdraw_ms: withdraw,
-    /// Least assumed time that an offer stays, for the estimate of how many new offers will
-    /// come, 0 to 600,000; 0: no node waits for a better match.
+    /// 0: no node waits for a better match. With any other value up to 600,000, nodes wait for their turns.
     turnover_ms: turnover,
     /// Greatest random delay before a driver offers again after a ride, 0 to 3,000.
     offer_freed_ms: offer_freed,

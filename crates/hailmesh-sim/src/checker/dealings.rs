@@ -92,6 +92,10 @@ pub(crate) struct Dealings {
     pairs: BTreeMap<(u32, u32), Pair>,
     /// For each car, the rider who has last wanted it, and when.
     wanted: BTreeMap<u32, (u32, u64)>,
+    /// When each rider has last become firm.
+    firm_ms: BTreeMap<u32, u64>,
+    /// For each car, its ACCEPTs that have led to no ride, with their riders.
+    holds: BTreeMap<u32, Vec<(Vec<u8>, u32)>>,
     stories: BTreeMap<u32, VecDeque<Step>>,
 }
 
@@ -104,6 +108,7 @@ impl Dealings {
             }
         }
         match message {
+            Message::Statement(Kind::Ack) => _ = self.firm_ms.insert(to, at_ms),
             Message::Wait => self.pairs.entry((to, from)).or_default().shown_ms = at_ms,
             Message::Refusal(RejectReason::Policy) | Message::Void(Outcome::DriverCancelled) => {
                 self.pairs.entry((to, from)).or_default().declined_ms = at_ms;
@@ -126,10 +131,50 @@ impl Dealings {
         wanted_ms.max(self.pair(rider, car).lost_ms)
     }
 
-    /// Whether a driver has said no to an order, or has been asked about it since the car became free.
-    pub(super) fn has_answered(&self, rider: u32, car: u32, placed_ms: u64, free_ms: u64) -> bool {
-        let pair = self.pair(rider, car);
-        pair.declined_ms >= placed_ms || pair.shown_ms >= placed_ms.max(free_ms)
+    pub(super) fn firm_ms(&self, rider: u32) -> u64 {
+        self.firm_ms.get(&rider).copied().unwrap_or(0)
+    }
+
+    /// Whether a driver has said no to an order.
+    pub(super) fn has_declined(&self, rider: u32, car: u32, placed_ms: u64) -> bool {
+        self.pair(rider, car).declined_ms >= placed_ms
+    }
+
+    /// When a car has last taken a request of this rider into its queue.
+    pub(super) fn shown_ms(&self, rider: u32, car: u32) -> u64 {
+        self.pair(rider, car).shown_ms
+    }
+
+    /// Counts a car's refusal as its driver's no if riders at the same address have twice kept it for nothing (P20.2).
+    pub(crate) fn excuse_refusal(
+        &mut self,
+        at_ms: u64,
+        rider: u32,
+        car: u32,
+        shares_address: impl Fn(u32) -> bool,
+    ) -> bool {
+        let wasted = self.holds.get(&car).into_iter().flatten().filter(|(_, holder)| shares_address(*holder));
+        let is_excused = wasted.count() >= 2;
+        if is_excused {
+            self.pairs.entry((rider, car)).or_default().declined_ms = at_ms;
+        }
+        is_excused
+    }
+
+    /// Notes which rider holds a slot of a car, until it boards.
+    pub(crate) fn note_hold(&mut self, car: u32, rider: u32, frame: &[u8]) {
+        match Frame::peek_kind(frame) {
+            Some(Kind::Accept) => {
+                let holds = self.holds.entry(car).or_default();
+                if holds.iter().all(|(accept, _)| accept != frame) {
+                    holds.push((frame.to_vec(), rider));
+                }
+            }
+            Some(Kind::Boarded) => {
+                _ = self.holds.entry(car).or_default().pop_if(|(_, holder)| *holder == rider)
+            }
+            _ => {}
+        }
     }
 
     fn pair(&self, rider: u32, car: u32) -> Pair {

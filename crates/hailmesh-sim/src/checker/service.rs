@@ -12,15 +12,15 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use hailmesh_market::RideRequest;
 use hailmesh_market::matching::{Spot, TravelTime};
-use hailmesh_types::{Duration, Money, Tariff};
-use hailmesh_wire::DriverTerms;
+use hailmesh_types::{Cell, Duration, Money, Resolution, Tariff};
+use hailmesh_wire::{AcceptMode, DriverTerms};
 
 use super::dealings::Dealings;
 use super::{VIOLATIONS_MAX, Violation};
 use crate::roads::{Junction, Roads};
 
 /// How long two reachable nodes may take to find each other, milliseconds.
-const GRACE_MS: u64 = 30_000;
+pub(crate) const GRACE_MS: u64 = 30_000;
 /// How much farther than another free car the agreed one may be, milliseconds.
 const FARTHER_MAX_MS: u64 = 180_000;
 /// A drive or a fare is well within a limit if it takes at most this share of it.
@@ -28,11 +28,16 @@ const WITHIN_PERCENT_MAX: u64 = 80;
 /// The drive that a published cell may hide, milliseconds.
 const CELL_DRIVE_MS: u64 = 60_000;
 
+/// From this round trip on, a rider does not probe automatic cars (P12.2), milliseconds.
+const SLOW_ROUND_TRIP_MS: u32 = 750;
+
 /// A car, as it truly is.
 #[derive(Clone)]
 pub(crate) struct Car {
     pub(crate) at: Junction,
     pub(crate) terms: DriverTerms,
+    /// The cell of its last offer.
+    pub(crate) cell: Cell,
     /// Whether its driver is online and has no ride.
     pub(crate) is_free: bool,
     /// Since when its node runs and has a signal; in the future while it does not.
@@ -58,6 +63,7 @@ pub(crate) struct Town<'a> {
     pub(crate) pickup_max: Duration,
     /// The usual tariff. A rider without a limit may pass over a dearer car.
     pub(crate) tariff: Tariff,
+    pub(crate) round_trip_ms: u32,
 }
 
 /// Names an order by its host, its time and its pickup.
@@ -125,6 +131,8 @@ struct Case<'a> {
 
 impl Case<'_> {
     fn unserved(&self, waiting_ms: u64) -> Option<String> {
+        // A driver may have agreed and cancelled between two looks.
+        let waiting_ms = waiting_ms.max(self.service.dealings.firm_ms(self.order.host));
         if !self.has_lasted(waiting_ms.max(self.order.reachable_ms)) {
             return None;
         }
@@ -158,7 +166,9 @@ impl Case<'_> {
             let car = self.cars.get(&host)?;
             let is_able = self
                 .has_lasted(free_ms.max(car.reachable_ms).max(dealings.disturbed_ms(rider, host)))
-                && !dealings.has_answered(rider, host, self.order.placed_ms, free_ms)
+                && !dealings.has_declined(rider, host, self.order.placed_ms)
+                && !(car.terms.accept_mode == AcceptMode::Ask
+                    && dealings.shown_ms(rider, host) >= free_ms.max(self.order.placed_ms))
                 && self.is_in_time(car)
                 && self.fits(car);
             is_able.then_some((host, car))
@@ -206,10 +216,13 @@ impl Case<'_> {
         self.town.roads.drive(car.at, self.pickup).ms.into()
     }
 
-    /// The drive that a node would expect if it knew where the car is.
+    /// The drive that a node would expect if it knew all that it may ask.
     fn expected_ms(&self, car: &Car) -> u64 {
         let [from, to] = [car.at, self.pickup].map(|junction| Spot::Point(self.town.roads.point(junction)));
-        ms(self.town.travel.drive(from, to))
+        let stays_hidden = car.cell.resolution() < Resolution::DRIVER
+            && car.terms.accept_mode == AcceptMode::Auto
+            && self.town.round_trip_ms >= SLOW_ROUND_TRIP_MS;
+        ms(self.town.travel.drive(if stays_hidden { Spot::Cell(car.cell) } else { from }, to))
     }
 }
 

@@ -10,12 +10,15 @@ const START_MS: u64 = 1_800_000_000_000;
 pub(super) struct Clock {
     pub(super) skew_ms: i64,
     pub(super) drift_ppm: i64,
+    /// From when on the clock keeps its error, as that of a phone does with a time service.
+    pub(super) steady_ms: Option<u64>,
 }
 
 impl Clock {
     /// What the clock says at a time of the city.
     pub(super) fn reads(self, at_ms: u64) -> Timestamp {
-        let gained = i64::try_from(at_ms).unwrap_or(i64::MAX / 2) * self.drift_ppm / 1_000_000;
+        let drifting_ms = self.steady_ms.map_or(at_ms, |steady_ms| steady_ms.min(at_ms));
+        let gained = i64::try_from(drifting_ms).unwrap_or(i64::MAX / 2) * self.drift_ppm / 1_000_000;
         let reads = (START_MS + at_ms).saturating_add_signed(self.skew_ms + gained);
         let (least, most) = (Timestamp::MIN.as_millis(), Timestamp::MAX.as_millis());
         Timestamp::from_millis(reads.clamp(least, most)).unwrap_or(Timestamp::MIN)
@@ -23,6 +26,9 @@ impl Clock {
 
     /// The first time of the city at which the clock says at least this.
     pub(super) fn when(self, reading: Timestamp) -> u64 {
+        if let Some(steady_ms) = self.steady_ms.filter(|ms| self.reads(*ms) < reading) {
+            return steady_ms + reading.millis_since(self.reads(steady_ms));
+        }
         let local = reading.as_millis().cast_signed() - START_MS.cast_signed();
         let unskewed = (local - self.skew_ms).max(0);
         // Rounded twice, so up to two milliseconds from it on either side.
@@ -45,10 +51,11 @@ mod tests {
     fn converts_between_true_time_and_a_wrong_clock() {
         for clock in [
             Clock::default(),
-            Clock { skew_ms: 12_345, drift_ppm: 10_000 },
-            Clock { skew_ms: -12_345, drift_ppm: -10_000 },
-            Clock { skew_ms: 86_400_000, drift_ppm: 10_000 },
-            Clock { skew_ms: -86_400_000, drift_ppm: -10_000 },
+            Clock { skew_ms: 500, drift_ppm: -10_000, steady_ms: Some(30_000) },
+            Clock { skew_ms: 12_345, drift_ppm: 10_000, steady_ms: None },
+            Clock { skew_ms: -12_345, drift_ppm: -10_000, steady_ms: None },
+            Clock { skew_ms: 86_400_000, drift_ppm: 10_000, steady_ms: None },
+            Clock { skew_ms: -86_400_000, drift_ppm: -10_000, steady_ms: None },
         ] {
             for at in [20_000_u64, 60_001, 3_599_999] {
                 let reading = clock.reads(at);

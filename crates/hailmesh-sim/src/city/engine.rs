@@ -347,6 +347,7 @@ impl Engine {
             OutgoingKind::Forgot => (13, 0),
             OutgoingKind::Moved(_) => (14, 0),
             OutgoingKind::Hint(_, addresses) => (15, addresses.len()),
+            OutgoingKind::SeeksFarCars => (16, 0),
             // These only tell the checker something. Nothing happens.
             OutgoingKind::Defended(_)
             | OutgoingKind::HostileKey(_)
@@ -444,6 +445,7 @@ impl Engine {
                 self.checker.attacks.read(at_ms, from, author, statement);
             }
             OutgoingKind::Defended(what) => self.harmed(at_ms, from, &what),
+            OutgoingKind::SeeksFarCars => self.introduce_drivers(shards, at_ms, from),
             OutgoingKind::Dial(to) => self.dial(shards, at_ms, from, to),
             OutgoingKind::Moved(address) => self.moved(from, address),
             OutgoingKind::Hint(peer, addresses) => self.hinted(from, peer, addresses),

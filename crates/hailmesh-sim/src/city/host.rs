@@ -23,9 +23,12 @@ use super::link::Draws;
 use super::people::Remark;
 use super::rider::RiderPerson;
 use super::shared::Shared;
+use crate::checker::GRACE_MS;
 
 /// How long a host waits for an answer that does not come, milliseconds (P12).
 pub(super) const EXCHANGE_TIMEOUT_MS: u64 = 10_000;
+/// How often a rider in a mesh learns of drivers in further cells during a wide search, milliseconds.
+const PEER_LIST_INTERVAL_MS: u64 = 5_000;
 /// The most requests of others without an answer. Limits keep the number far below.
 const EXCHANGES_MAX: usize = 256;
 
@@ -99,6 +102,8 @@ pub(super) enum OutgoingKind {
         ask: OutboundId,
         frame: Vec<u8>,
     },
+    /// Wants a peer in every cell that has cars.
+    SeeksFarCars,
     /// Wants to be connected.
     Dial(PeerKey),
     /// The host's address from now on.
@@ -182,7 +187,7 @@ pub(super) struct Host {
     /// When the shard is to look at it; `u64::MAX`: nothing is planned.
     pub(super) wake_ms: u64,
     pub(super) started_ms: u64,
-    /// When its node last started or thawed.
+    /// When its node last started, thawed or changed its transport key.
     pub(super) awake_ms: u64,
     pub(super) peer: PeerKey,
     /// Inputs and commands so far.
@@ -193,6 +198,8 @@ pub(super) struct Host {
     /// In runs with a plan of faults.
     pub(super) host_faults: Option<Box<HostFaults>>,
     pub(super) freeze: Option<Box<Freeze>>,
+    /// When the host may next get lists of drivers for a wide search.
+    next_lists_ms: u64,
     number: u32,
     /// Exchanges of others to be answered: which, and host, run and exchange of the asker.
     exchanges: Vec<(u64, (u32, u32, OutboundId))>,
@@ -207,6 +214,7 @@ impl Host {
         let clock = Clock {
             skew_ms: swing(&mut draws, settings.skew_ms),
             drift_ppm: swing(&mut draws, settings.drift_ppm),
+            steady_ms: shared.calm_from().filter(|_| shared.options.everyday.is_some()),
         };
         let mut host = Self {
             id,
@@ -230,6 +238,7 @@ impl Host {
             judged: AdmissionResults::new(),
             host_faults: HostFaults::of(shared, id, at_ms),
             freeze: Freeze::after(shared, id, at_ms),
+            next_lists_ms: 0,
             number: 0,
             exchanges: Vec::new(),
             next_exchange: 0,
@@ -298,7 +307,6 @@ impl Host {
         let seed = seed_of(b"market", self.run);
         match Marketplace::recover_with(config, keys, seed, self.journal.clone(), now, signatures) {
             Ok(mut market) => {
-                self.awake_ms = at_ms;
                 market.set_rules(shared.rules.rules(self.id).cloned().unwrap_or_default());
                 market.set_path(shared.path(self.id));
                 let travel = shared.travel(self.id);
@@ -454,7 +462,11 @@ impl Host {
                 let before = shared.hostile(message.from).and_then(|_| self.stopped());
                 let limited = self.limited_offers(shared);
                 self.input(shared, at_ms, input);
-                if self.limited_offers(shared) > limited {
+                // The model delivers all offers of a gap at once, where a real node would get only the last.
+                let back_ms = || {
+                    shared.signal_since_ms(self.id, at_ms).max(shared.signal_since_ms(message.from, at_ms))
+                };
+                if self.limited_offers(shared) > limited && back_ms().saturating_add(GRACE_MS) <= at_ms {
                     self.say(
                         at_ms,
                         OutgoingKind::Defended(format!("drops an offer of host {} at a limit", message.from)),
@@ -578,6 +590,13 @@ impl Host {
             // The person still hears these events, but cannot act on them.
             host_faults.halted = true;
         }
+        if at_ms >= self.next_lists_ms
+            && !shared.has_relay(self.id)
+            && self.market.as_ref().is_some_and(Marketplace::seeks_far_cars)
+        {
+            self.next_lists_ms = at_ms + PEER_LIST_INTERVAL_MS;
+            self.say(at_ms, OutgoingKind::SeeksFarCars);
+        }
         for event in events {
             self.on_event(shared, at_ms, event);
         }
@@ -641,6 +660,7 @@ impl Host {
         let now = self.clock.reads(at_ms);
         let Some(market) = self.market.as_ref() else { return };
         let peer = market.snapshot(now).peer;
+        self.awake_ms = at_ms;
         self.peer = peer;
         self.say(at_ms, OutgoingKind::Identity(peer));
     }

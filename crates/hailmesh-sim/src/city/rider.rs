@@ -31,7 +31,7 @@ pub(super) struct RiderPerson {
     pub(super) mood: Phase,
     pub(super) ride: Option<RideId>,
     /// The agreement to which the rider's node was bound last.
-    pub(super) agreed: Option<AgreementId>,
+    agreed: Option<AgreementId>,
     /// Whether the rider's node is no longer needed.
     pub(super) done: bool,
 }

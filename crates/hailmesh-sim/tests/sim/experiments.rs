@@ -213,3 +213,23 @@ fn given_trips_run_whatever_is_set_of_made_up_ones() {
     let changed = given.clone().minutes(1).riders_per_hour(1.0);
     assert_eq!(changed.run().outcome().rides, given.run().outcome().rides);
 }
+
+#[test]
+fn the_checks_of_service_pass_in_a_town_and_tell_the_story_of_a_rider_whom_a_limit_refuses() {
+    town().real_node_settings().run().assert_served();
+    let one_request = hailmesh_market::limits::Rate { every_us: 3_600_000_000, burst: 1 };
+    let report = town()
+        .real_node_settings()
+        .with(|settings| settings.node.limits.requests_per_origin = one_request)
+        .run();
+    report.assert_sound();
+    let first = &report.service_faults()[0];
+    assert!(first.property == "unharmed" && first.what.contains("REQUEST to"), "{first}");
+}
+
+#[test]
+#[should_panic(expected = "has had no car for 30 s")]
+fn the_checks_of_service_fail_where_riders_trust_no_driver() {
+    let issuer = ed25519_dalek::SigningKey::from_bytes(&[9; 32]).verifying_key().into();
+    town().with(|settings| settings.node.issuers = vec![issuer]).run().assert_served();
+}

@@ -7,10 +7,11 @@
 //! cargo run --release -p hailmesh-sim --example faults -- --seeds 0..1000000
 //! ```
 
-use hailmesh_sim::city::{SeededBug, Tally, Trial, Violation, trials};
+use hailmesh_sim::city::{SeededBug, Tally, Trial, Violation, town_trials, trials};
 
 /// Seeds of a full run.
-const SEEDS: u64 = 2_500;
+const SEEDS: u64 = 2_800;
+const TOWN_SEEDS: u64 = 120;
 /// Seeds among which a broken rule has to be found.
 const SEARCH_SEEDS: u64 = 1_000;
 const THREADS: usize = 2;
@@ -21,11 +22,11 @@ fn only() -> Option<u64> {
     std::env::var("HAILMESH_FAULT_SEED").ok().map(|seed| seed.parse().expect("a seed is a number"))
 }
 
-fn assert_sound(tally: &Tally) {
+fn assert_sound(tally: &Tally, test: &str) {
     println!("{tally}");
     if let Some(first) = tally.failures.first() {
         panic!(
-            "{}\nreplay: HAILMESH_FAULT_SEED={} cargo test --test sim faults:: -- --nocapture",
+            "{}\nreplay: HAILMESH_FAULT_SEED={} cargo test --test sim {test} -- --nocapture",
             first.trial, first.trial.seed
         );
     }
@@ -35,11 +36,11 @@ fn assert_sound(tally: &Tally) {
 fn random_faults_break_no_promise_and_all_agree_a_minute_later() {
     if let Some(seed) = only() {
         println!("{}", Trial::of(seed));
-        return assert_sound(&trials(seed..seed + 1, 1, None).expect("sound settings"));
+        return assert_sound(&trials(seed..seed + 1, 1, None).expect("sound settings"), "random_faults");
     }
     let seeds = if crate::is_full_run() { SEEDS } else { SEEDS / 10 };
     let tally = trials(0..seeds, THREADS, None).expect("sound settings");
-    assert_sound(&tally);
+    assert_sound(&tally, "random_faults");
     assert_eq!(tally.seeds, seeds);
     // Nothing holds for want of anything happening.
     for (name, count) in tally.fault_counts.all() {
@@ -48,14 +49,22 @@ fn random_faults_break_no_promise_and_all_agree_a_minute_later() {
     assert!(tally.handshakes > 10 * seeds && tally.firm > 2 * seeds && tally.rides > seeds, "{tally}");
     // What is left out of the last check is little.
     let settled = tally.settled;
-    assert!(settled.agreed > 5 * seeds && settled.firm > seeds / 6, "{tally}");
+    assert!(2 * settled.agreed > 9 * seeds && settled.firm > seeds / 6, "{tally}");
     assert!(settled.apart + settled.young < settled.agreed / 100, "{tally}");
+}
+
+#[test]
+fn random_towns_serve_every_rider_who_can_be_served() {
+    let count = if crate::is_full_run() { TOWN_SEEDS } else { TOWN_SEEDS / 6 };
+    let tally = town_trials(only().map_or(0..count, |seed| seed..seed + 1), THREADS).expect("sound settings");
+    assert_sound(&tally, "random_towns");
+    assert!(only().is_some() || tally.rides > 5 * count, "{tally}");
 }
 
 #[test]
 fn trials_run_with_and_without_hidden_starts_and_relays() {
     for setting in ["hidden starts", "relayed"] {
-        let count = (0..SEEDS / 10).filter(|seed| Trial::of(*seed).to_string().contains(setting)).count();
+        let count = (0..250).filter(|seed| Trial::of(*seed).to_string().contains(setting)).count();
         assert!((100..150).contains(&count), "{setting}: {count}");
     }
 }

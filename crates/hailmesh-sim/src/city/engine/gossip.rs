@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use hailmesh_wire::{AnyStatement, Heard, Topic, message_id};
+use hailmesh_wire::{AnyStatement, Heard, Subject, Topic, message_id};
 
 use super::Engine;
 use super::relay::RELAY_HOST;
@@ -11,6 +11,9 @@ use crate::city::host::{Arrival, GossipMessage};
 use crate::city::hostile::is_sound;
 use crate::city::link::Draws;
 use crate::city::shard::{Broadcast, Shard};
+
+/// A wide search in a mesh reaches so many cells with cars (P15.17).
+const FAR_CELLS_MAX: usize = 48;
 
 impl Engine {
     pub(super) fn joined(&mut self, shards: &mut [Shard], at_ms: u64, from: u32, topic: Topic) {
@@ -30,12 +33,39 @@ impl Engine {
             .filter(|listener| *listener != from)
             .collect();
         for listener in told {
-            let is_town = self.shared.options.everyday.is_some();
+            // A node that is still starting has no transport key yet.
+            let is_up = self.peers.contains_key(&from) && !self.down.contains(&from);
+            let connects = is_up && self.shared.options.everyday.is_some();
             let connected_ms =
-                if is_town { self.connect_peers(shards, at_ms, from, listener) } else { at_ms };
+                if connects { self.connect_peers(shards, at_ms, from, listener) } else { at_ms };
             let at_ms = connected_ms + u64::from(draws.between(least, most));
             let subscribed = Arrival::Subscribed { peer: self.peer(listener), topic: topic.clone() };
             self.deliver(shards, at_ms, from, subscribed);
+        }
+    }
+
+    /// Connects a rider to one driver in each of the nearest cells that have one, as the lists of its peers do (P15.15).
+    pub(super) fn introduce_drivers(&mut self, shards: &mut [Shard], at_ms: u64, rider: u32) {
+        let pickup = self.shared.pickup(rider - self.fleet);
+        let is_reached =
+            |host: &&u32| **host < self.fleet && self.shared.signal_wait_ms([rider, **host], at_ms).is_some();
+        let of_cells = self.listeners.iter().filter_map(|(topic, hosts)| {
+            let Subject::Drivers(cell) = topic.subject() else { return None };
+            Some((cell.centre().distance_m(pickup) as u32, *hosts.iter().find(is_reached)?, cell))
+        });
+        let mut drivers: Vec<_> = of_cells.collect();
+        drivers.sort_unstable();
+        for (_, driver, cell) in drivers.into_iter().take(FAR_CELLS_MAX) {
+            let connected_ms = self.connect_peers(shards, at_ms, rider, driver);
+            let network = &self.shared.config.network;
+            for topic in [Topic::drivers(network, cell), Topic::riders(network, cell)] {
+                self.deliver(
+                    shards,
+                    connected_ms,
+                    rider,
+                    Arrival::Subscribed { peer: self.peer(driver), topic },
+                );
+            }
         }
     }
 
@@ -65,7 +95,7 @@ impl Engine {
         }
         if let (Some(log), Ok(AnyStatement::DriverOffer(offer))) = (self.service.as_mut(), heard.statement())
         {
-            log.terms.extend(offer.body().live.clone().map(|terms| (from, terms)));
+            log.terms.extend(offer.body().live.clone().map(|terms| (from, (terms, offer.body().cell))));
         }
         let (live, ttl) = match heard.statement() {
             Ok(AnyStatement::DriverOffer(offer)) => (offer.body().is_live(), offer.body().ttl),

@@ -3,12 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use hailmesh_market::OutboundId;
-use hailmesh_types::{AgreementId, Duration};
-use hailmesh_wire::{DriverTerms, Frame, Kind, RejectReason};
+use hailmesh_types::{AgreementId, Cell, Duration};
+use hailmesh_wire::{DriverTerms, Frame, FrameContent, Kind, RejectReason, RideState};
 
 use super::Engine;
 use super::frames::Exchange;
-use crate::checker::{Car, Fate, Message, Order, Service, Step, Town};
+use crate::checker::{Car, Fate, GRACE_MS, Message, Order, Service, Step, Town};
 use crate::city::host::{Host, Person};
 use crate::city::rider::Phase;
 use crate::city::shard::Shard;
@@ -21,8 +21,8 @@ const LOOK_INTERVAL_MS: u64 = 5_000;
 pub(super) struct ServiceLog {
     pub(super) checks: Service,
     next_look_ms: u64,
-    /// The terms of each car's last offer.
-    pub(super) terms: BTreeMap<u32, DriverTerms>,
+    /// The terms and the cell of each car's last offer.
+    pub(super) terms: BTreeMap<u32, (DriverTerms, Cell)>,
     /// The car of each agreement.
     pub(super) cars: BTreeMap<AgreementId, u32>,
     /// The open exchanges of rides under way. Their limits pace a repeated message, and drop nothing.
@@ -56,6 +56,7 @@ impl Engine {
             travel: &*travel,
             pickup_max: shared.config.pickup_max,
             tariff: shared.options.tariff,
+            round_trip_ms: shared.settings.latency_ms.0 + shared.settings.latency_ms.1,
         };
         if let Some(log) = self.service.as_mut() {
             log.next_look_ms = at_ms + LOOK_INTERVAL_MS;
@@ -65,9 +66,11 @@ impl Engine {
 
     fn car_of(&self, host: &Host, at_ms: u64) -> Option<Car> {
         let Person::Driver(driver) = &host.person else { return None };
+        let (terms, cell) = self.service.as_ref()?.terms.get(&host.id)?.clone();
         Some(Car {
             at: driver.set_out_from(&self.shared, at_ms),
-            terms: self.service.as_ref()?.terms.get(&host.id)?.clone(),
+            terms,
+            cell,
             is_free: driver.is_free() && !self.checker.bookings.is_bound(host.id),
             reachable_ms: self.reachable_ms(host, at_ms),
         })
@@ -82,7 +85,10 @@ impl Engine {
             .as_ref()
             .filter(|_| rider.mood == Phase::Waiting && shared.rules.rules(host.id).is_none())?;
         let patience = Duration::from_millis(u32::try_from(shared.patience_ms).unwrap_or(u32::MAX));
-        let agreement = rider.agreed.filter(|_| self.checker.bookings.is_bound(host.id));
+        let ride = rider.ride.and_then(|ride| host.ride(at_ms, ride));
+        let agreement = ride
+            .filter(|ride| ride.state.is_open() && ride.state != RideState::Requested)
+            .and_then(|ride| ride.agreement);
         Some(Order {
             host: host.id,
             placed_ms: rider.outcome.requested_ms,
@@ -100,11 +106,11 @@ impl Engine {
     /// Notes the frame that begins an exchange.
     pub(super) fn note_request(&mut self, at_ms: u64, exchange: Exchange, to: u32, frame: &[u8], fate: Fate) {
         let Some(log) = self.service.as_mut() else { return };
+        log.checks.dealings.note_hold(exchange.asker, to, frame);
         if let Some(message) = Message::of(frame) {
             log.checks.dealings.note(Step { at_ms, from: exchange.asker, to, message, fate });
-        } else if Frame::peek_kind(frame) == Some(Kind::Status)
-            || Frame::decode(frame)
-                .is_ok_and(|frame| matches!(frame.content, hailmesh_wire::FrameContent::Position(_)))
+        } else if matches!(Frame::peek_kind(frame), Some(Kind::Status | Kind::BoardAsk))
+            || Frame::decode(frame).is_ok_and(|frame| matches!(frame.content, FrameContent::Position(_)))
         {
             log.repeated.insert((exchange.asker, exchange.ask));
         }
@@ -120,17 +126,22 @@ impl Engine {
         fate: Fate,
     ) {
         let Some(log) = self.service.as_mut() else { return };
+        log.checks.dealings.note_hold(from, exchange.asker, frame);
         let is_repeated = log.repeated.remove(&(exchange.asker, exchange.ask));
         let Some(message) = Message::of(frame).filter(|_| !is_repeated) else { return };
         log.checks.dealings.note(Step { at_ms, from, to: exchange.asker, message, fate });
-        if message == Message::Refusal(RejectReason::Rate) {
+        let shares_address = |host| self.shared.origin(host) == self.shared.origin(exchange.asker);
+        if message == Message::Refusal(RejectReason::Rate)
+            && !log.checks.dealings.excuse_refusal(at_ms, exchange.asker, from, shares_address)
+        {
             self.harmed(at_ms, exchange.asker, &format!("is refused by a limit of host {from}"));
         }
     }
 
     /// A defence has struck a host. That is a fault unless the town has attackers, or its network is failing.
     pub(super) fn harmed(&mut self, at_ms: u64, host: u32, what: &str) {
-        let is_peaceful = self.shared.attackers.is_empty() && self.shared.calm_since_ms(at_ms) <= at_ms;
+        let is_peaceful =
+            self.shared.attackers.is_empty() && self.shared.calm_since_ms(at_ms) + GRACE_MS <= at_ms;
         if let Some(log) = self.service.as_mut().filter(|_| is_peaceful) {
             log.checks.harmed(at_ms, host, what);
         }

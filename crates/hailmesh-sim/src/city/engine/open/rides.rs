@@ -124,9 +124,11 @@ impl OpenRun {
         let engine = &self.engine;
         let Some(service) = engine.service.as_ref().filter(|_| engine.is_look_due(at_ms)) else { return };
         let cars = self.nodes.iter().filter_map(|node| {
+            let (terms, cell) = service.terms.get(&node.host)?.clone();
             let car = Car {
                 at: node.odometer.at,
-                terms: service.terms.get(&node.host)?.clone(),
+                terms,
+                cell,
                 is_free: engine.has_live_offer(node.host) && !engine.checker.bookings.is_bound(node.host),
                 reachable_ms: node.link.reachable_ms(),
             };

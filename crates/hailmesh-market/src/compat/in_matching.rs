@@ -1,36 +1,9 @@
-//! How far apart a rider and a driver may be to take each other now.
-//!
-//! Taking the nearest partner at once is a trap when partners are few: it makes drives long, long
-//! drives make cars scarce, and scarce cars make drives longer (the wild goose chase). A dispatcher
-//! escapes by collecting requests and solving them together. Here there is no dispatcher; instead
-//! every *pair* waits for its turn:
-//!
-//! > A rider and a driver take each other when the drive to the pickup is at most
-//! > `near · (1 + t / stretch)`, where `t` is how long both have been there.
-//!
-//! The reach of a freed car grows until it meets a waiting rider, and the first rider it meets is
-//! the nearest one. This is a Dutch auction in seconds of driving. It needs no ranks, no trust in
-//! claims and no agreement on who else is there. When cars are scarce, `t` is the short life of a
-//! free car; when they are plenty, it is the short wait of a rider. No node has to know which.
-//!
-//! `near` is where waiting begins to pay. Where `φ` new partners appear per second and square
-//! kilometre, those nearer than `d` seconds of driving appear at a rate of `φ π (v d)²` and are on
-//! average `d / 3` nearer. Waiting a second costs a second, so for these two it pays beyond `(3 / (π φ
-//! v²))^(1/3)`. A short drive also frees the car sooner for others, so `near` is half of that: in
-//! simulations people wait least then. It is never below 40 s: few cities are so lively, but cars that do
-//! not exist can make any place look so.
-//!
-//! By Little's law `φ` is the number of partners divided by how long they stay, and the node's book
-//! shows both: cars that stand idle for minutes bring nothing new, cars that are taken within seconds
-//! do. The cube root forgives a crude estimate. A pair that is alone gains nothing by waiting, so it
-//! has no bound.
-//!
-//! Where cars are short, the nearest rider always wins, and one at the edge would wait until it gives
-//! up. So a rider's `near` grows with the time that it has waited when a car becomes free.
+//! The formulas by which nodes of 0.1.3 and earlier match automatic cars. No node of this version uses them.
 
 use hailmesh_types::{Duration, Timestamp};
 
-use super::travel::DETOUR_FACTOR;
+use crate::Config;
+use crate::matching::DETOUR_FACTOR;
 
 /// Of several idle cars the nearer ones invite first: a car waits a second for every so many seconds
 /// of driving. Otherwise a whole street would invite one rider.
@@ -41,13 +14,14 @@ const INVITE_DELAY_DIVISOR: u32 = 40;
 const REACH_DOUBLING_TIME: Duration = Duration::from_secs(6);
 
 /// A rider that has waited so long reaches twice as far. A shorter time serves more riders and makes the
-/// mean wait longer (ADR 0010).
+/// mean wait longer.
 const WAIT_DOUBLING_TIME: Duration = Duration::from_secs(300);
 
 /// No pair waits for a shorter drive than this, seconds.
 const LEAST_S: f64 = 40.0;
 
 /// The rule for how far apart a rider and a driver may be to match now.
+#[deprecated(note = "all cars serve the least weighted drive (P5.17)")]
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Reach {
     /// Least assumed life of an offer. Zero switches the rule off: no pair waits.
@@ -118,6 +92,30 @@ impl Reach {
     }
 }
 
+impl Config {
+    /// The rule for how far apart a rider and a driver may be to match.
+    #[deprecated(note = "all cars serve the least weighted drive (P5.17)")]
+    #[must_use]
+    pub const fn reach(&self) -> Reach {
+        Reach { turnover: self.timers.turnover }
+    }
+}
+
+/// Greatest benefit of one car for a rider: all greater ones count the same.
+const WORTH_MAX: Duration = Duration::from_secs(600);
+
+/// How much it helps that this car serves a request, milliseconds: how much later the next best car
+/// would arrive. Of several riders, the driver serves the one it helps most, because the others
+/// find another car more easily. Without another car the wait is unknown and long, 600 s, so that
+/// the nearest of such riders is served. The value comes from public offers: no node has to believe
+/// another.
+#[deprecated(note = "all cars serve the least weighted drive (P5.17)")]
+#[must_use]
+pub fn worth(drive: Duration, next_best: Option<Duration>) -> i64 {
+    let next = next_best.map_or(WORTH_MAX, |next| next.min(WORTH_MAX));
+    i64::from(next.as_millis()) - i64::from(drive.as_millis())
+}
+
 /// `near · (1 + time / doubling)`
 fn grown(near: Duration, time: Duration, doubling: Duration) -> Duration {
     let ms = |span: Duration| u64::from(span.as_millis());
@@ -165,6 +163,16 @@ mod tests {
         assert_eq!([0, 40, 400].map(|drive| due(drive, 0, 0)), [at(900_000), at(901_000), at(910_000)]);
         // Free at this moment, or given back by another rider: a car goes to a near rider at once.
         assert_eq!([due(60, 900_000, 0), due(60, 0, 900_000)], [at(900_000); 2]);
+    }
+
+    #[test]
+    fn a_rider_without_another_car_gains_most() {
+        let secs = Duration::from_secs;
+        let (alone, far) = (worth(secs(90), None), worth(secs(90), Some(secs(300))));
+        let next_door = worth(secs(30), Some(secs(40)));
+        assert!(alone > far && far > next_door);
+        assert!(worth(secs(60), None) > alone, "of those without another car, the nearest");
+        assert!(worth(secs(60), Some(secs(30))) < 0);
     }
 
     proptest! {

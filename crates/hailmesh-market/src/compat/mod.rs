@@ -1,6 +1,8 @@
 //! Superseded names that released programs use. The note of each says what replaces it.
 #![expect(deprecated, missing_docs, reason = "superseded names")]
 
+pub(crate) mod in_matching;
+
 use std::borrow::Cow;
 
 use hailmesh_types::{Amount, Duration, GeoPoint, Private, Text, Timestamp};

@@ -1,0 +1,62 @@
+//! A node cannot see a gap in its own signal. So when an answer is overdue and nothing else has come, a rider
+//! *checks its link*: it sends an empty frame to other peers. A prompt answer shows that the car is silent, and a late
+//! one that the rider was.
+
+use std::collections::BTreeSet;
+
+use hailmesh_types::{Duration, PeerKey};
+use hailmesh_wire::{Frame, FrameContent};
+
+use crate::exchange::About;
+use crate::shared::Shared;
+use crate::timers::TimerKey;
+
+/// A message that has come within this time before an answer was due shows that the link worked.
+const PROOF_TTL: Duration = Duration::from_millis(400);
+/// The least time that the answer to a check may take, and the pause before a failed check is repeated.
+const CHECK_TIMEOUT: Duration = Duration::from_secs(1);
+
+/// What a message shows of the link that the node was checking.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum LinkCheck {
+    Passed,
+    HadGap,
+}
+
+impl Shared {
+    /// A message of a peer has come, which ends the check of the link, if there is one.
+    pub(crate) fn note_heard(&mut self) -> Option<LinkCheck> {
+        self.presence.heard_at = Some(self.now);
+        let due = self.presence.checked_at.take()? + CHECK_TIMEOUT.max(self.round_trips(2));
+        if self.now <= due {
+            return Some(LinkCheck::Passed);
+        }
+        self.presence.back_at = Some(self.now);
+        Some(LinkCheck::HadGap)
+    }
+
+    /// Checks the link if an answer is overdue, and sets when to look again.
+    pub(crate) fn check_link(&mut self) {
+        let now = self.now;
+        if let Some(next) = self.exchanges.answers_due().filter(|due| now < *due).min() {
+            self.timers.set_by(TimerKey::LINK_CHECK, next);
+        }
+        let overdue = self.exchanges.answers_due().filter(|due| *due <= now).max();
+        let is_unproven =
+            overdue.is_some_and(|due| self.presence.heard_at.is_none_or(|at| at + PROOF_TTL < due));
+        if !is_unproven && self.presence.checked_at.is_none() {
+            return;
+        }
+        // All peers get one, so that strangers who answer late cannot feign a gap.
+        let silent: BTreeSet<PeerKey> = self.exchanges.silent_peers(now).collect();
+        let others = self.car_listeners().filter(|peer| !silent.contains(peer));
+        for peer in others.collect::<Vec<_>>() {
+            self.presence.checked_at.get_or_insert(now);
+            self.begin_exchange(peer, Vec::new(), Frame::new(FrameContent::None).encode(), About::LinkCheck);
+        }
+    }
+
+    pub(crate) fn on_link_check_failed(&mut self) {
+        self.timers.set_by(TimerKey::LINK_CHECK, self.now + CHECK_TIMEOUT);
+    }
+}

@@ -1,0 +1,169 @@
+//! The first stage of a rider's choice (P14.7): the nearest cars that fit the order and could come in time.
+
+use std::cell::{LazyCell, RefCell};
+
+use hailmesh_types::{Duration, Money, PublicKey, Role, Timestamp};
+use hailmesh_wire::DriverOffer;
+use itertools::Itertools as _;
+
+use super::choice::{Look, Ranked, Survey, longest_asked, longest_drive};
+use super::drives::Drives;
+use super::search::Search;
+use crate::book::BookedDriver;
+use crate::command::RideRequest;
+use crate::coop::Ineligibility;
+use crate::matching::{
+    COMPARED_CARS_MIN, Candidate, DRIVE_MAX, DriverWant, Exclusion, Explain, Query, fare_as_time, inflated,
+    search_drivers, usual_ms,
+};
+use crate::shared::Shared;
+use crate::topics::published_cell::START_RESOLUTION;
+use crate::trust::certificates::Level;
+
+/// Most drivers that a rider compares while they answer.
+const VIEW_MAX: usize = 64;
+/// Most cars that a rider looks through to find `FINE_CARS_MIN` that show a fine cell.
+const COARSE_VIEW_MAX: usize = 384;
+const FINE_CARS_MIN: usize = 12;
+
+/// Cars, each with its shortest and its expected drive.
+type Found = Vec<(Candidate<DriverOffer>, [Duration; 2])>;
+
+impl Look<'_> {
+    /// The admitted cars for a ride of this distance and time. While there is none, the rider asks for less.
+    pub(super) fn admit(&self, dist_m: u32, ride_time: Duration) -> Survey {
+        let want = self.want(dist_m, ride_time);
+        let max_fare = self.order.request.max_fare;
+        let shuns = self.search.is_some_and(Search::shuns);
+        let (mut cars, mut explain) = self.find(want.clone(), shuns);
+        if cars.is_empty() && shuns {
+            (cars, explain) = self.find(want.clone(), false);
+        }
+        if cars.is_empty()
+            && max_fare.is_none()
+            && let Some(cheapest) = explain.passed_over
+            && let Some(hour) = inflated(want.hour_value, cheapest.currency)
+        {
+            // Every car costs more than the table allows. If several do, or did a while ago, prices have risen.
+            let dearer = self.find(DriverWant { hour_value: Some(hour), ..want }, false);
+            if dearer.0.len() >= COMPARED_CARS_MIN || self.known_rate().is_some() {
+                (cars, explain) = dearer;
+            }
+        }
+        if let Some(offered) = max_fare.filter(|_| cars.is_empty() && self.search.is_some()) {
+            // No tariff is low enough, so the rider may offer its limit to drivers who decide themselves.
+            let (dearer, _) = self.find(DriverWant { max_fare: None, ..want }, false);
+            cars = dearer
+                .into_iter()
+                .filter_map(|(car, drives)| Some((car.offered(offered)?, drives)))
+                .collect();
+        }
+        let ranked = cars.into_iter().map(|(car, [least_drive, drive])| Ranked {
+            drive,
+            least_drive,
+            booked: car.booked,
+            fare: car.fare,
+            fare_ms: car.fare.and_then(|fare| self.fare_ms(fare)).unwrap_or(0),
+            rule_ms: 0,
+            due: self.now,
+            is_first: false,
+            is_high: false,
+        });
+        Survey { ranked: ranked.collect(), explain, rate: None, length: self.length }
+    }
+
+    fn want(&self, dist_m: u32, ride_time: Duration) -> DriverWant {
+        let request = &self.order.request;
+        let config = &self.shared.config;
+        DriverWant {
+            class: Some(request.class),
+            seats: request.party,
+            features: request.features,
+            max_fare: request.max_fare.filter(|_| !self.order.is_promised()),
+            hour_value: config.hour_value,
+            dist_m: Some(dist_m),
+            ride_time: Some(ride_time),
+            // P16.5: without issuers every driver is L0.
+            min_level: if config.issuers.is_empty() { Level::L0 } else { config.driver_level },
+        }
+    }
+
+    /// Searches the book. With `shuns`, it passes over the addresses at which drivers have vanished (P5.14).
+    fn find(&self, want: DriverWant, shuns: bool) -> (Found, Explain) {
+        let Self { shared, now, order, search, .. } = *self;
+        let request = &order.request;
+        let hailed = shared.coop.hailed_by(order);
+        let unasked = LazyCell::new(|| Drives::new(request, now));
+        let known =
+            search.map(|search| &search.drives).or_else(|| self.experience.quoted_drives(request, now));
+        let estimates = known.unwrap_or_else(|| &unasked);
+        let examined = RefCell::new(Vec::new());
+        let exclude = |key: &PublicKey| {
+            let car = shared.book.driver(key)?;
+            let is_other = hailed.is_some() && car.identity() != hailed.as_ref();
+            if is_other || search.is_some_and(|search| search.leaves_alone(car, now)) {
+                return Some(Exclusion::Busy);
+            }
+            if shuns && search.is_some_and(|search| search.is_shunned(car)) {
+                return Some(Exclusion::Unreachable);
+            }
+            let drives = estimates.of(shared, car);
+            examined.borrow_mut().push((*key, drives));
+            self.barred(car).or_else(|| self.is_too_far(car, drives, estimates).then_some(Exclusion::TooFar))
+        };
+        let limit = view_size(shared, now, request)
+            .max(VIEW_MAX << search.map_or(0, |search| search.escalation(now)));
+        let query = Query {
+            near: request.from.0,
+            radius_m: None,
+            limit,
+            want,
+            speed_kmh: shared.config.speed_kmh,
+            exclude: &exclude,
+        };
+        let report = search_drivers(&shared.book, now, &query);
+        // Candidates come in the order in which they were examined.
+        let mut examined = examined.into_inner().into_iter();
+        let cars = report.candidates.into_iter().filter_map(|car| {
+            let (_, drives) = examined.find(|(key, _)| key == car.booked.key())?;
+            Some((car, drives))
+        });
+        (cars.collect(), report.explain)
+    }
+
+    /// Why the rider does not deal with a driver. A member keeps a promised ride, whatever its tariff has become.
+    fn barred(&self, car: &BookedDriver) -> Option<Exclusion> {
+        let is_excused = self.order.is_promised()
+            && self.shared.flaw_of(car, self.now) == Some(Ineligibility::OutsideBand);
+        self.shared.never(car.key(), self.now).filter(|why| !is_excused || *why != Exclusion::Level)
+    }
+
+    fn is_too_far(&self, car: &BookedDriver, [least, drive]: [Duration; 2], estimates: &Drives) -> bool {
+        let Self { shared, now, order, search, .. } = *self;
+        let request = &order.request;
+        let is_told_far =
+            drive > longest_drive(shared, now, request, search) && estimates.told(car).is_some();
+        let was_late =
+            request.pickup_within.is_some() && search.is_some_and(|search| search.wait.is_late(car.cell()));
+        least > longest_asked(shared, now, request, search) || drive >= DRIVE_MAX || is_told_far || was_late
+    }
+
+    /// A fare as time. For a currency outside the table, the user's limit shows its value.
+    fn fare_ms(&self, fare: Money) -> Option<u64> {
+        let by_limit =
+            |limit: Money| usual_ms(self.length) * fare.amount.minor() / limit.amount.minor().max(1);
+        fare_as_time(self.shared.config.hour_value, fare)
+            .or_else(|| self.order.request.max_fare.map(by_limit))
+    }
+}
+
+/// How many of the nearest cars a rider compares. Those of a coarse cell all seem to stand in its middle, so they
+/// would hide cars that are surely near.
+fn view_size(shared: &Shared, now: Timestamp, ride_request: &RideRequest) -> usize {
+    if shared.book.live_count(Role::Driver, now) <= VIEW_MAX {
+        return VIEW_MAX;
+    }
+    let nearest = shared.book.nearest_drivers(*ride_request.from.expose(), now).take(COARSE_VIEW_MAX);
+    let is_fine = |car: &BookedDriver| car.cell().resolution() > START_RESOLUTION;
+    nearest.positions(|(car, _)| is_fine(car)).take(FINE_CARS_MIN).last().map_or(0, |last| last + 1)
+}

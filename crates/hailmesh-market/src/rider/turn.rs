@@ -1,0 +1,79 @@
+//! When a rider asks a car (P5.17). Riders ask a car that has become free in the order of their weighted drives, so
+//! most of them never need to.
+
+use hailmesh_types::{Duration, Timestamp};
+
+use super::choice::{Ranked, Survey, longest_drive};
+use super::search::Search;
+use crate::book::BookedDriver;
+use crate::matching::{is_high, priority};
+use crate::shared::Shared;
+
+/// A car that is free within this time after a search starts was there before, and other riders have had their
+/// turn.
+const STANDING_CAR_TOLERANCE: Duration = Duration::from_secs(2);
+
+impl Search {
+    /// Gives each ranked car its turn. A dearer car counts as farther.
+    pub(super) fn set_turns(&self, shared: &Shared, survey: &mut Survey) {
+        for one in survey.ranked.iter_mut().filter(|one| !one.is_first) {
+            let surplus = survey.rate.map_or(Duration::ZERO, |rate| rate.surplus(one.fare_ms));
+            one.due = self.turn_with(shared, &one.booked, one.drive.saturating_add(surplus));
+            if self.order.request.max_fare.is_none() && is_high(one.fare_ms, survey.length) {
+                one.due = one.due.max(self.has_looked_around());
+                one.is_high = true;
+            }
+        }
+        // Turns follow the drive, so a near car would otherwise overtake the one that a rule prefers.
+        if let Some((best, others)) = survey.ranked.split_first_mut() {
+            for one in others.iter_mut().filter(|one| one.rule_ms > best.rule_ms) {
+                one.due = one.due.max(best.due);
+            }
+        }
+    }
+
+    /// The first of these cars whose turn has come. A rider that knows of no other, and has waited for an answer in vain,
+    /// waits for no turn.
+    pub(super) fn first_due<'a>(
+        &self,
+        mut cars: impl Iterator<Item = &'a Ranked>,
+        now: Timestamp,
+    ) -> Option<&'a Ranked> {
+        let skips_turn = self.other_riders == 0 && self.widens_at(now).is_some_and(|[_, all]| now >= all);
+        cars.find(|one| one.due <= now || skips_turn && !one.is_high)
+    }
+
+    /// Whether a car was free before this search.
+    pub(super) fn was_standing(&self, car: &BookedDriver) -> bool {
+        car.since <= self.informed + STANDING_CAR_TOLERANCE
+    }
+
+    /// From when on the rider asks a car, given its drive to the pickup.
+    pub(super) fn turn_with(&self, shared: &Shared, car: &BookedDriver, drive: Duration) -> Timestamp {
+        let since = self.askable_since(car);
+        let is_left_over = since <= self.informed + STANDING_CAR_TOLERANCE;
+        if !self.paused && (is_left_over || !shared.config.has_turns()) {
+            return since;
+        }
+        since + priority::ask_delay(self.weighted_drive(shared, drive, since), self.other_riders)
+    }
+
+    /// P5.17: the weighted drive for a REQUEST. A rider tells none while it has no sign of competition.
+    pub(super) fn weighted_drive_to_tell(&self, shared: &Shared, car: &BookedDriver) -> Option<Duration> {
+        let competes = self.other_riders > 0 || shared.now > self.wait.since + shared.config.timers.ask_human;
+        competes.then(|| {
+            let [_, drive] = self.drives.of(shared, car);
+            self.weighted_drive(shared, priority::rounded(drive), shared.now)
+        })
+    }
+
+    fn weighted_drive(&self, shared: &Shared, drive: Duration, at: Timestamp) -> Duration {
+        if self.paused {
+            // A change frees another car, so only the drive counts.
+            return drive;
+        }
+        let waited = Duration::between(self.wait.since, at);
+        let limit = longest_drive(shared, at, &self.order.request, Some(self));
+        priority::weighted_drive(drive, waited, limit)
+    }
+}

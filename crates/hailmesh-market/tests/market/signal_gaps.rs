@@ -1,0 +1,91 @@
+//! A phone loses its signal for a moment, and its connections show no sign of it (P8.17).
+
+use hailmesh_market::{Action, Config, RideRequest};
+use hailmesh_sim::cluster::Arrival;
+use hailmesh_types::Duration;
+use hailmesh_wire::{Kind, RideState};
+
+use crate::scenarios::THERE;
+use crate::start_cells::north;
+use crate::world::*;
+
+/// A relay, cars at these distances, and a rider who has heard them. Returns the first car and the rider.
+fn street(metres: &[f64]) -> (World, Name, Name) {
+    let mut world = World::of(820);
+    world.join(None, Config::default());
+    let cars: Vec<Name> = metres.iter().map(|metres| world.driver(&north(*metres))).collect();
+    let rider = world.rider();
+    world.execute(rider, Action::Move(place(&north(0.0)))).unwrap();
+    world.run(30_000);
+    (world, cars[0], rider)
+}
+
+fn order(world: &mut World, rider: Name) {
+    world.ask(
+        rider,
+        RideRequest {
+            change_car: false,
+            patience: Duration::from_secs(600),
+            ..ride_request(&north(0.0), THERE)
+        },
+    );
+}
+
+fn cut_off(world: &mut World, name: Name) {
+    world.network.cut.extend((0..world.hosts.len()).flat_map(|other| [(name, other), (other, name)]));
+}
+
+fn assert_comes(world: &mut World, car: Name, within_ms: u64) {
+    let comes = |world: &World| world.last_state(car) == Some(RideState::EnRoute);
+    assert!(world.run_until(within_ms, comes), "{}", world.transcript());
+}
+
+#[test]
+fn a_rider_without_a_signal_as_it_orders_gets_the_nearest_car() {
+    for gap_ms in [3_000, 6_000, 9_000, 30_000] {
+        let (mut world, near, rider) = street(&[100.0, 1_700.0, 2_500.0]);
+        cut_off(&mut world, rider);
+        order(&mut world, rider);
+        world.run(gap_ms);
+        world.network.cut.clear();
+        assert_comes(&mut world, near, 10_000);
+    }
+}
+
+#[test]
+fn a_request_that_fails_with_its_connection_is_sent_again_at_once() {
+    let (mut world, near, rider) = street(&[100.0, 1_700.0]);
+    order(&mut world, rider);
+    while let Some(flight) = world.network.take(0) {
+        if let Arrival::Request { run, ask, .. } = flight.arrival {
+            let failed = Arrival::Failed { run, ask, peer: world.peer(flight.to) };
+            world.network.put(world.now_ms, rider, failed);
+        }
+    }
+    assert_comes(&mut world, near, 1_000);
+    assert_eq!(world.times_sent(rider, Kind::Request), 2);
+}
+
+#[test]
+fn a_rider_that_has_missed_the_accept_gets_it_when_it_asks_again() {
+    let (mut world, near, rider) = street(&[100.0]);
+    order(&mut world, rider);
+    cut_off(&mut world, rider);
+    world.run(4_000);
+    world.network.cut.clear();
+    // The offer of a new car is the first sign of the signal.
+    world.driver(&north(1_700.0));
+    assert_comes(&mut world, near, 4_000);
+    assert_eq!(world.rides(near).len(), 1);
+}
+
+#[test]
+fn the_only_car_is_asked_again_soon_after_its_tunnel() {
+    let (mut world, car, rider) = street(&[100.0]);
+    cut_off(&mut world, car);
+    order(&mut world, rider);
+    world.run(60_000);
+    world.network.cut.clear();
+    world.network.deaf.insert(car);
+    assert_comes(&mut world, car, 18_000);
+}

@@ -21,7 +21,7 @@ fn code_2_for_a_wrong_command_line() {
         (&["fly"], "fly"),
         (&["ride", "request"], "--from"),
         (&["ride", "request", "--from", FROM, "--to", "0,inf"], "expected LAT,LON"),
-        (&["ride", "request", "--from", FROM, "--wait", "0s"], "1s to 2m"),
+        (&["ride", "request", "--from", FROM, "--wait", "0s"], "1s to 10m"),
         (&["ride", "list", "--before", "xyz"], "26 characters"),
         (&["ride", "rate", "01J00000000000000000000000", "6"], "6"),
         (&["offers", "--radius", "2 miles"], "2 miles"),

@@ -118,6 +118,21 @@ fn one_seed_gives_one_trace_for_any_number_of_threads() {
 }
 
 #[test]
+fn the_automatic_preset_has_real_nodes_without_people_and_patience_counts_for_every_policy() {
+    let place = Place::new("sim-automatic");
+    let town = town(&place);
+    let line = |patience| {
+        ["sim", "run", &town, "--policy", "p2p,batched:5", "--preset", "automatic", "--patience", patience]
+    };
+    let [hurried, patient] = ["20s", "30m"].map(|patience| place.json(0, &line(patience)));
+    assert!(patient["drivers"].is_null() && patient["real_node_settings"] == true, "{patient}");
+    for run in [0, 1] {
+        assert!(hurried["runs"][run]["served"].as_u64() < patient["runs"][run]["served"].as_u64());
+    }
+    assert!(place.refused(2, &line("0s")).contains("1s to 24h"));
+}
+
+#[test]
 fn the_preset_gives_nodes_and_dispatchers_the_same_drivers_and_flags_override_it() {
     let place = Place::new("sim-preset");
     let (town, out) = (town(&place), text(&place.path("report")));

@@ -7,12 +7,15 @@ use super::sim::{share, span_ms};
 
 const HEADING: &str = "Drivers who decide, at nodes and under dispatchers";
 
-/// A preset, and how drivers answer.
+/// A preset, how long riders wait, and how drivers answer.
 #[derive(Debug, Clone, Default, Args)]
 pub(crate) struct SimDriverArgs {
     /// Conditions under a name. Other flags override its values.
     #[arg(long, env = "HAILMESH_SIM_PRESET", value_enum)]
     pub(crate) preset: Option<Preset>,
+    /// How long riders wait for their pickup, 1s to 24h. Without it that of the scenario, which is 10m by default.
+    #[arg(long, value_name = "SPAN", env = "HAILMESH_SIM_PATIENCE", value_parser = patience)]
+    pub(crate) patience: Option<u32>,
     /// Time that a driver looks at a request before answering, evenly distributed: 2s..8s, or one value.
     /// Without it 2s..8s, if drivers decide.
     #[arg(long, value_name = "SPAN", env = "HAILMESH_SIM_DECISION_TIME", value_parser = decision_time, conflicts_with = "acceptance", help_heading = HEADING)]
@@ -38,6 +41,17 @@ pub(crate) enum Preset {
     /// (100ms..400ms), and drivers who decide in 2s..8s, decline 20%, leave 10% unanswered and follow 20% of the
     /// advice to reposition.
     CoOp,
+    /// The conditions of co-op, but with drivers whose nodes accept for them, as `hailmesh driver` does by default.
+    Automatic,
+}
+
+impl Preset {
+    pub(crate) const fn name(self) -> &'static str {
+        match self {
+            Self::CoOp => "co-op",
+            Self::Automatic => "automatic",
+        }
+    }
 }
 
 /// Which flags with a default the user has given, of those that a preset sets.
@@ -73,4 +87,9 @@ impl Args for Given {
 fn decision_time(text: &str) -> Result<(u32, u32), String> {
     span_ms(text, 0..=60_000)
         .ok_or_else(|| "expected 0s to 60s, the smaller first, such as 2s..8s".to_owned())
+}
+
+fn patience(text: &str) -> Result<u32, String> {
+    let one = span_ms(text, 1_000..=86_400_000).filter(|(least, most)| least == most);
+    one.map(|(ms, _)| ms).ok_or_else(|| "expected 1s to 24h, such as 30m".to_owned())
 }

@@ -58,7 +58,7 @@ pub struct RequestArgs {
     /// The driver to ask first, from `hailmesh quote`; the beginning of its key is enough.
     #[arg(long, value_name = "KEY", env = "HAILMESH_DRIVER")]
     pub driver: Option<String>,
-    /// How long to search, 1 s to 2 min.
+    /// How long to search, 1 s to 10 min.
     #[arg(long, value_name = "SPAN", env = "HAILMESH_WAIT", default_value = "30s", value_parser = wait)]
     pub wait: Duration,
     /// A note for the chosen driver.
@@ -70,7 +70,7 @@ pub struct RequestArgs {
 }
 
 fn wait(text: &str) -> Result<Duration, String> {
-    span(text, 1..=120, "expected 1s to 2m")
+    span(text, 1..=600, "expected 1s to 10m")
 }
 
 fn pickup_within(text: &str) -> Result<Duration, String> {

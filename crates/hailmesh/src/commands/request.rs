@@ -34,6 +34,8 @@ const PROGRESS_DELAY: Duration = Duration::from_secs(4);
 /// How long, and how often, the command looks for cars to learn the currency of an amount
 /// without one.
 pub(super) const QUOTE_TIMEOUT: Duration = Duration::from_secs(5);
+/// The longest that one call of the API waits.
+const CALL_WAIT_MAX: Duration = Duration::from_secs(120);
 /// How long after an agreement a driver's node may take to say that it is on its way.
 const EN_ROUTE_TIMEOUT: Duration = Duration::from_secs(2);
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
@@ -71,8 +73,16 @@ pub(super) async fn run(
         Err(failure) => return Err(node.named(failure).await),
     };
     let ride = begun.summary.ride_id;
-    let wait = (args.wait + SEARCH_MARGIN).min(Duration::from_secs(120));
-    let answered = node.post_once::<RideJson>(path, &body, &key, wait);
+    let answered = async {
+        let mut left = args.wait + SEARCH_MARGIN;
+        loop {
+            let now = node.post_once::<RideJson>(path, &body, &key, left.min(CALL_WAIT_MAX)).await?;
+            left = left.saturating_sub(CALL_WAIT_MAX);
+            if left.is_zero() || !is_searching(&now.summary) {
+                return Ok::<_, Failure>(now);
+            }
+        }
+    };
     let patient = async {
         tokio::time::sleep(PROGRESS_DELAY).await;
         let asked = node.get::<RideJson>(&format!("/v1/rides/{ride}")).await.map_or(0, |now| now.asked);

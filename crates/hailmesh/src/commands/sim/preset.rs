@@ -31,6 +31,7 @@ pub(super) struct Setup {
     /// Its drivers are those of dispatchers, too.
     pub(super) options: Options,
     pub(super) preset: Option<Preset>,
+    pub(super) patience_ms: Option<u32>,
     pub(super) offer_to: Option<u8>,
     pub(super) demand_seed: Option<u64>,
     /// The flags for prices that were given, with their values.
@@ -67,6 +68,7 @@ impl Setup {
             options,
             preset,
             offer_to,
+            patience_ms: flags.patience,
             demand_seed: None,
             prices: Vec::new(),
             trips: TripArgs::default(),
@@ -141,8 +143,11 @@ impl Setup {
     /// The preset, the drivers and the demand in words, each with its label.
     pub(super) fn described(&self) -> Vec<(String, String)> {
         let (least, most) = self.settings.latency_ms;
-        let preset = self.preset.map(|Preset::CoOp| {
-            format!("co-op: nodes with the browser's settings, links through a relay of {least} to {most} ms")
+        let preset = self.preset.map(|preset| {
+            let name = preset.name();
+            format!(
+                "{name}: nodes with the browser's settings, links through a relay of {least} to {most} ms"
+            )
         });
         let drivers = self.options.drivers.map(|model| {
             let [least, most] = [model.decision_ms.0, model.decision_ms.1].map(|ms| f64::from(ms) / 1_000.0);
@@ -178,8 +183,11 @@ impl Setup {
         if let Some(seed) = self.demand_seed {
             let _ = write!(line, " --demand-seed {seed}");
         }
-        if self.preset.is_some() {
-            line += " --preset co-op";
+        if let Some(ms) = self.patience_ms {
+            let _ = write!(line, " --patience {ms}ms");
+        }
+        if let Some(preset) = self.preset {
+            let _ = write!(line, " --preset {}", preset.name());
             if !line.contains(" --follow ") {
                 let _ = write!(line, " --follow {}", args.conditions.follow);
             }
@@ -191,7 +199,7 @@ impl Setup {
                     " --decision-time {least}ms..{most}ms --declined {declined} --unanswered {unanswered}"
                 );
             }
-            None if self.preset.is_some() => line += " --acceptance 1",
+            None if self.preset == Some(Preset::CoOp) => line += " --acceptance 1",
             None => {}
         }
         let offer_to = self.offer_to.filter(|_| policies != ["p2p"]);

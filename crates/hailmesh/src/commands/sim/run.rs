@@ -183,6 +183,10 @@ impl<'a> Runner<'a> {
             fleet: args.fleet.iter().max().map(|most| FLEET_MAX.min(*most)),
         };
         let Reading { mut scenario, ids, remarks, .. } = scenario::read(&args.scenario, &wanted, out)?;
+        if let Some(patience_ms) = setup.patience_ms {
+            scenario.patience_ms = patience_ms.into();
+            scenario.drain_ms = scenario.drain_ms.max(scenario.patience_ms);
+        }
         if let Some(knowledge) = setup.knowledge(scenario.roads.knowledge()) {
             scenario = scenario.with_knowledge(knowledge).map_err(|error| {
                 Failure::usage(error)

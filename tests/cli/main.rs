@@ -11,6 +11,7 @@ mod containers;
 mod coop;
 mod database;
 mod exits;
+mod far_car;
 mod files;
 mod itinerary;
 mod live;

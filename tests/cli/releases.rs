@@ -12,6 +12,7 @@ use std::process::Command;
 
 use serde_json::Value;
 
+use crate::far_car::{User, VILLAGE};
 use crate::itinerary::{FARTHER, STOP};
 use crate::one_price::RUPIAH;
 use crate::phones;
@@ -62,6 +63,16 @@ fn release_396fbe8_agrees_with_this_program_where_the_driver_decides() {
         driver.json(0, &["ride", "accept"]);
         assert_eq!(request.ended(), Some(0));
     }
+}
+
+#[test]
+#[ignore = "builds release a8a16c0; run it with --ignored"]
+fn a_far_car_of_a8a16c0_is_found_behind_a_relay_of_that_release() {
+    let release = release("a8a16c0");
+    let relay = User::start(users(&release).0, &["relay"], None);
+    let (theirs, ours) = users(&release);
+    let car = User::start(theirs, &["driver", "--at", VILLAGE], Some(&relay));
+    User::start(ours, &["rider", "--at", FROM], Some(&relay)).is_quoted_and_gets(&car);
 }
 
 fn rides_in_both_roles(commit: &str) {

@@ -339,6 +339,18 @@ def behind_routers(town):
         driver.process.wait()
 
 
+def a_far_car(town, at):
+    """The only car is beyond the page's topics."""
+    relay = town.relay()
+    town.node("driver", "--at", at, "--bootstrap", relay.run("invite"))
+    rider = town.phone(relay.link)
+    rider.choose()
+    rider.reads(r"[12]\d\smin")
+    rider.look("far-car")
+    rider.press("Ask for this ride")
+    rider.sees("heading", "^Your car is")
+
+
 def requests_of_a_ride(town, link, invite):
     """Rides through a relay of the caller, and prints all that the browser has asked of any server."""
     driver = town.node("driver", "--at", AT.replace("580", "610"), "--bootstrap", invite)
@@ -351,4 +363,4 @@ def requests_of_a_ride(town, link, invite):
 
 if __name__ == "__main__":
     alone = [one_ride_through_everything, two_browsers, storage_fails]
-    main([*alone, slow_lines, closed_at_each_step, behind_routers, requests_of_a_ride], __doc__)
+    main([*alone, slow_lines, closed_at_each_step, behind_routers, a_far_car, requests_of_a_ride], __doc__)

@@ -14,6 +14,7 @@ use serde_json::{Value, json};
 use super::health::doctor;
 use super::office::{Office, answer};
 use super::people::{Person, path_of, until};
+use crate::far_car::{VILLAGE, import_region};
 use crate::phones::{place, play_from};
 use crate::process::{FROM, Place, TO, text, texts};
 
@@ -83,6 +84,19 @@ fn files_with_details(path: &Path) -> Vec<String> {
 
 fn has_details(text: &str) -> bool {
     DETAILS.iter().any(|detail| text.contains(detail))
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_caller_gets_the_only_car_from_15_km_away() {
+    let office = Office::init("far-call");
+    import_region(&office.place, &[]);
+    office.run(&["sign", "--root-key", "root.key"]);
+    let _serving = office.serve();
+    let driver = Person::joined(&office.link, "driver");
+    driver.run(&["here", VILLAGE]);
+    driver.enrol_with(&office, "HM 15");
+    let firm = shown(&office, &call(&office, &["--no-wait"]), |one| one["state"] == "firm").await;
+    assert_eq!(firm["car"]["plate"], "HM 15");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

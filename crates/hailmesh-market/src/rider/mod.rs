@@ -37,7 +37,10 @@ mod wide_search;
 
 use std::collections::{BTreeMap, VecDeque};
 
-use hailmesh_types::{Cell, Duration, GeoPoint, Private, PublicKey, Resolution, StatementId, Timestamp};
+use hailmesh_types::{
+    Cell, Duration, GeoPoint, Private, PublicKey, Resolution, Role, StatementId, Timestamp,
+};
+use hailmesh_wire::DriverOffer;
 
 use crate::action::{Action, Response};
 use crate::codes::Refusal;
@@ -48,7 +51,7 @@ use crate::shared::{Shared, Signer};
 use crate::tables::rates::{Bucket, Buckets};
 use crate::tables::sorted::SortedMap;
 use crate::timers::{Owner, Timer, TimerKey};
-use crate::topics::Width;
+use crate::topics::{WIDE_RADIUS_M, Width};
 use crate::view::SideState;
 
 pub(crate) use asked::{AskFailure, Asked};
@@ -287,7 +290,11 @@ impl Rider {
         if self.searching_rides().find_map(|ride| self.leavable(shared, ride)).is_some() {
             return shared.timers.set_by(Timer::Listen, shared.now + LISTEN_PERIOD);
         }
-        let crowded = shared.book.len() >= shared.config.listen_crowd;
+        // The cars of a wide search pass on no gossip here.
+        let cars = self
+            .here
+            .map_or(0, |here| shared.book.count_within::<DriverOffer>(here.0, WIDE_RADIUS_M, shared.now));
+        let crowded = cars + shared.book.live_count(Role::Rider, shared.now) >= shared.config.listen_crowd;
         let has_one_ride = !self.is_desk && !self.has_parallel_rides;
         if shared.config.timers.listen_ahead != Duration::ZERO && crowded && has_one_ride {
             self.away = true;

@@ -23,7 +23,7 @@ const DENSE_THRESHOLD: usize = 100;
 /// Otherwise it would join and leave topics in turn.
 const HYSTERESIS_FACTOR: usize = 2;
 /// About how far two rings of topics reach, metres.
-const WIDE_RADIUS_M: f64 = 6_000.0;
+pub(crate) const WIDE_RADIUS_M: f64 = 6_000.0;
 
 impl Shared {
     /// The side that this node stands on. A relay listens as riders do.

@@ -7,5 +7,6 @@ pub mod ring;
 mod state;
 mod withdrawals;
 
+pub(crate) use listening::WIDE_RADIUS_M;
 pub(crate) use ring::Width;
 pub(crate) use state::Listening;

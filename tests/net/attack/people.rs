@@ -78,8 +78,15 @@ impl People<'_> {
         }
         for driver in self.drivers {
             if driver.status().await.key.is_some_and(|key| Some(key) == view.counterparty) {
-                let ride = Ride::agreed(driver, rider, ride).await;
-                ride.finish(driver, rider).await;
+                // Until the car is there, the rider may change to an attacker's that claims to be nearer.
+                let changed =
+                    rider.node.wait_ride(ride, |now| now.agreement != view.agreement, 10 * DEADLINE);
+                let finished = async { Ride::agreed(driver, rider, ride).await.finish(driver, rider).await };
+                tokio::select! {
+                    biased;
+                    _ = changed => return self.give_up(rider, ride).await,
+                    _ = finished => {}
+                }
                 // Back to where the attackers are.
                 driver.execute(Action::Move(point(HERE))).await;
                 self.checker.complete();

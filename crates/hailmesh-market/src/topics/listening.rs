@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use hailmesh_types::{Cell, GeoPoint, PeerKey, Resolution, Role};
 use hailmesh_wire::{DriverOffer, Near, RiderOffer, Subject, Topic};
 
-use super::ring::{RingChange, Width};
+use super::ring::{RingChange, WIDE_RADIUS_M, Width};
 use super::state::EVIDENCE_TOPICS;
 use crate::book::Offer;
 use crate::matching::DENSE_RADIUS_M;
@@ -22,8 +22,6 @@ const DENSE_THRESHOLD: usize = 100;
 /// Once it listens less far, the number must fall by this factor before it listens farther again.
 /// Otherwise it would join and leave topics in turn.
 const HYSTERESIS_FACTOR: usize = 2;
-/// About how far two rings of topics reach, metres.
-pub(crate) const WIDE_RADIUS_M: f64 = 6_000.0;
 
 impl Shared {
     /// The side that this node stands on. A relay listens as riders do.

@@ -7,6 +7,5 @@ pub mod ring;
 mod state;
 mod withdrawals;
 
-pub(crate) use listening::WIDE_RADIUS_M;
-pub(crate) use ring::Width;
+pub(crate) use ring::{WIDE_RADIUS_M, Width};
 pub(crate) use state::Listening;

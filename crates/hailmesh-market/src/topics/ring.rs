@@ -11,6 +11,8 @@ use itertools::Itertools as _;
 
 /// How far around its cell a node listens in a crowd, metres.
 const NEAR_M: f64 = 600.0;
+/// About how far two rings of topics reach, metres.
+pub(crate) const WIDE_RADIUS_M: f64 = 6_000.0;
 /// How long a topic is kept after the ring has moved on (P13.2).
 const LINGER_TIME: Duration = Duration::from_secs(120);
 /// How long a desk stays in a topic that it no longer needs: its next call may come from there.

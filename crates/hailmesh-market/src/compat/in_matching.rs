@@ -168,7 +168,8 @@ mod tests {
     #[test]
     fn a_rider_without_another_car_gains_most() {
         let secs = Duration::from_secs;
-        let (alone, far) = (worth(secs(90), None), worth(secs(90), Some(secs(300))));
+        let alone = worth(secs(90), None);
+        let far = worth(secs(90), Some(secs(300)));
         let next_door = worth(secs(30), Some(secs(40)));
         assert!(alone > far && far > next_door);
         assert!(worth(secs(60), None) > alone, "of those without another car, the nearest");

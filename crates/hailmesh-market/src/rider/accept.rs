@@ -131,6 +131,7 @@ impl Rider {
         }
         let search = self.searches.get(&ride).filter(|_| self.is_shopping(ride));
         if search.is_some_and(|search| search.check_accept(shared, &asked, accept).is_ok()) {
+            self.ask_far_better(shared, ride, &asked);
             self.weigh_accept(shared, ride, to, asked, accept);
         } else {
             self.take_accept(shared, to, Some(&asked), accept);

@@ -16,7 +16,8 @@ use super::search::{CHANGES_MAX, Search};
 use crate::book::BookedDriver;
 use crate::coop::credential::credential_of;
 use crate::journal::{Record, RideId, SlotRef};
-use crate::matching::{ETA_STEP, fare_as_time};
+use crate::matching::{ETA_STEP, Spot, fare_as_time};
+use crate::ride::Agreement;
 use crate::ride::ending::EndingTerms;
 use crate::shared::Shared;
 use crate::timers::Timer;
@@ -46,6 +47,26 @@ impl ReplaceableCar {
 
     fn is_beaten_by(&self, drive: Duration) -> bool {
         drive <= self.within.min(DRIVE_MAX)
+    }
+}
+
+impl Search {
+    /// Whether the rider's own map puts a car behind the agreed one. Where nodes learn the town's pace (P14.10), one
+    /// that has not heard it yet names far longer times than its neighbours.
+    fn is_farther_by_map(&self, shared: &Shared, car: &BookedDriver, agreed: &Agreement) -> bool {
+        if !shared.travel.learns() {
+            return false;
+        }
+        let request = &self.order.request;
+        let drive = |from| [shared.drive_by(request.class, from, Spot::Point(request.from.0)); 2];
+        let range = |cell| {
+            shared.drive_range(request.class, cell, request.from.0).unwrap_or_else(|| drive(Spot::Cell(cell)))
+        };
+        let [least, _] = range(car.cell());
+        let [_, most] = agreed
+            .seen
+            .map_or_else(|| range(agreed.offer.body().cell), |seen| drive(Spot::Point(seen.point.0)));
+        least > most.saturating_add(GAIN_MIN)
     }
 }
 
@@ -120,6 +141,7 @@ impl Rider {
                 && is_other
                 && is_trusted
                 && cost_of_agreed(one).is_none_or(|most| one.cost() <= most)
+                && !search.is_farther_by_map(shared, &one.booked, agreed)
         };
         let better = survey.ranked.iter().filter(is_better);
         let Some((at, chosen)) = better

@@ -28,6 +28,8 @@ const DECIDING_MAX: usize = 4;
 pub(super) const QUEUED_MAX: usize = 12;
 /// A car that is better by this much is asked at once, and is worth keeping a yes waiting. Closer cars are equal.
 const BETTER_BY_MIN: Duration = Duration::from_secs(15);
+/// A car that is better by this much is still asked after another one has said yes.
+const FAR_BETTER_BY_MIN: Duration = Duration::from_secs(120);
 
 fn is_clearly_better(cost: u64, than: u64) -> bool {
     cost.saturating_add(BETTER_BY_MIN.as_millis().into()) <= than
@@ -53,12 +55,13 @@ impl Search {
         Some([first + EXCLUSIVE_TIME, first + ANSWER_TIME])
     }
 
+    /// Whether a node is about to answer. That takes a moment, so no phone rings meanwhile.
+    pub(super) fn awaits_node(&self, now: Timestamp) -> bool {
+        self.asks.values().any(|asked| !asked.takes_time() && asked.is_awaited(now))
+    }
+
     /// Whether the drivers who are deciding leave room for this one.
     pub(super) fn has_room_for(&self, one: &Ranked, now: Timestamp) -> bool {
-        // A node answers within a moment, so no phone rings meanwhile.
-        if one.is_human() && self.asks.values().any(|asked| !asked.takes_time() && asked.is_awaited(now)) {
-            return false;
-        }
         let Some([second, all]) = self.widens_at(now) else { return true };
         let count = self.deciding(now).count();
         if now >= all || self.deciding(now).all(|asked| is_clearly_better(one.preference(), asked.preference))
@@ -90,6 +93,25 @@ impl Search {
 }
 
 impl Rider {
+    /// Asks a far better car than the one that has said yes. After a gap in the signal, that yes may answer a REQUEST
+    /// of last resort.
+    pub(super) fn ask_far_better(&mut self, shared: &mut Shared, ride: RideId, than: &Asked) {
+        let now = shared.now;
+        let Some(to_beat) = than.preference.checked_sub(FAR_BETTER_BY_MIN.as_millis().into()) else { return };
+        let search = self.searches.get(&ride);
+        let Some(search) = search.filter(|search| search.waiting.is_none() && search.escalation(now) == 0)
+        else {
+            return;
+        };
+        let survey = search.rank_drivers(shared, &self.experience);
+        let best = survey.ranked.iter().find(|one| one.booked.key() != than.offer.key());
+        if let Some(best) = best
+            .filter(|best| best.preference() <= to_beat && best.due <= now && search.has_room_for(best, now))
+        {
+            self.ask(shared, ride, (best.booked.clone(), best.preference()), None, None);
+        }
+    }
+
     /// A valid ACCEPT has come while the rider searches. The better of it and the one that waits is confirmed, or
     /// waits; the other is released.
     pub(super) fn weigh_accept(

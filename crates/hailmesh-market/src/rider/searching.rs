@@ -123,14 +123,16 @@ impl Search {
             return None;
         }
         let candidates = survey.ranked.iter().filter(|one| self.has_room_for(one, now));
+        let awaits_node = self.awaits_node(now);
+        let may_ask = |one: &&Ranked| !(awaits_node && one.is_human());
         if escalation > 0 {
-            return self.draw(shared, candidates, escalation);
+            return self.draw(shared, candidates.filter(may_ask), escalation);
         }
         if let Some(due) = answers_due {
             shared.timers.set_by(Timer::Decide.of(self.ride), due);
             return None;
         }
-        self.first_due(candidates, now)
+        self.first_due(candidates, now).filter(may_ask)
     }
 
     /// The cheapest cars may all be fakes. With each escalation the rider looks farther, and at last leaves it to chance.

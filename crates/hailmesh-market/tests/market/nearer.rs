@@ -2,12 +2,13 @@
 
 use std::sync::Arc;
 
-use hailmesh_market::matching::{Spot, TravelTime};
+use hailmesh_market::matching::{Spot, StraightLine, TravelTime};
 use hailmesh_market::{Action, DriverProfile, RideRequest, Role};
 use hailmesh_types::{Amount, Duration};
 use hailmesh_wire::RideState;
 
 use crate::scenarios::{HERE, NEAR, THERE, finish, firm_pair, receipt};
+use crate::start_cells::north;
 use crate::world::*;
 
 fn is_under_way(world: &World, driver: Name) -> bool {
@@ -132,4 +133,33 @@ fn a_nearer_car_that_vanishes_costs_seconds_and_the_first_one_comes_back() {
         |world: &World| is_under_way(world, first) && world.state(rider, ride) == Some(RideState::Firm);
     assert!(world.run_until(15_000, back), "{}", world.transcript());
     finish(&mut world, first, rider, ride);
+}
+
+/// A map without speeds, on which each node learns its own pace.
+struct Unpaced;
+
+impl TravelTime for Unpaced {
+    fn drive(&self, from: Spot, to: Spot) -> Duration {
+        StraightLine { speed_kmh: 30 }.drive(from, to)
+    }
+
+    fn learns(&self) -> bool {
+        true
+    }
+}
+
+#[test]
+fn a_near_car_that_expects_slow_traffic_is_not_left_for_a_farther_one() {
+    let mut world = World::of(9);
+    let near = world.driver(&north(300.0));
+    let far = world.driver(&north(1_200.0));
+    let rider = world.rider();
+    world.hosts[near].market.as_mut().unwrap().set_travel_time(Arc::new(Slow));
+    for name in [far, rider] {
+        world.hosts[name].market.as_mut().unwrap().set_travel_time(Arc::new(Unpaced));
+    }
+    world.run(500);
+    world.request(rider, &north(0.0), THERE);
+    world.run(30_000);
+    assert_eq!([near, far].map(|car| is_under_way(&world, car)), [true, false], "{}", world.transcript());
 }

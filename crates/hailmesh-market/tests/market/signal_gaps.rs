@@ -5,6 +5,7 @@ use hailmesh_sim::cluster::Arrival;
 use hailmesh_types::Duration;
 use hailmesh_wire::{Kind, RideState};
 
+use crate::deciding::{agree, person};
 use crate::scenarios::THERE;
 use crate::start_cells::north;
 use crate::world::*;
@@ -88,4 +89,25 @@ fn the_only_car_is_asked_again_soon_after_its_tunnel() {
     world.network.cut.clear();
     world.network.deaf.insert(car);
     assert_comes(&mut world, car, 18_000);
+}
+
+#[test]
+fn the_yes_of_a_far_car_waits_for_a_near_one_that_was_heard_meanwhile() {
+    let (mut world, _, rider) = street(&[2_500.0]);
+    world.network.latency_ms = (100, 100);
+    order(&mut world, rider);
+    world.network.latency_ms = (5, 5);
+    let near = world.driver(&north(100.0));
+    assert_comes(&mut world, near, 3_000);
+}
+
+#[test]
+fn a_far_automatic_car_does_not_overtake_a_near_driver_while_the_nearest_car_is_silent() {
+    let (mut world, silent, rider) = street(&[100.0, 2_500.0]);
+    let near = person(&mut world, &north(700.0));
+    world.run(30_000);
+    cut_off(&mut world, silent);
+    order(&mut world, rider);
+    agree(&mut world, near, rider);
+    assert_eq!(world.rides(silent + 1).len(), 0, "{}", world.transcript());
 }

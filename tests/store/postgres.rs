@@ -57,6 +57,23 @@ async fn a_journal_outlives_a_crash_of_its_server() {
     a_server_that_goes_away(&mut Server::private().await).await;
 }
 
+#[tokio::test]
+#[cfg_attr(lacks = "initdb", ignore = "needs initdb and postgres")]
+async fn a_role_that_may_end_no_session_opens_its_journal_and_learns_who_holds_it() {
+    let mut server = Server::private().await;
+    let mut admin = raw(&server, &place(&server, 0)).await;
+    let rights = "REVOKE EXECUTE ON FUNCTION pg_terminate_backend FROM PUBLIC; \
+                  CREATE ROLE plain LOGIN; GRANT CREATE ON DATABASE postgres TO plain";
+    sqlx::raw_sql(rights).execute(&mut admin).await.expect("granted");
+    server.url.push_str("&user=plain");
+    let place = place(&server, 1);
+    let _store = place.open().await;
+    let error = place.try_open().await.expect_err("in use").to_string();
+    let sessions = "SELECT pid FROM pg_stat_activity WHERE usename = 'plain' ORDER BY backend_start";
+    let holder: i32 = sqlx::query_scalar(sessions).fetch_one(&mut admin).await.expect("a session");
+    assert!(error.contains(&format!("server process {holder}")), "{error}");
+}
+
 /// Prints the time of each part, because the test runner shows only the sum.
 struct Clock(std::time::Instant);
 

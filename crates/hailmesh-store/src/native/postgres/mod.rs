@@ -132,10 +132,10 @@ impl Postgres {
     async fn replace_lost_sessions(&self, session: &mut Session) -> Result<(), Error> {
         let deadline = tokio::time::Instant::now() + LOCK_TIMEOUT.min(self.timeout);
         let holders = holders_sql(self.session_tag);
-        let end_them = format!(
-            "SELECT pg_terminate_backend(pid)::int FROM ({holders}) AS lost WHERE pid <> pg_backend_pid()"
-        );
-        while !session.ask(&end_them).await?.is_empty() {
+        let lost = format!("FROM ({holders}) AS lost WHERE pid <> pg_backend_pid()");
+        // The server checks the right to end a session even where none matches.
+        while !session.ask(&format!("SELECT 1 {lost}")).await?.is_empty() {
+            session.ask(&format!("SELECT pg_terminate_backend(pid)::int {lost}")).await?;
             if tokio::time::Instant::now() >= deadline {
                 let detail = "the server has not yet ended this node's lost session".to_owned();
                 return Err(Error::Unavailable { what: self.what.clone(), detail });
@@ -163,7 +163,12 @@ impl Postgres {
                 _ => {}
             }
             if tokio::time::Instant::now() >= deadline {
-                return Err(Error::InUse { what: self.what.clone() });
+                // Behind a pooler, the session of a dead node can last. The operator can end it by this number.
+                let what = match session.ask(&holders_sql(self.lock)).await?.concat()[..] {
+                    [Cell::Int(process), ..] => format!("{} (locked by server process {process})", self.what),
+                    _ => self.what.clone(),
+                };
+                return Err(Error::InUse { what });
             }
             tokio::time::sleep(LOCK_RETRY_DELAY).await;
         }

@@ -132,7 +132,9 @@ impl Options {
     ) -> Result<(Arc<Running>, AbortHandle), Error> {
         let document = |name| Document::new(setup.storage.clone(), name);
         let shift = Shift::open(document(SHIFT_FILE));
-        let orders = Arc::new(Orders::open(document(ORDERS_FILE)));
+        let is_on_disk =
+            self.home.is_some() && matches!(network.0, Kind::Local(_) | Kind::Open { .. } | Kind::Coop(_));
+        let orders = Arc::new(Orders::open(document(ORDERS_FILE), is_on_disk));
         self.start.is_offline |= self.role == Role::Driver && shift.is_offline()?;
         let settings = config.settings.clone();
         let is_local = matches!(network.0, Kind::Local(_));

@@ -24,6 +24,7 @@ const SEARCHES_MAX: usize = 200;
 
 pub(super) struct Orders {
     file: Saved<OrdersFile>,
+    is_on_disk: bool,
     /// Held from the look at a key until its ride has begun.
     placing: tokio::sync::Mutex<()>,
 }
@@ -60,8 +61,8 @@ fn counts(view: &RideView) -> bool {
 }
 
 impl Orders {
-    pub(super) fn open(document: Document) -> Self {
-        Self { file: Saved::open(document), placing: tokio::sync::Mutex::default() }
+    pub(super) fn open(document: Document, is_on_disk: bool) -> Self {
+        Self { file: Saved::open(document), is_on_disk, placing: tokio::sync::Mutex::default() }
     }
 
     fn entries(&self) -> Result<Vec<Entry>, Error> {
@@ -75,7 +76,21 @@ impl Orders {
         Ok(file.orders)
     }
 
-    fn change(&self, change: impl FnOnce(&mut Vec<Entry>)) -> Result<(), Error> {
+    /// A disk is written on another thread, so that the application's tasks go on. A city's nodes have no disk.
+    async fn change(
+        self: &Arc<Self>,
+        change: impl FnOnce(&mut Vec<Entry>) + Send + 'static,
+    ) -> Result<(), Error> {
+        if !self.is_on_disk {
+            return self.write(change);
+        }
+        let orders = Arc::clone(self);
+        tokio::task::spawn_blocking(move || orders.write(change))
+            .await
+            .map_err(|_| crate::node::NodeError::Stopped)?
+    }
+
+    fn write(&self, change: impl FnOnce(&mut Vec<Entry>)) -> Result<(), Error> {
         self.entries()?;
         let changed = self.file.change(|file| {
             change(&mut file.orders);
@@ -92,15 +107,16 @@ impl Orders {
     }
 
     /// No restart resumes the search of this ride.
-    pub(super) fn end_search(&self, ride: RideId) -> Result<(), Error> {
+    pub(super) async fn end_search(self: &Arc<Self>, ride: RideId) -> Result<(), Error> {
         let ride = ride.to_string();
         // A file that cannot be read resumes nothing.
         if self.entries().is_err() {
             return Ok(());
         }
-        self.change(|entries| {
+        self.change(move |entries| {
             entries.iter_mut().filter(|entry| entry.ride == ride).for_each(|entry| entry.search = None)
         })
+        .await
     }
 
     fn entry_of(&self, key: &str) -> Result<Option<Entry>, Error> {
@@ -111,13 +127,13 @@ impl Orders {
             .rfind(|entry| entry.key.as_ref().is_some_and(|[known, _]| *known == key)))
     }
 
-    fn add(&self, entry: Entry) -> Result<(), Error> {
+    async fn add(self: &Arc<Self>, entry: Entry) -> Result<(), Error> {
         if self.entries()?.iter().filter(|entry| entry.search.is_some()).count() >= SEARCHES_MAX {
             return Err(Error::Invalid(format!(
                 "{SEARCHES_MAX} orders are looking for a car: wait for one to end"
             )));
         }
-        self.change(|entries| entries.push(entry))
+        self.change(|entries| entries.push(entry)).await
     }
 }
 
@@ -167,8 +183,10 @@ impl Running {
         let ride = self.node().new_ride_id().await?;
         order.id = Some(ride);
         let has_key = key.is_some();
-        let saved =
-            self.orders.add(Entry { ride: ride.to_string(), key, search: Some(SavedOrder::of(&order)) });
+        let saved = self
+            .orders
+            .add(Entry { ride: ride.to_string(), key, search: Some(SavedOrder::of(&order)) })
+            .await;
         // Without a key, the order only loses its search at a restart.
         if has_key {
             saved?;
@@ -186,7 +204,7 @@ impl Running {
     /// Gives the node a saved order, and takes it out of the file when the search is over.
     async fn search(&self, ride: RideId, order: RideOrder) -> Result<RideId, Error> {
         if let Err(error) = self.execute_order(order).await {
-            self.orders.end_search(ride)?;
+            self.orders.end_search(ride).await?;
             return Err(error);
         }
         let node = self.node().clone();
@@ -196,7 +214,7 @@ impl Running {
                 |view: &RideView| !matches!(view.state, RideState::Requested | RideState::Committed);
             if watch_ride(&node, ride, has_car).await.is_ok() {
                 // The next start drops the search, too: it finds the ride in the journal, or its patience over.
-                let _ = orders.end_search(ride);
+                let _ = orders.end_search(ride).await;
             }
         }));
         Ok(ride)
@@ -214,7 +232,7 @@ impl Running {
                     order.id = Some(ride);
                     self.search(ride, order).await.map(drop)
                 }
-                _ => self.orders.end_search(ride),
+                _ => self.orders.end_search(ride).await,
             };
         }
         Ok(())

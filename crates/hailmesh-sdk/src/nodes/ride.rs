@@ -155,7 +155,7 @@ impl Ride {
     /// If the future is dropped, the ride may be cancelled all the same.
     pub async fn cancel(&self) -> Result<(), Error> {
         // First, so that no crash brings the search back. A full disk must not keep a rider from cancelling.
-        let _forgotten = self.rider.orders.end_search(self.id);
+        let _forgotten = self.rider.orders.end_search(self.id).await;
         self.rider.execute(Action::Cancel(self.id)).await
     }
 

@@ -124,7 +124,7 @@ pub enum Report {
         /// The peer.
         peer: PeerKey,
     },
-    /// A connected bootstrap peer says that it keeps mail (P33.4).
+    /// A connected bootstrap peer, or a partner of one, says that it keeps mail (P33.4).
     #[non_exhaustive]
     KeepsMail {
         /// The peer.

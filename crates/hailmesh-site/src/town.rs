@@ -89,6 +89,15 @@ impl Town {
         // TLS proves this relay, so its key may change.
         town["relays"] =
             std::iter::once(self.socket.clone()).chain(others.iter().map(ToString::to_string)).collect();
+        town["partners"] = self
+            .node
+            .net()
+            .bootstrap_sockets()
+            .await
+            .iter()
+            .take(RELAYS_MAX)
+            .map(ToString::to_string)
+            .collect();
         town["map"] = latest.map.as_ref().map(|map| format!("/map/{}", map.hashes.pack)).into();
         if let Some(map) = &mut latest.map {
             self.certify(map).await;

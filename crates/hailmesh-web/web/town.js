@@ -4,6 +4,7 @@
  * @typedef {object} Town
  * @property {string} bundle the hash of the newest bundle
  * @property {string[]} relays their WebSockets, that of this site first
+ * @property {string[]} [partners] those that the site's operator has named; only they also keep the node's mail
  * @property {string | null} map the path of its pack, which ends with its SHA-256
  * @property {string} [map_manifest] the SHA-256 of the list of its pieces
  * @property {object | null} [map_certificate] by which a co-op vouches for that list

@@ -50,9 +50,15 @@ async function wake() {
   if (!(await clock.wake())) await reconnect();
 }
 
+/**
+ * A site without a partner falls back on the relays that have dialled it.
+ * @param {Town} town
+ */
+const otherRelays = ({ partners, relays }) => (partners?.length ? partners : relays.slice(1));
+
 async function currentTown() {
   const town = await clock.setBy(freshTown);
-  clock.useRelays(town.relays.slice(1));
+  clock.useRelays(otherRelays(town));
   return town;
 }
 
@@ -64,7 +70,7 @@ async function start(isDriver, root) {
   const home = new Home(isDriver ? "hailmesh-driver" : "hailmesh-rider", trouble => postMessage({ trouble }));
   // A site may have got a co-op since the last visit.
   const kept = await keptTown().then(town => (root && town?.profile?.signer !== root ? undefined : town));
-  clock.useRelays(kept?.relays.slice(1) ?? []);
+  clock.useRelays(kept ? otherRelays(kept) : []);
   const timing = clock.start(await keptOffset());
   const [town, glue, secret] = await Promise.all([
     or("download", kept ?? currentTown()),
@@ -73,7 +79,8 @@ async function start(isDriver, root) {
     or("download", Promise.all([askMap("loaded"), askSolver("loaded")])),
     timing,
   ]);
-  const network = { ...town.settings.network, listen: [], mdns: false, bootstrap: town.relays };
+  const bootstrap = [town.relays[0], ...(town.partners ?? [])];
+  const network = { ...town.settings.network, listen: [], mdns: false, bootstrap };
   // A person holds the phone, and decides.
   const settings = { ...town.settings, network, driver: { ...town.settings.driver, accept: "ask" } };
   const office = new Office(root, town.profile);
@@ -110,12 +117,13 @@ async function or(trouble, step) {
  * @param {boolean} isFresh
  */
 async function follow(node, town, isFresh) {
+  await addRelays(node, town).catch(() => {});
   await useMap(node);
   for (; ; isFresh = false) {
     let pause = TOWN_POLL_INTERVAL_MS;
     try {
       if (!isFresh) town = await currentTown();
-      for (const relay of town.relays.slice(1)) await node.addRelay(relay);
+      await addRelays(node, town);
       postMessage({ bundle: town.bundle });
     } catch {
       pause = RETRY_DELAY_MS;
@@ -123,6 +131,11 @@ async function follow(node, town, isFresh) {
     await followMap(node, town).catch(() => (pause = RETRY_DELAY_MS));
     await new Promise(resolve => setTimeout(resolve, pause));
   }
+}
+
+/** @type {(node: WebNode, town: Town) => Promise<void>} */
+async function addRelays(node, town) {
+  for (const relay of otherRelays(town)) await node.addRelay(relay);
 }
 
 serveApi(async (method, ...rest) => {

@@ -5,6 +5,7 @@
 //! the results.
 
 pub(crate) mod areas;
+pub(crate) mod partners;
 pub(crate) mod peer_exchange;
 
 use std::collections::{BTreeMap, HashMap};
@@ -130,6 +131,7 @@ pub(crate) struct Discovery {
     remembered_max: usize,
     per_prefix_max: usize,
     bootstrap: Vec<Bootstrap>,
+    partners: BTreeMap<PeerId, partners::Partner>,
     known: BTreeMap<PeerId, KnownPeer>,
     strangers: BTreeMap<PeerId, Instant>,
     dials: HashMap<ConnectionId, Origin>,
@@ -147,6 +149,7 @@ impl Discovery {
             per_prefix_max: config.limits.remembered_per_prefix,
             bootstrap: Vec::new(),
             known: BTreeMap::new(),
+            partners: BTreeMap::new(),
             strangers: BTreeMap::new(),
             dials: HashMap::new(),
         };
@@ -274,7 +277,7 @@ impl Discovery {
         is_alone: bool,
         connected: impl Fn(&PeerId) -> bool,
     ) -> Vec<DialOpts> {
-        let mut dials = Vec::new();
+        let mut dials = self.due_partners(now, is_alone, &connected);
         for (index, entry) in self.bootstrap.iter_mut().enumerate() {
             let here = entry.peer.as_ref().is_some_and(&connected);
             let is_spared = now < entry.spared_until && peers >= self.config.peers_wanted;
@@ -296,13 +299,21 @@ impl Discovery {
         // There is only one dial at a time to each peer.
         let dialled: Vec<PeerId> =
             self.bootstrap.iter().filter(|entry| entry.dialling).filter_map(|entry| entry.peer).collect();
+        // A bootstrap address without a peer id may lead to a remembered peer.
+        let unidentified: Vec<&Multiaddr> = self
+            .bootstrap
+            .iter()
+            .filter(|entry| entry.dialling && entry.peer.is_none())
+            .map(|entry| &entry.addr)
+            .collect();
         let mut ready: Vec<(u32, std::cmp::Reverse<Instant>, PeerId)> = self
             .known
             .iter()
             .filter(|(peer, known)| {
                 let wanted = peers < self.config.peers_wanted || known.eager && peers < LOCAL_PEERS_MAX;
                 let idle = !known.dialling && known.backoff.is_over(now, is_alone) && !dialled.contains(peer);
-                wanted && idle && known.direct().next().is_some() && !connected(peer)
+                let is_dialled = known.addrs.iter().any(|addr| unidentified.contains(&addr));
+                wanted && idle && !is_dialled && known.direct().next().is_some() && !connected(peer)
             })
             .map(|(peer, known)| (known.backoff.failures, std::cmp::Reverse(known.last_seen), *peer))
             .collect();
@@ -327,7 +338,13 @@ impl Discovery {
     pub(crate) fn asked(&mut self, addr: Multiaddr) -> DialOpts {
         let opts = match address::split_peer(&addr) {
             (bare, Some(peer)) => {
-                DialOpts::peer_id(peer).condition(PeerCondition::Disconnected).addresses(vec![bare]).build()
+                // A page names its relays again while the node still dials them.
+                let condition = if WEB_ONLY {
+                    PeerCondition::DisconnectedAndNotDialing
+                } else {
+                    PeerCondition::Disconnected
+                };
+                DialOpts::peer_id(peer).condition(condition).addresses(vec![bare]).build()
             }
             (bare, None) => DialOpts::unknown_peer_id().address(bare).build(),
         };
@@ -478,8 +495,13 @@ impl Discovery {
     }
 
     /// Whether `peer` answers at a bootstrap address.
-    pub(crate) fn is_bootstrap(&self, peer: &PeerId) -> bool {
+    pub(crate) fn is_named(&self, peer: &PeerId) -> bool {
         self.bootstrap.iter().any(|entry| entry.peer.as_ref() == Some(peer))
+    }
+
+    /// Whether the user has named `peer`, or a relay whose partner it is.
+    pub(crate) fn is_bootstrap(&self, peer: &PeerId) -> bool {
+        self.is_named(peer) || self.partners.contains_key(peer)
     }
 
     /// The peers to store for the next run, the best first.

@@ -8,11 +8,15 @@ use hailmesh_wire::limits::{ADDR_BYTES_MAX, ADDRS_MAX};
 use libp2p::StreamProtocol;
 use libp2p::request_response::{Behaviour, Codec, Config, ProtocolSupport};
 
+use super::partners::PARTNERS_MAX;
+
 pub(crate) const PROTOCOL: StreamProtocol = StreamProtocol::new("/hailmesh/peers/1");
 /// Most sought keys in a message, and most listings of others.
 pub(crate) const ENTRIES_MAX: usize = 24;
+/// Most addresses of a partner: TCP and QUIC, for IPv4, IPv6 and a name.
+const PARTNER_ADDRS_MAX: usize = 6;
 /// More than the largest message.
-const MESSAGE_BYTES_MAX: u64 = 8_192;
+const MESSAGE_BYTES_MAX: u64 = 10_240;
 /// Most messages on their way over one connection.
 const STREAMS_MAX: usize = 4;
 
@@ -36,13 +40,15 @@ pub(crate) struct PeerList {
     pub(crate) others: Vec<(PeerKey, Listing)>,
     /// Whether the sender wants to learn of a driver in any further cell at once (P15.17).
     pub(crate) seeks_far_cars: bool,
+    /// A relay's partners, with their addresses (P15.18).
+    pub(crate) partners: Vec<(PeerKey, Vec<Vec<u8>>)>,
 }
 
 impl Listing {
     fn encode(&self, out: &mut Vec<u8>) {
         out.push(self.is_relay.into());
         out.extend(self.cell.map_or(0, Cell::index).to_be_bytes());
-        put_list(out, &self.addrs, |addr, out| put_list(out, addr, |byte, out| out.push(*byte)));
+        put_addrs(out, &self.addrs);
     }
 
     fn decode(input: &mut &[u8]) -> Option<Self> {
@@ -51,9 +57,7 @@ impl Listing {
             0 => None,
             index => Some(Cell::from_index(index, Resolution::TOPIC.get(), Resolution::TOPIC.get()).ok()?),
         };
-        let addrs = take_list(input, ADDRS_MAX, |input| {
-            take_list(input, ADDR_BYTES_MAX, |input| take(input).map(|[byte]| byte))
-        })?;
+        let addrs = take_addrs(input, ADDRS_MAX)?;
         Some(Self { is_relay, cell, addrs })
     }
 }
@@ -75,7 +79,13 @@ impl PeerList {
             out.extend(key.as_bytes());
             listing.encode(out);
         });
-        out.extend(self.seeks_far_cars.then_some(1));
+        if self.seeks_far_cars || !self.partners.is_empty() {
+            out.push(self.seeks_far_cars.into());
+            put_list(&mut out, &self.partners, |(key, addrs), out| {
+                out.extend(key.as_bytes());
+                put_addrs(out, addrs);
+            });
+        }
         out
     }
 
@@ -87,8 +97,20 @@ impl PeerList {
             sought: take_list(input, ENTRIES_MAX, key)?,
             others: take_list(input, ENTRIES_MAX, |input| key(input).zip(Listing::decode(input)))?,
             seeks_far_cars: take(input) == Some([1]),
+            partners: take_list(input, PARTNERS_MAX, |input| {
+                key(input).zip(take_addrs(input, PARTNER_ADDRS_MAX))
+            })
+            .unwrap_or_default(),
         })
     }
+}
+
+fn put_addrs(out: &mut Vec<u8>, addrs: &[Vec<u8>]) {
+    put_list(out, addrs, |addr, out| put_list(out, addr, |byte, out| out.push(*byte)));
+}
+
+fn take_addrs(input: &mut &[u8], most: usize) -> Option<Vec<Vec<u8>>> {
+    take_list(input, most, |input| take_list(input, ADDR_BYTES_MAX, |input| take(input).map(|[byte]| byte)))
 }
 
 fn put_list<T>(out: &mut Vec<u8>, items: &[T], put: impl Fn(&T, &mut Vec<u8>)) {
@@ -174,11 +196,14 @@ mod tests {
             sought: vec![key; ENTRIES_MAX],
             others,
             seeks_far_cars: true,
+            partners: vec![(key, vec![vec![7; ADDR_BYTES_MAX]; PARTNER_ADDRS_MAX]); PARTNERS_MAX],
         };
         let bytes = list.encode();
         assert!(bytes.len() as u64 <= MESSAGE_BYTES_MAX);
         assert_eq!(PeerList::decode(&mut bytes.as_slice()).as_ref(), Some(&list));
-        assert!((0..bytes.len() - 1).step_by(97).all(|end| PeerList::decode(&mut &bytes[..end]).is_none()));
+        let required =
+            PeerList { seeks_far_cars: false, partners: Vec::new(), ..list.clone() }.encode().len();
+        assert!((0..required).step_by(97).all(|end| PeerList::decode(&mut &bytes[..end]).is_none()));
         list.sought.push(key);
         assert_eq!(PeerList::decode(&mut list.encode().as_slice()), None);
     }

@@ -1,7 +1,7 @@
 //! The reservations and circuits that a relay holds, and their fair shares by address (P20.6).
 //!
 //! libp2p counts by key, and counts a circuit against its destination too, so its own limits are off. libp2p
-//! cannot close a single circuit or reservation either: to make room, the relay disconnects a peer.
+//! cannot close a single circuit or reservation either: to make room, a full relay disconnects a peer.
 
 use std::collections::BTreeMap;
 use std::io::ErrorKind;
@@ -16,7 +16,7 @@ use crate::saturation::Limit;
 
 /// Most circuits that one peer has opened, once the relay is half full. Below that it may open a quarter of all.
 const CIRCUITS_OF_PEER_MAX: usize = 16;
-/// Most circuits to one peer: fewer than the handshakes that a node takes at a time.
+/// Most circuits to one peer before addresses get shares: fewer than the handshakes that a node takes at a time.
 const CIRCUITS_TO_PEER_MAX: usize = 48;
 /// An address with no more circuits than this loses none.
 const CIRCUITS_GUARANTEED: usize = 4;
@@ -52,6 +52,8 @@ pub(crate) struct RelayLoad {
     circuits_max: usize,
     /// The relay's own desk, which is never refused or evicted.
     pub(crate) desk: Option<PeerId>,
+    /// Where the circuit leads whose request libp2p is handling.
+    pub(super) destination: Option<PeerId>,
     /// The oldest first.
     pub(crate) reservations: Vec<Holder>,
     /// Source and destination, the oldest first.
@@ -65,22 +67,35 @@ pub(crate) struct RelayLoad {
 
 impl RelayLoad {
     /// A full relay admits a reservation only if that makes the shares of addresses more even.
-    pub(crate) fn admits_reservation(&mut self, asker: Holder) -> bool {
+    pub(crate) fn admits_reservation(
+        &mut self,
+        asker: Holder,
+        is_within_rates: &mut dyn FnMut() -> bool,
+    ) -> bool {
         let held = || self.reservations.iter().copied();
         let of_address = held().filter(|holder| holder.address == asker.address).count();
-        self.reservations.len() < self.reservations_max
+        let has_room = self.reservations.len() < self.reservations_max
             || held().any(|holder| holder.peer == asker.peer)
-            || self.heaviest(held(), of_address + 1).is_some()
+            || self.heaviest(held(), of_address + 1).is_some();
+        has_room && is_within_rates()
     }
 
     /// Counts a request for a circuit. A full relay admits it if that makes the shares of addresses more even, or
     /// if the peer has few: a member may share its address with a stranger.
-    pub(crate) fn admits_circuit(&mut self, asker: Holder) -> bool {
+    pub(crate) fn admits_circuit(
+        &mut self,
+        asker: Holder,
+        is_within_rates: &mut dyn FnMut() -> bool,
+    ) -> bool {
         let unanswered = self.unanswered.entry(asker.peer).or_default();
         *unanswered += 1;
         if *unanswered > UNANSWERED_MAX {
             self.evict(Limit::Circuits, Some(asker.peer));
             return false;
+        }
+        // libp2p answers that the peer is absent, which costs nothing.
+        if self.reservations.iter().all(|holder| Some(holder.peer) != self.destination) {
+            return true;
         }
         let of_peer = self.sources().filter(|holder| holder.peer == asker.peer).count();
         let of_address = self.sources().filter(|holder| holder.address == asker.address).count();
@@ -88,6 +103,19 @@ impl RelayLoad {
         let above = if of_peer < CIRCUITS_GUARANTEED { CIRCUITS_GUARANTEED } else { of_address + 1 };
         of_peer < CIRCUITS_OF_PEER_MAX.max(spare)
             && (self.circuits.len() < self.circuits_max || self.heaviest(self.sources(), above).is_some())
+            && self.destination_has_room_for(asker)
+            && is_within_rates()
+    }
+
+    /// A peer with many circuits gets further ones only from the addresses that have few, and then only first ones.
+    fn destination_has_room_for(&self, asker: Holder) -> bool {
+        let inbound = self.circuits.iter().filter(|(_, to)| Some(*to) == self.destination);
+        let of_address = inbound.clone().filter(|(source, _)| source.address == asker.address).count();
+        match inbound.count().checked_sub(CIRCUITS_TO_PEER_MAX) {
+            None => true,
+            Some(..CIRCUITS_GUARANTEED) => of_address < CIRCUITS_GUARANTEED,
+            Some(_) => of_address == 0,
+        }
     }
 
     /// Follows an event of libp2p's relay. `holder` gives none for a peer that has left.
@@ -109,7 +137,9 @@ impl RelayLoad {
             Event::CircuitReqAccepted { src_peer_id, dst_peer_id } => {
                 self.answered(src_peer_id);
                 self.circuits.extend(holder(src_peer_id).map(|source| (source, *dst_peer_id)));
-                self.limit_circuits(dst_peer_id);
+                if self.circuits.len() > self.circuits_max {
+                    self.evict(Limit::Circuits, self.heaviest(self.sources(), CIRCUITS_GUARANTEED));
+                }
             }
             Event::CircuitReqDenied { src_peer_id, .. }
             | Event::CircuitReqDenyFailed { src_peer_id, .. }
@@ -141,16 +171,6 @@ impl RelayLoad {
 
     fn answered(&mut self, peer: &PeerId) {
         self.unanswered.entry(*peer).and_modify(|count| *count = count.saturating_sub(1));
-    }
-
-    fn limit_circuits(&mut self, destination: &PeerId) {
-        let inbound = self.circuits.iter().filter(|(_, to)| to == destination).map(|(source, _)| *source);
-        if inbound.clone().count() > CIRCUITS_TO_PEER_MAX {
-            self.evict(Limit::Circuits, self.heaviest(inbound, CIRCUITS_GUARANTEED));
-        }
-        if self.circuits.len() > self.circuits_max {
-            self.evict(Limit::Circuits, self.heaviest(self.sources(), CIRCUITS_GUARANTEED));
-        }
     }
 
     fn evict(&mut self, limit: Limit, peer: Option<PeerId>) {

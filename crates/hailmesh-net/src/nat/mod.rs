@@ -5,3 +5,4 @@ pub(crate) mod load;
 pub(crate) mod origins;
 pub(crate) mod punch;
 pub(crate) mod relays;
+pub(crate) mod server;

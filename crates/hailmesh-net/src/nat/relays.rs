@@ -10,6 +10,7 @@ use libp2p::core::transport::ListenerId;
 use libp2p::{Multiaddr, PeerId, relay};
 
 use super::load::{Holder, RelayLoad, SharedLoad};
+use super::server::RelayServer;
 use crate::{address, platform};
 
 /// How many relays a node wants: one may vanish.
@@ -25,7 +26,7 @@ pub(crate) const CIRCUIT_DURATION_MAX: Duration = Duration::from_secs(3_600);
 pub(crate) const CIRCUIT_BYTES_MAX: u64 = 2 << 20;
 
 /// A relay whose reservations and circuits `load` limits.
-pub(crate) fn behaviour(local: PeerId, load: &SharedLoad) -> relay::Behaviour {
+pub(crate) fn behaviour(local: PeerId, load: &SharedLoad) -> RelayServer {
     let config = relay::Config {
         max_reservations: usize::MAX,
         max_reservations_per_peer: 2,
@@ -52,22 +53,21 @@ pub(crate) fn behaviour(local: PeerId, load: &SharedLoad) -> relay::Behaviour {
     let mut behaviour = relay::Behaviour::new(local, config);
     // By itself, libp2p would announce every node with a reservation as a relay.
     behaviour.set_status(Some(relay::Status::Disable));
-    behaviour
+    RelayServer { inner: behaviour, load: load.clone() }
 }
 
 /// Admits the desk always, and other peers within their share and their rates.
 fn admission(
     load: &SharedLoad,
-    has_room: fn(&mut RelayLoad, Holder) -> bool,
+    admits: fn(&mut RelayLoad, Holder, &mut dyn FnMut() -> bool) -> bool,
     mut rates: Vec<Box<dyn relay::RateLimiter>>,
 ) -> Box<dyn relay::RateLimiter> {
     let load = load.clone();
     Box::new(move |peer: PeerId, addr: &Multiaddr, now| {
         let (mut load, address) = (load.lock(), address::household(addr));
         let prefix = address.map_or_else(Multiaddr::empty, Multiaddr::from);
-        load.desk == Some(peer)
-            || has_room(&mut load, Holder { peer, address })
-                && rates.iter_mut().all(|rate| rate.try_next(peer, &prefix, now))
+        let mut is_within_rates = || rates.iter_mut().all(|rate| rate.try_next(peer, &prefix, now));
+        load.desk == Some(peer) || admits(&mut load, Holder { peer, address }, &mut is_within_rates)
     })
 }
 

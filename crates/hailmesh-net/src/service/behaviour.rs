@@ -23,6 +23,7 @@ use crate::metrics::Metrics;
 use crate::nat::circuits::Circuits;
 use crate::nat::load::SharedLoad;
 use crate::nat::punch::HolePunching;
+use crate::nat::server::RelayServer;
 use crate::nat::{origins, relays};
 use crate::platform::{self, Browsers, Mdns, MemoryLimit, UserNames};
 
@@ -54,7 +55,7 @@ pub(crate) struct Behaviour {
     /// The same over IPv6, because one behaviour supports only one family.
     mdns6: Toggle<Mdns>,
     /// Passes connections on for others.
-    pub(crate) relay: relay::Behaviour,
+    pub(crate) relay: RelayServer,
     /// Reaches others, and is reached, through relays.
     relayed: relay::client::Behaviour,
     pub(crate) origins: origins::NoteBehaviour,

@@ -93,12 +93,14 @@ impl Handle {
     /// The origins of the sites of connected bootstrap peers.
     #[doc(hidden)]
     pub async fn bootstrap_sites(&self) -> Vec<String> {
+        self.bootstrap_sockets().await.iter().filter_map(address::web::origin).collect()
+    }
+
+    /// The WebSockets of connected bootstrap peers, each with its peer.
+    #[doc(hidden)]
+    pub async fn bootstrap_sockets(&self) -> Vec<Multiaddr> {
         let relays = self.ask(Order::WebRelays).await.unwrap_or_default();
-        relays
-            .iter()
-            .filter(|(_, doubted)| doubted.is_none())
-            .filter_map(|(socket, _)| address::web::origin(socket))
-            .collect()
+        relays.into_iter().filter(|(_, doubted)| doubted.is_none()).map(|(socket, _)| socket).collect()
     }
 
     /// Lets peers pass this node's addresses on, which a driver's offers make public anyway (P15.15).
@@ -136,6 +138,12 @@ impl Handle {
     #[doc(hidden)]
     pub fn note_refused_mail(&self) {
         self.shared.saturation.note(Limit::Mail);
+    }
+
+    /// Notes that a relay has ignored offers beyond the rate of their peer.
+    #[doc(hidden)]
+    pub fn note_ignored_offers(&self) {
+        self.shared.saturation.note(Limit::Offers);
     }
 
     pub(crate) fn browsers(&self) -> std::io::Result<&Browsers> {

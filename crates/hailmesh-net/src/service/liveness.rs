@@ -40,6 +40,8 @@ struct Silence {
     since: Instant,
     redials: u8,
     redialled_at: Option<Instant>,
+    /// Whether the peer is a relay that has got an empty frame.
+    is_checked: bool,
 }
 
 impl Liveness {
@@ -48,7 +50,7 @@ impl Liveness {
     }
 
     pub(super) fn expect_answer(&mut self, now: Instant) {
-        self.silence.get_or_insert(Silence { since: now, redials: 0, redialled_at: None });
+        self.silence.get_or_insert(Silence { since: now, redials: 0, redialled_at: None, is_checked: false });
     }
 
     pub(super) fn is_redialled(&self) -> bool {
@@ -148,18 +150,25 @@ impl EventLoop {
         stalled.into_iter().for_each(|peer| self.redial(peer, now));
     }
 
-    /// Sends an empty frame, which every release refuses, to the relays that have said nothing after `since`.
+    /// Sends an empty frame to the relays that have said nothing after `since`. Every release answers it at once, also
+    /// while a letter waits for its disk.
     fn check_relays(&mut self, since: Instant, now: Instant) {
-        for relay in self.reservations.by_relay.keys() {
-            if let Some(Peer { liveness, .. }) = self.peers.get_mut(relay)
-                && liveness.silence.is_none()
-                && liveness.heard_at.is_none_or(|at| at <= since)
+        for (peer, Peer { liveness, keeps_mail, .. }) in &mut self.peers {
+            let is_relay = *keeps_mail && self.discovery.is_bootstrap(peer)
+                || self.reservations.by_relay.contains_key(peer);
+            if !is_relay || liveness.heard_at.is_some_and(|at| at > since) {
+                continue;
+            }
+            liveness.expect_answer(now);
+            if liveness
+                .silence
+                .as_mut()
+                .is_some_and(|silence| !std::mem::replace(&mut silence.is_checked, true))
             {
-                liveness.expect_answer(now);
                 self.swarm
                     .behaviour_mut()
                     .exchange
-                    .send_request(relay, Frame::new(FrameContent::None).encode());
+                    .send_request(peer, Frame::new(FrameContent::None).encode());
             }
         }
     }

@@ -7,6 +7,7 @@ pub mod detached;
 mod handle;
 mod liveness;
 mod neighbours;
+mod partners;
 mod peer_exchange;
 mod pruning;
 mod relays;
@@ -145,6 +146,7 @@ impl Service {
             circuits,
             path: None,
             search: Default::default(),
+            partners: BTreeMap::new(),
             origins: Origins::new(secret),
             locating: Vec::new(),
             listener_ids: Vec::new(),
@@ -178,6 +180,7 @@ pub(crate) struct Peer {
     topics: BTreeSet<Subject>,
     /// Whether it says that it passes connections on.
     pub(crate) is_relay: bool,
+    keeps_mail: bool,
     pub(crate) announced: web::AnnouncedAddresses,
     /// When the last frame passed, and whether that has left a request or a ride open.
     pub(crate) used: Instant,
@@ -232,6 +235,8 @@ pub(crate) struct EventLoop {
     /// The content of the last [`Report::Path`].
     path: Option<(Duration, bool)>,
     search: peer_exchange::PeerSearch,
+    /// A relay's partners, with their addresses.
+    partners: BTreeMap<PeerKey, Vec<Vec<u8>>>,
     pub(crate) origins: Origins,
     /// Bridges that wait to hear where a peer listens.
     pub(crate) locating: Vec<(PeerId, oneshot::Sender<SocketAddr>)>,

@@ -106,6 +106,7 @@ fn is_urgent(list: &PeerList, last: &PeerList, reader: &Peer) -> bool {
     };
     // Newcomers join through the peers that this node has dialled.
     has_moved && !reader.inbound
+        || list.partners != last.partners
         || list.wants_peers && !last.wants_peers
         || list.seeks_far_cars && !last.seeks_far_cars
         || list.sought.iter().any(|key| !last.sought.contains(key))
@@ -166,6 +167,7 @@ impl EventLoop {
                     state.lists.heard = request;
                     state.lists.current_until = None;
                     let is_first = !std::mem::replace(&mut state.lists.has_heard, true);
+                    self.follow_partners(peer, now);
                     self.report_path();
                     self.exchange_peers_soon(is_first, now);
                 }
@@ -199,8 +201,14 @@ impl EventLoop {
         let lacks_car_since = self.search.lacks_car_since.filter(|_| wants_peers);
         let seeks_far_cars = lacks_car_since.is_some_and(|since| since + FAR_CARS_DELAY <= now);
         self.search.seeks_far_cars = seeks_far_cars;
-        let own =
-            PeerList { wants_peers, seeks_far_cars, own: self.own_listing(), sought, others: Vec::new() };
+        let own = PeerList {
+            wants_peers,
+            seeks_far_cars,
+            own: self.own_listing(),
+            sought,
+            others: Vec::new(),
+            partners: self.partners.clone().into_iter().collect(),
+        };
         self.send_lists(&own, now);
         let is_dialling = !self.config.is_relay && self.dial_neighbours(&own, now);
         let is_waiting = is_dialling

@@ -88,15 +88,17 @@ impl EventLoop {
             self.tell_origin(src_peer_id, dst_peer_id);
             self.tell_origin(dst_peer_id, src_peer_id);
         }
-        if let relay::Event::ReservationReqDenied { .. } | relay::Event::CircuitReqDenied { .. } = event {
-            self.metrics.relay_refused.inc();
-        }
-        match event {
-            relay::Event::ReservationReqDenied { .. } => self.metrics.saturation.note(Limit::Reservations),
+        // A circuit to a phone that has left is denied too, but by no limit.
+        let limit = match event {
+            relay::Event::ReservationReqDenied { .. } => Some(Limit::Reservations),
             relay::Event::CircuitReqDenied { status: relay::StatusCode::ResourceLimitExceeded, .. } => {
-                self.metrics.saturation.note(Limit::Circuits)
+                Some(Limit::Circuits)
             }
-            _ => {}
+            _ => None,
+        };
+        if let Some(limit) = limit {
+            self.metrics.relay_refused.inc();
+            self.metrics.saturation.note(limit);
         }
         self.served.lock().record(event, |peer| {
             let mut direct = self.peers.get(peer)?.links.values().filter(|addr| !address::is_relayed(addr));
@@ -198,7 +200,7 @@ impl EventLoop {
             && !self.peers.values().flat_map(|peer| peer.links.values()).any(address::is_relayed)
         {
             self.is_relay_due = false;
-            self.swarm.behaviour_mut().relay.set_status(Some(relay::Status::Enable));
+            self.swarm.behaviour_mut().relay.inner.set_status(Some(relay::Status::Enable));
         }
     }
 

@@ -210,6 +210,7 @@ impl EventLoop {
             topics: BTreeSet::new(),
             has_business: false,
             is_relay: false,
+            keeps_mail: false,
             announced: AnnouncedAddresses::default(),
             used: now,
             lists: Default::default(),
@@ -330,13 +331,12 @@ impl EventLoop {
             return;
         }
         self.discovery.confirmed(&peer);
-        if info.agent_version.ends_with(MAIL_AGENT_SUFFIX) && self.discovery.is_bootstrap(&peer) {
-            self.backlog.push_back(Report::KeepsMail { peer: key });
-        }
         let Some(state) = self.peers.get_mut(&peer) else { return };
         let is_first = state.agent.replace(printable(&info.agent_version)).is_none();
         state.lists.is_supported = info.protocols.contains(&peer_exchange::PROTOCOL)
             && !info.agent_version.ends_with(BROWSER_AGENT_SUFFIX);
+        let keeps_mail = info.agent_version.ends_with(MAIL_AGENT_SUFFIX);
+        state.keeps_mail = keeps_mail;
         state.is_relay = info.protocols.contains(&relay::HOP_PROTOCOL_NAME);
         let dialled =
             state.links.values().find(|addr| !address::is_indirect(addr)).filter(|_| !state.inbound).cloned();
@@ -357,6 +357,10 @@ impl EventLoop {
         let is_new = punch.is_port_new_for_each();
         self.reach
             .send_if_modified(|reach| std::mem::replace(&mut reach.is_port_new_for_each, is_new) != is_new);
+        if keeps_mail && self.config.is_relay && self.discovery.is_named(&peer) {
+            self.note_partner(peer, said);
+        }
+        self.report_mail_relay(peer);
         self.tell_located(&peer);
         self.look_for_relays(now);
         self.report_path();

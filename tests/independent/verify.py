@@ -17,6 +17,7 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
 sys.dont_write_bytecode = True
 from cards import card_case, who_case  # noqa: E402
+from mail import letter_case  # noqa: E402
 from notes import check_change, check_payment, read_note  # noqa: E402
 from statements import (  # noqa: E402
     KINDS, PREV, REPLACES, TARIFF, Refused, Statement, canonical, cell, f, listed, need, network_id, one_of,
@@ -659,6 +660,7 @@ FILES = [
     ("refused.json", "refused", refused_case),
     ("cards.json", "cards", card_case),
     ("cards.json", "who", who_case),
+    ("mail.json", "letters", letter_case),
     ("notes.json", "valid", note_case),
     ("notes.json", "refused", refused_note_case),
     ("routes.json", "notes", note_case),

@@ -59,6 +59,10 @@ struct Client {
 
 impl Client {
     async fn at(relay: &NodeHandle, host: u8) -> Self {
+        Self::of(from_host(relay, host).await)
+    }
+
+    fn of(relay: Multiaddr) -> Self {
         let swarm = SwarmBuilder::with_new_identity()
             .with_tokio()
             .with_tcp(tcp::Config::default().nodelay(true), noise::Config::new, yamux::Config::default)
@@ -69,7 +73,7 @@ impl Client {
             .unwrap()
             .with_swarm_config(|config| config.with_idle_connection_timeout(DEADLINE * 4))
             .build();
-        Self { swarm, circuit: from_host(relay, host).await.with(Protocol::P2pCircuit) }
+        Self { swarm, circuit: relay.with(Protocol::P2pCircuit) }
     }
 
     async fn next(&mut self) -> SwarmEvent<relay::client::Event> {
@@ -179,4 +183,30 @@ async fn circuits_to_one_peer_leave_room_for_a_member() {
     flood(&relay, target, 15, 4).await;
     assert!(metric(&relay, "connections") <= 48);
     assert_eq!(Client::at(&relay, 3).await.open(target, 4).await, 4);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[cfg_attr(lacks = "loopback-range", ignore = "needs the address 127.0.0.2")]
+async fn two_hundred_phones_at_one_address_dial_one_car_and_keep_their_connections() {
+    let relay = start_relay(hailmesh_net::Limits::of_a_relay().circuits).await;
+    let car = Client::at(&relay, 2).await.reserve().await;
+    let carrier = from_host(&relay, 3).await;
+    let mut opened = 0;
+    for _ in 0..200 {
+        let mut phone = Client::of(carrier.clone());
+        opened += phone.open(car, 1).await;
+        phone.keep();
+    }
+    assert_eq!((opened, metric(&relay, "evicted_total"), relay.peers().await.len()), (48, 0, 201));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn dials_of_absent_phones_are_no_refusals_and_use_no_allowance() {
+    let relay = start_relay(24).await;
+    let present = Client::at(&relay, 1).await.reserve().await;
+    let mut driver = Client::at(&relay, 1).await;
+    for _ in 0..100 {
+        assert_eq!(driver.open(PeerId::random(), 1).await, 0);
+    }
+    assert_eq!((driver.open(present, 1).await, metric(&relay, "refused_total")), (1, 0));
 }

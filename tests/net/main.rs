@@ -17,6 +17,7 @@ mod endings;
 mod finding;
 mod full_relay;
 mod hostile;
+mod partners;
 mod privacy;
 mod puppet;
 mod raw;

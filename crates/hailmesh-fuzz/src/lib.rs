@@ -16,6 +16,7 @@ pub mod evidence;
 pub mod frame;
 pub mod handshake;
 mod input;
+pub mod mail;
 mod mutate;
 pub mod names;
 pub mod note;
@@ -102,6 +103,21 @@ const SECOND: Duration = Duration::from_secs(1);
 const KIB: u64 = 1_024;
 
 /// All targets.
+pub fn targets() -> impl Iterator<Item = &'static Target> {
+    TARGETS.iter().chain(FURTHER_TARGETS)
+}
+
+const FURTHER_TARGETS: &[Target] = &[Target {
+    name: "mail",
+    run: mail::run,
+    seeds: mail::seeds,
+    len_max: 8_704,
+    memory_max: 512 * KIB,
+    time_max: SECOND.saturating_mul(5),
+    weight: 1,
+}];
+
+/// The first nine of [`targets`].
 pub const TARGETS: [Target; 9] = [
     Target {
         name: "statement",
@@ -192,7 +208,7 @@ pub const TARGETS: [Target; 9] = [
 /// When there is none.
 #[must_use]
 pub fn target(name: &str) -> &'static Target {
-    TARGETS.iter().find(|target| target.name == name).unwrap_or_else(|| panic!("no target {name}"))
+    targets().find(|target| target.name == name).unwrap_or_else(|| panic!("no target {name}"))
 }
 
 /// What a program for libFuzzer does with one input.

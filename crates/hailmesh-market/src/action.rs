@@ -32,6 +32,7 @@ pub enum Action {
     HideStart(bool),
     /// Ask the hidden cars of a quote how far they are, which tells their drivers the block of the pickup (P5.20).
     /// Quotes use the answers for a minute. Repeat the action while it returns [`Response::Pending`].
+    /// The node also stays connected to the three best cars for that minute (P12.3).
     Probe(Box<RideOrder>),
     /// Sign a rider's complaint with the key of its ride (P28.6).
     #[doc(hidden)]
@@ -84,6 +85,10 @@ pub enum Action {
     Rate(RideId, u8, Text<140>),
     /// Withdraw offers and take no new business: the process is about to end.
     Shutdown,
+    /// Begin the ride on the driver's word, because the rider's node does not answer (P8.19).
+    BoardUnconfirmed(RideId),
+    /// End a ride whose driver does not answer, and sign its agreed fare (riders; P8.18).
+    EndAsAgreed(RideId),
 }
 
 impl From<RideOrder> for Action {

@@ -159,7 +159,8 @@ pub enum SecretPurpose {
     Vehicle = 3,
     /// The 16-byte boarding secret.
     Boarding = 4,
-    /// The boarding code: six digits that stand for the boarding secret.
+    /// The boarding code: six digits that stand for the boarding secret. A driver keeps the envelope of its last
+    /// BOARD_ASK, or a zero byte once that is refused.
     Code = 5,
     /// `[salt 32 ‖ content]` of the contact opening.
     Contact = 6,

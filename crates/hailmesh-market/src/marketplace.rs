@@ -380,7 +380,7 @@ impl Marketplace {
         }
         shared.connected(peer, origin);
         shared.outbox.wake(&peer, shared.now);
-        shared.resume_mail(peer);
+        shared.resume_at_relay(peer);
         shared.arm_outbox();
         // P8.8: on every connect, to every counterparty with something open.
         let bound = shared.agreements.values().filter(|one| one.ended.is_none() && one.peer() == peer);
@@ -409,16 +409,8 @@ impl Marketplace {
         }
     }
 
-    /// A connected peer says that it runs in a browser, so that its address is that of many (P20.2).
-    pub fn peer_is_browser(&mut self, peer: PeerKey) {
-        if let Some(state) = self.shared.peers.get_mut(&peer) {
-            state.is_browser = true;
-        }
-        // The peer's REQUEST may have come first.
-        for one in self.shared.agreements.values_mut().filter(|one| one.peer() == peer) {
-            one.is_from_browser = true;
-        }
-    }
+    /// Has no effect: a driver counts browsers like all other riders (P20.2).
+    pub const fn peer_is_browser(&mut self, _peer: PeerKey) {}
 
     /// Whether this peer is the other side of an agreement that has not ended.
     #[must_use]

@@ -3,11 +3,12 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use ed25519_dalek::SigningKey;
 use hailmesh_types::{PublicKey, Role, Timestamp};
 use hailmesh_wire::{AnyStatement, AnyVerified, Ed25519, RideState, Signatures};
 
 use crate::config::Config;
-use crate::driver::{Driver, Shifts};
+use crate::driver::{Driver, Shifts, key_in_use};
 use crate::journal::{KeyRecord, Record, RecoverError, SlotRef};
 use crate::marketplace::{Marketplace, Side};
 use crate::output::Output;
@@ -129,8 +130,10 @@ impl JournalKeys {
         let usable = self.held.values().filter(|key| key.role == role && !self.erased.contains(&key.key));
         let seq = |key: &KeyRecord| self.seqs.get(&key.key).copied().unwrap_or(0);
         if role == Role::Driver {
-            // The shift key in use is the newest that was not erased.
-            let current = usable.max_by_key(|key| key.created)?;
+            let current = key_in_use(usable.clone())?;
+            for former in usable.filter(|key| key.key != current.key) {
+                shared.keys.former.insert(former.key, Arc::new(SigningKey::from_bytes(&former.secret.0)));
+            }
             let shifts = Shifts::of(self.held.values());
             let driver = Driver::restore(shared, shifts, current, seq(current));
             driver.take_over(shared);

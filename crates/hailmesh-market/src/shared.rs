@@ -69,6 +69,8 @@ pub(crate) struct Keyring {
     pub(crate) transport: PeerKey,
     /// Shift or ride keys. A replaced one has no signer, but the node still answers for it.
     signers: SortedMap<PublicKey, Option<Signer>>,
+    /// Replaced shift keys that still sign the notes of their own rides (P17.5).
+    pub(crate) former: SortedMap<PublicKey, Signer>,
 }
 
 impl Keyring {
@@ -77,7 +79,7 @@ impl Keyring {
         self.signers.insert(key, Some(Arc::clone(signer)));
     }
 
-    /// From now on this key signs nothing, but the node still answers for it.
+    /// From now on this key signs no offer and binds no slot, but the node still answers for it.
     pub(crate) fn retire(&mut self, key: PublicKey) {
         self.signers.insert(key, None);
     }
@@ -92,7 +94,7 @@ impl Keyring {
     }
 
     pub(crate) fn signer(&self, key: &PublicKey) -> Option<Signer> {
-        self.signers.get(key)?.clone()
+        self.signers.get(key)?.clone().or_else(|| self.former.get(key).cloned())
     }
 
     /// Whether these bytes are a key that this node signs with now.
@@ -111,7 +113,6 @@ pub(crate) enum Halt {
 /// A connected peer.
 pub(crate) struct Peer {
     pub(crate) origin: Origin,
-    pub(crate) is_browser: bool,
     /// Whether this node has asked the peer for the cars at its present place (P15.4).
     pub(crate) is_asked: bool,
     /// Whether the peer has joined a topic of drivers, and so may know of cars.
@@ -215,6 +216,7 @@ impl Shared {
                 identity: keys.identity.clone(),
                 transport: keys.transport.unwrap_or_else(|| identity_key.to_peer_key()),
                 signers: SortedMap::new(),
+                former: SortedMap::new(),
             },
             work: ProofsOfWork::default(),
             rng: ChaCha8Rng::from_seed(seed),
@@ -388,7 +390,6 @@ impl Shared {
         self.peers
             .get_or_insert_with(peer, || Peer {
                 origin,
-                is_browser: false,
                 is_asked: false,
                 hears_cars: false,
                 extra_car_topics: 0,

@@ -75,6 +75,7 @@ pub(crate) enum Owner {
     Search(RideId),
     WideSearch,
     LinkCheck,
+    Quote,
 }
 
 impl TimerKey {
@@ -82,6 +83,8 @@ impl TimerKey {
     pub(crate) const WIDE_SEARCH: Self = Self { timer: Timer::CatchUp, owner: Owner::WideSearch };
     /// A driver's answer is due, so the rider may have to check its own link (P8.17).
     pub(crate) const LINK_CHECK: Self = Self { timer: Timer::CatchUp, owner: Owner::LinkCheck };
+    /// The connections to the best cars of a quote are to be kept open (P12.3).
+    pub(crate) const QUOTE: Self = Self { timer: Timer::CatchUp, owner: Owner::Quote };
 }
 
 impl Timer {

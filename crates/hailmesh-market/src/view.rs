@@ -216,7 +216,7 @@ pub enum BillObjection {
     },
 }
 
-fn minutes(span: &Duration) -> String {
+pub(crate) fn minutes(span: &Duration) -> String {
     let seconds = span.as_millis() / 1_000;
     format!("{}:{:02}", seconds / 60, seconds % 60)
 }

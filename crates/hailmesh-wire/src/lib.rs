@@ -58,6 +58,7 @@ mod signed;
 pub mod site;
 mod statements;
 mod topic;
+mod unconfirmed;
 
 pub use any::{AnyStatement, AnyVerified};
 pub use card::{CardFrame, MemberCard};

@@ -20,7 +20,7 @@ const BILLED_CHANGE: u16 = 0x0059;
 
 #[doc(hidden)]
 impl Extensions {
-    fn and(self, id: u16, value: Option<Vec<u8>>) -> Self {
+    pub(crate) fn and(self, id: u16, value: Option<Vec<u8>>) -> Self {
         let Some(value) = value else { return self };
         Self::new(self.iter().map(|(id, value)| (id, value.to_vec())).chain([(id, value)]).collect())
             .unwrap_or(self)

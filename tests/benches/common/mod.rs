@@ -1,6 +1,8 @@
 //! The common parts of the benches: the machine, percentiles, and a second process.
 #![expect(dead_code, reason = "each bench uses a part of it")]
 
+pub(crate) mod offers;
+
 use std::process::{Command, Stdio};
 use std::time::Duration;
 

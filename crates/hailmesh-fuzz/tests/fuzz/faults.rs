@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use ed25519_dalek::SigningKey;
 use hailmesh_fuzz::{
-    Checked, admission, bounded, evidence, frame, handshake, note, receipt, scenario, statement, target,
-    vectors,
+    Checked, admission, bounded, evidence, frame, handshake, mail, note, receipt, scenario, statement,
+    target, vectors,
 };
 use hailmesh_market::admission::{Judgement, Stop};
 use hailmesh_sim::Scenario;
@@ -205,6 +205,15 @@ fn a_loader_that_takes_or_tells_too_little() {
             let mut scenario = load(files)?;
             scenario.requests.reverse();
             Ok(scenario)
+        })
+    });
+}
+
+#[test]
+fn a_mailbox_that_opens_more_than_was_sealed() {
+    finds("bytes behind a letter are passed over", "mail", &|bytes| {
+        mail::run_with(bytes, &|mailbox, sealed| {
+            mailbox.open(sealed).or_else(|| mailbox.open(sealed.get(..1_024)?))
         })
     });
 }

@@ -7,7 +7,7 @@ mod faults;
 
 use std::time::Duration;
 
-use hailmesh_fuzz::{TARGETS, Target, bounded, target};
+use hailmesh_fuzz::{Target, bounded, target, targets};
 
 /// The seed of runs of the test suite: a failure is the same on every machine.
 const SEED: u64 = 1;
@@ -28,7 +28,7 @@ fn nothing_is_found_in_a_bounded_run() {
     let only = setting::<String>("HAILMESH_FUZZ_TARGET").map(|name| target(&name).name);
     println!("seed {seed}");
     let mut broken = Vec::new();
-    for target in TARGETS.iter().filter(|target| only.is_none_or(|only| only == target.name)) {
+    for target in targets().filter(|target| only.is_none_or(|only| only == target.name)) {
         let time = Duration::from_secs_f64(seconds * f64::from(target.weight));
         match bounded::run(&|bytes| target.check(bytes), target, seed, u64::MAX, time) {
             Ok(ran) => {
@@ -55,7 +55,7 @@ fn report(target: &Target, found: &bounded::Found) -> String {
 fn every_target_has_its_seeds_in_the_corpus_and_a_program_for_libfuzzer() {
     let root = std::path::Path::new(env!("CARGO_MANIFEST_DIR"));
     let update = std::env::var_os("UPDATE_CORPUS").is_some();
-    for target in &TARGETS {
+    for target in targets() {
         for (name, bytes) in (target.seeds)() {
             let path = root.join("corpus").join(target.name).join(&name);
             if update {

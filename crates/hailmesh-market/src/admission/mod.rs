@@ -24,14 +24,18 @@ use hailmesh_wire::{
 
 use crate::book::{Booked, BookedDriver, BookedRider, EntryId, Full, Offer, OfferBook, Sequence};
 use crate::config::Config;
-use crate::limits::Limits;
+use crate::limits::{Limits, Rate};
 use crate::output::Verdict;
 use crate::tables::hashed::HashKey;
 use crate::tables::rates::{Bucket, Buckets, FairBudget};
+use crate::tables::sorted::SortedMap;
 use crate::trust::bans::Bans;
 use crate::trust::certificates::{Bearer, CertRefusal, Certificates, Inline, Level, Standing};
 use evidence::EvidenceTable;
 pub use stop::{AdmissionStats, Stop};
+
+/// The offers of one partner: twice those of 20,000 cars that all move.
+const PARTNER_OFFER_RATE: Rate = Rate::per_second(4_000, 20_000);
 
 /// Checks the logic of evidence and every signature in it (P18), from its bytes alone.
 pub type EvidenceCheck<'a> = &'a dyn Fn(&Evidence) -> Result<(), DecodeError>;
@@ -138,6 +142,8 @@ pub struct Admission {
     evidence_rate: Bucket,
     pools: Buckets<Cell>,
     verification: FairBudget,
+    /// The relays that this relay's user has named, each with its rate of offers.
+    partners: SortedMap<PeerKey, Bucket>,
     stats: AdmissionStats,
 }
 
@@ -172,6 +178,7 @@ impl Admission {
             peers_evidence: Buckets::new(limits.peer_evidence, limits.peer_buckets, hash_key),
             evidence_rate: Bucket::default(),
             pools: Buckets::new(limits.uncredentialed_pool, limits.peer_buckets, hash_key),
+            partners: SortedMap::new(),
             verification: FairBudget::new(limits.verifications_per_s, limits.peer_buckets, hash_key),
             stats: AdmissionStats::default(),
             config,
@@ -264,6 +271,20 @@ impl Admission {
         let standing = chain.standing.clone();
         self.certificates.keep(chain);
         Ok(standing)
+    }
+
+    /// From now on this peer has a partner's rate of offers, outside the budget of verifications (P15.18).
+    pub(crate) fn add_partner(&mut self, peer: PeerKey) {
+        self.partners.get_or_insert_with(peer, Bucket::default);
+    }
+
+    /// Counts an offer that a peer forwards. Returns whether it is within the peer's rates.
+    fn is_within_rate(&mut self, peer: PeerKey, topic: Cell, now: Timestamp) -> bool {
+        if let Some(partner) = self.partners.get_mut(&peer) {
+            return partner.take(PARTNER_OFFER_RATE, now);
+        }
+        let in_topic = self.peers_by_topic.take(&(peer, topic), now);
+        self.peers.take(&peer, now) && in_topic
     }
 
     /// Whether a message of this peer may cost the verification of one signature now. If so, it
@@ -451,8 +472,7 @@ impl Admission {
         }
         // 11
         if let Route::Gossip(topic, peer) = route {
-            let in_topic = self.peers_by_topic.take(&(peer, topic), now);
-            if !(self.peers.take(&peer, now) && in_topic) {
+            if !self.is_within_rate(peer, topic, now) {
                 return Err(Stop::PeerRate);
             }
             // The rate limit of INVITEs already bounds these offers. So riders can still find a driver
@@ -461,7 +481,8 @@ impl Admission {
                 return Err(Stop::AuthorRate);
             }
         }
-        if !self.verification.allows(route.peer(), now) {
+        let is_budgeted = !self.partners.contains_key(route.peer());
+        if is_budgeted && !self.verification.allows(route.peer(), now) {
             return Err(Stop::VerificationRate);
         }
         // 12, 13
@@ -495,7 +516,9 @@ impl Admission {
         let missing = chain.standing.missing;
         let awaits_certificate = self.check_work(offer, district, level, missing)?;
         // 15
-        self.verification.charge(route.peer(), 1 + chain.cost(), now);
+        if is_budgeted {
+            self.verification.charge(route.peer(), 1 + chain.cost(), now);
+        }
         let offer = offer.clone().verify_with(&*self.signatures).map_err(|_| Stop::Signature)?;
         chain.verify(&*self.signatures).map_err(stop_of)?;
         let cert = chain.leaf().cloned();

@@ -18,16 +18,18 @@ pub(crate) use refusal_kind::Wording;
 
 /// Declares messages whose English is a value of the type after `->`, and their conversion to that type.
 macro_rules! messages_as {
+    // A variant that the plain type lacks takes the nearest one, and has its own text behind that.
+    (@first $first:expr $(, $other:expr)?) => { $first };
     (
         $(#[$meta:meta])*
         pub enum $name:ident -> $plain:ty {
-            $( $variant:ident $({ $($arg:ident: $type:ty),* })? = $code:literal => $form:expr, )*
+            $( $variant:ident $({ $($arg:ident: $type:ty),* })? = $code:literal => $form:expr $(=> $text:expr)?, )*
         }
     ) => {
         hailmesh_types::messages! {
             $(#[$meta])*
             pub enum $name {
-                $( $variant $({ $($arg: $type),* })? = $code => $form, )*
+                $( $variant $({ $($arg: $type),* })? = $code => messages_as!(@first $($text,)? $form), )*
             }
         }
 

@@ -3,7 +3,7 @@
 use hailmesh_types::{Duration, Money};
 
 use super::messages_as;
-use crate::view::BillObjection;
+use crate::view::{BillObjection, minutes};
 
 messages_as! {
     /// Why a rider's node does not auto-accept a bill. [`BillObjection`] explains each one.
@@ -24,5 +24,13 @@ messages_as! {
         Declined { sum: Money } = "bill_declined_before" => BillObjection::Declined(*sum),
         Metered { dist_m: u32, billed_ms: Duration, on_board_ms: Duration } = "bill_metered" =>
             BillObjection::Metered { dist_m: *dist_m, billed: *billed_ms, on_board: *on_board_ms },
+        WaitingUnwitnessed { charged_ms: Duration, counted_ms: Duration } = "bill_waiting_unwitnessed" =>
+            BillObjection::Waiting { charged: *charged_ms, counted: *counted_ms } =>
+            format!("the driver says that the car waited {} min; this node could not check that", minutes(charged_ms)),
+        RideUnwitnessed { planned_ms: Duration, on_board_ms: Duration } = "bill_ride_unwitnessed" =>
+            BillObjection::Early { planned: *planned_ms, on_board: *on_board_ms } =>
+            "this node has heard of the boarding late, so it could not check how long the ride took",
+        BoardingUnconfirmed = "bill_boarding_unconfirmed" => BillObjection::NotBoarded =>
+            "only the driver says that you have boarded",
     }
 }

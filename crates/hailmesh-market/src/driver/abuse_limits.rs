@@ -2,20 +2,22 @@
 
 use std::collections::VecDeque;
 
-use hailmesh_types::{Duration, PublicKey, Role, Timestamp};
+use hailmesh_types::{Duration, PeerKey, PublicKey, Role, Timestamp};
 use hailmesh_wire::RejectReason;
 
 use super::hold_budget::HoldBudget;
 use crate::exchange::Responder;
 use crate::handshake::Guard;
 use crate::input::Origin;
-use crate::limits::Limits;
+use crate::limits::{Limits, Rate};
 use crate::ride::Agreement;
 use crate::shared::Shared;
 use crate::tables::HashKey;
-use crate::tables::rates::Buckets;
+use crate::tables::rates::{Bucket, Buckets};
 use crate::trust::certificates::Level;
 
+/// REQUESTs that all addresses together may send beyond their shares. A crowd may have one address.
+const SPARE_REQUEST_RATE: Rate = Rate::per_second(20, 400);
 /// Lapses remembered; more than this many in ten minutes change nothing further.
 const LAPSES_MAX: usize = 1_024;
 
@@ -36,6 +38,9 @@ pub(super) struct AbuseLimits {
     pub(super) by_identity: Buckets<PublicKey>,
     /// The rate limit of uncredentialed riders, by their address.
     by_origin: Buckets<Origin>,
+    /// The same limit for each of their nodes.
+    by_peer: Buckets<PeerKey>,
+    spare: Bucket,
     lapses: VecDeque<Lapse>,
     /// When a rider last showed a credential.
     vouched_at: Option<Timestamp>,
@@ -47,6 +52,8 @@ impl AbuseLimits {
         Self {
             by_identity: Buckets::new(limits.requests_per_identity, limits.request_buckets, hash_key),
             by_origin: Buckets::new(limits.requests_per_origin, limits.request_buckets, hash_key),
+            by_peer: Buckets::new(limits.requests_per_origin, limits.request_buckets, hash_key),
+            spare: Bucket::FULL,
             lapses: VecDeque::new(),
             vouched_at: None,
             hold_budget: HoldBudget::default(),
@@ -58,7 +65,11 @@ impl AbuseLimits {
         match shared.origin(from.peer) {
             None | Some(Origin::Loopback) => true,
             Some(_) if shared.is_customer(from.peer) => true,
-            Some(origin) => self.by_origin.take(&origin, shared.now),
+            Some(origin) => {
+                from.peer.is_none_or(|peer| self.by_peer.take(&peer, shared.now))
+                    && (self.by_origin.take(&origin, shared.now)
+                        || self.spare.take(SPARE_REQUEST_RATE, shared.now))
+            }
         }
     }
 

@@ -1,15 +1,15 @@
-//! Boarding: the code that the rider says, and the secret that shows that the two met (P8.4, P8.6).
+//! Boarding: the code that the rider says, and the secret that shows that the two met (P8.4, P8.6, P8.19).
 
 use hailmesh_types::{Duration, PeerKey, Timestamp};
-use hailmesh_wire::{Attachment, BoardAsk, Boarded, Extensions, Frame, RideState, board_hash};
+use hailmesh_wire::{Attachment, BoardAsk, Boarded, Extensions, Frame, Kind, RideState, board_hash};
 
 use super::Driver;
 use crate::action::Response;
 use crate::codes::{BoardingRefusal, Refusal};
 use crate::exchange::{About, Responder};
 use crate::handshake::DriverEvent;
-use crate::journal::{RideId, SecretPurpose, SlotRef};
-use crate::ride::read_boarding_secret;
+use crate::journal::{Record, RideId, SecretPurpose, SlotRef};
+use crate::ride::{Agreement, read_boarding_secret};
 use crate::shared::Shared;
 use crate::timers::Timer;
 use crate::update::Update;
@@ -19,11 +19,10 @@ const BOARD_ASK_TIMEOUT: Duration = Duration::from_secs(10);
 /// The pause before a BOARD_ASK that did not get through is repeated.
 const BOARD_ASK_RETRY_DELAY: Duration = Duration::from_secs(1);
 
-/// The BOARD_ASK with the code that was typed last.
+/// The repetition of the BOARD_ASK with the code that was typed last.
 pub(super) struct PendingBoardAsk {
     slot: SlotRef,
     code: [u8; 6],
-    frame: Vec<u8>,
     until: Timestamp,
     stage: AskStage,
 }
@@ -51,9 +50,12 @@ impl Driver {
         if self.has_boarded_late(shared, ride, &text) {
             return Ok(Response::Ride(ride));
         }
-        let slot = shared.firm_slot(ride, &phases)?;
+        let begun = shared.firm_slot(ride, &[RideState::InProgress]).ok();
+        let unconfirmed =
+            begun.filter(|slot| shared.agreements.get(slot).is_some_and(Agreement::is_unconfirmed));
+        let slot = unconfirmed.map_or_else(|| shared.firm_slot(ride, &phases), Ok)?;
         if let Some(secret) = read_boarding_secret(&text) {
-            return if self.boarded(shared, slot, secret) {
+            return if self.boarded(shared, slot, secret, shared.now) {
                 Ok(Response::Ride(ride))
             } else {
                 Err(Refusal::WrongSecret)
@@ -72,11 +74,42 @@ impl Driver {
             ext: Extensions::NONE,
         };
         let ask = shared.sign(&self.shift.signer, body);
-        let frame = Frame::statement(ask.bytes()).encode();
+        // Waiting has ended when the code was first typed.
+        if one.typed_code().is_none_or(|typed| typed.body().code != code) {
+            keep_code(shared, slot, ask.bytes().to_vec());
+        }
         let until = shared.now + BOARD_ASK_TIMEOUT;
-        self.asking = Some(PendingBoardAsk { slot, code, frame, until, stage: AskStage::Sent });
+        self.asking = Some(PendingBoardAsk { slot, code, until, stage: AskStage::Sent });
         self.send_code(shared);
         Ok(Response::Ride(ride))
+    }
+
+    /// P8.19: begins the ride without the secret. The lane stays as it is, since its ends after boarding need the secret.
+    pub(super) fn board_unconfirmed(
+        &mut self,
+        shared: &mut Shared,
+        ride: RideId,
+    ) -> Result<Response, Refusal> {
+        if shared.firm_slot(ride, &[RideState::Firm, RideState::EnRoute]).is_ok() {
+            self.arrive(shared, ride)?;
+        }
+        let slot = shared.firm_slot(ride, &[RideState::Arrived, RideState::InProgress])?;
+        let progress = begin_trip(shared, slot, typed_at(shared, slot));
+        shared.persist(progress);
+        shared.post_unless_delivered(slot, Kind::BoardAsk, shared.now);
+        shared.arm_outbox();
+        self.expect_end(shared, slot);
+        shared.set_ride(ride, RideState::InProgress, None);
+        Ok(Response::Ride(ride))
+    }
+
+    /// The rider's node has confirmed the boarding, so the lane learns of it, and of the bills since.
+    pub(super) fn confirm_boarding(&mut self, shared: &mut Shared, slot: SlotRef) {
+        let bills = shared.agreements.get(&slot).map(Agreement::completes).unwrap_or_default();
+        let bills = bills.into_iter().map(|complete| DriverEvent::Complete { complete });
+        for event in [DriverEvent::Boarded].into_iter().chain(bills) {
+            self.apply(shared, &mut Responder::none(), slot.key, event);
+        }
     }
 
     /// Whether this code has begun the ride after its user was told to try again. That try is no mistake.
@@ -89,21 +122,33 @@ impl Driver {
 
     /// A frame has come. If it is of a rider whose node did not answer the last code, that code goes again.
     pub(crate) fn resume_code(&mut self, shared: &mut Shared, sender: Option<PeerKey>) {
-        let Some(asking) = self.asking.as_mut().filter(|asking| asking.stage == AskStage::Waiting) else {
-            return;
-        };
-        if shared.agreements.get(&asking.slot).is_some_and(|one| Some(one.peer()) == sender) {
-            (asking.stage, asking.until) = (AskStage::Resumed, shared.now + BOARD_ASK_TIMEOUT);
+        let slot = self.slot_ref(self.lane.slot);
+        let is_asking = self
+            .asking
+            .as_ref()
+            .is_some_and(|asking| asking.slot == slot && asking.stage != AskStage::Waiting);
+        let one = shared.agreements.get(&slot).filter(|one| !is_asking && Some(one.peer()) == sender);
+        if let Some(ask) = one.and_then(Agreement::typed_code) {
+            let until = shared.now + BOARD_ASK_TIMEOUT;
+            self.asking =
+                Some(PendingBoardAsk { slot, code: ask.body().code, until, stage: AskStage::Resumed });
             self.send_code(shared);
         }
     }
 
-    /// Sends the last BOARD_ASK, unless the ride has begun or ended.
+    /// Sends the last BOARD_ASK, unless it has an answer or the ride has ended.
     pub(super) fn send_code(&self, shared: &mut Shared) {
         shared.timers.clear(Timer::Code);
-        let Some(PendingBoardAsk { slot, frame, .. }) = &self.asking else { return };
-        if let Some(one) = shared.agreements.get(slot).filter(|one| one.is_firm() && !one.is_boarded()) {
-            shared.begin_exchange(one.peer(), one.addrs.clone(), frame.clone(), About::Board(*slot));
+        let Some(PendingBoardAsk { slot, .. }) = self.asking else { return };
+        if let Some(one) = shared.agreements.get(&slot).filter(|one| one.is_firm())
+            && let Some(ask) = one.typed_code()
+        {
+            shared.begin_exchange(
+                one.peer(),
+                one.addrs.clone(),
+                Frame::statement(ask.bytes()).encode(),
+                About::Board(slot),
+            );
         }
     }
 
@@ -141,7 +186,8 @@ impl Driver {
         });
         // The destination first: a rider who has misstated the ride must not board.
         shared.take_openings(slot, answer);
-        if !self.end_if_misstated(shared) && !secret.is_some_and(|secret| self.boarded(shared, slot, secret))
+        if !self.end_if_misstated(shared)
+            && !secret.is_some_and(|secret| self.boarded(shared, slot, secret, typed_at(shared, slot)))
         {
             boarding_refused(shared, slot, BoardingRefusal::NoSecret);
         }
@@ -167,32 +213,54 @@ impl Driver {
         }
     }
 
-    /// P8.4: the secret shows that the parties met. Returns whether it was the right one.
-    fn boarded(&mut self, shared: &mut Shared, slot: SlotRef, secret: [u8; 16]) -> bool {
+    /// P8.4: the secret shows that the parties met, `at` this time. Returns whether it was the right one.
+    fn boarded(&mut self, shared: &mut Shared, slot: SlotRef, secret: [u8; 16], at: Timestamp) -> bool {
         let now = shared.now;
         let Some(one) = shared.agreements.get_mut(&slot).filter(|one| one.is_firm()) else { return false };
         if one.board_hash() != Some(board_hash(&secret)) {
             return false;
         }
-        if one.is_boarded() {
+        if one.boarding_secret().is_some() {
             return true;
         }
-        one.boarded_at = Some(now);
         let (ride, to, agreement_id) = (one.bound.ride, one.counterparty(), one.bound.agreement);
         let kept = one.keep(SecretPurpose::Boarding, secret.to_vec());
-        let progress = shared.enter(slot, RideState::InProgress);
+        let progress = begin_trip(shared, slot, at);
         let body = Boarded { to, issued: now, agreement_id, board_secret: secret, ext: Extensions::NONE };
         shared.sign_and_send(slot, body, [kept].into_iter().chain(progress));
         shared.timers.clear(Timer::EnRoute(slot));
-        self.apply(shared, &mut Responder::none(), slot.key, DriverEvent::Boarded);
+        self.confirm_boarding(shared, slot);
         self.expect_end(shared, slot);
         shared.set_ride(ride, RideState::InProgress, None);
         true
     }
 }
 
+/// Ends the waiting at this time, unless the trip has begun already.
+fn begin_trip(shared: &mut Shared, slot: SlotRef, at: Timestamp) -> Option<Record> {
+    let one = shared.agreements.get_mut(&slot).filter(|one| !one.is_boarded())?;
+    let at = at.max(one.arrived_at.unwrap_or(at));
+    one.phase = RideState::InProgress;
+    one.boarded_at = Some(at);
+    Some(Record::Progress { slot, phase: one.phase, wrong_codes: one.wrong_codes, at })
+}
+
+/// When the driver has typed the code that waits; without one, now.
+fn typed_at(shared: &Shared, slot: SlotRef) -> Timestamp {
+    let ask = shared.agreements.get(&slot).and_then(Agreement::typed_code);
+    ask.map_or(shared.now, |ask| ask.body().issued.min(shared.now))
+}
+
+fn keep_code(shared: &mut Shared, slot: SlotRef, envelope: Vec<u8>) {
+    let record = shared.agreements.get_mut(&slot).map(|one| one.keep(SecretPurpose::Code, envelope));
+    shared.persist(record);
+}
+
 /// Tells the user why the boarding code was not taken.
 pub(crate) fn boarding_refused(shared: &mut Shared, slot: SlotRef, refusal: BoardingRefusal) {
+    if refusal != BoardingRefusal::RiderUnreachable {
+        keep_code(shared, slot, vec![0]);
+    }
     if let Some(ride) = shared.agreements.get(&slot).map(|one| one.bound.ride) {
         shared.tell(Update::BoardingRefused { ride, refusal });
     }

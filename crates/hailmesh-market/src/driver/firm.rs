@@ -155,6 +155,12 @@ impl Driver {
         // P6.19: a COSIGN after the end changes no state, only what the user sees.
         let ended = ours.and_then(|slot| shared.agreements.get(&slot)).filter(|one| one.ended.is_some());
         let settled = ended.filter(|_| record.is_some()).map(|one| one.bound.ride);
+        let is_unconfirmed = |slot: &SlotRef| {
+            shared.agreements.get(slot).is_some_and(|one| one.is_firm() && one.is_unconfirmed())
+        };
+        if let Some(slot) = ours.filter(|_| same_total).filter(is_unconfirmed) {
+            self.confirm_boarding(shared, slot);
+        }
         self.apply_with(shared, to, body.to, event, record, EndingTerms::default());
         if let Some(ride) = settled {
             shared.notify(Event::Seen { ride });

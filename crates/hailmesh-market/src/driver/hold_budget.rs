@@ -7,8 +7,8 @@
 //! Thousands of honest riders may share an address, and some of them cancel, too. So the time of real rides
 //! from an address offsets the time that it has wasted. A stranger cannot fake those: the driver drove them.
 //!
-//! Browsers come through a relay, and a whole town may share its address. So each has an account of its own,
-//! until several at one address have kept the driver: then they may all be one person.
+//! Each rider's node has an account of its own, until several at one address have kept the driver: then they may
+//! all be one person.
 
 use hailmesh_types::{Duration, PeerKey, Timestamp};
 
@@ -29,10 +29,20 @@ const ACCOUNT_TTL: Duration = Duration::from_secs(600);
 const RIDDEN_MAX: Duration = Duration::from_secs(3_600);
 /// Most addresses remembered.
 const KNOWN_MAX: usize = 1_024;
-/// Most browsers at one address with an account of their own. Further ones are charged to the address.
-const BROWSERS_MAX: usize = 3;
+/// Most riders at one address with an account of their own. Further ones are charged to the address.
+const ACCOUNTS_PER_ADDRESS_MAX: usize = 3;
 
-/// An address, and one browser there or all riders.
+/// A rider that has kept the driver without a ride.
+#[derive(Clone, Copy)]
+pub(super) struct WastedHold {
+    pub(super) from: Option<Origin>,
+    pub(super) peer: PeerKey,
+    pub(super) kept: Duration,
+    /// Whether the rider fell silent after the agreement. Few honest riders do, so their address is charged one sooner.
+    pub(super) has_vanished: bool,
+}
+
+/// An address, and one rider there or all riders.
 type Payer = (Option<Origin>, Option<PeerKey>);
 
 /// Addresses whose riders did not confirm or did not board, and those whose riders came along.
@@ -54,19 +64,14 @@ struct Account {
 }
 
 impl HoldBudget {
-    /// Charges a rider's address or browser for the time that it held the driver without a ride. The
+    /// Charges a rider or its address for the time that it held the driver without a ride. The
     /// first time may be bad luck. Returns for how long the driver refuses all riders at the address.
-    pub(super) fn note(
-        &mut self,
-        now: Timestamp,
-        from: Option<Origin>,
-        browser: Option<PeerKey>,
-        kept: Duration,
-        answer_time: Duration,
-    ) -> Duration {
+    pub(super) fn note(&mut self, now: Timestamp, hold: WastedHold, answer_time: Duration) -> Duration {
+        let WastedHold { from, peer, kept, has_vanished } = hold;
         if kept <= SHORT_HOLD_MAX.max(answer_time) && self.is_within_burst(now, kept) {
             return Duration::ZERO;
         }
+        let rider = Some(peer);
         let costs = kept.saturating_mul(PENALTY_FACTOR);
         let address = self.of((from, None));
         if costs <= address.ridden {
@@ -76,16 +81,16 @@ impl HoldBudget {
         let there =
             self.known.iter().filter(|((origin, _), account)| *origin == from && account.is_recent(now));
         let (is_known, others) = there.fold((false, 0), |(_, others), ((_, peer), _)| {
-            (true, others + usize::from(peer.is_some() && *peer != browser))
+            (true, others + usize::from(peer.is_some() && *peer != rider))
         });
-        // Several browsers take turns, and together get no more than one rider would.
+        // Several riders take turns, and together get no more than one rider would.
         let turns = u32::try_from(others + 1).unwrap_or(u32::MAX);
         let refused = if is_known { costs.saturating_mul(turns) } else { Duration::ZERO };
-        let browser = browser.filter(|_| others < BROWSERS_MAX);
-        let account = self.of((from, browser));
+        let rider = rider.filter(|_| others + usize::from(has_vanished) < ACCOUNTS_PER_ADDRESS_MAX);
+        let account = self.of((from, rider));
         account.at = Some(now);
         account.until = is_known.then(|| now + refused);
-        if browser.is_none() { refused } else { Duration::ZERO }
+        if rider.is_none() { refused } else { Duration::ZERO }
     }
 
     /// Counts a short hold, and says whether it is within the allowance. Many of them are as bad as a long
@@ -113,9 +118,9 @@ impl HoldBudget {
         self.known.get_or_insert_with(from, Account::default)
     }
 
-    /// Whether this rider gets only a short hold.
-    pub(super) fn is_known(&self, now: Timestamp, from: Option<Origin>, peer: Option<PeerKey>) -> bool {
-        self.accounts(from, peer).any(|account| account.is_recent(now))
+    /// Whether riders at this address get only a short hold, which is enough to confirm.
+    pub(super) fn is_known(&self, now: Timestamp, from: Option<Origin>) -> bool {
+        self.known.iter().any(|((origin, _), account)| *origin == from && account.is_recent(now))
     }
 
     /// Until when this rider has to wait, if it has to. Most drivers remember no address, and ask for none.

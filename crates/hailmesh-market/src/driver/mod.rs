@@ -53,7 +53,7 @@ pub(crate) use boarding::boarding_refused;
 use offer::OwnOffer;
 use queue::Queued;
 use shift_key::Shift;
-pub(crate) use shift_key::Shifts;
+pub(crate) use shift_key::{Shifts, key_in_use};
 
 /// Everything a driver has beyond its agreements.
 pub(crate) struct Driver {
@@ -236,13 +236,14 @@ impl Driver {
             Action::EnRoute(ride, eta) => self.set_out(shared, ride, eta),
             Action::Arrive(ride) => self.arrive(shared, ride),
             Action::Board(ride, code) => self.board(shared, ride, &code),
+            Action::BoardUnconfirmed(ride) => self.board_unconfirmed(shared, ride),
             Action::Complete(ride, figures) => self.complete(shared, ride, figures),
             Action::WithdrawBill(ride) => self.withdraw_bill(shared, ride),
             Action::EndAlone(ride) => self.end_alone(shared, ride),
             Action::NoShow(ride) => self.claim_no_show(shared, ride),
             Action::SharePosition(_) => Err(Refusal::DriverAlwaysShares),
             Action::Order(_) => Err(Refusal::DriverCannotRequest),
-            Action::AcceptFare(..) => Err(Refusal::RidersOnly),
+            Action::AcceptFare(..) | Action::EndAsAgreed(_) => Err(Refusal::RidersOnly),
             // The marketplace carries these out itself, for both sides alike.
             #[expect(deprecated, reason = "it is flattened before")]
             Action::Command(_)

@@ -149,7 +149,7 @@ impl Driver {
         let mut plan = plan;
         if plan.identity.is_none()
             && !shared.is_customer(to.peer)
-            && self.abuse.hold_budget.is_known(shared.now, shared.origin(to.peer), to.peer)
+            && self.abuse.hold_budget.is_known(shared.now, shared.origin(to.peer))
         {
             plan.hold = plan.hold.min(shared.config.limits.hold_short);
         }
@@ -182,7 +182,6 @@ impl Driver {
         let mut one =
             Agreement::new(bound.clone(), offer.clone(), counter.clone(), request.clone(), accept.clone());
         one.asked_from = shared.origin(Some(bound.peer));
-        one.is_from_browser = shared.peers.get(&peer).is_some_and(|peer| peer.is_browser);
         let mut records = vec![Record::Bound(bound)];
         records.extend(one.note(&offer, true));
         records.extend(counter.and_then(|counter| one.note(&counter, true)));

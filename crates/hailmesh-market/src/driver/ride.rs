@@ -171,7 +171,8 @@ impl Driver {
             items: fare.items,
             total: fare.total,
             amended: fare.amended || one.change_id().is_some(),
-            ext: Extensions::of_billed_change(one.change_id()),
+            ext: Extensions::of_billed_change(one.change_id())
+                .with_typed_code(one.typed_code().map(|ask| ask.body().code)),
         };
         let complete = shared.sign_and_send(slot, body, []).ok_or_else(unknown)?;
         let id: StatementId = complete.id();

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use ed25519_dalek::SigningKey;
 use hailmesh_types::{Duration, PublicKey, Role, StatementId, Timestamp};
-use hailmesh_wire::{Credential, Extensions, Replacement, Replaces, ShiftCert, Verified};
+use hailmesh_wire::{Credential, Extensions, Replacement, Replaces, ShiftCert, Signed, Verified};
 
 use super::Driver;
 use crate::coop::credential::credential_of;
@@ -19,6 +19,10 @@ use crate::timers::Timer;
 const SHIFT_LIFE: Duration = Duration::from_secs(12 * 3_600);
 /// How long before its end a shift key is replaced, if the lane is free.
 const ROTATION_LEAD_TIME: Duration = Duration::from_secs(1_800);
+/// How long a replaced key outlasts the notes of its rides. Erasure is final, and a clock may show the wrong day.
+const ERASURE_DELAY: Duration = Duration::from_secs(24 * 3_600);
+/// The most by which a certificate's serial exceeds the one before it.
+const SERIAL_STEP_MAX: u64 = 1 << 40;
 /// When to try again while the lane is bound.
 const ROTATION_RETRY_DELAY: Duration = Duration::from_secs(60);
 /// The driver waits for a certificate that begins at most this much later, because clocks are never
@@ -45,6 +49,15 @@ impl Shifts {
         }
         shifts
     }
+}
+
+/// The newest of these keys. Their serials tell, since a wrong clock may date a key after its successor.
+pub(crate) fn key_in_use<'k>(keys: impl Iterator<Item = &'k KeyRecord>) -> Option<&'k KeyRecord> {
+    let serial = |key: &KeyRecord| Some(Signed::<ShiftCert>::decode(key.cert.clone()?).ok()?.body().serial);
+    keys.max_by(|one, other| match serial(one).zip(serial(other)) {
+        Some((one, other)) => one.wrapping_sub(other).cast_signed().cmp(&0),
+        None => one.created.cmp(&other.created),
+    })
 }
 
 /// The shift key that the driver signs with, and its certificate.
@@ -111,8 +124,11 @@ impl Shift {
         shifts.known.push((now, until));
         let replaces_lost = replaces.as_ref().is_some_and(|one| one.how == Replacement::Lost);
         let key = PublicKey::from(signer.verifying_key());
+        // Serials rise by a random step, so two copies of a home do not choose the same one.
+        let random = u64::from_le_bytes(shared.random());
+        let before = old.and_then(|old| old.cert.as_ref()).map(|cert| cert.body().serial);
         let body = ShiftCert {
-            serial: u64::from_le_bytes(shared.random()),
+            serial: before.map_or(random, |before| before.wrapping_add(1 + random % SERIAL_STEP_MAX)),
             issued: now,
             subject: key,
             role: Role::Driver,
@@ -204,7 +220,7 @@ impl Driver {
             let of = one.slot().key;
             if of == driver.shift.key {
                 driver.offer.history.push(one.offer.clone(), Timestamp::MIN);
-                // The caller may have only a later credential, and a new key could sign no payment of this ride.
+                // The caller may have only a later credential, which is no reason for a new key.
                 if driver.shift.credential.is_none() {
                     let shown = credential_of(&one.offer).cloned();
                     driver.shift.credential = shown.and_then(|it| it.verify_with(&*shared.signatures).ok());
@@ -226,7 +242,27 @@ impl Driver {
         } else if !self.shift.is_usable(shared.now) && self.is_free() {
             self.replace_key(shared, false);
         }
+        let erased = self.erase_former_keys(shared, false);
+        if !erased.is_empty() {
+            shared.persist(erased);
+        }
         self.arm_rotation(shared);
+    }
+
+    /// P17.5: erases the replaced keys whose rides take no more notes, or all if they are `lost`.
+    fn erase_former_keys(&self, shared: &mut Shared, lost: bool) -> Vec<Record> {
+        let has_notes = |key: &PublicKey| {
+            shared
+                .agreements
+                .values()
+                .any(|one| one.slot().key == *key && one.takes_notes(shared.now - ERASURE_DELAY))
+        };
+        let spent = shared.keys.former.iter().filter(|(key, _)| lost || !has_notes(key));
+        let spent: Vec<PublicKey> = spent.map(|(key, _)| *key).collect();
+        for key in &spent {
+            shared.keys.former.remove(key);
+        }
+        spent.into_iter().map(|key| Record::KeyErased { key }).collect()
     }
 
     /// From now on the node signs with this driver's key, and peers reach it by that key.
@@ -266,7 +302,8 @@ impl Driver {
         // As the agreements show it now: nothing under the old key is live any more.
         new.retired.insert(self.shift.key, lane_of_agreements(shared, &self.shift.key));
         records.push(Record::Key(new.shift.record(shared.now)));
-        records.push(Record::KeyErased { key: self.shift.key });
+        shared.keys.former.insert(self.shift.key, Arc::clone(&self.shift.signer));
+        records.extend(new.erase_former_keys(shared, lost));
         shared.persist(records);
         *self = new;
         self.take_over(shared);
@@ -336,7 +373,7 @@ fn lane_of_agreements(shared: &Shared, key: &PublicKey) -> DriverLane {
                 .filter(|_| one.firm_at.is_some() || one.ended.is_some())
                 .map(|confirm| confirm.id()),
             arrived: one.arrived_at.is_some(),
-            boarded: one.is_boarded(),
+            boarded: one.is_boarded() && !one.is_unconfirmed(),
             completes: one.completes(),
             ended: one.ended.map(|ended| (ended.outcome, ended.proof)),
         }

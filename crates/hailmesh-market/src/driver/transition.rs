@@ -5,6 +5,7 @@ use hailmesh_types::{Duration, Money, PublicKey, StatementId, Timestamp};
 use hailmesh_wire::{EndReason, Extensions, Kind, Outcome, RejectReason, Void};
 
 use super::Driver;
+use super::hold_budget::WastedHold;
 use crate::codes::Notice;
 use crate::exchange::frames::Rejection;
 use crate::exchange::{Responder, outlives_end};
@@ -42,6 +43,14 @@ impl Driver {
         record: Option<Record>,
         terms: EndingTerms,
     ) {
+        // P8.19: without the secret, a claim has the outcome that needs no proof of a meeting.
+        let is_unconfirmed =
+            || shared.agreements.get(&self.slot_ref(self.lane.slot)).is_some_and(Agreement::is_unconfirmed);
+        let event = if matches!(event, DriverEvent::EndAlone) && is_unconfirmed() {
+            DriverEvent::NoShow
+        } else {
+            event
+        };
         let Some(lane) = self.lane_of(&key) else { return to.refuse(RejectReason::Unknown) };
         let step = lane.transition(event);
         let mut records: Vec<Record> = record.into_iter().collect();
@@ -116,7 +125,9 @@ impl Driver {
         let Some(one) = shared.agreements.get(&slot).cloned() else { return Vec::new() };
         let firm = one.firm_at.is_some();
         let release = one.last_statement(Kind::Release, false).map(|stored| stored.id);
-        let alone = outcome == Outcome::CompletedUnilateral;
+        let is_unconfirmed =
+            one.is_unconfirmed() && matches!(outcome, Outcome::NoShowClaimed | Outcome::RiderReleased);
+        let alone = outcome == Outcome::CompletedUnilateral || is_unconfirmed;
         let is_misstated = terms.reason == EndReason::PlaceMismatch;
         let claims_fare = alone && !is_misstated;
         // After a RELEASE the VOID names that: it shows who ended the ride (P10.5).
@@ -130,7 +141,11 @@ impl Driver {
                 lane: 0,
                 slot: slot.slot,
                 outcome,
-                reason: terms.reason,
+                reason: if is_unconfirmed && claims_fare {
+                    EndReason::UNCONFIRMED_RIDE
+                } else {
+                    terms.reason
+                },
                 fee: if claims_fare { one.owed(shared.now, shared.here.as_ref()) } else { terms.fee },
                 ref_id: terms.ref_id.or(proof).or(behind),
                 board_secret: one.boarding_secret().filter(|_| alone),
@@ -148,9 +163,8 @@ impl Driver {
         let is_exempt = is_desk || shared.is_customer(Some(one.peer()));
         if !is_exempt && (!firm || is_wasted && origin != Some(Origin::Loopback)) {
             let kept = Duration::between(one.bound.at, shared.now);
-            let browser = one.is_from_browser.then(|| one.peer());
-            let refused =
-                self.abuse.hold_budget.note(shared.now, origin, browser, kept, shared.round_trips(2));
+            let hold = WastedHold { from: origin, peer: one.peer(), kept, has_vanished: is_silent };
+            let refused = self.abuse.hold_budget.note(shared.now, hold, shared.round_trips(2));
             if refused >= REFUSAL_NOTICE_MIN {
                 shared.tell(Notice::RidersRefused { time_ms: refused });
             }
@@ -172,7 +186,7 @@ impl Driver {
             }
         }
         records.push(shared.close(slot, outcome, proof));
-        if alone && release.is_some() {
+        if alone && release.is_some() && one.signed_cost() < Some(one.fare()) {
             self.left_in_the_car(shared, &one);
         } else if claims_fare || outcome == Outcome::Completed {
             self.move_with_ride(shared, one.boarded_at, one.destination());

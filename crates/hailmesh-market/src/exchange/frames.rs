@@ -155,6 +155,12 @@ impl Shared {
                 self.outbox.forget(&row.statement);
                 continue;
             }
+            let has_ended = self.agreements.get(&row.slot).is_some_and(|one| one.ended.is_some());
+            let waits_at_relay =
+                has_ended && !self.peers.contains_key(&row.peer) && self.mail.holds(row.slot, &row.statement);
+            if waits_at_relay && self.outbox.postpone(&row.statement, self.now) {
+                continue;
+            }
             let addrs = self.agreements.get(&row.slot).map(|one| one.addrs.clone()).unwrap_or_default();
             let frame = self.stored_frame(row.slot, row.kind, &row.bytes);
             let about = About::Row(row.statement, row.kind);

@@ -15,6 +15,9 @@ use crate::tables::sorted::SortedMap;
 /// pauses counts, so that a jump of the clock by a day does not silence a row.
 const ROW_LIFE_MS: u64 = 24 * 3_600_000;
 
+/// The pause of a row that waits at a relay. The other side may be of a release without mail.
+const POSTED_PAUSE: Duration = Duration::from_secs(900);
+
 /// Whether a statement of this kind is still to be delivered when the ride is over.
 pub(crate) const fn outlives_end(kind: Kind) -> bool {
     matches!(kind, Kind::NoShow | Kind::Dispute | Kind::Note)
@@ -33,6 +36,7 @@ pub(crate) struct Row {
     pause: Duration,
     waited_ms: u64,
     in_flight: Option<OutboundId>,
+    is_postponed: bool,
 }
 
 /// All of them, by statement id.
@@ -72,6 +76,7 @@ impl Outbox {
             pause,
             waited_ms: 0,
             in_flight: None,
+            is_postponed: false,
         };
         self.rows.insert(statement, row);
     }
@@ -137,6 +142,7 @@ impl Outbox {
     ) {
         if let Some(row) = self.rows.get_mut(statement) {
             row.in_flight = ask;
+            row.is_postponed = false;
             let most = if row.kind == Kind::Confirm { periods.confirm_retry_max } else { periods.outbox_max };
             row.next = now + row.pause;
             row.waited_ms += u64::from(row.pause.as_millis());
@@ -145,6 +151,15 @@ impl Outbox {
                 row.next = Timestamp::MAX;
             }
         }
+    }
+
+    /// Lengthens the pause of a row that waits at a relay. Returns false once that pause is over.
+    pub(crate) fn postpone(&mut self, statement: &StatementId, now: Timestamp) -> bool {
+        let Some(row) = self.rows.get_mut(statement).filter(|row| !row.is_postponed) else { return false };
+        row.is_postponed = true;
+        row.next = now + POSTED_PAUSE;
+        row.waited_ms += u64::from(POSTED_PAUSE.as_millis());
+        true
     }
 
     /// The exchange that carried a row is over, with or without success.

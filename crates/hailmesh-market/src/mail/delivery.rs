@@ -4,13 +4,14 @@ use std::cmp::Reverse;
 
 use hailmesh_types::{Duration, PeerKey, Timestamp};
 use hailmesh_wire::mail::{FETCHED_MAILBOXES_MAX, LetterTag, MailFrame, Mailbox, tag_of};
-use hailmesh_wire::{Frame, FrameContent, Kind, RejectReason};
+use hailmesh_wire::{AnyStatement, Frame, FrameContent, Kind, RejectReason};
 
 use super::letter::is_mailed;
-use super::{MAIL_PERIOD, MailRelay, ReadLetter};
+use super::{MAIL_PERIOD, MailRelay, PostedLetter, ReadLetter};
 use crate::exchange::About;
 use crate::journal::SlotRef;
 use crate::marketplace::Marketplace;
+use crate::output::Event;
 use crate::ride::Agreement;
 use crate::shared::Shared;
 
@@ -23,6 +24,8 @@ const FETCH_INTERVAL: Duration = Duration::from_secs(60);
 const RECENT_PERIOD: Duration = Duration::from_secs(24 * 3_600);
 /// How often it fetches that of all rides.
 const FETCH_ALL_INTERVAL: Duration = Duration::from_secs(3_600);
+/// Most FETCHes of one round: a letter for every ride in memory, and as many empty answers.
+const FETCHES_PER_ROUND_MAX: usize = 1_024;
 /// The pause after an exchange with a relay has failed.
 const RETRY_DELAY: Duration = Duration::from_secs(10);
 
@@ -31,7 +34,14 @@ impl MailRelay {
     fn begin_round(&mut self, period: Duration) {
         let unfinished = if self.fetches_left > 0 { self.fetched_period } else { Duration::ZERO };
         self.fetched_period = period.max(unfinished);
-        self.fetches_left = FETCHED_MAILBOXES_MAX + 1;
+        self.fetches_left = FETCHES_PER_ROUND_MAX;
+        self.fetched_rides = 0;
+        self.post_again();
+    }
+
+    /// Makes POSTs due, also of the letters that the relay has refused.
+    fn post_again(&mut self) {
+        self.posted.retain(|_, letter| letter.is_stored);
         self.is_post_due = true;
     }
 }
@@ -49,12 +59,12 @@ impl Shared {
 
     /// Posts at once what has not arrived, since the node is about to end.
     pub(crate) fn post_before_end(&mut self) {
-        self.mail.relays.values_mut().for_each(|relay| relay.is_post_due = true);
+        self.mail.relays.values_mut().for_each(MailRelay::post_again);
         self.serve_mail_relays();
     }
 
     /// A peer is connected, perhaps a relay whose mail this node uses. It may have lost its letters meanwhile.
-    pub(crate) fn resume_mail(&mut self, peer: PeerKey) {
+    pub(crate) fn resume_at_relay(&mut self, peer: PeerKey) {
         let Some(relay) = self.mail.relays.get_mut(&peer) else { return };
         relay.posted.clear();
         relay
@@ -63,6 +73,7 @@ impl Shared {
         relay.is_busy = false;
         relay.begin_round(MAIL_PERIOD);
         self.mail.fetch_at.get_or_insert(self.now + FETCH_INTERVAL);
+        self.catch_up_at_relay(peer);
         self.serve_mail_relay(peer);
         self.arm_outbox();
     }
@@ -106,8 +117,8 @@ impl Shared {
         relay.fetches_left = if fetch.is_some() { relay.fetches_left - 1 } else { 0 };
         let (frame, about) = match (fetch, post) {
             (Some(fetch), _) => (fetch, About::Mail(None)),
-            (None, Some((slot, tag, post))) => {
-                relay.posted.insert(slot, tag);
+            (None, Some((slot, letter, post))) => {
+                relay.posted.insert(slot, letter);
                 (post, About::Mail(Some(slot)))
             }
             (None, None) => return relay.is_post_due = false,
@@ -116,14 +127,13 @@ impl Shared {
         self.begin_exchange(peer, Vec::new(), frame.encode(), about);
     }
 
-    /// The rides that are open or have ended within a period, the newest first, as many as a FETCH can name.
+    /// The rides that are open or have ended within a period, the newest first.
     fn rides_with_mail(&self, period: Duration) -> Vec<&Agreement> {
         let has_mail = |one: &&Agreement| {
             one.firm_at.is_some() && one.ended.is_none_or(|ended| self.now < ended.at + period)
         };
         let mut rides: Vec<&Agreement> = self.agreements.values().filter(has_mail).collect();
         rides.sort_by_key(|one| Reverse(one.bound.at));
-        rides.truncate(FETCHED_MAILBOXES_MAX);
         rides
     }
 
@@ -135,23 +145,40 @@ impl Shared {
             let read = relay.read.get(&one.slot()).copied().unwrap_or_default();
             Some((one.mailbox(false)?.address(), read.tag))
         };
-        let known: Vec<_> =
-            self.rides_with_mail(relay.fetched_period).into_iter().filter_map(known_letter).collect();
+        let known: Vec<_> = self
+            .rides_with_mail(relay.fetched_period)
+            .into_iter()
+            .skip(relay.fetched_rides)
+            .filter_map(known_letter)
+            .take(FETCHED_MAILBOXES_MAX)
+            .collect();
         (!known.is_empty()).then_some(MailFrame::Fetch(known))
     }
 
     /// The first letter that differs from the one that the relay holds.
-    fn next_post(&self, relay: &MailRelay) -> Option<(SlotRef, LetterTag, MailFrame)> {
+    fn next_post(&self, relay: &MailRelay) -> Option<(SlotRef, PostedLetter, MailFrame)> {
         self.rides_with_mail(MAIL_PERIOD).into_iter().find_map(|one| {
             let posted = relay.posted.get(&one.slot());
             let read = relay.read.get(&one.slot());
             // A ride that has never used mail has no letter to delete.
             let has_used_mail = posted.is_some() || read.is_some();
             let mailbox = (has_used_mail || self.is_undelivered(one)).then(|| one.mailbox(true))??;
-            let sealed = mailbox.seal(&self.letter(one, read.is_some_and(|read| read.has_statements)));
+            let letter = self.letter(one, read.is_some_and(|read| read.has_statements));
+            let sealed = mailbox.seal(&letter);
             let tag = tag_of(&sealed);
-            let is_new = posted != Some(&tag) && (has_used_mail || !sealed.is_empty());
-            is_new.then(|| (one.slot(), tag, mailbox.post(sealed)))
+            let is_new =
+                posted.is_none_or(|posted| posted.tag != tag) && (has_used_mail || !sealed.is_empty());
+            let statements = letter
+                .statements
+                .into_iter()
+                .filter_map(|envelope| Some(AnyStatement::decode(envelope).ok()?.id()));
+            is_new.then(|| {
+                (
+                    one.slot(),
+                    PostedLetter { tag, statements: statements.collect(), is_stored: false },
+                    mailbox.post(sealed),
+                )
+            })
         })
     }
 
@@ -176,15 +203,18 @@ impl Shared {
 }
 
 impl Marketplace {
-    /// A connected relay that the user has named says that it keeps mail (P33.4).
+    /// A connected relay that the user has named, or a partner of one, says that it keeps mail (P33.4). For a relay, that
+    /// makes it a partner (P15.18).
     #[doc(hidden)]
     pub fn peer_keeps_mail(&mut self, now: Timestamp, peer: PeerKey) {
         let shared = &mut self.shared;
         let relays = &mut shared.mail.relays;
-        if shared.role.is_some() && relays.len() < MAIL_RELAYS_MAX && !relays.contains_key(&peer) {
+        if shared.role.is_none() {
+            shared.admission.add_partner(peer);
+        } else if relays.len() < MAIL_RELAYS_MAX && !relays.contains_key(&peer) {
             relays.insert(peer, MailRelay::default());
             shared.advance_to(now);
-            shared.resume_mail(peer);
+            shared.resume_at_relay(peer);
         }
     }
 
@@ -197,9 +227,8 @@ impl Marketplace {
 
     /// Handles a relay's answer to a POST for the ride `posted`, or else to a FETCH.
     pub(crate) fn on_mail_answer(&mut self, peer: PeerKey, posted: Option<SlotRef>, frame: &[u8]) {
-        // A letter for which the relay has no room is posted again when it changes, and on the next connection.
-        if Frame::decode(frame).is_ok_and(|frame| frame.content == FrameContent::Refused(RejectReason::Rate))
-        {
+        let answer = Frame::decode(frame).ok().map(|frame| frame.content);
+        if answer == Some(FrameContent::Refused(RejectReason::Rate)) {
             return self.shared.on_mail_failed(peer, posted);
         }
         let read =
@@ -207,9 +236,16 @@ impl Marketplace {
         let Some(relay) = self.shared.mail.relays.get_mut(&peer) else { return };
         relay.is_busy = false;
         if posted.is_none() && read.is_none() {
-            relay.fetches_left = 0;
+            relay.fetched_rides += FETCHED_MAILBOXES_MAX;
         }
         relay.read.extend(read);
+        if let Some(slot) = posted.filter(|_| answer == Some(FrameContent::None)) {
+            relay.posted.entry(slot).and_modify(|letter| letter.is_stored = true);
+            // The user sees that its message waits safely.
+            if let Some(one) = self.shared.agreements.get(&slot).filter(|one| one.has_undelivered_notes()) {
+                self.shared.notify(Event::Seen { ride: one.bound.ride });
+            }
+        }
         self.shared.serve_mail_relay(peer);
         self.shared.arm_outbox();
     }

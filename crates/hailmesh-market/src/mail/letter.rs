@@ -2,7 +2,7 @@
 
 use hailmesh_types::{Role, StatementId};
 use hailmesh_wire::mail::{ACKNOWLEDGED_MAX, Letter, Mailbox};
-use hailmesh_wire::{AnyStatement, AnyVerified, Kind};
+use hailmesh_wire::{AnyStatement, AnyVerified, BoardAsk, Kind, Signed};
 
 use crate::exchange::Responder;
 use crate::journal::{SecretPurpose, SlotRef};
@@ -14,11 +14,19 @@ use crate::shared::Shared;
 
 /// Whether statements of a kind go by mail. None of the handshake does, so mail never makes a ride firm.
 pub(super) const fn is_mailed(kind: Kind) -> bool {
-    use Kind::{Arrived, Boarded, Complete, Cosign, Dispute, NoShow, Note, Rating, Release, Void};
-    matches!(kind, Arrived | Boarded | Complete | Cosign | Release | Void | NoShow | Dispute | Rating | Note)
+    use Kind::{Arrived, BoardAsk, Boarded, Complete, Cosign, Dispute, NoShow, Note, Rating, Release, Void};
+    matches!(
+        kind,
+        Arrived | BoardAsk | Boarded | Complete | Cosign | Release | Void | NoShow | Dispute | Rating | Note
+    )
 }
 
 impl Agreement {
+    /// The code of a ride that this driver has begun on its own word, until a bill carries it (P8.19).
+    fn mailed_code(&self) -> Option<Signed<BoardAsk>> {
+        (self.is_firm() && self.is_unconfirmed() && self.complete.is_none()).then(|| self.typed_code())?
+    }
+
     /// The mailbox into which this side posts, or else the other side. A ride has them once it is firm, and its
     /// driver has the pickup.
     pub(super) fn mailbox(&self, is_own: bool) -> Option<Mailbox> {
@@ -31,7 +39,7 @@ impl Agreement {
 impl Shared {
     /// Whether the other side may lack something that this side has signed.
     pub(super) fn is_undelivered(&self, one: &Agreement) -> bool {
-        self.outbox.holds_row_of(one.slot()) || one.has_undelivered_notes()
+        self.outbox.holds_row_of(one.slot()) || one.has_undelivered_notes() || one.mailed_code().is_some()
     }
 
     /// The letter of this side. With `acknowledges`, it also answers that of the other side.
@@ -44,7 +52,10 @@ impl Shared {
             letter.notes_heard = book.heard();
         }
         let statements = self.lacking_statements(one, acknowledges).map(|stored| &stored.bytes[..]);
-        for envelope in statements.chain(book.undelivered_envelopes()) {
+        let code = one.mailed_code();
+        for envelope in
+            statements.chain(code.as_ref().map(|ask| &ask.bytes()[..])).chain(book.undelivered_envelopes())
+        {
             if !letter.add(envelope) {
                 break;
             }

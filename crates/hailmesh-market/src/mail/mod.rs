@@ -10,7 +10,7 @@ mod store;
 
 use std::collections::BTreeMap;
 
-use hailmesh_types::{Duration, PeerKey, Timestamp};
+use hailmesh_types::{Duration, PeerKey, StatementId, Timestamp};
 use hailmesh_wire::mail::{LETTER_LIFETIME, LetterTag};
 
 use crate::journal::SlotRef;
@@ -35,7 +35,7 @@ pub(crate) struct Mail {
 #[derive(Default)]
 struct MailRelay {
     /// The letters that this node has posted on the present connection.
-    posted: BTreeMap<SlotRef, LetterTag>,
+    posted: BTreeMap<SlotRef, PostedLetter>,
     /// The letters that this node has read there.
     read: BTreeMap<SlotRef, ReadLetter>,
     /// Whether an exchange is open. With one at a time, no letter overtakes a later one.
@@ -45,6 +45,15 @@ struct MailRelay {
     fetches_left: usize,
     /// How long after their end those FETCHes ask about rides.
     fetched_period: Duration,
+    /// How many of those rides, the newest, have no further mail in this round.
+    fetched_rides: usize,
+}
+
+struct PostedLetter {
+    tag: LetterTag,
+    statements: Vec<StatementId>,
+    /// Whether the relay has answered that the letter is durable.
+    is_stored: bool,
 }
 
 #[derive(Clone, Copy, Default)]
@@ -55,6 +64,12 @@ struct ReadLetter {
 }
 
 impl Mail {
+    /// Whether a relay has stored this statement for the other side of a slot.
+    pub(crate) fn holds(&self, slot: SlotRef, statement: &StatementId) -> bool {
+        let mut letters = self.relays.values().filter_map(|relay| relay.posted.get(&slot));
+        letters.any(|letter| letter.is_stored && letter.statements.contains(statement))
+    }
+
     pub(crate) fn next_due(&self) -> Option<Timestamp> {
         self.post_at.into_iter().chain(self.fetch_at).min()
     }

@@ -11,17 +11,19 @@ use hailmesh_wire::{Frame, FrameContent, RejectReason};
 use crate::input::Origin;
 use crate::limits::Rate;
 use crate::tables::HashKey;
-use crate::tables::rates::Buckets;
+use crate::tables::rates::{Bucket, Buckets};
 
 /// Most mailboxes that hold a letter.
 pub const MAILBOXES_MAX: usize = 16_384;
-/// Most of those that one address has opened since the relay's start. A carrier's customers share an address.
+/// Most of those that one address has opened since the relay's start, once half of all are taken.
 pub const MAILBOXES_PER_ORIGIN_MAX: usize = 512;
 
 /// The frames of one peer.
 const FRAME_RATE: Rate = Rate::per_second(10, 64);
 /// The letters that one address has written to the disk.
 const WRITE_RATE: Rate = Rate::per_second(2, 128);
+/// The letters that all addresses together may write beyond their shares.
+const SPARE_WRITE_RATE: Rate = Rate::per_second(10, 512);
 /// Most peers, and most addresses, whose rates are counted.
 const RATE_BUCKETS_MAX: usize = 8_192;
 
@@ -78,6 +80,7 @@ pub struct MailStore {
     opened: BTreeMap<Origin, usize>,
     frames: Buckets<PeerKey>,
     writes: Buckets<Origin>,
+    spare_writes: Bucket,
 }
 
 impl MailStore {
@@ -89,6 +92,7 @@ impl MailStore {
             by_expiry: BTreeSet::new(),
             opened: BTreeMap::new(),
             frames: Buckets::new(FRAME_RATE, RATE_BUCKETS_MAX, hash_key),
+            spare_writes: Bucket::FULL,
             writes: Buckets::new(WRITE_RATE, RATE_BUCKETS_MAX, hash_key),
         };
         for letter in letters.into_iter().take(MAILBOXES_MAX) {
@@ -121,7 +125,7 @@ impl MailStore {
         match frame {
             MailFrame::Post { secret, sealed } => self.post(
                 now,
-                origin,
+                household(origin),
                 StoredLetter::new(public_token(&secret), now + LETTER_LIFETIME, sealed),
             ),
             MailFrame::Fetch(known) => self.fetch(&known),
@@ -161,7 +165,10 @@ impl MailStore {
         if is_new && !self.has_room_for(origin) {
             return MailAnswer::refused(RejectReason::Busy);
         }
-        if origin != Origin::Loopback && !self.writes.take(&origin, now) {
+        if origin != Origin::Loopback
+            && !self.writes.take(&origin, now)
+            && !self.spare_writes.take(SPARE_WRITE_RATE, now)
+        {
             return MailAnswer::refused(RejectReason::Rate);
         }
         let opened_from = if is_new { Some(origin) } else { self.remove(&letter.address) };
@@ -174,7 +181,9 @@ impl MailStore {
     fn has_room_for(&self, origin: Origin) -> bool {
         let opened = self.opened.get(&origin).copied().unwrap_or(0);
         self.letters.len() < MAILBOXES_MAX
-            && (origin == Origin::Loopback || opened < MAILBOXES_PER_ORIGIN_MAX)
+            && (origin == Origin::Loopback
+                || self.letters.len() < MAILBOXES_MAX / 2
+                || opened < MAILBOXES_PER_ORIGIN_MAX)
     }
 
     fn fetch(&self, known: &[(Token, LetterTag)]) -> MailAnswer {
@@ -185,6 +194,14 @@ impl MailStore {
             }
             None => MailAnswer::done(None),
         }
+    }
+}
+
+/// Counts IPv6 by /48, as the shares of circuits do (P20.6).
+const fn household(origin: Origin) -> Origin {
+    match origin {
+        Origin::Prefix([a, b, c, d, e, f, ..]) => Origin::Prefix([a, b, c, d, e, f, 0, 0]),
+        other => other,
     }
 }
 

@@ -17,7 +17,11 @@ impl Marketplace {
         let book = one.notebook();
         let push = book.push_view(one, |id| self.shared.outbox.contains(id));
         let live = book.live_view(one, self.shared.shown_car(one), self.shared.is_car_hidden(now, one));
-        Some(RideNotes { push, live, ..notes_of(one, self.shared.may_sign_notes(one, now)) })
+        Some(RideNotes {
+            push,
+            live,
+            ..notes_of(one, self.shared.may_sign_notes(one, now), |id| self.shared.mail.holds(one.slot(), id))
+        })
     }
 }
 

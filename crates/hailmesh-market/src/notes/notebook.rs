@@ -138,7 +138,10 @@ impl Notebook {
 impl Agreement {
     /// Whether notes pass now.
     pub(crate) fn takes_notes(&self, now: Timestamp) -> bool {
-        self.firm_at.is_some() && self.ended.is_none_or(|ended| now < ended.at + WINDOW_AFTER_END)
+        // A clock that was set back may have dated the end before the agreement.
+        self.firm_at.is_some_and(|firm_at| {
+            self.ended.is_none_or(|ended| now < ended.at.max(firm_at) + WINDOW_AFTER_END)
+        })
     }
 
     /// Whether a note of this side has not arrived.

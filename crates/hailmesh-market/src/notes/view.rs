@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use hailmesh_types::{Amount, Money, Private, Role, Timestamp};
+use hailmesh_types::{Amount, Money, Private, Role, StatementId, Timestamp};
 use hailmesh_wire::{NoteContent, Payment, PaymentMethod, PhoneNumber, Phrase};
 
 use super::notebook::Entry;
@@ -25,6 +25,8 @@ pub struct Message {
     pub text: Private<String>,
     /// Whether the other side's node has the message.
     pub is_delivered: bool,
+    /// Whether a relay keeps the message for the other side (P33).
+    pub is_posted: bool,
 }
 
 /// The driver's word that a ride is paid.
@@ -61,6 +63,10 @@ pub struct RideNotes {
     pub waiting: Option<(Timestamp, Timestamp)>,
     /// Until when waiting at the pickup is free.
     pub waiting_free_until: Option<Timestamp>,
+    /// Whether `waiting` is only the driver's word, because this rider's node has heard of the arrival late (P8.20).
+    pub is_waiting_unwitnessed: bool,
+    /// The total of the unsigned bill behind a claim, which may have a toll.
+    pub billed: Option<Money>,
     /// What the rider has signed to pay: the final fare, or a fee.
     pub total: Option<Money>,
     /// What only the driver has signed (P9.10).
@@ -86,7 +92,11 @@ pub struct RideNotes {
 }
 
 /// The notes of an agreement; `may_send` says whether this side can still sign one.
-pub(crate) fn notes_of(one: &Agreement, may_send: bool) -> RideNotes {
+pub(crate) fn notes_of(
+    one: &Agreement,
+    may_send: bool,
+    is_posted: impl Fn(&StatementId) -> bool,
+) -> RideNotes {
     let book = one.notebook();
     let money = |amount| Money { amount, currency: one.bound.currency };
     let message = |entry: &Entry| {
@@ -101,6 +111,7 @@ pub(crate) fn notes_of(one: &Agreement, may_send: bool) -> RideNotes {
             at: entry.note.body().issued,
             phrase,
             text: Private(text.to_owned()),
+            is_posted: is_posted(&entry.note.id()),
             is_delivered: !entry.is_own || entry.note.body().counter < book.delivered,
         })
     };
@@ -111,7 +122,9 @@ pub(crate) fn notes_of(one: &Agreement, may_send: bool) -> RideNotes {
     let on_card = || one.contact().filter(|_| one.role() == Role::Driver).map(|card| card.phone);
     let envelope = |entry: &Entry| Arc::clone(entry.note.bytes());
     let is_waiting = one.is_firm() && !one.is_boarded() && one.is_car_there();
+    let said_since = one.unwitnessed_arrival().filter(|_| is_waiting).map(|at| one.wait_start(at));
     let waits_since = one.waits_since().filter(|_| is_waiting);
+    let is_waiting_unwitnessed = said_since.is_some() && said_since < waits_since;
     let has_room = may_send && !book.is_refused;
     let drop = one.changed_destination().map(|to| to.label.0.clone()).or_else(|| book.drop_label());
     let claimed = one.open_claim().map(money);
@@ -125,8 +138,12 @@ pub(crate) fn notes_of(one: &Agreement, may_send: bool) -> RideNotes {
             _ => None,
         }),
         drop: drop.filter(|label| !label.is_empty()).map(|label| Private(label.to_string())),
-        waiting: waits_since.map(|since| (since, since + one.no_show_wait())),
-        waiting_free_until: waits_since.map(|since| since + one.free_wait()),
+        is_waiting_unwitnessed,
+        billed: one.claim().and(one.total()).map(money),
+        waiting: said_since.or(waits_since).map(|since| (since, since + one.no_show_wait())),
+        waiting_free_until: waits_since
+            .filter(|_| !is_waiting_unwitnessed)
+            .map(|since| since + one.free_wait()),
         total: one.signed_cost().map(money),
         claimed,
         stars: one.stars_received(),

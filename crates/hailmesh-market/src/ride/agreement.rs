@@ -41,6 +41,14 @@ pub(crate) struct Seen {
     pub(crate) at: Timestamp,
 }
 
+/// A right boarding code that a rider's node has got.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct RightCode {
+    /// By the driver's clock.
+    pub(crate) typed_at: Timestamp,
+    pub(crate) heard_at: Timestamp,
+}
+
 /// A statement about a slot, in the order in which it was recorded.
 #[derive(Debug, Clone)]
 pub(crate) struct StoredStatement {
@@ -66,8 +74,6 @@ pub(crate) struct Agreement {
     pub(crate) addrs: Vec<Address>,
     /// From where the rider has asked this driver; none after a restart.
     pub(crate) asked_from: Option<Origin>,
-    /// Whether the other side runs in a browser; false after a restart.
-    pub(crate) is_from_browser: bool,
     pub(crate) statements: Vec<StoredStatement>,
     pub(crate) offer: Verified<DriverOffer>,
     pub(crate) counter: Option<Verified<Counter>>,
@@ -79,12 +85,16 @@ pub(crate) struct Agreement {
     pub(crate) wrong_codes: u8,
     /// The last BOARD_ASK with a wrong code: it counts once, however often it is repeated.
     pub(crate) wrong_ask: Option<StatementId>,
+    /// None after a restart.
+    pub(crate) right_code: Option<RightCode>,
     pub(crate) secrets: SortedMap<SecretPurpose, Private<Vec<u8>>>,
     pub(crate) firm_at: Option<Timestamp>,
     pub(crate) arrived_at: Option<Timestamp>,
     pub(crate) boarded_at: Option<Timestamp>,
     /// How far the car was from the pickup when its driver said ARRIVED, metres, if it was elsewhere.
     pub(crate) elsewhere_m: Option<u32>,
+    /// Whether the car was elsewhere then, although it may have come since; false after a restart.
+    pub(crate) was_elsewhere: bool,
     pub(crate) ended: Option<Ending>,
     /// When the other side was last heard.
     pub(crate) heard: Timestamp,
@@ -146,7 +156,6 @@ impl Agreement {
             bound,
             addrs,
             asked_from: None,
-            is_from_browser: false,
             statements: Vec::new(),
             offer,
             counter,
@@ -157,6 +166,8 @@ impl Agreement {
             phase,
             wrong_codes: 0,
             wrong_ask: None,
+            right_code: None,
+            was_elsewhere: false,
             secrets: SortedMap::new(),
             firm_at: None,
             arrived_at: None,
@@ -360,10 +371,15 @@ impl Agreement {
     /// Since when waiting counts (P9.3): from ARRIVED on, as this side signed or received it, but not
     /// before the time that the driver has promised. The rider need not be at the kerb earlier.
     pub(crate) fn waits_since(&self) -> Option<Timestamp> {
+        self.arrived_at.map(|arrived| self.wait_start(arrived))
+    }
+
+    /// Since when waiting counts for a car that has arrived at this time.
+    pub(crate) fn wait_start(&self, arrived: Timestamp) -> Timestamp {
         let promised = self.firm_at.map(|at| at + self.accept.body().eta);
         // A driver of an earlier release does not know the time of a booking.
         let promised = promised.max(desk_pickup_at(self.request.body()));
-        self.arrived_at.map(|arrived| arrived.max(promised.unwrap_or(arrived)))
+        arrived.max(promised.unwrap_or(arrived))
     }
 
     /// How long the driver waits before it may claim a no-show (P9.6).
@@ -376,9 +392,9 @@ impl Agreement {
         tariff_of(self.offer.body()).map_or(Duration::ZERO, |tariff| tariff.wait_free)
     }
 
-    /// The waiting time at the pickup, until BOARDED.
+    /// The waiting time at the pickup, until the boarding.
     pub(crate) fn waited(&self) -> Duration {
-        match (self.waits_since(), self.boarded_at) {
+        match (self.waits_since(), self.unwitnessed_boarding().or(self.boarded_at)) {
             (Some(arrived), Some(boarded)) => {
                 Duration::between(arrived, boarded).min(Duration::from_secs(3_600))
             }

@@ -4,7 +4,7 @@
 //! against it (E8). So it agrees by a note.
 
 use hailmesh_types::{Amount, Role};
-use hailmesh_wire::{Kind, NoteContent, Release, Void};
+use hailmesh_wire::{Kind, NoteContent, Outcome, Release, Void};
 
 use super::agreement::{Agreement, decoded};
 use crate::codes::Refusal;
@@ -21,7 +21,7 @@ impl Agreement {
 
     /// That claim, while the rider has not agreed to it.
     pub(crate) fn open_claim(&self) -> Option<Amount> {
-        self.claim().filter(|_| self.agreed_claim().is_none())
+        self.claim().filter(|claim| self.agreed_claim().is_none() && Some(*claim) > self.conceded_fare())
     }
 
     /// Whether the rider has signed a bill or a claim.
@@ -34,6 +34,12 @@ impl Agreement {
         let release = self.last_statement(Kind::Release, self.role() == Role::Rider)?;
         let fee = decoded::<Release>(release)?.body().fee;
         (fee > Amount::ZERO).then_some(fee)
+    }
+
+    /// The fare that a rider has signed as it ended the ride without its driver (P8.18).
+    fn conceded_fare(&self) -> Option<Amount> {
+        let release = decoded::<Release>(self.last_statement(Kind::Release, self.role() == Role::Rider)?)?;
+        self.conceded().filter(|_| release.body().outcome == Outcome::CompletedUnilateral)
     }
 
     /// What the rider has signed to pay: the final fare, a claim, or a fee.

@@ -58,6 +58,12 @@ pub struct RideDetails {
     pub overdue_at: Option<Timestamp>,
     /// What the driver has received, by its own word.
     pub paid: Option<Money>,
+    /// What the last bill is made of, if the ride has ended without the rider's signature of it.
+    pub unsigned_bill: Option<BillParts>,
+    /// Whether this driver has begun the ride on its own word, and the rider's node has not confirmed that (P8.19).
+    pub is_unconfirmed: bool,
+    /// Whether a code that this driver has typed waits for the rider's node.
+    pub is_code_waiting: bool,
 }
 
 /// A bill as people read it: `ride` + `waiting` + `extra` − `discount` is its total.
@@ -116,7 +122,12 @@ impl Marketplace {
                     one.open_claim().and(one.last_statement(Kind::Void, false)).and_then(decoded::<Void>);
                 let billed_at = one.complete.as_ref().map(|bill| bill.body().issued);
                 let ended_at = void.map(|void| billed_at.unwrap_or(void.body().issued));
-                ended_at.and_then(|at| one.ended_early(at, from)).into_iter().collect()
+                let is_unproven = ended_at.is_some() && one.is_ridden() && !details.has_boarded;
+                ended_at
+                    .and_then(|at| one.ended_early(at, from))
+                    .or(is_unproven.then_some(Objection::BoardingUnconfirmed))
+                    .into_iter()
+                    .collect()
             };
         }
         Some(details)
@@ -147,6 +158,13 @@ impl Agreement {
         RideDetails {
             bill: bill.map(|bill| self.parts(bill.body())),
             settled,
+            unsigned_bill: self
+                .complete
+                .as_ref()
+                .filter(|_| bill.is_none())
+                .map(|bill| self.parts(bill.body())),
+            is_unconfirmed: self.is_unconfirmed() && !self.is_fare_signed(),
+            is_code_waiting: self.is_firm() && self.typed_code().is_some(),
             overdue_at: self.overdue_at(),
             paid: self.paid_amount().map(money),
             pickup_at: desk_pickup_at(self.request.body()),

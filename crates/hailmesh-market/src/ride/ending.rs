@@ -15,6 +15,8 @@ use crate::trust::certificates::Level;
 
 /// How long after its expected end a ride is overdue.
 const OVERDUE_MARGIN: Duration = Duration::from_secs(120);
+/// How long a rider that has given the secret for a code expects BOARDED, and does not cancel.
+const BOARDED_TIMEOUT: Duration = Duration::from_secs(30);
 /// How long before the booked time a driver plans to be at the pickup.
 const BOOKED_PICKUP_MARGIN: Duration = Duration::from_secs(120);
 
@@ -158,6 +160,9 @@ impl Shared {
 
     /// The state that the user sees (P3.6). If the driver ended the ride, its VOID decides.
     pub(crate) fn shown(&self, slot: &SlotRef, outcome: Outcome) -> RideState {
+        if self.agreements.get(slot).is_some_and(Agreement::is_ridden) {
+            return RideState::Completed;
+        }
         let theirs = (outcome == Outcome::CounterpartyVoid).then(|| self.drivers_end(slot)).flatten();
         theirs.unwrap_or(outcome).shown_as().unwrap_or(RideState::Void)
     }
@@ -173,7 +178,14 @@ impl Shared {
             RideState::Arrived,
         ];
         let entry = self.rides.get(&ride).ok_or(Refusal::UnknownRide { ride })?;
-        if !allowed.contains(&entry.state) {
+        let one = entry.slot.and_then(|slot| self.agreements.get(&slot)).filter(|one| one.is_firm());
+        if one.and_then(|one| one.right_code).is_some_and(|code| self.now < code.heard_at + BOARDED_TIMEOUT) {
+            return Err(Refusal::of_state(ride, RideState::InProgress, allowed.to_vec()));
+        }
+        // A driver who has begun on its own word may have the wrong passenger.
+        if !allowed.contains(&entry.state)
+            && !one.is_some_and(|one| one.is_unconfirmed() && !one.was_billed())
+        {
             return Err(self.wrong_state(ride, &allowed));
         }
         let is_live = |slot: &SlotRef| self.agreements.get(slot).is_some_and(|one| one.ended.is_none());

@@ -74,7 +74,7 @@ impl StoredRide {
     /// The ride's notes.
     #[must_use]
     pub fn notes(&self) -> RideNotes {
-        notes_of(&self.agreement, false)
+        notes_of(&self.agreement, false, |_| false)
     }
 
     /// The ride's stops and its last change.
@@ -237,6 +237,8 @@ pub(crate) fn restore_agreement(
     one.restore_notes();
     one.wrong_codes = draft.wrong_codes;
     one.ended = draft.ended;
+    one.heard = draft.ended.map_or(one.heard, |ended| ended.at);
+    one.follow_void();
     if one.role() == Role::Driver
         && let Some(place) = one.pickup()
     {

@@ -18,8 +18,11 @@ const AGREEMENTS_MAX: usize = 512;
 impl Shared {
     /// Adds a state to a ride's history and tells the user.
     pub(crate) fn set_ride(&mut self, ride: RideId, state: RideState, reason: Option<Reason>) {
-        let at = self.now;
         let Some(entry) = self.rides.get_mut(&ride) else { return };
+        // A trip begins when its code is typed, which may be long before the answer.
+        let one = entry.slot.and_then(|slot| self.agreements.get(&slot));
+        let is_boarding = state == RideState::InProgress && entry.state != state;
+        let at = one.and_then(|one| one.boarded_at).filter(|_| is_boarding).unwrap_or(self.now);
         if entry.state == state && reason.is_none() {
             return;
         }

@@ -12,6 +12,7 @@ pub(crate) mod agreement;
 mod boarding_code;
 mod claim;
 pub(crate) mod details;
+mod drivers_word;
 pub(crate) mod ending;
 pub(crate) mod history;
 mod memory;

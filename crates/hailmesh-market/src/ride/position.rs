@@ -139,6 +139,7 @@ impl Agreement {
         let has_come = self.elsewhere_m.is_some() && elsewhere_m.is_none() && !self.is_boarded();
         (self.arrived_at.is_none() || has_come).then(|| {
             (self.arrived_at, self.elsewhere_m) = (Some(now), elsewhere_m);
+            self.was_elsewhere |= elsewhere_m.is_some();
             let mut bytes = now.as_millis().to_be_bytes().to_vec();
             bytes.extend(elsewhere_m.into_iter().flat_map(u32::to_be_bytes));
             self.keep(SecretPurpose::Arrival, bytes)

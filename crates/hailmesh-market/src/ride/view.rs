@@ -85,7 +85,8 @@ impl Shared {
 /// on the moment (sharing, the fee to cancel, the way to the pickup) is left out.
 pub(super) fn view_of(ride: RideId, entry: &Ride, agreement: Option<&Agreement>) -> RideView {
     let secret = agreement.and_then(Agreement::boarding_secret).filter(|_| entry.role == Role::Rider);
-    let code = agreement.and_then(|one| one.secrets.get(&SecretPurpose::Code));
+    let code =
+        agreement.and_then(|one| one.secrets.get(&SecretPurpose::Code)).filter(|_| entry.role == Role::Rider);
     let code = code.map(|code| Private(String::from_utf8_lossy(code.expose()).into_owned()));
     let pickup = agreement.and_then(Agreement::pickup);
     let drop = agreement.and_then(Agreement::destination);

@@ -424,6 +424,14 @@ impl Rider {
         let record = shared.note_theirs(slot, void);
         let terms = EndingTerms { ref_id: Some(void.id()), ..EndingTerms::default() };
         self.apply(shared, to, slot, RiderEvent::Void { accept, driver }, record, terms);
+        let ridden =
+            shared.agreements.get_mut(&slot).and_then(|one| one.follow_void().then_some(one.bound.ride));
+        let is_last_car = |ride: &RideId| {
+            shared.rides.get(ride).is_some_and(|it| it.slot == Some(slot) && it.state.is_over())
+        };
+        if let Some(ride) = ridden.filter(is_last_car) {
+            shared.set_ride(ride, RideState::Completed, Some(Reason::DriverEndedAlone));
+        }
     }
 
     /// P8.15: cancels the ride with a silent driver as unreachable.
@@ -499,14 +507,19 @@ impl Rider {
         Ok(Response::Ride(ride))
     }
 
-    /// P7.17: ends a ride after boarding without the driver's signature.
-    pub(super) fn end_alone(&mut self, shared: &mut Shared, ride: RideId) -> Result<Response, Refusal> {
+    /// P7.17: ends a ride after boarding without the driver's signature. With `agrees`, the rider signs a fixed fare.
+    pub(super) fn end_alone(
+        &mut self,
+        shared: &mut Shared,
+        ride: RideId,
+        agrees: bool,
+    ) -> Result<Response, Refusal> {
         let slot = shared.slot_of_ride(ride)?;
-        let can = |one: &Agreement| one.is_boarded() && one.ended.is_none();
-        if !shared.agreements.get(&slot).is_some_and(can) {
-            return Err(shared.wrong_state(ride, &[RideState::InProgress]));
-        }
-        let terms = EndingTerms { reason: EndReason::FareDispute, ..EndingTerms::default() };
+        let one = shared.agreements.get(&slot).filter(|one| one.is_boarded() && one.ended.is_none());
+        let Some(one) = one else { return Err(shared.wrong_state(ride, &[RideState::InProgress])) };
+        let reason = if agrees { EndReason::Unreachable } else { EndReason::FareDispute };
+        let fare = (agrees && one.accept.body().fare_kind == FareKind::Fixed).then(|| one.fare());
+        let terms = EndingTerms { reason, fee: fare.unwrap_or_default(), ref_id: None };
         self.apply(shared, &mut Responder::none(), slot, RiderEvent::EndAlone, None, terms);
         Ok(Response::Ride(ride))
     }

@@ -4,7 +4,7 @@ use hailmesh_types::{Duration, Money, PublicKey, StatementId};
 use hailmesh_wire::{Attachment, Counter, Invite, Reject, RejectReason, Request, Verified, tariff_of};
 
 use super::choice::longest_drive;
-use super::deciding::QUEUED_MAX;
+use super::deciding::{QUEUED_MAX, SLOWEST_ANSWER_TIME};
 use super::request::{draft_request, send_request};
 use super::search::{REFUSAL_BACKOFF, Search};
 use super::{AskFailure, Asked, Rider};
@@ -158,6 +158,12 @@ impl Rider {
     }
 
     pub(super) fn on_ask_overdue(&mut self, shared: &mut Shared, request: StatementId) {
+        // With another car's yes in hand, the rider can afford the time of a slow link.
+        let mut with_yes = self.searches.values().filter(|search| search.waiting.is_some());
+        let sent = with_yes.find_map(|search| Some(search.asks.get(&request)?.request.body().issued));
+        if let Some(due) = sent.map(|sent| sent + SLOWEST_ANSWER_TIME).filter(|due| shared.now < *due) {
+            return shared.timers.set(Timer::Ask(request), due);
+        }
         let human = self
             .searches
             .values()

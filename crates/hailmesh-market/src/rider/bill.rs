@@ -23,7 +23,7 @@ use crate::shared::Shared;
 use crate::update::Update;
 
 use super::Rider;
-use super::ride::rider_slot;
+use super::ride::{check_code, rider_slot};
 
 /// Greatest difference between two nodes that count the same wait, since each starts when it hears
 /// of it.
@@ -85,7 +85,10 @@ impl Agreement {
             has_not_arrived.then(|| Objection::NotArrived { sum: money(waiting) }),
             (!self.is_boarded()).then_some(Objection::NotBoarded),
             (more > Amount::ZERO).then(|| Objection::Amended { sum: money(more) }),
-            is_overcharged.then_some(Objection::Waiting { charged_ms: bill.wait, counted_ms: counted }),
+            is_overcharged.then(|| match self.unwitnessed_arrival() {
+                Some(_) => Objection::WaitingUnwitnessed { charged_ms: bill.wait, counted_ms: counted },
+                None => Objection::Waiting { charged_ms: bill.wait, counted_ms: counted },
+            }),
             elsewhere_m.map(|away_m| Objection::Elsewhere { charged: money(waiting), away_m }),
             self.ended_early(bill.issued, from),
             least.filter(|least| bill.total >= *least).map(|least| Objection::Declined { sum: money(least) }),
@@ -110,8 +113,12 @@ impl Agreement {
         let early =
             if from == Some(Origin::Loopback) { LOOPBACK_EARLY_END_TOLERANCE } else { EARLY_END_TOLERANCE };
         let is_early = self.is_early(on_board) && on_board.saturating_add(early) < planned;
-        (is_early && self.is_boarded() && self.accept.body().fare_kind == FareKind::Fixed)
-            .then_some(Objection::Early { planned_ms: planned, on_board_ms: on_board })
+        (is_early && self.is_boarded() && self.accept.body().fare_kind == FareKind::Fixed).then(|| match self
+            .unwitnessed_boarding()
+        {
+            Some(_) => Objection::RideUnwitnessed { planned_ms: planned, on_board_ms: on_board },
+            None => Objection::Early { planned_ms: planned, on_board_ms: on_board },
+        })
     }
 
     /// The time on board until `issued`. A driver can date a statement ahead, so it counts no later than it was heard.
@@ -165,7 +172,8 @@ impl Rider {
             return to.refuse(RejectReason::Bad);
         }
         let shows = body.board_secret.is_some() && body.board_secret == one.boarding_secret();
-        if shows && !one.is_boarded() {
+        let code = body.ext.typed_code().filter(|_| !known && !one.is_boarded());
+        if shows || code.is_some_and(|code| check_code(shared, slot, code, complete.id()).is_ok()) {
             self.enter_car(shared, &mut Responder::none(), slot, None);
         }
         let from = shared.origin(to.peer);

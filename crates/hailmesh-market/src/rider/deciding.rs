@@ -30,6 +30,8 @@ pub(super) const QUEUED_MAX: usize = 12;
 const BETTER_BY_MIN: Duration = Duration::from_secs(15);
 /// A car that is better by this much is still asked after another one has said yes.
 const FAR_BETTER_BY_MIN: Duration = Duration::from_secs(120);
+/// Such a car's link may be the slowest, whatever the rider's is: three round trips of a second, and a margin.
+pub(super) const SLOWEST_ANSWER_TIME: Duration = Duration::from_millis(3_500);
 
 fn is_clearly_better(cost: u64, than: u64) -> bool {
     cost.saturating_add(BETTER_BY_MIN.as_millis().into()) <= than
@@ -78,13 +80,20 @@ impl Search {
     fn awaits_better(&self, than: &Asked, now: Timestamp) -> Option<Timestamp> {
         // Where cars stay silent, one that has said nothing yet is unlikely to exist.
         let are_answering = self.escalation(now) == 0;
-        let awaited = self.asks.values().filter(|asked| {
-            !asked.is_queued && asked.is_awaited(now) && (are_answering || asked.takes_time())
-        });
+        let answer_due = |asked: &Asked| {
+            let sent = asked.request.body().issued;
+            let is_far_better =
+                asked.preference.saturating_add(FAR_BETTER_BY_MIN.as_millis().into()) <= than.preference;
+            let usual = asked.is_awaited(now).then(|| asked.silent_at().unwrap_or(sent + ANSWER_TIME));
+            usual.max(
+                (is_far_better && are_answering && !asked.offer.is_background())
+                    .then(|| sent + SLOWEST_ANSWER_TIME),
+            )
+        };
+        let awaited =
+            self.asks.values().filter(|asked| !asked.is_queued && (are_answering || asked.takes_time()));
         let better = awaited.filter(|asked| is_clearly_better(asked.preference, than.preference));
-        let answered = better
-            .map(|asked| asked.silent_at().unwrap_or(asked.request.body().issued + ANSWER_TIME))
-            .max()?;
+        let answered = better.filter_map(answer_due).max()?;
         let latest = self.widens_at(now).map_or(answered, |[_, widened]| {
             if than.human { widened + WIDENED_CHOICE_TIME } else { widened }
         });

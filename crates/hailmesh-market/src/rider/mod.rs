@@ -20,6 +20,7 @@ mod change;
 mod choice;
 mod deciding;
 mod drives;
+mod keepalive;
 mod need;
 mod offer;
 mod probe;
@@ -76,6 +77,7 @@ pub(crate) struct Rider {
     has_parallel_rides: bool,
     pub(crate) experience: Experience,
     wide_search: WideSearch,
+    quoted_cars: Option<keepalive::QuotedCars>,
     /// The last REQUESTs of this node, the oldest first. An answer that comes after the search may
     /// still contradict the offer, and the witness keeps it longer than statements of strangers.
     lately: VecDeque<Asked>,
@@ -106,6 +108,7 @@ impl Rider {
             has_parallel_rides: false,
             experience: Experience::default(),
             wide_search: WideSearch::default(),
+            quoted_cars: None,
             lately: VecDeque::new(),
             here: None,
             away: false,
@@ -181,7 +184,8 @@ impl Rider {
             Action::AcceptFare(ride, total) => self.agree_to_fare(shared, ride, Some(total)),
             Action::Decline(ride) => self.dispute_fare(shared, ride),
             Action::Cancel(ride) => self.cancel(shared, ride),
-            Action::EndAlone(ride) => self.end_alone(shared, ride),
+            Action::EndAlone(ride) => self.end_alone(shared, ride, false),
+            Action::EndAsAgreed(ride) => self.end_alone(shared, ride, true),
             Action::NoShow(ride) => self.claim_no_show(shared, ride),
             Action::SharePosition(on) => {
                 shared.shares_position = on;
@@ -192,6 +196,7 @@ impl Rider {
             Action::Counter(ride, _)
             | Action::EnRoute(ride, _)
             | Action::Arrive(ride)
+            | Action::BoardUnconfirmed(ride)
             | Action::Board(ride, _)
             | Action::WithdrawBill(ride)
             | Action::Complete(ride, _)
@@ -202,6 +207,7 @@ impl Rider {
             Action::Counter(ride, _)
             | Action::EnRoute(ride, _)
             | Action::Arrive(ride)
+            | Action::BoardUnconfirmed(ride)
             | Action::Board(ride, _)
             | Action::WithdrawBill(ride)
             | Action::Complete(ride, _) => Err(Refusal::UnknownRide { ride }),
@@ -231,6 +237,7 @@ impl Rider {
             (Timer::Patience, Owner::Search(ride)) => self.on_patience_over(shared, ride),
             (Timer::Publish, Owner::Search(ride)) => self.publish(shared, ride),
             (_, Owner::LinkCheck) if !self.searches.is_empty() => shared.check_link(),
+            (_, Owner::Quote) => self.on_keepalive_due(shared),
             (_, Owner::WideSearch) => self.ask_for_far_cars(shared),
             (Timer::Ring | Timer::Listen, _) => self.on_more_known(shared),
             _ => {}

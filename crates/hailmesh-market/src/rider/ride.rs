@@ -1,6 +1,6 @@
 //! The driver's statements during a ride, as the rider's node handles them (P8).
 
-use hailmesh_types::{AgreementId, Duration, PublicKey, Role};
+use hailmesh_types::{AgreementId, Duration, PublicKey, Role, StatementId};
 use hailmesh_wire::{
     Arrived, Attachment, BoardAsk, Boarded, EnRoute, Frame, FrameContent, Kind, RejectReason, RideState,
     Verified,
@@ -13,6 +13,7 @@ use crate::exchange::Responder;
 use crate::exchange::frames::Rejection;
 use crate::handshake::RiderEvent;
 use crate::journal::{Record, SecretPurpose, SlotRef};
+use crate::ride::agreement::RightCode;
 use crate::ride::ending::EndingTerms;
 use crate::ride::openings::Stage;
 use crate::shared::Shared;
@@ -33,6 +34,34 @@ pub(super) fn rider_slot(
         to.refuse(RejectReason::Unknown);
     }
     slot
+}
+
+/// Compares the code in a driver's statement, and counts a wrong one (P8.6). Returns the boarding secret.
+pub(super) fn check_code(
+    shared: &mut Shared,
+    slot: SlotRef,
+    typed: [u8; 6],
+    statement: StatementId,
+) -> Result<[u8; 16], RejectReason> {
+    let most = shared.config.limits.wrong_codes;
+    let one = shared.agreements.get_mut(&slot).ok_or(RejectReason::Unknown)?;
+    let (code, secret) =
+        one.secrets.get(&SecretPurpose::Code).zip(one.boarding_secret()).ok_or(RejectReason::Unknown)?;
+    if one.wrong_codes >= most {
+        return Err(RejectReason::Rate);
+    }
+    if bool::from(code.expose().as_slice().ct_eq(&typed)) {
+        return Ok(secret);
+    }
+    one.wrong_codes += u8::from(one.wrong_ask.replace(statement) != Some(statement));
+    let is_last = one.wrong_codes >= most;
+    let ride = one.bound.ride;
+    let record = Record::Progress { slot, phase: one.phase, wrong_codes: one.wrong_codes, at: shared.now };
+    shared.persist([record]);
+    if is_last {
+        shared.tell(Notice::BoardingLocked { ride: shared.name_of(ride), count: most });
+    }
+    Err(RejectReason::Bad)
 }
 
 impl Rider {
@@ -105,40 +134,38 @@ impl Rider {
     }
 
     /// P8.6: the driver typed what the rider said.
-    pub(crate) fn on_board_ask(&self, shared: &mut Shared, to: &mut Responder, ask: &Verified<BoardAsk>) {
+    pub(crate) fn on_board_ask(&mut self, shared: &mut Shared, to: &mut Responder, ask: &Verified<BoardAsk>) {
         let Some(slot) = rider_slot(shared, to, &ask.body().agreement_id, ask.signer()) else { return };
-        let (most, now) = (shared.config.limits.wrong_codes, shared.now);
         let Some(one) = shared.agreements.get_mut(&slot).filter(|one| one.is_firm()) else {
             return to.refuse(RejectReason::Ended);
         };
         // Only to the driver itself: a replayed question must not fetch the secret.
-        if to.peer != Some(one.counterparty().to_peer_key()) {
+        if to.peer.is_some_and(|peer| peer != one.counterparty().to_peer_key()) {
             return to.refuse(RejectReason::Policy);
         }
-        one.heard = now;
-        let ride = one.bound.ride;
-        let code = one.secrets.get(&SecretPurpose::Code).map(|code| code.expose().clone());
-        let (Some(code), Some(secret)) = (code, one.boarding_secret()) else {
-            return to.refuse(RejectReason::Unknown);
-        };
-        if one.wrong_codes >= most {
-            return to.refuse(RejectReason::Rate);
-        }
-        if bool::from(code.as_slice().ct_eq(&ask.body().code)) {
-            let frame = Frame::new(FrameContent::None).with(Attachment::BoardingSecret(secret));
-            return to.answer(one.shown(Stage::OnBoard).fold(frame, Frame::with));
-        }
-        one.wrong_codes += u8::from(one.wrong_ask.replace(ask.id()) != Some(ask.id()));
-        let is_last = one.wrong_codes >= most;
-        let record = Record::Progress { slot, phase: one.phase, wrong_codes: one.wrong_codes, at: now };
-        shared.persist([record]);
-        if is_last {
-            shared.tell(Notice::BoardingLocked { ride: shared.name_of(ride), count: most });
-        }
-        if let Some(signer) = shared.keys.signer(&slot.key) {
-            let (driver, about, reason) = (*ask.signer(), ask.id(), RejectReason::Bad);
-            let refusal = Rejection { to: driver, about, reason, slot: None, retry: Duration::ZERO };
-            shared.reject(to, &signer, &refusal);
+        one.heard = shared.now;
+        match (check_code(shared, slot, ask.body().code, ask.id()), shared.keys.signer(&slot.key)) {
+            (Ok(secret), _) => {
+                let Some(one) = shared.agreements.get_mut(&slot) else { return };
+                one.right_code.get_or_insert(RightCode { typed_at: ask.body().issued, heard_at: shared.now });
+                let frame = Frame::new(FrameContent::None).with(Attachment::BoardingSecret(secret));
+                to.answer(one.shown(Stage::OnBoard).fold(frame, Frame::with));
+                // P8.19: a code comes by mail only from a driver who has driven off.
+                if to.peer.is_none() {
+                    self.enter_car(shared, to, slot, None);
+                }
+            }
+            (Err(reason @ RejectReason::Bad), Some(signer)) => {
+                let refusal = Rejection {
+                    to: *ask.signer(),
+                    about: ask.id(),
+                    reason,
+                    slot: None,
+                    retry: Duration::ZERO,
+                };
+                shared.reject(to, &signer, &refusal);
+            }
+            (Err(reason), _) => to.refuse(reason),
         }
     }
 

@@ -184,8 +184,10 @@ impl Rider {
         let (ride, driver) = (one.bound.ride, one.counterparty());
         // A rider who gets out early still owes a fixed fare, so the node signs the bill, and says so.
         let on_board = one.boarded_at.map(|at| Duration::between(at, shared.now));
+        let on_board = on_board.filter(|_| one.unwitnessed_boarding().is_none());
         let early = on_board.filter(|span| outcome == Outcome::Completed && one.is_early(*span));
-        let theirs = shared.drivers_end(&slot);
+        let theirs =
+            if one.is_ridden() { Some(Outcome::CompletedUnilateral) } else { shared.drivers_end(&slot) };
         let is_current = shared.now < one.accept.body().pickup_by + SEARCH_AGAIN_PERIOD;
         let mut was_left = false;
         if was_firm

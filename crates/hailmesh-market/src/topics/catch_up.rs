@@ -32,6 +32,8 @@ const ANSWERING_PEERS_MIN: usize = 3;
 const PAUSE_MAX: Duration = Duration::from_secs(300);
 /// A node asks for more as long as half of an answer is news, up to this many offers.
 const OFFERS_MAX: u16 = 128;
+/// No offer from farther away is near: an hour on a motorway, metres.
+const ANSWER_RANGE_M: f64 = 130_000.0;
 /// Further cars of one coarse cell come after all others.
 const COARSE_CELL_OFFERS_MAX: usize = 8;
 /// Among so many waiting riders, a node passes on only the cars whose withdrawals it would hear.
@@ -69,6 +71,18 @@ impl Shared {
     pub(crate) fn catch_up_again(&mut self) {
         if let Some(here) = self.listening.catch_up.here {
             self.catch_up_around(here, true);
+        }
+    }
+
+    /// Asks a connected relay at once. It knows every offer, whichever topics it has joined so far.
+    pub(crate) fn catch_up_at_relay(&mut self, relay: PeerKey) {
+        let catch_up = &mut self.listening.catch_up;
+        if self.peers.contains_key(&relay)
+            && catch_up.add(relay, None)
+            && !self.listening.partners.is_empty()
+            && let Some(cell) = catch_up.around.filter(|_| catch_up.asked < INITIAL_PEERS)
+        {
+            self.ask_first(relay, cell);
         }
     }
 
@@ -195,7 +209,12 @@ impl Shared {
         // Cars of one coarse cell come in a row, and all seem to stand in its middle. They must not hide the others.
         let nearest = |surplus: bool| {
             let mut row = (None, 0);
-            self.book.nearest::<O>(near.cell.centre(), self.now).filter(move |(booked, _)| {
+            let centre = near.cell.centre();
+            let in_range = self
+                .book
+                .nearest::<O>(centre, self.now)
+                .take_while(move |(booked, _)| booked.cell().centre().distance_m(centre) <= ANSWER_RANGE_M);
+            in_range.filter(move |(booked, _)| {
                 let cell = booked.cell();
                 row = (Some(cell), if row.0 == Some(cell) { row.1 + 1 } else { 1 });
                 let is_coarse = O::SIDE == Role::Driver && cell.resolution() <= START_RESOLUTION;
@@ -270,9 +289,12 @@ impl Marketplace {
             .last()
             .filter(|_| range_m.is_some() && is_full(&offers))
             .map(|bytes| (self.shared.read_offer)(bytes));
-        let has_more = last_car.is_some_and(|heard| {
-matches!(heard.statement(), Ok(AnyStatement::DriverOffer(car)) if car.body().is_live() && is_in_range(Role::Driver, car.body().cell))
-});
+        let has_more = last_car.is_some_and(|heard| match heard.statement() {
+            Ok(AnyStatement::DriverOffer(car)) => {
+                car.body().is_live() && is_in_range(Role::Driver, car.body().cell)
+            }
+            _ => false,
+        });
         for bytes in offers {
             let shared = &mut self.shared;
             let heard = (shared.read_offer)(&bytes);

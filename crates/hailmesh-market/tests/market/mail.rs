@@ -1,10 +1,13 @@
 //! A ride ends properly although its two phones are never awake together (P33).
 
+mod dark_phone;
+mod late_cash;
+
 use hailmesh_market::mail::{MAILBOXES_MAX, MAILBOXES_PER_ORIGIN_MAX, MailStore, StoredLetter};
 use hailmesh_market::tables::HashKey;
 use hailmesh_market::{Action, Completion, NoteCommand, Origin, RideId, RideRequest, Role};
-use hailmesh_types::{Amount, Duration, Private, Text};
-use hailmesh_wire::mail::{Letter, MailFrame, Mailbox};
+use hailmesh_types::{Amount, Duration, PeerKey, Private, Text};
+use hailmesh_wire::mail::{FETCHED_MAILBOXES_MAX, Letter, MailFrame, Mailbox};
 use hailmesh_wire::{Kind, PaymentMethod, RideState};
 
 use crate::scenarios::{HERE, NEAR, THERE};
@@ -56,6 +59,7 @@ impl Phones {
     fn at(state: RideState, seed: u64, absence: Absence) -> Self {
         let mut world = World::of(seed);
         world.down_ms = None;
+        world.has_addresses = true;
         let relay = world.add_mail_relay();
         let driver = world.driver(HERE);
         let rider = world.rider();
@@ -475,15 +479,19 @@ fn strangers_fill_their_share_of_a_relay_and_push_out_no_letter() {
             now = now + pause;
             let mut secret = [address; 16];
             secret[..8].copy_from_slice(&u64::try_from(number).unwrap().to_be_bytes());
-            let origin = Origin::Prefix([192, 0, 2, address, 0, 0, 0, 0]);
+            let origin = Origin::Prefix([0x20, 0x01, 0x0d, 0xb8, 0, address, secret[7], 0]);
             store.answer(now, stranger, origin, MailFrame::Post { secret, sealed: vec![1; 32] });
         }
     };
     flood(store, 1, 1_000, Duration::ZERO);
     assert_eq!(store.letters().len(), 1 + 64, "a burst");
     flood(store, 1, 1_000, Duration::from_secs(1));
-    assert_eq!(store.letters().len(), 1 + MAILBOXES_PER_ORIGIN_MAX);
-    (2..40).for_each(|address| flood(store, address, MAILBOXES_PER_ORIGIN_MAX, Duration::from_secs(1)));
+    assert_eq!(store.letters().len(), 1 + 1_000, "no share while there is room");
+    flood(store, 1, MAILBOXES_MAX, Duration::from_secs(1));
+    assert_eq!(store.letters().len(), MAILBOXES_MAX / 2);
+    flood(store, 2, 1_000, Duration::from_secs(1));
+    assert_eq!(store.letters().len(), MAILBOXES_MAX / 2 + MAILBOXES_PER_ORIGIN_MAX);
+    (3..40).for_each(|address| flood(store, address, MAILBOXES_PER_ORIGIN_MAX, Duration::from_secs(1)));
     assert_eq!(store.letters().len(), MAILBOXES_MAX);
     phones.switch_to(phones.rider);
     assert!(phones.is_paid_at_rider());
@@ -521,4 +529,61 @@ fn without_mail_a_rider_ends_an_overdue_ride_and_learns_of_its_payment_later() {
         assert_eq!(at_rider.paid, at_driver.paid, "{has_seen_boarding}\n{}", phones.world.transcript());
         assert_eq!(phones.world.checker.violations, []);
     }
+}
+
+#[test]
+fn a_letter_that_a_full_relay_has_refused_is_posted_again() {
+    let mut phones = Phones::new(8201, Absence::Closed);
+    let expires = phones.world.clock() + Duration::from_secs(100);
+    let others = (0..MAILBOXES_MAX as u128)
+        .map(|number| StoredLetter::new(number.to_be_bytes(), expires, vec![1; 32]));
+    tamper(&mut phones, others.collect());
+    phones.leave(phones.rider);
+    STORY[..5].iter().for_each(|step| phones.take(*step));
+    let is_posted =
+        |phones: &Phones| phones.world.notes(phones.driver, phones.at_driver).unwrap().messages[0].is_posted;
+    assert!(!is_posted(&phones));
+    phones.world.run(150_000);
+    assert!(is_posted(&phones));
+    phones.switch_to(phones.rider);
+    assert!(phones.is_paid_at_rider());
+}
+
+#[test]
+fn a_driver_rarely_dials_a_rider_whose_letter_is_stored() {
+    let mut phones = Phones::after_payment(8202, Absence::Closed);
+    phones.switch_to(phones.driver);
+    let before = phones.world.times_sent(phones.driver, Kind::Note);
+    phones.world.run(HOUR_MS);
+    assert!((1..=4).contains(&(phones.world.times_sent(phones.driver, Kind::Note) - before)));
+}
+
+#[test]
+fn two_hundred_phones_at_one_address_post_in_the_same_moment() {
+    let mut store = MailStore::new([], HashKey::new([1, 2]));
+    let now = World::of(8203).clock();
+    for phone in 0..200 {
+        let post = MailFrame::Post { secret: [phone; 16], sealed: vec![1; 32] };
+        store.answer(now, PeerKey::from_bytes([phone; 32]), Origin::Prefix([192, 0, 2, 1, 0, 0, 0, 0]), post);
+    }
+    assert_eq!(store.letters().len(), 200);
+}
+
+#[test]
+fn a_ride_keeps_its_mail_behind_more_rides_than_one_fetch_names() {
+    let mut phones = Phones::after_payment(8204, Absence::Closed);
+    phones.switch_to(phones.driver);
+    phones.world.go_online_at(phones.driver, HERE, profile());
+    let other = phones.world.rider();
+    for _ in 0..FETCHED_MAILBOXES_MAX {
+        let ride = phones.world.request(other, NEAR, THERE);
+        assert!(phones.world.run_until(60_000, |world| world.state(other, ride) == Some(RideState::EnRoute)));
+        phones.act(other, Action::Cancel(ride));
+        phones.world.run(100);
+    }
+    phones.world.network.cut.extend([(phones.driver, phones.rider), (phones.rider, phones.driver)]);
+    phones.come_back(phones.rider);
+    phones.take(Step::Rate);
+    phones.world.run(120_000);
+    assert_eq!(phones.world.notes(phones.driver, phones.at_driver).unwrap().stars, Some(4));
 }

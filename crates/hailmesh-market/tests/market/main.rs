@@ -38,6 +38,7 @@ mod repositioning;
 mod ride;
 mod rules;
 mod scenarios;
+mod shared_address;
 mod sharing;
 mod signal_gaps;
 mod signatures;

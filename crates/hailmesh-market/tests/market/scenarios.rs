@@ -602,11 +602,19 @@ fn a_patient_rider_takes_the_first_driver_that_becomes_free() {
 
 #[test]
 fn a_silent_driver_costs_one_hedge_step() {
-    // The nearest driver hears everything and answers nothing: the next one is asked
-    // 400 ms later, and no more than three at a time.
+    pass_over_a_silent_driver("40.7600,-73.9795", 400..1_000);
+}
+
+#[test]
+fn a_silent_driver_who_is_minutes_nearer_gets_the_time_of_a_slow_link() {
+    pass_over_a_silent_driver(HERE, 3_000..3_700);
+}
+
+/// The nearest driver hears everything and answers nothing: the next one is asked 400 ms later.
+fn pass_over_a_silent_driver(other_at: &str, takes_ms: std::ops::Range<u64>) {
     let mut world = World::of(21);
     let silent = world.driver(NEAR);
-    let other = world.driver(HERE);
+    let other = world.driver(other_at);
     let rider = world.rider();
     world.execute(rider, Action::Move(place(NEAR))).unwrap();
     world.run(1_000);
@@ -614,9 +622,9 @@ fn a_silent_driver_costs_one_hedge_step() {
     let begun = world.now_ms;
     let ride =
         world.ask(rider, hailmesh_market::RideRequest { change_car: false, ..ride_request(NEAR, THERE) });
-    assert!(world.run_until(3_000, |world| world.state(rider, ride) == Some(RideState::Firm)));
+    assert!(world.run_until(4_000, |world| world.state(rider, ride) == Some(RideState::Firm)));
     let took = world.now_ms - begun;
-    assert!((400..1_000).contains(&took), "{took} ms");
+    assert!(takes_ms.contains(&took), "{took} ms");
     assert_eq!(world.view(rider, ride).asked, 2);
     assert!(world.last_ride(other).is_some());
     // The silent one had bound itself; it is free again when its hold has run out, or

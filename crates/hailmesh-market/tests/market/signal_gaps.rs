@@ -3,7 +3,7 @@
 use hailmesh_market::{Action, Config, RideRequest};
 use hailmesh_sim::cluster::Arrival;
 use hailmesh_types::Duration;
-use hailmesh_wire::{Kind, RideState};
+use hailmesh_wire::{Frame, FrameContent, Kind, RideState};
 
 use crate::deciding::{agree, person};
 use crate::scenarios::THERE;
@@ -110,4 +110,44 @@ fn a_far_automatic_car_does_not_overtake_a_near_driver_while_the_nearest_car_is_
     order(&mut world, rider);
     agree(&mut world, near, rider);
     assert_eq!(world.rides(silent + 1).len(), 0, "{}", world.transcript());
+}
+
+#[test]
+fn ten_near_cars_without_a_signal_delay_an_order_by_seconds() {
+    let metres: Vec<f64> = [1_500].into_iter().chain((100..=1_000).step_by(100)).map(f64::from).collect();
+    let (mut world, car, rider) = street(&metres);
+    (car + 1..rider).for_each(|silent| cut_off(&mut world, silent));
+    order(&mut world, rider);
+    assert_comes(&mut world, car, 6_000);
+}
+
+#[test]
+fn a_near_car_on_the_slowest_link_is_not_passed_over() {
+    let (mut world, near, rider) = street(&[100.0, 2_500.0]);
+    world.network.latency_ms = (2_900, 2_900);
+    order(&mut world, rider);
+    world.network.latency_ms = (5, 20);
+    assert_comes(&mut world, near, 4_000);
+}
+
+#[test]
+fn a_rider_that_looks_at_a_price_stays_connected_to_the_three_best_cars_for_a_minute() {
+    let (mut world, near, rider) = street(&[100.0, 900.0, 1_700.0, 2_500.0]);
+    world.execute(rider, Action::Probe(Box::new(ride_request(&north(0.0), THERE).into()))).unwrap();
+    let empty = Frame::new(FrameContent::None).encode();
+    let mut receivers = Vec::new();
+    for _ in 0..30_000 {
+        let mut held = Vec::new();
+        while let Some(flight) = world.network.take(0) {
+            if matches!(&flight.arrival, Arrival::Request { frame, .. } if *frame == empty) {
+                receivers.push(flight.to);
+            }
+            held.push(flight);
+        }
+        // All arrive within this step, so each counts once.
+        held.into_iter().for_each(|flight| world.network.put(world.now_ms, flight.to, flight.arrival));
+        world.run(4);
+    }
+    let counts = [0, 1, 2, 3].map(|rank| receivers.iter().filter(|car| **car == near + rank).count());
+    assert_eq!(counts, [8, 8, 8, 0]);
 }

@@ -181,7 +181,7 @@ fn kept_busy(seed: u64) -> (usize, u64) {
     let (peer, origin) = (world.peer(honest), Origin::Prefix([192, 0, 2, 7, 0, 0, 0, 0]));
     world.input(driver, Input::PeerConnected { peer, origin });
     world.ask(riders[60], ride_request(HERE, THERE));
-    assert!(world.run_until(30_000, |world| is_held(world, driver)), "{}", world.transcript());
+    assert!(world.run_until(60_000, |world| is_held(world, driver)), "{}", world.transcript());
     let took = firm_after(&mut world, honest);
     let mut quiet = World::of(seed);
     quiet.driver(HERE);

@@ -1,4 +1,7 @@
-//! The mail of a relay (P33.6). A task beside the loop keeps it, so that no disk holds up gossip.
+//! The mail of a relay (P33.6). One task answers FETCH from memory, and another writes, so that no disk holds up
+//! gossip or a reader.
+
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use hailmesh_market::Origin;
 use hailmesh_market::mail::{MailAnswer, MailStore, StoredLetter};
@@ -11,7 +14,7 @@ use tokio::sync::mpsc;
 
 use crate::platform::home::Home;
 
-/// Most frames that wait for the task.
+/// Most frames that wait for each task.
 const WAITING_FRAMES_MAX: usize = 1_024;
 
 /// A peer's frame, and the way to reply.
@@ -23,52 +26,76 @@ pub(super) struct MailRequest {
     pub(super) net: net::Handle,
 }
 
-/// The loop's end of the task, which ends with it. Each job has its time; one without a request only drops old mail.
-pub(crate) struct MailService(mpsc::Sender<(Timestamp, Option<MailRequest>)>);
+/// A frame with its time. A job without one only drops old mail.
+type Job = (Timestamp, Option<MailRequest>);
+
+/// The loop's end of the tasks, which end with it.
+pub(crate) struct MailService {
+    fetches: mpsc::Sender<Job>,
+    writes: mpsc::Sender<Job>,
+}
 
 impl MailService {
-    /// Starts the task with the mail in the home. Without a home, the mail is in memory only.
+    /// Starts the tasks with the mail in the home. Without a home, the mail is in memory only.
     pub(crate) fn start(home: Option<Home>, random: &[u8; 32]) -> Self {
-        let (jobs, mut inbox) = mpsc::channel(WAITING_FRAMES_MAX);
+        let (fetches, waiting_fetches) = mpsc::channel(WAITING_FRAMES_MAX);
+        let (writes, waiting_writes) = mpsc::channel(WAITING_FRAMES_MAX);
         let words = random.as_chunks().0;
         let hash_key = HashKey::new([0, 1].map(|at| u64::from_le_bytes(words[at])));
         hailmesh_rt::spawn(async move {
             let letters = on_disk(home.as_ref(), Home::letters).await.unwrap_or_default();
-            let mut keeper = MailKeeper { store: MailStore::new(letters, hash_key), home };
-            while let Some((now, request)) = inbox.recv().await {
-                keeper.serve(now, request).await;
-            }
+            let store = Arc::new(Mutex::new(MailStore::new(letters, hash_key)));
+            let keeper = MailKeeper { store, home, is_failing: false };
+            hailmesh_rt::spawn(keeper.clone().serve(waiting_fetches));
+            keeper.serve(waiting_writes).await;
         });
-        Self(jobs)
+        Self { fetches, writes }
     }
 
     /// Has a frame answered. If too many wait, its exchange fails, and the peer tries again.
     pub(super) fn answer(&self, now: Timestamp, request: MailRequest) {
         let net = request.net.clone();
-        if self.0.try_send((now, Some(request))).is_err() {
+        let jobs = if matches!(request.frame, MailFrame::Fetch(_)) { &self.fetches } else { &self.writes };
+        if jobs.try_send((now, Some(request))).is_err() {
             net.note_refused_mail();
         }
     }
 
     /// Has the letters deleted whose time is over.
     pub(super) fn expire(&self, now: Timestamp) {
-        let _busy = self.0.try_send((now, None));
+        let _busy = self.writes.try_send((now, None));
     }
 }
 
 /// The mailboxes, and their copy on the disk.
+#[derive(Clone)]
 struct MailKeeper {
-    store: MailStore,
+    store: Arc<Mutex<MailStore>>,
     home: Option<Home>,
+    /// Whether the last write has failed.
+    is_failing: bool,
 }
 
 impl MailKeeper {
-    async fn serve(&mut self, now: Timestamp, request: Option<MailRequest>) {
-        for deletion in self.store.expire(now) {
-            self.write(deletion).await;
+    async fn serve(mut self, mut jobs: mpsc::Receiver<Job>) {
+        while let Some((now, request)) = jobs.recv().await {
+            if let Some(request) = request {
+                self.answer(now, request).await;
+            } else {
+                let deletions = self.store().expire(now);
+                for deletion in deletions {
+                    self.write(deletion).await;
+                }
+            }
         }
-        let Some(MailRequest { frame, peer, origin, exchange, net }) = request else { return };
-        let mut answer = self.store.answer(now, peer, origin, frame);
+    }
+
+    async fn answer(
+        &mut self,
+        now: Timestamp,
+        MailRequest { frame, peer, origin, exchange, net }: MailRequest,
+    ) {
+        let mut answer = self.store().answer(now, peer, origin, frame);
         if let Some(letter) = answer.change.take()
             && !self.write(letter).await
         {
@@ -83,12 +110,19 @@ impl MailKeeper {
     /// Stores or deletes a letter, and returns whether that has worked.
     async fn write(&mut self, letter: StoredLetter) -> bool {
         let address = letter.address;
-        let Some(Err(error)) = on_disk(self.home.as_ref(), move |home| home.set_letter(&letter)).await else {
-            return true;
-        };
-        tracing::debug!(%error, "storing a letter failed");
-        self.store.remove(&address);
+        let error =
+            on_disk(self.home.as_ref(), move |home| home.set_letter(&letter)).await.and_then(Result::err);
+        let was_failing = std::mem::replace(&mut self.is_failing, error.is_some());
+        let Some(error) = error else { return true };
+        if !was_failing {
+            tracing::warn!(%error, "mail cannot be stored: check the disk, and the folder `mail` of the home");
+        }
+        self.store().remove(&address);
         false
+    }
+
+    fn store(&self) -> MutexGuard<'_, MailStore> {
+        self.store.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -6,6 +6,7 @@
 
 use std::collections::BTreeMap;
 
+use hailmesh_market::admission::Stop;
 use hailmesh_market::{InboundId, Input, NetworkPath, Origin, OutboundId};
 use hailmesh_net::{self as net, Event, Report, Service};
 use hailmesh_rt::JoinHandle;
@@ -307,7 +308,6 @@ impl Engine {
                     self.drain().await;
                 }
             }
-            Report::Browser { peer } => self.market.peer_is_browser(peer),
             Report::Origin { peer, pseudonym } => {
                 self.peers.entry(peer).and_modify(|origin| *origin = Origin::Relay(pseudonym));
                 self.market.peer_comes_from(peer, Origin::Relay(pseudonym));
@@ -322,7 +322,11 @@ impl Engine {
                 self.link.tap(net::Tapped::Received { id: message.id, data: &data });
                 let heard = Heard::new(data);
                 let message = translate::message_ref(message);
+                let ignored = self.offers_beyond_rate();
                 self.input(Input::Gossip { message, topic, heard: heard.clone() }).await;
+                if self.link.config.is_relay && self.offers_beyond_rate() > ignored {
+                    self.link.handle.note_ignored_offers();
+                }
                 if let Ok(said @ (AnyStatement::DriverOffer(_) | AnyStatement::RiderOffer(_))) =
                     heard.statement()
                     && let Some(issued) = said.issued()
@@ -387,6 +391,11 @@ impl Engine {
             Event::Published { outcome, .. } => self.metrics.published(outcome.as_str()),
             Event::SlowPeer { dropped, .. } => tracing::debug!(dropped, "a peer is slow"),
         }
+    }
+
+    fn offers_beyond_rate(&self) -> u64 {
+        let stats = self.market.admission_stats();
+        stats.count(Stop::PeerRate) + stats.count(Stop::VerificationRate)
     }
 
     pub(super) fn on_lack_of_files(&mut self) {

@@ -145,7 +145,8 @@ impl Dealings {
         self.pair(rider, car).shown_ms
     }
 
-    /// Counts a car's refusal as its driver's no if riders at the same address have twice kept it for nothing (P20.2).
+    /// Counts a car's refusal as its driver's no if this rider and another at its address, or four there, have
+    /// kept it for nothing (P20.2).
     pub(crate) fn excuse_refusal(
         &mut self,
         at_ms: u64,
@@ -154,7 +155,8 @@ impl Dealings {
         shares_address: impl Fn(u32) -> bool,
     ) -> bool {
         let wasted = self.holds.get(&car).into_iter().flatten().filter(|(_, holder)| shares_address(*holder));
-        let is_excused = wasted.count() >= 2;
+        let is_among_them = wasted.clone().any(|(_, holder)| *holder == rider);
+        let is_excused = wasted.count() >= if is_among_them { 2 } else { 4 };
         if is_excused {
             self.pairs.entry((rider, car)).or_default().declined_ms = at_ms;
         }

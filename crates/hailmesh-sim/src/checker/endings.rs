@@ -43,6 +43,8 @@ pub(crate) fn agree(driver: Option<&Slot>, rider: Option<&Slot>) -> bool {
         HoldLapsed => matches!(rider, CounterpartyVoid | NoAck | RiderCancelled),
         NotChosen => matches!(rider, NoAck | RiderCancelled),
         RiderReleased => matches!(rider, NoAck | RiderCancelled | NoShowClaimed),
+        // P8.19: the rider may sign the bill of a ride that its driver has ended without the secret.
+        NoShowClaimed if rider == Completed => true,
         DriverCancelled | NoShowClaimed => {
             matches!(rider, CounterpartyVoid | NoAck | RiderCancelled | NoShowClaimed)
         }

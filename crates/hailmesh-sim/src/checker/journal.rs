@@ -5,7 +5,9 @@ use std::collections::BTreeMap;
 use hailmesh_market::journal::{Bound, SecretPurpose};
 use hailmesh_market::{Record, Role, SlotRef};
 use hailmesh_types::{PeerKey, PublicKey, StatementId};
-use hailmesh_wire::{Kind, Outcome, RideState};
+use hailmesh_wire::mail::Mailbox;
+use hailmesh_wire::site::{Token, public_token};
+use hailmesh_wire::{Kind, Opening, Outcome};
 
 use super::Checker;
 
@@ -27,7 +29,7 @@ pub struct Slot {
     /// When the slot was bound, became firm or ended, whichever was last, milliseconds.
     pub changed_ms: u64,
     /// Since when the other side owes something to be shown, milliseconds (P8.7): the car from
-    /// FIRM on, the destination from boarding on.
+    /// FIRM on, the destination once the driver has the boarding secret.
     pub due_ms: Option<u64>,
     /// Whether the other side has shown the opening that it owes (P8.7).
     pub is_shown: bool,
@@ -67,6 +69,17 @@ impl Journal {
         self.records.extend(records);
     }
 
+    /// The statements in a letter that the host posts with this secret.
+    pub(super) fn open_letter(&self, secret: &Token, sealed: &[u8]) -> Option<Vec<Vec<u8>>> {
+        let mut mailboxes = self.records.iter().rev().filter_map(|record| {
+            let Record::Secret { slot, purpose: SecretPurpose::Pickup, bytes } = record else { return None };
+            let bound = &self.slots.get(slot)?.bound;
+            let pickup = Opening { salt: *bytes.expose().first_chunk()?, content: Vec::new() };
+            Some(Mailbox::of(&bound.agreement, &pickup, bound.role))
+        });
+        Some(mailboxes.find(|mailbox| mailbox.address() == public_token(secret))?.open(sealed)?.statements)
+    }
+
     /// Takes in what a record says, without keeping the record.
     pub fn read(&mut self, now_ms: u64, record: &Record) {
         match record {
@@ -81,7 +94,7 @@ impl Journal {
                     slot.due_ms = Some(now_ms);
                 }
             }),
-            Record::Progress { slot, phase: RideState::InProgress, .. } => self.change(slot, |slot| {
+            Record::Secret { slot, purpose: SecretPurpose::Boarding, .. } => self.change(slot, |slot| {
                 if slot.bound.role == Role::Driver {
                     slot.due_ms = Some(now_ms);
                 }

@@ -26,6 +26,7 @@ mod journal;
 mod points;
 mod receipts;
 mod service;
+pub(crate) mod settlement;
 mod statements;
 
 use std::collections::{BTreeMap, BTreeSet};

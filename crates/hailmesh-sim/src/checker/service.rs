@@ -5,6 +5,7 @@
 //! | served | a fitting free car could come well in time, and the rider has neither a car nor that driver's answer |
 //! | near | the agreed car is over three minutes farther than such a car |
 //! | unharmed | in a town without attackers, a defence refuses or blames a node, or a limit drops its offer |
+//! | settled | the two sides of a ride keep different endings or sums, or its driver cannot record a payment |
 //!
 //! docs/guarantees.md names every case that these checks excuse.
 
@@ -111,7 +112,8 @@ impl Service {
         self.fail(now_ms, "unharmed", host, what);
     }
 
-    fn fail(&mut self, at_ms: u64, property: &'static str, host: u32, what: &str) {
+    /// Notes that a check has failed for a host.
+    pub(crate) fn fail(&mut self, at_ms: u64, property: &'static str, host: u32, what: &str) {
         if self.violations.len() < VIOLATIONS_MAX && self.failed.insert((property, host)) {
             let what = format!("host {host} {what}{}", self.dealings.story(host));
             self.violations.push(Violation { property, at_ms, what });

@@ -139,13 +139,17 @@ fn statements_of(frame: Frame, with_offers: bool) -> impl Iterator<Item = Vec<u8
 impl Checker {
     /// Checks a frame that a host sends: a statement that binds its signer must be in the journal by now (P11.1).
     pub fn sent(&mut self, host: usize, journal: &Journal, frame: &[u8]) {
-        let Ok(frame) = Frame::decode(frame) else {
-            if CardFrame::decode(frame).is_err() && MailFrame::decode(frame).is_err() {
-                self.violation("R", format!("host {host} sends a frame that cannot be read"));
+        let statements = match (Frame::decode(frame), MailFrame::decode(frame)) {
+            (Ok(frame), _) => Some(statements_of(frame, true).collect()),
+            (_, Ok(MailFrame::Post { secret, sealed })) if !sealed.is_empty() => {
+                journal.open_letter(&secret, &sealed)
             }
-            return;
+            (_, mail) => (mail.is_ok() || CardFrame::decode(frame).is_ok()).then(Vec::new),
         };
-        for bytes in statements_of(frame, true) {
+        let Some(statements) = statements else {
+            return self.violation("R", format!("host {host} sends a frame that cannot be read"));
+        };
+        for bytes in statements {
             if let Some(statement) = self.signed(host, &bytes.into())
                 && must_be_durable(&statement)
                 && !journal.kept.contains_key(&statement.id())

@@ -1,6 +1,8 @@
 //! What a driver does: it goes to the pickup that its node names, lets the rider in, drives to
 //! the destination, and waits for the next ride.
 
+use std::collections::BTreeSet;
+
 use hailmesh_market::codes::Refusal;
 use hailmesh_market::route::RouteCommand;
 use hailmesh_market::rules::NodeRules;
@@ -28,13 +30,15 @@ pub(super) struct DriverPerson {
     pub(super) task: Task,
     pub(super) next_ms: Option<u64>,
     pub(super) screen: Screen,
+    /// The rides whose payment the driver has yet to record, each with the time for that.
+    pub(super) unrecorded: BTreeSet<(u64, RideId)>,
     /// Whether the driver has told its node to offer rides.
     online: bool,
     /// When the driver wants a break.
     break_ms: u64,
     /// When a car that has changed its plan between two junctions reaches the next one.
     turn_ms: u64,
-    /// Where the passenger of a ride without a destination wants to go.
+    /// Where the passenger says that it wants to go.
     direction: Option<Junction>,
     /// How many stops of the ride are behind the car.
     stops_passed: usize,
@@ -129,6 +133,7 @@ impl DriverPerson {
             task: Task::Idle { at },
             next_ms: None,
             screen: Screen::default(),
+            unrecorded: BTreeSet::new(),
             online: false,
             break_ms: u64::MAX,
             turn_ms: 0,
@@ -142,7 +147,10 @@ impl DriverPerson {
 
     /// When it next does something by itself.
     pub(super) fn acts_ms(&self) -> Option<u64> {
-        [self.next_ms, self.screen.answer_ms()].into_iter().flatten().min()
+        [self.next_ms, self.screen.answer_ms(), self.unrecorded.first().map(|(due_ms, _)| *due_ms)]
+            .into_iter()
+            .flatten()
+            .min()
     }
 
     /// Ends what the car does. Returns where and when it can begin another drive: like a dispatcher's car, it first
@@ -235,7 +243,17 @@ impl Host {
         self.go_online(shared, at_ms);
         // What the node knows of the ride may differ from what the person remembers.
         match self.driver().ride() {
-            None => self.rest_or_wait(shared, at_ms),
+            None => {
+                let rides = self
+                    .market
+                    .as_ref()
+                    .map(|market| market.rides(self.clock.reads(at_ms)))
+                    .unwrap_or_default();
+                match rides.iter().find(|view| view.state == RideState::EnRoute) {
+                    Some(view) => self.set_out(shared, at_ms, view.ride),
+                    None => self.rest_or_wait(shared, at_ms),
+                }
+            }
             Some(ride) => {
                 let state = self.ride(at_ms, ride).map(|view| view.state);
                 match state {
@@ -346,10 +364,18 @@ impl Host {
     /// The node says something about a ride.
     pub(super) fn driver_hears(&mut self, shared: &Shared, at_ms: u64, ride: RideId, state: RideState) {
         self.update_screen(at_ms);
+        if state == RideState::Completed {
+            self.collect(shared, at_ms, ride);
+        }
         match state {
             RideState::EnRoute if self.driver().ride().is_none() => self.set_out(shared, at_ms, ride),
             state if !is_under_way(state) && self.driver().ride() == Some(ride) => {
                 self.become_idle(shared, at_ms);
+                // After a ride without a signed bill, the node waits for the driver's word that the car is empty.
+                let is_unsigned = self.ride(at_ms, ride).is_some_and(|view| view.claimed.is_some());
+                if state == RideState::Completed && is_unsigned && self.driver().is_free() {
+                    self.go_online(shared, at_ms);
+                }
             }
             RideState::InProgress if self.driver().ride() == Some(ride) => {
                 // The door may be open before the next look.
@@ -408,6 +434,7 @@ impl Host {
 
     /// Takes the driver's next step, which is due.
     pub(super) fn driver_acts(&mut self, shared: &Shared, at_ms: u64) {
+        self.record_cash(shared, at_ms);
         let is_due = self.driver().next_ms.is_some_and(|next| next <= at_ms);
         if !self.answer(shared, at_ms) && is_due {
             self.proceed(shared, at_ms);
@@ -483,7 +510,7 @@ impl Host {
     }
 
     fn bill(&mut self, shared: &Shared, at_ms: u64, trip: Trip) {
-        let dist_m = self.driver().direction.map(|_| trip.leg.drive_m);
+        let dist_m = self.driver().direction.filter(|_| shared.options.is_open).map(|_| trip.leg.drive_m);
         self.execute(
             shared,
             at_ms,
@@ -554,6 +581,12 @@ impl Host {
         if state == Some(RideState::Firm) || state == Some(RideState::EnRoute) {
             // The node was down when we arrived.
             self.execute(shared, at_ms, Action::Arrive(ride));
+        }
+        // The passenger has said the digits, and sits in the car with a dark phone.
+        if refused > 0 && shared.stays_dark(self.id, arrived_ms) {
+            self.driver().next_ms = Some(at_ms + REPEAT_DELAY_MS);
+            self.execute(shared, at_ms, Action::BoardUnconfirmed(ride));
+            return;
         }
         let Some(code) = code else {
             if at_ms >= arrived_ms + PICKUP_TIMEOUT_MS && self.give_up(shared, at_ms, ride) {

@@ -9,6 +9,7 @@ mod relay;
 mod results;
 mod sample;
 mod service;
+mod settlement;
 mod workers;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -22,13 +23,13 @@ use hashbrown::HashMap;
 use self::count::delays_of;
 use self::fault_log::FaultLog;
 use self::frames::Exchange;
-use self::relay::{RELAY_HOST, Relays};
+use self::relay::Relays;
 use self::sample::SAMPLE_INTERVAL_MS;
 use self::service::ServiceLog;
 use self::workers::{Worker, run_window};
 use super::driver::DriverPerson;
 use super::fault::FaultCounts;
-use super::host::{Arrival, Host, Outgoing, OutgoingKind, Person};
+use super::host::{Arrival, Host, Outgoing, OutgoingKind, Person, RELAY_HOST};
 use super::hostile::Hostile;
 use super::link::Draws;
 use super::rider::RiderPerson;
@@ -375,12 +376,9 @@ impl Engine {
                 self.identities.insert(peer, from);
                 self.peers.insert(from, peer);
                 if self.shared.has_relay(from) && from < self.shared.first_external() {
-                    self.deliver(
-                        shards,
-                        soon,
-                        from,
-                        Arrival::Connected { peer: self.relays.key_for(from), host: RELAY_HOST },
-                    );
+                    for peer in self.relays.keys() {
+                        self.deliver(shards, soon, from, Arrival::Connected { peer, host: RELAY_HOST });
+                    }
                 }
             }
             OutgoingKind::Down => {

@@ -3,7 +3,11 @@
 use std::fmt;
 use std::ops::Range;
 
+use hailmesh_market::Input;
+use hailmesh_types::PeerKey;
+
 use super::engine::WARM_UP_MS;
+use super::host::{Host, RELAY_HOST};
 use super::link::Draws;
 use super::shared::Shared;
 
@@ -21,7 +25,7 @@ const RETRANSMISSION_MAX_MS: u64 = 2_000;
 pub(super) struct Everyday {
     /// The share of the drivers whose nodes accept for them.
     pub(super) automatic: f64,
-    /// The share of the rides that their driver cancels on the way to the pickup.
+    /// The share of the rides that their driver cancels on the way to the pickup, and their rider as it gets in.
     pub(super) cancelled: f64,
     /// The share of the orders, and of each phone's periods, with a gap in the signal.
     pub(super) gaps: f64,
@@ -46,10 +50,15 @@ impl Shared {
         self.drivers_decide && !Draws::of(self.seed, 0xa070, host.into(), 0).chance(automatic)
     }
 
-    /// Whether a driver cancels the ride for which it has set out at this time.
+    /// Whether a person cancels the ride for which it has set out at this time.
     pub(super) fn cancels(&self, host: u32, left_ms: u64) -> bool {
         let cancelled = self.options.everyday.map_or(0.0, |everyday| everyday.cancelled);
         Draws::of(self.seed, 0xca9c, host.into(), left_ms).chance(cancelled)
+    }
+
+    /// Whether a driver whose typed code has no answer gets no long code either.
+    pub(super) fn stays_dark(&self, host: u32, arrived_ms: u64) -> bool {
+        self.options.everyday.is_some() && Draws::of(self.seed, 0xda2c, host.into(), arrived_ms).chance(0.75)
     }
 
     /// The end of a host's latest gap in the signal that has begun by a time: 0 without one, and `u64::MAX` if the
@@ -107,5 +116,16 @@ impl Shared {
     fn order_ms(&self, host: u32) -> Option<u64> {
         let request = self.scenario.requests.get(host.checked_sub(self.fleet)? as usize)?;
         Some(WARM_UP_MS + request.t_ms)
+    }
+}
+
+impl Host {
+    /// A peer has connected. The relays of a town keep mail.
+    pub(super) fn on_connected(&mut self, shared: &Shared, at_ms: u64, peer: PeerKey, host: u32) {
+        let keeps_mail = host == RELAY_HOST && shared.options.everyday.is_some();
+        if let Some(market) = self.market.as_mut().filter(|_| keeps_mail) {
+            market.peer_keeps_mail(self.clock.reads(at_ms), peer);
+        }
+        self.input(shared, at_ms, Input::PeerConnected { peer, origin: shared.origin(host) });
     }
 }

@@ -25,6 +25,8 @@ use super::rider::RiderPerson;
 use super::shared::Shared;
 use crate::checker::GRACE_MS;
 
+/// The number by which hosts know their relay.
+pub(super) const RELAY_HOST: u32 = u32::MAX;
 /// How long a host waits for an answer that does not come, milliseconds (P12).
 pub(super) const EXCHANGE_TIMEOUT_MS: u64 = 10_000;
 /// How often a rider in a mesh learns of drivers in further cells during a wide search, milliseconds.
@@ -474,10 +476,7 @@ impl Host {
                 }
                 self.note_hostile(shared, at_ms, &message, before);
             }
-            Arrival::Connected { peer, host } => {
-                let origin = shared.origin(host);
-                self.input(shared, at_ms, Input::PeerConnected { peer, origin });
-            }
+            Arrival::Connected { peer, host } => self.on_connected(shared, at_ms, peer, host),
             Arrival::Gone { peer } => self.input(shared, at_ms, Input::PeerGone { peer }),
             Arrival::Subscribed { peer, topic } => {
                 self.input(shared, at_ms, Input::PeerSubscribed { peer, topic });

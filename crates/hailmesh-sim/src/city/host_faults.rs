@@ -204,7 +204,7 @@ impl Host {
             .map(|host_faults| host_faults.peers.iter().map(|(peer, host)| (*peer, *host)).collect())
             .unwrap_or_default();
         for (peer, host) in peers {
-            self.input(shared, at_ms, Input::PeerConnected { peer, origin: shared.origin(host) });
+            self.on_connected(shared, at_ms, peer, host);
         }
         self.person_starts(shared, at_ms);
         for topic in left {

@@ -18,6 +18,7 @@
 //! * `travel`: the driving times that nodes expect.
 //! * [`fault`], `host_faults`: what goes wrong, by a plan; `everyday`: all day; `trial`: random plans and towns.
 
+mod cash;
 mod clock;
 mod decoded;
 mod driver;

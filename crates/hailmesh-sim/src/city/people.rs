@@ -16,7 +16,7 @@ pub(super) enum Remark {
         agreement: AgreementId,
         /// Six digits, or 26 characters.
         code: String,
-        /// Where to go, if the request has named no destination.
+        /// Where to go, in case the driver's node has no destination.
         direction: Option<Junction>,
     },
     /// The rider to the driver: I am no longer waiting for you.

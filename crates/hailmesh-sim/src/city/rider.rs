@@ -49,7 +49,7 @@ pub(super) enum Phase {
     Paying,
     /// The rider has paid, or has given up.
     Leaving,
-    /// The rider has closed the app, whose journal is still to be checked.
+    /// The rider has closed the app, and opens it again in the evening.
     Gone,
 }
 
@@ -230,7 +230,15 @@ impl Host {
                     self.rider().next_ms = Some(deadline);
                 }
             }
-            Phase::Riding | Phase::Gone => {}
+            Phase::Riding => {
+                if let Some(ride) = self.rider().ride
+                    && let Some(Ok(_)) = self.execute(shared, at_ms, Action::Cancel(ride))
+                {
+                    self.rider().mood = Phase::Leaving;
+                    self.rider().next_ms = Some(at_ms + LINGER_MS);
+                }
+            }
+            Phase::Gone => {}
             Phase::Paying => {
                 let person = self.rider();
                 (person.mood, person.next_ms) = (Phase::Leaving, Some(at_ms + LINGER_MS - BILL_READING_MS));
@@ -254,6 +262,7 @@ impl Host {
             self.rider().mood = Phase::Gone;
             self.freeze = None;
             self.stop(at_ms);
+            self.back_ms = Some(shared.evening_ms().max(at_ms + LINGER_MS));
         }
     }
 
@@ -317,12 +326,20 @@ impl Host {
         let code = if by_code { view.boarding_code } else { view.boarding_secret };
         let Some(code) = code else { return };
         let RiderPerson { request, outcome: RideOutcome { to, .. }, .. } = *self.rider();
-        let direction = (shared.unusual(request) == Some(Unusual::NoDestination)).then_some(to);
+        let tells_way =
+            shared.options.everyday.is_some() || shared.unusual(request) == Some(Unusual::NoDestination);
+        let direction = tells_way.then_some(to);
+        let regrets = shared.cancels(self.id, 0);
+        let regret_ms = at_ms
+            + u64::from(
+                Draws::of(shared.seed, 0xc0df, self.id.into(), 0)
+                    .between(1, 3 * shared.settings.latency_ms.1),
+            );
         let remark = Remark::Code { agreement, code: code.expose().clone(), direction };
         self.say(at_ms, OutgoingKind::Remark { to: from, remark });
         let person = self.rider();
         person.mood = Phase::Riding;
-        person.next_ms = None;
+        person.next_ms = regrets.then_some(regret_ms);
         let outcome = &mut person.outcome;
         outcome.vehicle = Some(from);
         // A car next to the rider can be there before the node says that it comes.

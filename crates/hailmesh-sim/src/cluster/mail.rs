@@ -12,9 +12,14 @@ impl Cluster {
     /// Adds and starts a relay that keeps mail, and that every other host has named.
     pub fn add_mail_relay(&mut self) -> Name {
         let relay = self.add(None, Config::default());
-        self.hosts[relay].mail = Some(MailStore::new([], HashKey::new([self.seed, 0])));
+        self.keep_mail(relay);
         self.start(relay);
         relay
+    }
+
+    /// Lets a relay keep mail for the hosts that connect from now on.
+    pub(crate) fn keep_mail(&mut self, relay: Name) {
+        self.hosts[relay].mail = Some(MailStore::new([], HashKey::new([self.seed, 0])));
     }
 
     /// Tells a host that has just connected to another one whether that keeps mail.

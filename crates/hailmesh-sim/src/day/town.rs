@@ -21,10 +21,12 @@ use crate::cluster::{Cluster, Name};
 const TICK_MS: u64 = 1_000;
 /// Passengers act at every so many ticks.
 const PASSENGER_TICKS: u64 = 10;
+/// The relays, which keep mail.
+const RELAYS: usize = 2;
 /// How long a host is down after a crash.
 const RESTART_MS: u64 = 20_000;
 
-/// A co-op's relay, desk, members and passengers.
+/// A co-op's relays, desk, members and passengers.
 pub struct Town {
     /// The town's hosts and their network, for faults. A host that crashes is back after 20 s.
     pub cluster: Cluster,
@@ -46,7 +48,10 @@ impl Town {
         let mut cluster = Cluster::new(Arc::new(SimulatedSignatures::new([7; 32])), seed);
         cluster.has_addresses = true;
         cluster.network.latency_ms = (100, 400);
-        join(&mut cluster, None, &profile());
+        for _ in 0..RELAYS {
+            let relay = join(&mut cluster, None, &profile());
+            cluster.keep_mail(relay);
+        }
         Self {
             office: Office::open(&mut cluster),
             cluster,

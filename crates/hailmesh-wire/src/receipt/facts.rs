@@ -146,7 +146,8 @@ pub(super) fn facts(
         disputes: unsettled.map(|dispute| disputed(parts, dispute)).collect(),
         rated: Vec::new(),
     };
-    facts.states = states(&facts);
+    let is_unconfirmed_ride = parts.void.as_ref().is_some_and(|void| void.body().ends_unconfirmed_ride());
+    facts.states = states(&facts, is_unconfirmed_ride);
     if facts.states.last() == Some(&RideState::Completed) {
         facts.rated = rated(parts);
     }
@@ -172,7 +173,7 @@ fn ends(parts: &Parts) -> Vec<(Role, Outcome)> {
     cosign.into_iter().chain(pair.into_iter().flatten()).collect()
 }
 
-fn states(facts: &ReceiptFacts) -> Vec<RideState> {
+fn states(facts: &ReceiptFacts, is_unconfirmed_ride: bool) -> Vec<RideState> {
     let mut states = vec![RideState::Requested, RideState::Held, RideState::Committed];
     for (is_proven, state) in [
         (facts.firm, RideState::Firm),
@@ -183,7 +184,8 @@ fn states(facts: &ReceiptFacts) -> Vec<RideState> {
             states.push(state);
         }
     }
-    states.extend(facts.ended.and_then(|(_, outcome)| outcome.shown_as()));
+    let end = facts.ended.and_then(|(_, outcome)| outcome.shown_as());
+    states.extend(if is_unconfirmed_ride { Some(RideState::Completed) } else { end });
     states
 }
 

@@ -6,11 +6,12 @@ use std::fmt::Write as _;
 use std::path::Path;
 use std::sync::Arc;
 
-use hailmesh_types::{Amount, Duration, NetworkName, Resolution, StatementId, Tariff};
+use hailmesh_types::{Amount, Duration, NetworkName, Resolution, Role, StatementId, Tariff};
 use hailmesh_wire::evidence::{Severity, check};
+use hailmesh_wire::mail::{Letter, MailFrame, Mailbox, tag_of};
 use hailmesh_wire::{
     Accept, AnyStatement, Body, Complete, Confirm, Counter, Ed25519, Evidence, EvidenceKind, FareKind,
-    Figures, NetworkId, Outcome, Purpose, Receipt, Request, SigningKey, Topic, Verified, agreement_id,
+    Figures, Kind, NetworkId, Outcome, Purpose, Receipt, Request, SigningKey, Topic, Verified, agreement_id,
     board_hash, commit, fare_limit, final_fare, message_id, pow_ok, pow_search, prefixed, tariff_hash,
 };
 use serde_json::{Value, json};
@@ -72,6 +73,35 @@ fn statements() {
         })
         .collect();
     golden("statements.json", &json!({ "statements": statements }));
+}
+
+#[test]
+fn mail() {
+    let ride = Ride::honest(Plan::default());
+    let agreement = agreement_id(&ride.request.id(), &ride.accept.id());
+    let [pickup, ..] = openings();
+    let cases =
+        [(Role::Driver, Kind::Arrived), (Role::Rider, Kind::Cosign)].map(|(sender, kind)| {
+            let mut letter = Letter::default();
+            letter.notes_heard = 2;
+            letter.heard = vec![ride.request.id(), ride.accept.id()];
+            assert!(letter.add(
+                samples().iter().find(|sample| sample.statement.kind() == kind).unwrap().statement.bytes()
+            ));
+            let mailbox = Mailbox::of(&agreement, &pickup, sender);
+            let address = mailbox.address();
+            let sealed = mailbox.seal(&letter);
+            json!({
+                "name": sender.name(), "agreement": agreement.to_string(), "salt": hex(pickup.salt),
+                "notes_heard": letter.notes_heard,
+                "heard": letter.heard.iter().map(ToString::to_string).collect::<Vec<_>>(),
+                "statements": letter.statements.iter().map(hex).collect::<Vec<_>>(),
+                "post": hex(mailbox.post(sealed.clone()).encode()),
+                "fetch": hex(MailFrame::Fetch(vec![(address, tag_of(&sealed))]).encode()),
+                "mail": hex(MailFrame::Mail { address, sealed }.encode()),
+            })
+        });
+    golden("mail.json", &json!({ "letters": cases }));
 }
 
 #[test]

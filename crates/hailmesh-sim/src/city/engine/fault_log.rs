@@ -78,7 +78,7 @@ impl Engine {
         address.is_some_and(|address| known.is_some_and(|known| known.contains(address)))
     }
 
-    fn are_connected(&self, one: u32, other: u32) -> bool {
+    pub(super) fn are_connected(&self, one: u32, other: u32) -> bool {
         self.connected.get(&one).is_some_and(|peers| peers.contains(&other))
     }
 

@@ -4,9 +4,8 @@ use hailmesh_market::OutboundId;
 use hailmesh_types::PeerKey;
 
 use super::Engine;
-use super::relay::RELAY_HOST;
 use crate::checker::Fate;
-use crate::city::host::{Arrival, EXCHANGE_TIMEOUT_MS};
+use crate::city::host::{Arrival, EXCHANGE_TIMEOUT_MS, RELAY_HOST};
 use crate::city::link::{frame_delays, is_cut};
 use crate::city::shard::Shard;
 
@@ -25,7 +24,7 @@ impl Engine {
     pub(super) fn send(&mut self, shards: &mut [Shard], at_ms: u64, exchange: Exchange, frame: Vec<u8>) {
         let Exchange { asker: from, run, ask, peer } = exchange;
         self.count_frame(&frame);
-        if peer == self.relays.key_for(from) {
+        if self.relays.keys().any(|relay| relay == peer) {
             return self.ask_relay(shards, at_ms, exchange, frame);
         }
         self.count_request(&frame);
@@ -102,7 +101,9 @@ impl Engine {
     fn ask_relay(&mut self, shards: &mut [Shard], at_ms: u64, exchange: Exchange, frame: Vec<u8>) {
         let Exchange { asker, run, ask, peer } = exchange;
         let wait_ms = self.shared.signal_wait_ms([asker; 2], at_ms);
-        let answer = wait_ms.and_then(|_| self.relays.answer(at_ms, asker, self.peer(asker), frame));
+        let answer = wait_ms.and_then(|_| {
+            self.relays.answer(at_ms, peer, (self.peer(asker), self.shared.origin(asker)), frame)
+        });
         let Some((wait_ms, frame)) = wait_ms.zip(answer) else {
             return self.time_out(shards, at_ms, exchange);
         };

@@ -5,9 +5,8 @@ use std::collections::BTreeSet;
 use hailmesh_wire::{AnyStatement, Heard, Subject, Topic, message_id};
 
 use super::Engine;
-use super::relay::RELAY_HOST;
 use crate::city::decoded;
-use crate::city::host::{Arrival, GossipMessage};
+use crate::city::host::{Arrival, GossipMessage, RELAY_HOST};
 use crate::city::hostile::is_sound;
 use crate::city::link::Draws;
 use crate::city::shard::{Broadcast, Shard};

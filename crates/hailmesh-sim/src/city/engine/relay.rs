@@ -1,22 +1,23 @@
-//! The relays of a city. Each is a production marketplace that hears every offer and answers its phones (P15.4). The
-//! model of gossip does the forwarding.
+//! The relays of a city. Each is a production marketplace that hears every offer and answers its phones (P15.4), with
+//! a store of mail. The model of gossip does the forwarding.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use ed25519_dalek::SigningKey;
-use hailmesh_market::{InboundId, Input, Keys, Marketplace, MessageRef, Output};
+use hailmesh_market::mail::MailStore;
+use hailmesh_market::tables::HashKey;
+use hailmesh_market::{InboundId, Input, Keys, Marketplace, MessageRef, Origin, Output};
 use hailmesh_types::PeerKey;
+use hailmesh_wire::mail::MailFrame;
 
 use crate::city::clock::Clock;
 use crate::city::host::GossipMessage;
 use crate::city::shared::Shared;
 
-/// The number by which hosts know their relay.
-pub(super) const RELAY_HOST: u32 = u32::MAX;
-
 pub(super) struct Relays {
     markets: Vec<Marketplace>,
+    mail: Vec<MailStore>,
     /// Offers on their way to the relays, by time and order, each with its author's transport key.
     inbox: BTreeMap<(u64, u64), (GossipMessage, PeerKey)>,
     now_ms: u64,
@@ -39,12 +40,18 @@ impl Relays {
             )
             .ok()
         };
-        Self { markets: (0..count).filter_map(start).collect(), inbox: BTreeMap::new(), now_ms: 0 }
+        let mail = (0..count).map(|_| MailStore::new([], HashKey::new([shared.seed, 0]))).collect();
+        Self { mail, markets: (0..count).filter_map(start).collect(), inbox: BTreeMap::new(), now_ms: 0 }
     }
 
     /// The transport key of a host's relay.
     pub(super) fn key_for(&self, host: u32) -> PeerKey {
         PeerKey::from_bytes([0xff - self.number_for(host) as u8; 32])
+    }
+
+    /// The transport keys of all relays. They are partners, so a phone is connected to each.
+    pub(super) fn keys(&self) -> impl Iterator<Item = PeerKey> {
+        (0..self.markets.len() as u32).map(|host| self.key_for(host))
     }
 
     /// A host publishes an offer, which reaches the relays once that host has a signal.
@@ -57,10 +64,22 @@ impl Relays {
         }
     }
 
-    /// The answer of a host's relay to a frame.
-    pub(super) fn answer(&mut self, at_ms: u64, host: u32, peer: PeerKey, frame: Vec<u8>) -> Option<Vec<u8>> {
+    /// The answer of a relay to a phone's frame.
+    pub(super) fn answer(
+        &mut self,
+        at_ms: u64,
+        relay: PeerKey,
+        (peer, origin): (PeerKey, Origin),
+        frame: Vec<u8>,
+    ) -> Option<Vec<u8>> {
         self.advance_to(at_ms);
-        self.handle(self.number_for(host), Input::Request { exchange: InboundId(0), peer, frame })
+        let number = self.keys().position(|key| key == relay)?;
+        match MailFrame::decode(&frame) {
+            Ok(frame) => {
+                Some(self.mail[number].answer(Clock::default().reads(self.now_ms), peer, origin, frame).reply)
+            }
+            Err(_) => self.handle(number, Input::Request { exchange: InboundId(0), peer, frame }),
+        }
     }
 
     fn number_for(&self, host: u32) -> usize {

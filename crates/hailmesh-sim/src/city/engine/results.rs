@@ -10,6 +10,7 @@ use crate::{DriverCounts, Policy, Report, city};
 
 impl Engine {
     pub(super) fn report(mut self, mut shards: Vec<Shard>) -> Report {
+        self.check_settled(&shards);
         let shared = Arc::clone(&self.shared);
         let mut counts = DriverCounts::default();
         let mut refusals = Refusals::default();

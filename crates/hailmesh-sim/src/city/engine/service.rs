@@ -98,7 +98,7 @@ impl Engine {
         })
     }
 
-    fn reachable_ms(&self, host: &Host, at_ms: u64) -> u64 {
+    pub(super) fn reachable_ms(&self, host: &Host, at_ms: u64) -> u64 {
         let runs = host.market.is_some() && !host.is_frozen();
         if runs { host.awake_ms.max(self.shared.signal_since_ms(host.id, at_ms)) } else { u64::MAX }
     }

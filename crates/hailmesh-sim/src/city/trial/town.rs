@@ -6,6 +6,7 @@ use std::sync::Arc;
 use hailmesh_market::Config;
 
 use super::{RECOVERY_MS, Trial, faults, pick};
+use crate::checker::settlement::SETTLING_MS;
 use crate::city::everyday::Everyday;
 use crate::city::fault::Faults;
 use crate::city::link::Draws;
@@ -106,7 +107,7 @@ impl Town {
         scenario.requests.sort_by_key(|request| request.t_ms);
         scenario.hour_ms = self.demand_ms.into();
         scenario.patience_ms = self.patience_ms.into();
-        scenario.drain_ms = scenario.patience_ms + RECOVERY_MS;
+        scenario.drain_ms = scenario.patience_ms + RECOVERY_MS + SETTLING_MS;
         Ok(scenario)
     }
 }

@@ -332,14 +332,15 @@ fn a_restored_desk_does_not_replace_a_revoked_driver_who_may_have_the_passenger(
 fn a_passenger_who_has_boarded_unknown_to_the_desk_gets_no_second_car() {
     for change in [Town::revoke, Town::change_vehicle] {
         let (mut town, car, id) = promised(|_| {});
-        add_car(&mut town, |_| {});
+        let other = add_car(&mut town, |_| {});
         town.run_minutes(89);
         town.switch_off(town.desk(), 2);
         town.run_minutes(2);
         assert_eq!(town.cluster.rides(car)[0].state, RideState::InProgress);
         change(&mut town, car);
         settle(&mut town);
-        assert_eq!(news(&mut town, id).last(), Some(&BookingNews::ContactLost));
+        assert!(town.cluster.rides(other).is_empty());
+        assert_eq!(news(&mut town, id).last(), Some(&BookingNews::Completed), "mail tells of the boarding");
     }
 }
 

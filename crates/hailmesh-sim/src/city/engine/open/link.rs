@@ -8,7 +8,7 @@ use hailmesh_types::{Duration, PeerKey};
 use hailmesh_wire::Topic;
 
 use super::{Due, ExternalId, OpenRun, ToExternal};
-use crate::city::engine::relay::RELAY_HOST;
+use crate::city::host::RELAY_HOST;
 use crate::city::host::{Arrival, EXCHANGE_TIMEOUT_MS, OutgoingKind};
 use crate::city::host_faults::origin_of;
 

@@ -1,0 +1,56 @@
+//! While its user looks at a price, a rider stays connected to the best cars (P12.3). An order then saves the round
+//! trips of a circuit and its encryption.
+
+use hailmesh_types::{Duration, PublicKey, Timestamp};
+use hailmesh_wire::{Frame, FrameContent};
+
+use super::Rider;
+use super::choice::Survey;
+use crate::exchange::{About, Responder};
+use crate::shared::Shared;
+use crate::timers::TimerKey;
+
+const CARS_MAX: usize = 3;
+/// The time between two empty frames. A circuit closes after 10 s without a frame (P15.10).
+const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(8);
+/// How long a price counts as shown.
+const SHOWN_TIME: Duration = Duration::from_secs(60);
+
+/// The best cars of the last quote.
+pub(super) struct QuotedCars {
+    cars: Vec<PublicKey>,
+    until: Timestamp,
+}
+
+impl Rider {
+    pub(super) fn connect_to_best(&mut self, shared: &mut Shared, survey: &Survey) {
+        let cars: Vec<PublicKey> = survey.cars().take(CARS_MAX).map(|car| *car.key()).collect();
+        let before = self.quoted_cars.take().map(|quoted| quoted.cars).unwrap_or_default();
+        send_keepalives(shared, cars.iter().filter(|car| !before.contains(car)));
+        self.quoted_cars = Some(QuotedCars { cars, until: shared.now + SHOWN_TIME });
+    }
+
+    pub(super) fn on_keepalive_due(&mut self, shared: &mut Shared) {
+        let has_ordered = !self.searches.is_empty();
+        self.quoted_cars.take_if(|quoted| has_ordered || quoted.until <= shared.now);
+        if let Some(quoted) = &self.quoted_cars {
+            send_keepalives(shared, quoted.cars.iter());
+        }
+    }
+}
+
+/// Sends an empty frame to those of the cars that are still free.
+fn send_keepalives<'c>(shared: &mut Shared, cars: impl Iterator<Item = &'c PublicKey>) {
+    for car in cars {
+        if let Some(addrs) = shared.book.driver(car).map(|booked| booked.offer.body().addrs.clone()) {
+            shared.send(
+                &mut Responder::none(),
+                car.to_peer_key(),
+                addrs,
+                Frame::new(FrameContent::None),
+                About::Once,
+            );
+        }
+    }
+    shared.timers.set_by(TimerKey::QUOTE, shared.now + KEEPALIVE_INTERVAL);
+}

@@ -1,0 +1,57 @@
+//! A driver records cash and answers for a day, whatever becomes of its shift key (P17.5).
+
+use hailmesh_market::Record;
+
+use super::*;
+
+#[test]
+fn a_driver_records_cash_and_answers_after_its_key_has_changed() {
+    for absence in [Absence::Locked, Absence::Closed] {
+        let mut phones = Phones::new(8210, absence);
+        let driver = phones.driver;
+        phones.leave(phones.rider);
+        [Step::Arrive, Step::Board, Step::Bill].into_iter().for_each(|step| phones.take(step));
+        phones.act(driver, Action::EndAlone(phones.at_driver));
+        let old_key = phones.world.peer(driver);
+        let is_erased = |phones: &Phones| {
+            let erases =
+                |record: &Record| matches!(record, Record::KeyErased { key } if key.to_peer_key() == old_key);
+            phones.world.hosts[driver].journal.records.iter().any(erases)
+        };
+        for _ in 0..2 {
+            phones.leave(driver);
+            phones.world.run(7 * HOUR_MS);
+            phones.come_back(driver);
+        }
+        assert_ne!(phones.world.peer(driver), old_key);
+        [Step::Collect, Step::RiderWrites, Step::DriverWrites, Step::Rate]
+            .into_iter()
+            .for_each(|step| phones.take(step));
+        phones.take_turns(driver);
+        phones.assert_ended_alike("a new key");
+        assert!(!is_erased(&phones));
+        phones.leave(driver);
+        phones.world.run(2 * DAY_MS);
+        phones.assert_ride_again("a third key");
+        assert!(is_erased(&phones));
+    }
+}
+
+#[test]
+fn a_clock_that_shows_the_wrong_day_for_a_moment_costs_no_payment() {
+    for days in [-1, 1] {
+        let mut phones = Phones::new(8211, Absence::Closed);
+        let driver = phones.driver;
+        phones.leave(phones.rider);
+        [Step::Arrive, Step::Board, Step::Bill].into_iter().for_each(|step| phones.take(step));
+        phones.act(driver, Action::EndAlone(phones.at_driver));
+        let keys = [days, 0, 0].map(|days| {
+            phones.leave(driver);
+            phones.world.hosts[driver].skew_ms = days * DAY_MS.cast_signed();
+            phones.come_back(driver);
+            phones.world.peer(driver)
+        });
+        assert!(keys[0] != keys[1] && keys[1] == keys[2], "a start goes on with the last key");
+        phones.take(Step::Collect);
+    }
+}

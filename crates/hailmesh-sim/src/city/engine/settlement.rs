@@ -1,0 +1,51 @@
+//! Shows the check *settled* both sides of each ride, at the end of a town's day.
+
+use std::collections::BTreeMap;
+
+use hailmesh_market::Role;
+use hailmesh_types::AgreementId;
+use hailmesh_wire::RideState;
+
+use super::Engine;
+use crate::checker::settlement::{SETTLING_MS, Settlement};
+use crate::city::host::Host;
+use crate::city::shard::Shard;
+
+impl Engine {
+    pub(super) fn check_settled(&mut self, shards: &[Shard]) {
+        if self.shared.options.everyday.is_none() {
+            return;
+        }
+        let [drivers, riders] = [Role::Driver, Role::Rider].map(|role| {
+            let hosts = shards.iter().flat_map(Shard::hosts).filter(|host| host.role() == role);
+            hosts.flat_map(|host| self.settlements(host)).collect::<BTreeMap<_, _>>()
+        });
+        for (agreement, (rider, of_rider)) in riders {
+            let Some((car, of_driver)) = drivers.get(&agreement) else { continue };
+            // Without mail, two nodes may never meet again (P24.11).
+            let can_meet = self.shared.options.is_relayed || self.are_connected(rider, *car);
+            if let Some(log) = self.service.as_mut().filter(|_| can_meet && of_rider != *of_driver) {
+                let what = format!("shows {of_rider:?}, and car {car} {of_driver:?}");
+                log.checks.fail(self.end_ms, "settled", rider, &what);
+            }
+        }
+    }
+
+    /// The rides of a host that have had time to settle. A host without a signal, or with a restored backup, has none.
+    fn settlements(&self, host: &Host) -> Vec<(AgreementId, (u32, Settlement))> {
+        let since_ms = self.end_ms - SETTLING_MS;
+        let is_whole = host.host_faults.as_ref().is_none_or(|faults| faults.lost.is_empty());
+        let is_online = self.reachable_ms(host, self.end_ms) <= since_ms;
+        let Some(market) = host.market.as_ref().filter(|_| is_whole && is_online) else { return Vec::new() };
+        let now = host.clock.reads(self.end_ms);
+        let due = market.rides(now).into_iter().filter(|view| {
+            let has_set_out = view.history.iter().any(|step| step.state == RideState::EnRoute);
+            let is_recent = view.history.last().is_some_and(|step| step.at > host.clock.reads(since_ms));
+            !is_recent && (has_set_out || view.role == Role::Rider)
+        });
+        due.filter_map(|view| {
+            Some((view.agreement?, (host.id, Settlement::of(&view, &market.notes(view.ride, now)?))))
+        })
+        .collect()
+    }
+}

@@ -58,3 +58,10 @@ fn public_nodes_ride_without_a_relay_and_reach_no_limit() {
     assert_eq!(report["completed"], 1, "{report}");
     assert_eq!(report["limits_reached"], serde_json::json!([]), "{report}");
 }
+
+#[test]
+fn riders_who_close_the_app_in_a_town_with_gaps_reach_no_limit() {
+    let report = all_ride("grid --fleet 12 --rides 6 --idle 4s --closing 1 --gaps 0.2");
+    assert_eq!(report["relay_limits_reached"], serde_json::json!([]), "{report}");
+    assert_eq!(report["relay_refusals"], 0.0, "{report}");
+}

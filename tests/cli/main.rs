@@ -26,6 +26,7 @@ mod one_price;
 mod overwriting;
 mod own_trips;
 mod package;
+mod partners;
 mod payment_codes;
 mod people;
 mod phones;

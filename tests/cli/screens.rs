@@ -52,6 +52,8 @@ scenarios! {
     a_booking_is_cancelled_for_a_fee: "bookings.py" "reminded_and_cancelled_for_a_fee";
     no_fare_is_lost_between_rides_back_to_back: "evening.py" "a_busy_evening";
     a_rider_returns_after_her_driver_has_left: "evening.py" "a_late_return";
+    a_driver_collects_from_a_rider_whose_phone_stays_dark: "evening.py" "a_dark_phone";
+    a_rider_that_slept_shows_the_drivers_waiting_time_as_his_word: "evening.py" "a_late_look";
     the_manuals_pictures_can_be_taken: "tour.py" "a_tour";
     a_shift_in_a_browser: "driver.py" "shift_in_a_browser";
     two_people_write_and_pay_with_nodes_in_their_browsers: "together.py" "in_browsers";

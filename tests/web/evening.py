@@ -163,8 +163,8 @@ def check_earnings(driver, rides):
     assert f"total,,,,{total / 100:.2f},USD" in saved.value.path().read_text()
 
 
-def board_asleep(driver, ride):
-    """The rider has remembered her code, and opens the app only when the driver asks her to."""
+def type_remembered_code(driver, ride):
+    """The rider has remembered her code, and has closed the app."""
     driver.press("Take this ride")
     ride.rider.sees("heading", "^Your car is (about )?\\d|^Your car is on its way|^Your car is at the pickup")
     code = ride.rider.boarding_code()
@@ -178,6 +178,29 @@ def board_asleep(driver, ride):
     expect(driver.page.get_by_role("alert")).to_be_hidden()
     driver.fits_small(driver.find("button", "Use the long code"), driver.find("link", "Call"))
     driver.look("evening-code-waits")
+
+
+def ride_in_the_dark(driver, ride):
+    """The rider's phone stays off until the driver has collected the fare, and has gone."""
+    type_remembered_code(driver, ride)
+    driver.page.reload()
+    driver.press("Drive without it")
+    driver.reads("Only you have signed the start")
+    driver.reads("Ask the rider where to")
+    driver.look("evening-on-his-word")
+    ride.cents = driver.ask("GET", "/v1/rides")["items"][0]["fare"]["amount"]
+    driver.move(*ride.goal)
+    tap(driver, "Finish the ride")
+    driver.press("^Received.* in cash")
+    check_earnings(driver, [ride])
+    driver.reads("Only you have signed this sum")
+    driver.page.close()
+    leave(ride)
+
+
+def board_asleep(driver, ride):
+    """The rider opens the app only when the driver asks her to."""
+    type_remembered_code(driver, ride)
     ride.rider.open()
     ride.rider.sees("heading", "On the way")
     agreed = next(one for one in driver.ask("GET", "/v1/rides")["items"] if one["state"] == "in_progress")
@@ -204,10 +227,13 @@ def return_after_the_driver(ride):
     expect(rider.page.get_by_text("claim")).to_be_hidden()
     rider.look("evening-paid-by-mail")
     rider.press("^Receipt")
+    rider.reads("Toll or extra")
+    rider.reads("The parts of the bill are the driver's word")
+    rider.look("evening-toll-on-the-receipt")
     rider.press("^Message")
     rider.find("textbox", "Your message").fill("I left my bag")
     rider.press("^Send")
-    rider.reads("Not delivered")
+    rider.reads("Sent, waits for the other phone")
     rider.look("evening-not-delivered")
     rider.page.go_back()
     rider.page.go_back()
@@ -231,7 +257,7 @@ def end_overdue(ride):
     rider.reads("Has your ride ended")
     rider.look("evening-overdue")
     rider.press("Yes, it has ended")
-    rider.sees("heading", f"^Agreed price {dollars(ride.cents)}")
+    rider.sees("heading", f"Pay the driver {dollars(ride.cents)}")
     rider.look("evening-ended-alone")
     rider.press("^Done")
     rider.sees("searchbox", "")
@@ -300,7 +326,7 @@ def a_busy_evening(town):
         check_list(rider, [one for one in rides if one.rider is rider])
 
 
-def a_late_return(town):
+def order_with_a_number(town):
     coop = town.coop(*TERMS)
     driver, rider = town.member(coop, viewport=SMALL), town.phone(coop.link, viewport=SMALL)
     rider.locate()
@@ -308,6 +334,43 @@ def a_late_return(town):
     ride = choose(rider, SOUTH)
     rider.find("textbox", "Your phone").fill("+1 212 555 0147")
     rider.press("Ask for this ride|Wait for a car")
+    return coop, driver, ride
+
+
+def a_dark_phone(town):
+    _, driver, ride = order_with_a_number(town)
+    ride_in_the_dark(driver, ride)
+
+
+def a_late_look(town):
+    """The rider's page is closed as the car arrives, and the driver's as she looks. In the end he cancels."""
+    _, driver, ride = order_with_a_number(town)
+    rider = ride.rider
+    driver.press("Take this ride")
+    rider.boarding_code()
+    photograph = "img[src^='data:image']"
+    expect(rider.page.locator(photograph).first).to_be_visible()
+    rider.page.close()
+    tap(driver, "I am here")
+    driver.reads(r"Waiting 0:[2-5]\d")
+    driver.page.close()
+    rider.open()
+    rider.reads("The driver reports")
+    expect(rider.page.get_by_text("Free for")).to_be_hidden()
+    expect(rider.page.locator(photograph).first).to_be_visible()
+    rider.look("evening-his-waiting-time")
+    rider.page.close()
+    driver.open()
+    driver.ask("POST", f"/v1/rides/{driver.ask('GET', '/v1/rides')['items'][0]['ride_id']}/cancel")
+    rider.open()
+    rider.sees("button", "Look again")
+    expect(rider.page.locator(photograph).first).to_be_visible()
+    rider.look("evening-cancelled-while-closed")
+
+
+def a_late_return(town):
+    coop, driver, ride = order_with_a_number(town)
+    rider = ride.rider
     board_asleep(driver, ride)
     return_after_the_driver(ride)
     driver.page.goto(coop.link)
@@ -318,4 +381,4 @@ def a_late_return(town):
 
 
 if __name__ == "__main__":
-    main([a_busy_evening, a_late_return], __doc__)
+    main([a_busy_evening, a_dark_phone, a_late_look, a_late_return], __doc__)

@@ -94,7 +94,7 @@ impl Account {
         let [signed, claim] = sums.map(|sum| sum.map_or(0, Amount::minor));
         let paid = notes.paid.map(|paid| paid.amount.amount.minor());
         // A toll is in the bill, but in no claim.
-        let billed = ride.total.filter(|_| claim > 0).map_or(0, Amount::minor);
+        let billed = notes.billed.map_or(0, |bill| bill.amount.minor());
         let total = signed.max(claim.max(billed).min(paid.unwrap_or(0)));
         // What is rounded off a payment is no open claim, and no smaller tip.
         let step = self.cash_step(currency);

@@ -38,3 +38,9 @@ export const objections = ride => (ride?.disputes ?? []).filter(one => one.text 
  * @param {RideJson | null} ride
  */
 export const isBillDeclined = ride => Boolean(ride?.total) && ride?.next?.action === "complete";
+
+/**
+ * When a ride has last changed, ms since 1970.
+ * @param {RideJson} ride
+ */
+export const endOf = ride => Date.parse(ride.history.at(-1)?.at ?? ride.created);

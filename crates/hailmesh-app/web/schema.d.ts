@@ -187,6 +187,7 @@ export interface Answers {
   "POST /v1/rides/{id}/accept": RideJson;
   "POST /v1/rides/{id}/arrive": RideJson;
   "POST /v1/rides/{id}/board": RideJson;
+  "POST /v1/rides/{id}/board-unconfirmed": RideJson;
   "POST /v1/rides/{id}/cancel": RideJson;
   "POST /v1/rides/{id}/change": ItineraryJson;
   "POST /v1/rides/{id}/change-message": ItineraryJson;
@@ -202,6 +203,7 @@ export interface Answers {
   "GET /v1/rides/{id}/driver": VouchedJson;
   "POST /v1/rides/{id}/en-route": RideJson;
   "POST /v1/rides/{id}/end": RideJson;
+  "POST /v1/rides/{id}/end-as-agreed": RideJson;
   "GET /v1/rides/{id}/itinerary": ItineraryJson;
   "GET /v1/rides/{id}/live-link": LiveLinkJson;
   "PUT /v1/rides/{id}/live-link": LiveLinkJson;
@@ -899,6 +901,7 @@ export interface RideDetailsJson {
   bill?: BillJson | null;
   cancel_free_until?: string | null;
   car_area?: CarAreaJson | null;
+  code_waiting?: boolean;
   declined: boolean;
   dist_m?: number | null;
   drop_area?: AreaJson | null;
@@ -911,6 +914,8 @@ export interface RideDetailsJson {
   refused: boolean;
   refused_until?: string | null;
   settled: Money[];
+  unconfirmed?: boolean;
+  unsigned_bill?: BillJson | null;
 }
 export interface BillJson {
   discount: Money;
@@ -941,6 +946,7 @@ export interface MessagesJson {
   supported: boolean;
   waiting_free_until?: string | null;
   waiting_since?: string | null;
+  waiting_unwitnessed?: boolean;
 }
 export interface MessageJson {
   at: string;
@@ -948,6 +954,7 @@ export interface MessageJson {
   delivered: boolean;
   own: boolean;
   phrase?: string | null;
+  posted?: boolean;
   text: string;
 }
 export interface PaymentJson {

@@ -4,8 +4,8 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use hailmesh_types::{AgreementId, Amount, Currency, NetworkName, PublicKey, Timestamp, csv_field};
-use hailmesh_wire::{DecodeError, Payment, Receipt, ReceiptFacts, agreed_claim};
+use hailmesh_types::{AgreementId, Amount, Currency, NetworkName, PublicKey, Role, Timestamp, csv_field};
+use hailmesh_wire::{DecodeError, Outcome, Payment, Receipt, ReceiptFacts, RideState, agreed_claim};
 use jiff::tz::Offset;
 
 use crate::Base64;
@@ -23,7 +23,7 @@ pub(crate) const TOTAL_LABEL: &str = "total";
 pub struct RideProof {
     /// The receipt.
     pub receipt: Vec<u8>,
-    /// The note that settles the driver's claim: the rider's agreement to it, or else the driver's word that it is paid.
+    /// The note that settles the driver's claim: the rider's agreement to it, or the driver's word that it is paid.
     pub note: Option<Vec<u8>>,
 }
 
@@ -52,7 +52,9 @@ impl RideProof {
     /// The sum of the ride, and whether only the driver has signed it.
     fn sum(&self, facts: &ReceiptFacts) -> Result<(Amount, bool), DecodeError> {
         let signed = facts.total.or(facts.fee_conceded).unwrap_or_default();
-        let claim = facts.fee_claimed.filter(|claim| *claim > signed && !facts.cosigned);
+        let claim = facts.fee_claimed.filter(|claim| {
+            (*claim).max(facts.asked.unwrap_or_default()) > signed && *claim > Amount::ZERO && !facts.cosigned
+        });
         let Some((claim, note)) = claim.zip(self.note.as_deref()) else { return Ok((signed, false)) };
         if agreed_claim(note, facts) == Some(claim) {
             return Ok((claim, false));
@@ -106,8 +108,10 @@ impl SignedRide {
     pub fn of_proof(proof: &RideProof) -> Result<Option<Self>, DecodeError> {
         let facts = Receipt::decode(&proof.receipt)?.verify(&[])?;
         let (amount, is_driver_signed) = proof.sum(&facts)?;
-        // A claim after the boarding is a fare.
-        let is_claimed_fare = proof.note.is_some() && facts.boarded;
+        // What is claimed or conceded after the boarding is a fare.
+        let was_ridden = facts.boarded || facts.states.last() == Some(&RideState::Completed);
+        let is_claimed_fare = proof.note.is_some() && was_ridden
+            || facts.ends.contains(&(Role::Rider, Outcome::CompletedUnilateral));
         Ok((amount > Amount::ZERO).then(|| Self {
             agreement: facts.agreement,
             network: facts.network,

@@ -149,12 +149,12 @@ fn receipt_in_words(facts: &ReceiptFacts) -> Vec<String> {
         lines.push(format!("{name:<10} {:<12} {}", state.name(), meaning(*state)));
     }
     let fee = |fee: Option<Amount>| fee.map(Amount::minor).filter(|fee| *fee > 0);
-    // What only one side has signed is its claim, and no debt. The claim at the end takes the place of a
-    // bill.
-    let bill = match (facts.total, facts.asked.filter(|_| fee(facts.fee_claimed).is_none())) {
+    // What only one side has signed is its claim, and no debt.
+    let bill = match (facts.total, facts.asked) {
         (Some(total), _) => Some(format!("total      {}, signed by both", money(total.minor()))),
         (None, Some(asked)) => {
-            Some(format!("claimed    {} by the driver; the rider has not signed it", money(asked.minor())))
+            let name = if fee(facts.fee_claimed).is_some() { "billed" } else { "claimed" };
+            Some(format!("{name:<10} {} by the driver; the rider has not signed it", money(asked.minor())))
         }
         (None, None) => None,
     };
@@ -187,7 +187,11 @@ fn receipt_in_words(facts: &ReceiptFacts) -> Vec<String> {
         }
         _ => {}
     }
-    if let Some((role, outcome)) = facts.ended {
+    if facts.states.last() == Some(&RideState::Completed) && !facts.boarded && !facts.cosigned {
+        lines.push(
+            "ended      without the boarding code: only the driver says that the ride took place".to_owned(),
+        );
+    } else if let Some((role, outcome)) = facts.ended {
         lines.push(format!("ended      {}", ending(role, outcome)));
     }
     for (role, grade) in &facts.no_shows {

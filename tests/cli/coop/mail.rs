@@ -29,13 +29,11 @@ fn books(office: &Office, driver: &Person, name: &str) -> Value {
     totals[0].clone()
 }
 
-#[tokio::test]
-async fn a_ride_ends_by_mail_through_a_restart_of_the_relay() {
-    let office = Office::init("mail");
-    let serving = office.serve();
-    let mut driver = Person::joined(&office.link, "driver");
-    driver.enrol(&office);
-    let mut rider = Person::joined(&office.link, "rider");
+/// A driver and a rider whose node has died after boarding, each with the path of the ride.
+async fn boarded(office: &Office) -> ((Person, String), (Person, String)) {
+    let driver = Person::joined(&office.link, "driver");
+    driver.enrol(office);
+    let rider = Person::joined(&office.link, "rider");
     rider.sees(&[driver.shift_key()]).await;
     let theirs = path_of(&rider.order());
     let own = path_of(&driver.place.newest(&driver.place.home("driver")));
@@ -44,7 +42,33 @@ async fn a_ride_ends_by_mail_through_a_restart_of_the_relay() {
     driver.run(&["ride", "board", code.as_str().expect("a code")]);
     rider.until(&theirs, |ride| ride["state"] == "in_progress").await;
     rider.node.kill();
+    ((driver, own), (rider, theirs))
+}
 
+#[tokio::test]
+async fn a_toll_in_cash_stays_in_the_books_when_the_rider_agrees_to_the_fare() {
+    let office = Office::init("toll");
+    let _serving = office.serve();
+    let ((driver, own), (mut rider, theirs)) = boarded(&office).await;
+    let fare = driver.until(&own, |_| true).await["fare"]["amount"].as_u64().expect("a fare");
+    let dollars = |cents: u64| format!("{}.{:02}USD", cents / 100, cents % 100);
+    driver.place.run(&["ride", "finish", "--extra", "2USD"]);
+    driver.run(&["ride", "end"]);
+    driver.run(&["ride", "paid", "--amount", &dollars(fare + 200)]);
+    assert_eq!(books(&office, &driver, "before.csv")["amount"], fare + 200);
+
+    rider.resume();
+    rider.until(&theirs, |ride| ride["state"] == "completed").await;
+    rider.run(&["ride", "accept", theirs.trim_start_matches("/v1/rides/"), "--total", &dollars(fare)]);
+    driver.until(&own, |ride| !ride["cost"].is_null()).await;
+    assert_eq!(books(&office, &driver, "after.csv")["amount"], fare + 200);
+}
+
+#[tokio::test]
+async fn a_ride_ends_by_mail_through_a_restart_of_the_relay() {
+    let office = Office::init("mail");
+    let serving = office.serve();
+    let ((mut driver, own), (mut rider, theirs)) = boarded(&office).await;
     driver.place.run(&["ride", "finish"]);
     driver.run(&["ride", "end"]);
     driver.run(&["ride", "paid"]);

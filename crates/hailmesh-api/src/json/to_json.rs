@@ -6,7 +6,7 @@ use hailmesh_account::feature_names;
 use hailmesh_node::market::codes::{Objection, Reason};
 use hailmesh_node::market::matching::Explain;
 use hailmesh_node::market::{
-    DriverProfile, Quote, Repositioning, RideDetails, RideView, Role, Snapshot, Wanted,
+    BillParts, DriverProfile, Quote, Repositioning, RideDetails, RideView, Role, Snapshot, Wanted,
 };
 use hailmesh_node::wire::{RideState, VehicleCard};
 use hailmesh_node::{NodeStatus, PeerInfo, Problem, QuoteAnswer, SearchAnswer, SearchItem};
@@ -381,6 +381,12 @@ pub(crate) fn details_json(details: &RideDetails, trip: Trip, reveal: bool) -> R
         outline: cell.vertices().map(point).collect(),
     };
     let sum = |sum: hailmesh_types::Money| money(sum.amount, sum.currency);
+    let parts = |bill: BillParts| BillJson {
+        ride: sum(bill.ride),
+        waiting: sum(bill.waiting),
+        extra: sum(bill.extra),
+        discount: sum(bill.discount),
+    };
     RideDetailsJson {
         asking: details.is_asking,
         declined: details.is_declined,
@@ -388,12 +394,10 @@ pub(crate) fn details_json(details: &RideDetails, trip: Trip, reveal: bool) -> R
         refused_until: details.refused_until.map(time),
         out_of_reach: details.is_out_of_reach,
         objections: details.objections.iter().map(Objection::message).collect(),
-        bill: details.bill.map(|bill| BillJson {
-            ride: sum(bill.ride),
-            waiting: sum(bill.waiting),
-            extra: sum(bill.extra),
-            discount: sum(bill.discount),
-        }),
+        bill: details.bill.map(parts),
+        unsigned_bill: details.unsigned_bill.map(parts),
+        unconfirmed: details.is_unconfirmed,
+        code_waiting: details.is_code_waiting,
         settled: details.settled.iter().copied().map(sum).collect(),
         no_show_fee: details.no_show_fee.map(sum),
         cancel_free_until: details.cancel_free_until.map(time),

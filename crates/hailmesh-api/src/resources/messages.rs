@@ -30,6 +30,7 @@ pub(crate) async fn list(
         phrase: message.phrase.map(|phrase| phrase.name().to_owned()),
         text: message.text.0,
         delivered: message.is_delivered,
+        posted: message.is_posted,
     };
     Ok(Json(MessagesJson {
         items: notes.messages.into_iter().map(item).collect(),
@@ -40,6 +41,7 @@ pub(crate) async fn list(
         drop: notes.drop.map(|label| label.0),
         waiting_since: notes.waiting.map(|(since, _)| time(since)),
         waiting_free_until: notes.waiting_free_until.map(time),
+        waiting_unwitnessed: notes.is_waiting_unwitnessed,
         no_show_at: notes.waiting.map(|(_, possible)| time(possible)),
     }))
 }

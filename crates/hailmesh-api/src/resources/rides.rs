@@ -280,6 +280,29 @@ pub(crate) async fn complete(
     act_until(&app, scope, ride, command, |view| view.state != RideState::InProgress).await
 }
 
+/// Begins the ride on the driver's word, because the rider's phone does not answer. Send the rider's digits to `board`
+/// first, so that the rider's node can confirm the boarding later. For drivers.
+#[utoipa::path(post, path = "/v1/rides/{id}/board-unconfirmed", tag = "rides", params(("id" = String, Path, description = "Ride id")),
+    responses((status = 200, body = RideJson), (status = 404, body = Problem, description = "No such ride"), (status = 409, body = Problem, description = "Not possible in this state")))]
+pub(crate) async fn board_unconfirmed(
+    State(app): State<App>,
+    Extension(Caller(scope)): Extension<Caller>,
+    RidePath(ride): RidePath,
+) -> Result<RideAnswer, Problem> {
+    act(&app, scope, ride, Action::BoardUnconfirmed(ride)).await
+}
+
+/// Ends a ride whose driver does not answer, and signs its agreed fare unless that is metered. For riders.
+#[utoipa::path(post, path = "/v1/rides/{id}/end-as-agreed", tag = "rides", params(("id" = String, Path, description = "Ride id")),
+    responses((status = 200, body = RideJson), (status = 404, body = Problem, description = "No such ride"), (status = 409, body = Problem, description = "Not possible in this state")))]
+pub(crate) async fn end_as_agreed(
+    State(app): State<App>,
+    Extension(Caller(scope)): Extension<Caller>,
+    RidePath(ride): RidePath,
+) -> Result<RideAnswer, Problem> {
+    act(&app, scope, ride, Action::EndAsAgreed(ride)).await
+}
+
 /// Takes the bill back, because the ride goes on. A bill that the rider has signed meanwhile stands. For drivers.
 #[utoipa::path(post, path = "/v1/rides/{id}/withdraw-bill", tag = "rides", params(("id" = String, Path, description = "Ride id")),
     responses((status = 200, body = RideJson), (status = 404, body = Problem, description = "No such ride"), (status = 409, body = Problem, description = "Not possible in this state")))]

@@ -48,7 +48,7 @@ pub(crate) async fn statement(
         let Some(receipt) = app.node.receipt(earned.ride.ride).await? else { continue };
         let notes = app.node.notes(earned.ride.ride).await?;
         let paid_note = notes.paid.filter(|_| earned.is_driver_signed).map(|paid| paid.proof.paid);
-        let settling_note = notes.agreed_note.or(paid_note).map(|note| note.to_vec());
+        let settling_note = paid_note.or(notes.agreed_note).map(|note| note.to_vec());
         bytes += receipt.len() + settling_note.as_ref().map_or(0, Vec::len);
         proofs.push(RideProof::new(receipt, settling_note));
         if bytes > RECEIPTS_BYTES_MAX {

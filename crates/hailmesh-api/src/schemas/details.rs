@@ -45,6 +45,14 @@ pub struct RideDetailsJson {
     pub duration_ms: Option<u64>,
     /// From when a rider's ride should be over. If the driver is silent then, ask the rider whether it is.
     pub overdue_at: Option<String>,
+    /// What the driver's last bill is made of, if the ride has ended without the rider's signature of it.
+    pub unsigned_bill: Option<BillJson>,
+    /// Whether this driver has begun the ride on its own word, and the rider's node has not confirmed that.
+    #[serde(default)]
+    pub unconfirmed: bool,
+    /// Whether a code that this driver has typed waits for the rider's node.
+    #[serde(default)]
+    pub code_waiting: bool,
 }
 
 /// A cell in which a place is.

@@ -27,6 +27,9 @@ pub struct MessagesJson {
     pub waiting_free_until: Option<String>,
     /// From when its driver may claim a no-show.
     pub no_show_at: Option<String>,
+    /// Whether those times are only the driver's word, because this rider's node has heard of the arrival late.
+    #[serde(default)]
+    pub waiting_unwitnessed: bool,
 }
 
 /// A message.
@@ -45,6 +48,9 @@ pub struct MessageJson {
     pub text: String,
     /// Whether the other side's node has it.
     pub delivered: bool,
+    /// Whether a relay keeps it for the other side.
+    #[serde(default)]
+    pub posted: bool,
 }
 
 /// Something to tell the other side: exactly one of the fields.

@@ -424,6 +424,7 @@ pub(crate) async fn rides<'d>(driver: &mut Party<'d>, rider: &mut Party<'d>) {
         .call("POST", "/v1/rides/{id}/messages", &theirs, Some(json!({ "phrase": "i-am-here" })), 200)
         .await;
     driver.call("POST", "/v1/rides/{id}/board", &theirs, Some(json!({ "code": code })), 200).await;
+    driver.call("POST", "/v1/rides/{id}/board-unconfirmed", &theirs, None, 200).await;
     driver.call("POST", "/v1/rides/{id}/withdraw-bill", &theirs, None, 200).await;
     driver.call("POST", "/v1/rides/{id}/complete", &theirs, Some(json!({})), 200).await;
     // It ended long before its time, so the rider's node asks its user.
@@ -435,6 +436,7 @@ pub(crate) async fn rides<'d>(driver: &mut Party<'d>, rider: &mut Party<'d>) {
     rider.call_with("POST", "/v1/rides/{id}/accept", &id, &total, &[], None, 200).await;
     driver.ride_in(&["completed"]).await;
     rider.ride_in(&["completed"]).await;
+    rider.call("POST", "/v1/rides/{id}/end-as-agreed", &id, None, 409).await;
     rider.call("POST", "/v1/rides/{id}/tip", &id, Some(json!({ "amount": 100 })), 200).await;
     driver.call("POST", "/v1/rides/{id}/paid", &theirs, Some(json!({ "method": "cash" })), 200).await;
     let again = driver
@@ -475,18 +477,29 @@ pub(crate) async fn rides<'d>(driver: &mut Party<'d>, rider: &mut Party<'d>) {
     assert_eq!(plain.content_type, "text/plain");
     rider.call_with("GET", "/v1/events", "", "?after=0", &[], None, 200).await;
 
-    // A ride that the rider ends alone.
-    let ride = rider.request_ride("story-2", LONG_WAIT_MS, "?wait=60s").await;
-    let id = ride["ride_id"].as_str().expect("an id").to_owned();
-    let theirs = driver.ride_in(&["en_route"]).await;
-    driver.call("POST", "/v1/rides/{id}/arrive", &theirs, None, 200).await;
-    driver
-        .call("POST", "/v1/rides/{id}/board", &theirs, Some(json!({ "code": ride["boarding_code"] })), 200)
-        .await;
-    rider.ride_in(&["in_progress"]).await;
-    rider.call("POST", "/v1/rides/{id}/end", &id, None, 200).await;
-    // A driver that offers rides before it hears of the end waits until the car must be empty.
-    driver.ride_until(&theirs, "the end arrives", |ride| ride["state"] != "in_progress").await;
+    // Rides that the rider ends alone.
+    for (key, route, is_agreed) in
+        [("agreed", "/v1/rides/{id}/end-as-agreed", true), ("story-2", "/v1/rides/{id}/end", false)]
+    {
+        let ride = rider.request_ride(key, LONG_WAIT_MS, "?wait=60s").await;
+        let id = ride["ride_id"].as_str().expect("an id").to_owned();
+        let theirs = driver.ride_in(&["en_route"]).await;
+        driver.call("POST", "/v1/rides/{id}/arrive", &theirs, None, 200).await;
+        driver
+            .call(
+                "POST",
+                "/v1/rides/{id}/board",
+                &theirs,
+                Some(json!({ "code": ride["boarding_code"] })),
+                200,
+            )
+            .await;
+        rider.ride_in(&["in_progress"]).await;
+        let ended = rider.call("POST", route, &id, None, 200).await.json();
+        assert_eq!(ended["cost"] == ended["fare"], is_agreed, "{ended}");
+        // A driver that offers rides before it hears of the end waits until the car must be empty.
+        driver.ride_until(&theirs, "the end arrives", |ride| ride["state"] != "in_progress").await;
+    }
 
     // A request with a lower counter-offer, which the rider's node takes by itself.
     driver.call("PUT", "/v1/offer", "", Some(json!({ "accept": "ask" })), 200).await;

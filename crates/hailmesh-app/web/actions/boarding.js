@@ -2,38 +2,42 @@
 import { act } from "../actions.js";
 import { Refused } from "../api.js";
 import { askNode } from "../client.js";
-import { set } from "../store.js";
-import { refresh } from "./refresh.js";
+import { set, state } from "../store.js";
+import { refresh, refreshSoon } from "./refresh.js";
 
 /** @import { Message, RideJson } from "../schema.js" */
 
 const UNANSWERED = "rider_unreachable";
 
-/** The ride whose code waits for the rider's phone. */
-let waitingId = "";
+/** Whether the page waits for the answer to a code, and so learns of a refusal itself. */
+let isAsking = false;
 
-/** @param {RideJson} ride */
-export const isCodeWaiting = ride => waitingId === ride.ride_id;
+/**
+ * Whether the rider's phone leaves a code unanswered.
+ * @param {RideJson} ride
+ */
+export const isCodeWaiting = ride => (isAsking ? Boolean(ride.silent) : Boolean(state.details?.code_waiting));
 
 /** @type {(ride: RideJson, code: string) => Promise<void>} */
-export const sendCode = ({ ride_id: id }, code) =>
-  act(async () => {
-    waitingId = "";
+export const sendCode = ({ ride_id: id }, code) => {
+  isAsking = true;
+  return act(async () => {
     try {
       await askNode("POST /v1/rides/{id}/board", { id, body: { code } });
     } catch (error) {
       if (!(error instanceof Refused) || error.said.code !== UNANSWERED) throw error;
-      waitingId = id;
+    } finally {
+      await refresh().finally(() => (isAsking = false));
     }
-    await refresh();
   });
+};
 
 /**
  * Tells the driver that a code which had waited is wrong.
  * @param {Message} refusal
  */
 export function hearCodeRefusal(refusal) {
-  if (!waitingId || refusal.code === UNANSWERED) return;
-  waitingId = "";
+  if (isAsking || refusal.code === UNANSWERED) return;
+  refreshSoon();
   set({ error: new Refused({ message: refusal }) });
 }

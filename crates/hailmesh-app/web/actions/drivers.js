@@ -2,6 +2,8 @@
 import { Refused } from "../api.js";
 import { now } from "../backend.js";
 import { askNode } from "../client.js";
+import { isOpen } from "../ride-states.js";
+import { remember, remembered } from "../settings.js";
 import { redraw, state } from "../store.js";
 
 /** @import { ChoiceJson, RideJson, VouchedJson } from "../schema.js" */
@@ -29,13 +31,28 @@ function entryOf({ agreement }) {
 
 /** @param {RideJson | null} ride */
 export async function readDriver(ride) {
+  if (!ride && remembered("driverCard")) remember("driverCard", null);
   if (!state.coop || !ride?.agreement || ride.role !== "rider") return;
   const entry = entryOf(ride);
   const turn = (entry.turn += 1);
   entry.askedAt = now();
   const failed = (/** @type {unknown} */ error) => (error instanceof Refused ? null : entry.driver);
   const driver = await askNode("GET /v1/rides/{id}/driver", { id: ride.ride_id }).catch(failed);
-  if (turn === entry.turn) entry.driver = driver;
+  if (turn === entry.turn) entry.driver = driver && withCard(ride, driver);
+}
+
+/**
+ * A node forgets the driver's name and photograph when it stops, so the page keeps them while it shows the ride.
+ * @type {(ride: RideJson, driver: VouchedJson) => VouchedJson}
+ */
+function withCard(ride, driver) {
+  const kept = remembered("driverCard");
+  const { agreement } = ride;
+  if (kept?.agreement !== agreement) {
+    if (driver.name && isOpen(ride)) remember("driverCard", { agreement, name: driver.name, photo: driver.photo });
+    return driver;
+  }
+  return { ...driver, name: driver.name ?? kept.name, photo: driver.photo ?? kept.photo };
 }
 
 /**

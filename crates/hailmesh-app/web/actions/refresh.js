@@ -2,8 +2,8 @@
 import { openPage } from "../actions.js";
 import { backend, now } from "../backend.js";
 import { askNode, isRefusal } from "../client.js";
-import { isOpen } from "../ride-states.js";
-import { remember } from "../settings.js";
+import { endOf, isOpen } from "../ride-states.js";
+import { remember, remembered } from "../settings.js";
 import { assign, isDriver, pendingChange, redraw, state, subscribe } from "../store.js";
 import { announceBooked, bookedRevisions, bookedRideId, followBookedRides, isHidden } from "./booked-ride.js";
 import { readOwnBookings } from "./desk.js";
@@ -22,8 +22,8 @@ export const NO_RIDE_PARTS = { messages: null, payment: null, details: null, iti
 
 /** An ended ride is shown until its user has seen it, at most this long. */
 const ENDED_RIDE_DISPLAY_MS = 600_000;
-/** A page that opens looks for an unseen end among rides that began within this time. */
-const RECENT_RIDE_AGE_MS = 12 * 3_600_000;
+/** A page that opens looks for an unseen end among rides that began within this time: the life of a letter. */
+const RECENT_RIDE_AGE_MS = 7 * 24 * 3_600_000;
 
 export async function refresh() {
   const { ride: before, itinerary } = state;
@@ -41,7 +41,7 @@ export async function refresh() {
   const id = open ?? state.ride?.ride_id ?? bookedRideId() ?? (isDriver() ? null : await unseenRideId());
   const ride = id ? await readRide(id) : null;
   const former = before && isOpen(before) && id !== before.ride_id ? await readRide(before.ride_id) : null;
-  const shown = ride && (isOpen(ride) || endOf(ride) > now() - ENDED_RIDE_DISPLAY_MS) ? ride : null;
+  const shown = ride && (isOpen(ride) || shownSince(ride) > now() - ENDED_RIDE_DISPLAY_MS) ? ride : null;
   const [parts, sums] = await Promise.all([readParts(shown), isDriver() ? readSums() : {}, readDriver(shown)]);
   // What was read may be older than a press of the user, and must not take the screen back.
   if (state.ride === before && state.itinerary === itinerary) {
@@ -76,8 +76,18 @@ const readRide = id =>
     isRefusal(error, "unknown_ride") ? null : Promise.reject(error),
   );
 
-/** @param {RideJson} ride */
-const endOf = ride => Date.parse(ride.history.at(-1)?.at ?? ride.created);
+/**
+ * Since when the end of a ride is on the screen. That of a rider may have come while the page was hidden.
+ * @param {RideJson} ride
+ * @returns {number}
+ */
+function shownSince(ride) {
+  if (isDriver() || !ride.agreement) return endOf(ride);
+  const shown = remembered("shownEnd");
+  if (shown?.id === ride.ride_id) return Math.max(shown.at, endOf(ride));
+  if (!document.hidden) remember("shownEnd", { id: ride.ride_id, at: now() });
+  return now();
+}
 
 /**
  * What cannot be read now stays as it was.

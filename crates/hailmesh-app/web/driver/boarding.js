@@ -1,4 +1,5 @@
 // At the pickup: waiting, and the rider's code.
+import { stepRide } from "../actions.js";
 import { isCodeWaiting, sendCode } from "../actions/boarding.js";
 import { now } from "../backend.js";
 import { money } from "../money.js";
@@ -58,6 +59,15 @@ function clock({ tariff, fare }, waited) {
   return [h("b", null, t("Waiting {time}", { time: countdown(waited - 999) })), h("small", null, terms)];
 }
 
+/** The rider is there, and the phone does not answer its code (P8.19). */
+const darkPhone = () =>
+  h(
+    "div",
+    { key: "dark", class: "row ends drive-wait drive-dark" },
+    h("b", { class: "wide", role: "status" }, t("Ask the rider to open the app.")),
+    h("button", { disabled: state.busy, onclick: () => stepRide("board-unconfirmed") }, t("Drive without it")),
+  );
+
 /** @param {PricedRide} ride */
 function codeForm(ride) {
   const isLong = longFor === ride.ride_id;
@@ -82,13 +92,13 @@ function codeForm(ride) {
     "aria-label": t("Boarding code"),
     placeholder: isLong ? "" : "000 000",
   });
-  const how = isLong ? t("The long code works without a connection.") : t("Ask the rider for the six digits.");
+  const digits = isCodeWaiting(ride) ? "" : t("Ask the rider for the six digits.");
+  const how = isLong ? t("The long code works without a connection.") : digits;
   const other = isLong ? t("Use the six digits") : t("Use the long code");
-  const hint = isCodeWaiting(ride) && !isLong ? h("b", null, t("Ask the rider to open the app.")) : how;
   const choice = h(
     "div",
     { class: "row ends drive-how" },
-    h("small", { role: "status" }, hint),
+    h("small", null, how),
     h("button", { class: "quiet", onclick: change }, other),
   );
   // After a failure the other code must stay in sight. Until then the rider's messages get that room.
@@ -97,7 +107,7 @@ function codeForm(ride) {
     "div",
     { class: "drive-foot" },
     h("div", { class: "drive-slot" }, isUrgent && choice),
-    waiting(ride),
+    isCodeWaiting(ride) && !isLong ? darkPhone() : waiting(ride),
     h(
       "form",
       { key: ride.ride_id, class: isLong ? "stack" : "pair drive-code", onsubmit: start },

@@ -64,6 +64,7 @@ export function tripScreen(ride) {
         isAboutSum && h("p", null, t("Talk it over, and send another one.")),
         driveOn(ride),
         destination(ride),
+        state.details?.unconfirmed && h("small", null, t("Only you have signed the start of this ride.")),
         contactRow(ride),
         troubles(ride),
         !isDeclined && previousStop(),

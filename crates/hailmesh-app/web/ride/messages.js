@@ -70,12 +70,15 @@ export function contactRow(ride, messages = state.messages) {
       h(
         "p",
         { class: fresh ? "latest fresh" : "latest", role: "status" },
-        h("small", null, author(ride, latest), latest.own && !latest.delivered && ` · ${t("Not delivered")}`),
+        h("small", null, author(ride, latest), latest.own && !latest.delivered && ` · ${undelivered(latest)}`),
         " ",
         h("span", { dir: "auto" }, wording(latest)),
       ),
   );
 }
+
+/** @param {MessageJson} message */
+const undelivered = ({ posted }) => (posted ? t("Sent, waits for the other phone") : t("Not delivered"));
 
 /** @type {(ride: RideJson, message: MessageJson) => string} */
 function author(ride, { own }) {
@@ -126,9 +129,9 @@ function bubble(ride, message) {
     h("p", { dir: "auto" }, wording(message)),
     h(
       "small",
-      { class: own && !delivered ? "undelivered" : null },
+      { class: own && !delivered && !message.posted ? "undelivered" : null },
       hour(Date.parse(at)),
-      own && ` · ${delivered ? arrived : t("Not delivered")}`,
+      own && ` · ${delivered ? arrived : undelivered(message)}`,
     ),
   );
 }

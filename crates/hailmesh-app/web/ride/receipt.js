@@ -2,6 +2,7 @@
 import { act, download } from "../actions.js";
 import { saveProof } from "../actions/proof.js";
 import { openRecord } from "../actions/record.js";
+import { takesPayment } from "../actions/unpaid.js";
 import { afterRide } from "../coop/choices.js";
 import { money } from "../money.js";
 import { heading } from "../parts.js";
@@ -45,7 +46,7 @@ export function receiptScreen() {
   const title = heading("receipt", t("Receipt"));
   if (!record) return { bar: leavePage(), page: [title, noRecord()] };
   const { ride, messages, payment, details, itinerary } = record;
-  const isUnpaid = !payment.paid && Boolean(payment.due?.amount);
+  const isUnpaid = !payment.paid && Boolean(payment.due?.amount) && (ride.role === "rider" || takesPayment(ride));
   const settle = ride.role === "driver" ? collectPanel(ride, payment, null) : payPanel(ride, payment);
   const settling = ride.role === "driver" ? t("Collect the fare") : t("How to pay");
   const driver = !isOpen(ride) && afterRide(ride);
@@ -115,6 +116,7 @@ function paper(record) {
     ),
     h("dl", null, sums(ride, payment, details)),
     h("p", { class: "soft" }, signers(ride, payment), " ", howPaid(payment)),
+    hasUnsignedParts(details) && h("p", { class: "soft" }, t("The parts of the bill are the driver's word.")),
     itinerary.has_proof && h("p", { class: "soft" }, t("Both agreed to a change of the route on the way.")),
     settled.length > 0 && h("p", { class: "soft" }, settled.join(" ")),
     objections.length > 0 && h("dl", null, objections),
@@ -128,7 +130,8 @@ function paper(record) {
 }
 
 /** @type {(ride: RideJson, payment: PaymentJson, details: RideDetailsJson) => unknown} */
-function sums({ state: stage, fare, cost, claimed }, { tip, due, paid, payee }, { bill }) {
+function sums({ state: stage, fare, cost, claimed }, { tip, due, paid, payee }, details) {
+  const bill = details.bill ?? details.unsigned_bill;
   const total = cost && (due ?? cost);
   return [
     line(t("Agreed price"), fare && fare.amount !== cost?.amount && money(bill?.ride ?? fare)),
@@ -143,6 +146,10 @@ function sums({ state: stage, fare, cost, claimed }, { tip, due, paid, payee }, 
     paid?.method === "transfer" && line(t("Payee"), [payee?.name, payee?.account].filter(Boolean).join(" · ")),
   ];
 }
+
+/** @param {RideDetailsJson} details */
+const hasUnsignedParts = ({ unsigned_bill: bill }) =>
+  Boolean(bill && bill.waiting.amount + bill.extra.amount + bill.discount.amount);
 
 /** @type {(ride: RideJson, payment: PaymentJson) => string} */
 function signers({ state: stage, cost, claimed }, { paid }) {

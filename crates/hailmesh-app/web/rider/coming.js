@@ -132,10 +132,14 @@ function title(ride) {
  */
 function waiting({ history, tariff, fare }) {
   const { messages, details } = state;
-  const since = history.findLast(one => one.state === "arrived")?.at;
-  if (!since || !tariff || !messages?.waiting_free_until) return null;
-  const waited = now() - Date.parse(since);
-  const free = Date.parse(messages.waiting_free_until) - now();
+  const isDriversWord = messages?.waiting_unwitnessed;
+  const since = isDriversWord ? messages.waiting_since : history.findLast(one => one.state === "arrived")?.at;
+  if (!since || !tariff || !messages?.waiting_since) return null;
+  const time = countdown(now() - Date.parse(since));
+  const waited = isDriversWord
+    ? t("The driver reports {time} of waiting.", { time })
+    : t("The driver has waited {time}.", { time });
+  const free = messages.waiting_free_until ? Date.parse(messages.waiting_free_until) - now() : 0;
   const price = money({ amount: tariff.wait_per_min, currency: fare.currency });
   const costs =
     free > 0
@@ -146,7 +150,7 @@ function waiting({ history, tariff, fare }) {
   return h(
     "p",
     { class: free > 0 ? "" : "caution", role: "timer" },
-    h("b", null, t("The driver has waited {time}.", { time: countdown(waited) })),
+    h("b", null, waited),
     tariff.wait_per_min > 0 && [" ", costs],
     leaves &&
       free <= 0 &&

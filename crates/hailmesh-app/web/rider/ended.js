@@ -1,4 +1,5 @@
 // A ride that found no driver, was cancelled, or ended without a bill that both have signed.
+import { requestedAs } from "../actions/own-ride.js";
 import { goTo } from "../actions/places.js";
 import { closeRide, endTrip } from "../actions/rider.js";
 import { afterRide } from "../coop/choices.js";
@@ -24,7 +25,9 @@ import { problemButton } from "./problem.js";
  * @returns {Screen}
  */
 export function endedScreen(ride) {
-  const { to, payment, details } = state;
+  const { payment, details } = state;
+  // A reload has forgotten the destination that was chosen.
+  const to = state.to ?? (ride.drop && { ...ride.drop, name: requestedAs(ride)?.drop || t("Destination") });
   const owes = Boolean(ride.cost?.amount);
   const isOpenMatter = owes || Boolean(ride.claimed?.amount);
   const driver = !ride.no_match && !isOpenMatter && state.coop && afterRide(ride);

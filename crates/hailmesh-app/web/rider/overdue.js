@@ -2,6 +2,7 @@
 import { stepRide } from "../actions.js";
 import { cancelRide } from "../actions/rider.js";
 import { now } from "../backend.js";
+import { money } from "../money.js";
 import { t } from "../say.js";
 import { state } from "../store.js";
 import { h } from "../view.js";
@@ -16,11 +17,12 @@ export function overdueQuestion(ride) {
   const isAboard = ride.state === "in_progress";
   const isOverdue = ride.silent && now() >= Date.parse(state.details?.overdue_at ?? "");
   if (!isOverdue || (!isAboard && ride.cancel_fee?.amount)) return null;
-  const onclick = () => (isAboard ? stepRide("end") : cancelRide(ride));
+  const onclick = () => (isAboard ? stepRide("end-as-agreed") : cancelRide(ride));
   return h(
     "div",
     { key: "overdue", class: "caution stack", role: "status" },
     h("b", null, t("Has your ride ended?")),
+    isAboard && ride.fare && ride.drop && h("p", null, t("Agreed price: {price}", { price: money(ride.fare) })),
     h("button", { class: "main", disabled: state.busy, onclick }, t("Yes, it has ended")),
   );
 }

@@ -103,6 +103,8 @@ pub(crate) enum RideCommand {
         #[arg(long, env = "HAILMESH_BOARDING_CODE", hide_env_values = true)]
         code: Option<String>,
     },
+    /// Begin the ride on your own word, because the rider's phone is off. Try `board` with the rider's digits first.
+    BoardUnconfirmed(RideIdArg),
     /// End the ride and send the bill. A fare that was agreed for a destination does not depend on the
     /// figures.
     #[command(alias = "finish")]

@@ -54,6 +54,15 @@ pub(crate) struct TownArgs {
     /// Time between two new riders.
     #[arg(long, value_name = "TIME", env = "HAILMESH_LIVE_RIDER_INTERVAL", requires = "scenario", default_value = "1s", value_parser = duration)]
     pub(crate) rider_interval: Duration,
+    /// Time for which a rider looks at the price before it orders.
+    #[arg(long, value_name = "TIME", env = "HAILMESH_LIVE_LOOK", requires = "scenario", default_value = "0s", value_parser = duration)]
+    pub(crate) look: Duration,
+    /// Chance that a connection stalls for 3 to 10 s in each half minute, 0 to 1.
+    #[arg(long, value_name = "SHARE", env = "HAILMESH_LIVE_GAPS", requires = "scenario", default_value_t = 0.0, value_parser = share)]
+    pub(crate) gaps: f64,
+    /// Share of the riders who close the app in the car, and pay cash, 0 to 1.
+    #[arg(long, value_name = "SHARE", env = "HAILMESH_LIVE_CLOSING", requires = "scenario", default_value_t = 0.0, value_parser = share)]
+    pub(crate) closing: f64,
     /// At the end, kill and restart the relays, watch for a minute, and publish a revocation.
     #[arg(long, env = "HAILMESH_LIVE_RESTART", requires = "scenario", value_parser = FalseyValueParser::new())]
     pub(crate) restart: bool,
@@ -73,6 +82,9 @@ impl Default for TownArgs {
             tour_km: 0,
             idle: Duration::from_secs(20),
             rider_interval: Duration::from_secs(1),
+            look: Duration::ZERO,
+            gaps: 0.0,
+            closing: 0.0,
             restart: false,
         }
     }

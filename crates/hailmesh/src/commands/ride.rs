@@ -81,6 +81,7 @@ pub(super) async fn run(homes: &Homes, action: RideCommand, out: Output) -> Resu
             let ride = RideIdArg { ride };
             act(homes, &ride, "board", &BoardJson { code }, out).await?;
         }
+        RideCommand::BoardUnconfirmed(ride) => act(homes, &ride, "board-unconfirmed", &nothing, out).await?,
         RideCommand::Complete { ride, distance, duration, extra, discount } => {
             let ride_time_ms = duration
                 .map(|span| u32::try_from(span.as_millis()))

@@ -30,6 +30,9 @@ const CHUNKS_MAX: usize = 256;
 /// The headers of IP and TCP, which take bandwidth too.
 const HEADER_BYTES: usize = 52;
 
+const GAP_PERIOD: Duration = Duration::from_secs(30);
+const GAP_LENGTH: RangeInclusive<Duration> = Duration::from_secs(3)..=Duration::from_secs(10);
+
 /// What a slow link does to each direction of a connection.
 #[derive(Debug, Clone)]
 pub(crate) struct LinkQuality {
@@ -39,11 +42,13 @@ pub(crate) struct LinkQuality {
     pub(crate) jitter: Duration,
     /// The bandwidth, kbit/s.
     pub(crate) kbits: Option<u32>,
+    /// The chance of a gap in the signal in each [`GAP_PERIOD`].
+    pub(crate) gaps: f64,
 }
 
 impl From<RangeInclusive<u32>> for LinkQuality {
     fn from(latency_ms: RangeInclusive<u32>) -> Self {
-        Self { latency_ms, jitter: Duration::ZERO, kbits: None }
+        Self { latency_ms, jitter: Duration::ZERO, kbits: None, gaps: 0.0 }
     }
 }
 
@@ -54,13 +59,26 @@ struct Schedule {
     rng: ChaCha8Rng,
     /// When the last chunk has left.
     free_at: Instant,
+    /// When the connection began, and the seed of its gaps. Both directions have the same.
+    opened_at: Instant,
+    gap_seed: u64,
 }
 
 impl Schedule {
+    /// The first moment with a signal, from this one on.
+    fn after_gap(&self, at: Instant) -> Instant {
+        let period = (at - self.opened_at).div_duration_f64(GAP_PERIOD) as u32;
+        let mut rng = ChaCha8Rng::seed_from_u64(self.gap_seed ^ u64::from(period));
+        let start =
+            self.opened_at + GAP_PERIOD * period + (GAP_PERIOD - *GAP_LENGTH.end()).mul_f64(rng.random());
+        let end = start + rng.random_range(GAP_LENGTH);
+        if rng.random_bool(self.quality.gaps) && (start..end).contains(&at) { end } else { at }
+    }
+
     fn arrival(&mut self, bytes: usize) -> Instant {
         let at_one_kbit = Duration::from_millis(8 * (bytes + HEADER_BYTES) as u64);
         let sending = self.quality.kbits.map_or(Duration::ZERO, |kbits| at_one_kbit / kbits);
-        self.free_at = self.free_at.max(Instant::now()) + sending;
+        self.free_at = self.after_gap(self.free_at.max(Instant::now())) + sending;
         self.free_at + self.latency + self.quality.jitter.mul_f64(self.rng.random())
     }
 }
@@ -112,25 +130,26 @@ async fn serve(
     let mut connections = JoinSet::new();
     loop {
         tokio::select! {
-            Some(_) = connections.join_next() => {}
-            accepted = listener.accept(), if connections.len() < CONNECTIONS_MAX => match accepted {
-                Ok((near, _)) => {
-                    let latency = Duration::from_millis(rng.random_range(quality.latency_ms.clone()).into());
-                    let schedules = [(); 2].map(|()| Schedule {
-                        quality: quality.clone(),
-                        latency,
-                        rng: ChaCha8Rng::seed_from_u64(rng.random()),
-                        free_at: Instant::now(),
-                    });
-                    connections.spawn(carry(near, target.clone(), schedules));
+                    Some(_) = connections.join_next() => {}
+                    accepted = listener.accept(), if connections.len() < CONNECTIONS_MAX => match accepted {
+                        Ok((near, _)) => {
+                            let latency = Duration::from_millis(rng.random_range(quality.latency_ms.clone()).into());
+        let gap_seed = rng.clone().random();
+                            let schedules = [(); 2].map(|()| Schedule {
+                                quality: quality.clone(),
+                                latency,
+                                rng: ChaCha8Rng::seed_from_u64(rng.random()),
+                                free_at: Instant::now(),opened_at: Instant::now(), gap_seed,
+                            });
+                            connections.spawn(carry(near, target.clone(), schedules));
+                        }
+                        // Out of descriptors, or the other side has gone already.
+                        Err(error) => {
+                            tracing::warn!(%error, "a connection was not taken");
+                            sleep(Duration::from_millis(10)).await;
+                        }
+                    },
                 }
-                // Out of descriptors, or the other side has gone already.
-                Err(error) => {
-                    tracing::warn!(%error, "a connection was not taken");
-                    sleep(Duration::from_millis(10)).await;
-                }
-            },
-        }
     }
 }
 

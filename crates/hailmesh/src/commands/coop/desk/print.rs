@@ -55,7 +55,7 @@ pub(super) fn booking(one: &ClerkBooking, clock: &TownClock, out: Output) -> Res
         Some(fare) => money(one, fare).to_string(),
         None if status.state.is_over() => "nothing to pay".to_owned(),
         None => format!(
-            "about {}, at most {}",
+            "about {}, at most {}, plus waiting",
             money(one, status.quote.usual_fare),
             money(one, status.quote.max_fare)
         ),

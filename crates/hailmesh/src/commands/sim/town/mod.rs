@@ -10,7 +10,6 @@ mod riders;
 mod usage;
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use tokio::task::JoinSet;
 use tokio::time::sleep;
@@ -68,7 +67,7 @@ async fn measure(plan: &Plan, live: &SimLiveArgs, args: &TownArgs, out: Output) 
     let idle = Usage::read(&network, &fleet).await?;
 
     out.remark(format!("{} riders", plan.scenario.requests.len()));
-    let outcomes = serve_riders(plan, &network, &fleet, args.rider_interval).await?;
+    let outcomes = serve_riders(plan, &network, &fleet, args).await?;
     let busy = Usage::read(&network, &fleet).await?;
     let heard_share = network.meter.finish().heard_share;
 
@@ -85,6 +84,8 @@ async fn measure(plan: &Plan, live: &SimLiveArgs, args: &TownArgs, out: Output) 
         heard_share,
         idle: idle.cost_since(&settled),
         busy: busy.cost_since(&idle),
+        relay_refusals: busy.relay_refusals(),
+        relay_limits_reached: busy.relay_limits_reached(),
         limits_reached: busy.limits_reached,
         restart,
     })
@@ -95,7 +96,7 @@ async fn serve_riders(
     plan: &Plan,
     network: &Arc<Network>,
     fleet: &Arc<Fleet>,
-    interval: Duration,
+    args: &TownArgs,
 ) -> Result<Vec<Outcome>, Failure> {
     let closing = CancellationToken::new();
     let mut riders = JoinSet::new();
@@ -103,13 +104,15 @@ async fn serve_riders(
         let rider = riders::Rider {
             number,
             trip: *trip,
+            look: args.look,
+            closes_app: (number as f64 * args.closing).fract() < args.closing,
             changes_car: plan.simulated_m.is_none(),
             network: Arc::clone(network),
             fleet: Arc::clone(fleet),
             closing: closing.clone(),
         };
         riders.spawn(rider.travel());
-        sleep(interval).await;
+        sleep(args.rider_interval).await;
     }
     sleep(riders::PICKUP_DELAY).await;
     closing.cancel();

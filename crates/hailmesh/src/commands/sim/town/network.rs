@@ -41,14 +41,20 @@ pub(super) struct Member {
 
 impl Network {
     pub(super) async fn start(live: &SimLiveArgs, args: &TownArgs) -> Result<Self, Failure> {
-        let is_slow = live.latency.is_some() || args.kbits.is_some() || !args.jitter.is_zero();
+        let is_slow =
+            live.latency.is_some() || args.kbits.is_some() || !args.jitter.is_zero() || args.gaps > 0.0;
         let latency_ms = live.latency.map_or(0..=0, |latency| latency.least_ms..=latency.most_ms);
         let mut network = Self {
             relays: Mutex::default(),
             meter: Meter::default(),
             founder: OnceLock::new(),
             address: if args.relays == 0 { args.address } else { Ipv4Addr::LOCALHOST },
-            quality: is_slow.then_some(LinkQuality { latency_ms, jitter: args.jitter, kbits: args.kbits }),
+            quality: is_slow.then_some(LinkQuality {
+                latency_ms,
+                jitter: args.jitter,
+                kbits: args.kbits,
+                gaps: args.gaps,
+            }),
             seed: live.seed,
             started: AtomicUsize::new(0),
         };

@@ -25,6 +25,8 @@ pub(super) struct Report {
     pub(super) idle: Cost,
     pub(super) busy: Cost,
     pub(super) limits_reached: BTreeSet<String>,
+    pub(super) relay_limits_reached: BTreeSet<String>,
+    pub(super) relay_refusals: f64,
     pub(super) restart: Option<Restart>,
 }
 
@@ -36,6 +38,7 @@ pub(super) struct Rides {
     start_to_offer_s: Option<Times>,
     offer_to_agreement_s: Option<Times>,
     start_to_agreement_s: Option<Times>,
+    order_to_agreement_s: Option<Times>,
     nearest_known_share: Option<f64>,
     failed_exchanges: f64,
     circuits_max: Option<usize>,
@@ -94,6 +97,7 @@ impl Rides {
             start_to_offer_s: Times::of(riders.iter().filter_map(|rider| rider.first_offer)),
             offer_to_agreement_s: Times::of(riders.iter().filter_map(after_offer)),
             start_to_agreement_s: Times::of(agreements().map(|agreement| agreement.after)),
+            order_to_agreement_s: Times::of(agreements().map(|agreement| agreement.after_order)),
             nearest_known_share: mean(knew.map(|knew| f64::from(*knew)).collect(), 3),
             failed_exchanges: riders.iter().map(|rider| rider.failed_exchanges).sum(),
             circuits_max: agreements().map(|agreement| agreement.circuits).max(),
@@ -160,6 +164,7 @@ impl Report {
             ("start to first offer", rides.start_to_offer_s.map(times)),
             ("first offer to agreement", rides.offer_to_agreement_s.map(times)),
             ("start to agreement", rides.start_to_agreement_s.map(times)),
+            ("order to agreement", rides.order_to_agreement_s.map(times)),
             ("nearest five cars known after 5 s", rides.nearest_known_share.map(percent)),
             ("riders' exchanges without an answer", Some(rides.failed_exchanges.to_string())),
             ("most circuits 15 s after an agreement", rides.circuits_max.map(|most| most.to_string())),
@@ -170,7 +175,13 @@ impl Report {
         let cost = |figure: fn(&Cost) -> Option<f64>| {
             Some(format!("{} idle, {} with riders", figure(&self.idle)?, figure(&self.busy)?))
         };
-        let limits = Vec::from_iter(self.limits_reached.iter().cloned()).join(", ");
+        let list = |limits: &BTreeSet<String>| {
+            if limits.is_empty() {
+                "none".to_owned()
+            } else {
+                Vec::from_iter(limits.iter().cloned()).join(", ")
+            }
+        };
         vec![
             ("connections for each phone", self.connections_per_phone.map(|count| count.to_string())),
             ("listeners that heard a message", Some(percent(self.heard_share))),
@@ -181,7 +192,9 @@ impl Report {
             ("relay: traffic, B/s", cost(|cost| cost.relay_bytes_per_s)),
             ("relay: memory, MiB", cost(|cost| cost.relay_rss_mib)),
             ("relay: topics", cost(|cost| cost.relay_topics)),
-            ("limits reached", Some(if limits.is_empty() { "none".to_owned() } else { limits })),
+            ("limits reached", Some(list(&self.limits_reached))),
+            ("… by relays", (self.relays > 0).then(|| list(&self.relay_limits_reached))),
+            ("refused or dropped by relays", (self.relays > 0).then(|| self.relay_refusals.to_string())),
         ]
     }
 }

@@ -1,13 +1,13 @@
-//! A rider: a new node that orders a ride as soon as it has started.
+//! A rider: a new node that orders a ride as soon as it has started, or has looked at the price.
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use hailmesh_market::{Action, Completion, Response, RideId, RideRequest, RideView, Role};
+use hailmesh_market::{Action, Completion, NoteCommand, Response, RideId, RideRequest, RideView, Role};
 use hailmesh_node::{NodeHandle, SearchRequest};
 use hailmesh_sim::scenario::TripRequest;
 use hailmesh_types::Private;
-use hailmesh_wire::RideState;
+use hailmesh_wire::{PaymentMethod, RideState};
 use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
@@ -35,6 +35,8 @@ pub(super) struct Rider {
     pub(super) number: usize,
     pub(super) trip: TripRequest,
     pub(super) changes_car: bool,
+    pub(super) look: Duration,
+    pub(super) closes_app: bool,
     pub(super) network: Arc<Network>,
     pub(super) fleet: Arc<Fleet>,
     pub(super) closing: CancellationToken,
@@ -56,6 +58,7 @@ pub(super) struct Outcome {
 
 pub(super) struct Agreement {
     pub(super) after: Duration,
+    pub(super) after_order: Duration,
     /// None if the car had been taken and left again by another rider.
     pub(super) distance_m: Option<f64>,
     pub(super) circuits: usize,
@@ -92,7 +95,7 @@ impl Rider {
             failed_exchanges: exchanges("") - exchanges("answered"),
             member: Some(member),
         };
-        if let Some(member) = outcome.member.take_if(|_| !self.closing.is_cancelled()) {
+        if let Some(member) = outcome.member.take_if(|_| self.closes_app || !self.closing.is_cancelled()) {
             self.network.leave(member).await;
         }
         Ok(outcome)
@@ -113,6 +116,14 @@ impl Rider {
             change_car: self.changes_car,
             ..ride_request(self.trip.from, self.trip.to)
         };
+        if !self.look.is_zero() {
+            timeout(Duration::from_secs(PATIENCE_S.into()), sees_a_driver(node))
+                .await
+                .map_err(said)?
+                .map_err(|_| "the node stopped before it heard an offer")?;
+            node.execute(Action::Probe(Box::new(request.clone().into()))).await.map_err(said)?;
+            sleep(self.look).await;
+        }
         match node.execute(request).await.map_err(said)? {
             Response::Ride(ride) => Ok(ride),
             _ => Err("a request without a ride".to_owned()),
@@ -125,6 +136,7 @@ impl Rider {
         ride: RideId,
         started: Instant,
     ) -> Result<Agreement, String> {
+        let ordered = Instant::now();
         let is_decided = |view: &RideView| is_agreed(view) || view.state.is_over();
         let waited = node.wait_ride(ride, is_decided, 2 * Duration::from_secs(PATIENCE_S.into())).await;
         let view = waited.map_err(said)?.ok_or("the ride is unknown")?;
@@ -132,12 +144,13 @@ impl Rider {
             return Err(format!("{}: {}", view.state, reasons(&view)));
         }
         let after = started.elapsed();
+        let after_order = ordered.elapsed();
         let distance_m =
             self.car_of(&view)?.free_at.send_replace(None).map(|at| at.distance_m(self.trip.from));
         sleep(PICKUP_DELAY).await;
         let links = node.peers().await.into_iter().flat_map(|peer| peer.addrs);
         let circuits = links.filter(|addr| addr.to_string().contains("/p2p-circuit")).count();
-        Ok(Agreement { after, distance_m, circuits, cars_asked: view.asked })
+        Ok(Agreement { after, after_order, distance_m, circuits, cars_asked: view.asked })
     }
 
     /// Boards, rides and pays. The car then stays offline, so that all matches are first matches.
@@ -156,11 +169,20 @@ impl Rider {
         let code = known(node, ride).await?.boarding_code.ok_or("firm without a boarding code")?;
         driver.execute(Action::Board(job, code.expose().clone())).await.map_err(said)?;
         reach(driver, job, |job| job.state == RideState::InProgress).await?;
+        if self.closes_app {
+            node.shutdown().await;
+        }
         self.closing.run_until_cancelled(sleep(TIME_ON_BOARD)).await;
         for action in [Action::Move(Private(self.trip.to)), Action::Complete(job, Completion::default())] {
             driver.execute(action).await.map_err(said)?;
         }
-        pay(node, ride).await?;
+        if self.closes_app {
+            driver.execute(Action::EndAlone(job)).await.map_err(said)?;
+            let claim = known(driver, job).await?.claimed.ok_or("a ride without a claim")?;
+            driver.execute(NoteCommand::Paid(job, claim, PaymentMethod::Cash)).await.map_err(said)?;
+        } else {
+            pay(node, ride).await?;
+        }
         reach(driver, job, |job| job.state == RideState::Completed).await.map(drop)
     }
 

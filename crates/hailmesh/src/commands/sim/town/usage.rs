@@ -59,19 +59,28 @@ impl Usage {
             });
         }
         let cars: Vec<String> = fleet.cars.iter().map(|car| car.member.node.metrics_text()).collect();
-        let lines =
-            relays.iter().map(|relay| &relay.metrics).chain(&cars).flat_map(|metrics| metrics.lines());
-        let limits = lines
-            .filter(|line| line.starts_with("hailmesh_net_limit_reached_total{") && !line.ends_with(" 0"));
         Ok(Self {
             at,
             cars: cars.len() as f64,
             car_bytes: cars.iter().map(|car| total(car, BYTES_METRIC, "")).sum(),
             car_peers_max: cars.iter().map(|car| total(car, "hailmesh_net_peers", "")).fold(0.0, f64::max),
-            limits_reached: limits.filter_map(|line| line.split('"').nth(1)).map(str::to_owned).collect(),
+            limits_reached: limits_in(relays.iter().map(|relay| &relay.metrics).chain(&cars)),
             relays,
             cpu_ms: [cpu_before_ms, machine::cpu_ms(std::process::id())],
         })
+    }
+
+    pub(super) fn relay_limits_reached(&self) -> BTreeSet<String> {
+        limits_in(self.relays.iter().map(|relay| &relay.metrics))
+    }
+
+    /// What the relays' alerts count: refused requests and dropped gossip.
+    pub(super) fn relay_refusals(&self) -> f64 {
+        let names = ["hailmesh_net_relay_refused_total", "hailmesh_net_gossip_dropped_total"];
+        self.relays
+            .iter()
+            .flat_map(|relay| names.map(|name| total(&relay.metrics, name, "")))
+            .fold(0.0, |sum, more| sum + more)
     }
 
     pub(super) fn cost_since(&self, before: &Self) -> Cost {
@@ -101,4 +110,12 @@ impl Usage {
         let all = self.relays.iter().map(taken).reduce(|sum, more| sum + more)?;
         Some(rounded(all / phones as f64, 2))
     }
+}
+
+/// The limits that the nodes with these metrics have reached.
+fn limits_in<'m>(metrics: impl Iterator<Item = &'m String>) -> BTreeSet<String> {
+    let lines = metrics.flat_map(|metrics| metrics.lines());
+    let limits =
+        lines.filter(|line| line.starts_with("hailmesh_net_limit_reached_total{") && !line.ends_with(" 0"));
+    limits.filter_map(|line| line.split('"').nth(1)).map(str::to_owned).collect()
 }

@@ -163,7 +163,9 @@ impl Shared {
         // ride. So it counts as older than the places of the ride.
         let is_under_way = |one: &&Agreement| one.role() == Role::Driver && one.ended.is_none();
         let under_way = self.agreements.values().find(is_under_way);
-        let (slot, boarded) = (under_way.map(Agreement::slot), under_way.and_then(|one| one.boarded_at));
+        let slot = under_way.map(Agreement::slot);
+        let boarded =
+            under_way.and_then(|one| one.boarded_at.or_else(|| Some(one.typed_code()?.body().issued)));
         let at = boarded.filter(|_| self.here.is_none()).unwrap_or(self.now);
         self.here = Some(Seen { point, at });
         if self.starts.is_empty() {

@@ -126,6 +126,11 @@ fn runs_one_schedule_by_its_name() {
 }
 
 #[test]
+fn a_start_while_a_code_waits_is_no_position_of_the_trip() {
+    assert_eq!(replay("disputed/0.8.after/calm").0, 1);
+}
+
+#[test]
 fn a_payment_reaches_a_rider_whose_status_was_refused_after_two_restarts() {
     let (crashes, log) = replay("notes/1.17.sent+1.20.before/twice");
     assert_eq!(crashes, 2);

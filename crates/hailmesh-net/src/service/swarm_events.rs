@@ -379,8 +379,11 @@ impl EventLoop {
     }
 
     fn note_denial(&self, cause: &ConnectionDenied) {
-        if cause.downcast_ref::<connection_limits::Exceeded>().is_some() {
-            self.metrics.saturation.note(Limit::Connections);
+        if let Some(exceeded) = cause.downcast_ref::<connection_limits::Exceeded>() {
+            // After a gap in the signal, several dials of one peer succeed together. The surplus ones are no loss.
+            if !exceeded.to_string().contains("per peer") {
+                self.metrics.saturation.note(Limit::Connections);
+            }
         } else if platform::is_memory_limit(cause) {
             self.metrics.saturation.note(Limit::Memory);
         }

@@ -16,7 +16,8 @@ const PLACES: u32 = 1_000;
 pub(crate) fn offer(number: u32, topic: &Topic) -> Vec<u8> {
     let Subject::Drivers(district) = topic.subject() else { panic!("not a topic of offers") };
     let network = NetworkId::of(topic.network());
-    let (driver, identity) = (key(number, 1), key(number, 2));
+    let driver = key(number, 1);
+    let identity = key(number, 2);
     let ms = std::time::UNIX_EPOCH.elapsed().expect("after 1970").as_millis();
     let now = Timestamp::from_millis(u64::try_from(ms).expect("before the end of time")).expect("a time");
     let subject = PublicKey::from(driver.verifying_key());

@@ -38,7 +38,7 @@ pub(super) struct AbuseLimits {
     pub(super) by_identity: Buckets<PublicKey>,
     /// The rate limit of uncredentialed riders, by their address.
     by_origin: Buckets<Origin>,
-    /// The same limit for each of their nodes.
+    /// The rate limit of uncredentialed riders, by their node.
     by_peer: Buckets<PeerKey>,
     spare: Bucket,
     lapses: VecDeque<Lapse>,

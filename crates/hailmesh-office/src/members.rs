@@ -257,6 +257,14 @@ impl Office {
         self.find_preferring(name, |it| it.state == MemberState::Revoked).await
     }
 
+    /// How many members are in good standing.
+    pub(crate) async fn count_members(&self, now: Timestamp) -> Result<usize> {
+        let mut tx = self.begin_read().await?;
+        let members = tx.members(now, None).await?;
+        tx.commit().await?;
+        Ok(members.iter().filter(|member| member.state == MemberState::Member).count())
+    }
+
     async fn find_preferring(&self, name: &str, is_preferred: fn(&Member) -> bool) -> Result<Member> {
         let wanted = plain(name);
         if wanted.is_empty() {

@@ -17,11 +17,14 @@ use super::times::LATE_MAX;
 
 /// Most open bookings of all riders' nodes together. Those of clerks do not count.
 const RIDER_BOOKINGS_MAX: usize = 5_000;
-/// The same from one network address, which many phones may share.
+/// The same from one network address, which many phones may share, once cars are scarce.
 const ADDRESS_BOOKINGS_MAX: usize = 20;
 /// Most of those within so long of a new one. Each sends a car, also if it is a prank.
 const SIMULTANEOUS_BOOKINGS_MAX: usize = 5;
 const SIMULTANEOUS_SPAN: Duration = Duration::from_secs(3_600);
+/// Cars are scarce from so many open bookings of riders for each car, or so few cars for each simultaneous booking.
+const SCARCE_BOOKINGS_PER_CAR: usize = 2;
+const SCARCE_CARS_PER_BOOKING: usize = 2;
 /// Most ended bookings of riders' nodes that had no car. The oldest is erased early.
 const UNSERVED_BOOKINGS_MAX: usize = 5_000;
 
@@ -42,6 +45,7 @@ pub struct Desk {
     unserved: BTreeSet<(Timestamp, BookingId)>,
     unwritten: BTreeSet<BookingId>,
     time: Option<DeskTime>,
+    cars: usize,
 }
 
 /// A change for the store.
@@ -102,19 +106,8 @@ impl Desk {
             }
             (time, _) => time?,
         };
-        if source != Source::Clerk {
-            let from_there =
-                self.by_rider.range((source.clone(), FIRST_ID)..).take_while(|(from, _)| *from == source);
-            let around = pickup_at - SIMULTANEOUS_SPAN..pickup_at + SIMULTANEOUS_SPAN;
-            let is_then = |(_, id): &&(Source, BookingId)| {
-                self.get(*id).is_some_and(|one| around.contains(&one.status.pickup_at))
-            };
-            if self.by_rider.len() >= RIDER_BOOKINGS_MAX
-                || from_there.clone().filter(is_then).count() >= SIMULTANEOUS_BOOKINGS_MAX
-                || from_there.count() >= ADDRESS_BOOKINGS_MAX
-            {
-                return Err(BookingRefusal::Full.into());
-            }
+        if source != Source::Clerk && !self.has_room_for(&source, pickup_at) {
+            return Err(BookingRefusal::Full.into());
         }
         let mut booking = Booking::new(now, id, (order, quote), source, pickup_at, question.boarding_code());
         booking.rider_follows = question.follows;
@@ -123,6 +116,27 @@ impl Desk {
         self.insert(booking);
         self.unwritten.insert(id);
         Ok(())
+    }
+
+    /// Tells the desk how many members are in good standing. Until then, it takes cars for scarce.
+    pub const fn set_cars(&mut self, cars: usize) {
+        self.cars = cars;
+    }
+
+    fn has_room_for(&self, source: &Source, pickup_at: Timestamp) -> bool {
+        let around = pickup_at - SIMULTANEOUS_SPAN..pickup_at + SIMULTANEOUS_SPAN;
+        let is_then = |(_, id): &&(Source, BookingId)| {
+            self.get(*id).is_some_and(|one| around.contains(&one.status.pickup_at))
+        };
+        let from_there =
+            self.by_rider.range((source.clone(), FIRST_ID)..).take_while(|(from, _)| from == source);
+        let is_within_share = from_there.clone().filter(is_then).count() < SIMULTANEOUS_BOOKINGS_MAX
+            && from_there.count() < ADDRESS_BOOKINGS_MAX;
+        let are_cars_scarce = || {
+            self.by_rider.len() >= self.cars * SCARCE_BOOKINGS_PER_CAR
+                || self.by_rider.iter().filter(is_then).count() * SCARCE_CARS_PER_BOOKING >= self.cars
+        };
+        self.by_rider.len() < RIDER_BOOKINGS_MAX && (is_within_share || !are_cars_scarce())
     }
 
     /// Takes what a rider says of a booking that the desk has. Its status shows if a cancellation is too late.

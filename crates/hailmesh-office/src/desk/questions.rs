@@ -87,7 +87,9 @@ impl DeskService {
             return Ok(());
         }
         let quote = self.quote(&question.order).await?;
+        let cars = self.office.count_members(now()).await?;
         let take = |desk: &mut Desk| {
+            desk.set_cars(cars);
             let booked = desk.book(now(), question, quote, source);
             self.office.review_time_zone(desk);
             booked.map_err(|why| {

@@ -15,7 +15,9 @@ use crate::limiter::{ConnectionLimiter, household};
 const REQUESTS_MAX: usize = 64;
 /// How long a push service may take.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(8);
-/// Most pushes in one period for the subscriptions of one address, and most such addresses.
+/// Pushes in one period that all addresses together get beyond their shares. A crowd may have one address.
+const SPARE_PUSHES_MAX: u32 = 1_200;
+/// The share of pushes in one period for the subscriptions of one address, and most such addresses.
 const PUSHES_PER_ADDRESS_MAX: u32 = 120;
 const ADDRESSES_MAX: usize = 4_096;
 const BUDGET_PERIOD: Duration = Duration::from_secs(60);
@@ -35,12 +37,13 @@ pub(super) struct Recipient {
 struct Budget {
     since: Instant,
     used: BTreeMap<IpAddr, u32>,
+    spare: u32,
     has_warned: bool,
 }
 
 impl Budget {
     const fn new(since: Instant) -> Self {
-        Self { since, used: BTreeMap::new(), has_warned: false }
+        Self { since, used: BTreeMap::new(), spare: SPARE_PUSHES_MAX, has_warned: false }
     }
 
     fn take(&mut self, address: IpAddr, now: Instant) -> bool {
@@ -52,7 +55,11 @@ impl Budget {
         }
         let used = self.used.entry(address).or_default();
         *used = used.saturating_add(1);
-        *used <= PUSHES_PER_ADDRESS_MAX
+        if *used > PUSHES_PER_ADDRESS_MAX {
+            let Some(spare) = self.spare.checked_sub(1) else { return false };
+            self.spare = spare;
+        }
+        true
     }
 }
 
@@ -146,14 +153,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_address_has_its_own_budget_for_a_period() {
+    fn a_crowd_takes_the_spare_pushes_and_leaves_each_address_its_share() {
         let now = Instant::now();
         let (mut budget, address) = (Budget::new(now), |n| Ipv4Addr::from_bits(n).into());
+        assert_eq!((0..5_000).filter(|_| budget.take(address(9_999), now)).count(), 1_320);
         assert_eq!(
             (0..500).filter(|_| budget.take(address(0), now)).count(),
             PUSHES_PER_ADDRESS_MAX as usize
         );
-        assert_eq!((1..9_000).filter(|n| budget.take(address(*n), now)).count(), ADDRESSES_MAX - 1);
+        assert_eq!((1..9_000).filter(|n| budget.take(address(*n), now)).count(), ADDRESSES_MAX - 2);
         assert!(budget.take(address(0), now + BUDGET_PERIOD));
     }
 }

@@ -148,6 +148,19 @@ fn a_flood_of_bookings_is_bounded_and_leaves_room_for_callers() {
 }
 
 #[test]
+fn phones_at_one_address_book_until_cars_are_scarce() {
+    let mut desk = Desk::default();
+    desk.set_cars(50);
+    let carrier = || Source::Rider("carrier".to_owned());
+    assert_eq!((0..200).filter(|number| book(&mut desk, *number, 60, carrier()).is_ok()).count(), 25);
+    assert_eq!(
+        (0..200).filter(|number| book(&mut desk, *number, 10 * number, carrier()).is_ok()).count(),
+        100
+    );
+    book(&mut desk, 200, 60, Source::Rider("another".to_owned())).unwrap();
+}
+
+#[test]
 fn a_booking_is_erased_30_days_after_its_end() {
     let (mut desk, _) = desk();
     desk.cancel(NOW, id(0)).unwrap();

@@ -61,6 +61,7 @@ suite!(
     several_drivers_and_riders,
     an_erased_key_stays_erased,
     only_the_newest_ended_slots_are_recovered,
+    rides_are_recovered_while_they_have_mail,
     ended_rides_are_listed_by_page,
     evidence_and_bans_have_limits,
     good_peers_are_remembered,
@@ -454,6 +455,25 @@ async fn an_erased_key_stays_erased(place: &Place) {
     let newest = (10..100).rev().take(ERASED_KEYS_KEPT).map(key).collect::<BTreeSet<_>>();
     assert_eq!(erased.len(), ERASED_KEYS_KEPT + 1, "and the one that has a slot");
     assert!(erased[1..].iter().all(|key| newest.contains(key)));
+    store.close().await;
+}
+
+async fn rides_are_recovered_while_they_have_mail(place: &Place) {
+    let store = place.open().await;
+    let recovered = async || {
+        store
+            .load()
+            .await
+            .expect("loaded")
+            .iter()
+            .filter(|record| matches!(record, Record::Ended { .. }))
+            .count()
+    };
+    store.append_all(&life(300)).await.expect("stored");
+    assert_eq!(recovered().await, 300);
+    let weeks_later = Bound { at: at(15 * 24 * 3_600_000), ..bound(slot(1, 300), Role::Driver) };
+    store.append(&[Record::Bound(weeks_later)]).await.expect("stored");
+    assert_eq!(recovered().await, ENDED_SLOTS_KEPT);
     store.close().await;
 }
 

@@ -209,7 +209,7 @@ impl SecretPurpose {
 /// slot, oldest first, its `Bound`, its statements in the order in which they were
 /// recorded, its secrets, `Firm`, `Progress`, `Ended`; then the outbox, evidence and
 /// bans. Of ended slots the newest [`ENDED_SLOTS_KEPT`] and the last of each key
-/// suffice.
+/// suffice. A ride that is left out has no mail (P33).
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Record {
     /// W9: a key, before its first use.
@@ -330,7 +330,7 @@ pub enum Record {
     },
 }
 
-/// How many ended slots a store gives back at the most; older ones stay in the store
+/// How many ended slots a store gives back beside the rides that have mail; older ones stay in the store
 /// and can be listed from there.
 pub const ENDED_SLOTS_KEPT: usize = 256;
 

@@ -78,7 +78,8 @@ impl Store {
     /// Everything that a marketplace needs to continue, in the order of [`Record`].
     ///
     /// Of ended slots it holds the newest
-    /// [`ENDED_SLOTS_KEPT`](hailmesh_market::journal::ENDED_SLOTS_KEPT) and the last of
+    /// [`ENDED_SLOTS_KEPT`](hailmesh_market::journal::ENDED_SLOTS_KEPT), the rides that may
+    /// still have mail, and the last of
     /// each key that is not erased. An erased key comes as `Key` with a secret of zeros,
     /// directly followed by its `KeyErased`; only those that a slot refers to and the
     /// newest [`ERASED_KEYS_KEPT`](crate::ERASED_KEYS_KEPT) come at all.

@@ -24,10 +24,17 @@ const FETCH_INTERVAL: Duration = Duration::from_secs(60);
 const RECENT_PERIOD: Duration = Duration::from_secs(24 * 3_600);
 /// How often it fetches that of all rides.
 const FETCH_ALL_INTERVAL: Duration = Duration::from_secs(3_600);
-/// Most FETCHes of one round: a letter for every ride in memory, and as many empty answers.
+/// Most FETCHes of one round. Each brings one letter, and the next round brings the rest.
 const FETCHES_PER_ROUND_MAX: usize = 1_024;
 /// The pause after an exchange with a relay has failed.
 const RETRY_DELAY: Duration = Duration::from_secs(10);
+
+impl Agreement {
+    /// Whether the ride has become firm, and is open or has ended within a period.
+    pub(crate) fn has_mail(&self, now: Timestamp, period: Duration) -> bool {
+        self.firm_at.is_some() && self.ended.is_none_or(|ended| now < ended.at + period)
+    }
+}
 
 impl MailRelay {
     /// Makes a round of FETCHes due, and the POSTs that follow from it.
@@ -129,10 +136,8 @@ impl Shared {
 
     /// The rides that are open or have ended within a period, the newest first.
     fn rides_with_mail(&self, period: Duration) -> Vec<&Agreement> {
-        let has_mail = |one: &&Agreement| {
-            one.firm_at.is_some() && one.ended.is_none_or(|ended| self.now < ended.at + period)
-        };
-        let mut rides: Vec<&Agreement> = self.agreements.values().filter(has_mail).collect();
+        let mut rides: Vec<&Agreement> =
+            self.agreements.values().filter(|one| one.has_mail(self.now, period)).collect();
         rides.sort_by_key(|one| Reverse(one.bound.at));
         rides
     }

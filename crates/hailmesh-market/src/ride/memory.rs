@@ -6,13 +6,14 @@ use hailmesh_wire::RideState;
 use super::{Agreement, Ride, StateChange};
 use crate::codes::{Reason, Refusal};
 use crate::journal::{RideId, SlotRef};
+use crate::mail::{MAIL_PERIOD, MAIL_RIDES_MAX};
 use crate::matching::desk_pickup_at;
 use crate::shared::Shared;
 use crate::update::Update;
 
 /// Rides remembered in memory; the oldest that are over go first.
 const RIDES_MAX: usize = 1_024;
-/// Ended agreements remembered in memory, for late statements and receipts.
+/// Ended agreements remembered in memory, for late statements and receipts, beside those that have mail.
 const AGREEMENTS_MAX: usize = 512;
 
 impl Shared {
@@ -53,14 +54,23 @@ impl Shared {
         }
     }
 
-    /// Adds an agreement, and forgets the oldest ended ones beyond [`AGREEMENTS_MAX`]: the
-    /// store still has them.
+    /// Adds an agreement, and forgets the oldest ended ones that memory has no room for. The store still has them.
     pub(crate) fn add_agreement(&mut self, agreement: Agreement) {
         self.agreements.insert(agreement.slot(), agreement);
-        while self.agreements.len() > AGREEMENTS_MAX {
-            let ended = self.agreements.values().filter_map(|one| Some((one.ended?.at, one.slot())));
-            let Some((_, slot)) = ended.min() else { return };
-            self.agreements.remove(&slot);
+        if self.agreements.len() > AGREEMENTS_MAX {
+            self.forget_oldest(false, AGREEMENTS_MAX);
+            self.forget_oldest(true, MAIL_RIDES_MAX);
+        }
+    }
+
+    /// Keeps so many of the ended agreements that have mail, or of those that have none.
+    fn forget_oldest(&mut self, has_mail: bool, kept: usize) {
+        let alike = self.agreements.values().filter(|one| one.has_mail(self.now, MAIL_PERIOD) == has_mail);
+        let mut ended: Vec<_> = alike.filter_map(|one| Some((one.ended?.at, one.slot()))).collect();
+        let Some(excess) = ended.len().checked_sub(kept) else { return };
+        let (oldest, ..) = ended.select_nth_unstable(excess);
+        for (_, slot) in oldest {
+            self.agreements.remove(slot);
         }
     }
 

@@ -9,6 +9,7 @@ use std::sync::Arc;
 use hailmesh_market::journal::{
     Bound, ENDED_SLOTS_KEPT, KeyRecord, Record, RideId, SecretPurpose, SecretSeed, SlotRef,
 };
+use hailmesh_market::mail::MAIL_PERIOD;
 use hailmesh_types::Role;
 use hailmesh_types::{PeerKey, PublicKey, StatementId, Timestamp};
 use hailmesh_wire::Outcome;
@@ -377,9 +378,13 @@ impl Memory {
         let not_erased = |key: &PublicKey| self.keys.get(key).is_some_and(|(_, _, erased)| !erased);
         let ended = self.by_order.iter().rev().filter(|(_, slot)| !self.live.contains(slot));
         let newest: BTreeSet<u64> = ended.take(ENDED_SLOTS_KEPT).map(|(order, _)| *order).collect();
+        let row = |slot: &SlotRef| self.slots.get(slot).map(|(_, row)| row);
+        let last_bound_at = self.by_order.values().next_back().and_then(row).map(|row| row.bound.at);
+        let has_mail = |row: &SlotRow| row.firm.and(row.end).map(|end| end.at + MAIL_PERIOD) > last_bound_at;
         let given = |order: &u64, slot: &SlotRef| {
             self.live.contains(slot)
                 || newest.contains(order)
+                || row(slot).is_some_and(has_mail)
                 || (not_erased(&slot.key) && self.is_last(slot))
         };
         let slots: Vec<&SlotRef> =

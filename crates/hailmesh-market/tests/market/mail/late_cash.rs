@@ -55,3 +55,25 @@ fn a_clock_that_shows_the_wrong_day_for_a_moment_costs_no_payment() {
         phones.take(Step::Collect);
     }
 }
+
+#[test]
+fn a_payment_reaches_a_desk_that_has_had_600_rides_since() {
+    let mut phones = Phones::new(8212, Absence::Locked);
+    let desk = phones.rider;
+    phones.take(Step::Board);
+    phones.leave(phones.driver);
+    phones.act(desk, Action::EndAsAgreed(phones.ride));
+    let other_car = phones.world.driver(NEAR);
+    for _ in 0..600 {
+        let ride = phones.world.request(desk, NEAR, THERE);
+        assert!(phones.world.run_until(60_000, |world| world.state(desk, ride) == Some(RideState::Firm)));
+        let job = phones.world.last_ride(other_car).unwrap().ride;
+        phones.act(other_car, Action::Cancel(job));
+        phones.act(desk, Action::Cancel(ride));
+        phones.world.run(10_000);
+    }
+    phones.switch_to(phones.driver);
+    phones.take(Step::Collect);
+    phones.switch_to(desk);
+    assert!(phones.is_paid_at_rider());
+}

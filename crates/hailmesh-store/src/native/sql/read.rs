@@ -8,6 +8,7 @@ use std::time::Duration;
 use hailmesh_market::journal::{
     Bound, ENDED_SLOTS_KEPT, KeyRecord, Record, RideId, SecretPurpose, SecretSeed, SlotRef,
 };
+use hailmesh_market::mail::{MAIL_PERIOD, MAIL_RIDES_MAX};
 use hailmesh_types::{AgreementId, Amount, Currency, PeerKey, Private, PublicKey, StatementId, Timestamp};
 use hailmesh_wire::{Kind, Outcome};
 
@@ -15,14 +16,17 @@ use super::{Cell, Connection, Row, Value};
 use crate::Error;
 use crate::rows::{ERASED_KEYS_KEPT, End, Progress, SlotRow, Statement, role_from_code, state_from_name};
 
-/// `seq` of the slots to recover: live ones, the newest ended ones ($1 of them), and the
-/// last one of every key that is not erased.
+/// `seq` of the slots to recover: live ones, the newest ended ones ($1 of them), the last one of every key that is
+/// not erased, and up to $2 rides that had mail when the newest slot was bound ($3 is that period).
 macro_rules! recovered {
     () => {
         "SELECT seq FROM slots WHERE role = 1 AND outcome IS NULL \
          UNION SELECT seq FROM slots WHERE role = 2 AND outcome IS NULL \
          UNION SELECT seq FROM \
              (SELECT seq FROM slots WHERE outcome IS NOT NULL ORDER BY seq DESC LIMIT $1) AS newest \
+         UNION SELECT seq FROM \
+             (SELECT seq, ended_at FROM slots WHERE firm_at IS NOT NULL ORDER BY seq DESC LIMIT $2) AS rides \
+             WHERE ended_at + $3 > (SELECT bound_at FROM slots ORDER BY seq DESC LIMIT 1) \
          UNION SELECT s.seq FROM keys AS k JOIN slots AS s ON s.key = k.key \
              WHERE k.secret IS NOT NULL AND s.slot = \
              (SELECT MAX(t.slot) FROM slots AS t WHERE t.key = s.key AND t.lane = s.lane)"
@@ -107,14 +111,15 @@ const KEYS_QUERY: &str = concat!(
     "SELECT key, role, secret, cert, created, until, replaces_lost FROM keys WHERE secret IS NOT NULL \
      OR key IN (SELECT key FROM slots WHERE seq IN (",
     recovered!(),
-    ")) OR seq IN (SELECT seq FROM keys WHERE secret IS NULL ORDER BY seq DESC LIMIT $2) ORDER BY seq"
+    ")) OR seq IN (SELECT seq FROM keys WHERE secret IS NULL ORDER BY seq DESC LIMIT $4) ORDER BY seq"
 );
 
 /// Everything that a marketplace needs, in the order of [`Record`].
 pub(super) async fn load<C: Connection>(c: &mut C, what: &str) -> Result<Vec<Record>, Error> {
     let mut records = Vec::new();
     let mut given_back = std::collections::BTreeSet::new();
-    let kept = [count(ENDED_SLOTS_KEPT), count(ERASED_KEYS_KEPT)];
+    let kept =
+        [ENDED_SLOTS_KEPT, MAIL_RIDES_MAX, MAIL_PERIOD.as_millis() as usize, ERASED_KEYS_KEPT].map(count);
     for row in c.fetch(KEYS_QUERY, &kept).await? {
         let mut columns = Columns::new(what, "keys", row);
         let key = columns.public_key()?;
@@ -142,7 +147,7 @@ pub(super) async fn load<C: Connection>(c: &mut C, what: &str) -> Result<Vec<Rec
             records.push(Record::SeqReserved { key, below });
         }
     }
-    for slot in slots(c, what, &RECOVERY_QUERIES, &kept[..1]).await?.into_values() {
+    for slot in slots(c, what, &RECOVERY_QUERIES, &kept[..3]).await?.into_values() {
         slot.records(&mut records);
     }
     let outbox = "SELECT key, lane, slot, statement, recipient, peer, bytes, due_at FROM outbox ORDER BY seq";

@@ -89,6 +89,8 @@ pub enum Action {
     BoardUnconfirmed(RideId),
     /// End a ride whose driver does not answer, and sign its agreed fare (riders; P8.18).
     EndAsAgreed(RideId),
+    /// As [`Action::Cancel`], unless that costs more than this fee (P9.5).
+    CancelWithin(RideId, Amount),
 }
 
 impl From<RideOrder> for Action {

@@ -237,6 +237,10 @@ impl Marketplace {
             Action::SignComplaint { ride, content } => {
                 self.complaint_signature(ride, &content).map(Response::Signature).ok_or(Refusal::KeyErased)
             }
+            Action::CancelWithin(ride, fee_max) => {
+                self.shared.check_cancel_fee(ride, fee_max)?;
+                self.on_side_action(Action::Cancel(ride))
+            }
             action => self.on_side_action(action),
         }
     }

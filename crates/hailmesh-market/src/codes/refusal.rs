@@ -25,6 +25,7 @@ messages_as! {
         Busy { ride: RideId } = "busy" => Busy.says("another ride is under way: finish or cancel it first"),
         TooEarly { time_ms: Duration } = "too_early" =>
             TooEarly.says(format!("too early: possible in {} s", time_ms.as_millis().div_ceil(1_000))),
+        FeeDue { sum: Money } = "fee_due" => Fee.says(format!("cancelling now costs {sum}")),
         KeyErased = "key_erased" => Feedback.says("the key of this ride is erased"),
 
         // ---- the other kind of node ----

@@ -34,6 +34,8 @@ pub enum RefusalKind {
     Cloned,
     /// The node is about to end.
     ShuttingDown,
+    /// Cancelling costs more than the user allows (P9.5).
+    Fee,
 }
 
 /// The kind and the English of a refusal.

@@ -248,6 +248,7 @@ impl Driver {
             #[expect(deprecated, reason = "it is flattened before")]
             Action::Command(_)
             | Action::Background(_)
+            | Action::CancelWithin(..)
             | Action::Coop(_)
             | Action::Dispute(..)
             | Action::HideStart(_)

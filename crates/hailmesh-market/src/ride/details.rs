@@ -8,7 +8,7 @@ use super::agreement::{Agreement, decoded};
 use super::position::CarArea;
 use super::view::disputes;
 use crate::codes::{Objection, Reason};
-use crate::journal::RideId;
+use crate::journal::{Record, RideId};
 use crate::marketplace::{Marketplace, Side};
 use crate::matching::desk_pickup_at;
 
@@ -64,6 +64,8 @@ pub struct RideDetails {
     pub is_unconfirmed: bool,
     /// Whether a code that this driver has typed waits for the rider's node.
     pub is_code_waiting: bool,
+    /// Whether this rider's user has cancelled the agreement. Its node also leaves a car by itself (P8.15).
+    pub is_cancelled_by_user: bool,
 }
 
 /// A bill as people read it: `ride` + `waiting` + `extra` − `discount` is its total.
@@ -133,6 +135,18 @@ impl Marketplace {
         Some(details)
     }
 
+    /// The ride that a record of the journal changes.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn ride_changed_by(&self, record: &Record) -> Option<RideId> {
+        let (Record::Statement { slot, .. } | Record::Secret { slot, .. } | Record::Progress { slot, .. }) =
+            record
+        else {
+            return None;
+        };
+        Some(self.shared.agreements.get(slot)?.bound.ride)
+    }
+
     /// The length in metres and the time that a REQUEST with this pickup, stops and destination would state (P4.5).
     #[doc(hidden)]
     #[must_use]
@@ -165,6 +179,7 @@ impl Agreement {
                 .map(|bill| self.parts(bill.body())),
             is_unconfirmed: self.is_unconfirmed() && !self.is_fare_signed(),
             is_code_waiting: self.is_firm() && self.typed_code().is_some(),
+            is_cancelled_by_user: self.is_cancelled_by_user(),
             overdue_at: self.overdue_at(),
             paid: self.paid_amount().map(money),
             pickup_at: desk_pickup_at(self.request.body()),

@@ -1,6 +1,6 @@
 //! How bound slots end, on either side (W3, W6, W8), and what cancelling costs (P9.5).
 
-use hailmesh_types::{Amount, Duration, Role, StatementId, Timestamp};
+use hailmesh_types::{Amount, Duration, Money, Role, StatementId, Timestamp};
 use hailmesh_wire::{
     EndReason, Extensions, Kind, NoShow, Outcome, Release, RideState, Void, cancel_fee, tariff_of,
 };
@@ -43,6 +43,14 @@ pub(crate) struct NoShowTerms {
 }
 
 impl Agreement {
+    /// Whether this rider's user has cancelled the ride, and not its node.
+    pub(super) fn is_cancelled_by_user(&self) -> bool {
+        let release = self.last_statement(Kind::Release, true).and_then(decoded::<Release>);
+        release.is_some_and(|it| {
+            it.body().outcome == Outcome::RiderCancelled && it.body().reason == EndReason::User
+        })
+    }
+
     /// What the driver may claim if the rider does not come, at most the agreed fare (P9.6).
     pub(crate) fn no_show_fee(&self) -> Option<Amount> {
         let fee = Amount::from_minor(tariff_of(self.offer.body())?.no_show_fee.into()).ok()?;
@@ -85,6 +93,15 @@ impl Shared {
         let late =
             is_overdue || is_silent || one.elsewhere_m.is_some() || is_disputed || self.is_revoked(one);
         cancel_fee(tariff, one.role(), one.phase, since_ack, late).unwrap_or_default().min(accept.fare)
+    }
+
+    /// Refuses a cancellation that costs more than its user allows.
+    pub(crate) fn check_cancel_fee(&self, ride: RideId, fee_max: Amount) -> Result<(), Refusal> {
+        let Some(one) = self.slot_to_cancel(ride)?.and_then(|slot| self.agreements.get(&slot)) else {
+            return Ok(());
+        };
+        let sum = Money { amount: self.fee_to_cancel(self.now, one), currency: one.bound.currency };
+        if sum.amount > fee_max { Err(Refusal::FeeDue { sum }) } else { Ok(()) }
     }
 
     /// Marks an agreement as ended, in memory and for the user.

@@ -81,6 +81,19 @@ impl Shared {
     }
 }
 
+impl RideView {
+    /// A search that has ended without a car, and that its node has forgotten since.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn of_ended_search(ride: RideId, state: RideState) -> Self {
+        view_of(
+            ride,
+            &Ride { state, ..Ride::begun(Role::Rider, ride.made().unwrap_or(Timestamp::MIN)) },
+            None,
+        )
+    }
+}
+
 /// What the records of a ride, and its agreement if it has one, show its user. What depends
 /// on the moment (sharing, the fee to cancel, the way to the pickup) is left out.
 pub(super) fn view_of(ride: RideId, entry: &Ride, agreement: Option<&Agreement>) -> RideView {

@@ -215,6 +215,7 @@ impl Rider {
             #[expect(deprecated, reason = "it is flattened before")]
             Action::Command(_)
             | Action::Background(_)
+            | Action::CancelWithin(..)
             | Action::Coop(_)
             | Action::Dispute(..)
             | Action::HideStart(_)

@@ -97,6 +97,8 @@ pub(super) struct Search {
     pub(super) paused: bool,
     /// How often the rider has changed to a nearer car.
     pub(super) changes: u32,
+    /// Whether a driver has cancelled this ride.
+    pub(super) was_left: bool,
     /// Fare and tariff of the car that the user knows of. Another one must not cost more unasked.
     pub(super) agreed: Option<(Money, Tariff)>,
 }
@@ -168,6 +170,7 @@ impl Search {
             is_open_to_invites: false,
             paused: false,
             changes: 0,
+            was_left: false,
             agreed: None,
         }
     }

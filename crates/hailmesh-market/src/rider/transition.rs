@@ -9,7 +9,7 @@ use super::search::REFUSAL_BACKOFF;
 use crate::codes::{Notice, Reason};
 use crate::exchange::{About, Responder, outlives_end};
 use crate::handshake::{RiderEvent, RiderSend, RiderWrite};
-use crate::journal::{Record, SlotRef};
+use crate::journal::{Record, RideId, SlotRef};
 use crate::ride::Agreement;
 use crate::ride::ending::EndingTerms;
 use crate::shared::Shared;
@@ -171,6 +171,19 @@ impl Rider {
         shared.send(to, driver.to_peer_key(), addrs.unwrap_or_default(), frame, About::Once);
     }
 
+    /// A driver has cancelled a firm ride. Returns whether the search goes on, which it does once for each passenger
+    /// (P8.16): the next driver may only want to know where people wait.
+    fn note_cancellation(&mut self, shared: &mut Shared, ride: RideId, driver: PublicKey) -> bool {
+        let is_first = self.experience.standings.left(shared.now, driver);
+        if let Some(search) = self.searches.get_mut(&ride).filter(|search| search.order.is_parallel) {
+            return !std::mem::replace(&mut search.was_left, true);
+        }
+        if self.experience.standings.leavers(shared.now) == 2 {
+            shared.tell(Notice::CancelledTwice);
+        }
+        is_first
+    }
+
     /// After its slot has ended, the ride is over, or the rider searches again.
     fn after_end(
         &mut self,
@@ -195,11 +208,7 @@ impl Rider {
             && outcome == Outcome::CounterpartyVoid
             && theirs == Some(Outcome::DriverCancelled)
         {
-            // The next driver may only want to know where people wait: then the user decides.
-            was_left = self.experience.standings.left(shared.now, driver);
-            if self.experience.standings.leavers(shared.now) == 2 {
-                shared.tell(Notice::CancelledTwice);
-            }
+            was_left = self.note_cancellation(shared, ride, driver);
         }
         if let Some(search) = self.searches.get_mut(&ride).filter(|_| was_left) {
             search.deadline = shared.now + search.order.request.patience;

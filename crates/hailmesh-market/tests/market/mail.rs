@@ -125,7 +125,7 @@ impl Phones {
 
     fn fare(&self) -> Amount {
         let view = self.world.view(self.driver, self.at_driver);
-        view.total.or(view.claimed).unwrap()
+        view.total.or(view.claimed).or(view.conceded).unwrap()
     }
 
     fn take(&mut self, step: Step) {

@@ -18,10 +18,17 @@ use Thing::{
 /// The names of the needs, and what each consists of.
 const NEEDS: &[(&str, &[Thing])] = &[
     ("browser", &[Program("chromium"), Module("playwright")]),
-    ("client-generator", &[Module("openapi_python_client"), Module("openapi_spec_validator")]),
+    (
+        "client-generator",
+        &[Module("openapi_python_client"), Module("openapi_spec_validator"), Module("pytest")],
+    ),
     ("code-readers-node", &[Program("node"), Package("pix-utils"), Package("promptparse"), Package("upiqr")]),
     ("code-readers-python", &[Module("qriskit"), Module("segno")]),
     ("containers", &[ContainerEngine]),
+    (
+        "client-generator-node",
+        &[Program("node"), Package("openapi-typescript"), Package("openapi-fetch"), Package("typescript")],
+    ),
     ("decoder", &[Module("cbor2"), Module("cryptography"), Module("blake3")]),
     ("faketime", &[Program("faketime")]),
     ("firefox", &[Program("firefox-esr"), Module("cryptography"), Module("websockets")]),

@@ -23,6 +23,7 @@ mod money;
 mod names;
 mod notes;
 mod one_price;
+mod orders;
 mod overwriting;
 mod own_trips;
 mod package;
@@ -36,6 +37,7 @@ mod releases;
 mod restart;
 mod routers;
 mod screens;
+mod served_city;
 #[expect(dead_code, reason = "shared with the tests of the store")]
 #[path = "../store/server.rs"]
 mod server;

@@ -6,6 +6,7 @@ use hailmesh_types::{Amount, Currency};
 
 use crate::account::Account;
 use crate::error::Error;
+pub use crate::sums::{signed_cost, unsigned_claim};
 
 /// Rides that are read at a time. The app asks for a week after every event.
 const RIDES_PER_PAGE: usize = 100;
@@ -137,20 +138,4 @@ pub fn totals<'a>(rides: impl IntoIterator<Item = &'a RideEarnings>) -> Vec<Tota
         sum.driver_signed += if earned.is_driver_signed { earned.total } else { 0 };
     }
     all
-}
-
-/// What an agreed ride that is over costs, as far as the rider has signed it.
-#[must_use]
-pub fn signed_cost(ride: &RideView) -> Option<Amount> {
-    ride.fare.filter(|_| ride.state.is_over())?;
-    let signed = ride.total.filter(|_| ride.signed).or(ride.conceded);
-    // Without a signature, a ride after boarding is at the driver's claim, which may be on its way.
-    let is_open = ride.claimed.is_some() || ride.state == RideState::Completed;
-    signed.or_else(|| (!is_open).then_some(Amount::ZERO))
-}
-
-/// What only the driver of a ride that is over has signed.
-#[must_use]
-pub fn unsigned_claim(ride: &RideView) -> Option<Amount> {
-    ride.claimed.filter(|claimed| *claimed > ride.conceded.unwrap_or_default())
 }

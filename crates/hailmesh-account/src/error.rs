@@ -15,6 +15,9 @@ pub enum Error {
     /// A document cannot be read or written; the text names it.
     #[error("{0}")]
     Storage(String),
+    /// The key of an order has come with another trip before.
+    #[error("the key {0:?} belongs to another trip or passenger")]
+    KeyReused(String),
     /// The node has no co-op.
     #[error("this node has joined no co-op")]
     NoCoop,
@@ -55,7 +58,9 @@ impl Error {
         match self {
             Self::BadValue(message) | Self::NotFound(message) | Self::WrongState(message) => message.clone(),
             Self::Node(ActionError::Refused(refusal)) => refusal.message(),
-            Self::Node(_) | Self::Storage(_) | Self::NoCoop | Self::WrongRole(_) => Message::plain(self),
+            Self::Node(_) | Self::Storage(_) | Self::KeyReused(_) | Self::NoCoop | Self::WrongRole(_) => {
+                Message::plain(self)
+            }
         }
     }
 }

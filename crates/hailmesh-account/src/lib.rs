@@ -1,5 +1,5 @@
 //! What a node keeps and does for its user beside the market: stored documents, the membership of a co-op,
-//! the map, and the background tasks that give all this to the node. It runs natively and in a browser, with
+//! the map, orders, and the background tasks that give all this to the node. It runs natively and in a browser, with
 //! or without the API.
 //!
 //! A program reads an [`AccountSetup`], which completes its settings, starts the node with them, and calls
@@ -17,11 +17,13 @@ mod desk;
 pub mod earnings;
 mod error;
 mod map;
+pub mod orders;
 mod random;
 mod remote_travel;
 mod setup;
 mod site;
 mod storage;
+mod sums;
 mod user;
 
 // The one place of this crate that knows the platform.
@@ -48,7 +50,7 @@ pub use setup::AccountSetup;
 pub use site::Sites;
 #[doc(hidden)]
 pub use storage::Saved;
-pub use storage::{Document, Storage};
+pub use storage::{Document, MemoryStorage, Storage};
 pub use user::choices::{Choice, ChosenDriver};
 pub use user::details::{SavedPlace, UserDetails};
 pub use user::driver_card::{PayeeCard, phone_number};

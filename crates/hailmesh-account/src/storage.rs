@@ -1,5 +1,6 @@
 //! Small JSON documents that outlast a restart.
 
+use std::collections::BTreeMap;
 use std::fmt::Debug;
 use std::io;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -32,6 +33,39 @@ pub trait Storage: Debug + Send + Sync {
 
     /// Where a name is, for messages.
     fn describe(&self, name: &str) -> String;
+
+    /// A storage within this one, for hundreds of documents; none where there is no room for those.
+    fn subfolder(self: Arc<Self>, _name: &str) -> Option<Arc<dyn Storage>> {
+        None
+    }
+
+    /// Whether [`Self::write`] waits for a disk.
+    fn blocks(&self) -> bool {
+        false
+    }
+}
+
+/// Documents in memory, in one flat folder.
+#[derive(Debug, Default)]
+pub struct MemoryStorage(Mutex<BTreeMap<String, Vec<u8>>>);
+
+impl Storage for MemoryStorage {
+    fn read(&self, name: &str) -> io::Result<Option<Vec<u8>>> {
+        Ok(self.0.lock().unwrap_or_else(PoisonError::into_inner).get(name).cloned())
+    }
+
+    fn write(&self, name: &str, bytes: &[u8]) -> io::Result<()> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).insert(name.to_owned(), bytes.to_vec());
+        Ok(())
+    }
+
+    fn describe(&self, name: &str) -> String {
+        name.to_owned()
+    }
+
+    fn subfolder(self: Arc<Self>, _name: &str) -> Option<Arc<dyn Storage>> {
+        Some(self)
+    }
 }
 
 /// One document. Without a storage it is empty, and writing it does nothing.

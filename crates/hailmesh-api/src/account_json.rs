@@ -14,6 +14,7 @@ impl From<account::Error> for Problem {
         let code = match error {
             account::Error::Node(error) => return error.into(),
             account::Error::NoCoop | account::Error::NotFound(_) => Code::NotFound,
+            account::Error::KeyReused(_) => Code::IdempotencyKeyReused,
             account::Error::WrongRole(_) => Code::WrongRole,
             account::Error::BadValue(_) => Code::BadValue,
             account::Error::WrongState(_) => Code::WrongState,

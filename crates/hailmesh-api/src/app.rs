@@ -7,12 +7,11 @@ use hailmesh_account::Account;
 use hailmesh_node::config::RiderSettings;
 use hailmesh_node::{NodeError, NodeHandle, SearchRequest};
 use hailmesh_types::GeoPoint;
-use tokio::sync::{Semaphore, watch};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
 use tokio_util::sync::CancellationToken;
 
 use crate::auth::sessions::Sessions;
 use crate::auth::{Scope, Token, Tokens};
-use crate::http::idempotency::IdempotencyKeys;
 use crate::map_import::MapImporter;
 use crate::schemas::{CheckJson, Code, Point, Problem};
 
@@ -61,7 +60,6 @@ pub(crate) struct Shared {
     /// The origin of the app on phones.
     public_origin: Option<String>,
     granted: Mutex<Arc<GrantedTokens>>,
-    pub(crate) keys: IdempotencyKeys,
     /// Defaults for the fields of a rider's request.
     pub(crate) rider: RiderSettings,
     pub(crate) sessions: Arc<Sessions>,
@@ -82,7 +80,6 @@ impl App {
             closing: account.closing().clone(),
             sessions: Arc::new(Sessions::open(account.document("sessions.json"), &token)),
             granted: Mutex::new(GrantedTokens::of(token)),
-            keys: IdempotencyKeys::default(),
             streams: Arc::new(Semaphore::new(STREAMS_MAX)),
             checks: watch::Sender::default(),
             account,
@@ -128,6 +125,13 @@ impl Shared {
             }
         }
         Ok(None)
+    }
+
+    /// Room for a stream, or for a call that waits for news.
+    pub(crate) fn stream_permit(&self) -> Result<OwnedSemaphorePermit, Problem> {
+        Arc::clone(&self.streams).try_acquire_owned().map_err(|_| {
+            Problem::new(Code::TooManyStreams, format!("{STREAMS_MAX} event streams are open: close one"))
+        })
     }
 
     /// The current tokens.

@@ -60,6 +60,8 @@ pub use account::{Coop, Http, HttpAnswer, Joined, SavedOffer, Setup, Storage, ap
 pub use auth::{Scope, Token, TokenError, Tokens};
 pub use compat::*;
 pub use embedded::Embedded;
+#[doc(hidden)]
+pub use http::extract::{Body, PathParams, wait_duration};
 pub use json::event::update_event;
 pub use json::itinerary::itinerary_json;
 pub use json::next::NAMED_ON_THE_WAY;
@@ -67,5 +69,7 @@ pub use json::to_json::profile_json;
 #[doc(hidden)]
 pub use map_router::map_router;
 pub use qr::qr_rows;
+#[doc(hidden)]
+pub use router::document_text;
 pub use router::openapi_json;
 pub use schemas::Code;

@@ -82,6 +82,7 @@ export type NoMatchJson = ExplainJson & {
   asked: number;
   countered?: Money | null;
 };
+export type OrderState = "searching" | "firm" | "arrived" | "in_progress" | "completed" | "cancelled" | "failed";
 export type PromiseJson = OpenBookingJson & {
   online_by: string;
   state: PromiseState;
@@ -150,6 +151,7 @@ export interface Answers {
   "GET /v1/earnings": EarningsJson;
   "GET /v1/events/page": EventPageJson;
   "GET /v1/export": ExportJson;
+  "GET /v1/feed": FeedJson;
   "GET /v1/hours": HoursJson;
   "GET /v1/invite": InviteJson;
   "POST /v1/links": LinkJson;
@@ -168,6 +170,10 @@ export interface Answers {
   "PUT /v1/offer/start": ShiftStartJson;
   "GET /v1/offers": OffersJson;
   "GET /v1/open-bookings": OpenBookingsJson;
+  "GET /v1/orders": OrdersJson;
+  "GET /v1/orders/{order_key}": OrderJson;
+  "PUT /v1/orders/{order_key}": OrderJson;
+  "POST /v1/orders/{order_key}/cancel": OrderJson;
   "GET /v1/payee": OwnPayeeJson;
   "PUT /v1/payee": OwnPayeeJson;
   "GET /v1/peers": PeersJson;
@@ -630,6 +636,29 @@ export interface WantedJson {
   towards?: string | null;
   until: string;
 }
+export interface FeedJson {
+  has_gap: boolean;
+  items: FeedEntryJson[];
+  next: number;
+}
+export interface FeedEntryJson {
+  agreement?: string | null;
+  at: string;
+  bill?: Money | null;
+  boarding_code?: string | null;
+  boarding_secret?: string | null;
+  claimed?: Money | null;
+  fare?: Money | null;
+  number: number;
+  order_key?: string | null;
+  order_reason?: string | null;
+  order_state?: OrderState;
+  paid?: Money | null;
+  ride_id: string;
+  signed?: Money | null;
+  state: RideState;
+  vehicle?: VehicleJson | null;
+}
 export interface HoursJson {
   items: OnlineJson[];
 }
@@ -771,6 +800,17 @@ export interface OpenBookingJson {
   seats: number;
   stops: number;
   to: WaypointJson;
+}
+export interface OrdersJson {
+  items: OrderJson[];
+}
+export interface OrderJson {
+  deadline: string;
+  detail?: string | null;
+  order_key: string;
+  order_reason?: string | null;
+  order_state: OrderState;
+  ride?: RideJson | null;
 }
 export interface OwnPayeeJson {
   code: string;
@@ -1145,6 +1185,29 @@ export interface NewRouteJson {
   to?: WaypointJson | null;
   via?: WaypointJson[] | null;
 }
+export interface OrderRequestJson {
+  deadline_ms?: number | null;
+  trip: RideRequestJson;
+}
+export interface RideRequestJson {
+  change_car?: boolean | null;
+  class?: string | null;
+  currency?: string | null;
+  driver?: string | null;
+  features?: string[];
+  for_passenger?: boolean;
+  from: Point;
+  max_fare?: number | null;
+  name?: string;
+  note?: string;
+  open?: boolean | null;
+  patience_ms?: number | null;
+  phone?: string;
+  pickup_within_ms?: number | null;
+  seats?: number | null;
+  to?: Point | null;
+  via?: WaypointJson[];
+}
 export interface PassedJson {
   count: number;
 }
@@ -1188,25 +1251,6 @@ export interface RateJson {
 export interface ReceivedJson {
   amount?: number | null;
   method: "cash" | "transfer";
-}
-export interface RideRequestJson {
-  change_car?: boolean | null;
-  class?: string | null;
-  currency?: string | null;
-  driver?: string | null;
-  features?: string[];
-  for_passenger?: boolean;
-  from: Point;
-  max_fare?: number | null;
-  name?: string;
-  note?: string;
-  open?: boolean | null;
-  patience_ms?: number | null;
-  phone?: string;
-  pickup_within_ms?: number | null;
-  seats?: number | null;
-  to?: Point | null;
-  via?: WaypointJson[];
 }
 export interface SayJson {
   phone?: string | null;

@@ -11,6 +11,7 @@ use hailmesh_market::{Event, Role, Update};
 use hailmesh_types::Timestamp;
 use tokio::sync::Notify;
 
+use crate::changed_rides::ChangedRides;
 use crate::status::Problem;
 
 /// Events kept for readers that fall behind or come back.
@@ -89,6 +90,7 @@ pub(crate) struct EventLog {
     /// Wakes readers in the order in which they began to wait, so that a simulation repeats. A `watch` does not.
     changed: Notify,
     pub(crate) offset: u64,
+    pub(crate) changed_rides: ChangedRides,
 }
 
 impl EventLog {
@@ -100,6 +102,7 @@ impl EventLog {
             kept: Mutex::new(VecDeque::with_capacity(EVENTS_KEPT)),
             is_closed: AtomicBool::new(false),
             changed: Notify::new(),
+            changed_rides: ChangedRides::default(),
             offset,
         })
     }
@@ -114,6 +117,9 @@ impl EventLog {
 
     /// Adds an event of the marketplace.
     pub(crate) fn push_of(&self, at: Timestamp, event: NodeEvent, update: Option<Update>, ride: RideTag) {
+        if let NodeEvent::Market(Event::Ride { ride, .. }) = event {
+            self.changed_rides.add(ride);
+        }
         let mut kept = self.kept();
         let id = kept.back().map_or(0, |(last, _)| last.id) + 1;
         if kept.len() == EVENTS_KEPT {

@@ -27,6 +27,7 @@
 //! Coordinates, contacts, boarding codes, secrets; of keys at most a short hash.
 #![forbid(unsafe_code)]
 
+mod changed_rides;
 pub mod clock;
 mod compat;
 pub mod config;

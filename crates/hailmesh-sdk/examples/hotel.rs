@@ -6,7 +6,7 @@ use std::path::Path;
 use std::sync::{Arc, Mutex};
 
 use futures::future::try_join_all;
-use hailmesh_sdk::{Error, prelude::*};
+use hailmesh_sdk::{Error, OrderReason, prelude::*};
 use tokio::task::JoinSet;
 
 type Outcome = Result<(), Box<dyn std::error::Error>>;
@@ -46,18 +46,17 @@ impl Desk {
         Ok(desk)
     }
 
-    async fn order(&mut self, room: u32, trip: Trip) -> Result<Ride, Error> {
+    async fn order(&mut self, room: u32, trip: Trip) -> Result<(), Error> {
         self.register.lock().expect("no panic").insert(room, Row { trip, charge: None });
         let guest = Passenger::new(format!("Room {room}"), "+1 212 555 0100").note("at the main door");
-        let ride = self.node.begin_for(&guest, &key(room), trip).await?;
-        self.tasks.spawn(charge_room(ride.clone(), room, Arc::clone(&self.register)));
-        Ok(ride)
+        let order = self.node.place_order(&key(room), &guest, trip).await?;
+        self.tasks.spawn(charge_room(order, room, Arc::clone(&self.register)));
+        Ok(())
     }
 
     /// The code to tell a guest whose car has come.
     async fn code_of(&self, room: u32) -> Result<(Ride, String), Box<dyn std::error::Error>> {
-        let ride = self.node.ride_of(&key(room)).await?.ok_or("no such order")?;
-        ride.arrived().await?;
+        let ride = self.node.placed_order(&key(room)).await?.ok_or("no such order")?.arrived().await?;
         let code = ride.boarding_code().await?;
         Ok((ride, code))
     }
@@ -73,8 +72,12 @@ fn key(room: u32) -> String {
     format!("room-{room}")
 }
 
-/// Pays a ride, and charges the room with what is signed: the fare, or a fee.
-async fn charge_room(ride: Ride, room: u32, register: Register) -> Result<(), Error> {
+/// Pays a ride, and charges the room with what is signed.
+async fn charge_room(order: PlacedOrder, room: u32, register: Register) -> Result<(), Error> {
+    let ride = match order.boarded().await {
+        Err(Error::OrderEnded(_)) => return Ok(()),
+        boarded => boarded?,
+    };
     if let Ok(bill) = ride.billed().await {
         ride.accept_bill(bill.amount).await?;
     }
@@ -85,7 +88,7 @@ async fn charge_room(ride: Ride, room: u32, register: Register) -> Result<(), Er
 
 fn places() -> Result<(GeoPoint, Trip), Box<dyn std::error::Error>> {
     let door = "40.018,-73.965".parse()?;
-    Ok((door, Trip::new(door, "40.030,-73.950".parse()?).patience(Duration::from_secs(300))))
+    Ok((door, Trip::new(door, "40.030,-73.950".parse()?)))
 }
 
 /// Three guests order at once, and each driver finds its own. This passes on any network.
@@ -135,8 +138,8 @@ pub(crate) fn a_morning_with_a_crash(seed: u64) -> Report {
             Ok(city.board(&ride, code).await?)
         };
         try_join_all((1..=7).map(&board)).await?;
-        let asleep = desk.node.ride_of(&key(8)).await?.ok_or("no such order")?;
-        assert_eq!(asleep.ended().await?.state, RideState::NoShow);
+        let asleep = desk.node.placed_order(&key(8)).await?.ok_or("no such order")?;
+        assert_eq!(asleep.ended().await?.reason, Some(OrderReason::NoShow));
         let charges = desk.settle().await?;
         assert!(charges[..7].iter().all(Option::is_some) && charges[7].is_none(), "{charges:?}");
         Ok(())

@@ -9,10 +9,10 @@ pub(crate) async fn main() -> Result<(), Box<dyn std::error::Error>> {
     let driver = Driver::at(pickup).start(&network).await?;
     let rider = Rider::at(pickup).start(&network).await?;
 
-    let ride = rider.begin("order-1", Trip::new(pickup, goal)).await?;
+    let order = rider.place_order("order-1", &Passenger::default(), Trip::new(pickup, goal)).await?;
     let job = driver.next_job().await?;
     job.arrive().await?;
-    ride.arrived().await?;
+    let ride = order.arrived().await?;
     job.board(ride.boarding_code().await?).await?;
     job.complete().await?;
     println!("the ride cost {}", ride.pay().await?.total);

@@ -34,6 +34,9 @@ pub mod joining;
 #[cfg(feature = "node")]
 mod nodes;
 
+#[cfg(feature = "node")]
+#[doc(inline)]
+pub use hailmesh_account::orders::{FeedEntry, FeedPage, OrderReason, OrderState, OrderStatus};
 #[doc(inline)]
 pub use hailmesh_market::rules;
 #[cfg(feature = "sim")]
@@ -41,8 +44,13 @@ pub use hailmesh_market::rules;
 pub use hailmesh_sim::{self as sim, City, Dispatcher, Report};
 #[doc(inline)]
 pub use hailmesh_types as types;
+#[cfg(all(feature = "node", feature = "sim"))]
+#[doc(hidden)]
+pub use nodes::{AnyNode, SteppedCity};
 #[cfg(feature = "node")]
-pub use nodes::{Ask, Builder, Driver, Ending, Error, Job, Network, Passenger, Receipt, Ride, Rider, Trip};
+pub use nodes::{
+    Ask, Builder, Driver, Ending, Error, Job, Network, Passenger, PlacedOrder, Receipt, Ride, Rider, Trip,
+};
 #[cfg(all(feature = "node", feature = "sim"))]
 pub use nodes::{OnNode, OpenCity, SimulatedPassenger};
 
@@ -90,7 +98,8 @@ pub mod prelude {
     #[doc(no_inline)]
     pub use {
         crate::{
-            Ask, Driver, Ending, Job, Network, Passenger, Receipt, Ride, Rider, Trip,
+            Ask, Driver, Ending, FeedEntry, Job, Network, OrderState, Passenger, PlacedOrder, Receipt, Ride,
+            Rider, Trip,
             node::{Completion, RideId, RideState, Update},
         },
         futures::{Stream, StreamExt},

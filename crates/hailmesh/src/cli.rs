@@ -10,6 +10,7 @@ pub(crate) mod itinerary;
 pub mod member;
 pub mod notes;
 pub mod offer;
+pub(crate) mod order;
 mod paths;
 pub mod place;
 pub(crate) mod quote;
@@ -19,6 +20,7 @@ pub(crate) mod sim_compare;
 pub(crate) mod sim_day;
 pub(crate) mod sim_drivers;
 pub(crate) mod sim_experiment;
+pub(crate) mod sim_serve;
 pub(crate) mod sim_town;
 pub(crate) mod sim_trips;
 pub mod statement;
@@ -49,6 +51,7 @@ RUN A NODE
 USE A RUNNING NODE
   here         tell the node its position: hailmesh here 40.7580,-73.9855
   ride         request, show, watch, list, change, cancel, receipt, arrive, board, complete …
+  order        rides that the node looks after, for guests: place, show, list, cancel, feed
   booking      rides for later: list, show, cancel, receipt, promise, withdraw
   quote        what a ride would cost: hailmesh quote --from home --to work
   offer        show or change the driver's offer: price, seats, who decides

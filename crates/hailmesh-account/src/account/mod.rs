@@ -21,6 +21,7 @@ use crate::coop::Coop;
 use crate::desk::DeskClient;
 use crate::error::{AccountRefusal, Error};
 use crate::map::Map;
+use crate::orders::Orders;
 use crate::setup::AccountSetup;
 use crate::site::Sites;
 use crate::storage::{Document, Saved, Storage};
@@ -56,6 +57,7 @@ struct Shared {
     sync: sync::CoopSync,
     map: Arc<Map>,
     sites: Arc<Sites>,
+    orders: Arc<Orders>,
     closing: CancellationToken,
 }
 
@@ -84,6 +86,7 @@ impl Account {
             sync: sync::CoopSync::new(document("revocations.json")),
             map,
             sites,
+            orders: Orders::open(node.clone(), storage.clone(), closing.clone()),
             offer: Mutex::new(offer),
             offline_timer: Mutex::default(),
             desk_profile: Mutex::default(),
@@ -101,6 +104,9 @@ impl Account {
         }
         if account.node().role() == Some(Role::Rider) {
             hailmesh_rt::spawn(account.clone().restore_choices());
+        }
+        if account.node().role().is_some() {
+            hailmesh_rt::spawn(account.clone().follow_orders());
         }
         hailmesh_rt::spawn(account.clone().follow_coop());
         hailmesh_rt::spawn(account.clone().watch_revocations());
@@ -124,6 +130,21 @@ impl Account {
     #[must_use]
     pub fn document(&self, name: &str) -> Document {
         Document::new(self.0.storage.clone(), name)
+    }
+
+    /// The orders and the feed, once the node has gone on with the searches of its last run.
+    pub async fn orders(&self) -> &Arc<Orders> {
+        // A search must know the roads, and whom the co-op vouches for.
+        let prepare = async {
+            self.map().open().await;
+            self.restore_coop().await;
+        };
+        self.0.orders.resume(prepare).await;
+        &self.0.orders
+    }
+
+    async fn follow_orders(self) {
+        self.orders().await.follow().await;
     }
 
     /// The map of the town.

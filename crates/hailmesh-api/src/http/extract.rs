@@ -22,7 +22,8 @@ const WAIT_MAX: Duration = Duration::from_secs(120);
 const PAGE_RIDES_DEFAULT: usize = 100;
 
 /// A JSON body, with its original bytes.
-pub(crate) struct Body<T>(pub(crate) T, pub(crate) Bytes);
+#[derive(Debug)]
+pub struct Body<T>(pub T, pub Bytes);
 
 impl<S: Send + Sync, T: DeserializeOwned + Serialize> FromRequest<S> for Body<T> {
     type Rejection = Problem;
@@ -132,7 +133,8 @@ impl<S: Send + Sync, T: DeserializeOwned> FromRequestParts<S> for Params<T> {
 }
 
 /// The variable parts of a path.
-pub(crate) struct PathParams<T>(pub(crate) T);
+#[derive(Debug)]
+pub struct PathParams<T>(pub T);
 
 impl<S: Send + Sync, T: DeserializeOwned + Send> FromRequestParts<S> for PathParams<T> {
     type Rejection = Problem;
@@ -210,7 +212,8 @@ impl WaitQuery {
 }
 
 /// Reads the parameter `wait`; zero without it.
-pub(crate) fn wait_duration(text: Option<&str>) -> Result<Duration, Problem> {
+/// The time of a parameter `wait`.
+pub fn wait_duration(text: Option<&str>) -> Result<Duration, Problem> {
     let Some(text) = text else { return Ok(Duration::ZERO) };
     parse_span(text).filter(|span| *span <= WAIT_MAX).ok_or_else(|| {
         Problem::new(

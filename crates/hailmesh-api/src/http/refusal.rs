@@ -13,8 +13,6 @@ messages! {
             format!("the destination is {} km away: for such a ride, name max_fare", (dist_m + 500) / 1_000),
         NoPosition = "no_position" => "near: this node has no position yet, so LAT,LON is needed",
         HailsNotAllowed = "hails_not_allowed" => "street hails are not allowed here",
-        FeeDue { sum: Money } = "fee_due" =>
-            format!("cancelling now costs {sum}: to accept that, add ?fee={}", sum.amount.minor()),
         AmountMissing = "amount_missing" => "the rider has signed no sum: name the amount that you have received",
         NotPaid = "not_paid" => "the driver has not said that this ride is paid",
         TipTooSmall { sum: Money } = "tip_too_small" => format!("the smallest tip is {sum}"),

@@ -80,7 +80,7 @@ fn whole(tariff: TariffJson) -> TariffChangeJson {
     }
 }
 
-fn vehicle(card: &VehicleCard) -> VehicleJson {
+pub(crate) fn vehicle(card: &VehicleCard) -> VehicleJson {
     VehicleJson {
         plate: card.plate.to_string(),
         model: card.model.to_string(),

@@ -50,6 +50,8 @@ const FORMATS: &[(&str, Format)] = &[
     ("BookingRequestJson.name", Format::Longest(32)),
     ("desk_silent_since", Format::Time),
     ("online_by", Format::Time),
+    ("order_key", Format::Pattern("^[0-9A-Za-z][0-9A-Za-z_.:-]{0,127}$")),
+    ("deadline", Format::Time),
     ("pickup_at", Format::Time),
     ("PassengerTextJson.text", Format::Longest(2_000)),
     ("WaypointJson.label", Format::Longest(200)),
@@ -165,19 +167,31 @@ fn visit(owner: &str, name: &str, schema: &mut RefOr<Schema>, forms: &BTreeMap<&
             for (name, property) in &mut object.properties {
                 visit(owner, name, property, forms);
             }
+            describe_default(&mut object.default, &mut object.description);
             let own = format!("{owner}.{name}");
             if let Some(form) = forms.get(own.as_str()).or_else(|| forms.get(name)) {
                 apply(object, *form);
             }
         }
         Schema::Array(array) => {
+            describe_default(&mut array.default, &mut array.description);
             if let ArrayItems::RefOrSchema(items) = &mut array.items {
                 visit(owner, name, items, forms);
             }
         }
         Schema::AllOf(all) => all.items.iter_mut().for_each(|one| visit(owner, name, one, forms)),
-        Schema::OneOf(all) => all.items.iter_mut().for_each(|one| visit(owner, name, one, forms)),
+        Schema::OneOf(all) => {
+            describe_default(&mut all.default, &mut all.description);
+            all.items.iter_mut().for_each(|one| visit(owner, name, one, forms));
+        }
         _ => {}
+    }
+}
+
+/// Moves a default into the description. openapi-typescript takes a field with a `default` for a required one.
+fn describe_default(default: &mut Option<serde_json::Value>, description: &mut Option<String>) {
+    if let Some(default) = default.take().filter(|default| !default.is_null()) {
+        description.get_or_insert_default().push_str(&format!(" Default: `{default}`."));
     }
 }
 

@@ -1,5 +1,6 @@
 //! The values of states. The Rust types hold a state as text, so that they can read the answer of a newer node.
 
+use hailmesh_account::orders::OrderState;
 use hailmesh_coop::MemberState;
 use hailmesh_node::wire::RideState;
 use utoipa::openapi::{Components, ObjectBuilder, Ref, RefOr, Schema, Type};
@@ -18,8 +19,17 @@ pub(super) fn list(components: &mut Components) {
         ("ChangeState", words("pending accepted declined lapsed"), &["ChangeJson"]),
         ("MemberState", MemberState::ALL.map(MemberState::name).into(), &["MemberJson"]),
         ("NodeState", words("free held firm offline idle shopping committed relay"), &["StateJson"]),
+        (
+            "OrderState",
+            OrderState::ALL.iter().map(|state| state.name()).collect(),
+            &["FeedEntryJson", "OrderJson"],
+        ),
         ("PromiseState", words(PROMISE_STATES), &["PromiseJson"]),
-        ("RideState", ride_states, &["EarnedRideJson", "Problem", "RideEvent", "RideSummary", "StepJson"]),
+        (
+            "RideState",
+            ride_states,
+            &["EarnedRideJson", "FeedEntryJson", "Problem", "RideEvent", "RideSummary", "StepJson"],
+        ),
     ];
     for (name, values, owners) in kinds {
         for (_, schema) in components.schemas.iter_mut().filter(|(owner, _)| owners.contains(&owner.as_str()))
@@ -38,10 +48,11 @@ fn refer(schema: &mut RefOr<Schema>, name: &str) {
     match schema {
         RefOr::T(Schema::AllOf(all)) => all.items.iter_mut().for_each(|part| refer(part, name)),
         RefOr::T(Schema::Object(object)) => {
-            let Some(RefOr::T(Schema::Object(field))) = object.properties.get("state") else { return };
+            let key = if name == "OrderState" { "order_state" } else { "state" };
+            let Some(RefOr::T(Schema::Object(field))) = object.properties.get(key) else { return };
             let mut reference = Ref::from_schema_name(name);
             reference.description = field.description.clone().unwrap_or_default();
-            object.properties.insert("state".to_owned(), RefOr::Ref(reference));
+            object.properties.insert(key.to_owned(), RefOr::Ref(reference));
         }
         _ => {}
     }

@@ -8,13 +8,13 @@ use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse as _, Response};
 use hailmesh_account::DeskClient;
 use hailmesh_coop::booking::{LEAD_TIME_MAX, LEAD_TIME_MIN, Order, Place, Quote, RETENTION_TIME};
+use hailmesh_node::market::codes::Refusal;
 use hailmesh_types::Duration;
 
 use super::me::fit_saved;
 use crate::app::App;
 use crate::http::extract::{Body, BookingPath, Params};
 use crate::http::idempotency;
-use crate::http::refusal::ApiRefusal;
 use crate::json::bookings::booking_json;
 use crate::json::from_json::{amount, check_long, order_from_json};
 use crate::json::itinerary::sum;
@@ -183,7 +183,7 @@ pub(crate) async fn cancel(
     let due =
         booking_json(desk, &desk.booking(id)?).cancel_fee.filter(|due| due.amount > query.fee.unwrap_or(0));
     if let Some(sum) = due.as_ref().and_then(sum) {
-        return Err(Problem::with_message(Code::FeeDue, ApiRefusal::FeeDue { sum }));
+        return Err(Refusal::FeeDue { sum }.into());
     }
     Ok(Json(booking_json(desk, &desk.cancel(id).await?)))
 }

@@ -14,7 +14,7 @@ use hailmesh_rt::time::timeout;
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
-use crate::app::{App, STREAMS_MAX};
+use crate::app::App;
 use crate::auth::OwnSession;
 use crate::http::extract::{Params, wait_duration};
 use crate::json::event::update_event;
@@ -32,7 +32,8 @@ pub(crate) struct AfterQuery {
     after: Option<u64>,
 }
 
-/// The events of the node, as server-sent events. Ids rise by one. After a pause send the
+/// The events of the node, as server-sent events. Each has its `type` as its name, so an `EventSource` needs
+/// `addEventListener(type, …)`, and its `onmessage` gets nothing. Ids rise by one. After a pause send the
 /// last id as `Last-Event-ID`: the stream begins with the missed events that the node still
 /// has. If events were lost, an event `lagged` says how many; read `/v1/state` and continue
 /// from its `as_of_event`. Each run of the node begins at a random id below 2^53. An id of
@@ -114,9 +115,7 @@ fn subscribe(
     OwnSession(session): OwnSession,
     after: Option<u64>,
 ) -> Result<impl Stream<Item = Result<EventJson, LaggedJson>> + use<>, Problem> {
-    let permit = app.streams.clone().try_acquire_owned().map_err(|_| {
-        Problem::new(Code::TooManyStreams, format!("{STREAMS_MAX} event streams are open: close one"))
-    })?;
+    let permit = app.stream_permit()?;
     let offset = app.node.event_id_offset();
     // An id of another run becomes one that the node has not reached, which it answers with a gap.
     let after = after.map(|id| if id == 0 { 0 } else { id.wrapping_sub(offset) });

@@ -17,6 +17,7 @@ pub(crate) mod network;
 pub(crate) mod node;
 pub(crate) mod offer;
 pub(crate) mod offers;
+pub(crate) mod orders;
 pub(crate) mod payment;
 pub(crate) mod places;
 pub(crate) mod promises;

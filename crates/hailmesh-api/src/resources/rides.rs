@@ -9,13 +9,12 @@ use hailmesh_node::market::codes::{BoardingRefusal, Refusal};
 use hailmesh_node::market::{Action, RideId, RideView, Update};
 use hailmesh_node::wire::RideState;
 use hailmesh_rt::time::timeout;
-use hailmesh_types::{Duration, Money};
+use hailmesh_types::Duration;
 
 use crate::app::App;
 use crate::auth::Caller;
 use crate::auth::Scope;
 use crate::http::extract::{Body, PageQuery, Params, RidePath, accepts_json};
-use crate::http::refusal::ApiRefusal;
 use crate::json::from_json::{completion_from_json, dispute_text, fare, rating_text, total_from_query};
 use crate::json::to_json::{base64, details_json, summary_json};
 use crate::json::trip::Trip;
@@ -196,12 +195,8 @@ pub(crate) async fn cancel(
     RidePath(ride): RidePath,
     Params(query): Params<CancelQuery>,
 ) -> Result<RideAnswer, Problem> {
-    let view = app.node.ride(ride).await?;
-    let due = view.and_then(|view| Some(Money { amount: view.cancel_fee?, currency: view.fare?.1 }));
-    if let Some(due) = due.filter(|due| due.amount.minor() > query.fee.unwrap_or(0)) {
-        return Err(Problem::with_message(Code::FeeDue, ApiRefusal::FeeDue { sum: due }));
-    }
-    act(&app, scope, ride, Action::Cancel(ride)).await
+    app.account.orders().await.cancel_ride(ride, query.fee_max()).await?;
+    answer(&app, scope, ride).await
 }
 
 /// Says that the driver sets out.
@@ -369,7 +364,10 @@ async fn act_until(
 }
 
 async fn answer(app: &App, scope: Scope, ride: RideId) -> Result<RideAnswer, Problem> {
-    let view = app.node.ride(ride).await?.ok_or(Refusal::UnknownRide { ride })?;
+    let view = match app.node.ride(ride).await? {
+        Some(view) => view,
+        None => app.account.orders().await.lost_search(ride).await.ok_or(Refusal::UnknownRide { ride })?,
+    };
     Ok(ride_answer(app, scope, &view).await)
 }
 

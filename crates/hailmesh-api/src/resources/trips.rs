@@ -5,7 +5,6 @@ use std::time::Duration;
 use axum::Json;
 use axum::extract::{Extension, State};
 use axum::http::{HeaderMap, StatusCode};
-use hailmesh_node::market::codes::Refusal;
 use hailmesh_node::market::{Action, Response, RideOrder, Role};
 use hailmesh_node::roads::Trip;
 use hailmesh_types::{Private, Tariff};
@@ -160,7 +159,7 @@ async fn quoted(app: &App, trip: RideOrder) -> Result<QuotesJson, Problem> {
 }
 
 /// Requests a ride. With `wait` the answer comes when the ride is firm or the search has
-/// ended; otherwise at once.
+/// ended; otherwise at once. A person must watch such a ride: a program wants `PUT /v1/orders/{order_key}`.
 #[utoipa::path(post, path = "/v1/rides", tag = "rides", request_body = RideRequestJson,
     params(WaitQuery, ("Idempotency-Key" = String, Header, description = "The same key and body again give the same ride")),
     responses(
@@ -175,37 +174,42 @@ pub(crate) async fn request(
     Extension(Caller(scope)): Extension<Caller>,
     headers: HeaderMap,
     Params(wait): Params<WaitQuery>,
-    Body(mut body, bytes): Body<RideRequestJson>,
+    Body(body, bytes): Body<RideRequestJson>,
 ) -> Result<(StatusCode, RideAnswer), Problem> {
-    let (wait, hailed) = (wait.duration()?, wait.hail);
-    body.class = body.class.or_else(|| app.usual_class());
+    let patience = wait.duration()?;
     let key = idempotency::key_of(&headers)?;
+    let text = String::from_utf8_lossy(&bytes);
+    let orders = app.account.orders().await;
+    let mut view = match orders.requested(key, &text).await? {
+        Some(view) => view,
+        None => {
+            let trip = requested_trip(&app, body, wait.hail.as_deref()).await?;
+            orders.request(key.to_owned(), text.into_owned(), trip).await?
+        }
+    };
+    if patience > Duration::ZERO {
+        view = app.node.wait_ride(view.ride, over_or_firm, patience).await?.unwrap_or(view);
+    }
+    Ok((StatusCode::CREATED, ride_answer(&app, scope, &view).await))
+}
+
+/// The trip of a request, with the node's defaults.
+pub(super) async fn requested_trip(
+    app: &App,
+    mut body: RideRequestJson,
+    hailed: Option<&str>,
+) -> Result<RideOrder, Problem> {
+    body.class = body.class.or_else(|| app.usual_class());
     fit_saved(&mut body, &app.account.details());
     let known = app.known_near(body.from).await?;
     if body.max_fare.is_some() && body.currency.is_none() {
         let any_fare = RideRequestJson { max_fare: None, ..body.clone() };
-        body.currency = quoted(&app, order_from_json(&any_fare, &app.rider, known)?).await?.currency;
+        body.currency = quoted(app, order_from_json(&any_fare, &app.rider, known)?).await?.currency;
     }
     let mut trip = order_from_json(&body, &app.rider, known)?;
-    trip.request = hail(&app, hailed.as_deref(), trip.request).await?;
+    trip.request = hail(app, hailed, trip.request).await?;
     check_long(&trip)?;
     // A map that was just imported counts for this ride.
     app.account.map().open().await;
-    let entry = app.keys.entry(key, &bytes)?;
-    let ride = *entry
-        .ride
-        .get_or_try_init(|| async {
-            match app.node.execute(trip).await? {
-                Response::Ride(ride) => Ok(ride),
-                _ => Err(Problem::new(Code::Internal, "the node has returned no ride")),
-            }
-        })
-        .await?;
-    let view = if wait > Duration::ZERO {
-        app.node.wait_ride(ride, over_or_firm, wait).await?
-    } else {
-        app.node.ride(ride).await?
-    };
-    let view = view.ok_or(Refusal::UnknownRide { ride })?;
-    Ok((StatusCode::CREATED, ride_answer(&app, scope, &view).await))
+    Ok(trip)
 }

@@ -142,6 +142,10 @@ operations! {
         trips::position => RideOrDrive,
         trips::hide => RideOrDrive,
         trips::quotes => Read,
+        orders::place => Ride,
+        orders::show => Ride,
+        orders::list => Ride,
+        orders::cancel => Ride,
         rides::list => Read,
         rides::show => Read,
         rides::receipt => Read,
@@ -206,6 +210,7 @@ operations! {
         bookings::cancel => Ride,
         promises::open => Drive,
         events::events => Read,
+        orders::feed => RideOrDrive,
         events::page => Read,
         places::set_map => Admin,
         history::export => Read,
@@ -267,6 +272,12 @@ pub(crate) fn router(app: App, pages: Router<App>) -> Router {
 pub fn openapi_json() -> String {
     let mut document = Document::openapi().merge_from(Operations::openapi());
     openapi::complete(&mut document);
+    document_text(&document)
+}
+
+/// An OpenAPI document as a file.
+#[must_use]
+pub fn document_text(document: &utoipa::openapi::OpenApi) -> String {
     let text = document.to_pretty_json().expect("an OpenAPI document is plain data");
     // The registry of formats writes `uint`, utoipa `u-int`.
     let mut text = text.replace(r#""format": "u-int"#, r#""format": "uint"#);

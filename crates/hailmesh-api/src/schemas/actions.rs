@@ -1,6 +1,6 @@
 //! What a user says about a ride.
 
-use hailmesh_types::Message;
+use hailmesh_types::{Amount, Message};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -22,6 +22,12 @@ pub struct CancelQuery {
     /// The fee that the user has seen (`cancel_fee` of the ride), minor units. Without it, only a
     /// ride that costs nothing to cancel is cancelled.
     pub fee: Option<u64>,
+}
+
+impl CancelQuery {
+    pub(crate) fn fee_max(&self) -> Amount {
+        Amount::from_minor(self.fee.unwrap_or(0)).unwrap_or(Amount::MAX)
+    }
 }
 
 /// A dispute of one side.

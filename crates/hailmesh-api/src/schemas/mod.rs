@@ -16,6 +16,7 @@ mod message;
 mod money;
 mod notes;
 mod offer;
+mod orders;
 mod problem;
 mod rides;
 mod routes;
@@ -51,6 +52,7 @@ pub use notes::{
     PlaceLabelsJson, ReceivedJson, SayJson, TipJson,
 };
 pub use offer::{OfferQuery, OwnOfferJson, ProfileJson, TariffChangeJson, TariffJson, VehicleJson};
+pub use orders::*;
 pub use problem::{Code, Problem};
 pub use rides::*;
 pub(crate) use routes::DirectionsQuery;

@@ -269,6 +269,10 @@ impl From<NodeError> for Problem {
 
 impl From<Refusal> for Problem {
     fn from(refusal: Refusal) -> Self {
+        if let Refusal::FeeDue { sum } = refusal {
+            let text = format!("{refusal}: to accept that, add ?fee={}", sum.amount.minor());
+            return Self::with_message(Code::FeeDue, refusal.message().with_text(text));
+        }
         let code = match refusal.kind() {
             RefusalKind::UnknownRide => Code::UnknownRide,
             RefusalKind::WrongRole => Code::WrongRole,

@@ -388,7 +388,10 @@ fn place(operation: &Operation, values: &[(Parameter, String)], request: &mut Re
         }
     }
     // Other parameters of the path are the id of an unknown ride or booking.
-    path = path.replace("{id}", "01J00000000000000000000000").replace("{booking_id}", &"0".repeat(64));
+    path = path
+        .replace("{id}", "01J00000000000000000000000")
+        .replace("{booking_id}", &"0".repeat(64))
+        .replace("{order_key}", "unknown");
     request.target = if query.is_empty() { path } else { format!("{path}?{}", query.join("&")) };
 }
 

@@ -13,6 +13,7 @@ mod embedded;
 mod generate;
 mod itinerary;
 mod openapi;
+mod orders;
 mod server;
 mod story;
 
@@ -58,6 +59,7 @@ async fn every_answer_is_one_that_the_document_promises() {
     let mut rider = Party::start(&document, Role::Rider, &[]).await;
     story::rides(&mut driver, &mut rider).await;
     itinerary::story(&mut driver, &mut rider).await;
+    orders::story(&mut rider).await;
 
     let mut broken: BTreeMap<String, String> = BTreeMap::new();
     let mut statuses: BTreeMap<u16, u64> = BTreeMap::new();

@@ -184,6 +184,7 @@ impl<'d> Party<'d> {
                 path.replace("{id}/changes/{number}", id)
                     .replace("{id}", id)
                     .replace("{key}", id)
+                    .replace("{order_key}", id)
                     .replace("{booking_id}", id)
                     .replace("{level}/{x}/{y}", id)
             ),

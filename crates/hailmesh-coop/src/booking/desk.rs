@@ -7,11 +7,11 @@ use hailmesh_market::{Action, RideId};
 use hailmesh_types::{Class, Duration, Hash, Message, PublicKey, Timestamp};
 
 use super::answer::BookingQuestion;
-use super::handover::RideReport;
 use super::order::{BookingId, Quote, Source};
 use super::record::Booking;
 use super::recovery::DeskTime;
 use super::refusal::BookingRefusal;
+use super::ride_report::RideReport;
 use super::status::{BookingNews, BookingState};
 use super::times::LATE_MAX;
 

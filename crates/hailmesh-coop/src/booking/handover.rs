@@ -5,24 +5,24 @@
 
 use hailmesh_market::journal::SecretSeed;
 use hailmesh_market::notes::PlaceLabels;
-use hailmesh_market::{Action, DeskTerms, NoteCommand, RideDetails, RideId, RideOrder, RideView, Role};
-use hailmesh_types::{Amount, Duration, Money, Private, PublicKey, Resolution, Timestamp};
+use hailmesh_market::{Action, DeskTerms, NoteCommand, RideId, RideOrder, RideView, Role};
+use hailmesh_types::{Amount, Duration, Money, Private, Resolution, Timestamp};
 use hailmesh_wire::{RejectReason, RideState};
 
 use super::alert::BookingAlert;
 use super::promise::PromiseState;
 use super::record::{Attempt, AttemptPhase, Booking};
 use super::recovery::DeskTime;
+use super::ride_report::RideReport;
 use super::status::{BookedCar, BookingNews, BookingState};
 use super::times::{
-    HAIL_LEAD_TIME, LATE_HAIL_LEAD_TIME, LATE_MAX, LATE_SEARCH_LEAD_TIME, ON_TIME_TOLERANCE,
-    REMINDER_LEAD_TIME, RETENTION_TIME, SEARCH_LEAD_TIME, SEARCH_TIME, drive_between, minutes,
+    ATTEMPT_INTERVAL_MIN, HAIL_LEAD_TIME, LATE_HAIL_LEAD_TIME, LATE_MAX, LATE_SEARCH_LEAD_TIME,
+    ON_TIME_TOLERANCE, REMINDER_LEAD_TIME, RETENTION_TIME, SEARCH_LEAD_TIME, SEARCH_TIME, drive_between,
+    minutes,
 };
 
 /// How long one hail lasts. The next one listens where the member is by then.
 const HAIL_TIME: Duration = minutes(1);
-/// The least time between two searches for a booking.
-const ATTEMPT_INTERVAL_MIN: Duration = Duration::from_secs(10);
 /// What a member who is far away gets beyond its drive.
 const DRIVE_MARGIN: Duration = minutes(12);
 /// What a member who is online gets beyond twice its drive, if that is less: a long drive is less certain.
@@ -33,25 +33,10 @@ const DELAY_MAX: Duration = minutes(30);
 /// its driver may be waiting with a locked phone.
 const SILENCE_MAX: Duration = minutes(3);
 const REPLACEMENT_LEAD_TIME: Duration = minutes(8);
-/// A car that is overdue by this long is replaced (P9.5).
-const OVERDUE_MAX: Duration = minutes(10);
-/// A ride whose car is out of reach from the pickup on ends so long after it should have.
-const ABANDONED_TIME: Duration = minutes(60);
 /// After so long a search for a booking ahead, its rider and a clerk are warned.
 const SEARCH_WARNING_DELAY: Duration = minutes(3);
 /// Most firm cars that are replaced. Each has learned the pickup.
 const REPLACEMENTS_MAX: u32 = 3;
-
-/// What the desk's node shows of a ride.
-#[derive(Debug, Clone)]
-pub struct RideReport {
-    /// The ride.
-    pub view: RideView,
-    /// The warnings about the ride.
-    pub details: RideDetails,
-    /// The identity for which the co-op vouches, once a driver is bound.
-    pub driver: Option<PublicKey>,
-}
 
 impl Booking {
     /// When the desk has to look at it next. For one that is over, that is its erasure.
@@ -187,11 +172,8 @@ impl Booking {
     }
 
     /// The ride goes on.
-    fn follow(
-        &mut self,
-        time: DeskTime,
-        RideReport { view, details, driver }: &RideReport,
-    ) -> Option<Action> {
+    fn follow(&mut self, time: DeskTime, report: &RideReport) -> Option<Action> {
+        let RideReport { view, driver, .. } = report;
         let now = time.now;
         if self.has_car() && view.vehicle.is_some() && self.hold.take().is_some() {
             // Only the office's store was restored: the node still has the ride.
@@ -205,10 +187,8 @@ impl Booking {
         if self.status.is_cancelling || attempt.phase == AttemptPhase::Ending {
             return Some(Action::Cancel(view.ride));
         }
-        attempt.silent_since = details
-            .is_out_of_reach
-            .then(|| attempt.silent_since.unwrap_or(now).max(time.running_since).min(now));
-        let silence = attempt.silent_since.map_or(Duration::ZERO, |since| Duration::between(since, now));
+        attempt.silent_since = attempt.silent_since.map(|since| since.max(time.running_since));
+        let silence = report.count_silence(now, &mut attempt.silent_since);
         let was_labelled = std::mem::replace(&mut attempt.is_labelled, true);
         self.take_state(now, view);
         self.driver = driver.filter(|_| self.has_car()).or(self.driver);
@@ -216,8 +196,8 @@ impl Booking {
             self.warn_if_late(now, view);
         }
         let is_silent = silence >= SILENCE_MAX && now + REPLACEMENT_LEAD_TIME >= self.status.pickup_at;
-        let is_overdue = view.late_at.is_some_and(|at| now > at.max(self.status.pickup_at) + OVERDUE_MAX);
-        let is_abandoned = silence > self.status.quote.figures.ride_time().saturating_add(ABANDONED_TIME);
+        let is_overdue = report.is_overdue(now, self.status.pickup_at);
+        let is_abandoned = RideReport::is_abandoned(silence, self.status.quote.figures.ride_time());
         match self.status.state {
             _ if !time.may_end() => {}
             BookingState::Firm if is_silent || is_overdue => self.lose_driver(now, BookingNews::DriverSilent),

@@ -19,6 +19,7 @@ mod recovery;
 mod refusal;
 mod review;
 mod ride_access;
+mod ride_report;
 mod schedule;
 mod status;
 mod times;
@@ -28,17 +29,17 @@ pub use alert::{BookingAlert, RaisedAlert};
 pub use answer::{BookedRide, BookingAnswer, BookingQuestion, DESK_PATH, DeskInfo};
 pub use board::Member;
 pub use desk::{Desk, Write};
-pub use handover::RideReport;
 pub use order::{BOOKINGS_PATH, BookingId, Order, Place, Quote, RideFigures, Source};
 pub use promise::{Board, BoardQuestion, OpenBooking, PROMISES_PATH, Promise, PromiseState, Verdict};
 pub use record::Booking;
 pub use refusal::BookingRefusal;
 pub use review::Conditions;
 pub use ride_access::{RIDE_PARTS, RIDE_PATH, RideAction, RideAnswer, RideQuestion, RideReply};
+pub use ride_report::RideReport;
 pub use schedule::{OwnPromise, Schedule};
 pub use status::{BookedCar, BookingNews, BookingState, BookingStatus};
 pub use times::{
-    HAIL_LEAD_TIME, LATE_MAX, LEAD_TIME_MAX, LEAD_TIME_MIN, ON_TIME_TOLERANCE, REMINDER_LEAD_TIME,
-    RETENTION_TIME,
+    ATTEMPT_INTERVAL_MIN, HAIL_LEAD_TIME, LATE_MAX, LEAD_TIME_MAX, LEAD_TIME_MIN, ON_TIME_TOLERANCE,
+    REMINDER_LEAD_TIME, RETENTION_TIME, SEARCH_TIME,
 };
 pub use town_clock::{TownClock, UtcOffset};

@@ -28,7 +28,9 @@ pub const ON_TIME_TOLERANCE: Duration = minutes(5);
 /// So long after it the desk gives up.
 pub const LATE_MAX: Duration = minutes(15);
 /// How long the desk searches for a caller, or after a car has fallen through.
-pub(super) const SEARCH_TIME: Duration = minutes(5);
+pub const SEARCH_TIME: Duration = minutes(5);
+/// The least time between two searches for a booking.
+pub const ATTEMPT_INTERVAL_MIN: Duration = Duration::from_secs(10);
 /// So long after its end a booking is erased.
 pub const RETENTION_TIME: Duration = minutes(30 * 24 * 60);
 

@@ -312,6 +312,9 @@ impl Engine {
                     if records.iter().any(|record| matches!(record, Record::Bound(_) | Record::Peer { .. })) {
                         self.remember_soon();
                     }
+                    for ride in records.iter().filter_map(|record| self.market.ride_changed_by(record)) {
+                        self.log.changed_rides.add(ride);
+                    }
                     self.queue.push_batch(records);
                 }
                 Queued::Output(Output::Judge { message, verdict }) => self.judge(message, verdict).await,

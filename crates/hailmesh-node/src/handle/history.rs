@@ -1,6 +1,6 @@
 //! The rides of a node, page by page: those in memory and older ones from the store.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use hailmesh_market::{Record, RideId, RideView, StoredRide};
 
@@ -54,6 +54,12 @@ impl NodeHandle {
             items.extend(open);
         }
         Ok(RidesPage { items, next })
+    }
+
+    /// Waits for rides that may have changed since the last call. Only the node's account may ask.
+    #[doc(hidden)]
+    pub async fn changed_rides(&self) -> BTreeSet<RideId> {
+        self.shared.log.changed_rides.take().await
     }
 
     /// A ride that only the store holds.

@@ -20,7 +20,6 @@ use tokio_util::sync::CancellationToken;
 
 use super::driver::{SHIFT_FILE, Shift};
 use super::network::Kind;
-use super::orders::{ORDERS_FILE, Orders};
 use super::running::Running;
 use super::{Error, Network};
 use crate::joining::{self, OfficeClient};
@@ -130,11 +129,7 @@ impl Options {
         setup: AccountSetup,
         network: &Network,
     ) -> Result<(Arc<Running>, AbortHandle), Error> {
-        let document = |name| Document::new(setup.storage.clone(), name);
-        let shift = Shift::open(document(SHIFT_FILE));
-        let is_on_disk =
-            self.home.is_some() && matches!(network.0, Kind::Local(_) | Kind::Open { .. } | Kind::Coop(_));
-        let orders = Arc::new(Orders::open(document(ORDERS_FILE), is_on_disk));
+        let shift = Shift::open(Document::new(setup.storage.clone(), SHIFT_FILE));
         self.start.is_offline |= self.role == Role::Driver && shift.is_offline()?;
         let settings = config.settings.clone();
         let is_local = matches!(network.0, Kind::Local(_));
@@ -150,6 +145,7 @@ impl Options {
         let _alive = (closing.drop_guard(), network.clone());
         account.map().open().await;
         account.restore_coop().await;
+        let orders = Arc::clone(account.orders().await);
         let (last_job, last_ask) = Default::default();
         let running =
             Running { account, settings, timeout: self.timeout, shift, orders, last_job, last_ask, _alive };

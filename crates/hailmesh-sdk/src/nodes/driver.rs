@@ -169,7 +169,8 @@ impl Driver {
         Ok(self.node().ride(id).await?.map(|_| self.handle(id)))
     }
 
-    /// The latest jobs, open or not, the newest first. After a restart the node has those among its last 256 agreements.
+    /// The latest jobs, open or not, the newest first. After a restart the node has at least those among its last
+    /// 256 agreements.
     ///
     /// Dropping the future changes nothing.
     pub async fn jobs(&self) -> Result<Vec<Job>, Error> {
@@ -218,6 +219,14 @@ impl Driver {
     /// If the future is dropped, the position may be set all the same.
     pub async fn move_to(&self, place: GeoPoint) -> Result<(), Error> {
         self.0.execute(Action::Move(Private(place))).await
+    }
+
+    /// Waits for the entries of the feed after the one with this number, at first 0. The feed has each job, step,
+    /// ending and sum, also one that comes days later. With a home it goes on after a restart.
+    ///
+    /// Dropping the future loses no entry.
+    pub async fn feed(&self, after: u64) -> Result<crate::FeedPage, Error> {
+        self.0.feed(after).await
     }
 
     /// The node's events from now on, its problems among them, as a `Stream` that ends with the node.

@@ -1,13 +1,13 @@
 //! How a ride has ended, and its receipt.
 
 use hailmesh_node::wire;
-use hailmesh_types::{Money, Role};
+use hailmesh_types::{Amount, Money, Role};
 
 use super::Error;
 use super::running::Running;
 use crate::node::{NodeError, ReceiptFacts, RideId, RideState, RideView};
 
-/// The verified record of a completed ride.
+/// The verified record of a completed ride, or of a fee.
 #[derive(Debug, Clone)]
 #[non_exhaustive]
 pub struct Receipt {
@@ -37,6 +37,11 @@ pub struct Ending {
     pub receipt: Option<Receipt>,
 }
 
+/// What the rider has signed to pay: a bill, a claim or a fee.
+pub(super) fn signed_sum(view: &RideView) -> Option<Amount> {
+    view.total.filter(|_| view.signed).or(view.conceded)
+}
+
 impl Running {
     pub(super) async fn ending(&self, ride: RideId) -> Result<Ending, Error> {
         let view = self.watch_ride(ride, |view| view.state.is_over()).await?;
@@ -45,7 +50,7 @@ impl Running {
         Ok(Ending {
             state: view.state,
             cancelled_by: view.cancelled_by,
-            signed: view.total.filter(|_| view.signed).or(view.conceded).and_then(money),
+            signed: signed_sum(&view).and_then(money),
             claimed: view.claimed.and_then(money),
             receipt,
         })
@@ -58,13 +63,13 @@ impl Running {
     }
 
     /// None without a bill.
-    async fn receipt_of(&self, view: &RideView) -> Result<Option<Receipt>, Error> {
+    pub(super) async fn receipt_of(&self, view: &RideView) -> Result<Option<Receipt>, Error> {
         let Some(bytes) = self.node().receipt(view.ride).await? else { return Ok(None) };
         let issuers = self.node().coop_view().await?.issuers;
         let verify = |receipt: wire::Receipt| receipt.verify_with(&issuers, self.node().signatures());
         let facts = wire::Receipt::decode(&bytes).and_then(verify);
         let facts = facts.map_err(|error| NodeError::History(error.to_string()))?;
-        let signed = facts.total.or(view.total.filter(|_| view.signed));
+        let signed = facts.total.or(signed_sum(view));
         let Some(amount) = signed.or(facts.asked) else { return Ok(None) };
         let total = Money { amount, currency: facts.fare.1 };
         Ok(Some(Receipt { total, is_signed: signed.is_some(), facts, bytes }))

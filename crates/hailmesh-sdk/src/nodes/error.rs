@@ -42,6 +42,9 @@ pub enum Error {
     /// The node has stopped, or its store does not work.
     #[error(transparent)]
     Node(#[from] NodeError),
+    /// The order has failed for this reason before the awaited step. Without a reason it was cancelled.
+    #[error("the order has ended: {}", .0.map_or_else(|| "it was cancelled".to_owned(), |why| why.to_string()))]
+    OrderEnded(Option<crate::OrderReason>),
 }
 
 impl Error {

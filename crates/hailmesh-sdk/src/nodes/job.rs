@@ -115,6 +115,8 @@ impl Job {
     /// come a moment after the boarding, so it waits for them within the node's [timeout](crate::Builder::timeout). It
     /// is empty only for a ride without a destination, which goes by the meter.
     ///
+    /// They come from the rider's node. While that is down the call times out, and the driver asks the passenger.
+    ///
     /// Dropping the future changes nothing.
     pub async fn route(&self) -> Result<Vec<GeoPoint>, Error> {
         let has_all_places = || async {
@@ -207,7 +209,8 @@ impl Job {
         self.driver.received_message(self.id, number).await
     }
 
-    /// Waits until the ride is over in any way, and says what is owed.
+    /// Waits until the ride is over in any way, and says what is owed now. A rider may sign a claim later, which the
+    /// [feed](crate::Driver::feed) reports.
     ///
     /// Dropping the future changes nothing.
     pub async fn ended(&self) -> Result<Ending, Error> {

@@ -1,7 +1,7 @@
 //! Real nodes. `network` and `builder` start them, and `running` is what both sides share.
 //!
 //! * `driver`, `job`: a car and its side of a ride; `rider`, `ride`, `trip`: the other side.
-//! * `orders`, `saved_order`: what makes an order safe to repeat; `ending`: how a ride has ended.
+//! * `placed_order`: an order that the node looks after; `ending`: how a ride has ended.
 //! * `city`: the same nodes in a simulated city.
 
 mod builder;
@@ -12,21 +12,21 @@ mod ending;
 mod error;
 mod job;
 mod network;
-mod orders;
+mod placed_order;
 mod ride;
 mod rider;
 mod running;
-mod saved_order;
 mod trip;
 
 pub use builder::Builder;
 #[cfg(feature = "sim")]
-pub use city::{OnNode, OpenCity, SimulatedPassenger};
+pub use city::{AnyNode, OnNode, OpenCity, SimulatedPassenger, SteppedCity};
 pub use driver::{Ask, Driver};
 pub use ending::{Ending, Receipt};
 pub use error::Error;
 pub use job::Job;
 pub use network::Network;
+pub use placed_order::PlacedOrder;
 pub use ride::Ride;
 pub use rider::Rider;
 pub use trip::{Passenger, Trip};

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use hailmesh_types::{Amount, Money};
 
+use super::ending::signed_sum;
 use super::running::{Running, ended};
 use super::{Ending, Error, Receipt};
 use crate::node::RideState::{Arrived, Completed, EnRoute, Firm, InProgress};
@@ -12,7 +13,7 @@ use crate::node::{Action, Itinerary, Message, RideId, RideView};
 /// A rider's side of a ride: [`agreed`](Self::agreed), [`arrived`](Self::arrived), [`billed`](Self::billed),
 /// [`pay`](Self::pay). The first three wait without a timeout, and fail if the ride ends before their step.
 ///
-/// Until the car arrives, the node may change to another: a nearer one (`rider.change_car`), or the next after a
+/// Until boarding, the node may change to another: a nearer one (`rider.change_car`), or the next after a
 /// driver has cancelled. The ride keeps its id. Dropping a `Ride` does not cancel it.
 ///
 /// ```no_run
@@ -83,7 +84,8 @@ impl Ride {
     }
 
     /// The code that the passenger gives the driver of the present car: six digits, or 26 characters after too many
-    /// wrong tries. Each car has another, so it is final only once the car has [`arrived`](Self::arrived).
+    /// wrong tries. Each car has another, and a driver may cancel even after the arrival. The
+    /// [feed](crate::Rider::feed) has each new code.
     ///
     /// Dropping the future changes nothing.
     pub async fn boarding_code(&self) -> Result<String, Error> {
@@ -121,17 +123,18 @@ impl Ride {
         if bill.amount > limit { Err(Error::Bill(bill)) } else { self.accept_bill(bill.amount).await }
     }
 
-    /// Signs the bill if it has this total, as after [`Error::Bill`]. It is safe to repeat.
+    /// Signs a bill or a claim if it has this total, as after [`Error::Bill`]. It is safe to repeat.
     ///
     /// If the future is dropped, the bill may be signed all the same.
     pub async fn accept_bill(&self, total: Amount) -> Result<Receipt, Error> {
         if let Err(error) = self.rider.execute(Action::AcceptFare(self.id, total)).await {
             let view = self.view().await?;
-            if !view.signed || view.total != Some(total) {
+            if signed_sum(&view) != Some(total) {
                 return Err(error);
             }
         }
-        let receipt = self.receipt().await?;
+        let view = self.view().await?;
+        let receipt = self.rider.receipt_of(&view).await?.ok_or(Error::Ended(view.state))?;
         if receipt.is_signed { Ok(receipt) } else { Err(Error::Bill(receipt.total)) }
     }
 
@@ -150,13 +153,18 @@ impl Ride {
         self.rider.receipt(self.id, self.rider.timeout).await
     }
 
-    /// Ends the search, or the ride before boarding. [`RideView::cancel_fee`] says what that costs.
+    /// Ends the search, or the ride before boarding, and its order. [`RideView::cancel_fee`] says what that costs.
     ///
     /// If the future is dropped, the ride may be cancelled all the same.
     pub async fn cancel(&self) -> Result<(), Error> {
-        // First, so that no crash brings the search back. A full disk must not keep a rider from cancelling.
-        let _forgotten = self.rider.orders.end_search(self.id).await;
-        self.rider.execute(Action::Cancel(self.id)).await
+        self.rider.orders.cancel_ride(self.id, Amount::MAX).await.map_err(Error::of_account)
+    }
+
+    /// Ends a ride after boarding whose driver has vanished. It signs no sum, and the driver can still claim the fare.
+    ///
+    /// If the future is dropped, the ride may be ended all the same.
+    pub async fn end_alone(&self) -> Result<(), Error> {
+        self.rider.execute(Action::EndAlone(self.id)).await
     }
 
     /// Where the ride goes: its stops, how many are passed, and its last change.
@@ -187,7 +195,7 @@ impl Ride {
         self.rider.received_message(self.id, number).await
     }
 
-    /// Waits until the ride is over in any way, and says what is owed.
+    /// Waits until the ride is over in any way, and says what is owed now. The [feed](crate::Rider::feed) has later sums.
     ///
     /// Dropping the future changes nothing.
     pub async fn ended(&self) -> Result<Ending, Error> {

@@ -18,7 +18,7 @@ const QUOTE_POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// How long a quote waits for further cars, if the node has only just heard of the first.
 const FURTHER_CARS_DELAY: Duration = Duration::from_secs(1);
 
-/// A rider's node. It has one ride of its own at a time, and any number for [passengers](Self::begin_for). It runs
+/// A rider's node. It looks after up to 200 [orders](Self::place_order) at once, and runs
 /// until it is stopped or its clones and rides are all dropped.
 ///
 /// ```no_run
@@ -46,9 +46,7 @@ impl Builder<Rider> {
     ///
     /// If the future is dropped, no node runs.
     pub async fn start(self, network: &Network) -> Result<Rider, Error> {
-        let rider = self.0.start(network).await?;
-        rider.resume_searches().await?;
-        Ok(Rider(rider))
+        self.0.start(network).await.map(Rider)
     }
 }
 
@@ -60,6 +58,16 @@ impl Rider {
 
     fn handle(&self, id: RideId) -> Ride {
         Ride { rider: Arc::clone(&self.0), id }
+    }
+
+    async fn search(&self, key: Option<&str>, order: RideOrder) -> Result<Ride, Error> {
+        // Whoever has chosen the id of a ride keeps its order, too.
+        if let Some(id) = order.desk.as_ref().map(|desk| desk.ride).or(order.id) {
+            self.0.execute(order).await?;
+            return Ok(self.handle(id));
+        }
+        let id = self.0.orders.search(key.map(str::to_owned), order).await.map_err(Error::of_account)?;
+        Ok(self.handle(id))
     }
 
     /// The fare with each car that the node would ask, the best first; none if it hears of no car within 10 s. The
@@ -90,21 +98,22 @@ impl Rider {
     }
 
     /// Begins to look for a car for the rider itself, and returns at once. [`Ride::agreed`] waits for the car.
+    /// A person must watch such a ride, and there is one at a time; a program wants [`place_order`](Self::place_order).
     ///
     /// The `key` is your own name of this order, such as its number. The call is safe to repeat, with a home also after
     /// a crash: it returns the key's ride if that is open or has had a car, and otherwise searches again. A key with
-    /// other places, seats or another name is [`Error::Invalid`]. The last 2,000 keys are remembered.
+    /// other places, seats or another name is [`Error::Invalid`]. At least the last 10,000 keys are remembered.
     ///
     /// If the future is dropped, the order may be placed all the same, and [`ride_of`](Self::ride_of) finds it.
     pub async fn begin(&self, key: &str, trip: Trip) -> Result<Ride, Error> {
-        Ok(self.handle(self.0.place(Some(key), trip.order(&self.0, None)?).await?))
+        self.search(Some(key), trip.order(&self.0, None)?).await
     }
 
     /// As [`begin`](Self::begin), for someone else, such as a hotel's guest. Such rides run side by side.
     ///
     /// If the future is dropped, the order may be placed all the same.
     pub async fn begin_for(&self, passenger: &Passenger, key: &str, trip: Trip) -> Result<Ride, Error> {
-        Ok(self.handle(self.0.place(Some(key), trip.order(&self.0, Some(passenger))?).await?))
+        self.search(Some(key), trip.order(&self.0, Some(passenger))?).await
     }
 
     /// Returns when a driver has agreed, or [`Error::NoCar`] after the trip's patience. [`begin`](Self::begin) is the
@@ -120,7 +129,7 @@ impl Rider {
     /// If the future is dropped, the search goes on.
     pub async fn order(&self, order: RideOrder) -> Result<Ride, Error> {
         let limit = self.0.timeout.saturating_add(order.request.patience.into());
-        let ride = self.handle(self.0.place(None, order).await?);
+        let ride = self.search(None, order).await?;
         self.0
             .until(ride.id, &[Firm, EnRoute, Arrived, InProgress, Completed], "an agreement", limit)
             .await?;
@@ -140,7 +149,8 @@ impl Rider {
     ///
     /// Dropping the future changes nothing.
     pub async fn ride_of(&self, key: &str) -> Result<Option<Ride>, Error> {
-        Ok(self.0.ride_of(key).await?.map(|view| self.handle(view.ride)))
+        let Some(id) = self.0.orders.ride_of(key).await.map_err(Error::of_account)? else { return Ok(None) };
+        self.ride(id).await
     }
 
     /// The ride or search under way, also after a restart from a home; of several, the newest.
@@ -177,6 +187,14 @@ impl Rider {
     /// If the future is dropped, the position may be set all the same.
     pub async fn move_to(&self, place: GeoPoint) -> Result<(), Error> {
         self.0.execute(Action::Move(Private(place))).await
+    }
+
+    /// Waits for the entries of the feed after the one with this number, at first 0. The feed has each car, code,
+    /// ending and sum, also one that comes days later. With a home it goes on after a restart.
+    ///
+    /// Dropping the future loses no entry.
+    pub async fn feed(&self, after: u64) -> Result<crate::FeedPage, Error> {
+        self.0.feed(after).await
     }
 
     /// The node's events from now on, its problems among them, as a `Stream` that ends with the node.

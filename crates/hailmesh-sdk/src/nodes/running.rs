@@ -4,13 +4,13 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use hailmesh_account::Account;
+use hailmesh_account::orders::{FeedPage, Orders};
 use hailmesh_node::config::Settings;
 use hailmesh_types::{Private, Text};
 use tokio::time::sleep;
 use tokio_util::sync::DropGuard;
 
 use super::driver::Shift;
-use super::orders::Orders;
 use super::{Error, Network};
 use crate::node::{
     Action, EventItem, Itinerary, Message, NodeError, NodeEvent, NodeHandle, NoteCommand, Refusal, RideId,
@@ -64,21 +64,6 @@ pub(super) async fn watch<T, Look: Future<Output = Result<Option<T>, Error>>>(
     }
 }
 
-/// Waits until a ride is as wanted, or is over.
-pub(super) async fn watch_ride(
-    node: &NodeHandle,
-    ride: RideId,
-    is_wanted: impl Fn(&RideView) -> bool,
-) -> Result<RideView, Error> {
-    let is_of_ride =
-        |event: &NodeEvent| matches!(event, NodeEvent::Market(event) if event.ride() == Some(ride));
-    watch(node, is_of_ride, || async {
-        let view = node.ride(ride).await?.ok_or(Refusal::UnknownRide { ride })?;
-        Ok((is_wanted(&view) || view.state.is_over()).then_some(view))
-    })
-    .await
-}
-
 /// Why a ride that is over does not reach a step.
 pub(super) fn ended(view: RideView) -> Error {
     match view.no_match {
@@ -100,12 +85,19 @@ impl Running {
         Ok(self.node().ride(ride).await?.ok_or(Refusal::UnknownRide { ride })?)
     }
 
+    /// Waits until a ride is as wanted, or is over.
     pub(super) async fn watch_ride(
         &self,
         ride: RideId,
         is_wanted: impl Fn(&RideView) -> bool,
     ) -> Result<RideView, Error> {
-        watch_ride(self.node(), ride, is_wanted).await
+        let is_of_ride =
+            |event: &NodeEvent| matches!(event, NodeEvent::Market(event) if event.ride() == Some(ride));
+        watch(self.node(), is_of_ride, || async {
+            let view = self.view(ride).await?;
+            Ok((is_wanted(&view) || view.state.is_over()).then_some(view))
+        })
+        .await
     }
 
     /// Waits without a timeout for a step of a ride.
@@ -183,8 +175,14 @@ impl Running {
         .await
     }
 
+    pub(super) async fn feed(&self, after: u64) -> Result<FeedPage, Error> {
+        self.orders.wait_for_feed(after).await.map_err(Error::of_account)?;
+        self.orders.feed(after).await.map_err(Error::of_account)
+    }
+
     pub(super) async fn stop(&self) {
         self.account.closing().cancel();
+        self.orders.finish_writing().await;
         self.node().shutdown().await;
     }
 }

@@ -2,8 +2,9 @@
 
 use std::time::Duration;
 
+use hailmesh_account::orders::DEADLINE_DEFAULT;
 use hailmesh_market::STOPS_MAX;
-use hailmesh_types::{Class, Features, GeoPoint, Money, Private, Seats, Text};
+use hailmesh_types::{Class, Features, GeoPoint, Money, Private, PublicKey, Seats, Text};
 
 use super::Error;
 use super::running::Running;
@@ -29,6 +30,8 @@ pub struct Trip {
     features: Features,
     max_fare: Option<Money>,
     patience: Duration,
+    deadline: Option<Duration>,
+    first_driver: Option<PublicKey>,
 }
 
 impl Trip {
@@ -44,6 +47,8 @@ impl Trip {
             features: Features::NONE,
             max_fare: None,
             patience: DEFAULT_PATIENCE,
+            deadline: None,
+            first_driver: None,
         }
     }
 
@@ -75,9 +80,32 @@ impl Trip {
         Self { max_fare: Some(limit), ..self }
     }
 
-    /// How long to search before [`Error::NoCar`]; 60 s by default.
+    /// How long [`Rider::begin`](crate::Rider::begin) searches before [`Error::NoCar`]; 60 s by default.
     pub const fn patience(self, patience: Duration) -> Self {
         Self { patience, ..self }
+    }
+
+    /// For how long a [placed order](crate::Rider::place_order) looks for cars: 1 s to 2 h, and 30 min by default. A
+    /// car that is on its way by then still comes.
+    pub const fn deadline(self, after: Duration) -> Self {
+        Self { deadline: Some(after), ..self }
+    }
+
+    /// Asks the `driver` of a [quote](crate::Rider::quote) first, and others if that one does not agree.
+    pub const fn first_driver(self, driver: PublicKey) -> Self {
+        Self { first_driver: Some(driver), ..self }
+    }
+
+    /// As over HTTP, a passenger who has been told of a car gets no nearer one instead.
+    pub(super) fn order_until_deadline(
+        self,
+        rider: &Running,
+        passenger: &Passenger,
+    ) -> Result<RideOrder, Error> {
+        let mut order =
+            self.patience(self.deadline.unwrap_or(DEADLINE_DEFAULT.into())).order(rider, Some(passenger))?;
+        order.request.change_car = false;
+        Ok(order)
     }
 
     /// The order of this trip, for a passenger or else for the rider of the settings.
@@ -98,11 +126,11 @@ impl Trip {
             class: self.class.or_else(|| rider.account.usual_class()).unwrap_or(Class::STANDARD),
             party: Seats::new(self.seats).map_err(Error::invalid)?,
             features: self.features,
-            first: None,
+            first: self.first_driver,
             patience: hailmesh_types::Duration::from_millis(patience_ms),
             pickup_within: None,
             open: settings.open,
-            change_car: settings.change_car,
+            change_car: settings.change_car && self.first_driver.is_none(),
             name: Text::typed(name).map_err(invalid("name"))?,
             phone: Text::phone(phone).map_err(invalid("phone"))?,
             note: Text::typed(note).map_err(invalid("note"))?,

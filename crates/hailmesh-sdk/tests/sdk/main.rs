@@ -2,6 +2,7 @@
 
 #[path = "../../examples/dispatcher.rs"]
 mod dispatcher;
+mod feed;
 #[path = "../../examples/fleet.rs"]
 mod fleet;
 #[path = "../../examples/gateway.rs"]
@@ -11,7 +12,10 @@ mod hotel;
 mod nodes;
 mod open_city;
 mod orders;
+mod placed_orders;
+mod random_desks;
 mod readme;
+mod released;
 #[path = "../../examples/ride.rs"]
 mod ride;
 mod rules;

@@ -182,3 +182,30 @@ fn a_route_waits_for_its_destination_and_an_ended_job_is_listed_after_a_restart(
         Ok(())
     });
 }
+
+#[test]
+#[should_panic(expected = "the books do not add up")]
+fn a_panic_in_a_spawned_task_fails_the_test() {
+    crate::alone_in_a_city(async |city| {
+        tokio::spawn(async { panic!("the books do not add up") });
+        city.until_end().await;
+        Ok(())
+    });
+}
+
+#[test]
+fn a_program_opens_a_socket_in_a_city_on_a_real_map() -> crate::Outcome {
+    let extract = std::fs::File::open(concat!(
+        env!("CARGO_MANIFEST_DIR"),
+        "/../../tests/released/a8a16c0/town.osm.pbf"
+    ))?;
+    let town = City::on_map(extract)?.drivers(3).riders_per_hour(60.0).minutes(10);
+    assert!(town.scenario()?.roads.downtown().distance_m(crate::place(0.0)) > 20_000.0);
+    let report = OpenCity::run(&town, async |city| {
+        tokio::net::TcpListener::bind("127.0.0.1:0").await?;
+        city.until_end().await;
+        Ok(())
+    });
+    assert!(report.served() > 0);
+    Ok(())
+}

@@ -106,7 +106,7 @@ async fn a_home_keeps_names_only_during_a_search_and_a_damaged_file_stays() -> O
     let dir = tempfile::tempdir()?;
     let home = dir.path().join("rider");
     let guest = Passenger::new("Room Quux", "");
-    let saved = || std::fs::read_to_string(home.join("orders.json"));
+    let saved = || std::fs::read_to_string(home.join("orders/current.json"));
     let rider = Rider::at(place(0.0)).home(&home).start(&network).await?;
     let id = rider.begin_for(&guest, "key-xyzzy", trip().stop_at(place(0.01)).seats(3)).await?.id();
     rider.stop().await;
@@ -119,13 +119,30 @@ async fn a_home_keeps_names_only_during_a_search_and_a_damaged_file_stays() -> O
     rider.stop().await;
     assert!(!saved()?.contains("Quux"));
 
-    std::fs::write(home.join("orders.json"), "{")?;
+    std::fs::write(home.join("orders/current.json"), "{")?;
     let rider = Rider::at(place(0.0)).home(&home).start(&network).await?;
     assert!(
-        matches!(rider.begin("next", trip()).await, Err(Error::Home(text)) if text.contains("orders.json"))
+        matches!(rider.begin("next", trip()).await, Err(Error::Home(text)) if text.contains("current.json"))
     );
     let _car = Driver::at(place(0.0)).start(&network).await?;
     rider.request(trip()).await?;
     assert_eq!(saved()?, "{");
     Ok(())
+}
+
+#[test]
+fn each_guest_gets_another_car_after_a_cancellation() {
+    alone_in_a_city(async |city| {
+        let rider = start_rider(&city.network()).await?;
+        for key in ["a", "b"] {
+            let first = Driver::at(place(0.0)).start(&city.network()).await?;
+            let ride = rider.begin_for(&Passenger::default(), key, trip()).await?;
+            let job = first.next_job().await?;
+            first.go_offline().await?;
+            job.cancel().await?;
+            let second = Driver::at(place(0.0)).start(&city.network()).await?.next_job().await?;
+            assert_eq!(ride.agreed().await?.agreement, second.view().await?.agreement);
+        }
+        Ok(())
+    });
 }

@@ -125,9 +125,13 @@ impl Dealings {
         }
     }
 
-    /// When another rider has last wanted a car, or a frame between it and this rider was lost.
-    pub(super) fn disturbed_ms(&self, rider: u32, car: u32) -> u64 {
-        let wanted_ms = self.wanted.get(&car).filter(|(by, _)| *by != rider).map_or(0, |(_, at_ms)| *at_ms);
+    /// When another order has last wanted a car, or a frame between it and this rider was lost.
+    pub(super) fn disturbed_ms(&self, rider: u32, has_other_orders: bool, car: u32) -> u64 {
+        let wanted_ms = self
+            .wanted
+            .get(&car)
+            .filter(|(by, _)| *by != rider || has_other_orders)
+            .map_or(0, |(_, at_ms)| *at_ms);
         wanted_ms.max(self.pair(rider, car).lost_ms)
     }
 

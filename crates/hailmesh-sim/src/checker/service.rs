@@ -50,6 +50,8 @@ pub(crate) struct Order {
     pub(crate) host: u32,
     pub(crate) placed_ms: u64,
     pub(crate) request: RideRequest,
+    /// Whether the host has other orders, which compete as other riders do.
+    pub(crate) is_parallel: bool,
     /// As [`Car::reachable_ms`].
     pub(crate) reachable_ms: u64,
     /// The host of the agreed car.
@@ -166,9 +168,11 @@ impl Case<'_> {
         let rider = self.order.host;
         free_ms.iter().filter_map(move |(&host, &free_ms)| {
             let car = self.cars.get(&host)?;
-            let is_able = self
-                .has_lasted(free_ms.max(car.reachable_ms).max(dealings.disturbed_ms(rider, host)))
-                && !dealings.has_declined(rider, host, self.order.placed_ms)
+            let is_able = self.has_lasted(free_ms.max(car.reachable_ms).max(dealings.disturbed_ms(
+                rider,
+                self.order.is_parallel,
+                host,
+            ))) && !dealings.has_declined(rider, host, self.order.placed_ms)
                 && !(car.terms.accept_mode == AcceptMode::Ask
                     && dealings.shown_ms(rider, host) >= free_ms.max(self.order.placed_ms))
                 && self.is_in_time(car)

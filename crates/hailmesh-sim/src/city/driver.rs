@@ -165,6 +165,12 @@ impl DriverPerson {
         (at, self.turn_ms.max(at_ms))
     }
 
+    /// The driver does nothing any more.
+    pub(super) fn quit(&mut self, shared: &Shared, at_ms: u64) {
+        let (at, _) = self.stop(shared, at_ms);
+        *self = Self { empty_m: self.empty_m, full_m: self.full_m, ..Self::new(at, self.seats) };
+    }
+
     /// Whether the driver wants a ride.
     pub(super) const fn is_free(&self) -> bool {
         self.online && matches!(self.task, Task::Idle { .. } | Task::Roaming(_))
@@ -208,7 +214,8 @@ fn profile(shared: &Shared, host: u32, seats: u8) -> DriverProfile {
         precision: shared.settings.driver_precision,
         discount: 0,
         vehicle: VehicleCard {
-            plate: Text::new("SIM 1").unwrap_or_default(),
+            plate: Text::new(format!("SIM {}", if shared.options.is_open { host + 1 } else { 1 }))
+                .unwrap_or_default(),
             model: Text::new("Estate").unwrap_or_default(),
             colour: Text::new("blue").unwrap_or_default(),
             photo: None,

@@ -45,7 +45,7 @@ mod unusual;
 pub use crate::checker::{AttackTally, Settled, Violation};
 pub use crate::cluster::SeededBug;
 #[doc(hidden)]
-pub use engine::open::{ExternalId, OpenRun, ToExternal};
+pub use engine::open::{ExternalId, Findings, OpenRun, ToExternal};
 pub use engine::{Progress, Run, run, run_with};
 pub(crate) use engine::{WARM_UP_MS, run_ruled};
 pub use fault::{FaultCounts, Faults};

@@ -250,6 +250,16 @@ impl Shard {
         }
     }
 
+    /// A car stops for good, and so does its node.
+    pub(super) fn vanish(&mut self, shared: &Shared, at_ms: u64, car: u32) {
+        let Some(mut host) = self.hosts[(car / self.of) as usize].take() else { return };
+        host.stop(at_ms);
+        host.back_ms = None;
+        host.crash_ms = u64::MAX;
+        host.driver().quit(shared, at_ms);
+        self.settle(Window { index: at_ms / self.length_ms, length_ms: self.length_ms }, host);
+    }
+
     /// Takes a host back after its turn.
     fn settle(&mut self, window: Window, mut host: Box<Host>) {
         for (topic, joins) in std::mem::take(&mut host.joined) {

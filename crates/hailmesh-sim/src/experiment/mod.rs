@@ -20,8 +20,8 @@ use crate::adversary::Behaviour;
 use crate::city::{
     self, OpenRun, Options, Partition, RunError, Settings, SettingsError, Signing, WARM_UP_MS,
 };
-use crate::scenario::{GridCity, Scenario, ScenarioError};
-use crate::{Dispatcher, DriverModel, Policy, Rule, baseline};
+use crate::scenario::{GridCity, RoadReading, Scenario, ScenarioError};
+use crate::{Dispatcher, DriverModel, Policy, Roads, Rule, baseline, import};
 
 /// A simulated city in which every car and every rider is a node. Equal settings give equal results.
 ///
@@ -42,6 +42,8 @@ use crate::{Dispatcher, DriverModel, Policy, Rule, baseline};
 pub struct City {
     pub(crate) grid: GridCity,
     scenario: Option<Arc<Scenario>>,
+    /// The roads of made-up demand, in place of the grid's.
+    roads: Option<Roads>,
     pub(crate) drivers: Option<u32>,
     pub(crate) seed: u64,
     pub(crate) settings: Settings,
@@ -68,6 +70,7 @@ impl City {
         Self {
             grid,
             scenario: None,
+            roads: None,
             drivers: None,
             seed: 1,
             settings: Settings { verify_receipts: true, ..Settings::default() },
@@ -81,6 +84,18 @@ impl City {
     /// A city with given trips. A run ignores `riders_per_hour`, `minutes` and `demand_seed`, with a warning.
     pub fn from_scenario(scenario: Arc<Scenario>) -> Self {
         Self { scenario: Some(scenario), ..Self::grid() }
+    }
+
+    /// The cars and riders of [`City::grid`] where the roads of an extract of OpenStreetMap are densest:
+    /// `City::on_map(File::open("town.osm.pbf")?)?`. Clone the city for further runs, since its routes take seconds.
+    ///
+    /// # Errors
+    /// When the extract cannot be read, or has no roads for cars.
+    pub fn on_map(extract: impl std::io::Read + Send) -> Result<Self, ScenarioError> {
+        let files = import::roads("the extract", extract, None)?;
+        let reading =
+            RoadReading::of_tables("the extract", files.nodes.as_bytes(), files.edges.as_bytes(), None)?;
+        Ok(Self { roads: Some(reading.into_parts().0), ..Self::grid() })
     }
 
     /// Gives the nodes the settings of real ones, which makes a run slower. Without it, cars show where their shifts
@@ -233,7 +248,11 @@ impl City {
             return Ok(Arc::clone(scenario));
         }
         let vehicles = self.grid.vehicles.max(self.drivers.unwrap_or(0));
-        Ok(Arc::new(GridCity { vehicles, ..self.grid.clone() }.generate()?))
+        let grid = GridCity { vehicles, ..self.grid.clone() };
+        Ok(Arc::new(match &self.roads {
+            Some(roads) => grid.generate_on(roads.clone(), roads.downtown())?,
+            None => grid.generate()?,
+        }))
     }
 
     /// The scenario, settings, fleet and seed of a run.
@@ -269,16 +288,25 @@ impl City {
         }
     }
 
-    /// Begins a run that nodes of an application can join. Prints the seed.
+    /// Takes the options of the command line.
     #[doc(hidden)]
-    pub fn open(&self) -> Result<OpenRun, RunError> {
+    pub const fn with_options(mut self, options: Options) -> Self {
+        self.options = options;
+        self
+    }
+
+    /// Begins a run that nodes of an application can join.
+    #[doc(hidden)]
+    pub fn open(&self, prints_seed: bool) -> Result<OpenRun, RunError> {
         let real = hailmesh_market::Timers::default();
         let city = self.clone().with(|settings| {
             settings.node.hide_start = true;
             settings.node.timers.status = real.status;
             settings.node.timers.unreach = real.unreach;
         });
-        city.announce();
+        if prints_seed {
+            city.announce();
+        }
         let (scenario, settings, fleet, seed) = city.plan()?;
         OpenRun::new(&scenario, &settings, &self.options, &self.rules, (fleet, seed), self.seeds())
     }

@@ -70,6 +70,9 @@ pub(crate) enum Command {
     /// Request a ride, and manage the rides of the node.
     #[command(subcommand)]
     Ride(RideCommand),
+    /// Order rides that the node looks after: side by side, through restarts, and with another car if one fails.
+    #[command(subcommand)]
+    Order(super::order::OrderCommand),
     /// Show what a ride would cost now, and with which cars. Asks no driver without --probe.
     Quote {
         #[command(flatten)]

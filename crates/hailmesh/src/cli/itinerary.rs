@@ -39,6 +39,13 @@ pub(crate) struct OrderArgs {
     /// its end.
     #[arg(long, value_name = "TIME", env = "HAILMESH_PICKUP_AT", conflicts_with_all = ["driver", "pickup_within"])]
     pub(crate) pickup_at: Option<PickupTime>,
+    #[command(flatten)]
+    pub(crate) person: PassengerArgs,
+}
+
+/// Who rides, if not the user.
+#[derive(Debug, Clone, Default, Args)]
+pub(crate) struct PassengerArgs {
     /// The ride is for this person. The driver gets that name instead of yours, and you a text to pass on.
     #[arg(long, value_name = "NAME", env = "HAILMESH_PASSENGER", hide_env_values = true)]
     pub(crate) passenger: Option<String>,

@@ -172,6 +172,7 @@ pub(crate) enum SimCommand {
     Watch(SimWatchArgs),
     Compare(Box<SimCompareArgs>),
     Day(SimDayArgs),
+    Serve(Box<super::sim_serve::SimServeArgs>),
 }
 
 /// `hailmesh sim run`.

@@ -77,7 +77,11 @@ fn pickup_within(text: &str) -> Result<Duration, String> {
     span(text, 60..=7_200, "expected 1m to 2h")
 }
 
-fn span(text: &str, seconds: std::ops::RangeInclusive<u64>, allowed: &str) -> Result<Duration, String> {
+pub(super) fn span(
+    text: &str,
+    seconds: std::ops::RangeInclusive<u64>,
+    allowed: &str,
+) -> Result<Duration, String> {
     let found = humantime::parse_duration(text).ok();
     let (least, most) = (Duration::from_secs(*seconds.start()), Duration::from_secs(*seconds.end()));
     found.filter(|span| (least..=most).contains(span)).ok_or_else(|| allowed.to_owned())

@@ -25,6 +25,7 @@ mod node;
 mod notes;
 mod offer;
 mod offers;
+mod order;
 mod passphrase;
 mod quote;
 mod receipt;
@@ -64,6 +65,7 @@ pub async fn execute(line: CommandLine) -> Result<Exit, Failure> {
         Command::Map(command) => app::map(&global, &homes()?, &command, out).await,
         Command::Here { place } => here::run(&homes()?, &place, out).await,
         Command::Ride(command) => ride::run(&homes()?, command, out).await,
+        Command::Order(command) => order::run(&homes()?, command, out).await,
         Command::Quote { args, quote } => quote::run(&homes()?, &args, &quote, out).await,
         Command::Payee(args) => notes::payee(&homes()?, args, out).await,
         Command::Offer { args, start } => offer::run(&homes()?, &args, start.hide_start, out).await,

@@ -229,6 +229,8 @@ impl NodeLaunch<'_> {
             let _ = node.execute(Action::GoOffline).await;
         }
         let account = Account::start(node.clone(), setup, CancellationToken::new());
+        // The API must know the searches of the last run from its first answer on.
+        account.orders().await;
         let server = match self.serve(&account, &home, api_addr).await {
             Ok(server) => server,
             Err(failure) => {

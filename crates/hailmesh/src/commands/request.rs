@@ -17,7 +17,7 @@ use super::itinerary;
 use super::locate::{near, waypoint, waypoints};
 use super::ride::{ask, called, confirm, details, eta, is_firm, next_step, refusal, vehicle};
 use super::select_ride::SelectedRide;
-use crate::cli::itinerary::{OrderArgs, StopArgs};
+use crate::cli::itinerary::{OrderArgs, PassengerArgs, StopArgs};
 use crate::cli::place;
 use crate::cli::trip::{RequestArgs, TripArgs};
 use crate::client::{self, Client, Pick};
@@ -60,9 +60,7 @@ pub(super) async fn run(
     body.currency = limit.map(|limit| limit.currency.to_string());
     body.patience_ms = u32::try_from(args.wait.as_millis()).ok();
     body.note.clone_from(&args.note);
-    body.name = order.passenger.clone().unwrap_or_default();
-    body.phone = order.passenger_phone.clone().unwrap_or_default();
-    body.for_passenger = order.passenger.is_some();
+    name_passenger(&mut body, &order.person);
     // Signals are caught before the search begins: a user who stops this process must not
     // leave a search behind.
     let mut stop = Signals::new()?;
@@ -120,7 +118,7 @@ pub(super) async fn run(
         }
         if hail.is_some() {
             out.remark("stickers can be swapped: check the plate before you give the boarding code");
-        } else if driver.is_none() && order.passenger.is_none() {
+        } else if driver.is_none() && order.person.passenger.is_none() {
             out.remark(
                 "a nearer car may still come instead, for no more money: `hailmesh ride show` says which",
             );
@@ -136,6 +134,12 @@ pub(super) async fn run(
     Ok(Exit::NoMatch)
 }
 
+pub(super) fn name_passenger(request: &mut RideRequestJson, person: &PassengerArgs) {
+    request.name = person.passenger.clone().unwrap_or_default();
+    request.phone = person.passenger_phone.clone().unwrap_or_default();
+    request.for_passenger = person.passenger.is_some();
+}
+
 /// A trip whose places are known.
 pub(super) struct Trip {
     args: TripArgs,
@@ -146,7 +150,7 @@ pub(super) struct Trip {
 
 impl Trip {
     /// A request for this trip, with defaults for the rest.
-    fn request(&self) -> RideRequestJson {
+    pub(super) fn request(&self) -> RideRequestJson {
         let mut request = RideRequestJson::at(self.from.point());
         request.to = self.to.as_ref().map(WaypointJson::point);
         request.via.clone_from(&self.via);

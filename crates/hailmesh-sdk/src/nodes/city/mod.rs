@@ -1,6 +1,7 @@
 //! A simulated city that the nodes of an application join.
 
-mod documents;
+mod panics;
+mod stepped;
 mod world;
 
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
@@ -10,9 +11,10 @@ use std::time::Duration;
 
 use hailmesh_sim::city::ExternalId;
 use hailmesh_sim::{City, Report};
-use hailmesh_types::{GeoPoint, Private, Role};
+use hailmesh_types::{AgreementId, GeoPoint, Private, Role};
 use tokio::time::{sleep, sleep_until};
 
+pub use self::stepped::{AnyNode, SteppedCity};
 use self::world::State;
 pub(super) use self::world::World;
 use super::network::Kind;
@@ -90,7 +92,7 @@ macro_rules! on_node {
         }
     )+};
 }
-on_node!(Driver.0, Job.driver, Rider.0, Ride.rider);
+on_node!(Driver.0, Job.driver, Rider.0, Ride.rider, AnyNode.0);
 
 impl OpenCity {
     /// Runs a test in the city, on a runtime of its own, so call it from a plain `#[test]`. The test begins when the
@@ -99,17 +101,18 @@ impl OpenCity {
     ///
     /// # Panics
     /// When the test fails or panics, or still waits an hour after the city's [end](Self::until_end): with the seed and
-    /// the stories of the rides in question. Also for a setting outside its bounds.
+    /// the stories of the rides in question. Also for a setting outside its bounds. A panic in a task that the test has
+    /// spawned fails the report's `assert_sound`.
     #[must_use = "call `assert_sound`"]
     #[track_caller]
     pub fn run(
         city: &City,
         test: impl AsyncFnOnce(Self) -> Result<(), Box<dyn std::error::Error>>,
     ) -> Report {
-        let run = city.open().unwrap_or_else(|error| panic!("{error}"));
+        let run = city.open(true).unwrap_or_else(|error| panic!("{error}"));
         let limit = Duration::from_millis(run.end_ms()) + OVERTIME_MAX;
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build();
-        let runtime = runtime.expect("a runtime without threads or sockets");
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().start_paused(true).build();
+        let runtime = runtime.expect("a runtime on this thread");
         let world = runtime.block_on(async { World::new(run) });
         let testing = async {
             tokio::select! {
@@ -118,8 +121,11 @@ impl OpenCity {
                 outcome = test(Self(Arc::clone(&world))) => outcome,
             }
         };
-        let outcome = catch_unwind(AssertUnwindSafe(|| runtime.block_on(testing)));
-        runtime.block_on(async { world.with(|_| {}) });
+        let (outcome, panics) =
+            panics::during(|| catch_unwind(AssertUnwindSafe(|| runtime.block_on(testing))));
+        runtime.block_on(async {
+            world.with(|state| panics.iter().for_each(|message| state.run.note_panic(message)))
+        });
         let State { run, replay_dir, .. } = world.close().expect("only this closes the city");
         drop(runtime);
 
@@ -235,6 +241,34 @@ impl OpenCity {
         let is_on_board =
             |view: &RideView| matches!(view.state, RideState::InProgress | RideState::Completed);
         ride.rider.reach(ride.id, is_on_board).await.map(drop)
+    }
+
+    /// As [`board`](Self::board), but returns at once: the passenger gives the code when the ride's present car is there.
+    ///
+    /// Dropping the future changes nothing.
+    pub async fn give_code(&self, ride: &Ride, code: impl Into<String>) -> Result<(), Error> {
+        let agreement = self.simulated_agreement(ride).await?;
+        self.0.with(|state| state.run.give_code(agreement, code.into()));
+        Ok(())
+    }
+
+    /// The simulated car of a ride stops for good, and its node says nothing more. For your own, use [`crash`](Self::crash).
+    ///
+    /// Dropping the future changes nothing.
+    pub async fn vanish_car(&self, ride: &Ride) -> Result<(), Error> {
+        let agreement = self.simulated_agreement(ride).await?;
+        self.0.with(|state| state.run.vanish_car(agreement));
+        Ok(())
+    }
+
+    async fn simulated_agreement(&self, ride: &Ride) -> Result<AgreementId, Error> {
+        let is_simulated =
+            |agreement: &AgreementId| self.0.with(|state| state.run.simulated_car(*agreement)).is_some();
+        ride.view()
+            .await?
+            .agreement
+            .filter(is_simulated)
+            .ok_or_else(|| Error::invalid("the ride has no simulated car"))
     }
 
     /// Cuts a node off from all others until it is [healed](Self::heal), also over restarts.

@@ -4,6 +4,8 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::time::Duration;
 
+use hailmesh_account::MemoryStorage;
+use hailmesh_account::orders::Orders;
 use hailmesh_market::Output;
 use hailmesh_node::home::HomeError;
 use hailmesh_node::keys::IdentityKey;
@@ -15,7 +17,6 @@ use tokio::sync::Notify;
 use tokio::task::AbortHandle;
 use tokio::time::{Instant, sleep_until};
 
-use super::documents::Documents;
 use crate::node::{Action, Refusal, Response, RideView};
 use crate::nodes::builder::Options;
 use crate::nodes::running::Running;
@@ -44,7 +45,7 @@ pub(super) struct CityNode {
     pub(super) role: Role,
     home: Option<PathBuf>,
     store: Store,
-    documents: Arc<Documents>,
+    documents: Arc<MemoryStorage>,
     /// Each start, so that the handles of an earlier one still name this node.
     pub(super) starts: Vec<Weak<Running>>,
     start_count: u32,
@@ -134,7 +135,25 @@ impl World {
             node.task = Some(task);
             rides.iter().rev().for_each(|view| run.observe_ride(node.id, view));
         });
+        if running.node().role() == Some(Role::Rider) {
+            tokio::spawn(Arc::clone(self).observe_orders(number, Arc::clone(&running.orders)));
+        }
         Ok(running)
+    }
+
+    /// Tells the checks of service which orders of a node are open, for as long as the node runs.
+    async fn observe_orders(self: Arc<Self>, number: usize, orders: Arc<Orders>) -> Option<()> {
+        let mut after = 0;
+        loop {
+            orders.wait_for_feed(after).await.ok()?;
+            let page = orders.feed(after).await.ok()?;
+            after = page.next;
+            for entry in page.entries {
+                let Some((key, state)) = entry.order_key.zip(entry.order_state) else { continue };
+                let ride = (!state.is_over()).then_some(entry.ride);
+                self.try_with(|State { run, nodes, .. }| run.observe_order(nodes[number].id, key, ride))?;
+            }
+        }
     }
 }
 
@@ -188,7 +207,7 @@ impl State {
         world: &Arc<World>,
         number: usize,
         config: &mut NodeConfig,
-    ) -> (Simulation, Arc<Documents>) {
+    ) -> (Simulation, Arc<MemoryStorage>) {
         let node = &mut self.nodes[number];
         let link = Arc::new(Link { world: Arc::clone(world), number });
         node.link = Arc::downgrade(&link);

@@ -24,8 +24,12 @@ async fn the_examples_take_one_ride_together() -> Outcome {
     };
     let riding = async {
         let trip = trip::family_trip(place(0.0), place(0.01), place(0.02));
-        let ride = rider::order(&hotel, 7, trip).await?.expect("a car");
-        ride::follow(&ride, |code| tell.send(code).unwrap()).await
+        let order = rider::order(&hotel, 7, trip).await?;
+        order.arrived().await?;
+        let mut latest = String::new();
+        rider::tell_codes(&hotel, 0, |_, code| latest = code).await?;
+        tell.send(latest).unwrap();
+        ride::pay(&order.boarded().await?).await
     };
     let (ending, receipt) = tokio::try_join!(driving, riding)?;
     assert!(receipt.is_signed && ending.signed == Some(receipt.total));

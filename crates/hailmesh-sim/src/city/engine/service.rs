@@ -1,6 +1,6 @@
 //! Shows the checks of service the truth about a city: its cars, its orders, and the frames between them.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use hailmesh_market::OutboundId;
 use hailmesh_types::{AgreementId, Cell, Duration};
@@ -15,6 +15,8 @@ use crate::city::shard::Shard;
 
 /// The time between two looks, milliseconds.
 const LOOK_INTERVAL_MS: u64 = 5_000;
+/// The latest answer in an exchange, as from a phone that was frozen, milliseconds.
+const ANSWER_DELAY_MAX_MS: u64 = 600_000;
 
 /// What the engine keeps for the checks of service.
 #[derive(Default)]
@@ -25,8 +27,9 @@ pub(super) struct ServiceLog {
     pub(super) terms: BTreeMap<u32, (DriverTerms, Cell)>,
     /// The car of each agreement.
     pub(super) cars: BTreeMap<AgreementId, u32>,
-    /// The open exchanges of rides under way. Their limits pace a repeated message, and drop nothing.
-    repeated: BTreeSet<(u32, OutboundId)>,
+    /// The recent exchanges of rides under way, with their times. Their limits pace a repeated message, and drop nothing.
+    /// A frame that arrives twice has two answers.
+    repeated: BTreeMap<(u32, OutboundId), u64>,
 }
 
 impl Engine {
@@ -60,6 +63,7 @@ impl Engine {
         };
         if let Some(log) = self.service.as_mut() {
             log.next_look_ms = at_ms + LOOK_INTERVAL_MS;
+            log.repeated.retain(|_, sent_ms| at_ms < *sent_ms + ANSWER_DELAY_MAX_MS);
             log.checks.look(at_ms, &town, &cars, &orders);
         }
     }
@@ -91,6 +95,7 @@ impl Engine {
             .and_then(|ride| ride.agreement);
         Some(Order {
             host: host.id,
+            is_parallel: false,
             placed_ms: rider.outcome.requested_ms,
             request: shared.order(rider.request, patience).request,
             reachable_ms: self.reachable_ms(host, at_ms),
@@ -107,12 +112,14 @@ impl Engine {
     pub(super) fn note_request(&mut self, at_ms: u64, exchange: Exchange, to: u32, frame: &[u8], fate: Fate) {
         let Some(log) = self.service.as_mut() else { return };
         log.checks.dealings.note_hold(exchange.asker, to, frame);
+        // A node counts its exchanges anew after a restart.
+        log.repeated.remove(&(exchange.asker, exchange.ask));
         if let Some(message) = Message::of(frame) {
             log.checks.dealings.note(Step { at_ms, from: exchange.asker, to, message, fate });
         } else if matches!(Frame::peek_kind(frame), Some(Kind::Status | Kind::BoardAsk))
             || Frame::decode(frame).is_ok_and(|frame| matches!(frame.content, FrameContent::Position(_)))
         {
-            log.repeated.insert((exchange.asker, exchange.ask));
+            log.repeated.insert((exchange.asker, exchange.ask), at_ms);
         }
     }
 
@@ -127,7 +134,7 @@ impl Engine {
     ) {
         let Some(log) = self.service.as_mut() else { return };
         log.checks.dealings.note_hold(from, exchange.asker, frame);
-        let is_repeated = log.repeated.remove(&(exchange.asker, exchange.ask));
+        let is_repeated = log.repeated.contains_key(&(exchange.asker, exchange.ask));
         let Some(message) = Message::of(frame).filter(|_| !is_repeated) else { return };
         log.checks.dealings.note(Step { at_ms, from, to: exchange.asker, message, fate });
         let shares_address = |host| self.shared.origin(host) == self.shared.origin(exchange.asker);

@@ -51,10 +51,10 @@ pub(in crate::commands) async fn book(
         seats: args.trip.seats,
         features: Vec::new(),
         max_fare: limit.map(|limit| limit.amount.minor()),
-        name: order.passenger.clone().unwrap_or_default(),
-        phone: order.passenger_phone.clone().unwrap_or_default(),
+        name: order.person.passenger.clone().unwrap_or_default(),
+        phone: order.person.passenger_phone.clone().unwrap_or_default(),
         note: args.note.clone(),
-        for_passenger: order.passenger.is_some(),
+        for_passenger: order.person.passenger.is_some(),
         follows: false,
     };
     let booking: BookingJson =

@@ -15,6 +15,7 @@ mod report;
 mod run;
 mod scale;
 mod scenario;
+mod serve;
 mod sweep;
 mod table;
 mod town;
@@ -41,6 +42,7 @@ pub(super) async fn run(action: SimCommand, out: Output) -> Result<Exit, Failure
         }
         SimCommand::Scale(args) => tokio::task::block_in_place(|| scale::run(&args, out)),
         SimCommand::Compare(args) => tokio::task::block_in_place(|| compare::run(&args, out)),
+        SimCommand::Serve(args) => serve::run(&args, out).await,
         SimCommand::Day(args) => day::run(&args, out),
         SimCommand::Live { args, town } => match &town.scenario {
             Some(name) => town::run(name, &args, &town, out).await,

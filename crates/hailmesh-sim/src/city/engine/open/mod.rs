@@ -3,8 +3,9 @@
 //!
 //! * `link`: the network of such an *external* node, with its faults.
 //! * `streets`: where its car is, and what its people and the simulated ones tell each other.
-//! * `rides`: what it tells its user, for the checker and the report; `story`: the same in words.
+//! * `rides`: what it tells its user, for the `checks` and the report; `story`: the same in words.
 
+mod checks;
 mod link;
 mod rides;
 mod story;
@@ -18,6 +19,7 @@ use hailmesh_market::{Input, OutboundId, Output, RideId};
 use hailmesh_types::{AgreementId, Duration, GeoPoint, NetworkName, Role, Timestamp};
 use hailmesh_wire::Signatures;
 
+pub use self::checks::Findings;
 use self::link::Link;
 use self::rides::RideLog;
 use self::story::Line;
@@ -77,6 +79,8 @@ pub struct OpenRun {
     next_due: u64,
     rides: BTreeMap<(ExternalId, RideId), RideLog>,
     meetings: BTreeMap<AgreementId, Meeting>,
+    /// The ride that each open order follows, by its node and its key.
+    open_orders: BTreeMap<(ExternalId, String), RideId>,
 }
 
 impl OpenRun {
@@ -109,6 +113,7 @@ impl OpenRun {
             next_due: 0,
             rides: BTreeMap::new(),
             meetings: BTreeMap::new(),
+            open_orders: BTreeMap::new(),
         };
         run.advance(&mut |_, _| {});
         Ok(run)

@@ -10,7 +10,6 @@ use hailmesh_wire::RideState;
 
 use super::story::Line;
 use super::{External, ExternalId, OpenRun};
-use crate::checker::{Car, Order};
 use crate::city::engine::{WARM_UP_MS, unserved};
 use crate::city::host::OutgoingKind;
 use crate::city::people::Remark;
@@ -24,13 +23,13 @@ use crate::scenario::{Scenario, TripRequest, VehicleStart};
 pub(super) struct RideLog {
     /// The ride as its node last showed it.
     pub(super) view: Option<RideView>,
-    order: Option<RideOrder>,
+    pub(super) order: Option<RideOrder>,
     /// For the checker, the host of a rider who has other rides beside this one.
     own_host: Option<u32>,
     /// The agreement that binds the node.
-    bound: Option<AgreementId>,
+    pub(super) bound: Option<AgreementId>,
     /// When the ride last entered each state.
-    entered: Vec<(RideState, u64)>,
+    pub(super) entered: Vec<(RideState, u64)>,
     pub(super) lines: Vec<Line>,
 }
 
@@ -117,49 +116,6 @@ impl OpenRun {
                 self.meetings.entry(agreement).or_default().car = Some((node.host, node.odometer.at))
             }
         }
-    }
-
-    /// Runs the checks of service if they are due, with the application's cars and orders.
-    pub(super) fn check_service(&mut self, at_ms: u64) {
-        let engine = &self.engine;
-        let Some(service) = engine.service.as_ref().filter(|_| engine.is_look_due(at_ms)) else { return };
-        let cars = self.nodes.iter().filter_map(|node| {
-            let (terms, cell) = service.terms.get(&node.host)?.clone();
-            let car = Car {
-                at: node.odometer.at,
-                terms,
-                cell,
-                is_free: engine.has_live_offer(node.host) && !engine.checker.bookings.is_bound(node.host),
-                reachable_ms: node.link.reachable_ms(),
-            };
-            Some((node.host, car))
-        });
-        let orders = self.rides.iter().filter_map(|((id, _), log)| {
-            let node = &self.nodes[id.0];
-            let (state, entered_ms) = *log.entered.last()?;
-            // A restart ends a search without an event.
-            let is_current = log.bound.is_some() || entered_ms >= node.link.connected_ms;
-            let order = log
-                .order
-                .as_ref()
-                .filter(|_| is_current && state.is_open() && state != RideState::InProgress)?;
-            Some(Order {
-                host: node.host,
-                placed_ms: log.entered.first()?.1,
-                request: order.request.clone(),
-                reachable_ms: node.link.reachable_ms(),
-                car: log.bound.and_then(|agreement| service.cars.get(&agreement).copied()),
-            })
-        });
-        let cars = cars.collect();
-        let orders = orders.collect();
-        self.engine.check_service(&self.shards, at_ms, cars, orders);
-    }
-
-    /// Counts something that a node has done as a violation.
-    pub fn violate(&mut self, id: ExternalId, property: &'static str, what: &str) {
-        self.engine.checker.now_ms = self.now_ms;
-        self.engine.checker.violation(property, format!("{}: {what}", self.nodes[id.0].name));
     }
 
     pub(super) fn has_no_destination(&self, agreement: AgreementId) -> bool {

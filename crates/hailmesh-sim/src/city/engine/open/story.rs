@@ -62,7 +62,7 @@ impl OpenRun {
             (Action::Order(_), Ok(Response::Ride(ride))) => (ride, "orders"),
             (Action::Accept(ride) | Action::AcceptFare(ride, _), _) => (ride, "accepts"),
             (Action::Decline(ride), _) => (ride, "declines"),
-            (Action::Cancel(ride), _) => (ride, "cancels"),
+            (Action::Cancel(ride) | Action::CancelWithin(ride, _), _) => (ride, "cancels"),
             (Action::Arrive(ride), _) => (ride, "reports the arrival"),
             (Action::Board(ride, _), _) => (ride, "enters a code"),
             (Action::Complete(ride, _), _) => (ride, "sends a bill"),

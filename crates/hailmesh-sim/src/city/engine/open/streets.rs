@@ -7,6 +7,7 @@ use crate::city::driver::POSITION_INTERVAL_MS;
 use crate::city::host::OutgoingKind;
 use crate::city::people::{Arrival, Remark};
 use crate::roads::{Junction, Roads};
+use crate::scenario::SNAP_DISTANCE_MAX_M;
 
 /// Where a car of the application is, and how far it has driven.
 pub(super) struct Odometer {
@@ -52,6 +53,32 @@ impl OpenRun {
         let end_ms = path.last().map_or(0, |(_, at_ms)| u64::from(*at_ms));
         positions.push((end_ms - told_ms, goal));
         positions
+    }
+
+    /// The junction at which a node of the application is.
+    #[must_use]
+    pub fn place(&self, id: ExternalId) -> GeoPoint {
+        self.engine.shared.roads().point(self.nodes[id.0].odometer.at)
+    }
+
+    /// Whether a place is near enough to the roads for a car to come there.
+    #[must_use]
+    pub fn contains(&self, place: GeoPoint) -> bool {
+        let roads = self.engine.shared.roads();
+        roads.point(roads.snap(place)).distance_m(place) <= SNAP_DISTANCE_MAX_M
+    }
+
+    /// The host of an agreement's car, unless that is the application's.
+    #[must_use]
+    pub fn simulated_car(&self, agreement: AgreementId) -> Option<u32> {
+        self.engine.service.as_ref()?.cars.get(&agreement).copied().filter(|car| *car < self.engine.fleet)
+    }
+
+    /// The simulated car of an agreement stops for good, and so does its node.
+    pub fn vanish_car(&mut self, agreement: AgreementId) {
+        let Some(car) = self.simulated_car(agreement) else { return };
+        self.shards[0].vanish(&self.engine.shared, self.now_ms, car);
+        self.engine.exchange(&mut self.shards);
     }
 
     /// A car of the application is at this place now.

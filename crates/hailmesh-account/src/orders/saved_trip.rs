@@ -1,15 +1,14 @@
-//! An order as `orders.json` holds it.
+//! The trip of an order, as files hold it.
 
+use hailmesh_node::market::{RideOrder, RideRequest, Waypoint};
 use hailmesh_types::{Amount, Class, Duration, Features, GeoPoint, Money, Private, Seats, Text};
 use serde::{Deserialize, Serialize};
-
-use crate::node::{RideOrder, RideRequest, Waypoint};
 
 /// Latitude and longitude in 1e-7 degrees.
 type Place = (i32, i32);
 
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct SavedOrder {
+pub(super) struct SavedTrip {
     from: Place,
     to: Option<Place>,
     /// Each stop with its label.
@@ -31,7 +30,7 @@ pub(super) struct SavedOrder {
     is_parallel: bool,
 }
 
-impl SavedOrder {
+impl SavedTrip {
     pub(super) fn of(order: &RideOrder) -> Self {
         let place = |point: Private<GeoPoint>| (point.0.lat_e7(), point.0.lon_e7());
         let request = &order.request;

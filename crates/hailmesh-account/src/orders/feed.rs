@@ -1,0 +1,236 @@
+//! The feed: a numbered entry for each change of a ride or an order.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::fmt;
+
+use hailmesh_coop::booking::RideReport;
+use hailmesh_node::market::{RideId, Role};
+use hailmesh_node::wire::{RideState, VehicleCard};
+use hailmesh_types::{AgreementId, Amount, Money, Timestamp};
+use serde::{Deserialize, Serialize};
+
+use super::order::{Order, was_firm};
+use super::status::{OrderReason, OrderState};
+use super::stored;
+use crate::sums::{signed_cost, unsigned_claim};
+
+/// Most entries that a node keeps, the newest.
+pub(super) const FEED_ENTRIES_MAX: u64 = 16_384;
+/// Most entries of one answer.
+const ANSWER_ENTRIES_MAX: usize = 256;
+
+/// A ride and its order just after a change. It replaces all earlier entries of that ride.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct FeedEntry {
+    /// The entry's place in the feed, from 1.
+    pub number: u64,
+    /// When the node noted the change.
+    #[serde(with = "stored")]
+    pub at: Timestamp,
+    /// The ride, job or search.
+    #[serde(with = "stored")]
+    pub ride: RideId,
+    /// The ride's state. A search is `Requested`.
+    #[serde(with = "stored")]
+    pub state: RideState,
+    /// The key of the ride's order, if it has one.
+    pub order_key: Option<String>,
+    /// The order's state; none for a ride that the order has replaced.
+    pub order_state: Option<OrderState>,
+    /// Why the order is searching again, or has failed.
+    pub order_reason: Option<OrderReason>,
+    /// The agreement, which is the same on both sides. Each car has another.
+    #[serde(with = "stored")]
+    pub agreement: Option<AgreementId>,
+    /// A rider's car, unless its details are erased or another car has taken over the ride since.
+    #[serde(skip)]
+    pub vehicle: Option<VehicleCard>,
+    /// The six digits that the passenger gives this car's driver. The rider's node checks them.
+    pub boarding_code: Option<String>,
+    /// The same as 26 characters, which also work while the rider's node is down.
+    pub boarding_secret: Option<String>,
+    /// The agreed fare, or the limit of a metered one.
+    #[serde(with = "stored")]
+    pub fare: Option<Money>,
+    /// The total of a bill that waits for the rider's consent.
+    #[serde(with = "stored")]
+    pub bill: Option<Money>,
+    /// What the rider has signed to pay for a ride that is over: the fare, or a fee.
+    #[serde(with = "stored")]
+    pub signed: Option<Money>,
+    /// What only the driver has signed.
+    #[serde(with = "stored")]
+    pub claimed: Option<Money>,
+    /// What the driver has received, by its own word.
+    #[serde(with = "stored")]
+    pub paid: Option<Money>,
+}
+
+/// Shows no key, plate or code, which a log must not get by accident.
+impl fmt::Debug for FeedEntry {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("FeedEntry")
+            .field("number", &self.number)
+            .field("ride", &self.ride)
+            .field("state", &self.state)
+            .field("order_state", &self.order_state)
+            .finish_non_exhaustive()
+    }
+}
+
+/// Entries of the feed, the oldest first.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct FeedPage {
+    /// The entries.
+    pub entries: Vec<FeedEntry>,
+    /// The `after` of the next call. Store it together with what you have done for these entries.
+    pub next: u64,
+    /// Whether entries were lost: `after` was over 16,384 entries old, or belongs to another home.
+    pub has_gap: bool,
+}
+
+impl FeedEntry {
+    /// An entry without a car, and not yet in the feed.
+    const fn new(ride: RideId, state: RideState) -> Self {
+        Self {
+            number: 0,
+            at: Timestamp::MIN,
+            ride,
+            state,
+            order_key: None,
+            order_state: None,
+            order_reason: None,
+            agreement: None,
+            vehicle: None,
+            boarding_code: None,
+            boarding_secret: None,
+            fare: None,
+            bill: None,
+            signed: None,
+            claimed: None,
+            paid: None,
+        }
+    }
+
+    fn of(RideReport { view, details, .. }: &RideReport) -> Self {
+        use RideState::{Arrived, Committed, EnRoute, Firm, Held, Requested};
+        // The vehicle may follow the agreement by a message.
+        let lacks_vehicle =
+            matches!(view.state, Firm | EnRoute) && view.role == Role::Rider && view.vehicle.is_none();
+        if matches!(view.state, Requested | Held | Committed) || lacks_vehicle {
+            return Self::new(view.ride, Requested);
+        }
+        let money = |amount: Option<Amount>| Some(Money { amount: amount?, currency: view.fare?.1 });
+        let [boarding_code, boarding_secret] = [&view.boarding_code, &view.boarding_secret].map(|code| {
+            code.as_ref()
+                .filter(|_| matches!(view.state, Firm | EnRoute | Arrived))
+                .map(|code| code.0.clone())
+        });
+        Self {
+            agreement: view.agreement,
+            boarding_code,
+            boarding_secret,
+            fare: money(view.fare.map(|(fare, _)| fare)),
+            bill: money(view.total.filter(|_| view.state.is_open() && !view.declined)),
+            signed: money(signed_cost(view).filter(|cost| view.signed || *cost > Amount::ZERO)),
+            claimed: money(unsigned_claim(view)),
+            paid: details.paid,
+            ..Self::new(view.ride, view.state)
+        }
+    }
+}
+
+#[derive(Default)]
+pub(super) struct Feed {
+    entries: VecDeque<FeedEntry>,
+    /// The number of each ride's latest entry.
+    latest: BTreeMap<RideId, u64>,
+    /// The number of the last entry that is durable. Readers get no later one.
+    pub(super) stored: u64,
+}
+
+impl Feed {
+    pub(super) fn last(&self) -> u64 {
+        self.entries.back().map_or(0, |entry| entry.number)
+    }
+
+    pub(super) fn after(&self, number: u64) -> impl Iterator<Item = &FeedEntry> {
+        self.entries.range(self.entries.partition_point(|entry| entry.number <= number)..)
+    }
+
+    pub(super) fn page(&self, after: u64) -> FeedPage {
+        let start = if after > self.stored { 0 } else { after };
+        let durable = self.after(start).take_while(|entry| entry.number <= self.stored);
+        let entries: Vec<FeedEntry> = durable.take(ANSWER_ENTRIES_MAX).cloned().collect();
+        let next = entries.last().map_or(start, |entry| entry.number);
+        FeedPage { has_gap: after.checked_add(entries.len() as u64) != Some(next), next, entries }
+    }
+
+    pub(super) fn push(&mut self, entry: FeedEntry) {
+        self.latest.insert(entry.ride, entry.number);
+        self.entries.push_back(entry);
+        if self.entries.len() as u64 > FEED_ENTRIES_MAX
+            && let Some(oldest) = self.entries.pop_front()
+            && self.latest.get(&oldest.ride) == Some(&oldest.number)
+        {
+            self.latest.remove(&oldest.ride);
+        }
+    }
+
+    pub(super) fn latest_of(&self, ride: RideId) -> Option<&FeedEntry> {
+        self.after(self.latest.get(&ride)?.saturating_sub(1)).next()
+    }
+
+    /// Adds an entry for an order, if that or its ride has changed.
+    pub(super) fn note_order(&mut self, now: Timestamp, order: &Order, report: Option<&RideReport>) {
+        match (&order.key, report) {
+            (Some(_), _) => {}
+            (None, Some(report)) => return self.note_ride(now, report),
+            (None, None) if order.is_open() => return,
+            (None, None) => return self.note(now, FeedEntry::new(order.ride, order.search_state())),
+        }
+        let entry = report.map_or_else(|| FeedEntry::new(order.ride, order.search_state()), FeedEntry::of);
+        self.note(
+            now,
+            FeedEntry {
+                order_key: order.key.clone(),
+                order_state: Some(order.state),
+                order_reason: order.reason,
+                ..entry
+            },
+        );
+    }
+
+    /// Adds an entry for a ride that no open order follows, if it has had a car and has changed.
+    pub(super) fn note_ride(&mut self, now: Timestamp, report: &RideReport) {
+        let mut entry = FeedEntry::of(report);
+        match self.latest_of(entry.ride) {
+            _ if !was_firm(&report.view) => return,
+            None if entry.agreement.is_none() => return,
+            None => {}
+            Some(before) => {
+                entry.order_key.clone_from(&before.order_key);
+                entry.order_state = before.order_state;
+                entry.order_reason = before.order_reason;
+            }
+        }
+        if self.is_new(&entry) && entry.order_state.is_some_and(|state| !state.is_over()) {
+            entry.order_state = None;
+            entry.order_reason = None;
+        }
+        self.note(now, entry);
+    }
+
+    fn is_new(&self, entry: &FeedEntry) -> bool {
+        self.latest_of(entry.ride)
+            .is_none_or(|before| FeedEntry { number: entry.number, at: entry.at, ..before.clone() } != *entry)
+    }
+
+    fn note(&mut self, at: Timestamp, entry: FeedEntry) {
+        if self.is_new(&entry) {
+            self.push(FeedEntry { number: self.last() + 1, at, ..entry });
+        }
+    }
+}

@@ -1,0 +1,98 @@
+//! Single searches: those of the SDK's `begin`, and of `POST /v1/rides`. Their keys outlast a restart, and they
+//! are over with their first car.
+
+use std::sync::Arc;
+
+use hailmesh_node::market::{RideId, RideOrder, RideView};
+
+use super::Orders;
+use super::order::{Order, digests, was_firm};
+use super::saved_trip::SavedTrip;
+use super::store::OrderStore;
+use crate::error::Error;
+
+impl Orders {
+    /// Begins a search, unless its key has a ride that is open or has had a car.
+    pub async fn search(self: &Arc<Self>, key: Option<String>, trip: RideOrder) -> Result<RideId, Error> {
+        self.change(|orders, mut store| async move {
+            let digests = key.as_ref().map(|key| digests(key, &SavedTrip::of(&trip).identity()));
+            if let Some(key) = key {
+                store.check()?;
+                if let Some(known) = store.find(&key)?
+                    && orders.uses_up_key(&known).await?
+                {
+                    return if known.digests == digests {
+                        Ok(known.ride)
+                    } else {
+                        Err(Error::KeyReused(key))
+                    };
+                }
+            }
+            let order = Order::new(orders.node.new_ride_id().await?, digests, Some(&trip));
+            orders.begin(&mut store, &order, trip, order.digests.is_some()).await?;
+            Ok(order.ride)
+        })
+        .await
+    }
+
+    async fn uses_up_key(&self, order: &Order) -> Result<bool, Error> {
+        let view = self.node.ride(order.ride).await?;
+        Ok(order.key.is_some() || view.is_some_and(|view| view.state.is_open() || was_firm(&view)))
+    }
+
+    /// The last ride that was begun under a key.
+    pub async fn ride_of(&self, key: &str) -> Result<Option<RideId>, Error> {
+        let store = self.store.lock().await;
+        store.check()?;
+        Ok(store.find(key)?.map(|order| order.ride))
+    }
+
+    /// Begins a search, unless a request with this key has, however that has ended. It needs no working disk.
+    ///
+    /// A restart ends this search, since its user has seen it fail. Only repeating the request takes it up again.
+    pub async fn request(
+        self: &Arc<Self>,
+        key: String,
+        body: String,
+        trip: RideOrder,
+    ) -> Result<RideView, Error> {
+        self.change(|orders, mut store| async move {
+            let ride = match find_request(&store, &key, &body)? {
+                Some(known) if !known.is_interrupted => return orders.view_of(&known).await,
+                Some(known) => known.ride,
+                None => orders.node.new_ride_id().await?,
+            };
+            let order = Order::new(ride, Some(digests(&key, &body)), None);
+            orders.begin(&mut store, &order, trip, false).await?;
+            orders.view_of(&order).await
+        })
+        .await
+    }
+
+    /// The ride of an earlier [`Orders::request`].
+    pub async fn requested(&self, key: &str, body: &str) -> Result<Option<RideView>, Error> {
+        let known = find_request(&*self.store.lock().await, key, body)?;
+        let Some(order) = known.filter(|order| !order.is_interrupted) else { return Ok(None) };
+        self.view_of(&order).await.map(Some)
+    }
+
+    /// A search that the node has lost at a restart, by its last entry in the feed.
+    pub async fn lost_search(&self, ride: RideId) -> Option<RideView> {
+        let store = self.store.lock().await;
+        let entry =
+            store.feed.latest_of(ride).filter(|entry| entry.agreement.is_none() && entry.state.is_over())?;
+        Some(RideView::of_ended_search(ride, entry.state))
+    }
+
+    async fn view_of(&self, order: &Order) -> Result<RideView, Error> {
+        let known = self.node.ride(order.ride).await?;
+        Ok(known.unwrap_or_else(|| RideView::of_ended_search(order.ride, order.search_state())))
+    }
+}
+
+fn find_request(store: &OrderStore, key: &str, body: &str) -> Result<Option<Order>, Error> {
+    match store.find(key).ok().flatten() {
+        Some(order) if order.digests != Some(digests(key, body)) => Err(Error::KeyReused(key.to_owned())),
+        known => Ok(known),
+    }
+}

@@ -1,0 +1,107 @@
+//! What a caller sees of an order.
+
+use hailmesh_node::market::RideId;
+use hailmesh_types::Timestamp;
+use serde::{Deserialize, Serialize};
+
+/// How far an order has come. After a car is lost, it is `Searching` again.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum OrderState {
+    /// The node looks for a car.
+    Searching,
+    /// A car is on its way.
+    Firm,
+    /// The car is at the pickup.
+    Arrived,
+    /// The passenger is on board.
+    InProgress,
+    /// The passenger has had the ride. Its sums may still change.
+    Completed,
+    /// The caller has cancelled the order, or its ride.
+    Cancelled,
+    /// The node has given up, for an [`OrderReason`].
+    Failed,
+}
+
+impl OrderState {
+    /// All states.
+    pub const ALL: &[Self] = &[
+        Self::Searching,
+        Self::Firm,
+        Self::Arrived,
+        Self::InProgress,
+        Self::Completed,
+        Self::Cancelled,
+        Self::Failed,
+    ];
+
+    /// Whether no other state follows.
+    #[must_use]
+    pub const fn is_over(self) -> bool {
+        matches!(self, Self::Completed | Self::Cancelled | Self::Failed)
+    }
+
+    /// The state's word in JSON.
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Searching => "searching",
+            Self::Firm => "firm",
+            Self::Arrived => "arrived",
+            Self::InProgress => "in_progress",
+            Self::Completed => "completed",
+            Self::Cancelled => "cancelled",
+            Self::Failed => "failed",
+        }
+    }
+}
+
+/// Why an order is searching again, or has failed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum OrderReason {
+    /// The last driver has cancelled.
+    #[error("the driver has cancelled")]
+    DriverCancelled,
+    /// The node has left the last car, which was silent or did not come.
+    #[error("the car was silent, or did not come")]
+    CarLost,
+    /// No driver has agreed by the deadline.
+    #[error("no car was found by the deadline")]
+    NoCar,
+    /// The driver says that the passenger did not come.
+    #[error("the driver says that the passenger did not come")]
+    NoShow,
+}
+
+impl OrderReason {
+    /// The reason's word in JSON.
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::DriverCancelled => "driver_cancelled",
+            Self::CarLost => "car_lost",
+            Self::NoCar => "no_car",
+            Self::NoShow => "no_show",
+        }
+    }
+}
+
+/// An order at one moment.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct OrderStatus {
+    /// The caller's name for the order.
+    pub key: String,
+    /// How far the order has come.
+    pub state: OrderState,
+    /// Why the order is searching again, or has failed.
+    pub reason: Option<OrderReason>,
+    /// The latest ride or search. Another car may come with another ride.
+    pub ride: RideId,
+    /// Until when the node looks for cars.
+    pub deadline: Timestamp,
+}

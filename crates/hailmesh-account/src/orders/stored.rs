@@ -1,0 +1,81 @@
+//! How files hold the values that have no serde of their own. A field takes part by `#[serde(with = "stored")]`.
+
+use hailmesh_node::market::RideId;
+use hailmesh_node::wire::RideState;
+use hailmesh_types::{AgreementId, Amount, Money, Timestamp};
+use serde::de::{DeserializeOwned, Error as _};
+use serde::{Deserialize as _, Deserializer, Serialize, Serializer};
+
+pub(super) trait Stored: Sized {
+    type Form: Serialize + DeserializeOwned;
+    fn form(&self) -> Self::Form;
+    fn of(form: Self::Form) -> Option<Self>;
+}
+
+pub(super) fn serialize<S: Serializer>(value: &impl Stored, out: S) -> Result<S::Ok, S::Error> {
+    value.form().serialize(out)
+}
+
+pub(super) fn deserialize<'de, T: Stored, D: Deserializer<'de>>(input: D) -> Result<T, D::Error> {
+    T::of(T::Form::deserialize(input)?).ok_or_else(|| D::Error::custom("an invalid value"))
+}
+
+impl<T: Stored> Stored for Option<T> {
+    type Form = Option<T::Form>;
+    fn form(&self) -> Self::Form {
+        self.as_ref().map(T::form)
+    }
+    fn of(form: Self::Form) -> Option<Self> {
+        form.map_or(Some(None), |form| T::of(form).map(Some))
+    }
+}
+
+impl Stored for RideId {
+    type Form = String;
+    fn form(&self) -> Self::Form {
+        self.to_string()
+    }
+    fn of(text: Self::Form) -> Option<Self> {
+        text.parse().ok()
+    }
+}
+
+impl Stored for AgreementId {
+    type Form = String;
+    fn form(&self) -> Self::Form {
+        self.to_string()
+    }
+    fn of(text: Self::Form) -> Option<Self> {
+        text.parse().ok()
+    }
+}
+
+impl Stored for RideState {
+    type Form = String;
+    fn form(&self) -> Self::Form {
+        self.name().to_owned()
+    }
+    fn of(name: Self::Form) -> Option<Self> {
+        Self::ALL.iter().copied().find(|state| state.name() == name)
+    }
+}
+
+impl Stored for Timestamp {
+    type Form = u64;
+    fn form(&self) -> Self::Form {
+        self.as_millis()
+    }
+    fn of(ms: Self::Form) -> Option<Self> {
+        Self::from_millis(ms).ok()
+    }
+}
+
+impl Stored for Money {
+    type Form = (u64, String);
+    fn form(&self) -> Self::Form {
+        (self.amount.minor(), self.currency.to_string())
+    }
+    fn of((minor, currency): Self::Form) -> Option<Self> {
+        Some(Self { amount: Amount::from_minor(minor).ok()?, currency: currency.parse().ok()? })
+    }
+}

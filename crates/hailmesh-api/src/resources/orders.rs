@@ -1,0 +1,157 @@
+//! Orders that the node looks after, and the feed of its rides.
+
+use axum::Json;
+use axum::extract::State;
+use hailmesh_account::orders::{DEADLINE_DEFAULT, FeedEntry, OrderStatus, check_key};
+use hailmesh_rt::time::timeout;
+use hailmesh_types::{Duration, Money};
+use serde::Deserialize;
+use utoipa::IntoParams;
+
+use super::rides::ride_answer;
+use super::trips::requested_trip;
+use crate::app::App;
+use crate::auth::Scope;
+use crate::http::extract::{Body, Params, PathParams, wait_duration};
+use crate::json::to_json::{money, time, vehicle};
+use crate::schemas::{
+    CancelQuery, Code, FeedEntryJson, FeedJson, OrderJson, OrderRequestJson, OrdersJson, Problem,
+};
+
+/// Places an order, which the node looks after.
+///
+/// Until the passenger boards, the node replaces a car that cancels, or that is silent and late, also after a restart.
+/// It pays no fee for that. Up to 200 orders run side by side, and `GET /v1/feed` reports each change. The call is safe
+/// to repeat: a key gives the same order, also after that has failed or is cancelled.
+#[utoipa::path(put, path = "/v1/orders/{order_key}", tag = "orders", params(("order_key" = String, Path, description = "Your name for the order")), request_body = OrderRequestJson,
+    responses((status = 200, body = OrderJson), (status = 409, body = Problem, description = "The key belongs to another trip or passenger, or the node is no rider")))]
+pub(crate) async fn place(
+    State(app): State<App>,
+    PathParams(key): PathParams<String>,
+    Body(body, _): Body<OrderRequestJson>,
+) -> Result<Json<OrderJson>, Problem> {
+    let key = checked(key)?;
+    if body.trip.patience_ms.is_some() {
+        return Err(Problem::new(Code::BadValue, "trip.patience_ms: an order has `deadline_ms` instead"));
+    }
+    // The currency of the cars around may be unknown when the call is repeated.
+    if body.trip.max_fare.is_some() && body.trip.currency.is_none() {
+        return Err(Problem::new(Code::BadValue, "trip.max_fare: add its `currency`"));
+    }
+    let mut trip = requested_trip(&app, body.trip, None).await?;
+    trip.request.patience = body.deadline_ms.map_or(DEADLINE_DEFAULT, Duration::from_millis);
+    let placed =
+        app.account.orders().await.place(key, trip).await.map_err(|error| match Problem::from(error) {
+            problem if problem.code == Code::IdempotencyKeyReused => {
+                Problem { title: "The key belongs to another order".into(), ..problem }
+            }
+            problem => problem,
+        });
+    order_json(&app, placed?).await.map(Json)
+}
+
+/// An order, open or not. At least the last 10,000 are remembered.
+#[utoipa::path(get, path = "/v1/orders/{order_key}", tag = "orders", params(("order_key" = String, Path, description = "Your name for the order")),
+    responses((status = 200, body = OrderJson), (status = 404, body = Problem, description = "No such order")))]
+pub(crate) async fn show(
+    State(app): State<App>,
+    PathParams(key): PathParams<String>,
+) -> Result<Json<OrderJson>, Problem> {
+    order_json(&app, app.account.orders().await.status(&checked(key)?).await?).await.map(Json)
+}
+
+/// The orders that are not over.
+#[utoipa::path(get, path = "/v1/orders", tag = "orders", responses((status = 200, body = OrdersJson)))]
+pub(crate) async fn list(State(app): State<App>) -> Result<Json<OrdersJson>, Problem> {
+    let mut items = Vec::new();
+    for status in app.account.orders().await.open_orders().await? {
+        items.push(order_json(&app, status).await?);
+    }
+    Ok(Json(OrdersJson { items }))
+}
+
+/// Ends an order for good. If that costs a fee, the request names it. An order that is over stays as it is.
+#[utoipa::path(post, path = "/v1/orders/{order_key}/cancel", tag = "orders", params(("order_key" = String, Path, description = "Your name for the order"), CancelQuery),
+    responses((status = 200, body = OrderJson), (status = 404, body = Problem, description = "No such order"), (status = 409, body = Problem, description = "The passenger is on board, or `fee_due`: it costs more than the request names")))]
+pub(crate) async fn cancel(
+    State(app): State<App>,
+    PathParams(key): PathParams<String>,
+    Params(query): Params<CancelQuery>,
+) -> Result<Json<OrderJson>, Problem> {
+    order_json(&app, app.account.orders().await.cancel(checked(key)?, query.fee_max()).await?).await.map(Json)
+}
+
+/// Where to go on in the feed.
+#[derive(Debug, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct FeedQuery {
+    /// Entries after this one: `next` of the previous answer. The default is 0, the start.
+    after: Option<u64>,
+    /// Wait for the first entry at most this long: a number with `ms`, `s` or `m`, at most two minutes.
+    wait: Option<String>,
+}
+
+/// Each new car, code, ending and sum of a rider's or a driver's node.
+///
+/// Entries are stored before they are shown, so a client goes on from its last `next` after a restart of either side.
+#[utoipa::path(get, path = "/v1/feed", tag = "orders", params(FeedQuery), responses((status = 200, body = FeedJson)))]
+pub(crate) async fn feed(
+    State(app): State<App>,
+    Params(query): Params<FeedQuery>,
+) -> Result<Json<FeedJson>, Problem> {
+    let wait = wait_duration(query.wait.as_deref())?;
+    let after = query.after.unwrap_or(0);
+    let orders = app.account.orders().await;
+    if !wait.is_zero() {
+        let _permit = app.stream_permit()?;
+        timeout(wait, orders.wait_for_feed(after)).await.ok().transpose()?;
+    }
+    let page = orders.feed(after).await?;
+    Ok(Json(FeedJson {
+        items: page.entries.into_iter().map(entry_json).collect(),
+        next: page.next,
+        has_gap: page.has_gap,
+    }))
+}
+
+fn checked(key: String) -> Result<String, Problem> {
+    check_key(&key).map(|()| key).map_err(|error| Problem::new(Code::BadParameter, error.to_string()))
+}
+
+async fn order_json(app: &App, status: OrderStatus) -> Result<OrderJson, Problem> {
+    let ride = match app.node.ride(status.ride).await? {
+        Some(view) => Some(ride_answer(app, Scope::Ride, &view).await.0),
+        None => None,
+    };
+    Ok(OrderJson {
+        order_key: status.key,
+        order_state: status.state.name().to_owned(),
+        order_reason: status.reason.map(|reason| reason.name().to_owned()),
+        detail: status.reason.map(|reason| reason.to_string()),
+        deadline: time(status.deadline),
+        ride,
+    })
+}
+
+fn entry_json(entry: FeedEntry) -> FeedEntryJson {
+    let sum = |sum: Option<Money>| sum.map(|sum| money(sum.amount, sum.currency));
+    FeedEntryJson {
+        number: entry.number,
+        at: time(entry.at),
+        ride_id: entry.ride.to_string(),
+        state: entry.state.name().to_owned(),
+        order_key: entry.order_key,
+        order_state: entry.order_state.map(|state| state.name().to_owned()),
+        order_reason: entry.order_reason.map(|reason| reason.name().to_owned()),
+        agreement: entry.agreement.map(|id| id.to_string()),
+        vehicle: entry.vehicle.as_ref().map(vehicle),
+        boarding_code: entry.boarding_code,
+        boarding_secret: entry.boarding_secret,
+        fare: sum(entry.fare),
+        bill: sum(entry.bill),
+        signed: sum(entry.signed),
+        claimed: sum(entry.claimed),
+        paid: sum(entry.paid),
+    }
+}

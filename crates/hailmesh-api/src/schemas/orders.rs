@@ -1,0 +1,96 @@
+//! Orders that a node looks after, and the feed of its rides.
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use super::{Money, RideJson, RideRequestJson, VehicleJson};
+
+/// A new order.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[doc(hidden)]
+pub struct OrderRequestJson {
+    /// The trip, without `patience_ms`. A `max_fare` needs its `currency`. For a guest, set `for_passenger` and `name`.
+    pub trip: RideRequestJson,
+    /// For how long from now the node looks for cars; the default is 30 min. A car that is on its way by then still comes.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(minimum = 1000, maximum = 7200000)]
+    pub deadline_ms: Option<u32>,
+}
+
+/// An order.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+#[doc(hidden)]
+pub struct OrderJson {
+    /// The caller's name for the order.
+    pub order_key: String,
+    /// How far the order has come. After a car is lost, it is `searching` again.
+    pub order_state: String,
+    /// Why the order is searching again, or has failed: `driver_cancelled`, `car_lost`, `no_car` or `no_show`.
+    pub order_reason: Option<String>,
+    /// `order_reason` in English.
+    pub detail: Option<String>,
+    /// Until when the node looks for cars.
+    pub deadline: String,
+    /// The latest ride or search. Null while a search waits to begin, or if it has ended without a car before a restart.
+    pub ride: Option<RideJson>,
+}
+
+/// The orders that are not over.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+#[doc(hidden)]
+pub struct OrdersJson {
+    /// The orders, oldest first.
+    pub items: Vec<OrderJson>,
+}
+
+/// A ride and its order just after a change. It replaces all earlier entries of that ride.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+#[doc(hidden)]
+pub struct FeedEntryJson {
+    /// The entry's place in the feed, from 1.
+    pub number: u64,
+    /// When the node noted the change.
+    pub at: String,
+    /// The ride or search.
+    pub ride_id: String,
+    /// The ride's state. A search is `requested`.
+    pub state: String,
+    /// The key of the ride's order, if it has one.
+    pub order_key: Option<String>,
+    /// The order's state. Absent for a ride that the order has replaced.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub order_state: Option<String>,
+    /// Why the order is searching again, or has failed: `driver_cancelled`, `car_lost`, `no_car` or `no_show`.
+    pub order_reason: Option<String>,
+    /// The agreement, which is the same on both sides. Each car has another.
+    pub agreement: Option<String>,
+    /// A rider's car, unless its details are erased or another car has taken over the ride since.
+    pub vehicle: Option<VehicleJson>,
+    /// The six digits that the passenger gives this car's driver. The rider's node checks them.
+    pub boarding_code: Option<String>,
+    /// The same as 26 characters, which also work while the rider's node is down.
+    pub boarding_secret: Option<String>,
+    /// The agreed fare, or the limit of a metered one.
+    pub fare: Option<Money>,
+    /// The total of a bill that waits for the rider's consent, which `POST /v1/rides/{id}/accept` gives.
+    pub bill: Option<Money>,
+    /// What the rider has signed to pay for a ride that is over: the fare, or a fee.
+    pub signed: Option<Money>,
+    /// What only the driver has signed.
+    pub claimed: Option<Money>,
+    /// What the driver has received, by its own word.
+    pub paid: Option<Money>,
+}
+
+/// Entries of the feed.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+#[doc(hidden)]
+pub struct FeedJson {
+    /// The entries, oldest first, at most 256; empty if none came in time.
+    pub items: Vec<FeedEntryJson>,
+    /// The `after` of the next call. Store it together with what you have done for these entries.
+    pub next: u64,
+    /// Whether entries were lost: `after` was over 16,384 entries old, or belongs to another home.
+    pub has_gap: bool,
+}

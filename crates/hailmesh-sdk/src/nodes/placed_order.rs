@@ -1,0 +1,131 @@
+//! An order that a rider's node looks after.
+
+use std::sync::Arc;
+
+use hailmesh_types::Amount;
+
+use super::running::Running;
+use super::{Error, Passenger, Ride, Rider, Trip};
+use crate::{OrderState, OrderStatus};
+
+/// An order from [`Rider::place_order`]. Until its passenger boards, the node replaces a car that cancels, or that is
+/// silent and late. It pays no fee for that. [`Rider::feed`] reports each car with its code.
+///
+/// Dropping a `PlacedOrder` does not cancel it.
+#[derive(Debug, Clone)]
+pub struct PlacedOrder {
+    rider: Arc<Running>,
+    key: String,
+}
+
+impl Rider {
+    /// Stores an order, and returns at once. The node looks for cars until the trip's [deadline](Trip::deadline), with
+    /// a home also after a restart. Orders run side by side.
+    ///
+    /// The `key` is your name for the order: up to 128 letters, digits and `-_.:`. The call is safe to repeat, and gives
+    /// the same order also after that has failed or is cancelled. A key with other places, seats or another name is
+    /// [`Error::Invalid`]. At least the last 10,000 keys are remembered.
+    ///
+    /// If the future is dropped, the order may be placed all the same.
+    pub async fn place_order(
+        &self,
+        key: &str,
+        passenger: &Passenger,
+        trip: Trip,
+    ) -> Result<PlacedOrder, Error> {
+        let order = trip.order_until_deadline(&self.0, passenger)?;
+        Ok(self.order_handle(self.0.orders.place(key.to_owned(), order).await.map_err(Error::of_account)?))
+    }
+
+    /// The order that was [placed](Self::place_order) with this key, open or not.
+    ///
+    /// Dropping the future changes nothing.
+    pub async fn placed_order(&self, key: &str) -> Result<Option<PlacedOrder>, Error> {
+        match self.0.orders.status(key).await {
+            Err(hailmesh_account::Error::NotFound(_)) => Ok(None),
+            found => Ok(Some(self.order_handle(found.map_err(Error::of_account)?))),
+        }
+    }
+
+    /// The [placed](Self::place_order) orders that are not over, the oldest first.
+    ///
+    /// Dropping the future changes nothing.
+    pub async fn open_orders(&self) -> Result<Vec<PlacedOrder>, Error> {
+        let open = self.0.orders.open_orders().await.map_err(Error::of_account)?;
+        Ok(open.into_iter().map(|status| self.order_handle(status)).collect())
+    }
+
+    fn order_handle(&self, status: OrderStatus) -> PlacedOrder {
+        PlacedOrder { rider: Arc::clone(&self.0), key: status.key }
+    }
+}
+
+impl PlacedOrder {
+    /// Your name for the order.
+    #[must_use]
+    pub fn key(&self) -> &str {
+        &self.key
+    }
+
+    /// The order now.
+    ///
+    /// Dropping the future changes nothing.
+    pub async fn status(&self) -> Result<OrderStatus, Error> {
+        self.rider.orders.status(&self.key).await.map_err(Error::of_account)
+    }
+
+    /// Waits until the order has a car, and returns the ride with that car. Another may still replace it.
+    ///
+    /// Dropping the future changes nothing.
+    pub async fn agreed(&self) -> Result<Ride, Error> {
+        self.ride_when(|state| state != OrderState::Searching).await
+    }
+
+    /// Waits until a car is at the pickup, or has been. Its driver may still cancel.
+    ///
+    /// Dropping the future changes nothing.
+    pub async fn arrived(&self) -> Result<Ride, Error> {
+        self.ride_when(|state| matches!(state, OrderState::Arrived | OrderState::InProgress)).await
+    }
+
+    /// Waits until the passenger is on board, and returns the ride to [pay](Ride::pay).
+    ///
+    /// Dropping the future changes nothing.
+    pub async fn boarded(&self) -> Result<Ride, Error> {
+        self.ride_when(|state| state == OrderState::InProgress).await
+    }
+
+    /// Waits until the order is over in any way.
+    ///
+    /// Dropping the future changes nothing.
+    pub async fn ended(&self) -> Result<OrderStatus, Error> {
+        self.status_when(OrderState::is_over).await
+    }
+
+    /// Ends the order for good. If that costs more than `fee_max`, the order goes on, and the error is
+    /// [`FeeDue`](crate::node::Refusal::FeeDue) with the sum. An order that is over stays as it is.
+    ///
+    /// If the future is dropped, the order may be cancelled all the same. It is safe to repeat.
+    pub async fn cancel(&self, fee_max: Amount) -> Result<OrderStatus, Error> {
+        self.rider.orders.cancel(self.key.clone(), fee_max).await.map_err(Error::of_account)
+    }
+
+    async fn ride_when(&self, is_reached: fn(OrderState) -> bool) -> Result<Ride, Error> {
+        let status = self.status_when(is_reached).await?;
+        match status.state {
+            OrderState::Cancelled | OrderState::Failed => Err(Error::OrderEnded(status.reason)),
+            _ => Ok(Ride { rider: Arc::clone(&self.rider), id: status.ride }),
+        }
+    }
+
+    async fn status_when(&self, is_reached: fn(OrderState) -> bool) -> Result<OrderStatus, Error> {
+        let mut seen = 0;
+        loop {
+            let status = self.status().await?;
+            if is_reached(status.state) || status.state.is_over() {
+                return Ok(status);
+            }
+            seen = self.rider.orders.wait_for_feed(seen).await.map_err(Error::of_account)?;
+        }
+    }
+}

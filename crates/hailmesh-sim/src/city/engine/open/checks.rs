@@ -1,0 +1,128 @@
+//! The checks of safety and service, with the application's cars and orders.
+
+use hailmesh_market::RideId;
+use hailmesh_types::Duration;
+use hailmesh_wire::RideState;
+
+use super::rides::RideLog;
+use super::{ExternalId, OpenRun};
+use crate::checker::{Car, Order, Violation};
+use crate::city::engine::WARM_UP_MS;
+
+/// A car that is down and late by so much no longer counts as the car of an order, which should replace it.
+const LOST_CAR_DELAY: Duration = Duration::from_secs(60);
+
+/// What the checks have found so far. Times count from the opening.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct Findings {
+    /// Broken guarantees.
+    pub violations: Vec<Violation>,
+    /// Riders who could have been served better.
+    pub service_faults: Vec<Violation>,
+    /// Agreements that both sides have come to hold.
+    pub agreements: u64,
+    /// A hash of all that has happened, as hexadecimal digits.
+    pub trace: String,
+    /// The stories of the application's rides that a failure is likely about.
+    pub stories: String,
+}
+
+impl OpenRun {
+    /// Says which ride an order follows now; none once the order is over.
+    pub fn observe_order(&mut self, id: ExternalId, key: String, ride: Option<RideId>) {
+        match ride {
+            Some(ride) => self.open_orders.insert((id, key), ride),
+            None => self.open_orders.remove(&(id, key)),
+        };
+    }
+
+    /// Runs the checks of service if they are due.
+    pub(super) fn check_service(&mut self, at_ms: u64) {
+        let engine = &self.engine;
+        let Some(service) = engine.service.as_ref().filter(|_| engine.is_look_due(at_ms)) else { return };
+        let cars = self.nodes.iter().filter_map(|node| {
+            let (terms, cell) = service.terms.get(&node.host)?.clone();
+            let car = Car {
+                at: node.odometer.at,
+                terms,
+                cell,
+                is_free: engine.has_live_offer(node.host) && !engine.checker.bookings.is_bound(node.host),
+                reachable_ms: node.link.reachable_ms(),
+            };
+            Some((node.host, car))
+        });
+        let cars = cars.collect();
+        let orders =
+            self.rides.iter().filter_map(|((id, ride), log)| self.waiting_order(*id, *ride, log)).collect();
+        self.engine.check_service(&self.shards, at_ms, cars, orders);
+    }
+
+    /// The order of a ride whose passenger still waits. An order with a key waits also between two rides.
+    fn waiting_order(&self, id: ExternalId, ride: RideId, log: &RideLog) -> Option<Order> {
+        let order = log.order.as_ref()?;
+        let node = &self.nodes[id.0];
+        let (state, entered_ms) = *log
+            .entered
+            .last()
+            .filter(|(state, _)| !matches!(state, RideState::InProgress | RideState::Completed))?;
+        let is_followed = self.open_orders.values().any(|followed| *followed == ride);
+        // A restart ends a search without an event.
+        let is_current = state.is_open() && (log.bound.is_some() || entered_ms >= node.link.connected_ms);
+        let is_late = log
+            .view
+            .as_ref()
+            .and_then(|view| view.late_at)
+            .is_some_and(|at| self.now() > at + LOST_CAR_DELAY);
+        let has_listened =
+            self.now_ms.saturating_sub(node.link.reachable_ms()) > LOST_CAR_DELAY.as_millis().into();
+        let is_lost = |car: &u32| is_followed && is_late && has_listened && self.engine.down.contains(car);
+        let car = log.bound.and_then(|agreement| self.engine.service.as_ref()?.cars.get(&agreement).copied());
+        let placed_ms = log.entered.first()?.1;
+        ((is_followed || is_current) && self.contains(order.request.from.0)).then(|| Order {
+            host: node.host,
+            placed_ms,
+            request: order.request.clone(),
+            is_parallel: order.is_parallel,
+            reachable_ms: node.link.reachable_ms(),
+            car: car.filter(|car| !is_lost(car)),
+        })
+    }
+
+    /// Counts something that a node has done as a violation.
+    pub fn violate(&mut self, id: ExternalId, property: &'static str, what: &str) {
+        self.engine.checker.now_ms = self.now_ms;
+        self.engine.checker.violation(property, format!("{}: {what}", self.nodes[id.0].name));
+    }
+
+    /// Counts a panic in one of the application's tasks as a violation.
+    pub fn note_panic(&mut self, message: &str) {
+        self.engine.checker.now_ms = self.now_ms;
+        self.engine.checker.violation("panic", format!("a task has {message}"));
+    }
+
+    /// What the checks have found so far.
+    #[must_use]
+    pub fn findings(&self) -> Findings {
+        let since_opening = |one: &Violation| Violation {
+            at_ms: one.at_ms.saturating_sub(WARM_UP_MS),
+            what: self.nodes.iter().fold(one.what.clone(), |what, node| {
+                what.replace(&format!("host {} ", node.host), &format!("{} ", node.name))
+            }),
+            ..*one
+        };
+        let engine = &self.engine;
+        Findings {
+            violations: engine.checker.violations.iter().map(since_opening).collect(),
+            service_faults: engine
+                .service
+                .iter()
+                .flat_map(|log| &log.checks.violations)
+                .map(since_opening)
+                .collect(),
+            agreements: engine.checker.bookings.firm(),
+            trace: engine.trace.finalize().to_string(),
+            stories: self.stories_around(self.now_ms),
+        }
+    }
+}

@@ -39,6 +39,7 @@ SCALED = {
     "kill": ["sqlite"],
     "model": [""],
     "net": ["attack::every_attack"],
+    "sdk": ["random_desks"],
     "sim": ["adversaries::fake_demand", "adversaries::together", "coop::bookings", "crashes::", "faults::"],
 }
 # By crate, how the names of the slow tests begin that run after every change to its source.

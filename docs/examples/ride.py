@@ -12,14 +12,18 @@ from uuid import uuid4
 
 from hailmesh_client import AuthenticatedClient
 from hailmesh_client.api.node import get_events_page, get_state
-from hailmesh_client.api.rides import (
-    get_ride_receipt,
-    post_ride_arrive,
-    post_ride_board,
-    post_ride_complete,
-    post_rides,
+from hailmesh_client.api.orders import get_order, put_order
+from hailmesh_client.api.rides import get_ride_receipt, post_ride_arrive, post_ride_board, post_ride_complete
+from hailmesh_client.models import (
+    BoardJson,
+    CompleteJson,
+    OrderRequestJson,
+    Point,
+    Problem,
+    RideEvent,
+    RideRequestJson,
+    RideState,
 )
-from hailmesh_client.models import BoardJson, CompleteJson, Point, Problem, RideEvent, RideRequestJson, RideState
 
 T = TypeVar("T")
 
@@ -57,14 +61,16 @@ def main(driver_home: Path, rider_home: Path, receipt_file: Path) -> None:
     rider_events = ride_events(rider, ok(get_state.sync(client=rider)).as_of_event)
 
     request = RideRequestJson(from_=Point(lat=40.759, lon=-73.9845), to=Point(lat=40.7484, lon=-73.9857))
-    ride = ok(post_rides.sync(client=rider, body=request, wait="60s", idempotency_key=str(uuid4())))
-    if not ride.boarding_code:
-        sys.exit(f"no car: the ride is {ride.state}")
+    key = str(uuid4())
+    ok(put_order.sync(key, client=rider, body=OrderRequestJson(trip=request)))
 
     # Each node has its own id for the ride.
     job = follow(driver_events, RideState.EN_ROUTE).ride_id
     ok(post_ride_arrive.sync(job, client=driver))
     follow(rider_events, RideState.ARRIVED)
+    ride = ok(get_order.sync(key, client=rider)).ride
+    if not ride or not ride.boarding_code:
+        sys.exit("the car has left again")
     ok(post_ride_board.sync(job, client=driver, body=BoardJson(code=ride.boarding_code)))
     ok(post_ride_complete.sync(job, client=driver, body=CompleteJson()))
     follow(rider_events, RideState.COMPLETED)

@@ -149,7 +149,7 @@ impl Router {
         to: &Endpoint,
         vehicle: Vehicle,
     ) -> Result<Option<(u32, Vec<u32>)>, MissingSector> {
-        // The two potentials of a place add up to `span`, and no edge changes one by more than its time.
+        // The two potentials of a place add up to `span`, and no edge changes one by more than its weight.
         let least_ms = |a, b| self.plane.distance_m(a, b) * self.least_ms_per_m;
         let span = whole(least_ms(from.point, to.point));
         let potential = |side: usize, at: GeoPoint| {
@@ -181,7 +181,7 @@ impl Router {
                 if through < best_ms {
                     (best_ms, meeting[side], meeting[1 - side]) = (through, id, next.id());
                 }
-                halves[side].reach(arm.twin, turned.saturating_add(arm.ms[side]), id, || {
+                halves[side].reach(arm.twin, turned.saturating_add(arm.weights[side]), id, || {
                     potential(side, arm.twin_at)
                 });
             }
@@ -194,6 +194,11 @@ impl Router {
         let mut tails = tails.collect::<Result<Vec<u32>, _>>()?;
         tails.reverse();
         tails.extend(halves[1].chain(meeting[1]));
+        // The first and the last edge have counted with their times.
+        for tail in &tails[1..tails.len() - 1] {
+            let arm = self.arm(*tail)?.arm();
+            best_ms = best_ms.saturating_sub(arm.weights[0] - arm.ms[0]);
+        }
         Ok(Some((best_ms, tails)))
     }
 }

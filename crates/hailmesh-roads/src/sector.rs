@@ -38,10 +38,23 @@ pub(crate) fn turn_ms(byte: u8, vehicle: Vehicle) -> Option<u32> {
     (byte & vehicle.bit() != 0).then_some(ms.into())
 }
 
-/// The time of an edge in a search, whose result is multiplied by `traffic`. Without it, all roads are empty.
-pub(crate) fn edge_ms(metres: f64, free_kmh: u8, typical_kmh: u8, traffic: Option<f64>) -> u32 {
+/// A town's traffic slows roads up to the first of these speeds in full, and those from the second on not at all.
+const FAST_ROAD_KMH: [f64; 2] = [55.0, 80.0];
+
+/// What an edge counts in the choice of a route. Traffic slows all roads alike here, so that no rider pays for a detour
+/// over a motorway.
+fn edge_weight(metres: f64, free_kmh: u8, typical_kmh: u8, traffic: Option<f64>) -> u32 {
     let typical = traffic.filter(|_| typical_kmh > 0).map(|traffic| f64::from(typical_kmh) * traffic);
     whole((metres * (3_600.0 / typical.unwrap_or(f64::from(free_kmh)))).ceil())
+}
+
+/// The time of an edge in a search, whose result is multiplied by `traffic`. Without it, all roads are empty.
+pub(crate) fn edge_ms(metres: f64, free_kmh: u8, typical_kmh: u8, traffic: Option<f64>) -> u32 {
+    let weight = edge_weight(metres, free_kmh, typical_kmh, traffic);
+    let Some(traffic) = traffic.filter(|traffic| typical_kmh == 0 && *traffic > 1.0) else { return weight };
+    let [slow_kmh, fast_kmh] = FAST_ROAD_KMH;
+    let free_share = ((f64::from(free_kmh) - slow_kmh) / (fast_kmh - slow_kmh)).clamp(0.0, 1.0);
+    weight - whole((f64::from(weight) * free_share * (1.0 - 1.0 / traffic)).floor())
 }
 
 /// What a link is. Pairs are for the direction from its first arm, and the other one.
@@ -123,6 +136,8 @@ pub(crate) struct Arm {
     pub(crate) twin_at: GeoPoint,
     /// The time to the twin, and from it.
     pub(crate) ms: [u32; 2],
+    /// The [`edge_weight`] to the twin, and from it.
+    pub(crate) weights: [u32; 2],
 }
 
 #[derive(Debug)]
@@ -185,6 +200,8 @@ impl Sector {
                 number(at),
                 properties.typical_kmh.map(|kmh| edge_ms(metres, properties.free_kmh, kmh, traffic)),
             );
+            let weights =
+                properties.typical_kmh.map(|kmh| edge_weight(metres, properties.free_kmh, kmh, traffic));
             points.push(junctions[arms[index].junction as usize].at);
             for _ in 0..*stored.point_counts.get(at)? {
                 points.push(stored.moved(*points.last()?, *steps.next()?)?);
@@ -194,12 +211,13 @@ impl Sector {
                 later => {
                     let second = arms.get_mut(index.checked_add(later as usize)?)?;
                     let (twin_at, ms) = (points[start], [ms[1], ms[0]]);
-                    *second = Arm { link, is_second: true, twin: first, twin_at, ms, ..*second };
+                    let weights = [weights[1], weights[0]];
+                    *second = Arm { link, is_second: true, twin: first, twin_at, ms, weights, ..*second };
                     points.push(junctions[second.junction as usize].at);
                     first + later
                 }
             };
-            arms[index] = Arm { link, twin, twin_at: *points.last()?, ms, ..arms[index] };
+            arms[index] = Arm { link, twin, twin_at: *points.last()?, ms, weights, ..arms[index] };
             links.push(SectorLink {
                 arms: [first, twin],
                 shape: number(start)..number(points.len()),
@@ -289,7 +307,15 @@ impl Columns {
             });
             first_turn =
                 first_turn.checked_add(degree * degree).filter(|end| *end <= number(self.turns.len()))?;
-            let arm = Arm { junction, link: 0, is_second: false, twin: 0, twin_at: at, ms: [0; 2] };
+            let arm = Arm {
+                junction,
+                link: 0,
+                is_second: false,
+                twin: 0,
+                twin_at: at,
+                ms: [0; 2],
+                weights: [0; 2],
+            };
             arms.resize((first + degree) as usize, arm);
         }
         Some((junctions, arms))

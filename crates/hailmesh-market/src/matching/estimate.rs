@@ -133,7 +133,17 @@ impl Shared {
         (dist_m, ride_length(dist_m, Duration::ZERO, speed_kmh).min(RIDE_MAX))
     }
 
-    /// The same for a ride from the first of these places to the last, with a stop at each of the others.
+    /// The time that a quote tells for a ride over these places, if the map has its route. Over fast roads it is less
+    /// than the time of the fare, which every driver must accept.
+    pub(crate) fn time_by_road(&self, points: &[GeoPoint], class: Class) -> Option<Duration> {
+        let stops = STOP_TIME.saturating_mul(u32::try_from(points.len().saturating_sub(2)).ok()?);
+        points.windows(2).try_fold(stops, |sum, leg| {
+            let (_, time) = self.travel.ride(leg[0], leg[1], class)?;
+            Some(sum.saturating_add(self.pace.correct(self.now, time)).min(RIDE_MAX))
+        })
+    }
+
+    /// The length and time of a ride from the first of these places to the last, with a stop at each of the others.
     pub(crate) fn estimate_route(&self, points: &[GeoPoint], class: Class) -> (u32, Duration) {
         self.estimate_path(points, u32::try_from(points.len().saturating_sub(2)).unwrap_or(u32::MAX), class)
     }

@@ -140,7 +140,10 @@ pub(crate) fn quotes(
     now: Timestamp,
     order: &RideOrder,
 ) -> (Vec<Quote>, Explain) {
-    let (dist_m, ride_time) = estimate_trip(shared, order);
+    let (dist_m, fare_time) = estimate_trip(shared, order);
+    let points = order.points().filter(|_| order.desk.is_none());
+    let ride_time =
+        points.and_then(|points| shared.time_by_road(&points, order.request.class)).unwrap_or(fare_time);
     let none = Experience::default();
     let survey = rank(shared, rider.as_ref().map_or(&none, |rider| &rider.experience), now, order, None);
     if let Some(rider) = rider {

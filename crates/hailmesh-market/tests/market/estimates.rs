@@ -241,3 +241,16 @@ fn no_fare_and_no_warning_rests_on_a_guess() {
     world.run(60_000);
     assert_eq!(world.warned(driver, "you can ask for as an extra"), 1);
 }
+
+#[test]
+fn a_quote_tells_the_time_over_a_fast_road() {
+    let mut world = World::of(360);
+    world.driver(HERE);
+    let rider = world.rider();
+    give(&mut world, rider, Some(Map(1.0, 45.0)));
+    let request = hailmesh_market::RideRequest { max_fare: None, ..ride_request(NEAR, &off(20_000.0, 0.0)) };
+    world.run(500);
+    let now = world.time(rider);
+    let quote = world.hosts[rider].market.as_mut().unwrap().quote_order(now, &request.into()).0.remove(0);
+    assert_eq!((quote.ride_time.as_millis() + 30_000) / 60_000, 15);
+}

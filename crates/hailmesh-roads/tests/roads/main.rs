@@ -344,3 +344,21 @@ fn simulated_cars_obey_restrictions_and_barriers_too() {
     );
     assert_eq!([[21, 31, 30], [21, 31, 21]].map(can_drive), [false, true]);
 }
+
+#[test]
+fn the_traffic_of_a_town_spares_its_fast_roads() {
+    let network = built(town(1020, &[("maxspeed", "100")]), &Speeds::default()).network;
+    let time_ms = |kmh, from, to| {
+        Roads::new(network.clone(), kmh)
+            .ride(at(from, 0.0), at(to, 0.0), Vehicle::Car)
+            .unwrap()
+            .time
+            .as_millis()
+    };
+    for kmh in [5, 10] {
+        assert!(time_ms(kmh, 1.1, 1.9).abs_diff(18_000) < 200, "400 m at 80 km/h");
+        let within_a_route = time_ms(kmh, 0.6, 2.4) - time_ms(kmh, 2.1, 2.9);
+        assert!((22_000..30_000).contains(&within_a_route), "500 m in {within_a_route} ms");
+    }
+    assert!(time_ms(5, 2.1, 2.9).abs_diff(2 * time_ms(10, 2.1, 2.9)) < 200);
+}

@@ -9,7 +9,7 @@ mod blobs;
 pub mod sample;
 mod xml;
 
-use std::io::{self, BufReader, Read};
+use std::io::{self, BufRead as _, BufReader, Read};
 
 use blobs::{Blobs, too_large};
 
@@ -128,8 +128,8 @@ pub fn try_read_with_places(mut reader: impl Read, each: EachWithPlaces<'_>) -> 
     let mut start = Vec::new();
     reader.by_ref().take(SNIFFED_BYTES).read_to_end(&mut start)?;
     let reader = start.as_slice().chain(reader);
-    if start.strip_prefix(b"\xef\xbb\xbf").unwrap_or(&start).trim_ascii_start().starts_with(b"<") {
-        return xml::read(BufReader::new(reader), each);
+    if is_xml(&start) {
+        return xml::read(BufReader::new(reader), each).map(drop);
     }
     if let Some((_, packer, command)) = PACKERS.iter().find(|(signature, ..)| start.starts_with(signature)) {
         let how = format!("this is packed with {packer}: unpack it with `{command} FILE` first");
@@ -140,6 +140,16 @@ pub fn try_read_with_places(mut reader: impl Read, each: EachWithPlaces<'_>) -> 
         block(&bytes, each)?;
     }
     Ok(())
+}
+
+fn is_xml(start: &[u8]) -> bool {
+    start.strip_prefix(b"\xef\xbb\xbf").unwrap_or(start).trim_ascii_start().starts_with(b"<")
+}
+
+/// Why an extract that can be read is incomplete, such as the error of the server that exported it.
+pub fn why_incomplete(reader: impl Read) -> Option<String> {
+    let mut reader = BufReader::new(reader);
+    is_xml(reader.fill_buf().ok()?).then(|| xml::read(reader, &mut |_, _| Ok(())).ok()?)?
 }
 
 /// How places of a block are written: steps and origins, in 1e-9 degree.

@@ -1,6 +1,6 @@
 //! Reads OSM XML, as described at <https://wiki.openstreetmap.org/wiki/OSM_XML>.
 
-use std::io::{self, BufRead};
+use std::io::{self, BufRead, Take};
 
 use quick_xml::Reader;
 use quick_xml::events::{BytesStart, Event};
@@ -9,6 +9,11 @@ use crate::{EachWithPlaces, Element, Found, LIST_MAX, PbfError};
 
 /// Most bytes of one tag, comment or text of the XML, and of all texts of one element.
 const TEXT_BYTES_MAX: u64 = 16 * 1024 * 1024;
+
+/// The deepest nesting that is read. An extract has four levels.
+const DEPTH_MAX: u64 = 16;
+/// The most characters that are kept of a server's remark.
+const REMARK_CHARS_MAX: usize = 300;
 
 const MALFORMED: PbfError = PbfError::Damaged("its XML is malformed");
 
@@ -123,30 +128,76 @@ impl OpenElement {
     }
 }
 
-pub(crate) fn read(source: impl BufRead, each: EachWithPlaces<'_>) -> Found<()> {
+/// Reads one document, or several that were joined. Returns why the extract is incomplete, if it is.
+pub(crate) fn read(mut source: impl BufRead, each: EachWithPlaces<'_>) -> Found<Option<String>> {
+    let mut gap = None;
+    read_document(&mut source, each, &mut gap)?;
+    loop {
+        match read_document(&mut source, each, &mut gap) {
+            Ok(()) => {}
+            Err(PbfError::NotPbf) if source.fill_buf()?.is_empty() => return Ok(gap),
+            Err(PbfError::Io(error)) => return Err(error.into()),
+            Err(_) => return Ok(gap.or_else(|| Some("a part after the first is damaged".to_owned()))),
+        }
+    }
+}
+
+fn next_event<'b>(reader: &mut Reader<Take<impl BufRead>>, buffer: &'b mut Vec<u8>) -> Found<Event<'b>> {
+    buffer.clear();
+    reader.get_mut().set_limit(TEXT_BYTES_MAX);
+    reader.read_event_into(buffer).map_err(|error| match error {
+        quick_xml::Error::Io(error) => io::Error::new(error.kind(), error.to_string()).into(),
+        _ => MALFORMED,
+    })
+}
+
+fn read_document(source: impl BufRead, each: EachWithPlaces<'_>, gap: &mut Option<String>) -> Found<()> {
     let mut reader = Reader::from_reader(source.take(TEXT_BYTES_MAX));
     let mut buffer = Vec::new();
     let mut element = OpenElement::default();
-    let mut has_root = false;
+    let mut depth = 0;
+    let mut is_remark = false;
     loop {
-        buffer.clear();
-        reader.get_mut().set_limit(TEXT_BYTES_MAX);
-        let event = reader.read_event_into(&mut buffer).map_err(|error| match error {
-            quick_xml::Error::Io(error) => io::Error::new(error.kind(), error.to_string()).into(),
-            _ if has_root => MALFORMED,
-            _ => PbfError::NotPbf,
-        })?;
+        let event = match next_event(&mut reader, &mut buffer) {
+            Err(PbfError::Damaged(_)) if depth == 0 => return Err(PbfError::NotPbf),
+            event => event?,
+        };
         match event {
-            Event::Start(root) if !has_root && root.name().as_ref() == "osm" => has_root = true,
-            Event::Empty(root) if !has_root && root.name().as_ref() == "osm" => return Ok(()),
-            Event::Start(_) | Event::Empty(_) | Event::Eof if !has_root => return Err(PbfError::NotPbf),
-            Event::Start(start) => element.take(&start, each)?,
+            Event::Start(root) if depth == 0 && root.name().as_ref() == "osm" => depth = 1,
+            Event::Empty(root) if depth == 0 && root.name().as_ref() == "osm" => return Ok(()),
+            Event::Start(_) | Event::Empty(_) | Event::Eof if depth == 0 => return Err(PbfError::NotPbf),
+            Event::Start(_) if depth >= DEPTH_MAX => {
+                depth += 1;
+                gap.get_or_insert_with(|| {
+                    format!("elements within more than {DEPTH_MAX} others are left out")
+                });
+                // A reader keeps the name of each open element, and a new one has none.
+                reader = Reader::from_reader(reader.into_inner());
+                reader.config_mut().allow_unmatched_ends = true;
+            }
+            Event::End(_) if depth > DEPTH_MAX => depth -= 1,
+            Event::Eof if depth > DEPTH_MAX => return Err(PbfError::Damaged("its XML is nested too deeply")),
+            _ if depth > DEPTH_MAX => {}
+            Event::Start(start) => {
+                depth += 1;
+                is_remark = start.name().as_ref() == "remark";
+                element.take(&start, each)?;
+            }
             Event::Empty(start) => {
                 element.take(&start, each)?;
                 element.close(start.name().as_ref(), each)?;
             }
-            Event::End(end) if end.name().as_ref() == "osm" => return Ok(()),
-            Event::End(end) => element.close(end.name().as_ref(), each)?,
+            // Overpass reports a timeout within valid XML.
+            Event::Text(text) if is_remark && text.contains("error") => {
+                let remark: String = text.trim().chars().take(REMARK_CHARS_MAX).collect();
+                *gap = Some(format!("its server wrote {remark:?}"));
+            }
+            Event::End(_) if depth <= 1 => return Ok(()),
+            Event::End(end) => {
+                depth -= 1;
+                is_remark = false;
+                element.close(end.name().as_ref(), each)?;
+            }
             Event::Eof => return Err(PbfError::Damaged("its XML is cut off")),
             _ => {}
         }

@@ -13,6 +13,7 @@ mod database;
 mod exits;
 mod far_car;
 mod files;
+mod fleet_size;
 mod itinerary;
 mod live;
 mod logs;

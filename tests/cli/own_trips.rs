@@ -116,7 +116,7 @@ impl Outcome {
 fn every_way_to_write_a_time_gives_the_same_runs() {
     let expected = Town::new().run(&[]);
     assert_eq!(expected.of_runs("earnings_per_h"), [17.92, 17.92]);
-    let forms: [fn(u32) -> String; 15] = [
+    let forms: [fn(u32) -> String; 23] = [
         |minute| format!("2026-03-18 16:{minute:02}:00+05:30"),
         |minute| format!("2026-03-18T16:{minute:02}:00.000-03:30"),
         |minute| format!("2026-03-18 16:{minute:02}:00 UTC"),
@@ -126,6 +126,14 @@ fn every_way_to_write_a_time_gives_the_same_runs() {
         |minute| format!("18-03-2026 16:{minute:02}:00"),
         |minute| format!("3/18/26 4:{minute:02} PM"),
         |minute| format!("18-Mar-2026 16:{minute:02}"),
+        |minute| format!("3/18/26 4:{minute:02}\u{202f}PM"),
+        |minute| format!("3/18/26 4:{minute:02}\u{a0}PM"),
+        |minute| format!("18/03/2026 16.{minute:02}.00"),
+        |minute| format!("18/3/2026 4:{minute:02}:00 p.\u{a0}m."),
+        |minute| format!("18 de março de 2026 às 16h{minute:02}"),
+        |minute| format!("Rabu 18 Maret 2026 pukul 16.{minute:02} WIB"),
+        |minute| format!("26031816{minute:02}"),
+        |minute| format!("2026031816{minute:02}"),
         |minute| format!("2026031816{minute:02}00"),
         |minute| (1_773_849_600 + minute * 60).to_string(),
         |minute| format!("{}000", 1_773_849_600 + minute * 60),
@@ -135,6 +143,8 @@ fn every_way_to_write_a_time_gives_the_same_runs() {
     ];
     for form in forms {
         let outcome = Town::with_trips(&with_times(form)).run(&[]);
+        let time = outcome.cell(1, "file_time");
+        assert!(["2026-03-18 16:02:00", "57720"].contains(&time), "{}: {time}", form(2));
         assert_eq!(outcome.of_runs("trace_hash"), expected.of_runs("trace_hash"), "{}", form(2));
         assert_eq!(outcome.of_runs("earnings_per_h"), expected.of_runs("earnings_per_h"), "{}", form(2));
     }
@@ -176,6 +186,11 @@ fn columns_are_known_by_their_usual_names() {
     let files = [
         trips("pickup_datetime,pickup_latitude,pickup_longitude,dropoff_latitude,dropoff_longitude", plain),
         trips("started_at,start_lat,start_lng,end_lat,end_lng", plain),
+        trips(
+            "Data e hora do pedido,Latitude de origem,Longitude de origem,Latitude do destino,Longitude do destino",
+            plain,
+        ),
+        trips("Waktu jemput,Lintang asal,Bujur asal,Lintang tujuan,Bujur tujuan", plain),
         trips("ts,pick_lat,pick_lng,drop_lat,drop_lng", plain),
         trips("from_date,from_lat,from_long,to_lat,to_long", plain),
         trips(
@@ -227,7 +242,7 @@ fn a_column_that_is_unknown_or_ambiguous_is_named_by_a_flag() {
     let row = |cells: &[&str]| format!("2026-03-18 09:00,{}", cells[1..6].join(","));
     let expected = Town::new().run(&[]).of_runs("trace_hash");
     for (times, fault, flag) in [
-        ("Buchung,Abfahrt", "column \"t_s\" is missing", "t_s=abfahrt"),
+        ("Buchung,Abfahrt", "\"Buchung\" and \"Abfahrt\" may both be t_s", "t_s=abfahrt"),
         ("start_time,pickup_time", "\"start_time\" and \"pickup_time\" may both be t_s", "time=pickup_time"),
     ] {
         let town = Town::with_trips(&trips(&format!("{times},o_lat,o_lon,d_lat,d_lon"), row));
@@ -261,7 +276,7 @@ fn a_few_wrong_rows_are_left_out_and_counted_and_many_are_refused() {
 
 #[test]
 fn a_refusal_names_the_commonest_fault() {
-    let file = original("requests.csv").replace("2026-03-18 16:02:00", "soon").replace(",20.0", ",25.0");
+    let file = original("requests.csv").replacen(",20.0", ",x", 1).replace(",20.0", ",25.0");
     let said = Town::with_trips(&file).refused();
     assert!(
         said.contains("line 3") && said.contains("km of the roads") && said.contains("most rows"),
@@ -435,7 +450,6 @@ fn one_command_leads_from_trips_and_an_export_to_a_report() {
     let place = &town.place;
     place.refused(0, &["map", "import", "city/export.osm", "--out", "town.map"]);
     assert!(place.refused(2, &["sim", "run", "city/requests.csv"]).contains("--map"));
-    assert!(place.refused(2, &["sim", "run", "city/requests.csv", "--map", "town.map"]).contains("--fleet"));
     let [of_map, of_export, _] = ["town.map", "city/export.osm", "city"].map(|map| {
         let outcome = town.run_as(&["city/requests.csv", "--map", map, "--fleet", "1,3"]);
         assert_eq!(outcome.of_runs("policy"), ["p2p", "batched:5", "p2p", "batched:5"]);
@@ -444,7 +458,7 @@ fn one_command_leads_from_trips_and_an_export_to_a_report() {
     });
     assert_eq!(of_export, of_map);
     let page = fs::read_to_string(place.path("report/report.html")).expect("a page");
-    let opening = "</h1>\n<p class=\"verdict\">Of 12 requests with 1 to 3 cars, nodes (p2p) serve";
+    let opening = "</h1>\n<p class=\"answer\">3 cars pick up 95 of 100 customers within 10 minutes.";
     assert!(page.contains(opening) && page.contains("By the number of cars"), "{}", &page[..3_000]);
 
     fs::write(place.path("town.osm.gz"), b"\x1f\x8b\x08 packed").expect("written");
@@ -478,4 +492,33 @@ fn a_table_breaks_no_word_on_a_terminal_of_100_columns() {
     }
     let mut rows = shown.lines().skip_while(|line| !line.starts_with(" 3 "));
     assert!(rows.nth(1).is_some_and(|line| line.contains("batched:5")), "one line for each run: {shown}");
+}
+
+#[test]
+fn the_values_of_a_released_run_stay() {
+    let released = Path::new(env!("CARGO_MANIFEST_DIR")).join("released/a8a16c0");
+    let read = |file| fs::read_to_string(released.join(file)).expect("a sample");
+    let outcome =
+        Town::new().run_as(&["city", "--policy", "batched:5,first-come,rematch:5", "--fleet", "1,3"]);
+    let json: Value = serde_json::from_str(&read("sim.json")).expect("JSON");
+    for (index, run) in json["runs"].as_array().expect("runs").iter().enumerate() {
+        for (name, value) in run.as_object().expect("figures").iter().filter(|(name, _)| *name != "wall_s") {
+            assert_eq!(&outcome.json["runs"][index][name], value, "{name} of run {index}");
+        }
+    }
+    for (index, row) in read("sim-rides.csv").lines().enumerate() {
+        assert!(outcome.rides[index].starts_with(&format!("{row},")), "{row}");
+    }
+}
+
+#[test]
+fn a_program_gets_the_files_own_times_and_the_signed_earnings() {
+    let town = Town::with_trips(&with_times(|minute| (28_700 + minute * 60).to_string()));
+    let outcome = town.run(&[]);
+    assert_eq!(outcome.json["start_s"], 28_800);
+    assert_eq!(town.place.json(0, &["sim", "report", "report"]), outcome.json);
+    let number = |row, column| outcome.cell(row, column).parse::<f64>().expect("a number");
+    assert_eq!([number(1, "requested_s"), number(1, "file_time")], [20.0, 28_820.0]);
+    let signed: f64 = (1..=12).map(|row| number(row, "receipt_fare")).sum();
+    assert!((outcome.of_runs("signed_earnings")[0].as_f64().expect("a sum") - signed).abs() < 0.001);
 }

@@ -53,7 +53,7 @@ fn a_run_prints_the_document_of_the_contract_and_writes_its_report() {
         |value: &Value| value.as_object().expect("an object").keys().cloned().collect::<Vec<_>>().join(" ");
     assert_eq!(
         fields(&document),
-        "currency knowledge peak_rss_mib real_node_settings requests runs scenario wall_s"
+        "currency knowledge peak_rss_mib real_node_settings requests runs scenario start_s wall_s"
     );
     assert_eq!(document["real_node_settings"], false);
     assert_eq!(document["scenario"], "town");
@@ -67,7 +67,7 @@ fn a_run_prints_the_document_of_the_contract_and_writes_its_report() {
         assert_eq!(
             fields(run),
             "bytes_per_node_s bytes_per_ride changes_per_ride conflicts_per_ride delivery_ms double_bookings earnings_per_h \
-             empty_km_share events fleet handshakes_per_ride late_share messages_per_ride pickup_s policy seed served served_share trace_hash unserved \
+             empty_km_share events fleet handshakes_per_ride late_share messages_per_ride pickup_s policy seed served served_share signed_earnings trace_hash unserved \
              view_share wait_s wall_s"
         );
         assert_eq!(fields(&run["wait_s"]), "all_mean mean p50 p95");

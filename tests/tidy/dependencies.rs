@@ -138,6 +138,7 @@ const DIRECTION: [(&str, &[&str]); 24] = [
             "hailmesh-net",
             "hailmesh-node",
             "hailmesh-pay",
+            "hailmesh-osm",
             "hailmesh-region",
             "hailmesh-roads",
             "hailmesh-rt",

@@ -28,3 +28,8 @@ pub(crate) fn quoted(text: &str) -> String {
         None => inert(text),
     }
 }
+
+/// A number with its noun: `1 car`, `2 cars`.
+pub(crate) fn counted(count: u64, noun: &str) -> String {
+    format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
+}

@@ -246,7 +246,7 @@ fn no_fare_and_no_warning_rests_on_a_guess() {
 fn a_quote_tells_the_time_over_a_fast_road() {
     let mut world = World::of(360);
     world.driver(HERE);
-    let rider = world.rider();
+    let rider = crate::probes::listening(&mut world, NEAR);
     give(&mut world, rider, Some(Map(1.0, 45.0)));
     let request = hailmesh_market::RideRequest { max_fare: None, ..ride_request(NEAR, &off(20_000.0, 0.0)) };
     world.run(500);

@@ -28,7 +28,7 @@ fn starting(world: &mut World, at: &str) -> Name {
 }
 
 /// A rider who has heard the cars around that place.
-fn listening(world: &mut World, at: &str) -> Name {
+pub(crate) fn listening(world: &mut World, at: &str) -> Name {
     let rider = world.rider();
     world.execute(rider, Action::Move(place(at))).unwrap();
     world.run(15_000);

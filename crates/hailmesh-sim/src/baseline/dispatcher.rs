@@ -5,7 +5,7 @@ mod offers;
 mod rules;
 
 use std::cmp::Reverse;
-use std::collections::BinaryHeap;
+use std::collections::{BinaryHeap, VecDeque};
 
 use self::offers::Offers;
 use super::Dispatched;
@@ -16,7 +16,7 @@ use crate::driver_model::DriverModel;
 use crate::experiment::Refusals;
 use crate::outcome::{RideOutcome, RunOutcome};
 use crate::policy::Policy;
-use crate::scenario::{Scenario, TripRequest, VehicleStart};
+use crate::scenario::{Operations, Scenario, TripRequest, VehicleStart};
 
 /// How often idle cars look whether to move, and how long a car is idle before it does,
 /// milliseconds.
@@ -46,8 +46,11 @@ pub(super) struct Dispatch<'a> {
     /// Requests with a car on its way that can still be sent elsewhere.
     coming: Vec<u32>,
     offers: Offers,
-    /// The next request that has not been made yet.
-    next: usize,
+    /// The requests for which no car has been called yet, each after the time of its call.
+    calls: VecDeque<(u64, u32)>,
+    operations: &'a Operations,
+    /// When each car last looked whether to return to its stand.
+    looked_ms: Vec<u64>,
     rides: Vec<RideOutcome>,
     events: u64,
     trace: blake3::Hasher,
@@ -69,7 +72,7 @@ const NONE: u32 = u32::MAX;
 
 impl<'a> Dispatch<'a> {
     pub(super) fn new(
-        scenario: &'a Scenario,
+        (scenario, operations): (&'a Scenario, &'a Operations),
         cars: &'a [VehicleStart],
         seed: u64,
         rematches: bool,
@@ -107,7 +110,9 @@ impl<'a> Dispatch<'a> {
             waiting: Vec::new(),
             coming: Vec::new(),
             offers: Offers::new(scenario.requests.len(), cars.len(), drivers),
-            next: 0,
+            calls: operations.calls(scenario).into(),
+            operations,
+            looked_ms: vec![0; cars.len()],
             rides: rides.collect(),
             events: 0,
             trace: blake3::Hasher::new(),
@@ -151,8 +156,7 @@ impl<'a> Dispatch<'a> {
     }
 
     fn receive(&mut self, now: u64) -> u32 {
-        let number = u32::try_from(self.next).expect("fewer requests than numbers");
-        self.next += 1;
+        let (_, number) = self.calls.pop_front().expect("the caller saw one");
         self.note(Event::Requested, now, number, NONE);
         number
     }
@@ -177,12 +181,12 @@ impl<'a> Dispatch<'a> {
         }
     }
 
-    /// How long this car takes to this request, milliseconds, if it is in time and has the
-    /// seats.
+    /// How long this car takes to this request, milliseconds, if it works, is in time and has the seats.
     fn in_time(&self, now: u64, car: u32, number: u32) -> Option<u32> {
         let request = self.request(number);
         let has_seats = self.fleet.has_seats(car, request);
-        let ms = has_seats.then(|| self.fleet.reach_ms(car, now, request.from_junction))?;
+        let works = self.operations.works(car, now) || self.rides[number as usize].vehicle == Some(car);
+        let ms = (has_seats && works).then(|| self.fleet.reach_ms(car, now, request.from_junction))?;
         (now + u64::from(ms) <= self.limit(number)).then_some(ms)
     }
 
@@ -215,7 +219,7 @@ impl<'a> Dispatch<'a> {
         ride.changes += u32::from(ride.vehicle.is_some());
         ride.vehicle = Some(car);
         ride.matched_ms = Some(now);
-        let picked_up_ms = left_ms + u64::from(pickup.ms);
+        let picked_up_ms = request.t_ms.max(left_ms + u64::from(pickup.ms));
         ride.promised_ms.get_or_insert(picked_up_ms);
         ride.picked_up_ms = Some(picked_up_ms);
         ride.set_out = Some(set_out);
@@ -258,7 +262,10 @@ impl<'a> Dispatch<'a> {
         let waited: Vec<u32> = self.waiting.iter().filter(waited).copied().collect();
         for index in 0..self.idle.len() {
             let car = self.idle[index];
-            if self.fleet.is_moving(car) || now < self.idle_since[car as usize] + REPOSITION_INTERVAL_MS {
+            if self.fleet.is_moving(car)
+                || !self.operations.works(car, now)
+                || now < self.idle_since[car as usize] + REPOSITION_INTERVAL_MS
+            {
                 continue;
             }
             let draws = Draws::of(self.seed, 0xf011, now, car.into());
@@ -275,6 +282,25 @@ impl<'a> Dispatch<'a> {
             if let Some(rider) = toward(&drives_ms, self.idle.len(), drawn) {
                 self.note(Event::Moved, now, NONE, car);
                 self.fleet.set_out(car, now, riders[rider].from_junction);
+            }
+        }
+    }
+
+    /// When this idle car next looks whether to return to its stand.
+    fn return_ms(&self, car: u32) -> u64 {
+        self.operations.return_ms(self.idle_since[car as usize], self.looked_ms[car as usize])
+    }
+
+    fn return_to_stands(&mut self, now: u64) {
+        let due: Vec<u32> = self.idle.iter().copied().filter(|car| self.return_ms(*car) <= now).collect();
+        for car in due {
+            self.looked_ms[car as usize] = now;
+            self.fleet.advance_car(car, now);
+            let stand =
+                self.operations.stand(self.scenario, self.fleet.size(), car, self.fleet.junction(car), now);
+            if let Some(stand) = stand.filter(|_| !self.fleet.is_moving(car)) {
+                self.note(Event::Moved, now, NONE, car);
+                self.fleet.set_out(car, now, stand);
             }
         }
     }

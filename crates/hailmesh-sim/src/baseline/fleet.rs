@@ -45,6 +45,10 @@ impl<'a> Fleet<'a> {
         self.roads.point(self.whereabouts[car as usize].at)
     }
 
+    pub(super) fn junction(&self, car: u32) -> Junction {
+        self.whereabouts[car as usize].at
+    }
+
     pub(super) fn is_moving(&self, car: u32) -> bool {
         self.whereabouts[car as usize].goal.is_some()
     }

@@ -27,7 +27,8 @@
 //! Ties go to the older request, then to the car with the lower index in the fleet. A
 //! batch is the best *per batch*: nothing here looks ahead, so none is best over time.
 //!
-//! An idle car stands. With **+move** behind any of these names, every 20 s each car that
+//! An idle car stands, unless a firm's [`Operations`] return it.
+//! With **+move** behind any of these names, every 20 s each car that
 //! has been idle for as long may set out toward a rider who has waited for 10 s without a
 //! car (`toward.rs` has the rule). It can be sent anywhere from the next junction on, and
 //! otherwise stops where that rider waited.
@@ -63,7 +64,7 @@ use crate::driver_model::{DriverCounts, DriverModel};
 use crate::experiment::Refusals;
 use crate::outcome::RunOutcome;
 use crate::policy::{DISPATCHERS, Policy, Rule};
-use crate::scenario::{Scenario, ScenarioError};
+use crate::scenario::{Operations, Scenario, ScenarioError};
 use crate::{BuiltIn, Dispatcher};
 
 /// The most drivers who get the same offer, when several do. With two or five, riders wait about as long or
@@ -99,7 +100,7 @@ pub enum BaselineError {
 /// # Errors
 /// When the fleet is none or larger than the scenario's, or the policy is `p2p`.
 pub fn run(scenario: &Scenario, fleet: u32, seed: u64, policy: Policy) -> Result<RunOutcome, BaselineError> {
-    let ran = best_run(scenario, fleet, seed, policy, &Options::default(), None);
+    let ran = best_run((scenario, &Operations::default()), fleet, seed, policy, &Options::default(), None);
     ran.map(|ran| ran.outcome).map_err(|error| refusal(error, policy))
 }
 
@@ -127,7 +128,7 @@ pub fn run_with(
     drivers.check()?;
     let mut options = Options::default();
     options.drivers = Some(*drivers);
-    let ran = best_run(scenario, fleet, seed, policy, &options, offer_to)
+    let ran = best_run((scenario, &Operations::default()), fleet, seed, policy, &options, offer_to)
         .map_err(|error| refusal(error, policy))?;
     Ok((ran.outcome, ran.asked))
 }
@@ -141,14 +142,14 @@ pub(crate) struct Dispatched {
 
 /// [`run_with`] for the drivers and prices of `options`.
 pub(crate) fn best_run(
-    scenario: &Scenario,
+    firm: (&Scenario, &Operations),
     fleet: u32,
     seed: u64,
     policy: Policy,
     options: &Options,
     offer_to: Option<u8>,
 ) -> Result<Dispatched, RunError> {
-    let run = |most: u8| dispatch(scenario, fleet, seed, policy, options, most.max(1), None);
+    let run = |most: u8| dispatch(firm, fleet, seed, policy, options, most.max(1), None);
     if offer_to.is_some() || options.drivers.is_none() {
         return run(offer_to.unwrap_or(1));
     }
@@ -160,7 +161,7 @@ pub(crate) fn best_run(
 
 /// One run at the times of the policy, with its dispatcher or the user's `own`.
 pub(crate) fn dispatch(
-    scenario: &Scenario,
+    (scenario, operations): (&Scenario, &Operations),
     fleet: u32,
     seed: u64,
     policy: Policy,
@@ -183,7 +184,15 @@ pub(crate) fn dispatch(
     let too_dear =
         (0..).take(scenario.requests.len()).map(|one| options.is_too_dear(scenario, seed, one)).collect();
     let drivers = options.drivers.map(|drivers| (drivers, offer_to));
-    let mut run = dispatcher::Dispatch::new(scenario, &cars, seed, by.rematches(), too_dear, moves, drivers);
+    let mut run = dispatcher::Dispatch::new(
+        (scenario, operations),
+        &cars,
+        seed,
+        by.rematches(),
+        too_dear,
+        moves,
+        drivers,
+    );
     match every_s {
         Some(seconds) => run.in_batches(seconds, by)?,
         None => run.first_come(),

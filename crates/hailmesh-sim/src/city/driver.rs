@@ -1,28 +1,26 @@
 //! What a driver does: it goes to the pickup that its node names, lets the rider in, drives to
 //! the destination, and waits for the next ride.
 
+mod free_time;
+
 use std::collections::BTreeSet;
 
 use hailmesh_market::codes::Refusal;
 use hailmesh_market::route::RouteCommand;
-use hailmesh_market::rules::NodeRules;
 use hailmesh_market::{Action, Completion, DriverProfile, RideId};
 use hailmesh_types::{AgreementId, Class, Features, GeoPoint, Private, Seats, Text};
 use hailmesh_wire::{AcceptMode, RideState, VehicleCard};
 
 use super::host::{Host, OutgoingKind, Person};
-use super::link::Draws;
 use super::people::{Arrival, REPEAT_DELAY_MS, Remark};
 use super::screen::Screen;
-use super::shared::Shared;
+use super::shared::{Shared, WARM_UP_MS};
 use crate::roads::Junction;
 
 /// How often a moving car tells its node where it is, milliseconds.
 pub(super) const POSITION_INTERVAL_MS: u64 = 15_000;
 /// How long a driver waits at a pickup for a rider whose node is silent, milliseconds.
 const PICKUP_TIMEOUT_MS: u64 = 300_000;
-/// How often a free driver looks whether it is of more use elsewhere, milliseconds.
-const REPOSITION_INTERVAL_MS: u64 = 20_000;
 
 /// A person who drives.
 pub(super) struct DriverPerson {
@@ -36,6 +34,9 @@ pub(super) struct DriverPerson {
     online: bool,
     /// When the driver wants a break.
     break_ms: u64,
+    /// Since when the car is without a ride, and when the driver last looked whether to return to its stand.
+    idle_since_ms: u64,
+    looked_ms: u64,
     /// When a car that has changed its plan between two junctions reaches the next one.
     turn_ms: u64,
     /// Where the passenger says that it wants to go.
@@ -136,6 +137,8 @@ impl DriverPerson {
             unrecorded: BTreeSet::new(),
             online: false,
             break_ms: u64::MAX,
+            idle_since_ms: WARM_UP_MS,
+            looked_ms: 0,
             turn_ms: 0,
             direction: None,
             stops_passed: 0,
@@ -280,94 +283,6 @@ impl Host {
         }
     }
 
-    fn driver_draws(&mut self, shared: &Shared) -> Draws {
-        let id = self.id;
-        let driver = self.driver();
-        driver.draws += 1;
-        Draws::of(shared.seed, 0xb4ea, id.into(), driver.draws)
-    }
-
-    fn plan_break(&mut self, shared: &Shared, at_ms: u64) {
-        let rate = shared.settings.breaks_per_h;
-        if rate <= 0.0 {
-            return;
-        }
-        let mut draws = self.driver_draws(shared);
-        // Exponential with this mean.
-        let ms = -(1.0 - draws.unit()).ln() * 3_600_000.0 / rate;
-        #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "clamped to a year")]
-        let after = ms.clamp(1.0, 3e10) as u64;
-        self.driver().break_ms = at_ms + after;
-    }
-
-    /// A free driver waits until it wants a break, or looks where it is of more use.
-    fn rest_or_wait(&mut self, shared: &Shared, at_ms: u64) {
-        let may_move = shared.drivers.follow > 0.0 || shared.rules.rules(self.id).is_some();
-        let driver = self.driver();
-        let look = if may_move { at_ms + REPOSITION_INTERVAL_MS } else { u64::MAX };
-        let next = driver.break_ms.max(at_ms).min(look);
-        driver.next_ms = (next < u64::MAX).then_some(next);
-    }
-
-    /// Where a free driver goes: always to a place of its rule, and by chance to the one that its node advises.
-    fn goal(&mut self, shared: &Shared, at_ms: u64) -> Option<GeoPoint> {
-        let (now, market) = (self.clock.reads(at_ms), self.market.as_mut()?);
-        let cell = market.repositioning(now)?.cell;
-        let is_of_rule = shared.rules.rules(self.id).is_some_and(|rules| {
-            market.set_rules(NodeRules::default());
-            let usual = market.repositioning(now);
-            market.set_rules(rules.clone());
-            usual.is_none_or(|usual| usual.cell != cell)
-        });
-        let goes =
-            is_of_rule || shared.drivers.follow > 0.0 && shared.drivers.follows(self.driver_draws(shared));
-        goes.then(|| cell.centre())
-    }
-
-    /// A free driver wants a break, or repositions as its node suggests.
-    fn rest_or_reposition(&mut self, shared: &Shared, at_ms: u64) {
-        if self.driver().break_ms <= at_ms {
-            return self.take_break(shared, at_ms);
-        }
-        let Some(goal) = self.goal(shared, at_ms) else {
-            return self.rest_or_wait(shared, at_ms);
-        };
-        let (from, left_ms) = self.driver().stop(shared, at_ms);
-        let to = shared.roads().snap(goal);
-        let leg = Leg::new(shared, from, to, left_ms);
-        let driver = self.driver();
-        driver.task = Task::Roaming(leg);
-        driver.next_ms = Some(leg.next_fix(at_ms));
-    }
-
-    /// The driver takes the break after a ride that was agreed on just before.
-    fn return_online(&mut self, shared: &Shared, at_ms: u64) {
-        if !self.driver().online {
-            self.plan_break(shared, at_ms);
-            self.rest_or_wait(shared, at_ms);
-            self.go_online(shared, at_ms);
-        }
-    }
-
-    fn take_break(&mut self, shared: &Shared, at_ms: u64) {
-        let (at, _) = self.driver().stop(shared, at_ms);
-        let (least, most) = shared.settings.break_ms;
-        let until_ms = at_ms + u64::from(self.driver_draws(shared).between(least, most));
-        let driver = self.driver();
-        driver.task = Task::Break { at, until_ms };
-        driver.next_ms = Some(until_ms);
-        driver.online = false;
-        self.execute(shared, at_ms, Action::GoOffline);
-    }
-
-    fn end_break(&mut self, shared: &Shared, at_ms: u64) {
-        let at = self.driver().at(shared, at_ms);
-        self.driver().task = Task::Idle { at };
-        self.plan_break(shared, at_ms);
-        self.rest_or_wait(shared, at_ms);
-        self.go_online(shared, at_ms);
-    }
-
     /// The node says something about a ride.
     pub(super) fn driver_hears(&mut self, shared: &Shared, at_ms: u64, ride: RideId, state: RideState) {
         self.update_screen(at_ms);
@@ -411,6 +326,7 @@ impl Host {
     }
 
     fn become_idle(&mut self, shared: &Shared, at_ms: u64) {
+        self.driver().idle_since_ms = at_ms;
         let (at, _) = self.driver().stop(shared, at_ms);
         self.rest_or_wait(shared, at_ms);
         self.move_to(shared, at_ms, shared.roads().point(at));
@@ -435,6 +351,14 @@ impl Host {
                     self.execute(shared, at_ms, Action::Cancel(ride));
                 }
             }
+            Remark::Later { agreement, at_ms: booked_ms } => {
+                if let Task::Boarding { trip, arrived_ms, .. } = &mut self.driver().task
+                    && trip.agreement == agreement
+                {
+                    *arrived_ms = booked_ms;
+                    self.driver().next_ms = Some(booked_ms.max(at_ms));
+                }
+            }
             Remark::Here(_) | Remark::There { .. } => {}
         }
     }
@@ -457,9 +381,11 @@ impl Host {
         {
             return;
         }
+        let (works, _) = shared.shift_at(self.id, at_ms);
         match &mut self.driver().task {
             Task::Idle { .. } => self.rest_or_reposition(shared, at_ms),
             Task::Break { .. } => self.end_break(shared, at_ms),
+            Task::Roaming(_) if !works => self.take_break(shared, at_ms),
             Task::Roaming(leg) => {
                 let leg = *leg;
                 if at_ms < leg.due_ms {

@@ -36,16 +36,15 @@ use super::rider::RiderPerson;
 use super::settings::{Options, RunError, Settings};
 use super::shard::{Broadcast, Shard, Window};
 use super::shared::Shared;
+pub(crate) use super::shared::WARM_UP_MS;
 use crate::checker::{AttackTally, Checker, Settled, Violation};
 use crate::driver_model::DriverCounts;
 use crate::experiment::{Report, Shares};
 use crate::outcome::{Moment, RideOutcome, RunOutcome, Traffic};
 use crate::policy::Policy;
 use crate::roads::{Junction, Roads};
-use crate::scenario::{Scenario, VehicleStart};
+use crate::scenario::{Operations, Scenario, VehicleStart};
 
-/// Nodes are up this long before the first request, so that they know each other.
-pub(crate) const WARM_UP_MS: u64 = 60_000;
 /// Drivers come online one after the other over this long.
 const RAMP_UP_MS: u32 = 20_000;
 
@@ -110,13 +109,21 @@ pub fn run_with(
     seed: u64,
     progress: &mut dyn FnMut(Progress),
 ) -> Result<(Run, Option<DriverCounts>), RunError> {
-    let report = run_ruled(scenario, settings, options, &Shares::default(), fleet, seed, progress)?;
+    let report = run_ruled(
+        (scenario, &Operations::default()),
+        settings,
+        options,
+        &Shares::default(),
+        fleet,
+        seed,
+        progress,
+    )?;
     Ok((report.base.run, report.asked))
 }
 
 /// Runs a fleet of nodes, some of which have rules.
 pub(crate) fn run_ruled(
-    scenario: &Arc<Scenario>,
+    (scenario, operations): (&Arc<Scenario>, &Operations),
     settings: &Settings,
     options: &Options,
     rules: &Shares,
@@ -127,7 +134,8 @@ pub(crate) fn run_ruled(
     settings.check()?;
     options.check_prices()?;
     let vehicles = scenario.fleet(fleet, seed)?;
-    let (mut engine, mut shards) = populate(scenario, settings, options, rules, &vehicles, seed)?;
+    let (mut engine, mut shards) =
+        populate((scenario, operations), settings, options, rules, &vehicles, seed)?;
     let shared = Arc::clone(&engine.shared);
     let threads = shards.len();
     std::thread::scope(|scope| {
@@ -139,7 +147,7 @@ pub(crate) fn run_ruled(
 
 /// The engine of a run, and its shards with the cars and the attackers.
 fn populate(
-    scenario: &Arc<Scenario>,
+    (scenario, operations): (&Arc<Scenario>, &Operations),
     settings: &Settings,
     options: &Options,
     rules: &Shares,
@@ -148,7 +156,7 @@ fn populate(
 ) -> Result<(Engine, Vec<Shard>), RunError> {
     let fleet = u32::try_from(vehicles.len()).unwrap_or(u32::MAX);
     let rules = rules.assign(vehicles.len(), scenario.requests.len(), seed)?;
-    let shared = Arc::new(Shared::new(scenario, settings, options, rules, fleet, seed));
+    let shared = Arc::new(Shared::new(scenario, operations, settings, options, rules, fleet, seed));
     shared.drivers.check()?;
     let length_ms = u64::from(settings.latency_ms.0);
     let threads = u32::try_from(settings.threads).unwrap_or(1);
@@ -215,12 +223,8 @@ impl Engine {
     fn new(shared: Arc<Shared>, fleet: u32, length_ms: u64) -> Self {
         let scenario = &shared.scenario;
         let lead = shared.settings.rider_lead_ms.min(WARM_UP_MS);
-        let up: Vec<(u64, u32)> = scenario
-            .requests
-            .iter()
-            .zip(0..)
-            .map(|(trip, index)| (WARM_UP_MS + trip.t_ms - lead, index))
-            .collect();
+        let calls = shared.operations.calls(scenario).into_iter();
+        let up: Vec<(u64, u32)> = calls.map(|(at_ms, index)| (WARM_UP_MS + at_ms - lead, index)).collect();
         let end_ms = WARM_UP_MS + scenario.hour_ms + scenario.drain_ms;
         let mut to_come = up.into_iter();
         let next_rider = to_come.next();
@@ -302,7 +306,8 @@ impl Engine {
             let ends = (trip.from_junction, trip.to_junction);
             let outcome = unserved(self.shared.roads(), index, WARM_UP_MS + trip.t_ms, ends);
             let id = self.fleet + index;
-            let person = Person::Rider(RiderPerson::new(index, outcome));
+            let call_ms = WARM_UP_MS + self.shared.operations.call_ms(&self.shared.scenario, index);
+            let person = Person::Rider(RiderPerson::new(index, outcome, call_ms));
             let place = id as usize % shards.len();
             shards[place].add(Host::new(&self.shared, id, person, at_ms.max(window.start_ms())));
             self.next_rider = self.to_come.next();

@@ -24,6 +24,13 @@ pub(super) enum Remark {
         /// The agreement of the ride.
         agreement: AgreementId,
     },
+    /// The rider to the driver: I have booked, and come at my time.
+    Later {
+        /// The agreement of the ride.
+        agreement: AgreementId,
+        /// The booked time, milliseconds.
+        at_ms: u64,
+    },
     /// The driver to the rider: we are there.
     There {
         /// The time of arrival at the destination, milliseconds.

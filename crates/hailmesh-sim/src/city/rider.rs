@@ -54,8 +54,8 @@ pub(super) enum Phase {
 }
 
 impl RiderPerson {
-    pub(super) const fn new(request: u32, outcome: RideOutcome) -> Self {
-        let next_ms = Some(outcome.requested_ms);
+    pub(super) const fn new(request: u32, outcome: RideOutcome, call_ms: u64) -> Self {
+        let next_ms = Some(call_ms);
         Self {
             request,
             next_ms,
@@ -165,7 +165,8 @@ impl Host {
             RideState::Firm => {
                 let eta = self.ride(at_ms, ride).and_then(|view| view.eta);
                 let person = self.rider();
-                let promised = eta.map(|eta| at_ms + u64::from(eta.as_millis()));
+                let promised =
+                    eta.map(|eta| person.outcome.requested_ms.max(at_ms + u64::from(eta.as_millis())));
                 person.outcome.promised_ms = person.outcome.promised_ms.or(promised);
                 person.ride = Some(ride);
                 person.outcome.matched_ms = Some(at_ms);
@@ -300,7 +301,7 @@ impl Host {
                     person.next_ms = Some(at_ms + BILL_READING_MS);
                 }
             }
-            Remark::Code { .. } | Remark::Gone { .. } => {}
+            Remark::Code { .. } | Remark::Gone { .. } | Remark::Later { .. } => {}
         }
     }
 
@@ -319,6 +320,11 @@ impl Host {
         let Some(view) = ride.and_then(|ride| self.ride(at_ms, ride)) else { return };
         if view.agreement != Some(agreement) {
             return self.say(at_ms, OutgoingKind::Remark { to: from, remark: Remark::Gone { agreement } });
+        }
+        let booked_ms = self.rider().outcome.requested_ms;
+        if arrival.at_ms < booked_ms {
+            let remark = Remark::Later { agreement, at_ms: booked_ms };
+            return self.say(at_ms, OutgoingKind::Remark { to: from, remark });
         }
         // Half of the people read six digits aloud, the others show the QR code.
         let by_code = Draws::of(shared.seed, 0xc0de, self.id.into(), 0).next() & 1 == 0;

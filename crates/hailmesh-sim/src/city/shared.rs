@@ -17,7 +17,10 @@ use crate::adversary::Behaviour;
 use crate::driver_model::DriverModel;
 use crate::experiment::Assigned;
 use crate::roads::Roads;
-use crate::scenario::{Scenario, TripRequest};
+use crate::scenario::{Operations, Scenario, TripRequest};
+
+/// Nodes are up this long before the first request, so that they know each other.
+pub(crate) const WARM_UP_MS: u64 = 60_000;
 
 /// What all hosts of a run share, and no host can change.
 pub(super) struct Shared {
@@ -34,6 +37,7 @@ pub(super) struct Shared {
     /// Whether drivers answer requests themselves.
     pub(super) drivers_decide: bool,
     pub(super) options: Options,
+    pub(super) operations: Operations,
     pub(super) rules: Assigned,
     pub(super) patience_ms: u64,
     pub(super) boarding_ms: u64,
@@ -52,6 +56,7 @@ pub(super) struct Shared {
 impl Shared {
     pub(super) fn new(
         scenario: &Arc<Scenario>,
+        operations: &Operations,
         settings: &Settings,
         options: &Options,
         rules: Assigned,
@@ -75,6 +80,7 @@ impl Shared {
             drivers: options.drivers.unwrap_or(DriverModel::accepting(settings.acceptance, settings.follow)),
             drivers_decide: options.drivers.is_some() || settings.acceptance < 1.0,
             options: *options,
+            operations: operations.clone(),
             rules,
             patience_ms: scenario.patience_ms,
             boarding_ms: scenario.boarding_ms,
@@ -87,6 +93,12 @@ impl Shared {
 
     pub(super) fn roads(&self) -> &Roads {
         &self.scenario.roads
+    }
+
+    /// Whether a car works at a time of the engine, and when that changes.
+    pub(super) fn shift_at(&self, car: u32, at_ms: u64) -> (bool, u64) {
+        let (works, change_ms) = self.operations.shift_at(car, at_ms.saturating_sub(WARM_UP_MS));
+        (works, change_ms.saturating_add(WARM_UP_MS))
     }
 
     /// The driving times of a host.

@@ -20,7 +20,7 @@ use crate::adversary::Behaviour;
 use crate::city::{
     self, OpenRun, Options, Partition, RunError, Settings, SettingsError, Signing, WARM_UP_MS,
 };
-use crate::scenario::{GridCity, RoadReading, Scenario, ScenarioError};
+use crate::scenario::{GridCity, Operations, RoadReading, Scenario, ScenarioError};
 use crate::{Dispatcher, DriverModel, Policy, Roads, Rule, baseline, import};
 
 /// A simulated city in which every car and every rider is a node. Equal settings give equal results.
@@ -329,7 +329,15 @@ impl City {
         let (scenario, settings, fleet, seed) = self.plan()?;
         let mut options = self.options;
         options.checks_service = true;
-        city::run_ruled(&scenario, &settings, &options, &self.rules, fleet, seed, &mut |_| {})
+        city::run_ruled(
+            (&scenario, &Operations::default()),
+            &settings,
+            &options,
+            &self.rules,
+            fleet,
+            seed,
+            &mut |_| {},
+        )
     }
 
     /// Runs the same trips and cars without nodes. The dispatcher gets a batch every 1 to 600 seconds.
@@ -369,7 +377,15 @@ impl City {
         let mut options = self.options;
         options.drivers = (acceptance < 1.0).then(|| DriverModel::accepting(acceptance, 1.0));
         let policy = Policy::Dispatcher { rule: Rule::Batched { seconds: every_s }, moves: false };
-        let ran = baseline::dispatch(&scenario, fleet, seed, policy, &options, 1, Some(&mut dispatcher))?;
+        let ran = baseline::dispatch(
+            (&scenario, &Operations::default()),
+            fleet,
+            seed,
+            policy,
+            &options,
+            1,
+            Some(&mut dispatcher),
+        )?;
         Ok(Report::of_dispatcher(name, &scenario, &options, ran))
     }
 }

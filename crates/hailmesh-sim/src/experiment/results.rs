@@ -13,7 +13,7 @@ use crate::city::{self, Options, Progress, Run, RunError, Settings};
 use crate::quoted::inert;
 use crate::report::{self, Assertion, Curves, Figures, Summary};
 use crate::roads::Junction;
-use crate::scenario::Ids;
+use crate::scenario::{Ids, Operations};
 use crate::{DriverCounts, Policy, RideOutcome, RunOutcome, Scenario, baseline};
 
 /// What came of a [`City`](crate::City). It prints as a summary, with a table of the rules if there are any.
@@ -28,6 +28,7 @@ pub struct Report {
     /// What the tariff of each of those rides gives for its fastest route, where that differs by policy.
     pub(crate) route_fares: BTreeMap<u32, Amount>,
     pub(crate) refusals: Refusals,
+    pub(crate) operations: Operations,
     pub(crate) rules: Assigned,
     /// The stories of an application's rides around the first violation.
     pub(crate) stories: String,
@@ -66,15 +67,38 @@ impl Report {
         scenario: &Arc<Scenario>,
         settings: &Settings,
         options: &Options,
+        run: (Policy, u32, u64),
+        offer_to: Option<u8>,
+        progress: &mut dyn FnMut(Progress),
+    ) -> Result<Self, RunError> {
+        Self::of_firm(scenario, &Operations::default(), settings, options, run, offer_to, progress)
+    }
+
+    /// [`Report::of_policy`] with a firm's operations.
+    #[doc(hidden)]
+    pub fn of_firm(
+        scenario: &Arc<Scenario>,
+        operations: &Operations,
+        settings: &Settings,
+        options: &Options,
         (policy, fleet, seed): (Policy, u32, u64),
         offer_to: Option<u8>,
         progress: &mut dyn FnMut(Progress),
     ) -> Result<Self, RunError> {
+        let operations = operations.of_seed(seed);
         if policy == Policy::PeerToPeer {
-            return city::run_ruled(scenario, settings, options, &Shares::default(), fleet, seed, progress);
+            return city::run_ruled(
+                (scenario, &operations),
+                settings,
+                options,
+                &Shares::default(),
+                fleet,
+                seed,
+                progress,
+            );
         }
-        let ran = baseline::best_run(scenario, fleet, seed, policy, options, offer_to)?;
-        Ok(Self::of_dispatcher(policy.to_string(), scenario, options, ran))
+        let ran = baseline::best_run((scenario, &operations), fleet, seed, policy, options, offer_to)?;
+        Ok(Self { operations, ..Self::of_dispatcher(policy.to_string(), scenario, options, ran) })
     }
 
     pub(super) fn of_dispatcher(
@@ -101,6 +125,7 @@ impl Report {
             refusals,
             rules: Assigned::default(),
             stories: String::new(),
+            operations: Operations::default(),
             service_faults: None,
             asked,
         }
@@ -225,7 +250,7 @@ impl Report {
     /// Why each request was not served; none for one that was. Collect the reasons into [`Unserved`](crate::Unserved).
     #[must_use]
     pub fn reasons(&self) -> Vec<Option<Reason>> {
-        unserved::reasons(&self.scenario, self.outcome(), &self.refusals)
+        unserved::reasons(&self.scenario, &self.operations, self.outcome(), &self.refusals)
     }
 
     /// Checks this run and the others by their names and [`Figures`]: `Mine.wait_s.mean <= 1.1 * p2p.wait_s.mean`.
@@ -270,7 +295,7 @@ impl Report {
     pub fn rides_csv_with(&self, ids: &Ids) -> String {
         let plain = report::rides_csv([self.outcome()]);
         let (head, rows) = plain.split_once('\n').unwrap_or_default();
-        let own = "request_id,fare,o_lat,o_lon,d_lat,d_lon,vehicle_id,set_out_node,from_node,to_node,receipt_fare,unserved";
+        let own = "request_id,fare,o_lat,o_lon,d_lat,d_lon,vehicle_id,set_out_node,from_node,to_node,receipt_fare,unserved,file_time";
         let mut csv = format!("{head},{own}\n");
         let first_car = Scenario::first_vehicle(self.scenario.vehicles.len(), self.seed);
         let vehicle_id =
@@ -291,11 +316,14 @@ impl Report {
             let nodes = [ride.set_out, Some(ride.from), Some(ride.to)]
                 .map(|at| at.and_then(node).unwrap_or_default());
             let name = &self.name;
+            let time = ids.times.get(ride.request as usize).map(|time| cell(time)).unwrap_or_default();
             let nodes = nodes.join(",");
             let reason = reason.map_or("", Reason::name);
             // Writing to a String cannot fail.
-            let _ =
-                writeln!(csv, "{name},{row},{id},{fare},{from},{to},{car},{nodes},{receipt_fare},{reason}");
+            let _ = writeln!(
+                csv,
+                "{name},{row},{id},{fare},{from},{to},{car},{nodes},{receipt_fare},{reason},{time}"
+            );
         }
         csv
     }

@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::roads::Junction;
 use crate::scenario::VehicleStart;
+use crate::scenario::{Operations, RETURN_DELAY_MS};
 use crate::{RideOutcome, RunOutcome, Scenario};
 
 /// A car that is free for a shorter time has gone straight on to another rider, milliseconds.
@@ -103,6 +104,7 @@ pub(crate) struct Refusals {
 
 /// A time in which a car was free, and where it became so.
 struct FreeTime {
+    car: u32,
     from_ms: u64,
     until_ms: u64,
     at: Junction,
@@ -110,8 +112,9 @@ struct FreeTime {
 
 /// The free times of each car, in order.
 fn free_times(cars: &[VehicleStart], run: &RunOutcome) -> Vec<Vec<FreeTime>> {
-    let free = |from_ms, at| FreeTime { from_ms, until_ms: u64::MAX, at };
-    let mut all: Vec<Vec<FreeTime>> = cars.iter().map(|car| vec![free(0, car.junction)]).collect();
+    let free = |car, from_ms, at| FreeTime { car, from_ms, until_ms: u64::MAX, at };
+    let mut all: Vec<Vec<FreeTime>> =
+        (0..).zip(cars).map(|(car, start)| vec![free(car, 0, start.junction)]).collect();
     let mut served: Vec<&RideOutcome> = run.rides.iter().filter(|ride| ride.picked_up_ms.is_some()).collect();
     served.sort_by_key(|ride| ride.picked_up_ms);
     for ride in served {
@@ -119,13 +122,18 @@ fn free_times(cars: &[VehicleStart], run: &RunOutcome) -> Vec<Vec<FreeTime>> {
         if let Some(last) = times.last_mut() {
             last.until_ms = ride.matched_ms.unwrap_or(ride.requested_ms).max(last.from_ms);
         }
-        times.push(free(ride.dropped_ms.unwrap_or(u64::MAX), ride.to));
+        times.push(free(times[0].car, ride.dropped_ms.unwrap_or(u64::MAX), ride.to));
     }
     all
 }
 
 /// The reason for each request of a run; none for one that was served.
-pub(super) fn reasons(scenario: &Scenario, run: &RunOutcome, refusals: &Refusals) -> Vec<Option<Reason>> {
+pub(super) fn reasons(
+    scenario: &Scenario,
+    operations: &Operations,
+    run: &RunOutcome,
+    refusals: &Refusals,
+) -> Vec<Option<Reason>> {
     let cars = scenario.fleet(run.fleet, run.seed).unwrap_or_default();
     let free = free_times(&cars, run);
     let reason = |ride: &RideOutcome| {
@@ -134,12 +142,22 @@ pub(super) fn reasons(scenario: &Scenario, run: &RunOutcome, refusals: &Refusals
         let fitting = cars.iter().zip(&free).filter(|(car, _)| car.has_seats_for(trip));
         let later = fitting
             .clone()
+            .filter(|(_, times)| operations.works(times[0].car, ride.requested_ms))
             .map(|(_, times)| &times[times.partition_point(|time| time.until_ms <= ride.requested_ms)..]);
         let during_wait =
             later.clone().flat_map(|times| times.iter().take_while(|time| time.from_ms < deadline_ms));
         let start_ms = |time: &FreeTime| time.from_ms.max(ride.requested_ms);
         let mut free = during_wait.filter(|time| time.until_ms >= start_ms(time) + FREE_TIME_MIN_MS);
-        let drive_ms = |time: &FreeTime| u64::from(scenario.roads.drive(time.at, ride.from).ms);
+        let drive_ms = |time: &FreeTime| {
+            let driven_ms = ride
+                .requested_ms
+                .saturating_sub(time.from_ms + RETURN_DELAY_MS)
+                .try_into()
+                .unwrap_or(u32::MAX);
+            let stand = operations.stand(scenario, run.fleet, time.car, time.at, ride.requested_ms);
+            let at = stand.map_or(time.at, |stand| scenario.roads.junction_after(time.at, stand, driven_ms));
+            u64::from(scenario.roads.drive(at, ride.from).ms)
+        };
         let is_in_time = |time: &FreeTime| start_ms(time) + drive_ms(time) <= deadline_ms;
         // A busy car counts where its ride ends.
         let is_any_within_reach =

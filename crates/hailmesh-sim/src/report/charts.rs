@@ -10,6 +10,7 @@ use plotters::coord::types::RangedCoordf64;
 use plotters::prelude::*;
 use plotters::style::RGBColor;
 
+use super::answer::Answer;
 use super::curves::{Bin, Curves, Look};
 use super::document::Report;
 use super::group::groups;
@@ -17,6 +18,7 @@ use crate::quoted::inert;
 
 /// Width and height of a plot; pages scale it.
 const SIZE: (u32, u32) = (720, 320);
+const FONT: (&str, u32) = ("sans-serif", 19);
 /// Stands for the colour of text until the plot is in a page.
 const TEXT_COLOUR: RGBColor = RGBColor(1, 2, 3);
 /// How [`TEXT_COLOUR`] looks in SVG.
@@ -127,6 +129,53 @@ pub(super) fn by_fleet(report: &Report, metric: &str, unit: &str, factor: f64) -
     plot(report, ("cars", unit), (0.0, most * 1.05), &lines, SeriesLabelPosition::LowerRight)
 }
 
+/// The customers who are on time against the number of cars, with the level that is asked for.
+pub(super) fn service(report: &Report, answer: &Answer) -> Option<String> {
+    let most = answer.policies.iter().flat_map(|one| &one.tried).map(|tried| tried.fleet).max()?;
+    let right = (f64::from(most) * 1.05).max(10.0);
+    draw(|area| {
+        let mut chart = chart(area, ("cars", right), ("customers of 100", 0.0..103.0))?;
+        let level = [0.0, right].map(|cars| (cars, answer.level.share.clamp(0.0, 1.0) * 100.0));
+        chart.draw_series(DashedLineSeries::new(level, 6, 6, TEXT_COLOUR.mix(0.6).into()))?;
+        for one in answer.policies.iter().rev() {
+            let colour = colour(report, &one.policy);
+            let points =
+                one.tried.iter().map(|tried| (f64::from(tried.fleet), tried.worst().max(0.0) * 100.0));
+            chart
+                .draw_series(LineSeries::new(points, colour.filled().stroke_width(2)).point_size(4))?
+                .label(inert(&answer.label(&one.policy)))
+                .legend(swatch(colour));
+        }
+        draw_legend(&mut chart, SeriesLabelPosition::LowerRight)
+    })
+}
+
+/// The trips of each hour of the day, and how many of them were on time.
+pub(super) fn hours(answer: &Answer) -> Option<String> {
+    let most = answer.hours.iter().map(|hour| hour.trips).max()?;
+    draw(|area| {
+        let mut chart = chart(
+            area,
+            ("hour of the day", 24.0),
+            ("trips, all days together", 0.0..(f64::from(most) * 1.3).max(10.0)),
+        )?;
+        let series = [
+            ("late, or no car", SERIES_COLOURS[3], answer.hours.map(|hour| hour.trips)),
+            ("on time", SERIES_COLOURS[0], answer.hours.map(|hour| hour.on_time)),
+        ];
+        for (name, colour, counts) in series {
+            let bar = |(hour, count): (u8, u32)| {
+                Rectangle::new(
+                    [(f64::from(hour) + 0.1, 0.0), (f64::from(hour) + 0.9, count.min(most).into())],
+                    colour.filled(),
+                )
+            };
+            chart.draw_series((0..).zip(counts).map(bar))?.label(name).legend(swatch(colour));
+        }
+        draw_legend(&mut chart, SeriesLabelPosition::UpperLeft)
+    })
+}
+
 /// A line for each policy of a fleet; the curves of its seeds become one.
 fn lines(report: &Report, fleet: u32, points: impl Fn(&[&Curves]) -> Vec<(f64, f64)>) -> Vec<Line> {
     let groups = groups(&report.summary.runs);
@@ -180,28 +229,50 @@ fn plot(
         return None;
     }
     draw(|area| {
-        let mut chart = ChartBuilder::on(area)
-            .margin(12)
-            .set_label_area_size(LabelAreaPosition::Left, 56)
-            .set_label_area_size(LabelAreaPosition::Bottom, 44)
-            .build_cartesian_2d(0.0..right, range.0..range.1)?;
-        axes(&mut chart, (x, right), (y, range.1 - range.0))?;
+        let mut chart = chart(area, (x, right), (y, range.0..range.1))?;
         for line in lines {
             let colour = colour(report, &line.name);
             chart
                 .draw_series(LineSeries::new(line.points.iter().copied(), colour.stroke_width(2)))?
                 .label(inert(&line.name))
-                .legend(move |(x, y)| Rectangle::new([(x, y - 2), (x + 16, y + 2)], colour.filled()));
+                .legend(swatch(colour));
         }
-        chart
-            .configure_series_labels()
-            .position(legend)
-            .label_font(("sans-serif", 14).into_font().color(&TEXT_COLOUR))
-            .border_style(TRANSPARENT)
-            .margin(8)
-            .draw()?;
-        Ok(())
+        draw_legend(&mut chart, legend)
     })
+}
+
+/// An empty chart, with the title and the extent of each axis.
+fn chart<'a, 'b>(
+    area: &'a Area<'b>,
+    (x, right): (&str, f64),
+    (y, range): (&str, Range<f64>),
+) -> Result<Chart<'a, 'b>, DrawError> {
+    let height = range.end - range.start;
+    let mut chart = ChartBuilder::on(area)
+        .margin(12)
+        .set_label_area_size(LabelAreaPosition::Left, 64)
+        .set_label_area_size(LabelAreaPosition::Bottom, 48)
+        .build_cartesian_2d(0.0..right, range)?;
+    axes(&mut chart, (x, right), (y, height))?;
+    Ok(chart)
+}
+
+fn swatch(colour: RGBColor) -> impl Fn((i32, i32)) -> Rectangle<(i32, i32)> {
+    move |(x, y)| Rectangle::new([(x, y - 2), (x + 16, y + 2)], colour.filled())
+}
+
+fn draw_legend<'a, 'b: 'a>(
+    chart: &mut Chart<'a, 'b>,
+    position: SeriesLabelPosition,
+) -> Result<(), DrawError> {
+    let font = FONT.into_font().color(&TEXT_COLOUR);
+    Ok(chart
+        .configure_series_labels()
+        .position(position)
+        .label_font(font)
+        .border_style(TRANSPARENT)
+        .margin(8)
+        .draw()?)
 }
 
 /// Axes and a faint grid. Each axis has its title and its length.
@@ -220,8 +291,8 @@ fn axes(
         .light_line_style(TRANSPARENT)
         .bold_line_style(TEXT_COLOUR.mix(0.12))
         .axis_style(TEXT_COLOUR.mix(0.5))
-        .label_style(("sans-serif", 13).into_font().color(&TEXT_COLOUR))
-        .axis_desc_style(("sans-serif", 13).into_font().color(&TEXT_COLOUR))
+        .label_style(FONT.into_font().color(&TEXT_COLOUR))
+        .axis_desc_style(FONT.into_font().color(&TEXT_COLOUR))
         .x_desc(x)
         .y_desc(y)
         .x_label_formatter(&label(width))

@@ -2,13 +2,14 @@
 
 use std::fmt::Write as _;
 
+use super::answer::Answer;
 use super::charts;
 use super::columns::{Column, LEGEND, NODES, PEOPLE};
 use super::document::Report;
 use super::drivers::DriverTable;
 use super::group::{Group, groups};
 use super::verdict::{UnservedTable, verdict};
-use crate::quoted::inert;
+use crate::quoted::{counted, inert};
 
 /// The look: the colours of the reader's system, one column on a phone.
 const STYLE: &str = "\
@@ -29,6 +30,8 @@ svg{display:block;width:100%;height:auto}\
 svg.map{max-height:85vh}.roads{fill:none;stroke:currentColor;stroke-opacity:.22;stroke-width:1}\
 .rides path{fill:none;stroke-width:1.6;stroke-opacity:.55;stroke-linejoin:round}\
 .rides .lost{stroke:currentColor;stroke-dasharray:3 4}\
+.answer{font-size:1.7em;line-height:1.25;font-weight:600;margin:.4em 0}h1:has(+.answer){font-size:1em;font-weight:400}\
+summary{cursor:pointer;font-weight:600}\
 .verdict{font-size:1.2em}.legend{font-size:.85em}.settings :is(th,td){text-align:left;white-space:normal}\
 .hash{font-size:.85em;word-break:break-all;white-space:normal;text-align:left}";
 
@@ -47,6 +50,17 @@ pub fn html_with(report: &Report, drivers: &DriverTable) -> String {
 /// The page with the tables of drivers and of unserved riders.
 #[must_use]
 pub fn html_of(report: &Report, drivers: &DriverTable, unserved: &UnservedTable) -> String {
+    html_answering(report, drivers, unserved, None)
+}
+
+/// [`html_of`], which opens with an answer if there is one.
+#[must_use]
+pub fn html_answering(
+    report: &Report,
+    drivers: &DriverTable,
+    unserved: &UnservedTable,
+    answer: Option<&Answer>,
+) -> String {
     let summary = &report.summary;
     let mut page = String::new();
     let name = escape(&summary.scenario);
@@ -56,9 +70,13 @@ pub fn html_of(report: &Report, drivers: &DriverTable, unserved: &UnservedTable)
         "<!doctype html>\n<html lang=\"en\"><head><meta charset=\"utf-8\">\
          <meta name=\"viewport\" content=\"width=device-width,initial-scale=1\">\
          <title>Hailmesh: {name}</title><style>{STYLE}</style></head><body>\n\
-         <h1>{name}</h1>\n<p class=\"verdict\">{}</p>\n",
-        escape(&verdict(summary))
+         <h1>{name}</h1>\n"
     );
+    if let Some(answer) = answer {
+        first_screen(&mut page, report, answer);
+        page.push_str("<details><summary>All figures, and how they were made</summary>\n");
+    }
+    let _ = writeln!(page, "<p class=\"verdict\">{}</p>", escape(&verdict(summary)));
     for rows in &summary.left_out {
         let _ = writeln!(page, "<p>{}</p>", escape(&rows.to_string()));
     }
@@ -108,15 +126,36 @@ pub fn html_of(report: &Report, drivers: &DriverTable, unserved: &UnservedTable)
     }
     settings(&mut page, report);
     runs(&mut page, report);
+    page.extend(answer.map(|_| "</details>\n"));
     page.push_str("</body></html>\n");
     page
+}
+
+fn first_screen(page: &mut String, report: &Report, answer: &Answer) {
+    let _ = writeln!(
+        page,
+        "<p class=\"answer\">{}</p>\n<p>{}</p>",
+        escape(&answer.headline()),
+        escape(&answer.explanation())
+    );
+    let service = format!("Picked up {}", answer.within());
+    let hours = format!("The hours of the day, with {}", counted(answer.fleet().unwrap_or(0).into(), "car"));
+    figures(page, &[(&service, charts::service(report, answer)), (&hours, charts::hours(answer))]);
+    for note in answer.notes() {
+        let _ = writeln!(page, "<p class=\"legend\">{}</p>", escape(note));
+    }
 }
 
 fn section(page: &mut String, title: &str, plots: &[(&str, Option<String>)]) {
     if plots.iter().all(|(_, plot)| plot.is_none()) {
         return;
     }
-    let _ = write!(page, "<h2>{}</h2>\n<div class=\"plots\">", escape(title));
+    let _ = writeln!(page, "<h2>{}</h2>", escape(title));
+    figures(page, plots);
+}
+
+fn figures(page: &mut String, plots: &[(&str, Option<String>)]) {
+    page.push_str("<div class=\"plots\">");
     for (caption, plot) in plots {
         if let Some(plot) = plot {
             let _ = writeln!(page, "<figure><figcaption>{}</figcaption>{plot}</figure>", escape(caption));

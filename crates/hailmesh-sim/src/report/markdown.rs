@@ -2,6 +2,7 @@
 
 use std::fmt::Write as _;
 
+use super::answer::Answer;
 use super::columns::{Column, LEGEND, NODES, PEOPLE};
 use super::document::Report;
 use super::drivers::DriverTable;
@@ -24,11 +25,26 @@ pub fn markdown_with(report: &Report, drivers: &DriverTable) -> String {
 /// The text with the tables of drivers and of unserved riders.
 #[must_use]
 pub fn markdown_of(report: &Report, drivers: &DriverTable, unserved: &UnservedTable) -> String {
+    markdown_answering(report, drivers, unserved, None)
+}
+
+/// [`markdown_of`], which opens with an answer if there is one.
+#[must_use]
+pub fn markdown_answering(
+    report: &Report,
+    drivers: &DriverTable,
+    unserved: &UnservedTable,
+    answer: Option<&Answer>,
+) -> String {
     let summary = &report.summary;
     let mut text = String::new();
     let rss = summary.peak_rss_mib.map_or_else(String::new, |mib| format!(", {mib:.0} MiB at most"));
     // Writing to a String cannot fail.
-    let _ = write!(text, "# {}\n\n{}\n\n", plain(&summary.scenario), plain(&verdict(summary)));
+    let _ = write!(text, "# {}\n\n", plain(&summary.scenario));
+    let opening = answer.map(|answer| [&[answer.headline(), answer.explanation()], answer.notes()].concat());
+    for paragraph in opening.unwrap_or_else(|| vec![verdict(summary)]) {
+        let _ = write!(text, "{}\n\n", plain(&paragraph));
+    }
     for rows in &summary.left_out {
         let _ = write!(text, "{}\n\n", plain(&rows.to_string()));
     }

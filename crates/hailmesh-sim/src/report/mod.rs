@@ -7,12 +7,14 @@
 //!   and [`Figures::metric`] to find one by its name;
 //! * [`DriverFigures`], [`DriverTable`]: what a run asked of drivers who decide by hand;
 //! * [`verdict()`], [`UnservedTable`]: how the policies compare, and why riders got no car;
+//! * [`Answer`]: how many cars a firm needs;
 //! * [`Group`]: the runs of one policy and one fleet, averaged over their seeds;
 //! * [`Summary`], [`Report`]: all runs of a command; a report also holds what its plots and
 //!   its map are drawn from, so that it can be drawn again without running anything;
 //! * [`html()`], [`markdown()`], [`rides_csv`], [`trips_geojson`], [`Replay`]: the files of `--out`;
 //! * [`Assertion`], what a run has to reach: `p2p.served_share>=0.98`.
 
+mod answer;
 mod assertion;
 mod charts;
 mod columns;
@@ -29,6 +31,7 @@ mod rides;
 mod trips;
 mod verdict;
 
+pub use answer::{Answer, ServiceLevel};
 pub use assertion::{Assertion, AssertionError, Failed};
 pub use columns::{Column, LEGEND, NODES, PEOPLE};
 pub use curves::{Bin, Curves};
@@ -36,9 +39,9 @@ pub use document::{CURRENCY_LABEL, REPORT_LIMIT, Report, ReportError, Summary};
 pub use drivers::{DriverFigures, DriverTable};
 pub use figures::{Figures, METRICS, Pickup, Wait, metric_names};
 pub use group::{Group, groups};
-pub use html::{html, html_of, html_with};
+pub use html::{html, html_answering, html_of, html_with};
 pub use map::{Map, MapRide};
-pub use markdown::{markdown, markdown_of, markdown_with};
+pub use markdown::{markdown, markdown_answering, markdown_of, markdown_with};
 pub use replay::Replay;
 pub use rides::rides_csv;
 pub use trips::{EPOCH_S, trips_geojson};

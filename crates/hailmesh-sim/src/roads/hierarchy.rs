@@ -12,6 +12,8 @@ use super::network::Network;
 
 /// Most costs that are remembered.
 const KNOWN_COSTS_MAX: usize = 65_536;
+/// Most paths that are remembered.
+const KNOWN_PATHS_MAX: usize = 4_096;
 
 /// A contraction hierarchy and the scratch space of the threads that ask it.
 pub(super) struct Hierarchy {
@@ -20,6 +22,8 @@ pub(super) struct Hierarchy {
     idle: Mutex<Vec<PathCalculator>>,
     /// A dispatcher asks for the drive between a standing car and a waiting rider in every batch.
     known: Mutex<BTreeMap<(Junction, Junction), Cost>>,
+    /// A moving car asks for its path at every position.
+    paths: Mutex<BTreeMap<(Junction, Junction), Vec<Junction>>>,
 }
 
 impl Hierarchy {
@@ -30,7 +34,12 @@ impl Hierarchy {
             input.add_edge(from.index(), to.index(), weight);
         }
         input.freeze();
-        Self { graph: fast_paths::prepare(&input), idle: Mutex::default(), known: Mutex::default() }
+        Self {
+            graph: fast_paths::prepare(&input),
+            idle: Mutex::default(),
+            known: Mutex::default(),
+            paths: Mutex::default(),
+        }
     }
 
     pub(super) fn cost(&self, from: Junction, to: Junction) -> Cost {
@@ -55,7 +64,17 @@ impl Hierarchy {
             return vec![from];
         }
         let number = |node: &usize| Junction(u32::try_from(*node).expect("a junction of the network"));
-        self.ask(from, to).get_nodes().iter().map(number).collect()
+        let paths = || self.paths.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(path) = paths().get(&(from, to)) {
+            return path.clone();
+        }
+        let path: Vec<Junction> = self.ask(from, to).get_nodes().iter().map(number).collect();
+        let mut paths = paths();
+        if paths.len() >= KNOWN_PATHS_MAX {
+            paths.clear();
+        }
+        paths.insert((from, to), path.clone());
+        path
     }
 
     fn ask(&self, from: Junction, to: Junction) -> ShortestPath {

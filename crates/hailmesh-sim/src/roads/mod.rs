@@ -210,6 +210,17 @@ impl Roads {
         }
     }
 
+    /// A copy in which each link takes so many times as long. Nodes that have a real map keep it as it is.
+    pub(crate) fn slowed(&self, factor: impl Fn(&Link) -> f64) -> Result<Self, RoadsError> {
+        let Kind::Network { network, .. } = &self.kind else { return Ok(self.clone()) };
+        let slowed = |link: Link| Link {
+            speed_kmh: (link.speed_kmh / factor(&link)).clamp(MIN_SPEED_KMH, MAX_SPEED_KMH),
+            ..link
+        };
+        let roads = Self::new(network.points().to_vec(), network.links().map(slowed).collect())?;
+        Ok(Self { kind: roads.kind, ..self.clone() })
+    }
+
     /// Number of junctions, at least 1.
     #[expect(clippy::len_without_is_empty, reason = "there is always a junction")]
     #[must_use]

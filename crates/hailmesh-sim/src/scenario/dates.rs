@@ -7,15 +7,18 @@ use jiff::Timestamp;
 use jiff::civil::{Date, DateTime, Time};
 use jiff::fmt::temporal::Pieces;
 use jiff::tz::Offset;
+use unicode_normalization::UnicodeNormalization as _;
+use unicode_normalization::char::is_combining_mark;
 
 /// Formats of a date that can be read in one way only.
-const DATE_FORMATS: [&str; 15] = [
+const DATE_FORMATS: [&str; 16] = [
     "%Y-%m-%d",
     "%Y/%m/%d",
     "%Y.%m.%d",
     "%d.%m.%Y",
     "%d.%m.%y",
     "%d %b %Y",
+    "%d %b %y",
     "%d %B %Y",
     "%d-%b-%Y",
     "%d-%b-%y",
@@ -33,6 +36,26 @@ const TIME_FORMATS: [&str; 6] =
 /// Seconds since 1970 that are taken for such: from 1980 to 2100.
 const UNIX_SECONDS: std::ops::Range<f64> = 315_532_800.0..4_102_444_800.0;
 const UNIX_DIGITS_MIN: usize = 9;
+/// A spreadsheet counts days since 1899-12-30. These are the years 2000 to 2099, and the start of 1970.
+pub(super) const SERIAL_DAYS: std::ops::Range<f64> = 36_526.0..73_051.0;
+pub(super) const SERIAL_DAY_OF_1970: f64 = 25_569.0;
+/// What the name of each month begins with: in English, and where Spanish, Portuguese or Indonesian differ.
+const MONTHS: [&str; 12] = [
+    "jan ene",
+    "feb fev",
+    "mar",
+    "apr abr",
+    "may mai mei",
+    "jun",
+    "jul",
+    "aug ago agu agt",
+    "sep set",
+    "oct out okt",
+    "nov",
+    "dec dic dez des",
+];
+/// Words between the parts of a date and its time.
+const JOINING_WORDS: [&str; 10] = ["de", "del", "a", "la", "las", "as", "at", "pukul", "h", "hrs"];
 /// The most days that one run covers.
 pub(super) const RUN_DAYS_MAX: i64 = 365;
 
@@ -94,6 +117,51 @@ impl Written {
 
     /// Reads a text that has a date and a time of day, or a count of seconds or their fractions since 1970.
     pub(crate) fn read(text: &str) -> Option<Self> {
+        Self::read_english(text).or_else(|| Self::read_english(&in_english(text)))
+    }
+
+    /// Reads a date, with or without a time.
+    pub(super) fn read_day(text: &str) -> Option<Self> {
+        if let Some(days) = text.parse().ok().filter(|days| SERIAL_DAYS.contains(days)) {
+            let at = Timestamp::from_second(((days - SERIAL_DAY_OF_1970) * 86_400.0) as i64).ok()?;
+            return Some(Self::plain(Offset::UTC.to_datetime(at), None));
+        }
+        Self::read(text).or_else(|| Self::read(&format!("{text} 00:00")))
+    }
+
+    /// Reads digits such as `2603182022`, which are 18 March 2026 at 20:22.
+    pub(super) fn read_compact(text: &str) -> Option<Self> {
+        Self::of_fields(&format!("20{text}"))
+    }
+
+    /// Reads the digits of a year, month, day, hour, minute and perhaps second.
+    fn of_fields(text: &str) -> Option<Self> {
+        let at = DateTime::strptime("%Y%m%d%H%M%S", format!("{text:0<14}")).ok();
+        let is_likely =
+            |at: &DateTime| text.len() == 14 || text.len() == 12 && (1_980..2_100).contains(&at.year());
+        at.filter(is_likely).map(|at| Self::plain(at, None))
+    }
+
+    pub(super) fn is_midnight(self) -> bool {
+        self.month_first.or(self.day_first).is_some_and(|at| at.time() == Time::midnight())
+    }
+
+    /// The time so many seconds after the start of this day.
+    pub(super) fn at_second(self, seconds: f64) -> Self {
+        let since_midnight = jiff::SignedDuration::from_millis((seconds * 1e3).round() as i64);
+        let at = |day: Option<DateTime>| day?.start_of_day().checked_add(since_midnight).ok();
+        Self { month_first: at(self.month_first), day_first: at(self.day_first), ..self }
+    }
+
+    /// This day at a time of day, which may have an offset.
+    pub(super) fn at_time(self, text: &str) -> Option<Self> {
+        seconds_of_day(text).map(|seconds| self.at_second(seconds)).or_else(|| {
+            let (time, offset) = time_and_offset(&in_english(text))?;
+            Some(Self { offset, ..self.at_second(time.duration_since(Time::midnight()).as_secs_f64()) })
+        })
+    }
+
+    fn read_english(text: &str) -> Option<Self> {
         if let Ok(pieces) = Pieces::parse(text)
             && let Some(time) = pieces.time()
         {
@@ -113,8 +181,8 @@ impl Written {
     }
 
     fn of_digits(text: &str) -> Option<Self> {
-        if let Some(at) = DateTime::strptime("%Y%m%d%H%M%S", text).ok().filter(|_| text.len() == 14) {
-            return Some(Self::plain(at, None));
+        if let Some(written) = Self::of_fields(text) {
+            return Some(written);
         }
         // A spreadsheet saves `1.77385E+09`, which has lost the hour.
         let mantissa = text.split(['e', 'E']).next()?;
@@ -158,7 +226,49 @@ fn read_date(text: &str, formats: &[&str]) -> Option<Date> {
 
 /// A time of day, such as `16:02` or `4:02:30 PM`.
 pub(super) fn time_of_day(text: &str) -> Option<Time> {
+    english_time_of_day(text).or_else(|| english_time_of_day(&in_english(text)))
+}
+
+pub(super) fn seconds_of_day(text: &str) -> Option<f64> {
+    let seconds = time_of_day(text).map(|time| time.duration_since(Time::midnight()).as_secs_f64());
+    seconds.or_else(|| ["24:00", "24:00:00"].contains(&text).then_some(86_400.0))
+}
+
+fn english_time_of_day(text: &str) -> Option<Time> {
     TIME_FORMATS.iter().find_map(|format| Time::strptime(format, text).ok())
+}
+
+/// A text in small letters, with plain spaces and without accents.
+pub(super) fn without_accents(text: &str) -> String {
+    text.nfkd().filter(|c| !is_combining_mark(*c)).flat_map(char::to_lowercase).collect()
+}
+
+/// A date or time with English words and colons: `18 de marzo de 2026, 8.22 p. m.` is `18 MAR 2026, 8:22 PM`.
+fn in_english(text: &str) -> String {
+    let text = without_accents(text).replace(". m", ".m").replace(".m.", "m").replace(".m", "m");
+    let mut words: Vec<&str> = text.split_whitespace().filter(|word| !JOINING_WORDS.contains(word)).collect();
+    let is_weekday =
+        |word: &&str| !word.contains(char::is_numeric) && (word.ends_with(',') || month(word).is_none());
+    if words.len() > 2 && words.first().is_some_and(is_weekday) {
+        words.remove(0);
+    }
+    let last_number = words.iter().rposition(|word| word.starts_with(char::is_numeric));
+    let english = |(at, word): (usize, &&str)| {
+        // Alone, `8.22` is a number.
+        if Some(at) == last_number && !text.contains(':') && text.parse::<f64>().is_err() {
+            return word.replace(['.', 'h'], ":");
+        }
+        let name = word.trim_matches(|c: char| !c.is_alphabetic());
+        month(name).map_or_else(|| (*word).to_owned(), |month| word.replace(name, month).replace('.', ""))
+    };
+    words.iter().enumerate().map(english).collect::<Vec<_>>().join(" ").to_uppercase()
+}
+
+fn month(name: &str) -> Option<&'static str> {
+    MONTHS
+        .iter()
+        .find(|starts| starts.split(' ').any(|start| name.starts_with(start)))
+        .map(|starts| &starts[..3])
 }
 
 /// A time of day with what may follow it: `Z`, `UTC`, `+05:30`, `+0000 UTC`, or a zone's abbreviation.
@@ -167,6 +277,12 @@ fn time_and_offset(text: &str) -> Option<(Time, Option<Offset>)> {
         return Some((time, None));
     }
     let unnamed = text.trim_end_matches(|c: char| c.is_ascii_uppercase());
+    if ["AM", "PM"].contains(&&text[unnamed.len()..]) {
+        // As in `16:02 PM`.
+        return time_of_day(unnamed.trim_end())
+            .filter(|time| (time.hour() >= 12) == text.ends_with("PM"))
+            .map(|time| (time, None));
+    }
     let is_utc = ["Z", "UTC", "GMT"].contains(&&text[unnamed.len()..]);
     let Some(sign) = unnamed.find(['+', '-']) else {
         return Some((time_of_day(unnamed.trim_end())?, is_utc.then_some(Offset::UTC)));

@@ -11,7 +11,8 @@ use super::ScenarioError;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LeftOut {
     /// `far_from_roads`, `cut_off` for junctions without a way there and back, `fields` for rows of the wrong
-    /// length, `other_time` for trips outside the time of the run, or the column whose value is wrong.
+    /// length, `other_time` for trips outside the time of the run, `cancelled`, `repeated`,
+    /// or the column whose value is wrong.
     pub reason: String,
     /// The number of rows left out.
     pub rows: u64,
@@ -44,7 +45,7 @@ pub(crate) struct RowFilter {
     good: u64,
     bad: u64,
     /// The good rows that are not wanted.
-    skipped: Option<Tally>,
+    skipped: Vec<Tally>,
     faults: Vec<Tally>,
 }
 
@@ -76,11 +77,12 @@ impl RowFilter {
         self.sift::<()>(Err(error)).map(drop)
     }
 
-    /// Leaves out a good row that lies outside the time of the run.
-    pub(crate) fn skip(&mut self, why: ScenarioError) {
-        self.skipped
-            .get_or_insert_with(|| Tally { reason: "other_time".to_owned(), rows: 0, first: why })
-            .rows += 1;
+    /// Leaves out a good row that is not wanted.
+    pub(crate) fn skip(&mut self, reason: &str, why: ScenarioError) {
+        match self.skipped.iter_mut().find(|known| known.reason == reason) {
+            Some(known) => known.rows += 1,
+            None => self.skipped.push(Tally { reason: reason.to_owned(), rows: 1, first: why }),
+        }
     }
 
     /// Refuses the file for its commonest fault, if the bad rows exceed the good ones by more than `allowed`.
@@ -97,7 +99,8 @@ impl RowFilter {
     /// When most rows are bad, so that the file itself is wrong, or when no row is left.
     pub(crate) fn finish(self) -> Result<Vec<LeftOut>, ScenarioError> {
         self.check_excess(0)?;
-        if let Some(all) = self.skipped.as_ref().filter(|skipped| skipped.rows == self.good) {
+        let skipped: u64 = self.skipped.iter().map(|tally| tally.rows).sum();
+        if let Some(all) = self.skipped.last().filter(|_| skipped == self.good) {
             return Err(all.first.clone());
         }
         let tallies = self.faults.into_iter().chain(self.skipped);

@@ -52,7 +52,7 @@ impl<'a> Lines<'a> {
             self.number += 1;
             if let Some(text) = self.ahead.pop_front() {
                 self.text = text;
-            } else if self.read()? {
+            } else if self.read(self.number)? {
                 self.text.clear();
                 self.text.push_str(String::from_utf8_lossy(&self.line).trim_start_matches('\u{feff}'));
             } else {
@@ -69,8 +69,9 @@ impl<'a> Lines<'a> {
 
     /// The line that follows after so many others, even if it is blank.
     pub(super) fn peek(&mut self, after: usize) -> Result<Option<&str>, String> {
-        while self.ahead.len() <= after && self.read()? {
-            self.ahead.push_back(String::from_utf8_lossy(&self.line).into_owned());
+        while self.ahead.len() <= after && self.read(self.number + self.ahead.len() as u64 + 1)? {
+            self.ahead
+                .push_back(String::from_utf8_lossy(&self.line).trim_start_matches('\u{feff}').to_owned());
         }
         Ok(self.ahead.get(after).map(String::as_str))
     }
@@ -82,7 +83,7 @@ impl<'a> Lines<'a> {
     }
 
     /// Reads a line without its end; false: there is none.
-    fn read(&mut self) -> Result<bool, String> {
+    fn read(&mut self, number: u64) -> Result<bool, String> {
         self.line.clear();
         let mut is_begun = false;
         loop {
@@ -101,10 +102,7 @@ impl<'a> Lines<'a> {
             let used = end.map_or(bytes.len(), |end| end + 1);
             self.reader.consume(used);
             if self.line.len() as u64 > LINE_LIMIT.bytes() {
-                return Err(format!(
-                    "line {} is longer than the limit of {LINE_LIMIT}: expected CSV",
-                    self.number
-                ));
+                return Err(format!("line {number} is longer than the limit of {LINE_LIMIT}: expected CSV"));
             }
             if end.is_some() {
                 return Ok(true);

@@ -13,13 +13,19 @@ mod form;
 mod grid;
 mod left_out;
 mod lines;
+mod names;
 mod number;
+mod operations;
 mod period;
 mod places;
 mod reading;
+mod records;
 mod sheet;
+mod speeds;
 mod times;
 mod trips;
+mod units;
+mod values;
 
 use std::sync::Arc;
 
@@ -27,20 +33,25 @@ use hailmesh_types::{FileLimit, GeoPoint};
 
 use crate::roads::{Junction, Knowledge, KnowledgeError, Roads, RoadsError};
 
-pub use columns::TRIP_COLUMNS;
+pub use columns::{RECORD_COLUMNS, TRIP_COLUMNS};
 pub use dates::{DateOrder, Days};
 pub use description::{Description, Prices, Source};
 pub use error::ScenarioError;
 pub use files::{EDGES, Files, NODES, REQUESTS, RoadReading, VEHICLES};
 pub use grid::{Centre, GridCity};
 pub use left_out::LeftOut;
+pub use operations::Operations;
+pub use places::Geocoder;
 pub use reading::{Ids, Reading};
+pub use speeds::TimeCheck;
 pub use trips::TripFormat;
+pub use units::TimeUnit;
 
 pub(crate) use dates::Written;
 pub(crate) use form::not_pbf;
 pub(crate) use left_out::RowFilter;
 pub(crate) use lines::Limited;
+pub(crate) use operations::RETURN_DELAY_MS;
 pub(crate) use places::SNAP_DISTANCE_MAX_M;
 pub(crate) use reading::DEFAULT_SEATS;
 pub(crate) use sheet::{Row, Sheet};

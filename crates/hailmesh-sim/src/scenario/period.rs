@@ -9,7 +9,7 @@ use jiff::tz::Offset;
 use super::dates::{Days, RUN_DAYS_MAX};
 
 pub(super) const HOUR_MS: u64 = 3_600_000;
-const DAY_MS: i64 = 86_400_000;
+pub(super) const DAY_MS: i64 = 86_400_000;
 pub(super) const SPAN_MAX_MS: i64 = RUN_DAYS_MAX * DAY_MS;
 /// How many days run of a file that is longer than a run may be.
 const EXCERPT_DAYS: i64 = 30;
@@ -33,7 +33,11 @@ impl Instant {
         Timestamp::from_millisecond(self.ms + self.offset_ms).ok().map(|at| Offset::UTC.to_datetime(at))
     }
 
-    const fn full_hour(self) -> Self {
+    pub(super) fn written(self, format: &str) -> String {
+        self.local().map(|at| at.strftime(format).to_string()).unwrap_or_default()
+    }
+
+    pub(super) const fn full_hour(self) -> Self {
         Self { ms: self.ms - (self.ms + self.offset_ms).rem_euclid(HOUR_MS as i64), ..self }
     }
 }
@@ -41,8 +45,6 @@ impl Instant {
 /// The time from the first to the last trip of a run.
 #[derive(Default)]
 pub(super) struct Period {
-    /// The start of the run: the full hour of its first trip.
-    pub(super) start: Instant,
     span_ms: Range<i64>,
     /// What is expected of a trip that lies outside the period.
     pub(super) expected: String,
@@ -67,16 +69,13 @@ impl Period {
 
     fn spanning(trips: &[Instant], expected: String) -> Self {
         match trips.first().zip(trips.last()) {
-            Some((first, last)) => {
-                Self { start: first.full_hour(), span_ms: first.ms..last.ms + 1, expected }
-            }
+            Some((first, last)) => Self { span_ms: first.ms..last.ms + 1, expected },
             None => Self { expected, ..Self::default() },
         }
     }
 
-    /// Milliseconds since the start of the run; none for a trip outside the period.
-    pub(super) fn since_start(&self, trip: Instant) -> Option<u64> {
-        self.span_ms.contains(&trip.ms).then(|| trip.ms.abs_diff(self.start.ms))
+    pub(super) fn contains(&self, trip: Instant) -> bool {
+        self.span_ms.contains(&trip.ms)
     }
 }
 

@@ -1,8 +1,10 @@
 //! Puts the places of a file on the nearest junctions.
 
+use std::collections::BTreeMap;
+
 use hailmesh_types::GeoPoint;
 
-use super::ScenarioError;
+use super::{Row, ScenarioError};
 use crate::roads::{Junction, Roads};
 
 /// A place farther from every junction is not on these roads, metres. Nearer ones are served
@@ -12,6 +14,9 @@ pub(crate) const SNAP_DISTANCE_MAX_M: f64 = 5_000.0;
 /// A place that is moved farther than this is counted, metres.
 const MOVED_FAR_M: f64 = 500.0;
 
+/// Finds an address, or the name of a place, on a map.
+pub type Geocoder<'a> = &'a dyn Fn(&str) -> Option<GeoPoint>;
+
 /// The places of one file.
 pub(super) struct Places<'a> {
     file: &'a str,
@@ -19,16 +24,72 @@ pub(super) struct Places<'a> {
     moved_far: u64,
     /// The longest of those moves in metres, and its line.
     farthest: (f64, u64),
+    /// The addresses that were looked up.
+    addresses: BTreeMap<String, Option<GeoPoint>>,
+    /// The pairs of coordinates that fit the roads only in the unusual order.
+    exchanged: u64,
 }
 
 impl<'a> Places<'a> {
     pub(super) const fn new(file: &'a str, roads: &'a Roads) -> Self {
-        Self { file, roads, moved_far: 0, farthest: (0.0, 0) }
+        Self { file, roads, moved_far: 0, farthest: (0.0, 0), addresses: BTreeMap::new(), exchanged: 0 }
     }
 
     fn nearest(&self, point: GeoPoint) -> (Junction, f64) {
         let junction = self.roads.snap(point);
         (junction, self.roads.point(junction).distance_m(point))
+    }
+
+    /// A place from its two columns, from one, or from an end of the route.
+    pub(super) fn read(
+        &mut self,
+        row: &Row<'_>,
+        [lat, lon, both]: [&str; 3],
+        geocoder: Geocoder<'_>,
+    ) -> Result<GeoPoint, ScenarioError> {
+        if row.has(lat) {
+            return row.point(lat, lon);
+        }
+        let column = if row.has(both) { both } else { "route" };
+        let text = row.text(column);
+        let parts = text
+            .split(|c: char| !c.is_ascii_digit() && !matches!(c, '.' | '-'))
+            .filter(|part| !part.is_empty());
+        let numbers: Vec<f64> = parts.map(str::parse).collect::<Result<_, _>>().unwrap_or_default();
+        let pair = match (numbers.as_chunks(), both) {
+            (([only], []), _) if column == both => Some(*only),
+            (([first, _, ..], []), "o") if column != both => Some(*first),
+            (([_, .., last], []), "d") if column != both => Some(*last),
+            _ => None,
+        };
+        let point = pair.and_then(|pair| self.in_fitting_order(text, pair));
+        let has_decimals = pair.is_some_and(|pair| pair.iter().any(|number| number.fract() != 0.0));
+        if !text.contains(char::is_alphabetic)
+            || has_decimals
+            || point.is_some_and(|point| self.is_near(point))
+        {
+            let expected = "coordinates such as 41.15,-8.61, POINT (-8.61 41.15) or [[-8.61,41.15],…]";
+            return point.ok_or_else(|| row.refuse(column, expected));
+        }
+        let found = self.addresses.entry(text.to_owned()).or_insert_with(|| geocoder(text));
+        found.ok_or_else(|| row.refuse(column, "coordinates, or an address that the map has"))
+    }
+
+    fn is_near(&self, point: GeoPoint) -> bool {
+        self.nearest(point).1 <= SNAP_DISTANCE_MAX_M
+    }
+
+    /// A pair of coordinates in the usual order of its text, unless only the other one fits the roads.
+    fn in_fitting_order(&mut self, text: &str, [one, other]: [f64; 2]) -> Option<GeoPoint> {
+        let mut orders = [GeoPoint::from_degrees(one, other).ok(), GeoPoint::from_degrees(other, one).ok()];
+        // Well-known text and GeoJSON have the longitude first.
+        if text.starts_with(|c: char| c.is_alphabetic() || matches!(c, '[' | '{')) {
+            orders.reverse();
+        }
+        let fitting =
+            orders.iter().position(|point| point.is_some_and(|point| self.is_near(point))).unwrap_or(0);
+        self.exchanged += fitting as u64;
+        orders[fitting]
     }
 
     /// The junctions nearest to the places of a row, if all are near the roads.
@@ -54,7 +115,7 @@ impl<'a> Places<'a> {
 
     fn too_far(&self, line: u64, point: GeoPoint, metres: f64) -> ScenarioError {
         let shown = |point: GeoPoint| format!("{},{}", point.lat(), point.lon());
-        let meant = point.swapped().filter(|point| self.nearest(*point).1 <= SNAP_DISTANCE_MAX_M);
+        let meant = point.swapped().filter(|point| self.is_near(*point));
         ScenarioError::FarFromRoads {
             file: self.file.to_owned(),
             line,
@@ -67,8 +128,26 @@ impl<'a> Places<'a> {
         }
     }
 
+    /// What was done to the places.
+    pub(super) fn remarks(&self) -> impl Iterator<Item = String> + use<> {
+        let Self { file, exchanged, addresses, .. } = self;
+        let found = addresses.values().flatten().count();
+        let looked_up = (found > 0).then(|| {
+            format!(
+                "{file}: {found} of {} addresses were found on the map, each by its best match",
+                addresses.len()
+            )
+        });
+        let exchanged = (*exchanged > 0).then(|| {
+            format!(
+                "{file}: latitude and longitude of {exchanged} places are read in the order that fits the map"
+            )
+        });
+        [looked_up, exchanged, self.moves()].into_iter().flatten()
+    }
+
     /// How many places were moved far, if any was.
-    pub(super) fn remark(&self) -> Option<String> {
+    fn moves(&self) -> Option<String> {
         let Self { file, moved_far, farthest: (metres, line), .. } = self;
         let places = if *moved_far == 1 { "place was" } else { "places were" };
         (*moved_far > 0).then(|| {

@@ -15,7 +15,11 @@ const HEADER_LINES_MAX: usize = 50;
 /// Most further lines of a row whose quoted field has line breaks.
 const CONTINUED_LINES_MAX: usize = 16;
 /// Most people of a party and most seats of a car: what nodes can say.
-const MAX_PEOPLE: u64 = 16;
+pub(super) const MAX_PEOPLE: u64 = 16;
+/// The first lines and columns whose values show what the columns hold, and the characters of a cell that count.
+const SAMPLE_LINES: usize = 200;
+const SAMPLE_COLUMNS_MAX: usize = 256;
+const SAMPLE_CHARS_MAX: usize = 64;
 
 /// A CSV file with named columns, in UTF-8 or UTF-16, separated by commas, semicolons, tabs,
 /// bars or what a line `sep=` names. A quoted field may have line breaks if that makes its row whole, so that a
@@ -47,6 +51,9 @@ pub(crate) struct FoundColumn {
 /// What a line is as a header: the wanted columns, or how many of them it has and what is wrong.
 pub(crate) type Finding = Result<Vec<FoundColumn>, (usize, ScenarioError)>;
 
+/// Finds columns in the fields of a header, with the first cells below each field.
+type Finder<'f> = &'f dyn Fn(&[&str], &[Vec<String>]) -> Finding;
+
 /// A line that may be the header.
 struct Header {
     line: u64,
@@ -57,7 +64,7 @@ struct Header {
 
 impl Header {
     /// The first line that has all columns, or else the first with most of them.
-    fn find(lines: &mut Lines<'_>, find: &dyn Fn(&[&str]) -> Finding) -> Result<Option<Self>, String> {
+    fn find(lines: &mut Lines<'_>, find: Finder<'_>) -> Result<Option<Self>, String> {
         let score = |finding: &Finding| finding.as_ref().map_or_else(|(found, _)| *found, |_| usize::MAX);
         let mut separator = None;
         let mut best: Option<Self> = None;
@@ -68,8 +75,9 @@ impl Header {
                 continue;
             }
             let mut splitter = Splitter::of(&text, separator);
+            let sample = splitter.sample(lines)?;
             splitter.split(&text);
-            let finding = find(&(0..splitter.fields).map(|index| splitter.field(index)).collect::<Vec<_>>());
+            let finding = find(&splitter.all(), &sample);
             let is_whole = finding.is_ok();
             if best.as_ref().is_none_or(|best| score(&finding) > score(&best.finding)) {
                 best = Some(Self { line: lines.number(), text, splitter, finding });
@@ -133,7 +141,9 @@ impl<'a> Sheet<'a> {
         optional: &[Column<'_>],
     ) -> Result<Self, ScenarioError> {
         let names = columns.iter().map(|(name, _)| *name).collect::<Vec<_>>().join(",");
-        Self::open_with(file, reader, limit, &names, &|header| find_spelled(file, header, columns, optional))
+        Self::open_with(file, reader, limit, &names, &|header, _| {
+            find_spelled(file, header, columns, optional)
+        })
     }
 
     /// Reads the header, whose columns `find` recognises. An empty file is told to have the columns `expected`.
@@ -142,7 +152,7 @@ impl<'a> Sheet<'a> {
         reader: impl Read + 'a,
         limit: FileLimit,
         expected: &str,
-        find: &dyn Fn(&[&str]) -> Finding,
+        find: Finder<'_>,
     ) -> Result<Self, ScenarioError> {
         let unreadable = |reason| ScenarioError::Unreadable { file: file.to_owned(), reason };
         let mut lines = Lines::open(reader, limit).map_err(unreadable)?;
@@ -154,6 +164,13 @@ impl<'a> Sheet<'a> {
         let wanted = finding.map_err(|(_, error)| Header::locate(line, error))?;
         let columns = splitter.fields;
         Ok(Self { file: file.to_owned(), lines, splitter, wanted, columns, line, header: text, rows: 0 })
+    }
+
+    /// Shows the fields of the header to `look`, with the next cells below each field.
+    pub(super) fn survey<T>(&mut self, look: fn(&[&str], &[Vec<String>]) -> T) -> T {
+        let sample = self.splitter.sample(&mut self.lines).unwrap_or_default();
+        self.splitter.split(&self.header);
+        look(&self.splitter.all(), &sample)
     }
 
     /// The wanted columns that the file has.
@@ -290,6 +307,23 @@ impl Splitter {
         self.written = ends + last;
         let is_filled = |index: &usize| !self.field(*index).is_empty();
         self.fields = (0..self.written).rev().find(is_filled).map_or(0, |index| index + 1);
+    }
+
+    fn all(&self) -> Vec<&str> {
+        (0..self.fields).map(|index| self.field(index)).collect()
+    }
+
+    /// The cells of the next lines, by column.
+    fn sample(&mut self, lines: &mut Lines<'_>) -> Result<Vec<Vec<String>>, String> {
+        let mut sample = vec![Vec::new(); SAMPLE_COLUMNS_MAX];
+        for after in 0..SAMPLE_LINES {
+            let Some(line) = lines.peek(after)? else { break };
+            self.split(line);
+            for (cells, index) in sample.iter_mut().zip(0..self.fields) {
+                cells.push(self.field(index).chars().take(SAMPLE_CHARS_MAX).collect());
+            }
+        }
+        Ok(sample)
     }
 
     /// A field without blanks around it; nothing where there is none.

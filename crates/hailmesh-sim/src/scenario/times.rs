@@ -1,19 +1,82 @@
 //! The times of a file's requests: of which kind they are, and what they count.
 
-use jiff::civil::Time;
 use jiff::tz::Offset;
 
-use super::dates::{DateOrder, Days, Written, time_of_day};
-use super::period::{HOUR_MS, Instant, Period, SPAN_MAX_MS};
-use super::{Row, ScenarioError};
+use super::dates::{DateOrder, SERIAL_DAY_OF_1970, SERIAL_DAYS, Written, seconds_of_day};
+use super::period::{Instant, SPAN_MAX_MS};
+use super::units::TimeUnit;
+use super::{Row, values};
+use crate::quoted::quoted;
 
-/// A spreadsheet counts days since 1899-12-30. These are the years 2000 to 2099, and the start of 1970.
-const SERIAL_DAYS: std::ops::Range<f64> = 36_526.0..73_051.0;
-const SERIAL_DAY_OF_1970: f64 = 25_569.0;
+/// As seconds since 1970, digits from these on lie after the year 2035.
+const UNLIKELY_UNIX_START: &str = "21";
 
-/// The columns of the time, and of a date that stands apart from it.
-pub(super) const TIME: &str = "t_s";
-pub(super) const DATE: &str = "date";
+/// A cell with a time, which cannot be read before the whole file shows how.
+pub(super) struct TimeCell {
+    pub(super) text: String,
+    number: Option<f64>,
+    written: Option<Written>,
+}
+
+impl TimeCell {
+    /// None for a blank cell.
+    pub(super) fn of(row: &Row<'_>, column: &str) -> Option<Self> {
+        let text = Some(row.text(column)).filter(|text| !values::is_blank(text))?;
+        let number = row.number(column, "", |value| (0.0..=SPAN_MAX_MS as f64 / 1e3).contains(&value));
+        // `18.03.00` is no number with groups of digits.
+        let number = number.ok().filter(|_| seconds_of_day(text).is_none());
+        let text = text.replace(['\u{202f}', '\u{a0}'], " ");
+        Some(Self { written: Written::read(&text), text: quoted(&text), number })
+    }
+
+    pub(super) fn unread(text: &str) -> Self {
+        Self { text: quoted(text), number: None, written: None }
+    }
+
+    pub(super) const fn has_date(&self) -> bool {
+        self.written.is_some()
+    }
+}
+
+/// How a file writes times in digits alone.
+pub(super) struct Notation {
+    /// None if most times are no plain numbers.
+    pub(super) unit: Option<TimeUnit>,
+    is_compact: bool,
+    /// Whether numbers count from the midnight of the date beside them.
+    is_within_days: bool,
+}
+
+impl Notation {
+    pub(super) fn of(cells: &[&TimeCell], unit: Option<TimeUnit>, is_dated: bool) -> Self {
+        let numbers: Vec<(f64, &str)> =
+            cells.iter().filter_map(|cell| Some((cell.number?, &*cell.text))).collect();
+        let mut texts = cells.iter().map(|cell| &*cell.text).filter(|text| text.parse::<u64>().is_ok());
+        let is_compact =
+            texts.all(|text| text >= UNLIKELY_UNIX_START && Written::read_compact(text).is_some());
+        let unit = (2 * numbers.len() > cells.len())
+            .then(|| unit.unwrap_or_else(|| TimeUnit::of(&numbers, is_dated)));
+        let times: Vec<RowTime> = numbers.iter().map(|(number, _)| RowTime::Number(*number)).collect();
+        let are_small =
+            unit != Some(TimeUnit::Seconds) || numbers.iter().all(|(number, _)| *number <= 86_400.0);
+        Self { unit, is_compact, is_within_days: are_small && !is_serial(&times) }
+    }
+
+    /// The time of a cell. One without a date of its own lies on `day`.
+    pub(super) fn read(&self, cell: &TimeCell, day: Option<Written>) -> Option<RowTime> {
+        let compact = self.is_compact.then(|| Written::read_compact(&cell.text)).flatten();
+        if let Some(written) = compact.or(cell.written) {
+            return Some(RowTime::Date(written));
+        }
+        let Some(number) = cell.number else {
+            let Some(day) = day else { return seconds_of_day(&cell.text).map(RowTime::Number) };
+            return day.at_time(&cell.text).map(RowTime::Date);
+        };
+        let seconds = self.unit.unwrap_or(TimeUnit::Seconds).seconds(number, &cell.text)?;
+        let day = day.filter(|_| self.is_within_days && self.unit.is_some());
+        Some(day.map_or(RowTime::Number(seconds), |day| RowTime::Date(day.at_second(seconds))))
+    }
+}
 
 /// The time of a request, before the whole file shows how to read it.
 #[derive(Debug, Clone, Copy)]
@@ -31,26 +94,6 @@ enum Form {
 }
 
 impl RowTime {
-    pub(super) fn read(row: &Row<'_>) -> Result<Self, ScenarioError> {
-        let text = row.text(TIME);
-        if let Some(written) = Written::read(text) {
-            return Ok(Self::Date(written));
-        }
-        let expected = "seconds, a number from 0 to 31536000, or a time such as 2026-03-18 16:00:00";
-        if row.has(DATE) {
-            // A spreadsheet may write a date with the time 00:00.
-            let date = row.text(DATE).trim_end_matches(" 00:00:00").trim_end_matches(" 00:00");
-            let written = Written::read(&format!("{date} {text}"));
-            let column = if time_of_day(text).is_some() { DATE } else { TIME };
-            return written.map(Self::Date).ok_or_else(|| row.refuse(column, "a date and a time of day"));
-        }
-        let since_midnight =
-            time_of_day(text).map(|time| time.duration_since(Time::midnight()).as_secs_f64());
-        let seconds =
-            || row.number(TIME, expected, |value| (0.0..=SPAN_MAX_MS as f64 / 1e3).contains(&value));
-        since_midnight.map_or_else(seconds, Ok).map(Self::Number)
-    }
-
     const fn form(self) -> Form {
         match self {
             Self::Number(_) => Form::Number,
@@ -59,7 +102,7 @@ impl RowTime {
         }
     }
 
-    const fn written(self) -> Option<Written> {
+    pub(super) const fn written(self) -> Option<Written> {
         match self {
             Self::Number(_) => None,
             Self::Date(written) => Some(written),
@@ -75,7 +118,6 @@ pub(super) struct Clock {
     is_ordered: bool,
     /// Whether numbers are a spreadsheet's days.
     is_serial: bool,
-    pub(super) period: Period,
 }
 
 impl Clock {
@@ -83,7 +125,7 @@ impl Clock {
     ///
     /// # Errors
     /// The index of a date of which nothing shows whether its day or its month comes first.
-    pub(super) fn of(times: &[RowTime], order: Option<DateOrder>, days: Option<Days>) -> Result<Self, usize> {
+    pub(super) fn of(times: &[RowTime], order: Option<DateOrder>) -> Result<Self, usize> {
         let count = |form: &Form| times.iter().filter(|time| time.form() == *form).count();
         let forms = [Form::WithOffset, Form::Local, Form::Number]
             .into_iter()
@@ -95,12 +137,11 @@ impl Clock {
             .any(|date| date.is_ambiguous() || date.shown_order().is_some());
         let order = order.map_or_else(|| shown_order(times), Ok)?;
         let is_serial = form == Form::Number && is_serial(times);
-        let mut clock = Self { form, order, is_ordered, is_serial, period: Period::default() };
-        clock.period = Period::of(times.iter().filter_map(|time| clock.instant(*time)).collect(), days);
-        Ok(clock)
+        Ok(Self { form, order, is_ordered, is_serial })
     }
 
-    fn instant(&self, time: RowTime) -> Option<Instant> {
+    /// None for a time of another kind than most.
+    pub(super) fn instant(&self, time: RowTime) -> Option<Instant> {
         let without_offset = |ms| Some(Instant { ms, offset_ms: 0 });
         match time {
             _ if time.form() != self.form => None,
@@ -116,20 +157,11 @@ impl Clock {
         }
     }
 
-    /// Milliseconds since the start of the run; none for a time outside its period.
-    ///
-    /// # Errors
-    /// What was expected of a time that is of another kind than most.
-    pub(super) fn since_start(&self, time: RowTime) -> Result<Option<u64>, String> {
-        let instant = self.instant(time).ok_or_else(|| format!("{}, as in most rows", self.words()))?;
-        Ok(self.period.since_start(instant))
-    }
-
     /// The kind of the times.
     pub(super) fn words(&self) -> String {
         let kind = match self.form {
             Form::Number if self.is_serial => "a spreadsheet's count of days",
-            Form::Number => "seconds",
+            Form::Number => "seconds or a time of day",
             Form::Local => "a local time",
             Form::WithOffset => "a time in UTC or with an offset",
         };
@@ -140,24 +172,17 @@ impl Clock {
         }
     }
 
-    /// The start of the run on the writer's clock; none for seconds.
-    pub(super) fn start(&self) -> Option<String> {
-        let start = self.period.start.local()?;
-        (self.form != Form::Number || self.is_serial).then(|| start.strftime("%Y-%m-%d %H:%M").to_string())
+    pub(super) fn has_dates(&self) -> bool {
+        self.form != Form::Number || self.is_serial
     }
 
-    /// Whether the times could not have been read otherwise.
-    pub(super) const fn is_plain(&self) -> bool {
-        !self.is_ordered && !self.is_serial
-    }
-
-    /// The full hours between second 0 and the start of the run, if the times are seconds.
-    pub(super) fn skipped_hours(&self) -> u64 {
-        if self.form == Form::Number && !self.is_serial {
-            self.period.start.ms.unsigned_abs() / HOUR_MS
-        } else {
-            0
-        }
+    /// The clock whose order of day and month brings these times closest together.
+    pub(super) fn closest(times: &[RowTime]) -> Option<Self> {
+        let clocks = [DateOrder::DayFirst, DateOrder::MonthFirst].map(|order| Self::of(times, Some(order)));
+        clocks.into_iter().flatten().min_by_key(|clock| {
+            let all = || times.iter().filter_map(|time| clock.instant(*time)).map(|instant| instant.ms);
+            all().max().zip(all().min()).map(|(last, first)| last - first)
+        })
     }
 }
 

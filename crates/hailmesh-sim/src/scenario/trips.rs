@@ -2,45 +2,62 @@
 
 use std::io::Read;
 
-use hailmesh_types::GeoPoint;
-
-use super::dates::{DateOrder, Days, Written};
+use super::columns::{self, BOOKED_FOR, DATE, DROPPED, TIME};
+use super::dates::{DateOrder, Days};
 use super::left_out::RowFilter;
-use super::period::HOUR_MS;
-use super::places::Places;
-use super::sheet::{Row, Sheet};
-use super::times::{Clock, DATE, RowTime, TIME};
-use super::{LeftOut, ScenarioError, TABLE_LIMIT, TripRequest, columns};
-use crate::quoted::quoted;
+use super::operations::CALL_LEAD_MAX_MS;
+use super::period::{DAY_MS, HOUR_MS, Instant, Period};
+use super::places::{Geocoder, Places};
+use super::records::{self, Record, Timing};
+use super::sheet::{FoundColumn, Sheet, name};
+use super::times::{Clock, Notation, RowTime};
+use super::units::TimeUnit;
+use super::{LeftOut, ScenarioError, TABLE_LIMIT, TripRequest};
+use crate::quoted::counted;
 use crate::roads::Roads;
+
+const EXPECTED_TIME: &str = "seconds, a number from 0 to 31536000, or a time such as 2026-03-18 16:00:00";
 
 /// What a user says about a trip file, where the file does not show it.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct TripFormat {
-    /// For one of the [`TRIP_COLUMNS`](super::TRIP_COLUMNS), its name in the file.
+    /// For one of the [`TRIP_COLUMNS`](super::TRIP_COLUMNS) or [`RECORD_COLUMNS`](super::RECORD_COLUMNS), its name
+    /// in the file. An empty name turns the column off.
     pub columns: Vec<(String, String)>,
     /// The order in dates such as `3/4/2026`.
     pub date_order: Option<DateOrder>,
     /// The days to run, on the clock of the file.
     pub days: Option<Days>,
+    /// What plain numbers in the column of times count.
+    pub time_unit: Option<TimeUnit>,
 }
 
-/// The requests of a file in the order of their times, each with its id.
+/// A trip of a file.
+pub(super) struct Trip {
+    pub(super) request: TripRequest,
+    pub(super) id: String,
+    /// The time of the request on the file's clock, or its seconds.
+    pub(super) time: String,
+    pub(super) timing: Timing,
+}
+
+/// The trips of a file in the order of their times.
 pub(super) struct Trips {
-    pub(super) requests: Vec<(TripRequest, String)>,
+    pub(super) trips: Vec<Trip>,
+    pub(super) start: Instant,
     pub(super) left_out: Vec<LeftOut>,
     /// How the file was read.
     pub(super) remarks: Vec<String>,
 }
 
-/// A row whose time cannot be judged before the whole file is read.
-struct PendingTrip {
-    request: TripRequest,
-    id: String,
-    line: u64,
-    time: RowTime,
-    time_text: String,
+/// A file whose rows are read.
+struct Table<'a> {
+    file: &'a str,
+    columns: &'a [FoundColumn],
+    format: &'a TripFormat,
+    filter: RowFilter,
+    warnings: Vec<String>,
 }
 
 pub(super) fn read(
@@ -48,108 +65,200 @@ pub(super) fn read(
     reader: impl Read,
     roads: &Roads,
     format: &TripFormat,
+    geocoder: Geocoder<'_>,
 ) -> Result<Trips, ScenarioError> {
     let expected = "request_id,t_s,o_lat,o_lon,d_lat,d_lon,passengers";
-    let find = |header: &[&str]| columns::find(file, header, &format.columns);
+    let find = |header: &[&str], sample: &[Vec<String>]| columns::find(file, header, sample, &format.columns);
     let mut sheet = Sheet::open_with(file, reader, TABLE_LIMIT, expected, &find)?;
+    let notable = sheet.survey(columns::notable);
     let mut places = Places::new(file, roads);
     let mut filter = RowFilter::default();
-    let mut pending = Vec::new();
-    while let Some(row) = sheet.next().transpose() {
-        pending.extend(filter.sift(row.and_then(|row| read_row(&row, &mut places)))?);
-    }
-    let time_column =
-        sheet.columns().iter().find(|column| column.name == TIME).map_or(TIME, |column| &column.shown);
-    let refuse = |trip: &PendingTrip, expected: String| ScenarioError::Value {
-        file: file.to_owned(),
-        line: trip.line,
-        column: time_column.to_owned(),
-        value: trip.time_text.clone(),
-        expected,
+    let mut warnings = Vec::new();
+    let records = records::read(file, &mut sheet, &mut places, geocoder, &mut filter, &mut warnings)?;
+    let needs_date = records.iter().any(|record| !record.time.has_date());
+    let mut table = Table { file, columns: sheet.columns(), format, filter, warnings };
+    let (clock, timed) = table.read_times(records)?;
+    let (start, trips) = table.within_period(timed, &clock);
+    let left_out = table.filter.finish()?;
+    let is_used = |column: &&FoundColumn| match column.name {
+        DATE => needs_date && clock.has_dates(),
+        DROPPED => trips.iter().any(|trip| trip.timing.took_ms.is_some()),
+        _ => true,
     };
-    let times: Vec<RowTime> = pending.iter().map(|trip| trip.time).collect();
-    let clock = Clock::of(&times, format.date_order, format.days).map_err(|index| {
-        let expected = "YYYY-MM-DD, because no date shows whether the day or the month comes first";
-        refuse(&pending[index], expected.to_owned())
-    })?;
-    let needs_date = pending.iter().any(|trip| Written::read(&trip.time_text).is_none());
-    let mut requests = Vec::new();
-    for trip in pending {
-        match clock.since_start(trip.time) {
-            Ok(Some(t_ms)) => requests.push((TripRequest { t_ms, ..trip.request }, trip.id)),
-            Ok(None) => filter.skip(refuse(&trip, clock.period.expected.clone())),
-            Err(expected) => filter.take_back(refuse(&trip, expected))?,
+    let used: Vec<&FoundColumn> = sheet.columns().iter().filter(is_used).collect();
+    let mut remarks = vec![summary(file, &trips, &clock, &left_out), how_read(file, &used, &clock, start)];
+    remarks.extend(table.warnings);
+    remarks.extend(columns::unused_remark(file, &notable, &used));
+    remarks.extend(empty_hours(&trips).into_iter().chain(places.remarks()));
+    Ok(Trips { trips, start, left_out, remarks })
+}
+
+impl Table<'_> {
+    fn column(&self, name: &str) -> Option<&FoundColumn> {
+        self.columns.iter().find(|column| column.name == name)
+    }
+
+    fn time_column(&self) -> &str {
+        self.column(TIME).map_or(TIME, |column| &column.shown)
+    }
+
+    fn refuse(&self, record: &Record, expected: &str) -> ScenarioError {
+        ScenarioError::Value {
+            file: self.file.to_owned(),
+            line: record.line,
+            column: self.time_column().to_owned(),
+            value: record.time.text.clone(),
+            expected: expected.to_owned(),
         }
     }
-    let left_out = filter.finish()?;
-    requests.sort_by_key(|(request, _)| request.t_ms);
-    let remarks =
-        [how_read(file, &sheet, &clock, needs_date), empty_hours(&requests, &clock), places.remark()];
-    Ok(Trips { requests, left_out, remarks: remarks.into_iter().flatten().collect() })
-}
 
-fn read_row(row: &Row<'_>, places: &mut Places<'_>) -> Result<PendingTrip, ScenarioError> {
-    let time = RowTime::read(row)?;
-    let from = place(row, ["o_lat", "o_lon", "o"])?;
-    let to = place(row, ["d_lat", "d_lon", "d"])?;
-    let party = row.party("passengers")?;
-    let [from_junction, to_junction] = places.junctions(row.line, [from, to])?;
-    let request = TripRequest { t_ms: 0, from, to, from_junction, to_junction, party };
-    let id =
-        if row.has("request_id") { row.text("request_id").to_owned() } else { format!("line {}", row.line) };
-    Ok(PendingTrip { request, id, line: row.line, time, time_text: quoted(row.text(TIME)) })
-}
-
-/// A place from its two columns, from one, or from an end of the route.
-fn place(row: &Row<'_>, [lat, lon, both]: [&str; 3]) -> Result<GeoPoint, ScenarioError> {
-    if row.has(lat) {
-        return row.point(lat, lon);
+    /// The clock of the file, and the rows whose times can be read by it.
+    fn read_times(&mut self, records: Vec<Record>) -> Result<(Clock, Vec<(Record, Timing)>), ScenarioError> {
+        let unit =
+            self.format.time_unit.or(name(self.time_column()).ends_with("_s").then_some(TimeUnit::Seconds));
+        let cells: Vec<_> = records.iter().map(|record| &record.time).collect();
+        let notation = Notation::of(&cells, unit, self.column(DATE).is_some());
+        let mut readable = Vec::new();
+        for record in records {
+            match notation.read(&record.time, record.day) {
+                Some(time) => readable.push((record, time)),
+                None => self.filter.take_back(self.refuse(&record, EXPECTED_TIME))?,
+            }
+        }
+        let clock = self.clock(&readable)?;
+        let is_guess =
+            |guess: &TimeUnit| unit.is_none() && (*guess != TimeUnit::Seconds || !clock.has_dates());
+        if let Some(guess) = notation.unit.filter(is_guess) {
+            let what = format!("the numbers of \"{}\" are read as {}", self.time_column(), guess.words());
+            self.warnings.push(format!("warning: {}: {what}; --time-unit sets another unit", self.file));
+        }
+        let index = |name| self.column(name).map(|column| column.index);
+        let are_all_booked = index(BOOKED_FOR) == index(TIME);
+        let duration_unit_ms = duration_unit_ms(&readable);
+        let mut timed = Vec::new();
+        for (record, time) in readable {
+            let Some(mut timing) = record.timing(time, &notation, &clock) else {
+                self.filter
+                    .take_back(self.refuse(&record, &format!("{}, as in most rows", clock.words())))?;
+                continue;
+            };
+            timing.took_ms =
+                record.duration.map(|count| (count * duration_unit_ms) as u64).or(timing.took_ms);
+            if are_all_booked {
+                timing.notice_ms = CALL_LEAD_MAX_MS;
+            }
+            timed.push((record, timing));
+        }
+        Ok((clock, timed))
     }
-    let column = if row.has(both) { both } else { "route" };
-    let text = row.text(column);
-    let parts =
-        text.split(|c: char| !c.is_ascii_digit() && !matches!(c, '.' | '-')).filter(|part| !part.is_empty());
-    let numbers: Vec<f64> = parts.map(str::parse).collect::<Result<_, _>>().unwrap_or_default();
-    // Well-known text and GeoJSON have the longitude first.
-    let is_lon_first = text.starts_with(|c: char| c.is_alphabetic() || matches!(c, '[' | '{'));
-    let pair = match (numbers.as_chunks(), both) {
-        (([only], []), _) if column == both => Some(*only),
-        (([first, _, ..], []), "o") if column != both => Some(*first),
-        (([_, .., last], []), "d") if column != both => Some(*last),
-        _ => None,
-    };
-    let point = pair.and_then(|[one, other]| {
-        if is_lon_first { GeoPoint::from_degrees(other, one) } else { GeoPoint::from_degrees(one, other) }
-            .ok()
-    });
-    point.ok_or_else(|| {
-        row.refuse(column, "coordinates such as 41.15,-8.61, POINT (-8.61 41.15) or [[-8.61,41.15],…]")
-    })
+
+    fn clock(&mut self, rows: &[(Record, RowTime)]) -> Result<Clock, ScenarioError> {
+        const AMBIGUOUS: &str = "no date shows whether the day or the month comes first";
+        let times: Vec<RowTime> = rows.iter().map(|(_, time)| *time).collect();
+        Clock::of(&times, self.format.date_order).or_else(|index| {
+            let (record, _) = &rows[index];
+            // A date in a column of its own is a guess of ours, for which no file is refused.
+            let closest = Clock::closest(&times).filter(|_| !record.time.has_date());
+            self.warnings.push(format!("warning: {}: {AMBIGUOUS}; --date-order says it", self.file));
+            closest.ok_or_else(|| self.refuse(record, &format!("YYYY-MM-DD, because {AMBIGUOUS}")))
+        })
+    }
+
+    /// The start of the run, and its trips in order.
+    fn within_period(&mut self, mut rows: Vec<(Record, Timing)>, clock: &Clock) -> (Instant, Vec<Trip>) {
+        let period = Period::of(rows.iter().map(|(_, timing)| timing.wanted).collect(), self.format.days);
+        for (record, _) in rows.extract_if(.., |(_, timing)| !period.contains(timing.wanted)) {
+            self.filter.skip("other_time", self.refuse(&record, &period.expected));
+        }
+        let calls = rows.iter().map(|(_, Timing { wanted, notice_ms, .. })| Instant {
+            ms: wanted.ms - CALL_LEAD_MAX_MS.min(*notice_ms).cast_signed(),
+            ..*wanted
+        });
+        let start = calls.min().unwrap_or_default().full_hour();
+        let trip = |(record, timing): (Record, Timing)| Trip {
+            request: TripRequest { t_ms: timing.wanted.ms.abs_diff(start.ms), ..record.request },
+            id: record.id.unwrap_or_else(|| format!("line {}", record.line)),
+            time: if clock.has_dates() {
+                timing.wanted.written("%F %T")
+            } else {
+                (timing.wanted.ms as f64 / 1e3).to_string()
+            },
+            timing,
+        };
+        let mut trips: Vec<Trip> = rows.into_iter().map(trip).collect();
+        trips.sort_by_key(|trip| trip.request.t_ms);
+        (start, trips)
+    }
 }
 
-/// Which column was read as what; nothing for the columns of a scenario folder with plain times.
-fn how_read(file: &str, sheet: &Sheet<'_>, clock: &Clock, needs_date: bool) -> Option<String> {
-    let used = sheet.columns().iter().filter(|column| needs_date || column.name != DATE);
-    let renamed = used.filter(|column| super::sheet::name(&column.shown) != column.name);
+/// The unit of a column of durations in which cars have about a town's speed.
+fn duration_unit_ms(rows: &[(Record, RowTime)]) -> f64 {
+    const USUAL_MS_PER_M: f64 = 200.0;
+    let unit = |(Record { request, duration, .. }, _): &(Record, RowTime)| {
+        Some(request.from.distance_m(request.to) * USUAL_MS_PER_M / (*duration)?)
+    };
+    let fitting = super::speeds::median(rows.iter().filter_map(unit)).unwrap_or(1e3);
+    let error = |unit: &f64| (unit / fitting).ln().abs();
+    [1e3, 60e3, 3_600e3, 86_400e3, 1.0]
+        .into_iter()
+        .min_by(|one, other| error(one).total_cmp(&error(other)))
+        .unwrap_or(1e3)
+}
+
+fn by_hour(trips: &[Trip]) -> impl DoubleEndedIterator<Item = &[Trip]> {
+    trips.chunk_by(|one, next| one.request.t_ms / HOUR_MS == next.request.t_ms / HOUR_MS)
+}
+
+/// An hour as the file would write it.
+fn hour(at: Instant, clock: &Clock) -> String {
+    if clock.has_dates() {
+        at.written("%F %H:00")
+    } else {
+        format!("{:02}:00", at.ms / HOUR_MS.cast_signed())
+    }
+}
+
+/// What was understood: the trips, their days, the busiest hour, and how many rows are left out.
+fn summary(file: &str, trips: &[Trip], clock: &Clock, left_out: &[LeftOut]) -> String {
+    let day = |trip: &Trip| (trip.timing.wanted.ms + trip.timing.wanted.offset_ms).div_euclid(DAY_MS);
+    let days = trips.chunk_by(|one, next| day(one) == day(next)).count();
+    let mut text =
+        format!("{file}: {} on {}", counted(trips.len() as u64, "trip"), counted(days as u64, "day"));
+    if let Some(busiest) = by_hour(trips).rev().max_by_key(|hour| hour.len()) {
+        text += &format!(
+            ", at most {} in an hour (from {})",
+            busiest.len(),
+            hour(busiest[0].timing.wanted, clock)
+        );
+    }
+    if let booked @ 1.. = trips.iter().filter(|trip| trip.timing.notice_ms > 0).count() {
+        text += &format!("; {booked} booked ahead");
+    }
+    let reasons: Vec<String> =
+        left_out.iter().map(|rows| format!("{} ({})", rows.rows, rows.reason)).collect();
+    text + &if reasons.is_empty() {
+        "; all rows are used".to_owned()
+    } else {
+        format!("; rows left out: {}", reasons.join(", "))
+    }
+}
+
+/// Which column was read as what, and when the run starts.
+fn how_read(file: &str, used: &[&FoundColumn], clock: &Clock, start: Instant) -> String {
+    let is_time_again = |column: &FoundColumn| column.name != TIME && column.index == used[0].index;
+    let renamed = used.iter().filter(|column| name(&column.shown) != column.name && !is_time_again(column));
     let mut parts: Vec<String> =
         renamed.map(|column| format!("{} is \"{}\"", column.name, column.shown)).collect();
-    if !sheet.columns().iter().any(|column| column.name == "passengers") {
+    if !used.iter().any(|column| column.name == "passengers") {
         parts.push("each trip has one passenger".to_owned());
     }
-    let is_plain = parts.is_empty() && clock.is_plain();
     parts.push(format!("each time is {}", clock.words()));
-    parts.extend(clock.start().map(|start| format!("the run starts at {start}")));
-    (!is_plain).then(|| format!("{file}: {}", parts.join("; ")))
+    format!("{file}: {}; the run starts at {}", parts.join("; "), hour(start, clock))
 }
 
 /// A remark on hours without a request, which lower the earnings of an hour.
-fn empty_hours(requests: &[(TripRequest, String)], clock: &Clock) -> Option<String> {
-    let hour = |(request, _): &(TripRequest, String)| request.t_ms / HOUR_MS;
-    let hours = requests.last().map(hour)? + 1;
-    let empty = hours - requests.chunk_by(|one, next| hour(one) == hour(next)).count() as u64;
-    let skipped = clock.skipped_hours();
-    let before = (skipped > 0).then(|| format!("the run skips {skipped} empty hours before the first trip"));
-    let within =
-        (empty * 4 > hours).then(|| format!("{empty} of {hours} hours have no trip, and count in earned/h"));
-    before.into_iter().chain(within).reduce(|first, second| format!("{first}; {second}"))
+fn empty_hours(trips: &[Trip]) -> Option<String> {
+    let hours = trips.last()?.request.t_ms / HOUR_MS + 1;
+    let empty = hours - by_hour(trips).count() as u64;
+    (empty * 4 > hours).then(|| format!("{empty} of {hours} hours have no trip, and count in earned/h"))
 }

@@ -178,7 +178,7 @@ fn requests_may_have_dates_and_any_order() {
         assert_eq!(times(first, second), Ok([3_540, 3_660]), "{first}");
     }
     for (first, named) in
-        [("5", "seconds, as in"), ("2016-01-02 10:00", "a year"), ("1/3/2026 10:00", "YYYY")]
+        [("5", "seconds or a time of day, as in"), ("2016-01-02 10:00", "a year"), ("1/3/2026 10:00", "YYYY")]
     {
         let rows = REQUESTS.replace(",0.5,", &format!(",{first},")).replace("3700", "2026-01-02 10:00");
         assert!(message("requests", REQUESTS, &rows).contains(named), "{first}");

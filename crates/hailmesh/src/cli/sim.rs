@@ -65,6 +65,7 @@ not hold, the exit code is 10; the results are still printed and written.
 Examples:
   hailmesh sim run grid
   hailmesh sim run grid --preset co-op --policy p2p,batched:5,rematch:5
+  hailmesh sim run trips.xlsx --map town.osm --service 95%,15m --out report
   hailmesh sim run trips.csv --map town.map --fleet 5,10,20 --currency INR --per-km 20 --out report
   hailmesh sim run data/manhattan-rush-hour --fleet 3200 --policy p2p,batched:5,first-come --json
   hailmesh sim run grid --seed 0,1,2 --loss 0.05 --churn 0.05/min --out report
@@ -181,7 +182,7 @@ pub struct SimRunArgs {
     /// Trip file, scenario folder, TOML file, map, or `grid`.
     #[arg(value_name = "SCENARIO")]
     pub scenario: String,
-    /// Number of cars; several with commas. Without it all cars of the scenario.
+    /// Number of cars; several with commas. Without it all cars of the scenario, or as many as a trip file needs.
     #[arg(long, value_name = "N,…", env = "HAILMESH_SIM_FLEET", value_delimiter = ',', value_parser = clap::value_parser!(u32).range(1..))]
     pub fleet: Vec<u32>,
     /// Seeds; several with commas. A seed determines the cars and all random events of a

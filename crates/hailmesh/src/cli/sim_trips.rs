@@ -3,7 +3,8 @@
 use std::path::PathBuf;
 
 use clap::{Args, ValueEnum};
-use hailmesh_sim::scenario::{DateOrder, Days, TRIP_COLUMNS, TripFormat};
+use hailmesh_sim::report::ServiceLevel;
+use hailmesh_sim::scenario::{DateOrder, Days, RECORD_COLUMNS, TRIP_COLUMNS, TimeUnit, TripFormat};
 
 /// A user's own trips.
 #[derive(Debug, Clone, Default, Args)]
@@ -12,10 +13,10 @@ pub(crate) struct TripArgs {
     /// The roads for a trip file: a .map, a .osm.pbf or .osm file, or a folder with nodes.csv and edges.csv.
     #[arg(long, value_name = "FILE", env = "HAILMESH_SIM_MAP")]
     pub(crate) map: Option<PathBuf>,
-    /// A table of cars with lat, lon and perhaps vehicle_id and seats. Without it, --fleet places the cars.
+    /// A table of cars with lat, lon and perhaps vehicle_id, seats, shift_start and shift_end.
     #[arg(long, value_name = "FILE", env = "HAILMESH_SIM_CARS")]
     pub(crate) cars: Option<PathBuf>,
-    /// Name a column that is not recognised: t_s=Abfahrt. Repeat it for others.
+    /// Name a column that is not recognised: t_s=Abfahrt. Repeat it for others. passengers= turns a column off.
     #[arg(long, value_name = "COLUMN=NAME", env = "HAILMESH_SIM_COLUMN", value_delimiter = ';', value_parser = column)]
     pub(crate) column: Vec<(String, String)>,
     /// How to read 3/4/2026, if no date of the file shows it.
@@ -24,6 +25,36 @@ pub(crate) struct TripArgs {
     /// Run only these days: 2026-03-02, or 2026-03-02..2026-03-08. Without it all, or the busiest 30 of over a year.
     #[arg(long, value_name = "FIRST..LAST", env = "HAILMESH_SIM_DAYS")]
     pub(crate) days: Option<Days>,
+    /// What plain numbers in the column of times count. Without it the numbers decide.
+    #[arg(long, value_name = "UNIT", env = "HAILMESH_SIM_TIME_UNIT", value_enum)]
+    pub(crate) time_unit: Option<Unit>,
+    /// What cars do between rides. Without it they return for a trip file, and stay in other scenarios.
+    #[arg(long, value_name = "RULE", env = "HAILMESH_SIM_IDLE_CARS", value_enum)]
+    pub(crate) idle_cars: Option<IdleCars>,
+    /// The share of customers to pick up within a time; 95%,15m without it. A trip file without --fleet or --cars
+    /// gets the smallest fleet that does so.
+    #[arg(long, value_name = "SHARE,SPAN", env = "HAILMESH_SIM_SERVICE", value_parser = service)]
+    pub(crate) service: Option<ServiceLevel>,
+}
+
+/// What cars do between rides.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+pub(crate) enum IdleCars {
+    /// Drive back to where the latest trips began.
+    Return,
+    /// Wait where the last ride ended.
+    Stay,
+}
+
+/// What a number in a column of times counts.
+#[derive(Debug, Clone, Copy, ValueEnum)]
+pub(crate) enum Unit {
+    Seconds,
+    Minutes,
+    Hours,
+    Days,
+    /// 0802 is 08:02.
+    Clock,
 }
 
 /// The order in a date.
@@ -42,6 +73,13 @@ impl TripArgs {
             Order::MonthFirst => DateOrder::MonthFirst,
         });
         format.days = self.days;
+        format.time_unit = self.time_unit.map(|unit| match unit {
+            Unit::Seconds => TimeUnit::Seconds,
+            Unit::Minutes => TimeUnit::Minutes,
+            Unit::Hours => TimeUnit::Hours,
+            Unit::Days => TimeUnit::Days,
+            Unit::Clock => TimeUnit::Clock,
+        });
         format
     }
 
@@ -51,20 +89,42 @@ impl TripArgs {
         let files =
             files.into_iter().filter_map(|(flag, file)| Some((flag, file.as_ref()?.display().to_string())));
         let columns = self.column.iter().map(|(column, name)| ("column", format!("{column}={name}")));
-        let order = self.date_order.and_then(|order| order.to_possible_value());
-        let order = order.map(|order| ("date-order", order.get_name().to_owned()));
-        let days = self.days.map(|days| ("days", days.to_string()));
-        files.chain(columns).chain(order).chain(days).collect()
+        let others = [
+            ("date-order", name(self.date_order)),
+            ("days", self.days.map(|days| days.to_string())),
+            ("time-unit", name(self.time_unit)),
+            ("idle-cars", name(self.idle_cars)),
+            ("service", self.service.map(|level| format!("{},{}s", level.share, level.within_s))),
+        ];
+        files
+            .chain(columns)
+            .chain(others.into_iter().filter_map(|(flag, value)| Some((flag, value?))))
+            .collect()
     }
+}
+
+fn name(value: Option<impl ValueEnum>) -> Option<String> {
+    Some(value?.to_possible_value()?.get_name().to_owned())
+}
+
+fn service(text: &str) -> Result<ServiceLevel, &'static str> {
+    const EXPECTED: &str = "expected a share above 0 and a time of 1s to 24h, such as 95%,15m";
+    let (share, span) = text.split_once(',').ok_or(EXPECTED)?;
+    let span = super::sim::span_ms(span, 1_000..=86_400_000).filter(|(least, most)| least == most);
+    let mut level = ServiceLevel::default();
+    level.share = super::sim::share(share).ok().filter(|share| *share > 0.0).ok_or(EXPECTED)?;
+    level.within_s = span.ok_or(EXPECTED)?.0 / 1_000;
+    Ok(level)
 }
 
 fn column(text: &str) -> Result<(String, String), String> {
     let (column, name) = text.split_once('=').unwrap_or_default();
     let column = column.trim().replace('-', "_");
     let column = if column == "time" { "t_s".to_owned() } else { column };
-    if TRIP_COLUMNS.contains(&column.as_str()) && !name.trim().is_empty() {
+    let all = [&TRIP_COLUMNS, RECORD_COLUMNS].concat();
+    if all.contains(&column.as_str()) {
         Ok((column, name.trim().to_owned()))
     } else {
-        Err(format!("expected COLUMN=NAME with one of {}", TRIP_COLUMNS.join(", ")))
+        Err(format!("expected COLUMN=NAME with one of {}", all.join(", ")))
     }
 }

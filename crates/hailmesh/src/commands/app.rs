@@ -109,6 +109,8 @@ pub(super) async fn map(
         let what = if extract.exists() { "this is no regular file" } else { "there is no such file" };
         return Err(Failure::usage(format!("{}: {what}", extract.display())));
     }
+    speeds.iter().chain([extract]).for_each(|input| crate::output::file::protect(input));
+    let target = crate::output::file::beside_inputs(&target);
     let speeds = speeds.as_deref().map(read_speeds).transpose()?.unwrap_or_default();
     if let Some(dir) = target.parent().filter(|dir| !dir.as_os_str().is_empty() && !dir.exists()) {
         // It may become the home of a node.
@@ -121,6 +123,7 @@ pub(super) async fn map(
     out.remark(format!("reading {}; a large town takes a minute", extract.display()));
     let made = hailmesh_region::import_with_rights(extract, &speeds, rights, &target).await;
     let made = made.map_err(|error| Failure::failed(format!("{}: {error}", extract.display())))?;
+    crate::map::warn_if_incomplete(extract);
     out.remark(match made.roads_m {
         Ok(metres) => format!("fares and times follow {:.0} km of roads", metres / 1_000.0),
         Err(why) => format!("fares and times follow the straight line: {why}"),

@@ -113,7 +113,7 @@ impl Batch<'_> {
     pub fn requests(&self) -> impl DoubleEndedIterator<Item = WaitingRequest> + ExactSizeIterator {
         self.requests.iter().map(|&id| {
             let (trip, car) = (self.run.request(id), self.run.rides[id as usize].vehicle);
-            let waited = Duration::from_millis(self.now - trip.t_ms);
+            let waited = Duration::from_millis(self.now.saturating_sub(trip.t_ms));
             WaitingRequest { id, pickup: trip.from, destination: trip.to, waited, seats: trip.party, car }
         })
     }
@@ -129,7 +129,10 @@ impl Batch<'_> {
     /// A car's drive to a pickup, by their ids. None if the car would be late, lacks the seats, or has declined.
     #[must_use]
     pub fn drive(&self, car: u32, request: u32) -> Option<Duration> {
-        let exist = car < self.run.fleet.size() && (request as usize) < self.run.next;
+        let call = || (self.run.operations.call_ms(self.run.scenario, request), request);
+        let is_called = (request as usize) < self.run.rides.len()
+            && self.run.calls.front().is_none_or(|next| call() < *next);
+        let exist = car < self.run.fleet.size() && is_called;
         exist.then(|| self.run.drive_ms(self.now, car, request))?.map(|ms| Duration::from_millis(ms.into()))
     }
 

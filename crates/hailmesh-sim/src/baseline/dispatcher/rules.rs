@@ -11,14 +11,19 @@ use crate::driver_model::DriverModel;
 impl Dispatch<'_> {
     /// Every request takes the nearest idle car at once.
     pub(in crate::baseline) fn first_come(&mut self) {
+        let mut changed_ms = 0;
         loop {
             let freed = self.busy.peek().map(|&Reverse((at, _))| at);
-            let made = self.scenario.requests.get(self.next).map(|request| request.t_ms);
+            let made = self.calls.front().map(|(at, _)| *at);
+            let returned = self.idle.iter().map(|car| self.return_ms(*car)).min();
+            let shift_change =
+                (0..self.fleet.size()).map(|car| self.operations.shift_at(car, changed_ms).1).min();
             let answered = self.offers.next_ms();
-            let next = [freed, made, answered, self.next_look].into_iter().flatten().min();
+            let next =
+                [freed, made, answered, returned, shift_change, self.next_look].into_iter().flatten().min();
             let Some(now) = next.filter(|now| *now <= self.scenario.end_ms()) else { break };
             self.lose_the_late(now);
-            if self.next_look.is_some() {
+            if self.next_look.is_some() || self.operations.returns {
                 self.fleet.advance(now);
             }
             if freed == Some(now) {
@@ -38,6 +43,11 @@ impl Dispatch<'_> {
                     }
                     self.take_oldest(now, car);
                 }
+            } else if returned == Some(now) {
+                self.return_to_stands(now);
+            } else if shift_change == Some(now) {
+                changed_ms = now;
+                self.idle.clone().into_iter().for_each(|car| self.take_oldest(now, car));
             } else {
                 self.look(now);
             }
@@ -81,7 +91,7 @@ impl Dispatch<'_> {
                 self.take_answer(at);
             }
             self.withdraw(now);
-            while self.scenario.requests.get(self.next).is_some_and(|request| request.t_ms < now) {
+            while self.calls.front().is_some_and(|(at, _)| *at < now) {
                 let request = self.receive(now);
                 self.waiting.push(request);
             }
@@ -91,6 +101,13 @@ impl Dispatch<'_> {
                 self.idle.push(car);
             }
             self.lose_the_late(now);
+            if self.operations.returns {
+                self.return_to_stands(now);
+                // The positions of returning cars are most of the work, and only a rider needs them.
+                if self.waiting.is_empty() && self.coming.is_empty() {
+                    continue;
+                }
+            }
             self.fleet.advance(now);
             match self.offers.drivers {
                 Some(drivers) => self.offer_batch(now, &drivers, by)?,

@@ -36,6 +36,7 @@ impl Engine {
             rules: shared.rules.clone(),
             asked: shared.drivers_decide.then_some(counts),
             stories: String::new(),
+            operations: shared.operations.clone(),
         }
     }
 }

@@ -115,7 +115,7 @@ impl Trial {
     pub fn run(&self) -> Result<Run, RunError> {
         let scenario = Arc::new(self.scenario()?);
         let report = run_ruled(
-            &scenario,
+            (&scenario, &crate::scenario::Operations::default()),
             &self.settings,
             &self.options,
             &Shares::default(),

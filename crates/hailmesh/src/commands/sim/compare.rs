@@ -6,7 +6,8 @@ use serde_json::json;
 
 use super::preset::{NODE_SETTINGS_LABEL, Setup};
 use super::progress::PastRuns;
-use super::run::{Case, Ran, Runner, unique};
+use super::run::unique;
+use super::runner::{Case, Ran, Runner};
 use crate::cli::sim::SimRunArgs;
 use crate::cli::sim_compare::SimCompareArgs;
 use crate::exit::{Exit, Failure};

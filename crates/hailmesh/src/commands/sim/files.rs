@@ -1,7 +1,7 @@
 //! The files of `hailmesh sim run --out` and `hailmesh sim report`.
 
 use std::fs::{self, File};
-use std::io::{BufWriter, Write as _};
+use std::io::{Read, Seek as _, Write as _};
 use std::path::{Path, PathBuf};
 
 use hailmesh_node::home::read_within;
@@ -13,12 +13,14 @@ use serde::Serialize;
 use super::table::RunDetails;
 use crate::exit::Failure;
 use crate::output::Output;
-use crate::output::file::{self, unwritable};
+use crate::output::file::{Draft, unwritable};
 
 /// What `hailmesh sim watch` plays.
 pub(super) const REPLAY_FILE: &str = "replay.json";
 pub(super) const REPORT_FILE: &str = "report.json";
 const RIDES_FILE: &str = "rides.csv";
+/// What the table of rides begins with. Users give their own tables that name too.
+const RIDES_START: &[u8] = b"policy,fleet,seed,";
 
 /// What `report.json` holds.
 #[derive(Serialize)]
@@ -29,11 +31,12 @@ struct SavedReport<'a> {
     drivers: &'a RunDetails,
 }
 
-/// The folder of a report.
+/// The folder of a report. No file of it changes before all are written.
 pub(super) struct Folder {
     path: PathBuf,
     /// Whether an earlier run has written here. Otherwise files with a report's names are the user's own.
     has_report: bool,
+    drafts: Vec<Draft>,
 }
 
 impl Folder {
@@ -41,41 +44,57 @@ impl Folder {
         fs::create_dir_all(path).map_err(|error| unwritable(path, &error))?;
         let earlier = read_within(&path.join(REPORT_FILE), REPORT_LIMIT);
         let has_report = earlier.is_ok_and(|bytes| Report::from_json(&plain_text(&bytes)).is_ok());
-        Ok(Self { path: path.to_owned(), has_report })
+        Ok(Self { path: path.to_owned(), has_report, drafts: Vec::new() })
     }
 
-    /// The pages that can be drawn from a report.
-    pub(super) fn pages(&self, report: &Report, asked: &RunDetails) -> Result<(), Failure> {
+    /// Adds the pages that can be drawn from a report, and puts all files in their places.
+    pub(super) fn finish(mut self, report: &Report, asked: &RunDetails) -> Result<(), Failure> {
         let drivers = DriverTable::of(&report.summary.runs, &asked.drivers);
         let unserved = UnservedTable::of(&report.summary.runs, &asked.unserved);
-        self.write("report.html", &report::html_of(report, &drivers, &unserved))?;
-        self.write("report.md", &report::markdown_of(report, &drivers, &unserved))
+        let answer = asked.own.answer.as_ref();
+        self.add("report.html", report::html_answering(report, &drivers, &unserved, answer).as_bytes())?;
+        self.add("report.md", report::markdown_answering(report, &drivers, &unserved, answer).as_bytes())?;
+        self.drafts.into_iter().try_for_each(|draft| {
+            if self.has_report && !is_users_table(draft.path()) {
+                draft.replace()
+            } else {
+                draft.place().map(drop)
+            }
+        })
     }
 
-    fn write(&self, name: &str, text: &str) -> Result<(), Failure> {
-        let path = self.path.join(name);
-        if self.has_report {
-            fs::write(&path, text).map_err(|error| unwritable(&path, &error))
-        } else {
-            file::write(&path, text.as_bytes()).map(drop)
-        }
+    fn add(&mut self, name: &str, content: impl Read) -> Result<(), Failure> {
+        self.drafts.push(Draft::new(&self.path.join(name), content)?);
+        Ok(())
     }
 }
 
-/// The files of `--out`. Large ones are written during the runs.
+fn is_users_table(path: &Path) -> bool {
+    let mut start = [0; RIDES_START.len()];
+    let is_table = path.is_file() && path.extension().is_some_and(|extension| extension == "csv");
+    is_table
+        && (File::open(path).and_then(|mut file| file.read_exact(&mut start)).is_err()
+            || start != RIDES_START)
+}
+
+/// The files of `--out`.
 pub(super) struct Files {
     folder: Folder,
-    rides: BufWriter<File>,
+    /// A file without a name, of which an interrupted run leaves nothing.
+    rides: File,
     is_empty: bool,
+    trips: String,
 }
 
 impl Files {
-    pub(super) fn create(folder: &Path) -> Result<Self, Failure> {
-        let path = folder.join(RIDES_FILE);
-        let folder = Folder::create(folder)?;
-        folder.write(RIDES_FILE, "")?;
-        let file = File::create(&path).map_err(|error| unwritable(&path, &error))?;
-        Ok(Self { folder, rides: BufWriter::new(file), is_empty: true })
+    pub(super) fn create(path: &Path) -> Result<Self, Failure> {
+        let folder = Folder::create(path)?;
+        let rides = match tempfile::tempfile_in(path) {
+            Err(_) if folder.has_report => tempfile::tempfile(),
+            rides => rides,
+        };
+        let rides = rides.map_err(|error| unwritable(path, &error))?;
+        Ok(Self { folder, rides, is_empty: true, trips: String::new() })
     }
 
     pub(super) fn rides(&mut self, csv: &str) -> Result<(), Failure> {
@@ -86,9 +105,8 @@ impl Files {
         written.map_err(|error| unwritable(&self.folder.path.join(RIDES_FILE), &error))
     }
 
-    pub(super) fn trips(&self, outcome: &RunOutcome, scenario: &Scenario) -> Result<(), Failure> {
-        self.folder
-            .write("trips.geojson", &report::trips_geojson(outcome, &scenario.roads, scenario.boarding_ms))
+    pub(super) fn trips(&mut self, outcome: &RunOutcome, scenario: &Scenario) {
+        self.trips = report::trips_geojson(outcome, &scenario.roads, scenario.boarding_ms);
     }
 
     pub(super) fn report(
@@ -98,14 +116,16 @@ impl Files {
         replay: &Replay,
         out: Output,
     ) -> Result<(), Failure> {
-        let folder = &self.folder;
-        self.rides.flush().map_err(|error| unwritable(&folder.path.join(RIDES_FILE), &error))?;
+        let path = self.folder.path.clone();
+        self.rides.rewind().map_err(|error| unwritable(&path, &error))?;
         let saved = serde_json::to_string(&SavedReport { report, drivers }).map_err(Failure::failed)?;
-        folder.write(REPORT_FILE, &(saved + "\n"))?;
-        folder.write(REPLAY_FILE, &serde_json::to_string(replay).map_err(Failure::failed)?)?;
-        folder.pages(report, drivers)?;
-        out.remark(format!("the report is {}", folder.path.join("report.html").display()));
-        out.remark(format!("watch the city with: hailmesh sim watch {}", folder.path.display()));
+        self.folder.add(RIDES_FILE, self.rides)?;
+        self.folder.add("trips.geojson", self.trips.as_bytes())?;
+        self.folder.add(REPORT_FILE, (saved + "\n").as_bytes())?;
+        self.folder.add(REPLAY_FILE, serde_json::to_string(replay).map_err(Failure::failed)?.as_bytes())?;
+        self.folder.finish(report, drivers)?;
+        out.remark(format!("the report is {}", path.join("report.html").display()));
+        out.remark(format!("watch the city with: hailmesh sim watch {}", path.display()));
         Ok(())
     }
 }

@@ -13,7 +13,7 @@ use serde_json::json;
 use super::scenario;
 use crate::cli::sim::{ImportFormat, SimImportArgs};
 use crate::exit::{Exit, Failure};
-use crate::output::file::{self, unwritable};
+use crate::output::file::{self, Draft, unwritable};
 use crate::output::{Output, say};
 
 pub(super) fn run(args: &SimImportArgs, out: Output) -> Result<Exit, Failure> {
@@ -46,8 +46,8 @@ fn roads(file: &Path, folder: &Path, area: Option<Area>, out: Output) -> Result<
     let name = file.display().to_string();
     let limit = if area.is_some() { EXTRACT_WITH_AREA_LIMIT } else { EXTRACT_LIMIT };
     let made = import::roads(&name, open(file, limit)?, area).map_err(scenario::bad)?;
-    write(folder, NODES, &made.nodes)?;
-    write(folder, EDGES, &made.edges)?;
+    write(folder, [(NODES, &made.nodes), (EDGES, &made.edges)])?;
+    crate::map::warn_if_incomplete(file);
     if made.may_lack_roads {
         out.remark(format!(
             "{name}: nothing follows its roads, as relations do in a whole extract: if it is a download that \
@@ -93,8 +93,7 @@ fn demand(file: &Path, folder: &Path, window: &Window, out: Output) -> Result<()
             made.trips + made.skipped.other_time
         ));
     }
-    write(folder, REQUESTS, &made.requests)?;
-    write(folder, VEHICLES, &made.vehicles)?;
+    write(folder, [(REQUESTS, &made.requests), (VEHICLES, &made.vehicles)])?;
     let skipped = &made.skipped;
     if out.json {
         return out.document(&json!({
@@ -130,12 +129,15 @@ fn area_of_roads(folder: &Path) -> Result<Option<Area>, Failure> {
 }
 
 fn open(path: &Path, limit: FileLimit) -> Result<BufReader<File>, Failure> {
+    file::protect(path);
     let file = open_within(path, limit)
         .map_err(|error| Failure::new(Exit::BadConfig, format!("{}: {error}", path.display())))?;
     Ok(BufReader::new(file))
 }
 
-fn write(folder: &Path, name: &str, text: &str) -> Result<(), Failure> {
+/// Writes two tables that belong together, each with its name.
+fn write(folder: &Path, tables: [(&str, &String); 2]) -> Result<(), Failure> {
     fs::create_dir_all(folder).map_err(|error| unwritable(folder, &error))?;
-    file::write(&folder.join(name), text.as_bytes()).map(drop)
+    let [first, second] = tables.map(|(name, text)| Draft::new(&folder.join(name), text.as_bytes()));
+    [first?, second?].into_iter().try_for_each(|draft| draft.place().map(drop))
 }

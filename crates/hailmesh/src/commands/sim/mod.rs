@@ -13,14 +13,17 @@ mod progress;
 mod replay;
 mod report;
 mod run;
+mod runner;
 mod scale;
 mod scenario;
+mod search;
 mod serve;
 mod sweep;
 mod table;
 mod town;
 mod trips;
 mod watch;
+mod workbook;
 
 use hailmesh_sim::city::Settings;
 use hailmesh_sim::city::settings::Signing;
@@ -37,7 +40,7 @@ pub(super) async fn run(action: SimCommand, out: Output) -> Result<Exit, Failure
             tokio::task::block_in_place(|| sweep::run(&demand.sweep, out))
         }
         SimCommand::Run { args, demand, drivers } => {
-            let setup = preset::Setup::of_run(*args, &drivers, &demand)?;
+            let setup = preset::Setup::of_run(*args, &drivers, &demand)?.answering();
             tokio::task::block_in_place(|| run::run(&setup, out)).map(|(exit, _)| exit)
         }
         SimCommand::Scale(args) => tokio::task::block_in_place(|| scale::run(&args, out)),

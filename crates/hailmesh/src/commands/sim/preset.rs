@@ -3,6 +3,8 @@
 use std::fmt::Write as _;
 
 use hailmesh_sim::city::{Options, Settings};
+use hailmesh_sim::report::ServiceLevel;
+use hailmesh_sim::scenario::PATIENCE_MS;
 use hailmesh_sim::{DriverModel, Knowledge, Policy};
 
 use super::prices::Pricing;
@@ -22,6 +24,8 @@ pub(super) const NODE_SETTINGS_LABEL: &str = "node settings";
 pub(super) const SWEPT_LABEL: &str = "swept --";
 /// Links that a message passes between two phones: to the relay, and from it.
 pub(super) const RELAY_HOPS: u32 = 2;
+/// The seeds with which a fleet must meet the level of service, unless the user names others.
+const SEARCH_SEEDS: [u64; 3] = [0, 1, 2];
 
 /// The conditions of all runs of a command.
 pub(super) struct Setup {
@@ -37,6 +41,8 @@ pub(super) struct Setup {
     /// The flags for prices that were given, with their values.
     pub(super) prices: Vec<(String, String)>,
     pub(super) trips: TripArgs,
+    /// Whether the fleet is searched for.
+    pub(super) searches: bool,
     pub(super) swept: super::sweep::Point,
 }
 
@@ -73,6 +79,7 @@ impl Setup {
             prices: Vec::new(),
             trips: TripArgs::default(),
             swept: Vec::new(),
+            searches: false,
         };
         setup.priced(&ExperimentArgs::default())
     }
@@ -92,7 +99,7 @@ impl Setup {
         flags: &SimDriverArgs,
         more: &ExperimentArgs,
     ) -> Result<Self, Failure> {
-        if super::trips::is_trip_file(&args.scenario, &more.trips) && !super::run::is_policy_given() {
+        if super::trips::is_trip_file(&args.scenario, &more.trips) && super::run::typed("policy").is_empty() {
             args.policy.push(super::compare::DISPATCHER.parse().map_err(Failure::failed)?);
         }
         let demand_seed = more.demand_seed;
@@ -133,6 +140,29 @@ impl Setup {
             ("knowledge", args.knowledge.is_some()),
         ];
         flags.into_iter().filter_map(|(flag, is_set)| is_set.then_some(flag)).collect()
+    }
+
+    /// The level of service that the report answers for. Of named fleets, no customer waits longer than its patience.
+    pub(super) fn service_level(&self) -> Option<ServiceLevel> {
+        let mut usual = ServiceLevel::default();
+        usual.within_s = usual.within_s.min(self.patience_ms.unwrap_or(PATIENCE_MS as u32) / 1_000);
+        self.trips
+            .service
+            .or_else(|| super::trips::is_trip_file(&self.args.scenario, &self.trips).then_some(usual))
+    }
+
+    /// The setup of `hailmesh sim run` itself, which searches for the fleet of a trip file without cars.
+    pub(super) fn answering(mut self) -> Self {
+        self.searches = self.args.fleet.is_empty()
+            && self.trips.cars.is_none()
+            && super::trips::is_trip_file(&self.args.scenario, &self.trips);
+        if self.searches && super::run::typed("seed").is_empty() {
+            self.args.seed = SEARCH_SEEDS.to_vec();
+        }
+        let level = self.trips.service.or(self.searches.then(ServiceLevel::default));
+        let within_ms = level.map(|level| level.within_s * 1_000).filter(|ms| u64::from(*ms) > PATIENCE_MS);
+        self.patience_ms = self.patience_ms.or(within_ms);
+        self
     }
 
     /// What nodes know of a scenario that has so much, if that is set.

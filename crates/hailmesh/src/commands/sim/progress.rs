@@ -6,7 +6,7 @@ use std::time::Duration;
 use hailmesh_sim::Policy;
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressState, ProgressStyle};
 
-use super::run::Case;
+use super::runner::Case;
 use crate::output::Output;
 
 /// Below this share of a first run its speed does not show how long it takes.

@@ -16,15 +16,20 @@ pub(super) fn run(args: &SimReportArgs, out: Output) -> Result<Exit, Failure> {
         Failure::new(Exit::BadConfig, format!("{}: {error}", path.display()))
             .hint("`hailmesh sim run SCENARIO --out DIR` writes a report.json")
     })?;
+    crate::output::file::protect(&path);
     let text = plain_text(&bytes);
     let bad = |error: String| Failure::new(Exit::BadConfig, format!("{}: {error}", path.display()));
     let report = Report::from_json(&text).map_err(|error| bad(error.to_string()))?;
     let drivers: RunDetails = serde_json::from_str(&text).map_err(|error| {
-        bad(format!("line {}, column {}: expected the figures of drivers", error.line(), error.column()))
+        bad(format!(
+            "line {}, column {}: expected the figures of drivers and of service",
+            error.line(),
+            error.column()
+        ))
     })?;
     let beside = path.parent().map(std::path::Path::to_path_buf).unwrap_or_default();
     let folder = args.out.clone().unwrap_or(beside);
-    Folder::create(&folder)?.pages(&report, &drivers)?;
+    Folder::create(&folder)?.finish(&report, &drivers)?;
     show(&report, &drivers, out)?;
     out.remark(format!("the report is {}", folder.join("report.html").display()));
     Ok(Exit::Ok)

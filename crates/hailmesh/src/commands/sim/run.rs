@@ -1,58 +1,24 @@
 //! `hailmesh sim run`.
 
 use std::ffi::OsString;
-use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::sync::Arc;
 use std::time::Instant;
 
 use clap::CommandFactory as _;
 use clap::parser::ValueSource;
-use hailmesh_sim::city::settings::RunError;
-use hailmesh_sim::city::{self, Settings, Violation};
+use hailmesh_sim::city::{Settings, Violation};
 use hailmesh_sim::policy::P2P_ALIASES;
-use hailmesh_sim::report::{
-    CURRENCY_LABEL, Curves, DriverFigures, Failed, Figures, Map, Replay, Report, Summary,
-};
-use hailmesh_sim::scenario::{Ids, Reading};
-use hailmesh_sim::{Policy, Scenario, Unserved};
+use hailmesh_sim::report::{Answer, CURRENCY_LABEL, Curves, Failed, Figures, Map, Replay, Report, Summary};
+use hailmesh_sim::{Policy, Unserved};
 
 use super::files::Files;
 use super::preset::{NODE_SETTINGS_LABEL, Setup};
-use super::table::{KNOWLEDGE_LABEL, REMARK_LABEL, RunDetails, show};
-use super::{machine, progress, replay, scenario};
+use super::runner::{Case, Ran, Runner};
+use super::table::{KNOWLEDGE_LABEL, OwnData, REMARK_LABEL, RunDetails, show};
+use super::{machine, progress, replay, search};
 use crate::cli::CommandLine;
 use crate::cli::sim::SimRunArgs;
 use crate::exit::{Exit, Failure};
 use crate::output::{Output, say};
-
-/// One run: its policy, fleet and seed.
-#[derive(Debug, Clone, Copy)]
-pub(super) struct Case {
-    pub(super) policy: Policy,
-    pub(super) fleet: u32,
-    pub(super) seed: u64,
-}
-
-/// The largest fleet of the synthetic city.
-const FLEET_MAX: u32 = 1_000_000;
-
-/// What came of one run.
-pub(super) struct Ran {
-    result: hailmesh_sim::Report,
-    pub(super) figures: Figures,
-    pub(super) drivers: Option<DriverFigures>,
-    pub(super) violations: Vec<Violation>,
-}
-
-/// The common parts of all runs of a command.
-pub(super) struct Runner<'a> {
-    setup: &'a Setup,
-    pub(super) scenario: Arc<Scenario>,
-    ids: Ids,
-    /// How the scenario's files were read.
-    remarks: Vec<String>,
-    out: Output,
-}
 
 pub(super) fn run(setup: &Setup, out: Output) -> Result<(Exit, Vec<Figures>), Failure> {
     let args = &setup.args;
@@ -67,12 +33,20 @@ pub(super) fn run(setup: &Setup, out: Output) -> Result<(Exit, Vec<Figures>), Fa
     if !args.fleet.is_empty() {
         check(&args.fleet).map_err(Failure::usage)?;
     }
+    let mut bench = Runner::new(setup, out)?;
     let mut files = args.out.as_deref().map(Files::create).transpose()?;
-    let bench = Runner::new(setup, out)?;
+    let seeds = unique(&args.seed);
+    let mut answer =
+        setup.service_level().map(|level| Answer::new(level, setup.searches, notes(&bench.reading.remarks)));
+    let mut known = Vec::new();
+    if let Some(answer) = answer.as_mut().filter(|_| setup.searches) {
+        known = search::run(&bench, &policies, &seeds)?;
+        known.iter().for_each(|(_, ran)| answer.add(ran.result.outcome()));
+        bench.scenario = bench.with_placed_cars(answer.fleet().unwrap_or(1));
+    }
     let knowledge = policies.contains(&Policy::PeerToPeer).then(|| bench.scenario.roads.knowledge());
     let all = u32::try_from(bench.scenario.vehicles.len()).unwrap_or(u32::MAX);
     let fleets = if args.fleet.is_empty() { vec![all] } else { unique(&args.fleet) };
-    let seeds = unique(&args.seed);
     check(&fleets).map_err(Failure::usage)?;
     let mut cases = Vec::new();
     for fleet in &fleets {
@@ -85,21 +59,32 @@ pub(super) fn run(setup: &Setup, out: Output) -> Result<(Exit, Vec<Figures>), Fa
     let (mut runs, mut curves, mut map, mut broken) = (Vec::new(), Vec::new(), None, Vec::new());
     let mut replay = files.as_ref().map(|_| Replay::of(&bench.scenario));
     let mut asked = RunDetails::default();
+    let mut examples = Vec::new();
     let mut past = progress::PastRuns::default();
     for (place, case) in cases.iter().enumerate() {
-        let Ran { result, figures, drivers, violations } = bench.run(*case, past.outlook(&cases, place))?;
+        let earlier = known.extract_if(.., |(known, _)| known == case).next().map(|(_, ran)| ran);
+        let is_new = earlier.is_none();
+        let Ran { result, figures, drivers, violations } =
+            earlier.map_or_else(|| bench.run(*case, past.outlook(&cases, place)), Ok)?;
+        let unserved = result.reasons().into_iter().flatten().collect();
+        if let Some(answer) = &mut answer {
+            if is_new {
+                answer.add(result.outcome());
+            }
+            examples.extend((case.policy == policies[0]).then(|| (result.outcome().clone(), unserved)));
+        }
         past.add(*case, figures.wall_s);
         if let Some(files) = &mut files {
             let outcome = result.outcome();
             curves.push(Curves::of(outcome));
-            files.rides(&result.rides_csv_with(&bench.ids))?;
+            files.rides(&result.rides_csv_with(&bench.reading.ids))?;
             // One run of each policy, so that all show the same riders and cars.
             if let Some(replay) = replay.as_mut().filter(|_| place < policies.len()) {
                 replay.add(&bench.scenario, outcome);
             }
             if place == shown {
                 map = Some(Map::of(&bench.scenario.roads, outcome));
-                files.trips(outcome, &bench.scenario)?;
+                files.trips(outcome, &bench.scenario);
             }
         }
         if let Some(first) = violations.into_iter().next() {
@@ -107,8 +92,29 @@ pub(super) fn run(setup: &Setup, out: Output) -> Result<(Exit, Vec<Figures>), Fa
         }
         runs.push(figures);
         asked.drivers.push(drivers);
-        asked.unserved.push(result.reasons().into_iter().flatten().collect());
+        asked.unserved.push(unserved);
+        asked.signed_earnings.push(result.earnings());
     }
+    if let Some(answer) = &mut answer {
+        examples.extend(
+            known
+                .iter()
+                .filter(|(case, _)| case.policy == policies[0] && Some(case.fleet) == answer.fleet())
+                .map(|(_, ran)| {
+                    (ran.result.outcome().clone(), ran.result.reasons().into_iter().flatten().collect())
+                }),
+        );
+        if let Some((run, unserved)) = examples.iter().find(|(run, _)| Some(run.fleet) == answer.fleet()) {
+            answer.illustrate(run, *unserved, bench.reading.start_hour());
+        }
+    }
+    broken
+        .extend(known.into_iter().filter_map(|(case, ran)| Some((case, ran.violations.into_iter().next()?))));
+    asked.own = OwnData {
+        start_s: Some(bench.reading.start_s()),
+        time_checks: bench.reading.time_checks.clone(),
+        answer,
+    };
     let summary = Summary {
         scenario: bench.scenario.name.clone(),
         requests: bench.scenario.requests.len() as u64,
@@ -119,7 +125,7 @@ pub(super) fn run(setup: &Setup, out: Output) -> Result<(Exit, Vec<Figures>), Fa
     };
     let failed: Vec<Failed> = args.assertions.iter().flat_map(|one| one.judge(&summary.runs)).collect();
     let command = setup.command(&fleets, &seeds, &names);
-    let remarks = bench.remarks.iter().map(|remark| (REMARK_LABEL.to_owned(), remark.clone()));
+    let remarks = bench.reading.remarks.iter().map(|remark| (REMARK_LABEL.to_owned(), remark.clone()));
     let mut settings: Vec<_> = remarks.chain(setup.described()).chain(described(args)).collect();
     settings.push((CURRENCY_LABEL.to_owned(), setup.options.tariff.currency.to_string()));
     settings.extend(knowledge.map(|knowledge| (KNOWLEDGE_LABEL.to_owned(), knowledge.to_string())));
@@ -135,6 +141,13 @@ pub(super) fn run(setup: &Setup, out: Output) -> Result<(Exit, Vec<Figures>), Fa
         files.report(&report, &asked, &replay, out)?;
     }
     Ok((bench.verdict(&broken, &failed, &seeds, &names)?, report.summary.runs))
+}
+
+/// The remarks that belong beside an answer: what was understood, how true the times are, and the warnings.
+fn notes(remarks: &[String]) -> Vec<String> {
+    let is_notable =
+        |remark: &&String| remark.starts_with("warning") || remark.starts_with("simulated against");
+    remarks.iter().take(1).chain(remarks.iter().skip(1).filter(is_notable)).cloned().collect()
 }
 
 /// Names the causes of unserved requests that lie in the user's input.
@@ -154,91 +167,21 @@ fn explain_unserved(setup: &Setup, unserved: &[Unserved], out: Output) {
     }
 }
 
-/// The policies as the user has typed them; none if the default counts.
-fn typed_policies() -> Vec<OsString> {
+/// The values of a flag as the user has typed them; none if the default counts.
+pub(super) fn typed(flag: &str) -> Vec<OsString> {
     let line = CommandLine::command().try_get_matches().ok();
     let run = line.as_ref().and_then(|line| line.subcommand_matches("sim")?.subcommand_matches("run"));
-    let run = run.filter(|run| run.value_source("policy") != Some(ValueSource::DefaultValue));
-    run.and_then(|run| run.get_raw("policy")).into_iter().flatten().map(ToOwned::to_owned).collect()
-}
-
-pub(super) fn is_policy_given() -> bool {
-    !typed_policies().is_empty()
+    let run = run.filter(|run| run.value_source(flag) != Some(ValueSource::DefaultValue));
+    run.and_then(|run| run.get_raw(flag)).into_iter().flatten().map(ToOwned::to_owned).collect()
 }
 
 /// The other names of `p2p` that the user gave; a parsed policy no longer shows them.
 fn aliases() -> Vec<&'static str> {
-    let typed = typed_policies();
+    let typed = typed("policy");
     P2P_ALIASES.into_iter().filter(|alias| typed.iter().any(|name| name == alias)).collect()
 }
 
-impl<'a> Runner<'a> {
-    /// Loads the scenario, and checks that it has the cars of every fleet.
-    pub(super) fn new(setup: &'a Setup, out: Output) -> Result<Self, Failure> {
-        let args = &setup.args;
-        let wanted = scenario::Wanted {
-            uniform_speed_kmh: args.uniform_speed,
-            demand_seed: setup.demand_seed,
-            trips: &setup.trips,
-            fleet: args.fleet.iter().max().map(|most| FLEET_MAX.min(*most)),
-        };
-        let Reading { mut scenario, ids, remarks, .. } = scenario::read(&args.scenario, &wanted, out)?;
-        if let Some(patience_ms) = setup.patience_ms {
-            scenario.patience_ms = patience_ms.into();
-            scenario.drain_ms = scenario.drain_ms.max(scenario.patience_ms);
-        }
-        if let Some(knowledge) = setup.knowledge(scenario.roads.knowledge()) {
-            scenario = scenario.with_knowledge(knowledge).map_err(|error| {
-                Failure::usage(error)
-                    .hint("a grid has a map with one_way = true; `map import --speeds` adds speeds")
-            })?;
-        }
-        let all = u32::try_from(scenario.vehicles.len()).unwrap_or(u32::MAX);
-        // A synthetic city has as many cars as you want: further ones start where the others do.
-        // Whole copies of the list keep the cars of smaller fleets the same.
-        let most = args.fleet.iter().copied().max().unwrap_or_default();
-        if scenario::is_synthetic(&args.scenario) && (all..=FLEET_MAX).contains(&most) {
-            scenario.vehicles = scenario.vehicles.repeat(most.div_ceil(all) as usize);
-        }
-        for fleet in if args.fleet.is_empty() { std::slice::from_ref(&all) } else { &args.fleet } {
-            scenario.fleet(*fleet, 0).map_err(scenario::bad)?;
-        }
-        Ok(Self { setup, scenario: Arc::new(scenario), ids, remarks, out })
-    }
-
-    /// One run.
-    pub(super) fn run(&self, case: Case, outlook: progress::TimeEstimate) -> Result<Ran, Failure> {
-        let Case { policy, fleet, seed } = case;
-        let bar = progress::bar(self.out, case, outlook);
-        let begun = Instant::now();
-        let Setup { settings, options, offer_to, .. } = self.setup;
-        let mut tell = |progress: city::Progress| {
-            bar.set_length(progress.end_ms / 1_000);
-            bar.set_position(progress.at_ms / 1_000);
-        };
-        let run = (policy, fleet, seed);
-        let one =
-            || hailmesh_sim::Report::of_policy(&self.scenario, settings, options, run, *offer_to, &mut tell);
-        // If a run breaks an invariant, the user needs the command that repeats it.
-        let result = catch_unwind(AssertUnwindSafe(one));
-        bar.finish_and_clear();
-        let result = match result {
-            Ok(Ok(result)) => result,
-            Ok(Err(RunError::Scenario(error))) => return Err(scenario::bad(error)),
-            Ok(Err(RunError::Settings(error))) => return Err(Failure::usage(error)),
-            Err(_) => return Err(Failure::failed("the run has failed with a bug").hint(self.replay(case))),
-        };
-        let figures =
-            Figures { wall_s: super::rounded(begun.elapsed().as_secs_f64(), 3), ..result.figures() };
-        let drivers = result.asked.map(|counts| DriverFigures::of(result.outcome(), &counts));
-        Ok(Ran { violations: result.run.violations.clone(), result, figures, drivers })
-    }
-
-    pub(super) fn replay(&self, case: Case) -> String {
-        let command = self.setup.command(&[case.fleet], &[case.seed], &[case.policy.to_string()]);
-        format!("repeat it with: {command}")
-    }
-
+impl Runner<'_> {
     /// The exit code. It prints violations and failed assertions, with the command that
     /// repeats them.
     fn verdict(

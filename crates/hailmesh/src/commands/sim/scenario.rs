@@ -12,7 +12,7 @@ use hailmesh_sim::{Roads, Scenario};
 use hailmesh_types::{GeoPoint, plain_text};
 
 use super::trips;
-use crate::cli::sim_trips::TripArgs;
+use crate::cli::sim_trips::{IdleCars, TripArgs};
 use crate::exit::{Exit, Failure};
 use crate::output::{Output, say};
 
@@ -42,14 +42,27 @@ pub(super) fn load(name: &str, demand_seed: Option<u64>, out: Output) -> Result<
 /// # Errors
 /// Code 7 with file, line, column and the wrong value.
 pub(super) fn read(name: &str, wanted: &Wanted<'_>, out: Output) -> Result<Reading, Failure> {
-    let reading = find(name, wanted)?;
+    let mut reading = find(name, wanted)?;
+    if let Some(rule) = wanted.trips.idle_cars {
+        reading.operations.returns = rule == IdleCars::Return;
+    }
+    if reading.operations.returns {
+        reading.remarks.push("idle cars return to where the latest trips began".to_owned());
+    }
     if reading.ids.requests.is_empty() {
-        for (flag, _) in wanted.trips.given() {
+        for (flag, _) in
+            wanted.trips.given().into_iter().filter(|(flag, _)| !["idle-cars", "service"].contains(flag))
+        {
             say(format!("warning: --{flag} is ignored, because the trips of \"{name}\" are made up"));
         }
     }
     let left_out = reading.scenario.left_out.iter().map(ToString::to_string);
-    reading.remarks.iter().cloned().chain(left_out).for_each(|remark| out.remark(remark));
+    reading
+        .remarks
+        .iter()
+        .cloned()
+        .chain(left_out)
+        .for_each(|remark| if remark.starts_with("warning") { say(remark) } else { out.remark(remark) });
     Ok(reading)
 }
 

@@ -70,5 +70,5 @@ fn setup(swept: Point) -> Result<Setup, Failure> {
         return Err(Failure::usage("--sweep works only on the command line of `hailmesh sim run`"));
     };
     args.out = args.out.take().map(|folder| folder.join(flags.join(",").replace('/', "-per-")));
-    Ok(Setup { swept, ..Setup::of_run(*args, &drivers, &demand)? })
+    Ok(Setup { swept, ..Setup::of_run(*args, &drivers, &demand)?.answering() })
 }

@@ -5,9 +5,9 @@ use std::io::{self, IsTerminal as _};
 
 use hailmesh_sim::city::settings::REAL_NODE_SETTINGS;
 use hailmesh_sim::report::{
-    self, Column, DriverFigures, DriverTable, Figures, Group, Report, Summary, UnservedTable,
+    self, Answer, Column, DriverFigures, DriverTable, Figures, Group, Report, Summary, UnservedTable,
 };
-use hailmesh_sim::scenario::LeftOut;
+use hailmesh_sim::scenario::{LeftOut, TimeCheck};
 use hailmesh_sim::{Knowledge, Unserved};
 use serde::{Deserialize, Serialize};
 
@@ -30,6 +30,22 @@ pub(super) struct RunDetails {
     /// One for each run; none in a report of an earlier release.
     #[serde(default)]
     pub(super) unserved: Vec<Unserved>,
+    /// For each run, the sum of the fares on its receipts.
+    #[serde(default)]
+    pub(super) signed_earnings: Vec<f64>,
+    #[serde(flatten)]
+    pub(super) own: OwnData,
+}
+
+/// What `report.json` and `--json` say about a user's own trips.
+#[derive(Default, Serialize, Deserialize)]
+pub(super) struct OwnData {
+    /// What must be added to a time of the run to get the file's.
+    pub(super) start_s: Option<i64>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(super) time_checks: Vec<TimeCheck>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) answer: Option<Answer>,
 }
 
 /// What `--json` prints: the fields of a [`Summary`], and more.
@@ -62,6 +78,8 @@ struct JsonOutput<'a> {
     /// The value of each swept flag, as typed.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     sweep: BTreeMap<&'a str, &'a str>,
+    #[serde(flatten)]
+    own: &'a OwnData,
 }
 
 #[derive(Serialize)]
@@ -72,6 +90,8 @@ struct JsonRun<'a> {
     drivers: Option<DriverFigures>,
     #[serde(skip_serializing_if = "Option::is_none")]
     unserved: Option<Unserved>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    signed_earnings: Option<f64>,
 }
 
 /// Prints the result.
@@ -87,6 +107,7 @@ pub(super) fn show(report: &Report, asked: &RunDetails, out: Output) -> Result<(
             figures,
             drivers: asked.drivers.get(index).copied().flatten(),
             unserved: asked.unserved.get(index).copied(),
+            signed_earnings: asked.signed_earnings.get(index).copied(),
         };
         let runs = runs.iter().enumerate().map(run).collect();
         let remarks =
@@ -110,6 +131,7 @@ pub(super) fn show(report: &Report, asked: &RunDetails, out: Output) -> Result<(
             preset,
             drivers,
             sweep: sweep.collect(),
+            own: &asked.own,
         };
         return out.document(&json);
     }
@@ -141,7 +163,17 @@ fn print(report: &Report, details: &RunDetails, out: Output) -> Result<(), Failu
         out.table(&Vec::from_iter(heads.iter().map(String::as_str)), rows(columns, groups, report.currency()))
     };
     let groups = report::groups(&summary.runs);
-    out.line(format!("{}\n", one_line(&report::verdict(summary))))?;
+    match &details.own.answer {
+        Some(answer) => {
+            out.line(format!("{}\n{}\n", one_line(&answer.headline()), answer.explanation()))?;
+            if answer.is_searched() {
+                let (heads, rows) = answer.table();
+                let heads: Vec<_> = heads.iter().map(|head| one_line(head)).collect();
+                return out.table(&Vec::from_iter(heads.iter().map(AsRef::as_ref)), rows);
+            }
+        }
+        None => out.line(format!("{}\n", one_line(&report::verdict(summary))))?,
+    }
     table(&report::PEOPLE, &groups)?;
     text_table(&UnservedTable::columns(), &UnservedTable::of(&summary.runs, &details.unserved).rows, out)?;
     text_table(DriverTable::COLUMNS, &DriverTable::of(&summary.runs, &details.drivers).rows, out)?;

@@ -1,25 +1,27 @@
 //! Opens a user's own trips, cars and roads.
 
 use std::fs::{self, File};
-use std::io::BufReader;
+use std::io::{BufRead as _, BufReader, Cursor, Read};
 use std::path::Path;
 
 use hailmesh_node::config::expand_home;
 use hailmesh_node::home::{MAP_FILE, open_within};
-use hailmesh_region::import_with_speeds;
+use hailmesh_region::{Region, import_with_speeds};
 use hailmesh_roads::Speeds;
 use hailmesh_sim::Roads;
 use hailmesh_sim::city::Settings;
 use hailmesh_sim::scenario::{
     EDGES, NODES, REQUESTS, Reading, RoadReading, ScenarioError, TABLE_LIMIT, VEHICLES,
 };
-use hailmesh_types::FileLimit;
+use hailmesh_types::GeoPoint;
+use tempfile::TempDir;
 use tokio::runtime::Handle;
 
 use super::scenario::{Wanted, bad};
+use super::workbook;
 use crate::cli::sim_trips::TripArgs;
 use crate::exit::{Exit, Failure};
-use crate::output::one_line;
+use crate::output::{file, one_line};
 
 fn has_extension(path: &Path, extensions: &[&str]) -> bool {
     path.extension().is_some_and(|own| extensions.iter().any(|one| own.eq_ignore_ascii_case(one)))
@@ -29,68 +31,114 @@ fn has_extension(path: &Path, extensions: &[&str]) -> bool {
 pub(super) fn is_trip_file(name: &str, flags: &TripArgs) -> bool {
     let path = expand_home(Path::new(name));
     let is_other = name == super::scenario::GRID || path.is_dir() || has_extension(&path, &["toml", "map"]);
-    !is_other && (flags.map.is_some() || has_extension(&path, &["csv", "tsv", "txt", "xlsx", "xls", "ods"]))
+    !is_other
+        && (flags.map.is_some()
+            || has_extension(&path, &["csv", "tsv", "txt", "xlsx", "xlsm", "xlsb", "xls", "ods"]))
 }
 
-/// The name of a file in errors, and its reader.
-fn open(path: &Path, limit: FileLimit) -> Result<(String, BufReader<File>), Failure> {
+/// The name of a table in errors, and its text.
+type Table = (String, Box<dyn Read>);
+
+fn open(path: &Path) -> Result<Table, Failure> {
+    file::protect(path);
     let name = one_line(&path.to_string_lossy()).into_owned();
-    let file = open_within(path, limit)
-        .map_err(|error| Failure::new(Exit::BadConfig, format!("{name}: {error}")))?;
-    Ok((name, BufReader::new(file)))
+    let refuse = |why: String| Failure::new(Exit::BadConfig, format!("{name}: {why}"));
+    let mut reader =
+        BufReader::new(open_within(path, TABLE_LIMIT).map_err(|error| refuse(error.to_string()))?);
+    if !reader.fill_buf().is_ok_and(workbook::is_workbook) {
+        return Ok((name, Box::new(reader)));
+    }
+    let csv = workbook::to_csv(&name, reader).map_err(refuse)?;
+    Ok((name, Box::new(Cursor::new(csv))))
 }
 
-fn open_in(folder: &Path, file: &str) -> Result<(String, BufReader<File>), Failure> {
-    open(&folder.join(file), TABLE_LIMIT).map_err(|failure| {
+fn open_in(folder: &Path, file: &str) -> Result<Table, Failure> {
+    open(&folder.join(file)).map_err(|failure| {
         failure.hint(format!(
             "a scenario folder holds {NODES}, {EDGES}, {REQUESTS} and {VEHICLES}; {MAP_FILE} can replace the first two, and --fleet the last"
         ))
     })
 }
 
+/// The map of a town, in which addresses are looked up.
+struct TownMap {
+    region: Region,
+    /// Holds a map that was made from an extract.
+    _folder: Option<TempDir>,
+}
+
+impl TownMap {
+    /// Opens a map, or makes the one that `hailmesh map import` would, so that simulated nodes know what real ones do.
+    async fn open(path: &Path) -> Result<(Self, hailmesh_roads::Network), String> {
+        let mut map = path.to_owned();
+        let folder = is_extract(path)
+            .then(tempfile::tempdir)
+            .transpose()
+            .map_err(|error| format!("no temporary folder: {error}"))?;
+        if let Some(folder) = &folder {
+            map = folder.path().join(MAP_FILE);
+            let imported = import_with_speeds(path, &Speeds::default(), &map).await;
+            let imported = imported.map_err(|error| format!("{}: {error}", path.display()))?;
+            crate::map::warn_if_incomplete(path);
+            imported.roads_m.map_err(|error| format!("{}: {error}", path.display()))?;
+        }
+        let (region, network) = crate::map::roads_of(&map).await?;
+        Ok((Self { region, _folder: folder }, network))
+    }
+
+    fn find(&self, address: &str) -> Option<GeoPoint> {
+        let found = Handle::current().block_on(self.region.find(address, self.region.about().middle()?, 1));
+        found.ok()?.first().filter(|place| place.fits).map(|place| place.at)
+    }
+}
+
+/// Whether a file is an extract of OpenStreetMap. Its name decides only which error another content gets.
+fn is_extract(path: &Path) -> bool {
+    let mut start = Vec::new();
+    let is_read =
+        path.is_file() && File::open(path).and_then(|file| file.take(64).read_to_end(&mut start)).is_ok();
+    let start = String::from_utf8_lossy(&start);
+    let shows_it =
+        start.contains("OSMHeader") || start.trim_start_matches('\u{feff}').trim_start().starts_with('<');
+    is_read && shows_it
+        || !start.starts_with("SQLite") && has_extension(path, &["pbf", "osm", "xml", "gz", "bz2"])
+}
+
 /// The roads of a map, of an extract of OpenStreetMap, or of a folder.
 pub(super) fn roads(path: &Path, uniform_speed_kmh: Option<f64>) -> Result<RoadReading, Failure> {
+    town(path, uniform_speed_kmh).map(|(roads, _)| roads)
+}
+
+fn town(path: &Path, uniform_speed_kmh: Option<f64>) -> Result<(RoadReading, Option<TownMap>), Failure> {
     if path.is_dir() {
         if !path.join(NODES).exists() && path.join(MAP_FILE).exists() {
-            return roads(&path.join(MAP_FILE), uniform_speed_kmh);
+            return town(&path.join(MAP_FILE), uniform_speed_kmh);
         }
-        let ((_, nodes), (_, edges)) = (open_in(path, NODES)?, open_in(path, EDGES)?);
-        return RoadReading::of_tables(&one_line(&path.to_string_lossy()), nodes, edges, uniform_speed_kmh)
-            .map_err(bad);
+        let (_, nodes) = open_in(path, NODES)?;
+        let (_, edges) = open_in(path, EDGES)?;
+        let roads =
+            RoadReading::of_tables(&one_line(&path.to_string_lossy()), nodes, edges, uniform_speed_kmh);
+        return Ok((roads.map_err(bad)?, None));
     }
-    if has_extension(path, &["pbf", "osm", "xml", "gz", "bz2"]) {
-        return roads_of_extract(path, uniform_speed_kmh);
-    }
-    let map = Handle::current().block_on(crate::map::roads_of(path));
-    let (_, network) = map.map_err(|why| Failure::new(Exit::BadConfig, why))?;
+    file::protect(path);
+    let (map, network) =
+        Handle::current().block_on(TownMap::open(path)).map_err(|why| Failure::new(Exit::BadConfig, why))?;
     let roads = Roads::of_map(network, Settings::default().node.speed_kmh);
     let roads = match uniform_speed_kmh {
         Some(kmh) => roads.and_then(|roads| roads.with_uniform_speed(kmh)),
         None => roads,
     };
-    roads.map(RoadReading::from).map_err(|error| bad(error.into()))
-}
-
-/// The roads of the map that `hailmesh map import` would make, so that simulated nodes know what real ones do.
-fn roads_of_extract(extract: &Path, uniform_speed_kmh: Option<f64>) -> Result<RoadReading, Failure> {
-    let folder =
-        tempfile::tempdir().map_err(|error| Failure::failed(format!("no temporary folder: {error}")))?;
-    let map = folder.path().join(MAP_FILE);
-    let imported = Handle::current().block_on(import_with_speeds(extract, &Speeds::default(), &map));
-    let refuse = |why: String| Failure::new(Exit::BadConfig, format!("{}: {why}", extract.display()));
-    let imported = imported.map_err(|error| refuse(error.to_string()))?;
-    imported.roads_m.map_err(|error| refuse(error.to_string()))?;
-    roads(&map, uniform_speed_kmh)
+    Ok((roads.map_err(|error| bad(error.into()))?.into(), Some(map)))
 }
 
 /// A table of trips on the roads of `--map`.
 pub(super) fn file(path: &Path, wanted: &Wanted<'_>) -> Result<Reading, Failure> {
-    let trips = open(path, TABLE_LIMIT)?;
+    let trips = open(path)?;
     let map = wanted.trips.map.as_deref().ok_or_else(|| {
         Failure::usage("a trip file needs roads: add --map FILE")
             .hint("export your town from openstreetmap.org, or use a map that `hailmesh map import` has made")
     })?;
-    let cars = wanted.trips.cars.as_deref().map(|cars| open(&expand_home(cars), TABLE_LIMIT)).transpose()?;
+    let cars = wanted.trips.cars.as_deref().map(|cars| open(&expand_home(cars))).transpose()?;
     if cars.is_none() && wanted.fleet.is_none() {
         return Err(Failure::usage("a trip file needs cars: add --fleet 5,10,20, or --cars FILE"));
     }
@@ -105,7 +153,7 @@ pub(super) fn folder(path: &Path, wanted: &Wanted<'_>) -> Result<Reading, Failur
     }
     let trips = open_in(path, REQUESTS)?;
     let cars = match &wanted.trips.cars {
-        Some(cars) => Some(open(&expand_home(cars), TABLE_LIMIT)?),
+        Some(cars) => Some(open(&expand_home(cars))?),
         None if wanted.fleet.is_some() && !path.join(VEHICLES).exists() => None,
         None => Some(open_in(path, VEHICLES)?),
     };
@@ -115,14 +163,19 @@ pub(super) fn folder(path: &Path, wanted: &Wanted<'_>) -> Result<Reading, Failur
 fn read(
     path: &Path,
     map: &Path,
-    (file, trips): (String, BufReader<File>),
-    cars: Option<(String, BufReader<File>)>,
+    (file, trips): Table,
+    cars: Option<Table>,
     wanted: &Wanted<'_>,
 ) -> Result<Reading, Failure> {
     let whole = fs::canonicalize(path).unwrap_or_else(|_| path.to_owned());
     let name = whole.file_name().unwrap_or(path.as_os_str()).to_string_lossy();
-    let roads = roads(map, wanted.uniform_speed_kmh)?;
-    let reading = Reading::of_trips(&name, roads, (&file, trips), &wanted.trips.format()).map_err(explain)?;
+    let (roads, map) = town(map, wanted.uniform_speed_kmh)?;
+    let geocoder = |address: &str| map.as_ref()?.find(address);
+    let reading = Reading::of_trips_with(&name, roads, (&file, trips), &wanted.trips.format(), &geocoder)
+        .map_err(explain)?;
+    let mut reading =
+        reading.with_recorded_times(!path.is_dir() && wanted.uniform_speed_kmh.is_none()).map_err(bad)?;
+    reading.operations.returns = !path.is_dir();
     match cars {
         Some((file, cars)) => reading.with_cars(&file, cars).map_err(bad),
         None => Ok(reading.with_placed_cars(wanted.fleet.unwrap_or_default())),

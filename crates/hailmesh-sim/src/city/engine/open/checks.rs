@@ -53,8 +53,11 @@ impl OpenRun {
             Some((node.host, car))
         });
         let cars = cars.collect();
-        let orders =
-            self.rides.iter().filter_map(|((id, ride), log)| self.waiting_order(*id, *ride, log)).collect();
+        let is_open = |log: &RideLog| log.entered.last().is_some_and(|(state, _)| state.is_open());
+        self.watched.retain(|key| self.rides.get(key).is_some_and(is_open));
+        self.watched.extend(self.open_orders.iter().map(|((id, _), ride)| (*id, *ride)));
+        let waiting = |&(id, ride): &_| self.waiting_order(id, ride, self.rides.get(&(id, ride))?);
+        let orders = self.watched.iter().filter_map(waiting).collect();
         self.engine.check_service(&self.shards, at_ms, cars, orders);
     }
 

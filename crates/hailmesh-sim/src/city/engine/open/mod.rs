@@ -11,7 +11,7 @@ mod rides;
 mod story;
 mod streets;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use hailmesh_market::matching::TravelTime;
@@ -81,6 +81,8 @@ pub struct OpenRun {
     meetings: BTreeMap<AgreementId, Meeting>,
     /// The ride that each open order follows, by its node and its key.
     open_orders: BTreeMap<(ExternalId, String), RideId>,
+    /// The rides that the checks of service look at, so that their cost does not grow with the past ones.
+    watched: BTreeSet<(ExternalId, RideId)>,
 }
 
 impl OpenRun {
@@ -102,7 +104,14 @@ impl OpenRun {
         let vehicles = if fleet == 0 { Vec::new() } else { scenario.fleet(fleet, seed)? };
         let settings = Settings { threads: 1, ..settings.clone() };
         let options = Options { is_open: true, checks_service: true, ..*options };
-        let (engine, shards) = populate(scenario, &settings, &options, rules, &vehicles, seed)?;
+        let (engine, shards) = populate(
+            (scenario, &crate::scenario::Operations::default()),
+            &settings,
+            &options,
+            rules,
+            &vehicles,
+            seed,
+        )?;
         let mut run = Self {
             engine,
             shards,
@@ -114,6 +123,7 @@ impl OpenRun {
             rides: BTreeMap::new(),
             meetings: BTreeMap::new(),
             open_orders: BTreeMap::new(),
+            watched: BTreeSet::new(),
         };
         run.advance(&mut |_, _| {});
         Ok(run)

@@ -58,6 +58,7 @@ impl OpenRun {
             }
             (Action::Order(order), Ok(Response::Ride(ride))) => {
                 let own_host = order.is_parallel.then(|| u32::MAX - self.rides.len() as u32);
+                self.watched.insert((id, *ride));
                 let log = self.rides.entry((id, *ride)).or_default();
                 log.own_host = log.own_host.or(own_host);
                 log.order = Some(RideOrder::clone(order));
@@ -88,6 +89,7 @@ impl OpenRun {
     pub fn observe_ride(&mut self, id: ExternalId, view: &RideView) {
         use RideState::{Arrived, Committed, EnRoute, Firm, InProgress};
         let node = &mut self.nodes[id.0];
+        self.watched.insert((id, view.ride));
         let log = self.rides.entry((id, view.ride)).or_default();
         if log.view.replace(view.clone()).is_none_or(|before| before.state != view.state) {
             log.entered.push((view.state, self.now_ms));

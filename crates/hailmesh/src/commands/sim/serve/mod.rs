@@ -22,7 +22,7 @@ use tokio::net::TcpListener;
 
 use self::city::CityHandle;
 use super::preset::Setup;
-use super::run::Runner;
+use super::runner::Runner;
 use crate::cli::sim::SimRunArgs;
 use crate::cli::sim_serve::SimServeArgs;
 use crate::exit::{Exit, Failure};
@@ -76,7 +76,12 @@ fn described_city(args: &SimServeArgs, out: Output) -> Result<City, Failure> {
         out: None,
     };
     let setup = Setup::of_run(run, &args.drivers, &args.demand)?;
-    let mut scenario = Runner::new(&setup, out)?.scenario;
+    let Runner { mut scenario, reading, .. } = Runner::new(&setup, out)?;
+    if reading.operations.returns {
+        crate::output::say(
+            "warning: in a served city, idle cars stay where they are, and shifts and bookings do not count",
+        );
+    }
     if args.no_riders {
         Arc::make_mut(&mut scenario).requests.clear();
     }

@@ -7,11 +7,12 @@ use cargo_metadata::{DependencyKind, Metadata, MetadataCommand, PackageId};
 use crate::files::{TextFile, Violations, root, text_file};
 
 /// Each crate, and the crates of the workspace that it may use.
-const DIRECTION: [(&str, &[&str]); 24] = [
+const DIRECTION: [(&str, &[&str]); 25] = [
     ("hailmesh-types", &[]),
     ("hailmesh-wire", &["hailmesh-types"]),
     ("hailmesh-market", &["hailmesh-wire", "hailmesh-types"]),
-    ("hailmesh-store", &["hailmesh-market", "hailmesh-wire", "hailmesh-types"]),
+    ("hailmesh-migrations", &[]),
+    ("hailmesh-store", &["hailmesh-market", "hailmesh-migrations", "hailmesh-wire", "hailmesh-types"]),
     ("hailmesh-coop", &["hailmesh-market", "hailmesh-wire", "hailmesh-types"]),
     (
         "hailmesh-office",
@@ -20,6 +21,7 @@ const DIRECTION: [(&str, &[&str]); 24] = [
             "hailmesh-api",
             "hailmesh-app",
             "hailmesh-coop",
+            "hailmesh-migrations",
             "hailmesh-node",
             "hailmesh-region",
             "hailmesh-site",

@@ -10,7 +10,6 @@ use sqlx::{ConnectOptions as _, Connection as _, Row as _};
 
 use crate::bookings::{self, BookingCounts};
 use crate::error::{OfficeError, Result};
-use crate::store::MIGRATIONS;
 use crate::time::shown;
 use crate::{DRAFT_FILE, Draft, STORE_FILE};
 
@@ -47,7 +46,7 @@ impl Inspection {
             return Err(OfficeError::damaged(verdict.lines().last().unwrap_or_default()));
         }
         let version: i64 = row.try_get("version")?;
-        if MIGRATIONS.iter().all(|(known, ..)| *known < version) {
+        if hailmesh_migrations::OFFICE.iter().all(|(known, ..)| *known < version) {
             return Err(OfficeError::Newer(path));
         }
         let sealed: Sealed<Profile> =

@@ -19,15 +19,6 @@ use crate::time::{column, now};
 
 /// Name of the store in the home.
 pub const STORE_FILE: &str = "office.sqlite";
-/// The files of `migrations/office`. The macro of sqlx would compile SQLite a second time.
-pub(crate) const MIGRATIONS: [(i64, &str, &str); 6] = [
-    (1, "members", include_str!("../../../migrations/office/0001_members.sql")),
-    (2, "staff", include_str!("../../../migrations/office/0002_staff.sql")),
-    (3, "audit_codes", include_str!("../../../migrations/office/0003_audit_codes.sql")),
-    (4, "bookings", include_str!("../../../migrations/office/0004_bookings.sql")),
-    (5, "booking_changes", include_str!("../../../migrations/office/0005_booking_changes.sql")),
-    (6, "receipts", include_str!("../../../migrations/office/0006_receipts.sql")),
-];
 /// How long a process waits for the transaction of another.
 const BUSY_TIMEOUT: Duration = Duration::from_secs(20);
 
@@ -50,10 +41,10 @@ pub(crate) async fn connect(path: &Path) -> Result<SqlitePool> {
     // would refuse every later transaction on that connection. Nor does one outlive a file that a restore replaces.
     let pool = pool.after_release(|_, _| Box::pin(async { Ok(false) }));
     let pool = pool.connect_with(options).await.map_err(|error| unreadable(&error))?;
-    let migrations = MIGRATIONS.map(|(number, name, sql)| {
+    let migrations = hailmesh_migrations::OFFICE.iter().map(|&(number, name, sql)| {
         Migration::new(number, Cow::Borrowed(name), MigrationType::Simple, sql.into_sql_str(), false)
     });
-    match Migrator::with_migrations(migrations.into()).run(&pool).await {
+    match Migrator::with_migrations(migrations.collect()).run(&pool).await {
         Ok(()) => Ok(pool),
         Err(MigrateError::VersionMissing(_)) => Err(OfficeError::Newer(path.to_owned())),
         Err(error) => Err(unreadable(&error)),
@@ -116,17 +107,4 @@ pub(crate) fn form(row: &SqliteRow) -> Result<Application> {
 
 pub(crate) fn json(value: &impl Serialize) -> Result<String> {
     serde_json::to_string(value).map_err(|error| OfficeError::Machine(format!("json: {error}")))
-}
-
-#[cfg(test)]
-mod tests {
-    #[test]
-    fn every_migration_is_built_in() {
-        let folder =
-            std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../../migrations/office")).unwrap();
-        let mut names: Vec<_> =
-            folder.map(|entry| entry.unwrap().file_name().into_string().unwrap()).collect();
-        names.sort_unstable();
-        assert_eq!(names, super::MIGRATIONS.map(|(number, name, _)| format!("{number:04}_{name}.sql")));
-    }
 }

@@ -1,19 +1,10 @@
 //! The files of `migrations/`, as sqlx wants them.
-//!
-//! Its macro reads the folder by itself, but it comes with a crate that compiles SQLite a
-//! second time, for every build.
 
 use std::borrow::Cow;
 
+use hailmesh_migrations::MigrationFile;
 use sqlx::SqlSafeStr as _;
 use sqlx::migrate::{Migration, MigrationType, Migrator};
-
-/// Both databases have the same migrations, in files of the same names.
-macro_rules! files {
-    ($database:literal) => {
-        [(1, "journal", include_str!(concat!("../../../../migrations/", $database, "/0001_journal.sql")))]
-    };
-}
 
 /// The migrations of one database.
 pub(crate) struct Migrations {
@@ -42,8 +33,8 @@ impl Migrations {
 
 pub(crate) fn sqlite() -> Migrations {
     Migrations {
-        numbered: migrator(&files!("sqlite")),
-        first_release_sql: include_str!("../../../../migrations/first-release/sqlite.sql"),
+        numbered: migrator(hailmesh_migrations::SQLITE),
+        first_release_sql: hailmesh_migrations::FIRST_RELEASE_SQLITE,
         first_release_checksum: "c92c57e4c80d4c2e10c42ba4e3143e9093fa680da27bbabd45cc9a038767145b\
                                  c9b42825b4880d9642ac5f603e15941d",
     }
@@ -52,34 +43,16 @@ pub(crate) fn sqlite() -> Migrations {
 #[cfg(feature = "postgres")]
 pub(crate) fn postgres() -> Migrations {
     Migrations {
-        numbered: migrator(&files!("postgres")),
-        first_release_sql: include_str!("../../../../migrations/first-release/postgres.sql"),
+        numbered: migrator(hailmesh_migrations::POSTGRES),
+        first_release_sql: hailmesh_migrations::FIRST_RELEASE_POSTGRES,
         first_release_checksum: "16e9d29686c153d07a2681050624056aea1dcc9f8a2363917242d0c8c074d3f9\
                                  17cbe59159dc8453d8be57371375e1ce",
     }
 }
 
-fn migrator(files: &[(i64, &'static str, &'static str)]) -> Migrator {
-    let migration = |(number, name, sql): &(i64, &'static str, &'static str)| {
+fn migrator(files: &[MigrationFile]) -> Migrator {
+    let migration = |(number, name, sql): &MigrationFile| {
         Migration::new(*number, Cow::Borrowed(*name), MigrationType::Simple, (*sql).into_sql_str(), false)
     };
     Migrator::with_migrations(files.iter().map(migration).collect())
-}
-
-#[cfg(test)]
-mod tests {
-    use std::fs;
-
-    #[test]
-    fn every_file_is_built_in() {
-        let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../../migrations/sqlite");
-        let mut names: Vec<String> = fs::read_dir(folder)
-            .unwrap()
-            .map(|entry| entry.unwrap().file_name().into_string().unwrap())
-            .collect();
-        names.sort_unstable();
-        let built_in: Vec<String> =
-            files!("sqlite").iter().map(|(number, name, _)| format!("{number:04}_{name}.sql")).collect();
-        assert_eq!(names, built_in);
-    }
 }

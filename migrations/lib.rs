@@ -1,0 +1,46 @@
+//! The SQL files of this folder, for the crates `hailmesh-store` and `hailmesh-office`.
+//!
+//! A published crate holds no file outside its folder, so this folder is a crate. The files are listed by hand,
+//! because the macro of sqlx compiles SQLite a second time.
+#![forbid(unsafe_code)]
+
+/// The number, the name and the SQL of a migration.
+pub type MigrationFile = (i64, &'static str, &'static str);
+
+/// The journal in SQLite.
+pub const SQLITE: &[MigrationFile] = &[(1, "journal", include_str!("sqlite/0001_journal.sql"))];
+/// The journal in Postgres.
+pub const POSTGRES: &[MigrationFile] = &[(1, "journal", include_str!("postgres/0001_journal.sql"))];
+/// A co-op's store.
+pub const OFFICE: &[MigrationFile] = &[
+    (1, "members", include_str!("office/0001_members.sql")),
+    (2, "staff", include_str!("office/0002_staff.sql")),
+    (3, "audit_codes", include_str!("office/0003_audit_codes.sql")),
+    (4, "bookings", include_str!("office/0004_bookings.sql")),
+    (5, "booking_changes", include_str!("office/0005_booking_changes.sql")),
+    (6, "receipts", include_str!("office/0006_receipts.sql")),
+];
+
+/// Turns the SQLite journal of release 3337542 into that of migration 1.
+pub const FIRST_RELEASE_SQLITE: &str = include_str!("first-release/sqlite.sql");
+/// Turns the Postgres journal of release 3337542 into that of migration 1.
+pub const FIRST_RELEASE_POSTGRES: &str = include_str!("first-release/postgres.sql");
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+    use std::path::Path;
+
+    use super::*;
+
+    #[test]
+    fn every_file_is_listed_under_its_number_and_name() {
+        for (folder, files) in [("sqlite", SQLITE), ("postgres", POSTGRES), ("office", OFFICE)] {
+            let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join(folder);
+            assert_eq!(fs::read_dir(&folder).unwrap().count(), files.len());
+            for (number, name, sql) in files {
+                assert_eq!(fs::read_to_string(folder.join(format!("{number:04}_{name}.sql"))).unwrap(), *sql);
+            }
+        }
+    }
+}

@@ -9,11 +9,25 @@ groups:
           summary: "{{ $labels.instance }} does not answer"
           action: "Start it again: nodes behind routers may have lost their way in."
       - alert: RelayAlone
-        expr: hailmesh_net_peers{job="relay"} == 0
+        # Relays before 0.1.4 have only the second metric.
+        expr: (hailmesh_outside_peers{job="relay"} or hailmesh_net_peers{job="relay"}) == 0
         for: 10m
         annotations:
-          summary: "{{ $labels.instance }} has no peers"
-          action: "Check that its port is open to the internet, and that others have its invite line."
+          summary: "{{ $labels.instance }} has no outside peers"
+          action: "Check that its port is open to the internet, and that others have its link or invite line."
+      - alert: NoFreeCars
+        expr: hailmesh_offers{job="relay", side="driver"} == 0
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} hears no free car"
+          action: "Ask drivers to go online. Mute this alert outside your hours of service."
+      - alert: MailNotStored
+        expr: increase(hailmesh_mail_write_failures_total[15m]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} cannot store mail, so rides may stay open"
+          action: "Its log names the error of the disk."
       - alert: RelayFull
         expr: rate(hailmesh_net_relay_refused_total{job="relay"}[10m]) > 0.1
         for: 10m

@@ -198,6 +198,12 @@ pub(crate) fn api_answer(home: &Path, path: &str) -> String {
     get(api["url"].as_str().expect("url"), read("api-token").trim(), path)
 }
 
+/// Waits until a metric of the node in a home has this value.
+pub(crate) async fn wait_metric(home: &Path, name: &str, value: usize) {
+    let line = async || api_answer(home, "/metrics").lines().find(|line| line.starts_with(name)).into();
+    until(line, |line| *line == format!("{name} {value}")).await;
+}
+
 #[tokio::test]
 async fn the_dashboard_and_the_alerts_name_metrics_that_exist() {
     let place = Place::new("metrics");

@@ -42,6 +42,7 @@ mod served_city;
 #[expect(dead_code, reason = "shared with the tests of the store")]
 #[path = "../store/server.rs"]
 mod server;
+mod service;
 mod settings;
 mod shift_start;
 mod sim;

@@ -24,14 +24,17 @@ pub(crate) fn make(out: &Path) -> String {
     made.lines().find(|line| line.ends_with(".deb")).expect("a package").to_owned()
 }
 
-/// What happens inside: the files that are there afterwards are those that were there before.
+/// What happens inside: the files that are there afterwards are those that were there before, but for the co-op's
+/// account.
 const CONTAINER_SCRIPT: &str = r#"set -eu
-files() { find / -xdev \( -path /proc -o -path /sys -o -path /dev -o -path /run -o -path /tmp -o -path /var/log -o -path /var/lib/dpkg \) -prune -o -print | sort; }
+files() { find / -xdev \( -path /proc -o -path /sys -o -path /dev -o -path /run -o -path /tmp -o -path /var/log -o -path /var/lib/dpkg -o -path /var/lib/hailmesh-coop -o -path '/etc/*-' -o -name .pwd.lock \) -prune -o -print | sort; }
+mkdir -p /etc/systemd/system/multi-user.target.wants /root/.config/systemd/user/default.target.wants
 files > /tmp/before
 dpkg --install /tmp/hailmesh.deb
 for wanted in bin/hailmesh share/applications/hailmesh.desktop share/man/man1/hailmesh.1.gz lib/systemd/user/hailmesh-rider.service \
   lib/systemd/system/hailmesh-coop.service lib/systemd/system/hailmesh-coop-backup.timer
 do test -s "/usr/$wanted"; done
+test "$(stat -c %U:%a ~hailmesh)" = hailmesh:700
 HOME=/tmp hailmesh demo --rides 1
 # It finds its bundle, and gets as far as the certificate.
 HOME=/tmp hailmesh relay --web https://localhost:0 2>&1 | grep -e --web-cert
@@ -43,8 +46,11 @@ PATH=/tmp/bin:$PATH dpkg --install /tmp/hailmesh.deb
 grep '^try-restart .*hailmesh-coop.service' /tmp/asked
 grep -e '--machine 1000@ try-restart .*hailmesh-driver.service' /tmp/asked
 if grep '^stop' /tmp/asked; then exit 1; fi
+ln -s /usr/lib/systemd/system/hailmesh-coop.service /etc/systemd/system/multi-user.target.wants
+ln -s /usr/lib/systemd/user/hailmesh-driver.service /root/.config/systemd/user/default.target.wants
 PATH=/tmp/bin:$PATH dpkg --purge hailmesh
 grep '^stop .*hailmesh-coop.service' /tmp/asked
+grep -e '--machine 1000@ stop .*hailmesh-driver.service' /tmp/asked
 files > /tmp/after
 diff /tmp/before /tmp/after
 "#;
@@ -62,7 +68,7 @@ fn the_package_installs_runs_and_leaves_nothing_behind_in_a_bare_debian() {
     // The program wants the C library of the system that built it, or a newer one.
     let system = run(Command::new("sh").args(["-c", ". /etc/os-release; echo $VERSION_CODENAME"]));
     let mut debian = Command::new("mmdebstrap");
-    debian.args(["--variant=essential", "--format=null"]);
+    debian.args(["--variant=essential", "--include=passwd", "--format=null"]);
     debian.arg(format!("--customize-hook=upload {package} /tmp/hailmesh.deb"));
     debian.arg(format!("--customize-hook=upload {} /tmp/inside.sh", inside.display()));
     debian.arg("--customize-hook=chroot \"$1\" sh /tmp/inside.sh");

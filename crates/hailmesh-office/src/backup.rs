@@ -5,7 +5,10 @@ use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 
 use age::x25519::Recipient;
-use hailmesh_node::home::{CONFIG_FILE, Home, KEY_FILE, MAP_FILE, SMALL_FILE_LIMIT, read_within};
+use hailmesh_node::home::{
+    CONFIG_FILE, Existing, Home, KEY_FILE, MAP_FILE, SMALL_FILE_LIMIT, read_within, write_private,
+};
+use serde::{Deserialize, Serialize};
 use sqlx::Connection as _;
 
 use crate::error::{OfficeError, Result};
@@ -13,7 +16,10 @@ use crate::time::{column, shown};
 use crate::{DRAFT_FILE, Office, STORE_FILE, health, now};
 
 /// What a backup takes from the home, if it is there.
-const SMALL_FILES: [&str; 3] = [DRAFT_FILE, KEY_FILE, CONFIG_FILE];
+const SMALL_FILES: [&str; 4] = [DRAFT_FILE, KEY_FILE, CONFIG_FILE, RECIPIENT_FILE];
+/// In the home: to whom backups are encrypted.
+const RECIPIENT_FILE: &str = "backup.json";
+const RECIPIENT_FILE_VERSION: u32 = 1;
 /// In the home: the time of the last backup. A backup holds its lock.
 const LAST_BACKUP_FILE: &str = "last-backup";
 /// The first file of a backup, which becomes its store at last. A folder that has it holds an unfinished backup.
@@ -33,6 +39,22 @@ impl std::str::FromStr for BackupRecipient {
     }
 }
 
+#[derive(Serialize, Deserialize)]
+struct RecipientFile {
+    version: u32,
+    encrypt_to: String,
+}
+
+impl RecipientFile {
+    fn read(path: &Path) -> io::Result<BackupRecipient> {
+        let file: Self = serde_json::from_slice(&read_within(path, SMALL_FILE_LIMIT)?)?;
+        if file.version != RECIPIENT_FILE_VERSION {
+            return Err(io::Error::other(format!("version {} is unknown to this program", file.version)));
+        }
+        file.encrypt_to.parse().map_err(io::Error::other)
+    }
+}
+
 /// When the last backup of the office in a home was made.
 #[must_use]
 pub fn last_backup(home: &Path) -> Option<jiff::Timestamp> {
@@ -44,6 +66,34 @@ pub fn last_backup(home: &Path) -> Option<jiff::Timestamp> {
 }
 
 impl Office {
+    /// The stored recipient of backups.
+    ///
+    /// # Errors
+    /// When its file is there, and cannot be read.
+    #[doc(hidden)]
+    pub fn backup_recipient(&self) -> Result<Option<BackupRecipient>> {
+        let path = self.dir.join(RECIPIENT_FILE);
+        match RecipientFile::read(&path) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+            read => read.map(Some).map_err(OfficeError::io(&path)),
+        }
+    }
+
+    /// Stores the recipient of backups. Each backup holds it, so a restored office knows it too.
+    ///
+    /// # Errors
+    /// When it is new, and cannot be written.
+    #[doc(hidden)]
+    pub fn set_backup_recipient(&self, recipient: &BackupRecipient) -> Result<()> {
+        let path = self.dir.join(RECIPIENT_FILE);
+        let encrypt_to = recipient.0.to_string();
+        if RecipientFile::read(&path).is_ok_and(|known| known.0.to_string() == encrypt_to) {
+            return Ok(());
+        }
+        let text = crate::store::json(&RecipientFile { version: RECIPIENT_FILE_VERSION, encrypt_to })?;
+        write_private(&path, text.as_bytes(), Existing::Replace).map_err(OfficeError::io(&path))
+    }
+
     /// Copies the store, `coop.toml`, the relay's key and configuration, and a map into a new or empty folder, also
     /// while the office is served. Returns the files. The store comes last, so a folder with one is complete.
     ///

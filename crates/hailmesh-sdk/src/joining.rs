@@ -7,7 +7,7 @@ use std::time::Duration;
 use futures::future::BoxFuture;
 use hailmesh_account::{HttpAnswer, Joined, OfficeTransport, folder};
 use hailmesh_coop::{ANSWER_BYTES_MAX, Link, MAP_PATH, NEWS_PATH, News};
-use hailmesh_node::home::{Home, MAP_FILE};
+use hailmesh_node::home::{Home, HomeError, MAP_FILE};
 use hailmesh_types::{FileLimit, Hash};
 use sha2::{Digest as _, Sha256};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
@@ -78,7 +78,11 @@ pub async fn join(link: &Link, dir: &Path, remark: impl Fn(&str)) -> Result<Join
     let profile = news.profile.accept(&link.root, known(link, dir).as_ref().map(Joined::profile));
     let hint = Some("check the link, or tell the co-op's staff");
     let profile = profile.map_err(|error| JoinError { hint, ..failed(error) })?;
-    Home::open(dir).map_err(failed)?;
+    match Home::open(dir) {
+        // The folder above a user's homes may be open to others: a profile and a map are public.
+        Ok(_) | Err(HomeError::Loose { .. }) => {}
+        Err(error) => return Err(failed(error)),
+    }
     if let Some(map) = profile.map {
         download(&format!("{}{MAP_PATH}", link.url), map.file, &dir.join(MAP_FILE), remark).await?;
     }

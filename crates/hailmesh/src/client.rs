@@ -119,9 +119,10 @@ fn is_locked(home: &Path) -> bool {
 
 fn nothing_runs(candidates: &[PathBuf]) -> Failure {
     let places: Vec<String> = candidates.iter().map(|home| home.display().to_string()).collect();
-    Failure::new(Exit::Unreachable, format!("no node runs in {}", places.join(", "))).hint(
-        "start one with `hailmesh rider` or `hailmesh driver --at LAT,LON`, or name its home with --home",
-    )
+    let usual =
+        "start one with `hailmesh rider` or `hailmesh driver --at LAT,LON`, or name its home with --home";
+    Failure::new(Exit::Unreachable, format!("no node runs in {}", places.join(", ")))
+        .hint(crate::service::node_hint(candidates).as_deref().unwrap_or(usual))
 }
 
 impl Client {

@@ -82,7 +82,10 @@ impl Homes {
                 let existing: Vec<&RoleArg> = ROLES.iter().filter(|role| self.of(**role).is_dir()).collect();
                 match existing[..] {
                     [only] => Ok(self.of(*only)),
-                    [] => Err(Failure::usage("there is no home yet: add --role driver or --role rider")),
+                    [] => Err(Failure {
+                        hint: crate::service::node_hint(&self.candidates()),
+                        ..Failure::usage("there is no home yet: add --role driver or --role rider")
+                    }),
                     _ => {
                         let roles: Vec<String> =
                             existing.iter().map(|role| format!("--role {}", role.name())).collect();

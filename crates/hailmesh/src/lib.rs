@@ -33,6 +33,7 @@ mod office_client;
 pub mod output;
 mod page;
 pub mod receipt_report;
+mod service;
 pub mod signals;
 pub mod telemetry;
 pub mod track;
@@ -64,10 +65,7 @@ pub fn main() -> ExitCode {
     }
     let runtime = match runtime.enable_all().build() {
         Ok(runtime) => runtime,
-        Err(error) => {
-            output::say(format!("error: cannot start: {error}"));
-            return Exit::Failed.into();
-        }
+        Err(error) => return report(&Failure::failed(format!("cannot start: {error}"))).into(),
     };
     let result = runtime.block_on(commands::execute(line));
     // A thread that still blocks, for example in a name lookup, must not delay the exit.
@@ -80,11 +78,12 @@ pub fn main() -> ExitCode {
 
 /// Prints a failure and returns its exit code.
 fn report(failure: &Failure) -> Exit {
+    let say = |text| output::say(service::with_priority(tracing::Level::ERROR, text));
     if !failure.message.is_empty() {
-        output::say(format!("error: {}", failure.message));
+        say(format!("error: {}", failure.message));
     }
     if let Some(hint) = &failure.hint {
-        output::say(format!("hint: {hint}"));
+        say(format!("hint: {hint}"));
     }
     failure.exit
 }

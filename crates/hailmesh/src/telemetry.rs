@@ -4,6 +4,7 @@ use std::fmt;
 use std::io::{self, IsTerminal as _, Write};
 
 use clap::ValueEnum;
+use tracing::{Level, Metadata};
 use tracing_subscriber::EnvFilter;
 use tracing_subscriber::field::RecordFields;
 use tracing_subscriber::fmt::format::{DefaultFields, Writer};
@@ -11,6 +12,7 @@ use tracing_subscriber::fmt::{FormatFields, MakeWriter};
 
 use crate::exit::{Exit, Failure};
 use crate::output::inert;
+use crate::service::with_priority;
 
 /// The format of log lines.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
@@ -63,8 +65,10 @@ pub fn start(level: &str, json: bool) -> Result<(), Failure> {
     })?;
     let colours =
         io::stderr().is_terminal() && std::env::var_os("NO_COLOR").is_none_or(|value| value.is_empty());
-    let builder =
-        tracing_subscriber::fmt().with_env_filter(filter).with_ansi(colours).with_writer(Redacted { json });
+    let builder = tracing_subscriber::fmt()
+        .with_env_filter(filter)
+        .with_ansi(colours)
+        .with_writer(Redacted { json, level: Level::INFO });
     let started = if json {
         builder.json().try_init()
     } else {
@@ -95,6 +99,7 @@ impl<'writer> FormatFields<'writer> for OneLine {
 #[derive(Debug, Clone, Copy)]
 struct Redacted {
     json: bool,
+    level: Level,
 }
 
 impl<'a> MakeWriter<'a> for Redacted {
@@ -102,6 +107,10 @@ impl<'a> MakeWriter<'a> for Redacted {
 
     fn make_writer(&'a self) -> Self {
         *self
+    }
+
+    fn make_writer_for(&'a self, line: &Metadata<'_>) -> Self {
+        Self { level: *line.level(), ..*self }
     }
 }
 
@@ -112,7 +121,7 @@ impl Write for Redacted {
         let text = if self.json { inert::json(&text) } else { text.as_ref().into() };
         // Writing to a closed terminal fails. The subscriber would report that error on stderr, and
         // panic when this fails, too.
-        let _ = io::stderr().lock().write_all(redact(&text).as_bytes());
+        let _ = io::stderr().lock().write_all(with_priority(self.level, redact(&text)).as_bytes());
         Ok(bytes.len())
     }
 

@@ -8,6 +8,7 @@ use hailmesh_node::home::{Existing, Home, write_private};
 
 use super::health::{doctor, with_map};
 use super::office::NAME;
+use super::office::Office;
 use crate::process::texts;
 
 fn names(dir: &Path) -> Vec<String> {
@@ -56,7 +57,7 @@ fn a_series_keeps_the_newest_and_an_encrypted_one_is_a_home_once_decrypted() {
     assert_eq!([kept.as_str(), mine.as_str()], earlier[1..]);
 
     let new = series.join(new);
-    assert_eq!(names(&new), ["coop.toml.age", "office.sqlite.age", "town.map.age"]);
+    assert_eq!(names(&new), ["backup.json.age", "coop.toml.age", "office.sqlite.age", "town.map.age"]);
     assert!(!office.place.home("relay").join("backup.partial").exists());
     let restored = Home::open(office.place.path("restored")).expect("a folder");
     for name in names(&new) {
@@ -68,4 +69,24 @@ fn a_series_keeps_the_newest_and_an_encrypted_one_is_a_home_once_decrypted() {
     let report = office.place.run(&["--home", "restored", "doctor"]);
     assert!(texts(&report).0.contains("the office is a backup of"), "{report:?}");
     assert_eq!(fs::read(restored.map()).ok(), fs::read(office.place.home("town.map")).ok());
+    office.place.json(0, &["--home", "restored", "coop", "backup", "later"]);
+    assert_eq!(names(&office.place.path("later")), names(&new));
+}
+
+#[test]
+fn a_backup_by_hand_is_encrypted_as_those_of_the_service() {
+    let mut office = Office::init("recipient");
+    let secret = Identity::generate();
+    office.place.go_through(&["env", &format!("HAILMESH_COOP_BACKUP_ENCRYPT_TO={}", secret.to_public())]);
+    let _serving = office.serve();
+    office.place.go_through(&[]);
+    office.run(&["backup", "plain", "--plain"]);
+    assert!(office.place.path("plain/office.sqlite").exists());
+    office.run(&["backup", "by-hand"]);
+    let store = fs::read(office.place.path("by-hand/office.sqlite.age")).expect("an encrypted store");
+    assert!(age::decrypt(&secret, &store).expect("our key opens it").starts_with(b"SQLite"));
+
+    fs::write(office.place.home("relay").join("backup.json"), "{").expect("written");
+    assert!(office.place.refused(1, &["coop", "backup", "damaged"]).contains("--encrypt-to"));
+    assert!(!office.place.path("damaged").exists());
 }

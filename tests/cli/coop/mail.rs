@@ -6,6 +6,7 @@ use serde_json::{Value, json};
 
 use super::office::Office;
 use super::people::{Person, path_of, until};
+use crate::machine::wait_metric;
 use crate::process::{FROM, TO, text, texts};
 
 /// Waits until the relay's folder holds other letters than `known`, and returns them.
@@ -81,6 +82,8 @@ async fn a_ride_ends_by_mail_through_a_restart_of_the_relay() {
     serving.kill();
 
     let _serving = office.serve();
+    let count = drivers_letter.as_array().expect("letters").len();
+    wait_metric(&office.place.home("relay"), "hailmesh_mail_letters", count).await;
     rider.resume();
     let payment = rider.until(&format!("{theirs}/payment"), |payment| !payment["paid"].is_null()).await;
     assert_eq!(payment["paid"]["amount"]["amount"], alone["amount"]);

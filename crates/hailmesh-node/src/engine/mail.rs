@@ -10,9 +10,11 @@ use hailmesh_net as net;
 use hailmesh_types::{PeerKey, Timestamp};
 use hailmesh_wire::RejectReason;
 use hailmesh_wire::mail::MailFrame;
+use prometheus_client::registry::Registry;
 use tokio::sync::mpsc;
 
 use crate::platform::home::Home;
+use crate::status::metrics::MailMetrics;
 
 /// Most frames that wait for each task.
 const WAITING_FRAMES_MAX: usize = 1_024;
@@ -37,7 +39,8 @@ pub(crate) struct MailService {
 
 impl MailService {
     /// Starts the tasks with the mail in the home. Without a home, the mail is in memory only.
-    pub(crate) fn start(home: Option<Home>, random: &[u8; 32]) -> Self {
+    pub(crate) fn start(home: Option<Home>, random: &[u8; 32], registry: &mut Registry) -> Self {
+        let metrics = MailMetrics::register(registry);
         let (fetches, waiting_fetches) = mpsc::channel(WAITING_FRAMES_MAX);
         let (writes, waiting_writes) = mpsc::channel(WAITING_FRAMES_MAX);
         let words = random.as_chunks().0;
@@ -45,7 +48,7 @@ impl MailService {
         hailmesh_rt::spawn(async move {
             let letters = on_disk(home.as_ref(), Home::letters).await.unwrap_or_default();
             let store = Arc::new(Mutex::new(MailStore::new(letters, hash_key)));
-            let keeper = MailKeeper { store, home, is_failing: false };
+            let keeper = MailKeeper { store, home, metrics, is_failing: false };
             hailmesh_rt::spawn(keeper.clone().serve(waiting_fetches));
             keeper.serve(waiting_writes).await;
         });
@@ -72,6 +75,7 @@ impl MailService {
 struct MailKeeper {
     store: Arc<Mutex<MailStore>>,
     home: Option<Home>,
+    metrics: MailMetrics,
     /// Whether the last write has failed.
     is_failing: bool,
 }
@@ -87,6 +91,7 @@ impl MailKeeper {
                     self.write(deletion).await;
                 }
             }
+            self.metrics.letters(self.store().letters().len());
         }
     }
 
@@ -114,6 +119,7 @@ impl MailKeeper {
             on_disk(self.home.as_ref(), move |home| home.set_letter(&letter)).await.and_then(Result::err);
         let was_failing = std::mem::replace(&mut self.is_failing, error.is_some());
         let Some(error) = error else { return true };
+        self.metrics.write_failure();
         if !was_failing {
             tracing::warn!(%error, "mail cannot be stored: check the disk, and the folder `mail` of the home");
         }

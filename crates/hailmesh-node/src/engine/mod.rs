@@ -580,6 +580,7 @@ impl Engine {
         }
         self.reported = urgent.iter().map(|found| found.name).collect();
         self.metrics.observe(&snapshot, self.halt.is_some(), self.clock.uptime());
+        self.metrics.outside_peers(self.peers.len() - usize::from(self.is_desk_connected()));
         #[cfg(test)]
         if self.journal.faults.network.swap(false, std::sync::atomic::Ordering::SeqCst) {
             self.link.shutdown().await;

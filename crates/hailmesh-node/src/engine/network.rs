@@ -398,6 +398,11 @@ impl Engine {
         stats.count(Stop::PeerRate) + stats.count(Stop::VerificationRate)
     }
 
+    /// Whether one of the peers is this relay's own desk.
+    pub(super) fn is_desk_connected(&self) -> bool {
+        self.link.desk.as_ref().and_then(net::peer_key).is_some_and(|desk| self.peers.contains_key(&desk))
+    }
+
     pub(super) fn on_lack_of_files(&mut self) {
         self.seen.files = Some(self.clock.now());
         self.link.handle.note_lack_of_files();

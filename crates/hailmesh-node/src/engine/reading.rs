@@ -48,6 +48,7 @@ pub(crate) struct EngineStatus {
     pub(crate) now: Timestamp,
     pub(crate) connected_ms: Option<u64>,
     pub(crate) uptime_ms: u64,
+    pub(crate) is_desk_connected: bool,
     /// Why the store does not work, if so.
     pub(crate) store_error: Option<String>,
     pub(crate) last_error: Option<Problem>,
@@ -123,6 +124,7 @@ impl Engine {
         EngineStatus {
             snapshot: self.snapshot(),
             now,
+            is_desk_connected: self.is_desk_connected(),
             connected_ms: self.connected_since.map(|since| now.millis_since(since)),
             uptime_ms: u64::try_from(self.clock.uptime().as_millis()).unwrap_or(u64::MAX),
             store_error: self.halt.as_ref().map(|halt| halt.text().to_owned()),

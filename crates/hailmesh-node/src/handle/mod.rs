@@ -170,6 +170,7 @@ impl NodeHandle {
             store_error: core.store_error.as_deref(),
             seen: &core.seen,
             skew: &core.skew,
+            is_desk_connected: core.is_desk_connected,
             reachability,
             is_far: is_far && core.connected_ms.is_some_and(|ms| ms > RESERVATION_TIMEOUT_MS),
             link_local: net.listeners().iter().any(|address| address.to_string().starts_with("/ip6/fe80:")),

@@ -400,7 +400,7 @@ impl Opening<'_> {
             queue,
             erasing: Erasing::new(retention, now),
             link,
-            mail: role.is_none().then(|| MailService::start(home.cloned(), &mail_seed)),
+            mail: role.is_none().then(|| MailService::start(home.cloned(), &mail_seed, registry)),
             mail_relays: std::collections::BTreeSet::new(),
             peers: std::collections::BTreeMap::new(),
             connected_since: None,

@@ -58,6 +58,8 @@ pub(crate) struct Facts<'a> {
     /// interface only.
     pub(crate) link_local: bool,
     pub(crate) peers: usize,
+    /// Whether one of the peers is this relay's own desk.
+    pub(crate) is_desk_connected: bool,
     pub(crate) mesh_peers: usize,
     pub(crate) limits_reached: Vec<&'static str>,
     /// The limit of open files.
@@ -249,6 +251,13 @@ fn reach(facts: &Facts<'_>) -> Option<Finding> {
 }
 
 fn peers(facts: &Facts<'_>, found: &mut Vec<Finding>) {
+    let waits_to_be_dialled =
+        facts.snapshot.role.is_none() && (facts.bootstrap == 0 || facts.is_desk_connected);
+    if waits_to_be_dialled && facts.peers <= usize::from(facts.is_desk_connected) {
+        let hint =
+            "give users its link or invite line; if they cannot connect, check its name and open ports";
+        return found.push(Finding::new("peers", "no phone or other node is connected to this relay", hint));
+    }
     if facts.peers > 0 {
         if facts.snapshot.topics > EVIDENCE_TOPICS && facts.mesh_peers == 0 {
             found.push(Finding::new(
@@ -358,7 +367,8 @@ fn quiet(facts: &Facts<'_>) -> Option<Finding> {
         Some(Role::Driver) => {
             "no other car is near; if that surprises you, check the position, and move with `hailmesh here LAT,LON`"
         }
-        _ => "no car is near: check the position",
+        Some(Role::Rider) => "no car is near: check the position",
+        None => "no free car is online: a driver must begin a shift",
     };
     Some(Finding::new("offers", what, hint))
 }
@@ -431,6 +441,7 @@ mod tests {
             is_far: false,
             link_local: false,
             peers,
+            is_desk_connected: false,
             mesh_peers: peers,
             limits_reached: Vec::new(),
             files_max: None,

@@ -43,6 +43,7 @@ pub(crate) struct Metrics {
     commits_failed: Counter,
     outbox: Gauge,
     peers: Gauge,
+    outside_peers: Gauge,
     topics: Gauge,
     bans: Gauge,
     halted: Gauge,
@@ -70,6 +71,7 @@ impl Metrics {
             commits_failed: Counter::default(),
             outbox: Gauge::default(),
             peers: Gauge::default(),
+            outside_peers: Gauge::default(),
             topics: Gauge::default(),
             bans: Gauge::default(),
             halted: Gauge::default(),
@@ -102,6 +104,11 @@ impl Metrics {
         );
         ours.register("outbox_rows", "Statements that wait for their answer", metrics.outbox.clone());
         ours.register("peers", "Peers connected", metrics.peers.clone());
+        ours.register(
+            "outside_peers",
+            "Peers connected, without a co-op's own desk",
+            metrics.outside_peers.clone(),
+        );
         ours.register("topics", "Topics joined", metrics.topics.clone());
         ours.register("bans", "Keys that nothing is taken from", metrics.bans.clone());
         ours.register("halted", "1 while nothing is signed", metrics.halted.clone());
@@ -116,7 +123,6 @@ impl Metrics {
 
     /// Takes over the state of the marketplace.
     pub(crate) fn observe(&mut self, snapshot: &Snapshot, halted: bool, uptime: std::time::Duration) {
-        let int = |n: usize| i64::try_from(n).unwrap_or(i64::MAX);
         self.offers.get_or_create(&BySide { side: "driver" }).set(int(snapshot.drivers));
         self.offers.get_or_create(&BySide { side: "rider" }).set(int(snapshot.riders));
         self.open_rides.set(int(snapshot.open_rides));
@@ -131,6 +137,10 @@ impl Metrics {
         for (step, total) in &snapshot.stopped {
             self.count(step, *total);
         }
+    }
+
+    pub(crate) fn outside_peers(&self, count: usize) {
+        self.outside_peers.set(int(count));
     }
 
     fn count(&mut self, step: &'static str, total: u64) {
@@ -182,6 +192,39 @@ impl Metrics {
     pub(crate) fn clock_jump(&self) {
         self.clock_jumps.inc();
     }
+}
+
+/// The metrics of a relay's mail.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct MailMetrics {
+    letters: Gauge,
+    write_failures: Counter,
+}
+
+impl MailMetrics {
+    pub(crate) fn register(registry: &mut Registry) -> Self {
+        let metrics = Self::default();
+        let ours = registry.sub_registry_with_prefix("hailmesh_mail");
+        ours.register("letters", "Letters that the relay keeps", metrics.letters.clone());
+        ours.register(
+            "write_failures",
+            "Letters that could not be stored or deleted",
+            metrics.write_failures.clone(),
+        );
+        metrics
+    }
+
+    pub(crate) fn letters(&self, count: usize) {
+        self.letters.set(int(count));
+    }
+
+    pub(crate) fn write_failure(&self) {
+        self.write_failures.inc();
+    }
+}
+
+fn int(count: usize) -> i64 {
+    i64::try_from(count).unwrap_or(i64::MAX)
 }
 
 /// All metrics of these registries as one OpenMetrics text.

@@ -18,19 +18,21 @@ use crate::client::Client;
 use crate::exit::{Exit, Failure};
 use crate::homes::Homes;
 use crate::output::Output;
+use crate::service::{self, EnabledUnit};
 
 /// Timeout of a bootstrap address.
 const DIAL_TIMEOUT: Duration = Duration::from_secs(3);
 
 pub(super) async fn run(global: &Global, homes: &Homes, out: Output) -> Result<Exit, Failure> {
     let mut checks = vec![clock()];
+    checks.extend(service::enabled_units(global.home.as_deref()).iter().map(unit));
     let found: Vec<_> = homes.candidates().into_iter().filter(|home| home.is_dir()).collect();
     if found.is_empty() {
-        checks.push(bad(
-            "home",
-            "there is no home yet".to_owned(),
-            "start a node: `hailmesh rider`, or `hailmesh driver --at LAT,LON`",
-        ));
+        let usual = "start a node: `hailmesh rider`, or `hailmesh driver --at LAT,LON`";
+        checks.push(match service::node_hint(&homes.candidates()) {
+            Some(hint) => bad("home", "this account has no node".to_owned(), &hint),
+            None => bad("home", "there is no home yet".to_owned(), usual),
+        });
     }
     for home in &found {
         let before = checks.len();
@@ -83,13 +85,13 @@ async fn examine(global: &Global, homes: &Homes, home: &Path, checks: &mut Vec<C
         }
     };
     let of_office = health::of_office_at_rest(global, homes, home).await;
-    // A co-op's relay waits for others to dial it.
-    let is_coop = !of_office.is_empty();
     let running = Client::open(home).await;
+    // A relay waits for others to dial it.
+    let is_relay = !of_office.is_empty() || running.as_ref().is_ok_and(|(_, node)| node.role().is_none());
     if let Some(settings) = &settings {
         let in_use = running.as_ref().ok().map(|(_, node)| node.store.as_str());
         store::examine(global, home, settings, in_use, checks).await;
-        if !is_coop || !settings.network.bootstrap.is_empty() {
+        if !is_relay || !settings.network.bootstrap.is_empty() {
             bootstrap(settings, checks).await;
         }
     }
@@ -101,8 +103,7 @@ async fn examine(global: &Global, homes: &Homes, home: &Path, checks: &mut Vec<C
                 Ok(inside) => {
                     let has_news = |check: &CheckJson| check.name != "store" || check.result != "ok";
                     for check in inside.checks.into_iter().filter(has_news) {
-                        let is_idle = is_coop && check.name == "peers" && node.peers == 0;
-                        merge(if is_idle { idle() } else { check }, &of_office, checks);
+                        merge(check, &of_office, checks);
                     }
                 }
                 Err(failure) => {
@@ -119,9 +120,15 @@ async fn examine(global: &Global, homes: &Homes, home: &Path, checks: &mut Vec<C
     }
 }
 
-fn idle() -> CheckJson {
-    let hint = "open the link on a phone; if it does not connect, check the name and the open ports";
-    warning("peers", "no phone or other node is connected".to_owned(), hint)
+fn unit(EnabledUnit { name, state, journal_command }: &EnabledUnit) -> CheckJson {
+    if state == "running" {
+        return ok("service", format!("{name} runs"));
+    }
+    bad(
+        "service",
+        format!("{name} is enabled, but does not run ({state})"),
+        &format!("`{journal_command}` says why"),
+    )
 }
 
 /// Adds a check of the running node. Of one that this command has made too, the node's is some seconds older, and

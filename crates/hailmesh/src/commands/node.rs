@@ -275,6 +275,7 @@ impl NodeLaunch<'_> {
             let network = self.settings.network.name.clone();
             tokio::spawn(siblings::connect(node.clone(), network, dir.to_owned(), self.homes.candidates()));
         }
+        crate::service::notify_ready();
         output::say("Ready.");
         if let Some(link) =
             server.as_ref().filter(|_| self.opens_app).and_then(|server| server.sign_in_link().ok())

@@ -4,13 +4,13 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use hailmesh_node::home::Home;
-use hailmesh_office::{Office, PARTIAL_FILE, STORE_FILE};
+use hailmesh_office::{BackupRecipient, Office, PARTIAL_FILE, STORE_FILE};
 use jiff::Timestamp;
 use jiff::civil::DateTime;
 use serde_json::json;
 
 use super::Maps;
-use crate::cli::backup::BackupArgs;
+use crate::cli::backup::{BackupArgs, RECIPIENT_VARIABLE};
 use crate::exit::Failure;
 use crate::output::Output;
 
@@ -32,14 +32,15 @@ pub(super) async fn run(
         Some(_) => dir.join(Timestamp::now().strftime(NAME_FORMAT).to_string()),
         None => dir.to_owned(),
     };
-    let files = office.backup_for(args.encrypt_to.as_ref(), &folder, map.as_deref()).await?;
+    let recipient = recipient(office, args)?;
+    let files = office.backup_for(recipient.as_ref(), &folder, map.as_deref()).await?;
     let files: Vec<_> = files.iter().map(|file| file.to_string_lossy()).collect();
     if out.json {
         out.document(&json!({ "files": files }))?;
     } else {
         out.line(files.join("\n"))?;
-        out.remark(if args.encrypt_to.is_some() {
-            "only the secret key of that recipient opens the backup: keep both on other machines"
+        out.remark(if recipient.is_some() {
+            "the backup is encrypted, and only your secret key opens it: keep both on other machines"
         } else {
             "the backup holds the issuer's key and members' personal details: keep it safe, on another machine"
         });
@@ -51,6 +52,32 @@ pub(super) async fn run(
         })?;
     }
     Ok(())
+}
+
+fn recipient(office: &Office, args: &BackupArgs) -> Result<Option<BackupRecipient>, Failure> {
+    if args.plain {
+        return Ok(None);
+    }
+    let Some(named) = &args.encrypt_to else {
+        let hint = "name the key again with --encrypt-to, or add --plain";
+        return office.backup_recipient().map_err(|error| Failure::failed(error).hint(hint));
+    };
+    remember(office, named);
+    Ok(Some(named.clone()))
+}
+
+/// Stores the recipient in the service's environment, which a command in a terminal does not have.
+pub(super) fn remember_service_recipient(office: &Office) {
+    if let Some(recipient) = std::env::var(RECIPIENT_VARIABLE).ok().and_then(|key| key.parse().ok()) {
+        remember(office, &recipient);
+    }
+}
+
+/// A failure stops neither a backup nor the co-op.
+fn remember(office: &Office, recipient: &BackupRecipient) {
+    if let Err(error) = office.set_backup_recipient(recipient) {
+        crate::output::say(format!("warning: later backups will not know their recipient: {error}"));
+    }
 }
 
 /// The backups of a series beyond the newest `keep`, and the unfinished ones. The new one always stays, whatever

@@ -91,8 +91,9 @@ impl From<OfficeError> for Failure {
         match error {
             OfficeError::Invalid(_) => Self::usage(error),
             OfficeError::Draft { .. } => Self::new(Exit::BadConfig, error),
-            OfficeError::Missing(_) => {
-                Self::failed(error).hint("`hailmesh coop init` founds one; --home names another folder")
+            OfficeError::Missing(ref home) => {
+                let usual = "`hailmesh coop init` founds one; --home names another folder";
+                Self::failed(&error).hint(crate::service::coop_hint(home).as_deref().unwrap_or(usual))
             }
             _ => Self::failed(error),
         }

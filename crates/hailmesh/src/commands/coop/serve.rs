@@ -30,6 +30,7 @@ pub(super) async fn run(
 ) -> Result<Exit, Failure> {
     let (sealed, profile, maps) =
         (office.news(now()).await?.profile, office.profile(), Maps::of(global, homes)?);
+    super::backup::remember_service_recipient(&office);
     let map = maps.keep(&profile).await?;
     check_pack(&profile, &map).await?;
     let link = site_of(&profile.url).map_err(|why| Failure::new(Exit::BadConfig, format!("url: {why}")))?;

@@ -1,8 +1,7 @@
 # The image of a node. Two ways to get the program into it:
 #
-#   deploy/package
-#   docker build --target packaged -t hailmesh:local .     the package made above: seconds
-#   docker build -t hailmesh:local .                       compiles inside, with BuildKit: minutes
+#   docker build -t hailmesh:local .                       compiles inside, with BuildKit
+#   docker build --target packaged -t hailmesh:local .     takes the newest archive of `deploy/package`: seconds
 #
 # Stages that are not asked for come last, because old builders build all before the target.
 
@@ -28,7 +27,9 @@ ARG PACKAGE=target/packages/hailmesh_*.tar.gz
 ADD ${PACKAGE} /opt/
 USER root
 # A program for a newer system, or for another processor, ends the build here.
-RUN ln -s /opt/hailmesh_*/usr/bin/hailmesh /usr/local/bin/hailmesh && hailmesh --version
+RUN newest=$(ls -d /opt/hailmesh_*_"$(dpkg --print-architecture)" | sort -V | tail -n 1) \
+    && ln -s "$newest/usr/bin/hailmesh" /usr/local/bin/hailmesh \
+    && hailmesh --version
 USER 10001:10001
 
 FROM rust:1.95-trixie AS build

@@ -3,16 +3,22 @@
 # API is published on loopback, and Prometheus. Beside it, on a network of its own, a
 # co-op with three approved drivers, which a browser on this machine rides with.
 #
-#   deploy/package
-#   docker compose up --build --detach --wait
+#   docker compose up --detach --wait
 #   docker compose exec rider hailmesh ride request --from 40.7580,-73.9855 --to 40.7484,-73.9857
 #   docker compose logs coop         the links for riders and staff
 #   docker compose down --volumes
 #
 # docs/run-a-relay.md says more.
 
+x-logging: &logging
+  driver: json-file
+  options: { max-size: 10m, max-file: "3" }
+
 x-node: &node
+  # The relay's build makes the image, and no registry has it.
   image: ${CITY_IMAGE:-hailmesh:local}
+  pull_policy: never
+  logging: *logging
   init: true
   read_only: true
   cap_drop: [ALL]
@@ -46,7 +52,7 @@ x-bootstrap: &bootstrap
 services:
   relay:
     <<: *node
-    build: { context: ., target: packaged }
+    build: { context: ., target: "${CITY_BUILD:-compiled}" }
     command: [relay]
     environment:
       <<: *network
@@ -81,7 +87,8 @@ services:
     command: [/data, "${CITY_COOP_PORT:-7786}"]
     environment:
       SHARE_SITE: "1"
-    volumes: ["coop-home:/data", "./deploy/demo:/demo:ro"]
+      OFFICE_API: coop:7770
+    volumes: ["coop-home:/data", "tokens:/tokens", "./deploy/demo:/demo:ro"]
     networks: [coop]
     ports: ["127.0.0.1:${CITY_COOP_PORT:-7786}:${CITY_COOP_PORT:-7786}"]
     healthcheck:
@@ -96,6 +103,7 @@ services:
     command: [driver]
     environment:
       <<: *bootstrap
+      SHOW_START: "1"
       HAILMESH_DRIVER__AT: 40.7580,-73.9855
       HAILMESH_DRIVER__VEHICLE__PLATE: HM-1
       HAILMESH_API__ADDR: 127.0.0.1:7781
@@ -109,6 +117,7 @@ services:
     command: [driver]
     environment:
       <<: *bootstrap
+      SHOW_START: "1"
       HAILMESH_DRIVER__AT: 40.7614,-73.9776
       HAILMESH_DRIVER__CLASS: large
       HAILMESH_DRIVER__SEATS: "6"
@@ -124,6 +133,7 @@ services:
     command: [driver]
     environment:
       <<: *bootstrap
+      SHOW_START: "1"
       HAILMESH_DRIVER__AT: 40.7527,-73.9772
       HAILMESH_DRIVER__VEHICLE__PLATE: HM-3
       HAILMESH_STORE__URL: postgres://hailmesh:${POSTGRES_PASSWORD:-only-inside-this-compose-network}@postgres:5432/hailmesh
@@ -151,6 +161,7 @@ services:
 
   postgres:
     image: postgres:17-bookworm
+    logging: *logging
     environment:
       POSTGRES_USER: hailmesh
       POSTGRES_DB: hailmesh
@@ -168,6 +179,7 @@ services:
 
   prometheus:
     image: prom/prometheus:v3.5.0
+    logging: *logging
     # The user of the nodes, who alone may read their tokens.
     user: "10001:10001"
     command:
@@ -182,7 +194,7 @@ services:
       - ./deploy/prometheus.yml:/etc/prometheus/prometheus.yml:ro
       - ./deploy/alerts.yml:/etc/prometheus/alerts.yml:ro
       - tokens:/tokens:ro
-    networks: [city]
+    networks: [city, coop]
     ports: ["127.0.0.1:${CITY_PROMETHEUS_PORT-9090}:9090"]
     restart: unless-stopped
     depends_on:

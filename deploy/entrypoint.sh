@@ -7,6 +7,7 @@
 #                still needs the token and a known Host (HAILMESH_API__ALLOW_HOSTS).
 # TOKEN_NAME=X   A token of the scope `read` is put into /tokens/X when the node serves,
 #                for a Prometheus that mounts /tokens. The home itself is not shared.
+# SHOW_START=1   The car stands at a rank, so its offers need not hide where its shift began.
 set -eu
 
 if [ -n "${SHARE_API:-}" ]; then
@@ -38,6 +39,10 @@ if [ -n "${TOKEN_NAME:-}" ]; then
         printf '%s' "$token" >"/tokens/.$TOKEN_NAME"
         mv "/tokens/.$TOKEN_NAME" "/tokens/$TOKEN_NAME"
     ) &
+fi
+
+if [ -n "${SHOW_START:-}" ]; then
+    until hailmesh offer --hide-start false >/dev/null 2>&1; do sleep 1; done &
 fi
 
 exec hailmesh "$@"

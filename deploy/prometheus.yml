@@ -9,6 +9,10 @@ scrape_configs:
   - job_name: relay
     authorization: { credentials_file: /tokens/relay }
     static_configs: [{ targets: ["relay:7780"] }]
+  - job_name: coop
+    authorization: { credentials_file: /tokens/coop }
+    # A co-op is a relay to the alerts and the dashboard.
+    static_configs: [{ targets: ["coop:7770"], labels: { job: relay } }]
   - job_name: driver-1
     authorization: { credentials_file: /tokens/driver-1 }
     static_configs: [{ targets: ["driver-1:7781"] }]

@@ -97,7 +97,7 @@ fn ran(mut command: Command) -> String {
     out
 }
 
-/// Builds the image as `docker-compose.yml` does, with a package of the program beside this test.
+/// Builds the image from a package of the program beside this test.
 fn build_image() {
     let context = tempfile::tempdir().expect("a temporary folder");
     std::fs::create_dir_all(context.path().join("deploy")).expect("a folder");
@@ -141,7 +141,7 @@ fn a_city_of_containers_takes_a_ride_while_each_of_them_starts_again() {
     let answer = city.compose(&["exec", "-T", "prometheus", "wget", "-qO-", question]);
     let answer: Value = serde_json::from_str(&answer).expect("JSON");
     let up = answer["data"]["result"].as_array().expect("one for each target");
-    assert!(up.len() == 5 && up.iter().all(|target| target["value"][1] == "1"), "{answer}");
+    assert!(up.len() == 6 && up.iter().all(|target| target["value"][1] == "1"), "{answer}");
 }
 
 #[test]

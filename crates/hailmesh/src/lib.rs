@@ -34,6 +34,8 @@ pub mod output;
 mod page;
 pub mod receipt_report;
 mod service;
+#[cfg_attr(unix, path = "signals/unix.rs")]
+#[cfg_attr(windows, path = "signals/windows.rs")]
 pub mod signals;
 pub mod telemetry;
 pub mod track;

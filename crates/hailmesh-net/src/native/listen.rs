@@ -15,8 +15,10 @@ impl From<io::Error> for ListenReason {
         match Errno::from_io_error(&error) {
             Some(Errno::ADDRINUSE) => Self::InUse,
             Some(Errno::ADDRNOTAVAIL | Errno::AFNOSUPPORT) => Self::NotAvailable,
-            Some(Errno::ACCESS | Errno::PERM) => Self::NotPermitted,
-            Some(Errno::MFILE | Errno::NFILE) => Self::TooManyFiles,
+            _ if error.kind() == io::ErrorKind::PermissionDenied => Self::NotPermitted,
+            Some(Errno::MFILE) => Self::TooManyFiles,
+            #[cfg(unix)]
+            Some(Errno::NFILE) => Self::TooManyFiles,
             _ => Self::Other(error.to_string()),
         }
     }

@@ -1,27 +1,33 @@
 //! Limits of this process: every connection needs an open file, and many systems allow only few by
-//! default.
+//! default. Windows has no such limits.
 
 use std::fs::File;
 use std::io;
 
 use rustix::io::Errno;
-use rustix::process::{Resource, getrlimit, setrlimit};
+#[cfg(unix)]
+use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
-/// More than a node needs, and less than the limit of some systems.
-const WANTED: u64 = 65_536;
-/// The limit of macOS when it reports none.
-const WANTED_LESS: u64 = 10_240;
+/// Limits to try: more than a node needs, and that of macOS when it reports none.
+#[cfg(unix)]
+const WANTED_FILE_COUNTS: [u64; 2] = [65_536, 10_240];
+/// The errors for too many open files, of the process and of the system.
+const LACK_ERRORS: &[Errno] = &[
+    Errno::MFILE,
+    #[cfg(unix)]
+    Errno::NFILE,
+];
 
 /// Raises the soft limit of open files to the hard limit. If that fails, the limit stays.
 pub fn raise_limit() {
-    let now = getrlimit(Resource::Nofile);
-    for wanted in [WANTED, WANTED_LESS] {
+    #[cfg(unix)]
+    for wanted in WANTED_FILE_COUNTS {
+        let now = getrlimit(Resource::Nofile);
         let wanted = now.maximum.map_or(wanted, |maximum| maximum.min(wanted));
         if now.current.is_none_or(|current| current >= wanted) {
             return;
         }
-        let raised = rustix::process::Rlimit { current: Some(wanted), maximum: now.maximum };
-        if setrlimit(Resource::Nofile, raised).is_ok() {
+        if setrlimit(Resource::Nofile, Rlimit { current: Some(wanted), ..now }).is_ok() {
             return;
         }
     }
@@ -29,28 +35,31 @@ pub fn raise_limit() {
 
 /// Lets no crash write memory to a disk: it holds keys and tokens.
 pub fn forbid_core_dumps() {
-    let now = getrlimit(Resource::Core);
     // Without this limit a crash only writes more than it should.
-    let _ = setrlimit(Resource::Core, rustix::process::Rlimit { current: Some(0), maximum: now.maximum });
+    #[cfg(unix)]
+    let _ = setrlimit(Resource::Core, Rlimit { current: Some(0), ..getrlimit(Resource::Core) });
 }
 
 /// The limit of open files of this process, if there is one.
 #[must_use]
 pub fn limit() -> Option<u64> {
-    getrlimit(Resource::Nofile).current
+    cfg_select! {
+        unix => getrlimit(Resource::Nofile).current,
+        _ => None,
+    }
 }
 
 /// Whether this process cannot open another file now.
 #[must_use]
 pub fn none_left() -> bool {
     File::open("/dev/null")
-        .is_err_and(|error| matches!(Errno::from_io_error(&error), Some(Errno::MFILE | Errno::NFILE)))
+        .is_err_and(|error| Errno::from_io_error(&error).is_some_and(|errno| LACK_ERRORS.contains(&errno)))
 }
 
 /// Whether a text holds the system's own words for too many open files.
 #[must_use]
 pub fn are_lacking(reason: &str) -> bool {
-    [Errno::MFILE, Errno::NFILE]
+    LACK_ERRORS
         .iter()
         .any(|errno| reason.contains(&io::Error::from_raw_os_error(errno.raw_os_error()).to_string()))
 }

@@ -422,9 +422,18 @@ pub(crate) fn migration_failure(
 /// the number is unknown.
 #[doc(hidden)]
 #[must_use]
+#[cfg(unix)]
 pub fn free_bytes(path: &Path) -> Option<u64> {
     let space = rustix::fs::statvfs(path.parent()?).ok().filter(|space| space.f_blocks > 0)?;
     Some(space.f_bavail.saturating_mul(space.f_frsize))
+}
+
+/// The free bytes are unknown on this system.
+#[doc(hidden)]
+#[must_use]
+#[cfg(not(unix))]
+pub fn free_bytes(_path: &Path) -> Option<u64> {
+    None
 }
 
 /// Whether the disk has enough free space for a node with this journal.

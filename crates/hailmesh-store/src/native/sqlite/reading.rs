@@ -33,6 +33,7 @@ impl Sqlite {
         .await;
         self.leave(reader).await;
         let inspection = inspection?;
+        #[cfg(unix)]
         rustix::fs::access(&self.path, rustix::fs::Access::WRITE_OK)
             .map_err(|error| self.io("cannot write the file", &error.into()))?;
         Ok(inspection)

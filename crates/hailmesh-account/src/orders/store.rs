@@ -4,7 +4,7 @@
 //! |---|---|
 //! | `current.json` | the open orders and the newest entries of the feed, which so change together |
 //! | `feed-N.json` | older entries; the files are used in turn |
-//! | `ended-XX.json` | the ended orders whose key's digest begins with XX |
+//! | `ended-XXX.json` | the ended orders whose key's digest begins with XXX |
 //!
 //! `current.json` is written last, so a crash loses nothing that has moved out of it.
 
@@ -31,8 +31,9 @@ const VERSION: u32 = 2;
 const VERSION_1_FILE: &str = "orders.json";
 const ENTRIES_PER_FILE: u64 = 64;
 const FEED_FILES: u64 = FEED_ENTRIES_MAX / ENTRIES_PER_FILE;
-/// Most orders in each of the 256 files of ended ones. That holds the last 10,000, and about three times as many.
-const ENDED_PER_FILE_MAX: usize = 128;
+/// Most orders in each of the 4,096 files of ended ones, which so hold the last 10,000 and more.
+/// An order reads and writes its whole file, so the files are small.
+const ENDED_PER_FILE_MAX: usize = 16;
 
 /// The content of any of the files.
 #[derive(Serialize, Deserialize)]
@@ -76,7 +77,7 @@ impl From<Version1Order> for Order {
 }
 
 fn ended_file(digest: &str) -> String {
-    format!("ended-{digest:.2}.json")
+    format!("ended-{digest:.3}.json")
 }
 
 fn feed_file(number: u64) -> String {

@@ -25,7 +25,6 @@ messages_as! {
         Busy { ride: RideId } = "busy" => Busy.says("another ride is under way: finish or cancel it first"),
         TooEarly { time_ms: Duration } = "too_early" =>
             TooEarly.says(format!("too early: possible in {} s", time_ms.as_millis().div_ceil(1_000))),
-        FeeDue { sum: Money } = "fee_due" => Fee.says(format!("cancelling now costs {sum}")),
         KeyErased = "key_erased" => Feedback.says("the key of this ride is erased"),
 
         // ---- the other kind of node ----
@@ -115,6 +114,9 @@ messages_as! {
         AlreadyPaid = "already_paid" => Note.says("this ride is paid already"),
         TipTooEarly = "tip_too_early" => Note.says("a tip follows a completed ride"),
         TooManyTips = "too_many_tips" => Note.says("the tip cannot be changed again"),
+
+        // ---- a new variant goes last, so that released ones keep their discriminants ----
+        FeeDue { sum: Money } = "fee_due" => Fee.says(format!("cancelling now costs {sum}")),
     }
 }
 

@@ -4,25 +4,17 @@ use std::sync::Arc;
 
 use hailmesh_market::Config;
 use hailmesh_market::matching::{Spot, StraightLine, TravelTime};
-use hailmesh_roads::ByRoad;
 use hailmesh_types::{Cell, Duration, Resolution};
 
 use crate::roads::Roads;
 
-/// The memory for cached searches of all nodes of a run, bytes.
-const CACHE_BYTES: usize = 512 << 20;
-
 /// Driving times for the nodes of each thread. All give the same answers, and none waits for another.
 pub(super) fn for_threads(roads: &Roads, config: &Config, threads: usize) -> Vec<Arc<dyn TravelTime>> {
     let line = StraightLine { speed_kmh: config.speed_kmh };
-    let map = roads.known_map().map(|map| Arc::new(hailmesh_roads::Roads::new(map, line.speed_kmh)));
-    let one = |_| -> Arc<dyn TravelTime> {
-        match &map {
-            Some(map) => Arc::new(ByRoad::with_memory(Arc::clone(map), line, CACHE_BYTES / threads)),
-            None => Arc::new(line),
-        }
-    };
-    (0..threads).map(one).collect()
+    match roads.estimators(line, threads) {
+        Some(estimators) => estimators.into_iter().map(|estimator| estimator as _).collect(),
+        None => vec![Arc::new(line); threads],
+    }
 }
 
 /// The driving times that a node with the default configuration expects on the roads of a scenario.

@@ -21,6 +21,7 @@
 //!   without any memory, for cities of a million people.
 
 mod cost;
+mod estimators;
 mod hierarchy;
 mod knowledge;
 mod lattice;
@@ -28,7 +29,7 @@ mod network;
 mod snap;
 mod table;
 
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 
 use hailmesh_types::GeoPoint;
 
@@ -142,7 +143,12 @@ pub struct Roads {
 
 #[derive(Debug, Clone)]
 enum Kind {
-    Network { network: Arc<Network>, snap: Arc<snap::Snap>, routes: Routes },
+    Network {
+        network: Arc<Network>,
+        snap: Arc<snap::Snap>,
+        routes: Routes,
+        estimators: Arc<Mutex<estimators::EstimatorPool>>,
+    },
     Lattice(Lattice),
 }
 
@@ -190,7 +196,11 @@ impl Roads {
         };
         let has_map = (1..=hailmesh_roads::LINKS_MAX).contains(&network.links().len());
         let knowledge = if has_map { Knowledge::MapWithSpeeds } else { Knowledge::NoMap };
-        Ok(Self { kind: Kind::Network { network: Arc::new(network), snap, routes }, map: None, knowledge })
+        Ok(Self {
+            kind: Kind::Network { network: Arc::new(network), snap, routes, estimators: Arc::default() },
+            map: None,
+            knowledge,
+        })
     }
 
     /// A copy of the network with one speed everywhere.

@@ -46,23 +46,22 @@ def screenshots(folder: Path, town_map: str, *places: str) -> None:
 
 
 def chart() -> None:
-    pair = r"([\d.]+), ([\d.]+)"
-    row = rf"(?m)^\| `?(\w+)`? \| ([\d,]+) \| {pair} s \|[^|]+\| {pair} % \|[^|]+\| {pair} %"
+    figure_cell = r" \**([-+\d.]+)[^|]*\|"
+    row = rf"(?m)^\| `?(\w+)[^|]*\| ([\d,]+) \|{figure_cell * 4}"
     fleets = (ROOT / "docs/performance.md").read_text().partition("### Other towns")[0]
-    rows = re.findall(row, fleets)
+    rows = re.findall(row, fleets.replace("\N{MINUS SIGN}", "-"))
     if not rows:
         sys.exit("docs/performance.md has no matching table")
     plt.rcParams.update({"svg.fonttype": "none", "svg.hashsalt": "hailmesh"})
-    figure, panels = plt.subplots(1, 3, sharey=True, figsize=(9, 8), layout="constrained")
-    for number, title in enumerate(["Mean wait, seconds", "Riders served, %", "Empty kilometres, %"]):
-        panel = panels[number]
+    figure, panels = plt.subplots(1, 2, sharey=True, figsize=(9, 8), layout="constrained")
+    waits = [(float(wait), float(wait) / float(ratio)) for _, _, wait, _, ratio, _ in rows]
+    shares = [(float(served), float(served) - float(gap)) for _, _, _, served, _, gap in rows]
+    for panel, title, pairs in zip(panels, ["Mean wait, seconds", "Riders served, %"], [waits, shares], strict=True):
         for side, colour in enumerate([GREEN, GREY]):
-            values = [row[2 + 2 * number + side] for row in rows]
             places = [place + 0.4 * side - 0.2 for place in range(len(rows))]
-            bars = panel.barh(places, list(map(float, values)), 0.4, color=colour)
-            panel.bar_label(bars, values, padding=3, fontsize=8)
-        panel.set(title=title, xticks=[], xmargin=0.2, ymargin=0.01)
-        panel.spines[["top", "right", "bottom"]].set_visible(False)
+            panel.barh(places, [pair[side] for pair in pairs], 0.4, color=colour)
+        panel.set(title=title, ymargin=0.01)
+        panel.spines[["top", "right"]].set_visible(False)
     panels[0].set_yticks(range(len(rows)), [f"{town}, {cars} cars" for town, cars, *_ in rows])
     panels[0].invert_yaxis()
     figure.legend(["Hailmesh nodes", "central dispatcher"], loc="outside lower center", ncols=2, frameon=False)

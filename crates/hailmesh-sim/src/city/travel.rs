@@ -13,7 +13,7 @@ pub(super) fn for_threads(roads: &Roads, config: &Config, threads: usize) -> Vec
     let line = StraightLine { speed_kmh: config.speed_kmh };
     match roads.estimators(line, threads) {
         Some(estimators) => estimators.into_iter().map(|estimator| estimator as _).collect(),
-        None => vec![Arc::new(line); threads],
+        None => (0..threads).map(|_| Arc::new(line) as _).collect(),
     }
 }
 

@@ -252,7 +252,11 @@ class Phone:
         self.sees("heading", "^Your car is")
 
     def boarding_code(self):
-        return self.page.get_by_role("status", name="Boarding code").inner_text().replace(" ", "")
+        """Waits until the rider may put the phone away: before that, her driver lacks the pickup (P8.15)."""
+        code = self.page.get_by_role("status", name="Boarding code")
+        expect(code).to_be_visible()
+        expect(self.page.get_by_text("Keep the screen on for a moment")).to_be_hidden()
+        return code.inner_text().replace(" ", "")
 
     def saved_receipt(self, verifier):
         self.sees("button", "^Receipt|Save receipt")

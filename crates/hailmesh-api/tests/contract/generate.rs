@@ -187,7 +187,7 @@ impl<'d> Generator<'d> {
             let at = self.below(words.len());
             return words[at].clone();
         }
-        if is_of(schema, "null") && self.below(4) == 0 {
+        if schema["type"] == "null" || (is_of(schema, "null") && self.below(4) == 0) {
             return Value::Null;
         }
         if is_of(schema, "object") {

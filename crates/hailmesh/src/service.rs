@@ -74,6 +74,15 @@ pub(crate) fn coop_hint(home: &Path) -> Option<String> {
     Service::installed().filter(|it| it.account.is_some() && home != Path::new(it.home))?.redirection()
 }
 
+/// How to `start` or `restart` the co-op of this home. A copy that is started by hand would take its service's ports.
+pub(crate) fn coop_instruction(verb: &str, home: &Path) -> String {
+    if home == Path::new(COOP_HOME) {
+        format!("run `systemctl {verb} hailmesh-coop` as root")
+    } else {
+        format!("{verb} `hailmesh coop serve`")
+    }
+}
+
 /// A unit that systemd is to keep running.
 pub(crate) struct EnabledUnit {
     pub(crate) name: String,
@@ -140,4 +149,16 @@ fn is_stderr_the_journal() -> bool {
 #[cfg(not(target_os = "linux"))]
 fn is_stderr_the_journal() -> bool {
     false
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_co_op_of_the_service_is_restarted_through_systemd() {
+        let restart = |home| coop_instruction("restart", Path::new(home));
+        assert_eq!(restart(COOP_HOME), "run `systemctl restart hailmesh-coop` as root");
+        assert_eq!(restart("/srv/trial"), "restart `hailmesh coop serve`");
+    }
 }

@@ -150,10 +150,11 @@ pub(super) async fn sign(
     if profile.map != before.map {
         out.remark("this profile has a new map: phones fetch it when they next start");
     }
+    let restart = crate::service::coop_instruction("restart", &homes.of(RoleArg::Relay));
     if profile.url != before.url {
-        out.remark("warning: the link has changed: restart `hailmesh coop serve`, and print new posters and stickers");
+        out.remark(format!("warning: the link has changed: {restart}, and print new posters and stickers"));
     } else if serve::listen(&profile) != serve::listen(&before) {
-        out.remark("the relay's ports have changed: restart `hailmesh coop serve`");
+        out.remark(format!("the relay's ports have changed: {restart}"));
     }
     if args.new_issuer {
         out.remark(

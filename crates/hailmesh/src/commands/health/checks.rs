@@ -13,6 +13,7 @@ use jiff::{SignedDuration, Timestamp};
 
 use super::Check;
 use crate::exit::Failure;
+use crate::service::coop_instruction;
 
 /// A daily backup has failed twice by then.
 const BACKUP_AGE_MAX: SignedDuration = SignedDuration::from_hours(49);
@@ -51,12 +52,13 @@ pub(super) async fn desk(desk: &DeskService) -> Check {
         )
 }
 
-pub(super) fn stopped_desk(counts: BookingCounts) -> Check {
+pub(super) fn stopped_desk(home: &Path, counts: BookingCounts) -> Check {
     if counts.due == 0 {
         return bookings("no booking is due within the hour", counts);
     }
     let detail = format!("it does not answer; bookings due within the hour: {}", counts.due);
-    Check::failed("desk", detail, "start `hailmesh coop serve`: no booking gets a car without it")
+    let hint = format!("{}: no booking gets a car without it", coop_instruction("start", home));
+    Check::failed("desk", detail, &hint)
 }
 
 /// The desk logs each booking that needs a clerk, so the warning is quiet.
@@ -121,7 +123,7 @@ pub(super) fn profile(home: &Path, inspection: &Inspection, served: Option<&str>
     let Profile { number, url, .. } = &inspection.profile;
     if let Some(served) = served.filter(|served| served != url) {
         let detail = format!("profile {number} names {url}, but the site is at {served}");
-        return Check::failed("profile", detail, "restart `hailmesh coop serve`");
+        return Check::failed("profile", detail, &coop_instruction("restart", home));
     }
     match inspection.has_unsigned_changes(home) {
         Ok(false) => Check::ok("profile", format!("profile {number} is signed, and matches {DRAFT_FILE}")),
@@ -153,7 +155,7 @@ pub(super) async fn served_map(profile: &Profile, maps: &[PathBuf], has_office: 
         return stored_map(Ok(Some(path.clone())));
     }
     let hint = if has_office {
-        "copy town.map from a backup into the home, and restart `hailmesh coop serve`"
+        "copy town.map from a backup into the home, and restart the co-op"
     } else {
         "run `hailmesh join LINK` again"
     };

@@ -116,5 +116,5 @@ pub(super) fn of_certificate_at_rest(home: &Path) -> Option<Check> {
 
 /// The bookings of a co-op whose desk does not answer.
 pub(super) async fn of_desk_at_rest(home: &Path) -> Option<Check> {
-    Some(checks::stopped_desk(BookingCounts::stored(home).await?))
+    Some(checks::stopped_desk(home, BookingCounts::stored(home).await?))
 }

@@ -48,7 +48,7 @@ pub struct FeedEntry {
     pub vehicle: Option<VehicleCard>,
     /// The six digits that the passenger gives this car's driver. The rider's node checks them.
     pub boarding_code: Option<String>,
-    /// The same as 26 characters, which also work while the rider's node is down.
+    /// The long boarding code of 26 characters, which also works while the rider's node is down.
     pub boarding_secret: Option<String>,
     /// The agreed fare, or the limit of a metered one.
     #[serde(with = "stored")]

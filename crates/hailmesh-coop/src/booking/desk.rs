@@ -17,9 +17,9 @@ use super::times::LATE_MAX;
 
 /// Most open bookings of all riders' nodes together. Those of clerks do not count.
 const RIDER_BOOKINGS_MAX: usize = 5_000;
-/// The same from one network address, which many phones may share, once cars are scarce.
+/// Most open bookings from one network address, which many phones may share, once cars are scarce.
 const ADDRESS_BOOKINGS_MAX: usize = 20;
-/// Most of those within so long of a new one. Each sends a car, also if it is a prank.
+/// Most bookings from one address within so long of a new one. Each sends a car, also if it is a prank.
 const SIMULTANEOUS_BOOKINGS_MAX: usize = 5;
 const SIMULTANEOUS_SPAN: Duration = Duration::from_secs(3_600);
 /// Cars are scarce from so many open bookings of riders for each car, or so few cars for each simultaneous booking.

@@ -115,7 +115,7 @@ impl Job {
     /// come a moment after the boarding, so it waits for them within the node's [timeout](crate::Builder::timeout). It
     /// is empty only for a ride without a destination, which goes by the meter.
     ///
-    /// They come from the rider's node. While that is down the call times out, and the driver asks the passenger.
+    /// The places come from the rider's node. While that is down, the call times out, and the driver asks the passenger.
     ///
     /// Dropping the future changes nothing.
     pub async fn route(&self) -> Result<Vec<GeoPoint>, Error> {

@@ -18,7 +18,7 @@ pub(super) struct EstimatorPool {
 }
 
 impl Roads {
-    /// So many estimators that no other run uses, if nodes have a map.
+    /// Returns `count` estimators that no other run uses, if nodes have a map.
     pub(crate) fn estimators(&self, line: StraightLine, count: usize) -> Option<Vec<Arc<ByRoad>>> {
         let pool = match &self.kind {
             Kind::Network { estimators, .. } => estimators.as_ref(),

@@ -90,17 +90,17 @@ const NAME_BYTES_MAX: usize = 64;
 /// How well a name is known. A better known name counts first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Known {
-    /// It is the very name of a column, or the user has chosen it.
+    /// The name is the column's own, or the user has chosen it.
     Exact,
     Usual,
     Further,
-    /// Some of its words are unknown.
+    /// Some words of the name are unknown.
     Partly,
 }
 
 /// The name of a column.
 pub(super) struct Name {
-    /// Its known words, each once and in their order in [`Word`].
+    /// The known words of the name, each once and in their order in [`Word`].
     pub(super) words: Vec<Word>,
     pub(super) known: Known,
 }

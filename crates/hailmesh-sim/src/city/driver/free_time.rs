@@ -48,7 +48,8 @@ impl Host {
 
     /// Where a free driver goes: always to a place of its rule, and by chance to the one that its node advises.
     fn goal(&mut self, shared: &Shared, at_ms: u64) -> Option<GeoPoint> {
-        let (now, market) = (self.clock.reads(at_ms), self.market.as_mut()?);
+        let now = self.clock.reads(at_ms);
+        let market = self.market.as_mut()?;
         let cell = market.repositioning(now)?.cell;
         let is_of_rule = shared.rules.rules(self.id).is_some_and(|rules| {
             market.set_rules(NodeRules::default());

@@ -5,8 +5,9 @@ use hailmesh_types::{Duration, PublicKey, Timestamp};
 use hailmesh_wire::{Frame, FrameContent};
 
 use super::Rider;
-use super::choice::Survey;
+use super::choice::{Survey, rank};
 use crate::exchange::{About, Responder};
+use crate::order::RideOrder;
 use crate::shared::Shared;
 use crate::timers::TimerKey;
 
@@ -18,25 +19,32 @@ const SHOWN_TIME: Duration = Duration::from_secs(60);
 
 /// The best cars of the last quote.
 pub(super) struct QuotedCars {
+    order: RideOrder,
     cars: Vec<PublicKey>,
     until: Timestamp,
 }
 
 impl Rider {
-    pub(super) fn connect_to_best(&mut self, shared: &mut Shared, survey: &Survey) {
-        let cars: Vec<PublicKey> = survey.cars().take(CARS_MAX).map(|car| *car.key()).collect();
+    pub(super) fn connect_to_best(&mut self, shared: &mut Shared, order: &RideOrder, survey: &Survey) {
+        let cars = best_cars(survey);
         let before = self.quoted_cars.take().map(|quoted| quoted.cars).unwrap_or_default();
         send_keepalives(shared, cars.iter().filter(|car| !before.contains(car)));
-        self.quoted_cars = Some(QuotedCars { cars, until: shared.now + SHOWN_TIME });
+        self.quoted_cars = Some(QuotedCars { order: order.clone(), cars, until: shared.now + SHOWN_TIME });
     }
 
     pub(super) fn on_keepalive_due(&mut self, shared: &mut Shared) {
         let has_ordered = !self.searches.is_empty();
         self.quoted_cars.take_if(|quoted| has_ordered || quoted.until <= shared.now);
-        if let Some(quoted) = &self.quoted_cars {
+        if let Some(quoted) = &mut self.quoted_cars {
+            // New offers, and answers to probes, change which cars an order would ask.
+            quoted.cars = best_cars(&rank(shared, &self.experience, shared.now, &quoted.order, None));
             send_keepalives(shared, quoted.cars.iter());
         }
     }
+}
+
+fn best_cars(survey: &Survey) -> Vec<PublicKey> {
+    survey.cars().take(CARS_MAX).map(|car| *car.key()).collect()
 }
 
 /// Sends an empty frame to those of the cars that are still free.

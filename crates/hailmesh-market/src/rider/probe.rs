@@ -133,7 +133,7 @@ impl Rider {
     pub(crate) fn probe_for_quote(&mut self, shared: &mut Shared, order: &RideOrder) -> bool {
         let now = shared.now;
         let survey = rank(shared, &self.experience, now, order, None);
-        self.connect_to_best(shared, &survey);
+        self.connect_to_best(shared, order, &survey);
         let first = survey.ranked.iter().take(OPEN_PROBES_MAX).map(|one| &one.booked);
         let cars = first.filter(|car| is_coarse(car) && answers_probes(car.offer.body()));
         let Some((signer, _)) = self.spare.as_ref().filter(|_| cars.clone().next().is_some()) else {

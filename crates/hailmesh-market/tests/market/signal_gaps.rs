@@ -130,10 +130,12 @@ fn a_near_car_on_the_slowest_link_is_not_passed_over() {
     assert_comes(&mut world, near, 4_000);
 }
 
-#[test]
-fn a_rider_that_looks_at_a_price_stays_connected_to_the_three_best_cars_for_a_minute() {
-    let (mut world, near, rider) = street(&[100.0, 900.0, 1_700.0, 2_500.0]);
+fn look_at_a_price(world: &mut World, rider: Name) {
     world.execute(rider, Action::Probe(Box::new(ride_request(&north(0.0), THERE).into()))).unwrap();
+}
+
+/// How many empty frames each of these cars gets in the next two minutes.
+fn keepalive_counts(world: &mut World, cars: [Name; 4]) -> [usize; 4] {
     let empty = Frame::new(FrameContent::None).encode();
     let mut receivers = Vec::new();
     for _ in 0..30_000 {
@@ -148,6 +150,20 @@ fn a_rider_that_looks_at_a_price_stays_connected_to_the_three_best_cars_for_a_mi
         held.into_iter().for_each(|flight| world.network.put(world.now_ms, flight.to, flight.arrival));
         world.run(4);
     }
-    let counts = [0, 1, 2, 3].map(|rank| receivers.iter().filter(|car| **car == near + rank).count());
-    assert_eq!(counts, [8, 8, 8, 0]);
+    cars.map(|car| receivers.iter().filter(|receiver| **receiver == car).count())
+}
+
+#[test]
+fn a_rider_that_looks_at_a_price_stays_connected_to_the_three_best_cars_for_a_minute() {
+    let (mut world, near, rider) = street(&[100.0, 900.0, 1_700.0, 2_500.0]);
+    look_at_a_price(&mut world, rider);
+    assert_eq!(keepalive_counts(&mut world, [near, near + 1, near + 2, near + 3]), [8, 8, 8, 0]);
+}
+
+#[test]
+fn a_car_that_becomes_the_best_after_the_quote_takes_the_place_of_the_third() {
+    let (mut world, near, rider) = street(&[900.0, 1_700.0, 2_500.0]);
+    look_at_a_price(&mut world, rider);
+    let nearer = world.driver(&north(100.0));
+    assert_eq!(keepalive_counts(&mut world, [nearer, near, near + 1, near + 2]), [7, 8, 8, 1]);
 }

@@ -51,6 +51,7 @@ pub(super) struct Drives {
 }
 
 /// What one car has been asked, and has told.
+#[derive(Clone, Copy)]
 struct Probe {
     /// The REQUEST whose answer is missing.
     open: Option<StatementId>,
@@ -160,6 +161,11 @@ impl Drives {
         self.probes.insert(*car.key(), Probe { open: Some(request), cell: car.cell(), drive: None });
         let timeout = PROBE_TIMEOUT.max(shared.round_trips(3).saturating_add(PROBE_MARGIN));
         self.awaited_until.get_or_insert(shared.now + timeout);
+    }
+
+    /// Takes the drives that cars have named for a quote.
+    pub(super) fn take_answers_of(&mut self, quoted: &Self) {
+        self.probes.extend(quoted.probes.iter().filter(|(_, probe)| probe.drive.is_some()));
     }
 
     /// Lets the cars that have not answered be probed again.

@@ -202,7 +202,13 @@ impl Rider {
         self.chains.insert(key, chain);
         self.here = Some(ride_request.from);
         let wait = Wait::after(self.experience.last_wait.take(), ride_request.from, shared.now);
-        let search = Search::new(ride, key, order, certificates, wait, shared.now);
+        let mut search = Search::new(ride, key, order, certificates, wait, shared.now);
+        // P5.20: a slow link leaves no time to probe the quoted cars again.
+        if shared.is_link_slow()
+            && let Some(quoted) = self.experience.quoted_drives(&search.order.request, shared.now)
+        {
+            search.drives.take_answers_of(quoted);
+        }
         let deadline = search.deadline;
         self.searches.insert(ride, Box::new(search));
         shared.timers.set(Timer::Patience.of(ride), deadline);

@@ -31,6 +31,26 @@ fn on_a_slow_link_one_car_is_asked_and_its_shortest_hold_is_enough() {
     assert_eq!((view.state, view.asked), (RideState::EnRoute, 1));
 }
 
+#[test]
+fn on_a_slow_link_an_order_gets_the_hidden_car_that_its_quote_has_found_nearest() {
+    // All three show the same coarse cell.
+    let places = [-400.0, 0.0, 430.0].map(north);
+    for (nearest, pickup) in places.iter().enumerate() {
+        let mut world = World::of(59);
+        let cars = places.each_ref().map(|at| {
+            world.driver_with(at, |config| config.hide_start = true, |car| car.precision = Resolution::DRIVER)
+        });
+        let rider = crate::probes::listening(&mut world, pickup);
+        set_latency(&mut world, 650);
+        let request = RideRequest { change_car: false, ..ride_request(pickup, THERE) };
+        world.execute(rider, Action::Probe(Box::new(request.clone().into()))).unwrap();
+        world.run(10_000);
+        world.ask(rider, request);
+        world.run(10_000);
+        assert_eq!(world.last_state(cars[nearest]), Some(RideState::EnRoute), "car {nearest}");
+    }
+}
+
 /// Five cars in a row, and riders at the first one who have heard them. A message takes 650 ms.
 fn slow_street(riders: usize) -> (World, Vec<Name>) {
     let mut world = World::of(76);

@@ -1,10 +1,10 @@
 //! Faults of the machine: a full disk, a closed terminal, a wrong clock, no IPv4, few open
 //! files, and a restart while an app uses the node.
 
-use std::fs;
 use std::io::Write as _;
 use std::path::Path;
 use std::process::{Command, Stdio};
+use std::{env, fs};
 
 use serde_json::Value;
 
@@ -144,12 +144,16 @@ fn a_wrong_clock_is_named_by_every_command() {
     drop((driver, rider));
 }
 
-/// The library that gives processes another time.
+/// The library that gives processes another time, as the program `faketime` names it.
+///
+/// The program is read, not run: it fails when it gets the process id of a killed node, whose semaphore is still
+/// there. The library goes on without that semaphore.
 pub(crate) fn faketime() -> String {
-    let output = Command::new("faketime").args(["-f", "+1m", "env"]).output().expect("faketime runs");
-    let (out, _) = texts(&output);
-    out.lines()
-        .find_map(|line| line.strip_prefix("LD_PRELOAD="))
+    let path = env::var_os("PATH").expect("PATH is set");
+    let program = env::split_paths(&path).find_map(|folder| fs::read(folder.join("faketime")).ok());
+    String::from_utf8_lossy(&program.expect("faketime is installed"))
+        .split('\0')
+        .find(|string| string.ends_with("libfaketime.so.1"))
         .expect("faketime names its library")
         .to_owned()
 }

@@ -21,15 +21,6 @@ EVENTS = ("events", "--after", "0")
 TARIFF = "base=2.50,km=1.20,min=0.30,minimum=5.00,currency=USD"
 
 # Each request to such a path waits until its entry of `held` is called.
-HOLD = """ending => {
-    const send = window.fetch;
-    window.held = [];
-    window.fetch = async (path, request) => {
-        if (path.endsWith(ending)) await new Promise(go => window.held.push(go));
-        return send(path, request);
-    };
-}"""
-
 # A page that has been hidden for a while runs its timers once a minute.
 THROTTLE = """for (const name of ['setTimeout', 'setInterval']) {
     const start = window[name];
@@ -291,7 +282,7 @@ def slow_answers(town):
     request(rider)
     phone.sees("button", "I am here")
     # The page reads the ride, and then its payment.
-    phone.page.evaluate(HOLD, "/payment")
+    phone.hold("/payment")
     phone.until("window.held.length")
     phone.press("I am here")
     phone.find("textbox", "^Boarding code").fill("123")
@@ -362,7 +353,7 @@ def requests_on_android(town):
     phone.page.clock.resume()
 
     # The yes is still on its way when the rider gives up.
-    phone.page.evaluate(HOLD, "/accept")
+    phone.hold("/accept")
     take.click()
     near.run("ride", "cancel")
     phone.reads("2 people")

@@ -335,5 +335,43 @@ def unnamed_places(rider):
     assert labels.value.post_data_json == {"pickup": "", "drop": "Elm Street"}
 
 
+def faster_than_the_node(town):
+    """No tap and no typed text is lost while an earlier tap waits for its answer."""
+    car = town.node("driver", "--at", AT)
+    node, rider = rider_of(town, car)
+    with rider.waiting_for("/position"):
+        rider.locate()
+        look_for(rider, "Elm Street")
+    expect(rider.find("button", "Ask for this ride")).to_be_enabled()
+
+    rider = town.app(node)
+    with rider.waiting_for("/street"):
+        rider.press("^Use where I am")
+        rider.page.get_by_role("searchbox").fill("Elm Street")
+    rider.reads("1 car near you")
+    expect(rider.page.get_by_role("searchbox")).to_have_value("Elm Street")
+
+    # The pickup that the rider chooses meanwhile is her last word.
+    rider = town.app(node)
+    with rider.waiting_for("/street"):
+        rider.press("^Use where I am")
+        look_for(rider, "Elm Street")
+        look_for(rider, "Pine Street")
+    with rider.page.expect_request(lambda request: request.url.endswith("/places")) as labels:
+        rider.press("Ask for this ride")
+    assert labels.value.post_data_json == {"pickup": "Pine Street", "drop": "Elm Street"}
+
+    # A double tap still counts once.
+    rider.boarding_code()
+    rider.press("^Message")
+    before = len(rider.requests)
+    with rider.waiting_for("/messages"):
+        rider.find("button", "I am on my way").dblclick()
+        rider.press("Two minutes, please")
+    for phrase in ["I am on my way", "Two minutes, please"]:
+        expect(rider.page.get_by_role("listitem").filter(has_text=phrase)).to_be_visible()
+    assert sum(write.endswith("/messages") for write in writes(rider, before)) == 2
+
+
 if __name__ == "__main__":
-    main([emergency, a_car_that_comes, wishes], __doc__)
+    main([emergency, a_car_that_comes, wishes, faster_than_the_node], __doc__)

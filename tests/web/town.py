@@ -34,6 +34,19 @@ ASK = """async ([method, path, body]) => {
     return answer.status === 204 ? null : answer.json();
 }"""
 
+HOLD = """ending => {
+    const send = window.fetch;
+    window.held = [];
+    window.fetch = async (path, request) => {
+        if (path.split('?')[0].endsWith(ending)) await new Promise(go => window.held.push(go));
+        return send(path, request);
+    };
+    window.release = () => {
+        window.fetch = send;
+        for (const go of window.held) go();
+    };
+}"""
+
 PERMISSION = "async () => (await navigator.permissions.query({ name: 'geolocation' })).state"
 
 UNCOVERED = """part => {
@@ -178,6 +191,18 @@ class Phone:
     def ask(self, method, path, body=None):
         """Calls the API of the node in this page."""
         return self.page.evaluate(ASK, [method, path, body])
+
+    def hold(self, ending):
+        """Keeps the page's calls to a native node in `window.held`, if their path has this ending."""
+        self.page.evaluate(HOLD, ending)
+
+    @contextlib.contextmanager
+    def waiting_for(self, ending):
+        """Such calls have no answer until the end of the block."""
+        self.hold(ending)
+        yield
+        self.until("window.held.length")
+        self.page.evaluate("window.release()")
 
     def node_worker(self):
         return [one for one in self.page.workers if one.url.endswith("/worker.js")][-1]

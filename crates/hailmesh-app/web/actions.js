@@ -15,12 +15,26 @@ const DOWNLOAD_LIFETIME_MS = 60_000;
 export const noAnswer = () =>
   backend.isInBrowser ? t("The app does not answer. Load this page again.") : t("Your node does not answer");
 
+/** @type {Element | null} the form, button or field that the user has used last */
+let lastControl = null;
+/** @type {Set<Element | null>} the controls whose actions are under way */
+const busyControls = new Set();
+
+/** @param {Event} event */
+function noteControl({ target }) {
+  if (target instanceof Element) lastControl = target.closest("form, button, input, select");
+}
+for (const type of ["click", "keydown", "change", "submit"]) addEventListener(type, noteControl, { capture: true });
+
 /**
- * Does what a person has asked for, and says what went wrong.
+ * Does what a person has asked for, and says what went wrong. Meanwhile the same control does nothing, so a double tap
+ * counts once. Other controls work, unless their screen disables them by `state.busy`.
  * @param {() => unknown} work
  */
 export async function act(work) {
-  if (state.busy) return;
+  const control = lastControl;
+  if (busyControls.has(control)) return;
+  busyControls.add(control);
   set({ busy: true, error: "" });
   try {
     await work();
@@ -28,7 +42,8 @@ export async function act(work) {
     if (isRefusal(error, "unauthorised")) endSession();
     else assign({ error: error instanceof Refused ? error : noAnswer() });
   }
-  set({ busy: false });
+  busyControls.delete(control);
+  set({ busy: busyControls.size > 0 });
 }
 
 /**

@@ -46,17 +46,16 @@ export function pick(what) {
  * A place was found for one of the questions.
  * @param {PlacePurpose} what
  * @param {Place} found
- * @param {number} [roughBy] only for a place from a fix
  */
-export async function settle(what, { name, lat, lon, isUnnamed }, roughBy) {
+export async function settle(what, { name, lat, lon, isUnnamed }) {
   Object.assign(trip, { seeks: "to", picking: "", query: "", found: [] });
   const place = { name, lat, lon, isUnnamed };
   if (what === "to") return goTo(place);
   if (what === "destination") return editChange({ to: waypoint(place) });
   if (what === "stop" && state.ride) return editChange({ via: [...changeDraft().via, waypoint(place)] });
   if (what === "stop") return addStop(place);
-  if (what === "from" && roughBy === undefined) chosenPickup = place;
-  if (what === "from") return startFrom(place, roughBy ?? 0);
+  if (what === "from") chosenPickup = place;
+  if (what === "from") return startFrom(place, 0);
   await saveMe({ places: [...state.me.places.filter(one => one.label !== what), savedPlace(place, what)] });
 }
 
@@ -100,11 +99,19 @@ const noFix = () =>
 
 const roughness = () => (fix.quality === "poor" ? fix.accuracy : 0);
 
+/** A fix takes its time. A pickup that the rider chooses meanwhile stays, and so does a half-typed destination. */
 export const useHere = () =>
   act(async () => {
+    const chosenBefore = chosenPickup;
     const at = await locate();
-    if (!at) assign({ error: noFix() });
-    else await settle("from", await placeAt(at), roughness());
+    const place = at && (await placeAt(at));
+    if (chosenPickup !== chosenBefore) return;
+    if (!place) return assign({ error: noFix() });
+    if (trip.seeks === "from") seek("to");
+    const typed = trip.query;
+    await startFrom(place, roughness());
+    // That search did not look near the pickup.
+    if (typed && typed === trip.query) searchPlaces(typed);
   });
 
 /** Moves the pickup to where the rider is now, unless the rider has chosen it. */

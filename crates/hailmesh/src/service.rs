@@ -22,7 +22,7 @@ const USER_UNITS: [&str; 2] = ["hailmesh-driver", "hailmesh-rider"];
 struct Service {
     unit: &'static str,
     home: &'static str,
-    /// Its account, unless systemd makes one for each run.
+    /// The service's account, unless systemd makes one for each run.
     account: Option<&'static str>,
 }
 

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 /// Numbers that begin lower may count from the start of a run, and higher ones from midnight.
 const TIME_OF_DAY_MINUTES_MIN: f64 = 240.0;
-/// So many different last two digits, all below 60, are no chance.
+/// Numbers are times without a colon if their last two digits take so many values, all below 60.
 const CLOCK_MINUTES_MIN: usize = 8;
 
 /// What a number in a column of times counts.

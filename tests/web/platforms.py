@@ -14,6 +14,7 @@ Nothing is granted beforehand. A page finds `window.device`, which lists what it
 """
 
 import json
+import os
 
 AGENTS = {
     "android": "Mozilla/5.0 (Linux; Android 10; K) AppleWebKit/537.36 (KHTML, like Gecko) "
@@ -218,6 +219,24 @@ DEVICE = """({ isIos, isInstalled, allows, fix, wrongMs }) => {
     });
 }"""
 
+MAX_DELAY_MS = int(os.environ.get("HAILMESH_TEST_DELAY_MS", "0"))
+
+# Each answer of a node, native or in this browser, reaches the page after a random delay.
+DELAYS = """maxMs => {
+    const later = setTimeout.bind(window);
+    const delayed = send => async (path, request) => {
+        const answer = await send(path, request);
+        if (String(path).startsWith('/v1/')) await new Promise(go => later(go, maxMs * Math.random() ** 2));
+        return answer;
+    };
+    window.fetch = delayed(window.fetch);
+    let backend;
+    Object.defineProperty(window, 'hailmeshBackend', {
+        get: () => backend,
+        set: given => (backend = Object.assign(given, { fetch: delayed(given.fetch) })),
+    });
+}"""
+
 
 def imitate(browser, platform, at, allows=True, wrong_ms=0, is_metered=False, is_installed=False, **context):
     """A context of `browser` that is a phone at `at`, whose user answers each of its questions with `allows`.
@@ -227,6 +246,8 @@ def imitate(browser, platform, at, allows=True, wrong_ms=0, is_metered=False, is
     made = browser.new_context(**{"user_agent": AGENTS[platform], "has_touch": True, **context})
     settings = {"isIos": platform == "ios", "allows": allows, "fix": at and {"accuracy": 5, **at}, "wrongMs": wrong_ms}
     made.add_init_script(f"({DEVICE})({json.dumps(settings | {'isInstalled': is_installed})})")
+    if MAX_DELAY_MS:
+        made.add_init_script(f"({DELAYS})({MAX_DELAY_MS})")
     if is_metered:
         made.add_init_script("Object.defineProperty(navigator.connection, 'type', { value: 'cellular' })")
     return made

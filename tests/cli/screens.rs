@@ -27,6 +27,8 @@ scenarios! {
     a_rider_sees_how_old_the_cars_position_is: "rider.py" "a_car_that_comes";
     a_rider_chooses_vehicle_seats_and_payment: "rider.py" "wishes";
     no_tap_is_lost_while_another_waits_for_its_answer: "rider.py" "faster_than_the_node";
+    a_late_answer_brings_no_closed_ride_back: "rider.py" "a_late_cancellation";
+    the_newest_position_is_the_pickup: "rider.py" "a_late_pickup";
     the_map_names_places_turns_vehicles_and_follows_a_car: "map_view.py" "labels_vehicles_and_following";
     going_online_asks_for_the_position_and_the_best_fix_wins: "driver.py" "position_on_android";
     a_driver_is_guided_through_noise_gaps_and_wrong_turns: "guidance.py" "a_guided_drive";

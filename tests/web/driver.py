@@ -437,7 +437,7 @@ def claims_on_android(town):
     phone.press("Back")
     phone.press("Go offline")
     phone.reads("You are offline")
-    assert not phone.noticed("isAwake")
+    phone.until("!device.isAwake")
 
 
 if __name__ == "__main__":

@@ -44,7 +44,7 @@ def choose(rider, start):
     goal = NORTH if start == SOUTH else SOUTH
     rider.sees("button", "^From ")
     rider.page.get_by_role("searchbox").fill(f"{goal[0]:.4f}, {goal[1]:.4f}")
-    rider.press(f"^{goal[0]:.4f}")
+    rider.press(rf"^{goal[0]:.4f}.* 2\d0\sm")
     return Ride(rider, start, goal)
 
 

@@ -364,6 +364,7 @@ def faster_than_the_node(town):
     # A double tap still counts once.
     rider.boarding_code()
     rider.press("^Message")
+    rider.sees("button", "I am on my way")
     before = len(rider.requests)
     with rider.waiting_for("/messages"):
         rider.find("button", "I am on my way").dblclick()
@@ -373,5 +374,30 @@ def faster_than_the_node(town):
     assert sum(write.endswith("/messages") for write in writes(rider, before)) == 2
 
 
+def a_late_cancellation(town):
+    """The answer to a cancellation does not bring back a search that the rider has left."""
+    _, rider = rider_of(town, town.node("driver", "--at", AT, "--accept", "ask"))
+    rider.choose()
+    rider.press("Ask for this ride")
+    with rider.waiting_for("/cancel"):
+        rider.press("Stop asking")
+        rider.press("Look again")
+    expect(rider.find("button", "Ask for this ride")).to_be_enabled()
+
+
+def a_late_pickup(town):
+    """The rider walks on while the app names her last position. The newer position is the pickup."""
+    _, rider = rider_of(town, town.node("driver", "--at", AT))
+    rider.locate()
+    with rider.waiting_for("/street"):
+        for count in (1, 2):
+            rider.hide()
+            rider.move(HERE["latitude"] + 0.002 * count, HERE["longitude"])
+            rider.hide(False)
+            rider.until(f"window.held.length >= {count}")
+    rider.page.get_by_role("searchbox").fill(AT)
+    rider.sees("button", r" 4\d0\sm")
+
+
 if __name__ == "__main__":
-    main([emergency, a_car_that_comes, wishes, faster_than_the_node], __doc__)
+    main([emergency, a_car_that_comes, wishes, faster_than_the_node, a_late_cancellation, a_late_pickup], __doc__)

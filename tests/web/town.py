@@ -34,12 +34,14 @@ ASK = """async ([method, path, body]) => {
     return answer.status === 204 ? null : answer.json();
 }"""
 
-HOLD = """ending => {
+HOLD = """([ending, isSent]) => {
     const send = window.fetch;
     window.held = [];
     window.fetch = async (path, request) => {
-        if (path.split('?')[0].endsWith(ending)) await new Promise(go => window.held.push(go));
-        return send(path, request);
+        if (!path.split('?')[0].endsWith(ending)) return send(path, request);
+        const answer = isSent && await send(path, request);
+        if (window.fetch !== send) await new Promise(go => window.held.push(go));
+        return answer || send(path, request);
     };
     window.release = () => {
         window.fetch = send;
@@ -194,12 +196,12 @@ class Phone:
 
     def hold(self, ending):
         """Keeps the page's calls to a native node in `window.held`, if their path has this ending."""
-        self.page.evaluate(HOLD, ending)
+        self.page.evaluate(HOLD, [ending, False])
 
     @contextlib.contextmanager
     def waiting_for(self, ending):
-        """Such calls have no answer until the end of the block."""
-        self.hold(ending)
+        """Such calls reach the node, but their answers reach the page only at the end of the block."""
+        self.page.evaluate(HOLD, [ending, True])
         yield
         self.until("window.held.length")
         self.page.evaluate("window.release()")

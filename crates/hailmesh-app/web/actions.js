@@ -3,7 +3,7 @@ import { Refused, file, signOut } from "./api.js";
 import { backend } from "./backend.js";
 import { askNode, isRefusal } from "./client.js";
 import { fromNode, t } from "./say.js";
-import { assign, set, state } from "./store.js";
+import { assign, set, state, updateRide } from "./store.js";
 
 /** @import { Arguments } from "./client.js" */
 /** @import { MeJson } from "./schema.js" */
@@ -76,10 +76,7 @@ export function openSubpage(page, subject) {
  */
 export const stepRide = (operation, given) =>
   act(async () => {
-    const ride = await askNode(`POST /v1/rides/{id}/${operation}`, { ...given, id: state.ride?.ride_id });
-    // An event may have brought a later state of it already.
-    const isOld = state.ride?.ride_id === ride.ride_id && state.ride.history.length > ride.history.length;
-    if (!isOld) assign({ ride });
+    updateRide(await askNode(`POST /v1/rides/{id}/${operation}`, { ...given, id: state.ride?.ride_id }));
   });
 
 export async function readMe() {

@@ -155,6 +155,15 @@ export function setTrip(change) {
   redraw();
 }
 
+/**
+ * Takes the node's answer about the ride on the screen, without drawing. A late answer changes nothing: an event may
+ * have brought a later state or the next ride, or the user may have closed this one.
+ * @param {RideJson} ride
+ */
+export function updateRide(ride) {
+  if (state.ride?.ride_id === ride.ride_id && state.ride.history.length <= ride.history.length) assign({ ride });
+}
+
 export const isDriver = () => state.node?.role === "driver";
 
 /** The change of the route that waits for the driver's answer. */

@@ -4,7 +4,7 @@ import { backend } from "../backend.js";
 import { askNode, isRefusal } from "../client.js";
 import { t } from "../say.js";
 import { remember } from "../settings.js";
-import { assign, redraw, state, trip } from "../store.js";
+import { redraw, state, trip, updateRide } from "../store.js";
 import { quote } from "./quotes.js";
 import { takeSticker } from "./sticker.js";
 
@@ -44,5 +44,5 @@ export async function refuseCar({ ride_id: id }) {
     await askNode("POST /v1/rides/{id}/dispute", { id, body: { text } });
     return cancel();
   });
-  assign({ ride });
+  updateRide(ride);
 }

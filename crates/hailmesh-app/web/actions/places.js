@@ -114,10 +114,14 @@ export const useHere = () =>
     if (typed && typed === trip.query) searchPlaces(typed);
   });
 
+/** Counts the calls of `renewPickup`: a later one ends the earlier. */
+let renewals = 0;
+
 /** Moves the pickup to where the rider is now, unless the rider has chosen it. */
 export async function renewPickup() {
   const { from } = state;
-  const isWanted = () => state.from === from && !state.ride && !trip.picking;
+  const own = (renewals += 1);
+  const isWanted = () => own === renewals && state.from === from && !state.ride && !trip.picking;
   if (!state.node || isDriver() || (from && from === chosenPickup) || !isWanted() || !(await mayLocate())) return;
   const at = await locate();
   if (!at || (from && metres(from, at) < Math.max(MIN_MOVE_M, fix.accuracy))) return;

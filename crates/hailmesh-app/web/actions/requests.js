@@ -3,7 +3,7 @@ import { act } from "../actions.js";
 import { backend, now } from "../backend.js";
 import { askNode, isRefusal } from "../client.js";
 import { t } from "../say.js";
-import { assign, isDriver, pendingChange, redraw, state, subscribe } from "../store.js";
+import { isDriver, pendingChange, redraw, state, subscribe, updateRide } from "../store.js";
 import { endAlert, overrideSilentMode, ring } from "./alerts.js";
 import { noteLateYes } from "./notices.js";
 
@@ -40,9 +40,7 @@ export function noteRequestGone() {
 export const answerRequest = ({ ride_id: id }, answer) =>
   act(async () => {
     try {
-      const ride = await askNode(`POST /v1/rides/{id}/${answer}`, { id });
-      // An event may have brought a later state of it already, or the next request.
-      if (state.ride?.ride_id === id && state.ride.history.length <= ride.history.length) assign({ ride });
+      updateRide(await askNode(`POST /v1/rides/{id}/${answer}`, { id }));
     } catch (error) {
       if (!isRefusal(error, "wrong_state")) throw error;
       if (answer === "accept") noteLateYes(id);

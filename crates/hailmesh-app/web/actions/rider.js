@@ -2,7 +2,7 @@
 import { act, saveMe } from "../actions.js";
 import { backend } from "../backend.js";
 import { askNode, isRefusal } from "../client.js";
-import { assign, isDriver, set, state, subscribe, trip } from "../store.js";
+import { assign, isDriver, set, state, subscribe, trip, updateRide } from "../store.js";
 import { laterNotices } from "./notices.js";
 import { keepRequested, openAside, sendLabels } from "./own-ride.js";
 import { renewPickup } from "./places.js";
@@ -71,12 +71,12 @@ export function contact() {
 export const cancelRide = ({ ride_id: id, cancel_fee: fee }) =>
   act(async () => {
     try {
-      assign({ ride: await askNode("POST /v1/rides/{id}/cancel", { id, query: { fee: fee?.amount ?? 0 } }) });
+      updateRide(await askNode("POST /v1/rides/{id}/cancel", { id, query: { fee: fee?.amount ?? 0 } }));
     } catch (error) {
       if (!isRefusal(error, "fee_due")) throw error;
       // It has just begun to cost something: the user has to see what.
       const ride = await askNode("GET /v1/rides/{id}", { id });
-      assign({ ride });
+      updateRide(ride);
       openAside(ride, "cancel");
     }
   });
@@ -87,7 +87,7 @@ export const sharePosition = at =>
 
 /** @param {RideJson} ride */
 export async function rereadRide({ ride_id: id }) {
-  assign({ ride: await askNode("GET /v1/rides/{id}", { id }) });
+  updateRide(await askNode("GET /v1/rides/{id}", { id }));
 }
 
 /** @type {(ride: RideJson, stars: number) => Promise<unknown>} */

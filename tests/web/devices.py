@@ -38,8 +38,7 @@ def wrong_clocks(town):
     """Clocks are wrong from the start and jump, also while one relay or both are down."""
     bundle = with_wrong_clocks(town)
     first = town.relay()
-    second = town.relay("--bootstrap", first.run("invite"))
-    first.watch(lambda event: event.get("peers"), "events", "--after", "0")
+    second = town.second_relay(first)
     driver = town.phone_driver(first, wrong_ms=DAY_MS)
     rider = town.phone(first.link, wrong_ms=-75_000)
     rider.locate()

@@ -184,8 +184,7 @@ def one_ride_through_everything(town):
 def two_browsers(town):
     """The driver's page, a rude rider, and the death of the first relay."""
     first = town.relay()
-    second = town.relay("--bootstrap", first.run("invite"))
-    first.watch(lambda event: event.get("peers"), "events", "--after", "0")
+    second = town.second_relay(first)
     driver = town.phone_driver(first)
     assert driver.noticed("isAwake")
     driver.look("driver")

@@ -9,10 +9,13 @@ import queue
 import re
 import shutil
 import signal
+import ssl
 import subprocess
 import sys
 import tempfile
 import threading
+import time
+import urllib.request
 
 from app import FAULTS, HERE, SIZES, Node, confirm_if_far, free_port
 from large_text import cut_off
@@ -319,6 +322,19 @@ class Town:
         relay = self.node("relay", "--web", link, *files, "--web-bundle", self.bundle, *listen, *args, **more)
         relay.link = link
         return relay
+
+    def second_relay(self, first):
+        """Returns once the site of `first` names it: a page that loads earlier learns of it only a minute later."""
+        second = self.relay("--bootstrap", first.run("invite"))
+        first.watch(lambda event: event.get("peers"), "events", "--after", "0")
+        trusted = ssl.create_default_context(cafile=self.root / "cert.pem")
+        deadline = time.monotonic() + DEADLINE_S
+        # No event tells of that.
+        while time.monotonic() < deadline:
+            with urllib.request.urlopen(f"{first.link}/town.json", context=trusted) as answer:
+                if len(json.load(answer)["relays"]) > 1:
+                    return second
+        raise AssertionError("the site does not name the second relay")
 
     def coop(self, *terms, name="Harbour Taxi Co-op", currency="USD", **env):
         """A running co-op; `terms` are further flags of `coop init`."""

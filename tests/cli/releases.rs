@@ -48,6 +48,12 @@ fn release_a8a16c0_rides_with_this_program_in_both_roles() {
     rides_in_both_roles("a8a16c0");
 }
 
+#[test]
+#[ignore = "builds release 5c3be22; run it with --ignored"]
+fn release_5c3be22_rides_with_this_program_in_both_roles() {
+    rides_in_both_roles("5c3be22");
+}
+
 /// Release 396fbe8 neither probes nor tells its drive (P5.20).
 #[test]
 #[ignore = "builds release 396fbe8; run it with --ignored"]

@@ -126,6 +126,11 @@ fn homes_of_a8a16c0_open_whole() {
 }
 
 #[test]
+fn homes_of_5c3be22_open_whole() {
+    opens_whole("5c3be22", "opens");
+}
+
+#[test]
 #[cfg_attr(lacks = "phone", ignore = "needs chromium, the Python package playwright, and deploy/bundle")]
 fn a_browser_home_of_063f4c3_opens_whole() {
     phones::play_from("released.py", &phones::place(), &[], &[]);

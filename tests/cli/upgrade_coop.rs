@@ -36,6 +36,12 @@ fn the_co_op_of_a8a16c0_opens_whole() {
     opens_whole("a8a16c0");
 }
 
+#[test]
+#[cfg_attr(any(lacks = "faketime", lacks = "namespaces"), ignore = "needs faketime, user namespaces and ip")]
+fn the_co_op_of_5c3be22_opens_whole() {
+    opens_whole("5c3be22");
+}
+
 fn opens_whole(release: &str) {
     let mut place = Place::new("unused");
     let mut tar = Command::new("tar");

@@ -88,6 +88,11 @@ impl Inbox {
         self.0.report(Report::Event(event));
     }
 
+    /// Reports that a connected relay keeps mail.
+    pub fn report_mail_relay(&self, peer: PeerKey) {
+        self.0.report_mail_relay(peer);
+    }
+
     /// Reports what the node's pings would measure.
     pub fn set_round_trip(&self, round_trip: Duration) {
         self.0.report_path(round_trip);

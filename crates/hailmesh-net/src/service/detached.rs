@@ -75,6 +75,11 @@ impl Reporter {
         let _gone = self.reports.try_send(report);
     }
 
+    /// Reports that a connected relay keeps mail.
+    pub fn report_mail_relay(&self, peer: PeerKey) {
+        self.report(Report::KeepsMail { peer });
+    }
+
     /// Tells the node the usual round trip to another one, through a relay that forwards its gossip.
     pub fn report_path(&self, round_trip: std::time::Duration) {
         self.report(Report::Path { round_trip, has_relay: true });

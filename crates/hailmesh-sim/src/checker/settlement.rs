@@ -18,6 +18,11 @@ pub(crate) struct Settlement {
 }
 
 impl Settlement {
+    /// Whether the rider is shown a trip, or a claim.
+    pub(crate) const fn charges_rider(&self) -> bool {
+        self.is_completed || self.claimed > 0
+    }
+
     pub(crate) fn of(view: &RideView, notes: &RideNotes) -> Self {
         let minor = |sum: Option<Money>| sum.map_or(0, |sum| sum.amount.minor());
         Self {

@@ -2,6 +2,7 @@
 //! the destination, and waits for the next ride.
 
 mod free_time;
+mod true_ending;
 
 use std::collections::BTreeSet;
 
@@ -30,6 +31,8 @@ pub(super) struct DriverPerson {
     pub(super) screen: Screen,
     /// The rides whose payment the driver has yet to record, each with the time for that.
     pub(super) unrecorded: BTreeSet<(u64, RideId)>,
+    /// The agreements under which the driver has carried another person than the rider.
+    pub(super) wrong_passengers: BTreeSet<AgreementId>,
     /// Whether the driver has told its node to offer rides.
     online: bool,
     /// When the driver wants a break.
@@ -135,6 +138,7 @@ impl DriverPerson {
             next_ms: None,
             screen: Screen::default(),
             unrecorded: BTreeSet::new(),
+            wrong_passengers: BTreeSet::new(),
             online: false,
             break_ms: u64::MAX,
             idle_since_ms: WARM_UP_MS,
@@ -292,6 +296,7 @@ impl Host {
         match state {
             RideState::EnRoute if self.driver().ride().is_none() => self.set_out(shared, at_ms, ride),
             state if !is_under_way(state) && self.driver().ride() == Some(ride) => {
+                self.check_true_ending(shared, at_ms, ride);
                 self.become_idle(shared, at_ms);
                 // After a ride without a signed bill, the node waits for the driver's word that the car is empty.
                 let is_unsigned = self.ride(at_ms, ride).is_some_and(|view| view.claimed.is_some());
@@ -408,7 +413,9 @@ impl Host {
                 person.task = Task::Boarding { trip, arrived_ms: at_ms, code: None, refused: 0 };
                 self.move_to(shared, at_ms, place);
                 self.execute(shared, at_ms, Action::Arrive(trip.ride));
-                self.knock(at_ms);
+                if !self.board_wrong_passenger(shared, at_ms, trip) {
+                    self.knock(at_ms);
+                }
             }
             Task::Boarding { trip, arrived_ms, code, refused } => {
                 let (ride, arrived_ms, code, refused) = (trip.ride, *arrived_ms, code.clone(), *refused);
@@ -423,10 +430,10 @@ impl Host {
                 let person = self.driver();
                 person.task = Task::Paying(trip);
                 person.next_ms = Some(at_ms + REPEAT_DELAY_MS);
-                self.say(
-                    at_ms,
-                    OutgoingKind::Call { agreement: trip.agreement, remark: Remark::There { at_ms } },
-                );
+                if !person.wrong_passengers.contains(&trip.agreement) {
+                    let remark = Remark::There { at_ms };
+                    self.say(at_ms, OutgoingKind::Call { agreement: trip.agreement, remark });
+                }
                 self.move_to(shared, at_ms, place);
                 self.bill(shared, at_ms, trip);
             }

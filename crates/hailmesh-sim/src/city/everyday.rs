@@ -17,6 +17,8 @@ const TUNNEL_MS: (u32, u32) = (3_000, 90_000);
 /// The length of the gap in which a rider orders, and how long after the order it may begin, milliseconds.
 const ORDER_GAP_MS: (u32, u32) = (3_000, 10_000);
 const ORDER_GAP_DELAY_MAX_MS: u32 = 2_000;
+/// The shortest and the longest outage of a phone, milliseconds.
+const OUTAGE_MS: (u32, u32) = (5_000, 3 * 3_600_000);
 /// TCP delivers a frame if the signal returns within this time. Later the node replaces the connection (P15.11).
 const RETRANSMISSION_MAX_MS: u64 = 2_000;
 
@@ -33,12 +35,17 @@ pub(super) struct Everyday {
     pub(super) vanishing: f64,
     /// How many addresses all phones share; none if each has its own.
     pub(super) addresses: Option<u32>,
+    /// The share of the phones with one outage of seconds to hours.
+    pub(super) outages: f64,
+    /// The share of the pickups at which another person gets in, and the driver starts without a code.
+    pub(super) wrong_passengers: f64,
 }
 
 impl fmt::Display for Everyday {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { automatic, cancelled, gaps, vanishing, addresses } = self;
+        let Self { automatic, cancelled, gaps, vanishing, addresses, outages, wrong_passengers } = self;
         write!(f, "automatic {automatic}, cancelled {cancelled}, gaps {gaps}, vanishing {vanishing}")?;
+        write!(f, ", outages {outages}, wrong passengers {wrong_passengers}")?;
         addresses.map_or(Ok(()), |count| write!(f, ", {count} addresses"))
     }
 }
@@ -61,6 +68,12 @@ impl Shared {
         self.options.everyday.is_some() && Draws::of(self.seed, 0xda2c, host.into(), arrived_ms).chance(0.75)
     }
 
+    /// Whether a driver who has arrived at this time takes another person for its passenger.
+    pub(super) fn takes_wrong_passenger(&self, host: u32, arrived_ms: u64) -> bool {
+        let share = self.options.everyday.map_or(0.0, |everyday| everyday.wrong_passengers);
+        Draws::of(self.seed, 0x3709, host.into(), arrived_ms).chance(share)
+    }
+
     /// The end of a host's latest gap in the signal that has begun by a time: 0 without one, and `u64::MAX` if the
     /// signal never returns.
     pub(super) fn signal_since_ms(&self, host: u32, at_ms: u64) -> u64 {
@@ -71,6 +84,7 @@ impl Shared {
             self.tunnel(everyday, host, period),
             self.gap_at_order(everyday, host),
             self.vanishing(everyday, host),
+            self.outage(everyday, host),
         ];
         gaps.into_iter().flatten().filter(|gap| gap.start <= at_ms).map(|gap| gap.end).max().unwrap_or(0)
     }
@@ -107,9 +121,22 @@ impl Shared {
 
     fn vanishing(&self, everyday: &Everyday, host: u32) -> Option<Range<u64>> {
         let mut draws = Draws::of(self.seed, 0x7a9b, host.into(), 0);
-        let life = self.order_ms(host).map_or(0..self.evening_ms(), |ms| ms..ms + self.patience_ms);
-        let from_ms = life.start + draws.next() % (life.end - life.start);
+        let from_ms = self.any_time_of(host, &mut draws);
         draws.chance(everyday.vanishing).then_some(from_ms..u64::MAX)
+    }
+
+    fn outage(&self, everyday: &Everyday, host: u32) -> Option<Range<u64>> {
+        let mut draws = Draws::of(self.seed, 0x7a9c, host.into(), 0);
+        draws.chance(everyday.outages).then(|| {
+            let from_ms = self.any_time_of(host, &mut draws);
+            from_ms..self.evening_ms().min(from_ms + u64::from(draws.log_uniform(OUTAGE_MS.0, OUTAGE_MS.1)))
+        })
+    }
+
+    /// A moment of a driver's day, or of a rider's wait.
+    fn any_time_of(&self, host: u32, draws: &mut Draws) -> u64 {
+        let life = self.order_ms(host).map_or(0..self.evening_ms(), |ms| ms..ms + self.patience_ms);
+        life.start + draws.next() % (life.end - life.start)
     }
 
     /// When the rider of a host orders; none for a car.
@@ -120,9 +147,9 @@ impl Shared {
 }
 
 impl Host {
-    /// A peer has connected. The relays of a town keep mail.
+    /// A peer has connected.
     pub(super) fn on_connected(&mut self, shared: &Shared, at_ms: u64, peer: PeerKey, host: u32) {
-        let keeps_mail = host == RELAY_HOST && shared.options.everyday.is_some();
+        let keeps_mail = host == RELAY_HOST && shared.options.has_mail;
         if let Some(market) = self.market.as_mut().filter(|_| keeps_mail) {
             market.peer_keeps_mail(self.clock.reads(at_ms), peer);
         }

@@ -28,6 +28,11 @@ impl Draws {
         (self.next() >> 11) as f64 / (1_u64 << 53) as f64
     }
 
+    /// A number between both whose logarithm is evenly spread.
+    pub(super) fn log_uniform(&mut self, least: u32, most: u32) -> u32 {
+        (f64::from(least) * (f64::from(most) / f64::from(least)).powf(self.unit())).round() as u32
+    }
+
     /// True with this probability.
     pub(crate) fn chance(&mut self, probability: f64) -> bool {
         probability > 0.0 && self.unit() < probability

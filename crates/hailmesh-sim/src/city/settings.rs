@@ -157,6 +157,8 @@ pub struct Options {
     pub(super) is_open: bool,
     /// Whether half of the relayed nodes have another relay.
     pub(super) has_second_relay: bool,
+    /// Whether the relays keep mail (P33).
+    pub(crate) has_mail: bool,
     /// What happens to phones all day, in the trial of a town.
     pub(super) everyday: Option<Everyday>,
     /// Whether the run has the checks of service, which cost time.

@@ -202,6 +202,12 @@ impl City {
         self.with(|settings| settings.signing = Signing::Real)
     }
 
+    /// Whether the relay of an open city keeps mail for absent nodes, as a real relay does. By default it keeps none.
+    pub const fn mail(mut self, has_mail: bool) -> Self {
+        self.options.has_mail = has_mail;
+        self
+    }
+
     /// Worker threads; the result is the same.
     pub fn threads(self, threads: usize) -> Self {
         self.with(|settings| settings.threads = threads)

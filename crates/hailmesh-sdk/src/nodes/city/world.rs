@@ -162,6 +162,7 @@ fn deliver(nodes: &[CityNode], id: ExternalId, message: ToExternal) {
     match (node.and_then(|node| node.inbox.as_ref()), message) {
         (Some(inbox), ToExternal::Input(input)) => inbox.deliver(input),
         (Some(inbox), ToExternal::RoundTrip(round_trip)) => inbox.set_round_trip(round_trip.into()),
+        (Some(inbox), ToExternal::KeepsMail(relay)) => inbox.report_mail_relay(relay),
         _ => {}
     }
 }

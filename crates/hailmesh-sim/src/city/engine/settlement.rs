@@ -1,6 +1,6 @@
-//! Shows the check *settled* both sides of each ride, at the end of a town's day.
+//! Shows the checks *settled* and *true ending* both sides of each ride, at the end of a town's day.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use hailmesh_market::Role;
 use hailmesh_types::AgreementId;
@@ -8,7 +8,7 @@ use hailmesh_wire::RideState;
 
 use super::Engine;
 use crate::checker::settlement::{SETTLING_MS, Settlement};
-use crate::city::host::Host;
+use crate::city::host::{Host, Person};
 use crate::city::shard::Shard;
 
 impl Engine {
@@ -20,7 +20,13 @@ impl Engine {
             let hosts = shards.iter().flat_map(Shard::hosts).filter(|host| host.role() == role);
             hosts.flat_map(|host| self.settlements(host)).collect::<BTreeMap<_, _>>()
         });
+        let wrong_passengers = wrong_passengers(shards);
         for (agreement, (rider, of_rider)) in riders {
+            let is_wronged = wrong_passengers.contains(&agreement) && of_rider.charges_rider();
+            if let Some(log) = self.service.as_mut().filter(|_| is_wronged) {
+                let what = format!("was never in the car, and shows {of_rider:?}");
+                log.checks.fail(self.end_ms, "true ending", rider, &what);
+            }
             let Some((car, of_driver)) = drivers.get(&agreement) else { continue };
             // Without mail, two nodes may never meet again (P24.11).
             let can_meet = self.shared.options.is_relayed || self.are_connected(rider, *car);
@@ -48,4 +54,13 @@ impl Engine {
         })
         .collect()
     }
+}
+
+/// The agreements under which a driver has carried another person than the rider.
+fn wrong_passengers(shards: &[Shard]) -> BTreeSet<AgreementId> {
+    let of_drivers = shards.iter().flat_map(Shard::hosts).filter_map(|host| match &host.person {
+        Person::Driver(driver) => Some(&driver.wrong_passengers),
+        _ => None,
+    });
+    of_drivers.flatten().copied().collect()
 }

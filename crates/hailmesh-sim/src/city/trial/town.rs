@@ -34,11 +34,12 @@ impl Trial {
     /// The trial of a seed in a whole town, with a real node's settings. It also has the checks of service.
     ///
     /// The town has 1 to 50 km a side, 1 to 40 cars, and up to two days of demand. Half of the towns begin with the
-    /// faults of [`Trial::of`]. All day, phones may sleep or lose their signal, and drivers may cancel.
+    /// faults of [`Trial::of`]. All day, phones may sleep or lose their signal, and drivers may cancel or take
+    /// the wrong passenger.
     #[must_use]
     pub fn in_town(seed: u64) -> Self {
         let draws = &mut Draws::of(seed, 0x7011, 0, 0);
-        let drivers = log_uniform(draws, 1, 40);
+        let drivers = draws.log_uniform(1, 40);
         let riders = draws.between(3, 10 + 2 * drivers);
         let town = Town::draw(draws, seed, drivers, riders);
         let mut settings = Settings {
@@ -60,7 +61,7 @@ impl Trial {
 
 impl Town {
     fn draw(draws: &mut Draws, seed: u64, drivers: u32, riders: u32) -> Self {
-        let side_m = log_uniform(draws, 1_000, 50_000);
+        let side_m = draws.log_uniform(1_000, 50_000);
         let blocks = draws.between(6, 20).max(side_m.div_ceil(BLOCK_MAX_M));
         let village =
             |draws: &mut Draws| Centre { x: draws.unit(), y: draws.unit(), weight: 0.3, spread_m: 500.0 };
@@ -68,7 +69,7 @@ impl Town {
             blocks_x: blocks,
             blocks_y: blocks,
             block_m: side_m / blocks,
-            speed_kmh: log_uniform(draws, 15, 70).into(),
+            speed_kmh: draws.log_uniform(15, 70).into(),
             centres: (0..draws.between(0, 3)).map(|_| village(draws)).collect(),
             // More than wanted, because the number of a Poisson process varies. The rest is cut off.
             riders_per_hour: f64::from(riders) * 2.0,
@@ -86,7 +87,7 @@ impl Town {
             grid,
             knowledge: *pick(draws, &[Knowledge::NoMap, Knowledge::Map, Knowledge::MapWithSpeeds]),
             patience_ms: draws.between(2, 45) * MINUTE_MS,
-            demand_ms: log_uniform(draws, least_ms, most_ms),
+            demand_ms: draws.log_uniform(least_ms, most_ms),
         }
     }
 
@@ -129,6 +130,8 @@ fn options(draws: &mut Draws) -> Options {
         gaps: *pick(draws, &[0.0, 0.2, 1.0]),
         vanishing: *pick(draws, &[0.0, 0.0, 0.2]),
         addresses: *pick(draws, &[None, None, Some(1), Some(3)]),
+        outages: *pick(draws, &[0.0, 0.3]),
+        wrong_passengers: *pick(draws, &[0.0, 0.2]),
     };
     Options {
         drivers: Some(DriverModel::CO_OP),
@@ -136,12 +139,8 @@ fn options(draws: &mut Draws) -> Options {
         has_second_relay: relays > 1,
         freezing: *pick(draws, &[0.0, 0.0, 0.3]),
         everyday: Some(everyday),
+        has_mail: true,
         checks_service: true,
         ..Options::default()
     }
-}
-
-/// A number between both whose logarithm is evenly spread.
-fn log_uniform(draws: &mut Draws, least: u32, most: u32) -> u32 {
-    (f64::from(least) * (f64::from(most) / f64::from(least)).powf(draws.unit())).round() as u32
 }

@@ -120,6 +120,9 @@ impl OpenRun {
         self.link(id).up_ms = self.now_ms;
         let relay = self.engine.relays.key_for(self.nodes[id.0].host);
         self.arrive(id, self.now_ms.max(ready_ms), Arrival::Connected { peer: relay, host: RELAY_HOST });
+        if self.engine.shared.options.has_mail {
+            self.plan(id, ready_ms, Due::Deliver(ToExternal::KeepsMail(relay)));
+        }
         self.tell_round_trip(id);
         for topic in topics {
             self.listen(id, topic, true);

@@ -16,7 +16,7 @@ use std::sync::Arc;
 
 use hailmesh_market::matching::TravelTime;
 use hailmesh_market::{Input, OutboundId, Output, RideId};
-use hailmesh_types::{AgreementId, Duration, GeoPoint, NetworkName, Role, Timestamp};
+use hailmesh_types::{AgreementId, Duration, GeoPoint, NetworkName, PeerKey, Role, Timestamp};
 use hailmesh_wire::Signatures;
 
 pub use self::checks::Findings;
@@ -44,6 +44,8 @@ pub enum ToExternal {
     Input(Input),
     /// What its pings measure from now on.
     RoundTrip(Duration),
+    /// This connected relay keeps mail.
+    KeepsMail(PeerKey),
 }
 
 /// A node of the application.

@@ -1,5 +1,7 @@
 //! A desk's orders among random crashes of the desk and of cars. `HAILMESH_FAULT_SEED` names one seed.
 
+mod true_ending;
+
 use std::collections::BTreeMap;
 
 use hailmesh_sdk::prelude::*;
@@ -89,6 +91,10 @@ fn run(seed: u64) {
 
 #[test]
 fn no_order_ends_without_a_ride() {
+    for_each_seed(run);
+}
+
+fn for_each_seed(run: fn(u64)) {
     let count = if std::env::var_os("HAILMESH_TEST_ALL").is_some() { 300 } else { 12 };
     let one = std::env::var("HAILMESH_FAULT_SEED").map(|seed| seed.parse().expect("a number"));
     let seeds = one.map_or(0..count, |seed| seed..seed + 1);

@@ -91,6 +91,15 @@ pub enum Action {
     EndAsAgreed(RideId),
     /// As [`Action::Cancel`], unless that costs more than this fee (P9.5).
     CancelWithin(RideId, Amount),
+    /// Say whether the passenger is in the car of a driver who has begun the ride without the code (riders; P8.21). A no
+    /// ends the ride with nothing due, also after the driver has finished it.
+    AnswerBoarding(RideId, bool),
+    /// End a search, or leave a car if that is free, without knowing where the passenger is (riders; P8.22).
+    #[doc(hidden)]
+    Leave(RideId),
+    /// Keep the car of this order's ride until a nearer one agrees (riders; P7.24).
+    #[doc(hidden)]
+    SeekNearerCar(RideId, Box<RideOrder>),
 }
 
 impl From<RideOrder> for Action {

@@ -640,6 +640,14 @@ impl Marketplace {
     pub(crate) fn dispatch(&mut self, to: &mut Responder, statement: AnyVerified) {
         let shared = &mut self.shared;
         match (&mut self.side, statement) {
+            (Side::Driver(driver), AnyVerified::Status(status)) => {
+                shared.on_status(to, &status);
+                driver.take_secret(shared, to);
+            }
+            (Side::Driver(driver), AnyVerified::Dispute(said)) => {
+                shared.on_opinion(to, &said.body().agreement_id, &said);
+                driver.apply_deferred_release(shared);
+            }
             (_, AnyVerified::Status(status)) => shared.on_status(to, &status),
             (_, AnyVerified::NoShow(said)) => shared.on_opinion(to, &said.body().agreement_id, &said),
             (_, AnyVerified::Dispute(said)) => shared.on_opinion(to, &said.body().agreement_id, &said),

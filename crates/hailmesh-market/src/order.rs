@@ -28,11 +28,22 @@ pub struct RideOrder {
     /// The terms of a desk. With them, the ride runs beside the node's other rides.
     #[doc(hidden)]
     pub desk: Option<Box<DeskTerms>>,
+    /// Drivers who have cancelled an earlier ride of this passenger, and are not asked again (P8.16).
+    #[doc(hidden)]
+    pub excluded_drivers: Vec<PublicKey>,
 }
 
 impl From<RideRequest> for RideOrder {
     fn from(request: RideRequest) -> Self {
-        Self { request, via: Vec::new(), is_for_passenger: false, is_parallel: false, id: None, desk: None }
+        Self {
+            request,
+            via: Vec::new(),
+            is_for_passenger: false,
+            is_parallel: false,
+            id: None,
+            desk: None,
+            excluded_drivers: Vec::new(),
+        }
     }
 }
 

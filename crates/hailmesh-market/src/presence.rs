@@ -14,6 +14,8 @@ const GRACE_PERIOD: Duration = Duration::from_secs(10);
 pub(crate) struct Presence {
     /// When the node last woke, or got a peer after it had lost all.
     back_at: Option<Timestamp>,
+    /// When the node got its first peer.
+    joined_at: Option<Timestamp>,
     /// Whether the node has lost its last peer.
     is_cut_off: bool,
     /// When the last message of any peer came.
@@ -39,9 +41,15 @@ impl Presence {
     }
 
     pub(crate) fn got_peer(&mut self, now: Timestamp) {
+        self.joined_at.get_or_insert(now);
         if std::mem::take(&mut self.is_cut_off) {
             self.back_at = Some(now);
         }
+    }
+
+    /// Since when the node has run with a peer, without a gap.
+    pub(crate) fn online_since(&self) -> Option<Timestamp> {
+        self.joined_at.filter(|_| !self.is_cut_off).map(|at| at.max(self.back_at.unwrap_or(at)))
     }
 
     /// The end of the grace, if the node has only just come back.

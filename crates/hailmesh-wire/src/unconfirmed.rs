@@ -1,12 +1,20 @@
 //! How statements mark a ride that its driver has begun without the boarding secret (P8.19).
 
-use crate::{EndReason, Extensions, Void};
+use crate::{Dispute, EndReason, Extensions, Void};
 
 const TYPED_CODE: u16 = 0x005d;
 
 impl EndReason {
     /// The driver has driven a rider whose node has not confirmed the boarding.
     pub const UNCONFIRMED_RIDE: Self = Self::Other(10);
+    /// The rider says that its passenger is not in the car.
+    pub const WRONG_PASSENGER: Self = Self::Other(11);
+}
+
+impl Dispute {
+    /// The dispute text by which a rider denies a boarding that rests on the driver's word.
+    #[doc(hidden)]
+    pub const NOT_ABOARD: &str = "the passenger was not in this car";
 }
 
 impl Void {

@@ -112,6 +112,19 @@ messages! {
             "erased other people's contact details from {count} {} that ended more than {retention} ago",
             if *count == 1 { "ride" } else { "rides" }
         ),
+
+        // ---- about a boarding ----
+        BoardingUnconfirmed { ride: String } = "boarding_unconfirmed" => format!(
+            "{ride}: the driver has started the ride without the code: say whether the passenger is in this car, with \
+             `hailmesh ride confirm-boarding` or `deny-boarding`"
+        ),
+        WrongPassenger { ride: String } = "wrong_passenger" =>
+            format!("{ride}: the rider is not in your car, so you have the wrong passenger: the rider owes nothing"),
+        CancelledAboard { ride: String } = "cancelled_aboard" => format!(
+            "{ride}: the rider's node cancelled before it knew of the boarding: drive on, and finish the ride as usual"
+        ),
+        DistanceUnknown { ride: String } = "distance_unknown" =>
+            format!("{ride}: your node has had no position on the way, so the bill charges no distance"),
     }
 }
 

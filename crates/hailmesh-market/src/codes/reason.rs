@@ -36,6 +36,7 @@ messages! {
         // ---- of a DISPUTE ----
         BillDeclined = "bill_declined" => Dispute::DECLINED,
         BillInvalid = "bill_invalid" => Dispute::WRONG_SUM,
+        NotAboard = "not_aboard" => Dispute::NOT_ABOARD,
     }
 }
 
@@ -45,6 +46,7 @@ impl Reason {
         match dispute.text.as_str() {
             Dispute::DECLINED => Some(Self::BillDeclined),
             Dispute::WRONG_SUM => Some(Self::BillInvalid),
+            Dispute::NOT_ABOARD => Some(Self::NotAboard),
             _ => None,
         }
     }

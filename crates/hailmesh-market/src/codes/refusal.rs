@@ -84,6 +84,7 @@ messages_as! {
         // ---- bills ----
         TooManyBills = "too_many_bills" =>
             Bill.says("no more final fares can be proposed: wait for the rider, or end the ride alone"),
+        // No node gives this refusal. Programs may still name it.
         DistanceMissing = "distance_missing" =>
             bad("distance", "missing", "how far you drove, since the ride had no destination"),
         FareTooLarge { detail: String } = "fare_too_large" =>
@@ -117,6 +118,8 @@ messages_as! {
 
         // ---- a new variant goes last, so that released ones keep their discriminants ----
         FeeDue { sum: Money } = "fee_due" => Fee.says(format!("cancelling now costs {sum}")),
+        NoBoardingToAnswer = "no_boarding_to_answer" =>
+            Bill.says("no boarding of this ride rests on the driver's word alone"),
     }
 }
 

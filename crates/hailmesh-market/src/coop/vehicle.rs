@@ -57,7 +57,7 @@ impl Shared {
         let is_news = |one: &&Agreement| one.is_firm() && !one.was_told_revoked && self.is_revoked(one);
         let Some(one) = self.agreements.get(&slot).filter(is_news) else { return };
         let ride = self.name_of(one.bound.ride);
-        let notice = if one.is_boarded() {
+        let notice = if one.is_in_progress() {
             Notice::DriverRevokedOnBoard { ride }
         } else {
             Notice::DriverRevoked { ride }
@@ -97,7 +97,7 @@ impl Shared {
         // The rider is about to get in when the car is there.
         let is_withheld = one.phase == RideState::Arrived
             || one.firm_at.is_some_and(|at| one.heard > at.max(self.started) + VEHICLE_TIMEOUT);
-        if one.is_boarded() || !(is_withheld || one.secrets.contains_key(&SecretPurpose::Vehicle)) {
+        if one.is_in_progress() || !(is_withheld || one.secrets.contains_key(&SecretPurpose::Vehicle)) {
             return false;
         }
         if self.coop.misstated.len() >= MISSTATED_MAX {

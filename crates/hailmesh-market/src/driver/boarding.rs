@@ -52,7 +52,7 @@ impl Driver {
         }
         let begun = shared.firm_slot(ride, &[RideState::InProgress]).ok();
         let unconfirmed =
-            begun.filter(|slot| shared.agreements.get(slot).is_some_and(Agreement::is_unconfirmed));
+            begun.filter(|slot| shared.agreements.get(slot).is_some_and(Agreement::runs_on_word));
         let slot = unconfirmed.map_or_else(|| shared.firm_slot(ride, &phases), Ok)?;
         if let Some(secret) = read_boarding_secret(&text) {
             return if self.boarded(shared, slot, secret, shared.now) {
@@ -96,6 +96,7 @@ impl Driver {
         let slot = shared.firm_slot(ride, &[RideState::Arrived, RideState::InProgress])?;
         let progress = begin_trip(shared, slot, typed_at(shared, slot));
         shared.persist(progress);
+        shared.send_status(slot);
         shared.post_unless_delivered(slot, Kind::BoardAsk, shared.now);
         shared.arm_outbox();
         self.expect_end(shared, slot);
@@ -180,16 +181,23 @@ impl Driver {
 
     /// The rider's node gave the secret for the code.
     pub(crate) fn on_board_answer(&mut self, shared: &mut Shared, slot: SlotRef, answer: &Responder) {
-        let secret = answer.attachments.iter().find_map(|attachment| match attachment {
-            Attachment::BoardingSecret(secret) => Some(*secret),
-            _ => None,
-        });
+        let secret = secret_in(answer);
         // The destination first: a rider who has misstated the ride must not board.
         shared.take_openings(slot, answer);
         if !self.end_if_misstated(shared)
             && !secret.is_some_and(|secret| self.boarded(shared, slot, secret, typed_at(shared, slot)))
         {
             boarding_refused(shared, slot, BoardingRefusal::NoSecret);
+        }
+    }
+
+    /// P8.21: a rider who has confirmed the boarding sends the secret with its STATUS.
+    pub(crate) fn take_secret(&mut self, shared: &mut Shared, status: &Responder) {
+        let slot = self.slot_ref(self.lane.slot);
+        if let Some(secret) = secret_in(status)
+            && shared.agreements.get(&slot).is_some_and(Agreement::runs_on_word)
+        {
+            self.boarded(shared, slot, secret, shared.now);
         }
     }
 
@@ -236,9 +244,16 @@ impl Driver {
     }
 }
 
+fn secret_in(frame: &Responder) -> Option<[u8; 16]> {
+    frame.attachments.iter().find_map(|attachment| match attachment {
+        Attachment::BoardingSecret(secret) => Some(*secret),
+        _ => None,
+    })
+}
+
 /// Ends the waiting at this time, unless the trip has begun already.
 fn begin_trip(shared: &mut Shared, slot: SlotRef, at: Timestamp) -> Option<Record> {
-    let one = shared.agreements.get_mut(&slot).filter(|one| !one.is_boarded())?;
+    let one = shared.agreements.get_mut(&slot).filter(|one| !one.is_in_progress())?;
     let at = at.max(one.arrived_at.unwrap_or(at));
     one.phase = RideState::InProgress;
     one.boarded_at = Some(at);

@@ -4,16 +4,27 @@ use hailmesh_types::Duration;
 use hailmesh_wire::{Ack, Confirm, Cosign, Extensions, Kind, RejectReason, Release, RideState, Verified};
 
 use super::Driver;
-use crate::exchange::Responder;
+use crate::codes::Notice;
+use crate::exchange::{About, Responder};
 use crate::handshake::{DriverEvent, DriverWrite};
 use crate::journal::{Record, SlotRef};
 use crate::output::Event;
+use crate::ride::Agreement;
 use crate::ride::ending::EndingTerms;
 use crate::shared::Shared;
 use crate::timers::Timer;
 
 /// How long after its ACK a driver asks where to come. By then the rider is firm, too.
 const PICKUP_QUERY_DELAY: Duration = Duration::from_millis(300);
+
+impl Agreement {
+    /// P8.22: whether the rider's cancellation has crossed the boarding, so that the ride runs on to its bill.
+    fn defers_release(&self) -> bool {
+        let has_passenger =
+            self.is_firm() && self.is_in_progress() && !(self.runs_on_word() && self.is_denied());
+        has_passenger && self.complete.is_none() && self.cancellation().is_some()
+    }
+}
 
 impl Driver {
     /// P6.10: the rider has not confirmed in time.
@@ -113,13 +124,37 @@ impl Driver {
             slot.filter(|slot| shared.agreements.get(slot).is_some_and(|one| one.counterparty() == rider));
         let record = ours.and_then(|slot| {
             shared.follow_peer(slot, to.peer);
-            shared.heard_where(&slot, |kind| kind == Kind::Void);
+            // The answer to a bill says nothing of the VOID that follows that bill.
+            if !matches!(to.about, Some(About::Row(_, Kind::Complete))) {
+                shared.heard_where(&slot, |kind| kind == Kind::Void);
+            }
             let record = shared.note_theirs(slot, release);
             let contradiction = shared.witness.observe_release(shared.now, release);
             shared.accuse(contradiction);
             record
         });
+        if let Some(one) =
+            ours.and_then(|slot| shared.agreements.get(&slot)).filter(|one| one.defers_release())
+        {
+            let notice =
+                record.as_ref().map(|_| Notice::CancelledAboard { ride: shared.name_of(one.bound.ride) });
+            shared.persist(record);
+            notice.into_iter().for_each(|notice| shared.tell(notice));
+            return to.nothing();
+        }
         self.apply_with(shared, to, body.to, event, record, EndingTerms::default());
+        ours.into_iter().for_each(|slot| shared.correct_end(slot));
+    }
+
+    /// P8.22: ends a ride that has outlasted its rider's RELEASE, once it is billed or its boarding is denied.
+    pub(crate) fn apply_deferred_release(&mut self, shared: &mut Shared) {
+        let slot = self.slot_ref(self.lane.slot);
+        let one = shared.agreements.get(&slot).filter(|one| one.is_firm() && !one.defers_release());
+        if let Some(release) = one.and_then(Agreement::cancellation) {
+            let accept = release.body().accept_id;
+            let event = DriverEvent::Release { release: release.id(), accept, rider: *release.signer() };
+            self.apply(shared, &mut Responder::none(), slot.key, event);
+        }
     }
 
     pub(crate) fn on_cosign(&mut self, shared: &mut Shared, to: &mut Responder, cosign: &Verified<Cosign>) {
@@ -138,6 +173,7 @@ impl Driver {
             same_total,
         };
         let ours = slot.filter(|_| one.is_some_and(|one| one.counterparty() == *cosign.signer()));
+        let was_on_word = one.is_some_and(Agreement::runs_on_word);
         if ours.is_some() {
             let witnessed = shared.witness.observe_cosign(shared.now, cosign);
             shared.accuse(witnessed);
@@ -155,10 +191,7 @@ impl Driver {
         // P6.19: a COSIGN after the end changes no state, only what the user sees.
         let ended = ours.and_then(|slot| shared.agreements.get(&slot)).filter(|one| one.ended.is_some());
         let settled = ended.filter(|_| record.is_some()).map(|one| one.bound.ride);
-        let is_unconfirmed = |slot: &SlotRef| {
-            shared.agreements.get(slot).is_some_and(|one| one.is_firm() && one.is_unconfirmed())
-        };
-        if let Some(slot) = ours.filter(|_| same_total).filter(is_unconfirmed) {
+        if let Some(slot) = ours.filter(|_| same_total && was_on_word) {
             self.confirm_boarding(shared, slot);
         }
         self.apply_with(shared, to, body.to, event, record, EndingTerms::default());

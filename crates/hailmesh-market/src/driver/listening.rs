@@ -76,7 +76,7 @@ impl Driver {
     pub(crate) fn expect_end(&mut self, shared: &mut Shared, slot: SlotRef) {
         let Some(one) = shared.agreements.get(&slot) else { return };
         let Some(firm) = one.firm_at else { return };
-        let boarded = one.is_boarded();
+        let boarded = one.is_in_progress();
         let starts = one.boarded_at.unwrap_or_else(|| firm + one.accept.body().eta);
         let ends = starts + one.ride_time();
         self.ride_ends = Some(ends);

@@ -49,7 +49,7 @@ impl Driver {
         }
         shared.tell(Notice::MisstatedEnded { ride: shared.name_of(one.bound.ride) });
         let mut event = DriverEvent::Cancel;
-        if one.is_boarded() {
+        if one.is_in_progress() {
             // After boarding only a bill leads to an end (P6.18). This bill's total is zero.
             let all = one.owed(shared.now, None);
             let free = Completion { dist_m: Some(0), discount: Some(all), ..Completion::default() };

@@ -243,7 +243,11 @@ impl Driver {
             Action::NoShow(ride) => self.claim_no_show(shared, ride),
             Action::SharePosition(_) => Err(Refusal::DriverAlwaysShares),
             Action::Order(_) => Err(Refusal::DriverCannotRequest),
-            Action::AcceptFare(..) | Action::EndAsAgreed(_) => Err(Refusal::RidersOnly),
+            Action::AcceptFare(..)
+            | Action::EndAsAgreed(_)
+            | Action::AnswerBoarding(..)
+            | Action::Leave(_)
+            | Action::SeekNearerCar(..) => Err(Refusal::RidersOnly),
             // The marketplace carries these out itself, for both sides alike.
             #[expect(deprecated, reason = "it is flattened before")]
             Action::Command(_)

@@ -132,15 +132,13 @@ impl Driver {
         // Another bill for the same drive needs no figures again.
         let last = one.complete.as_ref().map(|complete| complete.body());
         let dist = figures.dist_m.or(last.map(|last| last.dist));
-        if accept.fare_kind == FareKind::Metered && dist.is_none() {
-            return Err(Refusal::DistanceMissing);
-        }
         let (tariff, confirm) = tariff_of(one.offer.body()).zip(one.confirm.as_ref()).ok_or_else(unknown)?;
         let driven = || Duration::between(one.boarded_at.unwrap_or(shared.now), shared.now);
         let is_metered = accept.fare_kind == FareKind::Metered;
         let under_way = if is_metered { driven() } else { request.ride_time };
+        let driven_m = if is_metered { one.driven_m(shared.here.as_ref()) } else { request.dist };
         let measured = Figures {
-            dist: dist.unwrap_or(request.dist),
+            dist: dist.unwrap_or(driven_m),
             ride_time: figures
                 .ride_time
                 .or(last.map(|last| last.ride_time))
@@ -181,6 +179,10 @@ impl Driver {
         }
         self.apply(shared, &mut Responder::none(), slot.key, DriverEvent::Complete { complete: id });
         shared.timers.set(Timer::Cosign(slot), shared.now + shared.config.timers.cosign);
+        if is_metered && dist.is_none() && driven_m == 0 {
+            shared.tell(Notice::DistanceUnknown { ride: shared.name_of(ride) });
+        }
+        self.apply_deferred_release(shared);
         Ok(Response::Ride(ride))
     }
 
@@ -238,7 +240,7 @@ impl Driver {
     /// P6.18: ends a ride after boarding without the rider's signature.
     pub(super) fn end_alone(&mut self, shared: &mut Shared, ride: RideId) -> Result<Response, Refusal> {
         let slot = shared.slot_of_ride(ride)?;
-        let one = shared.agreements.get(&slot).filter(|one| one.is_boarded() && one.ended.is_none());
+        let one = shared.agreements.get(&slot).filter(|one| one.is_in_progress() && one.ended.is_none());
         let Some(one) = one else { return Err(shared.wrong_state(ride, &[RideState::InProgress])) };
         if one.complete.is_none() {
             return Err(Refusal::NotCompleted);

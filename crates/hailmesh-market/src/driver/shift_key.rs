@@ -373,7 +373,7 @@ fn lane_of_agreements(shared: &Shared, key: &PublicKey) -> DriverLane {
                 .filter(|_| one.firm_at.is_some() || one.ended.is_some())
                 .map(|confirm| confirm.id()),
             arrived: one.arrived_at.is_some(),
-            boarded: one.is_boarded() && !one.is_unconfirmed(),
+            boarded: one.is_in_progress() && !one.runs_on_word(),
             completes: one.completes(),
             ended: one.ended.map(|ended| (ended.outcome, ended.proof)),
         }

@@ -45,7 +45,7 @@ impl Driver {
     ) {
         // P8.19: without the secret, a claim has the outcome that needs no proof of a meeting.
         let is_unconfirmed =
-            || shared.agreements.get(&self.slot_ref(self.lane.slot)).is_some_and(Agreement::is_unconfirmed);
+            || shared.agreements.get(&self.slot_ref(self.lane.slot)).is_some_and(Agreement::runs_on_word);
         let event = if matches!(event, DriverEvent::EndAlone) && is_unconfirmed() {
             DriverEvent::NoShow
         } else {
@@ -125,8 +125,11 @@ impl Driver {
         let Some(one) = shared.agreements.get(&slot).cloned() else { return Vec::new() };
         let firm = one.firm_at.is_some();
         let release = one.last_statement(Kind::Release, false).map(|stored| stored.id);
-        let is_unconfirmed =
-            one.is_unconfirmed() && matches!(outcome, Outcome::NoShowClaimed | Outcome::RiderReleased);
+        let is_on_word =
+            one.runs_on_word() && matches!(outcome, Outcome::NoShowClaimed | Outcome::RiderReleased);
+        let is_wrong_passenger = is_on_word && one.is_denied();
+        let is_unconfirmed = is_on_word && !is_wrong_passenger;
+        let has_crossed = one.is_in_progress() && one.cancellation().is_some();
         let alone = outcome == Outcome::CompletedUnilateral || is_unconfirmed;
         let is_misstated = terms.reason == EndReason::PlaceMismatch;
         let claims_fare = alone && !is_misstated;
@@ -180,13 +183,15 @@ impl Driver {
         if let Some(void) = &void {
             records.extend(shared.agreements.get_mut(&slot).and_then(|one| one.note(void, true)));
             // P5.5: only a firm rider needs to be told. Another rider, or one that has signed an
-            // end itself, repeats its own statement until this VOID answers it.
-            if firm && release.is_none() && !answered {
+            // end itself, repeats its own statement until this VOID answers it, unless it was deferred.
+            if firm && (release.is_none() || has_crossed) && !answered {
                 records.extend(shared.queue(slot, Kind::Void, void.id(), void.bytes(), shared.now));
             }
         }
         records.push(shared.close(slot, outcome, proof));
-        if alone && release.is_some() && one.signed_cost() < Some(one.fare()) {
+        if is_wrong_passenger {
+            shared.tell(Notice::WrongPassenger { ride: shared.name_of(one.bound.ride) });
+        } else if alone && release.is_some() && !has_crossed && one.signed_cost() < Some(one.fare()) {
             self.left_in_the_car(shared, &one);
         } else if claims_fare || outcome == Outcome::Completed {
             self.move_with_ride(shared, one.boarded_at, one.destination());
@@ -216,5 +221,5 @@ impl Driver {
 /// Whether a rider has left this car, or has not come to it, although it was not late.
 fn is_left(one: &Agreement, outcome: Outcome, now: Timestamp) -> bool {
     let is_late = one.arrived_at.is_none() && now > one.accept.body().pickup_by;
-    outcome != Outcome::DriverCancelled && !one.is_boarded() && !is_late
+    outcome != Outcome::DriverCancelled && !one.is_in_progress() && !is_late
 }

@@ -119,7 +119,7 @@ impl Shared {
         let Some(stored) = one.statements.iter().find(|stored| stored.id == id) else { return };
         let (kind, bytes) = (stored.kind, Arc::clone(&stored.bytes));
         let (peer, addrs) = (one.peer(), one.addrs.clone());
-        let frame = self.stored_frame(slot, kind, &bytes);
+        let frame = self.stored_frame(slot, kind, &bytes, to.answers(&peer));
         let about = if self.outbox.contains(&id) { About::Row(id, kind) } else { About::Once };
         let ask = self.send(to, peer, addrs, frame, about);
         let periods = self.config.timers;
@@ -136,10 +136,12 @@ impl Shared {
     }
 
     /// A stored statement. An ACK comes with the vehicle, and a VOID behind a bill that the rider may yet sign (P9.10).
-    fn stored_frame(&self, slot: SlotRef, kind: Kind, bytes: &Arc<[u8]>) -> Frame {
+    fn stored_frame(&self, slot: SlotRef, kind: Kind, bytes: &Arc<[u8]>, is_answer: bool) -> Frame {
         let frame = Frame::statement(bytes);
         let Some(one) = self.agreements.get(&slot) else { return frame };
-        let is_unanswered = || !one.is_declined() && one.count_heard(Kind::Release) == 0;
+        // A rider answers an attached VOID with a new RELEASE, so the answer to a RELEASE is the VOID alone.
+        let has_crossed = || !is_answer && one.cancellation().is_some();
+        let is_unanswered = || !one.is_declined() && (one.count_heard(Kind::Release) == 0 || has_crossed());
         if let Some(bill) = one.complete.as_ref().filter(|_| kind == Kind::Void && is_unanswered()) {
             return Frame::statement(bill.bytes()).with(Attachment::Statement(bytes.to_vec()));
         }
@@ -162,7 +164,7 @@ impl Shared {
                 continue;
             }
             let addrs = self.agreements.get(&row.slot).map(|one| one.addrs.clone()).unwrap_or_default();
-            let frame = self.stored_frame(row.slot, row.kind, &row.bytes);
+            let frame = self.stored_frame(row.slot, row.kind, &row.bytes, false);
             let about = About::Row(row.statement, row.kind);
             let ask = self.send(&mut Responder::none(), row.peer, addrs, frame, about);
             self.outbox.sent(&row.statement, ask, self.now, &periods);

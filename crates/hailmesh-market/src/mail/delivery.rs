@@ -78,6 +78,7 @@ impl Shared {
             .read
             .retain(|slot, read| read.tag != LetterTag::default() && self.agreements.contains_key(slot));
         relay.is_busy = false;
+        relay.is_read = false;
         relay.begin_round(MAIL_PERIOD);
         self.mail.fetch_at.get_or_insert(self.now + FETCH_INTERVAL);
         self.catch_up_at_relay(peer);
@@ -122,6 +123,7 @@ impl Shared {
         let post = if fetch.is_none() && relay.is_post_due { self.next_post(relay) } else { None };
         let Some(relay) = self.mail.relays.get_mut(&peer) else { return };
         relay.fetches_left = if fetch.is_some() { relay.fetches_left - 1 } else { 0 };
+        relay.is_read |= fetch.is_none();
         let (frame, about) = match (fetch, post) {
             (Some(fetch), _) => (fetch, About::Mail(None)),
             (None, Some((slot, letter, post))) => {

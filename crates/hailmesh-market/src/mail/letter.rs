@@ -1,8 +1,10 @@
 //! What a side of a ride writes into its letter, and what it takes from the other side's (P33.2, P33.5).
 
+use std::sync::Arc;
+
 use hailmesh_types::{Role, StatementId};
 use hailmesh_wire::mail::{ACKNOWLEDGED_MAX, Letter, Mailbox};
-use hailmesh_wire::{AnyStatement, AnyVerified, BoardAsk, Kind, Signed};
+use hailmesh_wire::{AnyStatement, AnyVerified, Extensions, Kind, Status};
 
 use crate::exchange::Responder;
 use crate::journal::{SecretPurpose, SlotRef};
@@ -22,9 +24,9 @@ pub(super) const fn is_mailed(kind: Kind) -> bool {
 }
 
 impl Agreement {
-    /// The code of a ride that this driver has begun on its own word, until a bill carries it (P8.19).
-    fn mailed_code(&self) -> Option<Signed<BoardAsk>> {
-        (self.is_firm() && self.is_unconfirmed() && self.complete.is_none()).then(|| self.typed_code())?
+    /// Whether this driver has begun the ride on its own word, and no bill says so yet (P8.19).
+    fn mails_its_word(&self) -> bool {
+        self.role() == Role::Driver && self.complete.is_none() && self.runs_on_word()
     }
 
     /// The mailbox into which this side posts, or else the other side. A ride has them once it is firm, and its
@@ -39,7 +41,7 @@ impl Agreement {
 impl Shared {
     /// Whether the other side may lack something that this side has signed.
     pub(super) fn is_undelivered(&self, one: &Agreement) -> bool {
-        self.outbox.holds_row_of(one.slot()) || one.has_undelivered_notes() || one.mailed_code().is_some()
+        self.outbox.holds_row_of(one.slot()) || one.has_undelivered_notes() || one.mails_its_word()
     }
 
     /// The letter of this side. With `acknowledges`, it also answers that of the other side.
@@ -52,15 +54,34 @@ impl Shared {
             letter.notes_heard = book.heard();
         }
         let statements = self.lacking_statements(one, acknowledges).map(|stored| &stored.bytes[..]);
-        let code = one.mailed_code();
+        let word = self.drivers_word(one);
         for envelope in
-            statements.chain(code.as_ref().map(|ask| &ask.bytes()[..])).chain(book.undelivered_envelopes())
+            statements.chain(word.iter().map(|envelope| &envelope[..])).chain(book.undelivered_envelopes())
         {
             if !letter.add(envelope) {
                 break;
             }
         }
         letter
+    }
+
+    /// The typed code, and a STATUS that says that the ride has begun. Each call gives the same bytes.
+    fn drivers_word(&self, one: &Agreement) -> Vec<Arc<[u8]>> {
+        if !one.mails_its_word() {
+            return Vec::new();
+        }
+        let status = || {
+            let body = Status {
+                to: one.counterparty(),
+                issued: one.boarded_at?,
+                nonce: Default::default(),
+                reply_to: None,
+                entries: vec![one.status_entry()?],
+                ext: Extensions::NONE,
+            };
+            Some(Arc::clone(self.sign(&*self.keys.signer(&one.slot().key)?, body).bytes()))
+        };
+        one.typed_code().map(|ask| Arc::clone(ask.bytes())).into_iter().chain(status()).collect()
     }
 
     /// The statements of the outbox. A VOID brings the steps before it, which its end has taken out of the outbox. It
@@ -87,7 +108,8 @@ impl Shared {
         let is_of_ride = statement.network() == self.network
             && *statement.signer() == one.counterparty()
             && statement.to() == Some(&slot.key);
-        let is_understood = is_mailed(statement.kind()) && statement.ext().unknown_critical().is_none();
+        let is_expected = is_mailed(statement.kind()) || statement.kind() == Kind::Status;
+        let is_understood = is_expected && statement.ext().unknown_critical().is_none();
         let is_wanted = is_of_ride && is_understood && !one.knows(&statement.id());
         is_wanted.then(|| statement.verify_with(&*self.signatures).ok())?
     }
@@ -107,8 +129,10 @@ impl Marketplace {
     /// Handles each statement of a letter as if it had come alone, and then the letter's acknowledgement.
     pub(super) fn take_letter(&mut self, slot: SlotRef, letter: Letter) {
         for envelope in letter.statements {
-            if let Some(statement) = self.shared.mailed_statement(slot, envelope) {
-                self.dispatch(&mut Responder::none(), statement);
+            match self.shared.mailed_statement(slot, envelope) {
+                Some(AnyVerified::Status(status)) => self.shared.note_drivers_word(slot, &status),
+                Some(statement) => self.dispatch(&mut Responder::none(), statement),
+                None => {}
             }
         }
         self.shared.take_acknowledgement(slot, &letter.heard, letter.notes_heard);

@@ -43,6 +43,8 @@ struct MailRelay {
     /// Whether an exchange is open. With one at a time, no letter overtakes a later one.
     is_busy: bool,
     is_post_due: bool,
+    /// Whether a round of FETCHes has ended on the present connection.
+    is_read: bool,
     /// How many more FETCHes may follow now. A relay cannot keep a node asking.
     fetches_left: usize,
     /// How long after their end those FETCHes ask about rides.
@@ -70,6 +72,11 @@ impl Mail {
     pub(crate) fn holds(&self, slot: SlotRef, statement: &StatementId) -> bool {
         let mut letters = self.relays.values().filter_map(|relay| relay.posted.get(&slot));
         letters.any(|letter| letter.is_stored && letter.statements.contains(statement))
+    }
+
+    /// The relays whose mail this node has not read since it last connected to them.
+    pub(crate) fn unread_relays(&self) -> impl Iterator<Item = &PeerKey> {
+        self.relays.iter().filter(|(_, relay)| !relay.is_read).map(|(peer, _)| peer)
     }
 
     pub(crate) fn next_due(&self) -> Option<Timestamp> {

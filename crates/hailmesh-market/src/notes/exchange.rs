@@ -155,7 +155,7 @@ impl Shared {
             self.prepared.card.phone.clone().map(NoteContent::Phone).into_iter().collect();
         if let Some(labels) = self.prepared.places.get(&one.bound.ride) {
             due.push(NoteContent::PickupLabel(labels.pickup.expose().clone()));
-            due.extend(one.is_boarded().then(|| NoteContent::DropLabel(labels.drop.expose().clone())));
+            due.extend(one.is_in_progress().then(|| NoteContent::DropLabel(labels.drop.expose().clone())));
         }
         let is_said = |content: &NoteContent| {
             book.entries

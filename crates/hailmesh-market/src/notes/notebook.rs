@@ -159,7 +159,7 @@ impl Agreement {
 
     /// The driver's claim, if the rider has agreed to it (P9.10).
     pub(crate) fn agreed_claim(&self) -> Option<Amount> {
-        self.claim()?;
+        self.stated_claim()?;
         self.notebook()
             .first(|entry| if let NoteContent::Agreed(sum) = entry.content { Some(sum) } else { None })
     }

@@ -55,7 +55,7 @@ impl Notebook {
         let bills = one.statements.iter().filter(|stored| stored.kind == Kind::Complete).count();
         let waiting = one.statements.iter().filter(|stored| is_unanswered(&stored.id));
         let steps = waiting.filter_map(|stored| match stored.kind {
-            Kind::Arrived if !one.is_boarded() => Some((PushReason::Arrived, 0)),
+            Kind::Arrived if !one.is_in_progress() => Some((PushReason::Arrived, 0)),
             Kind::Complete | Kind::Void if bills > 0 => Some((PushReason::Bill, bills)),
             Kind::Void | Kind::NoShow => Some((PushReason::Cancelled, 0)),
             _ => None,

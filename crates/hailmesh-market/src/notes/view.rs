@@ -121,7 +121,7 @@ pub(crate) fn notes_of(
     });
     let on_card = || one.contact().filter(|_| one.role() == Role::Driver).map(|card| card.phone);
     let envelope = |entry: &Entry| Arc::clone(entry.note.bytes());
-    let is_waiting = one.is_firm() && !one.is_boarded() && one.is_car_there();
+    let is_waiting = one.is_firm() && !one.is_in_progress() && one.is_car_there();
     let said_since = one.unwitnessed_arrival().filter(|_| is_waiting).map(|at| one.wait_start(at));
     let waits_since = one.waits_since().filter(|_| is_waiting);
     let is_waiting_unwitnessed = said_since.is_some() && said_since < waits_since;
@@ -139,7 +139,7 @@ pub(crate) fn notes_of(
         }),
         drop: drop.filter(|label| !label.is_empty()).map(|label| Private(label.to_string())),
         is_waiting_unwitnessed,
-        billed: one.claim().and(one.total()).map(money),
+        billed: one.stated_claim().and(one.total()).map(money),
         waiting: said_since.or(waits_since).map(|since| (since, since + one.no_show_wait())),
         waiting_free_until: waits_since
             .filter(|_| !is_waiting_unwitnessed)

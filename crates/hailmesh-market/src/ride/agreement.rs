@@ -11,9 +11,10 @@ use hailmesh_wire::{
     Signed, Verified, final_fare, tariff_of,
 };
 
+use super::track::{Seen, Track};
 use crate::input::Origin;
 use crate::journal::{Bound, Record, SecretPurpose, SlotRef};
-use crate::matching::desk_pickup_at;
+use crate::matching::{RIDE_MAX_M, desk_pickup_at};
 use crate::route::Route;
 use crate::tables::rates::Bucket;
 use crate::tables::sorted::SortedMap;
@@ -32,13 +33,6 @@ pub(crate) enum CardState {
     Known(Arc<MemberCard>),
     /// Another card has come. Asking again would only use up what a relay carries for the ride.
     Wrong,
-}
-
-/// A place, and when a party was there.
-#[derive(Debug, Clone, Copy)]
-pub(crate) struct Seen {
-    pub(crate) point: Private<GeoPoint>,
-    pub(crate) at: Timestamp,
 }
 
 /// A right boarding code that a rider's node has got.
@@ -109,6 +103,9 @@ pub(crate) struct Agreement {
     pub(crate) jump: Option<Seen>,
     /// Where it was when it last got any further, and when this node heard that.
     pub(crate) moved: Option<Seen>,
+    /// The least distance of the car from the pickup, metres, and when its rider heard of it.
+    pub(crate) nearest: Option<(f64, Timestamp)>,
+    pub(crate) track: Track,
     /// When this node last sent its position to the other side, and that position.
     pub(crate) told: Option<(Timestamp, Seen)>,
     /// Whether it has said with that position that the car is only somewhere near there.
@@ -179,6 +176,8 @@ impl Agreement {
             hidden_since: None,
             jump: None,
             moved: None,
+            nearest: None,
+            track: Track::default(),
             told: None,
             has_told_hidden: false,
             positions: Bucket::default(),
@@ -241,7 +240,8 @@ impl Agreement {
         self.firm_at.is_some() && self.ended.is_none()
     }
 
-    pub(crate) fn is_boarded(&self) -> bool {
+    /// Whether this side's ride has reached that phase. [`Agreement::boarding`] says who is in the car.
+    pub(crate) fn is_in_progress(&self) -> bool {
         self.phase == RideState::InProgress
     }
 
@@ -329,9 +329,9 @@ impl Agreement {
         find(&self.statements, id).and_then(|stored| verified(stored, signatures).ok())
     }
 
-    /// The last statement of the other side.
+    /// The last statement of the other side that a STATUS counts.
     pub(crate) fn last_heard(&self) -> Option<&StoredStatement> {
-        self.statements.iter().rev().find(|stored| !stored.own)
+        self.statements.iter().rev().find(|stored| !stored.own && stored.kind != Kind::Status)
     }
 
     /// The opening kept under a purpose.
@@ -404,12 +404,12 @@ impl Agreement {
 
     /// What the driver claims for a ride that ends after boarding without the rider's signature: the
     /// fare and the waiting as agreed, without what only the rider's signature can add (P9.5). Of a
-    /// ride by the meter without a bill the time counts, and how far from the pickup the car is.
+    /// ride by the meter without a bill the time counts, and how far the car has driven.
     pub(crate) fn owed(&self, now: Timestamp, here: Option<&Seen>) -> Amount {
         let bill = self.complete.as_ref().map(|complete| complete.body());
         let on_board = || self.boarded_at.map_or(Duration::ZERO, |at| Duration::between(at, now));
         let figures = Figures {
-            dist: bill.map_or_else(|| self.driven_m(here).unwrap_or_default(), |bill| bill.dist),
+            dist: bill.map_or_else(|| self.driven_m(here), |bill| bill.dist),
             ride_time: bill.map_or_else(on_board, |bill| bill.ride_time),
             wait: self.waited(),
         };
@@ -420,12 +420,18 @@ impl Agreement {
         fare.map_or(Amount::ZERO, |fare| fare.total)
     }
 
-    /// How far the car is from the pickup, metres, if it has moved since boarding.
-    fn driven_m(&self, here: Option<&Seen>) -> Option<u32> {
-        let here = here.filter(|here| self.boarded_at.is_some_and(|at| here.at > at))?;
-        let away = self.pickup()?.point.distance_m(*here.point.expose());
-        #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "at most half the globe")]
-        Some(away as u32)
+    /// How far the car has driven since boarding, metres. The straight line from the pickup outlasts a restart.
+    pub(crate) fn driven_m(&self, here: Option<&Seen>) -> u32 {
+        let here = here.filter(|here| self.boarded_at.is_some_and(|at| here.at > at));
+        let away_m =
+            here.zip(self.pickup()).map_or(0.0, |(here, pickup)| pickup.point.distance_m(here.point.0));
+        #[expect(
+            clippy::cast_possible_truncation,
+            clippy::cast_sign_loss,
+            reason = "at most a ride's length"
+        )]
+        let driven_m = away_m.max(self.track.length_m()).min(RIDE_MAX_M.into()) as u32;
+        driven_m
     }
 
     /// The disputes of one side.

@@ -4,19 +4,28 @@
 //! against it (E8). So it agrees by a note.
 
 use hailmesh_types::{Amount, Role};
-use hailmesh_wire::{Kind, NoteContent, Outcome, Release, Void};
+use hailmesh_wire::{Kind, NoteContent, Outcome, Release};
 
 use super::agreement::{Agreement, decoded};
+use super::boarding::Boarding;
 use crate::codes::Refusal;
 use crate::journal::SlotRef;
 use crate::shared::Shared;
 
 impl Agreement {
-    /// What the driver's VOID claims, unless the rider has co-signed a bill after all.
-    pub(crate) fn claim(&self) -> Option<Amount> {
-        let void = self.last_statement(Kind::Void, self.role() == Role::Driver)?;
-        let fee = decoded::<Void>(void)?.body().fee;
+    /// What the driver's VOID names, unless the rider has co-signed a bill after all.
+    pub(crate) fn stated_claim(&self) -> Option<Amount> {
+        let fee = self.void()?.body().fee;
         (fee > Amount::ZERO && !self.is_cosigned()).then_some(fee)
+    }
+
+    /// The driver's claim. Without a boarding, none follows a free cancellation or the rider's no (P9.13).
+    pub(crate) fn claim(&self) -> Option<Amount> {
+        let claim = self.stated_claim()?;
+        let was_free = self.cancellation().is_some_and(|release| release.body().fee == Amount::ZERO);
+        let has_lapsed =
+            (was_free || self.void()?.body().ends_unconfirmed_ride()) && self.boarding() == Boarding::No;
+        (!has_lapsed || self.agreed_claim().is_some()).then_some(claim)
     }
 
     /// That claim, while the rider has not agreed to it.

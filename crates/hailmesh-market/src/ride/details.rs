@@ -2,11 +2,13 @@
 //! state, so each warning ends with its cause.
 
 use hailmesh_types::{Amount, Cell, Class, Duration, GeoPoint, Money, Private, Role, Timestamp};
-use hailmesh_wire::{Complete, FareKind, ItemCode, Kind, Void, tariff_of};
+use hailmesh_wire::{Complete, FareKind, ItemCode, tariff_of};
 
 use super::agreement::{Agreement, decoded};
+use super::boarding::Boarding;
 use super::position::CarArea;
 use super::view::disputes;
+use super::watch::WatchFacts;
 use crate::codes::{Objection, Reason};
 use crate::journal::{Record, RideId};
 use crate::marketplace::{Marketplace, Side};
@@ -26,7 +28,7 @@ pub struct RideDetails {
     pub refused_until: Option<Timestamp>,
     /// Whether the other side of a firm ride has been silent long enough that either may end it (P9.5).
     pub is_out_of_reach: bool,
-    /// Whether the passenger has boarded. A rider who cancels at that moment learns it from the driver's VOID (P6.12).
+    /// Whether `boarding` is proven or, for a driver, rests on its own word.
     pub has_boarded: bool,
     /// Whether a statement of this node about the ride has yet to reach the other side.
     pub is_undelivered: bool,
@@ -66,6 +68,14 @@ pub struct RideDetails {
     pub is_code_waiting: bool,
     /// Whether this rider's user has cancelled the agreement. Its node also leaves a car by itself (P8.15).
     pub is_cancelled_by_user: bool,
+    /// Whether the passenger has boarded. A rider answers the driver's word by
+    /// [`Action::AnswerBoarding`](crate::Action::AnswerBoarding).
+    pub boarding: Boarding,
+    /// Whether the fare goes by the meter, so that the agreed sum is its limit.
+    pub is_metered: bool,
+    /// What a rider's program judges the car by.
+    #[doc(hidden)]
+    pub watch: WatchFacts,
 }
 
 /// A bill as people read it: `ride` + `waiting` + `extra` − `discount` is its total.
@@ -108,23 +118,20 @@ impl Marketplace {
         }
         let Some(one) = one else { return Some(details) };
         (details.car_area, details.is_at_pickup) = (one.car_area(), shared.is_at_pickup(one));
-        let void = one.last_statement(Kind::Void, false).and_then(decoded::<Void>);
-        let secret = void.and_then(|void| void.body().board_secret);
-        details.has_boarded = one.is_boarded() || secret.is_some() && secret == one.boarding_secret();
         details.is_undelivered = shared.outbox.holds_row_of(one.bound.slot);
         details.is_out_of_reach = one.is_firm() && shared.is_out_of_reach(now, one);
         if one.role() == Role::Rider {
+            details.watch = shared.watch_facts(now, one);
             details.cancel_free_until =
                 details.cancel_free_until.map(|at| at.max(shared.departure_at(one).unwrap_or(at)));
             let from = shared.origin(Some(one.peer()));
             details.objections = if one.ended.is_none() {
                 one.objections(from)
             } else {
-                let void =
-                    one.open_claim().and(one.last_statement(Kind::Void, false)).and_then(decoded::<Void>);
+                let void = one.open_claim().and(one.void());
                 let billed_at = one.complete.as_ref().map(|bill| bill.body().issued);
                 let ended_at = void.map(|void| billed_at.unwrap_or(void.body().issued));
-                let is_unproven = ended_at.is_some() && one.is_ridden() && !details.has_boarded;
+                let is_unproven = ended_at.is_some() && details.boarding == Boarding::DriversWord;
                 ended_at
                     .and_then(|at| one.ended_early(at, from))
                     .or(is_unproven.then_some(Objection::BoardingUnconfirmed))
@@ -169,7 +176,12 @@ impl Agreement {
         let settled = bills.filter(|_| self.is_fare_signed()).map(|bill| money(bill.body().total)).collect();
         let bill = self.complete.as_ref().filter(|_| self.ended.is_none() || self.is_cosigned());
         let tariff = tariff_of(self.offer.body());
+        let boarding = self.boarding();
+        let is_unconfirmed = boarding == Boarding::DriversWord && self.role() == Role::Driver;
         RideDetails {
+            boarding,
+            is_metered: self.accept.body().fare_kind == FareKind::Metered,
+            has_boarded: boarding == Boarding::Proven || is_unconfirmed,
             bill: bill.map(|bill| self.parts(bill.body())),
             settled,
             unsigned_bill: self
@@ -177,7 +189,7 @@ impl Agreement {
                 .as_ref()
                 .filter(|_| bill.is_none())
                 .map(|bill| self.parts(bill.body())),
-            is_unconfirmed: self.is_unconfirmed() && !self.is_fare_signed(),
+            is_unconfirmed,
             is_code_waiting: self.is_firm() && self.typed_code().is_some(),
             is_cancelled_by_user: self.is_cancelled_by_user(),
             overdue_at: self.overdue_at(),

@@ -4,42 +4,28 @@
 use std::sync::Arc;
 
 use hailmesh_types::{Duration, Role, Timestamp};
-use hailmesh_wire::{Ack, Arrived, BoardAsk, Boarded, Kind, RideState, Signed, Void};
+use hailmesh_wire::{Ack, Arrived, BoardAsk, Boarded, Kind, RideState, Signed, Status, Verified};
 
 use super::agreement::{Agreement, decoded};
-use crate::journal::SecretPurpose;
+use super::boarding::Boarding;
+use crate::codes::Notice;
+use crate::journal::{SecretPurpose, SlotRef};
+use crate::output::Event;
+use crate::shared::Shared;
 
 /// A rider has not witnessed a step whose statement has come so much later than it was signed.
 const WITNESS_DELAY_MAX: Duration = Duration::from_secs(15);
 
 impl Agreement {
-    /// Whether this driver has begun the ride, and lacks the boarding secret.
-    pub(crate) fn is_unconfirmed(&self) -> bool {
-        self.role() == Role::Driver && self.is_boarded() && self.boarding_secret().is_none()
+    /// Whether the ride is under way, and only the driver says that the passenger is in the car.
+    pub(crate) fn runs_on_word(&self) -> bool {
+        self.is_firm() && self.boarding() == Boarding::DriversWord
     }
 
     /// The BOARD_ASK with the code that this driver has typed last, while it has no answer.
     pub(crate) fn typed_code(&self) -> Option<Signed<BoardAsk>> {
         let envelope = self.secrets.get(&SecretPurpose::Code).filter(|_| self.boarding_secret().is_none())?;
         Signed::decode(Arc::<[u8]>::from(envelope.expose().as_slice())).ok()
-    }
-
-    /// Whether the driver's VOID ends a ride that took place, by the boarding secret or by the driver's word.
-    pub(crate) fn is_ridden(&self) -> bool {
-        let void = self.last_statement(Kind::Void, self.role() == Role::Driver).and_then(decoded::<Void>);
-        void.is_some_and(|void| {
-            let secret = void.body().board_secret;
-            void.body().ends_unconfirmed_ride() || secret.is_some() && secret == self.boarding_secret()
-        })
-    }
-
-    /// Shows a ride as completed whose rider has cancelled while it boarded. Returns whether that is a change.
-    pub(crate) fn follow_void(&mut self) -> bool {
-        let is_ridden = self.is_ridden();
-        let ended = self.ended.as_mut().filter(|_| is_ridden);
-        ended.is_some_and(|ended| {
-            std::mem::replace(&mut ended.shown, RideState::Completed) != RideState::Completed
-        })
     }
 
     /// When the driver says that the car arrived, if this rider has heard it only later.
@@ -64,5 +50,30 @@ impl Agreement {
         let ack = decoded::<Ack>(self.last_statement(Kind::Ack, false)?)?;
         let at = self.firm_at? + Duration::between(ack.body().issued, issued);
         (at + WITNESS_DELAY_MAX < heard_at).then_some(at)
+    }
+}
+
+impl Shared {
+    /// A rider keeps the first STATUS by which its driver has begun the ride, unless the boarding is proven.
+    pub(crate) fn note_drivers_word(&mut self, slot: SlotRef, status: &Verified<Status>) {
+        let Some(one) = self.agreements.get(&slot).filter(|one| one.role() == Role::Rider) else { return };
+        let mut entries =
+            status.body().entries.iter().filter(|entry| entry.agreement_id == one.bound.agreement);
+        // A statement that the rider lacks may be the BOARDED.
+        let has_begun = entries.any(|entry| {
+            entry.state == RideState::InProgress && (one.ended.is_some() || one.knows(&entry.own_last))
+        });
+        let is_first = one.firm_at.is_some() && one.count_heard(Kind::Status) == 0;
+        if !has_begun || !is_first || one.boarding() != Boarding::No {
+            return;
+        }
+        let ride = one.bound.ride;
+        let is_open = one.is_firm();
+        let record = self.note_theirs(slot, status);
+        self.persist(record);
+        self.notify(Event::Seen { ride });
+        if is_open {
+            self.tell(Notice::BoardingUnconfirmed { ride: self.name_of(ride) });
+        }
     }
 }

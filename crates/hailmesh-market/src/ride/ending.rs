@@ -45,8 +45,7 @@ pub(crate) struct NoShowTerms {
 impl Agreement {
     /// Whether this rider's user has cancelled the ride, and not its node.
     pub(super) fn is_cancelled_by_user(&self) -> bool {
-        let release = self.last_statement(Kind::Release, true).and_then(decoded::<Release>);
-        release.is_some_and(|it| {
+        self.cancellation().filter(|_| self.role() == Role::Rider).is_some_and(|it| {
             it.body().outcome == Outcome::RiderCancelled && it.body().reason == EndReason::User
         })
     }
@@ -77,12 +76,12 @@ impl Shared {
     /// P9.5: what it costs this side to cancel now, at most the agreed fare. Nothing if the car is or
     /// will be late or has stalled, while the other side is out of reach, if the car was elsewhere when its driver said
     /// ARRIVED, if the driver is revoked, or if the user disputes the ride. Nothing, too, before a booked car has to
-    /// leave, and for an overdue ride whose driver is gone.
+    /// leave, for an overdue ride whose driver is gone, and for one that rests on the driver's word.
     pub(crate) fn fee_to_cancel(&self, now: Timestamp, one: &Agreement) -> Amount {
         let Some(tariff) = tariff_of(one.offer.body()) else { return Amount::ZERO };
         let since_ack = one.firm_at.map_or(Duration::ZERO, |at| Duration::between(at, now));
         let is_gone = one.overdue_at().is_some_and(|at| now >= at) && !self.peers.contains_key(&one.peer());
-        if is_gone || self.departure_at(one).is_some_and(|at| now < at) {
+        if is_gone || one.runs_on_word() || self.departure_at(one).is_some_and(|at| now < at) {
             return Amount::ZERO;
         }
         let is_silent = self.is_out_of_reach(now, one);
@@ -171,14 +170,13 @@ impl Shared {
 
     /// The outcome of a rider's slot in the driver's VOID.
     pub(crate) fn drivers_end(&self, slot: &SlotRef) -> Option<Outcome> {
-        let stored = self.agreements.get(slot)?.last_statement(Kind::Void, false)?;
-        Some(decoded::<Void>(stored)?.body().outcome)
+        Some(self.agreements.get(slot)?.void()?.body().outcome)
     }
 
     /// The state that the user sees (P3.6). If the driver ended the ride, its VOID decides.
     pub(crate) fn shown(&self, slot: &SlotRef, outcome: Outcome) -> RideState {
-        if self.agreements.get(slot).is_some_and(Agreement::is_ridden) {
-            return RideState::Completed;
+        if let Some(state) = self.agreements.get(slot).and_then(Agreement::state_by_boarding) {
+            return state;
         }
         let theirs = (outcome == Outcome::CounterpartyVoid).then(|| self.drivers_end(slot)).flatten();
         theirs.unwrap_or(outcome).shown_as().unwrap_or(RideState::Void)
@@ -200,8 +198,7 @@ impl Shared {
             return Err(Refusal::of_state(ride, RideState::InProgress, allowed.to_vec()));
         }
         // A driver who has begun on its own word may have the wrong passenger.
-        if !allowed.contains(&entry.state)
-            && !one.is_some_and(|one| one.is_unconfirmed() && !one.was_billed())
+        if !allowed.contains(&entry.state) && !one.is_some_and(|one| one.runs_on_word() && !one.was_billed())
         {
             return Err(self.wrong_state(ride, &allowed));
         }
@@ -219,7 +216,7 @@ impl Shared {
         let slot = self.slot_of_ride(ride)?;
         let one = self.agreements.get(&slot).ok_or(Refusal::UnknownRide { ride })?;
         let NoShowTerms { since, wait, fee, allowed } = terms(one);
-        let Some(since) = since.filter(|_| one.is_firm() && !one.is_boarded()) else {
+        let Some(since) = since.filter(|_| one.is_firm() && !one.is_in_progress()) else {
             return Err(self.wrong_state(ride, allowed));
         };
         let possible = since + wait;

@@ -100,12 +100,13 @@ impl StoredRide {
 }
 
 impl Marketplace {
-    /// Forgets the other party's contact details ([`SecretPurpose::of_counterparty`]) and the personal
+    /// Forgets the other party's contact details ([`SecretPurpose::of_counterparty`]), the passenger's, and the personal
     /// notes in the ended slots of these rides, after the store has erased them. It puts nothing out.
     pub fn forget_contacts(&mut self, rides: &[RideId]) {
         for one in self.shared.agreements.values_mut() {
             if one.ended.is_some() && rides.contains(&one.bound.ride) {
                 one.secrets.remove(&SecretPurpose::of_counterparty(one.role()));
+                one.secrets.remove(&SecretPurpose::Contact);
                 one.secrets.remove(&SecretPurpose::PersonalNotes);
                 one.card = CardState::Unasked;
                 one.restore_notes();
@@ -238,7 +239,7 @@ pub(crate) fn restore_agreement(
     one.wrong_codes = draft.wrong_codes;
     one.ended = draft.ended;
     one.heard = draft.ended.map_or(one.heard, |ended| ended.at);
-    one.follow_void();
+    one.correct_end();
     if one.role() == Role::Driver
         && let Some(place) = one.pickup()
     {

@@ -4,11 +4,13 @@
 //! * `memory`: the rides and agreements that the node remembers.
 //! * `progress`: how statements about it are signed, kept and sent.
 //! * `ending`: how a slot ends, and what cancelling costs (P9.5); `claim`: a sum that only the driver has signed.
+//! * `boarding`: whether the passenger has boarded (P8.21); `drivers_word`: what the driver alone says of that.
 //! * `status`: what each side knows and lacks (P8.8); `openings`: who is shown what, and when (P8.7).
-//! * `position`: where the parties to a firm ride are (P8.10).
-//! * `view`, `details`: what the user sees; `history`: the same from the store.
+//! * `position`: where the parties to a firm ride are (P8.10); `track`: the way of the car with its passenger.
+//! * `view`, `details`: what the user sees; `history`: the same from the store; `watch`: what a program judges a car by.
 
 pub(crate) mod agreement;
+pub(crate) mod boarding;
 mod boarding_code;
 mod claim;
 pub(crate) mod details;
@@ -20,7 +22,9 @@ pub(crate) mod openings;
 pub(crate) mod position;
 mod progress;
 mod status;
+mod track;
 pub(crate) mod view;
+pub(crate) mod watch;
 
 use hailmesh_types::{Role, StatementId, Timestamp};
 use hailmesh_wire::RideState;
@@ -29,9 +33,10 @@ use crate::codes::Reason;
 use crate::journal::SlotRef;
 use crate::view::{Choice, NoMatch};
 
-pub(crate) use agreement::{Agreement, Seen};
+pub(crate) use agreement::Agreement;
 pub(crate) use boarding_code::read_boarding_secret;
 pub use boarding_code::write_boarding_secret;
+pub(crate) use track::Seen;
 
 /// A ride as its user follows it, over all slots that it took.
 #[derive(Debug, Clone)]

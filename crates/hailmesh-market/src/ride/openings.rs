@@ -4,7 +4,9 @@
 //! such a commitment.
 
 use hailmesh_types::Role;
-use hailmesh_wire::{Attachment, Frame, FrameContent, Opening, PickupPlace, Purpose, commit, short_form};
+use hailmesh_wire::{
+    Attachment, Frame, FrameContent, Kind, Opening, PickupPlace, Purpose, commit, short_form,
+};
 
 use super::agreement::{Agreement, opening_bytes};
 use crate::exchange::Responder;
@@ -78,7 +80,11 @@ impl Shared {
         let soon = self.config.timers.status;
         match one.role() {
             Role::Rider if to.peer != Some(one.counterparty().to_peer_key()) => Vec::new(),
-            Role::Rider if one.is_boarded() => one.shown(Stage::OnBoard).collect(),
+            Role::Rider if one.is_in_progress() => {
+                // P8.21: a driver who has begun on its own word lacks the secret.
+                let secret = one.boarding_secret().filter(|_| one.count_heard(Kind::Boarded) == 0);
+                one.shown(Stage::OnBoard).chain(secret.map(Attachment::BoardingSecret)).collect()
+            }
             // The rider's phone may be locked when the car arrives, and an issuer knows who this driver is.
             Role::Rider if self.is_vetted(one) => one.shown(Stage::There).collect(),
             // A stranger who is not here yet need not know who waits. Nor does a car that is here at once,

@@ -4,7 +4,8 @@
 use hailmesh_types::{Cell, Duration, GeoPoint, Private, Role, Timestamp};
 use hailmesh_wire::{Frame, FrameContent, PickupPlace, Position, RejectReason, RideState};
 
-use super::agreement::{Agreement, Seen};
+use super::agreement::Agreement;
+use super::track::{Seen, Track};
 use crate::exchange::{About, Responder};
 use crate::input::Origin;
 use crate::journal::{Record, SecretPurpose, SlotRef};
@@ -24,9 +25,6 @@ const FIRST_POSITION_DELAY: Duration = Duration::from_secs(1);
 const AWAY_M: f64 = 500.0;
 /// The fastest drive through a city, metres a millisecond: 72 km/h.
 const FASTEST_M_MS: f64 = 0.02;
-/// No vehicle is faster, metres a millisecond: 216 km/h. Two fixes of one place may differ by the other figure.
-const POSSIBLE_M_MS: f64 = 0.06;
-const FIX_ERROR_M: f64 = 500.0;
 /// Within this distance of the pickup the rider sees the car itself, metres.
 const IN_SIGHT_M: f64 = 200.0;
 /// A car that has not got so far, metres, for so long is not coming, as far as its rider can tell (P9.5).
@@ -63,14 +61,6 @@ pub struct CarArea {
     pub until: Timestamp,
 }
 
-impl Seen {
-    /// Whether a vehicle can have come here from there.
-    fn is_reachable_from(&self, before: &Self) -> bool {
-        let driven = f64::from(Duration::between(before.at, self.at).as_millis()) * POSSIBLE_M_MS;
-        before.point.expose().distance_m(*self.point.expose()) <= FIX_ERROR_M + driven
-    }
-}
-
 impl Agreement {
     /// Whether the next position of the other side counts. An impossible one does not, unless the one before it
     /// was there, too, or the ride leads there: then the last that counted was the wrong one.
@@ -84,7 +74,7 @@ impl Agreement {
 
     /// Whether the car's next goal in this ride is in sight of a place.
     fn leads_to(&self, point: GeoPoint) -> bool {
-        let goal = if self.is_boarded() {
+        let goal = if self.is_in_progress() {
             self.next_stop().or_else(|| self.destination())
         } else {
             self.pickup().map(|it| it.point)
@@ -111,7 +101,7 @@ impl Agreement {
         }
         let (centre, radius_m, since) = match self.seen {
             Some(seen) => (seen.point, HIDDEN_ACCURACY_M.into(), self.hidden_since?),
-            None if self.is_boarded() => return None,
+            None if self.is_in_progress() => return None,
             None => {
                 let cell = self.offer.body().cell;
                 #[expect(
@@ -132,11 +122,25 @@ impl Agreement {
         self.moved.is_some_and(|moved| is_coming && now >= moved.at + STALL_TIMEOUT)
     }
 
+    /// Whether the car has lately come nearer to the pickup than ever, or has named a shorter time.
+    pub(super) fn is_car_approaching(&self, now: Timestamp) -> bool {
+        self.nearest.map(|(_, at)| at).max(self.neared_at).is_some_and(|at| now < at + STALL_TIMEOUT)
+    }
+
+    fn note_approach(&mut self, car: GeoPoint, now: Timestamp) {
+        if !self.is_in_progress()
+            && let Some(away_m) = self.pickup().map(|pickup| pickup.point.distance_m(car))
+            && self.nearest.is_none_or(|(nearest_m, _)| away_m < nearest_m - STEP_M)
+        {
+            self.nearest = Some((away_m, now));
+        }
+    }
+
     /// A rider hears ARRIVED. Waiting begins with the first one of a car that can be there. Returns the
     /// record of that: positions are not stored, and the time in the statement is only the driver's claim.
     pub(crate) fn note_arrival(&mut self, now: Timestamp) -> Option<Record> {
         let elsewhere_m = self.elsewhere(now);
-        let has_come = self.elsewhere_m.is_some() && elsewhere_m.is_none() && !self.is_boarded();
+        let has_come = self.elsewhere_m.is_some() && elsewhere_m.is_none() && !self.is_in_progress();
         (self.arrived_at.is_none() || has_come).then(|| {
             (self.arrived_at, self.elsewhere_m) = (Some(now), elsewhere_m);
             self.was_elsewhere |= elsewhere_m.is_some();
@@ -173,8 +177,19 @@ impl Shared {
         }
         self.share_position();
         if let Some(slot) = slot {
-            self.follow_stops(slot, point.0);
+            self.follow_car(slot, Seen { point, at: self.now });
         }
+    }
+
+    /// The car of a ride is here. An impossible position that this one refutes has reached no stop.
+    fn follow_car(&mut self, slot: SlotRef, car: Seen) {
+        let Some(one) = self.agreements.get_mut(&slot).filter(|one| one.is_in_progress()) else { return };
+        let start =
+            one.pickup().zip(one.boarded_at).map(|(pickup, at)| Seen { point: Private(pickup.point), at });
+        if one.track.extend(start, car) {
+            one.route.reached = None;
+        }
+        self.follow_stops(slot, car.point.0);
     }
 
     /// Notes a position that the user or its receiver has given. Many receivers report an old position until they have a
@@ -187,7 +202,7 @@ impl Shared {
             let driven_m = f64::from(Duration::between(before.at, self.now).as_millis()) * FASTEST_M_MS;
             let is_jump = before.point.0.distance_m(point.0) > FIX_DRIFT_M + driven_m;
             let is_on_the_way =
-                |one: &Agreement| one.ended.is_none() && (one.is_boarded() || one.leads_to(point.0));
+                |one: &Agreement| one.ended.is_none() && (one.is_in_progress() || one.leads_to(point.0));
             let has_driven_off = self.agreements.values().any(is_on_the_way);
             if is_jump && !has_driven_off {
                 self.start_corrections_left -= 1;
@@ -228,6 +243,7 @@ impl Shared {
     pub(crate) fn end_sharing(&mut self, slot: &SlotRef) {
         if let Some(one) = self.agreements.get_mut(slot) {
             (one.seen, one.jump, one.moved, one.hidden_since) = (None, None, None, None);
+            one.track = Track::default();
         }
         self.timers.clear(Timer::Share);
         self.shares_position = self.config.share_position;
@@ -337,10 +353,11 @@ impl Shared {
             if one.moved.is_none_or(|moved| moved.point.expose().distance_m(position.point) > STEP_M) {
                 one.moved = Some(Seen { point: Private(position.point), at: self.now });
             }
+            one.note_approach(position.point, self.now);
             let arrival = has_come.then(|| one.note_arrival(self.now)).flatten();
             let (ride, slot) = (one.bound.ride, one.slot());
             if one.role() == Role::Rider {
-                self.follow_stops(slot, position.point);
+                self.follow_car(slot, Seen { point: Private(position.point), at });
             }
             if arrival.is_some() {
                 self.persist(arrival);

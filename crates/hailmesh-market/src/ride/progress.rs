@@ -96,6 +96,7 @@ impl Shared {
             self.tell(Notice::Disputed { ride: self.name_of(ride), by });
         }
         self.persist(record);
+        self.correct_end(slot);
         to.nothing();
     }
 
@@ -128,7 +129,9 @@ impl Shared {
             text,
             ext: Extensions::NONE,
         };
-        self.sign_and_send(slot, body, []).is_some()
+        let is_signed = self.sign_and_send(slot, body, []).is_some();
+        self.correct_end(slot);
+        is_signed
     }
 
     /// P8.12: rates the other side, once per ride.

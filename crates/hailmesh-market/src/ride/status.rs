@@ -19,7 +19,7 @@ const ATTACHED_MAX: usize = 4;
 const PICKUP_QUERY_INTERVAL: Duration = Duration::from_secs(2);
 
 impl Agreement {
-    fn status_entry(&self) -> Option<StatusEntry> {
+    pub(crate) fn status_entry(&self) -> Option<StatusEntry> {
         let own_last = self.own_statements().next_back()?.id;
         let heard_last = self.last_heard().map(|stored| stored.id);
         Some(StatusEntry { agreement_id: self.bound.agreement, state: self.state(), own_last, heard_last })
@@ -73,7 +73,7 @@ impl Shared {
     /// P8.15: a rider has heard nothing of its driver since both agreed, or a driver does not know where to go,
     /// though an honest node answers within a round trip.
     pub(crate) fn is_alone(&self, slot: &SlotRef) -> bool {
-        let Some(one) = self.agreements.get(slot).filter(|one| one.ended.is_none() && !one.is_boarded())
+        let Some(one) = self.agreements.get(slot).filter(|one| one.ended.is_none() && !one.is_in_progress())
         else {
             return false;
         };
@@ -136,6 +136,7 @@ impl Shared {
             known = Some(slot);
             self.follow_peer(slot, to.peer);
             self.take_status(slot, entry, status, &mut attached);
+            self.note_drivers_word(slot, status);
             self.take_openings(slot, to);
             entries.extend(self.agreements.get(&slot).and_then(Agreement::status_entry));
         }

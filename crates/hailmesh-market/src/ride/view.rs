@@ -39,13 +39,17 @@ impl Shared {
             .filter(is_under_way)
             .is_some_and(|one| matches!(self.origin(Some(one.peer())), Some(Origin::Relay(_))));
         view.cancel_fee = agreement
-            .filter(|one| one.ended.is_none() && !one.is_boarded())
+            .filter(|one| one.ended.is_none() && !one.is_in_progress())
             .map(|one| self.fee_to_cancel(now, one));
         view.late_at = agreement
             .filter(|one| one.role() == Role::Rider && one.ended.is_none() && !one.is_car_there())
             .map(|one| one.accept.body().pickup_by);
         if agreement.is_some_and(|one| one.wrong_codes >= self.config.limits.wrong_codes) {
             view.boarding_code = None;
+        }
+        if let Some(state) = agreement.and_then(|one| one.state_after_crossing(now)) {
+            // The bill cannot be co-signed, so the user hears of it with the driver's end.
+            view = RideView { state, cancelled_by: None, total: None, ..view };
         }
         Some(view)
     }
@@ -186,6 +190,7 @@ pub(super) fn disputes(one: &Agreement) -> Vec<(Role, Dispute)> {
 /// was in it.
 fn cancelled_by(own: Role, agreement: Option<&Agreement>) -> Role {
     match agreement.and_then(|one| one.ended).map(|ended| ended.outcome) {
+        _ if agreement.is_some_and(|one| one.state_by_boarding().is_some()) => Role::Rider,
         Some(Outcome::DriverCancelled | Outcome::CounterpartyVoid) => Role::Driver,
         Some(Outcome::RiderCancelled | Outcome::RiderReleased) => Role::Rider,
         _ => own,

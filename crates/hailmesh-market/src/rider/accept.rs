@@ -7,6 +7,7 @@ use hailmesh_wire::{
     commit, fare_limit, tariff_hash, tariff_of,
 };
 
+use super::bill::agree_to_crossed_bill;
 use super::choice::longest_drive;
 use super::search::Search;
 use super::{Asked, Rider};
@@ -424,14 +425,8 @@ impl Rider {
         let record = shared.note_theirs(slot, void);
         let terms = EndingTerms { ref_id: Some(void.id()), ..EndingTerms::default() };
         self.apply(shared, to, slot, RiderEvent::Void { accept, driver }, record, terms);
-        let ridden =
-            shared.agreements.get_mut(&slot).and_then(|one| one.follow_void().then_some(one.bound.ride));
-        let is_last_car = |ride: &RideId| {
-            shared.rides.get(ride).is_some_and(|it| it.slot == Some(slot) && it.state.is_over())
-        };
-        if let Some(ride) = ridden.filter(is_last_car) {
-            shared.set_ride(ride, RideState::Completed, Some(Reason::DriverEndedAlone));
-        }
+        shared.correct_end(slot);
+        agree_to_crossed_bill(shared, slot);
     }
 
     /// P8.15: cancels the ride with a silent driver as unreachable.
@@ -515,7 +510,7 @@ impl Rider {
         agrees: bool,
     ) -> Result<Response, Refusal> {
         let slot = shared.slot_of_ride(ride)?;
-        let one = shared.agreements.get(&slot).filter(|one| one.is_boarded() && one.ended.is_none());
+        let one = shared.agreements.get(&slot).filter(|one| one.is_in_progress() && one.ended.is_none());
         let Some(one) = one else { return Err(shared.wrong_state(ride, &[RideState::InProgress])) };
         let reason = if agrees { EndReason::Unreachable } else { EndReason::FareDispute };
         let fare = (agrees && one.accept.body().fare_kind == FareKind::Fixed).then(|| one.fare());

@@ -18,6 +18,7 @@ use crate::input::Origin;
 use crate::journal::{RideId, SlotRef};
 use crate::ride::Agreement;
 use crate::ride::agreement::decoded;
+use crate::ride::boarding::Boarding;
 use crate::ride::ending::EndingTerms;
 use crate::shared::Shared;
 use crate::update::Update;
@@ -83,7 +84,7 @@ impl Agreement {
             Objection::Metered { dist_m: bill.dist, billed_ms: bill.ride_time, on_board_ms: on_board };
         let objections = [
             has_not_arrived.then(|| Objection::NotArrived { sum: money(waiting) }),
-            (!self.is_boarded()).then_some(Objection::NotBoarded),
+            (self.boarding() != Boarding::Proven).then_some(Objection::NotBoarded),
             (more > Amount::ZERO).then(|| Objection::Amended { sum: money(more) }),
             is_overcharged.then(|| match self.unwitnessed_arrival() {
                 Some(_) => Objection::WaitingUnwitnessed { charged_ms: bill.wait, counted_ms: counted },
@@ -113,12 +114,11 @@ impl Agreement {
         let early =
             if from == Some(Origin::Loopback) { LOOPBACK_EARLY_END_TOLERANCE } else { EARLY_END_TOLERANCE };
         let is_early = self.is_early(on_board) && on_board.saturating_add(early) < planned;
-        (is_early && self.is_boarded() && self.accept.body().fare_kind == FareKind::Fixed).then(|| match self
-            .unwitnessed_boarding()
-        {
-            Some(_) => Objection::RideUnwitnessed { planned_ms: planned, on_board_ms: on_board },
-            None => Objection::Early { planned_ms: planned, on_board_ms: on_board },
-        })
+        (is_early && self.boarding() == Boarding::Proven && self.accept.body().fare_kind == FareKind::Fixed)
+            .then(|| match self.unwitnessed_boarding() {
+                Some(_) => Objection::RideUnwitnessed { planned_ms: planned, on_board_ms: on_board },
+                None => Objection::Early { planned_ms: planned, on_board_ms: on_board },
+            })
     }
 
     /// The time on board until `issued`. A driver can date a statement ahead, so it counts no later than it was heard.
@@ -154,9 +154,15 @@ impl Rider {
         let most = usize::from(shared.config.limits.complete);
         let Some(one) = shared.agreements.get(&slot) else { return };
         let (accept, driver) = (one.bound.accept, *complete.signer());
+        let is_of_confirm = one.confirm.as_ref().is_some_and(|confirm| confirm.id() == body.confirm_id);
         if one.ended.is_some() {
+            // P8.22: the first bill after a cancellation says what the driver's end will claim.
+            let is_kept = is_of_confirm && one.awaits_void_until().is_some() && !one.was_billed();
+            let kept = shared.agreements.get_mut(&slot).filter(|_| is_kept);
+            kept.into_iter().for_each(|one| one.complete = Some(complete.clone()));
+            let record = is_kept.then(|| shared.note_theirs(slot, complete)).flatten();
             let event = RiderEvent::Complete { accept, driver, agreed: false };
-            return self.apply(shared, to, slot, event, None, EndingTerms::default());
+            return self.apply(shared, to, slot, event, record, EndingTerms::default());
         }
         if one.firm_at.is_none() {
             return to.refuse(RejectReason::Busy);
@@ -168,11 +174,11 @@ impl Rider {
         if !known && one.count_heard(Kind::Complete) >= most {
             return to.refuse(RejectReason::Rate);
         }
-        if one.confirm.as_ref().is_none_or(|confirm| confirm.id() != body.confirm_id) {
+        if !is_of_confirm {
             return to.refuse(RejectReason::Bad);
         }
         let shows = body.board_secret.is_some() && body.board_secret == one.boarding_secret();
-        let code = body.ext.typed_code().filter(|_| !known && !one.is_boarded());
+        let code = body.ext.typed_code().filter(|_| !known && !one.is_in_progress());
         if shows || code.is_some_and(|code| check_code(shared, slot, code, complete.id()).is_ok()) {
             self.enter_car(shared, &mut Responder::none(), slot, None);
         }
@@ -210,7 +216,7 @@ impl Rider {
         if let Some(slot) = shared.slot_of_ride(ride).ok().filter(has_claim) {
             return shared.agree_to_claim(slot, total).map(|()| Response::Ride(ride));
         }
-        let slot = shared.firm_slot(ride, &[RideState::InProgress])?;
+        let slot = billed_slot(shared, ride)?;
         let one = shared.agreements.get(&slot).ok_or(Refusal::UnknownRide { ride })?;
         let Some(asked) = one.total() else { return Err(Refusal::NoBill) };
         if total.is_none() && one.count_heard(Kind::Complete) > 1 {
@@ -232,7 +238,7 @@ impl Rider {
 
     /// The user does not agree to the bill.
     pub(super) fn dispute_fare(&self, shared: &mut Shared, ride: RideId) -> Result<Response, Refusal> {
-        let slot = shared.firm_slot(ride, &[RideState::InProgress])?;
+        let slot = billed_slot(shared, ride)?;
         let one = shared.agreements.get(&slot).filter(|one| one.complete.is_some()).ok_or(Refusal::NoBill)?;
         if one.is_declined() {
             return Ok(Response::Ride(ride));
@@ -242,6 +248,22 @@ impl Rider {
         } else {
             Err(Refusal::TooManyDisputes)
         }
+    }
+}
+
+/// The slot of a ride that can have a bill: its trip has begun, if only by the driver's word.
+fn billed_slot(shared: &Shared, ride: RideId) -> Result<SlotRef, Refusal> {
+    let is_on_word = |slot: &SlotRef| shared.agreements.get(slot).is_some_and(Agreement::runs_on_word);
+    let on_word = shared.slot_of_ride(ride).ok().filter(is_on_word);
+    on_word.map_or_else(|| shared.firm_slot(ride, &[RideState::InProgress]), Ok)
+}
+
+/// P8.22: a rider that has cancelled cannot co-sign. So it agrees to the claim of a bill that it would have co-signed.
+pub(super) fn agree_to_crossed_bill(shared: &mut Shared, slot: SlotRef) {
+    let Some(one) = shared.agreements.get(&slot).filter(|one| one.cancellation().is_some()) else { return };
+    let claim = one.open_claim().filter(|claim| Some(*claim) == one.total());
+    if claim.is_some() && one.objection(shared.origin(Some(one.peer()))).is_none() {
+        let _unless_too_late = shared.agree_to_claim(slot, claim);
     }
 }
 

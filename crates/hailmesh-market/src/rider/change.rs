@@ -6,18 +6,24 @@
 //! again and nearer to another rider, which is why the whole city waits less.
 
 use hailmesh_types::{Amount, Duration, Money};
-use hailmesh_wire::{Accept, EndReason, Outcome, Verified};
+use hailmesh_wire::{Accept, EndReason, Outcome, RideState, Verified};
 
 use super::Rider;
+use super::certificates::Certificates;
 use super::choice::Ranked;
 use super::deciding::ANSWER_TIME;
 use super::rule::added_cost_ms;
 use super::search::{CHANGES_MAX, Search};
+use super::wait::Wait;
+use crate::action::Response;
 use crate::book::BookedDriver;
+use crate::codes::Refusal;
 use crate::coop::credential::credential_of;
 use crate::journal::{Record, RideId, SlotRef};
 use crate::matching::{ETA_STEP, Spot, fare_as_time};
+use crate::order::RideOrder;
 use crate::ride::Agreement;
+use crate::ride::boarding::Boarding;
 use crate::ride::ending::EndingTerms;
 use crate::shared::Shared;
 use crate::timers::Timer;
@@ -80,7 +86,11 @@ impl Rider {
         let one = shared
             .agreements
             .get(&self.bound_slot(&search.key)?)
-            .filter(|one| one.is_firm() && !one.is_boarded())?;
+            .filter(|one| one.is_firm() && one.boarding() == Boarding::No)?;
+        // A silent car may have a passenger who is not at this node.
+        if one.is_for_passenger() && shared.is_out_of_reach(shared.now, one) {
+            return None;
+        }
         if shared.coop.is_favourite(credential_of(&one.offer).map(|credential| &credential.body().subject)) {
             return None;
         }
@@ -88,6 +98,31 @@ impl Rider {
         let left = shared.eta_left(shared.now, one).filter(|_| is_free)?;
         let within = left.saturating_sub(GAIN_MIN.saturating_mul(search.changes + 1));
         (within > Duration::ZERO).then(|| ReplaceableCar { slot: one.slot(), within })
+    }
+
+    /// Lets a firm ride change to a nearer car from now on, also if a restart has ended its search.
+    pub(super) fn seek_nearer_car(
+        &mut self,
+        shared: &mut Shared,
+        ride: RideId,
+        mut order: RideOrder,
+    ) -> Result<Response, Refusal> {
+        let slot = shared.firm_slot(ride, &[RideState::Firm, RideState::EnRoute])?;
+        if self.searches.get(&ride).is_none_or(|search| !search.order.request.change_car) {
+            order.request.change_car = true;
+            self.has_parallel_rides |= order.is_parallel;
+            let certificates =
+                order.desk.as_ref().map(|desk| Certificates::issue(shared, &desk.issuer, slot.key));
+            let wait = Wait::after(None, order.request.from, shared.now);
+            let mut search =
+                Search::new(ride, slot.key, order, certificates.unwrap_or_default(), wait, shared.now);
+            search.paused = true;
+            self.searches.insert(ride, Box::new(search));
+        }
+        self.away = false;
+        self.listen(shared);
+        self.look_for_nearer(shared, ride);
+        Ok(Response::Ride(ride))
     }
 
     /// A driver's offer came in while another car is on its way.
@@ -143,7 +178,8 @@ impl Rider {
                 && cost_of_agreed(one).is_none_or(|most| one.cost() <= most)
                 && !search.is_farther_by_map(shared, &one.booked, agreed)
         };
-        let better = survey.ranked.iter().filter(is_better);
+        let ringing = self.ringing_for_others(ride);
+        let better = survey.ranked.iter().filter(is_better).filter(|one| !ringing.contains(one.booked.key()));
         let Some((at, chosen)) = better
             .map(|one| (search.turn_with(shared, &one.booked, one.drive).max(now), one))
             .min_by_key(|(at, one)| (*at, one.drive))

@@ -4,7 +4,9 @@
 //! Most people answer within seconds, and most say yes. So the rider begins with the best driver and asks more only as
 //! time passes. A yes binds its driver, so the rider keeps it waiting only briefly, and only for a better car.
 
-use hailmesh_types::{Duration, Timestamp};
+use std::collections::BTreeSet;
+
+use hailmesh_types::{Duration, PublicKey, Timestamp};
 use hailmesh_wire::{Accept, Extensions, Frame, Reject, RejectReason, Verified};
 
 use super::asked::WaitingAccept;
@@ -102,6 +104,14 @@ impl Search {
 }
 
 impl Rider {
+    /// The drivers who decide on, or have just said yes to, another ride of this node. A desk's rides do not compete.
+    pub(super) fn ringing_for_others(&self, ride: RideId) -> BTreeSet<PublicKey> {
+        let others = self.searches.values().filter(|search| search.ride != ride);
+        let asked =
+            others.flat_map(|search| search.asks.values().chain(search.waiting.iter().map(|yes| &yes.asked)));
+        asked.filter(|asked| asked.human).map(|asked| *asked.offer.key()).collect()
+    }
+
     /// Asks a far better car than the one that has said yes. After a gap in the signal, that yes may answer a REQUEST
     /// of last resort.
     pub(super) fn ask_far_better(&mut self, shared: &mut Shared, ride: RideId, than: &Asked) {
@@ -113,7 +123,9 @@ impl Rider {
             return;
         };
         let survey = search.rank_drivers(shared, &self.experience);
-        let best = survey.ranked.iter().find(|one| one.booked.key() != than.offer.key());
+        let ringing = self.ringing_for_others(ride);
+        let mut others = survey.ranked.iter().filter(|one| one.booked.key() != than.offer.key());
+        let best = others.find(|one| !ringing.contains(one.booked.key()));
         if let Some(best) = best
             .filter(|best| best.preference() <= to_beat && best.due <= now && search.has_room_for(best, now))
         {

@@ -8,6 +8,7 @@
 //! * `accept`: from an ACCEPT to the end of the ride. `ride`: what the driver says on the way.
 //! * `transition`: signs, stores and sends what the handshake's table asks for.
 //! * `change`: a nearer car while the first one is on its way. `need`, `wide_search`: cars beyond the topics.
+//! * `boarding`: the answer to a driver who has begun without the code.
 //! * `bill`: what the driver asks in the end. `ride_key`: the key of one wanted ride.
 
 mod accept;
@@ -15,6 +16,7 @@ mod admission;
 mod ask;
 mod asked;
 mod bill;
+mod boarding;
 mod certificates;
 mod change;
 mod choice;
@@ -184,6 +186,10 @@ impl Rider {
             Action::AcceptFare(ride, total) => self.agree_to_fare(shared, ride, Some(total)),
             Action::Decline(ride) => self.dispute_fare(shared, ride),
             Action::Cancel(ride) => self.cancel(shared, ride),
+            Action::Leave(ride) => self.leave(shared, ride),
+            Action::SeekNearerCar(ride, order) => self.seek_nearer_car(shared, ride, *order),
+            Action::AnswerBoarding(ride, true) => self.confirm_boarding(shared, ride),
+            Action::AnswerBoarding(ride, false) => self.deny_boarding(shared, ride),
             Action::EndAlone(ride) => self.end_alone(shared, ride, false),
             Action::EndAsAgreed(ride) => self.end_alone(shared, ride, true),
             Action::NoShow(ride) => self.claim_no_show(shared, ride),
@@ -277,7 +283,8 @@ impl Rider {
             member.map_or_else(|| Cell::at(search.order.request.from.0, Resolution::RIDER), |area| area.0)
         };
         let here = self.here.filter(|_| !self.is_desk).map(|here| Cell::at(here.0, Resolution::RIDER));
-        let pickups = self.searches.values().filter(|search| !search.paused).map(|search| place(search));
+        let needs_cars = |search: &Search| !search.paused || self.leavable(shared, search.ride).is_some();
+        let pickups = self.searches.values().filter(|search| needs_cars(search)).map(|search| place(search));
         let places: Vec<Cell> = here.into_iter().chain(pickups).collect();
         shared.hear_partners_around_all(&places);
     }

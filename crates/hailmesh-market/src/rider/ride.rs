@@ -13,6 +13,7 @@ use crate::exchange::Responder;
 use crate::exchange::frames::Rejection;
 use crate::handshake::RiderEvent;
 use crate::journal::{Record, SecretPurpose, SlotRef};
+use crate::output::Event;
 use crate::ride::agreement::RightCode;
 use crate::ride::ending::EndingTerms;
 use crate::ride::openings::Stage;
@@ -118,7 +119,7 @@ impl Rider {
             return to.refuse(RejectReason::Rate);
         }
         let arrival = one.note_arrival(now);
-        let (ride, is_late, elsewhere_m) = (one.bound.ride, one.is_boarded(), one.elsewhere_m);
+        let (ride, is_late, elsewhere_m) = (one.bound.ride, one.is_in_progress(), one.elsewhere_m);
         shared.answer_with_opening(to, slot);
         let records = shared.note_theirs(slot, arrived).into_iter().chain(arrival);
         if is_late {
@@ -187,13 +188,12 @@ impl Rider {
         let to_driver = to.peer == Some(one.counterparty().to_peer_key());
         let shown = to_driver.then(|| one.shown(Stage::OnBoard)).into_iter().flatten();
         to.answer(shown.fold(Frame::new(FrameContent::None), Frame::with));
-        if one.ended.is_none() && !one.is_boarded() {
-            let record = shared.note_theirs(slot, boarded);
-            self.enter_car(shared, to, slot, record);
-        }
+        let is_first = one.count_heard(Kind::Boarded) == 0;
+        let record = is_first.then(|| shared.note_theirs(slot, boarded)).flatten();
+        self.enter_car(shared, to, slot, record);
     }
 
-    /// The rider has boarded, as the driver's BOARDED or COMPLETE shows.
+    /// The rider has boarded, as the driver's BOARDED or COMPLETE shows, or the user says.
     pub(super) fn enter_car(
         &mut self,
         shared: &mut Shared,
@@ -203,10 +203,16 @@ impl Rider {
     ) {
         let now = shared.now;
         let Some(one) = shared.agreements.get_mut(&slot) else { return };
-        if one.ended.is_some() || one.is_boarded() {
-            return;
+        if one.is_in_progress() {
+            return shared.persist(record);
         }
-        one.boarded_at = Some(now);
+        one.boarded_at.get_or_insert(now);
+        if one.ended.is_some() {
+            // P8.22: the cancellation has crossed the boarding.
+            let ride = one.bound.ride;
+            shared.persist(record);
+            return shared.notify(Event::Seen { ride });
+        }
         let (ride, accept) = (one.bound.ride, one.bound.accept);
         let progress = shared.enter(slot, RideState::InProgress);
         shared.persist(record.into_iter().chain(progress));

@@ -150,7 +150,7 @@ fn chain_of_agreements(shared: &Shared, key: &PublicKey) -> RiderChain {
             slot: one.slot().slot,
             binding: Binding { accept: one.bound.accept, driver: one.counterparty(), confirm },
             firm: one.firm_at.is_some(),
-            boarded: one.is_boarded(),
+            boarded: one.is_in_progress(),
             ended: one.ended.map(|ended| ended.outcome),
         }
     }))

@@ -207,6 +207,7 @@ impl Search {
         let driver = car.key();
         let refusal = self.refused.get(driver).filter(|refusal| refusal.until > now);
         self.asks.values().any(|asked| asked.offer.key() == driver)
+            || self.order.excluded_drivers.contains(driver)
             || refusal.is_some_and(|refusal| refusal.over.is_none_or(|over| car.offer.body().seq <= over))
     }
 

@@ -241,10 +241,13 @@ impl Rider {
         }
         let now = shared.now;
         let Some(search) = self.searches.get_mut(&ride) else { return };
-        let survey = search.rank_drivers(shared, &self.experience);
+        let mut survey = search.rank_drivers(shared, &self.experience);
         if search.note_need(shared, &survey) {
             self.ask_for_far_cars(shared);
         }
+        let has_cars = !survey.ranked.is_empty();
+        let ringing = self.ringing_for_others(ride);
+        survey.ranked.retain(|one| !ringing.contains(one.booked.key()));
         let Some(search) = self.searches.get_mut(&ride) else { return };
         search.dial_best(shared, &survey);
         let is_early = search.defer_if_catching_up(shared, &survey);
@@ -256,7 +259,7 @@ impl Rider {
         search.rate = survey.rate;
         self.experience.note_rate(now, survey.rate, survey.length);
         let escalation = search.escalation(now);
-        let is_nobody_left = survey.ranked.is_empty() && search.asks.is_empty();
+        let is_nobody_left = !has_cars && search.asks.is_empty();
         search.warn_of_silence(shared);
         search.warn_if_declined(shared, is_nobody_left);
         let retry = search.next_retry(now);

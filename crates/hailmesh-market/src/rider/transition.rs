@@ -199,8 +199,9 @@ impl Rider {
         let on_board = one.boarded_at.map(|at| Duration::between(at, shared.now));
         let on_board = on_board.filter(|_| one.unwitnessed_boarding().is_none());
         let early = on_board.filter(|span| outcome == Outcome::Completed && one.is_early(*span));
+        let is_completed = one.state_by_boarding() == Some(RideState::Completed);
         let theirs =
-            if one.is_ridden() { Some(Outcome::CompletedUnilateral) } else { shared.drivers_end(&slot) };
+            if is_completed { Some(Outcome::CompletedUnilateral) } else { shared.drivers_end(&slot) };
         let is_current = shared.now < one.accept.body().pickup_by + SEARCH_AGAIN_PERIOD;
         let mut was_left = false;
         if was_firm
@@ -225,6 +226,7 @@ impl Rider {
         let reason = match outcome {
             Outcome::RiderCancelled if was_other => Some(Reason::OtherVehicle),
             Outcome::RiderCancelled if was_alone => Some(Reason::DriverSilent),
+            Outcome::RiderCancelled if why == EndReason::WRONG_PASSENGER => Some(Reason::NotAboard),
             Outcome::NoAck => Some(Reason::NoAck),
             Outcome::CounterpartyVoid => theirs.map(|theirs| match theirs {
                 Outcome::HoldLapsed => Reason::HoldLapsed,
@@ -248,7 +250,7 @@ impl Rider {
         }
         let shown = shared.shown(&slot, outcome);
         // The view of a cancelled ride already says who cancelled, see `RideView::cancelled_by`.
-        let reason = reason.filter(|_| shown != RideState::Cancelled || was_alone || was_other);
+        let reason = reason.filter(|_| shown != RideState::Cancelled || outcome == Outcome::RiderCancelled);
         self.drop_search(shared, ride);
         shared.set_ride(ride, shown, reason);
         if let Some(span) = early {

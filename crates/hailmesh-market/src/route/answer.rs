@@ -32,7 +32,7 @@ impl Agreement {
     /// Whether an honest rider can have signed this change, by any map.
     fn is_sound(&self, change: &Proposal) -> bool {
         let terms = change.terms;
-        self.is_boarded()
+        self.is_in_progress()
             && self.accept.body().fare_kind == FareKind::Fixed
             && self.total_for(terms.dist, terms.ride_time) == Some(terms.total)
             && self.stated_path(change).is_some_and(|path| !is_understated(terms.dist, &path.points))

@@ -17,7 +17,7 @@ pub(crate) struct Route {
     pub(super) changes: Vec<Proposal>,
     pub(super) progress: Progress,
     /// The car has been at the stop that follows this.
-    pub(super) reached: Option<Progress>,
+    pub(crate) reached: Option<Progress>,
     /// The rider's last quote.
     pub(super) draft: Option<Box<Draft>>,
     /// The last change that the driver's user was asked about.

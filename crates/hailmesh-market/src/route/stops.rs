@@ -50,7 +50,7 @@ impl Shared {
 
     /// Sends the stops of a rider who has boarded, unless they are sent.
     pub(crate) fn send_stops(&mut self, slot: SlotRef) {
-        let Some(one) = self.agreements.get(&slot).filter(|one| one.is_firm() && one.is_boarded()) else {
+        let Some(one) = self.agreements.get(&slot).filter(|one| one.is_firm() && one.is_in_progress()) else {
             return;
         };
         let mut book = one.notebook();
@@ -70,7 +70,7 @@ impl Shared {
 
     /// The car of a ride is here now.
     pub(crate) fn follow_stops(&mut self, slot: SlotRef, car: GeoPoint) {
-        let one = self.agreements.get_mut(&slot).filter(|one| one.is_firm() && one.is_boarded());
+        let one = self.agreements.get_mut(&slot).filter(|one| one.is_firm() && one.is_in_progress());
         let Some((stop, one)) = one.and_then(|one| Some((one.next_stop()?, one))) else { return };
         let (progress, away_m) = (one.progress(), stop.distance_m(car));
         if away_m <= AT_STOP_M {

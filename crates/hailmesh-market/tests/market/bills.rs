@@ -175,9 +175,6 @@ fn a_node_asks_its_user_about_a_total_above_the_limit() {
 fn the_user_confirms_the_fare_of_a_ride_without_a_destination() {
     let mut pair = Pair::with_request(305, |request| request.to = None);
     pair.board();
-    // The driver's node knows no distance, either.
-    let error = pair.drive(|ride| Action::Complete(ride, Completion::default())).unwrap_err();
-    assert!(error.to_string().contains("how far you drove"), "{error}");
     pair.world.run(600_000);
     let hour = Some(Duration::from_secs(3_600));
     let figures = Completion { dist_m: Some(29_000), ride_time: hour, ..Completion::default() };

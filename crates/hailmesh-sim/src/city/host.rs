@@ -624,6 +624,7 @@ impl Host {
                 let text = format!("host {} believes that it was copied", self.id);
                 self.say(at_ms, OutgoingKind::Violation("S6", text));
             }
+            Event::Seen { ride } => self.answer_drivers_word(shared, at_ms, ride),
             _ => {}
         }
     }

@@ -1,6 +1,6 @@
 //! What a rider does: it asks for a ride, waits, boards, and leaves at the destination.
 
-use hailmesh_market::{Action, Record, Response, RideId, RideOrder, RideRequest, Role};
+use hailmesh_market::{Action, Boarding, Record, Response, RideId, RideOrder, RideRequest, Role};
 use hailmesh_types::{AgreementId, Amount, Class, Duration, Features, Private, Seats, Text};
 use hailmesh_wire::RideState;
 
@@ -153,9 +153,21 @@ impl Host {
         self.rider().is_too_dear = quotes.is_empty() && explain.passed_over.is_some();
     }
 
+    /// In a town, a rider who is not in the car says so when its driver has begun the ride.
+    pub(super) fn answer_drivers_word(&mut self, shared: &Shared, at_ms: u64, ride: RideId) {
+        let Person::Rider(person) = &self.person else { return };
+        let is_aboard = person.ride == Some(ride) && person.outcome.picked_up_ms.is_some();
+        let market = self.market.as_ref().filter(|_| shared.options.everyday.is_some() && !is_aboard);
+        let details = market.and_then(|market| market.details(ride, self.clock.reads(at_ms)));
+        if details.is_some_and(|details| details.boarding == Boarding::DriversWord) {
+            self.execute(shared, at_ms, Action::AnswerBoarding(ride, false));
+        }
+    }
+
     pub(super) fn rider_hears(&mut self, shared: &Shared, at_ms: u64, ride: RideId, state: RideState) {
         if state == RideState::Completed {
             self.read_receipt(shared, at_ms);
+            self.answer_drivers_word(shared, at_ms, ride);
         }
         if self.rider().mood != Phase::Waiting || self.rider().ride.is_some_and(|own| own != ride) {
             return;

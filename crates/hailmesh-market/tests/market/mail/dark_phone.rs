@@ -143,7 +143,7 @@ fn a_rider_who_says_that_the_ride_has_ended_signs_the_agreed_fare() {
 }
 
 #[test]
-fn a_rider_who_cancels_while_boarding_has_the_drivers_ending() {
+fn a_rider_who_cancels_while_boarding_rides_on() {
     for is_long in [true, false] {
         let mut phones = Phones::new(8223, Absence::Closed);
         let Phones { driver, rider, at_driver, ride, .. } = phones;
@@ -157,7 +157,7 @@ fn a_rider_who_cancels_while_boarding_has_the_drivers_ending() {
         );
         assert_eq!(phones.world.execute(rider, Action::Cancel(ride)).is_ok(), is_long);
         phones.world.run(GLANCE_MS);
-        let expected = [if is_long { RideState::Completed } else { RideState::InProgress }; 2];
+        let expected = [RideState::InProgress; 2];
         assert_eq!(phones.outcomes().map(|it| it.state), expected);
         phones.take_turns(driver);
         assert_eq!(phones.outcomes().map(|it| it.state), expected, "after restarts");

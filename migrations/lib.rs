@@ -8,9 +8,15 @@
 pub type MigrationFile = (i64, &'static str, &'static str);
 
 /// The journal in SQLite.
-pub const SQLITE: &[MigrationFile] = &[(1, "journal", include_str!("sqlite/0001_journal.sql"))];
+pub const SQLITE: &[MigrationFile] = &[
+    (1, "journal", include_str!("sqlite/0001_journal.sql")),
+    (2, "orders", include_str!("sqlite/0002_orders.sql")),
+];
 /// The journal in Postgres.
-pub const POSTGRES: &[MigrationFile] = &[(1, "journal", include_str!("postgres/0001_journal.sql"))];
+pub const POSTGRES: &[MigrationFile] = &[
+    (1, "journal", include_str!("postgres/0001_journal.sql")),
+    (2, "orders", include_str!("postgres/0002_orders.sql")),
+];
 /// A co-op's store.
 pub const OFFICE: &[MigrationFile] = &[
     (1, "members", include_str!("office/0001_members.sql")),

@@ -59,7 +59,7 @@ pub(crate) fn assert_holds(found: &Value, wanted: &Value, at: &str) {
     }
 }
 
-fn opens_whole(release: &str, before: &str) {
+fn opens_whole(release: &str) {
     let expected = fs::read(fixture(release, "expected.json")).expect("read");
     let expected: Value = serde_json::from_slice(&expected).expect("JSON");
     let place = Place::new("fixture");
@@ -67,7 +67,7 @@ fn opens_whole(release: &str, before: &str) {
         let home = unpack(&place, release, role);
         let untouched = files(&home);
         let said = diagnosis(&place, &home);
-        assert!(said.starts_with("ok") && said.ends_with(before), "{said}");
+        assert!(said.starts_with("ok") && said.ends_with("the next start migrates it"), "{said}");
         assert!(files(&home) == untouched, "doctor has changed the home");
 
         let node = place.node(&[role, "--home", &home]);
@@ -97,37 +97,37 @@ fn opens_whole(release: &str, before: &str) {
 
 #[test]
 fn homes_of_3337542_open_whole() {
-    opens_whole("3337542", "the next start migrates it");
+    opens_whole("3337542");
 }
 
 #[test]
 fn homes_of_9cefeb8_open_whole() {
-    opens_whole("9cefeb8", "opens");
+    opens_whole("9cefeb8");
 }
 
 #[test]
 fn homes_of_063f4c3_open_whole() {
-    opens_whole("063f4c3", "opens");
+    opens_whole("063f4c3");
 }
 
 #[test]
 fn homes_of_396fbe8_open_whole() {
-    opens_whole("396fbe8", "opens");
+    opens_whole("396fbe8");
 }
 
 #[test]
 fn homes_of_a60c066_open_whole() {
-    opens_whole("a60c066", "opens");
+    opens_whole("a60c066");
 }
 
 #[test]
 fn homes_of_a8a16c0_open_whole() {
-    opens_whole("a8a16c0", "opens");
+    opens_whole("a8a16c0");
 }
 
 #[test]
 fn homes_of_5c3be22_open_whole() {
-    opens_whole("5c3be22", "opens");
+    opens_whole("5c3be22");
 }
 
 #[test]

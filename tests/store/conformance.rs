@@ -11,6 +11,9 @@ use hailmesh_types::Role;
 use hailmesh_wire::{Kind, Outcome, RideState};
 
 use crate::contacts::only_contacts_of_ended_rides_are_erased;
+use crate::orders::{
+    orders_come_back_and_each_write_can_be_repeated, orders_share_the_transaction_of_records,
+};
 use crate::place::Place;
 use crate::sample::*;
 
@@ -55,6 +58,8 @@ suite!(
     a_new_journal_is_empty,
     every_record_comes_back_in_order,
     what_is_done_is_done,
+    orders_come_back_and_each_write_can_be_repeated,
+    orders_share_the_transaction_of_records,
     what_contradicts_is_refused,
     a_conflict_takes_everything_back,
     references_may_point_forward,

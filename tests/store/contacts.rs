@@ -50,7 +50,9 @@ pub(crate) async fn only_contacts_of_ended_rides_are_erased(place: &Place) {
     }
     let of_riders = [0, 1, 2].map(|number| secret(slot(1, number), SecretPurpose::Contact, 7));
     let of_drivers = [0, 1].map(|number| secret(slot(2, number), SecretPurpose::Vehicle, 7));
-    expected.retain(|record| !of_riders.contains(record) && !of_drivers.contains(record));
+    let of_passengers = [0, 1].map(|number| secret(slot(2, number), SecretPurpose::Contact, 7));
+    let erased = [&of_riders[..], &of_drivers, &of_passengers].concat();
+    expected.retain(|record| !erased.contains(record));
     assert_eq!(store.load().await.as_ref(), Ok(&expected));
     store.append(&[secret(slot(1, 3), SecretPurpose::Pickup, 7)]).await.expect("the open ride goes on");
     let store = place.reopen(store).await;

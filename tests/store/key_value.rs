@@ -42,12 +42,15 @@ impl KeyValue for Values {
 async fn it_agrees_with_memory_and_keeps_its_format() {
     let values = Values::default();
     agrees(&Place::Browser(values.clone()), 1, 500).await;
+    // Without orders, the rows are those of format 1, which opens unchanged.
+    assert_eq!(values.rows.lock().unwrap().insert("format".to_owned(), vec![1]), Some(vec![2]));
     let rows = format!("{:?}", values.rows.lock().unwrap());
     let hash: String = Sha256::digest(rows).iter().take(8).map(|byte| format!("{byte:02x}")).collect();
     assert_eq!(
         hash, "3420700d36755ffb",
         "other bytes for the same history need a new format, and a migration"
     );
+    assert!(!Place::Browser(values).open().await.load().await.unwrap().is_empty());
 }
 
 #[tokio::test]
@@ -85,7 +88,7 @@ async fn a_newer_a_damaged_and_a_foreign_journal_are_refused_and_left_alone() {
         assert_eq!(*values.rows.lock().unwrap(), before);
         error
     };
-    assert!(matches!(refused("format", &[2], 250).await, Error::Newer { found: 2, known: 1, .. }));
+    assert!(matches!(refused("format", &[3], 250).await, Error::Newer { found: 3, known: 2, .. }));
     assert!(matches!(refused("slot/00", &[1, 1, 99], 250).await, Error::Corrupt { .. }));
     assert!(matches!(refused("probe", &[], 1).await, Error::OtherIdentity { .. }));
 }

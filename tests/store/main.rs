@@ -16,6 +16,7 @@ mod contacts;
 mod crash;
 mod files;
 mod key_value;
+mod orders;
 mod place;
 mod pooler;
 mod postgres;

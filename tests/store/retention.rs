@@ -130,7 +130,7 @@ async fn a_released_home_forgets_only_at_its_users_word() {
         for before in ended {
             let expected = match role {
                 Role::Driver => RideView { contact: None, ..before.clone() },
-                Role::Rider => RideView { vehicle: None, ..before.clone() },
+                Role::Rider => RideView { vehicle: None, contact: None, ..before.clone() },
             };
             assert!(expected != *before && view(&node, before.ride).await == expected);
             let receipt = node.receipt(before.ride).await.expect("it answers").expect("a receipt");

@@ -37,13 +37,11 @@ async fn released_journals_open_whole() {
     assert_eq!(store.contacts_kept().await, Ok(Some(CONTACTS_KEPT)));
     store.close().await;
     let StoreUrl::Sqlite(new) = &new.url() else { unreachable!("a file") };
-    for (release, before) in
-        [(FIRST, Condition::Outdated), (SECOND, Condition::Current), (THIRD, Condition::Current)]
-    {
+    for release in [FIRST, SECOND, THIRD] {
         for role in ["driver", "rider"] {
             let home = Released::unpack(release, role);
             let untouched = files(&home.home());
-            assert_eq!(condition(&home.url(), &home).await, Ok(before));
+            assert_eq!(condition(&home.url(), &home).await, Ok(Condition::Outdated));
             assert!(files(&home.home()) == untouched, "an inspection changes nothing");
             let store = home.open().await.expect("opened");
             takes_the_greatest_fare(&store).await;

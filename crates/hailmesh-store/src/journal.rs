@@ -8,6 +8,7 @@ use hailmesh_types::PeerKey;
 use tokio::sync::Mutex;
 
 use crate::memory::Memory;
+use crate::orders::{OrderKey, OrderWrite, StoredOrders};
 use crate::{CONTACTS_KEPT, EndedRides, Error};
 
 /// The answer of a store.
@@ -15,7 +16,9 @@ pub type Reply<'a, T> = Pin<Box<dyn Future<Output = Result<T, Error>> + Send + '
 
 pub(crate) trait Journal: Send + Sync {
     fn load(&self) -> Reply<'_, Vec<Record>>;
-    fn append<'a>(&'a self, batches: &'a [&'a [Record]]) -> Reply<'a, ()>;
+    fn append<'a>(&'a self, batches: &'a [&'a [Record]], orders: &'a [OrderWrite]) -> Reply<'a, ()>;
+    fn orders(&self) -> Reply<'_, StoredOrders>;
+    fn ended_order(&self, key: OrderKey) -> Reply<'_, Option<String>>;
     fn ended(&self, before: Option<RideId>, limit: usize) -> Reply<'_, Vec<Vec<Record>>>;
     fn ride(&self, ride: RideId) -> Reply<'_, Vec<Record>>;
     fn erase_contacts<'a>(&'a self, rides: EndedRides, spared: &'a [RideId]) -> Reply<'a, Vec<RideId>>;
@@ -34,8 +37,21 @@ impl Journal for Mutex<Memory> {
         Box::pin(async move { Ok(self.lock().await.load()) })
     }
 
-    fn append<'a>(&'a self, batches: &'a [&'a [Record]]) -> Reply<'a, ()> {
-        Box::pin(async move { self.lock().await.append(batches) })
+    fn append<'a>(&'a self, batches: &'a [&'a [Record]], orders: &'a [OrderWrite]) -> Reply<'a, ()> {
+        Box::pin(async move {
+            let mut memory = self.lock().await;
+            memory.append(batches)?;
+            memory.orders.apply(orders);
+            Ok(())
+        })
+    }
+
+    fn orders(&self) -> Reply<'_, StoredOrders> {
+        Box::pin(async move { Ok(self.lock().await.orders.load()) })
+    }
+
+    fn ended_order(&self, key: OrderKey) -> Reply<'_, Option<String>> {
+        Box::pin(async move { Ok(self.lock().await.orders.ended(key)) })
     }
 
     fn ended(&self, before: Option<RideId>, limit: usize) -> Reply<'_, Vec<Vec<Record>>> {

@@ -47,6 +47,8 @@ mod error;
 mod journal;
 mod key_value;
 mod memory;
+#[doc(hidden)]
+pub mod orders;
 mod rows;
 mod store;
 mod url;

@@ -10,6 +10,7 @@ use hailmesh_types::{PeerKey, PublicKey};
 use crate::journal::Journal;
 use crate::key_value::{KeyValue, Rows};
 use crate::memory::Memory;
+use crate::orders::{OrderKey, OrderWrite, StoredOrders};
 use crate::{EndedRides, Error, StoreUrl, platform};
 
 /// The options for opening a store.
@@ -101,7 +102,7 @@ impl Store {
     /// [`Error::Conflict`]: no record was stored. [`Error::Unavailable`] and others: it is
     /// unknown whether they were, see the documentation of the crate.
     pub async fn append(&self, records: &[Record]) -> Result<(), Error> {
-        self.append_records(&[records]).await
+        self.append_records(&[records], &[]).await
     }
 
     /// Stores several batches, in order, in *one* transaction (group commit).
@@ -109,15 +110,37 @@ impl Store {
     /// # Errors
     /// As [`Store::append`]; a conflict in any batch refuses all of them.
     pub async fn append_all(&self, batches: &[Vec<Record>]) -> Result<(), Error> {
-        let batches: Vec<&[Record]> = batches.iter().map(Vec::as_slice).collect();
-        self.append_records(&batches).await
+        self.append_with_orders(batches, &[]).await
     }
 
-    async fn append_records(&self, batches: &[&[Record]]) -> Result<(), Error> {
-        if batches.iter().all(|batch| batch.is_empty()) {
+    /// As [`Store::append_all`], with changes of orders and of the feed in the same transaction.
+    #[doc(hidden)]
+    pub async fn append_with_orders(
+        &self,
+        batches: &[Vec<Record>],
+        orders: &[OrderWrite],
+    ) -> Result<(), Error> {
+        let batches: Vec<&[Record]> = batches.iter().map(Vec::as_slice).collect();
+        self.append_records(&batches, orders).await
+    }
+
+    async fn append_records(&self, batches: &[&[Record]], orders: &[OrderWrite]) -> Result<(), Error> {
+        if orders.is_empty() && batches.iter().all(|batch| batch.is_empty()) {
             return Ok(());
         }
-        self.journal.append(batches).await
+        self.journal.append(batches, orders).await
+    }
+
+    /// The open orders and the feed.
+    #[doc(hidden)]
+    pub async fn orders(&self) -> Result<StoredOrders, Error> {
+        self.journal.orders().await
+    }
+
+    /// The last order that has ended under this key.
+    #[doc(hidden)]
+    pub async fn ended_order(&self, key: OrderKey) -> Result<Option<String>, Error> {
+        self.journal.ended_order(key).await
     }
 
     /// Rides all of whose slots have ended, newest ride first, at most `limit`, only
@@ -140,7 +163,7 @@ impl Store {
 
     /// Erases other people's contact details
     /// ([`SecretPurpose::of_counterparty`](hailmesh_market::journal::SecretPurpose::of_counterparty))
-    /// from the chosen rides, except those in `spared`. Returns the rides that had some, oldest
+    /// and those of a rider's passenger from the chosen rides, except those in `spared`. Returns the rides that had some, oldest
     /// first. A ride with a live slot stays as it is, and so does every other record.
     ///
     /// SQLite keeps no trace of them in its files. Postgres rewrites the table, but its

@@ -1,4 +1,4 @@
-//! The values of a key-value journal, format 1: CBOR items, one after the other.
+//! The values of a key-value journal: CBOR items, one after the other.
 
 use std::sync::Arc;
 
@@ -10,6 +10,7 @@ use hailmesh_wire::{Kind, Outcome, RideState};
 use minicbor::bytes::{ByteArray, ByteVec};
 use minicbor::{Decode, Decoder, Encode};
 
+use crate::memory::OrderRow;
 use crate::rows::{role_code, role_from_code, state_from_name};
 
 pub(super) trait Value: Sized {
@@ -135,10 +136,10 @@ structures! {
     Bound { slot, role, ride, counterparty, peer, request, accept, agreement, fare, currency, at, deadline }
 }
 
-/// A record: its number, and then its fields in this order.
-macro_rules! records {
-    ($($number:literal $name:ident { $($field:tt: $value:ident),* })*) => {
-        impl Value for Record {
+/// A variant: its number, and then its fields in this order.
+macro_rules! variants {
+    ($type:ty: $($number:literal $name:ident { $($field:tt: $value:ident),* })*) => {
+        impl Value for $type {
             fn put(&self, out: &mut Vec<u8>) {
                 match self {
                     $(Self::$name { $($field: $value),* } => {
@@ -158,7 +159,16 @@ macro_rules! records {
     };
 }
 
-records! {
+variants! {
+    OrderRow:
+    1 Header {}
+    2 Open { 0: a }
+    3 Ended { 0: a, 1: b }
+    4 Entry { 0: a }
+}
+
+variants! {
+    Record:
     1 Key { 0: a }
     2 KeyErased { key: a }
     3 SeqReserved { key: a, below: b }

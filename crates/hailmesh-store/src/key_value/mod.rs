@@ -3,6 +3,7 @@
 
 mod codec;
 
+use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use std::pin::Pin;
 use std::time::Duration;
@@ -12,12 +13,14 @@ use hailmesh_types::{PeerKey, PublicKey};
 use tokio::sync::Mutex;
 
 use crate::journal::{Journal, Reply};
-use crate::memory::{Memory, Row};
+use crate::memory::{Memory, OrderTables, Row};
+use crate::orders::{OrderKey, OrderWrite, StoredOrders};
 use crate::{CONTACTS_KEPT, EndedRides, Error};
 use codec::{decode, encode};
 
-/// The version of the names and values.
-const FORMAT: u64 = 1;
+/// The version of the names and values. Version 1 lacks the rows of orders.
+const FORMAT: u64 = 2;
+const ORDERS_PREFIX: &str = "orders/";
 /// As much as a ride writes.
 const PROBE_BYTES: usize = 16 << 10;
 const STORE_NAME: &str = "the journal";
@@ -56,7 +59,7 @@ impl Rows {
             values.write(first.map(|(name, value)| (name.to_owned(), Some(value))).into()).await?;
         } else {
             let format: u64 = value("format").and_then(decode).ok_or_else(|| damaged("format"))?;
-            if format != FORMAT {
+            if format > FORMAT {
                 let [found, known] = [format, FORMAT].map(u64::cast_signed);
                 return Err(Error::Newer { what: STORE_NAME.to_owned(), found, known });
             }
@@ -64,6 +67,9 @@ impl Rows {
             if stored != *identity {
                 let [stored, given] = [&stored, identity].map(|key| hex(&key.as_bytes()[..4]));
                 return Err(Error::OtherIdentity { what: STORE_NAME.to_owned(), stored, given });
+            }
+            if format < FORMAT {
+                values.write(vec![("format".to_owned(), Some(encode(&FORMAT)))]).await?;
             }
         }
         Ok(Self { state: Mutex::new(State::Open(memory_of(all)?)), values })
@@ -102,11 +108,15 @@ impl Rows {
 
 fn memory_of(all: Vec<(String, Vec<u8>)>) -> Result<Box<Memory>, Error> {
     let (mut rows, mut peers, mut start_mark) = (Vec::new(), Vec::new(), None);
+    let mut orders = OrderTables::default();
     for (name, value) in all {
         let read = match name.as_str() {
             "format" | "identity" | "probe" => Some(()),
             "peers" => decode(&value).map(|read| peers = read),
             "start-mark" => decode(&value).map(|read| start_mark = Some(read)),
+            _ if name.starts_with(ORDERS_PREFIX) => {
+                decode(&value).map(|(row, body)| orders.insert(row, body))
+            }
             _ => decode(&value).map(|read| rows.push(read)),
         };
         read.ok_or_else(|| damaged(name.split('/').next().unwrap_or_default()))?;
@@ -117,6 +127,7 @@ fn memory_of(all: Vec<(String, Vec<u8>)>) -> Result<Box<Memory>, Error> {
     peers.reverse();
     memory.remember_peers(&peers);
     memory.start_mark = start_mark;
+    memory.orders = orders;
     Ok(Box::new(memory))
 }
 
@@ -150,8 +161,23 @@ impl Journal for Rows {
         self.with(|memory, _| Ok(memory.load()))
     }
 
-    fn append<'a>(&'a self, batches: &'a [&'a [Record]]) -> Reply<'a, ()> {
-        self.with(|memory, _| memory.append(batches))
+    fn append<'a>(&'a self, batches: &'a [&'a [Record]], orders: &'a [OrderWrite]) -> Reply<'a, ()> {
+        self.with(|memory, changes| {
+            memory.append(batches)?;
+            for row in BTreeSet::from_iter(memory.orders.apply(orders)) {
+                let value = memory.orders.body(row).map(|body| encode(&(row, body)));
+                changes.push((format!("{ORDERS_PREFIX}{}", hex(&encode(&row))), value));
+            }
+            Ok(())
+        })
+    }
+
+    fn orders(&self) -> Reply<'_, StoredOrders> {
+        self.with(|memory, _| Ok(memory.orders.load()))
+    }
+
+    fn ended_order(&self, key: OrderKey) -> Reply<'_, Option<String>> {
+        self.with(move |memory, _| Ok(memory.orders.ended(key)))
     }
 
     fn ended(&self, before: Option<RideId>, limit: usize) -> Reply<'_, Vec<Vec<Record>>> {

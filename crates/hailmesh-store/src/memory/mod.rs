@@ -1,6 +1,7 @@
 //! A journal in memory: the rules of the schema in plain Rust.
 
 mod changes;
+mod orders;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ops::Bound::{Excluded, Unbounded};
@@ -20,6 +21,7 @@ use crate::rows::{
 };
 use crate::{EndedRides, Error};
 pub(crate) use changes::Row;
+pub(crate) use orders::{OrderRow, OrderTables};
 
 /// Ended slots kept in memory. Older ones are removed, except the last of a chain.
 const ENDED_SLOTS_MAX: usize = 4_096;
@@ -42,6 +44,7 @@ pub(crate) struct Memory {
     /// The peer that was good least recently comes first.
     peers: VecDeque<(PeerKey, String)>,
     pub(crate) start_mark: Option<[u8; 32]>,
+    pub(crate) orders: OrderTables,
     /// Counts the rows, to keep their order.
     counter: u64,
     // Derived from the evidence and the slots.
@@ -466,7 +469,8 @@ impl Memory {
         for slot in chosen {
             let Some((_, row)) = self.slots.get_mut(&slot) else { continue };
             let (role, before) = (row.bound.role, row.secrets.len());
-            let personal = [SecretPurpose::of_counterparty(role), SecretPurpose::PersonalNotes];
+            let personal =
+                [SecretPurpose::of_counterparty(role), SecretPurpose::Contact, SecretPurpose::PersonalNotes];
             let takes_all = rides.takes_all_secrets() && role == hailmesh_types::Role::Rider;
             row.secrets.retain(|purpose, _| !takes_all && !personal.contains(purpose));
             if row.secrets.len() < before {

@@ -8,6 +8,7 @@ use hailmesh_types::PeerKey;
 
 use super::sql::{Backend, Database};
 use crate::journal::{Journal, Reply};
+use crate::orders::{OrderKey, OrderWrite, StoredOrders};
 use crate::{EndedRides, Error};
 
 impl<B: Backend> Journal for Database<B> {
@@ -15,8 +16,16 @@ impl<B: Backend> Journal for Database<B> {
         Box::pin(Self::load(self))
     }
 
-    fn append<'a>(&'a self, batches: &'a [&'a [Record]]) -> Reply<'a, ()> {
-        Box::pin(Self::append(self, batches))
+    fn append<'a>(&'a self, batches: &'a [&'a [Record]], orders: &'a [OrderWrite]) -> Reply<'a, ()> {
+        Box::pin(Self::append(self, batches, orders))
+    }
+
+    fn orders(&self) -> Reply<'_, StoredOrders> {
+        Box::pin(Self::orders(self))
+    }
+
+    fn ended_order(&self, key: OrderKey) -> Reply<'_, Option<String>> {
+        Box::pin(Self::ended_order(self, key))
     }
 
     fn ended(&self, before: Option<RideId>, limit: usize) -> Reply<'_, Vec<Vec<Record>>> {

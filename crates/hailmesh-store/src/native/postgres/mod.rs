@@ -332,14 +332,14 @@ impl Connection for Session {
         Ok(())
     }
 
-    async fn rewrite_secrets(&mut self) -> Result<(), Error> {
+    async fn rewrite(&mut self, _: &'static str) -> Result<(), Error> {
         Ok(())
     }
 
     /// A plain `VACUUM` leaves the bytes of deleted rows in the file, and the statistics hold
     /// samples of rows. It does not wait for a reader such as a backup, because rides would.
-    async fn vacuum_secrets(&mut self) -> Result<(), Error> {
-        self.run("VACUUM (FULL, ANALYZE, SKIP_LOCKED) secrets".to_owned()).await
+    async fn vacuum(&mut self, table: &'static str) -> Result<(), Error> {
+        self.run(format!("VACUUM (FULL, ANALYZE, SKIP_LOCKED) {table}")).await
     }
 
     async fn close(mut self) {

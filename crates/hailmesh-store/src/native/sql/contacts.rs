@@ -11,11 +11,11 @@ use crate::rows::int;
 use crate::{EndedRides, Error};
 
 /// The contact details in rides from $3 to $4 all of whose slots ended before $5. $1 is
-/// their purpose in a driver's slots, $2 in a rider's, $6 that of personal notes. Slots of the role $7
+/// the purpose of a passenger's, $2 of a car's in a rider's slots, $6 of personal notes. Slots of the role $7
 /// lose every secret.
 const CONTACTS_QUERY: &str = "SELECT s.ride, s.key, s.lane, s.slot, t.purpose FROM slots AS s JOIN secrets AS t \
      ON t.key = s.key AND t.lane = s.lane AND t.slot = s.slot \
-     WHERE (t.purpose IN (CASE s.role WHEN 1 THEN $1 ELSE $2 END, $6) OR s.role = $7) \
+     WHERE (t.purpose IN ($1, $6) OR (t.purpose = $2 AND s.role = 2) OR s.role = $7) \
      AND s.ride BETWEEN $3 AND $4 \
      AND NOT EXISTS (SELECT 1 FROM slots AS other WHERE other.ride = s.ride \
      AND (other.ended_at IS NULL OR other.ended_at >= $5))";
@@ -54,8 +54,13 @@ pub(super) async fn erase<C: Connection>(
         c.execute(sql, &[(&key).into(), lane.into(), slot.into(), purpose.into()]).await?;
         erased.insert(ride);
     }
-    if !erased.is_empty() {
-        c.rewrite_secrets().await?;
+    for table in tables_with_traces(!erased.is_empty()) {
+        c.rewrite(table).await?;
     }
     Ok(erased.into_iter().collect())
+}
+
+/// The tables whose files may hold deleted contact details. An order deletes its own as it ends.
+pub(super) const fn tables_with_traces(has_erased_secrets: bool) -> &'static [&'static str] {
+    if has_erased_secrets { &["open_orders", "secrets"] } else { &["open_orders"] }
 }

@@ -10,6 +10,8 @@ use crate::native::migrations::Migrations;
 pub(crate) enum Format {
     /// That of release 3337542: see [`super::first_release`].
     FirstRelease,
+    /// It has no migration yet.
+    Empty,
     /// It lacks some of the numbered migrations.
     Behind,
     /// It has them all.
@@ -45,6 +47,10 @@ impl Format {
                 return Err(corrupt(format!("its migration {version} is not that of any release")));
             }
         }
-        Ok(if applied < known.numbered.iter().count() { Self::Behind } else { Self::Current })
+        Ok(match applied {
+            0 => Self::Empty,
+            _ if applied < known.numbered.iter().count() => Self::Behind,
+            _ => Self::Current,
+        })
     }
 }

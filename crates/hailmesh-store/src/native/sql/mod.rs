@@ -6,6 +6,7 @@
 mod contacts;
 pub(crate) mod first_release;
 mod format;
+mod orders;
 mod read;
 mod script;
 mod write;
@@ -18,6 +19,7 @@ use hailmesh_types::PeerKey;
 use tokio::sync::{Mutex, MutexGuard};
 
 use crate::native::migrations::Migrations;
+use crate::orders::{OrderKey, OrderWrite, StoredOrders};
 use crate::{CONTACTS_KEPT, Condition, EndedRides, Error, Inspection};
 pub(crate) use format::Format;
 pub(crate) use script::{OwnedValue, Script};
@@ -115,12 +117,12 @@ pub(crate) trait Connection: Execute {
     /// Removes the traces of erased secrets after a commit, as far as the database can.
     fn wipe(&mut self) -> impl Future<Output = Result<(), Error>> + Send;
 
-    /// Removes the traces of deleted rows from the table `secrets`, in the transaction that
+    /// Removes the traces of deleted rows from a table, in the transaction that
     /// has deleted them.
-    fn rewrite_secrets(&mut self) -> impl Future<Output = Result<(), Error>> + Send;
+    fn rewrite(&mut self, table: &'static str) -> impl Future<Output = Result<(), Error>> + Send;
 
-    /// The part of [`Connection::rewrite_secrets`] that has to follow the commit.
-    fn vacuum_secrets(&mut self) -> impl Future<Output = Result<(), Error>> + Send;
+    /// The part of [`Connection::rewrite`] that has to follow the commit.
+    fn vacuum(&mut self, table: &'static str) -> impl Future<Output = Result<(), Error>> + Send;
 
     fn close(self) -> impl Future<Output = ()> + Send;
 }
@@ -193,13 +195,13 @@ impl<B: Backend> Database<B> {
         }
     }
 
-    pub(crate) async fn append(&self, batches: &[&[Record]]) -> Result<(), Error> {
+    pub(crate) async fn append(&self, batches: &[&[Record]], orders: &[OrderWrite]) -> Result<(), Error> {
         let mut session = self.ready().await?;
-        let mut result = write::append_quickly(&mut session, batches).await;
+        let mut result = write::append_quickly(&mut session, batches, orders).await;
         if matches!(result, Ok(false)) {
             drop(session);
             session = self.begin().await?;
-            result = write::append(&mut session, batches).await.map(|()| true);
+            result = write::append(&mut session, batches, orders).await.map(|()| true);
         }
         let result = result.map(drop);
         let erased = batches.iter().any(|batch| batch.iter().any(|r| matches!(r, Record::KeyErased { .. })));
@@ -217,6 +219,18 @@ impl<B: Backend> Database<B> {
     pub(crate) async fn load(&self) -> Result<Vec<Record>, Error> {
         let mut session = self.ready().await?;
         let result = read::load(session.connection()?, self.backend.what()).await;
+        self.settle(session, result).await
+    }
+
+    pub(crate) async fn orders(&self) -> Result<StoredOrders, Error> {
+        let mut session = self.ready().await?;
+        let result = orders::load(session.connection()?, self.backend.what()).await;
+        self.settle(session, result).await
+    }
+
+    pub(crate) async fn ended_order(&self, key: OrderKey) -> Result<Option<String>, Error> {
+        let mut session = self.ready().await?;
+        let result = orders::ended(session.connection()?, self.backend.what(), key).await;
         self.settle(session, result).await
     }
 
@@ -249,8 +263,8 @@ impl<B: Backend> Database<B> {
             let connection = session.connection()?;
             // The log is wiped in any case: a node may have been killed right after an erasure.
             let mut wiped = connection.wipe().await;
-            if wiped.is_ok() && !erased.is_empty() {
-                wiped = connection.vacuum_secrets().await;
+            for table in contacts::tables_with_traces(!erased.is_empty()) {
+                wiped = wiped.and(connection.vacuum(table).await);
             }
             if let Err(error) = wiped {
                 tracing::warn!(store = what, %error, "the files still have traces of erased contact details");
@@ -397,9 +411,8 @@ pub(crate) async fn inspect<C: Connection>(
 ) -> Result<Inspection, Error> {
     let condition = match Format::of(connection, what, known).await? {
         Format::Current => Condition::Current,
-        Format::FirstRelease => Condition::Outdated,
-        // The queries below are those of the current schema.
-        Format::Behind => return Ok(Inspection::empty(Condition::Outdated)),
+        Format::FirstRelease | Format::Behind => Condition::Outdated,
+        Format::Empty => return Ok(Inspection::empty(Condition::Outdated)),
     };
     if let Some(identity) = identity
         && read::meta(connection, "identity").await?.is_some()
@@ -409,6 +422,9 @@ pub(crate) async fn inspect<C: Connection>(
     read::start_mark(connection, what).await?;
     read::contacts_kept(connection, what).await?;
     read::peers(connection, what).await?;
+    if condition == Condition::Current {
+        orders::load(connection, what).await?;
+    }
     Ok(Inspection { condition, records: read::load(connection, what).await? })
 }
 

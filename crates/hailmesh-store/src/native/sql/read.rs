@@ -363,7 +363,7 @@ impl<'a> Columns<'a> {
         }
     }
 
-    fn text(&mut self) -> Result<String, Error> {
+    pub(super) fn text(&mut self) -> Result<String, Error> {
         match self.cells.next() {
             Some(Cell::Text(text)) => Ok(text),
             _ => Err(self.bad("a text is missing")),

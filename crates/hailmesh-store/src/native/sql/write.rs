@@ -8,16 +8,24 @@ use hailmesh_types::{PeerKey, PublicKey, StatementId, Timestamp};
 
 use super::{Cell, Connection, Execute, Script, Session, Value};
 use crate::Error;
+use crate::orders::OrderWrite;
 use crate::rows::{BANS_KEPT, EVIDENCE_KEPT, End, PEERS_KEPT, Progress, Statement, describe, int, role_code};
+
+/// Maximum number of changes of orders in a script. A longer script is rarely repeated, and slow to prepare.
+const SCRIPTED_ORDER_WRITES_MAX: usize = 8;
 
 /// Stores all batches as one script, if that is faster. Returns false if a record is stored
 /// already or refused; then [`append`] has to decide, and gives the reason.
 pub(super) async fn append_quickly<C: Connection>(
     session: &mut Session<C>,
     batches: &[&[Record]],
+    orders: &[OrderWrite],
 ) -> Result<bool, Error> {
     let mut script = Script::default();
-    if !C::SCRIPTS || apply_all(&mut script, batches).await.is_err() {
+    if !C::SCRIPTS
+        || orders.len() > SCRIPTED_ORDER_WRITES_MAX
+        || apply_all(&mut script, batches, orders).await.is_err()
+    {
         return Ok(false);
     }
     session.in_transaction = true;
@@ -35,8 +43,9 @@ pub(super) async fn append_quickly<C: Connection>(
 pub(super) async fn append<C: Connection>(
     session: &mut Session<C>,
     batches: &[&[Record]],
+    orders: &[OrderWrite],
 ) -> Result<(), Error> {
-    let applied = apply_all(session.connection()?, batches).await;
+    let applied = apply_all(session.connection()?, batches, orders).await;
     finish(session, applied).await
 }
 
@@ -70,11 +79,7 @@ pub(super) async fn finish<C: Connection, T>(
     result
 }
 
-pub(super) async fn set_meta<C: Connection>(
-    c: &mut C,
-    name: &'static str,
-    value: &[u8],
-) -> Result<(), Error> {
+pub(super) async fn set_meta<C: Execute>(c: &mut C, name: &'static str, value: &[u8]) -> Result<(), Error> {
     c.execute(
         "INSERT INTO meta (name, value) VALUES ($1, $2) \
          ON CONFLICT (name) DO UPDATE SET value = excluded.value",
@@ -100,12 +105,15 @@ pub(super) async fn try_out<C: Connection>(c: &mut C) -> Result<(), Error> {
     c.execute("DELETE FROM meta WHERE name = 'trial'", &[]).await.map(drop)
 }
 
-async fn apply_all<C: Execute>(c: &mut C, batches: &[&[Record]]) -> Result<(), Error> {
+async fn apply_all<C: Execute>(c: &mut C, batches: &[&[Record]], orders: &[OrderWrite]) -> Result<(), Error> {
     // Plain loops: with an iterator adapter the future would not be `Send`.
     for batch in batches {
         for record in *batch {
             apply(c, record).await.map_err(|error| error.about(|| describe(record)))?;
         }
+    }
+    for write in orders {
+        super::orders::apply(c, write).await?;
     }
     forget_old(c, batches).await
 }

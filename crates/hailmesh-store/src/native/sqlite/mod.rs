@@ -182,7 +182,7 @@ impl Sqlite {
         fs::remove_file(aside).ok();
         make_file(aside).map_err(|error| self.io(&format!("cannot create {}", aside.display()), &error))?;
         let mut file = self.connect_to(aside).await?;
-        let migrated = self.migrate(&mut file, Format::Behind).await;
+        let migrated = self.migrate(&mut file, Format::Empty).await;
         file.close().await;
         migrated?;
         let moved =
@@ -330,24 +330,25 @@ impl Connection for File {
     /// `secure_delete` overwrites a deleted row, but not the copies that SQLite left in the
     /// unused parts of pages when it moved the row. It does overwrite the pages of a dropped
     /// table. `VACUUM` would do, too, but it copies the whole journal while rides wait.
-    async fn rewrite_secrets(&mut self) -> Result<(), Error> {
+    async fn rewrite(&mut self, table: &'static str) -> Result<(), Error> {
         let definitions = "SELECT group_concat(sql, ';') FROM \
-             (SELECT sql FROM sqlite_schema WHERE tbl_name = 'secrets' AND sql IS NOT NULL ORDER BY rowid)";
-        let Some(Cell::Text(create)) = self.fetch(definitions, &[]).await?.into_iter().flatten().next()
+             (SELECT sql FROM sqlite_schema WHERE tbl_name = $1 AND sql IS NOT NULL ORDER BY rowid)";
+        let Some(Cell::Text(create)) =
+            self.fetch(definitions, &[table.into()]).await?.into_iter().flatten().next()
         else {
-            let detail = "the table secrets is missing".to_owned();
+            let detail = format!("the table {table} is missing");
             return Err(Error::Corrupt { what: self.what.clone(), detail });
         };
         let sql = format!(
-            "CREATE TEMP TABLE kept AS SELECT * FROM secrets; DROP TABLE secrets; {create}; \
-             INSERT INTO secrets SELECT * FROM temp.kept; DROP TABLE temp.kept"
+            "CREATE TEMP TABLE kept AS SELECT * FROM {table}; DROP TABLE {table}; {create}; \
+             INSERT INTO {table} SELECT * FROM temp.kept; DROP TABLE temp.kept"
         );
         // The text comes only from the migrations.
         let done = sqlx::query::<Dialect>(AssertSqlSafe(sql)).persistent(false).execute(&mut self.connection);
         done.await.map(drop).map_err(|error| failure(&self.what, &error))
     }
 
-    async fn vacuum_secrets(&mut self) -> Result<(), Error> {
+    async fn vacuum(&mut self, _: &'static str) -> Result<(), Error> {
         Ok(())
     }
 

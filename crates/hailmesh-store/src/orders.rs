@@ -1,0 +1,43 @@
+//! Orders and the feed, as a journal holds them: JSON documents that only the node's account interprets.
+
+/// Maximum number of ended orders in a journal. The oldest are deleted.
+pub const ENDED_ORDERS_KEPT: u64 = 65_536;
+/// Maximum number of entries of the feed. The oldest are deleted.
+pub const FEED_ENTRIES_KEPT: u64 = 16_384;
+
+/// The SHA-256 of an order's idempotency key.
+pub type OrderKey = [u8; 32];
+
+/// One change, which is safe to repeat.
+#[derive(Clone, PartialEq, Eq)]
+pub enum OrderWrite {
+    /// Sets the document that names the feed and the version of all others.
+    Header(String),
+    /// Inserts or replaces an open order.
+    Open(OrderKey, String),
+    /// Deletes an open order.
+    Close(OrderKey),
+    /// Inserts or replaces an ended order, which is then the newest.
+    Ended(OrderKey, String),
+    /// Inserts or replaces the feed's entry with this number, from 1.
+    Entry(u64, String),
+}
+
+/// Shows no document, since one may hold places and names.
+impl std::fmt::Debug for OrderWrite {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("OrderWrite")
+    }
+}
+
+/// What a node reads at its start.
+#[derive(Clone, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct StoredOrders {
+    /// None in a journal that has had no feed.
+    pub header: Option<String>,
+    /// The open orders, by their keys.
+    pub open: Vec<String>,
+    /// The feed, by its numbers.
+    pub feed: Vec<String>,
+}

@@ -56,3 +56,4 @@ pub use user::details::{SavedPlace, UserDetails};
 pub use user::driver_card::{PayeeCard, phone_number};
 pub use user::online_time::OnlinePeriod;
 pub use user::saved_offer::{FEATURE_NAMES, SavedOffer, feature_names};
+pub use user::shift::Shift;

@@ -11,6 +11,7 @@ use crate::coop::office::OfficeTransport;
 use crate::map::MapSource;
 use crate::storage::Storage;
 use crate::user::saved_offer::SavedOffer;
+use crate::user::shift::Shift;
 
 /// What an account needs besides its node. The default stores nothing and has no map.
 #[non_exhaustive]
@@ -21,6 +22,8 @@ pub struct AccountSetup {
     pub offer: Option<DriverProfile>,
     /// Where changes of the offer are saved.
     pub saved_offer: Option<SavedOffer>,
+    /// A driver's shift.
+    pub shift: Shift,
     /// The co-op that the node has joined.
     pub coop: Option<Arc<Coop>>,
     /// Where the map comes from.
@@ -31,7 +34,7 @@ pub struct AccountSetup {
 
 impl AccountSetup {
     /// Completes the settings of a node that is about to start: by the profile of its co-op, and then by a
-    /// driver's last offer. `is_set` tells whether the configuration names a key, such as `driver.seats`.
+    /// driver's last offer and place. `is_set` tells whether the configuration names a key, such as `driver.seats`.
     ///
     /// # Errors
     /// The error in the saved offer, with what to do.
@@ -47,8 +50,10 @@ impl AccountSetup {
             coop.configure(settings, &is_set);
         }
         let (mut offer, mut saved_offer) = (None, None);
+        let mut shift = Shift::default();
         if role == Some(Role::Driver) {
             saved_offer = Some(SavedOffer::read(Arc::clone(&storage), &mut settings.driver, is_set)?);
+            shift = Shift::read(Arc::clone(&storage), &mut settings.driver)?;
             // With a wrong value the node does not start, and names it.
             offer = settings.driver.profile().ok();
         }
@@ -56,6 +61,7 @@ impl AccountSetup {
             storage: Some(storage),
             offer,
             saved_offer,
+            shift,
             coop: coop.map(Arc::new),
             map,
             transport: None,
@@ -69,6 +75,7 @@ impl Default for AccountSetup {
             storage: None,
             offer: None,
             saved_offer: None,
+            shift: Shift::default(),
             coop: None,
             map: Arc::new(OnceLock::new()),
             transport: None,

@@ -34,14 +34,14 @@ pub trait Storage: Debug + Send + Sync {
     /// Where a name is, for messages.
     fn describe(&self, name: &str) -> String;
 
-    /// A storage within this one, for hundreds of documents; none where there is no room for those.
-    fn subfolder(self: Arc<Self>, _name: &str) -> Option<Arc<dyn Storage>> {
-        None
+    /// The names in a folder, each with that folder in front.
+    fn list(&self, _folder: &str) -> io::Result<Vec<String>> {
+        Ok(Vec::new())
     }
 
-    /// Whether [`Self::write`] waits for a disk.
-    fn blocks(&self) -> bool {
-        false
+    /// Removes a document of an earlier release, and its folder once that is empty.
+    fn remove(&self, _name: &str) -> io::Result<()> {
+        Ok(())
     }
 }
 
@@ -61,10 +61,6 @@ impl Storage for MemoryStorage {
 
     fn describe(&self, name: &str) -> String {
         name.to_owned()
-    }
-
-    fn subfolder(self: Arc<Self>, _name: &str) -> Option<Arc<dyn Storage>> {
-        Some(self)
     }
 }
 

@@ -5,7 +5,7 @@
 //! * A driver sends a [`Question`] with its [`Application`], and gets its [`MemberStatus`].
 //! * The [`Issuer`] signs the [`Pass`] of a member, and revocations.
 //! * A rider sends a [`Complaint`].
-//! * The desk keeps bookings, and members promise them: `booking`.
+//! * The desk keeps bookings, and members promise them: `booking`. The `watcher` judges their cars.
 //! * A driver writes its statement with [`write_statement`], and the co-op checks it as a [`StatementReading`].
 #![forbid(unsafe_code)]
 
@@ -25,6 +25,8 @@ mod statement;
 mod statement_reader;
 mod text;
 mod waiting;
+#[doc(hidden)]
+pub mod watcher;
 
 pub use compat::*;
 pub use contact::OfficeContact;

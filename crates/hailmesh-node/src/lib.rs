@@ -66,6 +66,8 @@ pub use events::{EVENTS_KEPT, EventItem, NodeEvent, NodeUpdate, Numbered, RideTa
 pub use hailmesh_market as market;
 pub use hailmesh_net::{Multiaddr, PeerId, PeerInfo, peer_id};
 pub use hailmesh_roads as roads;
+#[doc(hidden)]
+pub use hailmesh_store::orders;
 pub use hailmesh_wire as wire;
 pub use handle::NodeHandle;
 pub use handle::history::{RIDES_MAX, RidesPage};

@@ -19,9 +19,10 @@ pub(crate) async fn main() -> Result<(), Box<dyn std::error::Error>> {
 
     for first in [0, 20, 45] {
         let (from, to) = (stand(first)?, stand(first + 4)?);
-        let rider = Rider::at(from).set("rider.change_car", false).start(&network).await?;
-        let ride = rider.begin("order-1", Trip::new(from, to)).await?;
-        let vehicle = ride.agreed().await?.vehicle.ok_or("an agreed ride has a vehicle")?;
+        let rider = Rider::at(from).start(&network).await?;
+        let ride =
+            rider.place_order("order-1", &Passenger::default(), Trip::new(from, to)).await?.agreed().await?;
+        let vehicle = ride.view().await?.vehicle.ok_or("an agreed ride has a vehicle")?;
         let plate = vehicle.expose().plate.as_str();
         let job = fleet[plate].next_job().await?;
         job.arrive().await?;

@@ -92,7 +92,7 @@ async fn a_ride_with_a_toll(network: &Network, homes: &Path) -> Outcome {
     let trip = Trip::new(stand, goal).seats(2);
     let quote = customer.quote(trip).await?.first().ok_or("no car")?.fare;
 
-    let ride = customer.begin("to the airport", trip).await?;
+    let ride = customer.place_order("airport", &Passenger::default(), trip).await?.agreed().await?;
     let job = jobs.recv().await.ok_or("the gateway has ended")?;
     job.send_message("I am the blue one").await?;
     assert_eq!(ride.received_message(0).await?.text.expose(), "I am the blue one");
@@ -106,8 +106,10 @@ async fn a_ride_with_a_toll(network: &Network, homes: &Path) -> Outcome {
     assert_eq!(job.ended().await?.signed, Some(bill));
 
     gateway.end_shift().await?;
-    let too_late = customer.begin("back", Trip::new(goal, stand).patience(Duration::from_secs(2))).await?;
-    assert!(matches!(too_late.agreed().await, Err(Error::NoCar(_))));
+    let too_late = customer
+        .place_order("back", &Passenger::default(), Trip::new(goal, stand).deadline(Duration::from_secs(2)))
+        .await?;
+    assert!(matches!(too_late.agreed().await, Err(Error::OrderEnded(Some(_)))));
     Ok(())
 }
 

@@ -30,8 +30,9 @@ pub(crate) async fn main() -> Result<(), Box<dyn std::error::Error>> {
     let network = Network::local().await?;
     let rider = Rider::at(pickup).start(&network).await?;
     let _driver = Driver::at(pickup).rule(rule).start(&network).await?;
-    let ride = rider.begin("order-1", Trip::new(pickup, goal)).await?;
-    let tariff = ride.agreed().await?.tariff.ok_or("an agreed ride has a tariff")?;
+    let ride =
+        rider.place_order("order-1", &Passenger::default(), Trip::new(pickup, goal)).await?.agreed().await?;
+    let tariff = ride.view().await?.tariff.ok_or("an agreed ride has a tariff")?;
     println!("the real ride has a surge of {} thousandths", tariff.surge);
     assert!(tariff.surge >= 1_100);
     Ok(())

@@ -59,8 +59,8 @@ pub use nodes::{OnNode, OpenCity, SimulatedPassenger};
 pub mod node {
     #[doc(inline)]
     pub use hailmesh_market::{
-        Action, Completion, DriverProfile, Event, NoMatch, NoteCommand, Quote, Response, RideId, RideOrder,
-        RideRequest, RideView, Update, Wanted, Waypoint,
+        Action, Boarding, Completion, DriverProfile, Event, NoMatch, NoteCommand, Quote, Response, RideId,
+        RideOrder, RideRequest, RideView, Update, Wanted, Waypoint,
         codes::{BoardingRefusal, Refusal},
         notes::Message,
         route::{ChangeState, ChangeView, Itinerary},
@@ -100,7 +100,7 @@ pub mod prelude {
         crate::{
             Ask, Driver, Ending, FeedEntry, Job, Network, OrderState, Passenger, PlacedOrder, Receipt, Ride,
             Rider, Trip,
-            node::{Completion, RideId, RideState, Update},
+            node::{Boarding, Completion, RideId, RideState, Update},
         },
         futures::{Stream, StreamExt},
     };

@@ -16,7 +16,7 @@ T = TypeVar("T")
 DOOR = Point(lat=40.018, lon=-73.965)
 SCHEMA = """
 CREATE TABLE IF NOT EXISTS guest (key TEXT PRIMARY KEY, lat, lon, state, plate, code, charge);
-CREATE TABLE IF NOT EXISTS feed AS SELECT 0 AS position;
+CREATE TABLE IF NOT EXISTS feed AS SELECT 0 AS position, NULL AS id;
 """
 
 
@@ -48,15 +48,16 @@ class Desk:
 
     def read_feed(self, wait: str) -> None:
         """Takes the next entries, and its position in the feed, in one transaction."""
-        [position] = self.db.execute("SELECT position FROM feed").fetchone()
-        page = ok(get_feed.sync(client=self.node, after=position, wait=wait))
+        position, feed_id = self.db.execute("SELECT position, id FROM feed").fetchone()
+        page = ok(get_feed.sync(client=self.node, after=position, feed_id=feed_id, wait=wait))
         with self.db:
             for entry in page.items:
                 self.take(entry)
-            self.db.execute("UPDATE feed SET position = ?", (page.next_,))
+            self.db.execute("UPDATE feed SET position = ?, id = ?", (page.next_, page.feed_id))
 
     def take(self, entry: FeedEntryJson) -> None:
-        if entry.bill and entry.fare and entry.bill.amount <= entry.fare.amount:
+        # A bill that rests on the driver's word waits for a clerk, who can ask the guest.
+        if entry.boarding == "proven" and entry.bill and entry.fare and entry.bill.amount <= entry.fare.amount:
             # The node refuses if the bill is signed or changed by now, and a later entry says so.
             post_ride_accept.sync(entry.ride_id, client=self.node, total=entry.bill.amount)
         if entry.order_state:

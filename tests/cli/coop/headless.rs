@@ -54,7 +54,8 @@ async fn embedded_nodes_join_by_the_link_and_ride() -> Result<(), Box<dyn std::e
 
     let rider = Rider::at(pickup).set("network.listen", listen).set("network.mdns", false);
     let rider = rider.home(home("rider")).map(home("driver/town.map")).start(&network).await?;
-    let ride = rider.request(Trip::new(pickup, goal)).await?;
+    let ride =
+        rider.place_order("first", &Default::default(), Trip::new(pickup, goal)).await?.agreed().await?;
     let job = driver.next_ride().await?;
     job.arrive().await?;
     job.board(ride.code().await?).await?;

@@ -6,7 +6,7 @@ use hailmesh_node::market::coop::Ineligibility;
 use hailmesh_node::market::{Action, DriverProfile, NoteCommand, Role, SideState};
 use hailmesh_pay::PayeeError;
 use hailmesh_rt::time::{Duration, sleep};
-use hailmesh_types::Features;
+use hailmesh_types::{Features, GeoPoint};
 use serde::{Deserialize, Serialize};
 
 use super::Account;
@@ -62,7 +62,27 @@ impl Account {
         if go_online || !is_offline {
             self.node().execute(Action::GoOnline(offer.clone())).await?;
         }
-        self.save_offer(offer)
+        self.save_offer(offer)?;
+        if go_online { self.0.shift.set_ended(false) } else { Ok(()) }
+    }
+
+    /// Stops offering rides, also after a restart. A ride under way goes on.
+    ///
+    /// # Errors
+    /// When the node is no driver, or the end of the shift is not stored.
+    pub async fn end_shift(&self) -> Result<(), Error> {
+        let saved = self.0.shift.set_ended(true);
+        self.node().execute(Action::GoOffline).await?;
+        self.go_offline_after(None);
+        saved
+    }
+
+    /// Notes where a driver's car is, so that a restart does not put it back at `driver.at`.
+    pub fn note_place(&self, place: GeoPoint) {
+        self.0
+            .shift
+            .note_place(place)
+            .unwrap_or_else(|error| tracing::debug!(%error, "the car's place is not stored"));
     }
 
     pub(super) fn save_offer(&self, offer: DriverProfile) -> Result<(), Error> {

@@ -30,6 +30,7 @@ use crate::user::details::{SavedDetails, UserDetails};
 use crate::user::driver_card::SavedCard;
 use crate::user::online_time::OnlineTime;
 use crate::user::saved_offer::SavedOffer;
+use crate::user::shift::Shift;
 
 /// How often an idle node looks for a new map.
 const MAP_POLL_INTERVAL: Duration = Duration::from_secs(10);
@@ -44,6 +45,7 @@ struct Shared {
     details: SavedDetails,
     offer: Mutex<Option<DriverProfile>>,
     saved_offer: Option<SavedOffer>,
+    shift: Shift,
     card: SavedCard,
     online_time: OnlineTime,
     start: Saved<driver::ShiftStart>,
@@ -65,7 +67,7 @@ impl Account {
     /// Opens the documents and starts the background tasks, which run until `closing`.
     #[must_use]
     pub fn start(node: NodeHandle, setup: AccountSetup, closing: CancellationToken) -> Self {
-        let AccountSetup { storage, offer, saved_offer, coop, map, transport } = setup;
+        let AccountSetup { storage, offer, saved_offer, shift, coop, map, transport } = setup;
         if let (Some(saved), Some(offer)) = (&saved_offer, &offer)
             && let Err(error) = saved.renew(offer)
         {
@@ -93,6 +95,7 @@ impl Account {
             node,
             storage,
             saved_offer,
+            shift,
             coop,
             desk,
             closing,

@@ -1,11 +1,11 @@
 //! Documents as the files of a folder.
 
-use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::{fs, io};
 
 use hailmesh_node::config::DriverSettings;
-use hailmesh_node::home::{Existing, SMALL_FILE_LIMIT, create_private_dir, read_within, write_private};
+use hailmesh_node::home::{Existing, SMALL_FILE_LIMIT, read_within, write_private};
 
 use crate::storage::{Document, Storage};
 use crate::user::saved_offer::SavedOffer;
@@ -13,14 +13,12 @@ use crate::user::saved_offer::SavedOffer;
 #[derive(Debug)]
 struct Folder {
     path: PathBuf,
-    /// Whether the first write creates the folder.
-    is_subfolder: bool,
 }
 
 /// The storage whose documents are the files of a folder.
 #[must_use]
 pub fn folder(path: &Path) -> Arc<dyn Storage> {
-    Arc::new(Folder { path: path.to_owned(), is_subfolder: false })
+    Arc::new(Folder { path: path.to_owned() })
 }
 
 impl Storage for Folder {
@@ -32,18 +30,24 @@ impl Storage for Folder {
     }
 
     fn write(&self, name: &str, bytes: &[u8]) -> io::Result<()> {
-        if self.is_subfolder && !self.path.exists() {
-            create_private_dir(&self.path)?;
-        }
         write_private(&self.path.join(name), bytes, Existing::Replace)
     }
 
-    fn subfolder(self: Arc<Self>, name: &str) -> Option<Arc<dyn Storage>> {
-        Some(Arc::new(Self { path: self.path.join(name), is_subfolder: true }))
+    fn list(&self, folder: &str) -> io::Result<Vec<String>> {
+        match fs::read_dir(self.path.join(folder)) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Vec::new()),
+            entries => {
+                entries?.map(|entry| Ok(format!("{folder}/{}", entry?.file_name().display()))).collect()
+            }
+        }
     }
 
-    fn blocks(&self) -> bool {
-        true
+    fn remove(&self, name: &str) -> io::Result<()> {
+        fs::remove_file(self.path.join(name))?;
+        if let Some((folder, _)) = name.split_once('/') {
+            let _unless_it_has_more = fs::remove_dir(self.path.join(folder));
+        }
+        Ok(())
     }
 
     fn describe(&self, name: &str) -> String {

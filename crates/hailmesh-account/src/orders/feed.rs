@@ -3,10 +3,11 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::fmt;
 
-use hailmesh_coop::booking::RideReport;
-use hailmesh_node::market::{RideId, Role};
+use hailmesh_coop::watcher::RideReport;
+use hailmesh_node::market::{Boarding, RideId, Role};
+use hailmesh_node::orders::FEED_ENTRIES_KEPT;
 use hailmesh_node::wire::{RideState, VehicleCard};
-use hailmesh_types::{AgreementId, Amount, Money, Timestamp};
+use hailmesh_types::{AgreementId, Amount, Message, Money, Timestamp};
 use serde::{Deserialize, Serialize};
 
 use super::order::{Order, was_firm};
@@ -14,9 +15,7 @@ use super::status::{OrderReason, OrderState};
 use super::stored;
 use crate::sums::{signed_cost, unsigned_claim};
 
-/// Most entries that a node keeps, the newest.
-pub(super) const FEED_ENTRIES_MAX: u64 = 16_384;
-/// Most entries of one answer.
+/// Maximum number of entries in one answer.
 const ANSWER_ENTRIES_MAX: usize = 256;
 
 /// A ride and its order just after a change. It replaces all earlier entries of that ride.
@@ -65,6 +64,12 @@ pub struct FeedEntry {
     /// What the driver has received, by its own word.
     #[serde(with = "stored")]
     pub paid: Option<Money>,
+    /// Whether the passenger has boarded; none for a search, and in an entry of release 0.1.4.
+    #[serde(default, with = "stored")]
+    pub boarding: Option<Boarding>,
+    /// Why a rider's node has not signed `bill` or `claimed` by itself.
+    #[serde(default)]
+    pub objections: Vec<Message>,
 }
 
 /// Shows no key, plate or code, which a log must not get by accident.
@@ -87,8 +92,10 @@ pub struct FeedPage {
     pub entries: Vec<FeedEntry>,
     /// The `after` of the next call. Store it together with what you have done for these entries.
     pub next: u64,
-    /// Whether entries were lost: `after` was over 16,384 entries old, or belongs to another home.
+    /// Whether entries were lost: `after` was over 16,384 entries old, or belongs to another feed.
     pub has_gap: bool,
+    /// The id of the feed, which lasts as long as the journal. A cursor is valid only under the same id.
+    pub feed_id: String,
 }
 
 impl FeedEntry {
@@ -111,6 +118,8 @@ impl FeedEntry {
             signed: None,
             claimed: None,
             paid: None,
+            boarding: None,
+            objections: Vec::new(),
         }
     }
 
@@ -137,6 +146,8 @@ impl FeedEntry {
             signed: money(signed_cost(view).filter(|cost| view.signed || *cost > Amount::ZERO)),
             claimed: money(unsigned_claim(view)),
             paid: details.paid,
+            boarding: view.agreement.map(|_| details.boarding),
+            objections: details.objections.iter().map(|objection| objection.message()).collect(),
             ..Self::new(view.ride, view.state)
         }
     }
@@ -144,6 +155,7 @@ impl FeedEntry {
 
 #[derive(Default)]
 pub(super) struct Feed {
+    pub(super) id: String,
     entries: VecDeque<FeedEntry>,
     /// The number of each ride's latest entry.
     latest: BTreeMap<RideId, u64>,
@@ -165,13 +177,18 @@ impl Feed {
         let durable = self.after(start).take_while(|entry| entry.number <= self.stored);
         let entries: Vec<FeedEntry> = durable.take(ANSWER_ENTRIES_MAX).cloned().collect();
         let next = entries.last().map_or(start, |entry| entry.number);
-        FeedPage { has_gap: after.checked_add(entries.len() as u64) != Some(next), next, entries }
+        FeedPage {
+            has_gap: after.checked_add(entries.len() as u64) != Some(next),
+            next,
+            entries,
+            feed_id: self.id.clone(),
+        }
     }
 
     pub(super) fn push(&mut self, entry: FeedEntry) {
         self.latest.insert(entry.ride, entry.number);
         self.entries.push_back(entry);
-        if self.entries.len() as u64 > FEED_ENTRIES_MAX
+        if self.entries.len() as u64 > FEED_ENTRIES_KEPT
             && let Some(oldest) = self.entries.pop_front()
             && self.latest.get(&oldest.ride) == Some(&oldest.number)
         {
@@ -203,29 +220,61 @@ impl Feed {
         );
     }
 
-    /// Adds an entry for a ride that no open order follows, if it has had a car and has changed.
+    /// Adds an entry for a ride or a search that its order has replaced, if it has changed.
+    pub(super) fn note_former(
+        &mut self,
+        now: Timestamp,
+        order: &Order,
+        ride: RideId,
+        report: Option<&RideReport>,
+    ) {
+        let entry = report.map_or_else(|| FeedEntry::new(ride, RideState::Expired), FeedEntry::of);
+        if self.is_ride_changed(&entry) {
+            self.note(now, FeedEntry { order_key: order.key.clone(), ..entry });
+        }
+    }
+
+    /// Adds an entry for a ride that no order follows, if it has had a car and has changed.
     pub(super) fn note_ride(&mut self, now: Timestamp, report: &RideReport) {
-        let mut entry = FeedEntry::of(report);
-        match self.latest_of(entry.ride) {
-            _ if !was_firm(&report.view) => return,
-            None if entry.agreement.is_none() => return,
-            None => {}
-            Some(before) => {
-                entry.order_key.clone_from(&before.order_key);
-                entry.order_state = before.order_state;
-                entry.order_reason = before.order_reason;
-            }
+        let entry = FeedEntry::of(report);
+        let before = self.latest_of(entry.ride);
+        if was_firm(&report.view)
+            && (before.is_some() || entry.agreement.is_some())
+            && self.is_ride_changed(&entry)
+        {
+            self.note(
+                now,
+                FeedEntry { order_key: before.and_then(|before| before.order_key.clone()), ..entry },
+            );
         }
-        if self.is_new(&entry) && entry.order_state.is_some_and(|state| !state.is_over()) {
-            entry.order_state = None;
-            entry.order_reason = None;
-        }
-        self.note(now, entry);
+    }
+
+    /// Whether a ride differs from its latest entry.
+    pub(super) fn lacks(&self, report: &RideReport) -> bool {
+        self.is_ride_changed(&FeedEntry::of(report))
+    }
+
+    fn is_ride_changed(&self, entry: &FeedEntry) -> bool {
+        self.latest_of(entry.ride).is_none_or(|before| {
+            let facts = |it: &FeedEntry| {
+                (
+                    it.state,
+                    it.agreement,
+                    it.boarding_code.is_some(),
+                    [it.fare, it.bill, it.signed, it.claimed, it.paid],
+                )
+            };
+            let is_question =
+                entry.boarding == Some(Boarding::DriversWord) && entry.state == RideState::Arrived;
+            let is_boarding_new =
+                before.boarding != entry.boarding && (before.boarding.is_some() || is_question);
+            facts(before) != facts(entry) || is_boarding_new
+        })
     }
 
     fn is_new(&self, entry: &FeedEntry) -> bool {
-        self.latest_of(entry.ride)
-            .is_none_or(|before| FeedEntry { number: entry.number, at: entry.at, ..before.clone() } != *entry)
+        let of_order = |it: &FeedEntry| (it.order_state, it.order_reason);
+        self.is_ride_changed(entry) || self.latest_of(entry.ride).map(of_order) != Some(of_order(entry))
     }
 
     fn note(&mut self, at: Timestamp, entry: FeedEntry) {

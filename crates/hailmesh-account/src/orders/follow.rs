@@ -2,29 +2,35 @@
 
 use std::collections::BTreeSet;
 
-use hailmesh_coop::booking::RideReport;
+use hailmesh_coop::watcher::RideReport;
 use hailmesh_node::market::codes::{Reason, Refusal};
 use hailmesh_node::market::{Action, RideId};
+use hailmesh_node::wire::RideState;
 use hailmesh_node::{ActionError, NodeError};
 use hailmesh_rt::time::{Duration, Instant, sleep_until};
-use hailmesh_types::Amount;
+use hailmesh_types::{Class, Timestamp};
 
 use super::Orders;
-use super::order::{Order, Step};
+use super::order::{Order, was_firm};
+use super::step::{Reports, Step};
 use super::store::OrderStore;
 use crate::error::Error;
 
 /// How often all open orders are looked at, and what has failed is tried again.
 const LOOK_INTERVAL: Duration = Duration::from_secs(5);
+/// The seats of a usual car. A larger party without a class may get a large one.
+const STANDARD_SEATS: u8 = 4;
 
 impl Orders {
     /// Gives the node the searches of its last run, after `prepare`. Later calls only wait for the first.
     pub(crate) async fn resume(&self, prepare: impl Future<Output = ()>) {
         let resume = async {
-            if self.store.lock().await.open_orders().next().is_some() {
+            // A failure is repeated by `follow`.
+            if let Ok(mut store) = self.lock().await
+                && store.open_orders().next().is_some()
+            {
                 prepare.await;
-                // A failure is repeated by `follow`.
-                let _ = self.advance_all(&mut *self.store.lock().await).await;
+                let _ = self.advance_all(&mut store).await;
             }
         };
         self.resumed.get_or_init(|| resume).await;
@@ -34,7 +40,6 @@ impl Orders {
     pub(crate) async fn follow(&self) {
         // Any ride may have changed just before a crash.
         let mut is_behind = true;
-        let mut has_warned = false;
         let mut changed = BTreeSet::new();
         let mut look_at = Instant::now();
         loop {
@@ -42,8 +47,8 @@ impl Orders {
             if is_look_due {
                 look_at = Instant::now() + LOOK_INTERVAL;
             }
-            let mut store = self.store.lock().await;
             let round = async {
+                let mut store = self.lock().await?;
                 if is_behind {
                     changed.extend(self.node.rides().await?.iter().map(|view| view.ride));
                     is_behind = false;
@@ -52,19 +57,13 @@ impl Orders {
                 if is_look_due {
                     self.advance_all(&mut store).await?;
                 }
-                self.save(&mut store).await
+                self.save(&mut store).await.map(|()| store.open_orders().next().is_some())
             };
-            let failure = round.await.err();
-            match &failure {
-                Some(Error::Node(ActionError::Node(NodeError::Stopped))) => return,
-                Some(Error::Storage(error)) if !has_warned => {
-                    tracing::warn!(error, "orders and the feed are not stored")
-                }
-                _ => {}
-            }
-            has_warned = failure.is_some();
-            let needs_look = failure.is_some() || store.open_orders().next().is_some();
-            drop(store);
+            // The node itself reports a journal that fails.
+            let needs_look = match round.await {
+                Err(Error::Node(ActionError::Node(NodeError::Stopped))) => return,
+                has_open_orders => has_open_orders.unwrap_or(true),
+            };
             tokio::select! {
                 biased;
                 () = self.closing.cancelled() => return,
@@ -82,14 +81,32 @@ impl Orders {
         changed: &mut BTreeSet<RideId>,
     ) -> Result<(), Error> {
         while let Some(&ride) = changed.first() {
-            let order = store.open_orders().find(|order| order.ride == ride).cloned();
+            let order = store.open_orders().find(|order| order.has_ride(ride)).cloned();
             if let Some(mut order) = order {
                 self.advance(store, &mut order).await?;
             } else if let Some(report) = self.report(ride).await? {
-                store.feed.note_ride(self.node.now().await?, &report);
+                self.note_late_change(store, &report).await?;
             }
             changed.remove(&ride);
         }
+        Ok(())
+    }
+
+    /// A ride that no open order follows may have changed, which can correct the ending of its order.
+    async fn note_late_change(&self, store: &mut OrderStore, report: &RideReport) -> Result<(), Error> {
+        let ride = report.view.ride;
+        let key = store.feed.latest_of(ride).and_then(|entry| entry.order_key.clone());
+        if let Some(key) = key.filter(|_| store.feed.lacks(report) || report.view.cancel_fee.is_some())
+            && let Some(mut order) = store.find_readable(&key).await?
+        {
+            if was_firm(&report.view) && !order.has_ride(ride) {
+                // Release 0.1.4 remembered no former rides of an ended order.
+                order.former_rides.push(ride);
+                store.put(&order);
+            }
+            return self.advance(store, &mut order).await;
+        }
+        store.feed.note_ride(self.node.now().await?, report);
         Ok(())
     }
 
@@ -102,17 +119,30 @@ impl Orders {
 
     /// Takes the steps of an order that are due.
     pub(super) async fn advance(&self, store: &mut OrderStore, order: &mut Order) -> Result<(), Error> {
-        self.return_to_boarded_ride(order).await?;
         loop {
             let now = self.node.now().await?;
-            let report = self.report(order.ride).await?;
-            let step = order.is_open().then(|| order.advance(now, report.as_ref())).flatten();
-            store.put(order);
-            store.feed.note_order(now, order, report.as_ref());
+            let reports = self.reports(order).await?;
+            let before = order.clone();
+            let mut step = order.advance(now, &reports);
+            let report = reports.get(&order.ride);
+            if step.is_none() && self.change_class(now, order, report).await? {
+                step = Some(Step::Execute(Box::new(Action::Leave(order.ride))));
+            }
+            if order.is_open() || *order != before {
+                store.put(order);
+            }
+            for ride in &order.former_rides {
+                store.feed.note_former(now, order, *ride, reports.get(ride));
+            }
+            store.feed.note_order(now, order, report);
+            for action in order.tidy_up(&reports) {
+                let _unless_it_costs = self.node.execute(action).await;
+            }
             let action = match step {
                 None => return Ok(()),
                 Some(Step::NewRide) => {
-                    order.begin_ride(self.node.new_ride_id().await?);
+                    let had_car = report.is_some_and(|report| was_firm(&report.view));
+                    order.change_ride(self.node.new_ride_id().await?, had_car);
                     continue;
                 }
                 Some(Step::Search(_)) if order.key.is_some() && !self.pace.take_turn() => return Ok(()),
@@ -121,21 +151,44 @@ impl Orders {
             };
             self.save(store).await?;
             match self.node.execute(action).await {
-                Err(ActionError::Refused(Refusal::Busy { .. })) => order.give_up(),
+                Err(ActionError::Refused(Refusal::Busy { .. })) => {
+                    order.give_up();
+                    store.put(order);
+                }
                 // The next look sees what has come of it.
                 _ => return Ok(()),
             }
         }
     }
 
-    /// The passenger may have boarded the silent car after all, and then needs no other.
-    async fn return_to_boarded_ride(&self, order: &mut Order) -> Result<(), Error> {
-        let Some(replaced) = order.replaced_ride else { return Ok(()) };
-        if self.report(replaced).await?.is_some_and(|report| report.details.has_boarded) {
-            let _unless_it_costs = self.node.execute(Action::CancelWithin(order.ride, Amount::ZERO)).await;
-            order.begin_ride(replaced);
+    /// Gives a large party without a class the other of the two classes that may seat it, if only that has a car.
+    async fn change_class(
+        &self,
+        now: Timestamp,
+        order: &mut Order,
+        report: Option<&RideReport>,
+    ) -> Result<bool, Error> {
+        let is_idle = report.is_some_and(|it| it.view.state == RideState::Requested && !it.details.is_asking);
+        let search = (order.options.is_class_open && is_idle).then(|| order.search(now)).flatten();
+        let Some(search) = search.filter(|search| search.request.party.get() > STANDARD_SEATS) else {
+            return Ok(false);
+        };
+        let mut other = search.clone();
+        other.request.class =
+            if search.request.class == Class::LARGE { Class::STANDARD } else { Class::LARGE };
+        let class = other.request.class.code();
+        let is_better = self.node.quote_order(search).await?.items.is_empty()
+            && !self.node.quote_order(other).await?.items.is_empty();
+        order.trip.iter_mut().filter(|_| is_better).for_each(|trip| trip.class = class);
+        Ok(is_better)
+    }
+
+    async fn reports(&self, order: &Order) -> Result<Reports, NodeError> {
+        let mut reports = Reports::new();
+        for ride in [order.ride].iter().chain(&order.former_rides) {
+            reports.extend(self.report(*ride).await?.map(|report| (*ride, report)));
         }
-        Ok(())
+        Ok(reports)
     }
 
     async fn report(&self, ride: RideId) -> Result<Option<RideReport>, NodeError> {

@@ -3,9 +3,9 @@
 //! The journal holds a ride only from its first agreement on. So an order is stored before the node hears of it, with
 //! the id that its ride will get.
 //!
-//! * `order`: one order and its next step; `status`: what callers see of it; `follow`: the task that takes the steps.
+//! * `order`: one order; `status`: what callers see of it; `step`: what it does next; `follow`: the task that does it.
 //! * `searches`: orders that are over with their first car; `pace`: when searches begin.
-//! * `feed`: what has changed; `store`, `stored`, `saved_trip`: the files.
+//! * `feed`: what has changed; `store`, `stored`, `saved_trip`: the journal's documents; `takeover`: older files.
 
 mod feed;
 mod follow;
@@ -14,8 +14,10 @@ mod pace;
 mod saved_trip;
 mod searches;
 mod status;
+mod step;
 mod store;
 mod stored;
+mod takeover;
 
 use std::sync::Arc;
 
@@ -27,6 +29,7 @@ use tokio::sync::{Mutex, Notify, OnceCell, OwnedMutexGuard};
 use tokio_util::sync::CancellationToken;
 
 pub use self::feed::{FeedEntry, FeedPage};
+pub use self::order::OrderOptions;
 use self::order::{Order, digests};
 use self::pace::SearchPace;
 use self::saved_trip::SavedTrip;
@@ -39,15 +42,16 @@ use crate::storage::Storage;
 pub const DEADLINE_DEFAULT: Duration = Duration::from_secs(1_800);
 const DEADLINE_MIN: Duration = Duration::from_secs(1);
 const DEADLINE_MAX: Duration = Duration::from_secs(7_200);
-/// Most open orders. They stay below the size limit of a home's files.
+/// Maximum number of open orders.
 const ORDERS_MAX: usize = 200;
 const KEY_BYTES_MAX: usize = 128;
 
 /// The orders and the feed of one node.
 pub struct Orders {
     node: NodeHandle,
-    /// Locked from a look at an order until its step is taken.
-    store: Arc<Mutex<OrderStore>>,
+    home: Option<Arc<dyn Storage>>,
+    /// Read from the journal at its first use. The lock is held for one reconciliation step.
+    store: OnceCell<Arc<Mutex<OrderStore>>>,
     resumed: OnceCell<()>,
     pace: SearchPace,
     feed_grown: Notify,
@@ -86,10 +90,10 @@ impl Orders {
         home: Option<Arc<dyn Storage>>,
         closing: CancellationToken,
     ) -> Arc<Self> {
-        let store = Arc::new(Mutex::new(OrderStore::open(home)));
         Arc::new(Self {
             node,
-            store,
+            home,
+            store: OnceCell::new(),
             resumed: OnceCell::new(),
             pace: SearchPace::new(),
             feed_grown: Notify::new(),
@@ -98,7 +102,12 @@ impl Orders {
     }
 
     /// Places an order, unless its key has one. The patience of the trip is the time to its deadline.
-    pub async fn place(self: &Arc<Self>, key: String, mut trip: RideOrder) -> Result<OrderStatus, Error> {
+    pub async fn place(
+        self: &Arc<Self>,
+        key: String,
+        mut trip: RideOrder,
+        options: OrderOptions,
+    ) -> Result<OrderStatus, Error> {
         check_key(&key)?;
         if self.node.role() != Some(Role::Rider) {
             return Err(Error::WrongRole("only a rider's node places orders"));
@@ -112,15 +121,33 @@ impl Orders {
             )));
         }
         request.patience = request.patience.min(request.pickup_within.unwrap_or(DEADLINE_MAX));
-        trip.is_parallel = true;
+        trip.is_parallel = !options.is_personal;
         self.change(|orders, mut store| async move {
             store.check()?;
-            let digests = Some(digests(&key, &SavedTrip::of(&trip).identity()));
-            if let Some(known) = store.find(&key)? {
-                return known.status().filter(|_| known.digests == digests).ok_or(Error::KeyReused(key));
+            let saved = SavedTrip::of(&trip);
+            let digests = Some(digests(&key, &saved.identity()));
+            if let Some(mut known) = store.find(&key).await? {
+                if std::mem::take(&mut known.is_tombstone) {
+                    known.digests.clone_from(&digests);
+                    orders.note_cancelled(&mut store, &mut known).await?;
+                    orders.save(&mut store).await?;
+                }
+                let status =
+                    known.status().filter(|_| known.digests == digests).ok_or(Error::KeyReused(key))?;
+                let repeated = saved.field_digests();
+                known.field_digests.retain(|name, first| repeated.get(name) != Some(first));
+                return Ok(OrderStatus {
+                    ignored_fields: known.field_digests.into_keys().collect(),
+                    ..status
+                });
             }
-            let mut order = Order::new(orders.node.new_ride_id().await?, digests, Some(&trip));
-            order.key = Some(key);
+            if let Some(own) =
+                store.open_orders().find(|open| open.options.is_personal && options.is_personal)
+            {
+                return Err(ActionError::from(Refusal::Busy { ride: own.ride }).into());
+            }
+            let first = Order::new(orders.node.new_ride_id().await?, digests, Some(&trip));
+            let order = Order { key: Some(key), field_digests: saved.field_digests(), options, ..first };
             orders.begin(&mut store, &order, trip, true).await?;
             status_of(Some(&order))
         })
@@ -128,26 +155,53 @@ impl Orders {
     }
 
     /// The order with this key, or [`Error::NotFound`].
-    pub async fn status(&self, key: &str) -> Result<OrderStatus, Error> {
-        let store = self.store.lock().await;
+    pub async fn status(self: &Arc<Self>, key: &str) -> Result<OrderStatus, Error> {
+        self.reconcile_personal().await?;
+        let store = self.lock().await?;
         store.check()?;
-        status_of(store.find(key)?.as_ref())
+        status_of(store.find(key).await?.as_ref())
     }
 
     /// The open orders, the oldest first.
-    pub async fn open_orders(&self) -> Result<Vec<OrderStatus>, Error> {
-        let store = self.store.lock().await;
+    pub async fn open_orders(self: &Arc<Self>) -> Result<Vec<OrderStatus>, Error> {
+        self.reconcile_personal().await?;
+        let store = self.lock().await?;
         store.check()?;
         Ok(store.open_orders().filter_map(Order::status).collect())
     }
 
-    /// Ends an order for good, unless that costs more than `fee_max`. One that is over stays as it is.
+    /// An app reads its order after each event of the ride, and must find the two in step.
+    async fn reconcile_personal(self: &Arc<Self>) -> Result<(), Error> {
+        self.change(|orders, mut store| async move {
+            let personal = store.open_orders().find(|order| order.options.is_personal).cloned();
+            let Some(mut order) = personal else { return Ok(()) };
+            orders.advance(&mut store, &mut order).await?;
+            orders.save(&mut store).await
+        })
+        .await
+    }
+
+    /// Ends an order for good, unless that costs more than `fee_max`. One that is over stays as it is. An unknown key
+    /// is [`Error::NotFound`], and an order that comes under it later is cancelled from the start.
     pub async fn cancel(self: &Arc<Self>, key: String, fee_max: Amount) -> Result<OrderStatus, Error> {
+        check_key(&key)?;
         self.change(|orders, mut store| async move {
             store.check()?;
-            let mut order = store.find(&key)?.filter(|order| order.key.is_some());
-            if let Some(order) = order.as_mut().filter(|order| order.is_open()) {
-                orders.cancel_open(&mut store, order, fee_max).await?;
+            let mut order = store.find(&key).await?;
+            match &mut order {
+                Some(order) if order.key.is_some() && order.is_open() => {
+                    orders.cancel_open(&mut store, order, fee_max).await?;
+                }
+                Some(_) => {}
+                None => {
+                    let empty = Order::new(orders.node.new_ride_id().await?, Some(digests(&key, "")), None);
+                    store.put(&Order {
+                        key: Some(key),
+                        state: OrderState::Cancelled,
+                        is_tombstone: true,
+                        ..empty
+                    });
+                }
             }
             orders.save(&mut store).await?;
             status_of(order.as_ref())
@@ -195,7 +249,7 @@ impl Orders {
 
     /// The entries of the feed after the one with this number.
     pub async fn feed(&self, after: u64) -> Result<FeedPage, Error> {
-        let store = self.store.lock().await;
+        let store = self.lock().await?;
         store.check()?;
         let mut page = store.feed.page(after);
         drop(store);
@@ -207,11 +261,17 @@ impl Orders {
         Ok(page)
     }
 
+    /// The id of the feed. It fails while orders are not available, so it is also their health check.
+    pub async fn feed_id(&self) -> Result<String, Error> {
+        let store = self.lock().await?;
+        store.check().map(|()| store.feed.id.clone())
+    }
+
     /// Waits until the feed ends at another entry than `after`, and returns the number of that entry.
     pub async fn wait_for_feed(&self, after: u64) -> Result<u64, Error> {
         loop {
             let grown = self.feed_grown.notified();
-            let store = self.store.lock().await;
+            let store = self.lock().await?;
             store.check()?;
             if store.feed.stored != after {
                 return Ok(store.feed.stored);
@@ -223,7 +283,13 @@ impl Orders {
 
     /// Waits for a write that is under way. After the account has closed, no other follows.
     pub async fn finish_writing(&self) {
-        drop(self.store.lock().await);
+        drop(self.lock().await);
+    }
+
+    async fn lock(&self) -> Result<OwnedMutexGuard<OrderStore>, Error> {
+        let open =
+            || async { OrderStore::open(&self.node, self.home.as_ref()).await.map(Mutex::new).map(Arc::new) };
+        Ok(Arc::clone(self.store.get_or_try_init(open).await?).lock_owned().await)
     }
 
     /// Runs a change in a task, so that a caller who leaves interrupts nothing.
@@ -231,7 +297,7 @@ impl Orders {
         self: &Arc<Self>,
         change: impl FnOnce(Arc<Self>, OwnedMutexGuard<OrderStore>) -> F,
     ) -> Result<T, Error> {
-        let store = Arc::clone(&self.store).lock_owned().await;
+        let store = self.lock().await?;
         hailmesh_rt::spawn(change(Arc::clone(self), store)).await.map_err(|_| NodeError::Stopped)?
     }
 
@@ -241,18 +307,18 @@ impl Orders {
         store: &mut OrderStore,
         order: &Order,
         mut trip: RideOrder,
-        needs_disk: bool,
+        needs_room: bool,
     ) -> Result<(), Error> {
         let has_room = store.open_orders().count() < ORDERS_MAX;
         if has_room {
             store.put(order);
-        } else if needs_disk {
+        } else if needs_room {
             return Err(bad_value(format!("{ORDERS_MAX} orders are open: wait for one to end")));
         }
         order.prepare(&mut trip);
         let begun = match self.save(store).await {
-            Err(error) if needs_disk => Err(error),
-            _ if order.key.is_some() && !self.pace.take_turn() => Ok(()),
+            Err(error) => Err(error),
+            _ if order.key.is_some() && !order.options.is_personal && !self.pace.take_turn() => Ok(()),
             _ => self.node.execute(trip).await.map(drop).map_err(Error::from),
         };
         if begun.is_err() {
@@ -266,8 +332,9 @@ impl Orders {
         if self.closing.is_cancelled() {
             return Err(NodeError::Stopped.into());
         }
-        if store.is_changed() {
-            store.write().await?;
+        let has_grown = store.feed.stored < store.feed.last();
+        store.write().await?;
+        if has_grown {
             self.feed_grown.notify_waiters();
         }
         Ok(())

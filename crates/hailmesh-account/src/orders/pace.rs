@@ -1,4 +1,4 @@
-//! The pace at which orders begin their searches.
+//! A rate limiter for the searches of orders.
 //!
 //! Each search asks the same near cars. Fifty at once would outbid each other, and reach those cars' limits (P20).
 

@@ -1,8 +1,12 @@
-//! The trip of an order, as files hold it.
+//! The trip of an order, as the journal holds it.
+
+use std::collections::BTreeMap;
 
 use hailmesh_node::market::{RideOrder, RideRequest, Waypoint};
 use hailmesh_types::{Amount, Class, Duration, Features, GeoPoint, Money, Private, Seats, Text};
 use serde::{Deserialize, Serialize};
+use serde_json::json;
+use sha2::{Digest as _, Sha256};
 
 /// Latitude and longitude in 1e-7 degrees.
 type Place = (i32, i32);
@@ -15,11 +19,11 @@ pub(super) struct SavedTrip {
     via: Vec<(Place, String)>,
     /// Minor units, and the currency.
     max_fare: Option<(u64, String)>,
-    class: u16,
+    pub(super) class: u16,
     seats: u8,
     features: u32,
     first_driver: Option<String>,
-    patience_ms: u32,
+    pub(super) patience_ms: u32,
     pickup_within_ms: Option<u32>,
     open: bool,
     change_car: bool,
@@ -57,10 +61,35 @@ impl SavedTrip {
 
     /// What makes two orders the same: where they go, and for whom.
     pub(super) fn identity(&self) -> String {
-        serde_json::json!([self.from, self.to, self.via, self.seats, self.name]).to_string()
+        json!([self.from, self.to, self.via, self.seats, self.name]).to_string()
     }
 
-    /// The order after it has waited for so long; none if the file has a value that no order has.
+    /// A digest of each further field, by its name in the API. Two bytes show a change, and reveal no telephone number.
+    pub(super) fn field_digests(&self) -> BTreeMap<String, u16> {
+        let fields = [
+            ("change_car", json!(self.change_car)),
+            ("class", json!(self.class)),
+            ("deadline_ms", json!(self.patience_ms)),
+            ("driver", json!(self.first_driver)),
+            ("features", json!(self.features)),
+            ("for_passenger", json!(self.is_for_passenger)),
+            ("max_fare", json!(self.max_fare)),
+            ("note", json!(self.note)),
+            ("open", json!(self.open)),
+            ("phone", json!(self.phone)),
+            ("pickup_within_ms", json!(self.pickup_within_ms)),
+        ];
+        let digests = fields.map(|(name, value)| (name, Sha256::digest(value.to_string())));
+        digests.map(|(name, digest)| (name.to_owned(), u16::from_be_bytes([digest[0], digest[1]]))).into()
+    }
+
+    /// The trip with this name, telephone number and note, and without the labels of its stops.
+    pub(super) fn with_contact(self, [name, phone, note]: [String; 3]) -> Self {
+        let via = self.via.iter().map(|(place, _)| (*place, String::new())).collect();
+        Self { via, name, phone, note, ..self }
+    }
+
+    /// The order after it has waited for so long; none if the document has a value that no order has.
     pub(super) fn resumed(&self, waited: Duration) -> Option<RideOrder> {
         let point = |(lat_e7, lon_e7): Place| GeoPoint::from_e7(lat_e7, lon_e7).ok();
         let money = |(minor, currency): &(u64, String)| {

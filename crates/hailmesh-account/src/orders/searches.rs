@@ -4,12 +4,16 @@
 use std::sync::Arc;
 
 use hailmesh_node::market::{RideId, RideOrder, RideView};
+use hailmesh_types::Duration;
 
 use super::Orders;
 use super::order::{Order, digests, was_firm};
 use super::saved_trip::SavedTrip;
 use super::store::OrderStore;
 use crate::error::Error;
+
+/// The idempotency key of a request expires so long after its ride has ended.
+const REQUEST_KEY_TTL: Duration = Duration::from_secs(24 * 3_600);
 
 impl Orders {
     /// Begins a search, unless its key has a ride that is open or has had a car.
@@ -18,7 +22,7 @@ impl Orders {
             let digests = key.as_ref().map(|key| digests(key, &SavedTrip::of(&trip).identity()));
             if let Some(key) = key {
                 store.check()?;
-                if let Some(known) = store.find(&key)?
+                if let Some(known) = store.find(&key).await?
                     && orders.uses_up_key(&known).await?
                 {
                     return if known.digests == digests {
@@ -42,12 +46,12 @@ impl Orders {
 
     /// The last ride that was begun under a key.
     pub async fn ride_of(&self, key: &str) -> Result<Option<RideId>, Error> {
-        let store = self.store.lock().await;
+        let store = self.lock().await?;
         store.check()?;
-        Ok(store.find(key)?.map(|order| order.ride))
+        Ok(store.find(key).await?.map(|order| order.ride))
     }
 
-    /// Begins a search, unless a request with this key has, however that has ended. It needs no working disk.
+    /// Begins a search, unless a request with this key has, however that has ended.
     ///
     /// A restart ends this search, since its user has seen it fail. Only repeating the request takes it up again.
     pub async fn request(
@@ -57,7 +61,7 @@ impl Orders {
         trip: RideOrder,
     ) -> Result<RideView, Error> {
         self.change(|orders, mut store| async move {
-            let ride = match find_request(&store, &key, &body)? {
+            let ride = match orders.find_request(&store, &key, &body).await? {
                 Some(known) if !known.is_interrupted => return orders.view_of(&known).await,
                 Some(known) => known.ride,
                 None => orders.node.new_ride_id().await?,
@@ -71,14 +75,14 @@ impl Orders {
 
     /// The ride of an earlier [`Orders::request`].
     pub async fn requested(&self, key: &str, body: &str) -> Result<Option<RideView>, Error> {
-        let known = find_request(&*self.store.lock().await, key, body)?;
+        let known = self.find_request(&*self.lock().await?, key, body).await?;
         let Some(order) = known.filter(|order| !order.is_interrupted) else { return Ok(None) };
         self.view_of(&order).await.map(Some)
     }
 
     /// A search that the node has lost at a restart, by its last entry in the feed.
     pub async fn lost_search(&self, ride: RideId) -> Option<RideView> {
-        let store = self.store.lock().await;
+        let store = self.lock().await.ok()?;
         let entry =
             store.feed.latest_of(ride).filter(|entry| entry.agreement.is_none() && entry.state.is_over())?;
         Some(RideView::of_ended_search(ride, entry.state))
@@ -88,11 +92,18 @@ impl Orders {
         let known = self.node.ride(order.ride).await?;
         Ok(known.unwrap_or_else(|| RideView::of_ended_search(order.ride, order.search_state())))
     }
-}
 
-fn find_request(store: &OrderStore, key: &str, body: &str) -> Result<Option<Order>, Error> {
-    match store.find(key).ok().flatten() {
-        Some(order) if order.digests != Some(digests(key, body)) => Err(Error::KeyReused(key.to_owned())),
-        known => Ok(known),
+    async fn find_request(&self, store: &OrderStore, key: &str, body: &str) -> Result<Option<Order>, Error> {
+        let Some(order) = store.find_readable(key).await? else { return Ok(None) };
+        let view = self.view_of(&order).await?;
+        let expires_at = view.history.last().map_or(view.created, |step| step.at) + REQUEST_KEY_TTL;
+        if order.key.is_none() && view.state.is_over() && self.node.now().await? >= expires_at {
+            return Ok(None);
+        }
+        if order.digests == Some(digests(key, body)) {
+            Ok(Some(order))
+        } else {
+            Err(Error::KeyReused(key.to_owned()))
+        }
     }
 }

@@ -37,7 +37,8 @@ impl OrderState {
         Self::Failed,
     ];
 
-    /// Whether no other state follows.
+    /// Whether the node does nothing more for the order. A late proof of a boarding, or the rider's denial of one, can
+    /// still correct the state.
     #[must_use]
     pub const fn is_over(self) -> bool {
         matches!(self, Self::Completed | Self::Cancelled | Self::Failed)
@@ -75,6 +76,15 @@ pub enum OrderReason {
     /// The driver says that the passenger did not come.
     #[error("the driver says that the passenger did not come")]
     NoShow,
+    /// The rider has said that the passenger is not in the last car.
+    #[error("the driver has taken another passenger")]
+    WrongPassenger,
+    /// Drivers refuse this node, because its passengers have kept cars for nothing (P20.2).
+    #[error("drivers refuse this node for now, after rides that were not taken; a known customer is exempt")]
+    Refused,
+    /// The node has started on a moved or restored journal, and can sign nothing for the agreed car (P11.8).
+    #[error("the journal was moved or restored: the agreed car may still come, and needs the long code")]
+    JournalRestored,
 }
 
 impl OrderReason {
@@ -86,6 +96,9 @@ impl OrderReason {
             Self::CarLost => "car_lost",
             Self::NoCar => "no_car",
             Self::NoShow => "no_show",
+            Self::WrongPassenger => "wrong_passenger",
+            Self::Refused => "refused",
+            Self::JournalRestored => "journal_restored",
         }
     }
 }
@@ -104,4 +117,8 @@ pub struct OrderStatus {
     pub ride: RideId,
     /// Until when the node looks for cars.
     pub deadline: Timestamp,
+    /// Whether the order is the ride of the node's own user.
+    pub is_personal: bool,
+    /// In the answer to a repeated order: the fields that differ from the first call, and were not applied.
+    pub ignored_fields: Vec<String>,
 }

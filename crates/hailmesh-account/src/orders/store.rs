@@ -1,157 +1,124 @@
-//! The folder `orders` of a home. No file grows with the number of past orders, beyond a small bound.
-//!
-//! | file | holds |
-//! |---|---|
-//! | `current.json` | the open orders and the newest entries of the feed, which so change together |
-//! | `feed-N.json` | older entries; the files are used in turn |
-//! | `ended-XXX.json` | the ended orders whose key's digest begins with XXX |
-//!
-//! `current.json` is written last, so a crash loses nothing that has moved out of it.
+//! The open orders and the feed in memory, and their way into the node's journal.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use hailmesh_node::NodeError;
+use hailmesh_node::NodeHandle;
 use hailmesh_node::market::RideId;
-use hailmesh_types::Duration;
+use hailmesh_node::orders::{OrderKey, OrderWrite};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use super::feed::{FEED_ENTRIES_MAX, Feed, FeedEntry};
-use super::order::{Digests, Order, digest};
-use super::saved_trip::SavedTrip;
-use super::stored;
+use super::feed::Feed;
+use super::order::{Order, digest};
+use super::takeover::OrderFiles;
 use crate::error::Error;
-use crate::storage::{Document, MemoryStorage, Storage};
+use crate::storage::Storage;
 
-const FOLDER: &str = "orders";
-const CURRENT_FILE: &str = "current.json";
-const VERSION: u32 = 2;
-/// The SDK of release 0.1.3 kept its orders in this file of the home, with version 1.
-const VERSION_1_FILE: &str = "orders.json";
-const ENTRIES_PER_FILE: u64 = 64;
-const FEED_FILES: u64 = FEED_ENTRIES_MAX / ENTRIES_PER_FILE;
-/// Most orders in each of the 4,096 files of ended ones, which so hold the last 10,000 and more.
-/// An order reads and writes its whole file, so the files are small.
-const ENDED_PER_FILE_MAX: usize = 16;
+/// The version of the documents. Versions 1 and 2 were files.
+const VERSION: u32 = 3;
 
-/// The content of any of the files.
 #[derive(Serialize, Deserialize)]
-struct Content<O = Order> {
+struct Header {
     version: u32,
-    orders: Vec<O>,
-    #[serde(default)]
-    feed: Vec<FeedEntry>,
-}
-
-impl<O: DeserializeOwned> Content<O> {
-    const EMPTY: Self = Self { version: VERSION, orders: Vec::new(), feed: Vec::new() };
-
-    fn read(document: &Document) -> Result<Self, String> {
-        match document.read_whole::<Self>()?.unwrap_or(Self::EMPTY) {
-            Self { version, .. } if version > VERSION => {
-                Err(document.explain(format!("version {version} needs a later release")))
-            }
-            content => Ok(content),
-        }
-    }
-}
-
-#[derive(Deserialize)]
-struct Version1Order {
-    #[serde(with = "stored")]
-    ride: RideId,
-    key: Option<Digests>,
-    search: Option<SavedTrip>,
-}
-
-impl From<Version1Order> for Order {
-    fn from(Version1Order { ride, key, search }: Version1Order) -> Self {
-        let mut order = Self::new(ride, key, search.and_then(|trip| trip.resumed(Duration::ZERO)).as_ref());
-        // Whether such a search has had a car is asked of the journal.
-        if order.trip.is_none() {
-            order.give_up();
-        }
-        order
-    }
-}
-
-fn ended_file(digest: &str) -> String {
-    format!("ended-{digest:.3}.json")
-}
-
-fn feed_file(number: u64) -> String {
-    format!("feed-{}.json", number % FEED_FILES)
-}
-
-/// How many files are full before the entry with this number.
-const fn files_before(number: u64) -> u64 {
-    number.saturating_sub(1) / ENTRIES_PER_FILE
+    feed_id: String,
 }
 
 pub(super) struct OrderStore {
-    storage: Arc<dyn Storage>,
-    /// Why the home's files cannot be used. They then stay as they are, and the storage is memory.
-    damage: Option<String>,
+    node: NodeHandle,
     /// The open orders, and those that have ended since the last write.
     orders: BTreeMap<RideId, Order>,
-    are_orders_changed: bool,
-    /// The file whose orders are taken over, until the next write empties it.
-    version_1: Option<Document>,
+    changed: BTreeSet<RideId>,
+    /// Further changes for the next write.
+    unwritten: Vec<OrderWrite>,
+    /// Why the stored orders cannot be read. Nothing is written then, and only single searches work.
+    damage: Option<String>,
+    /// As [`OrderFiles::damaged`].
+    damaged_files: BTreeMap<String, String>,
     pub(super) feed: Feed,
 }
 
+fn decode<T: DeserializeOwned>(body: &str) -> Result<T, Error> {
+    // The parser's message could quote a name.
+    serde_json::from_str(body)
+        .map_err(|_| Error::Storage("the journal has a damaged order or feed entry".to_owned()))
+}
+
+fn encode(document: &impl Serialize) -> String {
+    serde_json::to_string(document).expect("the keys of all maps are text")
+}
+
 impl OrderStore {
-    fn new(storage: Arc<dyn Storage>, damage: Option<String>) -> Self {
+    fn new(node: &NodeHandle, damage: Option<String>) -> Self {
         Self {
-            storage,
-            damage,
+            node: node.clone(),
             orders: BTreeMap::new(),
-            are_orders_changed: false,
-            version_1: None,
+            changed: BTreeSet::new(),
+            unwritten: Vec::new(),
+            damage,
+            damaged_files: BTreeMap::new(),
             feed: Feed::default(),
         }
     }
 
-    pub(super) fn open(home: Option<Arc<dyn Storage>>) -> Self {
-        let in_memory = |damage| Self::new(Arc::new(MemoryStorage::default()), damage);
-        let Some(folder) = home.clone().and_then(|home| home.subfolder(FOLDER)) else {
-            return in_memory(None);
-        };
-        Self::new(folder, None).load(Document::new(home, VERSION_1_FILE)).unwrap_or_else(|error| {
-            tracing::warn!(error, "orders and the feed are not available");
-            in_memory(Some(error))
-        })
-    }
-
-    fn document(&self, name: &str) -> Document {
-        Document::new(Some(Arc::clone(&self.storage)), name)
-    }
-
-    fn load(mut self, version_1: Document) -> Result<Self, String> {
-        let earlier = Content::<Version1Order>::read(&version_1)?;
-        let current: Content = Content::read(&self.document(CURRENT_FILE))?;
-        self.version_1 = (earlier.version < VERSION).then_some(version_1);
-        self.are_orders_changed = self.version_1.is_some();
-        let orders = earlier.orders.into_iter().map(Order::from).chain(current.orders);
-        self.orders = orders.map(|order| (order.id, order)).collect();
-
-        let full_files = files_before(current.feed.first().map_or(0, |entry| entry.number));
-        for file in full_files.saturating_sub(FEED_FILES)..full_files {
-            // Readers see a damaged file as a gap.
-            let older: Content = Content::read(&self.document(&feed_file(file))).unwrap_or(Content::EMPTY);
-            older
-                .feed
-                .into_iter()
-                .filter(|entry| files_before(entry.number) == file)
-                .for_each(|entry| self.feed.push(entry));
+    /// Fails while the journal is unavailable.
+    pub(super) async fn open(node: &NodeHandle, home: Option<&Arc<dyn Storage>>) -> Result<Self, Error> {
+        match Self::new(node, None).load(home).await {
+            Err(Error::Storage(error)) => {
+                tracing::warn!(error, "orders and the feed are not available");
+                Ok(Self::new(node, Some(error)))
+            }
+            loaded => loaded,
         }
-        current.feed.into_iter().for_each(|entry| self.feed.push(entry));
+    }
+
+    async fn load(mut self, home: Option<&Arc<dyn Storage>>) -> Result<Self, Error> {
+        let stored = self.node.stored_orders().await?;
+        let header = match &stored.header {
+            Some(body) => decode(body)?,
+            None => Header { version: VERSION, feed_id: self.node.new_ride_id().await?.to_string() },
+        };
+        if header.version > VERSION {
+            return Err(Error::Storage(format!("orders of version {} need a later release", header.version)));
+        }
+        self.unwritten.extend(stored.header.is_none().then(|| OrderWrite::Header(encode(&header))));
+        self.feed.id = header.feed_id;
+        for body in &stored.open {
+            let order: Order = decode(body)?;
+            self.orders.insert(order.id, order);
+        }
+        for body in &stored.feed {
+            self.feed.push(decode(body)?);
+        }
         self.feed.stored = self.feed.last();
+        match home {
+            Some(home) => self.take_over(home).await?,
+            None => self.write().await?,
+        }
         Ok(self)
     }
 
-    /// Fails if the home's files are damaged.
+    async fn take_over(&mut self, home: &Arc<dyn Storage>) -> Result<(), Error> {
+        let files = OrderFiles::read(home).map_err(Error::Storage)?;
+        let open: BTreeSet<OrderKey> = self.orders.values().map(Order::row_key).collect();
+        for order in files.orders.values().filter(|order| !open.contains(&order.row_key())) {
+            if self.node.ended_order(order.row_key()).await?.is_none() {
+                self.put(order);
+            }
+        }
+        if self.feed.last() == 0 {
+            files.feed.into_values().for_each(|entry| self.feed.push(entry));
+        }
+        self.damaged_files = files.damaged;
+        self.write().await?;
+        for name in files.names.iter().filter(|_| self.node.is_journal_durable()) {
+            home.remove(name)
+                .unwrap_or_else(|error| tracing::warn!(%error, "a file of orders is not removed"));
+        }
+        Ok(())
+    }
+
+    /// Fails if the stored orders are damaged.
     pub(super) fn check(&self) -> Result<(), Error> {
         self.damage.clone().map_or(Ok(()), |damage| Err(Error::Storage(damage)))
     }
@@ -162,82 +129,62 @@ impl OrderStore {
     }
 
     /// The latest order with this key.
-    pub(super) fn find(&self, key: &str) -> Result<Option<Order>, Error> {
+    pub(super) async fn find(&self, key: &str) -> Result<Option<Order>, Error> {
         let wanted = digest(key);
-        let has_key = |order: &Order| order.digests.as_ref().is_some_and(|[key, _]| *key == wanted);
-        if let Some(order) = self.orders.values().rfind(|order| has_key(order)) {
+        let digits = wanted.to_string();
+        let has_key = |order: &&Order| order.digests.as_ref().is_some_and(|[key, _]| *key == digits);
+        if let Some(order) = self.orders.values().rfind(has_key) {
             return Ok(Some(order.clone()));
         }
-        let ended = Content::read(&self.document(&ended_file(&wanted))).map_err(Error::Storage)?;
-        Ok(ended.orders.into_iter().rfind(has_key))
+        if let Some(body) = self.node.ended_order(*wanted.as_bytes()).await? {
+            return decode(&body).map(Some);
+        }
+        let damaged = self.damaged_files.iter().find(|(first, _)| digits.starts_with(*first));
+        damaged.map_or(Ok(None), |(_, error)| Err(Error::Storage(error.clone())))
+    }
+
+    /// As [`OrderStore::find`], for a caller that can do without a damaged order.
+    pub(super) async fn find_readable(&self, key: &str) -> Result<Option<Order>, Error> {
+        match self.find(key).await {
+            Err(Error::Storage(_)) => Ok(None),
+            found => found,
+        }
     }
 
     pub(super) fn put(&mut self, order: &Order) {
-        self.are_orders_changed |= self.orders.insert(order.id, order.clone()).as_ref() != Some(order);
+        if self.orders.insert(order.id, order.clone()).as_ref() != Some(order) {
+            self.changed.insert(order.id);
+        }
     }
 
     pub(super) fn remove(&mut self, order: &Order) {
-        self.are_orders_changed |= self.orders.remove(&order.id).is_some();
+        self.orders.remove(&order.id);
+        self.unwritten.push(OrderWrite::Close(order.row_key()));
     }
 
-    pub(super) fn is_changed(&self) -> bool {
-        self.are_orders_changed || self.feed.stored < self.feed.last()
-    }
-
-    /// Makes all changes durable. A disk is written on another thread, so that the application's tasks go on.
+    /// Makes all changes durable, in one transaction.
     pub(super) async fn write(&mut self) -> Result<(), Error> {
-        let (mut files, kept) = self.sort_out_ended();
-        let last = self.feed.last();
-        let entries = |file: u64| {
-            self.feed.after(file * ENTRIES_PER_FILE).take(ENTRIES_PER_FILE as usize).cloned().collect()
-        };
-        for file in files_before(self.feed.stored)..files_before(last) {
-            files.insert(feed_file(file), Content { feed: entries(file), ..Content::EMPTY });
-        }
-        let current = Content {
-            version: VERSION,
-            orders: kept.values().cloned().collect(),
-            feed: entries(files_before(last)),
-        };
-        let mut writes: Vec<_> =
-            files.into_iter().map(|(name, content)| (self.document(&name), content)).collect();
-        writes.push((self.document(CURRENT_FILE), current));
-        writes.extend(self.version_1.clone().map(|document| (document, Content::EMPTY)));
-
-        let write = move || {
-            writes.iter().try_for_each(|(document, content)| document.write(content)).map_err(Error::Storage)
-        };
-        if self.storage.blocks() {
-            hailmesh_rt::spawn_blocking(write).await.map_err(|_| NodeError::Stopped)??;
-        } else {
-            write()?;
-        }
-        self.orders = kept;
-        self.are_orders_changed = false;
-        self.version_1 = None;
-        self.feed.stored = last;
-        Ok(())
-    }
-
-    /// The files that take the ended orders, and the orders that stay: the open ones, and those whose file is damaged.
-    fn sort_out_ended(&self) -> (BTreeMap<String, Content>, BTreeMap<RideId, Order>) {
-        let mut files = BTreeMap::<String, Content>::new();
-        let mut kept = self.orders.clone();
-        for order in self.orders.values().filter(|order| !order.is_open()) {
-            if let Some([key, _]) = &order.digests {
-                let name = ended_file(key);
-                let Some(mut file) =
-                    files.remove(&name).or_else(|| Content::read(&self.document(&name)).ok())
-                else {
-                    continue;
-                };
-                file.orders.retain(|earlier| earlier.digests.as_ref().is_some_and(|[other, _]| other != key));
-                file.orders.push(order.clone());
-                file.orders.drain(..file.orders.len().saturating_sub(ENDED_PER_FILE_MAX));
-                files.insert(name, file);
+        let mut writes = self.unwritten.clone();
+        for order in self.changed.iter().filter_map(|id| self.orders.get(id)) {
+            let key = order.row_key();
+            if order.is_open() {
+                writes.push(OrderWrite::Open(key, encode(order)));
+            } else {
+                writes.push(OrderWrite::Close(key));
+                writes.extend(order.digests.as_ref().map(|_| OrderWrite::Ended(key, encode(order))));
             }
-            kept.remove(&order.id);
         }
-        (files, kept)
+        writes.extend(
+            self.feed.after(self.feed.stored).map(|entry| OrderWrite::Entry(entry.number, encode(entry))),
+        );
+        if writes.is_empty() || self.damage.is_some() {
+            return Ok(());
+        }
+        self.node.write_orders(writes).await?;
+        self.unwritten.clear();
+        self.changed.clear();
+        self.orders.retain(|_, order| order.is_open());
+        self.feed.stored = self.feed.last();
+        Ok(())
     }
 }

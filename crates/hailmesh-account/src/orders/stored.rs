@@ -1,8 +1,8 @@
-//! How files hold the values that have no serde of their own. A field takes part by `#[serde(with = "stored")]`.
+//! How documents hold the values that have no serde of their own. A field takes part by `#[serde(with = "stored")]`.
 
-use hailmesh_node::market::RideId;
+use hailmesh_node::market::{Boarding, RideId};
 use hailmesh_node::wire::RideState;
-use hailmesh_types::{AgreementId, Amount, Money, Timestamp};
+use hailmesh_types::{AgreementId, Amount, Money, PublicKey, Timestamp};
 use serde::de::{DeserializeOwned, Error as _};
 use serde::{Deserialize as _, Deserializer, Serialize, Serializer};
 
@@ -30,35 +30,45 @@ impl<T: Stored> Stored for Option<T> {
     }
 }
 
-impl Stored for RideId {
-    type Form = String;
+impl<T: Stored> Stored for Vec<T> {
+    type Form = Vec<T::Form>;
     fn form(&self) -> Self::Form {
-        self.to_string()
+        self.iter().map(T::form).collect()
     }
-    fn of(text: Self::Form) -> Option<Self> {
-        text.parse().ok()
+    fn of(form: Self::Form) -> Option<Self> {
+        form.into_iter().map(T::of).collect()
     }
 }
 
-impl Stored for AgreementId {
-    type Form = String;
-    fn form(&self) -> Self::Form {
-        self.to_string()
-    }
-    fn of(text: Self::Form) -> Option<Self> {
-        text.parse().ok()
-    }
+macro_rules! as_text {
+    ($($name:ty),+) => {$(
+        impl Stored for $name {
+            type Form = String;
+            fn form(&self) -> Self::Form {
+                self.to_string()
+            }
+            fn of(text: Self::Form) -> Option<Self> {
+                text.parse().ok()
+            }
+        }
+    )+};
 }
+as_text!(AgreementId, PublicKey, RideId);
 
-impl Stored for RideState {
-    type Form = String;
-    fn form(&self) -> Self::Form {
-        self.name().to_owned()
-    }
-    fn of(name: Self::Form) -> Option<Self> {
-        Self::ALL.iter().copied().find(|state| state.name() == name)
-    }
+macro_rules! by_name {
+    ($($name:ty),+) => {$(
+        impl Stored for $name {
+            type Form = String;
+            fn form(&self) -> Self::Form {
+                self.name().to_owned()
+            }
+            fn of(name: Self::Form) -> Option<Self> {
+                Self::ALL.iter().copied().find(|value| value.name() == name)
+            }
+        }
+    )+};
 }
+by_name!(Boarding, RideState);
 
 impl Stored for Timestamp {
     type Form = u64;

@@ -5,3 +5,4 @@ pub(crate) mod details;
 pub(crate) mod driver_card;
 pub(crate) mod online_time;
 pub(crate) mod saved_offer;
+pub(crate) mod shift;

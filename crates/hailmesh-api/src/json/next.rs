@@ -1,7 +1,7 @@
 //! The next step of a ride's user, for the API, the command line and the banner of a
 //! restarted node.
 
-use hailmesh_node::market::{RideView, Role};
+use hailmesh_node::market::{Boarding, RideDetails, RideView, Role};
 use hailmesh_node::wire::RideState;
 use hailmesh_types::{Amount, GeoPoint, Money, Private};
 
@@ -10,9 +10,8 @@ use crate::schemas::NextJson;
 /// The text shown as the destination when none was agreed. The driver then says how far the ride went.
 pub const NAMED_ON_THE_WAY: &str = "the destination that the rider names";
 
-/// The next step of a ride's user, if there is one. `paid` is what the driver has received. Without `reveal` the step
-/// has no code and no place.
-pub(crate) fn next_step(ride: &RideView, paid: Option<Money>, reveal: bool) -> Option<NextJson> {
+/// The next step of a ride's user, if there is one. Without `reveal` the step has no code and no place.
+pub(crate) fn next_step(ride: &RideView, details: &RideDetails, reveal: bool) -> Option<NextJson> {
     let step =
         |action: Option<&str>, text: String| Some(NextJson { action: action.map(str::to_owned), text });
     let drive = |place: Option<Private<GeoPoint>>, called: &str| match place.filter(|_| reveal) {
@@ -26,7 +25,7 @@ pub(crate) fn next_step(ride: &RideView, paid: Option<Money>, reveal: bool) -> O
         currency.map_or_else(|| amount.to_string(), |currency| Money { amount, currency }.to_string())
     };
     let cause = if ride.state == RideState::NoShow { "not coming to the car" } else { "cancelling" };
-    if let Some(paid) = paid {
+    if let Some(paid) = details.paid {
         return step(Some("receipt"), format!("the ride is paid, with {paid}; keep the receipt"));
     }
     match (ride.role, ride.state) {
@@ -47,6 +46,10 @@ pub(crate) fn next_step(ride: &RideView, paid: Option<Money>, reveal: bool) -> O
             step(None, "wait until the rider accepts the final fare".to_owned())
         }
         (Role::Driver, RideState::InProgress) => step(Some("complete"), drive(ride.drop, destination)),
+        (Role::Rider, RideState::Arrived) if details.boarding == Boarding::DriversWord && ride.total.is_none() => step(
+            Some("confirm-boarding"),
+            "the driver has started without the code: `deny-boarding` if the passenger is not in this car, or else confirm".to_owned(),
+        ),
         (Role::Rider, RideState::Requested) if had_car => {
             step(Some("cancel"), "your driver has cancelled, and your node looks for another car".to_owned())
         }
@@ -57,10 +60,10 @@ pub(crate) fn next_step(ride: &RideView, paid: Option<Money>, reveal: bool) -> O
         (Role::Rider, RideState::Cancelled) if ride.cancelled_by == Some(Role::Driver) => {
             step(Some("request"), "your driver has cancelled; ask for another car".to_owned())
         }
-        (Role::Rider, RideState::InProgress) if ride.declined => {
+        (Role::Rider, RideState::Arrived | RideState::InProgress) if ride.declined => {
             step(None, "wait for another bill, or end the ride with `end`".to_owned())
         }
-        (Role::Rider, RideState::InProgress) if ride.total.is_some() => {
+        (Role::Rider, RideState::Arrived | RideState::InProgress) if ride.total.is_some() => {
             step(Some("accept"), "accept or decline the final fare".to_owned())
         }
         (Role::Rider, RideState::Firm | RideState::EnRoute | RideState::Arrived) => {

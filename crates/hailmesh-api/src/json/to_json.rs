@@ -369,7 +369,7 @@ impl RideJson {
                 countered: no_match.countered.map(|fare| money(fare.amount, fare.currency)),
             }),
             wanted: ride.wanted.as_ref().map(wanted_json),
-            next: next_step(ride, details.paid, reveal),
+            next: next_step(ride, details, reveal),
         }
     }
 }
@@ -396,7 +396,9 @@ pub(crate) fn details_json(details: &RideDetails, trip: Trip, reveal: bool) -> R
         objections: details.objections.iter().map(Objection::message).collect(),
         bill: details.bill.map(parts),
         unsigned_bill: details.unsigned_bill.map(parts),
+        boarding: details.boarding.name().to_owned(),
         unconfirmed: details.is_unconfirmed,
+        metered: details.is_metered,
         code_waiting: details.is_code_waiting,
         settled: details.settled.iter().copied().map(sum).collect(),
         no_show_fee: details.no_show_fee.map(sum),

@@ -51,6 +51,7 @@ const FORMATS: &[(&str, Format)] = &[
     ("desk_silent_since", Format::Time),
     ("online_by", Format::Time),
     ("order_key", Format::Pattern("^[0-9A-Za-z][0-9A-Za-z_.:-]{0,127}$")),
+    ("feed_id", Format::Longest(64)),
     ("deadline", Format::Time),
     ("pickup_at", Format::Time),
     ("PassengerTextJson.text", Format::Longest(2_000)),

@@ -11,10 +11,23 @@ use crate::schemas::{CheckJson, DiagnosticsJson, Problem};
 #[utoipa::path(get, path = "/v1/diagnostics", tag = "node", responses((status = 200, body = DiagnosticsJson)))]
 pub(crate) async fn diagnostics(State(app): State<App>) -> Result<Json<DiagnosticsJson>, Problem> {
     let mut checks = checks(&app.node.status().await?);
+    checks.extend(failed_orders(&app).await);
     let reported = app.checks.borrow().clone();
     checks.retain(|own| reported.iter().all(|other| other.name != own.name));
     checks.extend(reported);
     Ok(Json(DiagnosticsJson { ok: checks.iter().all(|check| check.result != "failed"), checks }))
+}
+
+/// The failed check of a node that cannot read its orders or its feed.
+pub(crate) async fn failed_orders(app: &App) -> Option<CheckJson> {
+    app.node.role()?;
+    let error = app.account.orders().await.feed_id().await.err()?;
+    Some(CheckJson {
+        name: "orders".to_owned(),
+        result: "failed".to_owned(),
+        detail: error.to_string(),
+        hint: Some("restore the damaged data from a backup, and start the node again".to_owned()),
+    })
 }
 
 /// Every finding of the node, after a line for each part without one.

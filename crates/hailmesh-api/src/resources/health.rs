@@ -25,10 +25,15 @@ pub(crate) async fn readyz(State(app): State<App>) -> Result<&'static str, Probl
         None => return Err(Problem::new(Code::StoreUnavailable, "the store is unavailable")),
         Some(why) => return Err(Problem::new(Code::StoreUnavailable, why)),
     }
+    let orders = crate::resources::diagnostics::failed_orders(&app).await;
     // Only their names, since the details hold paths.
     let checks = app.checks.borrow();
-    let failed: Vec<&str> =
-        checks.iter().filter(|check| check.result == "failed").map(|check| check.name.as_str()).collect();
+    let failed: Vec<&str> = checks
+        .iter()
+        .chain(&orders)
+        .filter(|check| check.result == "failed")
+        .map(|check| check.name.as_str())
+        .collect();
     if failed.is_empty() {
         return Ok("ready\n");
     }

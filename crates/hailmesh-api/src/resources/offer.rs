@@ -56,14 +56,13 @@ pub(crate) async fn put(
     Ok((headers.filter_map(|(name, value)| Some((name, value.parse().ok()?))).collect(), Json(offered)))
 }
 
-/// Stops offering rides. A current ride goes on.
+/// Stops offering rides, also after a restart, until the next `PUT`. A current ride goes on.
 #[utoipa::path(delete, path = "/v1/offer", tag = "offers", responses(
     (status = 200, body = DoneJson),
     (status = 409, description = "Not a driver", body = Problem)
 ))]
 pub(crate) async fn delete(State(app): State<App>) -> Result<Json<DoneJson>, Problem> {
-    app.node.execute(Action::GoOffline).await?;
-    app.account.go_offline_after(None);
+    app.account.end_shift().await?;
     Ok(Json(DoneJson {}))
 }
 

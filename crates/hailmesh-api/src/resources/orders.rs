@@ -2,7 +2,7 @@
 
 use axum::Json;
 use axum::extract::State;
-use hailmesh_account::orders::{DEADLINE_DEFAULT, FeedEntry, OrderStatus, check_key};
+use hailmesh_account::orders::{DEADLINE_DEFAULT, FeedEntry, OrderOptions, OrderStatus, check_key};
 use hailmesh_rt::time::timeout;
 use hailmesh_types::{Duration, Money};
 use serde::Deserialize;
@@ -22,9 +22,10 @@ use crate::schemas::{
 ///
 /// Until the passenger boards, the node replaces a car that cancels, or that is silent and late, also after a restart.
 /// It pays no fee for that. Up to 200 orders run side by side, and `GET /v1/feed` reports each change. The call is safe
-/// to repeat: a key gives the same order, also after that has failed or is cancelled.
+/// to repeat: a key gives the same order, also after that has failed or is cancelled. The answer names the fields
+/// of a repeated call that were not applied.
 #[utoipa::path(put, path = "/v1/orders/{order_key}", tag = "orders", params(("order_key" = String, Path, description = "Your name for the order")), request_body = OrderRequestJson,
-    responses((status = 200, body = OrderJson), (status = 409, body = Problem, description = "The key belongs to another trip or passenger, or the node is no rider")))]
+    responses((status = 200, body = OrderJson), (status = 409, body = Problem, description = "The key belongs to another trip or passenger, the user has another ride, or the node is no rider")))]
 pub(crate) async fn place(
     State(app): State<App>,
     PathParams(key): PathParams<String>,
@@ -38,15 +39,18 @@ pub(crate) async fn place(
     if body.trip.max_fare.is_some() && body.trip.currency.is_none() {
         return Err(Problem::new(Code::BadValue, "trip.max_fare: add its `currency`"));
     }
+    let options =
+        OrderOptions { is_personal: body.personal == Some(true), is_class_open: body.trip.class.is_none() };
     let mut trip = requested_trip(&app, body.trip, None).await?;
     trip.request.patience = body.deadline_ms.map_or(DEADLINE_DEFAULT, Duration::from_millis);
-    let placed =
-        app.account.orders().await.place(key, trip).await.map_err(|error| match Problem::from(error) {
+    let placed = app.account.orders().await.place(key, trip, options).await.map_err(|error| {
+        match Problem::from(error) {
             problem if problem.code == Code::IdempotencyKeyReused => {
                 Problem { title: "The key belongs to another order".into(), ..problem }
             }
             problem => problem,
-        });
+        }
+    });
     order_json(&app, placed?).await.map(Json)
 }
 
@@ -71,6 +75,8 @@ pub(crate) async fn list(State(app): State<App>) -> Result<Json<OrdersJson>, Pro
 }
 
 /// Ends an order for good. If that costs a fee, the request names it. An order that is over stays as it is.
+///
+/// An unknown key gives 404, and is remembered: an order that comes under it later is `cancelled` from the start.
 #[utoipa::path(post, path = "/v1/orders/{order_key}/cancel", tag = "orders", params(("order_key" = String, Path, description = "Your name for the order"), CancelQuery),
     responses((status = 200, body = OrderJson), (status = 404, body = Problem, description = "No such order"), (status = 409, body = Problem, description = "The passenger is on board, or `fee_due`: it costs more than the request names")))]
 pub(crate) async fn cancel(
@@ -88,6 +94,8 @@ pub(crate) async fn cancel(
 pub(crate) struct FeedQuery {
     /// Entries after this one: `next` of the previous answer. The default is 0, the start.
     after: Option<u64>,
+    /// The `feed_id` of the answer that gave `after`. If the node has another feed, that begins at its start, with `has_gap`.
+    feed_id: Option<String>,
     /// Wait for the first entry at most this long: a number with `ms`, `s` or `m`, at most two minutes.
     wait: Option<String>,
 }
@@ -101,9 +109,11 @@ pub(crate) async fn feed(
     Params(query): Params<FeedQuery>,
 ) -> Result<Json<FeedJson>, Problem> {
     let wait = wait_duration(query.wait.as_deref())?;
-    let after = query.after.unwrap_or(0);
     let orders = app.account.orders().await;
-    if !wait.is_zero() {
+    let feed_id = orders.feed_id().await?;
+    let is_other_feed = query.feed_id.is_some_and(|known| known != feed_id);
+    let after = query.after.filter(|_| !is_other_feed).unwrap_or(0);
+    if !wait.is_zero() && !is_other_feed {
         let _permit = app.stream_permit()?;
         timeout(wait, orders.wait_for_feed(after)).await.ok().transpose()?;
     }
@@ -111,7 +121,8 @@ pub(crate) async fn feed(
     Ok(Json(FeedJson {
         items: page.entries.into_iter().map(entry_json).collect(),
         next: page.next,
-        has_gap: page.has_gap,
+        has_gap: page.has_gap || is_other_feed,
+        feed_id,
     }))
 }
 
@@ -131,6 +142,8 @@ async fn order_json(app: &App, status: OrderStatus) -> Result<OrderJson, Problem
         detail: status.reason.map(|reason| reason.to_string()),
         deadline: time(status.deadline),
         ride,
+        personal: status.is_personal,
+        ignored_fields: status.ignored_fields,
     })
 }
 
@@ -153,5 +166,7 @@ fn entry_json(entry: FeedEntry) -> FeedEntryJson {
         signed: sum(entry.signed),
         claimed: sum(entry.claimed),
         paid: sum(entry.paid),
+        boarding: entry.boarding.map(|boarding| boarding.name().to_owned()),
+        objections: entry.objections,
     }
 }

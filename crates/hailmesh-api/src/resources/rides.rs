@@ -287,6 +287,29 @@ pub(crate) async fn board_unconfirmed(
     act(&app, scope, ride, Action::BoardUnconfirmed(ride)).await
 }
 
+/// Says that the passenger is in the car of a driver who has started without the code. For riders.
+#[utoipa::path(post, path = "/v1/rides/{id}/confirm-boarding", tag = "rides", params(("id" = String, Path, description = "Ride id")),
+    responses((status = 200, body = RideJson), (status = 404, body = Problem, description = "No such ride"), (status = 409, body = Problem, description = "Not possible in this state")))]
+pub(crate) async fn confirm_boarding(
+    State(app): State<App>,
+    Extension(Caller(scope)): Extension<Caller>,
+    RidePath(ride): RidePath,
+) -> Result<RideAnswer, Problem> {
+    act(&app, scope, ride, Action::AnswerBoarding(ride, true)).await
+}
+
+/// Says that the passenger is not in the car of a driver who has started without the code.
+/// The ride ends with nothing due, also after its driver has finished it, and its order looks for another car. For riders.
+#[utoipa::path(post, path = "/v1/rides/{id}/deny-boarding", tag = "rides", params(("id" = String, Path, description = "Ride id")),
+    responses((status = 200, body = RideJson), (status = 404, body = Problem, description = "No such ride"), (status = 409, body = Problem, description = "Not possible in this state")))]
+pub(crate) async fn deny_boarding(
+    State(app): State<App>,
+    Extension(Caller(scope)): Extension<Caller>,
+    RidePath(ride): RidePath,
+) -> Result<RideAnswer, Problem> {
+    act(&app, scope, ride, Action::AnswerBoarding(ride, false)).await
+}
+
 /// Ends a ride whose driver does not answer, and signs its agreed fare unless that is metered. For riders.
 #[utoipa::path(post, path = "/v1/rides/{id}/end-as-agreed", tag = "rides", params(("id" = String, Path, description = "Ride id")),
     responses((status = 200, body = RideJson), (status = 404, body = Problem, description = "No such ride"), (status = 409, body = Problem, description = "Not possible in this state")))]

@@ -42,7 +42,8 @@ pub(crate) async fn position(
 ) -> Result<Json<DoneJson>, Problem> {
     let PositionJson { lat, lon, sure, share } = body;
     let place = Point { lat, lon, sure };
-    let place = Action::Move(Private(point(place, app.known_near(place).await?)?));
+    let point = point(place, app.known_near(place).await?)?;
+    let place = Action::Move(Private(point));
     let sharing = share.map(Action::SharePosition);
     // A rider withdraws consent before the position is set, and gives it afterwards. Other
     // nodes get an error before anything changes.
@@ -51,6 +52,7 @@ pub(crate) async fn position(
     for command in first.into_iter().chain(then) {
         app.node.execute(command).await?;
     }
+    app.account.note_place(point);
     Ok(Json(DoneJson {}))
 }
 
@@ -161,7 +163,7 @@ async fn quoted(app: &App, trip: RideOrder) -> Result<QuotesJson, Problem> {
 /// Requests a ride. With `wait` the answer comes when the ride is firm or the search has
 /// ended; otherwise at once. A person must watch such a ride: a program wants `PUT /v1/orders/{order_key}`.
 #[utoipa::path(post, path = "/v1/rides", tag = "rides", request_body = RideRequestJson,
-    params(WaitQuery, ("Idempotency-Key" = String, Header, description = "The same key and body again give the same ride")),
+    params(WaitQuery, ("Idempotency-Key" = String, Header, description = "The same key and body again give the same ride, until a day after its end")),
     responses(
         (status = 201, description = "The ride, as far as it is", body = RideJson),
         (status = 400, description = "No Idempotency-Key", body = Problem),

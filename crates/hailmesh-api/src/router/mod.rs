@@ -154,6 +154,8 @@ operations! {
         rides::counter => Drive,
         rides::cancel => RideOrDrive,
         rides::end => RideOrDrive,
+        rides::confirm_boarding => Ride,
+        rides::deny_boarding => Ride,
         rides::end_as_agreed => Ride,
         rides::en_route => Drive,
         rides::arrive => Drive,

@@ -53,6 +53,13 @@ pub struct RideDetailsJson {
     /// Whether a code that this driver has typed waits for the rider's node.
     #[serde(default)]
     pub code_waiting: bool,
+    /// Whether the passenger has boarded: `no`, `drivers_word` or `proven`. A rider answers the driver's word with
+    /// `confirm-boarding` or `deny-boarding`.
+    #[serde(default)]
+    pub boarding: String,
+    /// Whether the fare goes by the meter, so that the agreed sum is its limit.
+    #[serde(default)]
+    pub metered: bool,
 }
 
 /// A cell in which a place is.

@@ -1,9 +1,10 @@
 //! Orders that a node looks after, and the feed of its rides.
 
+use hailmesh_types::Message;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::{Money, RideJson, RideRequestJson, VehicleJson};
+use super::{MessageSchema, Money, RideJson, RideRequestJson, VehicleJson};
 
 /// A new order.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
@@ -16,6 +17,10 @@ pub struct OrderRequestJson {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(minimum = 1000, maximum = 7200000)]
     pub deadline_ms: Option<u32>,
+    /// Whether a person at this node follows the order. There is one such order at a time. Its deadline moves on for as
+    /// long as the node follows a car, and any no-show ends it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub personal: Option<bool>,
 }
 
 /// An order.
@@ -26,7 +31,8 @@ pub struct OrderJson {
     pub order_key: String,
     /// How far the order has come. After a car is lost, it is `searching` again.
     pub order_state: String,
-    /// Why the order is searching again, or has failed: `driver_cancelled`, `car_lost`, `no_car` or `no_show`.
+    /// Why the order is searching again, or has failed: `driver_cancelled`, `car_lost`, `no_car`, `no_show`,
+    /// `wrong_passenger`, `refused` or `journal_restored`. Later releases may add values.
     pub order_reason: Option<String>,
     /// `order_reason` in English.
     pub detail: Option<String>,
@@ -34,6 +40,12 @@ pub struct OrderJson {
     pub deadline: String,
     /// The latest ride or search. Null while a search waits to begin, or if it has ended without a car before a restart.
     pub ride: Option<RideJson>,
+    /// Whether the order was placed as `personal`.
+    #[serde(default)]
+    pub personal: bool,
+    /// In the answer to a repeated `PUT`: the fields that differ from the first call, and were not applied.
+    #[serde(default)]
+    pub ignored_fields: Vec<String>,
 }
 
 /// The orders that are not over.
@@ -61,7 +73,8 @@ pub struct FeedEntryJson {
     /// The order's state. Absent for a ride that the order has replaced.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub order_state: Option<String>,
-    /// Why the order is searching again, or has failed: `driver_cancelled`, `car_lost`, `no_car` or `no_show`.
+    /// Why the order is searching again, or has failed: `driver_cancelled`, `car_lost`, `no_car`, `no_show`,
+    /// `wrong_passenger`, `refused` or `journal_restored`. Later releases may add values.
     pub order_reason: Option<String>,
     /// The agreement, which is the same on both sides. Each car has another.
     pub agreement: Option<String>,
@@ -81,6 +94,13 @@ pub struct FeedEntryJson {
     pub claimed: Option<Money>,
     /// What the driver has received, by its own word.
     pub paid: Option<Money>,
+    /// Whether the passenger has boarded: `no`, `drivers_word` or `proven`. A rider answers the driver's word with
+    /// `confirm-boarding` or `deny-boarding`.
+    pub boarding: Option<String>,
+    /// Why a rider's node has not signed `bill` or `claimed` by itself.
+    #[serde(default)]
+    #[schema(value_type = Vec<MessageSchema>)]
+    pub objections: Vec<Message>,
 }
 
 /// Entries of the feed.
@@ -91,6 +111,9 @@ pub struct FeedJson {
     pub items: Vec<FeedEntryJson>,
     /// The `after` of the next call. Store it together with what you have done for these entries.
     pub next: u64,
-    /// Whether entries were lost: `after` was over 16,384 entries old, or belongs to another home.
+    /// Whether entries were lost: `after` was over 16,384 entries old, or belongs to another feed.
     pub has_gap: bool,
+    /// The id of the feed, which lasts as long as the journal. Store it with the cursor `next`, and send both back.
+    #[serde(default)]
+    pub feed_id: String,
 }

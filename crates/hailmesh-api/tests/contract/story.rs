@@ -426,6 +426,8 @@ pub(crate) async fn rides<'d>(driver: &mut Party<'d>, rider: &mut Party<'d>) {
         .await;
     driver.call("POST", "/v1/rides/{id}/board", &theirs, Some(json!({ "code": code })), 200).await;
     driver.call("POST", "/v1/rides/{id}/board-unconfirmed", &theirs, None, 200).await;
+    rider.call("POST", "/v1/rides/{id}/confirm-boarding", &id, None, 200).await;
+    rider.call("POST", "/v1/rides/{id}/deny-boarding", &id, None, 409).await;
     driver.call("POST", "/v1/rides/{id}/withdraw-bill", &theirs, None, 200).await;
     driver.call("POST", "/v1/rides/{id}/complete", &theirs, Some(json!({})), 200).await;
     // It ended long before its time, so the rider's node asks its user.

@@ -11,9 +11,9 @@ use super::order::{BookingId, Quote, Source};
 use super::record::Booking;
 use super::recovery::DeskTime;
 use super::refusal::BookingRefusal;
-use super::ride_report::RideReport;
 use super::status::{BookingNews, BookingState};
 use super::times::LATE_MAX;
+use crate::watcher::RideReport;
 
 /// Most open bookings of all riders' nodes together. Those of clerks do not count.
 const RIDER_BOOKINGS_MAX: usize = 5_000;
@@ -231,12 +231,9 @@ impl Desk {
             }
             let replaced = booking.replaced_ride.and_then(&mut report);
             let report = booking.live_attempt().and_then(|attempt| report(attempt.ride));
-            if replaced.is_some_and(|it| it.details.has_boarded) {
-                let _known = self.change(id, |booking| booking.stop_replacing(now));
-            }
-            actions.extend(
-                self.change(id, |booking| booking.advance(time, report.as_ref(), issuer)).ok().flatten(),
-            );
+            let step =
+                |booking: &mut Booking| booking.advance(time, report.as_ref(), replaced.as_ref(), issuer);
+            actions.extend(self.change(id, step).ok().flatten());
         }
         actions
     }

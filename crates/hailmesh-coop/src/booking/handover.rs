@@ -13,13 +13,13 @@ use super::alert::BookingAlert;
 use super::promise::PromiseState;
 use super::record::{Attempt, AttemptPhase, Booking};
 use super::recovery::DeskTime;
-use super::ride_report::RideReport;
 use super::status::{BookedCar, BookingNews, BookingState};
 use super::times::{
     ATTEMPT_INTERVAL_MIN, HAIL_LEAD_TIME, LATE_HAIL_LEAD_TIME, LATE_MAX, LATE_SEARCH_LEAD_TIME,
     ON_TIME_TOLERANCE, REMINDER_LEAD_TIME, RETENTION_TIME, SEARCH_LEAD_TIME, SEARCH_TIME, drive_between,
     minutes,
 };
+use crate::watcher::{CarVerdict, RideReport};
 
 /// How long one hail lasts. The next one listens where the member is by then.
 const HAIL_TIME: Duration = minutes(1);
@@ -29,10 +29,6 @@ const DRIVE_MARGIN: Duration = minutes(12);
 const ONLINE_DRIVE_MARGIN: Duration = minutes(5);
 /// A car that would come later than this after the passenger is ready is not asked.
 const DELAY_MAX: Duration = minutes(30);
-/// A firm car that is out of reach for so long is replaced, but not earlier before the pickup than the second time:
-/// its driver may be waiting with a locked phone.
-const SILENCE_MAX: Duration = minutes(3);
-const REPLACEMENT_LEAD_TIME: Duration = minutes(8);
 /// After so long a search for a booking ahead, its rider and a clerk are warned.
 const SEARCH_WARNING_DELAY: Duration = minutes(3);
 /// Most firm cars that are replaced. Each has learned the pickup.
@@ -43,7 +39,7 @@ impl Booking {
     pub(super) fn due(&self) -> Timestamp {
         if self.status.state.is_over() {
             self.updated_at + RETENTION_TIME
-        } else if self.live_attempt().is_some() {
+        } else if self.live_attempt().is_some() || self.replaced_ride.is_some() {
             Timestamp::MIN
         } else if self.is_reminded {
             self.next_attempt_at()
@@ -77,18 +73,29 @@ impl Booking {
         self.status.pickup_at - if is_online { LATE_SEARCH_LEAD_TIME } else { SEARCH_LEAD_TIME }
     }
 
-    /// One step. `report` is that of its live ride, if the node knows it.
+    /// One step. `report` is that of its live ride, if the node knows it, and `replaced` that of the last car that
+    /// the desk has left.
     pub(super) fn advance(
         &mut self,
         time: DeskTime,
         report: Option<&RideReport>,
+        replaced: Option<&RideReport>,
         issuer: &SecretSeed,
     ) -> Option<Action> {
         let now = time.now;
+        if let Some(boarded) =
+            replaced.filter(|it| it.has_passenger() && !report.is_some_and(RideReport::has_passenger))
+        {
+            if let Some(needless) = report.filter(|it| it.view.state.is_open()) {
+                return Some(give_up(needless));
+            }
+            self.return_to(boarded.view.ride);
+            return self.advance(time, Some(boarded), None, issuer);
+        }
         if let Some(attempt) = self.live_attempt() {
             match report {
-                Some(report) if report.view.state.is_over() => self.conclude(time, attempt, &report.view),
-                Some(report) => return self.follow(time, report),
+                Some(report) if report.view.state.is_over() => self.conclude(time, attempt, report),
+                Some(report) => return self.follow(time, report, issuer),
                 // A search does not outlast a restart, and no backup has the rides.
                 None if self.status.state < BookingState::Firm || self.hold.is_some() => {}
                 None if self.status.state == BookingState::Firm => {
@@ -116,33 +123,43 @@ impl Booking {
             if !std::mem::replace(&mut self.is_reminded, true) {
                 self.tell(now, self.promised().map_or(BookingNews::Unpromised, |_| BookingNews::Reminder));
             }
-            if now >= self.next_attempt_at() {
+            if now >= self.next_attempt_at() && !replaced.is_some_and(|it| it.holds_up_search(now)) {
                 return self.begin_attempt(now, issuer).map(Action::from);
             }
         }
         None
     }
 
-    /// The passenger had boarded the car that the desk is replacing, so the booking ends without another.
-    pub(super) fn stop_replacing(&mut self, now: Timestamp) {
+    /// The passenger had boarded the car that the desk was replacing, so the booking follows that ride again.
+    fn return_to(&mut self, ride: RideId) {
         self.replaced_ride = None;
-        if self.status.state < BookingState::InProgress {
-            (self.status.state, self.status.car, self.status.fare) = (BookingState::Searching, None, None);
-            (self.hold, self.deadline) = (Some(BookingAlert::HasCar), now);
-            self.set_phase(AttemptPhase::Ending);
-            if self.alerts.last().is_some_and(|one| one.alert == BookingAlert::DriverRevoked) {
-                self.raise(BookingAlert::RevokedOnBoard);
-            }
+        self.earlier_rides.extend(self.ride());
+        self.earlier_rides.retain(|earlier| *earlier != ride);
+        self.attempt = self.attempt.map(|last| Attempt { ride, phase: AttemptPhase::Running, ..last });
+        self.status.state = BookingState::Searching;
+        self.status.car = None;
+        if self.alerts.last().is_some_and(|one| one.alert == BookingAlert::DriverRevoked) {
+            self.raise(BookingAlert::RevokedOnBoard);
         }
     }
 
     fn begin_attempt(&mut self, now: Timestamp, issuer: &SecretSeed) -> Option<RideOrder> {
         self.earlier_rides.extend(self.ride());
-        let (member, status) = (self.member(), &mut self.status);
-        let ride = RideId::new(now, u128::from_le_bytes(*status.id.0.as_bytes().first_chunk()?));
-        let (is_hail, phase) = (member.is_some(), AttemptPhase::Running);
+        let ride = RideId::new(now, u128::from_le_bytes(*self.status.id.0.as_bytes().first_chunk()?));
+        let is_hail = self.member().is_some();
         self.attempt =
-            Some(Attempt { ride, started: now, is_hail, phase, is_labelled: false, silent_since: None });
+            Some(Attempt { ride, started: now, is_hail, phase: AttemptPhase::Running, is_labelled: false });
+        if !is_hail {
+            self.status.state = BookingState::Searching;
+        }
+        self.search(now, ride, issuer)
+    }
+
+    /// What the desk's node asks of the member who has promised the booking, or else of any driver.
+    fn search(&self, now: Timestamp, ride: RideId, issuer: &SecretSeed) -> Option<RideOrder> {
+        let status = &self.status;
+        let member = self.member();
+        let is_hail = member.is_some();
         let fare = status.fare.unwrap_or(status.quote.max_fare);
         let mut order = self.order.ride_order().ok()?;
         let request = &mut order.request;
@@ -156,7 +173,6 @@ impl Booking {
             request.patience = HAIL_TIME;
         } else {
             request.patience = Duration::between(now, self.deadline).clamp(ATTEMPT_INTERVAL_MIN, SEARCH_TIME);
-            status.state = BookingState::Searching;
         }
         order.desk = Some(Box::new(DeskTerms {
             ride,
@@ -172,38 +188,41 @@ impl Booking {
     }
 
     /// The ride goes on.
-    fn follow(&mut self, time: DeskTime, report: &RideReport) -> Option<Action> {
+    fn follow(&mut self, time: DeskTime, report: &RideReport, issuer: &SecretSeed) -> Option<Action> {
         let RideReport { view, driver, .. } = report;
         let now = time.now;
         if self.has_car() && view.vehicle.is_some() && self.hold.take().is_some() {
             // Only the office's store was restored: the node still has the ride.
             self.raise(BookingAlert::Confirmed);
         }
-        if view.state == RideState::InProgress {
-            self.status.is_cancelling = false;
+        if report.has_passenger() {
+            self.status.is_cancelling &= view.state != RideState::InProgress;
             self.set_phase(AttemptPhase::Running);
         }
         let attempt = self.attempt.as_mut()?;
-        if self.status.is_cancelling || attempt.phase == AttemptPhase::Ending {
+        if self.status.is_cancelling {
             return Some(Action::Cancel(view.ride));
         }
-        attempt.silent_since = attempt.silent_since.map(|since| since.max(time.running_since));
-        let silence = report.count_silence(now, &mut attempt.silent_since);
+        if attempt.phase == AttemptPhase::Ending {
+            return Some(give_up(report));
+        }
         let was_labelled = std::mem::replace(&mut attempt.is_labelled, true);
         self.take_state(now, view);
         self.driver = driver.filter(|_| self.has_car()).or(self.driver);
         if time.may_end() {
             self.warn_if_late(now, view);
         }
-        let is_silent = silence >= SILENCE_MAX && now + REPLACEMENT_LEAD_TIME >= self.status.pickup_at;
-        let is_overdue = report.is_overdue(now, self.status.pickup_at);
-        let is_abandoned = RideReport::is_abandoned(silence, self.status.quote.figures.ride_time());
-        match self.status.state {
+        match report.verdict(now) {
             _ if !time.may_end() => {}
-            BookingState::Firm if is_silent || is_overdue => self.lose_driver(now, BookingNews::DriverSilent),
-            BookingState::Arrived if is_abandoned => return Some(Action::Cancel(view.ride)),
-            BookingState::InProgress if is_abandoned => return Some(Action::EndAlone(view.ride)),
-            _ => {}
+            CarVerdict::Keep => {}
+            CarVerdict::SeekNearer => {
+                return Some(Action::SeekNearerCar(
+                    view.ride,
+                    Box::new(self.search(now, view.ride, issuer)?),
+                ));
+            }
+            CarVerdict::Replace => self.lose_driver(now, BookingNews::DriverSilent),
+            CarVerdict::Finish => return Some(report.ending()),
         }
         let [pickup, drop] = (!was_labelled).then(|| self.order.labels())??;
         Some(NoteCommand::Places(view.ride, PlaceLabels { pickup, drop }).into())
@@ -215,12 +234,15 @@ impl Booking {
             RideState::Firm | RideState::EnRoute => (BookingState::Firm, Some(BookingNews::Firm)),
             RideState::Arrived => (BookingState::Arrived, Some(BookingNews::Arrived)),
             RideState::InProgress => (BookingState::InProgress, None),
+            // P7.24: a nearer car is about to take over.
+            RideState::Committed => return,
             _ if was_firm => return self.lose_firm_driver(now),
             _ => return,
         };
         let Some(car) = car_of(view) else { return };
         if was_firm && self.status.car.as_ref() != Some(&car) {
-            self.lose_firm_driver(now);
+            self.lose_driver(now, BookingNews::DriverWithdrew);
+            self.set_phase(AttemptPhase::Running);
         }
         let is_other_plate = self.status.car.as_ref().is_some_and(|told| told.plate != car.plate);
         self.settle_promise(PromiseState::Kept);
@@ -260,7 +282,7 @@ impl Booking {
     }
 
     /// The ride is over.
-    fn conclude(&mut self, time: DeskTime, attempt: Attempt, view: &RideView) {
+    fn conclude(&mut self, time: DeskTime, attempt: Attempt, RideReport { view, details, .. }: &RideReport) {
         let now = time.now;
         let owed = view.total.filter(|_| view.signed).or(view.claimed).or(view.conceded);
         let owed = owed.map(Amount::minor).filter(|sum| *sum > 0);
@@ -282,6 +304,7 @@ impl Booking {
             _ if attempt.phase == AttemptPhase::Ending => {
                 self.replaced_ride = view.agreement.map(|_| view.ride).or(self.replaced_ride);
             }
+            _ if details.watch.is_wrong_passenger => self.lose_driver(now, BookingNews::DriverWithdrew),
             // A driver of an earlier release may have come and gone before the booked time.
             (RideState::NoShow, _) if now > self.status.pickup_at => self.end(now, BookingNews::NoShow, owed),
             (_, BookingState::Arrived) if has_left => self.end(now, BookingNews::ContactLost, None),
@@ -296,6 +319,12 @@ impl Booking {
             _ => {}
         }
     }
+}
+
+/// Ends a ride that the desk no longer needs, also for a fee.
+fn give_up(report: &RideReport) -> Action {
+    let is_free = report.view.cancel_fee.is_none_or(|fee| fee == Amount::ZERO);
+    if is_free { report.ending() } else { Action::Cancel(report.view.ride) }
 }
 
 fn car_of(view: &RideView) -> Option<BookedCar> {

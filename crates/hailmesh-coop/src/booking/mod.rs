@@ -19,7 +19,6 @@ mod recovery;
 mod refusal;
 mod review;
 mod ride_access;
-mod ride_report;
 mod schedule;
 mod status;
 mod times;
@@ -35,7 +34,6 @@ pub use record::Booking;
 pub use refusal::BookingRefusal;
 pub use review::Conditions;
 pub use ride_access::{RIDE_PARTS, RIDE_PATH, RideAction, RideAnswer, RideQuestion, RideReply};
-pub use ride_report::RideReport;
 pub use schedule::{OwnPromise, Schedule};
 pub use status::{BookedCar, BookingNews, BookingState, BookingStatus};
 pub use times::{

@@ -96,8 +96,6 @@ pub(super) struct Attempt {
     /// Whether the node has got the names of the places since the desk started.
     #[serde(skip)]
     pub(super) is_labelled: bool,
-    #[serde(skip)]
-    pub(super) silent_since: Option<Timestamp>,
 }
 
 #[derive(Clone, Copy, PartialEq, Serialize, Deserialize)]

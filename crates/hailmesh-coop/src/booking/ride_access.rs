@@ -27,8 +27,10 @@ pub const RIDE_PARTS: [&str; 10] = [
 ];
 
 /// What a rider may do below `/v1/rides/{id}`. Cancelling goes through the booking, or the desk would send another car.
-const RIDE_ACTIONS: [(&str, &str); 14] = [
+const RIDE_ACTIONS: [(&str, &str); 16] = [
     ("POST", "/accept"),
+    ("POST", "/confirm-boarding"),
+    ("POST", "/deny-boarding"),
     ("POST", "/decline"),
     ("POST", "/dispute"),
     ("POST", "/end"),

@@ -4,6 +4,7 @@
 use std::time::Duration;
 
 use hailmesh_market::Record;
+use hailmesh_store::orders::OrderWrite;
 use hailmesh_store::{Error, Store};
 use tokio::sync::mpsc;
 
@@ -18,6 +19,13 @@ pub(crate) struct Journal {
     points: Option<FailPoints>,
     #[cfg(test)]
     pub(crate) faults: std::sync::Arc<crate::faults::Faults>,
+}
+
+/// What becomes durable in one transaction.
+#[derive(Debug, Default)]
+pub(crate) struct Commit {
+    pub(crate) batches: Vec<Vec<Record>>,
+    pub(crate) orders: Vec<OrderWrite>,
 }
 
 /// A message of the writer.
@@ -53,10 +61,10 @@ impl Journal {
         Ok(())
     }
 
-    pub(crate) async fn append_all(&self, batches: Vec<Vec<Record>>) -> Result<(), Error> {
+    pub(crate) async fn append_all(&self, Commit { batches, orders }: Commit) -> Result<(), Error> {
         self.fault()?;
         self.reach(FailPoint::BeforeCommit(&batches));
-        self.store.append_all(&batches).await?;
+        self.store.append_with_orders(&batches, &orders).await?;
         self.reach(FailPoint::AfterCommit(&batches));
         Ok(())
     }
@@ -89,8 +97,8 @@ impl Journal {
 pub(crate) fn spawn_writer(
     journal: Journal,
     look: Duration,
-) -> (mpsc::Sender<Vec<Vec<Record>>>, mpsc::Receiver<WriterEvent>) {
-    let (commits, mut inbox) = mpsc::channel::<Vec<Vec<Record>>>(1);
+) -> (mpsc::Sender<Commit>, mpsc::Receiver<WriterEvent>) {
+    let (commits, mut inbox) = mpsc::channel(1);
     let (events, outbox) = mpsc::channel(1);
     hailmesh_rt::spawn(async move {
         let mut looks = hailmesh_rt::time::interval(look);
@@ -98,10 +106,10 @@ pub(crate) fn spawn_writer(
         loop {
             let event = tokio::select! {
                 biased;
-                batches = inbox.recv() => {
-                    let Some(batches) = batches else { break };
+                commit = inbox.recv() => {
+                    let Some(commit) = commit else { break };
                     let watch = Stopwatch::start();
-                    let result = journal.append_all(batches).await;
+                    let result = journal.append_all(commit).await;
                     WriterEvent::Commit(result, watch.elapsed())
                 }
                 _ = looks.tick() => match journal.store.room() {

@@ -28,6 +28,7 @@ use hailmesh_market::{
 };
 use hailmesh_net as net;
 use hailmesh_rt::time::{Duration, Instant, MissedTickBehavior, interval, sleep_until};
+use hailmesh_store::orders::OrderWrite;
 use hailmesh_types::{GeoPoint, PeerKey, Timestamp};
 use hailmesh_wire::{AnyStatement, RideState, Topic};
 use tokio::sync::{mpsc, oneshot};
@@ -77,6 +78,7 @@ pub(crate) enum Request {
     Execute(Box<Action>, oneshot::Sender<Result<Response, ActionError>>),
     Read(Lookup),
     EraseContacts(hailmesh_store::EndedRides, oneshot::Sender<Result<usize, NodeError>>),
+    WriteOrders(Vec<OrderWrite>, oneshot::Sender<Result<(), NodeError>>),
     Dial(net::Multiaddr),
     Reconnect,
     ExemptDesk(net::PeerId),
@@ -145,7 +147,7 @@ pub(crate) struct Engine {
     pub(crate) halt: Option<Halt>,
     pub(crate) journal: Journal,
     pub(crate) mark: Option<Mark>,
-    pub(crate) commits: mpsc::Sender<Vec<Vec<Record>>>,
+    pub(crate) commits: mpsc::Sender<journal::Commit>,
     pub(crate) written: mpsc::Receiver<WriterEvent>,
     pub(crate) work: mpsc::UnboundedSender<hailmesh_market::WorkOrder>,
     pub(crate) work_done: mpsc::Receiver<Found>,
@@ -329,10 +331,10 @@ impl Engine {
         if self.rebuild_due {
             return;
         }
-        if let Some(batches) = self.queue.begin_commit() {
+        if let Some(commit) = self.queue.begin_commit() {
             // There is only one commit at a time, so the channel has room. If the writer
             // has ended, the store is gone.
-            if self.commits.try_send(batches).is_err() {
+            if self.commits.try_send(commit).is_err() {
                 let detail = "the writer has ended".to_owned();
                 let what = self.journal.store().kind().to_owned();
                 self.halt_for(&hailmesh_store::Error::Unavailable { what, detail });
@@ -490,6 +492,7 @@ impl Engine {
             Request::Execute(action, reply) => self.execute(*action, reply).await,
             Request::Read(reading) => self.read(reading).await,
             Request::EraseContacts(rides, reply) => self.erase(rides, Some(reply)),
+            Request::WriteOrders(writes, reply) => self.write_orders(writes, reply).await,
             Request::Dial(addr) => self.link.send(net::Command::Dial { addr }).await,
             Request::ExemptDesk(desk) => self.link.exempt_desk(desk).await,
             Request::Reconnect => self.reconnect().await,
@@ -531,6 +534,17 @@ impl Engine {
         self.queue.push(Queued::Reply(Box::new(move |failure| {
             let _ = reply.send(failure.map_or(result.map_err(ActionError::from), |error| Err(error.into())));
         })));
+        self.flush().await;
+    }
+
+    /// Orders share the commits of the marketplace's records, so a failure halts the node like theirs.
+    async fn write_orders(&mut self, writes: Vec<OrderWrite>, reply: oneshot::Sender<Result<(), NodeError>>) {
+        let answer = move |failure: Option<NodeError>| drop(reply.send(failure.map_or(Ok(()), Err)));
+        if let Some(halt) = &self.halt {
+            return answer(Some(halt.error()));
+        }
+        self.queue.push_orders(writes);
+        self.queue.push(Queued::Reply(Box::new(answer)));
         self.flush().await;
     }
 

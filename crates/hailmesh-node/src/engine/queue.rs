@@ -9,6 +9,9 @@
 use std::collections::VecDeque;
 
 use hailmesh_market::Record;
+use hailmesh_store::orders::OrderWrite;
+
+use super::journal::Commit;
 
 /// The queue; `E` is the type of effects.
 #[derive(Debug)]
@@ -21,6 +24,8 @@ pub(crate) struct Queue<E> {
 enum Item<E> {
     /// Records that no commit holds yet.
     Batch(Vec<Record>),
+    /// Changes of orders that no commit holds yet.
+    Orders(Vec<OrderWrite>),
     /// The records of the current commit.
     InFlight,
     /// An effect.
@@ -39,6 +44,11 @@ impl<E> Queue<E> {
         self.items.push_back(Item::Batch(records));
     }
 
+    /// Adds changes of orders; later effects wait until they are durable.
+    pub(crate) fn push_orders(&mut self, writes: Vec<OrderWrite>) {
+        self.items.push_back(Item::Orders(writes));
+    }
+
     pub(crate) fn push(&mut self, effect: E) {
         self.items.push_back(Item::Queued(effect));
     }
@@ -55,20 +65,21 @@ impl<E> Queue<E> {
     }
 
     /// All waiting records, unless a commit is in progress.
-    pub(crate) fn begin_commit(&mut self) -> Option<Vec<Vec<Record>>> {
+    pub(crate) fn begin_commit(&mut self) -> Option<Commit> {
         if self.committing {
             return None;
         }
-        let mut batches = Vec::new();
+        let mut commit = Commit::default();
         for item in &mut self.items {
-            if let Item::Batch(_) = item
-                && let Item::Batch(records) = std::mem::replace(item, Item::InFlight)
-            {
-                batches.push(records);
+            match item {
+                Item::Batch(records) => commit.batches.push(std::mem::take(records)),
+                Item::Orders(writes) => commit.orders.append(writes),
+                Item::InFlight | Item::Queued(_) => continue,
             }
+            *item = Item::InFlight;
+            self.committing = true;
         }
-        self.committing = !batches.is_empty();
-        self.committing.then_some(batches)
+        self.committing.then_some(commit)
     }
 
     /// Whether a commit is in progress.
@@ -87,7 +98,7 @@ impl<E> Queue<E> {
         self.committing = false;
         let effects = self.items.drain(..).filter_map(|item| match item {
             Item::Queued(effect) => Some(effect),
-            Item::Batch(_) | Item::InFlight => None,
+            Item::Batch(_) | Item::Orders(_) | Item::InFlight => None,
         });
         effects.collect()
     }
@@ -113,7 +124,7 @@ mod tests {
         queue.push_batch(Vec::new());
         queue.push(2);
         assert_eq!(drain(&mut queue), [1]);
-        assert_eq!(queue.begin_commit().map(|batches| batches.len()), Some(1));
+        assert_eq!(queue.begin_commit().map(|commit| commit.batches.len()), Some(1));
         // Added during the commit.
         queue.push_batch(Vec::new());
         queue.push(3);
@@ -123,7 +134,7 @@ mod tests {
         assert!(drain(&mut queue).is_empty());
         queue.committed();
         assert_eq!(drain(&mut queue), [2]);
-        assert_eq!(queue.begin_commit().map(|batches| batches.len()), Some(2));
+        assert_eq!(queue.begin_commit().map(|commit| commit.batches.len()), Some(2));
         queue.committed();
         assert_eq!(drain(&mut queue), [3, 4]);
         assert!(queue.is_empty());

@@ -9,9 +9,8 @@ use crate::engine::Request;
 use crate::error::NodeError;
 
 impl NodeHandle {
-    /// Erases other people's contact details from rides that have ended: a rider's name, phone
-    /// and note on a driver's node, the car's plate, model and colour on a rider's, and on both the
-    /// messages. Returns how
+    /// Erases other people's contact details from rides that have ended: the passenger's name, phone
+    /// and note, the messages, and on a rider's node the car's plate, model and colour. Returns how
     /// many rides had some. Afterwards neither the journal nor this node has them; the rides,
     /// their places, totals and receipts stay.
     ///

@@ -4,6 +4,7 @@ mod contacts;
 mod coop;
 pub(crate) mod history;
 mod notes;
+mod orders;
 mod route;
 mod travel;
 
@@ -45,7 +46,7 @@ pub(crate) struct Shared {
     pub(crate) mdns: bool,
     pub(crate) speed_kmh: u16,
     pub(crate) retention: Retention,
-    /// For reading ended rides only.
+    /// For reading ended rides and orders only.
     pub(crate) journal: Store,
     pub(crate) signatures: Arc<dyn Signatures>,
     pub(crate) registry: Registry,

@@ -1,6 +1,7 @@
 //! The settings as they are written, in plain types; `convert` makes domain types of
 //! them and checks bounds.
 
+mod added;
 mod convert;
 mod error;
 mod lenient;
@@ -13,6 +14,7 @@ use hailmesh_market::{Config as MarketConfig, Timers};
 use hailmesh_types::{Currency, Resolution, Tariff};
 use serde::{Deserialize, Serialize};
 
+pub use added::AddedSettings;
 pub use convert::ValueError;
 pub(crate) use convert::{INVITE_PREFIX, dialable};
 pub use error::ConfigError;

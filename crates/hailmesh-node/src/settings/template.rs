@@ -156,6 +156,12 @@ const PLAIN: &[Key] = &[
         None,
         "Greatest discount on the fare, thousandths, 0 to 1000: if a rider's limit is lower by at most this, the driver makes a counter-offer instead of declining.",
     ),
+    optional(
+        "driver.customers",
+        None,
+        "Peer ids of known customers, such as a hotel. Their guests' cancellations and no-shows never lock them out.",
+        "[]",
+    ),
     key("driver.tariff.currency", Some("--tariff"), "ISO 4217, three upper-case letters."),
     key(
         "driver.tariff.base",
@@ -226,6 +232,12 @@ const PLAIN: &[Key] = &[
         "rider.change_car",
         None,
         "Whether to change to a nearer car that costs no more while the first one is on its way and leaving it is free.",
+    ),
+    optional(
+        "rider.known_customer",
+        None,
+        "Whether the node keeps one peer id, which drivers can list in driver.customers. Peers can then link its rides.",
+        "false",
     ),
     key(
         "policy.driver_level",

@@ -81,6 +81,15 @@ pub struct StartOptions {
     pub simulation: Option<Simulation>,
 }
 
+impl StartOptions {
+    /// Adds what these settings say.
+    #[doc(hidden)]
+    pub fn configure(&mut self, settings: &crate::settings::AddedSettings) {
+        self.rules.customers.extend(&settings.driver.customers);
+        self.is_customer |= settings.rider.known_customer;
+    }
+}
+
 /// The entry point for starting a node.
 #[derive(Debug, Clone, Copy)]
 pub struct Node;

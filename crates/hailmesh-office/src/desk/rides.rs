@@ -5,7 +5,8 @@ use std::time::Duration;
 
 use hailmesh_account::Account;
 use hailmesh_coop::News;
-use hailmesh_coop::booking::{Booking, BookingId, Conditions, Member, RETENTION_TIME, RideReport};
+use hailmesh_coop::booking::{Booking, BookingId, Conditions, Member, RETENTION_TIME};
+use hailmesh_coop::watcher::RideReport;
 use hailmesh_node::contacts::EndedRides;
 use hailmesh_node::market::journal::SecretSeed;
 use hailmesh_node::market::{NoteCommand, RideId};

@@ -7,9 +7,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
-use hailmesh_account::{Account, AccountSetup, Coop, Document, MapFiles, Storage, folder};
+use hailmesh_account::{Account, AccountSetup, Coop, MapFiles, Storage, folder};
 use hailmesh_coop::Link;
-use hailmesh_node::config::Settings;
+use hailmesh_node::config::{Loaded, Settings, from_keys};
 use hailmesh_node::home::Home;
 use hailmesh_node::keys::IdentityKey;
 use hailmesh_node::{Node, NodeConfig, StartOptions};
@@ -18,7 +18,6 @@ use hailmesh_types::{GeoPoint, Place, Role};
 use tokio::task::AbortHandle;
 use tokio_util::sync::CancellationToken;
 
-use super::driver::{SHIFT_FILE, Shift};
 use super::network::Kind;
 use super::running::Running;
 use super::{Error, Network};
@@ -100,7 +99,7 @@ impl<Side> Builder<Side> {
 
 impl Options {
     /// The future is boxed so that it is compiled here, and not in each program.
-    pub(super) fn start(self, network: &Network) -> BoxFuture<'_, Result<Arc<Running>, Error>> {
+    pub(super) fn start(mut self, network: &Network) -> BoxFuture<'_, Result<Arc<Running>, Error>> {
         Box::pin(async move {
             let settings = self.settings(network).await?;
             let mut config = NodeConfig::ephemeral(Some(self.role), settings).map_err(Error::start)?;
@@ -129,8 +128,7 @@ impl Options {
         setup: AccountSetup,
         network: &Network,
     ) -> Result<(Arc<Running>, AbortHandle), Error> {
-        let shift = Shift::open(Document::new(setup.storage.clone(), SHIFT_FILE));
-        self.start.is_offline |= self.role == Role::Driver && shift.is_offline()?;
+        self.start.is_offline |= setup.shift.is_ended();
         let settings = config.settings.clone();
         let is_local = matches!(network.0, Kind::Local(_));
         let starting = Node::start_with_options(config, self.start, move |net| {
@@ -148,16 +146,17 @@ impl Options {
         let orders = Arc::clone(account.orders().await);
         let (last_job, last_ask) = Default::default();
         let running =
-            Running { account, settings, timeout: self.timeout, shift, orders, last_job, last_ask, _alive };
+            Running { account, settings, timeout: self.timeout, orders, last_job, last_ask, _alive };
         Ok((Arc::new(running), task.abort_handle()))
     }
 
-    async fn settings(&self, network: &Network) -> Result<Settings, Error> {
+    async fn settings(&mut self, network: &Network) -> Result<Settings, Error> {
         let is_unused = |key: &str| ["api.", "app.", "log."].iter().any(|section| key.starts_with(section));
         if let Some(key) = self.keys.keys().find(|key| is_unused(key) || network.decides(key)) {
             return Err(Error::Invalid(format!("{key} cannot be set for an embedded node on this network")));
         }
-        let mut settings = hailmesh_node::config::from_keys(&self.keys).map_err(Error::invalid)?;
+        let Loaded { mut settings, added, .. } = from_keys(&self.keys).map_err(Error::invalid)?;
+        self.start.configure(&added);
         network.configure(&mut settings.network).await?;
         Ok(settings)
     }

@@ -2,11 +2,9 @@
 
 use std::sync::Arc;
 
-use hailmesh_account::{Document, Saved};
 use hailmesh_coop::{Application, Vehicle};
 use hailmesh_node::config::VehicleSettings;
 use hailmesh_types::{GeoPoint, PeerKey, Private, Role};
-use serde::{Deserialize, Serialize};
 use tokio::time::timeout;
 
 use super::running::Running;
@@ -14,36 +12,6 @@ use super::{Builder, Error, Job, Network};
 use crate::node::RideState::{Arrived, EnRoute, Firm, InProgress, Requested};
 use crate::node::{Action, NodeError, NodeHandle, RideId, RideView, UpdateStream, Wanted};
 use crate::rules::DriverRule;
-
-pub(super) const SHIFT_FILE: &str = "shift.json";
-const SHIFT_VERSION: u32 = 1;
-
-/// Whether the program has ended the car's shift.
-pub(super) struct Shift(Saved<ShiftFile>);
-
-#[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-struct ShiftFile {
-    version: u32,
-    is_offline: bool,
-}
-
-impl Shift {
-    pub(super) fn open(document: Document) -> Self {
-        Self(Saved::open(document))
-    }
-
-    pub(super) fn is_offline(&self) -> Result<bool, Error> {
-        Ok(self.0.get().map_err(Error::of_account)?.is_offline)
-    }
-
-    fn set_offline(&self, is_offline: bool) -> Result<(), Error> {
-        let saved = self.0.change(|file| {
-            *file = ShiftFile { version: SHIFT_VERSION, is_offline };
-            Ok(())
-        });
-        saved.map(drop).map_err(Error::of_account)
-    }
-}
 
 /// A car's node. While it is online it offers rides, and agrees to requests by itself or [by hand](Builder::by_hand).
 /// It runs until it is stopped or its clones and jobs are all dropped.
@@ -108,16 +76,14 @@ impl Driver {
     /// If the future is dropped, the car may be online all the same. It is safe to repeat.
     pub async fn go_online(&self) -> Result<(), Error> {
         let offer = self.0.account.offer().map_or_else(|| self.0.settings.driver.profile(), Ok);
-        self.0.account.change_offer(offer.map_err(Error::invalid)?, true).await.map_err(Error::of_account)?;
-        self.0.shift.set_offline(false)
+        self.0.account.change_offer(offer.map_err(Error::invalid)?, true).await.map_err(Error::of_account)
     }
 
     /// Ends the shift, with a home also for the next start. A ride under way goes on.
     ///
     /// If the future is dropped, the car may be offline all the same. It is safe to repeat.
     pub async fn go_offline(&self) -> Result<(), Error> {
-        let saved = self.0.shift.set_offline(true);
-        self.0.execute(Action::GoOffline).await.and(saved)
+        self.0.account.end_shift().await.map_err(Error::of_account)
     }
 
     /// Waits without a timeout until a rider asks a car that answers [by hand](Builder::by_hand). Each request comes
@@ -214,11 +180,11 @@ impl Driver {
         self.0.connected().await
     }
 
-    /// Tells the node its new position.
+    /// Tells the node its new position. A restart within an hour, at the same [place](Self::at) as before, goes on here.
     ///
     /// If the future is dropped, the position may be set all the same.
     pub async fn move_to(&self, place: GeoPoint) -> Result<(), Error> {
-        self.0.execute(Action::Move(Private(place))).await
+        self.0.execute(Action::Move(Private(place))).await.map(|()| self.0.account.note_place(place))
     }
 
     /// Waits for the entries of the feed after the one with this number, at first 0. The feed has each job, step,

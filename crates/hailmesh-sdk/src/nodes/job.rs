@@ -95,6 +95,14 @@ impl Job {
         }
     }
 
+    /// Begins the ride on the driver's word, when the passenger has no code that works. Try [`board`](Self::board) with
+    /// the passenger's digits first. If the rider [denies](crate::Ride::answer_boarding) it, the ride ends with nothing due.
+    ///
+    /// If the future is dropped, the ride may have begun all the same. It is safe to repeat.
+    pub async fn board_unconfirmed(&self) -> Result<(), Error> {
+        self.driver.execute(Action::BoardUnconfirmed(self.id)).await
+    }
+
     /// Waits at the pickup for as long as the tariff demands, and then ends the ride with a claim of the no-show fee.
     /// It fails as soon as the passenger is on board or the ride is over.
     ///
@@ -155,8 +163,8 @@ impl Job {
         self.complete_with(Completion::default()).await
     }
 
-    /// As [`complete`](Self::complete), with tolls (`extra`), a `discount`, or the `dist_m` that a ride without a
-    /// destination needs. A rider must consent to tolls; without an answer in two minutes, the node bills without them.
+    /// As [`complete`](Self::complete), with tolls (`extra`), a `discount`, or the `dist_m` of a ride by the
+    /// meter. A rider must consent to tolls; without an answer in two minutes, the node bills without them.
     ///
     /// If the future is dropped, the bill may be sent all the same. Each call sends another bill, five at most.
     pub async fn complete_with(&self, figures: Completion) -> Result<(), Error> {

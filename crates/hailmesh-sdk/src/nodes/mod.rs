@@ -7,6 +7,7 @@
 mod builder;
 #[cfg(feature = "sim")]
 mod city;
+mod compat;
 mod driver;
 mod ending;
 mod error;

@@ -16,6 +16,7 @@ use crate::{OrderState, OrderStatus};
 pub struct PlacedOrder {
     rider: Arc<Running>,
     key: String,
+    ignored_fields: Vec<String>,
 }
 
 impl Rider {
@@ -34,7 +35,9 @@ impl Rider {
         trip: Trip,
     ) -> Result<PlacedOrder, Error> {
         let order = trip.order_until_deadline(&self.0, passenger)?;
-        Ok(self.order_handle(self.0.orders.place(key.to_owned(), order).await.map_err(Error::of_account)?))
+        Ok(self.order_handle(
+            self.0.orders.place(key.to_owned(), order, trip.options()).await.map_err(Error::of_account)?,
+        ))
     }
 
     /// The order that was [placed](Self::place_order) with this key, open or not.
@@ -47,6 +50,17 @@ impl Rider {
         }
     }
 
+    /// [Cancels](PlacedOrder::cancel) the order with this key. If there is none yet, one that is placed under the key
+    /// later is cancelled from the start.
+    ///
+    /// If the future is dropped, the order may be cancelled all the same. It is safe to repeat.
+    pub async fn cancel_order(&self, key: &str, fee_max: Amount) -> Result<Option<OrderStatus>, Error> {
+        match self.0.orders.cancel(key.to_owned(), fee_max).await {
+            Err(hailmesh_account::Error::NotFound(_)) => Ok(None),
+            cancelled => cancelled.map(Some).map_err(Error::of_account),
+        }
+    }
+
     /// The [placed](Self::place_order) orders that are not over, the oldest first.
     ///
     /// Dropping the future changes nothing.
@@ -56,7 +70,7 @@ impl Rider {
     }
 
     fn order_handle(&self, status: OrderStatus) -> PlacedOrder {
-        PlacedOrder { rider: Arc::clone(&self.0), key: status.key }
+        PlacedOrder { rider: Arc::clone(&self.0), key: status.key, ignored_fields: status.ignored_fields }
     }
 }
 
@@ -65,6 +79,13 @@ impl PlacedOrder {
     #[must_use]
     pub fn key(&self) -> &str {
         &self.key
+    }
+
+    /// The fields in which a repeated [`Rider::place_order`] differs from the first call, such as `class`. They were not
+    /// applied.
+    #[must_use]
+    pub fn ignored_fields(&self) -> &[String] {
+        &self.ignored_fields
     }
 
     /// The order now.

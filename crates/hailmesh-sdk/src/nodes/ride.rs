@@ -101,6 +101,14 @@ impl Ride {
         self.boarding_code().await
     }
 
+    /// Says whether the passenger is in the car, when the [feed](crate::FeedEntry::boarding) shows only the driver's
+    /// word for it. A no ends the ride with nothing due, and its order looks for another car.
+    ///
+    /// If the future is dropped, the answer may be given all the same. It is safe to repeat.
+    pub async fn answer_boarding(&self, is_aboard: bool) -> Result<(), Error> {
+        self.rider.execute(Action::AnswerBoarding(self.id, is_aboard)).await
+    }
+
     /// Waits for the driver's bill, and returns its total. The node signs a plausible bill by itself (P9.4).
     ///
     /// Dropping the future changes nothing.

@@ -4,12 +4,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use hailmesh_types::{GeoPoint, PeerKey, Private, Role};
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{Instant, sleep};
 
 use super::running::Running;
-use super::{Builder, Error, Network, Passenger, Ride, Trip};
-use crate::node::RideState::{Arrived, Completed, EnRoute, Firm, InProgress};
-use crate::node::{Action, NodeHandle, Quote, RideId, RideOrder, UpdateStream};
+use super::{Builder, Error, Network, Ride, Trip};
+use crate::node::{Action, NodeHandle, Quote, RideId, UpdateStream};
 use crate::rules::RiderRule;
 
 /// How long a quote waits for the first car, and how often it looks.
@@ -56,18 +55,8 @@ impl Rider {
         Builder::new(Role::Rider, place)
     }
 
-    fn handle(&self, id: RideId) -> Ride {
+    pub(super) fn handle(&self, id: RideId) -> Ride {
         Ride { rider: Arc::clone(&self.0), id }
-    }
-
-    async fn search(&self, key: Option<&str>, order: RideOrder) -> Result<Ride, Error> {
-        // Whoever has chosen the id of a ride keeps its order, too.
-        if let Some(id) = order.desk.as_ref().map(|desk| desk.ride).or(order.id) {
-            self.0.execute(order).await?;
-            return Ok(self.handle(id));
-        }
-        let id = self.0.orders.search(key.map(str::to_owned), order).await.map_err(Error::of_account)?;
-        Ok(self.handle(id))
     }
 
     /// The fare with each car that the node would ask, the best first; none if it hears of no car within 10 s. The
@@ -95,47 +84,6 @@ impl Rider {
         }
         sleep(FURTHER_CARS_DELAY).await;
         quotes().await
-    }
-
-    /// Begins to look for a car for the rider itself, and returns at once. [`Ride::agreed`] waits for the car.
-    /// A person must watch such a ride, and there is one at a time; a program wants [`place_order`](Self::place_order).
-    ///
-    /// The `key` is your own name of this order, such as its number. The call is safe to repeat, with a home also after
-    /// a crash: it returns the key's ride if that is open or has had a car, and otherwise searches again. A key with
-    /// other places, seats or another name is [`Error::Invalid`]. At least the last 10,000 keys are remembered.
-    ///
-    /// If the future is dropped, the order may be placed all the same, and [`ride_of`](Self::ride_of) finds it.
-    pub async fn begin(&self, key: &str, trip: Trip) -> Result<Ride, Error> {
-        self.search(Some(key), trip.order(&self.0, None)?).await
-    }
-
-    /// As [`begin`](Self::begin), for someone else, such as a hotel's guest. Such rides run side by side.
-    ///
-    /// If the future is dropped, the order may be placed all the same.
-    pub async fn begin_for(&self, passenger: &Passenger, key: &str, trip: Trip) -> Result<Ride, Error> {
-        self.search(Some(key), trip.order(&self.0, Some(passenger))?).await
-    }
-
-    /// Returns when a driver has agreed, or [`Error::NoCar`] after the trip's patience. [`begin`](Self::begin) is the
-    /// call to use where a timeout or a crash may come between.
-    ///
-    /// If the future is dropped, the search goes on, and [`open_ride`](Self::open_ride) finds it.
-    pub async fn request(&self, trip: Trip) -> Result<Ride, Error> {
-        self.order(trip.order(&self.0, None)?).await
-    }
-
-    /// As [`request`](Self::request), with every field, such as for a ride without a destination.
-    ///
-    /// If the future is dropped, the search goes on.
-    pub async fn order(&self, order: RideOrder) -> Result<Ride, Error> {
-        let limit = self.0.timeout.saturating_add(order.request.patience.into());
-        let ride = self.search(None, order).await?;
-        self.0
-            .until(ride.id, &[Firm, EnRoute, Arrived, InProgress, Completed], "an agreement", limit)
-            .await?;
-        // The vehicle may follow the agreement by a message. The ride is the caller's in any case.
-        let _vehicle_shown = timeout(self.0.timeout, ride.agreed()).await;
-        Ok(ride)
     }
 
     /// The ride with this [id](Ride::id), open or not. A search that has found no car is forgotten at a restart.

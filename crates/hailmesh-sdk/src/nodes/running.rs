@@ -10,7 +10,6 @@ use hailmesh_types::{Private, Text};
 use tokio::time::sleep;
 use tokio_util::sync::DropGuard;
 
-use super::driver::Shift;
 use super::{Error, Network};
 use crate::node::{
     Action, EventItem, Itinerary, Message, NodeError, NodeEvent, NodeHandle, NoteCommand, Refusal, RideId,
@@ -24,7 +23,6 @@ pub(super) struct Running {
     pub(super) account: Account,
     pub(super) settings: Settings,
     pub(super) timeout: Duration,
-    pub(super) shift: Shift,
     pub(super) orders: Arc<Orders>,
     /// The last job and the last request that the program has been given.
     pub(super) last_job: Mutex<Option<RideId>>,

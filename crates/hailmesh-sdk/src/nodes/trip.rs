@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use hailmesh_account::orders::DEADLINE_DEFAULT;
+use hailmesh_account::orders::{DEADLINE_DEFAULT, OrderOptions};
 use hailmesh_market::STOPS_MAX;
 use hailmesh_types::{Class, Features, GeoPoint, Money, Private, PublicKey, Seats, Text};
 
@@ -21,7 +21,7 @@ const DEFAULT_PATIENCE: Duration = Duration::from_secs(60);
 #[must_use]
 pub struct Trip {
     from: GeoPoint,
-    to: GeoPoint,
+    to: Option<GeoPoint>,
     stops: [Option<GeoPoint>; STOPS_MAX],
     /// It may be above the limit, which an order then refuses.
     stop_count: usize,
@@ -37,9 +37,14 @@ pub struct Trip {
 impl Trip {
     /// A trip for one person, in a standard car or the co-op's usual class.
     pub const fn new(from: GeoPoint, to: GeoPoint) -> Self {
+        Self { to: Some(to), ..Self::metered(from) }
+    }
+
+    /// A trip without a destination, which goes by the meter.
+    pub const fn metered(from: GeoPoint) -> Self {
         Self {
             from,
-            to,
+            to: None,
             stops: [None; STOPS_MAX],
             stop_count: 0,
             seats: 1,
@@ -96,6 +101,10 @@ impl Trip {
         Self { first_driver: Some(driver), ..self }
     }
 
+    pub(super) const fn options(self) -> OrderOptions {
+        OrderOptions { is_personal: false, is_class_open: self.class.is_none() }
+    }
+
     /// As over HTTP, a passenger who has been told of a car gets no nearer one instead.
     pub(super) fn order_until_deadline(
         self,
@@ -121,7 +130,7 @@ impl Trip {
         let patience_ms = self.patience.as_millis().try_into().unwrap_or(u32::MAX);
         let mut order = RideOrder::from(RideRequest {
             from: Private(self.from),
-            to: Some(Private(self.to)),
+            to: self.to.map(Private),
             max_fare: self.max_fare,
             class: self.class.or_else(|| rider.account.usual_class()).unwrap_or(Class::STANDARD),
             party: Seats::new(self.seats).map_err(Error::invalid)?,

@@ -4,7 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use ed25519_dalek::SigningKey;
-use hailmesh_coop::booking::{Booking, BookingId, BookingState, Conditions, Desk, Member, RideReport, Write};
+use hailmesh_coop::booking::{Booking, BookingId, BookingState, Conditions, Desk, Member, Write};
+use hailmesh_coop::watcher::RideReport;
 use hailmesh_coop::{Fares, Grant, Issuer, Profile, Vehicle};
 use hailmesh_market::coop::CoopCommand;
 use hailmesh_market::journal::SecretSeed;

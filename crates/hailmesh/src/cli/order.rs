@@ -30,6 +30,9 @@ pub(crate) enum OrderCommand {
         /// Begin after the entry with this number.
         #[arg(long, value_name = "N", env = "HAILMESH_FEED_AFTER", default_value_t = 0)]
         after: u64,
+        /// The feed that --after counts in. If the node has another, that is printed from its start.
+        #[arg(long, value_name = "ID", env = "HAILMESH_FEED_ID", requires = "after")]
+        feed_id: Option<String>,
     },
 }
 

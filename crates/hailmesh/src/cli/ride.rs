@@ -105,6 +105,10 @@ pub(crate) enum RideCommand {
     },
     /// Begin the ride on your own word, because the rider's phone is off. Try `board` with the rider's digits first.
     BoardUnconfirmed(RideIdArg),
+    /// Say that the passenger is in the car of a driver who has started without the code.
+    ConfirmBoarding(RideIdArg),
+    /// Say that a driver who has started without the code has the wrong passenger. The ride then costs nothing.
+    DenyBoarding(RideIdArg),
     /// End the ride and send the bill. A fare that was agreed for a destination does not depend on the
     /// figures.
     #[command(alias = "finish")]

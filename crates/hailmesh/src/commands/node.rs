@@ -2,29 +2,30 @@
 
 mod desk;
 mod siblings;
+mod track;
 
 use std::io::IsTerminal as _;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use figment::value::Dict;
 use futures::future::OptionFuture;
 use hailmesh_account::{Account, AccountSetup, Coop, MapFiles, folder};
 use hailmesh_api::schemas::RideJson;
 use hailmesh_api::{ApiConfig, PublicAddress, ServeError, Server, Token, profile_json, update_event};
-use hailmesh_market::{Action, RideView, Role};
+use hailmesh_market::{RideView, Role, SideState};
 use hailmesh_node::config::{Loaded, Settings};
 use hailmesh_node::home::{
     Existing, Home, HomeLock, SMALL_FILE_LIMIT, check_private, read_within, write_private,
 };
 use hailmesh_node::keys::IdentityKey;
-use hailmesh_node::{EventItem, Finding, Node, NodeConfig, NodeHandle, NodeUpdate, StartError};
+use hailmesh_node::{EventItem, Finding, Node, NodeConfig, NodeHandle, NodeUpdate, StartError, StartOptions};
 use hailmesh_office::DeskService;
 use hailmesh_sdk::joining::OfficeClient;
 use hailmesh_site::Site;
-use hailmesh_types::{Place, Private, plain_text};
+use hailmesh_types::{Place, plain_text};
 use hailmesh_wire::RideState;
 use prometheus_client::registry::Registry;
 use tokio_util::sync::CancellationToken;
@@ -45,8 +46,6 @@ use crate::signals::Signals;
 use crate::telemetry;
 use crate::track::Track;
 
-/// How often a driver on a track reports its position.
-const TRACK_REPORT_INTERVAL: Duration = Duration::from_secs(2);
 /// How often the node checks the file with the API's token.
 const TOKEN_POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// How often a relay on a full disk tries to write api.json.
@@ -222,12 +221,13 @@ impl NodeLaunch<'_> {
             identity,
             registry,
         };
-        let (node, mut task) = Node::start(config).await.map_err(|error| self.refused(&error))?;
+        let mut options = StartOptions::default();
+        options.configure(&self.loaded.added);
+        // A driver in the app goes online with a button. A current ride goes on.
+        options.is_offline = self.opens_app || setup.shift.is_ended();
+        let starting = Node::start_with_options(config, options, |_| {});
+        let (node, mut task) = starting.await.map_err(|error| self.refused(&error))?;
         let events = node.updates(Some(0));
-        if self.opens_app && self.role == RoleArg::Driver {
-            // A driver in the app goes online with a button. A current ride goes on.
-            let _ = node.execute(Action::GoOffline).await;
-        }
         let account = Account::start(node.clone(), setup, CancellationToken::new());
         // The API must know the searches of the last run from its first answer on.
         account.orders().await;
@@ -270,7 +270,7 @@ impl NodeLaunch<'_> {
         });
         let url = server.as_ref().map(Server::url);
         let teller = tokio::spawn(tell(node.clone(), events, home.clone(), url, self.out));
-        let drive = self.track.map(|track| tokio::spawn(drive(node.clone(), track)));
+        let drive = self.track.map(|track| tokio::spawn(track::drive(node.clone(), track)));
         if self.settings.network.mdns {
             let network = self.settings.network.name.clone();
             tokio::spawn(siblings::connect(node.clone(), network, dir.to_owned(), self.homes.candidates()));
@@ -487,6 +487,11 @@ impl NodeLaunch<'_> {
             RoleArg::Driver if coop.is_some_and(|coop| !coop.has_pass()) => {
                 out.remark("next       hailmesh enrol --name NAME --licence NUMBER --plate PLATE");
             }
+            RoleArg::Driver
+                if node.status().await.is_ok_and(|it| it.snapshot.side_state() == SideState::Offline) =>
+            {
+                out.remark("next       your shift has ended; to begin the next, run `hailmesh offer --accept auto` (or ask)");
+            }
             RoleArg::Driver if self.settings.driver.at.is_none() => {
                 out.remark("next       hailmesh here LAT,LON, for example hailmesh here 40.7580,-73.9855");
             }
@@ -671,22 +676,4 @@ fn is_noise(event: &hailmesh_api::schemas::EventJson) -> bool {
 /// may end up in a log.
 fn shown(ride: &RideView) -> RideJson {
     RideJson::new(ride, &Default::default(), std::io::stderr().is_terminal())
-}
-
-/// Drives along a track.
-async fn drive(node: NodeHandle, track: Track) {
-    let start = Instant::now();
-    let mut steps = tokio::time::interval(TRACK_REPORT_INTERVAL);
-    steps.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
-    loop {
-        steps.tick().await;
-        let gone = u64::try_from(start.elapsed().as_millis()).unwrap_or(u64::MAX);
-        if let Err(error) = node.execute(Action::Move(Private(track.at(gone)))).await {
-            tracing::warn!(%error, "the node refused the position");
-        }
-        if gone >= track.duration_ms() {
-            tracing::info!("the driver has reached the end of the track");
-            return;
-        }
-    }
 }

@@ -19,7 +19,7 @@ pub(super) async fn run(homes: &Homes, command: OrderCommand, out: Output) -> Re
         OrderCommand::Show(order) => show(&node.get(&path(&order.key)).await?, out),
         OrderCommand::List => list(&node.get("/v1/orders").await?, out),
         OrderCommand::Cancel { order, fee } => show(&cancel(&node, &order.key, fee).await?, out),
-        OrderCommand::Feed { after } => follow(&node, after, out).await,
+        OrderCommand::Feed { after, feed_id } => follow(&node, after, feed_id, out).await,
     }?;
     Ok(Exit::Ok)
 }
@@ -36,12 +36,13 @@ async fn place(node: &Client, args: PlaceArgs, out: Output) -> Result<OrderJson,
     trip.currency = args.max_fare.map(|limit| limit.currency.to_string());
     trip.note = args.note.unwrap_or_default();
     let deadline_ms = args.deadline.and_then(|time| time.as_millis().try_into().ok());
-    node.put(&path(&args.order.key), &OrderRequestJson { trip, deadline_ms }).await
+    node.put(&path(&args.order.key), &OrderRequestJson { trip, deadline_ms, personal: None }).await
 }
 
 async fn cancel(node: &Client, key: &str, fee: Option<Money>) -> Result<OrderJson, Failure> {
-    let order: OrderJson = node.get(&path(key)).await?;
-    let due = order.ride.and_then(|ride| ride.cancel_fee);
+    // The node must also hear of a key that it does not know yet.
+    let order: Option<OrderJson> = node.get(&path(key)).await.ok();
+    let due = order.and_then(|order| order.ride?.cancel_fee);
     let is_in_currency =
         |fee: &Money| due.as_ref().is_some_and(|due| due.currency == fee.currency.to_string());
     let allowed = fee.filter(is_in_currency).map_or(0, |fee| fee.amount.minor());
@@ -63,6 +64,10 @@ fn coming(order: &OrderJson) -> Option<&RideJson> {
 }
 
 fn show(order: &OrderJson, out: Output) -> Result<(), Failure> {
+    if !order.ignored_fields.is_empty() {
+        let fields = order.ignored_fields.join(", ");
+        output::say(format!("warning: this key has an order already, so these were not applied: {fields}"));
+    }
     if out.json {
         return out.document(order);
     }
@@ -109,9 +114,19 @@ fn list(orders: &OrdersJson, out: Output) -> Result<(), Failure> {
     out.table(&["order", "state", "vehicle", "code"], orders.items.iter().map(row).collect())
 }
 
-async fn follow(node: &Client, mut after: u64, out: Output) -> Result<(), Failure> {
+async fn follow(
+    node: &Client,
+    mut after: u64,
+    mut feed_id: Option<String>,
+    out: Output,
+) -> Result<(), Failure> {
     loop {
-        let page: FeedJson = node.get(&format!("/v1/feed?after={after}&wait=5s")).await?;
+        let mut query = vec![("after", after.to_string()), ("wait", "5s".to_owned())];
+        query.extend(feed_id.clone().map(|id| ("feed_id", id)));
+        let page: FeedJson = node.query("/v1/feed", &query).await?;
+        if !page.feed_id.is_empty() && feed_id.replace(page.feed_id.clone()) != feed_id {
+            out.remark(format!("feed {}", page.feed_id));
+        }
         if page.has_gap {
             output::say(format!("warning: the feed does not go on from entry {after}: entries are missing"));
         }
@@ -131,6 +146,8 @@ fn in_words(entry: &FeedEntryJson) -> String {
         entry.order_reason.as_ref().map(|reason| reason.replace('_', " ")),
         entry.vehicle.as_ref().map(vehicle).filter(|words| !words.is_empty()),
         entry.boarding_code.as_ref().map(|code| format!("code {code}")),
+        (entry.boarding.as_deref() == Some("drivers_word"))
+            .then(|| "boarded by the driver's word".to_owned()),
     ];
     let sums = [
         ("fare", &entry.fare),

@@ -82,6 +82,8 @@ pub(super) async fn run(homes: &Homes, action: RideCommand, out: Output) -> Resu
             act(homes, &ride, "board", &BoardJson { code }, out).await?;
         }
         RideCommand::BoardUnconfirmed(ride) => act(homes, &ride, "board-unconfirmed", &nothing, out).await?,
+        RideCommand::ConfirmBoarding(ride) => act(homes, &ride, "confirm-boarding", &nothing, out).await?,
+        RideCommand::DenyBoarding(ride) => act(homes, &ride, "deny-boarding", &nothing, out).await?,
         RideCommand::Complete { ride, distance, duration, extra, discount } => {
             let ride_time_ms = duration
                 .map(|span| u32::try_from(span.as_millis()))

@@ -152,8 +152,9 @@ fn is_meant(ride: &RideSummary, given: &str) -> bool {
 /// The side that an action belongs to; none if both have it.
 fn side(action: &str) -> Option<Role> {
     match action {
-        "counter" | "en-route" | "arrive" | "board" | "continue" | "complete" | "paid" => Some(Role::Driver),
-        "change" | "share" | "tip" => Some(Role::Rider),
+        "counter" | "en-route" | "arrive" | "board" | "board-unconfirmed" | "continue" | "complete"
+        | "paid" => Some(Role::Driver),
+        "change" | "confirm-boarding" | "deny-boarding" | "share" | "tip" => Some(Role::Rider),
         _ => None,
     }
 }
@@ -166,6 +167,7 @@ pub(super) fn fits(action: &str, ride: &RideSummary) -> bool {
     match action {
         "accept" if !driver && ride.claimed.is_some() => true,
         "accept" | "decline" => is(if driver { RideState::Requested } else { RideState::InProgress }),
+        "confirm-boarding" | "deny-boarding" => ride.agreement.is_some() && ride.cost.is_none(),
         "counter" => is(RideState::Requested),
         "en-route" | "arrive" => coming,
         "board" => coming || is(RideState::Arrived),

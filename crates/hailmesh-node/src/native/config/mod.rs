@@ -12,7 +12,7 @@ use figment::error::Kind;
 use figment::value::{Dict, Value};
 use figment::{Figment, Metadata, Provider as _};
 
-use crate::settings::{ConfigError, ENV_PREFIX, KEYS, Settings, ValueError, clipped};
+use crate::settings::{AddedSettings, ConfigError, ENV_PREFIX, KEYS, Settings, ValueError, clipped};
 use layers::{Flags, One};
 pub use paths::expand_home;
 
@@ -21,6 +21,9 @@ pub use paths::expand_home;
 pub struct Loaded {
     /// The settings, merged from all layers.
     pub settings: Settings,
+    /// The further keys.
+    #[doc(hidden)]
+    pub added: AddedSettings,
     figment: Figment,
     warnings: Vec<String>,
 }
@@ -112,10 +115,10 @@ pub fn load_with(
 
 /// The settings with only these keys set, such as `driver.seats`. No file and no variable is read.
 #[doc(hidden)]
-pub fn from_keys(keys: &BTreeMap<String, String>) -> Result<Settings, ConfigError> {
+pub fn from_keys(keys: &BTreeMap<String, String>) -> Result<Loaded, ConfigError> {
     let layers =
         keys.clone().into_iter().map(|(path, value)| One { origin: "program".to_owned(), path, value });
-    Ok(with_defaults(layers.fold(Figment::new(), Figment::merge), Vec::new())?.settings)
+    with_defaults(layers.fold(Figment::new(), Figment::merge), Vec::new())
 }
 
 /// Adds the defaults below the other layers, and checks keys and values.
@@ -123,14 +126,26 @@ fn with_defaults(figment: Figment, warnings: Vec<String>) -> Result<Loaded, Conf
     let currency = figment.extract_inner::<String>("driver.tariff.currency").ok();
     let figment = figment.join(layers::Defaults(currency.and_then(|text| text.parse().ok())));
     refuse_unknown(&figment)?;
-    let settings: Settings = figment.extract().map_err(|error| explain(&figment, &error))?;
+    let added = figment.extract().map_err(|error| explain(&figment, &error))?;
+    let settings: Settings =
+        without_added(&figment).deserialize().map_err(|error| explain(&figment, &error))?;
     settings.check().map_err(|ValueError { key, value, allowed }| ConfigError::Value {
         origin: origin(&figment, &key),
         key,
         value,
         allowed,
     })?;
-    Ok(Loaded { settings, figment, warnings })
+    Ok(Loaded { settings, added, figment, warnings })
+}
+
+fn without_added(figment: &Figment) -> Value {
+    let mut all = figment.find_value("").ok().and_then(Value::into_dict).unwrap_or_default();
+    for (section, name) in AddedSettings::KEYS {
+        if let Some(Value::Dict(_, keys)) = all.get_mut(section) {
+            keys.remove(name);
+        }
+    }
+    all.into()
 }
 
 /// A relative path starts at the folder of the file that names it, in a variable at the home, and in a flag at

@@ -86,6 +86,7 @@ fn described_city(args: &SimServeArgs, out: Output) -> Result<City, Failure> {
         Arc::make_mut(&mut scenario).requests.clear();
     }
     let city = City::from_scenario(scenario)
+        .mail(true)
         .seed(args.seed)
         .with_options(setup.options)
         .with(|settings| *settings = Settings { verify_receipts: true, ..setup.settings });

@@ -1,0 +1,240 @@
+//! What an order does next.
+//!
+//! Each step reconciles the order with what the node shows, and says what the node still has to do. So a crash between
+//! any two steps needs no rule of its own.
+
+use std::collections::BTreeMap;
+
+use hailmesh_coop::booking::{ATTEMPT_INTERVAL_MIN, SEARCH_TIME};
+use hailmesh_coop::watcher::{CarVerdict, RideReport};
+use hailmesh_node::market::codes::Reason;
+use hailmesh_node::market::{Action, Boarding, RideId, RideOrder, Role};
+use hailmesh_node::wire::RideState;
+use hailmesh_types::{Duration, Timestamp};
+
+use super::order::{Order, was_firm};
+use super::status::{OrderReason, OrderState};
+
+/// A no-show ends an order only if the node has shown the arrival for at least this time.
+const ARRIVAL_NOTICE_MIN: Duration = Duration::from_secs(30);
+/// The deadline of a personal order moves in steps of this size, since each is a write.
+const RENEWAL_STEP: Duration = Duration::from_secs(60);
+/// Maximum number of former rides, and of cancelling drivers, that an order remembers.
+const FORMER_CARS_MAX: usize = 64;
+
+/// The rides of an order that its node knows.
+pub(super) type Reports = BTreeMap<RideId, RideReport>;
+
+/// What an order needs of its node.
+pub(super) enum Step {
+    /// An id for [`Order::change_ride`].
+    NewRide,
+    /// This search, once the order is stored and the rate limit allows it.
+    Search(Box<RideOrder>),
+    /// This action, once the order is stored.
+    Execute(Box<Action>),
+}
+
+fn remember<T: PartialEq>(latest: &mut Vec<T>, item: T) {
+    if !latest.contains(&item) {
+        latest.push(item);
+        latest.drain(..latest.len().saturating_sub(FORMER_CARS_MAX));
+    }
+}
+
+/// Whether the node was online all the time that the car waited, so that the passenger had a code that works.
+fn has_seen_car_wait(RideReport { view, details, .. }: &RideReport) -> bool {
+    let arrival = view.history.iter().rfind(|step| step.state == RideState::Arrived);
+    arrival.zip(view.history.last()).is_some_and(|(arrival, end)| {
+        end.at >= arrival.at + ARRIVAL_NOTICE_MIN
+            && details.watch.online_since.is_some_and(|since| since <= arrival.at)
+    })
+}
+
+impl Order {
+    pub(super) fn advance(&mut self, now: Timestamp, reports: &Reports) -> Option<Step> {
+        self.follow_passenger(reports);
+        let report = reports.get(&self.ride);
+        if !self.is_open() {
+            self.correct_ending(now, report?);
+        }
+        if !self.is_open() {
+            return None;
+        }
+        let is_held_up = reports.values().any(|report| report.holds_up_search(now));
+        if let Some(report) = report {
+            for driver in &report.details.watch.cancelling_drivers {
+                remember(&mut self.cancelling_drivers, *driver);
+            }
+            if report.view.state.is_open() {
+                self.retry_at = None;
+                self.take_state(now, report);
+                return self.watch(now, report, is_held_up).map(Box::new).map(Step::Execute);
+            }
+            if self.retry_at.is_none() || report.has_passenger() {
+                self.conclude(now, report);
+            }
+            self.retry_at?;
+        }
+        // The node knows no search after a restart.
+        let Some(search) = self.search(now) else {
+            self.give_up();
+            self.is_interrupted = report.is_none();
+            return None;
+        };
+        match self.retry_at {
+            _ if is_held_up => None,
+            Some(at) => (now >= at).then_some(Step::NewRide),
+            None => Some(Step::Search(Box::new(search))),
+        }
+    }
+
+    /// Makes another ride the order's. With `remembers`, the order goes on watching the one before.
+    pub(super) fn change_ride(&mut self, ride: RideId, remembers: bool) {
+        let before = std::mem::replace(&mut self.ride, ride);
+        self.former_rides.retain(|former| *former != ride);
+        if remembers {
+            remember(&mut self.former_rides, before);
+        }
+        self.retry_at = None;
+    }
+
+    /// What ends the former rides: the passenger needs no second car, and is in only one.
+    pub(super) fn tidy_up(&self, reports: &Reports) -> Vec<Action> {
+        let is_proven =
+            reports.get(&self.ride).is_some_and(|report| report.details.boarding == Boarding::Proven);
+        let former = self.former_rides.iter().filter_map(|ride| reports.get(ride));
+        let ending = |report: &RideReport| match report.details.boarding {
+            Boarding::No if report.view.state.is_open() => Some(report.ending()),
+            Boarding::DriversWord if is_proven => Some(Action::AnswerBoarding(report.view.ride, false)),
+            _ => None,
+        };
+        former.filter_map(ending).collect()
+    }
+
+    /// Returns to the ride that most certainly has the passenger, or else to one whose car still comes.
+    fn follow_passenger(&mut self, reports: &Reports) {
+        let rank = |report: &RideReport| {
+            let has_car = report.view.state.is_open() && report.view.vehicle.is_some();
+            (report.details.boarding, has_car && !report.has_passenger() && self.trip.is_some())
+        };
+        let present = reports.get(&self.ride).map(rank).unwrap_or_default();
+        if let Some(best) =
+            reports.values().max_by_key(|report| rank(report)).filter(|best| rank(best) > present)
+        {
+            self.change_ride(best.view.ride, true);
+        }
+    }
+
+    /// An order that is over learns that its passenger has had a ride after all, or has had none.
+    fn correct_ending(&mut self, now: Timestamp, report: &RideReport) {
+        let is_completed = self.state == OrderState::Completed;
+        if report.has_passenger() {
+            if !is_completed && report.view.state.is_over() {
+                self.enter(OrderState::Completed, None);
+            }
+        } else if is_completed && self.key.is_some() && report.view.agreement.is_some() {
+            let contact = report.view.contact.clone().map(|contact| contact.0).unwrap_or_default();
+            self.trip = self.trip.take().map(|trip| trip.with_contact(contact));
+            let state = if self.search(now).is_some() { OrderState::Searching } else { OrderState::Failed };
+            self.enter(state, Some(OrderReason::WrongPassenger));
+        }
+    }
+
+    fn take_state(&mut self, now: Timestamp, report: &RideReport) {
+        let RideReport { view, details, .. } = report;
+        let state = match view.state {
+            _ if details.boarding == Boarding::DriversWord => OrderState::Arrived,
+            RideState::Firm | RideState::EnRoute if view.vehicle.is_some() => OrderState::Firm,
+            RideState::Arrived => OrderState::Arrived,
+            RideState::InProgress => OrderState::InProgress,
+            _ => OrderState::Searching,
+        };
+        // The node searches on by itself after one driver (P8.15, P8.16).
+        let reason = match details.reasons.last() {
+            _ if details.is_refused => Some(OrderReason::Refused),
+            Some(Some(Reason::DriverCancelled)) => Some(OrderReason::DriverCancelled),
+            Some(Some(Reason::DriverSilent)) => Some(OrderReason::CarLost),
+            _ => self.reason,
+        };
+        self.enter(state, reason.filter(|_| state == OrderState::Searching));
+        if self.options.is_personal && state != OrderState::Searching {
+            self.renew_deadline(now, report);
+        }
+    }
+
+    /// A deadline that has passed while the node was away moves on only if the car is still there.
+    fn renew_deadline(&mut self, now: Timestamp, report: &RideReport) {
+        let Some(trip) = &self.trip else { return };
+        let renewed = now + Duration::from_millis(trip.patience_ms);
+        if (now <= self.deadline || report.is_car_heard(now)) && renewed > self.deadline {
+            self.deadline = renewed + RENEWAL_STEP;
+        }
+    }
+
+    /// Ends a search that must not go on, and follows the watcher's verdict on a car.
+    fn watch(&self, now: Timestamp, report: &RideReport, is_held_up: bool) -> Option<Action> {
+        self.key.as_ref()?;
+        if report.view.state == RideState::Requested {
+            return (now > self.deadline || is_held_up || report.has_passenger()).then(|| report.ending());
+        }
+        match report.verdict(now) {
+            CarVerdict::Keep => None,
+            CarVerdict::SeekNearer => Some(Action::SeekNearerCar(self.ride, Box::new(self.search(now)?))),
+            // After the deadline, a late car that answers is better than none.
+            CarVerdict::Replace if now >= self.deadline && !report.details.is_out_of_reach => None,
+            CarVerdict::Replace | CarVerdict::Finish => Some(report.ending()),
+        }
+    }
+
+    /// The ride is over. So is the order, or it gets a time for its next search.
+    fn conclude(&mut self, now: Timestamp, report: &RideReport) {
+        let RideReport { view, details, .. } = report;
+        let is_search_cancelled = view.state == RideState::Cancelled && view.no_match.is_some();
+        self.retry_at = None;
+        if details.watch.is_key_lost && details.watch.awaits_driver {
+            let state =
+                if details.boarding == Boarding::Proven { OrderState::InProgress } else { OrderState::Firm };
+            self.enter(state, Some(OrderReason::JournalRestored));
+        } else if view.state == RideState::Completed || report.has_passenger() {
+            // The rider may yet deny the driver's word, and then needs a car.
+            let trip = self.trip.take().filter(|_| details.boarding == Boarding::DriversWord);
+            self.enter(OrderState::Completed, None);
+            self.trip = trip.map(|trip| trip.with_contact(Default::default()));
+        } else if details.watch.is_key_lost {
+            self.enter(OrderState::Failed, Some(OrderReason::JournalRestored));
+        } else if is_search_cancelled || details.is_cancelled_by_user {
+            self.enter(OrderState::Cancelled, None);
+        } else if view.state == RideState::NoShow && (self.options.is_personal || has_seen_car_wait(report)) {
+            // A person who has missed a car is asked before another comes.
+            self.enter(OrderState::Failed, Some(OrderReason::NoShow));
+        } else if self.key.is_none() {
+            self.give_up();
+        } else {
+            self.plan_next_search(now, report);
+        }
+    }
+
+    fn plan_next_search(&mut self, now: Timestamp, RideReport { view, details, .. }: &RideReport) {
+        let why = details.reasons.last().and_then(Option::as_ref);
+        let has_run_out = view.no_match.is_some() && why != Some(&Reason::DriverCountered);
+        let reason = match view.cancelled_by {
+            // A refusal lasts only as long as cars are there to repeat it.
+            _ if has_run_out && view.asked == 0 && self.reason == Some(OrderReason::Refused) => None,
+            _ if view.no_match.is_some() || !was_firm(view) => self.reason,
+            _ if details.watch.is_wrong_passenger => Some(OrderReason::WrongPassenger),
+            _ if why == Some(&Reason::NoShowClaimed) => Some(OrderReason::NoShow),
+            Some(Role::Driver) => Some(OrderReason::DriverCancelled),
+            _ => Some(OrderReason::CarLost),
+        };
+        self.enter(OrderState::Searching, reason);
+        self.retry_at = Some(if has_run_out { now } else { now + self.count_setback() });
+    }
+
+    /// Returns the backoff before the next search, which is none after the first setback.
+    fn count_setback(&mut self) -> Duration {
+        let factor = 2_u32.saturating_pow(self.setbacks) / 2;
+        self.setbacks = self.setbacks.saturating_add(1);
+        ATTEMPT_INTERVAL_MIN.saturating_mul(factor).min(SEARCH_TIME)
+    }
+}

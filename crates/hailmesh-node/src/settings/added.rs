@@ -1,0 +1,48 @@
+//! The keys that [`Settings`](super::Settings) has no room for, since its released structures are exhaustive.
+
+use std::collections::BTreeSet;
+
+use hailmesh_types::PeerKey;
+use serde::{Deserialize, Deserializer};
+
+use super::lenient;
+
+/// The values of the keys in [`AddedSettings::KEYS`].
+#[doc(hidden)]
+#[derive(Debug, Clone, Default, Deserialize)]
+#[serde(default)]
+pub struct AddedSettings {
+    pub(crate) driver: AddedDriverSettings,
+    pub(crate) rider: AddedRiderSettings,
+}
+
+impl AddedSettings {
+    /// The section and the name of each key.
+    pub const KEYS: [(&str, &str); 2] = [("driver", "customers"), ("rider", "known_customer")];
+}
+
+#[derive(Debug, Clone, Default, Deserialize)]
+#[serde(default)]
+pub(crate) struct AddedDriverSettings {
+    #[serde(deserialize_with = "peer_keys")]
+    pub(crate) customers: BTreeSet<PeerKey>,
+}
+
+#[derive(Debug, Clone, Default, Deserialize)]
+#[serde(default)]
+pub(crate) struct AddedRiderSettings {
+    #[serde(deserialize_with = "lenient::flag")]
+    pub(crate) known_customer: bool,
+}
+
+/// Takes a peer id of libp2p, or the key as the SDK prints it.
+fn peer_keys<'de, D: Deserializer<'de>>(deserializer: D) -> Result<BTreeSet<PeerKey>, D::Error> {
+    use serde::de::{Error as _, Unexpected};
+    let read = |text: &String| {
+        let key = text.parse().ok().or_else(|| hailmesh_net::peer_key(&text.parse().ok()?));
+        key.ok_or_else(|| {
+            D::Error::invalid_value(Unexpected::Str(text), &"peer ids, as `hailmesh status` shows them")
+        })
+    };
+    lenient::list(deserializer)?.iter().map(read).collect()
+}

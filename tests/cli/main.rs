@@ -24,6 +24,7 @@ mod money;
 mod names;
 mod notes;
 mod one_price;
+mod order_store;
 mod orders;
 mod overwriting;
 mod own_trips;

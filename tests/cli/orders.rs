@@ -1,16 +1,89 @@
 //! Orders and requests on the command line, across the death of their node.
 
+use hailmesh_tests::process::Signal;
+use serde_json::Value;
+
 use crate::process::{Place, text, texts};
 
 const TRIP: [&str; 4] = ["--from", "40.7590,-73.9845", "--to", "40.7484,-73.9857"];
+
+pub(crate) fn order(place: &Place, key: &str) -> Value {
+    place.json(0, &[&["order", "place", key, "--passenger", &format!("Guest of {key}")], &TRIP[..]].concat())
+}
+
+/// Waits for a line of the rider's feed.
+pub(crate) fn wait_feed(place: &Place, wanted: &str) {
+    place.start(&["order", "feed"]).wait_stdout(|line| line.contains(wanted));
+}
+
+#[test]
+fn a_desk_that_is_cut_off_during_boarding_signs_the_completed_ride() {
+    let place = Place::new("cut-off");
+    let car = place.home("driver");
+    let _driver = place.driver(&[]);
+    let desk = place.rider(&[]);
+    order(&place, "a");
+    wait_feed(&place, "order a: firm");
+    let ride = order(&place, "a")["ride"].take();
+    let job = place.newest(&car)["ride_id"].as_str().unwrap().to_owned();
+    place.wait_state(&car, &job, "en_route");
+    desk.signal(Signal::Stop);
+    place.json(
+        0,
+        &["--home", &text(&car), "ride", "board", "--code", ride["boarding_secret"].as_str().unwrap()],
+    );
+    desk.kill();
+
+    let _desk = place.rider(&[]);
+    wait_feed(&place, "order a: in");
+    let _waits_for_signature = place.start(&["--home", &text(&car), "ride", "complete"]);
+    wait_feed(&place, "bill");
+    let total = format!("{:.2}USD", ride["fare"]["amount"].as_f64().unwrap() / 100.0);
+    place.json(0, &["ride", "accept", ride["ride_id"].as_str().unwrap(), "--total", &total]);
+    assert_eq!(place.wait_state(&car, &job, "completed")["cost"], ride["fare"]);
+    wait_feed(&place, "order a: completed");
+}
+
+#[test]
+fn a_restart_keeps_a_shift_ended_and_a_car_at_its_last_place() {
+    let place = Place::new("shift");
+    let driver = place.driver(&[]);
+    place.json(0, &["here", "40.7800,-73.9600"]);
+    place.json(0, &["offer", "--off"]);
+    driver.kill();
+    let driver = place.driver(&[]);
+    assert_eq!(place.json(0, &["status"])["state"], "offline");
+    let (status, _) = texts(&place.run(&["status"]));
+    assert!(status.contains("about 40.7797,-73.9591"), "{status}");
+    place.json(0, &["offer", "--accept", "auto"]);
+    driver.kill();
+    let _driver = place.driver(&[]);
+    assert_ne!(place.json(0, &["status"])["state"], "offline");
+}
+
+#[test]
+fn a_known_customer_keeps_the_peer_id_that_a_driver_lists() {
+    let place = Place::new("customer");
+    let config = place.path("config.toml");
+    std::fs::write(&config, "rider.known_customer = true").unwrap();
+    let peer_id = || {
+        let _hotel = place.node(&["rider", "--config", &text(&config)]);
+        place.json(0, &["status"])["peer_id"].take()
+    };
+    let first = peer_id();
+    assert_eq!(peer_id(), first);
+    for (customer, is_valid) in [(first, true), ("the hotel".into(), false)] {
+        std::fs::write(&config, format!("driver.customers = [{customer}]")).unwrap();
+        assert_eq!(place.run(&["config", "check", "--config", &text(&config)]).status.success(), is_valid);
+    }
+}
 
 #[test]
 fn an_order_outlasts_its_node_and_a_cancellation_is_final() {
     let place = Place::new("orders");
     let _driver = place.driver(&[]);
     let rider = place.rider(&[]);
-    let order =
-        |key: &str| place.json(0, &[&["order", "place", key, "--passenger", key], &TRIP[..]].concat());
+    let order = |key: &str| order(&place, key);
     order("room-1");
     place
         .start(&["order", "feed"])
@@ -26,7 +99,7 @@ fn an_order_outlasts_its_node_and_a_cancellation_is_final() {
 
     let _rider = place.rider(&[]);
     assert_eq!(order("room-1")["order_state"], "cancelled");
-    place.start(&["order", "feed"]).wait_stdout(|line| line.contains("order room-2: firm"));
+    wait_feed(&place, "order room-2: firm");
     assert!(texts(&place.run(&["order", "show", "room-2"])).0.contains("boarding code"));
 }
 

@@ -8,8 +8,8 @@ use crate::process::{Node, Place, texts};
 struct Api(Value);
 
 impl Api {
-    /// The status and the body of the answer to a line such as `GET clock`.
-    async fn answer(&self, line: &str, body: Value) -> (u16, Value) {
+    /// The request for a line such as `GET clock`.
+    fn request(&self, line: &str) -> reqwest::RequestBuilder {
         let (method, path) = line.split_once(' ').unwrap();
         let http = reqwest::Client::builder()
             .no_proxy()
@@ -18,7 +18,12 @@ impl Api {
             .build()
             .unwrap();
         let request = http.request(method.parse().unwrap(), format!("{}/v1/{path}", word(&self.0["url"])));
-        let answer = request.bearer_auth(word(&self.0["token"])).json(&body).send().await.unwrap();
+        request.bearer_auth(word(&self.0["token"]))
+    }
+
+    /// The status and the body of the answer.
+    async fn answer(&self, line: &str, body: Value) -> (u16, Value) {
+        let answer = self.request(line).json(&body).send().await.unwrap();
         (answer.status().as_u16(), answer.json().await.unwrap())
     }
 
@@ -175,4 +180,22 @@ fn the_committed_document_is_the_programs() {
     let committed =
         std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/city-openapi.json")).unwrap();
     assert!(printed == committed, "run: hailmesh sim serve --openapi > docs/city-openapi.json");
+}
+
+#[tokio::test]
+async fn the_key_of_a_request_ends_a_day_after_its_ride() {
+    let place = Place::new("served");
+    let (_server, city) = serve(&place, &["--fleet=1", "--no-riders"]);
+    let desk = city.add("rider").await;
+    let trip = json!({ "from": { "lat": 41.0, "lon": -73.965 }, "patience_ms": 1_000 });
+    let mut rides = Vec::new();
+    for hours in [23, 2, 0] {
+        let request = desk.request("POST rides").header("idempotency-key", "1").json(&trip);
+        rides.push(word(&request.send().await.unwrap().json::<Value>().await.unwrap()["ride_id"]).to_owned());
+        for _ in 0..hours {
+            city.send("POST clock/advance", json!({ "ms": 3_600_000 })).await;
+        }
+    }
+    assert_eq!(rides[0], rides[1]);
+    assert_ne!(rides[1], rides[2]);
 }

@@ -1,5 +1,6 @@
 //! The crate as a program uses it. The test of a co-op's link is in `tests/cli/coop`, which has an office.
 
+mod compat;
 #[path = "../../examples/dispatcher.rs"]
 mod dispatcher;
 mod feed;
@@ -11,11 +12,11 @@ mod gateway;
 mod hotel;
 mod nodes;
 mod open_city;
-mod orders;
+mod order_endings;
+mod order_rules;
 mod placed_orders;
 mod random_desks;
 mod readme;
-mod released;
 #[path = "../../examples/ride.rs"]
 mod ride;
 mod rules;
@@ -42,11 +43,15 @@ fn alone_in_a_city(test: impl AsyncFnOnce(OpenCity) -> Outcome) {
     OpenCity::run(&City::grid().drivers(0).riders_per_hour(0.0).loss(0.0), test).assert_sound();
 }
 
+/// Orders a trip, and waits until a driver has agreed.
+async fn get_car(rider: &Rider, key: &str, trip: Trip) -> Result<Ride, hailmesh_sdk::Error> {
+    rider.place_order(key, &Passenger::default(), trip).await?.agreed().await
+}
+
 /// A car and a rider at the pickup, with an agreed ride.
 async fn agreed(network: &Network) -> Result<(Job, Ride), hailmesh_sdk::Error> {
     let car = Driver::at(place(0.0)).home("car").start(network).await?;
-    let ride = Rider::at(place(0.0)).home("rider").start(network).await?.begin("first", trip()).await?;
-    ride.agreed().await?;
+    let ride = get_car(&Rider::at(place(0.0)).home("rider").start(network).await?, "first", trip()).await?;
     Ok((car.next_job().await?, ride))
 }
 

@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use hailmesh_sdk::Error;
 use hailmesh_sdk::node::{Action, Completion};
 use hailmesh_sdk::prelude::*;
+use hailmesh_sdk::{Error, OrderReason};
 
-use crate::{Outcome, place, trip};
+use crate::{Outcome, get_car, place, trip};
 
 #[tokio::test]
 async fn a_ride_outlasts_a_restart_of_both_sides_a_wrong_code_and_a_toll() -> Outcome {
@@ -15,7 +15,7 @@ async fn a_ride_outlasts_a_restart_of_both_sides_a_wrong_code_and_a_toll() -> Ou
     let store = format!("sqlite:{}", dir.path().join("rides.db").display());
     let start_rider = || Rider::at(place(0.0)).home(dir.path().join("rider")).store(&store).start(&network);
     let (driver, rider) = (start_driver().await?, start_rider().await?);
-    let agreement = rider.request(trip()).await?.view().await?.agreement;
+    let agreement = get_car(&rider, "a", trip()).await?.view().await?.agreement;
     driver.next_ride().await?;
     assert!(matches!(start_driver().await, Err(Error::Start(_))), "the home is in use");
     tokio::join!(driver.stop(), rider.stop());
@@ -43,7 +43,7 @@ async fn a_ride_outlasts_a_restart_of_both_sides_a_wrong_code_and_a_toll() -> Ou
 async fn waiting_ends_with_a_timeout_or_a_cancellation() -> Outcome {
     let (network, short) = (Network::local().await?, Duration::from_millis(20));
     let driver = Driver::at(place(0.0)).timeout(Duration::MAX).start(&network).await?;
-    let ride = Rider::at(place(0.0)).timeout(short).start(&network).await?.request(trip()).await?;
+    let ride = get_car(&Rider::at(place(0.0)).timeout(short).start(&network).await?, "a", trip()).await?;
     let job = tokio::spawn(async move { driver.next_ride().await.map(|job| (job, driver.events())) });
     let (job, events) = job.await??;
     assert!(matches!(ride.code().await, Err(Error::Timeout(_))));
@@ -81,10 +81,10 @@ async fn rules_say_where_to_wait_and_which_car_to_ask() -> Outcome {
     let rider = Rider::at(place(0.0)).rule(Choosy).start(&network).await?;
     let small = Driver::at(place(0.0)).rule(Choosy).start(&network).await?;
     assert!(small.waits_at().await?.ok_or("no advice")?.distance_m(place(0.02)) < 250.0);
-    let refused = rider.request(trip().patience(Duration::from_secs(2))).await;
-    assert!(matches!(refused, Err(Error::NoCar(_))), "{refused:?}");
+    let refused = get_car(&rider, "refused", trip().deadline(Duration::from_secs(2))).await;
+    assert!(matches!(refused, Err(Error::OrderEnded(Some(OrderReason::NoCar)))), "{refused:?}");
     let van = Driver::at(place(0.003)).set("driver.seats", 7).start(&network).await?;
-    let ride = rider.request(trip()).await?;
+    let ride = get_car(&rider, "a", trip()).await?;
     assert_eq!(van.next_ride().await?.view().await?.agreement, ride.view().await?.agreement);
     let listen = van.node().status().await?.listen;
     assert!(listen.iter().all(|address| address.to_string().starts_with("/ip4/127.0.0.1/")), "{listen:?}");
@@ -115,7 +115,7 @@ async fn nodes_find_each_other_in_a_process_of_over_two_gibibytes() -> Outcome {
     let network = Network::local().await?;
     let _driver = Driver::at(place(0.0)).start(&network).await?;
     let rider = Rider::at(place(0.0)).start(&network).await?;
-    rider.request(trip()).await?;
+    get_car(&rider, "a", trip()).await?;
     drop(ballast);
     Ok(())
 }

@@ -8,7 +8,7 @@ use hailmesh_sdk::sim::Scenario;
 use hailmesh_sdk::{Error, prelude::*};
 use tokio::time::{Instant, sleep, timeout};
 
-use crate::{agreed, alone_in_a_city, board, gateway, hotel, place, trip};
+use crate::{agreed, alone_in_a_city, board, gateway, get_car, hotel, place, trip};
 
 fn failure_of(run: impl FnOnce()) -> String {
     *catch_unwind(AssertUnwindSafe(run)).unwrap_err().downcast().unwrap()
@@ -66,9 +66,10 @@ fn a_car_that_is_healed_gets_riders_again() {
         let car = Driver::at(place(0.0)).start(&city.network()).await?;
         city.cut(&car);
         let rider = Rider::at(place(0.0)).start(&city.network()).await?;
-        assert!(matches!(rider.request(trip()).await, Err(Error::NoCar(_))));
+        let short = trip().deadline(Duration::from_secs(30));
+        assert!(matches!(get_car(&rider, "a", short).await, Err(Error::OrderEnded(_))));
         city.heal(&car);
-        rider.request(trip()).await?;
+        get_car(&rider, "b", short).await?;
         Ok(())
     });
 }

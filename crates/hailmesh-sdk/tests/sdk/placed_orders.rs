@@ -15,7 +15,7 @@ pub(crate) async fn start_desk(city: &OpenCity) -> Result<Rider, Error> {
     Rider::at(place(0.0)).home("desk").start(&city.network()).await
 }
 
-async fn start_car(city: &OpenCity) -> Result<Driver, Error> {
+pub(crate) async fn start_car(city: &OpenCity) -> Result<Driver, Error> {
     Driver::at(place(0.0)).start(&city.network()).await
 }
 
@@ -139,24 +139,6 @@ fn a_no_show_ends_the_order_and_its_fee_is_signed_only_by_the_caller() {
         for _ in 0..2 {
             assert_eq!(ride.accept_bill(fee.amount).await?.total, fee);
         }
-        Ok(())
-    });
-}
-
-#[test]
-fn a_guest_who_has_boarded_the_silent_car_gets_no_other() {
-    alone_in_a_city(async |city| {
-        let placed = order(&start_desk(&city).await?, "a").await?;
-        let job = start_car(&city).await?.next_job().await?;
-        let ride = placed.agreed().await?;
-        sleep(Duration::from_secs(20)).await;
-        city.cut(&job);
-        job.board(ride.view().await?.boarding_secret.ok_or("no secret")?.0).await?;
-        sleep(minutes(8)).await;
-        assert_eq!(placed.status().await?.state, OrderState::Searching);
-        city.heal(&job);
-        let status = placed.ended().await?;
-        assert_eq!((status.state, status.ride), (OrderState::Completed, ride.id()));
         Ok(())
     });
 }

@@ -78,13 +78,13 @@ async fn a_rule_that_panics_refuses_and_a_slow_one_is_reported() -> Outcome {
     let mut of_car = car.events();
     let mut of_rider = rider.events();
 
-    let party = rider.begin("party", trip().seats(3).patience(Duration::from_secs(120))).await?;
+    let party = rider.place_order("party", &Passenger::default(), trip().seats(3)).await?;
     problem_about(&mut of_car, "Fragile has panicked in `takes`").await?;
     problem_about(&mut of_rider, "Fragile has panicked in `cost`").await?;
-    party.cancel().await?;
-    assert!(matches!(party.agreed().await, Err(Error::Ended(RideState::Cancelled))));
+    party.cancel(Amount::ZERO).await?;
+    assert!(matches!(party.agreed().await, Err(Error::OrderEnded(None))));
 
-    let pair = rider.begin("pair", trip().seats(2)).await?;
+    let pair = crate::get_car(&rider, "pair", trip().seats(2)).await?;
     problem_about(&mut of_car, "Fragile has taken over").await?;
     assert_eq!(car.next_job().await?.view().await?.agreement, pair.agreed().await?.agreement);
     Ok(())

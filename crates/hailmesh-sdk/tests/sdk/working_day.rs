@@ -3,10 +3,10 @@
 use futures::future::try_join_all;
 use hailmesh_sdk::node::Action;
 use hailmesh_sdk::types::Role;
-use hailmesh_sdk::{Error, prelude::*};
+use hailmesh_sdk::{Error, OrderReason, prelude::*};
 use tokio::time::{sleep, timeout};
 
-use crate::{Outcome, agreed, alone_in_a_city, board, place, trip};
+use crate::{Outcome, agreed, alone_in_a_city, board, get_car, place, trip};
 
 const MINUTE: Duration = Duration::from_secs(60);
 
@@ -65,7 +65,7 @@ fn each_job_comes_once_although_its_bill_is_not_signed() {
         job.complete().await?;
         assert!(timeout(MINUTE, car.next_job()).await.is_err());
         ride.pay().await?;
-        rider.begin("second", trip()).await?;
+        get_car(&rider, "second", trip()).await?;
         assert_ne!(car.next_job().await?.id(), job.id());
         let found = car.job(job.id().to_string().parse()?).await?.ok_or("the job is lost")?;
         assert_eq!(found.ended().await?.state, RideState::Completed);
@@ -82,15 +82,15 @@ fn a_car_stays_off_shift_over_a_restart_and_can_start_so() {
         first.go_offline().await?;
         first.stop().await;
         let rider = Rider::at(place(0.0)).start(&network).await?;
-        let ride = rider.begin("a", trip().patience(10 * MINUTE)).await?;
+        let order = rider.place_order("a", &Passenger::default(), trip()).await?;
         let _new = Driver::at(place(0.0)).offline().start(&network).await?;
         let again = car().start(&network).await?;
-        assert!(timeout(3 * MINUTE, ride.agreed()).await.is_err());
+        assert!(timeout(3 * MINUTE, order.agreed()).await.is_err());
 
         again.go_online().await?;
         city.crash(&again).await;
         let job = car().start(&network).await?.next_job().await?;
-        assert_eq!(job.view().await?.agreement, ride.agreed().await?.agreement);
+        assert_eq!(job.view().await?.agreement, order.agreed().await?.view().await?.agreement);
         Ok(())
     });
 }
@@ -111,7 +111,7 @@ fn a_no_show_is_claimed_after_a_crash_and_a_late_cancellation_has_its_fee() {
         assert!(claimed.claimed.is_some() && claimed.signed.is_none() && claimed.receipt.is_none());
         assert_eq!((heard.state, heard.claimed), (RideState::NoShow, claimed.claimed));
 
-        let late = Rider::at(place(0.0)).start(&network).await?.begin("a", trip()).await?;
+        let late = get_car(&Rider::at(place(0.0)).start(&network).await?, "a", trip()).await?;
         let job = car.next_job().await?;
         job.arrive().await?;
         sleep(2 * MINUTE).await;
@@ -128,7 +128,7 @@ fn a_ride_waits_for_a_far_car_and_drives_over_its_stops() {
     let city = City::grid().drivers(1).riders_per_hour(0.0).minutes(60);
     let report = OpenCity::run(&city, async |city| {
         let rider = Rider::at(place(0.0)).start(&city.network()).await?;
-        let ride = rider.begin("a", trip().stop_at(place(0.025)).stop_at(place(-0.005))).await?;
+        let ride = get_car(&rider, "a", trip().stop_at(place(0.025)).stop_at(place(-0.005))).await?;
         assert!(ride.agreed().await?.vehicle.is_some());
         ride.arrived().await?;
         assert!(city.elapsed() > 2 * MINUTE, "{:?}", city.elapsed());
@@ -177,15 +177,16 @@ fn a_hotel_whose_guests_cancel_is_refused_unless_it_is_a_customer() {
                 if is_customer { car.customer(before.customer_key()) } else { car }.start(&network).await?;
             before.stop().await;
             let hotel = start_hotel().await?;
-            let guest = Passenger::default();
             for key in ["1", "2"] {
-                let ride = hotel.begin_for(&guest, key, trip()).await?;
-                ride.agreed().await?;
+                let ride = get_car(&hotel, key, trip()).await?;
                 sleep(MINUTE).await;
                 ride.cancel().await?;
             }
-            let third = hotel.begin_for(&guest, "3", trip()).await?;
-            assert_eq!(third.agreed().await.is_ok(), is_customer);
+            match get_car(&hotel, "3", trip().deadline(5 * MINUTE)).await {
+                Ok(_) if is_customer => {}
+                Err(Error::OrderEnded(Some(OrderReason::Refused))) if !is_customer => {}
+                other => panic!("{other:?}"),
+            }
             Ok(())
         });
     }
@@ -206,8 +207,8 @@ async fn fifty_cars_that_answer_by_hand_serve_eight_guests_at_once() -> Outcome 
     }
     let hotel = Rider::at(place(0.01)).start(&network).await?;
     let order = async |room: u32| {
-        let trip = Trip::new(place(0.01), place(0.03)).patience(3 * MINUTE);
-        hotel.begin_for(&Passenger::default(), &room.to_string(), trip).await?.agreed().await
+        let trip = Trip::new(place(0.01), place(0.03)).deadline(3 * MINUTE);
+        get_car(&hotel, &room.to_string(), trip).await?.view().await
     };
     let rides = try_join_all((0..8).map(&order)).await?;
     assert!(rides.iter().all(|view| view.vehicle.is_some()));

@@ -5,8 +5,8 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 
 use futures::future::try_join_all;
+use hailmesh_sdk::node::NoteCommand;
 use hailmesh_sdk::node::wire::PaymentMethod;
-use hailmesh_sdk::node::{Action, NoteCommand};
 use hailmesh_sdk::prelude::*;
 use hailmesh_sdk::types::AgreementId;
 use rand::{RngExt as _, SeedableRng as _};
@@ -107,7 +107,7 @@ impl Hotel {
             [Some(long_code), Some(digits), None][self.rng.borrow_mut().random_range(0..3)].take()
         };
         if job.board(code.unwrap_or_else(|| "000000".to_owned())).await.is_err() {
-            node.execute(Action::BoardUnconfirmed(job.id())).await?;
+            job.board_unconfirmed().await?;
         }
         self.city.drive(job, place(0.02)).await;
         let is_running = job.view().await?.state == RideState::InProgress;
@@ -142,10 +142,10 @@ impl Hotel {
         };
         let is_true = self.truth.borrow().trips.values().any(|trip| trip.agreement == agreement);
         if let Some(sum) = entry.bill.or(entry.claimed).filter(|_| is_true) {
-            desk.node().execute(Action::AcceptFare(ride.id(), sum.amount)).await.ok();
-        } else if self.truth.borrow().wrong_passengers.contains_key(&agreement) {
-            desk.node().execute(Action::Dispute(ride.id(), Default::default())).await.ok();
-            desk.node().execute(Action::CancelWithin(ride.id(), Amount::ZERO)).await.ok();
+            // The entry may be out of date, and a later one then follows.
+            ride.accept_bill(sum.amount).await.ok();
+        } else if entry.boarding == Some(Boarding::DriversWord) && (!is_true || self.chance(0.5)) {
+            ride.answer_boarding(is_true).await.ok();
         }
         Ok(())
     }

@@ -101,24 +101,27 @@ fn a_search_that_is_cancelled_or_too_old_sends_no_car_after_a_crash() {
 }
 
 #[tokio::test]
-async fn a_home_keeps_names_only_during_a_search_and_a_damaged_file_stays() -> Outcome {
+async fn an_order_keeps_names_only_during_a_search_and_a_damaged_file_stays() -> Outcome {
     let network = Network::local().await?;
     let dir = tempfile::tempdir()?;
     let home = dir.path().join("rider");
     let guest = Passenger::new("Room Quux", "");
-    let saved = || std::fs::read_to_string(home.join("orders/current.json"));
+    let saved = async |rider: &Rider| {
+        rider.node().stored_orders().await.map(|it| [it.open, it.feed].concat().concat())
+    };
     let rider = Rider::at(place(0.0)).home(&home).start(&network).await?;
     let id = rider.begin_for(&guest, "key-xyzzy", trip().stop_at(place(0.01)).seats(3)).await?.id();
+    assert!(saved(&rider).await?.contains("Quux") && !saved(&rider).await?.contains("xyzzy"));
     rider.stop().await;
-    assert!(saved()?.contains("Quux") && !saved()?.contains("xyzzy"));
 
     let rider = Rider::at(place(0.0)).home(&home).start(&network).await?;
     let job = Driver::at(place(0.0)).start(&network).await?.next_job().await?;
     assert_eq!(job.itinerary().await?.stops, 1);
     rider.ride(id).await?.ok_or("the ride has another id")?.cancel().await?;
+    assert!(!saved(&rider).await?.contains("Quux"));
     rider.stop().await;
-    assert!(!saved()?.contains("Quux"));
 
+    std::fs::create_dir(home.join("orders"))?;
     std::fs::write(home.join("orders/current.json"), "{")?;
     let rider = Rider::at(place(0.0)).home(&home).start(&network).await?;
     assert!(
@@ -126,7 +129,7 @@ async fn a_home_keeps_names_only_during_a_search_and_a_damaged_file_stays() -> O
     );
     let _car = Driver::at(place(0.0)).start(&network).await?;
     rider.request(trip()).await?;
-    assert_eq!(saved()?, "{");
+    assert_eq!(std::fs::read_to_string(home.join("orders/current.json"))?, "{");
     Ok(())
 }
 
@@ -143,6 +146,17 @@ fn each_guest_gets_another_car_after_a_cancellation() {
             let second = Driver::at(place(0.0)).start(&city.network()).await?.next_job().await?;
             assert_eq!(ride.agreed().await?.agreement, second.view().await?.agreement);
         }
+        Ok(())
+    });
+}
+
+#[test]
+fn a_request_returns_with_a_car_or_fails_after_its_patience() {
+    alone_in_a_city(async |city| {
+        let rider = start_rider(&city.network()).await?;
+        assert!(matches!(rider.request(trip()).await, Err(Error::NoCar(_))));
+        let _car = Driver::at(place(0.0)).start(&city.network()).await?;
+        assert!(rider.request(trip()).await?.view().await?.vehicle.is_some());
         Ok(())
     });
 }

@@ -34,7 +34,7 @@ async fn its_keys_its_search_its_shift_and_its_customer_key_open() -> Outcome {
         assert_eq!(desk.ride_of("searching").await?.map(|ride| ride.id()), Some(search));
         desk.stop().await;
     }
-    assert!(!std::fs::read_to_string(&file)?.contains("Room"));
+    assert!(!file.exists());
 
     let _desk = start_desk().await?;
     let car = Driver::at(place(0.0)).home(dir.path().join("car")).start(&network).await?;

@@ -1,0 +1,124 @@
+//! Orders and the feed in the journal of a real node: earlier files, another home, damage and erasure.
+
+use std::fs;
+use std::os::unix::fs::DirBuilderExt as _;
+use std::path::Path;
+use std::process::Command;
+
+use hailmesh::client::Client;
+use serde_json::Value;
+
+use crate::orders::{order, wait_feed};
+use crate::process::{Place, get, text, texts};
+use crate::server::Server;
+use crate::upgrade::{assert_holds, fixture, unpack};
+
+async fn read(home: &Path, path: &str) -> Value {
+    let (client, _) = Client::open(home).await.expect("the node runs");
+    client.get(path).await.expect("an answer")
+}
+
+#[tokio::test]
+async fn the_files_of_5c3be22_are_taken_over_once_although_the_node_dies_before_it_removes_them() {
+    let place = Place::new("fixture");
+    unpack(&place, "5c3be22", "orders");
+    let expected: Value =
+        serde_json::from_slice(&fs::read(place.path("orders/expected.json")).unwrap()).unwrap();
+    let home = place.path("orders/hotel");
+    let mut feed_ids = Vec::new();
+    for _ in 0..2 {
+        let node = place.node(&["--home", &text(&home), "rider"]);
+        let feed = read(&home, "/v1/feed").await;
+        assert_eq!(feed["has_gap"], false);
+        for (index, entry) in expected["feeds"]["hotel"].as_array().unwrap().iter().enumerate() {
+            for field in ["number", "at", "ride_id", "order_key", "order_state", "boarding_code", "signed"] {
+                assert_holds(&feed["items"][index][field], &entry[field], field);
+            }
+        }
+        feed_ids.push(feed["feed_id"].clone());
+        for (key, stored) in expected["orders"].as_object().unwrap() {
+            let found = read(&home, &format!("/v1/orders/{key}")).await;
+            assert_eq!(found["deadline"], stored["deadline"], "{key}");
+            // The recorded deadlines of the two open orders have passed.
+            if !["firm", "searching"].contains(&key.as_str()) {
+                assert_eq!(found["order_state"], stored["order_state"], "{key}");
+            }
+        }
+        node.kill();
+        assert_eq!(fs::read_dir(home.join("orders")).into_iter().flatten().count(), 0);
+        let mut tar = Command::new("tar");
+        tar.args(["--no-same-owner", "-xpzf"])
+            .arg(fixture("5c3be22", "orders.tar.gz"))
+            .arg("orders/hotel/orders");
+        assert!(tar.current_dir(place.path("")).status().unwrap().success());
+    }
+    assert_eq!(feed_ids[0], feed_ids[1]);
+}
+
+#[tokio::test]
+async fn damaged_orders_fail_the_health_checks_and_are_kept() {
+    let place = Place::new("fixture");
+    unpack(&place, "5c3be22", "orders");
+    let home = place.path("orders/hotel");
+    fs::write(home.join("orders/current.json"), "{").unwrap();
+    let _node = place.node(&["--home", &text(&home), "rider"]);
+    let (client, _) = Client::open(&home).await.unwrap();
+    assert!(get(&client.file().url, "", "/readyz").contains("these checks fail: orders"));
+    let (report, _) = texts(&place.run(&["--home", &text(&home), "doctor", "--no-mdns"]));
+    assert!(report.contains("current.json"), "{report}");
+    assert!(home.join("orders/feed-0.json").exists());
+}
+
+#[tokio::test]
+#[cfg_attr(lacks = "initdb", ignore = "needs initdb and postgres")]
+async fn a_new_home_on_postgres_knows_every_order_and_sends_no_second_car() {
+    let server = Server::private().await;
+    let place = Place::new("moved");
+    let home = place.home("rider");
+    let _driver = place.driver(&[]);
+    let rider = place.rider(&["--store", &server.url]);
+    order(&place, "firm");
+    wait_feed(&place, "order firm: firm");
+    let ride = order(&place, "firm")["ride"]["ride_id"].take();
+    order(&place, "cancelled");
+    place.json(0, &["order", "cancel", "cancelled"]);
+    order(&place, "searching");
+    let feed = read(&home, "/v1/feed").await;
+    rider.kill();
+
+    fs::rename(&home, place.path("lost")).unwrap();
+    fs::DirBuilder::new().mode(0o700).create(&home).unwrap();
+    fs::copy(place.path("lost/identity.key"), home.join("identity.key")).unwrap();
+    let _rider = place.rider(&["--store", &server.url]);
+    let invite = place.json(0, &["--home", &text(&home), "invite"])["invite"].take();
+    let _free_cars = ["second", "third"].map(|name| {
+        place.driver(&["--home", &text(&place.path(name)), "--bootstrap", invite.as_str().unwrap()])
+    });
+    wait_feed(&place, "order searching: firm");
+    let kept = order(&place, "firm");
+    assert_eq!([&kept["order_state"], &kept["order_reason"]], ["firm", "journal_restored"]);
+    assert_eq!(kept["ride"]["ride_id"], ride);
+    assert_eq!(order(&place, "cancelled")["order_state"], "cancelled");
+    for (feed_id, has_gap) in [(feed["feed_id"].as_str().unwrap(), false), ("another", true)] {
+        let page = read(&home, &format!("/v1/feed?after={}&feed_id={feed_id}", feed["next"])).await;
+        assert_eq!(page["has_gap"], has_gap);
+    }
+}
+
+#[test]
+fn erasing_leaves_no_passengers_name_in_the_home() {
+    let place = Place::new("erased");
+    let home = text(&place.home("rider"));
+    let _driver = place.driver(&[]);
+    let _rider = place.rider(&[]);
+    let is_stored = || Command::new("grep").args(["-rqa", "Guest of", &home]).status().unwrap().success();
+    order(&place, "firm");
+    wait_feed(&place, "order firm: firm");
+    order(&place, "searching");
+    assert!(is_stored());
+    for key in ["searching", "firm"] {
+        place.json(0, &["order", "cancel", key]);
+    }
+    place.json(0, &["--home", &home, "erase", "--all"]);
+    assert!(!is_stored());
+}

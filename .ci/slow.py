@@ -25,6 +25,8 @@ RECENT_S = 43_200
 TEST_TIMEOUT_S = 1_200
 # No changed scenario of another share starts later than this after the start of CI, which must stay under 45 minutes.
 LATEST_START_S = 2_100
+# The browser scenarios of the share get each answer of their nodes up to so much later.
+ANSWER_DELAY_MAX_MS = 400
 CORE = {
     "cli manual::readme::the_demo_looks_healthy",
     "cli phones::a_driver_enrols_is_hailed_by_its_sticker_and_is_revoked",
@@ -39,7 +41,7 @@ SCALED = {
     "kill": ["sqlite"],
     "model": [""],
     "net": ["attack::every_attack"],
-    "sdk": ["random_desks"],
+    "sdk": ["random_desks::no_order", "random_desks::true_ending"],
     "sim": ["adversaries::fake_demand", "adversaries::together", "coop::bookings", "crashes::", "faults::"],
 }
 # By crate, how the names of the slow tests begin that run after every change to its source.
@@ -116,7 +118,10 @@ def passes(test: SlowTest, why: str, deadline: float) -> bool:
     if why == "changed" and time.monotonic() > deadline:
         print(f"slow: NOT CHECKED for lack of time, left to share {test.share()}: {test.name} (changed)", flush=True)
         return True
-    began, environment = time.monotonic(), {**os.environ, "HAILMESH_TEST_ALL": "1"}
+    began = time.monotonic()
+    environment = {**os.environ, "HAILMESH_TEST_ALL": "1"}
+    if why.startswith("share") and test.name.startswith("cli screens::"):
+        environment.setdefault("HAILMESH_TEST_DELAY_MS", str(ANSWER_DELAY_MAX_MS))
     command = ["timeout", str(TEST_TIMEOUT_S), *test.command]
     run = subprocess.run(command, check=False, cwd=test.folder, env=environment, capture_output=True, text=True)
     has_passed = run.returncode == 0 and "ok. 0 passed" not in run.stdout

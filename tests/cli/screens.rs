@@ -57,6 +57,8 @@ scenarios! {
     a_rider_returns_after_her_driver_has_left: "evening.py" "a_late_return";
     a_driver_collects_from_a_rider_whose_phone_stays_dark: "evening.py" "a_dark_phone";
     a_rider_that_slept_shows_the_drivers_waiting_time_as_his_word: "evening.py" "a_late_look";
+    an_order_outlasts_its_page_and_two_drivers_but_not_a_long_absence: "orders.py" "a_long_search";
+    a_rider_who_is_not_in_the_car_owes_nothing: "orders.py" "a_wrong_passenger";
     the_manuals_pictures_can_be_taken: "tour.py" "a_tour";
     a_shift_in_a_browser: "driver.py" "shift_in_a_browser";
     two_people_write_and_pay_with_nodes_in_their_browsers: "together.py" "in_browsers";

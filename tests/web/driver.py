@@ -323,9 +323,10 @@ def requests_on_android(town):
     phone.page.clock.install()
     go_online(phone)
     rider.choose()
-    with rider.page.expect_request("**/v1/rides") as asked:
+    with rider.page.expect_request("**/v1/orders/*") as asked:
         rider.press("Ask for this ride")
-    assert (asked.value.post_data_json["patience_ms"], asked.value.post_data_json["change_car"]) == (600_000, True)
+    order = asked.value.post_data_json
+    assert (order["deadline_ms"], order["trip"]["change_car"]) == (600_000, True)
     phone.reads("Pickup near Midtown")
     phone.reads("Destination near Riverside")
     assert {one["label"]: len(one["outline"]) for one in phone.drawn()["cells"]} == {"Pickup": 6, "Destination": 6}

@@ -363,8 +363,7 @@ def a_late_look(town):
     driver.open()
     driver.ask("POST", f"/v1/rides/{driver.ask('GET', '/v1/rides')['items'][0]['ride_id']}/cancel")
     rider.open()
-    rider.sees("button", "Look again")
-    expect(rider.page.locator(photograph).first).to_be_visible()
+    rider.reads("The driver cancelled. The app looks for another car")
     rider.look("evening-cancelled-while-closed")
 
 

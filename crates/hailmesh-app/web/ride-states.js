@@ -1,6 +1,6 @@
 // Which stage a ride is in.
 
-/** @import { Money, RideJson, RideSummary } from "./schema.js" */
+/** @import { Money, OrderJson, RideJson, RideSummary } from "./schema.js" */
 
 /** @typedef {RideJson & { fare: Money }} PricedRide a ride has its fare from the agreement on */
 
@@ -20,6 +20,9 @@ export const isUnderWay = ride => UNDER_WAY_STATES.includes(ride?.state ?? "");
  * @param {RideSummary | null} ride
  */
 export const isOpen = ride => isSearching(ride) || isUnderWay(ride);
+
+/** @param {OrderJson | null} order */
+export const isOrderOpen = order => ["searching", ...UNDER_WAY_STATES].includes(order?.order_state ?? "");
 
 /**
  * @param {RideJson} ride
@@ -44,3 +47,10 @@ export const isBillDeclined = ride => Boolean(ride?.total) && ride?.next?.action
  * @param {RideJson} ride
  */
 export const endOf = ride => Date.parse(ride.history.at(-1)?.at ?? ride.created);
+
+/**
+ * Whether the rider has said that the passenger was not in the car.
+ * @param {RideJson} ride
+ */
+export const isDenied = ride =>
+  ride.state === "cancelled" && Boolean(ride.disputes?.some(one => one.message?.code === "not_aboard"));

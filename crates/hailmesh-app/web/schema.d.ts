@@ -202,8 +202,10 @@ export interface Answers {
   "POST /v1/rides/{id}/changes/{number}/decline": ItineraryJson;
   "POST /v1/rides/{id}/complaint": VouchedJson;
   "POST /v1/rides/{id}/complete": RideJson;
+  "POST /v1/rides/{id}/confirm-boarding": RideJson;
   "POST /v1/rides/{id}/counter": RideJson;
   "POST /v1/rides/{id}/decline": RideJson;
+  "POST /v1/rides/{id}/deny-boarding": RideJson;
   "GET /v1/rides/{id}/details": RideDetailsJson;
   "POST /v1/rides/{id}/dispute": RideJson;
   "GET /v1/rides/{id}/driver": VouchedJson;
@@ -637,6 +639,7 @@ export interface WantedJson {
   until: string;
 }
 export interface FeedJson {
+  feed_id?: string;
   has_gap: boolean;
   items: FeedEntryJson[];
   next: number;
@@ -645,11 +648,13 @@ export interface FeedEntryJson {
   agreement?: string | null;
   at: string;
   bill?: Money | null;
+  boarding?: string | null;
   boarding_code?: string | null;
   boarding_secret?: string | null;
   claimed?: Money | null;
   fare?: Money | null;
   number: number;
+  objections?: Message[];
   order_key?: string | null;
   order_reason?: string | null;
   order_state?: OrderState;
@@ -807,9 +812,11 @@ export interface OrdersJson {
 export interface OrderJson {
   deadline: string;
   detail?: string | null;
+  ignored_fields?: string[];
   order_key: string;
   order_reason?: string | null;
   order_state: OrderState;
+  personal?: boolean;
   ride?: RideJson | null;
 }
 export interface OwnPayeeJson {
@@ -939,6 +946,7 @@ export interface RideDetailsJson {
   asking: boolean;
   at_pickup: boolean;
   bill?: BillJson | null;
+  boarding?: string;
   cancel_free_until?: string | null;
   car_area?: CarAreaJson | null;
   code_waiting?: boolean;
@@ -946,6 +954,7 @@ export interface RideDetailsJson {
   dist_m?: number | null;
   drop_area?: AreaJson | null;
   duration_ms?: number | null;
+  metered?: boolean;
   no_show_fee?: Money | null;
   objections: Message[];
   out_of_reach: boolean;
@@ -1187,6 +1196,7 @@ export interface NewRouteJson {
 }
 export interface OrderRequestJson {
   deadline_ms?: number | null;
+  personal?: boolean | null;
   trip: RideRequestJson;
 }
 export interface RideRequestJson {

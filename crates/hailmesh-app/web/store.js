@@ -3,7 +3,7 @@ import { backend } from "./backend.js";
 import { remembered } from "./settings.js";
 
 /** @import { Refusal } from "./from-node.js" */
-/** @import { Answers, ApplicationJson, BookingJson, CoopJson, EarningsJson, ExplainJson, ItineraryJson, MapJson, MeJson, Message, MessagesJson, Money, NodeJson, OfferJson, OnlineJson, PaymentJson, PlaceJson, Point, ProfileJson, PromiseJson, QuotesJson, RideDetailsJson, RideJson, StateJson } from "./schema.js" */
+/** @import { Answers, ApplicationJson, BookingJson, CoopJson, EarningsJson, ExplainJson, ItineraryJson, MapJson, MeJson, Message, MessagesJson, Money, NodeJson, OfferJson, OnlineJson, OrderJson, PaymentJson, PlaceJson, Point, ProfileJson, PromiseJson, QuotesJson, RideDetailsJson, RideJson, StateJson } from "./schema.js" */
 
 /**
  * @typedef {Point & { name: string, isUnnamed?: boolean }} Place an unnamed one has a name of the app's, such as "here"
@@ -24,6 +24,7 @@ import { remembered } from "./settings.js";
  * @property {CoopJson | null} coop none where the node has no co-op
  * @property {ApplicationJson | null} application the last one that this page has seen, unless it is approved
  * @property {Required<MeJson>} me
+ * @property {OrderJson | null} order a rider's order, until the rider has seen its end
  * @property {RideJson | null} ride the ride under way, or the one that has just ended
  * @property {MessagesJson | null} messages of that ride, once it has an agreement
  * @property {PaymentJson | null} payment of that ride, once it has an agreement
@@ -55,6 +56,7 @@ export const state = {
   coop: null,
   application: null,
   me: { name: "", phone: "", places: [], recent: [], favourites: [], seen: "" },
+  order: null,
   ride: null,
   messages: null,
   payment: null,
@@ -108,6 +110,8 @@ export const trip = {
   aside: { name: /** @type {"" | "cancel" | "share" | "problem" | "change" | "passenger"} */ (""), during: "" },
   /** The ride whose long boarding code is shown. */
   longFor: "",
+  /** The agreement in whose car the rider has said that it sits. */
+  aboardIn: "",
 };
 
 /** What this node has at the desk of its co-op. */

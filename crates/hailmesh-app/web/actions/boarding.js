@@ -39,5 +39,6 @@ export const sendCode = ({ ride_id: id }, code) => {
 export function hearCodeRefusal(refusal) {
   if (isAsking || refusal.code === UNANSWERED) return;
   refreshSoon();
-  set({ error: new Refused({ message: refusal }) });
+  // A ride that has begun has no field for another code. Its rider is asked instead.
+  if (state.ride?.state !== "in_progress") set({ error: new Refused({ message: refusal }) });
 }

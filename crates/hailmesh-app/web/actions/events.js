@@ -2,7 +2,7 @@
 import { endSession, pause } from "../actions.js";
 import { events } from "../api.js";
 import { isRefusal } from "../client.js";
-import { isOpen } from "../ride-states.js";
+import { isOpen, isOrderOpen } from "../ride-states.js";
 import { assign, isDriver, set, state } from "../store.js";
 import { hearCodeRefusal } from "./boarding.js";
 import { isToldByRide } from "./booked-ride.js";
@@ -55,7 +55,8 @@ function handle(event, asOf) {
 }
 
 /** A browser has six connections to a node, so that a hidden tab with nothing to tell keeps none. */
-const isIdle = () => document.hidden && state.node && !isDriver() && !isOpen(state.ride) && !awaitsDesk();
+const isIdle = () =>
+  document.hidden && state.node && !isDriver() && !isOpen(state.ride) && !isOrderOpen(state.order) && !awaitsDesk();
 const visibilityChange = () => new Promise(done => addEventListener("visibilitychange", done, { once: true }));
 
 /** It ends when this browser is signed out. */

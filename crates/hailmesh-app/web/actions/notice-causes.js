@@ -22,6 +22,7 @@ const forItsTime = (ageMs, args) => ageMs < Number(args.time_ms);
 const RIDE_NOTICE_CAUSES = {
   // The screens say these themselves.
   all_declined: never,
+  boarding_unconfirmed: never,
   out_of_reach: never,
   requests_refused: never,
   change_asked: never,
@@ -41,6 +42,8 @@ const RIDE_NOTICE_CAUSES = {
   ended_unsigned: forItsTime,
   // It names a button of the ride's own screen.
   completed_early: () => !state.page,
+  cancelled_aboard: duringRide,
+  distance_unknown: duringRide,
   misstated_billed: duringRide,
   underpriced: duringRide,
   // A declined bill matters while another can be sent.

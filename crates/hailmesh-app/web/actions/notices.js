@@ -97,6 +97,8 @@ function riderEnding({ total, state: stage, history, cancelled_by: by }) {
 function attention(ride) {
   const isAtPickup = isUnderWay(ride) && state.details?.at_pickup && !bookedTimeAhead();
   if (isUnderWay(ride) && driverOf(ride)?.revoked) return ["revoked", t("Your driver is no longer a member.")];
+  if (!isDriver() && isOpen(ride) && state.details?.boarding === "drivers_word")
+    return ["aboard", t("Are you in this car?")];
   if (!isDriver() && ride.state === "arrived" && !bookedTimeAhead()) return ["arrived", t("Your car is here")];
   if (!isDriver()) return isAtPickup ? ["pickup", t("Your car is at the pickup")] : riderEnding(ride);
   if (ride.state === "requested" && ride.wanted) return ["called", t("Someone wants a ride")];

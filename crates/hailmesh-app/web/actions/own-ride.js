@@ -1,11 +1,12 @@
 // What a rider has requested: the labels of its places, and what covers its screen.
-import { askNode } from "../client.js";
+import { askNode, isRefusal } from "../client.js";
 import { remember, remembered } from "../settings.js";
-import { setTrip, state, trip } from "../store.js";
+import { assign, setTrip, state, trip } from "../store.js";
 import { bookingOf } from "./booked-ride.js";
 import { marksOf } from "./desk.js";
 
-/** @import { RideJson } from "../schema.js" */
+/** @import { OrderJson, RideJson } from "../schema.js" */
+/** @import { Place } from "../store.js" */
 
 /** @param {RideJson} ride */
 const moment = ride => `${ride.ride_id} ${ride.state === "firm" ? "en_route" : ride.state}`;
@@ -24,7 +25,9 @@ export const asideOf = ride => (trip.aside.during === moment(ride) ? trip.aside.
 
 /**
  * @typedef {object} Requested what outlasts a reload
- * @property {string} id
+ * @property {string} id the ride, or the latest one of the order
+ * @property {string} [orderKey]
+ * @property {Place} [to]
  * @property {string} pickup
  * @property {string} drop
  * @property {string} kind
@@ -37,12 +40,38 @@ export const asideOf = ride => (trip.aside.during === moment(ride) ? trip.aside.
 /** @param {Requested | null} requested */
 export const keepRequested = requested => remember("booked", requested);
 
+/** @returns {Requested | null} */
+export const lastRequested = () => remembered("booked");
+
+/**
+ * The user's open order, or else the last one of this browser.
+ * @returns {Promise<OrderJson | null>}
+ */
+export async function readOrder() {
+  const open = (await askNode("GET /v1/orders")).items.find(order => order.personal);
+  const id = state.order?.order_key ?? lastRequested()?.orderKey;
+  if (open || !id) return open ?? null;
+  return askNode("GET /v1/orders/{order_key}", { id }).catch(error =>
+    isRefusal(error, "not_found") ? null : Promise.reject(error),
+  );
+}
+
+/**
+ * Puts an order into the store. Each of its rides has the labels of the first.
+ * @param {OrderJson | null} order
+ */
+export function showOrder(order) {
+  const requested = lastRequested();
+  if (order?.ride && requested?.orderKey === order.order_key) keepRequested({ ...requested, id: order.ride.ride_id });
+  assign({ order });
+}
+
 /**
  * @param {RideJson} ride
  * @returns {Requested | null}
  */
 export function requestedAs(ride) {
-  const requested = remembered("booked");
+  const requested = lastRequested();
   if (requested?.id === ride.ride_id) return requested;
   const booking = bookingOf(ride);
   if (!booking) return null;

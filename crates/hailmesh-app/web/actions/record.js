@@ -151,6 +151,12 @@ export async function agreeToClaim({ ride_id: id }, { amount }) {
   showEverywhere(id, {});
 }
 
+/** @type {(ride: RideJson) => Promise<void>} */
+export async function denyBoarding({ ride_id: id }) {
+  await askNode("POST /v1/rides/{id}/deny-boarding", { id });
+  showEverywhere(id, {});
+}
+
 /**
  * @param {string} id of a ride
  * @param {Partial<Pick<RideRecord, "messages" | "payment">>} change

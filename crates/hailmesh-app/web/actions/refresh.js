@@ -2,13 +2,14 @@
 import { openPage } from "../actions.js";
 import { backend, now } from "../backend.js";
 import { askNode, isRefusal } from "../client.js";
-import { endOf, isOpen } from "../ride-states.js";
+import { endOf, isOpen, isOrderOpen } from "../ride-states.js";
 import { remember, remembered } from "../settings.js";
 import { assign, isDriver, pendingChange, redraw, state, subscribe } from "../store.js";
 import { announceBooked, bookedRevisions, bookedRideId, followBookedRides, isHidden } from "./booked-ride.js";
 import { readOwnBookings } from "./desk.js";
 import { readDriver } from "./drivers.js";
 import { announce, laterNotices } from "./notices.js";
+import { readOrder, showOrder } from "./own-ride.js";
 import { isRequest, noteRequestGone } from "./requests.js";
 import { useTown } from "./town.js";
 import { beingCollected, collect, readUnpaid, unpaidRide } from "./unpaid.js";
@@ -24,9 +25,10 @@ export const NO_RIDE_PARTS = { messages: null, payment: null, details: null, iti
 const ENDED_RIDE_DISPLAY_MS = 600_000;
 /** A page that opens looks for an unseen end among rides that began within this time: the life of a letter. */
 const RECENT_RIDE_AGE_MS = 7 * 24 * 3_600_000;
+const ORDER_POLL_INTERVAL_MS = 2_000;
 
 export async function refresh() {
-  const { ride: before, itinerary } = state;
+  const { ride: before, order: orderBefore, itinerary } = state;
   const node = await askNode("GET /v1/node");
   // It may have been made since.
   if (!state.town && !backend.isInBrowser) useTown(await askNode("GET /v1/map"));
@@ -37,14 +39,18 @@ export async function refresh() {
   // The event of a first peer that came between the two answers counts as known.
   assign({ node: { ...node, peers: market.peers }, market });
   if (!wasKnown && !isDriver()) await readOwnBookings();
-  const open = market.rides.at(0)?.ride_id;
+  const order = isDriver() ? null : await readOrder().catch(() => orderBefore);
+  const ordered = [order, orderBefore].some(isOrderOpen) ? order?.ride : null;
+  const open = (ordered ?? market.rides.at(0))?.ride_id;
   const id = open ?? state.ride?.ride_id ?? bookedRideId() ?? (isDriver() ? null : await unseenRideId());
   const ride = id ? await readRide(id) : null;
   const former = before && isOpen(before) && id !== before.ride_id ? await readRide(before.ride_id) : null;
   const shown = ride && (isOpen(ride) || shownSince(ride) > now() - ENDED_RIDE_DISPLAY_MS) ? ride : null;
   const [parts, sums] = await Promise.all([readParts(shown), isDriver() ? readSums() : {}, readDriver(shown)]);
   // What was read may be older than a press of the user, and must not take the screen back.
-  if (state.ride === before && state.itinerary === itinerary) {
+  if (state.ride === before && state.order === orderBefore && state.itinerary === itinerary) {
+    showOrder(order);
+    watchOrder(shown);
     assign(sums);
     // A rider who has just cancelled is not there to pay.
     const due = beingCollected()?.ride;
@@ -58,6 +64,17 @@ export async function refresh() {
     const [{ profile }, start] = await Promise.all([askNode("GET /v1/offer"), askNode("GET /v1/offer/start")]);
     assign({ profile: profile ?? null, hidesStart: start.hidden });
   }
+}
+
+let orderTimer = 0;
+
+/**
+ * Between two rides, an order changes without an event.
+ * @param {RideJson | null} ride
+ */
+function watchOrder(ride) {
+  clearTimeout(orderTimer);
+  if (isOrderOpen(state.order) && !isOpen(ride)) orderTimer = setTimeout(refreshSoon, ORDER_POLL_INTERVAL_MS);
 }
 
 async function unseenRideId() {

@@ -2,22 +2,23 @@
 import { act, saveMe } from "../actions.js";
 import { backend } from "../backend.js";
 import { askNode, isRefusal } from "../client.js";
+import { isOrderOpen } from "../ride-states.js";
 import { assign, isDriver, set, state, subscribe, trip, updateRide } from "../store.js";
 import { laterNotices } from "./notices.js";
-import { keepRequested, openAside, sendLabels } from "./own-ride.js";
+import { keepRequested, openAside, sendLabels, showOrder } from "./own-ride.js";
 import { renewPickup } from "./places.js";
 import { needs, sure } from "./quotes.js";
-import { NO_RIDE_PARTS } from "./refresh.js";
+import { NO_RIDE_PARTS, refreshSoon } from "./refresh.js";
 import { endHail, hailed } from "./sticker.js";
 import { plannedRoute, waypoint } from "./stops.js";
 import { savedPlace } from "./town.js";
 
-/** @import { Money, Point, RideJson, RideRequestJson } from "../schema.js" */
+/** @import { Money, OrderJson, Point, RideJson, RideRequestJson } from "../schema.js" */
 /** @import { Place } from "../store.js" */
 
-/** How long the node searches. */
+/** How long an order searches, at first and after each car that it loses. */
 export const SEARCH_MS = 600_000;
-/** The same for a street hail, which asks one driver. */
+/** How long a street hail waits for its one driver. */
 const HAIL_SEARCH_MS = 60_000;
 /** So many destinations are kept. */
 const MAX_RECENT_PLACES = 8;
@@ -36,20 +37,38 @@ export async function requestRide(fare, driver) {
   const body = {
     ...{ from: sure(from), to: sure(end), via, ...needs(), ...contact() },
     ...{ max_fare: fare?.amount, currency: fare?.currency, driver: hail ? undefined : driver },
-    patience_ms: hail ? HAIL_SEARCH_MS : SEARCH_MS,
     // A passenger is told a plate.
     change_car: !hail && !passenger && !["favourite", driver].includes(trip.choice),
   };
-  const headers = { "idempotency-key": crypto.randomUUID() };
-  const ride = await askNode("POST /v1/rides", { query: { hail: hail?.key }, body, headers });
-  const labels = { pickup: waypoint(from).label, drop: end.label };
-  keepRequested({ id: ride.ride_id, ...labels, passengerPhone: passenger?.phone, kind: trip.kind, hailedAt: hail?.at });
+  const key = crypto.randomUUID();
+  const order = hail ? null : await placeOrder(key, body);
+  const ride = hail ? await hailDriver(key, body, hail.key) : order?.ride;
+  keepRequested({
+    ...{ id: ride?.ride_id ?? "", orderKey: order?.order_key, to, pickup: waypoint(from).label, drop: end.label },
+    ...{ passengerPhone: passenger?.phone, kind: trip.kind, hailedAt: hail?.at },
+  });
   Object.assign(trip, { limit: fare, stars: 0, showsOptions: false });
-  // An event may have brought a later state of it already.
-  if (state.ride?.ride_id !== ride.ride_id) assign({ ride });
-  await sendLabels(ride);
+  // An event may have brought a later state of both already.
+  if (state.order?.order_key !== order?.order_key) showOrder(order);
+  if (ride && state.ride?.ride_id !== ride.ride_id) assign({ ride });
+  if (ride) await sendLabels(ride);
   await keepRecent(to);
 }
+
+/** @type {(key: string, trip: RideRequestJson) => Promise<OrderJson>} */
+const placeOrder = (id, trip) =>
+  askNode("PUT /v1/orders/{order_key}", { id, body: { trip, deadline_ms: SEARCH_MS, personal: true } });
+
+/**
+ * A street hail is no order, since no other car may come.
+ * @type {(key: string, trip: RideRequestJson, driver: string) => Promise<RideJson>}
+ */
+const hailDriver = (key, trip, hail) =>
+  askNode("POST /v1/rides", {
+    query: { hail },
+    body: { ...trip, patience_ms: HAIL_SEARCH_MS },
+    headers: { "idempotency-key": key },
+  });
 
 /** @param {Place} to */
 export async function keepRecent(to) {
@@ -81,6 +100,18 @@ export const cancelRide = ({ ride_id: id, cancel_fee: fee }) =>
     }
   });
 
+/** Ends the search, also between two rides of its order. */
+export function stopSearch() {
+  const { order, ride } = state;
+  if (!isOrderOpen(order)) return ride && cancelRide(ride);
+  return act(async () => {
+    const ended = await askNode("POST /v1/orders/{order_key}/cancel", { id: order?.order_key });
+    if (state.order?.order_key === ended.order_key) showOrder(ended);
+    if (ended.ride) updateRide(ended.ride);
+    refreshSoon();
+  });
+}
+
 /** @param {Point | null} at what the driver sees of the rider; none to end that */
 export const sharePosition = at =>
   at ? askNode("PUT /v1/position", { body: { ...at, sure: true, share: true } }) : askNode("DELETE /v1/position");
@@ -103,7 +134,7 @@ export function closeRide() {
   keepRequested(null);
   Object.assign(trip, { seeks: "to", picking: "", query: "", found: [] });
   if (state.ride) saveMe({ seen: state.ride.ride_id }).catch(() => {});
-  set({ notices: laterNotices(), ride: null, ...NO_RIDE_PARTS, to: null, error: "" });
+  set({ notices: laterNotices(), order: null, ride: null, ...NO_RIDE_PARTS, to: null, error: "" });
   renewPickup();
 }
 
@@ -118,6 +149,7 @@ export function endTrip() {
 /** A ride leaves the screen by itself some minutes after its end. Its places must not become those of the next. */
 function endLapsedTrip() {
   if (state.ride) isRideShown = Boolean(state.ride.agreement);
+  else if (isOrderOpen(state.order)) isRideShown = false;
   else if (isRideShown) {
     assign({ from: null });
     endTrip();

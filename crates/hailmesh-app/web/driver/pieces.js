@@ -6,11 +6,11 @@ import { isAboutRide } from "../actions/notice-causes.js";
 import { isDeskRide } from "../actions/record.js";
 import { passStops, stopsAhead } from "../actions/stops.js";
 import { streetAt } from "../actions/town.js";
-import { money } from "../money.js";
 import { navigate } from "../navigate.js";
 import { heading } from "../parts.js";
 import { isBillDeclined, objections } from "../ride-states.js";
 import { contactRow, markRead } from "../ride/messages.js";
+import { priceLine } from "../ride/price.js";
 import { stopCount } from "../ride/stops.js";
 import { t, townTime } from "../say.js";
 import { desk, state } from "../store.js";
@@ -41,13 +41,7 @@ export const complaints = ride =>
  * @param {PricedRide} ride
  * @param {unknown} [end]
  */
-export const topLine = (ride, end) =>
-  h(
-    "div",
-    { class: "row ends drive-top" },
-    h("small", null, t("Agreed price: {price}", { price: money(ride.fare) })),
-    end,
-  );
+export const topLine = (ride, end) => h("div", { class: "row ends drive-top" }, h("small", null, priceLine(ride)), end);
 
 /** @param {RideJson} ride */
 export const endAlone = ride =>

@@ -24,7 +24,7 @@ import {
   topLine,
   troubles,
 } from "./pieces.js";
-import { askIfFar } from "./question.js";
+import { askFirst, askIfFar } from "./question.js";
 import { isOff } from "./tap-guard.js";
 
 /** @import { PricedRide } from "../ride-states.js" */
@@ -67,6 +67,9 @@ export function tripScreen(ride) {
         state.details?.unconfirmed && h("small", null, t("Only you have signed the start of this ride.")),
         contactRow(ride),
         troubles(ride),
+        state.details?.unconfirmed &&
+          !isDeclined &&
+          h("button", { class: "stop", onclick: () => askFirst(ride, "cancel") }, t("Cancel ride")),
         !isDeclined && previousStop(),
         unpaidRow(),
       ),

@@ -1,6 +1,6 @@
 // A sum that only the driver has signed, and the rider's agreement to it after the end of the ride.
 import { act } from "../actions.js";
-import { agreeToClaim } from "../actions/record.js";
+import { agreeToClaim, denyBoarding } from "../actions/record.js";
 import { money } from "../money.js";
 import { fromNode, t } from "../say.js";
 import { state } from "../store.js";
@@ -31,6 +31,7 @@ export function claimPanel(ride, payment, details) {
   const sum = isAgreedFare
     ? t("Agreed price: {price}", { price: money(claimed) })
     : t("The driver claims {price}. You have not agreed to that.", { price: money(claimed) });
+  const isDriversWord = details?.boarding === "drivers_word";
   const agree = () => act(() => agreeToClaim(ride, claimed));
   return h(
     "div",
@@ -44,8 +45,17 @@ export function claimPanel(ride, payment, details) {
     mayAgree(ride, payment) &&
       h(
         "button",
-        { class: "main", disabled: state.busy, onclick: agree },
+        { class: !isDriversWord && "main", disabled: state.busy, onclick: agree },
         t("Agree to {price}", { price: money(claimed) }),
       ),
+    denyButton(ride, details),
   );
 }
+
+/**
+ * The rider's no to a ride that only its driver says has taken place.
+ * @type {(ride: RideJson, details: RideDetailsJson | null) => unknown}
+ */
+export const denyButton = (ride, details) =>
+  details?.boarding === "drivers_word" &&
+  h("button", { disabled: state.busy, onclick: () => act(() => denyBoarding(ride)) }, t("I was not in this car"));

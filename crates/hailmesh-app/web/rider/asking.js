@@ -1,11 +1,12 @@
 // The node looks for a driver; the rider is not bound yet.
 import { isCutOff } from "../actions/connection.js";
-import { labelsOf, requestedAs } from "../actions/own-ride.js";
-import { cancelRide } from "../actions/rider.js";
+import { labelsOf, lastRequested, requestedAs } from "../actions/own-ride.js";
+import { stopSearch } from "../actions/rider.js";
 import { backend } from "../backend.js";
 import { callCoop } from "../coop/pieces.js";
 import { money } from "../money.js";
 import { heading } from "../parts.js";
+import { isSearching } from "../ride-states.js";
 import { stopCount } from "../ride/stops.js";
 import { hour, t } from "../say.js";
 import { state, trip } from "../store.js";
@@ -16,15 +17,15 @@ import { LOW_SHEET, carsAround } from "./pieces.js";
 /** @import { Screen } from "../screen.js" */
 
 /**
- * @param {RideJson} ride
+ * @param {RideJson | null} ride an order that pauses between two searches has none, or one that is over
  * @returns {Screen}
  */
 export function askingScreen(ride) {
-  const isLeft = ride.history.some(one => one.state === "firm");
+  const loss = whyAgain();
   const { details } = state;
-  const isAsking = !isLeft && (ride.state !== "requested" || (details?.asking ?? ride.asked > 0));
+  const isAsking = !loss && isSearching(ride) && (ride?.state !== "requested" || (details?.asking ?? ride.asked > 0));
   const [title, note] = progress(ride, isAsking);
-  const { drop } = labelsOf(ride);
+  const drop = ride ? labelsOf(ride).drop : lastRequested()?.drop;
   const requested = [
     drop && t("To {name}", { name: drop }),
     state.itinerary?.stops && stopCount(state.itinerary.stops),
@@ -36,35 +37,36 @@ export function askingScreen(ride) {
     sheet: [
       heading("asking", isCutOff() ? t("Waiting for a connection…") : title),
       h("p", null, requested.filter(Boolean).join(" · ")),
-      isLeft && h("p", { class: "caution" }, whyAgain(ride)),
+      loss && h("p", { class: "caution" }, loss),
       details?.refused && h("p", { class: "caution", role: "status" }, refusal(details)),
       !isCutOff() && h("p", { class: "soft", role: "status" }, note),
       h(
         "div",
         { class: "stack" },
-        !isAsking && backend.isInBrowser && h("p", { class: "soft" }, t("Keep this page in front.")),
+        !isAsking &&
+          backend.isInBrowser &&
+          h("p", { class: "soft" }, t("Keep this page in front."), " ", t("A closed page cannot look for cars.")),
         !isAsking && callCoop(),
-        h("button", { key: "stop", disabled: state.busy, onclick: () => cancelRide(ride) }, t("Stop asking")),
+        h("button", { key: "stop", disabled: state.busy, onclick: stopSearch }, t("Stop asking")),
       ),
     ],
   };
 }
 
-/** @param {RideJson} ride one that has lost its car */
-function whyAgain({ history }) {
-  const since = history.slice(history.findLastIndex(one => one.state === "firm"));
-  return since.some(one => one.message?.code === "driver_cancelled")
-    ? t("The driver cancelled. The app looks for another car.")
-    : t("That car is no longer coming. The app looks for another.");
+/** Why the order has lost its last car; empty if it has had none. */
+function whyAgain() {
+  const reason = state.order?.order_reason;
+  if (reason === "driver_cancelled") return t("The driver cancelled. The app looks for another car.");
+  return reason && reason !== "refused" ? t("That car is no longer coming. The app looks for another.") : "";
 }
 
 /**
  * How the search stands: a title and a sentence.
- * @param {RideJson} ride
+ * @param {RideJson | null} ride
  * @param {boolean} isAsking
  */
 function progress(ride, isAsking) {
-  const isHail = Boolean(requestedAs(ride)?.hailedAt);
+  const isHail = Boolean(ride && requestedAs(ride)?.hailedAt);
   if (isAsking) {
     const title = isHail ? t("Asking the driver…") : t("Asking drivers…");
     return [title, t("A driver has some seconds to answer. You can stop at no cost.")];

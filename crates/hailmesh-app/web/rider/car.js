@@ -5,8 +5,8 @@ import { isBike, requestedAs } from "../actions/own-ride.js";
 import { now } from "../backend.js";
 import { deskSilence, isDeskSilent } from "../booking/ride-notes.js";
 import { driverCard } from "../coop/driver.js";
-import { money } from "../money.js";
 import { icon } from "../parts.js";
+import { priceLine } from "../ride/price.js";
 import { looksOf } from "../safety/share.js";
 import { span, t } from "../say.js";
 import { state } from "../store.js";
@@ -64,7 +64,7 @@ export function positionNote(ride) {
  */
 export function vehicleRow(ride) {
   const { vehicle } = ride;
-  const price = h("small", null, t("Agreed price: {price}", { price: money(ride.fare) }));
+  const price = h("small", null, priceLine(ride));
   if (state.coop) return h("div", { class: "lines" }, driverCard(ride), price);
   const looks = looksOf(vehicle) || (vehicle?.plate ? "" : t("The driver has not said which car it is"));
   const bike = h(

@@ -1,11 +1,12 @@
 // A ride that found no driver, was cancelled, or ended without a bill that both have signed.
-import { requestedAs } from "../actions/own-ride.js";
+import { lastRequested, requestedAs } from "../actions/own-ride.js";
 import { goTo } from "../actions/places.js";
 import { closeRide, endTrip } from "../actions/rider.js";
 import { afterRide } from "../coop/choices.js";
 import { callCoop } from "../coop/pieces.js";
 import { money } from "../money.js";
 import { heading } from "../parts.js";
+import { isDenied } from "../ride-states.js";
 import { claimPanel, mayAgree } from "../ride/claim.js";
 import { contactRow } from "../ride/messages.js";
 import { payPanel } from "../ride/pay.js";
@@ -19,6 +20,7 @@ import { problemButton } from "./problem.js";
 
 /** @import { RideJson } from "../schema.js" */
 /** @import { Screen } from "../screen.js" */
+/** @import { Place } from "../store.js" */
 
 /**
  * @param {RideJson} ride
@@ -27,16 +29,15 @@ import { problemButton } from "./problem.js";
 export function endedScreen(ride) {
   const { payment, details } = state;
   // A reload has forgotten the destination that was chosen.
-  const to = state.to ?? (ride.drop && { ...ride.drop, name: requestedAs(ride)?.drop || t("Destination") });
+  const to =
+    state.to ??
+    requestedAs(ride)?.to ??
+    (ride.drop && { ...ride.drop, name: requestedAs(ride)?.drop || t("Destination") });
   const owes = Boolean(ride.cost?.amount);
   const isOpenMatter = owes || Boolean(ride.claimed?.amount);
   const driver = !ride.no_match && !isOpenMatter && state.coop && afterRide(ride);
-  const again = () => {
-    closeRide();
-    if (to) goTo(to);
-  };
   const mayAskAgain = to && (ride.no_match || (ride.cancelled_by && !isOpenMatter));
-  const why = details?.refused ? refusal(details) : !isStopped(ride) && ride.no_match && reason(ride.no_match);
+  const why = details?.refused ? refusal(details) : !isStopped(ride) && ride.no_match && whyNoCar(ride.no_match);
   return {
     mayBeAboard: ride.history.some(one => one.state === "in_progress"),
     things: carsAround(),
@@ -44,7 +45,7 @@ export function endedScreen(ride) {
       heading("ended", title(ride)),
       claimPanel(ride, payment, details) ?? h("p", null, why || due(ride)),
       h("div", { class: "stack" }, isOpenMatter && payPanel(ride), isOpenMatter && contactRow(ride), driver),
-      mayAskAgain && h("button", { class: "main", onclick: again }, t("Look again")),
+      mayAskAgain && h("button", { class: "main", onclick: () => lookAgain(to) }, t("Look again")),
       ride.no_match && !isStopped(ride) && callCoop(),
       h("button", { class: !mayAskAgain && !mayAgree(ride, payment) && "main", onclick: endTrip }, t("Done")),
       isOpenMatter &&
@@ -59,6 +60,40 @@ export function endedScreen(ride) {
 }
 
 /**
+ * Whether the order has run out while its last ride has nothing to tell, as after a long absence.
+ * @param {RideJson | null} ride
+ */
+export const hasOrderLapsed = ride =>
+  state.order?.order_state === "failed" && (!ride || (ride.state === "cancelled" && !ride.claimed));
+
+/**
+ * No car is fetched for a rider who may have gone long ago.
+ * @returns {Screen}
+ */
+export function lapsedScreen() {
+  const to = state.to ?? lastRequested()?.to;
+  return {
+    things: carsAround(),
+    sheet: [
+      heading("lapsed", t("Do you still need a car?")),
+      state.ride?.cancelled_by === "driver" && h("p", { class: "caution" }, t("The driver has cancelled")),
+      h("p", null, t("No car is coming, and the search has stopped."), " ", t("It costs nothing.")),
+      h("button", { class: "main", onclick: () => lookAgain(to) }, t("Look again")),
+      h("button", { onclick: endTrip }, t("Done")),
+    ],
+  };
+}
+
+/** @param {Place | null} [to] */
+function lookAgain(to) {
+  closeRide();
+  if (to) goTo(to);
+}
+
+/** @param {Parameters<typeof reason>[0]} noMatch */
+const whyNoCar = noMatch => reason(noMatch, t("No free driver was near. The search has stopped."));
+
+/**
  * After a driver has cancelled, `cancelled_by` goes on naming that driver.
  * @param {RideJson} ride
  */
@@ -67,7 +102,7 @@ const isStopped = ride => ride.no_match && ride.state === "cancelled";
 /** @param {RideJson} ride */
 function title(ride) {
   if (ride.no_match) return isStopped(ride) ? t("You stopped asking") : t("No driver took the ride");
-  if (ride.state === "no_show") return t("You and the driver did not meet");
+  if (isDenied(ride) || ride.state === "no_show") return t("You and the driver did not meet");
   if (ride.cancelled_by === "driver") return t("The driver has cancelled");
   return ride.cancelled_by === "rider" ? t("You have cancelled") : t("The ride has ended");
 }

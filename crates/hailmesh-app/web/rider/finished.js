@@ -3,6 +3,7 @@ import { act } from "../actions.js";
 import { endTrip, rateRide } from "../actions/rider.js";
 import { money } from "../money.js";
 import { heading, icon } from "../parts.js";
+import { denyButton } from "../ride/claim.js";
 import { contactRow, unread } from "../ride/messages.js";
 import { payPanel } from "../ride/pay.js";
 import { openReceipt } from "../ride/record.js";
@@ -60,7 +61,12 @@ export function finishedScreen(ride) {
         ),
         [1, 2, 3, 4, 5].map(star),
       ),
-      h("div", { class: "stack" }, messages && unread(ride, messages) > 0 && contactRow(ride)),
+      h(
+        "div",
+        { class: "stack" },
+        messages && unread(ride, messages) > 0 && contactRow(ride),
+        denyButton(ride, state.details),
+      ),
       h(
         "div",
         { class: "row wrap rider-foot" },

@@ -4,12 +4,13 @@ import { compareScreen } from "../coop/hail.js";
 import { hasFare, isOpen, isSearching } from "../ride-states.js";
 import { state, trip } from "../store.js";
 import { askingScreen } from "./asking.js";
+import { aboardScreen, isAboardAsked } from "./aboard.js";
 import { billScreen, isBillOpen } from "./bill.js";
 import { cancelScreen } from "./cancel.js";
 import { carsScreen } from "./cars.js";
 import { changeScreen } from "./change.js";
 import { comingScreen } from "./coming.js";
-import { endedScreen } from "./ended.js";
+import { endedScreen, hasOrderLapsed, lapsedScreen } from "./ended.js";
 import { finishedScreen } from "./finished.js";
 import { passengerScreen } from "./passenger.js";
 import { pickScreen } from "./pick.js";
@@ -24,9 +25,11 @@ import { whereScreen } from "./where.js";
 /** @returns {Screen} */
 export function rideScreen() {
   const { ride, from, to } = state;
+  if (isSearching(ride) || (state.order?.order_state === "searching" && !isOpen(ride))) return askingScreen(ride);
+  if (hasOrderLapsed(ride)) return lapsedScreen();
   if (!ride && trip.picking) return pickScreen(trip.picking);
   if (!ride) return from && to && trip.seeks === "to" ? carsScreen(from, to) : whereScreen();
-  if (isSearching(ride)) return askingScreen(ride);
+  if (hasFare(ride) && isAboardAsked(ride)) return aboardScreen(ride);
   if (hasFare(ride) && isBillOpen(ride)) return billScreen(ride);
   if (isOpen(ride)) repeatLabels(ride);
   const aside = asideOf(ride);

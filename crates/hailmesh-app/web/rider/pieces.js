@@ -48,13 +48,17 @@ export function roughWarning() {
 /**
  * Why no car can be had.
  * @param {ExplainJson & Partial<NoMatchJson>} explain
+ * @param {string} withoutCars what to say if no car was heard
  */
-export function reason({ peers, passed_over: dear, heard, in_range: near, asked, excluded }) {
+export function reason(
+  { peers, passed_over: dear, heard, in_range: near, asked, excluded },
+  withoutCars = t("No free driver is near. The app goes on looking."),
+) {
   if (!peers) return t("You are not connected to others. Check your internet connection.");
   if (dear) return t("The other cars cost {price} or more.", { price: money(dear) });
   if (hailed() && asked) return t("Its driver did not take the ride.");
   if (hailed()) return t("It is not free, or the co-op does not vouch for it. Do not get in without a booking.");
-  if (!heard) return t("No free driver is near. The app goes on looking.");
+  if (!heard) return withoutCars;
   if (!near) return t("The nearest cars are too far away.");
   if (asked) return t("The drivers near you did not take it.");
   if (refusal(excluded)) return refusal(excluded);

@@ -1,0 +1,45 @@
+// The driver has started the ride without the right code, and only the rider knows who is in the car (P8.21).
+import { act, stepRide } from "../actions.js";
+import { denyBoarding } from "../actions/record.js";
+import { heading } from "../parts.js";
+import { isOpen } from "../ride-states.js";
+import { contactRow } from "../ride/messages.js";
+import { t } from "../say.js";
+import { setTrip, state, trip } from "../store.js";
+import { h } from "../view.js";
+import { carOnMap, vehicleRow } from "./car.js";
+
+/** @import { PricedRide } from "../ride-states.js" */
+/** @import { Screen } from "../screen.js" */
+
+/** @param {PricedRide} ride */
+export const isAboardAsked = ride =>
+  isOpen(ride) && state.details?.boarding === "drivers_word" && trip.aboardIn !== ride.agreement;
+
+/**
+ * @param {PricedRide} ride
+ * @returns {Screen}
+ */
+export function aboardScreen(ride) {
+  const confirm = async () => {
+    await stepRide("confirm-boarding");
+    if (!state.error) setTrip({ aboardIn: ride.agreement ?? "" });
+  };
+  const question = state.itinerary?.for_passenger ? t("Is the passenger in this car?") : t("Are you in this car?");
+  return {
+    mayBeAboard: true,
+    things: carOnMap(ride),
+    sheet: [
+      heading("aboard", question),
+      h("p", null, t("The driver has started the ride without the right code. If you say no, it costs you nothing.")),
+      vehicleRow(ride),
+      h(
+        "div",
+        { class: "pair" },
+        h("button", { disabled: state.busy, onclick: () => act(() => denyBoarding(ride)) }, t("No")),
+        h("button", { disabled: state.busy, onclick: confirm }, t("Yes")),
+      ),
+      h("div", { class: "stack" }, contactRow(ride)),
+    ],
+  };
+}

@@ -1,0 +1,86 @@
+"""The app's orders, with the nodes in the browsers: closed pages, drivers who cancel, and a wrong passenger.
+
+    python3 tests/web/orders.py PROGRAM FOLDER BUNDLE PICTURES [SCENARIO]
+
+FOLDER holds town.map, and cert.pem with key.pem. Exits with 1 at the first thing that is wrong.
+"""
+
+from evening import SOUTH, ask, order_with_a_number, tap
+from stops import SMALL
+from town import main
+
+# Seconds then stand for the ten minutes of an order.
+SHORTEN_DEADLINE = """() => {
+    const stringify = JSON.stringify;
+    JSON.stringify = (body, ...more) => stringify(body?.deadline_ms ? { ...body, deadline_ms: 8000 } : body, ...more);
+}"""
+
+
+def open_orders(rider):
+    return rider.ask("GET", "/v1/orders")["items"]
+
+
+def a_long_search(town):
+    relay = town.relay()
+    rider = town.phone(relay.link, viewport=SMALL)
+    rider.locate()
+    ask(rider, SOUTH)
+    rider.page.close()
+    rider.open()
+    rider.reads("A closed page cannot look for cars")
+    rider.look("orders-resumed")
+    for _ in range(2):
+        driver = town.driver(relay)
+        rider.boarding_code()
+        driver.run("offer", "--off")
+        driver.run("ride", "cancel")
+        rider.reads("The driver cancelled. The app looks for another car")
+    rider.fits_small(rider.find("button", "Stop asking"))
+    rider.look("orders-second-cancellation")
+    rider.press("Stop asking")
+    rider.press("^Done")
+    assert open_orders(rider) == []
+
+    rider.page.evaluate(SHORTEN_DEADLINE)
+    ask(rider, SOUTH)
+    (order,) = open_orders(rider)
+    rider.page.goto("about:blank")
+    town.driver(relay)
+    rider.until(f"Date.now() > Date.parse('{order['deadline']}')")
+    rider.open()
+    rider.sees("heading", "Do you still need a car")
+    assert open_orders(rider) == []
+    rider.look("orders-lapsed")
+    rider.press("Look again")
+    rider.press("Ask for this ride")
+    rider.sees("heading", "^Your car is")
+
+
+def a_wrong_passenger(town):
+    _, driver, ride = order_with_a_number(town)
+    rider = ride.rider
+    driver.press("Take this ride")
+    wrong_code = "111111" if rider.boarding_code() == "000000" else "000000"
+    rider.page.close()
+    tap(driver, "I am here")
+    driver.find("textbox", "Boarding code").fill(wrong_code)
+    driver.press("Start the ride")
+    driver.press("Drive without it")
+    driver.reads("Only you have signed the start")
+    driver.look("orders-on-his-word")
+    rider.open()
+    rider.sees("heading", "Are you in this car")
+    rider.fits_small(rider.find("button", "^No$"), rider.find("button", "^Yes$"))
+    rider.look("orders-aboard")
+    rider.press("^No$")
+    driver.reads("You have the wrong passenger")
+    driver.look("orders-wrong-passenger")
+    rider.reads("The app looks for another")
+    rider.look("orders-after-the-no")
+    for phone in (driver, rider):
+        (first,) = (one for one in phone.ask("GET", "/v1/rides")["items"] if one["agreement"])
+        assert (first["state"], first["claimed"]) == ("cancelled", None)
+
+
+if __name__ == "__main__":
+    main([a_long_search, a_wrong_passenger], __doc__)

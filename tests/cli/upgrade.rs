@@ -28,7 +28,14 @@ pub(crate) fn unpack(place: &Place, release: &str, role: &str) -> String {
 
 fn files(home: &str) -> BTreeMap<PathBuf, Vec<u8>> {
     let paths = fs::read_dir(home).expect("a folder").map(|entry| entry.expect("an entry").path());
-    paths.map(|path| (path.clone(), fs::read(path).expect("read"))).collect()
+    let read = |path: PathBuf| {
+        if path.is_dir() {
+            files(&text(&path))
+        } else {
+            [(path.clone(), fs::read(path).expect("read"))].into()
+        }
+    };
+    paths.flat_map(read).collect()
 }
 
 /// What `doctor` says about the store: the result, a colon and the detail.

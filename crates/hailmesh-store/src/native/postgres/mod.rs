@@ -233,7 +233,7 @@ impl Backend for Postgres {
         &self.what
     }
 
-    async fn connect(&self, _first: bool) -> Result<Session, Error> {
+    async fn connect(&self, _first: bool, _identity: &[u8; 32]) -> Result<Session, Error> {
         let mut session = self.dial(self.timeout).await?;
         match self.prepare(&mut session).await {
             Ok(()) => Ok(session),

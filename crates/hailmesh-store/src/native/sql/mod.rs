@@ -140,8 +140,12 @@ pub(crate) trait Backend: Send + Sync {
     }
 
     /// Connects, takes the lock and brings the schema up to date. `first` is false when an
-    /// earlier connection was lost: then the database must exist already.
-    fn connect(&self, first: bool) -> impl Future<Output = Result<Self::Connection, Error>> + Send;
+    /// earlier connection was lost: then the database must exist already. The journal of another identity is not migrated.
+    fn connect(
+        &self,
+        first: bool,
+        identity: &[u8; 32],
+    ) -> impl Future<Output = Result<Self::Connection, Error>> + Send;
 }
 
 /// With less free space than this the store accepts no new promises; open rides need the
@@ -181,7 +185,7 @@ struct Session<C> {
 
 impl<B: Backend> Database<B> {
     pub(crate) async fn open(backend: B, identity: [u8; 32]) -> Result<Self, Error> {
-        let mut connection = backend.connect(true).await?;
+        let mut connection = backend.connect(true, &identity).await?;
         match enter(&mut connection, backend.what(), &identity).await {
             Ok(epoch) => {
                 let session =
@@ -339,7 +343,7 @@ impl<B: Backend> Database<B> {
         }
         session.in_transaction = false;
         if session.connection.is_none() {
-            let mut connection = self.backend.connect(false).await?;
+            let mut connection = self.backend.connect(false, &self.identity).await?;
             match entered(&mut connection, self.backend.what(), &self.identity).await {
                 Ok(epoch) if epoch == session.epoch => session.connection = Some(connection),
                 other => {
@@ -455,17 +459,28 @@ async fn enter<C: Connection>(connection: &mut C, what: &str, identity: &[u8; 32
     }
 }
 
-/// Checks the identity of a journal and returns its opening count.
-async fn entered<C: Connection>(connection: &mut C, what: &str, identity: &[u8; 32]) -> Result<u64, Error> {
-    let corrupt = |detail: &str| Error::Corrupt { what: what.to_owned(), detail: detail.to_owned() };
-    let stored = read::meta(connection, "identity").await?.ok_or_else(|| corrupt("it names no identity"))?;
-    if stored != identity {
-        let short = |key: &[u8]| key.iter().take(4).map(|byte| format!("{byte:02x}")).collect();
-        return Err(Error::OtherIdentity {
+/// Fails if a journal belongs to another identity. Returns whether it names one.
+pub(crate) async fn check_identity<C: Connection>(
+    connection: &mut C,
+    what: &str,
+    identity: &[u8; 32],
+) -> Result<bool, Error> {
+    let short = |key: &[u8]| key.iter().take(4).map(|byte| format!("{byte:02x}")).collect();
+    match read::meta(connection, "identity").await? {
+        Some(stored) if stored != identity => Err(Error::OtherIdentity {
             what: what.to_owned(),
             stored: short(&stored),
             given: short(identity),
-        });
+        }),
+        stored => Ok(stored.is_some()),
+    }
+}
+
+/// Checks the identity of a journal and returns its opening count.
+async fn entered<C: Connection>(connection: &mut C, what: &str, identity: &[u8; 32]) -> Result<u64, Error> {
+    let corrupt = |detail: &str| Error::Corrupt { what: what.to_owned(), detail: detail.to_owned() };
+    if !check_identity(connection, what, identity).await? {
+        return Err(corrupt("it names no identity"));
     }
     let count = read::meta(connection, "openings").await?.ok_or_else(|| corrupt("it counts no openings"))?;
     let count = count.as_slice().try_into().map_err(|_| corrupt("its count of openings is no number"))?;

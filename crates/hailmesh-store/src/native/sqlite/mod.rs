@@ -18,7 +18,7 @@ use sqlx::{AssertSqlSafe, Column, ConnectOptions, Row as _, Sqlite as Dialect, T
 
 use crate::native::migrations::{self, Migrations};
 use crate::native::sql::{
-    Backend, Cell, Connection, Execute, Format, OwnedValue, Row, Script, Value, first_release,
+    Backend, Cell, Connection, Execute, Format, OwnedValue, Row, Script, Value, check_identity, first_release,
 };
 use crate::{Error, StoreUrl};
 
@@ -240,7 +240,7 @@ impl Backend for Sqlite {
         free_bytes(&self.path)
     }
 
-    async fn connect(&self, first: bool) -> Result<File, Error> {
+    async fn connect(&self, first: bool, identity: &[u8; 32]) -> Result<File, Error> {
         let mut bytes = self.size()?;
         if bytes.is_none() && first {
             self.create().await?;
@@ -254,6 +254,9 @@ impl Backend for Sqlite {
         let mut file = self.connect_to(&self.path).await?;
         let usable = async {
             let format = self.examine(&mut file, bytes, has_log).await?;
+            if format != Format::Empty {
+                check_identity(&mut file, &self.what, identity).await?;
+            }
             self.migrate(&mut file, format).await
         };
         let usable = usable.await;
@@ -490,7 +493,7 @@ mod tests {
     async fn every_commit_is_synced_and_the_file_is_locked() {
         let folder = tempfile::tempdir().expect("a folder");
         let journal = Sqlite::new(&folder.path().join("x.db"), Some(1 << 20)).expect("a path");
-        let mut file = journal.connect(true).await.expect("opened");
+        let mut file = journal.connect(true, &[0; 32]).await.expect("opened");
         let number = |number| vec![vec![Cell::Int(number)]];
         let text = |text: &str| vec![vec![Cell::Text(text.to_owned())]];
         for (pragma, expected) in [
@@ -514,10 +517,10 @@ mod tests {
         let path = folder.path().join("x.db");
         let journal = Sqlite::new(&path, None).expect("a path");
         fs::write(journal.beside(&format!(".new-{}", std::process::id())), "half").expect("written");
-        journal.connect(true).await.expect("opened").close().await;
+        journal.connect(true, &[0; 32]).await.expect("opened").close().await;
         fs::remove_file(&path).expect("removed");
         // But an open store does not create its file again when it is missing.
-        let error = journal.connect(false).await.err();
+        let error = journal.connect(false, &[0; 32]).await.err();
         assert!(matches!(error, Some(Error::Corrupt { .. })), "{error:?}");
         assert!(!path.exists());
     }

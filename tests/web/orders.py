@@ -6,6 +6,7 @@ FOLDER holds town.map, and cert.pem with key.pem. Exits with 1 at the first thin
 """
 
 from evening import SOUTH, ask, order_with_a_number, tap
+from playwright.sync_api import expect
 from stops import SMALL
 from town import main
 
@@ -67,6 +68,7 @@ def a_wrong_passenger(town):
     driver.press("Start the ride")
     driver.press("Drive without it")
     driver.reads("Only you have signed the start")
+    driver.fits_small(driver.find("button", "Cancel ride"))
     driver.look("orders-on-his-word")
     rider.open()
     rider.sees("heading", "Are you in this car")
@@ -74,6 +76,7 @@ def a_wrong_passenger(town):
     rider.look("orders-aboard")
     rider.press("^No$")
     driver.reads("You have the wrong passenger")
+    expect(driver.find("button", "Finish the ride")).to_be_hidden()
     driver.look("orders-wrong-passenger")
     rider.reads("The app looks for another")
     rider.look("orders-after-the-no")

@@ -44,6 +44,10 @@ export const complaints = ride =>
 export const topLine = (ride, end) => h("div", { class: "row ends drive-top" }, h("small", null, priceLine(ride)), end);
 
 /** @param {RideJson} ride */
+export const cancelButton = ride =>
+  h("button", { class: "stop", onclick: () => askFirst(ride, "cancel") }, t("Cancel ride"));
+
+/** @param {RideJson} ride */
 export const endAlone = ride =>
   h("button", { class: "stop", onclick: () => askFirst(ride, "end") }, t("End without agreement"));
 
@@ -81,13 +85,12 @@ export function place(point, label, when) {
  */
 export function passenger(ride, when, title) {
   const { name, note } = ride.contact ?? {};
-  const cancel = h("button", { class: "stop", onclick: () => askFirst(ride, "cancel") }, t("Cancel ride"));
   const key = ride.state === "arrived" ? "board" : "pickup";
   const where = place(ride.pickup, state.messages?.pickup, when);
   return h(
     "div",
     { key, class: "stack drive-ride" },
-    topLine(ride, cancel),
+    topLine(ride, cancelButton(ride)),
     heading(key, title ?? (name ? t("Pick up {name}", { name }) : t("Pick up your rider"))),
     bookedTimeAndStops(),
     key === "pickup" && where,

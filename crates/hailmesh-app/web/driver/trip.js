@@ -14,6 +14,7 @@ import { h } from "../view.js";
 import { arrival } from "./directions.js";
 import { onTheWay } from "./on-map.js";
 import {
+  cancelButton,
   declinedBill,
   driveOn,
   endAlone,
@@ -24,7 +25,7 @@ import {
   topLine,
   troubles,
 } from "./pieces.js";
-import { askFirst, askIfFar } from "./question.js";
+import { askIfFar } from "./question.js";
 import { isOff } from "./tap-guard.js";
 
 /** @import { PricedRide } from "../ride-states.js" */
@@ -59,7 +60,7 @@ export function tripScreen(ride) {
       h(
         "div",
         { key: "trip", class: "stack drive-ride aboard" },
-        topLine(ride, isDeclined && endAlone(ride)),
+        topLine(ride, isDeclined ? endAlone(ride) : state.details?.unconfirmed && cancelButton(ride)),
         heading("driving", isAboutSum && !shownNotices().some(isOfDeclinedBill) ? declinedBill() : task()),
         isAboutSum && h("p", null, t("Talk it over, and send another one.")),
         driveOn(ride),
@@ -67,9 +68,6 @@ export function tripScreen(ride) {
         state.details?.unconfirmed && h("small", null, t("Only you have signed the start of this ride.")),
         contactRow(ride),
         troubles(ride),
-        state.details?.unconfirmed &&
-          !isDeclined &&
-          h("button", { class: "stop", onclick: () => askFirst(ride, "cancel") }, t("Cancel ride")),
         !isDeclined && previousStop(),
         unpaidRow(),
       ),

@@ -47,6 +47,10 @@ export function askingScreen(ride) {
           backend.isInBrowser &&
           h("p", { class: "soft" }, t("Keep this page in front."), " ", t("A closed page cannot look for cars.")),
         !isAsking && callCoop(),
+      ),
+      h(
+        "div",
+        { key: "foot", class: "stack rider-foot" },
         h("button", { key: "stop", disabled: state.busy, onclick: stopSearch }, t("Stop asking")),
       ),
     ],

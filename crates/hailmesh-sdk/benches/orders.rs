@@ -1,4 +1,4 @@
-//! What an order costs after 10,000 others: its placing, its repetition and its cancellation, with files in memory.
+//! What an order costs after 10,000 others: its placing, its repetition and its cancellation, with the journal in memory.
 
 use std::time::Instant;
 

@@ -91,13 +91,17 @@ fn run(seed: u64) {
 
 #[test]
 fn no_order_ends_without_a_ride() {
-    for_each_seed(run);
+    for_each_seed(300, run);
 }
 
-fn for_each_seed(run: fn(u64)) {
-    let count = if std::env::var_os("HAILMESH_TEST_ALL").is_some() { 300 } else { 12 };
-    let one = std::env::var("HAILMESH_FAULT_SEED").map(|seed| seed.parse().expect("a number"));
-    let seeds = one.map_or(0..count, |seed| seed..seed + 1);
+/// `HAILMESH_FAULT_SEED` names one seed, or a range such as `0..300`.
+fn for_each_seed(full_count: u64, run: fn(u64)) {
+    let count = if std::env::var_os("HAILMESH_TEST_ALL").is_some() { full_count } else { 12 };
+    let number = |text: &str| text.parse::<u64>().expect("a number");
+    let seeds = std::env::var("HAILMESH_FAULT_SEED").map_or(0..count, |text| match text.split_once("..") {
+        Some((from, to)) => number(from)..number(to),
+        None => number(&text)..number(&text) + 1,
+    });
     let failed: Vec<u64> = seeds.filter(|seed| std::panic::catch_unwind(|| run(*seed)).is_err()).collect();
     assert!(failed.is_empty(), "these seeds have failed: {failed:?}");
 }

@@ -264,5 +264,5 @@ fn run(seed: u64) {
 
 #[test]
 fn each_order_ends_as_its_passengers_trip_did() {
-    for_each_seed(run);
+    for_each_seed(100, run);
 }

@@ -85,6 +85,9 @@ struct Pair {
     shown_ms: u64,
     /// The driver has declined or cancelled.
     declined_ms: u64,
+    is_firm: bool,
+    /// Firm rides that the rider has cancelled or missed.
+    left_rides: u32,
 }
 
 #[derive(Default)]
@@ -94,8 +97,6 @@ pub(crate) struct Dealings {
     wanted: BTreeMap<u32, (u32, u64)>,
     /// When each rider has last become firm.
     firm_ms: BTreeMap<u32, u64>,
-    /// For each car, its ACCEPTs that have led to no ride, with their riders.
-    holds: BTreeMap<u32, Vec<(Vec<u8>, u32)>>,
     stories: BTreeMap<u32, VecDeque<Step>>,
 }
 
@@ -108,7 +109,14 @@ impl Dealings {
             }
         }
         match message {
-            Message::Statement(Kind::Ack) => _ = self.firm_ms.insert(to, at_ms),
+            Message::Statement(Kind::Ack) => {
+                self.firm_ms.insert(to, at_ms);
+                self.pairs.entry((to, from)).or_default().is_firm = true;
+            }
+            Message::Void(Outcome::RiderReleased | Outcome::NoShowClaimed) => {
+                let pair = self.pairs.entry((to, from)).or_default();
+                pair.left_rides += u32::from(std::mem::take(&mut pair.is_firm));
+            }
             Message::Wait => self.pairs.entry((to, from)).or_default().shown_ms = at_ms,
             Message::Refusal(RejectReason::Policy) | Message::Void(Outcome::DriverCancelled) => {
                 self.pairs.entry((to, from)).or_default().declined_ms = at_ms;
@@ -149,38 +157,13 @@ impl Dealings {
         self.pair(rider, car).shown_ms
     }
 
-    /// Counts a car's refusal as its driver's no if this rider and another at its address, or four there, have
-    /// kept it for nothing (P20.2).
-    pub(crate) fn excuse_refusal(
-        &mut self,
-        at_ms: u64,
-        rider: u32,
-        car: u32,
-        shares_address: impl Fn(u32) -> bool,
-    ) -> bool {
-        let wasted = self.holds.get(&car).into_iter().flatten().filter(|(_, holder)| shares_address(*holder));
-        let is_among_them = wasted.clone().any(|(_, holder)| *holder == rider);
-        let is_excused = wasted.count() >= if is_among_them { 2 } else { 4 };
-        if is_excused {
-            self.pairs.entry((rider, car)).or_default().declined_ms = at_ms;
+    /// Counts a car's refusal as its driver's no if this very rider has left it twice after an agreement (P20.2).
+    pub(crate) fn excuse_refusal(&mut self, at_ms: u64, rider: u32, car: u32) -> bool {
+        let pair = self.pairs.entry((rider, car)).or_default();
+        if pair.left_rides >= 2 {
+            pair.declined_ms = at_ms;
         }
-        is_excused
-    }
-
-    /// Notes which rider holds a slot of a car, until it boards.
-    pub(crate) fn note_hold(&mut self, car: u32, rider: u32, frame: &[u8]) {
-        match Frame::peek_kind(frame) {
-            Some(Kind::Accept) => {
-                let holds = self.holds.entry(car).or_default();
-                if holds.iter().all(|(accept, _)| accept != frame) {
-                    holds.push((frame.to_vec(), rider));
-                }
-            }
-            Some(Kind::Boarded) => {
-                _ = self.holds.entry(car).or_default().pop_if(|(_, holder)| *holder == rider)
-            }
-            _ => {}
-        }
+        pair.left_rides >= 2
     }
 
     fn pair(&self, rider: u32, car: u32) -> Pair {

@@ -4,6 +4,7 @@
 //! |---|---|
 //! | served | a fitting free car could come well in time, and the rider has neither a car nor that driver's answer |
 //! | near | the agreed car is over three minutes farther than such a car |
+//! | used | a free car stays free for 150 s while reachable riders want it, whatever their competition and their line |
 //! | unharmed | in a town without attackers, a defence refuses or blames a node, or a limit drops its offer |
 //! | settled | the two sides of a ride keep different endings or sums, or its driver cannot record a payment |
 //!
@@ -22,6 +23,8 @@ use crate::roads::{Junction, Roads};
 
 /// How long two reachable nodes may take to find each other, milliseconds.
 pub(crate) const GRACE_MS: u64 = 30_000;
+/// How long a car may stay free while riders want it, milliseconds.
+const UNUSED_MAX_MS: u64 = 150_000;
 /// How much farther than another free car the agreed one may be, milliseconds.
 const FARTHER_MAX_MS: u64 = 180_000;
 /// A drive or a fare is well within a limit if it takes at most this share of it.
@@ -40,7 +43,9 @@ pub(crate) struct Car {
     /// The cell of its last offer.
     pub(crate) cell: Cell,
     /// Whether its driver is online and has no ride.
-    pub(crate) is_free: bool,
+    pub(crate) is_idle: bool,
+    /// Whether the car is held or firm.
+    pub(crate) is_bound: bool,
     /// Since when its node runs and has a signal; in the future while it does not.
     pub(crate) reachable_ms: u64,
 }
@@ -52,6 +57,8 @@ pub(crate) struct Order {
     pub(crate) request: RideRequest,
     /// Whether the host has other orders, which compete as other riders do.
     pub(crate) is_parallel: bool,
+    /// Whether the host's line is congested. Only *used* holds then.
+    pub(crate) is_congested: bool,
     /// As [`Car::reachable_ms`].
     pub(crate) reachable_ms: u64,
     /// The host of the agreed car.
@@ -79,6 +86,8 @@ pub(crate) struct Service {
     pub(crate) dealings: Dealings,
     /// Since when each free car has been free.
     free_ms: BTreeMap<u32, u64>,
+    /// Since when each idle car has been wanted by some order, without a break.
+    wanted_ms: BTreeMap<u32, u64>,
     /// Since when each order has been without a car; none for one that has a car.
     waiting_ms: BTreeMap<OrderKey, Option<u64>>,
     /// The checks that have failed for a host. Each is reported once.
@@ -86,18 +95,21 @@ pub(crate) struct Service {
 }
 
 impl Service {
-    /// Checks *served* for the orders that wait, and *near* for those that have got a car since the last look.
+    /// Checks *served* and *used* for the orders that wait, and *near* for those that have got a car since the last look.
     pub(crate) fn look(&mut self, now_ms: u64, town: &Town<'_>, cars: &BTreeMap<u32, Car>, orders: &[Order]) {
-        let free = cars.iter().filter(|(_, car)| car.is_free);
+        let free = cars.iter().filter(|(_, car)| car.is_idle && !car.is_bound);
         self.free_ms =
             free.map(|(host, _)| (*host, self.free_ms.get(host).copied().unwrap_or(now_ms))).collect();
         let before = std::mem::take(&mut self.waiting_ms);
+        let mut wanted = BTreeSet::new();
         for order in orders {
             let pickup = town.roads.snap(order.request.from.0);
             let key = (order.host, order.placed_ms, pickup);
             let waiting_ms = before.get(&key).copied().unwrap_or(Some(now_ms));
             let case = Case { service: self, town, cars, order, pickup, now_ms };
+            wanted.extend(case.wanted_cars());
             let fault = match (waiting_ms, order.car) {
+                _ if order.is_congested => None,
                 (Some(since_ms), None) => case.unserved(since_ms).map(|what| ("served", what)),
                 (Some(_), Some(car)) => case.passed_over(car).map(|what| ("near", what)),
                 (None, _) => None,
@@ -106,6 +118,22 @@ impl Service {
                 self.fail(now_ms, check, order.host, &what);
             }
             self.waiting_ms.insert(key, order.car.is_none().then(|| waiting_ms.unwrap_or(now_ms)));
+        }
+        self.check_used(now_ms, &wanted);
+    }
+
+    fn check_used(&mut self, now_ms: u64, wanted: &BTreeSet<u32>) {
+        self.wanted_ms.retain(|car, _| wanted.contains(car));
+        for car in wanted {
+            let unused_ms = now_ms - *self.wanted_ms.entry(*car).or_insert(now_ms);
+            if unused_ms >= UNUSED_MAX_MS {
+                self.fail(
+                    now_ms,
+                    "used",
+                    *car,
+                    &format!("has been free and wanted for {} s", unused_ms / 1_000),
+                );
+            }
         }
     }
 
@@ -160,6 +188,21 @@ impl Case<'_> {
         let (host, car) = self.able_cars().find(|(_, car)| is_far_better(car))?;
         let [agreed_s, nearer_s] = [agreed, car].map(|car| self.drive_ms(car) / 1_000);
         Some(format!("has car {agreed_host}, {agreed_s} s away, while car {host} is free {nearer_s} s away"))
+    }
+
+    /// The idle cars that could serve a waiting order. A driver who decides has answered once its phone may have rung.
+    fn wanted_cars(&self) -> impl Iterator<Item = u32> {
+        let Order { host: rider, placed_ms, reachable_ms, car: agreed, .. } = *self.order;
+        let dealings = &self.service.dealings;
+        self.cars.iter().filter_map(move |(&host, car)| {
+            let has_answered = || {
+                dealings.has_declined(rider, host, placed_ms)
+                    || car.terms.accept_mode == AcceptMode::Ask && dealings.shown_ms(rider, host) >= placed_ms
+            };
+            let can_meet =
+                agreed.is_none() && car.is_idle && reachable_ms.max(car.reachable_ms) <= self.now_ms;
+            (can_meet && !has_answered() && self.is_in_time(car) && self.fits(car)).then_some(host)
+        })
     }
 
     /// The cars that could serve the order, and have not answered it.

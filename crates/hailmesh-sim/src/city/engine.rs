@@ -27,6 +27,7 @@ use self::relay::Relays;
 use self::sample::SAMPLE_INTERVAL_MS;
 use self::service::ServiceLog;
 use self::workers::{Worker, run_window};
+use super::crowd::{CONNECTION_BYTES, Line};
 use super::driver::DriverPerson;
 use super::fault::FaultCounts;
 use super::host::{Arrival, Host, Outgoing, OutgoingKind, Person, RELAY_HOST};
@@ -217,6 +218,8 @@ struct Engine {
     /// In runs with the checks of service.
     service: Option<Box<ServiceLog>>,
     relays: Relays,
+    /// The line of a crowd: from its phones, and to them.
+    lines: [Line; 2],
 }
 
 impl Engine {
@@ -256,6 +259,7 @@ impl Engine {
             rides: Vec::new(),
             fault_log: shared.settings.faults.as_ref().map(|_| Box::default()),
             service: shared.options.checks_service.then(Box::default),
+            lines: Default::default(),
             relays: Relays::new(&shared),
             shared,
         }
@@ -470,11 +474,14 @@ impl Engine {
         self.peers.get(&host).copied().unwrap_or_else(|| PeerKey::from_bytes([0; 32]))
     }
 
-    /// Connects two hosts that are not connected. Returns how long that takes.
+    /// Connects two hosts that are not connected. Returns how long that takes, apart from the queues of a line.
     fn connect(&mut self, shards: &mut [Shard], at_ms: u64, from: u32, to: u32) -> u64 {
-        if !self.connected.entry(from).or_default().insert(to) {
+        if self.connected.get(&from).is_some_and(|others| others.contains(&to)) {
             return 0;
         }
+        let queued = [[from, to], [to, from]].map(|ends| self.queue_ms(ends, at_ms, CONNECTION_BYTES));
+        let [Some(there_ms), Some(back_ms)] = queued else { return 0 };
+        self.connected.entry(from).or_default().insert(to);
         self.connected.entry(to).or_default().insert(from);
         self.met(at_ms, from, to);
         let (least, most) = self.shared.settings.latency_ms;
@@ -483,8 +490,9 @@ impl Engine {
         let crossings = if self.shared.options.is_relayed { 4 } else { 2 };
         let trip: u64 = (0..crossings).map(|_| u64::from(draws.between(least, most))).sum();
         let (here, there) = (self.peer(from), self.peer(to));
-        self.deliver(shards, at_ms + trip, from, Arrival::Connected { peer: there, host: to });
-        self.deliver(shards, at_ms + trip, to, Arrival::Connected { peer: here, host: from });
+        let connected_ms = at_ms + trip + there_ms.max(back_ms);
+        self.deliver(shards, connected_ms, from, Arrival::Connected { peer: there, host: to });
+        self.deliver(shards, at_ms + trip + there_ms, to, Arrival::Connected { peer: here, host: from });
         trip
     }
 

@@ -6,6 +6,7 @@ use std::ops::Range;
 use hailmesh_market::Input;
 use hailmesh_types::PeerKey;
 
+use super::crowd::Crowd;
 use super::engine::WARM_UP_MS;
 use super::host::{Host, RELAY_HOST};
 use super::link::Draws;
@@ -39,13 +40,18 @@ pub(super) struct Everyday {
     pub(super) outages: f64,
     /// The share of the pickups at which another person gets in, and the driver starts without a code.
     pub(super) wrong_passengers: f64,
+    pub(super) crowd: Option<Crowd>,
 }
 
 impl fmt::Display for Everyday {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { automatic, cancelled, gaps, vanishing, addresses, outages, wrong_passengers } = self;
+        let Self { automatic, cancelled, gaps, vanishing, addresses, outages, wrong_passengers, crowd } =
+            self;
         write!(f, "automatic {automatic}, cancelled {cancelled}, gaps {gaps}, vanishing {vanishing}")?;
         write!(f, ", outages {outages}, wrong passengers {wrong_passengers}")?;
+        if let Some(Crowd { riders, kbit_s, .. }) = crowd {
+            write!(f, ", a crowd of {riders} at {kbit_s} kbit/s")?;
+        }
         addresses.map_or(Ok(()), |count| write!(f, ", {count} addresses"))
     }
 }
@@ -137,6 +143,12 @@ impl Shared {
     fn any_time_of(&self, host: u32, draws: &mut Draws) -> u64 {
         let life = self.order_ms(host).map_or(0..self.evening_ms(), |ms| ms..ms + self.patience_ms);
         life.start + draws.next() % (life.end - life.start)
+    }
+
+    /// The crowd whose line and address a host shares.
+    pub(super) fn crowd_of(&self, host: u32) -> Option<&Crowd> {
+        let crowd = self.options.everyday.as_ref()?.crowd.as_ref()?;
+        crowd.includes(self.order_ms(host)? - WARM_UP_MS).then_some(crowd)
     }
 
     /// When the rider of a host orders; none for a car.

@@ -20,6 +20,7 @@
 
 mod cash;
 mod clock;
+mod crowd;
 mod decoded;
 mod driver;
 mod engine;

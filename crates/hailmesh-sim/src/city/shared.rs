@@ -121,6 +121,7 @@ impl Shared {
 
     /// Where the connections of a host come from. A relay names each address behind it by a key (P15.14).
     pub(super) fn origin(&self, host: u32) -> Origin {
+        let host = if self.crowd_of(host).is_some() { self.fleet } else { host };
         let host =
             self.options.everyday.and_then(|everyday| everyday.addresses).map_or(host, |count| host % count);
         if !self.options.is_relayed {

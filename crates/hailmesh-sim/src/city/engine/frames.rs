@@ -5,6 +5,7 @@ use hailmesh_types::PeerKey;
 
 use super::Engine;
 use crate::checker::Fate;
+use crate::city::crowd::{Line, bytes_on_line};
 use crate::city::host::{Arrival, EXCHANGE_TIMEOUT_MS, RELAY_HOST};
 use crate::city::link::{frame_delays, is_cut};
 use crate::city::shard::Shard;
@@ -47,7 +48,8 @@ impl Engine {
         let delays = frame_delays(self.shared.at(at_ms), &mut draws);
         let late = self.shared.late_ms(from, host, at_ms, &mut draws);
         self.was_late(late);
-        let arrivals = delays.map(|delay| Some(leaves_ms + wait_ms + u64::from(delay? + late)));
+        let queue_ms = self.queue_ms([from, host], at_ms, bytes_on_line(&frame));
+        let arrivals = delays.map(|delay| Some(leaves_ms + wait_ms + queue_ms? + u64::from(delay? + late)));
         self.sent(from, host, at_ms, cut, &arrivals);
         let mut heard = false;
         for arrives_ms in arrivals.into_iter().flatten().filter(|_| !cut) {
@@ -84,7 +86,8 @@ impl Engine {
         let delay = frame_delays(self.shared.at(at_ms), &mut draws)[0];
         let late = self.shared.late_ms(from, to, at_ms, &mut draws);
         self.was_late(late);
-        let arrives_ms = delay.map(|delay| at_ms + wait_ms + u64::from(delay + late));
+        let queue_ms = self.queue_ms([from, to], at_ms, bytes_on_line(&frame));
+        let arrives_ms = delay.and_then(|delay| Some(at_ms + wait_ms + queue_ms? + u64::from(delay + late)));
         self.sent(from, to, at_ms, cut, &[arrives_ms]);
         let Some(arrives_ms) = arrives_ms.filter(|_| !cut) else {
             self.note_answer(at_ms, exchange, from, &frame, Fate::Lost);
@@ -101,10 +104,14 @@ impl Engine {
     fn ask_relay(&mut self, shards: &mut [Shard], at_ms: u64, exchange: Exchange, frame: Vec<u8>) {
         let Exchange { asker, run, ask, peer } = exchange;
         let wait_ms = self.shared.signal_wait_ms([asker; 2], at_ms);
-        let answer = wait_ms.and_then(|_| {
-            self.relays.answer(at_ms, peer, (self.peer(asker), self.shared.origin(asker)), frame)
+        let answered = wait_ms.and_then(|wait_ms| {
+            let there_ms = self.queue_ms([asker, RELAY_HOST], at_ms, bytes_on_line(&frame))?;
+            let answer =
+                self.relays.answer(at_ms, peer, (self.peer(asker), self.shared.origin(asker)), frame)?;
+            let back_ms = self.queue_ms([RELAY_HOST, asker], at_ms, bytes_on_line(&answer))?;
+            Some((wait_ms + there_ms.max(back_ms), answer))
         });
-        let Some((wait_ms, frame)) = wait_ms.zip(answer) else {
+        let Some((wait_ms, frame)) = answered else {
             return self.time_out(shards, at_ms, exchange);
         };
         self.count_frame(&frame);
@@ -128,6 +135,14 @@ impl Engine {
 
     fn fail(&self, shards: &mut [Shard], at_ms: u64, Exchange { asker, run, ask, peer }: Exchange) {
         self.deliver(shards, at_ms, asker, Arrival::Failed { run, ask, peer });
+    }
+
+    /// How long bytes from one host to another take on a crowd's line; none if a full queue drops them.
+    pub(super) fn queue_ms(&mut self, ends: [u32; 2], at_ms: u64, bytes: usize) -> Option<u64> {
+        let cross = |(line, host): (&mut Line, u32)| {
+            self.shared.crowd_of(host).map_or(Some(0), |crowd| line.carry(crowd, host, at_ms, bytes))
+        };
+        self.lines.iter_mut().zip(ends).map(cross).sum()
     }
 
     /// The time of one message between two hosts.

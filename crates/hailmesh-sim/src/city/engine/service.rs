@@ -75,7 +75,8 @@ impl Engine {
             at: driver.set_out_from(&self.shared, at_ms),
             terms,
             cell,
-            is_free: driver.is_free() && !self.checker.bookings.is_bound(host.id),
+            is_idle: driver.is_free(),
+            is_bound: self.checker.bookings.is_bound(host.id),
             reachable_ms: self.reachable_ms(host, at_ms),
         })
     }
@@ -96,6 +97,8 @@ impl Engine {
         Some(Order {
             host: host.id,
             is_parallel: false,
+            is_congested: shared.crowd_of(host.id).is_some()
+                && self.lines.iter().any(|line| line.is_congested(at_ms)),
             placed_ms: rider.outcome.requested_ms,
             request: shared.order(rider.request, patience).request,
             reachable_ms: self.reachable_ms(host, at_ms),
@@ -111,7 +114,6 @@ impl Engine {
     /// Notes the frame that begins an exchange.
     pub(super) fn note_request(&mut self, at_ms: u64, exchange: Exchange, to: u32, frame: &[u8], fate: Fate) {
         let Some(log) = self.service.as_mut() else { return };
-        log.checks.dealings.note_hold(exchange.asker, to, frame);
         // A node counts its exchanges anew after a restart.
         log.repeated.remove(&(exchange.asker, exchange.ask));
         if let Some(message) = Message::of(frame) {
@@ -133,13 +135,11 @@ impl Engine {
         fate: Fate,
     ) {
         let Some(log) = self.service.as_mut() else { return };
-        log.checks.dealings.note_hold(from, exchange.asker, frame);
         let is_repeated = log.repeated.contains_key(&(exchange.asker, exchange.ask));
         let Some(message) = Message::of(frame).filter(|_| !is_repeated) else { return };
         log.checks.dealings.note(Step { at_ms, from, to: exchange.asker, message, fate });
-        let shares_address = |host| self.shared.origin(host) == self.shared.origin(exchange.asker);
         if message == Message::Refusal(RejectReason::Rate)
-            && !log.checks.dealings.excuse_refusal(at_ms, exchange.asker, from, shares_address)
+            && !log.checks.dealings.excuse_refusal(at_ms, exchange.asker, from)
         {
             self.harmed(at_ms, exchange.asker, &format!("is refused by a limit of host {from}"));
         }

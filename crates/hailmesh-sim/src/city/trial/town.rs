@@ -7,6 +7,7 @@ use hailmesh_market::Config;
 
 use super::{RECOVERY_MS, Trial, faults, pick};
 use crate::checker::settlement::SETTLING_MS;
+use crate::city::crowd::{CROWD_SPREAD_MS, Crowd};
 use crate::city::everyday::Everyday;
 use crate::city::fault::Faults;
 use crate::city::link::Draws;
@@ -21,6 +22,8 @@ const HOUR_MS: u32 = 60 * MINUTE_MS;
 const BLOCK_MAX_M: u32 = 2_000;
 /// The share of the towns whose demand outlasts a shift key.
 const LONG_SHARE: f64 = 0.03;
+/// The share of the towns with a crowd on a narrow line.
+const CROWD_SHARE: f64 = 0.2;
 
 #[derive(Debug, Clone)]
 pub(super) struct Town {
@@ -28,6 +31,7 @@ pub(super) struct Town {
     knowledge: Knowledge,
     patience_ms: u32,
     demand_ms: u32,
+    crowd: Option<Crowd>,
 }
 
 impl Trial {
@@ -35,7 +39,7 @@ impl Trial {
     ///
     /// The town has 1 to 50 km a side, 1 to 40 cars, and up to two days of demand. Half of the towns begin with the
     /// faults of [`Trial::of`]. All day, phones may sleep or lose their signal, and drivers may cancel or take
-    /// the wrong passenger.
+    /// the wrong passenger. In a fifth of the towns, a crowd orders at once over one narrow line.
     #[must_use]
     pub fn in_town(seed: u64) -> Self {
         let draws = &mut Draws::of(seed, 0x7011, 0, 0);
@@ -55,7 +59,16 @@ impl Trial {
         };
         settings.faults =
             Some(if draws.chance(0.5) { faults(draws, &mut settings) } else { Faults::default() });
-        Self { seed, drivers, riders, settings, capped: false, options: options(draws), town: Some(town) }
+        let riders = riders + town.crowd.map_or(0, |crowd| crowd.riders);
+        Self {
+            seed,
+            drivers,
+            riders,
+            settings,
+            capped: false,
+            options: options(draws, town.crowd),
+            town: Some(town),
+        }
     }
 }
 
@@ -65,7 +78,7 @@ impl Town {
         let blocks = draws.between(6, 20).max(side_m.div_ceil(BLOCK_MAX_M));
         let village =
             |draws: &mut Draws| Centre { x: draws.unit(), y: draws.unit(), weight: 0.3, spread_m: 500.0 };
-        let grid = GridCity {
+        let mut grid = GridCity {
             blocks_x: blocks,
             blocks_y: blocks,
             block_m: side_m / blocks,
@@ -83,12 +96,17 @@ impl Town {
         } else {
             (5 * MINUTE_MS, 3 * HOUR_MS)
         };
-        Self {
-            grid,
-            knowledge: *pick(draws, &[Knowledge::NoMap, Knowledge::Map, Knowledge::MapWithSpeeds]),
-            patience_ms: draws.between(2, 45) * MINUTE_MS,
-            demand_ms: draws.log_uniform(least_ms, most_ms),
-        }
+        let knowledge = *pick(draws, &[Knowledge::NoMap, Knowledge::Map, Knowledge::MapWithSpeeds]);
+        let patience_ms = draws.between(2, 45) * MINUTE_MS;
+        let demand_ms = draws.log_uniform(least_ms, most_ms);
+        let draws = &mut Draws::of(seed, 0x7011, 2, 0);
+        let crowd = draws.chance(CROWD_SHARE).then(|| Crowd {
+            riders: draws.between(15, 45),
+            at_ms: draws.between(0, demand_ms - MINUTE_MS).into(),
+            kbit_s: *pick(draws, &[240, 480, 1_000]),
+        });
+        grid.riders_per_hour += crowd.map_or(0.0, |crowd| f64::from(crowd.riders) * 2.0);
+        Self { grid, knowledge, patience_ms, demand_ms, crowd }
     }
 
     pub(super) fn scenario(&self, riders: u32) -> Result<Scenario, RunError> {
@@ -98,12 +116,21 @@ impl Town {
             scenario.roads = Arc::new(roads);
         }
         scenario.requests.truncate(riders as usize);
-        // A third of the riders come in two crowds, the first while faults may last.
-        let crowds_ms = [draws.between(0, 2 * MINUTE_MS), draws.between(0, self.demand_ms - MINUTE_MS)];
+        // A third of the riders come in two waves, the first while faults may last.
+        let waves_ms = [draws.between(0, 2 * MINUTE_MS), draws.between(0, self.demand_ms - MINUTE_MS)];
         for request in &mut scenario.requests {
-            let in_crowd_ms = pick(&mut draws, &crowds_ms) + draws.between(0, 10_000);
+            let in_wave_ms = pick(&mut draws, &waves_ms) + draws.between(0, 10_000);
             request.t_ms =
-                if draws.chance(1.0 / 3.0) { in_crowd_ms } else { draws.between(0, self.demand_ms) }.into();
+                if draws.chance(1.0 / 3.0) { in_wave_ms } else { draws.between(0, self.demand_ms) }.into();
+        }
+        let venue = scenario.requests.first().map(|first| (first.from, first.from_junction));
+        if let Some((crowd, (place, junction))) = self.crowd.zip(venue) {
+            let leaving = scenario.requests.iter_mut().filter(|request| request.to_junction != junction);
+            for request in leaving.take(crowd.riders as usize) {
+                request.from = place;
+                request.from_junction = junction;
+                request.t_ms = crowd.at_ms + u64::from(draws.between(0, CROWD_SPREAD_MS));
+            }
         }
         scenario.requests.sort_by_key(|request| request.t_ms);
         scenario.hour_ms = self.demand_ms.into();
@@ -115,14 +142,14 @@ impl Town {
 
 impl fmt::Display for Town {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { grid, knowledge, patience_ms, demand_ms } = self;
+        let Self { grid, knowledge, patience_ms, demand_ms, .. } = self;
         let side_km = f64::from(grid.blocks_x * grid.block_m) / 1_000.0;
         write!(f, "{side_km:.1} km a side at {} km/h, {knowledge}, ", grid.speed_kmh)?;
         write!(f, "{} min of demand, {} min of patience", demand_ms / MINUTE_MS, patience_ms / MINUTE_MS)
     }
 }
 
-fn options(draws: &mut Draws) -> Options {
+fn options(draws: &mut Draws, crowd: Option<Crowd>) -> Options {
     let relays = draws.between(0, 2);
     let everyday = Everyday {
         automatic: *pick(draws, &[0.0, 0.5, 1.0]),
@@ -131,11 +158,12 @@ fn options(draws: &mut Draws) -> Options {
         vanishing: *pick(draws, &[0.0, 0.0, 0.2]),
         addresses: *pick(draws, &[None, None, Some(1), Some(3)]),
         outages: *pick(draws, &[0.0, 0.3]),
+        crowd,
         wrong_passengers: *pick(draws, &[0.0, 0.2]),
     };
     Options {
         drivers: Some(DriverModel::CO_OP),
-        is_relayed: relays > 0,
+        is_relayed: relays > 0 || crowd.is_some(),
         has_second_relay: relays > 1,
         freezing: *pick(draws, &[0.0, 0.0, 0.3]),
         everyday: Some(everyday),

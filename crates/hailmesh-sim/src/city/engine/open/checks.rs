@@ -47,7 +47,8 @@ impl OpenRun {
                 at: node.odometer.at,
                 terms,
                 cell,
-                is_free: engine.has_live_offer(node.host) && !engine.checker.bookings.is_bound(node.host),
+                is_idle: engine.has_live_offer(node.host),
+                is_bound: engine.checker.bookings.is_bound(node.host),
                 reachable_ms: node.link.reachable_ms(),
             };
             Some((node.host, car))
@@ -83,6 +84,7 @@ impl OpenRun {
         let car = log.bound.and_then(|agreement| self.engine.service.as_ref()?.cars.get(&agreement).copied());
         let placed_ms = log.entered.first()?.1;
         ((is_followed || is_current) && self.contains(order.request.from.0)).then(|| Order {
+            is_congested: false,
             host: node.host,
             placed_ms,
             request: order.request.clone(),

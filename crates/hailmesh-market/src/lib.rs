@@ -99,6 +99,8 @@ mod ride;
 mod rider;
 pub mod route;
 pub mod rules;
+#[doc(hidden)]
+pub mod seeded_bug;
 mod shared;
 pub mod tables;
 pub mod timers;

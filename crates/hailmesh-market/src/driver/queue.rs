@@ -10,6 +10,7 @@ use super::plan::Plan;
 use crate::exchange::Responder;
 use crate::exchange::frames::Rejection;
 use crate::matching::{TimeExtension, priority, rounded_up};
+use crate::seeded_bug::ServiceBug;
 use crate::shared::Shared;
 use crate::timers::Timer;
 
@@ -60,6 +61,9 @@ impl Driver {
             return to.answer(wait(false));
         }
         let told = TimeExtension::WeightedDrive.read(&body.ext);
+        if ServiceBug::RefusesRivals.is_active() && told.is_some() {
+            return to.refuse(RejectReason::Busy);
+        }
         let weighted_drive = priority::credible(told, drives.told);
         let shown_until = self.requests.pending.values().map(|pending| pending.wanted.until).next();
         let room = shared.config.limits.pending_asks.saturating_sub(self.requests.pending.len());
@@ -98,7 +102,10 @@ impl Driver {
             let Some(first) = self.requests.queue.first() else { return };
             let due = self.turn_of_request(shared, first);
             if now < due {
-                return shared.timers.set_by(Timer::Collect, due);
+                if !ServiceBug::QueueWithoutTimer.is_active() {
+                    shared.timers.set_by(Timer::Collect, due);
+                }
+                return;
             }
             let first = self.requests.queue.remove(0);
             match self.plan(shared, &first.request) {

@@ -15,6 +15,7 @@ use crate::command::RideRequest;
 use crate::journal::RideId;
 use crate::matching::{DECISION_PERIOD, Exclusion, Explain, GoingRate, TimeExtension, ride_length};
 use crate::order::RideOrder;
+use crate::seeded_bug::ServiceBug;
 use crate::shared::Shared;
 use crate::timers::Timer;
 use crate::view::{Choice, Quote};
@@ -255,7 +256,8 @@ impl Look<'_> {
         let salt = self.search.map_or(0, |search| search.key.as_bytes()[0]);
         ranked.sort_by_cached_key(|one| {
             let key = *one.booked.key().as_bytes();
-            (!is_named(one), !one.is_first, one.cost(), key[0] ^ salt, key)
+            let cost = if ServiceBug::IgnoresCost.is_active() { 0 } else { one.cost() };
+            (!is_named(one), !one.is_first, cost, key[0] ^ salt, key)
         });
     }
 }
@@ -314,7 +316,8 @@ impl Rider {
     /// turn comes.
     pub(crate) fn on_driver_heard(&self, shared: &mut Shared, ride: RideId, booked: &BookedDriver) {
         let now = shared.now;
-        let Some(search) = self.searches.get(&ride) else { return };
+        let search = self.searches.get(&ride).filter(|_| !ServiceBug::IgnoresNewOffers.is_active());
+        let Some(search) = search else { return };
         let [least, drive] = search.drives.of(shared, booked);
         if !self.is_shopping(ride) {
             return self.on_nearer_heard(shared, ride, booked, drive);

@@ -10,6 +10,7 @@ use super::choice::{Survey, longest_drive};
 use super::need::{Effort, Need};
 use super::search::Search;
 use crate::command::RideRequest;
+use crate::seeded_bug::ServiceBug;
 use crate::shared::Shared;
 use crate::timers::TimerKey;
 
@@ -59,6 +60,7 @@ impl Need {
         match (self.effort, next_skip) {
             (Effort::Idle, _) => (at + PAUSE_MAX, 0),
             (Effort::AllPages, Some(skip @ ..OFFERS_MAX)) => (at, skip),
+            _ if ServiceBug::RareWideSearch.is_active() => (at + Duration::from_secs(600), 0),
             _ => (at + PAUSE_PER_PAGE.saturating_mul(pages).min(PAUSE_MAX), 0),
         }
     }
@@ -126,7 +128,9 @@ impl Rider {
         let place = around.parent(Resolution::TOPIC);
         let there = self.needs(shared).into_iter().filter(|need| need.place == place);
         let longest = there.map(|need| need.longest_drive).max()?;
-        Some(f64::from(longest.as_millis()) / 1_000.0 * SPEED_MAX_MPS + 2.0 * place.radius_m())
+        let speed_mps =
+            if ServiceBug::ShortWideSearch.is_active() { SPEED_MAX_MPS / 9.0 } else { SPEED_MAX_MPS };
+        Some(f64::from(longest.as_millis()) / 1_000.0 * speed_mps + 2.0 * place.radius_m())
     }
 
     /// Sends each peer the question that has been due longest.

@@ -7,6 +7,7 @@
 //! cargo run --release -p hailmesh-sim --example faults -- --seeds 0..1000000
 //! ```
 
+use hailmesh_market::seeded_bug::ServiceBug;
 use hailmesh_sim::city::{SeededBug, Tally, Trial, Violation, town_trials, trials};
 
 /// Seeds of a full run.
@@ -102,6 +103,31 @@ fn seeded_bugs_are_found() {
         };
         println!("{bug:?}: seed {}, {}; double promise: seed {}, {}", first.0, first.1, double.0, double.1);
     }
+}
+
+/// The same towns pass without a bug.
+#[test]
+#[ignore = "slow; run with --ignored"]
+fn the_checks_of_service_find_each_seeded_bug() {
+    use ServiceBug::*;
+    let is_missed = |bug: &ServiceBug| {
+        let found = (0..TOWN_SEEDS).find_map(|seed| {
+            let run = bug.during(|| Trial::in_town(seed).run()).expect("sound settings");
+            Some((seed, run.violations.first()?.property))
+        });
+        println!("{bug:?}: {found:?}");
+        found.is_none()
+    };
+    let bugs = [
+        IgnoresCost,
+        RareWideSearch,
+        LateTurn,
+        RefusesRivals,
+        ShortWideSearch,
+        QueueWithoutTimer,
+        IgnoresNewOffers,
+    ];
+    assert_eq!(bugs.into_iter().filter(is_missed).collect::<Vec<_>>(), []);
 }
 
 #[test]

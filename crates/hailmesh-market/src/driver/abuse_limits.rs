@@ -9,6 +9,7 @@ use super::hold_budget::HoldBudget;
 use crate::exchange::Responder;
 use crate::handshake::Guard;
 use crate::input::Origin;
+use crate::journal::SlotRef;
 use crate::limits::{Limits, Rate};
 use crate::ride::Agreement;
 use crate::shared::Shared;
@@ -26,6 +27,7 @@ const CREDENTIAL_SEEN_TTL: Duration = Duration::from_secs(24 * 3_600);
 
 /// A hold that has lapsed (P20).
 struct Lapse {
+    slot: SlotRef,
     at: Timestamp,
     held_ms: u32,
     identity: Option<PublicKey>,
@@ -112,6 +114,13 @@ impl AbuseLimits {
         Ok(if separate { timers.hold_uncredentialed } else { timers.hold })
     }
 
+    /// The rider of a slot has answered. If the slot has ended for its silence, it was merely late.
+    pub(super) fn note_answer(&mut self, now: Timestamp, slot: SlotRef) {
+        if self.hold_budget.note_answer(now, slot) {
+            self.lapses.retain(|lapse| lapse.slot != slot);
+        }
+    }
+
     /// A hold has lapsed: it counts against the budgets of P20.
     pub(super) fn note_lapse(&mut self, shared: &mut Shared, agreement: &Agreement) {
         let request = &agreement.request;
@@ -125,6 +134,7 @@ impl AbuseLimits {
             &body.certs,
         );
         self.lapses.push_back(Lapse {
+            slot: agreement.slot(),
             at: shared.now,
             held_ms: agreement.accept.body().hold.as_millis(),
             identity: standing.as_ref().ok().and_then(|standing| standing.identity),

@@ -59,6 +59,7 @@ impl Driver {
         shared.accuse(witnessed);
         if let Some(slot) = ours {
             shared.follow_peer(slot, to.peer);
+            self.abuse.note_answer(shared.now, slot);
             match step.writes.as_slice() {
                 [DriverWrite::Firm { .. }] => self.become_firm(shared, slot, confirm),
                 [DriverWrite::Contradiction { .. }] => {
@@ -143,7 +144,10 @@ impl Driver {
             return to.nothing();
         }
         self.apply_with(shared, to, body.to, event, record, EndingTerms::default());
-        ours.into_iter().for_each(|slot| shared.correct_end(slot));
+        if let Some(slot) = ours {
+            shared.correct_end(slot);
+            self.abuse.note_answer(shared.now, slot);
+        }
     }
 
     /// P8.22: ends a ride that has outlasted its rider's RELEASE, once it is billed or its boarding is denied.

@@ -1,6 +1,6 @@
 //! Whether a REQUEST gets an ACCEPT, and on which terms: the checks of P6.20, in their order.
 
-use hailmesh_types::{Amount, CashStep, Currency, Duration, PublicKey, Resolution, Role};
+use hailmesh_types::{Amount, CashStep, Currency, Duration, PeerKey, PublicKey, Resolution, Role};
 use hailmesh_wire::{Counter, DriverOffer, DriverTerms, RejectReason, Request, Verified, fare_limit, pow_ok};
 
 use super::Driver;
@@ -22,6 +22,11 @@ pub(super) struct Plan {
 }
 
 impl Plan {
+    /// Whether the budget of wasted holds applies to the rider (P20.2).
+    pub(super) fn is_for_stranger(&self, shared: &Shared, peer: PeerKey) -> bool {
+        self.identity.is_none() && !shared.is_customer(Some(peer))
+    }
+
     pub(super) fn currency(&self) -> Currency {
         self.offer.body().live.as_ref().map_or(Currency::USD, |terms| terms.tariff.currency)
     }

@@ -29,6 +29,9 @@ pub(super) struct Queued {
     drive: Duration,
     weighted_drive: Duration,
     until: Timestamp,
+    /// P20.2: whether the REQUEST comes after all others, and from when on it is served.
+    is_suspected: bool,
+    delayed_until: Timestamp,
 }
 
 impl Queued {
@@ -67,11 +70,24 @@ impl Driver {
         let weighted_drive = priority::credible(told, drives.told);
         let shown_until = self.requests.pending.values().map(|pending| pending.wanted.until).next();
         let room = shared.config.limits.pending_asks.saturating_sub(self.requests.pending.len());
+        let budget = &self.abuse.hold_budget;
+        let from = shared.origin(to.peer);
+        let is_suspected = plan.is_for_stranger(shared, peer) && budget.suspects(shared.now, from, peer);
+        let delayed_until = if is_suspected { budget.delayed_until(shared.now, from) } else { shared.now };
         let queue = &mut self.requests.queue;
         // One REQUEST per rider: otherwise one rider could keep the others out.
         queue.retain(|one| one.request.signer() != request.signer());
-        let place = queue.partition_point(|one| one.weighted_drive <= weighted_drive);
-        let queued = Queued { request, peer, drive: drives.agreed, weighted_drive, until };
+        let place = queue
+            .partition_point(|one| (one.is_suspected, one.weighted_drive) <= (is_suspected, weighted_drive));
+        let queued = Queued {
+            request,
+            peer,
+            drive: drives.agreed,
+            weighted_drive,
+            until,
+            is_suspected,
+            delayed_until,
+        };
         if place == 0 && !self.decides() && self.turn_of_request(shared, &queued) <= shared.now {
             return self.bind(shared, to, &queued.request, plan);
         }
@@ -86,7 +102,7 @@ impl Driver {
             }
             self.put_off(shared, &mut last.responder(), &last, retry);
         }
-        to.answer(wait(place > 0 || shown_until.is_some()));
+        to.answer(wait(place > 0 || shown_until.is_some() || shared.now < delayed_until));
         self.serve_next(shared);
     }
 
@@ -131,7 +147,7 @@ impl Driver {
             || shared.book.riders().any(|rider| rider.key() != one.request.signer());
         let delay = priority::show_delay(one.weighted_drive).min(one.part_of_ttl(DELAY_TTL_PERCENT_MAX));
         let since = self.requests.contested_since.filter(|_| has_rival && shared.config.has_turns());
-        since.map_or(shared.now, |since| since + delay)
+        since.map_or(shared.now, |since| since + delay).max(one.delayed_until)
     }
 
     /// Tells a rider when to ask again.

@@ -130,7 +130,9 @@ impl Driver {
             return self.refuse_as_too_far(shared, to, &request, drives.told);
         }
         // If the fare is from a COUNTER, the driver has already agreed.
-        if plan.counter.is_none() {
+        let is_delayed =
+            shared.now < self.abuse.hold_budget.delayed_until(shared.now, shared.origin(to.peer));
+        if plan.counter.is_none() || is_delayed {
             self.enqueue(shared, to, request, plan, &drives);
         } else {
             self.bind(shared, to, &request, plan);
@@ -147,9 +149,8 @@ impl Driver {
     ) {
         let Some(peer) = to.peer else { return };
         let mut plan = plan;
-        if plan.identity.is_none()
-            && !shared.is_customer(to.peer)
-            && self.abuse.hold_budget.is_known(shared.now, shared.origin(to.peer))
+        if plan.is_for_stranger(shared, peer)
+            && self.abuse.hold_budget.shortens_hold(shared.now, shared.origin(to.peer))
         {
             plan.hold = plan.hold.min(shared.config.limits.hold_short);
         }

@@ -2,10 +2,10 @@
 //! stores and sends what it asks for.
 
 use hailmesh_types::{Duration, Money, PublicKey, StatementId, Timestamp};
-use hailmesh_wire::{EndReason, Extensions, Kind, Outcome, RejectReason, Void};
+use hailmesh_wire::{EndReason, Extensions, Kind, Outcome, RejectReason, Release, Void};
 
 use super::Driver;
-use super::hold_budget::WastedHold;
+use super::hold_budget::{Waste, WastedHold};
 use crate::codes::Notice;
 use crate::exchange::frames::Rejection;
 use crate::exchange::{Responder, outlives_end};
@@ -14,6 +14,7 @@ use crate::input::Origin;
 use crate::journal::{Record, SlotRef};
 use crate::matching::desk_pickup_at;
 use crate::ride::Agreement;
+use crate::ride::agreement::decoded;
 use crate::ride::ending::EndingTerms;
 use crate::shared::Shared;
 use crate::timers::Timer;
@@ -166,7 +167,14 @@ impl Driver {
         let is_exempt = is_desk || shared.is_customer(Some(one.peer()));
         if !is_exempt && (!firm || is_wasted && origin != Some(Origin::Loopback)) {
             let kept = Duration::between(one.bound.at, shared.now);
-            let hold = WastedHold { from: origin, peer: one.peer(), kept, has_vanished: is_silent };
+            let waste = match outcome {
+                Outcome::HoldLapsed => Waste::Lapsed,
+                _ if !firm => Waste::NotChosen,
+                _ if is_silent => Waste::Vanished,
+                _ if is_left_by_node(&one) => Waste::Changed,
+                _ => Waste::Cancelled,
+            };
+            let hold = WastedHold { slot, from: origin, peer: one.peer(), kept, waste };
             let refused = self.abuse.hold_budget.note(shared.now, hold, shared.round_trips(2));
             if refused >= REFUSAL_NOTICE_MIN {
                 shared.tell(Notice::RidersRefused { time_ms: refused });
@@ -222,4 +230,10 @@ impl Driver {
 fn is_left(one: &Agreement, outcome: Outcome, now: Timestamp) -> bool {
     let is_late = one.arrived_at.is_none() && now > one.accept.body().pickup_by;
     outcome != Outcome::DriverCancelled && !one.is_in_progress() && !is_late
+}
+
+/// Whether the rider's node has left a ride without its user, as for a nearer car or a lost ACK.
+fn is_left_by_node(one: &Agreement) -> bool {
+    let release = one.last_statement(Kind::Release, false).and_then(decoded::<Release>);
+    release.is_some_and(|release| release.body().reason != EndReason::User)
 }

@@ -24,6 +24,7 @@ mod faults;
 mod ghosts;
 mod handshake;
 mod history;
+mod lateness;
 mod mail;
 mod matching;
 mod nearer;

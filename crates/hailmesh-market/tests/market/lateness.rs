@@ -1,0 +1,57 @@
+//! A late rider is no attacker (P20.2), and a slow link makes a search ask less (P12.4).
+
+use hailmesh_market::{Action, Input, Origin};
+use hailmesh_wire::{Kind, RideState};
+
+use crate::scenarios::{HERE, THERE};
+use crate::start_cells::north;
+use crate::world::*;
+
+/// Riders at one address, who have heard the car.
+fn crowd(world: &mut World, driver: Name, size: usize) -> Vec<Name> {
+    let riders: Vec<Name> = (0..size).map(|_| world.rider()).collect();
+    for rider in &riders {
+        let origin = Origin::Prefix([192, 0, 2, 7, 0, 0, 0, 0]);
+        world.input(driver, Input::PeerConnected { peer: world.peer(*rider), origin });
+        world.execute(*rider, Action::Move(place(HERE))).unwrap();
+    }
+    world.run(10_000);
+    riders
+}
+
+#[test]
+fn late_confirmations_close_no_car_to_a_slow_neighbour() {
+    let mut world = World::of(9101);
+    let driver = world.driver(HERE);
+    let riders = crowd(&mut world, driver, 6);
+    world.network.latency_ms = (4_500, 4_500);
+    for late in &riders[1..] {
+        let ride = world.request(*late, HERE, THERE);
+        assert!(world.run_until(20_000, |world| world.times_sent(*late, Kind::Confirm) > 0));
+        world.execute(*late, Action::Cancel(ride)).unwrap();
+        world.run(20_000);
+    }
+    // Too slow for a short hold.
+    world.network.latency_ms = (1_000, 1_000);
+    let ride = world.request(riders[0], HERE, THERE);
+    assert!(world.run_until(8_000, |world| world.state(riders[0], ride) == Some(RideState::Firm)));
+}
+
+#[test]
+fn each_rider_of_a_crowd_gets_its_first_car_back_from_a_false_nearer_one() {
+    let mut world = World::of(9102);
+    let honest = world.driver(&north(1_500.0));
+    for rider in crowd(&mut world, honest, 3) {
+        let ride = world.request(rider, &north(0.0), THERE);
+        world.run(20_000);
+        let first = world.view(rider, ride).counterparty;
+        let nearer = world.driver(&north(0.0));
+        assert!(world.run_until(20_000, |world| world.state(rider, ride) == Some(RideState::Committed)));
+        world.crash(nearer);
+        world.run(15_000);
+        let view = world.view(rider, ride);
+        assert_eq!((view.state, view.counterparty), (RideState::EnRoute, first));
+        world.execute(rider, Action::Cancel(ride)).unwrap();
+        world.run(150_000);
+    }
+}

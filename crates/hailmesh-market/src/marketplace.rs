@@ -366,11 +366,11 @@ impl Marketplace {
     fn on_link_proven(&mut self) {
         let Side::Rider(rider) = &mut self.side else { return };
         match self.shared.note_heard() {
-            Some(LinkCheck::HadGap) => {
+            Some(LinkCheck::HadGap) if !self.shared.is_congested() => {
                 self.shared.catch_up_again();
                 rider.on_reconnected(&mut self.shared);
             }
-            Some(LinkCheck::Passed) => rider.wake_searches(&mut self.shared),
+            Some(_) => rider.wake_searches(&mut self.shared),
             None => {}
         }
     }
@@ -500,6 +500,7 @@ impl Marketplace {
 
     /// Handles a peer's answer in an exchange that this node began.
     fn on_response(&mut self, id: OutboundId, peer: PeerKey, frame: &[u8]) {
+        self.shared.measure_answer(id);
         let Some((asked, about)) = self.shared.answered(id) else { return };
         if asked != peer {
             return;

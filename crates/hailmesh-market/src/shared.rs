@@ -416,7 +416,8 @@ impl Shared {
 
     /// The time of so many round trips to another node (P12.2).
     pub(crate) fn round_trips(&self, count: u32) -> Duration {
-        self.path.map_or(Duration::ZERO, |path| path.round_trip.saturating_mul(count))
+        let round_trip = self.path.map(|path| path.round_trip).max(self.congestion_delay());
+        round_trip.unwrap_or_default().saturating_mul(count)
     }
 
     /// Whether a search saves round trips at the cost of spare connections and holds (P12.2).

@@ -33,6 +33,7 @@ const RIDE_NOTICE_CAUSES = {
 
   change_accepted: ageMs => isDriver() && duringRide() && ageMs < CHANGE_NOTICE_DISPLAY_MS,
   stops_unsupported: () => duringRide() && state.itinerary?.passed !== state.itinerary?.stops,
+  link_congested: duringSearch,
   cars_silent: duringSearch,
   left_silent_driver_searching: duringSearch,
   fare_high: beforeBoarding,

@@ -95,7 +95,7 @@ impl Shared {
         if let Some(due) = due {
             self.timers.set_by(TimerKey::LINK_CHECK, due);
         }
-        self.exchanges.open.insert(ask, Open { peer, about, due });
+        self.exchanges.open.insert(ask, Open { peer, about, sent_at: self.now, due });
         self.out(Output::Send { ask, peer, addrs, frame });
         ask
     }

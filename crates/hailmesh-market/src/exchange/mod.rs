@@ -3,6 +3,7 @@
 pub(crate) mod frames;
 mod outbox;
 mod responder;
+mod window;
 
 use hailmesh_types::{Duration, PeerKey, PublicKey, Role, StatementId, Timestamp};
 use hailmesh_wire::{Kind, Near};
@@ -39,6 +40,8 @@ pub(crate) enum About {
     Mail(Option<SlotRef>),
     /// An empty frame, whose answer shows that this node has a signal.
     LinkCheck,
+    /// An empty frame, which keeps a connection to a quoted car open.
+    Keepalive,
     /// Anything whose answer changes nothing by itself.
     Once,
 }
@@ -47,6 +50,7 @@ pub(crate) enum About {
 struct Open {
     peer: PeerKey,
     about: About,
+    sent_at: Timestamp,
     /// When the answer is due, if a rider's choice of car depends on it.
     due: Option<Timestamp>,
 }
@@ -55,6 +59,7 @@ struct Open {
 pub(crate) struct Exchanges {
     open: SortedMap<OutboundId, Open>,
     next: u64,
+    window: window::Window,
     pub(crate) begun: Buckets<PeerKey>,
     /// Questions for offers that a peer may ask.
     pub(crate) nears: Buckets<PeerKey>,
@@ -94,6 +99,7 @@ impl Exchanges {
         Self {
             open: SortedMap::new(),
             next: 0,
+            window: window::Window::default(),
             begun: Buckets::new(limits.exchanges, limits.peer_buckets, hash_key),
             nears: Buckets::new(limits.nears, limits.peer_buckets, hash_key),
             statuses: Buckets::new(limits.status, limits.peer_buckets, hash_key),

@@ -1,6 +1,6 @@
 //! A node cannot see a gap in its own signal. So when an answer is overdue and nothing else has come, a rider
 //! *checks its link*: it sends an empty frame to other peers. A prompt answer shows that the car is silent, and a late
-//! one that the rider was.
+//! one that the rider was. The same checks measure the link for the window (P12.4).
 
 use std::collections::BTreeSet;
 
@@ -27,11 +27,12 @@ impl Shared {
     /// A message of a peer has come, which ends the check of the link, if there is one.
     pub(crate) fn note_heard(&mut self) -> Option<LinkCheck> {
         self.presence.heard_at = Some(self.now);
-        let due = self.presence.checked_at.take()? + CHECK_TIMEOUT.max(self.round_trips(2));
-        if self.now <= due {
+        let took = Duration::between(self.presence.checked_at.take()?, self.now);
+        if took <= CHECK_TIMEOUT.max(self.round_trips(2)) {
             return Some(LinkCheck::Passed);
         }
         self.presence.back_at = Some(self.now);
+        self.shrink_window(took);
         Some(LinkCheck::HadGap)
     }
 
@@ -44,8 +45,13 @@ impl Shared {
         let overdue = self.exchanges.answers_due().filter(|due| *due <= now).max();
         let is_unproven =
             overdue.is_some_and(|due| self.presence.heard_at.is_none_or(|at| at + PROOF_TTL < due));
-        if !is_unproven && self.presence.checked_at.is_none() {
-            return;
+        let is_doubted = is_unproven || self.presence.checked_at.is_some();
+        // A congested link still brings messages, so that only the time of an answer shows it.
+        match overdue.and_then(|due| self.next_measurement(due)) {
+            _ if is_doubted => {}
+            Some(at) if now < at => return self.timers.set_by(TimerKey::LINK_CHECK, at),
+            Some(_) => {}
+            None => return,
         }
         // All peers get one, so that strangers who answer late cannot feign a gap.
         let silent: BTreeSet<PeerKey> = self.exchanges.silent_peers(now).collect();

@@ -259,7 +259,11 @@ impl Rider {
         let Some(asked) = search.close_ask(shared, request) else { return };
         let (driver, now) = (*asked.offer.key(), shared.now);
         let standings = &mut self.experience.standings;
-        let pause = if why.is_silence() && !asked.waits {
+        let is_own_fault = why.is_silence() && !asked.waits && shared.is_congested();
+        let why = if is_own_fault { AskFailure::SlowLink } else { why };
+        let pause = if is_own_fault {
+            pause
+        } else if why.is_silence() && !asked.waits {
             search.note_silent(&asked.offer, false);
             // Without another car, the rider goes on trying one that may be in a tunnel.
             standings.stayed_silent(now, driver, pause).min(shared.config.timers.ask_human)

@@ -57,6 +57,8 @@ impl Asked {
 pub(crate) enum AskFailure {
     NoAnswer,
     Unreachable,
+    /// The rider's own link was too slow to tell.
+    SlowLink,
     Refused(RejectReason),
     /// The driver's answer did not fit, or it did not do what it agreed to.
     Misfit(&'static str),
@@ -64,7 +66,7 @@ pub(crate) enum AskFailure {
 
 impl AskFailure {
     pub(super) const fn is_silence(self) -> bool {
-        matches!(self, Self::NoAnswer | Self::Unreachable)
+        matches!(self, Self::NoAnswer | Self::Unreachable | Self::SlowLink)
     }
 
     /// A stable name in snake case.
@@ -72,6 +74,7 @@ impl AskFailure {
         match self {
             Self::NoAnswer => "no_answer".to_owned(),
             Self::Unreachable => "unreachable".to_owned(),
+            Self::SlowLink => "slow_link".to_owned(),
             Self::Refused(reason) => reason.to_string(),
             Self::Misfit(what) => what.replace(' ', "_"),
         }

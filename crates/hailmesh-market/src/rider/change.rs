@@ -37,6 +37,8 @@ const NEAR_TOPICS_DRIVE_MAX: Duration = Duration::from_secs(180);
 const GAIN_MIN: Duration = Duration::from_secs(30);
 /// Most open REQUESTs for a nearer car. All but one wait behind those of other riders.
 const ASKS_MAX: usize = 4;
+/// How often the search for a nearer car looks for room in the window (P12.4).
+const WINDOW_RETRY_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The car that is on its way and may be left.
 pub(super) struct ReplaceableCar {
@@ -148,8 +150,11 @@ impl Rider {
             search.asks.len() < ASKS_MAX && search.asks.values().all(|asked| asked.is_queued)
         };
         let Some(search) = self.searches.get(&ride).filter(|search| has_room(search)) else { return };
-        let Some(agreed) = shared.agreements.get(&car.slot) else { return };
         let now = shared.now;
+        if shared.spare_room() == 0 {
+            return shared.timers.set_by(Timer::Decide.of(ride), now + WINDOW_RETRY_INTERVAL);
+        }
+        let Some(agreed) = shared.agreements.get(&car.slot) else { return };
         let level = shared.book.driver(&agreed.counterparty()).map_or(Level::L0, |booked| booked.level);
         // A car that did not answer at first may be far nearer.
         search.next_retry(now).into_iter().for_each(|at| shared.timers.set_by(Timer::Decide.of(ride), at));

@@ -49,14 +49,14 @@ fn best_cars(survey: &Survey) -> Vec<PublicKey> {
 
 /// Sends an empty frame to those of the cars that are still free.
 fn send_keepalives<'c>(shared: &mut Shared, cars: impl Iterator<Item = &'c PublicKey>) {
-    for car in cars {
+    for car in cars.take(shared.spare_room()) {
         if let Some(addrs) = shared.book.driver(car).map(|booked| booked.offer.body().addrs.clone()) {
             shared.send(
                 &mut Responder::none(),
                 car.to_peer_key(),
                 addrs,
                 Frame::new(FrameContent::None),
-                About::Once,
+                About::Keepalive,
             );
         }
     }

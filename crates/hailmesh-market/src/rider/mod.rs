@@ -243,7 +243,9 @@ impl Rider {
             (Timer::OpenAfter, Owner::Search(ride)) => self.open_search(shared, ride),
             (Timer::Patience, Owner::Search(ride)) => self.on_patience_over(shared, ride),
             (Timer::Publish, Owner::Search(ride)) => self.publish(shared, ride),
-            (_, Owner::LinkCheck) if !self.searches.is_empty() => shared.check_link(),
+            (_, Owner::LinkCheck) if !self.searches.is_empty() || self.quoted_cars.is_some() => {
+                shared.check_link()
+            }
             (_, Owner::Quote) => self.on_keepalive_due(shared),
             (_, Owner::WideSearch) => self.ask_for_far_cars(shared),
             (Timer::Ring | Timer::Listen, _) => self.on_more_known(shared),

@@ -15,6 +15,10 @@ impl Rider {
         if !self.is_shopping(ride) {
             return;
         }
+        // P12.4: the offer would reach every neighbour on the line, and bring a connection from every free car.
+        if let Some(delay) = shared.congestion_delay() {
+            return shared.timers.set(Timer::OpenAfter.of(ride), shared.now + delay);
+        }
         shared.timers.clear(Timer::OpenAfter.of(ride));
         if let Some(search) = self
             .searches

@@ -113,7 +113,7 @@ impl Rider {
                 && best.least_drive <= CLOSE_DRIVE_MAX
                 && may_ask
         });
-        for car in new {
+        for car in new.into_iter().take(shared.spare_room()) {
             if let Some(best) = beside.filter(|best| best.booked.key() == car.key()) {
                 self.searches.get(&ride)?.note_choice(shared, best, survey);
                 self.ask(shared, ride, (car.clone(), best.preference()), Some(CLOSE_DRIVE_MAX), None);
@@ -149,7 +149,7 @@ impl Rider {
         shared.keys.add(key, signer);
         // The user has asked for no ride yet, so drivers learn nothing of its destination.
         let pickup_only = RideRequest { to: None, max_fare: None, ..order.request.clone() }.into();
-        for car in new {
+        for car in new.into_iter().take(shared.spare_room()) {
             let Some(body) = draft_request(shared, &key, &pickup_only, car, Some(Duration::ZERO)) else {
                 break;
             };

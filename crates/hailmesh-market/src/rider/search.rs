@@ -32,8 +32,7 @@ const VANISHED_WEIGHT: u32 = 3;
 const RETRY_ACK_TIMEOUT: Duration = Duration::from_secs(2);
 /// The number of silent drivers at which the user is told.
 const SILENT_DRIVERS_THRESHOLD: u32 = 5;
-/// The highest escalation. Each one doubles the number of open REQUESTs and halves the pause between them
-/// (P5.14).
+/// The highest escalation. Each one halves the pause between REQUESTs (P5.14).
 const ESCALATION_MAX: u32 = 4;
 /// How long a rider looks for other cars before it takes one with a high fare: a node that has just
 /// started has not heard of all.
@@ -85,6 +84,9 @@ pub(super) struct Search {
     unanswered: u32,
     /// The user has been told that many drivers do not answer.
     has_warned_of_silence: bool,
+    has_warned_of_congestion: bool,
+    /// Whether the node's own link was slowed at the last look.
+    pub(super) is_link_slowed: bool,
     /// The user has been told of a fare far above the others.
     pub(super) has_warned_of_fare: bool,
     /// The lowest fare that a driver has proposed instead.
@@ -164,6 +166,8 @@ impl Search {
             vanished: BTreeSet::new(),
             unanswered: 0,
             has_warned_of_silence: false,
+            has_warned_of_congestion: false,
+            is_link_slowed: false,
             has_warned_of_fare: false,
             countered: None,
             offer: None,
@@ -225,8 +229,11 @@ impl Search {
             .map_or(car.since, |refusal| refusal.until.max(car.since))
     }
 
-    /// The escalation: how often silence has made the rider ask faster. One lost message is no reason yet.
+    /// The escalation: how often silence on a quick link has made the rider ask faster. One lost message is no reason yet.
     pub(super) fn escalation(&self, now: Timestamp) -> u32 {
+        if self.is_link_slowed {
+            return 0;
+        }
         let late = self.asks.values().filter(|asked| asked.is_silent(now)).count();
         let late = u32::try_from(late).unwrap_or(u32::MAX);
         self.unanswered.saturating_add(late).saturating_sub(1).min(ESCALATION_MAX)
@@ -332,9 +339,14 @@ impl Search {
         self.refused.entry(driver).and_modify(|refusal| refusal.is_silence = is_silence);
     }
 
-    /// Tells the user, once, that many drivers do not answer.
+    /// Tells the user, once, that its link is congested, or that many drivers do not answer.
     pub(super) fn warn_of_silence(&mut self, shared: &mut Shared) {
-        if self.silent.values().sum::<u32>() >= SILENT_DRIVERS_THRESHOLD && !self.has_warned_of_silence {
+        if shared.is_congested() && !std::mem::replace(&mut self.has_warned_of_congestion, true) {
+            shared.tell(Notice::LinkCongested);
+        }
+        let are_silent = self.silent.values().sum::<u32>() >= SILENT_DRIVERS_THRESHOLD;
+        if are_silent && !self.is_link_slowed && !self.has_warned_of_congestion && !self.has_warned_of_silence
+        {
             self.has_warned_of_silence = true;
             shared.tell(Notice::CarsSilent { count: SILENT_DRIVERS_THRESHOLD });
         }

@@ -37,6 +37,8 @@ pub(super) const CLOSE_DRIVE_MAX: Duration = Duration::from_secs(30);
 /// On a slow link, a search connects to so many of the best cars ahead of its REQUESTs, and to so many in all.
 const DIALLED_BEST_CARS: usize = 4;
 const DIALLED_CARS_MAX: usize = 12;
+/// On a congested link, a car that is worse than the best by up to so much counts as equal.
+const SPREAD_MARGIN: Duration = Duration::from_secs(120);
 
 /// P5.13: when a search that begins now publishes its offer. Its probes and its handshake come first, unless the
 /// user wants no delay.
@@ -90,7 +92,9 @@ impl Search {
         if !shared.is_link_slow() {
             return;
         }
-        for car in survey.ranked.iter().take(DIALLED_BEST_CARS).map(|one| &one.booked) {
+        for car in
+            survey.ranked.iter().take(DIALLED_BEST_CARS.min(shared.spare_room())).map(|one| &one.booked)
+        {
             let peer = car.key().to_peer_key();
             let has_room = self.dialled.len() < DIALLED_CARS_MAX;
             if has_room && !shared.peers.contains_key(&peer) && self.dialled.insert(*car.key()) {
@@ -103,7 +107,7 @@ impl Search {
     fn hedge_step(&self, shared: &Shared) -> Duration {
         let least = shared.config.timers.hedge_step;
         // Rivals take the cars here, and on a slow link the rider hears of that late.
-        if shared.is_link_slow() && self.has_met_busy_car {
+        if shared.is_link_slow() && self.has_met_busy_car && !shared.is_slowed() {
             return least;
         }
         self.asks.values().map(|asked| asked.answer_time).fold(least, Duration::max)
@@ -118,7 +122,6 @@ impl Search {
         answers_due: Option<Timestamp>,
     ) -> Option<&'s Ranked> {
         let now = shared.now;
-        shared.check_link();
         if shared.presence.doubts_link(now) {
             return None;
         }
@@ -127,6 +130,9 @@ impl Search {
         let may_ask = |one: &&Ranked| !(awaits_node && one.is_human());
         if escalation > 0 {
             return self.draw(shared, candidates.filter(may_ask), escalation);
+        }
+        if shared.is_congested() {
+            return spread(shared, candidates.filter(may_ask).filter(|one| one.due <= now));
         }
         if let Some(due) = answers_due {
             shared.timers.set_by(Timer::Decide.of(self.ride), due);
@@ -231,6 +237,7 @@ impl Rider {
     /// Looks at the market again and asks the driver whose turn it is.
     pub(super) fn continue_search(&mut self, shared: &mut Shared, ride: RideId) {
         if let Some(search) = self.searches.get_mut(&ride) {
+            search.is_link_slowed = shared.is_slowed();
             search.other_riders = shared.book.live_count(Role::Rider, shared.now);
         }
         if !self.is_shopping(ride) {
@@ -239,6 +246,7 @@ impl Rider {
         if self.settle_waiting(shared, ride) {
             return;
         }
+        shared.check_link();
         let now = shared.now;
         let Some(search) = self.searches.get_mut(&ride) else { return };
         let mut survey = search.rank_drivers(shared, &self.experience);
@@ -285,7 +293,7 @@ impl Rider {
         let now = shared.now;
         let timers = shared.config.timers;
         let Some(search) = self.searches.get_mut(&ride) else { return };
-        let has_room = search.unanswered_count(now) < usize::from(timers.hedge_max) << escalation;
+        let has_room = escalation > 0 || search.unanswered_count(now) < usize::from(timers.hedge_max);
         let Some(chosen) = pick.filter(|_| has_room) else {
             let silent = search.asks.values().filter_map(Asked::silent_at);
             let changes = silent.chain(search.widens_at(now).into_iter().flatten());
@@ -302,6 +310,11 @@ impl Rider {
             search.last_request.filter(|_| !is_manual && !search.asks.is_empty()).map(|last| last + pause);
         if let Some(due) = step_over.filter(|due| *due > now) {
             return shared.timers.set(Timer::Hedge.of(ride), due);
+        }
+        if shared.window_room() == 0 {
+            return shared
+                .timers
+                .set(Timer::Hedge.of(ride), now + DECISION_PERIOD.max(shared.round_trips(1).half()));
         }
         let open = search.asks.len();
         search.warn_of_fare(shared, chosen, survey);
@@ -447,6 +460,16 @@ impl Rider {
         self.listen(shared);
         true
     }
+}
+
+/// P12.4: one of the nearly best cars, a connected one if possible. A crowd that asked the best would take one at a time.
+fn spread<'s>(shared: &mut Shared, cars: impl Iterator<Item = &'s Ranked>) -> Option<&'s Ranked> {
+    let mut cars = cars.peekable();
+    let worst = cars.peek()?.preference().saturating_add(SPREAD_MARGIN.as_millis().into());
+    cars.filter(|one| one.preference() <= worst).min_by_key(|one| {
+        let is_connected = shared.peers.contains_key(&one.booked.key().to_peer_key());
+        (!one.is_first, !is_connected, u64::from_le_bytes(shared.random()))
+    })
 }
 
 /// The rank of a number in a random order that no stranger can foresee.

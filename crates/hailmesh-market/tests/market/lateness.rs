@@ -55,3 +55,15 @@ fn each_rider_of_a_crowd_gets_its_first_car_back_from_a_false_nearer_one() {
         world.run(150_000);
     }
 }
+
+#[test]
+fn a_rider_on_a_congested_link_blames_no_car_and_gets_one() {
+    let mut world = World::of(9103);
+    let cars: Vec<Name> = (0..12).map(|number| world.driver(&north(50.0 * f64::from(number)))).collect();
+    let rider = crowd(&mut world, cars[0], 1)[0];
+    world.network.latency_ms = (2_500, 3_000);
+    let ride = world.request(rider, HERE, THERE);
+    assert!(world.run_until(60_000, |world| world.state(rider, ride) == Some(RideState::EnRoute)));
+    assert_eq!(world.warned(rider, "may not exist"), 0);
+    assert!(world.view(rider, ride).asked <= 6, "{}", world.transcript());
+}

@@ -38,6 +38,7 @@
 //! Log lines hold neither the cell in a topic (below trace level) nor two keys of peers.
 #![forbid(unsafe_code)]
 
+mod activity;
 mod address;
 mod compat;
 mod config;

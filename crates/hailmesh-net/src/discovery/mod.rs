@@ -66,7 +66,7 @@ impl Backoff {
 }
 
 /// From 0.75 to 1.25.
-fn jitter() -> f64 {
+pub(crate) fn jitter() -> f64 {
     // Without random numbers a fixed pause is good enough.
     let random = getrandom::u32().unwrap_or(u32::MAX / 2);
     0.75 + f64::from(random) / f64::from(u32::MAX) / 2.0

@@ -13,6 +13,7 @@ use libp2p::swarm::{self, NetworkBehaviour, Swarm};
 use libp2p::{PeerId, Transport, connection_limits, identify, noise, ping, relay, yamux};
 use prometheus_client::registry::Registry;
 
+use crate::activity::Activity;
 use crate::config::Config;
 use crate::config::limits::Ed25519Only;
 use crate::discovery::areas::Areas;
@@ -32,7 +33,7 @@ const CIRCUIT_TIMEOUT: Duration = Duration::from_secs(15);
 /// Time for a direct connection to be established.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 /// Time for a peer to answer a ping, which goes out every 15 s.
-const PING_TIMEOUT: Duration = Duration::from_secs(10);
+pub(super) const PING_TIMEOUT: Duration = Duration::from_secs(10);
 /// Most addresses of one peer that are dialled at the same time.
 const DIAL_CONCURRENCY: NonZeroU8 = NonZeroU8::new(4).unwrap();
 
@@ -78,6 +79,7 @@ pub(crate) fn swarm(
     keypair: &Keypair,
     metrics: &Metrics,
     load: &SharedLoad,
+    activity: &Activity,
     registry: Option<&mut Registry>,
     names: UserNames,
 ) -> Result<(Swarm<Behaviour>, Browsers, Circuits), String> {
@@ -121,7 +123,7 @@ pub(crate) fn swarm(
         .with_substream_upgrade_protocol_override(Version::V1Lazy);
     let circuits = Circuits::new(circuits);
     let (transport, browsers) = transport(keypair, registry, circuits.clone(), names)?;
-    Ok((Swarm::new(transport, behaviour, local, swarm_config), browsers, circuits))
+    Ok((Swarm::new(activity.observe(transport), behaviour, local, swarm_config), browsers, circuits))
 }
 
 type Connections = Boxed<(PeerId, StreamMuxerBox)>;

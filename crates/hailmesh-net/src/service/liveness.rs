@@ -1,14 +1,18 @@
 //! Tells a slow peer from a half-open connection, where one side has a new address (P15.11).
 //!
-//! libp2p notices a dead connection by its pings, after most of a minute. A peer that owes an answer and says
-//! nothing at all gives an earlier sign.
+//! libp2p notices a dead connection by its pings, after most of a minute. A peer that owes an answer and delivers
+//! no byte gives an earlier sign.
 
 use hailmesh_rt::time::{Duration, Instant};
 use hailmesh_wire::{Frame, FrameContent};
 use libp2p::PeerId;
+use libp2p::request_response::OutboundRequestId;
 use libp2p::swarm::dial_opts::{DialOpts, PeerCondition};
 
+use super::behaviour::PING_TIMEOUT;
 use super::{EventLoop, Peer};
+use crate::address;
+use crate::discovery::jitter;
 use crate::event::Report;
 
 /// A wait: a fixed margin, and a number of the peer's round trips.
@@ -18,9 +22,8 @@ struct Wait(Duration, u32);
 const RELAY_CHECK_DELAY: Wait = Wait(Duration::from_millis(500), 2);
 /// After this silence a peer is dialled again. The margin is the time of 50 kB at 200 kbit/s.
 const STALL_TIMEOUT: Wait = Wait(Duration::from_secs(2), 4);
-/// The pause between such dials. The first ones may go through a relay whose connection is dead, too.
+/// The first backoff of such dials. The first ones may go through a relay whose connection is dead, too.
 const REDIAL_DELAY: Wait = Wait(Duration::from_millis(700), 4);
-const REDIALS_MAX: u8 = 5;
 /// After this silence a peer is disconnected.
 const SILENCE_MAX: Wait = Wait(Duration::from_secs(10), 8);
 /// A peer gains no more time by answering pings late.
@@ -31,17 +34,18 @@ const ROUND_TRIP_MAX: Duration = Duration::from_secs(3);
 pub(crate) struct Liveness {
     /// The moving average of its pings.
     round_trip: Option<Duration>,
-    heard_at: Option<Instant>,
+    /// When a relay has last answered a check.
+    checked_at: Option<Instant>,
     silence: Option<Silence>,
+    /// The empty frame that a relay has yet to answer, and when it was sent.
+    check: Option<(OutboundRequestId, Instant)>,
 }
 
 /// A time in which a peer owes an answer.
 struct Silence {
     since: Instant,
-    redials: u8,
-    redialled_at: Option<Instant>,
-    /// Whether the peer is a relay that has got an empty frame.
-    is_checked: bool,
+    redials: u32,
+    next_redial_at: Option<Instant>,
 }
 
 impl Liveness {
@@ -49,8 +53,13 @@ impl Liveness {
         self.round_trip.unwrap_or_default()
     }
 
+    fn note_round_trip(&mut self, took: Duration) {
+        let took = took.min(ROUND_TRIP_MAX);
+        self.round_trip = Some(self.round_trip.map_or(took, |mean| (mean + took) / 2));
+    }
+
     pub(super) fn expect_answer(&mut self, now: Instant) {
-        self.silence.get_or_insert(Silence { since: now, redials: 0, redialled_at: None, is_checked: false });
+        self.silence.get_or_insert(Silence { since: now, redials: 0, next_redial_at: None });
     }
 
     pub(super) fn is_redialled(&self) -> bool {
@@ -69,10 +78,11 @@ impl Liveness {
         let pause = margin + self.round_trip() * trips;
         let is_stalled = self.silent_for(STALL_TIMEOUT, now).is_some();
         let Some(silence) = self.silence.as_mut().filter(|_| is_stalled) else { return false };
-        let is_due = silence.redials < REDIALS_MAX && silence.redialled_at.is_none_or(|at| at + pause <= now);
+        let is_due = silence.next_redial_at.is_none_or(|at| at <= now);
         if is_due {
+            silence.next_redial_at =
+                Some(now + (pause * 2_u32.saturating_pow(silence.redials)).mul_f64(jitter()));
             silence.redials += 1;
-            silence.redialled_at = Some(now);
         }
         is_due
     }
@@ -82,18 +92,38 @@ impl EventLoop {
     /// Anything from a peer ends its silence.
     pub(super) fn heard_from(&mut self, peer: &PeerId, now: Instant) {
         let Some(Peer { liveness, .. }) = self.peers.get_mut(peer) else { return };
-        liveness.heard_at = Some(now);
         liveness.silence = None;
-        if self.asks.is_busy(peer) {
+        if self.asks.is_busy(peer) || liveness.check.is_some() {
             liveness.expect_answer(now);
         }
+    }
+
+    /// An exchange has ended. If it was the check of a relay, its time is a sample of the round trip.
+    pub(super) fn end_check(
+        &mut self,
+        peer: &PeerId,
+        id: OutboundRequestId,
+        is_answered: bool,
+        now: Instant,
+    ) {
+        let Some(Peer { liveness, .. }) = self.peers.get_mut(peer) else { return };
+        if let Some((_, sent_at)) = liveness.check.take_if(|(check, _)| *check == id).filter(|_| is_answered)
+        {
+            liveness.checked_at = Some(now);
+            liveness.note_round_trip(now - sent_at);
+        }
+    }
+
+    /// Whether the only connection of a peer has delivered bytes while a ping was waiting.
+    pub(super) fn is_delivering(&self, peer: &PeerId, now: Instant) -> bool {
+        self.peers.get(peer).is_some_and(|state| state.links.len() == 1)
+            && self.activity.last_read(peer).is_some_and(|at| now < at + PING_TIMEOUT)
     }
 
     pub(super) fn on_pong(&mut self, peer: &PeerId, took: Duration, now: Instant) {
         self.heard_from(peer, now);
         if let Some(Peer { liveness, .. }) = self.peers.get_mut(peer) {
-            let took = took.min(ROUND_TRIP_MAX);
-            liveness.round_trip = Some(liveness.round_trip.map_or(took, |mean| (mean + took) / 2));
+            liveness.note_round_trip(took);
         }
         self.report_path();
     }
@@ -134,46 +164,59 @@ impl EventLoop {
         if self.config.is_relay {
             return;
         }
+        self.note_delivered_bytes();
         if let Some(since) =
             self.peers.values().filter_map(|peer| peer.liveness.silent_for(RELAY_CHECK_DELAY, now)).max()
         {
             self.check_relays(since, now);
         }
-        let mut stalled = Vec::new();
-        for (peer, state) in &mut self.peers {
-            if state.liveness.silent_for(SILENCE_MAX, now).is_some() {
-                let _was_connected = self.swarm.disconnect_peer_id(*peer);
-            } else if state.liveness.take_redial(now) {
-                stalled.push(*peer);
+        let silent = self.peers.iter().filter(|(_, state)| state.liveness.silence.is_some());
+        let judged: Vec<_> =
+            silent.filter_map(|(peer, state)| Some((*peer, self.relay_delay(state)?))).collect();
+        for (peer, relay_delay) in judged {
+            let Some(Peer { liveness, .. }) = self.peers.get_mut(&peer) else { continue };
+            liveness.round_trip = liveness.round_trip.map(|own| own.max(relay_delay));
+            if liveness.silent_for(SILENCE_MAX, now).is_some() {
+                let _was_connected = self.swarm.disconnect_peer_id(peer);
+            } else if liveness.take_redial(now) {
+                self.redial(peer, now);
             }
         }
-        stalled.into_iter().for_each(|peer| self.redial(peer, now));
     }
 
-    /// Sends an empty frame to the relays that have said nothing after `since`. Every release answers it at once, also
+    fn note_delivered_bytes(&mut self) {
+        let delivered = |(peer, state): (&PeerId, &Peer)| {
+            let since = state.liveness.silence.as_ref()?.since;
+            self.activity.last_read(peer).filter(|at| since < *at).map(|at| (*peer, at))
+        };
+        for (peer, at) in self.peers.iter().filter_map(delivered).collect::<Vec<_>>() {
+            self.heard_from(&peer, at);
+        }
+    }
+
+    /// The round trip to the relay of a circuit, whose queue the circuit shares. None while that relay delivers bytes
+    /// but has not answered its check: the queue is longer than is known.
+    fn relay_delay(&self, state: &Peer) -> Option<Duration> {
+        let relay = state.links.values().find_map(|addr| self.peers.get(&address::relay(addr)?.1));
+        let Some(Peer { liveness, .. }) = relay else { return Some(Duration::ZERO) };
+        (liveness.check.is_none() || liveness.is_redialled()).then(|| liveness.round_trip())
+    }
+
+    /// Sends an empty frame to the relays that have answered none after `since`. Every release answers it at once, also
     /// while a letter waits for its disk.
     fn check_relays(&mut self, since: Instant, now: Instant) {
         for (peer, Peer { liveness, keeps_mail, .. }) in &mut self.peers {
             let is_relay = *keeps_mail && self.discovery.is_bootstrap(peer)
                 || self.reservations.by_relay.contains_key(peer);
-            if !is_relay || liveness.heard_at.is_some_and(|at| at > since) {
-                continue;
-            }
-            liveness.expect_answer(now);
-            if liveness
-                .silence
-                .as_mut()
-                .is_some_and(|silence| !std::mem::replace(&mut silence.is_checked, true))
-            {
-                self.swarm
-                    .behaviour_mut()
-                    .exchange
-                    .send_request(peer, Frame::new(FrameContent::None).encode());
+            if is_relay && liveness.check.is_none() && liveness.checked_at.is_none_or(|at| at <= since) {
+                let frame = Frame::new(FrameContent::None).encode();
+                liveness.check = Some((self.swarm.behaviour_mut().exchange.send_request(peer, frame), now));
+                liveness.expect_answer(now);
             }
         }
     }
 
-    /// A new connection takes the place of the dead one.
+    /// A new connection takes the place of the dead one, unless that delivers bytes first.
     fn redial(&mut self, peer: PeerId, now: Instant) {
         let Some(state) = self.peers.get(&peer) else { return };
         let links = state.links.values().filter(|_| !state.inbound).cloned();
@@ -181,6 +224,7 @@ impl EventLoop {
         if !state.is_relay {
             addrs.extend(self.common_relays());
         }
-        self.dial(DialOpts::peer_id(peer).condition(PeerCondition::Always).addresses(addrs).build(), now);
+        let opts = DialOpts::peer_id(peer).condition(PeerCondition::Always).addresses(addrs).build();
+        self.activity.clone().while_silent(&peer, || self.dial(opts, now));
     }
 }

@@ -33,6 +33,7 @@ use libp2p::{Multiaddr, PeerId, TransportError};
 use prometheus_client::registry::Registry;
 use tokio::sync::{mpsc, oneshot, watch};
 
+use crate::activity::Activity;
 use crate::address::unproven::UnprovenDials;
 use crate::address::{self, Scope, TransportKind};
 use crate::address::{peer_id, peer_key};
@@ -108,8 +109,9 @@ impl Service {
         let metrics = Metrics::new(registry.as_deref_mut());
         let names = UserNames::new(&config.bootstrap);
         let served = SharedLoad::new(&config.limits);
+        let activity = Activity::default();
         let (swarm, browsers, circuits) =
-            behaviour::swarm(&config, &keypair, &metrics, &served, registry, names.clone())
+            behaviour::swarm(&config, &keypair, &metrics, &served, &activity, registry, names.clone())
                 .map_err(Error::Build)?;
         let local_peer = *swarm.local_peer_id();
         let local =
@@ -144,6 +146,7 @@ impl Service {
             reservations: Reservations::default(),
             served,
             circuits,
+            activity,
             path: None,
             search: Default::default(),
             partners: BTreeMap::new(),
@@ -232,6 +235,7 @@ pub(crate) struct EventLoop {
     pub(crate) reservations: Reservations,
     pub(crate) served: SharedLoad,
     circuits: Circuits,
+    activity: Activity,
     /// The content of the last [`Report::Path`].
     path: Option<(Duration, bool)>,
     search: peer_exchange::PeerSearch,

@@ -161,10 +161,10 @@ impl EventLoop {
             // Without the ping a peer that vanished would count as connected until the
             // system closes its socket, a quarter of an hour later.
             BehaviourEvent::Ping(ping::Event {
+                peer,
                 connection,
                 result: Err(ping::Failure::Timeout | ping::Failure::Other { .. }),
-                ..
-            }) => {
+            }) if !self.is_delivering(&peer, now) => {
                 let _was_open = self.swarm.close_connection(connection);
             }
             BehaviourEvent::Mdns(event) | BehaviourEvent::Mdns6(event) => {
@@ -403,6 +403,7 @@ impl EventLoop {
                 }
                 Message::Response { request_id, response } => {
                     let ended = self.asks.end(request_id);
+                    self.end_check(&asker, request_id, true, now);
                     self.heard_from(&asker, now);
                     if let Some((ask, next)) = ended {
                         if let Some(state) = self.peers.get_mut(&asker) {
@@ -419,6 +420,7 @@ impl EventLoop {
             request_response::Event::OutboundFailure { peer, request_id, error, .. } => {
                 self.metrics.saturation.note_if_out_of_streams(&error.to_string());
                 let ended = self.asks.end(request_id);
+                self.end_check(&peer, request_id, false, now);
                 let reason = exchange::failure(&error);
                 // Every other failure comes from the peer, or from a connection that is gone.
                 if reason != SendFailure::Timeout {

@@ -18,11 +18,15 @@ const RESERVATIONS: usize = 12;
 /// The last bytes of the stranger's addresses.
 const STRANGER: [u8; 3] = [11, 12, 13];
 
+/// On loopback only a relay that names a WebSocket serves. No native node dials that address.
+fn name_a_socket(network: &mut hailmesh_net::Config) {
+    network.external = vec!["/ip4/127.0.0.1/tcp/1/ws".parse().unwrap()];
+}
+
 async fn start_relay(circuits: usize) -> NodeHandle {
     let config = NodeConfig::ephemeral(None, Spec::relay().settings).unwrap();
     let started = Node::start_with_network(config, move |network| {
-        // On loopback only a relay that names a WebSocket serves. No native node dials that address.
-        network.external = vec!["/ip4/127.0.0.1/tcp/1/ws".parse().unwrap()];
+        name_a_socket(network);
         (network.limits.relayed_peers, network.limits.circuits) = (RESERVATIONS, circuits);
     });
     started.await.unwrap().0
@@ -209,4 +213,26 @@ async fn dials_of_absent_phones_are_no_refusals_and_use_no_allowance() {
         assert_eq!(driver.open(PeerId::random(), 1).await, 0);
     }
     assert_eq!((driver.open(present, 1).await, metric(&relay, "refused_total")), (1, 0));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn cars_displace_idle_riders_and_one_without_room_tells_its_driver() {
+    let mut options = hailmesh_node::StartOptions::default();
+    options.relay_phones = Some(2);
+    let config = NodeConfig::ephemeral(None, Spec::relay().settings).unwrap();
+    let (relay, _) = Node::start_with_options(config, options, name_a_socket).await.unwrap();
+    for _ in 0..2 {
+        Client::at(&relay, 1).await.reserve().await;
+    }
+    let mut cars = Vec::new();
+    for _ in 0..2 {
+        let car = member(Spec::driver(), &relay, 1).await;
+        eventually("the car's reservation", async || car.node.net().relayed().pop()).await;
+        cars.push(car);
+    }
+    let third = member(Spec::driver(), &relay, 1).await;
+    let is_told = |finding: &hailmesh_node::Finding| finding.blocks && finding.what.contains("relay is full");
+    eventually("the finding", async || third.node.status().await.unwrap().findings.into_iter().find(is_told))
+        .await;
+    assert!(cars.iter().all(|car| !car.node.net().relayed().is_empty()));
 }

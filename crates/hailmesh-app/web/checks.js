@@ -25,6 +25,7 @@ const found = ({ name }) =>
     release: t("Some people near you have a version of Hailmesh that is too old."),
     version: t("Some people near you have a newer version of Hailmesh. Update yours."),
     reach: t("Others may not be able to reach you."),
+    reservation: t("The relay is full, so riders cannot reach you. The app keeps trying."),
     mesh: t("Connecting…"),
     peers: t("A connection to others is missing. Check your internet, or ask for an invitation."),
     network: t("Some people near you use another Hailmesh network."),

@@ -44,6 +44,7 @@ let lock = null;
 let isLockDenied = false;
 /** Whether a node on another machine has found that its clock differs from those of others. */
 let isClockApart = false;
+let isRelayFull = false;
 
 /** Call it in a tap: only then do browsers ask their user, keep the screen on and allow sound. */
 export async function goOnline() {
@@ -92,11 +93,12 @@ export function dismissAbsence() {
 
 /**
  * Why no rider hears the offer of a driver who has gone online.
- * @returns {"" | "connection" | "clock" | "position" | "membership" | "offer"} empty if they can
+ * @returns {"" | "connection" | "relay" | "clock" | "position" | "membership" | "offer"} empty if they can
  */
 export function whyUnheard() {
   const { cell, offer, peers } = state.market ?? {};
   if (!peers) return "connection";
+  if (isRelayFull) return "relay";
   if (isClockApart || backend.clock === "guessed") return "clock";
   if (!cell) return "position";
   if (!mayDrive() || state.coop?.member?.flaw) return "membership";
@@ -230,12 +232,14 @@ async function report() {
   await tellAttended();
   reported = now();
   if (isOwn) remember("shift", reported);
-  if (!backend.isInBrowser) readClockCheck().catch(() => {});
+  readChecks().catch(() => {});
 }
 
-async function readClockCheck() {
+async function readChecks() {
   const { checks } = await askNode("GET /v1/diagnostics");
-  isClockApart = checks.some(check => check.name === "clock" && check.result !== "ok");
+  const failed = checks.filter(check => check.result !== "ok").map(check => check.name);
+  isClockApart = !backend.isInBrowser && failed.includes("clock");
+  isRelayFull = failed.includes("reservation");
 }
 
 function endDuty() {

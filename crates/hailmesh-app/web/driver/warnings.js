@@ -19,6 +19,7 @@ export const warnings = () => [
 /** For a driver who waits for a request. The other reasons have warnings of their own. */
 export function shiftWarning() {
   const why = whyUnheard();
+  if (why === "relay") return warning(t("The relay is full, so riders cannot reach you. The app keeps trying."), "");
   if (why === "clock") {
     return backend.isInBrowser
       ? warning(t("This phone has not got the time from its site."), t("If its clock is wrong, riders do not see you."))

@@ -15,6 +15,11 @@ use libp2p::{Multiaddr, PeerId, connection_limits};
 
 use crate::address::peer_key;
 
+const RELAY_PHONES_DEFAULT: u32 = 4_096;
+/// The connections that a relay keeps for its own dials.
+const RELAY_OWN_CONNECTIONS: u32 = 192;
+const MEMORY_BYTES_PER_PHONE: u64 = 512 << 10;
+
 /// The limits. Every value is tunable; [`crate::Config::validate`] checks the ranges.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Limits {
@@ -95,13 +100,23 @@ impl Limits {
     /// Those of a node that does nothing but connect others. Its memory sets the limit.
     #[must_use]
     pub fn of_a_relay() -> Self {
+        Self::for_phones(RELAY_PHONES_DEFAULT)
+    }
+
+    /// Those of a relay for so many phones. It takes about twice as many connections, since a rider can order without
+    /// a reservation.
+    #[must_use]
+    pub fn for_phones(phones: u32) -> Self {
+        let node = Self::default();
+        let connections = phones.max(node.connections).saturating_mul(2);
         Self {
-            connections: 8_192,
-            connections_inbound: 8_000,
-            pending_inbound: 2_048,
-            relayed_peers: 4_096,
-            circuits: 4_096,
-            ..Self::default()
+            connections,
+            connections_inbound: connections - RELAY_OWN_CONNECTIONS,
+            pending_inbound: (phones / 2).max(node.pending_inbound),
+            memory_bytes: node.memory_bytes.max(Some(u64::from(phones) * MEMORY_BYTES_PER_PHONE)),
+            relayed_peers: phones as usize,
+            circuits: (phones as usize).max(node.circuits),
+            ..node
         }
     }
 

@@ -3,7 +3,7 @@
 //! libp2p counts by key, and counts a circuit against its destination too, so its own limits are off. libp2p
 //! cannot close a single circuit or reservation either: to make room, a full relay disconnects a peer.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::ErrorKind;
 use std::net::IpAddr;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -52,6 +52,8 @@ pub(crate) struct RelayLoad {
     circuits_max: usize,
     /// The relay's own desk, which is never refused or evicted.
     pub(crate) desk: Option<PeerId>,
+    /// The connected peers that have published the offer of a car.
+    pub(crate) cars: BTreeSet<PeerId>,
     /// Where the circuit leads whose request libp2p is handling.
     pub(super) destination: Option<PeerId>,
     /// The oldest first.
@@ -66,18 +68,36 @@ pub(crate) struct RelayLoad {
 }
 
 impl RelayLoad {
-    /// A full relay admits a reservation only if that makes the shares of addresses more even.
+    /// A full relay admits a reservation only in the place of another.
     pub(crate) fn admits_reservation(
         &mut self,
         asker: Holder,
         is_within_rates: &mut dyn FnMut() -> bool,
     ) -> bool {
-        let held = || self.reservations.iter().copied();
-        let of_address = held().filter(|holder| holder.address == asker.address).count();
         let has_room = self.reservations.len() < self.reservations_max
-            || held().any(|holder| holder.peer == asker.peer)
-            || self.heaviest(held(), of_address + 1).is_some();
+            || self.reservations.iter().any(|holder| holder.peer == asker.peer)
+            || self.displaced_by(asker).is_some();
         has_room && is_within_rates()
+    }
+
+    /// The cars, and the peers with a circuit. All others are idle riders.
+    pub(crate) fn active_peers(&self) -> BTreeSet<PeerId> {
+        let ends = self.circuits.iter().flat_map(|(source, destination)| [source.peer, *destination]);
+        ends.chain(self.cars.iter().copied()).chain(self.desk).collect()
+    }
+
+    /// Whose reservation a newcomer gets. An active peer displaces any idle one. Among equals, the shares of addresses
+    /// must become more even.
+    fn displaced_by(&self, newcomer: Holder) -> Option<PeerId> {
+        let active = self.active_peers();
+        let others = self.reservations.iter().copied().filter(|holder| holder.peer != newcomer.peer);
+        let share = 1 + others.clone().filter(|holder| holder.address == newcomer.address).count();
+        let idle = others.clone().filter(|holder| !active.contains(&holder.peer));
+        if active.contains(&newcomer.peer) {
+            self.heaviest(idle, 0).or_else(|| self.heaviest(others, share))
+        } else {
+            self.heaviest(idle, share)
+        }
     }
 
     /// Counts a request for a circuit. A full relay admits it if that makes the shares of addresses more even, or
@@ -126,7 +146,9 @@ impl RelayLoad {
                 self.reservations.retain(|holder| holder.peer != *src_peer_id);
                 self.reservations.extend(holder(src_peer_id));
                 if self.reservations.len() > self.reservations_max {
-                    self.evict(Limit::Reservations, self.heaviest(self.reservations.iter().copied(), 0));
+                    let displaced = holder(src_peer_id).and_then(|newcomer| self.displaced_by(newcomer));
+                    let heaviest = || self.heaviest(self.reservations.iter().copied(), 0);
+                    self.evict(Limit::Reservations, displaced.or_else(heaviest));
                 }
             }
             Event::ReservationTimedOut { src_peer_id } => {
@@ -167,6 +189,7 @@ impl RelayLoad {
         self.reservations.retain(|holder| holder.peer != *peer);
         self.circuits.retain(|(source, _)| source.peer != *peer);
         self.unanswered.remove(peer);
+        self.cars.remove(peer);
     }
 
     fn answered(&mut self, peer: &PeerId) {

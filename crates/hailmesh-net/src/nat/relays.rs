@@ -17,6 +17,8 @@ use crate::{address, platform};
 pub(crate) const RESERVATIONS_WANTED: usize = 2;
 /// How long a relay that refused is left alone.
 pub(crate) const REFUSED_BACKOFF: Duration = Duration::from_secs(30);
+/// The same by a car, for which the relay makes room once it has heard its offer.
+pub(crate) const CAR_REFUSED_BACKOFF: Duration = Duration::from_secs(3);
 /// The same for one that has ended a reservation: most often the connection had died, and there is a new one.
 const LOST_BACKOFF: Duration = Duration::from_millis(500);
 

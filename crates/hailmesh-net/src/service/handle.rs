@@ -46,6 +46,7 @@ struct Shared {
     local: PeerKey,
     external: Vec<Multiaddr>,
     tell_listeners: bool,
+    connections_max: u32,
     orders: mpsc::Sender<Order>,
     reach: watch::Receiver<OwnAddresses>,
     /// None without libp2p.
@@ -86,7 +87,16 @@ impl Handle {
     ) -> Self {
         let (external, tell_listeners) = (config.external.clone(), config.tell_listeners);
         Self {
-            shared: Arc::new(Shared { local, external, tell_listeners, orders, reach, browsers, saturation }),
+            shared: Arc::new(Shared {
+                local,
+                external,
+                tell_listeners,
+                connections_max: config.limits.connections,
+                orders,
+                reach,
+                browsers,
+                saturation,
+            }),
         }
     }
 
@@ -126,6 +136,13 @@ impl Handle {
     #[must_use]
     pub fn limits_reached(&self) -> Vec<&'static str> {
         self.shared.saturation.recent()
+    }
+
+    /// The maximum number of connections, each of which may take an open file.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn connections_max(&self) -> u32 {
+        self.shared.connections_max
     }
 
     /// Counts that the process cannot open another file.

@@ -1,6 +1,8 @@
 //! Keeps this node's reservations at relays, and makes it a relay once others can dial it (P15.8).
 
 use hailmesh_rt::time::Instant;
+use hailmesh_types::PeerKey;
+use hailmesh_wire::{Header, Subject, Topic};
 use libp2p::core::ConnectedPoint;
 use libp2p::core::transport::ListenerId;
 use libp2p::{Multiaddr, PeerId, relay, request_response};
@@ -10,7 +12,7 @@ use crate::address::{self, Scope, peer_id, peer_key};
 use crate::event::{Event, Report};
 use crate::nat::load::Holder;
 use crate::nat::origins::Note;
-use crate::nat::relays::{Candidate, REFUSED_BACKOFF, RESERVATIONS_WANTED, Reservation};
+use crate::nat::relays::{CAR_REFUSED_BACKOFF, Candidate, REFUSED_BACKOFF, RESERVATIONS_WANTED, Reservation};
 use crate::saturation::Limit;
 
 impl EventLoop {
@@ -107,6 +109,17 @@ impl EventLoop {
         self.apply_relay_load();
     }
 
+    /// A relay notes which of its peers are cars. Any peer can claim that, so the signature does not matter.
+    pub(super) fn note_car(&self, topic: &Topic, offer: &[u8]) {
+        if self.config.is_relay
+            && matches!(topic.subject(), Subject::Drivers(_))
+            && let Ok(header) = Header::peek(offer)
+        {
+            let car = peer_id(&PeerKey::from_bytes(header.signer));
+            self.served.lock().cars.extend(self.peers.contains_key(&car).then_some(car));
+        }
+    }
+
     /// Disconnects the peers that have to make room (P20.6), and updates the metrics.
     pub(crate) fn apply_relay_load(&mut self) {
         let mut load = self.served.lock();
@@ -153,6 +166,12 @@ impl EventLoop {
     pub(crate) fn on_reservation_lost(&mut self, listener: ListenerId, now: Instant) -> bool {
         let was_one = self.reservations.close(listener, now);
         if was_one {
+            if self.search.is_driver {
+                self.reservations
+                    .refused
+                    .values_mut()
+                    .for_each(|until| *until = (*until).min(now + CAR_REFUSED_BACKOFF));
+            }
             self.tell_addresses();
             self.look_for_relays(now);
         }

@@ -99,7 +99,13 @@ impl EventLoop {
                     address::scope(&address) > Scope::Loopback && address::dialable(&address, false);
                 self.publish_listeners();
             }
-            SwarmEvent::ListenerClosed { listener_id, .. } if self.on_reservation_lost(listener_id, now) => {}
+            SwarmEvent::ListenerClosed { listener_id, reason, .. }
+                if self.on_reservation_lost(listener_id, now) =>
+            {
+                if reason.is_err_and(|error| is_refused_as_full(&error)) {
+                    self.metrics.saturation.note(Limit::Reservations);
+                }
+            }
             SwarmEvent::ListenerClosed { addresses, reason, .. } => {
                 self.publish_listeners();
                 if let Err(error) = reason {
@@ -281,7 +287,7 @@ impl EventLoop {
 
     /// Keeps slots free for peers that dial this node (P20.4). The one that leaves has listened to
     /// nothing for the longest time: it may be there only to keep others out. If all listen, it comes
-    /// from the address with the most peers.
+    /// from the address with the most peers, and is an idle rider if there is one.
     fn make_room(&mut self, newcomer: &PeerId) {
         let most = usize::try_from(self.config.limits.connections_inbound).unwrap_or(usize::MAX);
         let inbound: Vec<(&PeerId, &Peer)> = self.peers.iter().filter(|(_, peer)| peer.inbound).collect();
@@ -294,12 +300,13 @@ impl EventLoop {
         for home in inbound.iter().filter_map(|(_, peer)| home(peer)) {
             *crowds.entry(home).or_default() += 1;
         }
+        let active = self.served.lock().active_peers();
         let others = inbound.iter().filter(|(peer, _)| *peer != newcomer).map(|(peer, state)| {
             let crowd = home(state).and_then(|home| crowds.get(&home)).copied().unwrap_or(1);
             let crowd = if state.topics.is_empty() { usize::MAX } else { crowd };
-            (Reverse(crowd), state.since, **peer)
+            (Reverse(crowd), active.contains(*peer), state.since, **peer)
         });
-        if let Some((Reverse(crowd), _, peer)) = others.min()
+        if let Some((Reverse(crowd), _, _, peer)) = others.min()
             && crowd > 1
         {
             tracing::debug!("a peer makes room for another");
@@ -371,7 +378,7 @@ impl EventLoop {
     pub(super) fn note_dial_limit(&self, error: &DialError) {
         match error {
             DialError::Denied { cause } => self.note_denial(cause),
-            DialError::Transport(_) if chain(error).contains("resource limit exceeded") => {
+            DialError::Transport(_) if is_refused_as_full(error) => {
                 self.metrics.saturation.note(Limit::Circuits)
             }
             _ => {}
@@ -437,6 +444,11 @@ impl EventLoop {
             | request_response::Event::ResponseSent { request_id, .. } => self.requests.end(request_id),
         }
     }
+}
+
+/// Whether a relay has refused at one of its limits, which libp2p says only in the text of an error.
+fn is_refused_as_full(error: &dyn std::error::Error) -> bool {
+    chain(error).contains("resource limit exceeded")
 }
 
 /// Makes a text from a peer safe for logs.

@@ -138,6 +138,7 @@ impl EventLoop {
                 let token = gossip::token(&message_id, &propagation_source);
                 if let (Some(token), Some(topic)) = (token, gossip::parse(&message.topic)) {
                     self.metrics.gossip.inc();
+                    self.note_car(&topic, &message.data);
                     if self.is_among_cars(&topic) {
                         self.held_offers.hold(message_id, propagation_source, now);
                     }

@@ -178,6 +178,7 @@ impl NodeHandle {
             peers: peers.len(),
             mesh_peers,
             limits_reached: net.limits_reached(),
+            connections_max: net.connections_max(),
             files_max: hailmesh_rt::fd_limit::limit(),
             bootstrap: shared.bootstrap,
             mdns: shared.mdns,

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use hailmesh_types::PeerKey;
+use serde::de::{Error as _, Unexpected};
 use serde::{Deserialize, Deserializer};
 
 use super::lenient;
@@ -12,13 +13,15 @@ use super::lenient;
 #[derive(Debug, Clone, Default, Deserialize)]
 #[serde(default)]
 pub struct AddedSettings {
+    pub(crate) network: AddedNetworkSettings,
     pub(crate) driver: AddedDriverSettings,
     pub(crate) rider: AddedRiderSettings,
 }
 
 impl AddedSettings {
     /// The section and the name of each key.
-    pub const KEYS: [(&str, &str); 2] = [("driver", "customers"), ("rider", "known_customer")];
+    pub const KEYS: [(&str, &str); 3] =
+        [("network", "relay_phones"), ("driver", "customers"), ("rider", "known_customer")];
 }
 
 #[derive(Debug, Clone, Default, Deserialize)]
@@ -35,9 +38,23 @@ pub(crate) struct AddedRiderSettings {
     pub(crate) known_customer: bool,
 }
 
+#[derive(Debug, Clone, Default, Deserialize)]
+#[serde(default)]
+pub(crate) struct AddedNetworkSettings {
+    #[serde(deserialize_with = "phone_count")]
+    pub(crate) relay_phones: Option<u32>,
+}
+
+fn phone_count<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<u32>, D::Error> {
+    let checked = |count| match count {
+        1..=32_768 => Ok(count as u32),
+        _ => Err(D::Error::invalid_value(Unexpected::Unsigned(count), &"1 to 32768")),
+    };
+    lenient::optional_number(deserializer)?.map(checked).transpose()
+}
+
 /// Takes a peer id of libp2p, or the key as the SDK prints it.
 fn peer_keys<'de, D: Deserializer<'de>>(deserializer: D) -> Result<BTreeSet<PeerKey>, D::Error> {
-    use serde::de::{Error as _, Unexpected};
     let read = |text: &String| {
         let key = text.parse().ok().or_else(|| hailmesh_net::peer_key(&text.parse().ok()?));
         key.ok_or_else(|| {

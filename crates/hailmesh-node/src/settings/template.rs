@@ -74,6 +74,12 @@ const PLAIN: &[Key] = &[
         "Whether the node wakes up less often, for a phone on battery; it hears what it missed some seconds later.",
     ),
     optional(
+        "network.relay_phones",
+        None,
+        "How many phones a relay makes reachable, 1 to 32768. Its limits of connections, circuits and memory follow from that.",
+        "4096",
+    ),
+    optional(
         "network.pow_bits",
         None,
         "Proof of work of uncredentialed authors, leading zero bits, 0 to 32. Absent: 20 on main, 0 elsewhere. All nodes of a network must agree.",

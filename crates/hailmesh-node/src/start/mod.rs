@@ -77,6 +77,8 @@ pub struct StartOptions {
     pub is_offline: bool,
     /// Whether a rider has the same transport key at each start, so that drivers know it (P32.5).
     pub is_customer: bool,
+    /// How many phones a relay carries, if not the default number.
+    pub relay_phones: Option<u32>,
     /// The simulated city in which the node runs.
     pub simulation: Option<Simulation>,
 }
@@ -86,6 +88,7 @@ impl StartOptions {
     #[doc(hidden)]
     pub fn configure(&mut self, settings: &crate::settings::AddedSettings) {
         self.rules.customers.extend(&settings.driver.customers);
+        self.relay_phones = settings.network.relay_phones.or(self.relay_phones);
         self.is_customer |= settings.rider.known_customer;
     }
 }
@@ -301,7 +304,7 @@ impl Opening<'_> {
         change: Change,
     ) -> Result<Opened, StartError> {
         let Self { role, is_browser, settings, home, journal, closed } = *self;
-        let StartOptions { rules, is_offline, is_customer, simulation } = options;
+        let StartOptions { rules, is_offline, is_customer, relay_phones, simulation } = options;
         let random = |purpose| random(simulation.as_ref(), purpose);
         let signatures =
             simulation.as_ref().map_or_else(|| Arc::new(Ed25519) as _, |city| Arc::clone(&city.signatures));
@@ -371,6 +374,9 @@ impl Opening<'_> {
             marks.write(journal.store()).await?;
         }
         let mut network = network_config(role, settings, journal.store()).await?;
+        if let Some(phones) = relay_phones.filter(|_| role.is_none()) {
+            network.limits = net::Limits::for_phones(phones);
+        }
         change(&mut network);
         // P15.16: the same ports under a new key would link two shifts. Invite lines end with their key, too.
         let keeps_key = role.is_none() || stored_keys.contains(&peer_of(&seed));

@@ -62,6 +62,7 @@ pub(crate) struct Facts<'a> {
     pub(crate) is_desk_connected: bool,
     pub(crate) mesh_peers: usize,
     pub(crate) limits_reached: Vec<&'static str>,
+    pub(crate) connections_max: u32,
     /// The limit of open files.
     pub(crate) files_max: Option<u64>,
     pub(crate) bootstrap: usize,
@@ -155,7 +156,7 @@ fn files(seen: &Observations, now: Timestamp) -> Option<Finding> {
 
 /// Each phone takes one of a relay's open files.
 fn few_files(facts: &Facts<'_>) -> Option<Finding> {
-    let needed = u64::from(hailmesh_net::Limits::of_a_relay().connections);
+    let needed = u64::from(facts.connections_max);
     let applies = facts.snapshot.role.is_none() && files(facts.seen, facts.now).is_none();
     let allowed = facts.files_max.filter(|allowed| applies && *allowed < needed)?;
     let what = format!(
@@ -169,7 +170,7 @@ fn few_files(facts: &Facts<'_>) -> Option<Finding> {
 fn limits(facts: &Facts<'_>) -> Option<Finding> {
     let names = facts.limits_reached.join(", ");
     let what = format!("in the last ten minutes this node has reached its limit of: {names}");
-    let hint = "if that lasts, the town needs another relay or is under attack; see \"Network limits\" in the manual";
+    let hint = "if that lasts, the relay needs a higher network.relay_phones, or is under attack; see \"Network limits\" in the manual";
     (!names.is_empty()).then(|| Finding::new("limits", what, hint))
 }
 
@@ -227,7 +228,16 @@ fn later_release(facts: &Facts<'_>) -> Option<Finding> {
 }
 
 fn reach(facts: &Facts<'_>) -> Option<Finding> {
+    let is_turned_away =
+        facts.snapshot.role == Some(Role::Driver) && facts.limits_reached.contains(&"reservations");
     let what = match facts.reachability {
+        Reachability::Nowhere | Reachability::ThisMachine | Reachability::ThisNetwork if is_turned_away => {
+            return Some(Finding::blocking(
+                "reservation",
+                "riders cannot reach this car: its relay is full",
+                "the node keeps asking; tell the relay's operator to raise network.relay_phones",
+            ));
+        }
         Reachability::Nowhere => "this node listens on no address that others could dial",
         Reachability::ThisMachine => "this node can be reached from this machine only",
         Reachability::ThisNetwork if facts.is_far => {
@@ -444,6 +454,7 @@ mod tests {
             is_desk_connected: false,
             mesh_peers: peers,
             limits_reached: Vec::new(),
+            connections_max: 8_192,
             files_max: None,
             bootstrap: 0,
             mdns: true,

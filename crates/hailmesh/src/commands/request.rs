@@ -430,6 +430,7 @@ async fn refused(node: &Client, ride: &RideJson, out: Output) -> Result<(), Fail
     out.remark(format!("{why}; drivers asked: {}", no_match.asked));
     for (reason, count) in &no_match.answers {
         out.remark(match reason.as_str() {
+            "slow_link" => format!("  {count} got no answer through your overloaded connection"),
             "no_answer" => format!("  {count} did not answer"),
             "policy" => format!("  {count} declined"),
             reason => format!("  {count} answered: {}", reason.replace('_', " ")),

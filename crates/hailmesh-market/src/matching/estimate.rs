@@ -117,17 +117,17 @@ impl Shared {
     /// tell does not count.
     pub(crate) fn estimate_ride(&self, from: GeoPoint, to: GeoPoint, class: Class) -> (u32, Duration) {
         let speed_kmh = self.config.speed_kmh;
+        // A driver sees only cells, and may know of no motorway. It must not take the time for a lie.
+        let pickup = Cell::at(from, Resolution::PICKUP);
+        let least = least_ride_time(&StraightLine { speed_kmh }, pickup, Cell::at(to, Resolution::TOPIC));
         if let Some((dist_m, time)) = self.travel.ride(from, to, class) {
-            // A driver without a map knows of no motorway, and must not take the time for a lie.
-            let (pickup, drop) = (Cell::at(from, Resolution::PICKUP), Cell::at(to, Resolution::TOPIC));
-            let least = least_ride_time(&StraightLine { speed_kmh }, pickup, drop);
             return (dist_m.clamp(1, RIDE_MAX_M), self.pace.correct(self.now, time).max(least).min(RIDE_MAX));
         }
         #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "at most half the globe")]
         let dist_m = ((from.distance_m(to) * DETOUR_FACTOR).ceil() as u32).clamp(1, RIDE_MAX_M);
         let drive = self.travel.drive(Spot::Point(from), Spot::Point(to));
         if drive < DRIVE_MAX {
-            return (dist_m, drive);
+            return (dist_m, drive.max(least));
         }
         // The travel time stops at the longest drive to a pickup, so a longer ride is estimated here.
         (dist_m, ride_length(dist_m, Duration::ZERO, speed_kmh).min(RIDE_MAX))

@@ -5,7 +5,7 @@
 //! congested line makes all of them late. So the driver answers in steps:
 //!
 //! 1. A hold that ends without an agreement delays the next one for its address. It never leads to a refusal.
-//! 2. A rider who leaves a firm ride goes to the end of the queue, and is refused after its second.
+//! 2. A rider who was silent or has left goes to the end of the queue. It is refused after leaving two firm rides.
 //! 3. An address is refused once so many of its riders have left that they may all be one person.
 //!
 //! A late answer shows a slow link, and undoes what silence has cost its address. Real rides offset wasted time.
@@ -26,8 +26,10 @@ const BURST_ALLOWANCE: Duration = Duration::from_secs(3);
 /// Each second of a wasted hold costs this many seconds: of time in the car, or else of delay or refusal.
 const PENALTY_FACTOR: u32 = 6;
 /// The maximum cost of one hold without an agreement, and the cost that an address may have without a delay.
-const HOLD_COST_MAX: Duration = Duration::from_secs(30);
+const HOLD_COST_MAX: Duration = Duration::from_secs(36);
 const DELAY_ALLOWANCE: Duration = Duration::from_secs(24);
+/// The maximum delay after such a hold.
+const DELAY_MAX: Duration = Duration::from_secs(24);
 /// For how long the nodes of an address may keep a car that they then leave by themselves, as for a nearer one.
 const CHANGE_ALLOWANCE: Duration = Duration::from_secs(300);
 /// How long a wasted hold counts.
@@ -159,19 +161,21 @@ impl HoldBudget {
     }
 
     /// Until when the REQUESTs of an address wait, so that the car is free for others. It is a leaky bucket.
+    /// One hold may be bad luck.
     pub(super) fn delayed_until(&self, now: Timestamp, from: Option<Origin>) -> Timestamp {
         let unagreed = self
             .recent(now, from)
             .filter(|entry| matches!(entry.hold.waste, Waste::Lapsed | Waste::NotChosen));
+        let Some(last) = unagreed.clone().skip(1).last() else { return now };
         let paid_at = unagreed
             .fold(Timestamp::MIN, |at, entry| at.max(entry.at) + entry.hold.cost().min(HOLD_COST_MAX));
-        paid_at.max(now + DELAY_ALLOWANCE) - DELAY_ALLOWANCE
+        (paid_at - DELAY_ALLOWANCE).min(last.at + DELAY_MAX)
     }
 
     /// Whether a rider goes to the end of the queue.
     pub(super) fn suspects(&self, now: Timestamp, from: Option<Origin>, peer: PeerKey) -> bool {
-        now < self.delayed_until(now, from)
-            || self.recent(now, from).any(|entry| entry.hold.peer == peer && entry.hold.is_left_ride())
+        self.recent(now, from)
+            .any(|entry| entry.hold.peer == peer && (entry.hold.is_left_ride() || entry.hold.is_silence()))
     }
 
     /// Until when this rider is refused, if it is. A driver seldom refuses any, and then asks for no address.

@@ -109,7 +109,8 @@ impl Driver {
             .filter_map(|one| {
                 let terms = one.booked.offer.body().live.as_ref()?;
                 let from = || shared.origin(Some(terms.peer));
-                let is_refused = self.abuse.hold_budget.refused_until(now, from, Some(terms.peer)).is_some();
+                let is_refused = self.abuse.hold_budget.refused_until(now, from, Some(terms.peer)).is_some()
+                    || now < self.abuse.hold_budget.delayed_until(now, from());
                 if is_refused && !shared.is_customer(Some(terms.peer)) {
                     return None;
                 }

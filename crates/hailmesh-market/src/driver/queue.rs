@@ -29,9 +29,8 @@ pub(super) struct Queued {
     drive: Duration,
     weighted_drive: Duration,
     until: Timestamp,
-    /// P20.2: whether the REQUEST comes after all others, and from when on it is served.
+    /// P20.2: whether the REQUEST comes after all others.
     is_suspected: bool,
-    delayed_until: Timestamp,
 }
 
 impl Queued {
@@ -73,21 +72,15 @@ impl Driver {
         let budget = &self.abuse.hold_budget;
         let from = shared.origin(to.peer);
         let is_suspected = plan.is_for_stranger(shared, peer) && budget.suspects(shared.now, from, peer);
-        let delayed_until = if is_suspected { budget.delayed_until(shared.now, from) } else { shared.now };
         let queue = &mut self.requests.queue;
         // One REQUEST per rider: otherwise one rider could keep the others out.
         queue.retain(|one| one.request.signer() != request.signer());
         let place = queue
             .partition_point(|one| (one.is_suspected, one.weighted_drive) <= (is_suspected, weighted_drive));
-        let queued = Queued {
-            request,
-            peer,
-            drive: drives.agreed,
-            weighted_drive,
-            until,
-            is_suspected,
-            delayed_until,
-        };
+        let queued = Queued { request, peer, drive: drives.agreed, weighted_drive, until, is_suspected };
+        if let Some(delay) = self.delay_of(shared, &plan, peer) {
+            return self.put_off(shared, to, &queued, delay);
+        }
         if place == 0 && !self.decides() && self.turn_of_request(shared, &queued) <= shared.now {
             return self.bind(shared, to, &queued.request, plan);
         }
@@ -102,7 +95,7 @@ impl Driver {
             }
             self.put_off(shared, &mut last.responder(), &last, retry);
         }
-        to.answer(wait(place > 0 || shown_until.is_some() || shared.now < delayed_until));
+        to.answer(wait(place > 0 || shown_until.is_some()));
         self.serve_next(shared);
     }
 
@@ -124,7 +117,12 @@ impl Driver {
                 return;
             }
             let first = self.requests.queue.remove(0);
-            match self.plan(shared, &first.request) {
+            let plan = self.plan(shared, &first.request);
+            if let Some(delay) = plan.as_ref().ok().and_then(|plan| self.delay_of(shared, plan, first.peer)) {
+                self.put_off(shared, &mut first.responder(), &first, delay);
+                continue;
+            }
+            match plan {
                 Ok(plan) if !self.decides() => {
                     self.bind(shared, &mut first.responder(), &first.request, plan)
                 }
@@ -147,7 +145,14 @@ impl Driver {
             || shared.book.riders().any(|rider| rider.key() != one.request.signer());
         let delay = priority::show_delay(one.weighted_drive).min(one.part_of_ttl(DELAY_TTL_PERCENT_MAX));
         let since = self.requests.contested_since.filter(|_| has_rival && shared.config.has_turns());
-        since.map_or(shared.now, |since| since + delay).max(one.delayed_until)
+        since.map_or(shared.now, |since| since + delay)
+    }
+
+    /// P20.2: for how long the car stays free for riders from other addresses.
+    pub(super) fn delay_of(&self, shared: &Shared, plan: &Plan, peer: PeerKey) -> Option<Duration> {
+        let until = self.abuse.hold_budget.delayed_until(shared.now, shared.origin(Some(peer)));
+        (shared.now < until && plan.is_for_stranger(shared, peer))
+            .then(|| Duration::between(shared.now, until))
     }
 
     /// Tells a rider when to ask again.

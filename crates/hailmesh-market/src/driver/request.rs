@@ -130,8 +130,7 @@ impl Driver {
             return self.refuse_as_too_far(shared, to, &request, drives.told);
         }
         // If the fare is from a COUNTER, the driver has already agreed.
-        let is_delayed =
-            shared.now < self.abuse.hold_budget.delayed_until(shared.now, shared.origin(to.peer));
+        let is_delayed = to.peer.and_then(|peer| self.delay_of(shared, &plan, peer)).is_some();
         if plan.counter.is_none() || is_delayed {
             self.enqueue(shared, to, request, plan, &drives);
         } else {

@@ -80,6 +80,7 @@ impl Shared {
         frame: Vec<u8>,
         about: About,
     ) -> OutboundId {
+        self.note_base_round_trip();
         let ask = OutboundId(self.exchanges.next);
         self.exchanges.next += 1;
         let is_judged = match about {

@@ -10,7 +10,7 @@ use crate::input::OutboundId;
 use crate::path::ROUND_TRIP_MAX;
 use crate::shared::Shared;
 
-/// The size of the window on a quick link, and after one late check, which may have been a gap in the signal.
+/// The size of the window on a quick link, and after a gap in the signal. Below that, the link is congested.
 const SIZE_MAX: usize = 48;
 const SIZE_AFTER_GAP: usize = 8;
 /// An exchange takes room for this long. On a slowed link, a question takes it until it ends.
@@ -25,10 +25,14 @@ const CHECK_INTERVAL_MIN: Duration = Duration::from_secs(1);
 const BACKOFF_MAX: Duration = Duration::from_secs(8);
 /// The window is whole again so long after the last late check.
 const SLOWDOWN_TTL: Duration = Duration::from_secs(60);
+/// After this time, a slower path counts as the usual one.
+const BASE_ROUND_TRIP_TTL: Duration = Duration::from_secs(180);
 
 #[derive(Default)]
 pub(crate) struct Window {
     slowdown: Option<Slowdown>,
+    /// The least recent round trip, and when it held. Pings alone would soon take a full queue for usual.
+    base_round_trip: Option<(Duration, Timestamp)>,
     measured_at: Option<Timestamp>,
     /// The number of the first exchange after that measurement. Of checks that are sent together, one counts.
     unmeasured_from: u64,
@@ -37,20 +41,11 @@ pub(crate) struct Window {
 #[derive(Clone, Copy)]
 struct Slowdown {
     size: usize,
-    /// The round trip before the slowdown. Pings soon take a full queue for usual.
-    usual_round_trip: Duration,
     /// When the last late check ended, and how long it took.
     at: Timestamp,
     delay: Duration,
     /// The end of the backoff.
     resumes_at: Timestamp,
-}
-
-impl About {
-    /// Whether an exchange belongs to a search or a quote, and so waits for the window.
-    const fn is_question(self) -> bool {
-        matches!(self, Self::Request(_) | Self::Near(_) | Self::Keepalive)
-    }
 }
 
 impl Shared {
@@ -62,10 +57,11 @@ impl Shared {
         }
         let takes_room = |open: &&Open| {
             let is_recent = self.now < open.sent_at + IN_FLIGHT_TIME;
-            if open.about.is_question() {
-                is_recent || slowdown.is_some()
-            } else {
-                is_recent && self.is_congested()
+            match open.about {
+                About::Request(_) | About::Keepalive => is_recent || slowdown.is_some(),
+                // On a quick link, silent peers of a mesh must not take the room of REQUESTs.
+                About::Near(_) => slowdown.is_some(),
+                _ => is_recent && self.is_congested(),
             }
         };
         let in_flight = self.exchanges.open.values().filter(takes_room).count();
@@ -82,7 +78,7 @@ impl Shared {
         self.slowdown().is_some()
     }
 
-    /// Whether checks were late more than once. The node then sends only what it needs to get a car.
+    /// Whether a check was late although messages came, or after a gap. The node then sends only what it needs to get a car.
     pub(crate) fn is_congested(&self) -> bool {
         self.congestion_delay().is_some()
     }
@@ -108,24 +104,40 @@ impl Shared {
     pub(crate) fn measure_answer(&mut self, id: OutboundId) {
         let Some(open) = self.exchanges.open.get(&id) else { return };
         let took = Duration::between(open.sent_at, self.now);
-        let usual = self.usual_round_trip();
+        let usual = self.exchanges.window.base_round_trip.map_or(self.round_trips(1), |(least, _)| least);
         let is_late = took > LATENESS_MARGIN.saturating_add(usual).saturating_add(usual.half());
         match open.about {
             About::LinkCheck if id.0 < self.exchanges.window.unmeasured_from => {}
-            About::LinkCheck if is_late => self.shrink_window(took),
+            About::LinkCheck if is_late => self.shrink_window(took, SIZE_AFTER_GAP / 2),
             _ if is_late => {}
             _ => self.grow_window(),
         }
     }
 
+    /// No message has come for so long since a check.
+    pub(crate) fn note_gap(&mut self, took: Duration) {
+        self.shrink_window(took, SIZE_AFTER_GAP);
+    }
+
+    /// Keeps the least recent round trip of the path, which is zero until the first ping has returned.
+    pub(super) fn note_base_round_trip(&mut self) {
+        let Some(present) = self.path.map(|path| path.round_trip).filter(|time| *time > Duration::ZERO)
+        else {
+            return;
+        };
+        let base = &mut self.exchanges.window.base_round_trip;
+        if base.is_none_or(|(least, at)| present <= least || at + BASE_ROUND_TRIP_TTL <= self.now) {
+            *base = Some((present, self.now));
+        }
+    }
+
     /// Halves the window after a check that took so long. The backoff doubles with each half, and has full jitter.
-    pub(crate) fn shrink_window(&mut self, took: Duration) {
-        let size = self.slowdown().map_or(SIZE_AFTER_GAP, |slowdown| (slowdown.size / 2).max(1));
+    fn shrink_window(&mut self, took: Duration, first_size: usize) {
+        let size = self.slowdown().map_or(first_size, |slowdown| (slowdown.size / 2).max(1));
         let delay = took.min(ROUND_TRIP_MAX);
         let backoff = delay.saturating_mul((SIZE_AFTER_GAP / 2 / size) as u32).min(BACKOFF_MAX);
         let resumes_at = self.now + self.jitter(backoff);
-        let usual_round_trip = self.usual_round_trip();
-        self.set_window(Some(Slowdown { size, usual_round_trip, at: self.now, delay, resumes_at }));
+        self.set_window(Some(Slowdown { size, at: self.now, delay, resumes_at }));
     }
 
     fn grow_window(&mut self) {
@@ -134,8 +146,12 @@ impl Shared {
     }
 
     fn set_window(&mut self, slowdown: Option<Slowdown>) {
-        self.exchanges.window =
-            Window { slowdown, measured_at: Some(self.now), unmeasured_from: self.exchanges.next };
+        self.exchanges.window = Window {
+            slowdown,
+            measured_at: Some(self.now),
+            unmeasured_from: self.exchanges.next,
+            ..self.exchanges.window
+        };
     }
 
     fn slowdown(&self) -> Option<Slowdown> {
@@ -143,10 +159,6 @@ impl Shared {
             .window
             .slowdown
             .filter(|slowdown| (slowdown.at..slowdown.at + SLOWDOWN_TTL).contains(&self.now))
-    }
-
-    fn usual_round_trip(&self) -> Duration {
-        self.slowdown().map_or_else(|| self.round_trips(1), |slowdown| slowdown.usual_round_trip)
     }
 
     fn awaits_check(&self) -> bool {

@@ -51,6 +51,7 @@ def a_long_search(town):
     rider.open()
     rider.sees("heading", "Do you still need a car")
     assert open_orders(rider) == []
+    expect(rider.page.get_by_text("The driver has cancelled")).to_be_hidden()
     rider.look("orders-lapsed")
     rider.press("Look again")
     rider.press("Ask for this ride")

@@ -81,7 +81,10 @@ async function unseenRideId() {
   const [newest] = (await askNode("GET /v1/rides", { query: { limit: 1, booked: bookedRevisions() ? true : null } }))
     .items;
   const isRecent = newest?.agreement && newest.created_ms > now() - RECENT_RIDE_AGE_MS;
-  return isRecent && state.me.seen !== newest.ride_id ? newest.ride_id : null;
+  if (!isRecent || state.me.seen === newest.ride_id) return null;
+  // An order may have ended with a later search, which a node forgets as it stops. Ids sort by time.
+  const isReplaced = newest.state === "cancelled" && newest.ride_id < state.me.seen;
+  return isReplaced ? null : newest.ride_id;
 }
 
 /**

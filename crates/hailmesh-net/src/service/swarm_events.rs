@@ -102,7 +102,8 @@ impl EventLoop {
             SwarmEvent::ListenerClosed { listener_id, reason, .. }
                 if self.on_reservation_lost(listener_id, now) =>
             {
-                if reason.is_err_and(|error| is_refused_as_full(&error)) {
+                let is_full = reason.is_err_and(|error| is_refused_as_full(&error));
+                if is_full {
                     self.metrics.saturation.note(Limit::Reservations);
                 }
             }

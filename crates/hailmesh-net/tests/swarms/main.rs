@@ -3,6 +3,7 @@
 
 mod exchange;
 mod gossip;
+mod narrow_line;
 mod peers;
 mod raw;
 mod relay;

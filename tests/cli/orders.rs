@@ -36,10 +36,7 @@ fn a_desk_that_is_cut_off_during_boarding_signs_the_completed_ride() {
 
     let _desk = place.rider(&[]);
     wait_feed(&place, "order a: in");
-    let _waits_for_signature = place.start(&["--home", &text(&car), "ride", "complete"]);
-    wait_feed(&place, "bill");
-    let total = format!("{:.2}USD", ride["fare"]["amount"].as_f64().unwrap() / 100.0);
-    place.json(0, &["ride", "accept", ride["ride_id"].as_str().unwrap(), "--total", &total]);
+    place.json(0, &["--home", &text(&car), "ride", "complete"]);
     assert_eq!(place.wait_state(&car, &job, "completed")["cost"], ride["fare"]);
     wait_feed(&place, "order a: completed");
 }

@@ -1,5 +1,6 @@
 //! Frames to and from one peer (P5): what is answered, what is repeated, what is kept.
 
+mod congestion;
 pub(crate) mod frames;
 mod outbox;
 mod responder;

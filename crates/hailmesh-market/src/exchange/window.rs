@@ -1,173 +1,23 @@
-//! Congestion control (P12.4): one window for the questions of all searches and quotes of a node.
-//!
-//! A silent car says nothing about the link, since it may not exist. So only a late answer to a check of the link
-//! shrinks the window, by half as in TCP. Prompt answers let it grow again. Handshakes and rides never wait for it.
+//! The state of congestion control (P12.4).
 
 use hailmesh_types::{Duration, Timestamp};
 
-use super::{About, Open};
-use crate::input::OutboundId;
-use crate::path::ROUND_TRIP_MAX;
-use crate::shared::Shared;
-
-/// The size of the window on a quick link, and after a gap in the signal. Below that, the link is congested.
-const SIZE_MAX: usize = 48;
-const SIZE_AFTER_GAP: usize = 8;
-/// An exchange takes room for this long. On a slowed link, a question takes it until it ends.
-const IN_FLIGHT_TIME: Duration = Duration::from_secs(2);
-/// An answer is late after this margin and one and a half usual round trips.
-const LATENESS_MARGIN: Duration = Duration::from_millis(700);
-/// The maximum wait for a check's answer. A relay always answers, while all peers of a mesh may be gone.
-const RELAY_CHECK_WAIT_MAX: Duration = Duration::from_secs(10);
-const MESH_CHECK_WAIT_MAX: Duration = Duration::from_secs(1);
-/// The minimum time from one measurement of the link to the next check.
-const CHECK_INTERVAL_MIN: Duration = Duration::from_secs(1);
-const BACKOFF_MAX: Duration = Duration::from_secs(8);
-/// The window is whole again so long after the last late check.
-const SLOWDOWN_TTL: Duration = Duration::from_secs(60);
-/// After this time, a slower path counts as the usual one.
-const BASE_ROUND_TRIP_TTL: Duration = Duration::from_secs(180);
-
 #[derive(Default)]
-pub(crate) struct Window {
-    slowdown: Option<Slowdown>,
-    /// The least recent round trip, and when it held. Pings alone would soon take a full queue for usual.
-    base_round_trip: Option<(Duration, Timestamp)>,
-    measured_at: Option<Timestamp>,
+pub(super) struct Window {
+    pub(super) slowdown: Option<Slowdown>,
+    /// The recent minimum round trip, and when it held. Pings alone would soon take a full queue for usual.
+    pub(super) base_round_trip: Option<(Duration, Timestamp)>,
+    pub(super) measured_at: Option<Timestamp>,
     /// The number of the first exchange after that measurement. Of checks that are sent together, one counts.
-    unmeasured_from: u64,
+    pub(super) unmeasured_from: u64,
 }
 
 #[derive(Clone, Copy)]
-struct Slowdown {
-    size: usize,
+pub(super) struct Slowdown {
+    pub(super) size: usize,
     /// When the last late check ended, and how long it took.
-    at: Timestamp,
-    delay: Duration,
+    pub(super) at: Timestamp,
+    pub(super) delay: Duration,
     /// The end of the backoff.
-    resumes_at: Timestamp,
-}
-
-impl Shared {
-    /// How many further questions the node may send now.
-    pub(crate) fn window_room(&self) -> usize {
-        let slowdown = self.slowdown();
-        if self.awaits_check() || slowdown.is_some_and(|slowdown| self.now < slowdown.resumes_at) {
-            return 0;
-        }
-        let takes_room = |open: &&Open| {
-            let is_recent = self.now < open.sent_at + IN_FLIGHT_TIME;
-            match open.about {
-                About::Request(_) | About::Keepalive => is_recent || slowdown.is_some(),
-                // On a quick link, silent peers of a mesh must not take the room of REQUESTs.
-                About::Near(_) => slowdown.is_some(),
-                _ => is_recent && self.is_congested(),
-            }
-        };
-        let in_flight = self.exchanges.open.values().filter(takes_room).count();
-        slowdown.map_or(SIZE_MAX, |slowdown| slowdown.size).saturating_sub(in_flight)
-    }
-
-    /// The room for questions that only improve a choice or save time: probes, dials ahead and repeated lists of cars.
-    pub(crate) fn spare_room(&self) -> usize {
-        if self.is_congested() { 0 } else { self.window_room() }
-    }
-
-    /// Whether a check of the link was late, so that silence says nothing about a car.
-    pub(crate) fn is_slowed(&self) -> bool {
-        self.slowdown().is_some()
-    }
-
-    /// Whether a check was late although messages came, or after a gap. The node then sends only what it needs to get a car.
-    pub(crate) fn is_congested(&self) -> bool {
-        self.congestion_delay().is_some()
-    }
-
-    /// The round trip of a congested link.
-    pub(crate) fn congestion_delay(&self) -> Option<Duration> {
-        self.slowdown().filter(|slowdown| slowdown.size < SIZE_AFTER_GAP).map(|slowdown| slowdown.delay)
-    }
-
-    /// When the link is to be measured because of an answer that was due at this time; none if it has been.
-    pub(crate) fn next_measurement(&self, answer_due: Timestamp) -> Option<Timestamp> {
-        let Some(measured_at) = self.exchanges.window.measured_at else { return Some(answer_due) };
-        let earliest = measured_at + CHECK_INTERVAL_MIN;
-        match self.slowdown() {
-            Some(slowdown) => {
-                Some(earliest.max(slowdown.resumes_at + self.congestion_delay().unwrap_or_default()))
-            }
-            None => (earliest < answer_due).then_some(answer_due),
-        }
-    }
-
-    /// The answer of an exchange has come.
-    pub(crate) fn measure_answer(&mut self, id: OutboundId) {
-        let Some(open) = self.exchanges.open.get(&id) else { return };
-        let took = Duration::between(open.sent_at, self.now);
-        let usual = self.exchanges.window.base_round_trip.map_or(self.round_trips(1), |(least, _)| least);
-        let is_late = took > LATENESS_MARGIN.saturating_add(usual).saturating_add(usual.half());
-        match open.about {
-            About::LinkCheck if id.0 < self.exchanges.window.unmeasured_from => {}
-            About::LinkCheck if is_late => self.shrink_window(took, SIZE_AFTER_GAP / 2),
-            _ if is_late => {}
-            _ => self.grow_window(),
-        }
-    }
-
-    /// No message has come for so long since a check.
-    pub(crate) fn note_gap(&mut self, took: Duration) {
-        self.shrink_window(took, SIZE_AFTER_GAP);
-    }
-
-    /// Keeps the least recent round trip of the path, which is zero until the first ping has returned.
-    pub(super) fn note_base_round_trip(&mut self) {
-        let Some(present) = self.path.map(|path| path.round_trip).filter(|time| *time > Duration::ZERO)
-        else {
-            return;
-        };
-        let base = &mut self.exchanges.window.base_round_trip;
-        if base.is_none_or(|(least, at)| present <= least || at + BASE_ROUND_TRIP_TTL <= self.now) {
-            *base = Some((present, self.now));
-        }
-    }
-
-    /// Halves the window after a check that took so long. The backoff doubles with each half, and has full jitter.
-    fn shrink_window(&mut self, took: Duration, first_size: usize) {
-        let size = self.slowdown().map_or(first_size, |slowdown| (slowdown.size / 2).max(1));
-        let delay = took.min(ROUND_TRIP_MAX);
-        let backoff = delay.saturating_mul((SIZE_AFTER_GAP / 2 / size) as u32).min(BACKOFF_MAX);
-        let resumes_at = self.now + self.jitter(backoff);
-        self.set_window(Some(Slowdown { size, at: self.now, delay, resumes_at }));
-    }
-
-    fn grow_window(&mut self) {
-        let grown = self.slowdown().map(|slowdown| Slowdown { size: slowdown.size + 1, ..slowdown });
-        self.set_window(grown.filter(|slowdown| slowdown.size <= SIZE_AFTER_GAP));
-    }
-
-    fn set_window(&mut self, slowdown: Option<Slowdown>) {
-        self.exchanges.window = Window {
-            slowdown,
-            measured_at: Some(self.now),
-            unmeasured_from: self.exchanges.next,
-            ..self.exchanges.window
-        };
-    }
-
-    fn slowdown(&self) -> Option<Slowdown> {
-        self.exchanges
-            .window
-            .slowdown
-            .filter(|slowdown| (slowdown.at..slowdown.at + SLOWDOWN_TTL).contains(&self.now))
-    }
-
-    fn awaits_check(&self) -> bool {
-        let has_relay = self.path.is_some_and(|path| path.has_relay);
-        let wait = if has_relay { RELAY_CHECK_WAIT_MAX } else { MESH_CHECK_WAIT_MAX };
-        let mut checks =
-            self.exchanges.open.iter().filter(|(_, open)| matches!(open.about, About::LinkCheck));
-        checks.any(|(id, check)| {
-            id.0 >= self.exchanges.window.unmeasured_from && self.now < check.sent_at + wait
-        })
-    }
+    pub(super) resumes_at: Timestamp,
 }

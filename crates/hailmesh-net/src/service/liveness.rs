@@ -114,9 +114,12 @@ impl EventLoop {
         }
     }
 
-    /// Whether the only connection of a peer has delivered bytes while a ping was waiting.
+    /// Whether the only connection of a peer has delivered bytes while a ping was waiting. A stranger who has dialled
+    /// this node and holds no reservation gets no such patience, since it may read slowly on purpose.
     pub(super) fn is_delivering(&self, peer: &PeerId, now: Instant) -> bool {
-        self.peers.get(peer).is_some_and(|state| state.links.len() == 1)
+        let is_needed =
+            |state: &Peer| !state.inbound || !state.is_direct() || self.is_reached_here(peer, state);
+        self.peers.get(peer).is_some_and(|state| state.links.len() == 1 && is_needed(state))
             && self.activity.last_read(peer).is_some_and(|at| now < at + PING_TIMEOUT)
     }
 

@@ -135,7 +135,7 @@ impl EventLoop {
             && !(is_new || has_business || self.is_exchanging(peer) || self.is_reached_here(peer, state))
     }
 
-    fn is_reached_here(&self, peer: &PeerId, state: &Peer) -> bool {
+    pub(super) fn is_reached_here(&self, peer: &PeerId, state: &Peer) -> bool {
         !state.is_relay && self.served.lock().reservations.iter().any(|holder| holder.peer == *peer)
     }
 

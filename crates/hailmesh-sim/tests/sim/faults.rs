@@ -105,29 +105,29 @@ fn seeded_bugs_are_found() {
     }
 }
 
-/// The same towns pass without a bug.
+/// The same towns pass without a bug. The quick run has the first bug only.
 #[test]
-#[ignore = "slow; run with --ignored"]
 fn the_checks_of_service_find_each_seeded_bug() {
-    use ServiceBug::*;
-    let is_missed = |bug: &ServiceBug| {
-        let found = (0..TOWN_SEEDS).find_map(|seed| {
-            let run = bug.during(|| Trial::in_town(seed).run()).expect("sound settings");
-            Some((seed, run.violations.first()?.property))
-        });
-        println!("{bug:?}: {found:?}");
-        found.is_none()
-    };
     let bugs = [
-        IgnoresCost,
-        RareWideSearch,
-        LateTurn,
-        RefusesRivals,
-        ShortWideSearch,
-        QueueWithoutTimer,
-        IgnoresNewOffers,
+        (ServiceBug::RefusesRivals, "served"),
+        (ServiceBug::RefusesRivals, "used"),
+        (ServiceBug::IgnoresCost, "near"),
+        (ServiceBug::RareWideSearch, "served"),
+        (ServiceBug::LateTurn, "served"),
+        (ServiceBug::ShortWideSearch, "served"),
+        (ServiceBug::QueueWithoutTimer, "served"),
+        (ServiceBug::IgnoresNewOffers, "near"),
     ];
-    assert_eq!(bugs.into_iter().filter(is_missed).collect::<Vec<_>>(), []);
+    for (bug, check) in bugs.into_iter().take(if crate::is_full_run() { bugs.len() } else { 1 }) {
+        let found = (0..TOWN_SEEDS).find(|seed| {
+            let run = bug.during(|| Trial::in_town(*seed).run()).expect("sound settings");
+            run.violations.iter().any(|violation| violation.property == check)
+        });
+        println!(
+            "{bug:?} fails {check} at seed {}",
+            found.unwrap_or_else(|| panic!("{check} misses {bug:?}"))
+        );
+    }
 }
 
 #[test]

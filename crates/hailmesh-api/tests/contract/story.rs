@@ -480,6 +480,17 @@ pub(crate) async fn rides<'d>(driver: &mut Party<'d>, rider: &mut Party<'d>) {
     assert_eq!(plain.content_type, "text/plain");
     rider.call_with("GET", "/v1/events", "", "?after=0", &[], None, 200).await;
 
+    // A driver with the wrong passenger.
+    rider.request_ride("denied", LONG_WAIT_MS, "?wait=60s").await;
+    let theirs = driver.ride_in(&["en_route"]).await;
+    driver.call("POST", "/v1/rides/{id}/arrive", &theirs, None, 200).await;
+    let id = rider.ride_in(&["arrived"]).await;
+    driver.call("POST", "/v1/rides/{id}/board-unconfirmed", &theirs, None, 200).await;
+    rider.notice("boarding_unconfirmed").await;
+    rider.call("POST", "/v1/rides/{id}/deny-boarding", &id, None, 200).await;
+    driver.ride_until(&theirs, "the no arrives", |ride| ride["state"] == "cancelled").await;
+    driver.call("PUT", "/v1/offer", "", Some(json!({})), 200).await;
+
     // Rides that the rider ends alone.
     for (key, route, is_agreed) in
         [("agreed", "/v1/rides/{id}/end-as-agreed", true), ("story-2", "/v1/rides/{id}/end", false)]
@@ -516,8 +527,9 @@ pub(crate) async fn rides<'d>(driver: &mut Party<'d>, rider: &mut Party<'d>) {
     assert!(steps.iter().all(|step| step["message"]["text"] == step["reason"]), "{countered}");
     assert!(steps.iter().any(|step| step["message"]["code"] == "countered"), "{countered}");
     let firm = rider.ride_in(&["firm", "en_route"]).await;
+    let theirs = driver.ride_in(&["firm", "en_route"]).await;
     rider.call("POST", "/v1/rides/{id}/cancel", &firm, None, 200).await;
-    driver.ride_in(&["cancelled"]).await;
+    driver.ride_until(&theirs, "the end arrives", |ride| ride["state"] == "cancelled").await;
 
     // A request that is declined, then one that is accepted.
     rider.request_ride("story-4", LONG_WAIT_MS, "").await;

@@ -2,7 +2,7 @@
 
 use std::cmp::Reverse;
 
-use hailmesh_types::{Duration, PeerKey, Timestamp};
+use hailmesh_types::{Duration, PeerKey, Role, Timestamp};
 use hailmesh_wire::mail::{FETCHED_MAILBOXES_MAX, LetterTag, MailFrame, Mailbox, tag_of};
 use hailmesh_wire::{AnyStatement, Frame, FrameContent, Kind, RejectReason};
 
@@ -136,10 +136,17 @@ impl Shared {
         self.begin_exchange(peer, Vec::new(), frame.encode(), about);
     }
 
-    /// The rides that are open or have ended within a period, the newest first.
+    /// The rides that are open or have ended within a period, the newest first. A driver's unsigned claims are always
+    /// among them, since a rider may return and sign after days.
     fn rides_with_mail(&self, period: Duration) -> Vec<&Agreement> {
-        let mut rides: Vec<&Agreement> =
-            self.agreements.values().filter(|one| one.has_mail(self.now, period)).collect();
+        let awaits_signature = |one: &Agreement| {
+            one.role() == Role::Driver && one.has_mail(self.now, MAIL_PERIOD) && one.open_claim().is_some()
+        };
+        let mut rides: Vec<&Agreement> = self
+            .agreements
+            .values()
+            .filter(|one| one.has_mail(self.now, period) || awaits_signature(one))
+            .collect();
         rides.sort_by_key(|one| Reverse(one.bound.at));
         rides
     }

@@ -77,3 +77,19 @@ fn a_payment_reaches_a_desk_that_has_had_600_rides_since() {
     phones.switch_to(desk);
     assert!(phones.is_paid_at_rider());
 }
+
+#[test]
+fn a_signature_after_more_than_a_day_reaches_the_driver_within_minutes() {
+    let mut phones = Phones::new(9104, Absence::Closed);
+    let Phones { driver, rider, at_driver, .. } = phones;
+    phones.take(Step::Arrive);
+    phones.take(Step::Board);
+    phones.world.run(600_000);
+    phones.leave(rider);
+    phones.take(Step::Bill);
+    phones.take(Step::Collect);
+    phones.world.run(DAY_MS + HOUR_MS);
+    phones.world.network.cut.extend([(driver, rider), (rider, driver)]);
+    phones.come_back(rider);
+    assert!(phones.world.run_until(120_000, |world| world.view(driver, at_driver).claimed.is_none()));
+}

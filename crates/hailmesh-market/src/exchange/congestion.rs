@@ -11,11 +11,10 @@ use crate::input::OutboundId;
 use crate::path::ROUND_TRIP_MAX;
 use crate::shared::Shared;
 
-/// The size of the window on a quick link.
+/// The size of the window on a quick link, and after a gap in the signal. Below that, the link is congested.
 const SIZE_MAX: usize = 48;
-/// Where halving begins after a gap in the signal. Below that, the link is congested, and the size applies.
 const SIZE_AFTER_GAP: usize = 8;
-/// An exchange takes room for this long. On a congested link, a question takes it until it ends.
+/// An exchange takes room for this long. On a slowed link, a question takes it until it ends.
 const IN_FLIGHT_TIME: Duration = Duration::from_secs(2);
 /// An answer is late after this margin and one and a half usual round trips.
 const LATENESS_MARGIN: Duration = Duration::from_millis(700);
@@ -33,8 +32,7 @@ const BASE_ROUND_TRIP_TTL: Duration = Duration::from_secs(180);
 impl Shared {
     /// How many further questions the node may send now.
     pub(crate) fn window_room(&self) -> usize {
-        // After a single gap, the node has to repeat at once all that it has lost.
-        let slowdown = self.slowdown().filter(|_| self.is_congested());
+        let slowdown = self.slowdown();
         if self.awaits_check() || slowdown.is_some_and(|slowdown| self.now < slowdown.resumes_at) {
             return 0;
         }
@@ -44,14 +42,14 @@ impl Shared {
                 About::Request(_) | About::Keepalive => is_recent || slowdown.is_some(),
                 // On a quick link, silent peers of a mesh must not take the room of REQUESTs.
                 About::Near(_) => slowdown.is_some(),
-                _ => is_recent && slowdown.is_some(),
+                _ => is_recent && self.is_congested(),
             }
         };
         let in_flight = self.exchanges.open.values().filter(takes_room).count();
         slowdown.map_or(SIZE_MAX, |slowdown| slowdown.size).saturating_sub(in_flight)
     }
 
-    /// The room for questions that only improve a choice or save time: probes, and dials ahead.
+    /// The room for questions that only improve a choice or save time: probes, dials ahead and repeated lists of cars.
     pub(crate) fn spare_room(&self) -> usize {
         if self.is_congested() { 0 } else { self.window_room() }
     }

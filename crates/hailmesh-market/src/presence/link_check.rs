@@ -57,7 +57,9 @@ impl Shared {
         let silent: BTreeSet<PeerKey> = self.exchanges.silent_peers(now).collect();
         let others = self.car_listeners().filter(|peer| !silent.contains(peer));
         for peer in others.collect::<Vec<_>>() {
-            self.presence.checked_at.get_or_insert(now);
+            if is_doubted {
+                self.presence.checked_at.get_or_insert(now);
+            }
             self.begin_exchange(peer, Vec::new(), Frame::new(FrameContent::None).encode(), About::LinkCheck);
         }
     }

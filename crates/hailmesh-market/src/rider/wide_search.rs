@@ -151,8 +151,7 @@ impl Rider {
             let Some(((due, skip), cell)) = questions.min() else { return };
             let last = readings.get(&(peer, cell)).filter(|_| shared.is_congested());
             let due = last.map_or(due, |reading| reading.at + PAUSE_MAX);
-            let has_room = !shared.is_congested() || shared.window_room() > 0;
-            if due <= now && has_room && shared.may_ask_near(&peer) {
+            if due <= now && shared.window_room() > 0 && shared.may_ask_near(&peer) {
                 let pages =
                     readings.get(&(peer, cell)).filter(|_| skip > 0).map_or(0, |reading| reading.pages);
                 readings.insert((peer, cell), Reading { at: now, pages: pages + 1, next_skip: None });

@@ -154,8 +154,7 @@ impl Shared {
         let peers: Vec<PeerKey> = next.take(number).map(|source| source.peer).collect();
         let pause = if lacking > 0 { INITIAL_PAUSE } else { catch_up.pause.saturating_mul(2).min(PAUSE_MAX) };
         (catch_up.turn, catch_up.pause) = (catch_up.turn + number, pause);
-        let is_congested = self.is_congested();
-        for peer in peers.into_iter().filter(|_| !is_congested) {
+        for peer in peers.into_iter().take(self.spare_room()) {
             self.ask_near(peer, Near { side: self.own_side().other(), cell, skip: 0 });
         }
         let jitter = self.jitter(pause);

@@ -119,7 +119,9 @@ impl Rider {
             return to.refuse(RejectReason::Rate);
         }
         let arrival = one.note_arrival(now);
-        let (ride, is_late, elsewhere_m) = (one.bound.ride, one.is_in_progress(), one.elsewhere_m);
+        let ride = one.bound.ride;
+        let is_late = one.is_in_progress();
+        let elsewhere_m = one.elsewhere_m;
         shared.answer_with_opening(to, slot);
         let records = shared.note_theirs(slot, arrived).into_iter().chain(arrival);
         if is_late {

@@ -103,7 +103,7 @@ impl Limits {
         Self::for_phones(RELAY_PHONES_DEFAULT)
     }
 
-    /// Those of a relay for so many phones. It takes about twice as many connections, since a rider can order without
+    /// The limits of a relay for so many phones. They allow about twice as many connections, since a rider can order without
     /// a reservation.
     #[must_use]
     pub fn for_phones(phones: u32) -> Self {

@@ -17,9 +17,9 @@ use crate::{address, platform};
 pub(crate) const RESERVATIONS_WANTED: usize = 2;
 /// How long a relay that refused is left alone.
 pub(crate) const REFUSED_BACKOFF: Duration = Duration::from_secs(30);
-/// The same by a car, for which the relay makes room once it has heard its offer.
+/// A car's backoff after a refusal. The relay makes room once it has heard the car's offer.
 pub(crate) const CAR_REFUSED_BACKOFF: Duration = Duration::from_secs(3);
-/// The same for one that has ended a reservation: most often the connection had died, and there is a new one.
+/// The backoff after a relay has ended a reservation: most often the connection had died, and there is a new one.
 const LOST_BACKOFF: Duration = Duration::from_millis(500);
 
 /// How long a connection that is passed on may last. The two ends then make a new one.

@@ -105,7 +105,7 @@ fn seeded_bugs_are_found() {
     }
 }
 
-/// The same towns pass without a bug. The quick run has the first bug only.
+/// Each bug must fail a random town that passes without it. The quick run has the first bug only.
 #[test]
 fn the_checks_of_service_find_each_seeded_bug() {
     let bugs = [

@@ -10,7 +10,7 @@ use crate::native::migrations::Migrations;
 pub(crate) enum Format {
     /// That of release 3337542: see [`super::first_release`].
     FirstRelease,
-    /// It has no migration yet.
+    /// The journal has no migration yet.
     Empty,
     /// It lacks some of the numbered migrations.
     Behind,

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
 use hailmesh_rt::time::{Duration, Instant};
+use hailmesh_wire::{Frame, Kind};
 use libp2p::core::ConnectedPoint;
 use libp2p::metrics::Recorder as _;
 use libp2p::request_response::{self, Message};
@@ -398,6 +399,14 @@ impl EventLoop {
     }
 
     fn on_exchange(&mut self, event: request_response::Event<Vec<u8>, Vec<u8>>, now: Instant) {
+        // P15.9: only the two sides of a ride exchange a STATUS.
+        if let request_response::Event::Message { peer, message, .. } = &event
+            && let Message::Request { request: frame, .. } | Message::Response { response: frame, .. } =
+                message
+            && Frame::peek_kind(frame) == Some(Kind::Status)
+        {
+            self.swarm.behaviour_mut().punch.begin(peer);
+        }
         match event {
             request_response::Event::Message { peer: asker, message, .. } => match message {
                 Message::Request { request_id, request, channel } => {

@@ -3,12 +3,18 @@
 //!
 //! Each side names the addresses that the other one dials. A stranger may name those of a third
 //! party, so this module refuses dials that no honest node asks for.
+//!
+//! Only the two sides of a ride punch. Most circuits carry one question, and the packets of a failing attempt obey
+//! no congestion control.
+
+mod deferred;
 
 use std::collections::{BTreeSet, VecDeque};
 use std::fmt;
 use std::net::IpAddr;
 use std::task::{Context, Poll};
 
+use futures::channel::oneshot;
 use hailmesh_rt::time::Instant;
 use libp2p::core::Endpoint;
 use libp2p::core::transport::PortUse;
@@ -18,6 +24,7 @@ use libp2p::swarm::{
 };
 use libp2p::{Multiaddr, PeerId, dcutr};
 
+use self::deferred::Deferred;
 use crate::address::unproven::UnprovenDials;
 use crate::address::{self, TransportKind};
 
@@ -34,6 +41,8 @@ pub(crate) struct HolePunching {
     /// Dials whose addresses the other side has named.
     dials: BTreeSet<ConnectionId>,
     unproven: UnprovenDials,
+    /// The inbound circuits on which punching has not begun.
+    deferred: Vec<(PeerId, oneshot::Sender<()>)>,
 }
 
 /// The public address at which the peer of a connection sees this node.
@@ -74,7 +83,20 @@ impl HolePunching {
             seen: VecDeque::new(),
             dials: BTreeSet::new(),
             unproven: UnprovenDials::default(),
+            deferred: Vec::new(),
         }
+    }
+
+    /// Begins to punch on the circuits that a peer has dialled. On the others, that peer begins.
+    pub(crate) fn begin(&mut self, peer: &PeerId) {
+        self.deferred.retain(|(other, _)| other != peer);
+    }
+
+    fn defer(&mut self, peer: PeerId) -> oneshot::Receiver<()> {
+        let (sender, start) = oneshot::channel();
+        self.deferred.retain(|(_, sender)| !sender.is_canceled());
+        self.deferred.push((peer, sender));
+        start
     }
 
     /// The peer of an open connection sees this node at an address. libp2p tells hole punching only of
@@ -142,7 +164,7 @@ impl HolePunching {
 }
 
 impl NetworkBehaviour for HolePunching {
-    type ConnectionHandler = <dcutr::Behaviour as NetworkBehaviour>::ConnectionHandler;
+    type ConnectionHandler = Deferred<THandler<dcutr::Behaviour>>;
     type ToSwarm = dcutr::Event;
 
     fn handle_pending_outbound_connection(
@@ -163,10 +185,10 @@ impl NetworkBehaviour for HolePunching {
         local: &Multiaddr,
         remote: &Multiaddr,
     ) -> Result<THandler<Self>, ConnectionDenied> {
-        if address::is_relayed(local) {
-            return self.with_named().handle_established_inbound_connection(connection, peer, local, remote);
-        }
-        self.inner.handle_established_inbound_connection(connection, peer, local, remote)
+        let start = address::is_relayed(local).then(|| self.defer(peer));
+        let behaviour = if start.is_some() { &mut self.with_named() } else { &mut self.inner };
+        let inner = behaviour.handle_established_inbound_connection(connection, peer, local, remote)?;
+        Ok(Deferred { inner, start })
     }
 
     fn handle_established_outbound_connection(
@@ -177,11 +199,9 @@ impl NetworkBehaviour for HolePunching {
         role: Endpoint,
         port: PortUse,
     ) -> Result<THandler<Self>, ConnectionDenied> {
-        if address::is_relayed(remote) {
-            let mut behaviour = self.with_named();
-            return behaviour.handle_established_outbound_connection(connection, peer, remote, role, port);
-        }
-        self.inner.handle_established_outbound_connection(connection, peer, remote, role, port)
+        let behaviour = if address::is_relayed(remote) { &mut self.with_named() } else { &mut self.inner };
+        let inner = behaviour.handle_established_outbound_connection(connection, peer, remote, role, port)?;
+        Ok(Deferred { inner, start: None })
     }
 
     fn on_swarm_event(&mut self, event: FromSwarm<'_>) {

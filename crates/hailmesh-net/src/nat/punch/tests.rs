@@ -7,7 +7,7 @@ use libp2p::core::upgrade::Version;
 use libp2p::identity::Keypair;
 use libp2p::multiaddr::Protocol;
 use libp2p::swarm::{self, DialError, Swarm, SwarmEvent};
-use libp2p::{Transport, noise, relay, yamux};
+use libp2p::{Transport, noise, ping, relay, yamux};
 
 use super::*;
 
@@ -72,6 +72,7 @@ struct Node {
     relay: relay::Behaviour,
     relayed: relay::client::Behaviour,
     punch: HolePunching,
+    ping: ping::Behaviour,
 }
 
 /// A node that reaches nothing outside of this process.
@@ -86,7 +87,8 @@ fn node() -> Swarm<Node> {
         .multiplex(yamux::Config::default())
         .map(|(peer, muxer), _| (peer, StreamMuxerBox::new(muxer)));
     let relay = relay::Behaviour::new(local, relay::Config::default());
-    let node = Node { relay, relayed, punch: HolePunching::new(local) };
+    let ping = ping::Behaviour::new(ping::Config::new().with_interval(Duration::from_millis(5)));
+    let node = Node { relay, relayed, ping, punch: HolePunching::new(local) };
     Swarm::new(transport.boxed(), node, local, swarm::Config::with_tokio_executor())
 }
 
@@ -98,7 +100,7 @@ fn dialled(event: SwarmEvent<NodeEvent>) -> Option<BTreeSet<Multiaddr>> {
 }
 
 #[tokio::test]
-async fn each_side_dials_the_newest_addresses_of_the_other() {
+async fn each_side_dials_the_newest_addresses_of_the_other_once_punching_has_begun() {
     let (mut relay, mut driver, mut rider) = (node(), node(), node());
     for n in 1..=30 {
         driver.behaviour_mut().punch.observed(connection(usize::MAX - n), &host(n));
@@ -110,12 +112,19 @@ async fn each_side_dials_the_newest_addresses_of_the_other() {
     relay.behaviour_mut().relay.set_status(Some(relay::Status::Enable));
     driver.listen_on(address::behind(&at, *relay.local_peer_id())).unwrap();
     let (mut by_driver, mut by_rider) = (None, None);
+    let mut round_trips = 0;
     let punching = async {
         while by_driver.is_none() || by_rider.is_none() {
             tokio::select! {
                 _ = relay.select_next_some() => {}
                 event = driver.select_next_some() => match event {
                     SwarmEvent::NewListenAddr { address, .. } => rider.dial(address).unwrap(),
+                    SwarmEvent::Behaviour(NodeEvent::Ping(ping)) if ping.peer == *rider.local_peer_id() => {
+                        round_trips += 1;
+                        if round_trips == 20 {
+                            driver.behaviour_mut().punch.begin(&ping.peer);
+                        }
+                    }
                     event => by_driver = by_driver.take().or(dialled(event)),
                 },
                 event = rider.select_next_some() => by_rider = by_rider.take().or(dialled(event)),
@@ -123,6 +132,7 @@ async fn each_side_dials_the_newest_addresses_of_the_other() {
         }
     };
     hailmesh_rt::time::timeout(Duration::from_secs(30), punching).await.expect("both sides dial");
+    assert!(round_trips >= 20, "punched after {round_trips} round trips");
     assert_eq!(by_rider, Some((25..=30).map(host).collect()));
     assert_eq!(by_driver, Some((125..=130).map(host).collect()));
 }

@@ -1,0 +1,56 @@
+//! A connection handler that starts on a signal. libp2p's own would punch on every new circuit.
+
+use std::task::{Context, Poll};
+
+use futures::FutureExt as _;
+use futures::channel::oneshot;
+use libp2p::swarm::handler::ConnectionEvent;
+use libp2p::swarm::{ConnectionHandler, ConnectionHandlerEvent, SubstreamProtocol};
+
+pub(crate) struct Deferred<H> {
+    pub(super) inner: H,
+    /// The inner handler is not polled until the sender of this channel is dropped.
+    pub(super) start: Option<oneshot::Receiver<()>>,
+}
+
+impl<H: ConnectionHandler> ConnectionHandler for Deferred<H> {
+    type FromBehaviour = H::FromBehaviour;
+    type ToBehaviour = H::ToBehaviour;
+    type InboundProtocol = H::InboundProtocol;
+    type OutboundProtocol = H::OutboundProtocol;
+    type InboundOpenInfo = H::InboundOpenInfo;
+    type OutboundOpenInfo = H::OutboundOpenInfo;
+
+    fn listen_protocol(&self) -> SubstreamProtocol<H::InboundProtocol, H::InboundOpenInfo> {
+        self.inner.listen_protocol()
+    }
+
+    fn connection_keep_alive(&self) -> bool {
+        self.inner.connection_keep_alive()
+    }
+
+    fn poll(
+        &mut self,
+        context: &mut Context<'_>,
+    ) -> Poll<ConnectionHandlerEvent<H::OutboundProtocol, H::OutboundOpenInfo, H::ToBehaviour>> {
+        self.start.take_if(|start| start.poll_unpin(context).is_ready());
+        if self.start.is_some() { Poll::Pending } else { self.inner.poll(context) }
+    }
+
+    fn on_behaviour_event(&mut self, event: H::FromBehaviour) {
+        self.inner.on_behaviour_event(event);
+    }
+
+    fn on_connection_event(
+        &mut self,
+        event: ConnectionEvent<
+            '_,
+            H::InboundProtocol,
+            H::OutboundProtocol,
+            H::InboundOpenInfo,
+            H::OutboundOpenInfo,
+        >,
+    ) {
+        self.inner.on_connection_event(event);
+    }
+}

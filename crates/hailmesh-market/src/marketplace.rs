@@ -334,6 +334,10 @@ impl Marketplace {
             Timer::Status(slot) => match &mut self.side {
                 Side::Rider(rider) if shared.is_alone(&slot) => rider.leave_silent(shared, slot),
                 Side::Driver(driver) if shared.is_alone(&slot) => driver.leave_silent(shared, slot),
+                Side::Rider(rider) => {
+                    shared.on_status_due(slot);
+                    rider.change_back_if_stuck(shared, slot);
+                }
                 _ => shared.on_status_due(slot),
             },
             Timer::Share => shared.share_position(),

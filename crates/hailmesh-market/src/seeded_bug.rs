@@ -19,6 +19,8 @@ pub enum ServiceBug {
     QueueWithoutTimer,
     /// A new offer does not wake a search.
     IgnoresNewOffers,
+    /// The window never holds a question back.
+    IgnoresCongestion,
 }
 
 #[cfg(feature = "seeded-bugs")]

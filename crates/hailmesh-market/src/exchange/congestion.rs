@@ -2,6 +2,9 @@
 //!
 //! A silent car says nothing about the link, since it may not exist. So only a late answer to a check of the link
 //! shrinks the window, by half as in TCP. Prompt answers let it grow again. Handshakes and rides never wait for it.
+//!
+//! The retry budgets of gRPC and Finagle would not serve. They count failed or repeated calls, while a crowd fills its
+//! line with first questions, and false cars could use such a budget up.
 
 use hailmesh_types::{Duration, Timestamp};
 
@@ -9,11 +12,15 @@ use super::window::{Slowdown, Window};
 use super::{About, Open};
 use crate::input::OutboundId;
 use crate::path::ROUND_TRIP_MAX;
+use crate::seeded_bug::ServiceBug;
 use crate::shared::Shared;
 
 /// The size of the window on a quick link, and after a gap in the signal. Below that, the link is congested.
 const SIZE_MAX: usize = 48;
 const SIZE_AFTER_GAP: usize = 8;
+/// The window for the probes of a quote until the link is measured, as in TCP's slow start. A search also dials so many
+/// cars ahead.
+pub(crate) const INITIAL_WINDOW: usize = 3;
 /// An exchange takes room for this long. On a slowed link, a question takes it until it ends.
 const IN_FLIGHT_TIME: Duration = Duration::from_secs(2);
 /// An answer is late after this margin and one and a half usual round trips.
@@ -33,6 +40,9 @@ impl Shared {
     /// How many further questions the node may send now.
     pub(crate) fn window_room(&self) -> usize {
         let slowdown = self.slowdown();
+        if ServiceBug::IgnoresCongestion.is_active() {
+            return SIZE_MAX;
+        }
         if self.awaits_check() || slowdown.is_some_and(|slowdown| self.now < slowdown.resumes_at) {
             return 0;
         }
@@ -52,6 +62,19 @@ impl Shared {
     /// The room for questions that only improve a choice or save time: probes, dials ahead and repeated lists of cars.
     pub(crate) fn spare_room(&self) -> usize {
         if self.is_congested() { 0 } else { self.window_room() }
+    }
+
+    /// The room for the probes of a quote. A crowd asks for prices before any of its nodes has seen a late answer.
+    pub(crate) fn quote_room(&self) -> usize {
+        let open = self.exchanges.open.values().filter(|open| matches!(open.about, About::Request(_)));
+        let room = self.spare_room();
+        if self.is_in_slow_start() { room.min(INITIAL_WINDOW.saturating_sub(open.count())) } else { room }
+    }
+
+    /// Whether a relay could measure the link, and has not just done so.
+    pub(crate) fn is_in_slow_start(&self) -> bool {
+        self.path.is_some_and(|path| path.has_relay)
+            && self.exchanges.window.measured_at.is_none_or(|at| at + CHECK_INTERVAL_MIN < self.now)
     }
 
     /// Whether a check of the link was late, so that silence says nothing about a car.
@@ -136,10 +159,8 @@ impl Shared {
     }
 
     fn slowdown(&self) -> Option<Slowdown> {
-        self.exchanges
-            .window
-            .slowdown
-            .filter(|slowdown| (slowdown.at..slowdown.at + SLOWDOWN_TTL).contains(&self.now))
+        let slowdown = self.exchanges.window.slowdown.filter(|_| !ServiceBug::IgnoresCongestion.is_active());
+        slowdown.filter(|slowdown| (slowdown.at..slowdown.at + SLOWDOWN_TTL).contains(&self.now))
     }
 
     fn awaits_check(&self) -> bool {

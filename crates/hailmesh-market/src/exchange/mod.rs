@@ -16,6 +16,7 @@ use crate::tables::HashKey;
 use crate::tables::rates::Buckets;
 use crate::tables::sorted::SortedMap;
 
+pub(crate) use congestion::INITIAL_WINDOW;
 pub(crate) use outbox::{Outbox, outlives_end};
 pub(crate) use responder::{ReplyCache, Responder};
 
@@ -41,7 +42,7 @@ pub(crate) enum About {
     Mail(Option<SlotRef>),
     /// An empty frame, whose answer shows that this node has a signal.
     LinkCheck,
-    /// An empty frame, which keeps a connection to a quoted car open.
+    /// An empty frame, which opens a connection to a car ahead of a REQUEST, or keeps it open.
     Keepalive,
     /// Anything whose answer changes nothing by itself.
     Once,
@@ -79,6 +80,11 @@ impl Exchanges {
     /// Whether a question to this peer for the offers nearby has no answer yet.
     pub(crate) fn awaits_offers_of(&self, peer: &PeerKey) -> bool {
         self.open.values().any(|open| open.peer == *peer && matches!(open.about, About::Near(_)))
+    }
+
+    /// Whether a check of the link has no answer yet.
+    pub(crate) fn has_open_check(&self) -> bool {
+        self.open.values().any(|open| matches!(open.about, About::LinkCheck))
     }
 
     /// The peers that a check of the link leaves out: they have one, or are the silent drivers.

@@ -53,13 +53,17 @@ impl Shared {
             Some(_) => {}
             None => return,
         }
-        // All peers get one, so that strangers who answer late cannot feign a gap.
-        let silent: BTreeSet<PeerKey> = self.exchanges.silent_peers(now).collect();
+        self.send_link_checks();
+        if is_doubted && self.exchanges.has_open_check() {
+            self.presence.checked_at.get_or_insert(now);
+        }
+    }
+
+    /// Sends a check to every peer that has none, so that strangers who answer late cannot feign a gap.
+    pub(crate) fn send_link_checks(&mut self) {
+        let silent: BTreeSet<PeerKey> = self.exchanges.silent_peers(self.now).collect();
         let others = self.car_listeners().filter(|peer| !silent.contains(peer));
         for peer in others.collect::<Vec<_>>() {
-            if is_doubted {
-                self.presence.checked_at.get_or_insert(now);
-            }
             self.begin_exchange(peer, Vec::new(), Frame::new(FrameContent::None).encode(), About::LinkCheck);
         }
     }

@@ -127,6 +127,13 @@ impl Agreement {
         self.nearest.map(|(_, at)| at).max(self.neared_at).is_some_and(|at| now < at + STALL_TIMEOUT)
     }
 
+    /// Whether a firm car has neither come nor come nearer for minutes.
+    pub(crate) fn is_car_stuck(&self, now: Timestamp) -> bool {
+        self.firm_at.is_some_and(|at| at + STALL_TIMEOUT <= now)
+            && !self.is_car_there()
+            && !self.is_car_approaching(now)
+    }
+
     fn note_approach(&mut self, car: GeoPoint, now: Timestamp) {
         if !self.is_in_progress()
             && let Some(away_m) = self.pickup().map(|pickup| pickup.point.distance_m(car))

@@ -44,7 +44,8 @@ impl Search {
         if let (Some(since), Some(entry)) = (self.first_request, shared.rides.get_mut(&ride)) {
             entry.settle_ms = Some(shared.now.millis_since(since));
         }
-        std::mem::replace(&mut self.agreed, terms)
+        // A cheap false car must not make the car that was left for it too dear.
+        if self.left_car.is_some() { self.agreed } else { std::mem::replace(&mut self.agreed, terms) }
     }
 
     /// Checks an ACCEPT (P7.20). The error is the reason that the user sees.
@@ -180,7 +181,8 @@ impl Rider {
         if let ([left @ .., RiderWrite::Bind { .. }], Some(draft), Some(asked)) =
             (step.writes.as_slice(), draft, asked)
         {
-            let records = if left.is_empty() { Vec::new() } else { self.leave_for_nearer(shared, ride) };
+            let records =
+                if left.is_empty() { Vec::new() } else { self.leave_for_nearer(shared, ride, driver) };
             self.commit(shared, slot, asked, accept, draft, records);
         } else if let (Some(why), Some(search)) = (misfit, self.searches.get_mut(&ride)) {
             search.note_misfit(shared.now, driver, why);

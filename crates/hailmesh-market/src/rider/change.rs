@@ -4,8 +4,10 @@
 //! leaving is free by the tariff that its driver has signed, and never to a higher fare: so it pays
 //! nothing for it, and a driver who dislikes it shortens the free time. The car that is left is free
 //! again and nearer to another rider, which is why the whole city waits less.
+//!
+//! The nearer car may be false. If it does not come, the rider changes back in the same way.
 
-use hailmesh_types::{Amount, Duration, Money};
+use hailmesh_types::{Amount, Duration, Money, PublicKey};
 use hailmesh_wire::{Accept, EndReason, Outcome, RideState, Verified};
 
 use super::Rider;
@@ -45,6 +47,8 @@ pub(super) struct ReplaceableCar {
     slot: SlotRef,
     /// The longest drive to the pickup of a car that may replace this one.
     within: Duration,
+    /// The car that was left for this one, if this one is stuck. No other may then replace it.
+    fallback: Option<PublicKey>,
 }
 
 impl ReplaceableCar {
@@ -81,10 +85,7 @@ impl Search {
 impl Rider {
     /// The agreement that the rider can leave for a nearer car, if it has one.
     pub(super) fn leavable(&self, shared: &Shared, ride: RideId) -> Option<ReplaceableCar> {
-        let search = self
-            .searches
-            .get(&ride)
-            .filter(|search| search.order.request.change_car && search.changes < CHANGES_MAX)?;
+        let search = self.searches.get(&ride).filter(|search| search.order.request.change_car)?;
         let one = shared
             .agreements
             .get(&self.bound_slot(&search.key)?)
@@ -97,9 +98,24 @@ impl Rider {
             return None;
         }
         let is_free = shared.fee_to_cancel(shared.now, one) == Amount::ZERO;
-        let left = shared.eta_left(shared.now, one).filter(|_| is_free)?;
+        let fallback = search.left_car.filter(|_| is_free && one.is_car_stuck(shared.now));
+        if fallback.is_some() {
+            return Some(ReplaceableCar { slot: one.slot(), within: shared.config.pickup_max, fallback });
+        }
+        let left = shared.eta_left(shared.now, one).filter(|_| is_free && search.changes < CHANGES_MAX)?;
         let within = left.saturating_sub(GAIN_MIN.saturating_mul(search.changes + 1));
-        (within > Duration::ZERO).then(|| ReplaceableCar { slot: one.slot(), within })
+        (within > Duration::ZERO).then(|| ReplaceableCar { slot: one.slot(), within, fallback })
+    }
+
+    /// Asks the car that was left for the car of this slot, if that one is stuck.
+    pub(crate) fn change_back_if_stuck(&mut self, shared: &mut Shared, slot: SlotRef) {
+        if let Some(ride) = self.ride_of_key(&slot.key)
+            && self.leavable(shared, ride).is_some_and(|car| car.fallback.is_some())
+        {
+            self.away = false;
+            self.listen(shared);
+            self.look_for_nearer(shared, ride);
+        }
     }
 
     /// Lets a firm ride change to a nearer car from now on, also if a restart has ended its search.
@@ -169,6 +185,9 @@ impl Rider {
             Some(fare_ms.saturating_add(left.as_millis().into()).saturating_add_signed(added))
         };
         let is_better = |one: &&Ranked| {
+            if let Some(fallback) = car.fallback {
+                return *one.booked.key() == fallback;
+            }
             let is_no_dearer = one.fare.is_some_and(|fare| {
                 fare.currency == agreed.bound.currency && fare.amount <= agreed.bound.fare
             });
@@ -200,6 +219,9 @@ impl Rider {
     /// Whether this ACCEPT is of a car that is worth the change.
     pub(super) fn is_better(&self, shared: &Shared, ride: RideId, accept: &Verified<Accept>) -> bool {
         let car = self.leavable(shared, ride);
+        if let Some(fallback) = car.as_ref().and_then(|car| car.fallback) {
+            return *accept.signer() == fallback;
+        }
         let agreed = car.as_ref().and_then(|car| shared.agreements.get(&car.slot));
         agreed.is_some_and(|one| {
             // The car's cell can be false. Times are rounded up on the wire, so the least possible time counts.
@@ -211,7 +233,12 @@ impl Rider {
 
     /// Ends the agreement with the car that is left. The records become durable with the CONFIRM to
     /// the nearer one, so the rider is never without a car.
-    pub(super) fn leave_for_nearer(&mut self, shared: &mut Shared, ride: RideId) -> Vec<Record> {
+    pub(super) fn leave_for_nearer(
+        &mut self,
+        shared: &mut Shared,
+        ride: RideId,
+        nearer: PublicKey,
+    ) -> Vec<Record> {
         let now = shared.now;
         let left = shared
             .agreements
@@ -224,6 +251,7 @@ impl Rider {
                 search.drives.note_told(driver, left.offer.body(), drive);
             }
             search.changes += 1;
+            search.left_car = search.left_car.or(Some(driver)).filter(|first| *first != nearer);
             search.attempt = search.attempt.saturating_add(1);
             // If the nearer car fails, the rider asks the first one again before any other.
             search.order.request.first.get_or_insert(driver);

@@ -1,17 +1,17 @@
-//! While its user looks at a price, a rider stays connected to the best cars (P12.3). An order then saves the round
-//! trips of a circuit and its encryption.
+//! A rider connects to its best cars before it asks them: while its user looks at a price, and in a search on a slow
+//! link (P12.3). A REQUEST then saves the round trips of a circuit and its encryption.
 
 use hailmesh_types::{Duration, PublicKey, Timestamp};
 use hailmesh_wire::{Frame, FrameContent};
 
 use super::Rider;
 use super::choice::{Survey, rank};
-use crate::exchange::{About, Responder};
+use super::search::Search;
+use crate::exchange::{About, INITIAL_WINDOW, Responder};
 use crate::order::RideOrder;
 use crate::shared::Shared;
 use crate::timers::TimerKey;
 
-const CARS_MAX: usize = 3;
 /// The time between two empty frames. A circuit closes after 10 s without a frame (P15.10).
 const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(8);
 /// How long a price counts as shown.
@@ -30,6 +30,7 @@ impl Rider {
         let before = self.quoted_cars.take().map(|quoted| quoted.cars).unwrap_or_default();
         send_keepalives(shared, cars.iter().filter(|car| !before.contains(car)));
         self.quoted_cars = Some(QuotedCars { order: order.clone(), cars, until: shared.now + SHOWN_TIME });
+        shared.timers.set_by(TimerKey::QUOTE, shared.now + KEEPALIVE_INTERVAL);
     }
 
     pub(super) fn on_keepalive_due(&mut self, shared: &mut Shared) {
@@ -39,12 +40,24 @@ impl Rider {
             // New offers, and answers to probes, change which cars an order would ask.
             quoted.cars = best_cars(&rank(shared, &self.experience, shared.now, &quoted.order, None));
             send_keepalives(shared, quoted.cars.iter());
+            shared.timers.set_by(TimerKey::QUOTE, shared.now + KEEPALIVE_INTERVAL);
+        }
+    }
+}
+
+impl Search {
+    pub(super) fn connect_ahead(&mut self, shared: &mut Shared, survey: &Survey) {
+        if shared.is_link_slow() {
+            let mut cars = best_cars(survey);
+            cars.retain(|car| !shared.peers.contains_key(&car.to_peer_key()));
+            send_keepalives(shared, cars.iter().filter(|car| !self.dialled.contains(car)));
+            self.dialled = cars;
         }
     }
 }
 
 fn best_cars(survey: &Survey) -> Vec<PublicKey> {
-    survey.cars().take(CARS_MAX).map(|car| *car.key()).collect()
+    survey.cars().take(INITIAL_WINDOW).map(|car| *car.key()).collect()
 }
 
 /// Sends an empty frame to those of the cars that are still free.
@@ -60,5 +73,4 @@ fn send_keepalives<'c>(shared: &mut Shared, cars: impl Iterator<Item = &'c Publi
             );
         }
     }
-    shared.timers.set_by(TimerKey::QUOTE, shared.now + KEEPALIVE_INTERVAL);
 }

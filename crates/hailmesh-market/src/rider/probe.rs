@@ -149,7 +149,9 @@ impl Rider {
         shared.keys.add(key, signer);
         // The user has asked for no ride yet, so drivers learn nothing of its destination.
         let pickup_only = RideRequest { to: None, max_fare: None, ..order.request.clone() }.into();
-        for car in new.into_iter().take(shared.spare_room()) {
+        let room = shared.quote_room();
+        let awaits_room = room < new.len() && shared.is_in_slow_start() && !shared.is_congested();
+        for car in new.into_iter().take(room) {
             let Some(body) = draft_request(shared, &key, &pickup_only, car, Some(Duration::ZERO)) else {
                 break;
             };
@@ -157,7 +159,10 @@ impl Rider {
             drives.note_probe(car, request.id(), shared);
             send_request(shared, car, &request);
         }
-        drives.awaits_answers(cars, now).is_some()
+        if awaits_room {
+            shared.send_link_checks();
+        }
+        awaits_room || drives.awaits_answers(cars, now).is_some()
     }
 
     /// Notes the drive that a REJECT names. Returns true if the REJECT is no refusal: it answers a probe, or is the

@@ -61,8 +61,8 @@ pub(super) struct Search {
     pub(super) has_met_busy_car: bool,
     /// Whether a REQUEST has failed without counting against its car.
     pub(super) has_resent: bool,
-    /// The cars to which the rider has connected ahead of a REQUEST.
-    pub(super) dialled: BTreeSet<PublicKey>,
+    /// The best cars of the last look to which the rider was still connecting.
+    pub(super) dialled: Vec<PublicKey>,
     /// How many other riders this rider heard at its last look.
     pub(super) other_riders: usize,
     pub(super) drives: Drives,
@@ -99,6 +99,8 @@ pub(super) struct Search {
     pub(super) paused: bool,
     /// How often the rider has changed to a nearer car.
     pub(super) changes: u32,
+    /// The car that the rider has first left for a nearer one, while it may need that car back.
+    pub(super) left_car: Option<PublicKey>,
     /// Whether a driver has cancelled this ride.
     pub(super) was_left: bool,
     /// Fare and tariff of the car that the user knows of. Another one must not cost more unasked.
@@ -155,7 +157,7 @@ impl Search {
             declined: Declined::None,
             has_met_busy_car: false,
             has_resent: false,
-            dialled: BTreeSet::new(),
+            dialled: Vec::new(),
             other_riders: 0,
             need: None,
             looked: None,
@@ -174,6 +176,7 @@ impl Search {
             is_open_to_invites: false,
             paused: false,
             changes: 0,
+            left_car: None,
             was_left: false,
             agreed: None,
         }

@@ -15,7 +15,6 @@ use crate::handshake::{RiderChain, RiderEvent};
 use crate::journal::RideId;
 use crate::matching::DECISION_PERIOD;
 use crate::order::RideOrder;
-use crate::output::Output;
 use crate::shared::Shared;
 use crate::timers::Timer;
 use crate::view::NoMatch;
@@ -34,9 +33,6 @@ const CATCH_UP_MARGIN: Duration = Duration::from_secs(1);
 const MESH_CATCH_UP_TRIPS: u32 = 8;
 /// A rider waits for no further peers or probes if a car may be as near as this.
 pub(super) const CLOSE_DRIVE_MAX: Duration = Duration::from_secs(30);
-/// On a slow link, a search connects to so many of the best cars ahead of its REQUESTs, and to so many in all.
-const DIALLED_BEST_CARS: usize = 4;
-const DIALLED_CARS_MAX: usize = 12;
 /// On a congested link, a car that is worse than the best by up to so much counts as equal.
 const SPREAD_MARGIN: Duration = Duration::from_secs(120);
 
@@ -84,23 +80,6 @@ impl Search {
             }
         }
         is_early
-    }
-
-    /// P12.2: a connection takes two round trips. On a slow link they pass while the rider still listens or asks
-    /// another car.
-    fn dial_best(&mut self, shared: &mut Shared, survey: &Survey) {
-        if !shared.is_link_slow() {
-            return;
-        }
-        for car in
-            survey.ranked.iter().take(DIALLED_BEST_CARS.min(shared.spare_room())).map(|one| &one.booked)
-        {
-            let peer = car.key().to_peer_key();
-            let has_room = self.dialled.len() < DIALLED_CARS_MAX;
-            if has_room && !shared.peers.contains_key(&peer) && self.dialled.insert(*car.key()) {
-                shared.out(Output::Dial { peer, addrs: car.offer.body().addrs.clone() });
-            }
-        }
     }
 
     /// The time from one REQUEST to the next while the first has no answer (P5.8).
@@ -257,7 +236,7 @@ impl Rider {
         let ringing = self.ringing_for_others(ride);
         survey.ranked.retain(|one| !ringing.contains(one.booked.key()));
         let Some(search) = self.searches.get_mut(&ride) else { return };
-        search.dial_best(shared, &survey);
+        search.connect_ahead(shared, &survey);
         let is_early = search.defer_if_catching_up(shared, &survey);
         let probes_due = self.probe(shared, ride, &survey, !is_early);
         let answers_due = if is_early { Some(now + DECISION_PERIOD) } else { probes_due };
@@ -447,6 +426,7 @@ impl Rider {
         chain.chain.transition(RiderEvent::Want);
         (search.paused, search.is_open_to_invites) = (false, false);
         search.need = None;
+        search.left_car = None;
         search.attempt = search.attempt.saturating_add(1);
         search.asks.clear();
         search.note_fell_through(now, failed, is_silence);

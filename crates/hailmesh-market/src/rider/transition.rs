@@ -172,9 +172,12 @@ impl Rider {
     }
 
     /// A driver has cancelled a firm ride. Returns whether the search goes on, which it does once for each passenger
-    /// (P8.16): the next driver may only want to know where people wait.
+    /// (P8.16): the next driver may only want to know where people wait. A car that has replaced another does not count.
     fn note_cancellation(&mut self, shared: &mut Shared, ride: RideId, driver: PublicKey) -> bool {
         let is_first = self.experience.standings.left(shared.now, driver);
+        if self.searches.get(&ride).is_some_and(|search| search.left_car.is_some()) {
+            return true;
+        }
         if let Some(search) = self.searches.get_mut(&ride).filter(|search| search.order.is_parallel) {
             return !std::mem::replace(&mut search.was_left, true);
         }
@@ -211,7 +214,9 @@ impl Rider {
         {
             was_left = self.note_cancellation(shared, ride, driver);
         }
-        if let Some(search) = self.searches.get_mut(&ride).filter(|_| was_left) {
+        if let Some(search) =
+            self.searches.get_mut(&ride).filter(|search| was_left || search.left_car.is_some())
+        {
             search.deadline = shared.now + search.order.request.patience;
         }
         let was_alone = was_firm && outcome == Outcome::RiderCancelled && why == EndReason::Unreachable;

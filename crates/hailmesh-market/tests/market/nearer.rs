@@ -135,6 +135,50 @@ fn a_nearer_car_that_vanishes_costs_seconds_and_the_first_one_comes_back() {
     finish(&mut world, first, rider, ride);
 }
 
+/// A rider without a fare limit leaves its car for a nearer and cheaper one, which this returns.
+fn change_to_false_car(world: &mut World, honest: Name, rider: Name) -> Name {
+    world.run(2_000);
+    world.ask(rider, RideRequest { max_fare: None, ..ride_request(&north(0.0), THERE) });
+    assert!(world.run_until(20_000, |world| is_under_way(world, honest)));
+    let nearer = world.driver_with(&north(100.0), |_| {}, |car| car.tariff.base -= 50);
+    world.run(10_000);
+    assert!(is_under_way(world, nearer) && !is_under_way(world, honest));
+    nearer
+}
+
+#[test]
+fn the_first_car_comes_back_each_time_that_a_cheaper_nearer_one_cancels() {
+    let mut world = World::of(10);
+    let honest = world.driver(&north(1_500.0));
+    let rider = world.rider();
+    for _ in 0..2 {
+        let nearer = change_to_false_car(&mut world, honest, rider);
+        world.execute(nearer, Action::Cancel(world.last_ride(nearer).unwrap().ride)).unwrap();
+        world.run(10_000);
+        assert!(is_under_way(&world, honest), "{}", world.transcript());
+        world.crash(nearer);
+        world.execute(rider, Action::Cancel(world.last_ride(rider).unwrap().ride)).unwrap();
+        world.run(150_000);
+    }
+}
+
+#[test]
+fn a_nearer_car_that_answers_and_never_comes_is_kept_only_until_the_first_agrees_again() {
+    for is_first_free in [true, false] {
+        let mut world = World::of(11);
+        let honest = world.driver(&north(1_500.0));
+        let rider = world.rider();
+        let nearer = change_to_false_car(&mut world, honest, rider);
+        if !is_first_free {
+            world.crash(honest);
+        }
+        world.run(200_000);
+        assert_eq!(is_under_way(&world, nearer), !is_first_free);
+        assert!(is_under_way(&world, rider) && (!is_first_free || is_under_way(&world, honest)));
+        assert_eq!(world.last_ride(nearer).unwrap().conceded, None);
+    }
+}
+
 /// A map without speeds, on which each node learns its own pace.
 struct Unpaced;
 

@@ -67,7 +67,7 @@ fn slow_street(riders: usize) -> (World, Vec<Name>) {
 }
 
 #[test]
-fn on_a_slow_link_a_rider_connects_to_its_four_best_cars_ahead() {
+fn on_a_slow_link_a_rider_connects_to_its_three_best_cars_ahead() {
     let (mut world, riders) = slow_street(1);
     for car in world.names(Role::Driver) {
         world.input(riders[0], Input::PeerGone { peer: world.peer(car) });
@@ -76,7 +76,34 @@ fn on_a_slow_link_a_rider_connects_to_its_four_best_cars_ahead() {
     let market = world.hosts[riders[0]].market.as_mut().unwrap();
     market.execute(now, ride_request(&north(0.0), THERE)).unwrap();
     let outputs = std::iter::from_fn(|| market.poll_effect()).map(Output::from);
-    assert_eq!(outputs.filter(|output| matches!(output, Output::Dial { .. })).count(), 4);
+    let empty = Frame::new(FrameContent::None).encode();
+    assert_eq!(
+        outputs.filter(|output| matches!(output, Output::Send { frame, .. } if *frame == empty)).count(),
+        3
+    );
+}
+
+#[test]
+fn a_quote_probes_more_than_three_cars_only_over_a_quick_link() {
+    for (one_way_ms, probes) in [(20, 8), (600, 3)] {
+        let mut world = World::of(78);
+        for _ in 0..8 {
+            world.driver_with(
+                HERE,
+                |config| config.hide_start = true,
+                |car| car.precision = Resolution::DRIVER,
+            );
+        }
+        let rider = crate::probes::listening(&mut world, HERE);
+        set_latency(&mut world, 20);
+        world.network.latency_ms = (one_way_ms, one_way_ms);
+        world.run(1_500);
+        for _ in 0..20 {
+            world.execute(rider, Action::Probe(Box::new(ride_request(HERE, THERE).into()))).unwrap();
+            world.run(50);
+        }
+        assert_eq!(world.times_sent(rider, Kind::Request), probes);
+    }
 }
 
 #[test]

@@ -111,6 +111,7 @@ fn the_checks_of_service_find_each_seeded_bug() {
     let bugs = [
         (ServiceBug::RefusesRivals, "served"),
         (ServiceBug::RefusesRivals, "used"),
+        (ServiceBug::IgnoresCongestion, "used"),
         (ServiceBug::IgnoresCost, "near"),
         (ServiceBug::RareWideSearch, "served"),
         (ServiceBug::LateTurn, "served"),
@@ -120,8 +121,9 @@ fn the_checks_of_service_find_each_seeded_bug() {
     ];
     for (bug, check) in bugs.into_iter().take(if crate::is_full_run() { bugs.len() } else { 1 }) {
         let found = (0..TOWN_SEEDS).find(|seed| {
-            let run = bug.during(|| Trial::in_town(*seed).run()).expect("sound settings");
-            run.violations.iter().any(|violation| violation.property == check)
+            let violations = || Trial::in_town(*seed).run().expect("sound settings").violations;
+            bug.during(violations).iter().any(|violation| violation.property == check)
+                && violations().is_empty()
         });
         println!(
             "{bug:?} fails {check} at seed {}",

@@ -100,6 +100,8 @@ pub enum Action {
     /// Keep the car of this order's ride until a nearer one agrees (riders; P7.24).
     #[doc(hidden)]
     SeekNearerCar(RideId, Box<RideOrder>),
+    /// Replace the user's preferences.
+    Prefer(crate::Preferences),
 }
 
 impl From<RideOrder> for Action {

@@ -4,6 +4,9 @@ use hailmesh_types::{Cell, Duration, Money, NetworkName, PublicKey, Resolution, 
 
 use crate::limits::Limits;
 use crate::matching::DRIVE_MAX;
+
+/// The pickup limit of a driver whose offer names none (P5.16).
+pub(crate) const DEFAULT_PICKUP_MAX: Duration = Duration::from_secs(1_800);
 use crate::trust::certificates::Level;
 
 /// Network parameters, policy and timers of one marketplace. Timers are those of P12.
@@ -153,7 +156,7 @@ impl Default for Config {
             share_position: false,
             timers: Timers::default(),
             speed_kmh: 20,
-            pickup_max: Duration::from_secs(1_800),
+            pickup_max: DEFAULT_PICKUP_MAX,
             home: None,
             hide_start: false,
             hour_value: None,

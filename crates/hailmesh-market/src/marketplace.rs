@@ -234,6 +234,13 @@ impl Marketplace {
                 driver.set_hides_start(&mut self.shared, hides);
                 Ok(Response::Done)
             }
+            Action::Prefer(preferences) => {
+                self.shared.preferences = preferences;
+                if let Side::Driver(driver) = &self.side {
+                    driver.offer_changed(&mut self.shared);
+                }
+                Ok(Response::Done)
+            }
             Action::SignComplaint { ride, content } => {
                 self.complaint_signature(ride, &content).map(Response::Signature).ok_or(Refusal::KeyErased)
             }
@@ -336,6 +343,7 @@ impl Marketplace {
                 Side::Driver(driver) if shared.is_alone(&slot) => driver.leave_silent(shared, slot),
                 Side::Rider(rider) => {
                     shared.on_status_due(slot);
+                    shared.note_lateness(slot);
                     rider.change_back_if_stuck(shared, slot);
                 }
                 _ => shared.on_status_due(slot),

@@ -25,6 +25,8 @@ pub struct RideOrder {
     pub is_parallel: bool,
     /// The id that the ride gets. A second order with the id of a ride that the node remembers does nothing.
     pub id: Option<RideId>,
+    /// The starting time for which the ride is estimated and priced. By default it is that of the quote or the order.
+    pub priced_at: Option<Timestamp>,
     /// The terms of a desk. With them, the ride runs beside the node's other rides.
     #[doc(hidden)]
     pub desk: Option<Box<DeskTerms>>,
@@ -41,6 +43,7 @@ impl From<RideRequest> for RideOrder {
             is_for_passenger: false,
             is_parallel: false,
             id: None,
+            priced_at: None,
             desk: None,
             excluded_drivers: Vec::new(),
         }

@@ -7,10 +7,14 @@ use hailmesh_wire::{Address, DriverOffer, RiderOffer};
 
 use crate::admission::AdmissionStats;
 use crate::command::RideRequest;
+use crate::config::DEFAULT_PICKUP_MAX;
 use crate::handshake::LaneState;
 use crate::journal::RideId;
 use crate::marketplace::{Marketplace, Side};
-use crate::matching::{DriverWant, Explain, Query, RiderWant, SearchReport, search_drivers, search_riders};
+use crate::matching::{
+    DRIVE_MAX, DriverWant, Explain, Query, RiderWant, SearchReport, TimeExtension, search_drivers,
+    search_riders,
+};
 use crate::order::RideOrder;
 use crate::ride::view::receipt_of;
 use crate::rider::quotes;
@@ -73,6 +77,21 @@ impl Marketplace {
             _ => None,
         };
         quotes(&mut self.shared, rider, now, order)
+    }
+
+    /// The nearest fitting car without the order's pickup limit, and whether its driver comes that far. Those who do
+    /// come first.
+    #[doc(hidden)]
+    pub fn far_car(&mut self, now: Timestamp, mut order: RideOrder) -> Option<(Quote, bool)> {
+        order.request.pickup_within = Some(DRIVE_MAX);
+        let (cars, _) = self.quote_order(now, &order);
+        let with_consent = |quote: Quote| {
+            let limit =
+                TimeExtension::PickupLimit.read(&self.shared.book.driver(&quote.driver)?.offer.body().ext);
+            let comes = quote.drive <= limit.unwrap_or(DEFAULT_PICKUP_MAX);
+            Some((quote, comes))
+        };
+        cars.into_iter().filter_map(with_consent).min_by_key(|(quote, comes)| (!comes, quote.drive))
     }
 
     /// Whether a search or a quote lacks a near car. In a mesh, the host then connects to drivers of further cells.

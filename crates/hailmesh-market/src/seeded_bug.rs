@@ -19,6 +19,8 @@ pub enum ServiceBug {
     QueueWithoutTimer,
     /// A new offer does not wake a search.
     IgnoresNewOffers,
+    /// Every drive is estimated at half its time.
+    HalvesEstimates,
     /// The window never holds a question back.
     IgnoresCongestion,
 }

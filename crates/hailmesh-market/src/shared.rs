@@ -24,6 +24,7 @@ use crate::matching::{Exclusion, Pace, StraightLine, TownPace, TravelTime};
 use crate::notes::PreparedNotes;
 use crate::output::{Event, Output};
 use crate::path::{NetworkPath, SLOW_ROUND_TRIP_MIN};
+use crate::preferences::Preferences;
 use crate::presence::Presence;
 use crate::proof_of_work::{ProofsOfWork, next_hour};
 use crate::ride::{Agreement, Ride, Seen};
@@ -172,6 +173,7 @@ pub(crate) struct Shared {
     pub(crate) start_corrections_left: u8,
     /// Whether the driver shows those places only coarsely.
     pub(crate) hides_start: bool,
+    pub(crate) preferences: Preferences,
     /// Whether the driver of a firm ride may see where this rider is (P8.10).
     pub(crate) shares_position: bool,
     pub(crate) agreements: SortedMap<SlotRef, Agreement>,
@@ -209,6 +211,7 @@ impl Shared {
         let hash_key = HashKey::new([secrets.next_u64(), secrets.next_u64()]);
         Ok(Self {
             hides_start: config.hide_start,
+            preferences: Preferences::default(),
             now,
             network: NetworkId::of(&config.network),
             role: keys.role,

@@ -19,7 +19,7 @@ pub(super) struct Drives {
 impl Drives {
     /// Whether the pickup is beyond the limit of its rider (P5.16), or beyond that of a driver who has promised nothing.
     pub(super) fn is_too_far(&self, shared: &Shared, request: &Request) -> bool {
-        let is_beyond_own = self.told > shared.config.pickup_max || self.told >= DRIVE_MAX;
+        let is_beyond_own = self.told > shared.pickup_limit() || self.told >= DRIVE_MAX;
         is_probe(request)
             || TimeExtension::PickupLimit.read(&request.ext).is_some_and(|limit| self.told > limit)
             || is_beyond_own && shared.promise_of(request).is_none()

@@ -84,7 +84,7 @@ fn points(one: &Agreement, to: Option<GeoPoint>) -> Vec<GeoPoint> {
 /// The fare of the ride to a place by this node's estimate and by the rider's figures, and this node's metres.
 fn fares(shared: &Shared, one: &Agreement, to: GeoPoint) -> Option<(Amount, Amount, u32)> {
     let (request, tariff) = (one.request.body(), tariff_of(one.offer.body())?);
-    let (dist_m, time) = shared.estimate_route(&points(one, Some(to)), request.class);
+    let (dist_m, time) = shared.estimate_route(&points(one, Some(to)), request.class, request.issued);
     let step = request.ext.cash_step();
     let fare =
         |dist_m, time| tariff.fare(dist_m, time, Duration::ZERO).ok().map(|fare| step.round(fare.total));

@@ -256,6 +256,7 @@ impl Driver {
             | Action::Coop(_)
             | Action::Dispute(..)
             | Action::HideStart(_)
+            | Action::Prefer(_)
             | Action::Move(_)
             | Action::Note(_)
             | Action::Probe(_)

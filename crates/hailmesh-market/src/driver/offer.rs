@@ -8,6 +8,7 @@ use super::own_offers::OwnOffers;
 use crate::action::Response;
 use crate::codes::{Notice, Refusal};
 use crate::command::DriverProfile;
+use crate::config::DEFAULT_PICKUP_MAX;
 use crate::journal::Record;
 use crate::matching::{DECISION_PERIOD, TimeExtension, with_drive_mark};
 use crate::output::{Event, Output};
@@ -326,6 +327,8 @@ impl Driver {
         let step = shared.coop.cash_step(profile.tariff.currency);
         let ext = TimeExtension::Pace.append(Extensions::of_cash_step(step), shared.pace.to_tell(shared.now));
         let ext = TimeExtension::Background.append(ext, self.is_background.then_some(BACKGROUND_REFRESH));
+        let far_limit = Some(shared.pickup_limit()).filter(|limit| *limit > DEFAULT_PICKUP_MAX);
+        let ext = TimeExtension::PickupLimit.append(ext, far_limit);
         let ext = if self.tells_drive() { with_drive_mark(ext) } else { ext };
         let ttl = shared.config.timers.offer_ttl;
         let mut body = DriverOffer {

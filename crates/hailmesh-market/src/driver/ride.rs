@@ -13,7 +13,7 @@ use crate::command::Completion;
 use crate::exchange::Responder;
 use crate::handshake::DriverEvent;
 use crate::journal::{RideId, SlotRef};
-use crate::matching::{DECISION_PERIOD, Spot};
+use crate::matching::DECISION_PERIOD;
 use crate::ride::Agreement;
 use crate::ride::ending::{EndingTerms, NoShowTerms};
 use crate::shared::Shared;
@@ -51,10 +51,13 @@ impl Driver {
     pub(super) fn on_en_route_due(&mut self, shared: &mut Shared, slot: SlotRef) {
         let is_coming =
             |one: &&Agreement| one.is_firm() && matches!(one.phase, RideState::Firm | RideState::EnRoute);
-        let Some(one) = shared.agreements.get(&slot).filter(is_coming) else { return };
-        let Some(pickup) = one.pickup().map(|pickup| Spot::Point(pickup.point)) else { return };
-        let (now, class, told) = (shared.now, one.request.body().class, one.eta.unwrap_or_default());
-        let drive = || self.place().map_or(told, |here| shared.drive_by(class, Spot::Point(here), pickup));
+        let Some(one) = shared.agreements.get(&slot).filter(|one| is_coming(one) && one.pickup().is_some())
+        else {
+            return;
+        };
+        let now = shared.now;
+        let told = one.eta.unwrap_or_default();
+        let drive = || shared.drive_from_fix(one).unwrap_or(told);
         let eta = if one.phase == RideState::Firm {
             let may_wait = one.firm_at.is_some_and(|at| now < at + ROUTE_TIMEOUT);
             if may_wait && shared.unless_guessed(drive).is_none() {

@@ -1,7 +1,7 @@
-//! A node's own estimates of drives and rides: its [`TravelTime`](super::TravelTime), corrected by its
-//! [`Pace`].
+//! A node's estimates of drives and rides: its [`TravelTime`](super::TravelTime) at their starting time. Without recorded
+//! times, its [`Pace`] corrects the drives to pickups.
 
-use hailmesh_types::{Cell, Class, Duration, GeoPoint, Resolution};
+use hailmesh_types::{Cell, Class, Duration, GeoPoint, Resolution, Timestamp};
 use hailmesh_wire::{Outcome, Request};
 use itertools::Itertools as _;
 
@@ -11,6 +11,7 @@ use super::{
 };
 use crate::book::BookedDriver;
 use crate::journal::SlotRef;
+use crate::seeded_bug::ServiceBug;
 use crate::shared::Shared;
 use crate::topics::published_cell::START_RESOLUTION;
 
@@ -41,16 +42,34 @@ impl Shared {
         Some(estimate()).filter(|_| self.travel.guesses() == before)
     }
 
-    /// The expected drive of a vehicle.
+    /// The expected drive of a vehicle that sets out now.
     pub(crate) fn drive_by(&self, class: Class, from: Spot, to: Spot) -> Duration {
-        self.at_pace(self.travel.drive_by(class, from, to))
+        match self.travel.drive_by(class, from, to) {
+            DRIVE_MAX => DRIVE_MAX,
+            time => self.at_pace(self.travel.in_traffic([from, to], self.now, time).min(DRIVE_MAX)),
+        }
+    }
+
+    /// The length and the expected time of a ride, if the map has its route.
+    fn ride_by_road(
+        &self,
+        from: GeoPoint,
+        to: GeoPoint,
+        class: Class,
+        start: Timestamp,
+    ) -> Option<(u32, Duration)> {
+        let (dist_m, time) = self.travel.ride(from, to, class)?;
+        Some((dist_m, self.travel.in_traffic([from, to].map(Spot::Point), start, time)))
     }
 
     /// The time of a drive by the map, corrected by the pace of this node and its town (P14.10).
     pub(crate) fn at_pace(&self, time: Duration) -> Duration {
+        if ServiceBug::HalvesEstimates.is_active() {
+            return time.half();
+        }
         // The longest drive stands for all that are too long.
         if time < DRIVE_MAX && self.travel.learns() {
-            self.pace.correct_with(&self.town_pace, self.now, time).min(DRIVE_MAX)
+            self.pace.correct(&self.town_pace, self.now, time).min(DRIVE_MAX)
         } else {
             time
         }
@@ -113,15 +132,14 @@ impl Shared {
         rounded_up(self.drive(from, to))
     }
 
-    /// The expected length in metres and time of a ride (P4.5). The fare follows from them, so the pace that drivers
-    /// tell does not count.
-    pub(crate) fn estimate_ride(&self, from: GeoPoint, to: GeoPoint, class: Class) -> (u32, Duration) {
+    /// The expected length in metres and time of a ride (P4.5). The fare follows from them, so no pace counts.
+    fn estimate_ride(&self, from: GeoPoint, to: GeoPoint, class: Class, start: Timestamp) -> (u32, Duration) {
         let speed_kmh = self.config.speed_kmh;
         // A driver sees only cells, and may know of no motorway. It must not take the time for a lie.
         let pickup = Cell::at(from, Resolution::PICKUP);
         let least = least_ride_time(&StraightLine { speed_kmh }, pickup, Cell::at(to, Resolution::TOPIC));
-        if let Some((dist_m, time)) = self.travel.ride(from, to, class) {
-            return (dist_m.clamp(1, RIDE_MAX_M), self.pace.correct(self.now, time).max(least).min(RIDE_MAX));
+        if let Some((dist_m, time)) = self.ride_by_road(from, to, class, start) {
+            return (dist_m.clamp(1, RIDE_MAX_M), time.max(least).min(RIDE_MAX));
         }
         #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "at most half the globe")]
         let dist_m = ((from.distance_m(to) * DETOUR_FACTOR).ceil() as u32).clamp(1, RIDE_MAX_M);
@@ -135,22 +153,43 @@ impl Shared {
 
     /// The time that a quote tells for a ride over these places, if the map has its route. Over fast roads it is less
     /// than the time of the fare, which every driver must accept.
-    pub(crate) fn time_by_road(&self, points: &[GeoPoint], class: Class) -> Option<Duration> {
+    pub(crate) fn time_by_road(
+        &self,
+        points: &[GeoPoint],
+        class: Class,
+        start: Timestamp,
+    ) -> Option<Duration> {
         let stops = STOP_TIME.saturating_mul(u32::try_from(points.len().saturating_sub(2)).ok()?);
         points.windows(2).try_fold(stops, |sum, leg| {
-            let (_, time) = self.travel.ride(leg[0], leg[1], class)?;
-            Some(sum.saturating_add(self.pace.correct(self.now, time)).min(RIDE_MAX))
+            let (_, time) = self.ride_by_road(leg[0], leg[1], class, start)?;
+            Some(sum.saturating_add(time).min(RIDE_MAX))
         })
     }
 
     /// The length and time of a ride from the first of these places to the last, with a stop at each of the others.
-    pub(crate) fn estimate_route(&self, points: &[GeoPoint], class: Class) -> (u32, Duration) {
-        self.estimate_path(points, u32::try_from(points.len().saturating_sub(2)).unwrap_or(u32::MAX), class)
+    pub(crate) fn estimate_route(
+        &self,
+        points: &[GeoPoint],
+        class: Class,
+        start: Timestamp,
+    ) -> (u32, Duration) {
+        self.estimate_path(
+            points,
+            u32::try_from(points.len().saturating_sub(2)).unwrap_or(u32::MAX),
+            class,
+            start,
+        )
     }
 
     /// The same with a stop at only so many of them.
-    pub(crate) fn estimate_path(&self, points: &[GeoPoint], stops: u32, class: Class) -> (u32, Duration) {
-        let legs = points.windows(2).map(|leg| self.estimate_ride(leg[0], leg[1], class));
+    pub(crate) fn estimate_path(
+        &self,
+        points: &[GeoPoint],
+        stops: u32,
+        class: Class,
+        start: Timestamp,
+    ) -> (u32, Duration) {
+        let legs = points.windows(2).map(|leg| self.estimate_ride(leg[0], leg[1], class, start));
         legs.fold((0, STOP_TIME.saturating_mul(stops)), |(dist_m, time), (leg_m, leg_time)| {
             ((dist_m + leg_m).min(RIDE_MAX_M), time.saturating_add(leg_time).min(RIDE_MAX))
         })

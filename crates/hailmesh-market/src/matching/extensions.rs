@@ -15,7 +15,8 @@ const NEARER_MAX_S: i16 = 120;
 /// An extension whose value is a time.
 #[derive(Clone, Copy)]
 pub(crate) enum TimeExtension {
-    /// In a REQUEST: the longest drive to the pickup that helps its rider (P5.16).
+    /// In a REQUEST: the longest drive to the pickup that helps its rider (P5.16). In a driver's offer: the longest
+    /// that its driver takes, if that is above the default.
     PickupLimit = 0x0051,
     /// In a REQUEST: its place in the car's queue (P5.17).
     WeightedDrive = 0x0052,

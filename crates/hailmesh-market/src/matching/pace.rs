@@ -47,7 +47,9 @@ impl TownPace {
         self.told.truncate(DRIVERS_MAX - 1);
         self.told.insert(0, entry);
         let mut paces: Vec<Duration> = self.told.iter().map(|(_, pace)| *pace).collect();
-        self.median = Some(*paces.select_nth_unstable(self.told.len() / 2).1);
+        // The map breaks ties, so the milder of two drivers counts. One driver may have had one ride in a jam.
+        paces.extend(self.told.len().is_multiple_of(2).then(|| scaled(Duration::from_secs(1), TOLD_MAP_S)));
+        self.median = (paces.len() > 1).then(|| *paces.select_nth_unstable(self.told.len() / 2).1);
     }
 
     pub(crate) const fn is_known(&self) -> bool {
@@ -88,13 +90,8 @@ impl Pace {
         ))
     }
 
-    /// A time of the map, corrected for a time of day by this node's rides alone.
-    pub(crate) fn correct(&self, at: Timestamp, time: Duration) -> Duration {
-        self.correct_with(&TownPace::default(), at, time)
-    }
-
-    /// The same where other drivers take the place of the map, each with its weight.
-    pub(crate) fn correct_with(&self, town: &TownPace, at: Timestamp, time: Duration) -> Duration {
+    /// A time of the map, corrected for a time of day by this node's rides and those of other drivers.
+    pub(crate) fn correct(&self, town: &TownPace, at: Timestamp, time: Duration) -> Duration {
         let bounded = |factor: f64| factor.clamp(FACTOR_RANGE.0, FACTOR_RANGE.1);
         let (expected_s, took_s) = self.0.as_ref().map_or((0.0, 0.0), |sums| sums[hour(at)]);
         let prior =
@@ -123,10 +120,10 @@ mod tests {
     fn a_slow_hour_counts_most_for_itself_and_at_most_twice() {
         let mut pace = Pace::default();
         (0..3).for_each(|_| pace.learn(at(23), RIDE_TIME, Duration::from_secs(900)));
-        let times = [23, 24, 12].map(|hour| pace.correct(at(hour), RIDE_TIME));
+        let times = [23, 24, 12].map(|hour| pace.correct(&TownPace::default(), at(hour), RIDE_TIME));
         assert!(times[0] > times[1] && times[1] > times[2] && times[2] > RIDE_TIME, "{times:?}");
         (0..100).for_each(|_| pace.learn(at(23), RIDE_TIME, Duration::from_secs(1_700)));
-        assert_eq!(pace.correct(at(47), RIDE_TIME), Duration::from_secs(1_200));
+        assert_eq!(pace.correct(&TownPace::default(), at(47), RIDE_TIME), Duration::from_secs(1_200));
     }
 
     #[test]
@@ -135,6 +132,6 @@ mod tests {
         pace.learn(at(8), RIDE_TIME, Duration::from_secs(5));
         pace.learn(at(8), RIDE_TIME, Duration::from_secs(7_200));
         pace.learn(at(8), Duration::from_secs(30), Duration::from_secs(80));
-        assert_eq!(pace.correct(at(8), RIDE_TIME), RIDE_TIME);
+        assert_eq!(pace.correct(&TownPace::default(), at(8), RIDE_TIME), RIDE_TIME);
     }
 }

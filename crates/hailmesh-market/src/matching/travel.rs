@@ -1,6 +1,6 @@
 //! How long a car takes to a pickup, by public knowledge.
 
-use hailmesh_types::{Cell, Class, Duration, GeoPoint};
+use hailmesh_types::{Cell, Class, Duration, GeoPoint, Timestamp};
 
 /// Roads are longer than great circles: the usual detour factor of a city.
 pub(crate) const DETOUR_FACTOR: f64 = 1.3;
@@ -52,7 +52,13 @@ pub trait TravelTime: Send + Sync {
         None
     }
 
-    /// Whether the speeds behind these times are guessed. Then a node corrects them by its own rides.
+    /// Corrects the `time` of a drive or ride for its ends and its start. The result should hold for a whole hour,
+    /// because fares follow from it.
+    fn in_traffic(&self, _ends: [Spot; 2], _start: Timestamp, time: Duration) -> Duration {
+        time
+    }
+
+    /// Whether the speeds behind these times are guessed. Then a node corrects its times to pickups by its own rides.
     fn learns(&self) -> bool {
         false
     }

@@ -95,6 +95,10 @@ pub(crate) struct Agreement {
     /// It is left if it says nothing for so long after the ACK (P8.15).
     pub(crate) silence_max: Duration,
     pub(crate) eta: Option<Duration>,
+    /// The upper bound of the drive from the car's last position, which follows from the position before it.
+    pub(crate) drive_max: Option<Duration>,
+    /// Whether the rider has seen the car late, so that cancelling stays free (P9.5).
+    pub(crate) was_late: bool,
     /// Where the other side last said it was (P8.10).
     pub(crate) seen: Option<Seen>,
     /// Since when the car has said that it is only somewhere near there.
@@ -172,6 +176,8 @@ impl Agreement {
             elsewhere_m: None,
             ended: None,
             eta,
+            drive_max: None,
+            was_late: false,
             seen: None,
             hidden_since: None,
             jump: None,

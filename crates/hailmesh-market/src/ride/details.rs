@@ -158,7 +158,14 @@ impl Marketplace {
     #[doc(hidden)]
     #[must_use]
     pub fn estimate_ride(&self, points: &[GeoPoint], class: Class) -> (u32, Duration) {
-        self.shared.estimate_route(points, class)
+        self.estimate_ride_at(points, class, self.shared.now)
+    }
+
+    /// The same for a ride that starts at this time.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn estimate_ride_at(&self, points: &[GeoPoint], class: Class, start: Timestamp) -> (u32, Duration) {
+        self.shared.estimate_route(points, class, start)
     }
 }
 

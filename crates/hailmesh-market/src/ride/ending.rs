@@ -86,8 +86,7 @@ impl Shared {
         }
         let is_silent = self.is_out_of_reach(now, one);
         let accept = one.accept.body();
-        let comes_at = now + self.eta_left(now, one).unwrap_or_default();
-        let is_overdue = !one.is_car_there() && comes_at > accept.pickup_by || one.is_car_stalled(now);
+        let is_overdue = self.is_car_late(now, one);
         let is_disputed = one.disputes(true).next().is_some();
         let late =
             is_overdue || is_silent || one.elsewhere_m.is_some() || is_disputed || self.is_revoked(one);

@@ -13,6 +13,7 @@ pub(crate) mod agreement;
 pub(crate) mod boarding;
 mod boarding_code;
 mod claim;
+mod countdown;
 pub(crate) mod details;
 mod drivers_word;
 pub(crate) mod ending;

@@ -29,7 +29,7 @@ const FASTEST_M_MS: f64 = 0.02;
 const IN_SIGHT_M: f64 = 200.0;
 /// A car that has not got so far, metres, for so long is not coming, as far as its rider can tell (P9.5).
 const STEP_M: f64 = 50.0;
-const STALL_TIMEOUT: Duration = Duration::from_secs(180);
+pub(super) const STALL_TIMEOUT: Duration = Duration::from_secs(180);
 /// Places that stay hidden because a shift began there, the latest.
 const STARTS_MAX: usize = 4;
 /// Most corrections of a shift's first position that are hidden too. More would displace the first from the list.
@@ -151,18 +151,26 @@ impl Agreement {
         (self.arrived_at.is_none() || has_come).then(|| {
             (self.arrived_at, self.elsewhere_m) = (Some(now), elsewhere_m);
             self.was_elsewhere |= elsewhere_m.is_some();
-            let mut bytes = now.as_millis().to_be_bytes().to_vec();
-            bytes.extend(elsewhere_m.into_iter().flat_map(u32::to_be_bytes));
-            self.keep(SecretPurpose::Arrival, bytes)
+            self.keep_arrival()
         })
     }
 
-    /// Takes up what [`Agreement::note_arrival`] has recorded.
+    /// The record of what this rider has seen of the car's coming.
+    pub(super) fn keep_arrival(&mut self) -> Record {
+        let mut bytes: Vec<u8> =
+            self.arrived_at.into_iter().flat_map(|at| at.as_millis().to_be_bytes()).collect();
+        bytes.extend(self.elsewhere_m.into_iter().flat_map(u32::to_be_bytes));
+        bytes.extend(self.was_late.then_some(1));
+        self.keep(SecretPurpose::Arrival, bytes)
+    }
+
+    /// Takes up what [`Agreement::keep_arrival`] has recorded.
     pub(super) fn restore_arrival(&mut self) {
         let kept = self.secrets.get(&SecretPurpose::Arrival);
+        self.was_late = kept.is_some_and(|bytes| bytes.expose().len() % 2 == 1);
         if let Some((at, away)) = kept.and_then(|bytes| bytes.expose().split_first_chunk()) {
             self.arrived_at = Timestamp::from_millis(u64::from_be_bytes(*at)).ok();
-            self.elsewhere_m = away.try_into().ok().map(u32::from_be_bytes);
+            self.elsewhere_m = away.first_chunk().copied().map(u32::from_be_bytes);
         }
     }
 }
@@ -178,6 +186,10 @@ impl Shared {
         let boarded =
             under_way.and_then(|one| one.boarded_at.or_else(|| Some(one.typed_code()?.body().issued)));
         let at = boarded.filter(|_| self.here.is_none()).unwrap_or(self.now);
+        let drive_max = under_way.and_then(|one| self.next_drive_max(one, Seen { point, at }));
+        if let Some(one) = slot.and_then(|slot| self.agreements.get_mut(&slot)) {
+            one.drive_max = drive_max;
+        }
         self.here = Some(Seen { point, at });
         if self.starts.is_empty() {
             self.begin_shift();
@@ -343,34 +355,45 @@ impl Shared {
             return to.refuse(RejectReason::Rate);
         }
         one.heard = self.now;
-        let at = position.time.min(self.now);
-        // A newer position has come before this one.
-        if one.seen.is_none_or(|seen| seen.at <= at)
-            && one.believes(Seen { point: Private(position.point), at })
-        {
-            // A car that was not there at its ARRIVED comes later: it drives there, and does not jump.
-            let is_in_sight = |place: PickupPlace| place.point.distance_m(position.point) < IN_SIGHT_M;
-            let has_come = one.elsewhere_m.is_some()
-                && one.seen.is_some()
-                && one.elsewhere(self.now).is_none()
-                && one.pickup().is_some_and(is_in_sight);
-            one.seen = Some(Seen { point: Private(position.point), at });
-            let is_hidden = one.role() == Role::Rider && position.accuracy >= HIDDEN_ACCURACY_M;
-            one.hidden_since = is_hidden.then(|| one.hidden_since.unwrap_or(self.now));
-            if one.moved.is_none_or(|moved| moved.point.expose().distance_m(position.point) > STEP_M) {
-                one.moved = Some(Seen { point: Private(position.point), at: self.now });
-            }
-            one.note_approach(position.point, self.now);
-            let arrival = has_come.then(|| one.note_arrival(self.now)).flatten();
-            let (ride, slot) = (one.bound.ride, one.slot());
-            if one.role() == Role::Rider {
-                self.follow_car(slot, Seen { point: Private(position.point), at });
-            }
-            if arrival.is_some() {
-                self.persist(arrival);
-            }
-            self.notify(Event::Seen { ride });
+        let fix = Seen { point: Private(position.point), at: position.time.min(self.now) };
+        // A newer position may have come before this one.
+        if one.seen.is_none_or(|seen| seen.at <= fix.at) && one.believes(fix) {
+            let slot = one.slot();
+            self.take_position(slot, fix, position.accuracy);
         }
         to.nothing();
+    }
+
+    fn take_position(&mut self, slot: SlotRef, fix: Seen, accuracy: u16) -> Option<()> {
+        self.note_lateness(slot);
+        let one = self.agreements.get(&slot)?;
+        let is_car = one.role() == Role::Rider;
+        let drive_max = if is_car { self.next_drive_max(one, fix) } else { one.drive_max };
+        let one = self.agreements.get_mut(&slot)?;
+        // A car that was not there at its ARRIVED comes later: it drives there, and does not jump.
+        let is_in_sight = |place: PickupPlace| place.point.distance_m(fix.point.0) < IN_SIGHT_M;
+        let has_come = one.elsewhere_m.is_some()
+            && one.seen.is_some()
+            && one.elsewhere(self.now).is_none()
+            && one.pickup().is_some_and(is_in_sight);
+        one.seen = Some(fix);
+        one.drive_max = drive_max;
+        one.hidden_since =
+            (is_car && accuracy >= HIDDEN_ACCURACY_M).then(|| one.hidden_since.unwrap_or(self.now));
+        if one.moved.is_none_or(|moved| moved.point.0.distance_m(fix.point.0) > STEP_M) {
+            one.moved = Some(Seen { at: self.now, ..fix });
+        }
+        one.note_approach(fix.point.0, self.now);
+        let arrival = has_come.then(|| one.note_arrival(self.now)).flatten();
+        let ride = one.bound.ride;
+        if is_car {
+            self.follow_car(slot, fix);
+        }
+        if arrival.is_some() {
+            self.persist(arrival);
+        }
+        self.note_lateness(slot);
+        self.notify(Event::Seen { ride });
+        Some(())
     }
 }

@@ -7,12 +7,10 @@ use hailmesh_wire::{Dispute, Kind, Outcome, Purpose, Receipt, RideState, Vehicle
 
 use super::agreement::{Agreement, StoredStatement};
 use super::boarding_code::write_boarding_secret;
-use super::position::RELAYED_POSITION_INTERVAL;
 use super::{Ride, StateChange};
 use crate::codes::Reason;
 use crate::input::Origin;
 use crate::journal::{RideId, SecretPurpose};
-use crate::matching::Spot;
 use crate::shared::Shared;
 use crate::view::{RideView, Step};
 
@@ -52,36 +50,6 @@ impl Shared {
             view = RideView { state, cancelled_by: None, total: None, ..view };
         }
         Some(view)
-    }
-
-    /// What is left of the drive to the pickup: by where the car was last, or by what its
-    /// driver has said since. In whole seconds, so that it does not flicker.
-    pub(crate) fn eta_left(&self, now: Timestamp, one: &Agreement) -> Option<Duration> {
-        self.eta_counted(now, one).map(|(drive, gone)| drive.saturating_sub(gone))
-    }
-
-    /// The same for the user: it counts down only until the next position is due (P8.10).
-    fn eta_shown(&self, now: Timestamp, one: &Agreement) -> Option<Duration> {
-        let area = one.car_area();
-        let (drive, gone) = self.eta_counted(area.map_or(now, |area| now.min(area.until)), one)?;
-        Some(drive.saturating_sub(if area.is_some() { gone } else { gone.min(RELAYED_POSITION_INTERVAL) }))
-    }
-
-    /// The drive to the pickup, and how long ago that was estimated.
-    fn eta_counted(&self, now: Timestamp, one: &Agreement) -> Option<(Duration, Duration)> {
-        let coming = [RideState::Held, RideState::Committed, RideState::Firm, RideState::EnRoute];
-        if one.ended.is_some() || !coming.contains(&one.phase) {
-            return None;
-        }
-        let car = if one.role() == Role::Driver { self.here } else { one.seen };
-        let said_at = one.en_route_at.unwrap_or(one.bound.at);
-        let seen = car.filter(|car| car.at > said_at).zip(one.pickup()).map(|(car, pickup)| {
-            let (from, to) = (Spot::Point(*car.point.expose()), Spot::Point(pickup.point));
-            (self.drive_by(one.request.body().class, from, to), car.at)
-        });
-        let (drive, at) = seen.or(Some((one.eta?, said_at)))?;
-        let gone = Duration::between(at, now).as_millis() / 1_000 * 1_000;
-        Some((drive, Duration::from_millis(gone)))
     }
 }
 

@@ -141,10 +141,13 @@ pub(crate) fn quotes(
     now: Timestamp,
     order: &RideOrder,
 ) -> (Vec<Quote>, Explain) {
+    let start = order.priced_at.unwrap_or(now);
+    let order = &RideOrder { priced_at: Some(start), ..order.clone() };
     let (dist_m, fare_time) = estimate_trip(shared, order);
     let points = order.points().filter(|_| order.desk.is_none());
-    let ride_time =
-        points.and_then(|points| shared.time_by_road(&points, order.request.class)).unwrap_or(fare_time);
+    let ride_time = points
+        .and_then(|points| shared.time_by_road(&points, order.request.class, start))
+        .unwrap_or(fare_time);
     let none = Experience::default();
     let survey = rank(shared, rider.as_ref().map_or(&none, |rider| &rider.experience), now, order, None);
     if let Some(rider) = rider {

@@ -225,6 +225,7 @@ impl Rider {
             | Action::Coop(_)
             | Action::Dispute(..)
             | Action::HideStart(_)
+            | Action::Prefer(_)
             | Action::Move(_)
             | Action::Note(_)
             | Action::Probe(_)

@@ -18,7 +18,9 @@ const OPEN_RIDE_TIME: Duration = Duration::from_secs(3_600);
 pub(super) fn estimate_trip(shared: &Shared, order: &RideOrder) -> (u32, Duration) {
     match (&order.desk, order.points()) {
         (Some(desk), _) => desk.estimate,
-        (None, Some(points)) => shared.estimate_route(&points, order.request.class),
+        (None, Some(points)) => {
+            shared.estimate_route(&points, order.request.class, order.priced_at.unwrap_or(shared.now))
+        }
         (None, None) => (OPEN_RIDE_M, OPEN_RIDE_TIME),
     }
 }

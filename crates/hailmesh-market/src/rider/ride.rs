@@ -69,6 +69,7 @@ impl Rider {
     pub(crate) fn on_en_route(&self, shared: &mut Shared, to: &mut Responder, en_route: &Verified<EnRoute>) {
         let body = en_route.body();
         let Some(slot) = rider_slot(shared, to, &body.agreement_id, en_route.signer()) else { return };
+        shared.note_lateness(slot);
         let most = usize::from(shared.config.limits.en_route);
         let Some(one) = shared.agreements.get_mut(&slot) else { return };
         if one.ended.is_some() || one.knows(&en_route.id()) {
@@ -103,6 +104,7 @@ impl Rider {
         let Some(slot) = rider_slot(shared, to, &arrived.body().agreement_id, arrived.signer()) else {
             return;
         };
+        shared.note_lateness(slot);
         let most = usize::from(shared.config.limits.arrived);
         let now = shared.now;
         let Some(one) = shared.agreements.get_mut(&slot) else { return };

@@ -147,7 +147,7 @@ impl Search {
             attempt: 1,
             deadline: now + order.request.patience,
             drives: Drives::new(&order.request, now),
-            order,
+            order: RideOrder { priced_at: order.priced_at.or(Some(now)), ..order },
             certificates,
             first_request: None,
             last_request: None,

@@ -54,7 +54,8 @@ impl Shared {
     fn unexplained(&self, one: &Agreement) -> Option<(u32, Duration)> {
         let change = one.change_in_force()?;
         let path = one.stated_path(change)?;
-        let (dist, ride_time) = self.estimate_path(&path.points, path.stops, one.request.body().class);
+        let (dist, ride_time) =
+            self.estimate_path(&path.points, path.stops, one.request.body().class, one.request.body().issued);
         Some((change.terms.dist.saturating_sub(dist), change.terms.ride_time.saturating_sub(ride_time)))
     }
 
@@ -64,11 +65,12 @@ impl Shared {
         let here = self.here.filter(|here| one.boarded_at.is_some_and(|at| here.at > at));
         let here = here.map_or(places.from.0, |here| here.point.0);
         let path = one.path_to(one.progress())?.then(here, &places);
-        let (dist, ride_time) = self.estimate_path(&path.points, path.stops, class);
+        let (dist, ride_time) =
+            self.estimate_path(&path.points, path.stops, class, one.request.body().issued);
         let (more_m, more_time) = self.unexplained(one).unwrap_or_default();
         let own_total = one.total_for(dist + more_m, ride_time.saturating_add(more_time))?;
         let ahead = path.points.get(path.points.len().checked_sub(places.via.len() + 2)?..)?;
-        let end = self.now + self.estimate_route(ahead, class).1;
+        let end = self.now + self.estimate_route(ahead, class, self.now).1;
         Some(Review {
             own_total,
             is_low: change.terms.total.minor() * 10 < own_total.minor() * LOW_TOTAL_TENTHS,

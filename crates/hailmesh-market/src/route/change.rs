@@ -84,7 +84,8 @@ impl Shared {
             to: to.shortened(),
         };
         let path = behind.then(from, &places);
-        let (dist, ride_time) = self.estimate_path(&path.points, path.stops, one.request.body().class);
+        let (dist, ride_time) =
+            self.estimate_path(&path.points, path.stops, one.request.body().class, one.request.body().issued);
         let total =
             one.total_for(dist, ride_time).filter(|_| dist < RIDE_MAX_M).ok_or(Refusal::RideTooLong)?;
         Ok(Draft { at: now, after, places, dist, ride_time, total })

@@ -186,6 +186,31 @@ fn a_car_that_stands_still_comes_no_nearer_and_costs_nothing_to_leave() {
 }
 
 #[test]
+fn a_cancellation_that_lateness_has_made_free_stays_free() {
+    let mut pair = Pair::under_way(708);
+    pair.world.run(185_000);
+    pair.move_car(NEAR, 1_000);
+    assert_eq!(pair.both(|view| view.cancel_fee)[1], Some(Amount::ZERO));
+    pair.restart_rider();
+    pair.drive(Action::Arrive).unwrap();
+    pair.world.run(5_000);
+    pair.restart_rider();
+    assert_eq!(pair.both(|view| (view.state, view.cancel_fee))[1], (RideState::Arrived, Some(Amount::ZERO)));
+}
+
+#[test]
+fn one_bad_fix_neither_throws_the_countdown_nor_makes_the_car_late() {
+    let mut pair = Pair::under_way(709);
+    pair.world.run(110_000);
+    pair.move_car(&off(0.0, 0.0), 15_000);
+    let before = pair.both(|view| view.eta.unwrap().as_millis());
+    pair.move_car(&off(-900.0, -900.0), 15_000);
+    let after = pair.both(|view| view.eta.unwrap().as_millis());
+    assert!((0..2).all(|side| after[side] <= before[side] + 30_000), "{before:?}, then {after:?}");
+    assert_ne!(pair.both(|view| view.cancel_fee)[1], Some(Amount::ZERO));
+}
+
+#[test]
 fn the_name_comes_when_a_car_that_said_so_too_early_is_there() {
     let mut pair = Pair::under_way(706);
     pair.drive(Action::Arrive).unwrap();

@@ -152,7 +152,7 @@ fn a_fixed_fare_needs_a_fine_cell_of_the_destination() {
 }
 
 #[test]
-fn a_node_learns_from_its_rides_and_knows_it_after_a_restart() {
+fn rides_in_a_jam_change_the_pace_over_a_restart_and_never_the_price() {
     let to = off(2_500.0, 0.0);
     let mut world = World::of(361);
     let (driver, rider) = (world.driver(HERE), world.rider());
@@ -167,32 +167,57 @@ fn a_node_learns_from_its_rides_and_knows_it_after_a_restart() {
         world.statements::<Request>(rider, Whose::Own).pop().unwrap().body().ride_time.as_millis() / 1_000
     };
     let stated = [15, 15, 15].map(|minutes| ride_in(&mut world, minutes));
-    assert!(stated[0] + 60 < stated[1] && stated[1] < stated[2] && stated[2] < 900, "{stated:?}");
+    assert_eq!(stated, [stated[0]; 3]);
+    let pace = |world: &World| world.hosts[rider].market.as_ref().unwrap().pace();
+    let learned = pace(&world);
+    assert!((1.4..1.7).contains(&learned), "{learned}");
     world.crash(rider);
     world.start(rider);
     give(&mut world, rider, Some(PLAIN));
-    assert!(ride_in(&mut world, 15) > stated[2]);
+    assert!((pace(&world) - learned).abs() < 0.01);
 }
 
 #[test]
-fn a_new_rider_takes_the_pace_of_drivers_for_the_pickup_and_not_for_the_fare() {
+fn a_new_rider_takes_the_pace_of_two_drivers_for_the_pickup_and_not_for_the_fare() {
     let to = off(3_000.0, 0.0);
-    let quoted = |slower_percent: u64| {
-        let Pair { mut world, driver, rider, ride, .. } = pair(Some(PLAIN), Some(PLAIN), &to);
-        board(&mut world, driver, rider, ride);
-        let planned = world.statements::<Request>(rider, Whose::Own)[0].body().ride_time;
-        let boarding_ms = 30_000;
-        world.run(boarding_ms + u64::from(planned.as_millis()) * (100 + slower_percent) / 100);
-        complete(&mut world, driver, rider, ride);
+    let quoted = |slower_percents: &[u64]| {
+        let mut world = World::of(360);
+        let rider = world.rider();
+        give(&mut world, rider, Some(PLAIN));
+        let mut drivers = Vec::new();
+        for slower_percent in slower_percents {
+            let driver = world.driver(HERE);
+            give(&mut world, driver, Some(PLAIN));
+            world.run(2_000);
+            let first = world.hosts[driver].market.as_ref().unwrap().snapshot(world.time(driver)).key;
+            let ride = world.ask(
+                rider,
+                hailmesh_market::RideRequest {
+                    max_fare: None,
+                    first,
+                    change_car: false,
+                    ..ride_request(NEAR, &to)
+                },
+            );
+            world.run(5_000);
+            board(&mut world, driver, rider, ride);
+            let planned = world.statements::<Request>(rider, Whose::Own)[0].body().ride_time;
+            let boarding_ms = 30_000;
+            world.run(boarding_ms + u64::from(planned.as_millis()) * (100 + slower_percent) / 100);
+            complete(&mut world, driver, rider, ride);
+            world.execute(driver, Action::Move(place(HERE))).unwrap();
+            drivers.push(driver);
+        }
         let new = world.rider();
         give(&mut world, new, Some(PLAIN));
-        let (_, ride) = book(&mut world, driver, new, &to);
+        world.execute(new, Action::Move(place(NEAR))).unwrap();
+        world.run(90_000);
+        let (_, ride) = book(&mut world, drivers[0], new, &to);
         let view = world.view(new, ride);
         (view.choice.unwrap().drive.as_millis() / 1_000, view.fare)
     };
-    let (as_mapped, slow, extreme) = (quoted(0), quoted(50), quoted(250));
-    assert_eq!([as_mapped.0, slow.0, extreme.0], [60, 90, 120]);
-    assert_eq!([slow.1, extreme.1], [as_mapped.1; 2]);
+    let quotes = [&[0, 0][..], &[100], &[50, 100], &[250, 250]].map(quoted);
+    assert_eq!(quotes, [60, 60, 90, 120].map(|drive_s| (drive_s, quotes[0].1)));
 }
 
 /// A map on another thread: it guesses until it has its routes.

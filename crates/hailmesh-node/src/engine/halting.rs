@@ -221,8 +221,12 @@ impl Engine {
         }
     }
 
-    /// Sets position, profile, prepared notes and the hiding of a shift's start again.
+    /// Sets position, profile, preferences, prepared notes and the hiding of a shift's start again.
     pub(super) async fn reapply_settings(&mut self) {
+        if let Some(preferences) = self.last.preferences {
+            let _always_taken =
+                self.market.execute(self.clock.now(), hailmesh_market::Action::Prefer(preferences));
+        }
         if let Some(hides) = self.last.hides_start {
             // Only a driver has set it, and a driver's marketplace takes it.
             let _ = self.market.execute(self.clock.now(), hailmesh_market::Action::HideStart(hides));

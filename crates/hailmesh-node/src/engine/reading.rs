@@ -32,7 +32,8 @@ pub(crate) enum Lookup {
     Pace(Reply<f64>),
     Now(Reply<Timestamp>),
     NewRideId(Reply<RideId>),
-    Estimate(Vec<GeoPoint>, Class, Reply<(u32, Duration)>),
+    FarCar(Box<RideOrder>, Reply<Option<(hailmesh_market::Quote, bool)>>),
+    Estimate(Vec<GeoPoint>, Class, Timestamp, Reply<(u32, Duration)>),
     Rides(Reply<Vec<RideView>>),
     Ride(RideId, Reply<Option<RideView>>),
     Notes(RideId, Reply<Option<hailmesh_market::RideNotes>>),
@@ -66,8 +67,11 @@ impl Engine {
             Lookup::Core(reply) => drop(reply.send(self.core())),
             Lookup::Search(request, reply) => drop(reply.send(self.search(&request))),
             Lookup::Quote(request, reply) => drop(reply.send(Ok(self.quote(&request)))),
-            Lookup::Estimate(points, class, reply) => {
-                drop(reply.send(Ok(self.market.estimate_ride(&points, class))))
+            Lookup::FarCar(order, reply) => {
+                drop(reply.send(Ok(self.market.far_car(self.clock.now(), *order))))
+            }
+            Lookup::Estimate(points, class, start, reply) => {
+                drop(reply.send(Ok(self.market.estimate_ride_at(&points, class, start))))
             }
             Lookup::ChangeQuote(ride, route, reply) => {
                 drop(reply.send(Ok(self.market.quote_change(self.clock.now(), ride, &route))))

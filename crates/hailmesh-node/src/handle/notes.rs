@@ -1,8 +1,8 @@
 //! Messages, payment, the details of a ride, and estimates.
 
 use hailmesh_market::codes::Refusal;
-use hailmesh_market::{RideDetails, RideId, RideNotes, RideRequest};
-use hailmesh_types::{Class, Duration, GeoPoint, PublicKey};
+use hailmesh_market::{Quote, RideDetails, RideId, RideNotes, RideOrder, RideRequest};
+use hailmesh_types::{Class, Duration, GeoPoint, PublicKey, Timestamp};
 
 use super::NodeHandle;
 use crate::engine::Lookup;
@@ -49,7 +49,30 @@ impl NodeHandle {
         points: Vec<GeoPoint>,
         class: Class,
     ) -> Result<(u32, Duration), NodeError> {
-        self.read(|reply| Lookup::Estimate(points, class, reply)).await
+        self.estimate_ride_at(points, class, self.now().await?).await
+    }
+
+    /// The same for a ride that starts at this time.
+    ///
+    /// # Errors
+    /// When the node has stopped.
+    #[doc(hidden)]
+    pub async fn estimate_ride_at(
+        &self,
+        points: Vec<GeoPoint>,
+        class: Class,
+        start: Timestamp,
+    ) -> Result<(u32, Duration), NodeError> {
+        self.read(|reply| Lookup::Estimate(points, class, start, reply)).await
+    }
+
+    /// The nearest fitting car without the order's pickup limit, and whether its driver comes that far.
+    ///
+    /// # Errors
+    /// When the node has stopped.
+    #[doc(hidden)]
+    pub async fn far_car(&self, order: RideOrder) -> Result<Option<(Quote, bool)>, NodeError> {
+        self.read(|reply| Lookup::FarCar(Box::new(order), reply)).await
     }
 
     /// The shortest and longest likely drive to the pickup, for each car with a coarse cell and no answered probe.

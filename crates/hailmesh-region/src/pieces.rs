@@ -10,6 +10,7 @@ use std::fmt::Debug;
 use std::future::ready;
 
 use hailmesh_places::{Entry, PlaceIndex};
+use hailmesh_roads::times::TimeModel;
 use hailmesh_roads::{Directory, Network, NetworkError, SectorKey};
 use miniz_oxide::deflate::compress_to_vec_zlib;
 use serde::{Deserialize, Serialize};
@@ -68,7 +69,11 @@ pub(crate) struct Manifest {
 
 impl Manifest {
     pub(crate) fn from_bytes(bytes: &[u8]) -> Option<Self> {
-        let mut manifest: Self = postcard::from_bytes(bytes.strip_prefix(MAGIC)?).ok()?;
+        let (mut manifest, appendix): (Self, _) =
+            postcard::take_from_bytes(bytes.strip_prefix(MAGIC)?).ok()?;
+        if let Ok(roads) = &mut manifest.roads {
+            roads.times = TimeModel::from_bytes(appendix);
+        }
         manifest.about.attribution = inert(&manifest.about.attribution);
         Some(manifest)
     }
@@ -147,6 +152,7 @@ impl Pieces {
     /// The bytes of the manifest.
     #[must_use]
     pub fn manifest(&self) -> Vec<u8> {
-        [&MAGIC[..], &postcard::to_allocvec(&self.manifest).unwrap_or_default()].concat()
+        let times = self.manifest.roads.iter().flat_map(|roads| &roads.times).flat_map(TimeModel::to_bytes);
+        [MAGIC.to_vec(), postcard::to_allocvec(&self.manifest).unwrap_or_default(), times.collect()].concat()
     }
 }

@@ -213,6 +213,7 @@ impl Builder {
         let known_speeds = cutter.is_used.iter().filter(|is_used| **is_used).count();
         let network =
             Network { restrictions, labels: cutter.labels.labels, ..cutter.network }.within_limits()?;
+        let network = Network { country_percents: network.find_country_roads(), ..network };
         Ok(Built { network, known_speeds, unknown_speeds: speeds.len() - known_speeds })
     }
 }

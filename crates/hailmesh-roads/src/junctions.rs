@@ -98,7 +98,14 @@ impl Network {
         let street = |from: u32, state: u32| {
             let edge = turns.edge(state);
             let (link, length_m) = (network.link(edge.link()), length_m(network.shape(edge.link())));
-            let ms = edge_ms(length_m, link.profile.free_kmh, link.typical_kmh[edge.direction()], traffic);
+            let country = network.country_percent(edge.link());
+            let ms = edge_ms(
+                length_m,
+                link.profile.free_kmh,
+                link.typical_kmh[edge.direction()],
+                country,
+                traffic,
+            );
             let time = Duration::from_millis(whole(f64::from(ms) * traffic.unwrap_or(1.0)));
             Street { ends: [from, heads[state as usize]], length_m, time }
         };

@@ -12,6 +12,7 @@
 
 pub mod access;
 mod builder;
+mod country;
 mod intersection;
 mod junctions;
 mod kerbs;
@@ -29,6 +30,8 @@ mod sector;
 mod snap;
 mod speeds;
 mod steps;
+#[doc(hidden)]
+pub mod times;
 mod travel;
 mod turns;
 

@@ -9,6 +9,7 @@ use crate::label::{Label, UNLABELLED};
 use crate::plane::{bearing_along, turn_angle};
 use crate::profile::{JunctionRules, Profile, Rotation};
 use crate::restricted::Restricted;
+use crate::times::TimeModel;
 
 /// Most links of a network. A town of a million people has about 100,000.
 pub const LINKS_MAX: usize = 2_000_000;
@@ -100,6 +101,9 @@ pub struct Network {
     pub(crate) labels: Vec<Label>,
     /// For each link; empty in a network without labels.
     pub(crate) label_numbers: Vec<u32>,
+    /// For each link, how far it is a country road; empty in a network of release 5c3be22 or earlier.
+    pub(crate) country_percents: Vec<u8>,
+    pub(crate) times: Option<TimeModel>,
 }
 
 impl Network {
@@ -118,8 +122,26 @@ impl Network {
     /// The same roads without typical speeds.
     #[must_use]
     pub fn without_speeds(mut self) -> Self {
+        // A model corrects only the routes that it was fitted to.
+        if self.has_speeds() {
+            self.times = None;
+        }
         self.links.iter_mut().for_each(|link| link.typical_kmh = [0, 0]);
         self
+    }
+
+    /// The town's recorded times, if the map is fitted.
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn times(&self) -> Option<&TimeModel> {
+        self.times.as_ref()
+    }
+
+    /// The same roads with these recorded times.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_times(self, times: Option<TimeModel>) -> Self {
+        Self { times, ..self }
     }
 
     /// The position of the junction at which an edge begins.

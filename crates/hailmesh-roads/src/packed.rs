@@ -2,15 +2,18 @@
 //!
 //! Positions and junctions are differences from the one before, which are small and pack well. The labels follow the
 //! columns in the format of `postcard`; release 063f4c3 neither writes nor reads them. An [`Appendix`] follows the
-//! labels. Releases up to 396fbe8 ignore it, and take private roads and gates for closed.
+//! labels. Releases up to 396fbe8 ignore it, and take private roads and gates for closed. The column of country roads
+//! and a [`TimeModel`] come last, and releases up to 5c3be22 ignore both.
 
 use hailmesh_types::GeoPoint;
 use miniz_oxide::deflate::compress_to_vec_zlib;
 use miniz_oxide::inflate::decompress_to_vec_zlib_with_limit;
+use serde::de::DeserializeOwned;
 
 use crate::label::{Label, exits_column, set_exits};
 use crate::network::{Edge, LINKS_MAX, Link, Network, NetworkError, POINTS_MAX, Restriction, number};
 use crate::profile::{JunctionRules, LinkRules, Profile};
+use crate::times::TimeModel;
 
 const VERSION: u8 = 1;
 /// Most bytes of the columns, unpacked.
@@ -53,6 +56,10 @@ impl Network {
             let rules = self.links.iter().map(|link| link.profile.rules).collect();
             let appendix: Appendix = (rules, self.junction_rules.clone(), exits_column(&self.labels));
             labels.extend(postcard::to_allocvec(&appendix).unwrap_or_default());
+            if !self.country_percents.is_empty() {
+                labels.extend(postcard::to_allocvec(&self.country_percents).unwrap_or_default());
+                labels.extend(self.times.iter().flat_map(TimeModel::to_bytes));
+            }
         }
         // Routes matter more than names.
         if !self.labels.is_empty() && columns.len() + labels.len() <= UNPACKED_BYTES_MAX {
@@ -82,8 +89,9 @@ fn read(bytes: &[u8]) -> Option<Network> {
         rest if postcard::from_bytes::<usize>(rest).ok()? > sizes.len().min(LINKS_MAX) => return None,
         rest => postcard::take_from_bytes(rest).ok()?,
     };
-    let (link_rules, junction_rules, exits) =
-        if rest.is_empty() { Appendix::default() } else { postcard::from_bytes(rest).ok()? };
+    let ((link_rules, junction_rules, exits), rest): (Appendix, _) = take_appendix(rest)?;
+    let (country_percents, rest) = take_appendix(rest)?;
+    let times = TimeModel::from_bytes(rest);
     set_exits(&mut labels, &exits);
     if sizes.len() > LINKS_MAX || lats.len() > POINTS_MAX || barriers.len() > 2 * sizes.len() {
         return None;
@@ -111,7 +119,22 @@ fn read(bytes: &[u8]) -> Option<Network> {
     };
     let restrictions = restrictions.into_iter().map(restriction).collect::<Option<_>>()?;
     let label_numbers = sums(label_numbers).map(i32::cast_unsigned).collect();
-    Some(Network { links, points, barriers, junction_rules, restrictions, labels, label_numbers })
+    Some(Network {
+        links,
+        points,
+        barriers,
+        junction_rules,
+        restrictions,
+        labels,
+        label_numbers,
+        country_percents,
+        times,
+    })
+}
+
+/// Reads a part that earlier releases did not write, and returns the bytes after it.
+pub(crate) fn take_appendix<T: DeserializeOwned + Default>(bytes: &[u8]) -> Option<(T, &[u8])> {
+    if bytes.is_empty() { Some(Default::default()) } else { postcard::take_from_bytes(bytes).ok() }
 }
 
 fn differences(values: impl Iterator<Item = i32>) -> Vec<i32> {

@@ -64,6 +64,9 @@ impl Network {
             if !self.junction_rules.is_empty() {
                 bytes.extend(postcard::to_allocvec(&appendix).unwrap_or_default());
             }
+            if !self.country_percents.is_empty() {
+                bytes.extend(postcard::to_allocvec(&appendix.country_percents).unwrap_or_default());
+            }
             sectors.push((key, compress_to_vec_zlib(&bytes, compression_level)));
         }
         drop(partition);
@@ -73,7 +76,7 @@ impl Network {
         let empty = Router::new(directory, None);
         sectors.iter().for_each(|(key, bytes)| empty.add(*key, bytes.clone()));
         let free_kmh_mean = self.mean_kmh(&empty).unwrap_or(FALLBACK_FREE_FLOW_KMH);
-        (Directory { free_kmh_mean, ..empty.directory }, sectors)
+        (Directory { free_kmh_mean, times: self.times.clone(), ..empty.directory }, sectors)
     }
 
     /// The mean speed of short trips all over the network.
@@ -87,7 +90,7 @@ impl Network {
             let lon = from.lon() + east * SAMPLE_DEGREES / from.lat().to_radians().cos();
             let to = GeoPoint::from_degrees(from.lat() + north * SAMPLE_DEGREES, lon).ok()?;
             let [from, to] = [from, to].map(|place| router.snap(place, wanted, false).ok().flatten());
-            let path = router.path(&from?, &to?, Vehicle::Car).ok()??;
+            let path = router.path(&from?, &to?, Vehicle::Car, true).ok()??;
             // Whole metres keep the last bits of a machine's sines out of the directory.
             Some((length_m(&path.line).round(), f64::from(path.ms)))
         };
@@ -193,6 +196,8 @@ impl<'n> Partition<'n> {
         let label_numbers =
             firsts.iter().map(|arm| table.number_of(self.network.label(self.edge(*arm).link()))).collect();
         appendix.links = firsts.iter().map(|arm| self.extra(*arm)).collect();
+        appendix.country_percents =
+            firsts.iter().map(|arm| self.network.country_percent(self.edge(*arm).link())).collect();
         appendix.exits = exits_column(&table.labels);
         (Columns { label_numbers, labels: table.labels, ..columns }, appendix)
     }

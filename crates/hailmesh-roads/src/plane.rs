@@ -70,6 +70,12 @@ impl Plane {
         Self { east_scale: latitude.to_radians().cos() }
     }
 
+    /// Metres north of the equator, and east of Greenwich.
+    pub(crate) fn position_m(self, point: GeoPoint) -> [f64; 2] {
+        let [north, east] = coordinates(point);
+        [north * METRES_PER_E7, east * self.east_scale * METRES_PER_E7]
+    }
+
     fn dot(self, a: [f64; 2], b: [f64; 2]) -> f64 {
         a[0] * b[0] + a[1] * b[1] * self.east_scale * self.east_scale
     }

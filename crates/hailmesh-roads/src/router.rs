@@ -11,6 +11,7 @@ use crate::plane::{BoundingBox, Plane};
 use crate::search::Path;
 use crate::sector::{ArmRef, Sector};
 use crate::snap::LinkFilter;
+use crate::times::{MODEL_SPEED_KMH, TimeModel};
 use crate::{NoRoute, Route, Vehicle};
 
 /// The column and row of a sector.
@@ -30,6 +31,9 @@ pub struct Directory {
     pub(crate) free_kmh_max: u8,
     pub(crate) typical_kmh_max: u8,
     pub(crate) is_left_hand: bool,
+    /// The town's recorded times. A manifest stores them at its end, where releases up to 5c3be22 ignore them.
+    #[serde(skip)]
+    pub times: Option<TimeModel>,
 }
 
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -75,6 +79,7 @@ impl Router {
             *sum = sum.saturating_add(sector.arms).min(number(ARMS_MAX));
             Some(*sum)
         });
+        let mean_kmh = mean_kmh.map(|kmh| if directory.times.is_some() { MODEL_SPEED_KMH } else { kmh });
         let traffic = mean_kmh.map(|kmh| directory.free_kmh_mean / f64::from(kmh.max(1)));
         let typical_kmh_max = f64::from(directory.typical_kmh_max) * traffic.unwrap_or(0.0);
         Self {
@@ -174,7 +179,7 @@ impl Router {
             let ahead = heading.and_then(|heading| self.snap_heading(from, heading, wanted).transpose());
             let ends = ahead.or_else(|| snap(from, is_ride).transpose()).transpose()?.zip(snap(to, true)?);
             let Some((start, end)) = ends.as_ref().filter(|_| ends != tried) else { break };
-            if let Some(path) = self.path(start, end, vehicle)? {
+            if let Some(path) = self.path(start, end, vehicle, is_ride)? {
                 return Ok(Ok(path));
             }
             tried = ends;

@@ -11,6 +11,7 @@ use crate::Vehicle;
 use crate::network::whole;
 use crate::restricted::{PENALTY, without_penalties};
 use crate::router::{MissingSector, Router};
+use crate::sector::Arm;
 use crate::snap::{EdgePoint, Endpoint};
 
 /// The time of an arm that was not reached, and the arm before the first.
@@ -106,8 +107,9 @@ impl Router {
         from: &Endpoint,
         to: &Endpoint,
         vehicle: Vehicle,
+        is_ride: bool,
     ) -> Result<Option<Path>, MissingSector> {
-        let Some((ms, tails)) = self.quickest(from, to, vehicle)? else { return Ok(None) };
+        let Some((ms, tails)) = self.quickest(from, to, vehicle, is_ride)? else { return Ok(None) };
         let (mut line, mut edges) = (vec![from.point], Vec::with_capacity(tails.len()));
         for (at, tail) in tails.iter().enumerate() {
             let cut = |ends: &[EdgePoint], is_end: bool| {
@@ -133,10 +135,11 @@ impl Router {
         from: &Endpoint,
         to: &Endpoint,
         vehicle: Vehicle,
+        is_ride: bool,
     ) -> Result<Option<(u32, Vec<u32>)>, MissingSector> {
         let mut found = direct(from, to).map(|(ms, tail)| (ms, Vec::from_iter(tail)));
         if found.as_ref().is_none_or(|(ms, _)| *ms >= PENALTY) {
-            found = found.into_iter().chain(self.search(from, to, vehicle)?).min();
+            found = found.into_iter().chain(self.search(from, to, vehicle, is_ride)?).min();
         }
         Ok(found.map(|(ms, tails)| (without_penalties(ms), tails)))
     }
@@ -148,9 +151,13 @@ impl Router {
         from: &Endpoint,
         to: &Endpoint,
         vehicle: Vehicle,
+        is_ride: bool,
     ) -> Result<Option<(u32, Vec<u32>)>, MissingSector> {
+        // Nobody pays for the distance to a pickup, so that drive goes by time alone, as in a `Tree`.
+        let weights = |arm: &Arm| if is_ride { arm.weights } else { arm.ms };
+        let speedup_max = self.traffic.filter(|_| !is_ride).map_or(1.0, |traffic| traffic.max(1.0));
         // The two potentials of a place add up to `span`, and no edge changes one by more than its weight.
-        let least_ms = |a, b| self.plane.distance_m(a, b) * self.least_ms_per_m;
+        let least_ms = |a, b| self.plane.distance_m(a, b) * self.least_ms_per_m / speedup_max;
         let span = whole(least_ms(from.point, to.point));
         let potential = |side: usize, at: GeoPoint| {
             let ahead =
@@ -181,7 +188,7 @@ impl Router {
                 if through < best_ms {
                     (best_ms, meeting[side], meeting[1 - side]) = (through, id, next.id());
                 }
-                halves[side].reach(arm.twin, turned.saturating_add(arm.weights[side]), id, || {
+                halves[side].reach(arm.twin, turned.saturating_add(weights(arm)[side]), id, || {
                     potential(side, arm.twin_at)
                 });
             }
@@ -197,7 +204,7 @@ impl Router {
         // The first and the last edge have counted with their times.
         for tail in &tails[1..tails.len() - 1] {
             let arm = self.arm(*tail)?.arm();
-            best_ms = best_ms.saturating_sub(arm.weights[0] - arm.ms[0]);
+            best_ms = best_ms.saturating_sub(weights(arm)[0] - arm.ms[0]);
         }
         Ok(Some((best_ms, tails)))
     }
@@ -232,7 +239,7 @@ impl Tree {
         let is_direct = direct(from, &self.to).is_some();
         // The tree would cover the whole map before it takes the penalty of a gate near the start.
         if is_direct || from.is_enclosed {
-            let ms = router.quickest(from, &self.to, self.vehicle)?.map(|(ms, _)| ms);
+            let ms = router.quickest(from, &self.to, self.vehicle, false)?.map(|(ms, _)| ms);
             return Ok(ms.filter(|ms| is_direct || *ms <= self.most_ms));
         }
         let best = |left_ms: &Labels| {

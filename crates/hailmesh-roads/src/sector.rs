@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::label::{Label, UNLABELLED, set_exits};
 use crate::network::{number, whole};
-use crate::packed::UNPACKED_BYTES_MAX;
+use crate::packed::{UNPACKED_BYTES_MAX, take_appendix};
 use crate::plane::BoundingBox;
 use crate::profile::{LinkRules, Rotation};
 use crate::restricted::{PENALTY, Restricted};
@@ -41,7 +41,7 @@ pub(crate) fn turn_ms(byte: u8, vehicle: Vehicle) -> Option<u32> {
 /// A town's traffic slows roads up to the first of these speeds in full, and those from the second on not at all.
 const FAST_ROAD_KMH: [f64; 2] = [55.0, 80.0];
 
-/// What an edge counts in the choice of a route. Traffic slows all roads alike here, so that no rider pays for a detour
+/// What an edge counts in the choice of a ride's route. Traffic slows all roads alike here, so that no rider pays for a detour
 /// over a motorway.
 fn edge_weight(metres: f64, free_kmh: u8, typical_kmh: u8, traffic: Option<f64>) -> u32 {
     let typical = traffic.filter(|_| typical_kmh > 0).map(|traffic| f64::from(typical_kmh) * traffic);
@@ -49,11 +49,18 @@ fn edge_weight(metres: f64, free_kmh: u8, typical_kmh: u8, traffic: Option<f64>)
 }
 
 /// The time of an edge in a search, whose result is multiplied by `traffic`. Without it, all roads are empty.
-pub(crate) fn edge_ms(metres: f64, free_kmh: u8, typical_kmh: u8, traffic: Option<f64>) -> u32 {
+pub(crate) fn edge_ms(
+    metres: f64,
+    free_kmh: u8,
+    typical_kmh: u8,
+    country_percent: u8,
+    traffic: Option<f64>,
+) -> u32 {
     let weight = edge_weight(metres, free_kmh, typical_kmh, traffic);
     let Some(traffic) = traffic.filter(|traffic| typical_kmh == 0 && *traffic > 1.0) else { return weight };
     let [slow_kmh, fast_kmh] = FAST_ROAD_KMH;
-    let free_share = ((f64::from(free_kmh) - slow_kmh) / (fast_kmh - slow_kmh)).clamp(0.0, 1.0);
+    let fast_share = (f64::from(free_kmh) - slow_kmh) / (fast_kmh - slow_kmh);
+    let free_share = fast_share.max(f64::from(country_percent) / 100.0).min(1.0);
     weight - whole((f64::from(weight) * free_share * (1.0 - 1.0 / traffic)).floor())
 }
 
@@ -105,6 +112,9 @@ pub(crate) struct Appendix {
     pub(crate) mini_roundabouts: Vec<Option<Rotation>>,
     /// Of the labels.
     pub(crate) exits: String,
+    /// For each link. The column follows the appendix, and releases up to 5c3be22 neither write nor read it.
+    #[serde(skip)]
+    pub(crate) country_percents: Vec<u8>,
 }
 
 /// What the [`Appendix`] adds to the [`Properties`] of a link.
@@ -185,6 +195,8 @@ impl Sector {
     ) -> Option<Self> {
         let bytes = decompress_to_vec_zlib_with_limit(bytes, UNPACKED_BYTES_MAX).ok()?;
         let (stored, rest): (Columns, _) = postcard::take_from_bytes(&bytes).ok()?;
+        let (mut appendix, rest): (Appendix, _) = take_appendix(rest)?;
+        (appendix.country_percents, _) = take_appendix(rest)?;
         let (junctions, mut arms) = stored.read_junctions().filter(|(_, arms)| arms.len() == own.len())?;
         let mut links = Vec::with_capacity(stored.twins.len());
         let mut points = Vec::with_capacity(stored.points.len() + 2 * stored.twins.len());
@@ -196,10 +208,10 @@ impl Sector {
             let (at, start) = (links.len(), points.len());
             let (properties, metres) =
                 (*stored.properties.get(at)?, f64::from(*stored.lengths_dm.get(at)?) / 10.0);
-            let (link, ms) = (
-                number(at),
-                properties.typical_kmh.map(|kmh| edge_ms(metres, properties.free_kmh, kmh, traffic)),
-            );
+            let link = number(at);
+            let country = appendix.country_percents.get(at).copied().unwrap_or_default();
+            let ms =
+                properties.typical_kmh.map(|kmh| edge_ms(metres, properties.free_kmh, kmh, country, traffic));
             let weights =
                 properties.typical_kmh.map(|kmh| edge_weight(metres, properties.free_kmh, kmh, traffic));
             points.push(junctions[arms[index].junction as usize].at);
@@ -238,9 +250,7 @@ impl Sector {
             labels,
             label_numbers,
         };
-        if !rest.is_empty() {
-            sector.apply(postcard::from_bytes(rest).ok()?)?;
-        }
+        sector.apply(appendix)?;
         sector.penalise_u_turns();
         Some(sector)
     }

@@ -97,6 +97,19 @@ struct Draft<'s> {
     at: Offset,
 }
 
+impl Directions {
+    /// The same directions for a drive that takes this time. All steps are stretched alike.
+    #[must_use]
+    pub fn taking(mut self, time: Duration) -> Self {
+        let factor = f64::from(time.as_millis()) / f64::from(self.route.time.as_millis().max(1));
+        for step in &mut self.steps {
+            step.time = Duration::from_millis(whole(f64::from(step.time.as_millis()) * factor));
+        }
+        self.route.time = time;
+        self
+    }
+}
+
 impl Router {
     /// [`Router::route`] with steps. A vehicle with a `heading`, in degrees, sets off that way if a road allows it,
     /// and otherwise may begin with a U-turn.

@@ -5,13 +5,14 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use hailmesh_market::matching::{DRIVE_MAX, Spot, StraightLine, TravelTime};
 use hailmesh_market::tables::HashKey;
-use hailmesh_types::{Class, Duration, GeoPoint};
+use hailmesh_types::{Class, Duration, GeoPoint, Timestamp};
 use hashbrown::HashMap;
 use hashbrown::hash_map::Entry;
 
 use crate::router::{Directory, MissingSector, Router};
 use crate::search::Tree;
 use crate::snap::Endpoint;
+use crate::times::{RoutedDrive, TimeModel};
 use crate::{NoRoute, Roads, Vehicle};
 
 /// The memory for searches that one node keeps, bytes.
@@ -115,6 +116,13 @@ impl ByRoad {
         &self.router
     }
 
+    /// The town's recorded times, if the map is fitted.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn times(&self) -> Option<&TimeModel> {
+        self.router.directory.times.as_ref()
+    }
+
     fn cache(&self) -> MutexGuard<'_, Cache> {
         self.cache.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -176,8 +184,13 @@ impl TravelTime for ByRoad {
         self.estimate(Trip::ride(from, to, class)).ok()?.ok()
     }
 
+    fn in_traffic(&self, ends: [Spot; 2], start: Timestamp, time: Duration) -> Duration {
+        self.times()
+            .map_or(time, |times| times.estimate(RoutedDrive { ends: ends.map(Spot::centre), start, time }))
+    }
+
     fn learns(&self) -> bool {
-        !self.router.directory.has_speeds()
+        !self.router.directory.has_speeds() && self.times().is_none()
     }
 }
 

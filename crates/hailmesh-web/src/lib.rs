@@ -18,6 +18,7 @@ use hailmesh_api::{Embedded, Token};
 use hailmesh_node::config::Settings;
 use hailmesh_node::keys::IdentityKey;
 use hailmesh_node::market::Role;
+use hailmesh_node::roads::times::TimeModel;
 use hailmesh_node::{Node, NodeConfig};
 use hailmesh_region::Region;
 use hailmesh_store::Store;
@@ -128,8 +129,8 @@ impl WebNode {
 
     /// Tells the node that the map's worker has another map.
     #[wasm_bindgen(js_name = renewMap)]
-    pub async fn renew_map(&self, learns: bool) {
-        self.travel.renew(learns).await;
+    pub async fn renew_map(&self, learns: bool, times: Vec<u8>) {
+        self.travel.renew_with(learns, TimeModel::from_bytes(&times)).await;
     }
 
     /// Dials the WebSocket of a further relay.

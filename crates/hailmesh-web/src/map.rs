@@ -80,6 +80,12 @@ impl WebMap {
         self.open.roads.as_ref().is_ok_and(|roads| roads.by_road().learns())
     }
 
+    /// The bytes of the town's recorded times, which a plain map lacks.
+    #[must_use]
+    pub fn times(&self) -> Vec<u8> {
+        self.open.roads.iter().find_map(|roads| Some(roads.by_road().times()?.to_bytes())).unwrap_or_default()
+    }
+
     /// The hashes of all its pieces.
     #[must_use]
     pub fn downloads(&self) -> Vec<String> {

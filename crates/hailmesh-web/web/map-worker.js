@@ -12,6 +12,7 @@ import { keepMap, keptMap } from "./town.js";
  * @property {(lat: number, lon: number) => void} prefetch
  * @property {() => string[]} downloads
  * @property {() => boolean} learns
+ * @property {() => Uint8Array} times
  */
 
 /** The pieces that nobody has asked for wait so long after the start, and after a break. */
@@ -71,7 +72,7 @@ serveNode({
   async open(choice) {
     await restored;
     if (choice) await use(choice);
-    return open && { ...open.choice, learns: open.map.learns() };
+    return open && { ...open.choice, learns: open.map.learns(), times: open.map.times() };
   },
 });
 addEventListener("message", ({ data }) => {

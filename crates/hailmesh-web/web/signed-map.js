@@ -9,7 +9,7 @@ import { townOf } from "./town.js";
  */
 
 export const askMap = otherWorker("mapPort");
-/** @type {(MapChoice & { learns: boolean }) | undefined} */
+/** @type {(MapChoice & { learns: boolean, times: Uint8Array }) | undefined} */
 let open;
 
 /**
@@ -19,7 +19,7 @@ let open;
 export async function useMap(node, hashes) {
   const before = JSON.stringify(open);
   open = await askMap("open", hashes && { ...hashes, speedKmh: node.speedKmh() });
-  if (open && JSON.stringify(open) !== before) await node.renewMap(open.learns);
+  if (open && JSON.stringify(open) !== before) await node.renewMap(open.learns, open.times);
 }
 
 /**

@@ -12,7 +12,7 @@ import { freshTown, keptOffset, keptTown } from "./town.js";
  *
  * @typedef {object} WebNode what `src/lib.rs` exports
  * @property {import("./messages.js").Call} call
- * @property {(learns: boolean) => Promise<void>} renewMap
+ * @property {(learns: boolean, times: Uint8Array) => Promise<void>} renewMap
  * @property {(address: string) => Promise<void>} addRelay
  * @property {() => Promise<void>} reconnect
  * @property {(profile?: string, certificate?: string) => string[] | undefined} signedMap

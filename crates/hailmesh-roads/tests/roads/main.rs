@@ -362,3 +362,22 @@ fn the_traffic_of_a_town_spares_its_fast_roads() {
     }
     assert!(time_ms(5, 2.1, 2.9).abs_diff(2 * time_ms(10, 2.1, 2.9)) < 200);
 }
+
+#[test]
+fn the_traffic_of_a_town_ends_where_its_streets_do() {
+    // Thirty blocks of 100 m each way, and a main road that leads on through open country.
+    let place = |id: i64| Some(at((id / 100) as f64 / 5.0, (id % 100) as f64 / 5.0));
+    let mut builder = Builder::new(Rights::default());
+    for line in 0..30 {
+        builder.way(line, &Vec::from_iter((0..30).map(|north| line * 100 + north)), &[STREET]);
+        let across = Vec::from_iter((0..if line == 15 { 120 } else { 30 }).map(|east| east * 100 + line));
+        builder.way(100 + line, &across, &[("highway", "secondary"), ("maxspeed", "50")]);
+    }
+    let network =
+        Network::from_bytes(&builder.finish(&place, &Speeds::default()).unwrap().network.to_bytes()).unwrap();
+    let roads = Roads::new(network, 15);
+    let seconds = |east: f64| {
+        roads.ride(at(east, 3.0), at(east + 2.0, 3.0), Vehicle::Car).unwrap().time.as_millis() / 1_000
+    };
+    assert!(seconds(2.1) > 150 && (88..=92).contains(&seconds(12.1)), "{:?}", [2.1, 12.1].map(seconds));
+}

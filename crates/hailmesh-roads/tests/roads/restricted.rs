@@ -73,7 +73,7 @@ fn the_part_of_a_network_that_earlier_releases_read_keeps_private_roads_closed()
         |end: usize| Network::from_bytes(&[vec![1], compress_to_vec_zlib(&whole[..end], 0)].concat()).ok();
     let lengths: Vec<_> =
         (0..whole.len()).filter_map(beginning).map(|network| across(&Roads::new(network, 20), Car)).collect();
-    assert_eq!(lengths, [[10, 10]; 2], "the formats of 063f4c3 and 396fbe8");
+    assert_eq!(lengths, [[10, 10]; 3], "the formats of 063f4c3, 396fbe8 and 5c3be22");
 }
 
 #[test]

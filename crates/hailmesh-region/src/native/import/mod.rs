@@ -13,7 +13,8 @@ mod write;
 
 use std::path::Path;
 
-use hailmesh_roads::{NetworkError, Rights, Speeds};
+use hailmesh_roads::times::TimeModel;
+use hailmesh_roads::{Built, NetworkError, Rights, Speeds};
 
 use crate::{About, RegionError};
 
@@ -59,7 +60,23 @@ pub async fn import_with_rights(
     rights: Rights,
     map: &Path,
 ) -> Result<Imported, RegionError> {
+    import_with_times(extract, speeds, rights, None, map).await
+}
+
+/// [`import_with_rights`] with the town's recorded times.
+///
+/// # Errors
+/// As there.
+#[doc(hidden)]
+pub async fn import_with_times(
+    extract: &Path,
+    speeds: &Speeds,
+    rights: Rights,
+    times: Option<TimeModel>,
+    map: &Path,
+) -> Result<Imported, RegionError> {
     let (town, roads) = town::Town::read(extract, speeds, rights)?;
+    let roads = roads.map(|roads| Built { network: roads.network.with_times(times), ..roads });
     if *speeds != Speeds::default() && roads.as_ref().is_ok_and(|roads| roads.known_speeds == 0) {
         let what =
             "none of the speeds belongs to one of its roads: they are for another town or an older map";

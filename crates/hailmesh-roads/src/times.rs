@@ -1,0 +1,185 @@
+//! A town's recorded driving times, as a correction of routed ones.
+//!
+//! The logarithm of recorded ÷ routed time is a weighted sum of [`Term`]s: the drive's length, its hour, and the
+//! places of both ends. `hailmesh-sim` fits the weights.
+
+use std::collections::BTreeMap;
+
+use hailmesh_market::matching::StraightLine;
+use hailmesh_types::{Duration, GeoPoint, Timestamp};
+use serde::{Deserialize, Serialize};
+
+use crate::network::whole;
+use crate::plane::Plane;
+
+const VERSION: u8 = 1;
+/// The mean speed at which a fitted map routes, whatever its node's setting, km/h.
+pub const MODEL_SPEED_KMH: u16 = 20;
+/// The unit of a stored weight.
+const WEIGHT_UNIT: f64 = 0.001;
+/// No correction exceeds this factor, up or down.
+pub const FACTOR_MAX: f64 = 8.0;
+/// The drive whose length needs no correction, and the range of lengths that recorded trips cover, seconds.
+const USUAL_DRIVE_S: f64 = 500.0;
+const DRIVE_RANGE_S: (f64, f64) = (60.0, 3_600.0);
+const PERIOD_HOURS: u8 = 4;
+const GRID_SPACINGS_KM: [u8; 2] = [1, 4];
+
+/// A drive with its time on a plain map.
+#[derive(Clone, Copy)]
+pub struct RoutedDrive {
+    /// Where the drive begins and ends.
+    pub ends: [GeoPoint; 2],
+    /// When the drive begins.
+    pub start: Timestamp,
+    /// The time of its route at [`MODEL_SPEED_KMH`].
+    pub time: Duration,
+}
+
+/// The days on which a term applies.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum DayKind {
+    /// Every day.
+    Any,
+    /// Monday to Friday.
+    Weekday,
+    /// Saturday and Sunday.
+    Weekend,
+}
+
+/// A feature of a drive.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum Term {
+    /// The intercept.
+    Constant,
+    /// The logarithm of the routed time.
+    Length,
+    /// The logarithm of the routed time over that of the straight line.
+    Detour,
+    /// One of six overlapping periods of the day.
+    Period(DayKind, u8),
+    /// An hour of the day.
+    Hour(DayKind, u8),
+    /// A point of a grid: its spacing in kilometres, its row and its column.
+    Place(u8, i32, i32),
+}
+
+/// The corrections for one town.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TimeModel {
+    /// The latitude at which the cells of the grids are square, in whole degrees.
+    latitude: i32,
+    /// The town's offsets from UTC, each after the Unix time from which it holds, in seconds. Phones have no zone data.
+    utc_offsets: Vec<(i64, i64)>,
+    weights: BTreeMap<Term, i16>,
+}
+
+impl TimeModel {
+    /// A model that corrects nothing yet, for the town around a place.
+    #[must_use]
+    pub fn around(place: GeoPoint) -> Self {
+        Self { latitude: place.lat_e7() / 10_000_000, utc_offsets: Vec::new(), weights: BTreeMap::new() }
+    }
+
+    /// Sets the town's clock, the earliest offset first. Without an offset, all hours are alike.
+    #[must_use]
+    pub fn with_utc_offsets(self, utc_offsets: Vec<(i64, i64)>) -> Self {
+        Self { utc_offsets, ..self }
+    }
+
+    /// Replaces the weights.
+    #[must_use]
+    #[expect(clippy::cast_possible_truncation, reason = "the cast saturates")]
+    pub fn with_weights(self, weights: impl Iterator<Item = (Term, f64)>) -> Self {
+        Self {
+            weights: weights.map(|(term, weight)| (term, (weight / WEIGHT_UNIT).round() as i16)).collect(),
+            ..self
+        }
+    }
+
+    /// Whether the model has a weight for a term.
+    #[must_use]
+    pub fn has(&self, term: Term) -> bool {
+        self.weights.contains_key(&term)
+    }
+
+    /// The expected time of a drive. It is the same throughout an hour, so that a quoted fare holds.
+    #[must_use]
+    pub fn estimate(&self, drive: RoutedDrive) -> Duration {
+        let parts =
+            self.terms(drive).filter_map(|(term, value)| Some(f64::from(*self.weights.get(&term)?) * value));
+        let factor = (parts.sum::<f64>() * WEIGHT_UNIT).exp().clamp(1.0 / FACTOR_MAX, FACTOR_MAX);
+        Duration::from_millis(whole(f64::from(drive.time.as_millis()) * factor))
+    }
+
+    /// The terms of a drive, each with its value.
+    pub fn terms(&self, RoutedDrive { ends, start, time }: RoutedDrive) -> impl Iterator<Item = (Term, f64)> {
+        let line = StraightLine { speed_kmh: MODEL_SPEED_KMH }.over(ends[0].distance_m(ends[1]));
+        let seconds =
+            |time: Duration| (f64::from(time.as_millis()) / 1e3).clamp(DRIVE_RANGE_S.0, DRIVE_RANGE_S.1);
+        let of_length = [
+            (Term::Constant, 1.0),
+            (Term::Length, (seconds(time) / USUAL_DRIVE_S).ln()),
+            (Term::Detour, (seconds(time) / seconds(line)).ln()),
+        ];
+        let of_ends = ends.into_iter().flat_map(|end| self.grid_points(end)).flatten();
+        of_length.into_iter().chain(self.hour_terms(start).into_iter().flatten()).chain(of_ends)
+    }
+
+    /// The nearest point of each grid.
+    pub fn places_of(&self, end: GeoPoint) -> impl Iterator<Item = Term> {
+        let nearest =
+            |points: [(Term, f64); 4]| points.into_iter().max_by(|one, other| one.1.total_cmp(&other.1));
+        self.grid_points(end).into_iter().filter_map(nearest).map(|(term, _)| term)
+    }
+
+    /// The four points of each grid around a place, with their bilinear shares.
+    #[expect(clippy::cast_possible_truncation, reason = "at most half the globe, in kilometres")]
+    fn grid_points(&self, place: GeoPoint) -> [[(Term, f64); 4]; 2] {
+        let metres = Plane::at(self.latitude.into()).position_m(place);
+        GRID_SPACINGS_KM.map(|km| {
+            let [north, east] = metres.map(|metres| metres / 1e3 / f64::from(km));
+            [(0.0, 0.0), (0.0, 1.0), (1.0, 0.0), (1.0, 1.0)].map(|(up, right)| {
+                let row = north.floor() + up;
+                let column = east.floor() + right;
+                let share = (1.0 - (north - row).abs()) * (1.0 - (east - column).abs());
+                (Term::Place(km, row as i32, column as i32), share)
+            })
+        })
+    }
+
+    fn hour_terms(&self, start: Timestamp) -> Option<impl Iterator<Item = (Term, f64)>> {
+        let unix_s = (start.as_millis() / 1_000).cast_signed();
+        let begun = self.utc_offsets.partition_point(|(from_s, _)| *from_s <= unix_s);
+        let (_, offset_s) = self.utc_offsets.get(begun.saturating_sub(1))?;
+        let hours = unix_s.saturating_add(*offset_s).div_euclid(3_600);
+        // Day 0 of Unix time was a Thursday.
+        let day = if matches!(hours.div_euclid(24).rem_euclid(7), 2 | 3) {
+            DayKind::Weekend
+        } else {
+            DayKind::Weekday
+        };
+        let hour = u8::try_from(hours.rem_euclid(24)).ok()?;
+        let into_period = f64::from(hour % PERIOD_HOURS) / f64::from(PERIOD_HOURS);
+        Some([DayKind::Any, day].into_iter().flat_map(move |days| {
+            [
+                (Term::Hour(days, hour), 1.0),
+                (Term::Period(days, hour / PERIOD_HOURS), 1.0 - into_period),
+                (Term::Period(days, (hour + PERIOD_HOURS) % 24 / PERIOD_HOURS), into_period),
+            ]
+        }))
+    }
+
+    /// A version, then the model in the format of `postcard`.
+    #[must_use]
+    pub fn to_bytes(&self) -> Vec<u8> {
+        // Writing to memory cannot fail.
+        postcard::to_allocvec(&(VERSION, self)).unwrap_or_default()
+    }
+
+    /// Reads a model of this version. With any other bytes, a map counts as plain.
+    #[must_use]
+    pub fn from_bytes(bytes: &[u8]) -> Option<Self> {
+        postcard::from_bytes(bytes.strip_prefix(&[VERSION])?).ok()
+    }
+}

@@ -6,10 +6,11 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use futures::future::{BoxFuture, join_all};
 use hailmesh_node::NodeHandle;
 use hailmesh_node::market::matching::{DRIVE_MAX, Spot, StraightLine, TravelTime};
+use hailmesh_node::roads::times::{RoutedDrive, TimeModel};
 use hailmesh_node::roads::{Estimate, Trip};
 use hailmesh_region::MissingRoads;
 use hailmesh_rt::time::Instant;
-use hailmesh_types::{Class, Duration, GeoPoint};
+use hailmesh_types::{Class, Duration, GeoPoint, Timestamp};
 use tokio::sync::{mpsc, oneshot};
 
 /// Most answers that are kept, and most questions that wait.
@@ -31,6 +32,7 @@ enum Job {
     /// The map is new; see [`TravelTime::learns`].
     Renew {
         learns: bool,
+        times: Option<TimeModel>,
     },
     /// Dropped once the node has the results of all earlier jobs.
     Flush {
@@ -45,6 +47,7 @@ struct State {
     recent_drives: VecDeque<([GeoPoint; 2], Duration)>,
     guesses: u64,
     learns: bool,
+    times: Option<TimeModel>,
 }
 
 /// See the module's documentation.
@@ -87,9 +90,9 @@ impl RemoteTravel {
                 let before = state.answers.insert(trip, Some((answer, Instant::now()))).flatten();
                 trip.is_ride && before.is_none_or(|(before, _)| before != answer)
             }
-            Job::Renew { learns } => {
+            Job::Renew { learns, ref times } => {
                 let mut state = self.state();
-                *state = State { learns, guesses: state.guesses, ..State::default() };
+                *state = State { learns, times: times.clone(), guesses: state.guesses, ..State::default() };
                 true
             }
             Job::Flush { .. } => false,
@@ -102,7 +105,13 @@ impl RemoteTravel {
 
     /// Forgets all answers, because the other thread has a new map.
     pub async fn renew(&self, learns: bool) {
-        let _stopped = self.jobs.send(Job::Renew { learns }).await;
+        self.renew_with(learns, None).await;
+    }
+
+    /// The same for a map that may have its town's recorded times.
+    #[doc(hidden)]
+    pub async fn renew_with(&self, learns: bool, times: Option<TimeModel>) {
+        let _stopped = self.jobs.send(Job::Renew { learns, times }).await;
     }
 
     /// None until it has come.
@@ -167,6 +176,12 @@ impl TravelTime for RemoteTravel {
 
     fn ride(&self, from: GeoPoint, to: GeoPoint, class: Class) -> Option<(u32, Duration)> {
         self.answer(Trip::ride(from, to, class))?.ok()?.ok()
+    }
+
+    fn in_traffic(&self, ends: [Spot; 2], start: Timestamp, time: Duration) -> Duration {
+        let estimate =
+            |times: &TimeModel| times.estimate(RoutedDrive { ends: ends.map(Spot::centre), start, time });
+        self.state().times.as_ref().map_or(time, estimate)
     }
 
     fn learns(&self) -> bool {

@@ -183,6 +183,8 @@ export interface Answers {
   "GET /v1/places/street": StreetJson;
   "PUT /v1/position": DoneJson;
   "DELETE /v1/position": DoneJson;
+  "GET /v1/preferences": PreferencesJson;
+  "PUT /v1/preferences": PreferencesJson;
   "GET /v1/promises": PromisesJson;
   "PUT /v1/promises/{booking_id}": PromiseJson;
   "DELETE /v1/promises/{booking_id}": PromiseJson;
@@ -864,6 +866,9 @@ export interface DistrictJson {
 export interface StreetJson {
   street?: string | null;
 }
+export interface PreferencesJson {
+  far_pickups?: boolean | null;
+}
 export interface PromisesJson {
   desk_silent_since?: string | null;
   items: PromiseJson[];
@@ -881,6 +886,10 @@ export interface QuotesJson {
   currency?: string | null;
   explain: ExplainJson;
   fallback?: Fallback | null;
+  far_car?: {
+    can_ask: boolean;
+    quote: QuoteJson;
+  } | null;
   hint?: string | null;
   items: QuoteJson[];
 }

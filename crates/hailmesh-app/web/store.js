@@ -36,6 +36,7 @@ import { remembered } from "./settings.js";
  * @property {Place | null} to a rider's destination
  * @property {{ items: OfferJson[], explain: ExplainJson | null }} offers those of the other side nearby
  * @property {ProfileJson | null} profile what a driver offers
+ * @property {import("./schema.js").PreferencesJson} preferences
  * @property {boolean} hidesStart whether a driver shows only a coarse cell where the shift begins
  * @property {EarningsJson | null} earnings a driver's, of the last seven days
  * @property {UnpaidRide[]} unpaid what a driver had yet to collect at the last reading
@@ -69,6 +70,7 @@ export const state = {
   offers: { items: [], explain: null },
   profile: null,
   hidesStart: true,
+  preferences: {},
   earnings: null,
   unpaid: [],
   hours: [],

@@ -4,6 +4,7 @@
 //! * `sync`: the exchange with the co-op, and revocations.
 
 mod driver;
+mod preferences;
 mod rider;
 mod sync;
 
@@ -48,6 +49,7 @@ struct Shared {
     shift: Shift,
     card: SavedCard,
     online_time: OnlineTime,
+    preferences: Saved<preferences::SavedPreferences>,
     start: Saved<driver::ShiftStart>,
     /// Cancels the timer that takes a driver with a silent device offline.
     offline_timer: Mutex<CancellationToken>,
@@ -83,6 +85,7 @@ impl Account {
             details: SavedDetails::open(document("me.json")),
             card: SavedCard::open(document("payee.json")),
             online_time: OnlineTime::open(document("hours.json")),
+            preferences: Saved::open(document("preferences.json")),
             start: Saved::open(document("start.json")),
             choices: SavedChoices::open(document("drivers.json")),
             sync: sync::CoopSync::new(document("revocations.json")),
@@ -104,6 +107,7 @@ impl Account {
             hailmesh_rt::spawn(account.clone().count_online_time());
             hailmesh_rt::spawn(account.clone().restore_card());
             hailmesh_rt::spawn(account.clone().restore_start());
+            hailmesh_rt::spawn(account.clone().restore_preferences());
         }
         if account.node().role() == Some(Role::Rider) {
             hailmesh_rt::spawn(account.clone().restore_choices());

@@ -202,6 +202,8 @@ pub(crate) struct QuoteQuery {
     /// Ask cars that show only a coarse cell how far they are, and wait up to 2 s for them. Their drivers learn the
     /// block of the pickup; no phone rings. Needs the scope `ride`.
     pub(crate) probe: Option<bool>,
+    /// Estimate and price the ride for this start (RFC 3339) instead of now. The cars are those of now.
+    pub(crate) pickup_at: Option<String>,
 }
 
 impl WaitQuery {

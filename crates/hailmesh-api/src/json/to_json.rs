@@ -248,7 +248,21 @@ fn metres(metres: f64) -> u64 {
 }
 
 pub(crate) fn quotes_json(answer: &QuoteAnswer, own: Option<Currency>) -> QuotesJson {
-    let quote = |quote: &Quote| QuoteJson {
+    let mut currencies = answer.items.iter().map(|quote| quote.fare.currency);
+    let first = currencies.next().filter(|first| currencies.all(|other| other == *first));
+    QuotesJson {
+        items: answer.items.iter().map(quote_json).collect(),
+        currency: own.or(first).map(|currency| currency.to_string()),
+        explain: explain(&answer.explain, count(answer.peers), answer.now),
+        fallback: None,
+        coop_fare: None,
+        far_car: None,
+        hint: None,
+    }
+}
+
+pub(crate) fn quote_json(quote: &Quote) -> QuoteJson {
+    QuoteJson {
         driver: quote.driver.to_string(),
         fare: money(quote.fare.amount, quote.fare.currency),
         tariff: tariff(&quote.tariff),
@@ -258,16 +272,6 @@ pub(crate) fn quotes_json(answer: &QuoteAnswer, own: Option<Currency>) -> Quotes
         accept: quote.accept_mode.name().to_owned(),
         dist_m: quote.dist_m,
         ride_time_ms: quote.ride_time.as_millis().into(),
-    };
-    let mut currencies = answer.items.iter().map(|quote| quote.fare.currency);
-    let first = currencies.next().filter(|first| currencies.all(|other| other == *first));
-    QuotesJson {
-        items: answer.items.iter().map(quote).collect(),
-        currency: own.or(first).map(|currency| currency.to_string()),
-        explain: explain(&answer.explain, count(answer.peers), answer.now),
-        fallback: None,
-        coop_fare: None,
-        hint: None,
     }
 }
 

@@ -90,12 +90,7 @@ async fn order(app: &App, body: BookingRequestJson) -> Result<Order, Problem> {
         for_passenger,
         ..
     } = body;
-    let pickup_at: jiff::Timestamp = pickup_at.parse().map_err(|_| {
-        Problem::new(
-            Code::BadValue,
-            "pickup_at: expected a time with an offset, such as 2027-03-28T05:00:00+01:00",
-        )
-    })?;
+    let pickup_at = pickup_at_ms(&pickup_at)?;
     let mut json = RideRequestJson {
         to: Some(to.point()),
         class: class.or_else(|| app.usual_class()),
@@ -117,7 +112,7 @@ async fn order(app: &App, body: BookingRequestJson) -> Result<Order, Problem> {
     let (place, request) =
         (|WaypointJson { lat, lon, label, .. }| Place { lat, lon, label }, checked.request);
     let order = Order {
-        pickup_at: Some(pickup_at.as_millisecond().try_into().unwrap_or(0)),
+        pickup_at: Some(pickup_at),
         from: place(from),
         via: json.via.into_iter().map(place).collect(),
         to: place(to),
@@ -213,4 +208,11 @@ fn riders_desk(app: &App) -> Result<&Arc<DeskClient>, Problem> {
 
 pub(super) async fn look(desk: &Arc<DeskClient>, query: &RefreshQuery) {
     if query.refresh == Some(true) { desk.refresh().await } else { desk.watch() }
+}
+
+/// Reads the time of a pickup as milliseconds since 1970.
+pub(super) fn pickup_at_ms(text: &str) -> Result<u64, Problem> {
+    const EXPECTED: &str = "pickup_at: expected a time with an offset, such as 2027-03-28T05:00:00+01:00";
+    let at: jiff::Timestamp = text.parse().map_err(|_| Problem::new(Code::BadValue, EXPECTED))?;
+    Ok(at.as_millisecond().try_into().unwrap_or(0))
 }

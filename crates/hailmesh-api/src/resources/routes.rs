@@ -1,9 +1,11 @@
 //! Routes on the map of the town.
 
 use axum::Json;
+use hailmesh_account::OpenMap;
 use hailmesh_node::market::STOPS_MAX;
 use hailmesh_node::market::codes::Refusal;
-use hailmesh_node::roads::{NoRoute, Trip};
+use hailmesh_node::market::matching::TravelTime as _;
+use hailmesh_node::roads::{Directions, NoRoute, Trip};
 use hailmesh_region::MissingRoads;
 use hailmesh_types::GeoPoint;
 
@@ -37,7 +39,7 @@ pub(crate) async fn route(
     for &to in &places[1..] {
         let is_moving = legs.is_empty() && query.moving == Some(true);
         let trip = Trip { is_ride: !is_moving, ..Trip::ride(from, to, class) };
-        let leg = or_fallback(async { map.roads.clone()?.route(trip, heading).await }.await);
+        let leg = or_fallback(directions(&map, trip, heading).await);
         // The vehicle leaves a stop from where it stands, in the direction in which it came.
         let arrival = leg.as_ref().ok().and_then(|leg| Some((*leg.route.line.last()?, leg.final_heading)));
         (from, heading) = arrival.unwrap_or((to, None));
@@ -59,6 +61,20 @@ pub(crate) async fn route(
         fallback: legs.as_ref().err().copied(),
         estimate_ms,
         steps: (query.steps == Some(true)).then(|| legs.iter().flatten().flat_map(RouteStep::all).collect()),
+    }))
+}
+
+/// The directions for a trip that starts now, with the times that a quote would have.
+async fn directions(
+    map: &OpenMap,
+    trip: Trip,
+    heading: Option<f64>,
+) -> Result<Result<Directions, NoRoute>, MissingRoads> {
+    let roads = map.roads.clone()?;
+    Ok(roads.route(trip, heading).await?.map(|found| {
+        let time =
+            roads.by_road().in_traffic([trip.from, trip.to], hailmesh_account::now(), found.route.time);
+        found.taking(time)
     }))
 }
 

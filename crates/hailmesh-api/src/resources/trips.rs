@@ -7,8 +7,9 @@ use axum::extract::{Extension, State};
 use axum::http::{HeaderMap, StatusCode};
 use hailmesh_node::market::{Action, Response, RideOrder, Role};
 use hailmesh_node::roads::Trip;
-use hailmesh_types::{Private, Tariff};
+use hailmesh_types::{Private, Tariff, Timestamp};
 
+use super::bookings::pickup_at_ms;
 use super::drivers::hail;
 use super::me::fit_saved;
 use super::rides::{RideAnswer, ride_answer};
@@ -18,10 +19,10 @@ use crate::auth::{Caller, Scope};
 use crate::http::extract::{Body, Params, QuoteQuery, WaitQuery};
 use crate::http::idempotency;
 use crate::json::from_json::{check_long, order_from_json, point, quoted_request};
-use crate::json::to_json::{money, over_or_firm, quotes_json};
+use crate::json::to_json::{money, over_or_firm, quote_json, quotes_json};
 use crate::schemas::{
-    Code, CoopFareJson, DoneJson, Point, PositionJson, Problem, QuoteRequestJson, QuotesJson, RideJson,
-    RideRequestJson,
+    Code, CoopFareJson, DoneJson, FarCarJson, Point, PositionJson, Problem, QuoteRequestJson, QuotesJson,
+    RideJson, RideRequestJson,
 };
 
 /// How often a quote looks for the answers to its probes, and how many times at most.
@@ -84,6 +85,8 @@ pub(crate) async fn quotes(
     let known = app.known_near(body.from).await?;
     let mut trip = order_from_json(&quoted_request(body), &app.rider, known)?;
     trip.request = hail(&app, query.hail.as_deref(), trip.request).await?;
+    let start_ms = query.pickup_at.as_deref().map(pickup_at_ms).transpose()?;
+    trip.priced_at = start_ms.and_then(|ms| Timestamp::from_millis(ms).ok());
     let mut quotes = quoted(&app, trip.clone()).await?;
     if query.probe == Some(true) {
         probe(&app, scope, &trip).await?;
@@ -92,6 +95,8 @@ pub(crate) async fn quotes(
     add_eta_ranges(&app, &mut quotes, &trip).await?;
     if quotes.items.is_empty() {
         quotes.hint = obstacle(&app, &trip).await?;
+        let far = app.account.map().exactly(|| app.node.far_car(trip.clone())).await?;
+        quotes.far_car = far.map(|(quote, can_ask)| FarCarJson { quote: quote_json(&quote), can_ask });
     }
     Ok(Json(QuotesJson { coop_fare: coop_fare(&app, &trip).await?, ..quotes }))
 }
@@ -140,7 +145,8 @@ async fn coop_fare(app: &App, order: &RideOrder) -> Result<Option<CoopFareJson>,
         return Ok(None);
     };
     let Some(fares) = profile.fares.iter().find(|fares| fares.class == class) else { return Ok(None) };
-    let (dist_m, time) = app.node.estimate_ride(points, class).await?;
+    let start = order.priced_at.unwrap_or(app.node.now().await?);
+    let (dist_m, time) = app.node.estimate_ride_at(points, class, start).await?;
     let by = |tariff: Tariff| {
         let fare = tariff.fare(dist_m, time, hailmesh_types::Duration::ZERO).ok()?;
         Some(money(app.account.cash_step(tariff.currency).round(fare.total), tariff.currency))

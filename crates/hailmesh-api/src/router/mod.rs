@@ -137,6 +137,8 @@ operations! {
         offer::attended => Drive,
         offer::start => Read,
         offer::set_start => Drive,
+        preferences::read => Read,
+        preferences::change => Drive,
         payment::payee => Read,
         payment::set_payee => Drive,
         trips::position => RideOrDrive,

@@ -62,6 +62,19 @@ pub struct QuotesJson {
     pub coop_fare: Option<CoopFareJson>,
     /// Why the node cannot hear cars at the pickup, and what to do. Null if it can, or if there are quotes.
     pub hint: Option<String>,
+    /// The nearest fitting car beyond the pickup limit. Null if there is none, or if there are quotes.
+    #[schema(inline)]
+    pub far_car: Option<FarCarJson>,
+}
+
+/// A car beyond the rider's pickup limit.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct FarCarJson {
+    /// The car's fare and time to the pickup.
+    pub quote: QuoteJson,
+    /// Whether its driver comes that far. To ask it, order with a `pickup_within_ms` above its `eta_ms`.
+    pub can_ask: bool,
 }
 
 /// The quote of a car.

@@ -3,7 +3,8 @@ import { pause } from "../actions.js";
 import { Refused } from "../api.js";
 import { now } from "../backend.js";
 import { askNode, isRefusal } from "../client.js";
-import { redraw, set, setTrip, state, trip } from "../store.js";
+import { desk, redraw, set, setTrip, state, trip } from "../store.js";
+import { instantsOf } from "../town-time.js";
 import { readCoop } from "./refresh.js";
 import { hailed } from "./sticker.js";
 import { plannedRoute } from "./stops.js";
@@ -26,6 +27,13 @@ export const needs = (kind = trip.kind) => ({
   features: trip.hasNoCash ? ["transfers"] : [],
 });
 
+/** The time in the booking form, since a ride's price depends on its hour. */
+function bookedStart() {
+  const { isLater, when } = trip;
+  const at = isLater && when && desk.timeZone && instantsOf(`${when.day}T${when.time}`, desk.timeZone).at(0);
+  return at ? new Date(at).toISOString() : undefined;
+}
+
 /**
  * The prices for the chosen class. A sticker does not say the class of its vehicle, so each of the co-op's is tried.
  * @param {Place} from
@@ -39,7 +47,10 @@ async function prices(from, to, probe) {
   const planned = plannedRoute(from, to);
   for (const kind of hailed() ? new Set([chosen, ...classes]) : [chosen]) {
     const body = { from: sure(from), to: sure(planned.to), via: planned.via, ...needs(kind) };
-    const answer = await askNode("POST /v1/quotes", { query: { hail: hailed()?.key, probe }, body });
+    const answer = await askNode("POST /v1/quotes", {
+      query: { hail: hailed()?.key, probe, pickup_at: bookedStart() },
+      body,
+    });
     if (answer.items.length || answer.explain.passed_over) return { kind, answer };
     answers.push(answer);
   }

@@ -62,7 +62,7 @@ export async function refresh() {
   if (isDriver()) {
     assign({ hours: (await askNode("GET /v1/hours")).items });
     const [{ profile }, start] = await Promise.all([askNode("GET /v1/offer"), askNode("GET /v1/offer/start")]);
-    assign({ profile: profile ?? null, hidesStart: start.hidden });
+    assign({ profile: profile ?? null, hidesStart: start.hidden, preferences: await askNode("GET /v1/preferences") });
   }
 }
 

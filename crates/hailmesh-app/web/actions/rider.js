@@ -20,6 +20,7 @@ import { savedPlace } from "./town.js";
 export const SEARCH_MS = 600_000;
 /** How long a street hail waits for its one driver. */
 const HAIL_SEARCH_MS = 60_000;
+const MAX_PICKUP_MS = 7_200_000;
 /** So many destinations are kept. */
 const MAX_RECENT_PLACES = 8;
 
@@ -27,8 +28,9 @@ const MAX_RECENT_PLACES = 8;
  * Asks for a ride between the places of the store.
  * @param {Money | null} fare the most to pay; without it the node takes no car that costs far more than usual
  * @param {string} [driver] the one to ask first
+ * @param {number} [farMs] the drive of a car beyond the usual limit, which the rider accepts
  */
-export async function requestRide(fare, driver) {
+export async function requestRide(fare, driver, farMs) {
   const [{ from, to }, hail] = [state, hailed()];
   if (!from || !to) return;
   if (backend.isInBrowser) navigator.storage?.persist?.();
@@ -37,6 +39,7 @@ export async function requestRide(fare, driver) {
   const body = {
     ...{ from: sure(from), to: sure(end), via, ...needs(), ...contact() },
     ...{ max_fare: fare?.amount, currency: fare?.currency, driver: hail ? undefined : driver },
+    pickup_within_ms: farMs && Math.min(farMs + SEARCH_MS, MAX_PICKUP_MS),
     // A passenger is told a plate.
     change_car: !hail && !passenger && !["favourite", driver].includes(trip.choice),
   };

@@ -2,6 +2,7 @@
 import { act } from "../actions.js";
 import { prepareAlerts } from "../actions/alerts.js";
 import { book, deskTerms } from "../actions/bookings.js";
+import { quote, requote } from "../actions/quotes.js";
 import { now } from "../backend.js";
 import { callCoop } from "../coop/pieces.js";
 import { translate } from "../language.js";
@@ -31,6 +32,7 @@ export function bookingForm() {
   if (obstacle || !terms) return obstacle;
   const inTown = (/** @type {number} */ at) => wallTime(at, terms.time_zone).split("T");
   const [day, time] = inTown(Math.ceil((now() + USUAL_LEAD_TIME_MS) / QUARTER_MS) * QUARTER_MS);
+  if (!trip.when) queueMicrotask(quote);
   const when = (trip.when ??= { day, time });
   const instants = instantsOf(`${when.day}T${when.time}`, terms.time_zone);
   const at = instants.length > 1 ? instants.find(one => one === when.chosen) : instants.at(0);
@@ -47,8 +49,8 @@ export function bookingForm() {
     h(
       "div",
       { class: "form even" },
-      textField(t("Date"), when.day, day => setTrip({ when: { ...when, day } }), days),
-      textField(t("Time"), when.time, time => setTrip({ when: { ...when, time } }), { type: "time" }),
+      textField(t("Date"), when.day, day => requote({ when: { ...when, day } }), days),
+      textField(t("Time"), when.time, time => requote({ when: { ...when, time } }), { type: "time" }),
     ),
     h(
       "div",

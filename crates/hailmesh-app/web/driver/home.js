@@ -13,6 +13,7 @@ import { memberWarnings, membershipItem } from "../coop/membership.js";
 import { money } from "../money.js";
 import { navigate } from "../navigate.js";
 import { heading, item, toggle } from "../parts.js";
+import { preferenceSwitch } from "../ride/preference-switch.js";
 import { unpaidRow } from "../ride/collect.js";
 import { contactRow, unread } from "../ride/messages.js";
 import { hour, span, t, weekday } from "../say.js";
@@ -53,7 +54,13 @@ export function homeScreen() {
         ride && state.messages && unread(ride, state.messages) > 0 && contactRow(ride),
         market?.advice && advice(market.advice),
       ),
-      h("div", null, openMatters(), (!isOn || !state.hidesStart) && startSwitch(), !isOn && demandSwitch()),
+      h(
+        "div",
+        null,
+        openMatters(),
+        (!isOn || !state.hidesStart) && startSwitch(),
+        !isOn && [preferenceSwitch(t("I take pickups up to an hour away"), "far_pickups"), demandSwitch()],
+      ),
       h(
         "div",
         { class: "drive-foot" },

@@ -44,7 +44,7 @@ export function carsScreen(from, to) {
     bar: back(onback),
     onback,
     role: { class: introduction() ? "sheet tall" : "sheet" },
-    chip: trip.isLater ? t("Book a ride for later") : carsNear(),
+    chip: trip.isLater ? t("Book a ride for later") : carsNear(trip.quotes?.far_car ? 0 : undefined),
     things: { ...carsAround(), pins: [from, ...routePins(via, end)], ...course },
     scene: `cars ${to.lat} ${to.lon} ${via.length}`,
     points: [from, to, ...course.line],
@@ -86,6 +86,7 @@ function offer() {
     );
   const { items, explain } = trip.quotes;
   if (!items.length && !explain.passed_over && hailed()) return notFree(reason(explain));
+  if (trip.quotes.far_car?.can_ask && !explain.passed_over) return farCar(trip.quotes.far_car.quote);
   if (!items.length) return explain.passed_over ? expensive(explain.passed_over, explain) : noCars(trip.quotes);
   const all = choices(items);
   const chosen = all.find(({ key }) => key === trip.choice) ?? all[0];
@@ -172,18 +173,36 @@ function expensive(fare, { excluded }) {
   ];
 }
 
+/** @param {QuoteJson} car */
+const farAway = car => t("The nearest car is about {time} away.", { time: span(car.eta_ms) });
+
+/**
+ * A car beyond the usual limit, whose driver comes that far.
+ * @param {QuoteJson} car
+ */
+function farCar(car) {
+  const consent = car.accept === "ask" ? t("the driver must agree") : "";
+  const onclick = () => ask({ fare: car.fare, farMs: car.eta_ms });
+  return [
+    h("div", { class: "only-car" }, priceRow(farAway(car), consent, money(car.fare))),
+    nowOrLater(h("button", { class: "main", disabled: state.busy, onclick }, t("Ask for this ride"))),
+    h("small", null, t("Never more than the price shown, unless you agree. You pay the driver.")),
+  ];
+}
+
 /**
  * The rider may wait for a car. Any member of a co-op may come, so the limit is the most that its band allows.
  * @param {QuotesJson} quotes
  */
-function noCars({ explain, coop_fare: price }) {
+function noCars({ explain, coop_fare: price, far_car: far }) {
+  const why = far ? `${farAway(far.quote)} ${t("Its driver does not come that far.")}` : reason(explain);
   const none = trip.kind === "two-wheeler" ? t("No motorbike can take you now") : t("No car can take you now");
   const time = span(SEARCH_MS);
   const terms = price
     ? t("The app looks for {time}. Never more than {price}, unless you agree.", { time, price: money(price.most) })
     : t("The app looks for {time}, and takes no car that costs far more than usual.", { time });
   return [
-    h("p", { role: "status" }, h("b", null, none), h("br"), reason(explain)),
+    h("p", { role: "status" }, h("b", null, none), h("br"), why),
     price && coopPrice(price),
     nowOrLater(
       h(
@@ -207,13 +226,13 @@ function nowOrLater(button) {
   );
 }
 
-/** @param {{ fare: Money | null, driver?: string }} car */
-function ask({ fare, driver }) {
+/** @param {{ fare: Money | null, driver?: string, farMs?: number }} car */
+function ask({ fare, driver, farMs }) {
   if (!checkNumber(trip.passenger ?? introduction())) return;
   keepScreenOn();
   prepareAlerts();
   return act(async () => {
     await saveIntroduction();
-    await requestRide(fare, driver);
+    await requestRide(fare, driver, farMs);
   });
 }

@@ -15,10 +15,8 @@ import { carsAround, question, roughWarning } from "./pieces.js";
 /** @import { Screen } from "../screen.js" */
 /** @import { PlacePurpose } from "../store.js" */
 
-export const carsNear = () =>
-  t("{n, plural, =0 {No cars near you yet} one {# car near you} other {# cars near you}}", {
-    n: state.offers.items.length,
-  });
+export const carsNear = (n = state.offers.items.length) =>
+  t("{n, plural, =0 {No cars near you yet} one {# car near you} other {# cars near you}}", { n });
 
 /** @returns {Screen} */
 export function whereScreen() {

@@ -1,10 +1,10 @@
 //! The desk's answer to a member: the first promise wins, and the desk chooses nobody (P31.3, P31.4).
 
-use hailmesh_types::{Class, PublicKey, Resolution, Timestamp};
+use hailmesh_types::{Class, Duration, PublicKey, Resolution, Timestamp};
 
 use super::alert::BookingAlert;
 use super::desk::{Desk, FIRST_ID};
-use super::order::Place;
+use super::order::{BookingId, Place};
 use super::promise::{Board, BoardQuestion, OpenBooking, PROMISES_MAX, Promise, PromiseState, Verdict};
 use super::record::{Booking, MemberPromise};
 use super::status::{BookedCar, BookingNews, BookingState};
@@ -36,6 +36,11 @@ impl Member {
 }
 
 impl Desk {
+    /// Takes the expected time of a booking's [`Booking::approach`], by which the desk calls its member.
+    pub fn note_approach(&mut self, id: BookingId, drive: Duration) {
+        let _erased = self.change(id, |booking| booking.member_drive = Some(drive));
+    }
+
     /// Takes a member's promises and withdrawals, and lists what is open.
     pub fn answer(&mut self, now: Timestamp, member: &Member, question: &BoardQuestion) -> Board {
         let area = question.area.as_ref().and_then(|area| area.cell(Resolution::TOPIC));

@@ -50,7 +50,9 @@ impl Booking {
 
     fn next_attempt_at(&self) -> Timestamp {
         let ends = self.member_area.zip(self.order.from.cell(Resolution::RIDER));
-        let drive = ends.map_or(Duration::ZERO, |(from, to)| drive_between(from, to));
+        let drive = ends.map_or(Duration::ZERO, |(from, to)| {
+            self.member_drive.unwrap_or_else(|| drive_between(from, to))
+        });
         let before_pickup = |lead: Duration| self.status.pickup_at - lead;
         let at = match self.status.state {
             BookingState::Promised => {

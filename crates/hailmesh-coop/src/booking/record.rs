@@ -1,7 +1,7 @@
 //! One booking, as the desk stores it.
 
 use hailmesh_market::RideId;
-use hailmesh_types::{Cell, PublicKey, Timestamp};
+use hailmesh_types::{Cell, Duration, GeoPoint, PublicKey, Timestamp};
 use serde::{Deserialize, Serialize};
 
 use super::alert::{BookingAlert, RaisedAlert};
@@ -68,6 +68,9 @@ pub struct Booking {
     pub(super) is_reminded: bool,
     #[serde(skip)]
     pub(super) member_area: Option<Cell>,
+    /// The drive from that area to the pickup, by the desk's map.
+    #[serde(skip)]
+    pub(super) member_drive: Option<Duration>,
     /// Until when the member who has promised counts as online.
     #[serde(skip)]
     pub(super) member_online_until: Option<Timestamp>,
@@ -150,6 +153,7 @@ impl Booking {
             replacements: 0,
             is_reminded: false,
             member_area: None,
+            member_drive: None,
             member_online_until: None,
         };
         booking.begin_again(now);
@@ -214,6 +218,12 @@ impl Booking {
         self.promised().map(|one| one.sealed.signer)
     }
 
+    /// Where the member who has promised is, roughly, and the pickup.
+    #[must_use]
+    pub fn approach(&self) -> Option<[GeoPoint; 2]> {
+        Some([self.member_area?.centre(), self.order.from.waypoint().ok()?.point.0])
+    }
+
     pub(super) fn promised(&self) -> Option<&MemberPromise> {
         self.promises.iter().find(|one| one.state == PromiseState::Promised)
     }
@@ -247,6 +257,7 @@ impl Booking {
             (one.is_told, one.state) = (one.state == PromiseState::Kept, state);
         }
         (self.member_area, self.member_online_until) = (None, None);
+        self.member_drive = None;
     }
 
     /// The driver that the rider knows of will not come.

@@ -2,7 +2,7 @@
 //!
 //! * `changes`: makes each change durable; `questions`: books and takes promises; `clerk`: all else that clerks do.
 //! * `rides`: drives the node; `pushes`: notifies riders and members; `views`: what people see.
-//! * `ride_access`: lets the rider of a booking take part in its ride.
+//! * `ride_access`: lets the rider of a booking take part in its ride; `times`: expected and recorded drives.
 //! * `pickup_time`, `phone`: read what clerks type; `remarks`: what they should know before they hang up.
 
 mod changes;
@@ -15,6 +15,7 @@ mod receipts;
 mod remarks;
 mod ride_access;
 mod rides;
+mod times;
 mod views;
 
 use std::collections::BTreeMap;

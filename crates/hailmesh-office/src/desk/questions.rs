@@ -114,8 +114,15 @@ impl DeskService {
         let points = order.ride_order().map_err(CodedError::invalid)?.points().unwrap_or_default();
         let account = self.account()?;
         let map = account.map().open().await.map;
-        let estimate =
-            account.node().estimate_ride(points.clone(), order.class).await.map_err(OfficeError::node)?;
+        let start = order
+            .pickup_at
+            .and_then(|ms| hailmesh_types::Timestamp::from_millis(ms).ok())
+            .unwrap_or_else(now);
+        let estimate = account
+            .node()
+            .estimate_ride_at(points.clone(), order.class, start)
+            .await
+            .map_err(OfficeError::node)?;
         let mut quote = Quote::new(&self.office.profile(), order, estimate)?;
         for (district, point) in quote.districts.iter_mut().zip([points.first(), points.last()]) {
             if let Some((map, point)) = map.as_ref().zip(point) {

@@ -71,6 +71,7 @@ impl DeskService {
         for ride in of_erased.await? {
             node.erase_contacts(EndedRides::AllSecretsOf(ride)).await.map_err(OfficeError::node)?;
         }
+        self.estimate_approaches(node).await?;
         let rides = self.with_desk(|desk| desk.live_rides().collect()).await?;
         let mut reports = reports(node, rides).await.map_err(OfficeError::node)?;
         // Before a booking counts as ended, the store has its receipt.

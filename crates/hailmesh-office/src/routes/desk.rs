@@ -80,6 +80,7 @@ impl DeskService {
     pub fn clerk_routes(self: &Arc<Self>) -> Router {
         Router::new()
             .route("/summary", get(summary))
+            .route("/trips", get(trips))
             .route("/time", post(read_time))
             .route("/push", post(subscribe))
             .route("/erase", post(erase_caller))
@@ -91,6 +92,10 @@ impl DeskService {
             .route("/v1/{*resource}", get(map))
             .with_state(Arc::clone(self))
     }
+}
+
+async fn trips(State(desk): DeskState) -> RouteResult<Json<Vec<String>>> {
+    Ok(Json(desk.recorded_trips().await?))
 }
 
 async fn info(State(desk): DeskState) -> RouteResult<Json<DeskInfo>> {

@@ -50,6 +50,8 @@ mod compat;
 pub mod day;
 pub mod driver_model;
 mod experiment;
+#[doc(hidden)]
+pub mod fit;
 pub mod import;
 pub mod outcome;
 pub mod policy;
@@ -57,6 +59,7 @@ mod quoted;
 pub mod report;
 pub mod roads;
 pub mod scenario;
+mod traffic;
 
 pub use baseline::dispatcher::batch::{Batch, BuiltIn, Dispatcher, FreeCar, Order, WaitingRequest};
 pub use compat::*;

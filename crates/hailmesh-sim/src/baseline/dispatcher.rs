@@ -16,7 +16,7 @@ use crate::driver_model::DriverModel;
 use crate::experiment::Refusals;
 use crate::outcome::{RideOutcome, RunOutcome};
 use crate::policy::Policy;
-use crate::scenario::{Operations, Scenario, TripRequest, VehicleStart};
+use crate::scenario::{Operations, Scenario, TripRequest};
 
 /// How often idle cars look whether to move, and how long a car is idle before it does,
 /// milliseconds.
@@ -73,13 +73,14 @@ const NONE: u32 = u32::MAX;
 impl<'a> Dispatch<'a> {
     pub(super) fn new(
         (scenario, operations): (&'a Scenario, &'a Operations),
-        cars: &'a [VehicleStart],
+        fleet: Fleet<'a>,
         seed: u64,
         rematches: bool,
         too_dear: Vec<bool>,
         moves: bool,
         drivers: Option<(DriverModel, u8)>,
     ) -> Self {
+        let cars = fleet.size() as usize;
         let rides = scenario.requests.iter().zip(0..).map(|(request, number)| RideOutcome {
             request: number,
             requested_ms: request.t_ms,
@@ -102,17 +103,17 @@ impl<'a> Dispatch<'a> {
             seed,
             rematches,
             too_dear,
-            fleet: Fleet::new(&scenario.roads, cars),
-            idle: (0..).take(cars.len()).collect(),
-            idle_since: vec![0; cars.len()],
+            fleet,
+            idle: (0..).take(cars).collect(),
+            idle_since: vec![0; cars],
             next_look: moves.then_some(REPOSITION_INTERVAL_MS),
             busy: BinaryHeap::new(),
             waiting: Vec::new(),
             coming: Vec::new(),
-            offers: Offers::new(scenario.requests.len(), cars.len(), drivers),
+            offers: Offers::new(scenario.requests.len(), cars, drivers),
             calls: operations.calls(scenario).into(),
             operations,
-            looked_ms: vec![0; cars.len()],
+            looked_ms: vec![0; cars],
             rides: rides.collect(),
             events: 0,
             trace: blake3::Hasher::new(),
@@ -185,9 +186,10 @@ impl<'a> Dispatch<'a> {
     fn in_time(&self, now: u64, car: u32, number: u32) -> Option<u32> {
         let request = self.request(number);
         let has_seats = self.fleet.has_seats(car, request);
-        let works = self.operations.works(car, now) || self.rides[number as usize].vehicle == Some(car);
+        let is_coming = self.rides[number as usize].vehicle == Some(car);
+        let works = is_coming || self.operations.works(car, now);
         let ms = (has_seats && works).then(|| self.fleet.reach_ms(car, now, request.from_junction))?;
-        (now + u64::from(ms) <= self.limit(number)).then_some(ms)
+        (is_coming || now + u64::from(ms) <= self.limit(number)).then_some(ms)
     }
 
     /// A car's drive to a request, milliseconds, if it can get the ride. A driver who decides must be free, with time.
@@ -213,6 +215,7 @@ impl<'a> Dispatch<'a> {
 
     fn send(&mut self, now: u64, number: u32, car: u32) {
         let request = self.request(number);
+        let expected_ms = now + u64::from(self.fleet.reach_ms(car, now, request.from_junction));
         let (set_out, left_ms, pickup) = self.fleet.set_out(car, now, request.from_junction);
         self.note(Event::Sent, now, number, car);
         let ride = &mut self.rides[number as usize];
@@ -220,7 +223,7 @@ impl<'a> Dispatch<'a> {
         ride.vehicle = Some(car);
         ride.matched_ms = Some(now);
         let picked_up_ms = request.t_ms.max(left_ms + u64::from(pickup.ms));
-        ride.promised_ms.get_or_insert(picked_up_ms);
+        ride.promised_ms.get_or_insert(request.t_ms.max(expected_ms));
         ride.picked_up_ms = Some(picked_up_ms);
         ride.set_out = Some(set_out);
         (ride.pickup_m, ride.pickup_ms) = (pickup.m, pickup.ms);
@@ -233,9 +236,13 @@ impl<'a> Dispatch<'a> {
 
     /// From here on nothing can change.
     fn pick_up(&mut self, number: u32, car: u32, picked_up_ms: u64) {
+        if picked_up_ms > self.limit(number) {
+            return self.miss(number, car);
+        }
         let request = self.request(number);
-        let trip = self.scenario.roads.drive(request.from_junction, request.to_junction);
-        let dropped_ms = picked_up_ms + self.scenario.boarding_ms + u64::from(trip.ms);
+        let left_ms = picked_up_ms + self.scenario.boarding_ms;
+        let trip = self.fleet.traffic.drive(request.from_junction, request.to_junction, left_ms);
+        let dropped_ms = left_ms + u64::from(trip.ms);
         self.note(Event::PickedUp, picked_up_ms, number, car);
         let ride = &mut self.rides[number as usize];
         ride.dropped_ms = (dropped_ms <= self.scenario.end_ms()).then_some(dropped_ms);
@@ -244,12 +251,31 @@ impl<'a> Dispatch<'a> {
         self.busy.push(Reverse((dropped_ms, car)));
     }
 
+    /// Traffic delays a car beyond its rider's patience.
+    fn miss(&mut self, number: u32, car: u32) {
+        let left_ms = self.limit(number);
+        self.note(Event::Lost, left_ms, number, car);
+        let ride = &mut self.rides[number as usize];
+        *ride = RideOutcome {
+            vehicle: None,
+            matched_ms: None,
+            picked_up_ms: None,
+            set_out: None,
+            pickup_m: 0,
+            pickup_ms: 0,
+            ..*ride
+        };
+        self.fleet.advance_car(car, left_ms);
+        self.fleet.stop(car);
+        self.busy.push(Reverse((left_ms, car)));
+    }
+
     /// Picks up everybody whose car is there by now.
     fn pick_up_until(&mut self, now: u64) {
         for number in std::mem::take(&mut self.coming) {
             let ride = self.rides[number as usize];
             match ride.vehicle.zip(ride.picked_up_ms) {
-                Some((car, at)) if at <= now => self.pick_up(number, car, at),
+                Some((car, at)) if at.min(self.limit(number)) <= now => self.pick_up(number, car, at),
                 _ => self.coming.push(number),
             }
         }

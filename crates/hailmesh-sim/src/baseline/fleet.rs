@@ -2,12 +2,13 @@
 
 use hailmesh_types::GeoPoint;
 
-use crate::roads::{Drive, Junction, Roads};
+use crate::roads::{Drive, Junction};
 use crate::scenario::{TripRequest, VehicleStart};
+use crate::traffic::{Stretch, Traffic};
 
 /// The cars of a run.
 pub(super) struct Fleet<'a> {
-    roads: &'a Roads,
+    pub(super) traffic: Traffic<'a>,
     cars: &'a [VehicleStart],
     whereabouts: Vec<CarPosition>,
     /// Road driven without a passenger, metres.
@@ -24,12 +25,18 @@ struct CarPosition {
     from_ms: u64,
     /// Where it drives from there.
     goal: Option<Junction>,
+    stretch: Stretch,
 }
 
 impl<'a> Fleet<'a> {
-    pub(super) fn new(roads: &'a Roads, cars: &'a [VehicleStart]) -> Self {
-        let whereabouts = cars.iter().map(|car| CarPosition { at: car.junction, from_ms: 0, goal: None });
-        Self { roads, cars, whereabouts: whereabouts.collect(), empty_m: 0, full_m: 0 }
+    pub(super) fn new(traffic: Traffic<'a>, cars: &'a [VehicleStart]) -> Self {
+        let whereabouts = cars.iter().map(|car| CarPosition {
+            at: car.junction,
+            from_ms: 0,
+            goal: None,
+            stretch: Stretch::NONE,
+        });
+        Self { traffic, cars, whereabouts: whereabouts.collect(), empty_m: 0, full_m: 0 }
     }
 
     /// Number of cars.
@@ -42,7 +49,7 @@ impl<'a> Fleet<'a> {
     }
 
     pub(super) fn place(&self, car: u32) -> GeoPoint {
-        self.roads.point(self.whereabouts[car as usize].at)
+        self.traffic.roads.point(self.whereabouts[car as usize].at)
     }
 
     pub(super) fn junction(&self, car: u32) -> Junction {
@@ -53,11 +60,11 @@ impl<'a> Fleet<'a> {
         self.whereabouts[car as usize].goal.is_some()
     }
 
-    /// How long it takes from now until the car could be there.
+    /// How long the car is expected to take from now until it could be there.
     pub(super) fn reach_ms(&self, car: u32, now: u64, to: Junction) -> u32 {
         let car = self.whereabouts[car as usize];
         let rest = u32::try_from(car.from_ms.saturating_sub(now)).expect("a link takes minutes");
-        rest + self.roads.drive(car.at, to).ms
+        rest + self.traffic.roads.drive_at(car.at, to, now).ms
     }
 
     /// Sets out, and says from where and when, and what the drive takes. A car that drives
@@ -66,7 +73,9 @@ impl<'a> Fleet<'a> {
         let car = &mut self.whereabouts[car as usize];
         car.from_ms = car.from_ms.max(now);
         car.goal = Some(to);
-        (car.at, car.from_ms, self.roads.drive(car.at, to))
+        let (drive, stretch) = self.traffic.stretched_drive(car.at, to, car.from_ms);
+        car.stretch = stretch;
+        (car.at, car.from_ms, drive)
     }
 
     /// Stops at the next junction.
@@ -85,12 +94,13 @@ impl<'a> Fleet<'a> {
     pub(super) fn advance_car(&mut self, car: u32, now: u64) {
         let car = &mut self.whereabouts[car as usize];
         let Some(goal) = car.goal.filter(|_| car.from_ms < now) else { return };
-        let driven = u32::try_from(now - car.from_ms).unwrap_or(u32::MAX);
-        let (next, ms) = self.roads.junction_ahead(car.at, goal, driven);
-        self.empty_m += u64::from(self.roads.drive(car.at, next).m);
+        let driven = car.stretch.street_ms(now - car.from_ms);
+        let (next, ms) = self.traffic.roads.junction_ahead(car.at, goal, driven);
+        self.empty_m += u64::from(self.traffic.roads.drive(car.at, next).m);
         *car = CarPosition {
             at: next,
-            from_ms: car.from_ms + u64::from(ms),
+            from_ms: car.from_ms + car.stretch.real_ms(ms),
+            stretch: car.stretch,
             goal: car.goal.filter(|goal| *goal != next),
         };
     }
@@ -99,8 +109,8 @@ impl<'a> Fleet<'a> {
     /// at `done_ms`.
     pub(super) fn serve(&mut self, car: u32, request: &TripRequest, done_ms: u64) {
         let car = &mut self.whereabouts[car as usize];
-        self.empty_m += u64::from(self.roads.drive(car.at, request.from_junction).m);
-        self.full_m += u64::from(self.roads.drive(request.from_junction, request.to_junction).m);
-        *car = CarPosition { at: request.to_junction, from_ms: done_ms, goal: None };
+        self.empty_m += u64::from(self.traffic.roads.drive(car.at, request.from_junction).m);
+        self.full_m += u64::from(self.traffic.roads.drive(request.from_junction, request.to_junction).m);
+        *car = CarPosition { at: request.to_junction, from_ms: done_ms, goal: None, ..*car };
     }
 }

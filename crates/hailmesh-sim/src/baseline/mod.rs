@@ -7,6 +7,7 @@
 //! over, and is idle again, at the destination, the moment it gets there. A car may be sent only
 //! if it is in time: `t + d ≤ requested + patience`, the last millisecond included, and not after
 //! the end of the run, and only if it has enough seats. A match is final, except with *rematch*.
+//! In traffic, `d` is only expected. A rider whose car is not there in time is lost, and that car stops.
 //!
 //! * **first-come**: a request takes the idle car with the least drive, at once, if it is
 //!   in time; otherwise it waits. A car that gets idle goes to the oldest waiting request
@@ -65,6 +66,7 @@ use crate::experiment::Refusals;
 use crate::outcome::RunOutcome;
 use crate::policy::{DISPATCHERS, Policy, Rule};
 use crate::scenario::{Operations, Scenario, ScenarioError};
+use crate::traffic::Traffic;
 use crate::{BuiltIn, Dispatcher};
 
 /// The most drivers who get the same offer, when several do. With two or five, riders wait about as long or
@@ -186,7 +188,10 @@ pub(crate) fn dispatch(
     let drivers = options.drivers.map(|drivers| (drivers, offer_to));
     let mut run = dispatcher::Dispatch::new(
         (scenario, operations),
-        &cars,
+        fleet::Fleet::new(
+            Traffic { roads: &scenario.roads, seed: options.has_traffic.then_some(seed) },
+            &cars,
+        ),
         seed,
         by.rematches(),
         too_dear,

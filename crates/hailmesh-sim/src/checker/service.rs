@@ -5,6 +5,7 @@
 //! | served | a fitting free car could come well in time, and the rider has neither a car nor that driver's answer |
 //! | near | the agreed car is over three minutes farther than such a car |
 //! | used | a free car stays free for 150 s while reachable riders want it, whatever their competition and their line |
+//! | punctual | the drives to pickups take over 1.5 times as long or as short as promised, beyond chance |
 //! | unharmed | in a town without attackers, a defence refuses or blames a node, or a limit drops its offer |
 //! | settled | the two sides of a ride keep different endings or sums, or its driver cannot record a payment |
 //!
@@ -20,6 +21,7 @@ use hailmesh_wire::{AcceptMode, DriverTerms};
 use super::dealings::Dealings;
 use super::{VIOLATIONS_MAX, Violation};
 use crate::roads::{Junction, Roads};
+use crate::traffic::LOG_DEVIATIONS;
 
 /// How long two reachable nodes may take to find each other, milliseconds.
 pub(crate) const GRACE_MS: u64 = 30_000;
@@ -31,6 +33,9 @@ const FARTHER_MAX_MS: u64 = 180_000;
 const WITHIN_PERCENT_MAX: u64 = 80;
 /// The drive that a published cell may hide, milliseconds.
 const CELL_DRIVE_MS: u64 = 60_000;
+/// The maximum bias of promised times, and the standard errors that chance may add to it.
+const PROMISE_BIAS_MAX: f64 = 1.5;
+const STANDARD_ERRORS_MAX: f64 = 3.0;
 
 /// From this round trip on, a rider does not probe automatic cars (P12.2), milliseconds.
 const SLOW_ROUND_TRIP_MS: u32 = 750;
@@ -134,6 +139,17 @@ impl Service {
                     &format!("has been free and wanted for {} s", unused_ms / 1_000),
                 );
             }
+        }
+    }
+
+    /// Checks *punctual* for the drives to pickups, each divided by its promised time.
+    pub(crate) fn check_punctual(&mut self, at_ms: u64, ratios: &[f64]) {
+        let count = ratios.len() as f64;
+        let bias = ratios.iter().map(|ratio| ratio.ln()).sum::<f64>() / count;
+        let (_, deviation) = LOG_DEVIATIONS[0];
+        if bias.abs() > PROMISE_BIAS_MAX.ln() + STANDARD_ERRORS_MAX * deviation / count.sqrt() {
+            let what = format!("{count} pickups took {:.2} times as long as promised", bias.exp());
+            self.violations.push(Violation { property: "punctual", at_ms, what });
         }
     }
 
@@ -262,7 +278,7 @@ impl Case<'_> {
     }
 
     fn drive_ms(&self, car: &Car) -> u64 {
-        self.town.roads.drive(car.at, self.pickup).ms.into()
+        self.town.roads.drive_at(car.at, self.pickup, self.now_ms).ms.into()
     }
 
     /// The drive that a node would expect if it knew all that it may ask.

@@ -2,21 +2,24 @@
 //! the destination, and waits for the next ride.
 
 mod free_time;
+mod leg;
 mod true_ending;
 
 use std::collections::BTreeSet;
 
 use hailmesh_market::codes::Refusal;
+use hailmesh_market::matching::ETA_STEP;
 use hailmesh_market::route::RouteCommand;
 use hailmesh_market::{Action, Completion, DriverProfile, RideId};
-use hailmesh_types::{AgreementId, Class, Features, GeoPoint, Private, Seats, Text};
+use hailmesh_types::{AgreementId, Class, Duration, Features, GeoPoint, Private, Seats, Text};
 use hailmesh_wire::{AcceptMode, RideState, VehicleCard};
 
+use self::leg::Leg;
 use super::host::{Host, OutgoingKind, Person};
 use super::people::{Arrival, REPEAT_DELAY_MS, Remark};
 use super::screen::Screen;
 use super::shared::{Shared, WARM_UP_MS};
-use crate::roads::Junction;
+use crate::roads::{Junction, Knowledge};
 
 /// How often a moving car tells its node where it is, milliseconds.
 pub(super) const POSITION_INTERVAL_MS: u64 = 15_000;
@@ -33,6 +36,8 @@ pub(super) struct DriverPerson {
     pub(super) unrecorded: BTreeSet<(u64, RideId)>,
     /// The agreements under which the driver has carried another person than the rider.
     pub(super) wrong_passengers: BTreeSet<AgreementId>,
+    /// The drives to pickups that the node could know, each divided by the time that it has promised.
+    pub(super) pickup_ratios: Vec<f64>,
     /// Whether the driver has told its node to offer rides.
     online: bool,
     /// When the driver wants a break.
@@ -86,50 +91,6 @@ pub(super) struct Trip {
     leg: Leg,
 }
 
-/// A drive from one junction to another.
-#[derive(Clone, Copy)]
-pub(super) struct Leg {
-    from: Junction,
-    to: Junction,
-    left_ms: u64,
-    due_ms: u64,
-    drive_m: u32,
-}
-
-impl Leg {
-    fn new(shared: &Shared, from: Junction, to: Junction, left_ms: u64) -> Self {
-        let drive = shared.roads().drive(from, to);
-        Self { from, to, left_ms, due_ms: left_ms + u64::from(drive.ms), drive_m: drive.m }
-    }
-
-    fn driven_ms(&self, at_ms: u64) -> u64 {
-        at_ms.clamp(self.left_ms, self.due_ms) - self.left_ms
-    }
-
-    /// Where the car is now.
-    fn at(&self, shared: &Shared, at_ms: u64) -> Junction {
-        let driven = u32::try_from(self.driven_ms(at_ms)).unwrap_or(u32::MAX);
-        shared.roads().junction_after(self.from, self.to, driven)
-    }
-
-    /// The next junction at which the car can turn, and when it is there.
-    fn next_turn(&self, shared: &Shared, at_ms: u64) -> (Junction, u64) {
-        let driven = u32::try_from(self.driven_ms(at_ms)).unwrap_or(u32::MAX);
-        let (junction, ms) = shared.roads().junction_ahead(self.from, self.to, driven);
-        (junction, self.left_ms + u64::from(ms))
-    }
-
-    /// Road driven so far, metres.
-    fn driven_m(&self, at_ms: u64) -> u64 {
-        u64::from(self.drive_m) * self.driven_ms(at_ms) / (self.due_ms - self.left_ms).max(1)
-    }
-
-    /// When the car next tells its node where it is.
-    fn next_fix(&self, at_ms: u64) -> u64 {
-        self.due_ms.min(at_ms + POSITION_INTERVAL_MS)
-    }
-}
-
 impl DriverPerson {
     pub(super) fn new(at: Junction, seats: u8) -> Self {
         Self {
@@ -139,6 +100,7 @@ impl DriverPerson {
             screen: Screen::default(),
             unrecorded: BTreeSet::new(),
             wrong_passengers: BTreeSet::new(),
+            pickup_ratios: Vec::new(),
             online: false,
             break_ms: u64::MAX,
             idle_since_ms: WARM_UP_MS,
@@ -324,10 +286,22 @@ impl Host {
         let (from, left_ms) = self.driver().stop(shared, at_ms);
         let to = shared.roads().snap(*pickup.expose());
         let leg = Leg::new(shared, from, to, left_ms);
+        self.note_promise(shared, view.eta, &leg);
         let person = self.driver();
         person.next_ms = Some(leg.next_fix(at_ms));
         person.stops_passed = 0;
         person.task = Task::ToPickup(Trip { ride, agreement, leg });
+    }
+
+    /// Keeps a promise for the check *punctual*, if the node has speeds or has learned a pace.
+    fn note_promise(&mut self, shared: &Shared, eta: Option<Duration>, leg: &Leg) {
+        let has_learned = || self.market.as_ref().is_some_and(|market| market.pace() != 1.0);
+        if let Some(eta) = eta.filter(|eta| shared.options.checks_service && *eta >= ETA_STEP)
+            && leg.from != leg.to
+            && (shared.roads().knowledge() == Knowledge::MapWithSpeeds || has_learned())
+        {
+            self.driver().pickup_ratios.push((leg.due_ms - leg.left_ms) as f64 / f64::from(eta.as_millis()));
+        }
     }
 
     fn become_idle(&mut self, shared: &Shared, at_ms: u64) {
@@ -404,7 +378,7 @@ impl Host {
             Task::ToPickup(trip) | Task::ToDrop(trip) if at_ms < trip.leg.due_ms => {
                 let next = trip.leg.next_fix(at_ms);
                 self.driver().next_ms = Some(next);
-                self.move_to(shared, at_ms, place);
+                self.move_to(shared, at_ms, shared.fix(self.id, at_ms, place));
             }
             Task::ToPickup(trip) => {
                 let trip = *trip;

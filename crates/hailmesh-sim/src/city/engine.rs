@@ -167,7 +167,7 @@ fn populate(
         shards[(id % threads) as usize].add(Host::new(&shared, id, person, start_ms));
     };
     for (id, vehicle) in (0..).zip(vehicles) {
-        add(id, Person::Driver(DriverPerson::new(vehicle.junction, vehicle.seats)));
+        add(id, Person::Driver(Box::new(DriverPerson::new(vehicle.junction, vehicle.seats))));
     }
     // Attackers stand at the places of the cars that are not in the fleet.
     for (number, behaviour) in (0..).zip(&shared.attackers) {
@@ -584,7 +584,7 @@ impl Engine {
 
 /// The outcome of a request that has no car yet.
 fn unserved(roads: &Roads, request: u32, requested_ms: u64, (from, to): (Junction, Junction)) -> RideOutcome {
-    let drive = roads.drive(from, to);
+    let drive = roads.drive_at(from, to, requested_ms.saturating_sub(WARM_UP_MS));
     RideOutcome {
         request,
         requested_ms,

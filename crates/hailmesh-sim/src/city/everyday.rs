@@ -4,13 +4,14 @@ use std::fmt;
 use std::ops::Range;
 
 use hailmesh_market::Input;
-use hailmesh_types::PeerKey;
+use hailmesh_types::{GeoPoint, PeerKey};
 
 use super::crowd::Crowd;
 use super::engine::WARM_UP_MS;
 use super::host::{Host, RELAY_HOST};
 use super::link::Draws;
 use super::shared::Shared;
+use crate::roads::METRES_PER_DEGREE;
 
 /// A phone has at most one tunnel in each period of this length, milliseconds.
 const TUNNEL_PERIOD_MS: u32 = 600_000;
@@ -22,6 +23,9 @@ const ORDER_GAP_DELAY_MAX_MS: u32 = 2_000;
 const OUTAGE_MS: (u32, u32) = (5_000, 3 * 3_600_000);
 /// TCP delivers a frame if the signal returns within this time. Later the node replaces the connection (P15.11).
 const RETRANSMISSION_MAX_MS: u64 = 2_000;
+/// The standard deviation of a good fix and of a bad one, metres, and the share of bad ones.
+const FIX_ERRORS_M: [f64; 2] = [10.0, 100.0];
+const BAD_FIX_SHARE: f64 = 0.05;
 
 /// The everyday conditions of a town. Shares are from 0 to 1.
 #[derive(Debug, Clone, Copy, PartialEq)]
@@ -61,6 +65,17 @@ impl Shared {
     pub(super) fn decides(&self, host: u32) -> bool {
         let automatic = self.options.everyday.map_or(0.0, |everyday| everyday.automatic);
         self.drivers_decide && !Draws::of(self.seed, 0xa070, host.into(), 0).chance(automatic)
+    }
+
+    /// The position that the receiver of a moving car reports. In a town with traffic, it is noisy.
+    pub(super) fn fix(&self, host: u32, at_ms: u64, place: GeoPoint) -> GeoPoint {
+        if self.options.everyday.is_none() || !self.options.has_traffic {
+            return place;
+        }
+        let mut draws = Draws::of(self.seed, 0xf1c5, host.into(), at_ms);
+        let degrees = FIX_ERRORS_M[usize::from(draws.chance(BAD_FIX_SHARE))] / METRES_PER_DEGREE;
+        let east = degrees * draws.normal() / place.lat().to_radians().cos();
+        GeoPoint::from_degrees(place.lat() + degrees * draws.normal(), place.lon() + east).unwrap_or(place)
     }
 
     /// Whether a person cancels the ride for which it has set out at this time.

@@ -162,7 +162,7 @@ pub(super) enum OutgoingKind {
 
 /// The person at a node.
 pub(super) enum Person {
-    Driver(DriverPerson),
+    Driver(Box<DriverPerson>),
     Rider(RiderPerson),
     Hostile(Hostile),
 }

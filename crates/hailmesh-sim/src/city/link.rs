@@ -33,6 +33,11 @@ impl Draws {
         (f64::from(least) * (f64::from(most) / f64::from(least)).powf(self.unit())).round() as u32
     }
 
+    /// A standard normal number, by the method of Box and Muller.
+    pub(crate) fn normal(&mut self) -> f64 {
+        (-2.0 * (1.0 - self.unit()).ln()).sqrt() * (std::f64::consts::TAU * self.unit()).cos()
+    }
+
     /// True with this probability.
     pub(crate) fn chance(&mut self, probability: f64) -> bool {
         probability > 0.0 && self.unit() < probability

@@ -45,6 +45,7 @@ mod unusual;
 
 pub use crate::checker::{AttackTally, Settled, Violation};
 pub use crate::cluster::SeededBug;
+pub(crate) use clock::timestamp;
 #[doc(hidden)]
 pub use engine::open::{ExternalId, Findings, OpenRun, ToExternal};
 pub use engine::{Progress, Run, run, run_with};

@@ -151,6 +151,8 @@ pub struct Options {
     pub tariff: Tariff,
     /// The most that riders pay.
     pub fare_limit: Option<FareLimit>,
+    /// Whether each drive takes a random multiple of its expected time, which neither nodes nor dispatchers know.
+    pub has_traffic: bool,
     /// Share of the hosts that freeze now and then while there are faults, 0 to 1.
     pub(super) freezing: f64,
     /// Whether an application's nodes may join. Riders then send unusual requests too, and drivers claim no-shows.

@@ -172,6 +172,12 @@ impl City {
         self.with(|settings| (settings.driver_precision, settings.rider_precision) = (drivers, riders))
     }
 
+    /// Draws each drive's time from the spread of recorded trips. Neither nodes nor dispatchers know the draw.
+    pub const fn traffic(mut self) -> Self {
+        self.options.has_traffic = true;
+        self
+    }
+
     /// Drivers decide by hand, within seconds, and agree to this share of requests.
     pub fn acceptance(self, share: f64) -> Self {
         self.with(|settings| settings.acceptance = share)

@@ -84,6 +84,6 @@ impl Options {
 /// The fare of a request on the fastest route.
 pub(crate) fn fare(tariff: &Tariff, scenario: &Scenario, request: u32) -> Option<Amount> {
     let trip = scenario.requests.get(request as usize)?;
-    let drive = scenario.roads.drive(trip.from_junction, trip.to_junction);
+    let drive = scenario.roads.drive_at(trip.from_junction, trip.to_junction, trip.t_ms);
     tariff.fare(drive.m, Duration::from_millis(drive.ms), Duration::ZERO).ok().map(|fare| fare.total)
 }

@@ -156,7 +156,7 @@ pub(super) fn reasons(
                 .unwrap_or(u32::MAX);
             let stand = operations.stand(scenario, run.fleet, time.car, time.at, ride.requested_ms);
             let at = stand.map_or(time.at, |stand| scenario.roads.junction_after(time.at, stand, driven_ms));
-            u64::from(scenario.roads.drive(at, ride.from).ms)
+            u64::from(scenario.roads.drive_at(at, ride.from, ride.requested_ms).ms)
         };
         let is_in_time = |time: &FreeTime| start_ms(time) + drive_ms(time) <= deadline_ms;
         // A busy car counts where its ride ends.

@@ -97,7 +97,8 @@ impl Replay {
         let (car, picked_up) = (ride.vehicle?, ride.picked_up_ms?);
         let left = picked_up + boarding_ms;
         // A ride that was under way at the end of the run goes on as it would have.
-        let dropped = ride.dropped_ms.unwrap_or_else(|| left + u64::from(roads.drive(ride.from, ride.to).ms));
+        let dropped =
+            ride.dropped_ms.unwrap_or_else(|| left + u64::from(roads.drive_at(ride.from, ride.to, left).ms));
         let mut way = |from, to| roads.path(from, to).into_iter().map(|at| self.point(roads, at)).collect();
         Some(ReplayDrive {
             car,

@@ -50,7 +50,8 @@ fn line(ride: &RideOutcome, roads: &Roads, boarding_ms: u64) -> Option<String> {
         drive(&mut line, roads, (set_out, ride.from), (begun, picked_up));
     }
     // A ride that was under way at the end of the run is drawn as it would have gone on.
-    let dropped = ride.dropped_ms.unwrap_or_else(|| left + u64::from(roads.drive(ride.from, ride.to).ms));
+    let dropped =
+        ride.dropped_ms.unwrap_or_else(|| left + u64::from(roads.drive_at(ride.from, ride.to, left).ms));
     drive(&mut line, roads, (ride.from, ride.to), (left.min(dropped), dropped));
     Some(line)
 }

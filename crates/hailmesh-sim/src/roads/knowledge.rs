@@ -9,6 +9,7 @@ use petgraph::graph::DiGraph;
 use serde::Serialize;
 
 use super::snap::Snap;
+use super::times::Times;
 use super::{Junction, Link, MAX_LINK_KM, MAX_SPEED_KMH, MIN_SPEED_KMH, Roads, RoadsError};
 
 /// What the nodes of a run know. Cars drive on the true roads whatever their nodes know, and dispatchers know
@@ -55,7 +56,8 @@ impl Roads {
         let (points, links) = largest_component(&graph);
         let roads = Self::new(points, links)?;
         let knowledge = if map.has_speeds() { Knowledge::MapWithSpeeds } else { Knowledge::Map };
-        Ok(Self { map: Some(Arc::new(map)), knowledge, ..roads })
+        let times = Times { of_cars: map.times().cloned(), of_nodes: None };
+        Ok(Self { map: Some(Arc::new(map)), knowledge, times, ..roads })
     }
 
     /// What nodes know of these roads: at first all that there is. A lattice has no map.
@@ -72,7 +74,7 @@ impl Roads {
         if wanted > self.knowledge {
             return Err(KnowledgeError { wanted, has: self.knowledge });
         }
-        Ok(Self { kind: self.kind.clone(), map: self.map.clone(), knowledge: wanted })
+        Ok(Self { knowledge: wanted, ..self.clone() })
     }
 
     /// A junction where the map that nodes have is densest; without a map the first one.
@@ -104,7 +106,10 @@ impl Roads {
         let whole = || self.map.as_deref().cloned().or_else(|| self.junction_graph().to_network().ok());
         match self.knowledge {
             Knowledge::NoMap => None,
-            Knowledge::Map => whole().map(Network::without_speeds),
+            Knowledge::Map => whole().map(Network::without_speeds).map(|map| {
+                let times = self.times.of_nodes.as_ref().or(map.times()).cloned();
+                map.with_times(times)
+            }),
             Knowledge::MapWithSpeeds => whole(),
         }
     }

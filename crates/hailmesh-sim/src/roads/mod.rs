@@ -28,8 +28,10 @@ mod lattice;
 mod network;
 mod snap;
 mod table;
+mod times;
 
-use std::sync::{Arc, Mutex};
+use std::panic::UnwindSafe;
+use std::sync::{Arc, LazyLock, Mutex};
 
 use hailmesh_types::GeoPoint;
 
@@ -139,6 +141,7 @@ pub struct Roads {
     /// The map that the roads were made from.
     map: Option<Arc<hailmesh_roads::Network>>,
     knowledge: Knowledge,
+    times: times::Times,
 }
 
 #[derive(Debug, Clone)]
@@ -155,8 +158,11 @@ enum Kind {
 #[derive(Debug, Clone)]
 enum Routes {
     Table(Arc<table::Table>),
-    Hierarchy(Arc<hierarchy::Hierarchy>),
+    /// A hierarchy takes long to make, and the import of a map only snaps places.
+    Hierarchy(Arc<LazyLock<hierarchy::Hierarchy, MakeHierarchy>>),
 }
+
+type MakeHierarchy = Box<dyn FnOnce() -> hierarchy::Hierarchy + Send + UnwindSafe>;
 
 impl Roads {
     /// A network of junctions at the given points and one-way links. Loops are dropped;
@@ -183,23 +189,31 @@ impl Roads {
     /// Two-way streets and avenues in closed form.
     #[must_use]
     pub const fn lattice(lattice: Lattice) -> Self {
-        Self { kind: Kind::Lattice(lattice), map: None, knowledge: Knowledge::NoMap }
+        Self {
+            kind: Kind::Lattice(lattice),
+            map: None,
+            knowledge: Knowledge::NoMap,
+            times: times::Times { of_cars: None, of_nodes: None },
+        }
     }
 
     fn of(network: Network, table_junctions: usize) -> Result<Self, RoadsError> {
         network.check_connected()?;
+        let network = Arc::new(network);
         let snap = Arc::new(snap::Snap::new(network.points()));
         let routes = if network.points().len() <= table_junctions {
             Routes::Table(Arc::new(table::Table::new(&network)))
         } else {
-            Routes::Hierarchy(Arc::new(hierarchy::Hierarchy::new(&network)))
+            let network = Arc::clone(&network);
+            Routes::Hierarchy(Arc::new(LazyLock::new(Box::new(move || hierarchy::Hierarchy::new(&network)))))
         };
         let has_map = (1..=hailmesh_roads::LINKS_MAX).contains(&network.links().len());
         let knowledge = if has_map { Knowledge::MapWithSpeeds } else { Knowledge::NoMap };
         Ok(Self {
-            kind: Kind::Network { network: Arc::new(network), snap, routes, estimators: Arc::default() },
+            kind: Kind::Network { network, snap, routes, estimators: Arc::default() },
             map: None,
             knowledge,
+            times: times::Times::default(),
         })
     }
 
@@ -218,17 +232,6 @@ impl Roads {
                 Self::new(network.points().to_vec(), links)
             }
         }
-    }
-
-    /// A copy in which each link takes so many times as long. Nodes that have a real map keep it as it is.
-    pub(crate) fn slowed(&self, factor: impl Fn(&Link) -> f64) -> Result<Self, RoadsError> {
-        let Kind::Network { network, .. } = &self.kind else { return Ok(self.clone()) };
-        let slowed = |link: Link| Link {
-            speed_kmh: (link.speed_kmh / factor(&link)).clamp(MIN_SPEED_KMH, MAX_SPEED_KMH),
-            ..link
-        };
-        let roads = Self::new(network.points().to_vec(), network.links().map(slowed).collect())?;
-        Ok(Self { kind: roads.kind, ..self.clone() })
     }
 
     /// Number of junctions, at least 1.

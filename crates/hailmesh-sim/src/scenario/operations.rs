@@ -65,7 +65,7 @@ impl Operations {
         let Some(&notice_ms @ 1..) = self.notices_ms.get(request as usize) else { return trip.t_ms };
         let earliest_ms = trip.t_ms.saturating_sub(notice_ms.min(CALL_LEAD_MAX_MS));
         let drive_ms = middle(&mut recent(scenario, earliest_ms))
-            .map_or(0, |middle| scenario.roads.drive(middle, trip.from_junction).ms);
+            .map_or(0, |middle| scenario.roads.drive_at(middle, trip.from_junction, trip.t_ms).ms);
         earliest_ms.max(trip.t_ms.saturating_sub(CALL_MARGIN_MS + u64::from(drive_ms)))
     }
 
@@ -101,7 +101,7 @@ impl Operations {
         }
         let working = |cars: u32| (0..cars).filter(|car| self.works(*car, at_ms)).count();
         let stand = middle(district(&mut recent(scenario, at_ms), working(car), working(fleet)))?;
-        (scenario.roads.drive(from, stand).ms >= RETURN_DRIVE_MIN_MS).then_some(stand)
+        (scenario.roads.drive_at(from, stand, at_ms).ms >= RETURN_DRIVE_MIN_MS).then_some(stand)
     }
 }
 

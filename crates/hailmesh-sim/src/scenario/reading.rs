@@ -98,7 +98,7 @@ impl Reading {
         let last_ms = requests.last().map_or(0, |request| request.t_ms);
         let scenario = Scenario {
             name: name.to_owned(),
-            roads: Arc::new(roads),
+            roads: Arc::new(roads.with_clock(&clock_of_run(read.start))),
             requests,
             vehicles: Vec::new(),
             hour_ms: (last_ms / HOUR_MS + 1) * HOUR_MS,
@@ -128,10 +128,10 @@ impl Reading {
     }
 
     /// Compares the times of the roads with the recorded ones of half of the trips, if there are any. With `sets_speeds`,
-    /// the other half first sets the speeds and the time for boarding.
+    /// the other half first sets the speeds.
     ///
     /// # Errors
-    /// When the slower roads are beyond the limits of a network.
+    /// None at present.
     pub fn with_recorded_times(mut self, sets_speeds: bool) -> Result<Self, ScenarioError> {
         let [setting, checking] = speeds::halves(&self.scenario, &self.recorded_ms);
         if checking.is_empty() {
@@ -142,12 +142,10 @@ impl Reading {
             );
             return Ok(self);
         }
+        speeds::fit(&mut self.scenario, &setting, clock_of_run(self.start), sets_speeds);
         if sets_speeds {
-            speeds::calibrate(&mut self.scenario, &setting)?;
-            self.remarks.push(format!(
-                "the recorded times of every second trip set the speeds, and {} s at the kerb for each ride",
-                self.scenario.boarding_ms / 1_000
-            ));
+            self.remarks
+                .push("the recorded times of every second trip set the speeds, by hour and place".to_owned());
         }
         self.time_checks = speeds::check(&self.scenario, &checking);
         let checks: Vec<String> = self.time_checks.iter().map(ToString::to_string).collect();
@@ -211,6 +209,11 @@ impl Reading {
         self.remarks.push(format!("the cars have {DEFAULT_SEATS} seats, and start at pickups of the trips"));
         self
     }
+}
+
+/// The offset that turns the time of simulated clocks into that of a file whose run begins at `start`.
+fn clock_of_run(start: Instant) -> Vec<(i64, i64)> {
+    vec![(0, (start.ms + start.offset_ms - crate::city::timestamp(0).as_millis().cast_signed()) / 1_000)]
 }
 
 fn read_car(row: &Row<'_>, places: &mut Places<'_>) -> Result<(VehicleStart, String), ScenarioError> {

@@ -172,6 +172,16 @@ impl Clock {
         }
     }
 
+    /// Whether the times are those of the town's clocks, without an offset.
+    pub(super) fn is_local(&self) -> bool {
+        self.form == Form::Local || self.is_serial
+    }
+
+    /// Whether a time of this clock names its day: by a date, or as Unix time.
+    pub(super) fn is_absolute(&self, at: Instant) -> bool {
+        self.has_dates() || at.ms > super::period::SPAN_MAX_MS
+    }
+
     pub(super) fn has_dates(&self) -> bool {
         self.form != Form::Number || self.is_serial
     }

@@ -31,6 +31,8 @@ pub struct TripFormat {
     pub days: Option<Days>,
     /// What plain numbers in the column of times count.
     pub time_unit: Option<TimeUnit>,
+    /// Whether the trips are read for a map, which takes any number of days and runs nothing.
+    pub(super) is_for_map: bool,
 }
 
 /// A trip of a file.
@@ -46,6 +48,7 @@ pub(super) struct Trip {
 pub(super) struct Trips {
     pub(super) trips: Vec<Trip>,
     pub(super) start: Instant,
+    pub(super) clock: Clock,
     pub(super) left_out: Vec<LeftOut>,
     /// How the file was read.
     pub(super) remarks: Vec<String>,
@@ -86,11 +89,15 @@ pub(super) fn read(
         _ => true,
     };
     let used: Vec<&FoundColumn> = sheet.columns().iter().filter(is_used).collect();
-    let mut remarks = vec![summary(file, &trips, &clock, &left_out), how_read(file, &used, &clock, start)];
+    let run_start = (!format.is_for_map).then_some(start);
+    let mut remarks =
+        vec![summary(file, &trips, &clock, &left_out), how_read(file, &used, &clock, run_start)];
     remarks.extend(table.warnings);
     remarks.extend(columns::unused_remark(file, &notable, &used));
-    remarks.extend(empty_hours(&trips).into_iter().chain(places.remarks()));
-    Ok(Trips { trips, start, left_out, remarks })
+    if !format.is_for_map {
+        remarks.extend(empty_hours(&trips).into_iter().chain(places.remarks()));
+    }
+    Ok(Trips { trips, start, clock, left_out, remarks })
 }
 
 impl Table<'_> {
@@ -167,7 +174,9 @@ impl Table<'_> {
     /// The start of the run, and its trips in order.
     fn within_period(&mut self, mut rows: Vec<(Record, Timing)>, clock: &Clock) -> (Instant, Vec<Trip>) {
         let period = Period::of(rows.iter().map(|(_, timing)| timing.wanted).collect(), self.format.days);
-        for (record, _) in rows.extract_if(.., |(_, timing)| !period.contains(timing.wanted)) {
+        for (record, _) in
+            rows.extract_if(.., |(_, timing)| !self.format.is_for_map && !period.contains(timing.wanted))
+        {
             self.filter.skip("other_time", self.refuse(&record, &period.expected));
         }
         let calls = rows.iter().map(|(_, Timing { wanted, notice_ms, .. })| Instant {
@@ -197,7 +206,7 @@ fn duration_unit_ms(rows: &[(Record, RowTime)]) -> f64 {
     let unit = |(Record { request, duration, .. }, _): &(Record, RowTime)| {
         Some(request.from.distance_m(request.to) * USUAL_MS_PER_M / (*duration)?)
     };
-    let fitting = super::speeds::median(rows.iter().filter_map(unit)).unwrap_or(1e3);
+    let fitting = crate::fit::median(rows.iter().filter_map(unit)).unwrap_or(1e3);
     let error = |unit: &f64| (unit / fitting).ln().abs();
     [1e3, 60e3, 3_600e3, 86_400e3, 1.0]
         .into_iter()
@@ -244,7 +253,7 @@ fn summary(file: &str, trips: &[Trip], clock: &Clock, left_out: &[LeftOut]) -> S
 }
 
 /// Which column was read as what, and when the run starts.
-fn how_read(file: &str, used: &[&FoundColumn], clock: &Clock, start: Instant) -> String {
+fn how_read(file: &str, used: &[&FoundColumn], clock: &Clock, start: Option<Instant>) -> String {
     let is_time_again = |column: &FoundColumn| column.name != TIME && column.index == used[0].index;
     let renamed = used.iter().filter(|column| name(&column.shown) != column.name && !is_time_again(column));
     let mut parts: Vec<String> =
@@ -253,7 +262,8 @@ fn how_read(file: &str, used: &[&FoundColumn], clock: &Clock, start: Instant) ->
         parts.push("each trip has one passenger".to_owned());
     }
     parts.push(format!("each time is {}", clock.words()));
-    format!("{file}: {}; the run starts at {}", parts.join("; "), hour(start, clock))
+    parts.extend(start.map(|start| format!("the run starts at {}", hour(start, clock))));
+    format!("{file}: {}", parts.join("; "))
 }
 
 /// A remark on hours without a request, which lower the earnings of an hour.

@@ -112,6 +112,7 @@ fn the_checks_of_service_find_each_seeded_bug() {
         (ServiceBug::RefusesRivals, "served"),
         (ServiceBug::RefusesRivals, "used"),
         (ServiceBug::IgnoresCongestion, "used"),
+        (ServiceBug::HalvesEstimates, "punctual"),
         (ServiceBug::IgnoresCost, "near"),
         (ServiceBug::RareWideSearch, "served"),
         (ServiceBug::LateTurn, "served"),

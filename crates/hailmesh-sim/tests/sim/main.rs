@@ -9,6 +9,7 @@ mod drivers;
 mod experiments;
 mod faults;
 mod scenario;
+mod times;
 
 /// Whether searches have their full size, as in CI.
 #[expect(clippy::disallowed_methods, reason = "the user chooses the size of a run")]

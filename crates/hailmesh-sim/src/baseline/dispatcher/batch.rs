@@ -140,7 +140,7 @@ impl Batch<'_> {
     #[must_use]
     pub fn drive_between(&self, from: GeoPoint, to: GeoPoint) -> Duration {
         let roads = &self.run.scenario.roads;
-        Duration::from_millis(roads.drive(roads.snap(from), roads.snap(to)).ms.into())
+        Duration::from_millis(roads.drive_at(roads.snap(from), roads.snap(to), self.now).ms.into())
     }
 
     /// The pairs that the orders serve, or an impossible order and what was expected.

@@ -172,7 +172,8 @@ impl Dispatch<'_> {
     }
 
     fn is_void(&self, now: u64, &Offer { number, car, due_ms, .. }: &Offer) -> bool {
-        let is_picked_up = self.rides[number as usize].picked_up_ms.is_some_and(|at| at <= now);
+        let is_picked_up =
+            self.rides[number as usize].picked_up_ms.is_some_and(|at| at.min(self.limit(number)) <= now);
         let stays = self.offers.sent_to[car as usize].is_some_and(|other| !self.offers.has_request(other));
         let is_late = due_ms.is_none() && self.in_time(now, car, number).is_none();
         is_picked_up || stays || is_late || self.limit(number) < now

@@ -14,14 +14,19 @@ impl Engine {
         let shared = Arc::clone(&self.shared);
         let mut counts = DriverCounts::default();
         let mut refusals = Refusals::default();
+        let mut pickup_ratios = Vec::new();
         for host in shards.iter().flat_map(Shard::hosts) {
             if let Person::Driver(person) = &host.person {
+                pickup_ratios.extend(&person.pickup_ratios);
                 counts.shown += person.screen.counts.shown;
                 counts.yeses += person.screen.counts.yeses;
                 refusals
                     .declined
                     .extend(person.screen.refused.iter().filter_map(|rider| rider.checked_sub(self.fleet)));
             }
+        }
+        if let Some(log) = self.service.as_mut().filter(|_| shared.options.everyday.is_some()) {
+            log.checks.check_punctual(self.end_ms, &pickup_ratios);
         }
         refusals.too_dear.extend(shards.iter().flat_map(|shard| &shard.too_dear));
         Report {

@@ -267,6 +267,7 @@ impl fmt::Display for Trial {
         }
         for (is_set, name) in [
             (settings.node.hide_start, "hidden starts"),
+            (self.options.has_traffic, "traffic"),
             (self.options.is_relayed, "relayed"),
             (self.options.has_second_relay, "two relays"),
         ] {

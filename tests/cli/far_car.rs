@@ -2,13 +2,18 @@
 
 use std::fs;
 
+use hailmesh::client::Client;
 use hailmesh_osm::sample;
+use serde_json::{Value, json};
 
+use crate::coop::people::until;
 use crate::phones;
 use crate::process::{FROM, Node, Place, TO, text};
 
 /// The far end of the fast road.
 pub(crate) const VILLAGE: &str = "40.8980,-73.9855";
+/// About 40 minutes from the town without that road.
+const BEYOND_THE_LIMIT: &str = "40.8500,-73.9855";
 
 /// Imports the usual town with a trunk road to the village, with these further flags.
 pub(crate) fn import_region(place: &Place, flags: &[&str]) {
@@ -90,6 +95,38 @@ fn it_comes_in_a_mesh_past_eight_cells_whose_cars_are_too_small() {
     let _others: Vec<User> = (1..8).map(|number| small(number, Some(&first))).collect();
     let car = user(&["driver", "--at", VILLAGE], Some(&first));
     user(&["rider", "--at", FROM], Some(&first)).gets(&car);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_car_beyond_the_limit_is_named_and_comes_if_its_driver_allows_that() {
+    let place = Place::new("beyond");
+    let start = || place.node(&["driver", "--at", BEYOND_THE_LIMIT]);
+    let quote = ["quote", "--from", FROM, "--to", TO];
+    let (driver, rider) = (start(), place.rider(&[]));
+    place.wait_offer(&place.home("rider"));
+    assert!(place.refused_by_any(&quote).contains("min away, and its driver does not come that far"));
+
+    let (api, _) = Client::open(&place.home("driver")).await.unwrap();
+    api.put::<Value>("/v1/preferences", &json!({ "far_pickups": true })).await.unwrap();
+    assert_eq!([driver.terminate(), rider.terminate()], [Some(0); 2]);
+    let _nodes = [start(), place.rider(&[])];
+    let hint = until(
+        async || place.refused_by_any(&quote).into(),
+        |hint: &Value| hint.to_string().contains("to ask it"),
+    )
+    .await;
+    let hint = hint.as_str().unwrap();
+    let (_, limit) = hint.trim().split_once("--pickup-within ").expect(hint);
+    place.json(0, &["ride", "request", "--from", FROM, "--to", TO, "--pickup-within", limit]);
+}
+
+#[test]
+#[cfg_attr(
+    any(lacks = "time", lacks = "phone"),
+    ignore = "slow; set HAILMESH_TEST_ALL=1; needs chromium, playwright, deploy/bundle"
+)]
+fn a_browser_asks_a_car_beyond_the_limit() {
+    phones::play_from("phone.py", &phones::place(), &[], &["a_car_beyond_the_limit", BEYOND_THE_LIMIT]);
 }
 
 #[test]

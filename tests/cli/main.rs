@@ -35,6 +35,7 @@ mod people;
 mod phones;
 mod process;
 mod push;
+mod recorded_times;
 mod releases;
 mod restart;
 mod routers;

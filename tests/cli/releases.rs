@@ -17,6 +17,7 @@ use crate::itinerary::{FARTHER, STOP};
 use crate::one_price::RUPIAH;
 use crate::phones;
 use crate::process::{AT, FROM, Node, Place, TO, text, texts};
+use crate::recorded_times::import_fitted;
 
 #[test]
 #[ignore = "builds release 9cefeb8; run it with --ignored"]
@@ -79,6 +80,24 @@ fn a_far_car_of_a8a16c0_is_found_behind_a_relay_of_that_release() {
     let (theirs, ours) = users(&release);
     let car = User::start(theirs, &["driver", "--at", VILLAGE], Some(&relay));
     User::start(ours, &["rider", "--at", FROM], Some(&relay)).is_quoted_and_gets(&car);
+}
+
+#[test]
+#[ignore = "builds release 5c3be22; run it with --ignored"]
+fn release_5c3be22_reads_a_fitted_map_and_rides_with_its_users() {
+    let release = release("5c3be22");
+    for is_driver in [true, false] {
+        let (theirs, ours) = users(&release);
+        import_fitted(&ours, &[]);
+        import_fitted(&ours, &["--out", &text(&theirs.path("data/hailmesh/town.map"))]);
+        let (driver, rider) = if is_driver { (&theirs, &ours) } else { (&ours, &theirs) };
+        let _nodes = [driver.driver(&[]), joins(rider, "rider", driver)];
+        rider.wait_offer(&rider.home("rider"));
+        let quotes = rider.json(0, &["quote", "--from", FROM, "--to", TO]);
+        assert!(quotes["fallback"].is_null(), "{quotes}");
+        let ride = rider.json(0, &["ride", "request", "--from", FROM, "--to", TO]);
+        rider.wait_state(&rider.home("rider"), &id(&ride), "en_route");
+    }
 }
 
 fn rides_in_both_roles(commit: &str) {

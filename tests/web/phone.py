@@ -350,6 +350,39 @@ def a_far_car(town, at):
     rider.sees("heading", "^Your car is")
 
 
+def a_car_beyond_the_limit(town, at):
+    """The rider sees the car's time, and can ask once its driver takes far pickups."""
+    relay = town.relay()
+    latitude, longitude = map(float, at.split(","))
+    driver = town.phone_driver(relay, at={"latitude": latitude, "longitude": longitude})
+    rider = town.phone(relay.link)
+    rider.locate()
+    rider.page.get_by_role("searchbox").fill("elm str")
+    rider.press("^Elm Street")
+    rider.reads(r"about [34]\d\smin away. Its driver does not come that far")
+    rider.look("beyond-the-limit")
+    driver.press("Go offline")
+    driver.page.get_by_label("I take pickups up to an hour away").check()
+    driver.look("far-pickups")
+    driver.press("Go online")
+    rider.sees("button", "Ask for this ride")
+    rider.look("beyond-the-limit-allowed")
+    rider.press("Ask for this ride")
+    driver.press("Take this ride")
+    rider.sees("heading", "^Your car is")
+
+
+def recorded_times(town, morning_s):
+    """The page quotes the time that the map's trips took at that hour."""
+    relay = town.relay()
+    town.driver(relay)
+    rider = town.phone(relay.link)
+    rider.choose()
+    trip = {"from": {"lat": 40.7445, "lon": -73.9855}, "to": {"lat": 40.7985, "lon": -73.9855}}
+    quotes = rider.ask("POST", "/v1/quotes?pickup_at=2027-01-13T13:30:00Z", trip)
+    assert 900 < quotes["items"][0]["ride_time_ms"] / int(morning_s) < 1100, quotes
+
+
 def requests_of_a_ride(town, link, invite):
     """Rides through a relay of the caller, and prints all that the browser has asked of any server."""
     driver = town.node("driver", "--at", AT.replace("580", "610"), "--bootstrap", invite)
@@ -361,5 +394,5 @@ def requests_of_a_ride(town, link, invite):
 
 
 if __name__ == "__main__":
-    alone = [one_ride_through_everything, two_browsers, storage_fails]
+    alone = [one_ride_through_everything, two_browsers, storage_fails, a_car_beyond_the_limit, recorded_times]
     main([*alone, slow_lines, closed_at_each_step, behind_routers, a_far_car, requests_of_a_ride], __doc__)

@@ -180,7 +180,7 @@ pub(crate) mod in_app {
     released! {
         enum MapAction = MapCommand, struct MapArgs;
         Save { name: Kept, place: Spot },
-        Import { extract: PathBuf, speeds: Option<PathBuf>, out: Option<PathBuf> } + rights, Pack { file: PathBuf },
+        Import { extract: PathBuf, speeds: Option<PathBuf>, out: Option<PathBuf> } + rights + times, Pack { file: PathBuf },
     }
 }
 

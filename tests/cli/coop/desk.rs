@@ -127,6 +127,9 @@ async fn callers_ride_at_once_through_a_kill_of_the_office() {
         assert!(parts.iter().all(|part| said.contains(part.as_str().expect("a text"))), "{said}");
         drive(&office, driver, booking).await;
     }
+    office.place.refused(0, &["coop", "desk", "trips", "trips.csv"]);
+    let trips = fs::read_to_string(office.place.path("trips.csv")).expect("written");
+    assert!(trips.matches(&format!("Z,{FROM},{TO},")).count() == 3 && !has_details(&trips), "{trips}");
     shown(&office, &waiting, |one| one["state"] == "firm").await;
     for booking in [&waiting, &ahead] {
         assert_eq!(office.run(&["desk", "cancel", id(booking)])["state"], "cancelled");

@@ -5,8 +5,10 @@ use std::path::PathBuf;
 use clap::builder::FalseyValueParser;
 use clap::{ArgAction, Args, Subcommand, ValueEnum};
 use hailmesh_roads::Rights;
+use jiff::tz::TimeZone;
 
 use super::place::{Spot, spot};
+use super::sim_trips::{Order, Unit, column};
 
 pub use crate::compat::in_app::*;
 
@@ -60,6 +62,8 @@ pub(crate) enum MapCommand {
         out: Option<PathBuf>,
         #[command(flatten)]
         rights: RightsArgs,
+        #[command(flatten)]
+        times: Box<TimesArgs>,
     },
     /// Write the map as one compact file to pass on. A node reads it in place of town.map.
     Pack {
@@ -87,4 +91,25 @@ impl RightsArgs {
         rights.motorbikes_on_motorways = self.motorbikes_on_motorways;
         rights
     }
+}
+
+/// The flags of `hailmesh map import` that teach a map its town's times.
+#[derive(Debug, Clone, Default, Args)]
+#[command(next_help_heading = "Recorded times")]
+pub(crate) struct TimesArgs {
+    /// Fit the map's driving times to these trips: a table as for `sim run`, with a duration or an arrival time.
+    #[arg(long, value_name = "FILE", env = "HAILMESH_MAP_TRIPS")]
+    pub(crate) trips: Option<PathBuf>,
+    /// The town's time zone, such as Europe/Lisbon. Without it, that of this machine if it fits the town.
+    #[arg(long, value_name = "ZONE", env = "HAILMESH_MAP_TIME_ZONE", value_parser = TimeZone::get, requires = "trips")]
+    pub(crate) time_zone: Option<TimeZone>,
+    /// Name a column that is not recognised: duration=Dauer. Repeat it for others.
+    #[arg(long, value_name = "COLUMN=NAME", env = "HAILMESH_MAP_COLUMN", value_delimiter = ';', value_parser = column, requires = "trips")]
+    pub(crate) column: Vec<(String, String)>,
+    /// How to read 3/4/2026, if no date of the file shows it.
+    #[arg(long, value_name = "ORDER", env = "HAILMESH_MAP_DATE_ORDER", value_enum, requires = "trips")]
+    pub(crate) date_order: Option<Order>,
+    /// What plain numbers in the column of times count. Without it the numbers decide.
+    #[arg(long, value_name = "UNIT", env = "HAILMESH_MAP_TIME_UNIT", value_enum, requires = "trips")]
+    pub(crate) time_unit: Option<Unit>,
 }

@@ -1,7 +1,8 @@
 //! The flags of `hailmesh sim run` for its preset and for drivers who decide by hand.
 
+use clap::builder::FalseyValueParser;
 use clap::parser::ValueSource;
-use clap::{ArgMatches, Args, Command, Error, FromArgMatches, ValueEnum, value_parser};
+use clap::{ArgAction, ArgMatches, Args, Command, Error, FromArgMatches, ValueEnum, value_parser};
 
 use super::sim::{share, span_ms};
 
@@ -16,6 +17,9 @@ pub(crate) struct SimDriverArgs {
     /// How long riders wait for their pickup, 1s to 24h. Without it that of the scenario, which is 10m by default.
     #[arg(long, value_name = "SPAN", env = "HAILMESH_SIM_PATIENCE", value_parser = patience)]
     pub(crate) patience: Option<u32>,
+    /// Draw each drive's time from the spread of recorded trips. Neither nodes nor dispatchers know the draw.
+    #[arg(long, env = "HAILMESH_SIM_TRAFFIC", action = ArgAction::SetTrue, value_parser = FalseyValueParser::new())]
+    pub(crate) traffic: bool,
     /// Time that a driver looks at a request before answering, evenly distributed: 2s..8s, or one value.
     /// Without it 2s..8s, if drivers decide.
     #[arg(long, value_name = "SPAN", env = "HAILMESH_SIM_DECISION_TIME", value_parser = decision_time, conflicts_with = "acceptance", help_heading = HEADING)]

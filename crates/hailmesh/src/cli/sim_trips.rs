@@ -117,7 +117,7 @@ fn service(text: &str) -> Result<ServiceLevel, &'static str> {
     Ok(level)
 }
 
-fn column(text: &str) -> Result<(String, String), String> {
+pub(super) fn column(text: &str) -> Result<(String, String), String> {
     let (column, name) = text.split_once('=').unwrap_or_default();
     let column = column.trim().replace('-', "_");
     let column = if column == "time" { "t_s".to_owned() } else { column };

@@ -95,8 +95,10 @@ pub(super) async fn map(
     action: &MapCommand,
     out: Output,
 ) -> Result<Exit, Failure> {
-    let (extract, speeds, target, rights) = match action {
-        MapCommand::Import { extract, speeds, out, rights } => (extract, speeds, out, rights.rights()),
+    let (extract, speeds, target, rights, times) = match action {
+        MapCommand::Import { extract, speeds, out, rights, times } => {
+            (extract, speeds, out, rights.rights(), times)
+        }
         MapCommand::Save { name, place } => return save(homes, *name, place, out).await,
         MapCommand::Pack { file } => return pack(homes, file, out).await,
     };
@@ -109,7 +111,7 @@ pub(super) async fn map(
         let what = if extract.exists() { "this is no regular file" } else { "there is no such file" };
         return Err(Failure::usage(format!("{}: {what}", extract.display())));
     }
-    speeds.iter().chain([extract]).for_each(|input| crate::output::file::protect(input));
+    speeds.iter().chain(&times.trips).chain([extract]).for_each(|input| crate::output::file::protect(input));
     let target = crate::output::file::beside_inputs(&target);
     let speeds = speeds.as_deref().map(read_speeds).transpose()?.unwrap_or_default();
     if let Some(dir) = target.parent().filter(|dir| !dir.as_os_str().is_empty() && !dir.exists()) {
@@ -121,7 +123,8 @@ pub(super) async fn map(
         crate::output::file::save_aside(&target)?;
     }
     out.remark(format!("reading {}; a large town takes a minute", extract.display()));
-    let made = hailmesh_region::import_with_rights(extract, &speeds, rights, &target).await;
+    let times = super::sim::fit_times(extract, &speeds, rights, times, out).await?;
+    let made = hailmesh_region::import_with_times(extract, &speeds, rights, times, &target).await;
     let made = made.map_err(|error| Failure::failed(format!("{}: {error}", extract.display())))?;
     crate::map::warn_if_incomplete(extract);
     out.remark(match made.roads_m {

@@ -1,6 +1,6 @@
 //! `hailmesh quote`: what a ride would cost.
 
-use hailmesh_api::schemas::{Fallback, Money, QuoteJson, QuotesJson};
+use hailmesh_api::schemas::{Fallback, FarCarJson, Money, QuoteJson, QuotesJson};
 
 use super::request::{asked, find, quotes};
 use super::ride::eta;
@@ -31,7 +31,9 @@ pub(super) async fn run(
         for line in output::explain(&quotes.explain) {
             out.remark(line);
         }
-        out.remark(format!("next: {}", output::no_match_hint(&quotes.explain)));
+        let hint =
+            quotes.far_car.as_ref().map_or_else(|| output::no_match_hint(&quotes.explain), far_car_hint);
+        out.remark(format!("next: {hint}"));
         return Ok(exit);
     };
     let rows = quotes.items.iter().map(row);
@@ -64,6 +66,18 @@ pub(super) async fn run(
         out.remark("      with --driver KEY, that driver is asked first");
     }
     Ok(exit)
+}
+
+fn far_car_hint(FarCarJson { quote, can_ask, .. }: &FarCarJson) -> String {
+    let minutes = quote.eta_ms.div_ceil(60_000);
+    if *can_ask {
+        let limit = (minutes + minutes.div_ceil(4)).min(120);
+        format!("the nearest car is about {minutes} min away: to ask it, add --pickup-within {limit}m")
+    } else {
+        format!(
+            "the nearest car is about {minutes} min away, and its driver does not come that far: try again later"
+        )
+    }
 }
 
 const fn why(fallback: Fallback) -> &'static str {

@@ -37,6 +37,11 @@ pub(crate) enum DeskAction {
         #[arg(long, value_name = "FILE", env = "HAILMESH_COOP_RECEIPT")]
         receipt: Option<PathBuf>,
     },
+    /// Write the places and times of the last 30 days' rides, for `hailmesh map import --trips`.
+    Trips {
+        /// The new CSV file.
+        file: PathBuf,
+    },
     /// Cancel a booking.
     Cancel {
         /// Its id in the list.

@@ -4,6 +4,7 @@
 mod compare;
 mod day;
 mod files;
+mod fit;
 mod import;
 mod live;
 mod machine;
@@ -29,6 +30,7 @@ use hailmesh_sim::city::Settings;
 use hailmesh_sim::city::settings::Signing;
 use hailmesh_types::Resolution;
 
+pub(super) use self::fit::fit_times;
 use crate::cli::sim::{Conditions, Signatures, SimCommand};
 use crate::exit::{Exit, Failure};
 use crate::output::Output;

@@ -63,6 +63,7 @@ impl Setup {
         }
         let mut options = Options::default();
         options.is_relayed = preset.is_some();
+        options.has_traffic = flags.traffic;
         options.drivers = drivers(flags, &settings)?;
         if offer_to.is_some() && options.drivers.is_none() {
             return Err(Failure::usage("--offer-to needs drivers who decide")
@@ -189,7 +190,13 @@ impl Setup {
             )
         });
         let demand = self.demand_seed.map(|seed| seed.to_string());
-        let rows = [(PRESET_LABEL, preset), (DRIVERS_LABEL, drivers), ("seed of the demand", demand)];
+        let traffic = self.options.has_traffic.then(|| "drawn for each drive".to_owned());
+        let rows = [
+            (PRESET_LABEL, preset),
+            ("driving times", traffic),
+            (DRIVERS_LABEL, drivers),
+            ("seed of the demand", demand),
+        ];
         let rows = rows.into_iter().filter_map(|(label, text)| Some((label.to_owned(), text?)));
         let swept = self.swept.iter().map(|(flag, value)| (format!("{SWEPT_LABEL}{flag}"), value.clone()));
         rows.chain(self.prices.clone()).chain(swept).collect()
@@ -215,6 +222,9 @@ impl Setup {
         }
         if let Some(ms) = self.patience_ms {
             let _ = write!(line, " --patience {ms}ms");
+        }
+        if self.options.has_traffic {
+            line += " --traffic";
         }
         if let Some(preset) = self.preset {
             let _ = write!(line, " --preset {}", preset.name());

@@ -49,9 +49,9 @@ pub(super) fn run(
 /// The most cars that are busy at once, if each comes at the last moment and drives back after its ride.
 fn peak_cars(scenario: &Scenario) -> usize {
     let requests = &scenario.requests;
-    let drives = requests
-        .iter()
-        .map(|trip| trip.t_ms + 2 * u64::from(scenario.roads.drive(trip.from_junction, trip.to_junction).ms));
+    let drives = requests.iter().map(|trip| {
+        trip.t_ms + 2 * u64::from(scenario.roads.drive_at(trip.from_junction, trip.to_junction, trip.t_ms).ms)
+    });
     let mut ends_ms: Vec<u64> = drives.map(|ms| ms + scenario.patience_ms + scenario.boarding_ms).collect();
     ends_ms.sort_unstable();
     let busy =

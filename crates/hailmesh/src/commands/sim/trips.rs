@@ -11,7 +11,7 @@ use hailmesh_roads::Speeds;
 use hailmesh_sim::Roads;
 use hailmesh_sim::city::Settings;
 use hailmesh_sim::scenario::{
-    EDGES, NODES, REQUESTS, Reading, RoadReading, ScenarioError, TABLE_LIMIT, VEHICLES,
+    EDGES, NODES, REQUESTS, Reading, RecordedTrips, RoadReading, ScenarioError, TABLE_LIMIT, VEHICLES,
 };
 use hailmesh_types::GeoPoint;
 use tempfile::TempDir;
@@ -143,6 +143,14 @@ pub(super) fn file(path: &Path, wanted: &Wanted<'_>) -> Result<Reading, Failure>
         return Err(Failure::usage("a trip file needs cars: add --fleet 5,10,20, or --cars FILE"));
     }
     read(path, &expand_home(map), trips, cars, wanted)
+}
+
+/// The trips of a table that have a recorded time, on the roads of a map.
+pub(super) fn recorded(path: &Path, map: &Path, flags: &TripArgs) -> Result<RecordedTrips, Failure> {
+    let (file, table) = open(path)?;
+    let (roads, map) = town(map, None)?;
+    let geocoder = |address: &str| map.as_ref()?.find(address);
+    RecordedTrips::read(roads, (&file, table), &flags.format(), &geocoder).map_err(explain)
 }
 
 /// A scenario folder. The flags can replace its roads and its cars.

@@ -87,6 +87,7 @@ pub(super) async fn run(
             let booking = desk.find(&booking).await?;
             desk.act(&booking, ClerkAction::Requote { max_fare: minor(&booking, &max_fare)? }).await?
         }
+        DeskAction::Trips { file } => return desk.save_trips(&file, out).await.map(|()| exit),
         DeskAction::Erase { which } => return desk.erase(&which, out).await.map(|()| exit),
         DeskAction::Accept { booking, total } => {
             let booking = desk.find(&booking).await?;
@@ -182,6 +183,15 @@ impl DeskClient {
             );
         }
         self.act(&booking, ClerkAction::Edit { order }).await
+    }
+
+    async fn save_trips(&self, file: &Path, out: Output) -> Result<(), Failure> {
+        let lines: Vec<String> = answer(self.request(Method::GET, "/desk/trips")).await?;
+        write_private(file, (lines.join("\n") + "\n").as_bytes(), Existing::Keep)
+            .map_err(|error| Failure::failed(format!("{}: {error}", file.display())))?;
+        out.remark(format!("trips written to {}: {}", file.display(), lines.len().saturating_sub(1)));
+        out.remark("the file shows where passengers went: remove it after `hailmesh map import --trips`");
+        Ok(())
     }
 
     async fn erase(&self, which: &str, out: Output) -> Result<(), Failure> {

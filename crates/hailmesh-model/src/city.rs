@@ -3,13 +3,15 @@
 //!
 //! The checker keeps a city as [`Packed`] bytes. Lanes and chains are not in them: they are
 //! rebuilt from the journal with the functions that a restart uses
-//! ([`DriverLane::from_journal`], [`RiderChain::from_journal`]), at every step. Property R
+//! ([`DriverChain::from_journal`], [`RiderChain::from_journal`]), at every step. Property R
 //! checks that the rebuilt ones equal those of the tables.
 
-use hailmesh_market::handshake::{Binding, DriverLane, DriverSlot, Held, RiderChain, RiderSlot, RiderState};
+use hailmesh_market::handshake::{
+    Binding, DriverChain, DriverLane, DriverSlot, Held, RiderChain, RiderSlot, RiderState,
+};
 use hailmesh_wire::Outcome;
 
-use crate::statement::{Book, Id, Key, Statement, driver_key, number, public, wire_id};
+use crate::statement::{Book, Id, Key, Statement, driver_key, driver_of, number, public, wire_id};
 
 /// A driver slot in the journal (W1 to W8).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -201,8 +203,20 @@ impl Driver {
     /// The lane of one of its keys, rebuilt from the journal.
     #[must_use]
     pub fn lane_of_journal(&self, key: Key, book: &Book) -> DriverLane {
+        self.chain_of_journal(key, book).lane
+    }
+
+    /// The lane of a key in memory, with the ride on board that the journal has.
+    pub(crate) fn chain(&self, key: Key, book: &Book) -> Option<DriverChain> {
+        let has_passenger = self.rows.iter().any(|row| row.boarded && row.ended.is_none());
+        let mut chain = if has_passenger { self.chain_of_journal(key, book) } else { DriverChain::default() };
+        chain.lane = self.lanes.get(usize::from(driver_of(key).1))?.clone();
+        Some(chain)
+    }
+
+    fn chain_of_journal(&self, key: Key, book: &Book) -> DriverChain {
         let some = |id: Id| (id != 0).then(|| wire_id(id));
-        DriverLane::from_journal(self.rows.iter().filter(|row| row.key == key).map(|row| DriverSlot {
+        DriverChain::from_journal(self.rows.iter().filter(|row| row.key == key).map(|row| DriverSlot {
             slot: row.slot.into(),
             held: held(book, row.accept),
             confirm: some(row.confirm),

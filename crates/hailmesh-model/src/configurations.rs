@@ -2,6 +2,7 @@
 //! seeded fault.
 
 use crate::mutant::Mutant;
+use crate::next_ride::chain_of;
 use crate::world::Configuration;
 
 /// The configurations of the test run. A cap counts steps; about every fourth leads to a
@@ -20,6 +21,13 @@ pub fn deep() -> Vec<Configuration> {
     let cap = Some(DEEP_STEPS);
     let mut all = capped(cap);
     all.extend([
+        Configuration {
+            cancel: true,
+            no_show: true,
+            keys: true,
+            cap,
+            ..chain_of("2x1, a next ride, cancelling, no-shows, key replacement, one crash", 2)
+        },
         Configuration {
             name: "2x2, two slots each, two crashes, cancelling, ride, STATUS",
             crashes: 2,
@@ -93,6 +101,8 @@ fn capped(cap: Option<usize>) -> Vec<Configuration> {
         Configuration { name: "1x2, two crashes", crashes: 2, cap, ..one_two },
         Configuration { name: "2x1, two crashes", crashes: 2, cap, ..two_one },
         Configuration { name: "2x1, the whole ride, cancelling", cancel: true, ride: true, cap, ..two_one },
+        Configuration { cap, ..chain_of("2x1, a next ride, one crash", 2) },
+        Configuration { cap, ..chain_of("3x1, a chain of next rides, one crash", 3) },
         Configuration {
             name: "1x2, a change of car, the whole ride, one crash",
             crashes: 1,

@@ -2,11 +2,14 @@
 //! `driver/` and `ride/ending.rs` of `hailmesh-market`, without statements that bind neither
 //! side.
 
-use hailmesh_market::handshake::{DriverEvent, DriverSend, DriverWrite, Guard, LaneState};
+use hailmesh_market::handshake::{
+    DriverChain, DriverEvent, DriverLane, DriverSend, DriverWrite, Guard, LaneState,
+};
 use hailmesh_wire::{Outcome, RejectReason};
 
 use crate::city::{Driver, DriverRow, completes, held};
 use crate::mutant::Mutant;
+use crate::next_ride::NextRideMutant;
 use crate::statement::{
     Id, Key, Prev, Proof, Statement, Via, driver_key, driver_of, number, public, wire_id,
 };
@@ -72,13 +75,13 @@ impl Step<'_> {
             }
             Statement::Cosign { rider, accept, complete, .. } => {
                 let any = self.world.is(Mutant::AnyCosign);
-                let under_way = self.lane(to).and_then(|lane| match &lane.state {
+                let under_way = any.then(|| self.lane(to)).flatten().and_then(|lane| match &lane.state {
                     LaneState::Firm { held, completes, .. } => {
                         completes.last().map(|complete| (number(&held.accept), number(complete)))
                     }
                     _ => None,
                 });
-                let (accept, complete) = under_way.filter(|_| any).unwrap_or((accept, complete));
+                let (accept, complete) = under_way.unwrap_or((accept, complete));
                 let rider = self.holder(to).filter(|_| any).unwrap_or(rider);
                 let event = DriverEvent::Cosign {
                     cosign: wire_id(id),
@@ -104,8 +107,8 @@ impl Step<'_> {
             DriverOwn::Boarded => DriverEvent::Boarded,
             DriverOwn::EndAlone => DriverEvent::EndAlone,
             DriverOwn::Complete => {
-                let confirm = match self.lane(key).map(|lane| &lane.state) {
-                    Some(LaneState::Firm { confirm, .. }) => number(confirm),
+                let confirm = match self.lane(key).map(|lane| lane.state) {
+                    Some(LaneState::Firm { confirm, .. }) => number(&confirm),
                     // In other states there is no fare to propose (P6.23).
                     _ => 0,
                 };
@@ -119,7 +122,7 @@ impl Step<'_> {
     pub(crate) fn complete_alone(&mut self, driver: u8) {
         let key = self.current_key(driver);
         let Some(lane) = self.lane(key) else { return };
-        if let (LaneState::Firm { boarded: true, .. }, slot) = (lane.state.clone(), lane.slot) {
+        if let (LaneState::Firm { boarded: true, .. }, slot) = (lane.state, lane.slot) {
             let write = DriverWrite::End { slot, outcome: Outcome::Completed, proof: None };
             self.persist_driver(key, &write, false);
             self.reload_driver(driver_of(key).0);
@@ -158,7 +161,13 @@ impl Step<'_> {
     pub(crate) fn rotate_key(&mut self, driver: u8) {
         let key = self.current_key(driver);
         let free = self.lane(key).is_some_and(|lane| lane.state == LaneState::Free);
-        if free || self.world.is(Mutant::RotateWhileBound) {
+        let has_passenger = self
+            .driver_chain(key)
+            .is_some_and(|chain| chain.on_board.is_some() && chain.lane.held().is_none());
+        if free
+            || has_passenger && self.world.has(NextRideMutant::RotateWithPassenger)
+            || self.world.is(Mutant::RotateWhileBound)
+        {
             self.city.drivers[usize::from(driver)].generation = 1;
             self.wrote = true;
             self.reload_driver(driver);
@@ -167,6 +176,12 @@ impl Step<'_> {
 
     /// A restart: rebuilds the lanes from the journal (P11.6).
     pub(crate) fn reload_driver(&mut self, driver: u8) {
+        let rows = &mut self.city.drivers[usize::from(driver)].rows;
+        if self.world.has(NextRideMutant::RestartForgetsRide)
+            && rows.iter().filter(|row| row.ended.is_none()).count() > 1
+        {
+            rows.retain(|row| row.ended.is_some() || !row.boarded);
+        }
         let node = &self.city.drivers[usize::from(driver)];
         let lanes = (0..=node.generation)
             .map(|generation| node.lane_of_journal(driver_key(driver, generation), &self.world.book))
@@ -181,11 +196,18 @@ impl Step<'_> {
     /// As `on_ride_request` does.
     fn on_request(&mut self, to: Key, id: Id, rider: Key, via: Via, choice: u8) {
         let current = self.current_key(driver_of(to).0) == to;
-        let Some(lane) = self.lane(to) else { return };
+        let Some(mut chain) = self.driver_chain(to) else { return };
+        let boards_in_memory = self.world.has(NextRideMutant::AcceptBeforeBoarding)
+            || self.world.has(NextRideMutant::SecretNotDurable)
+                && self.world.gives_secret(&self.city, driver_of(to).0);
+        if boards_in_memory {
+            chain.transition(DriverEvent::Boarded);
+        }
+        let lane = &chain.lane;
+        let mut bindings = lane.past.values().map(|past| &past.held).chain(chain.current().held());
         let reuse = self.world.is(Mutant::AcceptWhileHeld)
             && matches!(&lane.state, LaneState::Held(held) if held.request != wire_id(id));
-        let known =
-            lane.state != LaneState::Free || lane.past.values().any(|past| past.held.request == wire_id(id));
+        let known = lane.state != LaneState::Free || bindings.any(|held| held.request == wire_id(id));
         if !current || (known && !reuse) {
             let guard = Guard::Refuse(RejectReason::Unknown);
             let event = DriverEvent::Request {
@@ -207,11 +229,11 @@ impl Step<'_> {
             _ if via == Via::Choice => Guard::Counter,
             _ => return,
         };
-        if reuse {
-            self.set_free(to);
+        if reuse || boards_in_memory {
+            self.set_free(to, slot);
         }
         let accept = if guard == Guard::Pass {
-            let (prev, nth) = (self.driver_prev(to, slot), self.accepts_signed(to, slot));
+            let (prev, nth) = (self.driver_prev(&chain, to, slot), self.accepts_signed(to, slot));
             let accept = Statement::Accept { driver: to, rider, slot, request: id, prev, nth };
             self.world.book.number(accept)
         } else {
@@ -230,12 +252,19 @@ impl Step<'_> {
     /// statements. `answered`: they are the answer to the received statement (P5.5).
     fn drive(&mut self, key: Key, event: DriverEvent, answered: bool) {
         let (driver, generation) = driver_of(key);
-        let node = &mut self.city.drivers[usize::from(driver)];
-        let Some(lane) = node.lanes.get_mut(usize::from(generation)) else { return };
-        self.world.coverage.note(state_number(&lane.state) * EVENTS + event_number(&event));
-        let slot = lane.slot;
-        let before = lane.state.clone();
-        let mut step = lane.transition(event);
+        let Some(mut chain) = self.driver_chain(key) else { return };
+        self.world.coverage.note(state_number(&chain.current().state) * EVENTS + event_number(&event));
+        let slot = chain.lane.slot;
+        let before = chain.lane.state.clone();
+        let with_passenger = chain.on_board.is_some().then(|| chain.clone());
+        let mut step = chain.transition(event);
+        let faulty = with_passenger
+            .and_then(|before| self.world.faulty_write(&before, event, step.writes.first().copied()));
+        if let Some(write) = faulty {
+            step.writes = vec![write];
+        }
+        let lane = &mut self.city.drivers[usize::from(driver)].lanes[usize::from(generation)];
+        *lane = chain.lane;
         if self.world.is(Mutant::SilentLapse) {
             let lapsed =
                 |slot: &u64| lane.past.get(slot).is_some_and(|past| past.outcome == Outcome::HoldLapsed);
@@ -270,6 +299,9 @@ impl Step<'_> {
             if let Some(row) = self.city.drivers[usize::from(driver)].row(key, slot) {
                 (row.void, row.queued) = (false, false);
             }
+        }
+        if !step.writes.is_empty() {
+            self.city.torn |= self.driver_chain(key).is_some_and(|stored| stored.on_board != chain.on_board);
         }
         for send in &step.sends {
             self.drive_send(key, *send);
@@ -348,20 +380,22 @@ impl Step<'_> {
     }
 
     /// As `driver_prev` does (P3.5).
-    fn driver_prev(&self, key: Key, slot: u8) -> Prev {
+    fn driver_prev(&self, chain: &DriverChain, key: Key, slot: u8) -> Prev {
         let (driver, generation) = driver_of(key);
         let node = &self.city.drivers[usize::from(driver)];
         let Some(before) = slot.checked_sub(1) else {
             let lost = Prev { outcome: Outcome::KeyReplaced, ..Prev::FIRST };
             return if node.lost && generation == 1 { lost } else { Prev::FIRST };
         };
-        let past = node.lanes[usize::from(generation)].past[&u64::from(before)];
-        let proof = match (past.outcome, past.proof) {
+        let accept = chain.binding(before.into()).map_or(0, |held| number(&held.accept));
+        let past = chain.lane.past.get(&before.into());
+        let outcome = past.map_or(Outcome::CompletedUnilateral, |past| past.outcome);
+        let proof = match (outcome, past.and_then(|past| past.proof)) {
             (Outcome::CompletedUnilateral, _) => Proof::Secret { right: true },
             (_, Some(proof)) => Proof::Statement(number(&proof)),
             (_, None) => Proof::None,
         };
-        Prev { outcome: past.outcome, accept: number(&past.held.accept), proof }
+        Prev { outcome, accept, proof }
     }
 
     fn accepts_signed(&self, key: Key, wanted: u8) -> u8 {
@@ -403,9 +437,13 @@ impl Step<'_> {
         }
     }
 
-    fn lane(&self, key: Key) -> Option<&hailmesh_market::handshake::DriverLane> {
-        let (driver, generation) = driver_of(key);
-        self.city.drivers[usize::from(driver)].lanes.get(usize::from(generation))
+    fn driver_chain(&self, key: Key) -> Option<DriverChain> {
+        self.city.drivers[usize::from(driver_of(key).0)].chain(key, &self.world.book)
+    }
+
+    /// The lane of the earliest slot that has not ended.
+    fn lane(&self, key: Key) -> Option<DriverLane> {
+        self.driver_chain(key).map(|chain| chain.on_board.unwrap_or(chain.lane))
     }
 
     fn held_accept(&self, key: Key) -> Option<Id> {
@@ -416,9 +454,11 @@ impl Step<'_> {
         Some(crate::statement::key_of(&self.lane(key)?.held()?.rider))
     }
 
-    fn set_free(&mut self, key: Key) {
+    fn set_free(&mut self, key: Key, slot: u8) {
         let (driver, generation) = driver_of(key);
-        self.city.drivers[usize::from(driver)].lanes[usize::from(generation)].state = LaneState::Free;
+        let lane = &mut self.city.drivers[usize::from(driver)].lanes[usize::from(generation)];
+        lane.slot = slot.into();
+        lane.state = LaneState::Free;
     }
 
     /// M7.

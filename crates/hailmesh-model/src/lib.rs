@@ -2,7 +2,7 @@
 //! timers and crashes in small cities, and shows that no driver or rider is ever booked
 //! twice.
 //!
-//! The model runs the code of a node: [`DriverLane`], [`RiderChain`], their `transition`
+//! The model runs the code of a node: [`DriverChain`], [`RiderChain`], their `transition`
 //! and their `from_journal`, which a restart uses. Around them a few lines do the work of
 //! the marketplace: sign, write, send, repeat and answer STATUS. The model has no time, no
 //! places and no money.
@@ -19,7 +19,7 @@
 //!
 //! The seeded faults are in [`mutant`].
 //!
-//! [`DriverLane`]: hailmesh_market::handshake::DriverLane
+//! [`DriverChain`]: hailmesh_market::handshake::DriverChain
 //! [`RiderChain`]: hailmesh_market::handshake::RiderChain
 #![forbid(unsafe_code)]
 
@@ -31,6 +31,7 @@ mod driver;
 pub mod evidence;
 mod model;
 pub mod mutant;
+mod next_ride;
 mod properties;
 mod rider;
 pub mod statement;
@@ -41,6 +42,7 @@ pub use check::{Report, check};
 pub use driver::DriverOwn;
 pub use model::CityModel;
 pub use mutant::Mutant;
+pub use next_ride::NextRideMutant;
 pub use properties::{Broken, PROPERTIES};
 pub use rider::RiderOwn;
 pub use step::{Action, Step};

@@ -62,7 +62,7 @@ impl CityModel {
         let config = &self.world.config;
         let node = &city.drivers[usize::from(driver)];
         let lane = &node.lanes[usize::from(node.generation)];
-        let held = lane.held().is_some();
+        let held = node.rows.iter().any(|row| row.ended.is_none());
         let mut own = vec![DriverOwn::HoldEnded];
         if config.cancel {
             own.push(DriverOwn::Cancel);
@@ -76,7 +76,7 @@ impl CityModel {
             if self.world.gives_secret(city, driver) || !held {
                 own.push(DriverOwn::Boarded);
             }
-            let signed = node.rows.iter().rev().find(|row| row.ended.is_none()).map_or(0, |row| row.complete);
+            let signed = node.rows.iter().find(|row| row.ended.is_none()).map_or(0, |row| row.complete);
             let nth = match signed {
                 0 => 0,
                 signed => match self.world.book.get(signed) {
@@ -157,9 +157,9 @@ impl CityModel {
 impl World {
     /// Whether the rider of a firm driver gives the boarding secret: an honest rider only
     /// if it is bound to this ride, a Byzantine one always.
-    fn gives_secret(&self, city: &City, driver: u8) -> bool {
+    pub(crate) fn gives_secret(&self, city: &City, driver: u8) -> bool {
         let node = &city.drivers[usize::from(driver)];
-        let Some(row) = node.rows.iter().find(|row| row.ended.is_none() && row.confirm != 0) else {
+        let Some(row) = node.rows.iter().rfind(|row| row.ended.is_none() && row.confirm != 0) else {
             return false;
         };
         let Statement::Confirm { rider, .. } = self.book.get(row.confirm) else { return false };
@@ -228,7 +228,7 @@ impl Model for CityModel {
     fn properties(&self) -> Vec<Property<Self>> {
         let mut properties: Vec<Property<Self>> =
             PROPERTIES.into_iter().zip(ALWAYS).map(|(name, holds)| Property::always(name, holds)).collect();
-        if self.world.mutant.is_some() {
+        if self.world.has_any_fault() {
             // A seeded fault must show in the other properties.
             properties.retain(|property| property.name != "R");
         }

@@ -44,7 +44,7 @@ impl World {
             .filter(|(_, statement)| self.config.is_honest(statement.signer()))
             .copied()
             .collect();
-        must(self.no_slot_twice(&honest, true) && self.one_live_slot(city), S1);
+        must(self.no_slot_twice(&honest, true) && self.one_waits_and_one_rides(city), S1);
         must(self.no_slot_twice(&honest, false), S2);
         must(self.all_but_one_ended(&honest), S3);
         must(self.one_firm_driver(city), S4);
@@ -88,10 +88,15 @@ impl World {
         slots.len() == all
     }
 
-    /// P3.4: over all keys of a driver.
-    fn one_live_slot(&self, city: &City) -> bool {
-        let live = |rows: &[DriverRow]| rows.iter().filter(|row| row.ended.is_none()).count() <= 1;
-        self.honest_drivers(city).all(|(_, driver)| live(&driver.rows))
+    /// P3.4, P34.1: over all keys of a driver.
+    fn one_waits_and_one_rides(&self, city: &City) -> bool {
+        self.honest_drivers(city).all(|(_, driver)| {
+            match driver.rows.iter().filter(|row| row.ended.is_none()).collect::<Vec<_>>()[..] {
+                [] | [_] => true,
+                [first, next] => first.key == next.key && first.boarded && !next.arrived && !next.boarded,
+                _ => false,
+            }
+        })
     }
 
     /// S3.

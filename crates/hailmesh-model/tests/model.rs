@@ -2,7 +2,7 @@
 
 use hailmesh_model::city::City;
 use hailmesh_model::world::World;
-use hailmesh_model::{CityModel, Configuration, Mutant, check, configurations};
+use hailmesh_model::{CityModel, Configuration, Mutant, NextRideMutant, check, configurations};
 use stateright::Model;
 
 /// Least number of different states in the full run, and in the quick one.
@@ -48,6 +48,21 @@ fn every_seeded_fault_is_caught() {
         assert!(sound.violated.is_empty(), "{}: {:#?}", mutant.name(), sound.violated);
     }
     assert!(escaped.is_empty(), "not caught: {escaped:?}");
+}
+
+#[test]
+#[ignore = "slow; run it with --ignored"]
+fn every_seeded_fault_of_a_next_ride_is_caught() {
+    for mutant in NextRideMutant::ALL {
+        let report = check(mutant.configuration(), None);
+        println!("mutant {}: caught by {} after {} steps", report.name, report.caught_by(), report.generated);
+        assert!(!report.violated.is_empty(), "{report}");
+        let sound = check(
+            Configuration { name: "sound", cap: Some(2 * report.generated), ..mutant.configuration() },
+            None,
+        );
+        assert!(sound.violated.is_empty(), "{mutant:?}: {:#?}", sound.violated);
+    }
 }
 
 #[test]

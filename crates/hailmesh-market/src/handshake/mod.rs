@@ -1,6 +1,6 @@
 //! The handshake as two transition tables (P6, P7).
 //!
-//! [`DriverLane::transition`] and [`RiderChain::transition`] are pure: no time, no keys, no
+//! [`DriverChain::transition`] and [`RiderChain::transition`] are pure: no time, no keys, no
 //! randomness. The caller checks a statement first (signature, bounds, fare, certificates) and
 //! passes the result in the event. It also sets the timers, by the state. Every arm names its
 //! clause. A transition returns *writes, then sends*, and nothing is sent before the writes are
@@ -9,11 +9,13 @@
 //! The same functions run in a node, in the simulator and under a model checker.
 
 mod driver;
+mod driver_chain;
 mod rider;
 
 pub use driver::{
     DriverEvent, DriverLane, DriverSend, DriverSlot, DriverWrite, Guard, Held, LaneState, PastSlot,
 };
+pub use driver_chain::DriverChain;
 pub use rider::{Binding, PastBinding, RiderChain, RiderEvent, RiderSend, RiderSlot, RiderState, RiderWrite};
 
 /// The result of a transition: durable writes first, then sends.

@@ -11,11 +11,13 @@ pub type MigrationFile = (i64, &'static str, &'static str);
 pub const SQLITE: &[MigrationFile] = &[
     (1, "journal", include_str!("sqlite/0001_journal.sql")),
     (2, "orders", include_str!("sqlite/0002_orders.sql")),
+    (3, "next_ride", include_str!("sqlite/0003_next_ride.sql")),
 ];
 /// The journal in Postgres.
 pub const POSTGRES: &[MigrationFile] = &[
     (1, "journal", include_str!("postgres/0001_journal.sql")),
     (2, "orders", include_str!("postgres/0002_orders.sql")),
+    (3, "next_ride", include_str!("postgres/0003_next_ride.sql")),
 ];
 /// A co-op's store.
 pub const OFFICE: &[MigrationFile] = &[

@@ -18,7 +18,7 @@ use crate::orders::{OrderKey, OrderWrite, StoredOrders};
 use crate::{CONTACTS_KEPT, EndedRides, Error};
 use codec::{decode, encode};
 
-/// The version of the names and values. Version 1 lacks the rows of orders.
+/// The version of the names and values. Version 1 lacks the rows of orders, and has one live slot in a lane.
 const FORMAT: u64 = 2;
 const ORDERS_PREFIX: &str = "orders/";
 /// As much as a ride writes.

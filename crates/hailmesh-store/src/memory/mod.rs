@@ -183,6 +183,11 @@ impl Memory {
                 }
                 self.change(slot, |row| put_statement(row, new))
             }
+            Record::Secret { slot, purpose: SecretPurpose::Boarding, .. }
+                if self.live.range(SlotRef { slot: 0, ..*slot }..*slot).next().is_some() =>
+            {
+                Err(Error::conflict("an earlier ride of this lane is on board"))
+            }
             Record::Secret { slot, purpose, bytes } => self.change(slot, |row| {
                 row.secrets.insert(*purpose, bytes.clone());
                 Ok(())
@@ -257,15 +262,17 @@ impl Memory {
         if newest.map_or(0, |(before, _)| before.slot + 1) != slot.slot {
             return Err(Error::conflict("not the next slot of its chain"));
         }
-        if newest.is_some_and(|(_, (_, row))| row.end.is_none()) {
-            return Err(Error::conflict("the slot before it has not ended"));
-        }
         for live in &self.live {
-            let role = self.slots.get(live).map(|(_, row)| row.bound.role);
-            if bound.role == Role::Driver && role == Some(Role::Driver) && live.lane == slot.lane {
-                return Err(Error::conflict("another slot of this lane is live"));
+            let Some((_, row)) = self.slots.get(live) else { continue };
+            let role = row.bound.role;
+            // P34.1
+            let is_on_board = live.key == slot.key
+                && row.firm.is_some()
+                && row.secrets.contains_key(&SecretPurpose::Boarding);
+            if bound.role == Role::Driver && role == Role::Driver && live.lane == slot.lane && !is_on_board {
+                return Err(Error::conflict("another slot of this lane is live, and not boarded"));
             }
-            if bound.role == Role::Rider && role == Some(Role::Rider) && live.key == slot.key {
+            if bound.role == Role::Rider && role == Role::Rider && live.key == slot.key {
                 return Err(Error::conflict("another slot of this rider key is live"));
             }
         }

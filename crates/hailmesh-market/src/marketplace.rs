@@ -235,10 +235,7 @@ impl Marketplace {
                 Ok(Response::Done)
             }
             Action::Prefer(preferences) => {
-                self.shared.preferences = preferences;
-                if let Side::Driver(driver) = &self.side {
-                    driver.offer_changed(&mut self.shared);
-                }
+                self.set_preferences(preferences);
                 Ok(Response::Done)
             }
             Action::SignComplaint { ride, content } => {

@@ -12,7 +12,7 @@ use crate::handshake::LaneState;
 use crate::journal::RideId;
 use crate::marketplace::{Marketplace, Side};
 use crate::matching::{
-    DRIVE_MAX, DriverWant, Explain, Query, RiderWant, SearchReport, TimeExtension, search_drivers,
+    DRIVE_MAX, DriverWant, Exclusion, Explain, Query, RiderWant, SearchReport, TimeExtension, search_drivers,
     search_riders,
 };
 use crate::order::RideOrder;
@@ -117,7 +117,7 @@ impl Marketplace {
         };
         let range = |key| {
             let car = shared.book.driver(key).filter(|car| !is_told(car))?;
-            shared.drive_range(ride_request.class, car.cell(), pickup)
+            shared.drive_range(ride_request.class, car.cell(), pickup).filter(|_| car.is_free())
         };
         drivers.iter().map(range).collect()
     }
@@ -130,11 +130,19 @@ impl Marketplace {
         f64::from(self.shared.at_pace(by_map).as_millis()) / f64::from(by_map.as_millis())
     }
 
-    /// Drivers around a place, and why others are excluded.
+    /// When each of these cars drops off its passenger; none for a free car (P34.4).
+    #[must_use]
+    pub fn drop_off_times(&self, drivers: &[PublicKey]) -> Vec<Option<Timestamp>> {
+        drivers.iter().map(|key| self.shared.book.driver(key)?.free_at()).collect()
+    }
+
+    /// Free drivers around a place, and why others are excluded.
     #[must_use]
     pub fn search_drivers(&self, now: Timestamp, query: Query<'_, DriverWant>) -> SearchReport<DriverOffer> {
         let (ask, speed_kmh) = (query.exclude, self.shared.config.speed_kmh);
-        let exclude = |key: &PublicKey| ask(key).or_else(|| self.shared.never(key, now));
+        let busy = |key: &PublicKey| self.shared.book.driver(key)?.free_at().map(|_| Exclusion::Busy);
+        let exclude =
+            |key: &PublicKey| ask(key).or_else(|| self.shared.never(key, now)).or_else(|| busy(key));
         search_drivers(&self.shared.book, now, &Query { exclude: &exclude, speed_kmh, ..query })
     }
 
@@ -178,14 +186,21 @@ impl Marketplace {
         let shared = &self.shared;
         let (state, key, slot, offer, cell, away) = match &self.side {
             Side::Driver(driver) => {
-                let state = match driver.lane.state {
+                let state = match driver.chain.current().state {
                     LaneState::Held(_) => SideState::Held,
                     LaneState::Firm { .. } => SideState::Firm,
                     LaneState::Free if driver.online => SideState::Free,
                     LaneState::Free => SideState::Offline,
                 };
                 let away = driver.away || now < driver.crowded_until;
-                (state, Some(driver.shift.key), driver.lane.slot, driver.live_offer(), driver.cell(), away)
+                (
+                    state,
+                    Some(driver.shift.key),
+                    driver.chain.current().slot,
+                    driver.live_offer(),
+                    driver.cell(),
+                    away,
+                )
             }
             Side::Rider(rider) => {
                 let key = rider.search_key();

@@ -218,7 +218,7 @@ impl Shared {
             }
             if drives && firm {
                 under_way.push(slot);
-                if one.phase == RideState::Firm {
+                if one.phase == RideState::Firm || one.is_next_ride() {
                     self.timers.set(Timer::EnRoute(slot), now);
                 }
             }

@@ -174,6 +174,8 @@ pub(crate) struct Shared {
     /// Whether the driver shows those places only coarsely.
     pub(crate) hides_start: bool,
     pub(crate) preferences: Preferences,
+    /// Until then a passenger that has ended its ride may still be in this driver's car.
+    pub(crate) occupied_until: Timestamp,
     /// Whether the driver of a firm ride may see where this rider is (P8.10).
     pub(crate) shares_position: bool,
     pub(crate) agreements: SortedMap<SlotRef, Agreement>,
@@ -212,6 +214,7 @@ impl Shared {
         Ok(Self {
             hides_start: config.hide_start,
             preferences: Preferences::default(),
+            occupied_until: Timestamp::MIN,
             now,
             network: NetworkId::of(&config.network),
             role: keys.role,

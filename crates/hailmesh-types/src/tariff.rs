@@ -156,6 +156,14 @@ impl Tariff {
         self.cancel_fee == 0 || self.cancel_fee <= usual.cancel_fee && is_late
     }
 
+    /// The same tariff in which cancelling is free for this much longer, up to its bound.
+    #[must_use]
+    pub fn with_longer_cancel_free(self, time: Duration) -> Self {
+        let cancel_free =
+            self.cancel_free.saturating_add(time).min(Duration::from_millis(*CANCEL_FREE_MS.end()));
+        Self { cancel_free, ..self }
+    }
+
     /// Whether the terms for waiting and for cancelling are each usual, or no worse than in the `known` tariff.
     #[must_use]
     pub fn has_known_fees(&self, known: &Self) -> bool {

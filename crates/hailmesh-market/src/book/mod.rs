@@ -86,6 +86,8 @@ pub struct OfferBook {
     next_look: Timestamp,
     pinned: BTreeSet<Author>,
     evicted: u64,
+    /// When the last marked offer expires. Without one, counting free cars needs no look at each.
+    marked_until: Timestamp,
     offers_per_cell: usize,
     offers: usize,
     uncredentialed_percent: usize,
@@ -112,6 +114,7 @@ impl OfferBook {
             next_look: Timestamp::MAX,
             pinned: BTreeSet::new(),
             evicted: 0,
+            marked_until: Timestamp::MIN,
             offers_per_cell: limits.offers_per_cell,
             offers: limits.offers,
             uncredentialed_percent: usize::from(limits.uncredentialed_percent),
@@ -216,6 +219,15 @@ impl OfferBook {
             Role::Driver => self.drivers.last_heard,
             Role::Rider => self.riders.last_heard,
         }
+    }
+
+    /// How many cars will drop off a passenger within this distance.
+    pub(crate) fn count_busy_cars(&self, near: GeoPoint, radius_m: f64, now: Timestamp) -> usize {
+        if self.marked_until < now {
+            return 0;
+        }
+        let cars = self.nearest_drivers(near, now).take_while(|(_, away)| away.bounds().lower_m <= radius_m);
+        cars.filter(|(car, _)| !car.is_free()).count()
     }
 
     /// Offers evicted for others since the start.
@@ -411,13 +423,17 @@ impl OfferBook {
     ) -> Result<bool, Full> {
         self.expire(now);
         let cell = booked.cell();
+        if booked.offer.body().is_marked() {
+            self.marked_until = self.marked_until.max(booked.expires());
+        }
         // The usual case: a refresh that changes nothing but times.
         let mut is_refresh = false;
         if let Some(before) = O::booked(self, entry) {
             is_refresh =
                 before.cell() == cell && before.level.is_credentialed() == booked.level.is_credentialed();
             let (old, new) = (before.offer.body(), booked.offer.body());
-            if old.slot() == new.slot() {
+            // Turns begin again when a car has dropped off its passenger.
+            if old.slot() == new.slot() && old.is_marked() == new.is_marked() {
                 booked.since = before.since;
                 booked.repeats = old.shown_head() == new.shown_head();
             }

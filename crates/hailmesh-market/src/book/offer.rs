@@ -6,6 +6,7 @@ use hailmesh_wire::{Body, DriverOffer, RiderOffer, ShiftCert, Signed, Verified};
 use super::entries::{EntryId, Posted};
 use super::index::IndexEntry;
 use super::{OfferBook, Rank, SideIndex};
+use crate::matching::{TimeExtension, free_at};
 use crate::trust::certificates::Level;
 
 /// What both kinds of offer have in common (P4.2, P4.3).
@@ -31,6 +32,10 @@ pub trait Offer: Body + Sized + 'static {
     fn cert_id(&self) -> Option<StatementId>;
     /// Proof of work (P16.6).
     fn pow(&self) -> Option<&[u8; 8]>;
+    /// Whether this is the marked offer of a car with a passenger (P34.4).
+    fn is_marked(&self) -> bool {
+        false
+    }
 
     #[doc(hidden)]
     fn side(book: &OfferBook) -> &SideIndex;
@@ -84,6 +89,10 @@ macro_rules! offer {
                 self.pow.as_ref()
             }
 
+            fn is_marked(&self) -> bool {
+                Self::SIDE == Role::Driver && TimeExtension::FreeIn.read(&self.ext).is_some()
+            }
+
             fn side(book: &OfferBook) -> &SideIndex {
                 &book.$of_side
             }
@@ -131,6 +140,17 @@ pub struct Booked<O> {
 pub type BookedDriver = Booked<DriverOffer>;
 /// A rider's offer in the book.
 pub type BookedRider = Booked<RiderOffer>;
+
+impl BookedDriver {
+    /// When the car drops off its passenger, if it has one.
+    pub(crate) fn free_at(&self) -> Option<Timestamp> {
+        free_at(self.offer.body())
+    }
+
+    pub(crate) fn is_free(&self) -> bool {
+        self.free_at().is_none()
+    }
+}
 
 impl<O: Offer> Booked<O> {
     /// The author's key.

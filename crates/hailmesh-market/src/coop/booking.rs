@@ -24,12 +24,12 @@ impl Shared {
         next.is_some_and(|one| end > one.from || end + self.drive(place, one.pickup.0) > one.pickup_at)
     }
 
-    /// Whether a car that is here would miss a promise by the ride of this REQUEST.
-    pub(crate) fn is_reserved_against(&self, here: Cell, request: &Request) -> bool {
+    /// Whether a car that is free here at that time would miss a promise by the ride of this REQUEST.
+    pub(crate) fn is_reserved_against(&self, here: Cell, free_at: Timestamp, request: &Request) -> bool {
         if self.coop.promised_times.is_empty() || self.promise_of(request).is_some() {
             return false;
         }
-        let there = self.now + self.drive(here, request.pickup_cell);
+        let there = free_at + self.drive(here, request.pickup_cell);
         let start = desk_pickup_at(request).map_or(there, |at| at.max(there));
         self.runs_into_promise(
             start + BOARDING_TIME + request.ride_time,

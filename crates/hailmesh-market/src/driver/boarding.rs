@@ -54,6 +54,7 @@ impl Driver {
         let unconfirmed =
             begun.filter(|slot| shared.agreements.get(slot).is_some_and(Agreement::runs_on_word));
         let slot = unconfirmed.map_or_else(|| shared.firm_slot(ride, &phases), Ok)?;
+        self.end_ride_on_board(shared)?;
         if let Some(secret) = read_boarding_secret(&text) {
             return if self.boarded(shared, slot, secret, shared.now) {
                 Ok(Response::Ride(ride))
@@ -123,7 +124,7 @@ impl Driver {
 
     /// A frame has come. If it is of a rider whose node did not answer the last code, that code goes again.
     pub(crate) fn resume_code(&mut self, shared: &mut Shared, sender: Option<PeerKey>) {
-        let slot = self.slot_ref(self.lane.slot);
+        let slot = self.slot_ref(self.chain.lane.slot);
         let is_asking = self
             .asking
             .as_ref()
@@ -193,7 +194,7 @@ impl Driver {
 
     /// P8.21: a rider who has confirmed the boarding sends the secret with its STATUS.
     pub(crate) fn take_secret(&mut self, shared: &mut Shared, status: &Responder) {
-        let slot = self.slot_ref(self.lane.slot);
+        let slot = self.slot_ref(self.chain.lane.slot);
         if let Some(secret) = secret_in(status)
             && shared.agreements.get(&slot).is_some_and(Agreement::runs_on_word)
         {
@@ -238,6 +239,10 @@ impl Driver {
         shared.sign_and_send(slot, body, [kept].into_iter().chain(progress));
         shared.timers.clear(Timer::EnRoute(slot));
         self.confirm_boarding(shared, slot);
+        self.drop_off = None;
+        // The offer of the free car may not have been withdrawn yet.
+        self.withdraw(shared);
+        self.follow_drop_off(shared);
         self.expect_end(shared, slot);
         shared.set_ride(ride, RideState::InProgress, None);
         true

@@ -37,6 +37,11 @@ impl Driver {
     pub(super) fn drives_to(&self, shared: &Shared, request: &Request) -> Option<Drives> {
         let (here, published) = (self.place()?, self.cell()?);
         let from = |spot| shared.drive_to_pickup(spot, request);
+        if self.chain.on_board.is_some() {
+            let wait =
+                self.busy_time(shared.now).saturating_add(from(Spot::Cell(self.offered_drop_off()?.cell)));
+            return Some(Drives { agreed: wait, told: wait });
+        }
         // P6.20: without a user who decides, no answer follows from the exact place.
         let exact = self.decides().then(|| from(Spot::Point(here)));
         let told = if !self.tells_drive() {
@@ -68,7 +73,7 @@ impl Driver {
             issued: shared.now,
             about: request.id(),
             reason: RejectReason::TooFar,
-            slot: Some(self.lane.slot),
+            slot: Some(self.chain.lane.slot),
             retry: Duration::ZERO,
             ext: TimeExtension::Drive
                 .append(Extensions::NONE, self.tells_drive().then(|| priority::rounded(drive))),

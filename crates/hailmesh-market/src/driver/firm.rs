@@ -29,7 +29,7 @@ impl Agreement {
 impl Driver {
     /// P6.10: the rider has not confirmed in time.
     pub(super) fn on_hold_ended(&mut self, shared: &mut Shared, slot: SlotRef) {
-        if self.slot_ref(self.lane.slot) == slot {
+        if self.slot_ref(self.chain.lane.slot) == slot {
             self.apply(shared, &mut Responder::none(), slot.key, DriverEvent::HoldEnded);
         }
     }
@@ -52,9 +52,9 @@ impl Driver {
                 && body.prev.check_rider(body.slot).is_ok()
         });
         let ours = slot.filter(|_| one.is_some_and(|one| one.counterparty() == rider));
-        let Some(lane) = self.lane_of(&key) else { return to.refuse(RejectReason::Unknown) };
+        let Some(chain) = self.chain_of(&key) else { return to.refuse(RejectReason::Unknown) };
         let event = DriverEvent::Confirm { confirm: confirm.id(), accept: body.accept_id, rider, sound };
-        let step = lane.transition(event);
+        let step = chain.transition(event);
         let witnessed = shared.witness.observe_confirm(shared.now, confirm, ours.is_some());
         shared.accuse(witnessed);
         if let Some(slot) = ours {
@@ -70,7 +70,7 @@ impl Driver {
             }
         }
         self.carry_out(shared, to, key, &step.sends);
-        if self.is_firm() {
+        if self.is_taken() {
             self.refuse_pending(shared);
         }
     }
@@ -152,7 +152,7 @@ impl Driver {
 
     /// P8.22: ends a ride that has outlasted its rider's RELEASE, once it is billed or its boarding is denied.
     pub(crate) fn apply_deferred_release(&mut self, shared: &mut Shared) {
-        let slot = self.slot_ref(self.lane.slot);
+        let slot = self.current_slot();
         let one = shared.agreements.get(&slot).filter(|one| one.is_firm() && !one.defers_release());
         if let Some(release) = one.and_then(Agreement::cancellation) {
             let accept = release.body().accept_id;

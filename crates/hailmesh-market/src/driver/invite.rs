@@ -57,7 +57,7 @@ impl Driver {
             return shared.timers.set(Timer::Invite, later);
         }
         self.look_for_shortage(shared);
-        let slot = self.lane.slot;
+        let slot = self.chain.lane.slot;
         self.requests.invites.retain(|invite| invite.until > now || invite.slot == slot);
         let is_open = |invite: &&OpenInvite| invite.until > now && invite.slot == slot;
         let open = self.requests.invites.iter().filter(is_open).count();
@@ -131,11 +131,11 @@ impl Driver {
         if self.requests.invites.len() >= INVITED_MAX {
             self.requests.invites.remove(0);
         }
-        self.requests.invites.push(OpenInvite { rider, attempt, slot: self.lane.slot, until });
+        self.requests.invites.push(OpenInvite { rider, attempt, slot: self.chain.lane.slot, until });
     }
 
     fn was_invited(&self, rider: &PublicKey, attempt: u16) -> bool {
-        let slot = self.lane.slot;
+        let slot = self.chain.lane.slot;
         self.requests
             .invites
             .iter()
@@ -183,7 +183,7 @@ impl Driver {
         let rider_offer = booked.offer.body();
         let (Some(terms), Some(cell)) = (rider_offer.live.as_ref(), self.cell()) else { return };
         let Some(own) = self.offer_to_show(shared, cell) else { return };
-        let slot = self.lane.slot;
+        let slot = self.chain.lane.slot;
         let body = Invite {
             to: *rider,
             issued: shared.now,
@@ -207,7 +207,10 @@ impl Driver {
         let lasts = shared.now + INVITE_TTL;
         let out = self.offer.history.last().filter(|own| {
             let body = own.body();
-            self.offer.live && body.slot == self.lane.slot && body.cell == cell && body.expires() > lasts
+            self.offer.live
+                && body.slot == self.chain.lane.slot
+                && body.cell == cell
+                && body.expires() > lasts
         });
         if let Some(out) = out {
             return Some(out.clone());

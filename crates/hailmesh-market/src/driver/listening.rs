@@ -97,7 +97,7 @@ impl Driver {
         }
         // An offer that is still out is withdrawn first.
         let Some(until) = self.ride_ends.map(|ends| ends - ahead) else { return };
-        if self.is_free() || self.offer.live || self.away || until < shared.now + ABSENCE_MIN {
+        if self.can_accept() || self.offer.live || self.away || until < shared.now + ABSENCE_MIN {
             return;
         }
         self.away = true;

@@ -12,6 +12,7 @@ use crate::codes::Notice;
 use crate::command::Completion;
 use crate::exchange::Responder;
 use crate::handshake::DriverEvent;
+use crate::journal::SlotRef;
 use crate::matching::estimate::is_understated;
 use crate::ride::Agreement;
 use crate::ride::ending::EndingTerms;
@@ -29,9 +30,13 @@ const END_AFTER_BOARDING_MAX: Duration = Duration::from_secs(30);
 const LOW_FARE_QUARTERS: u64 = 3;
 
 impl Driver {
-    /// Checks newly opened places. Returns whether that has ended the ride.
+    /// Checks newly opened places. Returns whether that has ended a ride.
     pub(crate) fn end_if_misstated(&mut self, shared: &mut Shared) -> bool {
-        let slot = self.slot_ref(self.lane.slot);
+        let slots = [self.slot_on_board(), Some(self.slot_ref(self.chain.lane.slot))];
+        slots.into_iter().flatten().any(|slot| self.end_slot_if_misstated(shared, slot))
+    }
+
+    fn end_slot_if_misstated(&mut self, shared: &mut Shared, slot: SlotRef) -> bool {
         let Some(one) = shared.agreements.get_mut(&slot).filter(|one| one.is_firm()) else { return false };
         // A change has figures of its own, and they were checked.
         if !std::mem::take(&mut one.has_new_place) || one.change_id().is_some() {

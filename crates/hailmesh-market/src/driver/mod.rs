@@ -5,6 +5,7 @@
 //! * `drives`: how far a pickup is, for the user and for an asking rider.
 //! * `transition`: signs, stores and sends what the handshake's table asks for.
 //! * `ride`, `boarding`: the user's commands on the way; `misstated`: a ride that is not the requested one.
+//! * `next_ride`: what it offers with a passenger on board.
 //! * `shift_key`: the key it signs with. `listening`: when it stops listening to offers.
 //! * `repositioning`: where a free car would be of more use; `rule`: asks a rule of the user's own.
 //! * `abuse_limits`, `hold_budget`: rate limits, and riders that hold the car without riding.
@@ -17,6 +18,7 @@ mod hold_budget;
 mod invite;
 mod listening;
 mod misstated;
+mod next_ride;
 mod offer;
 mod own_offers;
 mod pending;
@@ -37,7 +39,7 @@ use hailmesh_wire::{Counter, Request, Verified};
 use crate::action::{Action, Response};
 use crate::codes::Refusal;
 use crate::command::DriverProfile;
-use crate::handshake::{DriverLane, LaneState};
+use crate::handshake::{DriverChain, LaneState};
 use crate::input::InboundId;
 use crate::journal::{RideId, SlotRef};
 use crate::limits::Limits;
@@ -50,6 +52,7 @@ use crate::view::Wanted;
 use abuse_limits::AbuseLimits;
 use boarding::PendingBoardAsk;
 pub(crate) use boarding::boarding_refused;
+use next_ride::DropOff;
 use offer::OwnOffer;
 use queue::Queued;
 use shift_key::Shift;
@@ -63,9 +66,9 @@ pub(crate) struct Driver {
     abuse: AbuseLimits,
     /// The goal of the last advice to reposition, and when it was given.
     advised: Option<(Cell, Timestamp)>,
-    pub(crate) lane: DriverLane,
-    /// Lanes of earlier shift keys, which sign nothing new.
-    retired: BTreeMap<PublicKey, DriverLane>,
+    pub(crate) chain: DriverChain,
+    /// Chains of earlier shift keys, which sign nothing new.
+    retired: BTreeMap<PublicKey, DriverChain>,
     profile: Option<DriverProfile>,
     pub(crate) online: bool,
     /// Whether the node may be stopped without notice (P5.19).
@@ -80,8 +83,8 @@ pub(crate) struct Driver {
     asking: Option<PendingBoardAsk>,
     /// When the ride under way is expected to end.
     ride_ends: Option<Timestamp>,
-    /// Until then a passenger that has ended its ride may still be in the car.
-    occupied_until: Timestamp,
+    /// Where and when the latest passenger gets out, if a next ride depends on that.
+    drop_off: Option<DropOff>,
     /// Whether the driver has stopped listening to offers, because it is busy.
     pub(crate) away: bool,
     /// Until when the driver does not listen to other cars, because many are free.
@@ -138,7 +141,7 @@ impl Driver {
             requests: Requests::default(),
             abuse: AbuseLimits::new(limits, hash_key),
             advised: None,
-            lane: DriverLane::default(),
+            chain: DriverChain::default(),
             retired: BTreeMap::new(),
             profile: None,
             online: false,
@@ -149,46 +152,64 @@ impl Driver {
             open_since: Timestamp::MIN,
             asking: None,
             ride_ends: None,
-            occupied_until: Timestamp::MIN,
+            drop_off: None,
             away: false,
             crowded_until: Timestamp::MIN,
             compared: None,
         }
     }
 
-    /// The lane that a statement to `key` belongs to.
-    fn lane_of(&mut self, key: &PublicKey) -> Option<&mut DriverLane> {
-        if self.shift.key == *key { Some(&mut self.lane) } else { self.retired.get_mut(key) }
+    /// The chain that a statement to `key` belongs to.
+    fn chain_of(&mut self, key: &PublicKey) -> Option<&mut DriverChain> {
+        if self.shift.key == *key { Some(&mut self.chain) } else { self.retired.get_mut(key) }
     }
 
     const fn slot_ref(&self, slot: u64) -> SlotRef {
         SlotRef { key: self.shift.key, lane: 0, slot }
     }
 
-    pub(crate) const fn is_free(&self) -> bool {
-        matches!(self.lane.state, LaneState::Free)
+    /// The slot of the ride that the car serves first.
+    fn current_slot(&self) -> SlotRef {
+        self.slot_ref(self.chain.current().slot)
     }
 
-    const fn is_firm(&self) -> bool {
-        matches!(self.lane.state, LaneState::Firm { .. })
+    /// Whether no slot is live.
+    pub(crate) fn is_free(&self) -> bool {
+        self.chain.current().state == LaneState::Free
+    }
+
+    const fn is_held(&self) -> bool {
+        matches!(self.chain.lane.state, LaneState::Held(_))
+    }
+
+    /// Whether the car is firm with a rider whose boarding is not proven yet.
+    const fn is_promised(&self) -> bool {
+        matches!(self.chain.lane.state, LaneState::Firm { .. })
+    }
+
+    /// Whether the car's rides leave it nothing to offer.
+    fn is_taken(&self) -> bool {
+        self.is_promised() || self.chain.on_board.is_some() && self.offered_drop_off().is_none()
+    }
+
+    /// Whether a REQUEST can get an ACCEPT now.
+    fn can_accept(&self) -> bool {
+        !self.is_held() && !self.is_taken()
     }
 
     /// The time before which the driver offers and accepts nothing.
     fn quiet_until(&self, shared: &Shared) -> Timestamp {
-        shared.quiet_until.max(self.occupied_until)
+        shared.quiet_until.max(shared.occupied_until)
     }
 
     /// The cell that is published.
     pub(crate) fn cell(&self) -> Option<Cell> {
-        self.position.as_ref().and_then(PublishedPosition::cell)
+        self.offered_drop_off().map(|drop_off| drop_off.cell).or_else(|| self.position.as_ref()?.cell())
     }
 
-    /// Whether the car is where its driver lives.
+    /// Whether the car is where its driver lives. With a passenger, its place must change no answer.
     fn is_home(&self, shared: &Shared) -> bool {
-        shared
-            .config
-            .home
-            .is_some_and(|home| self.place().is_some_and(|at| Cell::at(at, home.resolution()) == home))
+        self.chain.on_board.is_none() && shared.is_at_home(self.place())
     }
 
     pub(crate) const fn profile(&self) -> Option<&DriverProfile> {
@@ -271,6 +292,7 @@ impl Driver {
         match timer {
             Timer::Hold(slot) => self.on_hold_ended(shared, slot),
             Timer::Cosign(slot) => self.on_cosign_overdue(shared, slot),
+            Timer::EnRoute(slot) if Some(slot) == self.slot_on_board() => self.follow_drop_off(shared),
             Timer::EnRoute(slot) => self.on_en_route_due(shared, slot),
             Timer::Code => self.send_code(shared),
             Timer::Collect => self.serve_requests(shared),

@@ -95,7 +95,7 @@ impl Driver {
             self.position.iter_mut().for_each(PublishedPosition::forget_drop_off);
         }
         self.online = true;
-        self.occupied_until = Timestamp::MIN;
+        shared.occupied_until = Timestamp::MIN;
         if let Some(point) = exact {
             self.on_move(shared, point);
         }
@@ -140,7 +140,15 @@ impl Driver {
         position.hide_in(shared.hidden_cells());
         let changed = position.update(shared.now, point).is_some();
         shared.timers.set_or_clear(Timer::Position, position.next_deadline());
+        self.follow_drop_off(shared);
         if changed {
+            self.on_cell_changed(shared);
+        }
+    }
+
+    /// The car is in another cell. The times of marked offers must not show that.
+    fn on_cell_changed(&self, shared: &mut Shared) {
+        if self.offered_drop_off().is_none() {
             self.listen(shared);
             self.offer_changed(shared);
         }
@@ -151,8 +159,7 @@ impl Driver {
         let changed = position.tick(shared.now).is_some();
         shared.timers.set_or_clear(Timer::Position, position.next_deadline());
         if changed {
-            self.listen(shared);
-            self.offer_changed(shared);
+            self.on_cell_changed(shared);
         }
     }
 
@@ -200,15 +207,26 @@ impl Driver {
         if self.shift.lacks_credential(shared) || shared.now >= self.shift.until {
             shared.timers.set_by(Timer::Rotate, shared.now);
         }
+        if self.is_promised() {
+            return shared.share_position();
+        }
         if !after_ride {
             self.requests.serve_next_soon(shared);
             self.offer_changed(shared);
             return shared.timers.set_by(Timer::Invite, shared.now);
         }
+        self.ride_ends = None;
+        self.reopen(shared);
+    }
+
+    /// The car can take a ride again, now or after its drop-off. Riders ask it in their turns (P5.17).
+    pub(super) fn reopen(&mut self, shared: &mut Shared) {
         self.listen_again(shared);
+        if self.drop_off.is_some() {
+            self.listen(shared);
+        }
         self.free_since = shared.now;
         self.requests.contested_since = Some(shared.now);
-        self.ride_ends = None;
         if self.online && shared.halted.is_none() {
             let delay = shared.jitter(shared.config.timers.offer_freed);
             shared.timers.set_by(Timer::Publish, shared.now + delay);
@@ -226,7 +244,8 @@ impl Driver {
         } else {
             shared.refresh_after()
         };
-        let Some(cell) = self.cell().filter(|_| !self.is_firm() && self.online && shared.halted.is_none())
+        self.follow_drop_off(shared);
+        let Some(cell) = self.cell().filter(|_| !self.is_taken() && self.online && shared.halted.is_none())
         else {
             return;
         };
@@ -247,7 +266,7 @@ impl Driver {
         // A car that is held before its offer is out publishes nothing, unless the hold takes long
         // (P6.21).
         let told_by = self.free_since + HELD_PUBLISH_DELAY;
-        if !self.is_free() && (self.offer.drafted || !self.offer.live) && now < told_by {
+        if self.is_held() && (self.offer.drafted || !self.offer.live) && now < told_by {
             return shared.timers.set(Timer::Publish, told_by);
         }
         let Some(offer) = self.current_offer(shared, cell) else {
@@ -271,7 +290,8 @@ impl Driver {
         }
         let drafted = self.offer.drafted && shared.now < self.free_since + OFFER_INTERVAL_MIN;
         let draft = self.offer.history.last().filter(|_| drafted);
-        if let Some(draft) = draft.filter(|own| own.body().slot == self.lane.slot && own.body().cell == cell)
+        if let Some(draft) =
+            draft.filter(|own| own.body().slot == self.chain.lane.slot && own.body().cell == cell)
         {
             return Some(draft.clone());
         }
@@ -288,7 +308,7 @@ impl Driver {
     }
 
     pub(super) fn withdraw_due(&mut self, shared: &mut Shared) {
-        if self.is_firm() {
+        if self.is_taken() {
             self.withdraw(shared);
             self.leave_if_busy(shared);
         }
@@ -311,12 +331,8 @@ impl Driver {
         let seq = self.offer.next_seq(shared, self.shift.key);
         let profile = self.profile.as_ref()?;
         // While held, still the held slot; once firm, the one after (P4.2).
-        let slot = self.lane.slot + u64::from(self.is_firm());
-        let head = match slot.checked_sub(1) {
-            None => None,
-            Some(before) if before == self.lane.slot => self.lane.held().map(|held| held.accept),
-            Some(before) => self.lane.past.get(&before).map(|past| past.held.accept),
-        };
+        let slot = self.chain.lane.slot + u64::from(self.is_promised());
+        let head = slot.checked_sub(1).and_then(|before| Some(self.chain.binding(before)?.accept));
         if head.is_none() && slot > 0 {
             return None;
         }
@@ -330,6 +346,8 @@ impl Driver {
         let far_limit = Some(shared.pickup_limit()).filter(|limit| *limit > DEFAULT_PICKUP_MAX);
         let ext = TimeExtension::PickupLimit.append(ext, far_limit);
         let ext = if self.tells_drive() { with_drive_mark(ext) } else { ext };
+        let busy_time = self.busy_time(shared.now);
+        let ext = TimeExtension::FreeIn.append(ext, self.offered_drop_off().map(|_| busy_time));
         let ttl = shared.config.timers.offer_ttl;
         let mut body = DriverOffer {
             seq,
@@ -341,7 +359,10 @@ impl Driver {
                 class: profile.class,
                 seats: profile.seats,
                 features: profile.features,
-                tariff: self.ruled_tariff(shared, profile).with_fees_in(step),
+                tariff: self
+                    .ruled_tariff(shared, profile)
+                    .with_fees_in(step)
+                    .with_longer_cancel_free(busy_time),
                 accept_mode: profile.accept_mode,
             }),
             addrs: if live { shared.addresses.clone() } else { Vec::new() },

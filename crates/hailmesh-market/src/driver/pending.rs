@@ -12,7 +12,7 @@ use crate::exchange::frames::Rejection;
 use crate::exchange::{About, Responder};
 use crate::handshake::{DriverEvent, Guard};
 use crate::journal::RideId;
-use crate::matching::{DECISION_PERIOD, is_probe};
+use crate::matching::{DECISION_PERIOD, is_probe, rounded_up};
 use crate::output::Event;
 use crate::shared::Shared;
 use crate::timers::Timer;
@@ -120,7 +120,9 @@ impl Driver {
             request_id: request.id(),
             n: u8::try_from(self.requests.counters_to(&rider) + 1).unwrap_or(3).min(3),
             fare,
-            eta: shared.eta(cell, request.body().pickup_cell),
+            eta: rounded_up(
+                self.busy_time(now).saturating_add(shared.drive(cell, request.body().pickup_cell)),
+            ),
             valid: COUNTER_TTL,
             ext: Extensions::NONE,
         };
@@ -145,7 +147,7 @@ impl Driver {
         request: &Verified<Request>,
         reason: RejectReason,
     ) {
-        let (rider, about, slot) = (*request.signer(), request.id(), Some(self.lane.slot));
+        let (rider, about, slot) = (*request.signer(), request.id(), Some(self.chain.lane.slot));
         let refusal = Rejection { to: rider, about, reason, slot, retry: Duration::ZERO };
         shared.reject(to, &self.shift.signer, &refusal);
     }
@@ -196,8 +198,12 @@ impl Driver {
         if !shared.rides.contains_key(&ride) {
             return Err(Refusal::UnknownRide { ride });
         }
-        if !self.is_free() {
-            let live = shared.agreements.values().find(|one| one.ended.is_none()).map(|one| one.bound.ride);
+        if !self.can_accept() {
+            let live = shared
+                .agreements
+                .get(&self.slot_ref(self.chain.lane.slot))
+                .or(shared.agreements.get(&self.current_slot()))
+                .map(|one| one.bound.ride);
             // A second `accept` changes nothing.
             if live == Some(ride) {
                 return Ok(Response::Ride(ride));
@@ -290,7 +296,7 @@ impl Driver {
             };
             to.signer = Some(rider);
             let busy = Err(Guard::Refuse(RejectReason::Busy));
-            match if self.is_free() { self.plan(shared, &request) } else { busy } {
+            match if self.can_accept() { self.plan(shared, &request) } else { busy } {
                 Ok(plan) => self.agree_or_ask(shared, &mut to, request, plan),
                 Err(guard) => {
                     let event = DriverEvent::Request { request: id, rider, guard, accept: id };

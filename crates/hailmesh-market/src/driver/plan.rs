@@ -117,7 +117,7 @@ impl Driver {
             return refuse(RejectReason::Busy);
         }
         let Some(here) = self.cell() else { return Ok(()) };
-        if shared.is_reserved_against(here, body) {
+        if shared.is_reserved_against(here, shared.now + self.busy_time(shared.now), body) {
             return refuse(RejectReason::Policy);
         }
         Ok(())
@@ -146,8 +146,11 @@ impl Driver {
             .history
             .honoured(&body.offer_id, shared.now, &*shared.signatures)
             .map_err(Guard::Refuse)?;
-        if body.driver_slot > self.lane.slot {
+        if body.driver_slot > self.chain.lane.slot {
             return refuse(RejectReason::SlotAhead);
+        }
+        if !self.is_disclosed_by(offer.body()) {
+            return refuse(RejectReason::Busy);
         }
         let Some(terms) = offer.body().live.clone() else { return refuse(RejectReason::Unknown) };
         Ok((offer, terms))

@@ -102,7 +102,7 @@ impl Driver {
     /// Shows or accepts the first REQUEST, if the driver is free and no better one can be on its way.
     pub(super) fn serve_next(&mut self, shared: &mut Shared) {
         let now = shared.now;
-        while self.is_free() && self.requests.pending.is_empty() {
+        while self.can_accept() && self.requests.pending.is_empty() {
             let is_stale = |one: &mut Queued| now > one.until - one.part_of_ttl(SHOWN_TTL_PERCENT_MIN);
             for stale in self.requests.queue.extract_if(.., is_stale).collect::<Vec<_>>() {
                 self.requests.contested_since = Some(now);
@@ -161,7 +161,7 @@ impl Driver {
             to: *one.request.signer(),
             about: one.request.id(),
             reason: RejectReason::Busy,
-            slot: Some(self.lane.slot),
+            slot: Some(self.chain.lane.slot),
             retry: retry.max(RETRY_MIN),
         };
         shared.reject(to, &self.shift.signer, &refusal);

@@ -53,12 +53,15 @@ impl Driver {
         let (key, rider, id) = (request.body().to, *request.signer(), request.id());
         let refused = |guard| DriverEvent::Request { request: id, rider, guard, accept: id };
         if self.is_held_for(shared, &request) {
-            return shared.send_last(to, self.slot_ref(self.lane.slot), Kind::Accept);
+            return shared.send_last(to, self.slot_ref(self.chain.lane.slot), Kind::Accept);
         }
         // The driver is bound, or knows this REQUEST: the table has the answer without any check.
-        let known = !self.is_free() || self.lane.past.values().any(|past| past.held.request == id);
+        let mut bindings =
+            self.chain.lane.past.values().map(|past| &past.held).chain(self.chain.current().held());
+        let known = !self.can_accept() || bindings.any(|held| held.request == id);
         if self.shift.key != key || known {
-            return self.apply(shared, to, key, refused(Guard::Refuse(RejectReason::Unknown)));
+            let reason = if self.shift.key == key { RejectReason::Busy } else { RejectReason::Unknown };
+            return self.apply(shared, to, key, refused(Guard::Refuse(reason)));
         }
         if self.requests.pending.values().any(|pending| pending.request.id() == id) {
             let ms = request.body().ttl.as_millis();
@@ -78,7 +81,7 @@ impl Driver {
             None => {
                 let from = || shared.origin(to.peer);
                 if let Some(until) = self.abuse.hold_budget.refused_until(shared.now, from, to.peer) {
-                    let (slot, retry) = (Some(self.lane.slot), Duration::between(shared.now, until));
+                    let (slot, retry) = (Some(self.chain.lane.slot), Duration::between(shared.now, until));
                     let refusal = Rejection { to: rider, about: id, reason: RejectReason::Rate, slot, retry };
                     return shared.reject(to, &self.shift.signer, &refusal);
                 }
@@ -103,10 +106,7 @@ impl Driver {
             let Request { to, attempt, rider_slot, .. } = *request.body();
             (*request.signer(), to, attempt, rider_slot)
         };
-        let held = shared
-            .agreements
-            .get(&self.slot_ref(self.lane.slot))
-            .filter(|_| !self.is_free() && !self.is_firm());
+        let held = shared.agreements.get(&self.slot_ref(self.chain.lane.slot)).filter(|_| self.is_held());
         held.is_some_and(|one| search_of(&one.request) == search_of(request))
     }
 
@@ -160,7 +160,7 @@ impl Driver {
         };
         let (rider, id, now) = (*request.signer(), request.id(), shared.now);
         let event = DriverEvent::Request { request: id, rider, guard: Guard::Pass, accept: accept.id() };
-        let step = self.lane.transition(event);
+        let step = self.chain.transition(event);
         let [DriverWrite::Bind { slot, .. }] = step.writes.as_slice() else { return };
         let slot = self.slot_ref(*slot);
         let ride = self.requests.ride_for_request(shared, &id);
@@ -207,7 +207,7 @@ impl Driver {
         plan: &Plan,
     ) -> Option<(Verified<Accept>, Opening)> {
         let salt = shared.random();
-        let slot = self.lane.slot;
+        let slot = self.chain.lane.slot;
         let prev = self.prev(shared, slot)?;
         let terms = plan.offer.body().live.as_ref()?;
         let vehicle = shared.vehicle_to_show(&self.profile.as_ref()?.vehicle).to_opening(salt);
@@ -249,9 +249,12 @@ impl Driver {
             let lost = Prev { outcome: Outcome::KeyReplaced, ..Prev::FIRST };
             return Some(if self.shift.replaces_lost { lost } else { Prev::FIRST });
         };
-        let past = self.lane.past.get(&before)?;
+        let accept_id = Some(self.chain.binding(before)?.accept);
+        // P34.1: a slot that is still live has been boarded.
+        let past = self.chain.lane.past.get(&before);
+        let outcome = past.map_or(Outcome::CompletedUnilateral, |past| past.outcome);
         let one = shared.agreements.get(&self.slot_ref(before));
-        let proof = match (past.outcome, past.proof) {
+        let proof = match (outcome, past.and_then(|past| past.proof)) {
             (Outcome::CompletedUnilateral, _) => Some(one?.boarding_secret()?.to_vec()),
             (_, Some(id)) => {
                 let stored = one?.statements.iter().find(|stored| stored.id == id)?;
@@ -259,6 +262,6 @@ impl Driver {
             }
             (_, None) => None,
         };
-        Some(Prev { outcome: past.outcome, accept_id: Some(past.held.accept), proof })
+        Some(Prev { outcome, accept_id, proof })
     }
 }

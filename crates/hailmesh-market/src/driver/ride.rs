@@ -7,6 +7,7 @@ use hailmesh_wire::{
 };
 
 use super::Driver;
+use super::next_ride::tell_if_late;
 use crate::action::Response;
 use crate::codes::{Notice, Refusal};
 use crate::command::Completion;
@@ -26,6 +27,8 @@ const ROUTE_TIMEOUT: Duration = Duration::from_secs(2);
 /// How often a hidden car compares its drive with what its rider counts down, and how far the two may differ.
 const ETA_CHECK_INTERVAL: Duration = Duration::from_secs(10);
 const ETA_ERROR_MAX_MS: u32 = 20_000;
+/// How often a next rider hears EN_ROUTE at least. A countdown stops after three minutes without one (P8.10).
+const ETA_REFRESH_INTERVAL: Duration = Duration::from_secs(120);
 /// Longest ride that a COMPLETE states without figures of the user.
 const RIDE_MAX: Duration = Duration::from_secs(12 * 3_600);
 /// A car within this distance of its destination may have arrived.
@@ -57,7 +60,9 @@ impl Driver {
         };
         let now = shared.now;
         let told = one.eta.unwrap_or_default();
-        let drive = || shared.drive_from_fix(one).unwrap_or(told);
+        let drive =
+            || self.wait_behind_passenger(shared, one).or_else(|| shared.drive_from_fix(one)).unwrap_or(told);
+        let is_next_ride = one.is_next_ride();
         let eta = if one.phase == RideState::Firm {
             let may_wait = one.firm_at.is_some_and(|at| now < at + ROUTE_TIMEOUT);
             if may_wait && shared.unless_guessed(drive).is_none() {
@@ -67,12 +72,16 @@ impl Driver {
         } else {
             let counted = told.saturating_sub(Duration::between(one.en_route_at.unwrap_or(now), now));
             let is_hidden = self.place().is_some_and(|here| !shared.is_shown(one, here));
+            let is_due = is_next_ride && one.en_route_at.is_some_and(|at| now >= at + ETA_REFRESH_INTERVAL);
             is_hidden
                 .then(drive)
-                .filter(|drive| drive.as_millis().abs_diff(counted.as_millis()) >= ETA_ERROR_MAX_MS)
+                .filter(|drive| is_due || drive.as_millis().abs_diff(counted.as_millis()) >= ETA_ERROR_MAX_MS)
         };
+        if let Some(wait) = shared.unless_guessed(|| is_next_ride.then(drive)).flatten() {
+            tell_if_late(shared, slot, wait);
+        }
         eta.into_iter().for_each(|eta| say_en_route(shared, slot, eta));
-        if !shared.hidden_cells().is_empty() {
+        if is_next_ride || !shared.hidden_cells().is_empty() {
             shared.timers.set(Timer::EnRoute(slot), now + ETA_CHECK_INTERVAL);
         }
     }
@@ -80,11 +89,14 @@ impl Driver {
     /// P8.3: at the pickup.
     pub(super) fn arrive(&mut self, shared: &mut Shared, ride: RideId) -> Result<Response, Refusal> {
         let slot = shared.firm_slot(ride, &[RideState::Firm, RideState::EnRoute])?;
+        self.end_ride_on_board(shared)?;
         let one = shared.agreements.get(&slot).ok_or(Refusal::UnknownRide { ride })?;
         let pickup = one.pickup().map(|pickup| pickup.point);
         let pickup_cell = one.request.body().pickup_cell;
         let (to, agreement_id) = (one.counterparty(), one.bound.agreement);
-        self.move_with_ride(shared, one.firm_at, pickup);
+        // A car without positions of its own was put at the last destination, after this ride was agreed.
+        let was_put = shared.ride_before(one).is_some_and(|before| before.destination() == self.place());
+        self.move_with_ride(shared, if was_put { Some(shared.now) } else { one.firm_at }, pickup);
         let cell = self.place().or(pickup).map_or(pickup_cell, |point| Cell::at(point, Resolution::PICKUP));
         if let Some(one) = shared.agreements.get_mut(&slot) {
             one.arrived_at = Some(shared.now);
@@ -100,18 +112,21 @@ impl Driver {
 
     /// Checks the places and the change that the rider has newly sent (P9.8, P30.6).
     pub(crate) fn check_route(&mut self, shared: &mut Shared) {
-        let (slot, auto_accepts) = (self.slot_ref(self.lane.slot), self.profile.is_some() && !self.decides());
+        let slot = self.current_slot();
+        let auto_accepts = self.profile.is_some() && !self.decides();
         if !self.end_if_misstated(shared)
             && shared.halted.is_none()
             && shared.consider_change(slot, auto_accepts)
         {
             self.follow_change(shared);
         }
+        self.follow_drop_off(shared);
     }
 
     /// The ride under way may end at another time now.
     pub(crate) fn follow_change(&mut self, shared: &mut Shared) {
-        self.expect_end(shared, self.slot_ref(self.lane.slot));
+        self.expect_end(shared, self.current_slot());
+        self.follow_drop_off(shared);
     }
 
     /// P9.3: proposes the final fare.
@@ -222,7 +237,8 @@ impl Driver {
 
     /// P8.15: there is no way to the rider.
     pub(crate) fn leave_silent(&mut self, shared: &mut Shared, slot: SlotRef) {
-        let Some(ride) = shared.agreements.get(&slot).map(|one| one.bound.ride) else { return };
+        let waiting = shared.agreements.get(&slot).filter(|_| Some(slot) != self.slot_on_board());
+        let Some(ride) = waiting.map(|one| one.bound.ride) else { return };
         shared.tell(Notice::PickupMissing { ride: shared.name_of(ride) });
         let terms = EndingTerms { reason: EndReason::Unreachable, ..EndingTerms::default() };
         self.apply_with(shared, &mut Responder::none(), slot.key, DriverEvent::Cancel, None, terms);
@@ -312,6 +328,8 @@ fn say_en_route(shared: &mut Shared, slot: SlotRef, eta: Duration) {
     let progress = shared.enter(slot, RideState::EnRoute);
     let body = EnRoute { to, issued: now, agreement_id, eta, ext: Extensions::NONE };
     shared.sign_and_send(slot, body, progress);
-    shared.timers.clear(Timer::EnRoute(slot));
+    if !shared.agreements.get(&slot).is_some_and(Agreement::is_next_ride) {
+        shared.timers.clear(Timer::EnRoute(slot));
+    }
     shared.set_ride(ride, RideState::EnRoute, None);
 }

@@ -8,7 +8,7 @@ use hailmesh_wire::{Credential, Extensions, Replacement, Replaces, ShiftCert, Si
 
 use super::Driver;
 use crate::coop::credential::credential_of;
-use crate::handshake::{DriverLane, DriverSlot, Held};
+use crate::handshake::{DriverChain, DriverSlot, Held};
 use crate::journal::{KeyRecord, Record, SecretSeed};
 use crate::output::Event;
 use crate::ride::Agreement;
@@ -181,7 +181,7 @@ impl Shift {
     /// Whether the shift key can stay in use: it has enough life left, and its certificate has
     /// begun. If the clock was ahead at the start, no peer takes the certificate yet, and it covers
     /// nothing that is signed now (P8.9).
-    fn is_usable(&self, now: Timestamp) -> bool {
+    pub(super) fn is_usable(&self, now: Timestamp) -> bool {
         now < self.rotate_at() && self.from <= now + CLOCK_SKEW_MAX
     }
 
@@ -214,7 +214,7 @@ impl Driver {
     pub(crate) fn restore(shared: &Shared, shifts: Shifts, key: &KeyRecord, seq: u64) -> Self {
         let shift = Shift::restore(shared, shifts, key);
         let mut driver = Self::new(shift, &shared.config.limits, shared.hash_key);
-        driver.lane = lane_of_agreements(shared, &key.key);
+        driver.chain = chain_of_agreements(shared, &key.key);
         (driver.offer.seq, driver.offer.seq_limit) = (seq, seq);
         for one in shared.agreements.values().filter(|one| one.role() == Role::Driver) {
             let of = one.slot().key;
@@ -226,7 +226,7 @@ impl Driver {
                     driver.shift.credential = shown.and_then(|it| it.verify_with(&*shared.signatures).ok());
                 }
             } else {
-                driver.retired.entry(of).or_insert_with(|| lane_of_agreements(shared, &of));
+                driver.retired.entry(of).or_insert_with(|| chain_of_agreements(shared, &of));
             }
         }
         driver
@@ -300,7 +300,7 @@ impl Driver {
         shared.book.unpin(&self.shift.key);
         let mut records = if lost { shared.give_up_live() } else { Vec::new() };
         // As the agreements show it now: nothing under the old key is live any more.
-        new.retired.insert(self.shift.key, lane_of_agreements(shared, &self.shift.key));
+        new.retired.insert(self.shift.key, chain_of_agreements(shared, &self.shift.key));
         records.push(Record::Key(new.shift.record(shared.now)));
         shared.keys.former.insert(self.shift.key, Arc::clone(&self.shift.signer));
         records.extend(new.erase_former_keys(shared, lost));
@@ -344,7 +344,7 @@ impl Driver {
     /// it, the key is in use elsewhere. It signs nothing any more, and the driver continues under a
     /// new key, which admits what was live under the old.
     pub(crate) fn check_own_offer(&mut self, shared: &mut Shared, seq: u64, slot: u64) {
-        let open = self.lane.slot + u64::from(!self.is_free());
+        let open = self.chain.lane.slot + u64::from(self.chain.lane.held().is_some());
         if seq > self.offer.seq || slot > open {
             shared.notify(Event::Cloned { key: self.shift.key });
             self.replace_key(shared, true);
@@ -358,10 +358,10 @@ fn usable_credential(shared: &Shared) -> Option<&Verified<Credential>> {
     (credential.body().from..credential.body().until).contains(&shared.now).then_some(credential)
 }
 
-/// The lane of a driver key, rebuilt from its agreements.
-fn lane_of_agreements(shared: &Shared, key: &PublicKey) -> DriverLane {
+/// The chain of a driver key, rebuilt from its agreements.
+fn chain_of_agreements(shared: &Shared, key: &PublicKey) -> DriverChain {
     let of_key = shared.agreements.values().filter(|one| one.slot().key == *key);
-    DriverLane::from_journal(of_key.map(|one: &Agreement| {
+    DriverChain::from_journal(of_key.map(|one: &Agreement| {
         let bound = &one.bound;
         DriverSlot {
             slot: one.slot().slot,

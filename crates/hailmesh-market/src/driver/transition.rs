@@ -1,4 +1,4 @@
-//! Changes the state of the driver's current slot (P6): the table in `handshake` decides, and this module signs,
+//! Changes the state of the driver's slots (P6): the table in `handshake` decides, and this module signs,
 //! stores and sends what it asks for.
 
 use hailmesh_types::{Duration, Money, PublicKey, StatementId, Timestamp};
@@ -21,6 +21,8 @@ use crate::timers::Timer;
 
 /// The user is told that its node refuses an address if the refusal lasts at least this long.
 const REFUSAL_NOTICE_MIN: Duration = Duration::from_secs(60);
+/// How much of the time with another passenger on board counts against a rider who leaves the car.
+const COUNTED_OCCUPIED_TIME_MAX: Duration = Duration::from_secs(120);
 
 impl Driver {
     /// Applies an event to the lane of `key` and does what it asks for.
@@ -45,15 +47,16 @@ impl Driver {
         terms: EndingTerms,
     ) {
         // P8.19: without the secret, a claim has the outcome that needs no proof of a meeting.
-        let is_unconfirmed =
-            || shared.agreements.get(&self.slot_ref(self.lane.slot)).is_some_and(Agreement::runs_on_word);
+        let is_unconfirmed = || {
+            shared.agreements.get(&self.slot_ref(self.chain.lane.slot)).is_some_and(Agreement::runs_on_word)
+        };
         let event = if matches!(event, DriverEvent::EndAlone) && is_unconfirmed() {
             DriverEvent::NoShow
         } else {
             event
         };
-        let Some(lane) = self.lane_of(&key) else { return to.refuse(RejectReason::Unknown) };
-        let step = lane.transition(event);
+        let Some(chain) = self.chain_of(&key) else { return to.refuse(RejectReason::Unknown) };
+        let step = chain.transition(event);
         let mut records: Vec<Record> = record.into_iter().collect();
         for write in &step.writes {
             if let DriverWrite::End { slot, outcome, proof } = *write {
@@ -106,9 +109,9 @@ impl Driver {
         let Some(rider) = to.signer else { return };
         // A rider that asks now has missed the withdrawal. An offer from before a ride or from an
         // ended shift is over for good; a hold may end soon.
-        let is_over = reason == RejectReason::Busy && (self.is_firm() || !self.online);
+        let is_over = reason == RejectReason::Busy && (self.is_taken() || !self.online);
         let retry = if is_over { shared.config.timers.offer_ttl } else { Duration::ZERO };
-        let refusal = Rejection { to: rider, about, reason, slot: Some(self.lane.slot), retry };
+        let refusal = Rejection { to: rider, about, reason, slot: Some(self.chain.lane.slot), retry };
         shared.reject(to, &self.shift.signer, &refusal);
     }
 
@@ -166,7 +169,7 @@ impl Driver {
         let is_desk = desk_pickup_at(one.request.body()).is_some();
         let is_exempt = is_desk || shared.is_customer(Some(one.peer()));
         if !is_exempt && (!firm || is_wasted && origin != Some(Origin::Loopback)) {
-            let kept = Duration::between(one.bound.at, shared.now);
+            let kept = kept_time(shared, &one);
             let waste = match outcome {
                 Outcome::HoldLapsed => Waste::Lapsed,
                 _ if !firm => Waste::NotChosen,
@@ -220,15 +223,24 @@ impl Driver {
     fn left_in_the_car(&mut self, shared: &mut Shared, one: &Agreement) {
         self.withdraw(shared);
         let wait = shared.config.timers.cosign;
-        self.occupied_until = self.ride_ends.unwrap_or(shared.now).min(shared.now + wait);
+        shared.occupied_until =
+            one.boarded_at.map_or(shared.now, |at| at + one.ride_time()).min(shared.now + wait);
         let fare = Money { amount: one.owed(shared.now, shared.here.as_ref()), currency: one.bound.currency };
         shared.tell(Notice::EndedUnsigned { ride: shared.name_of(one.bound.ride), sum: fare, time_ms: wait });
     }
 }
 
+/// For how long a rider has kept the car from others (P20.2).
+fn kept_time(shared: &Shared, one: &Agreement) -> Duration {
+    let freed = shared.ride_before(one).map(|before| before.ended.map_or(shared.now, |ended| ended.at));
+    let occupied = Duration::between(one.bound.at, freed.unwrap_or(one.bound.at));
+    Duration::between(one.bound.at, shared.now)
+        .saturating_sub(occupied.saturating_sub(COUNTED_OCCUPIED_TIME_MAX))
+}
+
 /// Whether a rider has left this car, or has not come to it, although it was not late.
 fn is_left(one: &Agreement, outcome: Outcome, now: Timestamp) -> bool {
-    let is_late = one.arrived_at.is_none() && now > one.accept.body().pickup_by;
+    let is_late = one.arrived_at.is_none() && (one.was_late || now > one.accept.body().pickup_by);
     outcome != Outcome::DriverCancelled && !one.is_in_progress() && !is_late
 }
 

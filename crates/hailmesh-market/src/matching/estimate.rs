@@ -21,7 +21,7 @@ pub(crate) const BESIDE_DRIVE_MAX: Duration = Duration::from_secs(20);
 /// The greatest time that a REQUEST can state (P4.5).
 const RIDE_MAX: Duration = Duration::from_secs(12 * 3_600);
 /// The time at a stop that the fare includes.
-const STOP_TIME: Duration = Duration::from_secs(180);
+pub(crate) const STOP_TIME: Duration = Duration::from_secs(180);
 /// The time between the boarding code and the bill in which a car stands. A drive to a pickup has none of it.
 const STANDING_TIME: Duration = Duration::from_secs(30);
 /// A node that starts, or gets a new map, learns from so many of its last rides. Each costs a route.

@@ -1,7 +1,7 @@
 //! What nodes tell each other about drives, in extensions that earlier releases ignore (P2.11).
 
 use hailmesh_types::{Cell, Duration, Resolution, Timestamp};
-use hailmesh_wire::{AcceptMode, DriverOffer, Extensions, Request};
+use hailmesh_wire::{AcceptMode, Confirm, DriverOffer, Extensions, Request};
 
 /// In a driver's offer: its node answers a probe with the drive from where the car is (P5.20).
 const ANSWERS_PROBES: u16 = 0x005a;
@@ -9,6 +9,8 @@ const ANSWERS_PROBES: u16 = 0x005a;
 const CHECKS_LIMITS: u8 = 2;
 /// In a REQUEST to such a driver: a [`FinePickup`].
 const FINE_PICKUP: u16 = 0x005c;
+/// In a CONFIRM: the driver may agree to a next ride during this one (P34.3).
+const ALLOWS_NEXT_RIDE: u16 = 0x005e;
 /// A driver believes that a pickup is at most so much nearer than its cell, seconds.
 const NEARER_MAX_S: i16 = 120;
 
@@ -30,6 +32,8 @@ pub(crate) enum TimeExtension {
     PromiseOverdue = 0x0056,
     /// In a REJECT for a pickup limit: the drive from where the car is (P5.20).
     Drive = 0x005b,
+    /// In the offer of a car with a passenger: how long after `issued` it is free (P34.4).
+    FreeIn = 0x005e,
 }
 
 impl TimeExtension {
@@ -47,6 +51,26 @@ impl TimeExtension {
 /// When the passenger of a desk is ready; none for the REQUEST of any other rider (P31.8).
 pub(crate) fn desk_pickup_at(request: &Request) -> Option<Timestamp> {
     Some(request.issued + TimeExtension::PickupDelay.read(&request.ext)?)
+}
+
+/// When the car of a marked offer expects to drop off its passenger; none for a free car (P34.4).
+#[must_use]
+pub fn free_at(offer: &DriverOffer) -> Option<Timestamp> {
+    Some(offer.issued + TimeExtension::FreeIn.read(&offer.ext)?)
+}
+
+/// How long the car of an offer still has a passenger.
+pub(crate) fn busy_time(offer: &DriverOffer, now: Timestamp) -> Duration {
+    free_at(offer).map_or(Duration::ZERO, |at| Duration::between(now, at))
+}
+
+/// The extensions of a CONFIRM.
+pub(crate) fn next_ride_consent(is_given: bool) -> Extensions {
+    if is_given { with(Extensions::NONE, ALLOWS_NEXT_RIDE, &[1]) } else { Extensions::NONE }
+}
+
+pub(crate) fn allows_next_ride(confirm: &Confirm) -> bool {
+    confirm.ext.get(ALLOWS_NEXT_RIDE) == Some(&[1])
 }
 
 /// The other extensions of an offer, and the mark of a car that tells its drive.

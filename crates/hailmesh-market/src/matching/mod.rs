@@ -20,8 +20,10 @@ pub use crate::compat::in_matching::*;
 pub use candidates::{
     Candidate, DriverWant, Exclusion, Explain, Query, RiderWant, SearchReport, search_drivers, search_riders,
 };
+pub use extensions::free_at;
 pub(crate) use extensions::{
-    FinePickup, TimeExtension, answers_probes, desk_pickup_at, is_probe, tells_drive, with_drive_mark,
+    FinePickup, TimeExtension, allows_next_ride, answers_probes, busy_time, desk_pickup_at, is_probe,
+    next_ride_consent, tells_drive, with_drive_mark,
 };
 pub(crate) use pace::{Pace, TownPace};
 pub(crate) use price::{
@@ -33,6 +35,8 @@ pub use travel::{DRIVE_MAX, Spot, StraightLine, TravelTime};
 
 /// Statements give times in steps of 30 s (P14.6).
 pub const ETA_STEP: Duration = Duration::from_secs(30);
+/// A car offers its next ride at most this long before its drop-off (P34.4).
+pub const NEXT_RIDE_LEAD_MAX: Duration = Duration::from_secs(600);
 /// Nodes tell each other drives in these steps, because they follow from exact places (P5.17, P5.20).
 pub(crate) const TOLD_DRIVE_STEP: Duration = Duration::from_secs(10);
 /// The greatest length that a REQUEST can state (P4.5).

@@ -41,6 +41,7 @@ impl Shared {
                 self.prepared.card = card;
                 // A driver may think of its code only when the rider wants to pay.
                 let last = self.agreements.values().max_by_key(|one| one.bound.at);
+                let last = last.map(|one| self.ride_before(one).unwrap_or(one));
                 if let Some(slot) =
                     last.filter(|one| one.signed_cost().or(one.claim()).is_some()).map(|one| one.slot())
                 {

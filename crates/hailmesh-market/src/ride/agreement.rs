@@ -97,7 +97,7 @@ pub(crate) struct Agreement {
     pub(crate) eta: Option<Duration>,
     /// The upper bound of the drive from the car's last position, which follows from the position before it.
     pub(crate) drive_max: Option<Duration>,
-    /// Whether the rider has seen the car late, so that cancelling stays free (P9.5).
+    /// Whether the rider has seen the car late, so that cancelling stays free (P9.5), or its driver has said so (P34.7).
     pub(crate) was_late: bool,
     /// Where the other side last said it was (P8.10).
     pub(crate) seen: Option<Seen>,

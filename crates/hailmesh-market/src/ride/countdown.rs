@@ -44,8 +44,13 @@ impl Shared {
         Some((drive, Duration::from_secs(Duration::between(at, now).as_millis() / 1_000)))
     }
 
-    fn last_fix(&self, one: &Agreement) -> Option<Seen> {
-        if one.role() == Role::Driver { self.here } else { one.seen }
+    /// The last position of the car that says something about this ride.
+    pub(super) fn last_fix(&self, one: &Agreement) -> Option<Seen> {
+        if one.role() == Role::Driver {
+            self.here.filter(|_| !self.is_behind_passenger(one))
+        } else {
+            one.seen
+        }
     }
 
     /// The drive from the car's last position to the pickup.

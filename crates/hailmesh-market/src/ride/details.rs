@@ -73,6 +73,8 @@ pub struct RideDetails {
     pub boarding: Boarding,
     /// Whether the fare goes by the meter, so that the agreed sum is its limit.
     pub is_metered: bool,
+    /// Whether the car is finishing another ride before it comes (P34). A rider reads this until it sees the car.
+    pub is_finishing_another_ride: bool,
     /// What a rider's program judges the car by.
     #[doc(hidden)]
     pub watch: WatchFacts,
@@ -113,11 +115,13 @@ impl Marketplace {
             && let Some(request) = driver.pending_request(ride)
         {
             details.pickup_cell = Some(Private(request.pickup_cell));
+            details.is_finishing_another_ride = driver.chain.on_board.is_some();
             details.drop_cell = request.drop_cell.map(Private);
             details.pickup_at = desk_pickup_at(request);
         }
         let Some(one) = one else { return Some(details) };
         (details.car_area, details.is_at_pickup) = (one.car_area(), shared.is_at_pickup(one));
+        details.is_finishing_another_ride = shared.is_finishing_another(one);
         details.is_undelivered = shared.outbox.holds_row_of(one.bound.slot);
         details.is_out_of_reach = one.is_firm() && shared.is_out_of_reach(now, one);
         if one.role() == Role::Rider {

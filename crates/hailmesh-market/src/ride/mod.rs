@@ -20,6 +20,7 @@ pub(crate) mod ending;
 pub(crate) mod history;
 mod memory;
 pub(crate) mod openings;
+mod overlap;
 pub(crate) mod position;
 mod progress;
 mod status;

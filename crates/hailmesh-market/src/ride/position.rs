@@ -248,6 +248,11 @@ impl Shared {
         self.starts.truncate(STARTS_MAX);
     }
 
+    /// Whether a place is where this driver lives.
+    pub(crate) fn is_at_home(&self, place: Option<GeoPoint>) -> bool {
+        self.config.home.zip(place).is_some_and(|(home, place)| Cell::at(place, home.resolution()) == home)
+    }
+
     /// The cells in which this driver shows no finer place (P14.9).
     pub(crate) fn hidden_cells(&self) -> &[Cell] {
         if self.hides_start { &self.starts } else { &[] }
@@ -264,28 +269,31 @@ impl Shared {
             (one.seen, one.jump, one.moved, one.hidden_since) = (None, None, None, None);
             one.track = Track::default();
         }
-        self.timers.clear(Timer::Share);
+        if self.firm_slots(None).iter().all(|firm| firm == slot) {
+            self.timers.clear(Timer::Share);
+        }
         self.shares_position = self.config.share_position;
     }
 
     /// Whether this node sends its position to the other side of an agreement.
     pub(crate) fn shares_with(&self, one: &Agreement) -> bool {
         let willing = one.role() == Role::Driver || self.shares_position && !one.is_for_passenger();
-        willing && one.is_firm()
+        // After the bill, the car's way leads to its next rider (P34.6).
+        willing && one.is_firm() && (one.complete.is_none() || self.ride_after(one).is_none())
     }
 
     /// Whether a rider may see the car there. Anybody can book it, and where its shift begins its driver
-    /// may live (P14.9).
+    /// may live (P14.9). The way of an earlier passenger stays hidden, too (P34.6).
     pub(crate) fn is_shown(&self, one: &Agreement, car: GeoPoint) -> bool {
         let is_near = |place: PickupPlace| place.point.distance_m(car) < IN_SIGHT_M;
         let is_start = self.hidden_cells().contains(&Cell::at(car, START_RESOLUTION));
-        one.role() == Role::Rider || !is_start || one.pickup().is_some_and(is_near)
+        let is_private = (is_start || self.is_at_drop_off(one, car)) && !one.pickup().is_some_and(is_near);
+        one.role() == Role::Rider || !is_private && !self.is_behind_passenger(one)
     }
 
     /// Where the car was last and when, if its rider may see it there.
     pub(crate) fn shown_car(&self, one: &Agreement) -> Option<(Private<GeoPoint>, Timestamp)> {
-        let car = if one.role() == Role::Driver { self.here } else { one.seen };
-        car.filter(|car| self.is_shown(one, car.point.0)).map(|car| (car.point, car.at))
+        self.last_fix(one).filter(|car| self.is_shown(one, car.point.0)).map(|car| (car.point, car.at))
     }
 
     /// Whether the car of a ride keeps its place from its rider, and is known to be under way all the same.
@@ -301,8 +309,7 @@ impl Shared {
     /// Whether the car is at the pickup, and its driver has not said so yet.
     pub(super) fn is_at_pickup(&self, one: &Agreement) -> bool {
         let is_coming = one.is_firm() && matches!(one.phase, RideState::Firm | RideState::EnRoute);
-        let car = if one.role() == Role::Driver { self.here } else { one.seen };
-        let car = car.filter(|_| is_coming && one.hidden_since.is_none());
+        let car = self.last_fix(one).filter(|_| is_coming && one.hidden_since.is_none());
         let Some((car, pickup)) = car.zip(one.pickup()) else { return false };
         let (car, pickup) = (*car.point.expose(), pickup.point);
         let drive = || self.drive_by(one.request.body().class, Spot::Point(car), Spot::Point(pickup));
@@ -310,12 +317,18 @@ impl Shared {
         away_m <= AT_PICKUP_M || away_m < IN_SIGHT_M && drive() <= AT_PICKUP_DRIVE
     }
 
-    /// Sends this node's position to the other side of the firm ride, if it is new. A car that becomes hidden repeats
-    /// its last position instead, with the time of then: that changes nothing for a rider who ignores the accuracy.
+    /// Sends this node's position to the other side of each firm ride.
     pub(crate) fn share_position(&mut self) {
+        self.firm_slots(None).into_iter().for_each(|slot| self.share_position_in(slot));
+    }
+
+    /// Sends this node's position to the other side of a ride, if it is new. A car that becomes hidden repeats
+    /// its last position instead, with the time of then: that changes nothing for a rider who ignores the accuracy.
+    fn share_position_in(&mut self, slot: SlotRef) {
         let Some(here) = self.here else { return };
-        let Some(one) = self.agreements.values().find(|one| self.shares_with(one)) else { return };
-        let (slot, peer, agreement_id) = (one.slot(), one.peer(), one.bound.agreement);
+        let Some(one) = self.agreements.get(&slot).filter(|one| self.shares_with(one)) else { return };
+        let peer = one.peer();
+        let agreement_id = one.bound.agreement;
         let (last, is_hidden) = (one.told.map(|(_, last)| last), !self.is_shown(one, *here.point.expose()));
         let news = if is_hidden {
             last.filter(|_| !one.has_told_hidden)

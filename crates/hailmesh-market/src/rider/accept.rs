@@ -2,9 +2,9 @@
 
 use hailmesh_types::{Money, PeerKey, PublicKey, Role, Tariff, Text};
 use hailmesh_wire::{
-    Accept, Ack, Attachment, Confirm, ContactCard, DropPlace, EndReason, Extensions, FareKind, Kind, Opening,
-    Outcome, PickupPlace, Prev, Purpose, RejectReason, RideState, Verified, Void, agreement_id, board_hash,
-    commit, fare_limit, tariff_hash, tariff_of,
+    Accept, Ack, Attachment, Confirm, ContactCard, DropPlace, EndReason, FareKind, Kind, Opening, Outcome,
+    PickupPlace, Prev, Purpose, RejectReason, RideState, Verified, Void, agreement_id, board_hash, commit,
+    fare_limit, tariff_hash, tariff_of,
 };
 
 use super::bill::agree_to_crossed_bill;
@@ -16,7 +16,7 @@ use crate::codes::{Notice, Reason, Refusal};
 use crate::exchange::{About, Responder};
 use crate::handshake::{RiderEvent, RiderWrite};
 use crate::journal::{Bound, Record, RideId, SecretPurpose, SlotRef};
-use crate::matching::ETA_STEP;
+use crate::matching::{DRIVE_MAX, ETA_STEP, next_ride_consent};
 use crate::ride::Agreement;
 use crate::ride::agreement::opening_bytes;
 use crate::ride::ending::{EndingTerms, NoShowTerms};
@@ -257,7 +257,7 @@ impl Rider {
             pickup_commit: commit(Purpose::Pickup, &pickup),
             drop_commit: drop.as_ref().map(|drop| commit(Purpose::Drop, drop)),
             board_hash: board_hash(&secret),
-            ext: Extensions::NONE,
+            ext: next_ride_consent(shared.preferences.next_ride != Some(false)),
         };
         let confirm = shared.sign(&chain.signer, body);
         Some(Draft { confirm, pickup, contact, drop, secret, code })
@@ -375,7 +375,10 @@ impl Rider {
         one.firm_at = Some(now);
         let ride = one.bound.ride;
         let agreed = Money { amount: one.bound.fare, currency: one.bound.currency };
-        let known = tariff_of(one.offer.body()).map(|tariff| (agreed, *tariff));
+        // Another car need not match the longer free time of a marked offer.
+        let free_max = if one.is_next_ride() { Tariff::default().cancel_free } else { DRIVE_MAX };
+        let known = tariff_of(one.offer.body())
+            .map(|tariff| (agreed, Tariff { cancel_free: tariff.cancel_free.min(free_max), ..*tariff }));
         records.extend(one.note(ack, false));
         let promised = one.accept.body().vehicle_commit;
         let opened = vehicle.filter(|opening| commit(Purpose::Vehicle, opening) == promised);

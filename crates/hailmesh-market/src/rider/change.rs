@@ -22,7 +22,7 @@ use crate::book::BookedDriver;
 use crate::codes::Refusal;
 use crate::coop::credential::credential_of;
 use crate::journal::{Record, RideId, SlotRef};
-use crate::matching::{ETA_STEP, Spot, fare_as_time};
+use crate::matching::{ETA_STEP, Spot, busy_time, fare_as_time};
 use crate::order::RideOrder;
 use crate::ride::Agreement;
 use crate::ride::boarding::Boarding;
@@ -78,7 +78,7 @@ impl Search {
         let [_, most] = agreed
             .seen
             .map_or_else(|| range(agreed.offer.body().cell), |seen| drive(Spot::Point(seen.point.0)));
-        least > most.saturating_add(GAIN_MIN)
+        least > most.saturating_add(GAIN_MIN).saturating_add(busy_time(agreed.offer.body(), shared.now))
     }
 }
 
@@ -152,6 +152,7 @@ impl Rider {
         drive: Duration,
     ) {
         if drive <= DRIVE_MAX
+            && booked.is_free()
             && self.leavable(shared, ride).is_some_and(|car| car.is_beaten_by(drive))
             && let Some(search) = self.searches.get(&ride)
         {
@@ -196,6 +197,7 @@ impl Rider {
             // A sure car is not left for one that may not come.
             let is_trusted = one.booked.level >= level && !self.experience.standings.is_poor(now, key);
             car.is_beaten_by(one.drive)
+                && one.booked.is_free()
                 && is_no_dearer
                 && is_other
                 && is_trusted
@@ -248,7 +250,7 @@ impl Rider {
         let (slot, driver) = (left.slot(), left.counterparty());
         if let Some(search) = self.searches.get_mut(&ride) {
             if let Some(drive) = shared.eta_left(now, left) {
-                search.drives.note_told(driver, left.offer.body(), drive);
+                search.drives.note_told(driver, left.offer.body(), drive, now);
             }
             search.changes += 1;
             search.left_car = search.left_car.or(Some(driver)).filter(|first| *first != nearer);

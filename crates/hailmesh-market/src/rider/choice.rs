@@ -23,6 +23,9 @@ use crate::view::{Choice, Quote};
 /// How much more than the best car a favourite may cost, in time and money together, milliseconds (P27.5).
 const FAVOURITE_MS: u64 = 300_000;
 
+/// How much worse a car ranks while it has a passenger, who may delay it, milliseconds (P34.5).
+const BUSY_CAR_PENALTY_MS: u64 = 60_000;
+
 /// The greatest factor by which a map without speeds may overestimate a drive.
 const ESTIMATE_ERROR_FACTOR_MAX: u32 = 3;
 
@@ -92,7 +95,10 @@ pub(super) struct Ranked {
 impl Ranked {
     /// What the rider spends on this car, time and money together, milliseconds.
     pub(super) fn cost(&self) -> u64 {
-        self.fare_ms.saturating_add(self.drive.as_millis().into()).saturating_add_signed(self.rule_ms)
+        let risk_ms = if self.booked.is_free() { 0 } else { BUSY_CAR_PENALTY_MS };
+        self.fare_ms
+            .saturating_add(u64::from(self.drive.as_millis()) + risk_ms)
+            .saturating_add_signed(self.rule_ms)
     }
 
     /// The rider prefers the car for which this is least, milliseconds.

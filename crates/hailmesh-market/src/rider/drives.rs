@@ -11,7 +11,7 @@ use hailmesh_wire::DriverOffer;
 use crate::book::BookedDriver;
 use crate::command::RideRequest;
 use crate::matching::estimate::BESIDE_DRIVE_MAX;
-use crate::matching::{Spot, StraightLine, tells_drive};
+use crate::matching::{Spot, StraightLine, busy_time, free_at, tells_drive};
 use crate::shared::Shared;
 
 /// Most probes without an answer, and most cars that are probed for one pickup.
@@ -55,8 +55,9 @@ pub(super) struct Drives {
 struct Probe {
     /// The REQUEST whose answer is missing.
     open: Option<StatementId>,
-    /// The answer holds while the car shows this cell.
+    /// The answer holds while the car shows this cell, and this time of a drop-off.
     cell: Cell,
+    free_at: Option<Timestamp>,
     drive: Option<Duration>,
 }
 
@@ -79,15 +80,21 @@ impl Drives {
     }
 
     /// The shortest drive that a car may yet name, and the expected one. They are equal if it will name none.
+    /// Both include the rest of a ride that the car is finishing.
     pub(super) fn of(&self, shared: &Shared, car: &BookedDriver) -> [Duration; 2] {
+        self.of_free(shared, car).map(|drive| drive.saturating_add(busy_time(car.offer.body(), shared.now)))
+    }
+
+    fn of_free(&self, shared: &Shared, car: &BookedDriver) -> [Duration; 2] {
         let (cell, line) = (car.cell(), StraightLine { speed_kmh: shared.config.speed_kmh });
         if let Some(told) = self.told(car) {
             return [told.max(self.floor(line, cell)); 2];
         }
         let drive = shared.drive_by(self.class, Spot::Cell(cell), Spot::Point(*self.pickup.expose()));
         let drive = if cell == self.pickup_cell { drive.min(BESIDE_DRIVE_MAX) } else { drive };
-        // An automatic car tells the drive from its fine cell, which the rider has just estimated.
-        if !tells_drive(car.offer.body()) || !car.decides() && cell.resolution() >= Resolution::DRIVER {
+        // Such a car tells the drive from its cell, which the rider has just estimated.
+        let answers_by_cell = !car.is_free() || !car.decides() && cell.resolution() >= Resolution::DRIVER;
+        if answers_by_cell || !tells_drive(car.offer.body()) {
             return [drive; 2];
         }
         // A pickup in the middle of a coarse cell is not beside the car for that.
@@ -119,7 +126,7 @@ impl Drives {
     }
 
     fn probe_of(&self, car: &BookedDriver) -> Option<&Probe> {
-        self.probes.get(car.key()).filter(|probe| probe.cell == car.cell())
+        self.probes.get(car.key()).filter(|probe| probe.cell == car.cell() && probe.free_at == car.free_at())
     }
 
     /// The drive that a car has named from its present cell.
@@ -158,7 +165,8 @@ impl Drives {
 
     /// Notes a probe that has been sent.
     pub(super) fn note_probe(&mut self, car: &BookedDriver, request: StatementId, shared: &Shared) {
-        self.probes.insert(*car.key(), Probe { open: Some(request), cell: car.cell(), drive: None });
+        self.probes
+            .insert(*car.key(), Probe { open: Some(request), cell: car.cell(), free_at: None, drive: None });
         let timeout = PROBE_TIMEOUT.max(shared.round_trips(3).saturating_add(PROBE_MARGIN));
         self.awaited_until.get_or_insert(shared.now + timeout);
     }
@@ -189,14 +197,20 @@ impl Drives {
     }
 
     /// Remembers a drive that a car has named in another way. Returns whether it is the first from its present cell.
-    pub(super) fn note_told(&mut self, driver: PublicKey, offer: &DriverOffer, drive: Duration) -> bool {
+    pub(super) fn note_told(
+        &mut self,
+        driver: PublicKey,
+        offer: &DriverOffer,
+        drive: Duration,
+        now: Timestamp,
+    ) -> bool {
         let has_room = self.probes.len() < TOLD_MAX || self.probes.contains_key(&driver);
-        let probe = Probe { open: None, cell: offer.cell, drive: Some(drive) };
+        let drive = drive.saturating_sub(busy_time(offer, now));
+        let probe = Probe { open: None, cell: offer.cell, free_at: free_at(offer), drive: Some(drive) };
         has_room
             && tells_drive(offer)
-            && self
-                .probes
-                .insert(driver, probe)
-                .is_none_or(|before| before.drive.is_none() || before.cell != offer.cell)
+            && self.probes.insert(driver, probe).is_none_or(|before| {
+                before.drive.is_none() || before.cell != offer.cell || before.free_at != probe.free_at
+            })
     }
 }

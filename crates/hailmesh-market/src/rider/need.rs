@@ -29,7 +29,7 @@ impl Need {
         Self { place: Cell::at(pickup, Resolution::TOPIC), since, longest_drive, effort }
     }
 
-    /// The need at a pickup, unless one of its fitting cars is near.
+    /// The need at a pickup, unless one of its fitting cars is free and near.
     pub(super) fn among<'c>(
         cars: impl Iterator<Item = &'c BookedDriver>,
         pickup: GeoPoint,
@@ -38,7 +38,7 @@ impl Need {
     ) -> Option<Self> {
         let mut cars = cars.peekable();
         let effort = if cars.peek().is_some() { Effort::FirstPage } else { Effort::AllPages };
-        cars.all(|car| car.cell().centre().distance_m(pickup) > DENSE_RADIUS_M)
+        cars.all(|car| !car.is_free() || car.cell().centre().distance_m(pickup) > DENSE_RADIUS_M)
             .then(|| Self::new(pickup, longest_drive, effort, since))
     }
 }

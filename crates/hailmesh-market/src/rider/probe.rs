@@ -26,9 +26,9 @@ const ANSWER_BATCH_TIME: Duration = Duration::from_millis(50);
 /// How much farther than the next best a car may be for its phone to ring, when it is asked without a probe.
 const RIVAL_MARGIN: Duration = Duration::from_secs(45);
 
-/// Whether a car's cell hides minutes of driving.
+/// Whether a car's cell hides minutes of driving, which a probe can find out.
 fn is_coarse(car: &BookedDriver) -> bool {
-    car.cell().resolution() < Resolution::DRIVER
+    car.is_free() && car.cell().resolution() < Resolution::DRIVER
 }
 
 impl Ranked {
@@ -75,7 +75,7 @@ impl Search {
         }
         let [_, expected] = self.drives.of(shared, &asked.offer);
         let drive = expected.clamp(accept.eta.saturating_sub(ETA_STEP), accept.eta);
-        self.drives.note_told(*asked.offer.key(), offer, drive);
+        self.drives.note_told(*asked.offer.key(), offer, drive, shared.now);
         // A preference of zero marks the user's own choice.
         if asked.preference > 0 {
             let [_, believed] = self.drives.of(shared, &asked.offer);
@@ -183,7 +183,9 @@ impl Rider {
         };
         let asked = search.asks.get(&body.about).filter(|asked| *asked.offer.key() == driver);
         let is_taken = match asked.zip(drive) {
-            Some((asked, drive)) => search.drives.note_told(driver, asked.offer.offer.body(), drive),
+            Some((asked, drive)) => {
+                search.drives.note_told(driver, asked.offer.offer.body(), drive, shared.now)
+            }
             None => search.drives.note_answer(&driver, body.about, drive),
         };
         if is_taken {

@@ -71,10 +71,12 @@ impl Shared {
         let own_total = one.total_for(dist + more_m, ride_time.saturating_add(more_time))?;
         let ahead = path.points.get(path.points.len().checked_sub(places.via.len() + 2)?..)?;
         let end = self.now + self.estimate_route(ahead, class, self.now).1;
+        let end_cell = Cell::at(places.to.point.0, Resolution::PICKUP);
         Some(Review {
             own_total,
             is_low: change.terms.total.minor() * 10 < own_total.minor() * LOW_TOTAL_TENTHS,
-            runs_into_promise: self.runs_into_promise(end, Cell::at(places.to.point.0, Resolution::PICKUP)),
+            runs_into_promise: self.runs_into_promise(end, end_cell)
+                || self.delays_next_ride(one, end, end_cell),
         })
     }
 

@@ -105,7 +105,7 @@ impl Agreement {
     }
 
     /// How far the car has come on the route in force.
-    pub(super) fn progress(&self) -> Progress {
+    pub(crate) fn progress(&self) -> Progress {
         let route = self.change_in_force().map_or(0, |change| change.terms.number);
         let known = self.route.progress;
         let is_valid = known.route == route && usize::from(known.passed) <= self.stops().len();

@@ -64,7 +64,7 @@ pub struct ChangeView {
     pub ride_time: Duration,
     /// The total by the estimate of a driver who decides, if that is clearly higher.
     pub own_total: Option<Money>,
-    /// Whether a driver who decides would be late for a booking that it has promised.
+    /// Whether a driver who decides would be late for a booking that it has promised, or for its next ride.
     pub runs_into_promise: bool,
 }
 

@@ -184,14 +184,20 @@ impl Shared {
     fn has_cars_around(&self, here: GeoPoint, least: usize) -> bool {
         self.book
             .nearest_drivers(here, self.now)
+            .filter(|(car, _)| car.is_free())
             .nth(least - 1)
             .is_some_and(|(_, away)| away.centre_m <= WIDE_RADIUS_M)
     }
 
-    /// How many offers of a side are within 1.5 km. Of its own side a node hears one cell, which has
+    /// How many riders, or free cars, are within 1.5 km. Of its own side a node hears one cell, which has
     /// about two thirds of them.
     pub(crate) fn count_near<O: Offer>(&self, here: GeoPoint) -> usize {
-        let known = self.book.count_within::<O>(here, DENSE_RADIUS_M, self.now);
+        let busy = if O::SIDE == Role::Driver {
+            self.book.count_busy_cars(here, DENSE_RADIUS_M, self.now)
+        } else {
+            0
+        };
+        let known = self.book.count_within::<O>(here, DENSE_RADIUS_M, self.now).saturating_sub(busy);
         if O::SIDE == self.own_side() { known + known / 2 } else { known }
     }
 }

@@ -108,6 +108,11 @@ impl PublishedPosition {
         None
     }
 
+    /// The cell that is published for a passenger's destination (P34.4).
+    pub(crate) fn drop_off_cell(&self, destination: GeoPoint) -> Cell {
+        Cell::at(destination, self.shown(destination).resolution().min(Resolution::PICKUP))
+    }
+
     fn shown(&self, point: GeoPoint) -> Cell {
         let wide = Cell::at(point, START_RESOLUTION);
         let is_start = self.starts.contains(&wide);

@@ -29,6 +29,7 @@ mod mail;
 mod matching;
 mod nearer;
 mod newcomers;
+mod next_ride;
 mod notes;
 mod outbox;
 mod paths;

@@ -1,0 +1,125 @@
+//! A car with a passenger offers its next ride from the drop-off (P34).
+//!
+//! Others learn only that place's cell and minute. So each offer and answer follows from a [`DropOff`], and none from
+//! the car's position.
+
+use hailmesh_types::{Cell, Duration, Timestamp};
+use hailmesh_wire::{DriverOffer, NoteContent, Phrase};
+
+use super::Driver;
+use crate::codes::Refusal;
+use crate::journal::SlotRef;
+use crate::matching::{NEXT_RIDE_LEAD_MAX, Spot, allows_next_ride, free_at};
+use crate::ride::Agreement;
+use crate::shared::Shared;
+use crate::timers::Timer;
+
+/// The step of a published time of drop-off.
+const MINUTE: Duration = Duration::from_secs(60);
+/// How often the drop-off is estimated again without a new position.
+const ESTIMATE_INTERVAL: Duration = Duration::from_secs(15);
+
+/// The end of the ride on board, as others may know it.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) struct DropOff {
+    pub(super) cell: Cell,
+    pub(super) at: Timestamp,
+    /// Whether the car takes REQUESTs for the time after it.
+    is_offered: bool,
+}
+
+impl Driver {
+    pub(super) fn slot_on_board(&self) -> Option<SlotRef> {
+        Some(self.slot_ref(self.chain.on_board.as_ref()?.slot))
+    }
+
+    /// The drop-off that marks this car's offers.
+    pub(super) fn offered_drop_off(&self) -> Option<DropOff> {
+        self.drop_off.filter(|drop_off| drop_off.is_offered && self.chain.on_board.is_some())
+    }
+
+    /// How long it takes until the car can set out for a new rider.
+    pub(super) fn busy_time(&self, now: Timestamp) -> Duration {
+        self.offered_drop_off().map_or(Duration::ZERO, |drop_off| Duration::between(now, drop_off.at))
+    }
+
+    /// P34.5: whether a rider who names this offer knows of the passenger, if the car has one.
+    pub(super) fn is_disclosed_by(&self, offer: &DriverOffer) -> bool {
+        self.slot_on_board().is_none_or(|ride| free_at(offer).is_some() && offer.slot > ride.slot)
+    }
+
+    /// Estimates the drop-off again, and publishes, renews or withdraws the marked offer.
+    pub(crate) fn follow_drop_off(&mut self, shared: &mut Shared) {
+        let is_needed = shared.preferences.next_ride == Some(true)
+            || self.drop_off.is_some()
+            || self.chain.lane.held().is_some();
+        let Some(slot) = self.slot_on_board().filter(|_| is_needed && shared.halted.is_none()) else {
+            return;
+        };
+        shared.timers.set_by(Timer::EnRoute(slot), shared.now + ESTIMATE_INTERVAL);
+        let before = self.offered_drop_off();
+        self.drop_off = shared.agreements.get(&slot).and_then(|one| self.estimate_drop_off(shared, one));
+        match (before, self.offered_drop_off()) {
+            (Some(_), None) => {
+                self.withdraw(shared);
+                self.refuse_pending(shared);
+            }
+            _ if self.is_taken() => {}
+            (None, Some(_)) => self.reopen(shared),
+            (before, after) if before != after => {
+                self.listen(shared);
+                self.offer_changed(shared);
+            }
+            _ => {}
+        }
+    }
+
+    fn estimate_drop_off(&self, shared: &Shared, one: &Agreement) -> Option<DropOff> {
+        let told = self.drop_off.map(|drop_off| drop_off.at);
+        let expected = shared.unless_guessed(|| shared.expected_drop_off(one)).unwrap_or(told)?;
+        // An estimate that wavers around a full minute must not give that away.
+        let still_holds = |at: &Timestamp| (*at - MINUTE - MINUTE.half()..=*at).contains(&expected);
+        let full_minute = expected.as_millis().next_multiple_of(MINUTE.as_millis().into());
+        let at = told.filter(still_holds).or(Timestamp::from_millis(full_minute).ok())?;
+        let cell = self.position.as_ref()?.drop_off_cell(one.destination()?);
+        Some(DropOff { cell, at, is_offered: self.may_offer_after(shared, one, at) })
+    }
+
+    /// P34.4: whether the car may offer a next ride after this one, which ends at that time.
+    fn may_offer_after(&self, shared: &Shared, one: &Agreement, end: Timestamp) -> bool {
+        let both_agree = shared.preferences.next_ride == Some(true)
+            && one.confirm.as_ref().is_some_and(|confirm| allows_next_ride(confirm.body()));
+        let ends_soon = one.next_stop().is_none() && end <= shared.now + NEXT_RIDE_LEAD_MAX;
+        // Only a free car can replace its key.
+        let keeps_key = self.shift.is_usable(end) && !self.shift.lacks_credential(shared);
+        both_agree && ends_soon && keeps_key && !shared.is_at_home(one.destination())
+    }
+
+    /// The wait of a rider whose car still has its earlier passenger.
+    pub(super) fn wait_behind_passenger(&self, shared: &Shared, next: &Agreement) -> Option<Duration> {
+        let DropOff { cell, at, .. } = self.drop_off.filter(|_| shared.is_behind_passenger(next))?;
+        let drive = shared.drive_by(shared.class, Spot::Cell(cell), Spot::Point(next.pickup()?.point));
+        Some(Duration::between(shared.now, at).saturating_add(drive))
+    }
+
+    /// P34.2: ends the billed ride on board before the next rider is met, and refuses while it has no bill.
+    pub(super) fn end_ride_on_board(&mut self, shared: &mut Shared) -> Result<(), Refusal> {
+        let Some(one) = self.slot_on_board().and_then(|slot| shared.agreements.get(&slot)) else {
+            return Ok(());
+        };
+        let ride = one.bound.ride;
+        self.end_alone(shared, ride).map(drop).map_err(|_| Refusal::Busy { ride })
+    }
+}
+
+/// P34.7: tells a next rider once that its car will be late. Unlike EN_ROUTE, a message is pushed and mailed.
+pub(super) fn tell_if_late(shared: &mut Shared, slot: SlotRef, wait: Duration) {
+    let arrival = shared.now + wait;
+    if let Some(one) = shared.agreements.get_mut(&slot)
+        && arrival > one.accept.body().pickup_by
+        && !std::mem::replace(&mut one.was_late, true)
+    {
+        // A rider of the first releases takes no notes.
+        let _ = shared.send_note(slot, NoteContent::Phrase(Phrase::RunningLate));
+    }
+}

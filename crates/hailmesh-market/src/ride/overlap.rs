@@ -1,0 +1,82 @@
+//! How a ride and the next one of its car bear on each other (P34). Neither rider sees the other's part of the way.
+
+use hailmesh_types::{Cell, Duration, GeoPoint, Role, Timestamp};
+
+use super::Agreement;
+use crate::journal::SlotRef;
+use crate::matching::estimate::STOP_TIME;
+use crate::matching::{Spot, free_at};
+use crate::shared::Shared;
+
+impl Agreement {
+    /// Whether the ride was agreed on a marked offer, and its car has not come yet.
+    pub(crate) fn is_next_ride(&self) -> bool {
+        free_at(self.offer.body()).is_some() && self.arrived_at.or(self.boarded_at).is_none()
+    }
+
+    fn has_standing_bill(&self) -> bool {
+        self.complete.is_some() && !self.is_declined()
+    }
+}
+
+impl Shared {
+    /// The ride of this driver during which a next ride was agreed.
+    pub(crate) fn ride_before(&self, next: &Agreement) -> Option<&Agreement> {
+        let own = Some(next.slot()).filter(|_| next.role() == Role::Driver && next.is_next_ride())?;
+        let mut earlier =
+            (0..own.slot).rev().filter_map(|slot| self.agreements.get(&SlotRef { slot, ..own }));
+        earlier.find(|one| one.boarded_at.is_some())
+    }
+
+    /// The firm ride that this driver has agreed to after one on board.
+    pub(crate) fn ride_after(&self, one: &Agreement) -> Option<&Agreement> {
+        let is_next =
+            |next: &&Agreement| next.role() == Role::Driver && next.is_firm() && next.slot() != one.slot();
+        self.agreements.values().find(is_next)
+    }
+
+    /// Whether the car of this driver's next ride may still have its earlier passenger.
+    pub(crate) fn is_behind_passenger(&self, next: &Agreement) -> bool {
+        self.ride_before(next).is_some_and(|before| {
+            before.is_firm() && !before.has_standing_bill() || self.now < self.occupied_until
+        })
+    }
+
+    /// Whether a position would tell a next rider where in the published cell the passenger has got out.
+    pub(super) fn is_at_drop_off(&self, next: &Agreement, car: GeoPoint) -> bool {
+        let cell_of = |place| Cell::at(place, next.offer.body().cell.resolution());
+        self.ride_before(next)
+            .and_then(Agreement::destination)
+            .is_some_and(|end| cell_of(end) == cell_of(car))
+    }
+
+    /// Whether the car is finishing another ride, as far as this side can tell.
+    pub(super) fn is_finishing_another(&self, one: &Agreement) -> bool {
+        let is_unseen = one.role() == Role::Rider && one.is_next_ride() && one.seen.is_none();
+        one.ended.is_none() && (is_unseen || self.is_behind_passenger(one))
+    }
+
+    /// When this driver expects to drop off its passenger: by its position, or without one by the agreed time.
+    pub(crate) fn expected_drop_off(&self, one: &Agreement) -> Option<Timestamp> {
+        let boarded = one.boarded_at?;
+        if one.has_standing_bill() {
+            return Some(self.now);
+        }
+        let Some(here) = self.here.filter(|here| here.at > boarded) else {
+            return Some(self.now.max(boarded + one.ride_time()));
+        };
+        let drive = |from, to| self.drive_by(self.class, Spot::Point(from), Spot::Point(to));
+        let stops = one.stops().iter().skip(one.progress().passed.into()).map(|stop| stop.point.0);
+        let (last, left_at) = stops
+            .fold((here.point.0, self.now), |(from, at), stop| (stop, at + drive(from, stop) + STOP_TIME));
+        Some(left_at + drive(last, one.destination()?))
+    }
+
+    /// Whether a ride that ends then and there would bring the car to its next rider later than that one expects.
+    pub(crate) fn delays_next_ride(&self, one: &Agreement, end: Timestamp, place: Cell) -> bool {
+        self.ride_after(one).is_some_and(|next| {
+            let expected = self.now + self.eta_left(self.now, next).unwrap_or(Duration::ZERO);
+            end + self.drive(place, next.request.body().pickup_cell) > expected
+        })
+    }
+}

@@ -72,6 +72,10 @@ impl Search {
         {
             return count < DECIDING_MAX || !one.is_human();
         }
+        // Each decline restarts the time of the first driver, so declines widen the search as time does.
+        if one.is_human() && count < self.decline_count.min(DECIDING_MAX) {
+            return true;
+        }
         // Two equal cars ring together: whichever driver is quicker, the rider loses nothing.
         let is_equal =
             |asked: &Asked| one.is_human() && !is_clearly_better(asked.preference, one.preference());
@@ -118,8 +122,11 @@ impl Rider {
         let now = shared.now;
         let Some(to_beat) = than.preference.checked_sub(FAR_BETTER_BY_MIN.as_millis().into()) else { return };
         let search = self.searches.get(&ride);
-        let Some(search) = search.filter(|search| search.waiting.is_none() && search.escalation(now) == 0)
-        else {
+        let Some(search) = search.filter(|search| {
+            search.waiting.is_none()
+                && search.escalation(now) == 0
+                && search.unanswered_count(now) < DECIDING_MAX
+        }) else {
             return;
         };
         let survey = search.rank_drivers(shared, &self.experience);
@@ -168,8 +175,13 @@ impl Rider {
 
     /// Confirms the yes that waits, if its time has come. Returns whether the rider can stop asking.
     pub(super) fn settle_waiting(&mut self, shared: &mut Shared, ride: RideId) -> bool {
+        let Some(waiting) = self.searches.get_mut(&ride).and_then(|search| search.waiting.take()) else {
+            return false;
+        };
+        if shared.now < waiting.until {
+            self.ask_far_better(shared, ride, &waiting.asked);
+        }
         let Some(search) = self.searches.get_mut(&ride) else { return false };
-        let Some(waiting) = search.waiting.take() else { return false };
         let until = search.awaits_better(&waiting.asked, shared.now).map(|until| until.min(waiting.until));
         if let Some(until) = until.filter(|until| shared.now < *until) {
             shared.timers.set(Timer::Hedge.of(ride), until);

@@ -57,6 +57,8 @@ pub(super) struct Search {
     pub(super) waiting: Option<WaitingAccept>,
     pub(super) refused: BTreeMap<PublicKey, Backoff>,
     pub(super) declined: Declined,
+    /// How often a driver has declined, or let the time pass.
+    pub(super) decline_count: usize,
     /// Whether a car has answered that another rider has it.
     pub(super) has_met_busy_car: bool,
     /// Whether a REQUEST has failed without counting against its car.
@@ -155,6 +157,7 @@ impl Search {
             waiting: None,
             refused: BTreeMap::new(),
             declined: Declined::None,
+            decline_count: 0,
             has_met_busy_car: false,
             has_resent: false,
             dialled: Vec::new(),
@@ -250,6 +253,7 @@ impl Search {
     /// A driver's user has declined, or let the time pass.
     pub(super) fn note_declined(&mut self) {
         self.note_answer();
+        self.decline_count += 1;
         if self.declined == Declined::None {
             self.declined = Declined::Some;
         }

@@ -323,3 +323,12 @@ fn a_car_that_was_cancelled_for_being_late_is_not_asked_again_from_there() {
     world.run(3_000);
     assert_eq!((rings(&world, late), rings(&world, other)), (1, 1));
 }
+
+#[test]
+fn after_two_declines_two_phones_ring_at_once() {
+    let mut street = Street::new(5);
+    street.answer(0, 5_000, Action::Decline);
+    street.answer(1, 5_000, Action::Decline);
+    street.world.run(2_000);
+    assert_eq!(street.ringing(), [false, false, true, true, false]);
+}

@@ -79,15 +79,15 @@ impl Marketplace {
         quotes(&mut self.shared, rider, now, order)
     }
 
-    /// The nearest fitting car without the order's pickup limit, and whether its driver comes that far. Those who do
+    /// The nearest fitting free car without the order's pickup limit, and whether its driver comes that far. Those who do
     /// come first.
     #[doc(hidden)]
     pub fn far_car(&mut self, now: Timestamp, mut order: RideOrder) -> Option<(Quote, bool)> {
         order.request.pickup_within = Some(DRIVE_MAX);
         let (cars, _) = self.quote_order(now, &order);
         let with_consent = |quote: Quote| {
-            let limit =
-                TimeExtension::PickupLimit.read(&self.shared.book.driver(&quote.driver)?.offer.body().ext);
+            let car = self.shared.book.driver(&quote.driver).filter(|car| car.is_free())?;
+            let limit = TimeExtension::PickupLimit.read(&car.offer.body().ext);
             let comes = quote.drive <= limit.unwrap_or(DEFAULT_PICKUP_MAX);
             Some((quote, comes))
         };

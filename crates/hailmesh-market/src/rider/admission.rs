@@ -26,6 +26,9 @@ const VIEW_MAX: usize = 64;
 const COARSE_VIEW_MAX: usize = 384;
 const FINE_CARS_MIN: usize = 12;
 
+/// The least by which a car ranks worse while it has a passenger, who may delay it.
+const BUSY_CAR_PENALTY_MIN: Duration = Duration::from_secs(60);
+
 /// Cars, each with its shortest and its expected drive.
 type Found = Vec<(Candidate<DriverOffer>, [Duration; 2])>;
 
@@ -61,6 +64,7 @@ impl Look<'_> {
         let ranked = cars.into_iter().map(|(car, [least_drive, drive])| Ranked {
             drive,
             least_drive,
+            penalty: busy_car_penalty(&car.booked, drive, self.now),
             booked: car.booked,
             fare: car.fare,
             fare_ms: car.fare.and_then(|fare| self.fare_ms(fare)).unwrap_or(0),
@@ -141,6 +145,11 @@ impl Look<'_> {
     fn is_too_far(&self, car: &BookedDriver, [least, drive]: [Duration; 2], estimates: &Drives) -> bool {
         let Self { shared, now, order, search, .. } = *self;
         let request = &order.request;
+        // P34.5: behind a passenger, even the car's `pickup_by` must be in time.
+        if !car.is_free() && drive.saturating_add(drive.half()) > longest_drive(shared, now, request, search)
+        {
+            return true;
+        }
         let is_told_far =
             drive > longest_drive(shared, now, request, search) && estimates.told(car).is_some();
         let was_late =
@@ -155,6 +164,12 @@ impl Look<'_> {
         fare_as_time(self.shared.config.hour_value, fare)
             .or_else(|| self.order.request.max_fare.map(by_limit))
     }
+}
+
+/// P34.5: the empty drive from a drop-off counts twice. Riders who took far cars early would leave the town fewer cars.
+fn busy_car_penalty(car: &BookedDriver, wait: Duration, now: Timestamp) -> Duration {
+    let empty_drive = |free_at| wait.saturating_sub(Duration::between(now, free_at));
+    car.free_at().map_or(Duration::ZERO, |at| empty_drive(at).max(BUSY_CAR_PENALTY_MIN))
 }
 
 /// How many of the nearest cars a rider compares. Those of a coarse cell all seem to stand in its middle, so they

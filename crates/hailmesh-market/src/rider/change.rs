@@ -152,7 +152,6 @@ impl Rider {
         drive: Duration,
     ) {
         if drive <= DRIVE_MAX
-            && booked.is_free()
             && self.leavable(shared, ride).is_some_and(|car| car.is_beaten_by(drive))
             && let Some(search) = self.searches.get(&ride)
         {
@@ -197,7 +196,6 @@ impl Rider {
             // A sure car is not left for one that may not come.
             let is_trusted = one.booked.level >= level && !self.experience.standings.is_poor(now, key);
             car.is_beaten_by(one.drive)
-                && one.booked.is_free()
                 && is_no_dearer
                 && is_other
                 && is_trusted

@@ -23,9 +23,6 @@ use crate::view::{Choice, Quote};
 /// How much more than the best car a favourite may cost, in time and money together, milliseconds (P27.5).
 const FAVOURITE_MS: u64 = 300_000;
 
-/// How much worse a car ranks while it has a passenger, who may delay it, milliseconds (P34.5).
-const BUSY_CAR_PENALTY_MS: u64 = 60_000;
-
 /// The greatest factor by which a map without speeds may overestimate a drive.
 const ESTIMATE_ERROR_FACTOR_MAX: u32 = 3;
 
@@ -78,6 +75,8 @@ pub(super) struct Ranked {
     pub(super) drive: Duration,
     /// The shortest drive that the car may yet tell (P5.20). For a car that will tell none, the expected one.
     pub(super) least_drive: Duration,
+    /// How much worse the car ranks because it has a passenger.
+    pub(super) penalty: Duration,
     /// What the ride costs.
     pub(super) fare: Option<Money>,
     /// The fare as time, milliseconds.
@@ -95,9 +94,8 @@ pub(super) struct Ranked {
 impl Ranked {
     /// What the rider spends on this car, time and money together, milliseconds.
     pub(super) fn cost(&self) -> u64 {
-        let risk_ms = if self.booked.is_free() { 0 } else { BUSY_CAR_PENALTY_MS };
         self.fare_ms
-            .saturating_add(u64::from(self.drive.as_millis()) + risk_ms)
+            .saturating_add(self.drive.saturating_add(self.penalty).as_millis().into())
             .saturating_add_signed(self.rule_ms)
     }
 

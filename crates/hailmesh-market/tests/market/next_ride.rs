@@ -3,8 +3,10 @@
 use hailmesh_market::codes::Refusal;
 use hailmesh_market::matching::free_at;
 use hailmesh_market::route::{NewRoute, RouteCommand};
-use hailmesh_market::{Action, Completion, Config, DriverProfile, Preferences, Quote, RideId, RideView};
-use hailmesh_types::{Amount, Cell, Resolution};
+use hailmesh_market::{
+    Action, Completion, Config, DriverProfile, Preferences, Quote, RideId, RideRequest, RideView,
+};
+use hailmesh_types::{Amount, Cell, Duration, Resolution};
 use hailmesh_wire::{Accept, DriverOffer, Frame, FrameContent, Outcome, RideState, Signed};
 
 use crate::matching::off;
@@ -261,6 +263,21 @@ fn a_delayed_rider_is_told_once_and_leaves_for_free() {
     taxi.world.execute(next.rider, Action::Cancel(next.ride)).unwrap();
     taxi.agree(BEYOND, HERE, None);
     assert_eq!(taxi.view(first).state, RideState::InProgress);
+}
+
+#[test]
+fn a_busy_car_is_asked_once_a_delay_would_still_be_in_time() {
+    let (mut taxi, _) = Taxi::with_passenger();
+    let rider = taxi.world.rider();
+    let limit = Duration::from_secs(660);
+    let ride = taxi.world.ask(
+        rider,
+        RideRequest { patience: limit, pickup_within: Some(limit), ..ride_request(BEYOND, HERE) },
+    );
+    taxi.world.run(30_000);
+    assert_eq!(taxi.world.view(rider, ride).asked, 0);
+    taxi.drive_to(THERE, 30);
+    assert_eq!(taxi.world.state(rider, ride), Some(RideState::EnRoute));
 }
 
 #[test]

@@ -5,7 +5,10 @@ mod offers;
 mod rules;
 
 use std::cmp::Reverse;
-use std::collections::{BinaryHeap, VecDeque};
+use std::collections::{BTreeMap, BinaryHeap, VecDeque};
+
+use hailmesh_market::matching::NEXT_RIDE_LEAD_MAX;
+use hailmesh_types::Duration;
 
 use self::offers::Offers;
 use super::Dispatched;
@@ -30,6 +33,9 @@ pub(super) struct Dispatch<'a> {
     seed: u64,
     /// Whether a car on its way can still be sent elsewhere.
     rematches: bool,
+    pub(super) has_next_rides: bool,
+    pub(super) search_limit_ms: Option<u32>,
+    first_car_ms: BTreeMap<u32, u64>,
     /// Whether each request's fare is above its rider's limit.
     too_dear: Vec<bool>,
     fleet: Fleet<'a>,
@@ -102,6 +108,9 @@ impl<'a> Dispatch<'a> {
             scenario,
             seed,
             rematches,
+            has_next_rides: false,
+            search_limit_ms: None,
+            first_car_ms: BTreeMap::new(),
             too_dear,
             fleet,
             idle: (0..).take(cars).collect(),
@@ -144,7 +153,7 @@ impl<'a> Dispatch<'a> {
         let too_dear =
             (0..).zip(&self.too_dear).filter(|(_, is_too_dear)| **is_too_dear).map(|(number, _)| number);
         let refusals = Refusals { declined: self.offers.refused, too_dear: too_dear.collect() };
-        Dispatched { outcome, asked: self.offers.counts, refusals }
+        Dispatched { outcome, asked: self.offers.counts, refusals, first_car_ms: self.first_car_ms }
     }
 
     fn request(&self, number: u32) -> &'a TripRequest {
@@ -156,6 +165,12 @@ impl<'a> Dispatch<'a> {
         (self.request(number).t_ms + self.scenario.patience_ms).min(self.scenario.end_ms())
     }
 
+    /// The last moment at which a rider takes a car.
+    fn search_end_ms(&self, number: u32) -> u64 {
+        let limit_ms = self.search_limit_ms.filter(|_| !self.first_car_ms.contains_key(&number));
+        limit_ms.map_or(u64::MAX, |ms| self.request(number).t_ms + u64::from(ms)).min(self.limit(number))
+    }
+
     fn receive(&mut self, now: u64) -> u32 {
         let (_, number) = self.calls.pop_front().expect("the caller saw one");
         self.note(Event::Requested, now, number, NONE);
@@ -164,7 +179,7 @@ impl<'a> Dispatch<'a> {
 
     fn free_one(&mut self, now: u64) -> u32 {
         let Reverse((at, car)) = self.busy.pop().expect("the caller saw one");
-        self.idle_since[car as usize] = at;
+        self.idle_since[car as usize] = at.max(self.fleet.nears_drop_off_ms(car, Duration::ZERO));
         self.offers.sent_to[car as usize] = None;
         self.note(Event::Idle, now, NONE, car);
         car
@@ -174,7 +189,7 @@ impl<'a> Dispatch<'a> {
         let waiting = std::mem::take(&mut self.waiting);
         let (kept, late) = waiting
             .into_iter()
-            .partition(|&number| self.limit(number) >= now && !self.too_dear[number as usize]);
+            .partition(|&number| self.search_end_ms(number) >= now && !self.too_dear[number as usize]);
         self.waiting = kept;
         let late: Vec<u32> = late;
         for number in late {
@@ -218,6 +233,7 @@ impl<'a> Dispatch<'a> {
         let expected_ms = now + u64::from(self.fleet.reach_ms(car, now, request.from_junction));
         let (set_out, left_ms, pickup) = self.fleet.set_out(car, now, request.from_junction);
         self.note(Event::Sent, now, number, car);
+        self.first_car_ms.entry(number).or_insert(now.saturating_sub(request.t_ms));
         let ride = &mut self.rides[number as usize];
         ride.changes += u32::from(ride.vehicle.is_some());
         ride.vehicle = Some(car);
@@ -247,8 +263,9 @@ impl<'a> Dispatch<'a> {
         let ride = &mut self.rides[number as usize];
         ride.dropped_ms = (dropped_ms <= self.scenario.end_ms()).then_some(dropped_ms);
         (ride.trip_m, ride.trip_ms) = (trip.m, trip.ms);
-        self.fleet.serve(car, request, dropped_ms);
-        self.busy.push(Reverse((dropped_ms, car)));
+        self.fleet.serve(car, request, left_ms, dropped_ms);
+        let lead = if self.has_next_rides { NEXT_RIDE_LEAD_MAX } else { Duration::ZERO };
+        self.busy.push(Reverse((self.fleet.nears_drop_off_ms(car, lead).max(picked_up_ms), car)));
     }
 
     /// Traffic delays a car beyond its rider's patience.

@@ -1,6 +1,6 @@
 //! Where the cars are, and what they have driven.
 
-use hailmesh_types::GeoPoint;
+use hailmesh_types::{Duration, GeoPoint};
 
 use crate::roads::{Drive, Junction};
 use crate::scenario::{TripRequest, VehicleStart};
@@ -26,6 +26,9 @@ struct CarPosition {
     /// Where it drives from there.
     goal: Option<Junction>,
     stretch: Stretch,
+    /// When its last passenger gets out, and the expected time of that trip over the real one.
+    drop_off_ms: u64,
+    expected_share: f64,
 }
 
 impl<'a> Fleet<'a> {
@@ -35,6 +38,8 @@ impl<'a> Fleet<'a> {
             from_ms: 0,
             goal: None,
             stretch: Stretch::NONE,
+            drop_off_ms: 0,
+            expected_share: 1.0,
         });
         Self { traffic, cars, whereabouts: whereabouts.collect(), empty_m: 0, full_m: 0 }
     }
@@ -64,6 +69,7 @@ impl<'a> Fleet<'a> {
     pub(super) fn reach_ms(&self, car: u32, now: u64, to: Junction) -> u32 {
         let car = self.whereabouts[car as usize];
         let rest = u32::try_from(car.from_ms.saturating_sub(now)).expect("a link takes minutes");
+        let rest = if now < car.drop_off_ms { (f64::from(rest) * car.expected_share) as u32 } else { rest };
         rest + self.traffic.roads.drive_at(car.at, to, now).ms
     }
 
@@ -100,17 +106,31 @@ impl<'a> Fleet<'a> {
         *car = CarPosition {
             at: next,
             from_ms: car.from_ms + car.stretch.real_ms(ms),
-            stretch: car.stretch,
             goal: car.goal.filter(|goal| *goal != next),
+            ..*car
         };
     }
 
-    /// Drives the rest of the way to a pickup and then the trip, and is at the destination
-    /// at `done_ms`.
-    pub(super) fn serve(&mut self, car: u32, request: &TripRequest, done_ms: u64) {
+    /// Drives the rest of the way to a pickup and then the trip, from `left_ms` to `done_ms`.
+    pub(super) fn serve(&mut self, car: u32, request: &TripRequest, left_ms: u64, done_ms: u64) {
         let car = &mut self.whereabouts[car as usize];
         self.empty_m += u64::from(self.traffic.roads.drive(car.at, request.from_junction).m);
         self.full_m += u64::from(self.traffic.roads.drive(request.from_junction, request.to_junction).m);
-        *car = CarPosition { at: request.to_junction, from_ms: done_ms, goal: None, ..*car };
+        let expected = self.traffic.roads.drive_at(request.from_junction, request.to_junction, left_ms);
+        let expected_share = f64::from(expected.ms.max(1)) / (done_ms - left_ms).max(1) as f64;
+        *car = CarPosition {
+            at: request.to_junction,
+            from_ms: done_ms,
+            goal: None,
+            drop_off_ms: done_ms,
+            expected_share,
+            ..*car
+        };
+    }
+
+    /// From when on the car is expected to drop off its last passenger within this time.
+    pub(super) fn nears_drop_off_ms(&self, car: u32, within: Duration) -> u64 {
+        let car = self.whereabouts[car as usize];
+        car.drop_off_ms.saturating_sub((f64::from(within.as_millis()) / car.expected_share) as u64)
     }
 }

@@ -26,13 +26,16 @@
 //!   any more stops at the next junction and is idle.
 //!
 //! Ties go to the older request, then to the car with the lower index in the fleet. A
-//! batch is the best *per batch*: nothing here looks ahead, so none is best over time.
+//! batch is the best *per batch*: no rule foresees a request, so none is best over time.
 //!
 //! An idle car stands, unless a firm's [`Operations`] return it.
 //! With **+move** behind any of these names, every 20 s each car that
 //! has been idle for as long may set out toward a rider who has waited for 10 s without a
 //! car (`toward.rs` has the rule). It can be sent anywhere from the next junction on, and
 //! otherwise stops where that rider waited.
+//!
+//! With *next rides*, a car counts as idle from ten minutes before its expected drop-off, and the rest of its ride is
+//! part of `d`.
 //!
 //! # Drivers who decide
 //!
@@ -140,6 +143,7 @@ pub(crate) struct Dispatched {
     pub(crate) outcome: RunOutcome,
     pub(crate) asked: DriverCounts,
     pub(crate) refusals: Refusals,
+    pub(crate) first_car_ms: std::collections::BTreeMap<u32, u64>,
 }
 
 /// [`run_with`] for the drivers and prices of `options`.
@@ -198,6 +202,8 @@ pub(crate) fn dispatch(
         moves,
         drivers,
     );
+    run.has_next_rides = options.has_next_rides && by.looks_ahead();
+    run.search_limit_ms = options.search_limit_ms;
     match every_s {
         Some(seconds) => run.in_batches(seconds, by)?,
         None => run.first_come(),

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use hailmesh_market::Role;
 use hailmesh_types::AgreementId;
 
-/// Live agreements of honest hosts: a host is in one at a time, and no two hosts of one side
+/// Live agreements of honest hosts: a host is in one at a time, apart from a ride on board, and no two hosts of one side
 /// share one.
 #[derive(Default)]
 pub struct Bookings {

@@ -219,7 +219,10 @@ impl EndingChecker {
             return;
         }
         let allowed_ms = if is_unconfirmed { HOLD_MAX_MS } else { CONVERGENCE_TIMEOUT_MS };
-        if changed_ms.max(calm_ms) + allowed_ms > self.end_ms {
+        // P8.22: a cancellation that has crossed the boarding ends the driver's slot only with the bill.
+        let awaits_bill = driver.is_some_and(Slot::is_driving)
+            && rider.is_some_and(|slot| slot.ended == Some(Outcome::RiderCancelled));
+        if awaits_bill || changed_ms.max(calm_ms) + allowed_ms > self.end_ms {
             self.settled.young += 1;
         } else if met_ms.is_none() && !is_unconfirmed {
             self.settled.apart += 1;

@@ -35,6 +35,13 @@ pub struct Slot {
     pub is_shown: bool,
 }
 
+impl Slot {
+    /// Whether this is a driver's live slot with its boarding secret.
+    pub(super) fn is_driving(&self) -> bool {
+        self.bound.role == Role::Driver && self.ended.is_none() && self.due_ms.is_some()
+    }
+}
+
 /// A journal in memory.
 #[derive(Debug, Clone, Default)]
 pub struct Journal {
@@ -48,7 +55,7 @@ pub struct Journal {
     pub kept: BTreeMap<StatementId, Kind>,
     /// Statements that wait to be heard: their kind, and where they go.
     pub outbox: BTreeMap<StatementId, (Option<Kind>, PeerKey)>,
-    /// Slots that were bound twice, or while another one was live. There must be none.
+    /// Slots that were bound twice, or while another rider waited. There must be none.
     pub double: Vec<SlotRef>,
 }
 
@@ -82,6 +89,11 @@ impl Journal {
 
     /// Takes in what a record says, without keeping the record.
     pub fn read(&mut self, now_ms: u64, record: &Record) {
+        if let Record::Secret { slot, purpose: SecretPurpose::Boarding, .. } = record
+            && self.live().any(|other| other.bound.role == Role::Driver && other.bound.slot < *slot)
+        {
+            self.double.push(*slot);
+        }
         match record {
             Record::Key(key) => {
                 self.roles.insert(key.key, key.role);
@@ -150,7 +162,9 @@ impl Journal {
             is_shown: false,
         };
         let is_known = self.slots.insert(bound.slot, slot).is_some();
-        if is_known || self.live().count() > 1 {
+        // P34.1: the boarding secret opens a driver's next slot.
+        let is_on_board = |slot: &&Slot| slot.is_driving() && slot.bound.slot.key == bound.slot.key;
+        if is_known || self.live().count() > 1 + self.live().filter(is_on_board).take(1).count() {
             self.double.push(bound.slot);
         }
     }

@@ -6,6 +6,8 @@
 //! | near | the agreed car is over three minutes farther than such a car |
 //! | used | a free car stays free for 150 s while reachable riders want it, whatever their competition and their line |
 //! | punctual | the drives to pickups take over 1.5 times as long or as short as promised, beyond chance |
+//! | private | a next rider or an offer has more of a ride on board than the cell and minute of its drop-off |
+//! | told | a next rider whose car is late has no message, or would pay for leaving |
 //! | unharmed | in a town without attackers, a defence refuses or blames a node, or a limit drops its offer |
 //! | settled | the two sides of a ride keep different endings or sums, or its driver cannot record a payment |
 //!
@@ -47,12 +49,21 @@ pub(crate) struct Car {
     pub(crate) terms: DriverTerms,
     /// The cell of its last offer.
     pub(crate) cell: Cell,
-    /// Whether its driver is online and has no ride.
+    /// Whether its driver is online and has no ride, or offers a next one.
     pub(crate) is_idle: bool,
+    /// With this, `at` is the drop-off.
+    pub(crate) finishing: Option<Finishing>,
     /// Whether the car is held or firm.
     pub(crate) is_bound: bool,
     /// Since when its node runs and has a signal; in the future while it does not.
     pub(crate) reachable_ms: u64,
+}
+
+/// The rest of a ride after which a car has offered a next one.
+#[derive(Clone, Copy)]
+pub(crate) struct Finishing {
+    pub(crate) true_ms: u64,
+    pub(crate) offered_ms: u64,
 }
 
 /// An order whose passenger has not boarded.
@@ -91,6 +102,8 @@ pub(crate) struct Service {
     pub(crate) dealings: Dealings,
     /// Since when each free car has been free.
     free_ms: BTreeMap<u32, u64>,
+    /// When each car with a passenger has offered to be free.
+    drop_off_ms: BTreeMap<u32, u64>,
     /// Since when each idle car has been wanted by some order, without a break.
     wanted_ms: BTreeMap<u32, u64>,
     /// Since when each order has been without a car; none for one that has a car.
@@ -102,9 +115,7 @@ pub(crate) struct Service {
 impl Service {
     /// Checks *served* and *used* for the orders that wait, and *near* for those that have got a car since the last look.
     pub(crate) fn look(&mut self, now_ms: u64, town: &Town<'_>, cars: &BTreeMap<u32, Car>, orders: &[Order]) {
-        let free = cars.iter().filter(|(_, car)| car.is_idle && !car.is_bound);
-        self.free_ms =
-            free.map(|(host, _)| (*host, self.free_ms.get(host).copied().unwrap_or(now_ms))).collect();
+        self.note_free_cars(now_ms, cars);
         let before = std::mem::take(&mut self.waiting_ms);
         let mut wanted = BTreeSet::new();
         for order in orders {
@@ -125,6 +136,16 @@ impl Service {
             self.waiting_ms.insert(key, order.car.is_none().then(|| waiting_ms.unwrap_or(now_ms)));
         }
         self.check_used(now_ms, &wanted);
+    }
+
+    /// A new time of drop-off, or the drop-off itself, has to reach riders as a newly free car does.
+    fn note_free_cars(&mut self, now_ms: u64, cars: &BTreeMap<u32, Car>) {
+        let offered = cars.iter().filter_map(|(host, car)| Some((*host, now_ms + car.finishing?.offered_ms)));
+        let earlier_ms = std::mem::replace(&mut self.drop_off_ms, offered.collect());
+        self.free_ms.retain(|host, _| earlier_ms.get(host) == self.drop_off_ms.get(host));
+        let free = cars.iter().filter(|(_, car)| car.is_idle && !car.is_bound);
+        self.free_ms =
+            free.map(|(host, _)| (*host, self.free_ms.get(host).copied().unwrap_or(now_ms))).collect();
     }
 
     fn check_used(&mut self, now_ms: u64, wanted: &BTreeSet<u32>) {
@@ -197,8 +218,10 @@ impl Case<'_> {
             .get(&agreed_host)
             .filter(|car| is_by_distance && self.drive_ms(car) > FARTHER_MAX_MS)?;
         let is_far_better = |car: &Car| {
+            // P34.5: the drive from a drop-off counts twice.
+            let penalty_ms = car.finishing.map_or(0, |rest| self.expected_ms(car) - rest.offered_ms);
             self.drive_ms(car) + FARTHER_MAX_MS < self.drive_ms(agreed)
-                && self.expected_ms(car) + FARTHER_MAX_MS < self.expected_ms(agreed)
+                && self.expected_ms(car) + penalty_ms + FARTHER_MAX_MS < self.expected_ms(agreed)
                 && self.costs_at_most(car, self.fare(&agreed.terms.tariff), 100)
         };
         let (host, car) = self.able_cars().find(|(_, car)| is_far_better(car))?;
@@ -249,6 +272,8 @@ impl Case<'_> {
         let left_ms =
             self.order.request.pickup_within.map_or(u64::MAX, |within| ms(within).saturating_sub(waited_ms));
         let most_ms = left_ms.min(ms(self.town.pickup_max)) * WITHIN_PERCENT_MAX / 100;
+        // P34.5: a car with a passenger may take half as long again.
+        let most_ms = if car.finishing.is_some() { most_ms * 2 / 3 } else { most_ms };
         self.drive_ms(car) + CELL_DRIVE_MS <= most_ms && self.expected_ms(car) + CELL_DRIVE_MS <= most_ms
     }
 
@@ -278,12 +303,16 @@ impl Case<'_> {
     }
 
     fn drive_ms(&self, car: &Car) -> u64 {
-        self.town.roads.drive_at(car.at, self.pickup, self.now_ms).ms.into()
+        let drive = self.town.roads.drive_at(car.at, self.pickup, self.now_ms);
+        car.finishing.map_or(0, |rest| rest.true_ms) + u64::from(drive.ms)
     }
 
     /// The drive that a node would expect if it knew all that it may ask.
     fn expected_ms(&self, car: &Car) -> u64 {
         let [from, to] = [car.at, self.pickup].map(|junction| Spot::Point(self.town.roads.point(junction)));
+        if let Some(rest) = car.finishing {
+            return rest.offered_ms + ms(self.town.travel.drive(Spot::Cell(car.cell), to));
+        }
         let stays_hidden = car.cell.resolution() < Resolution::DRIVER
             && car.terms.accept_mode == AcceptMode::Auto
             && self.town.round_trip_ms >= SLOW_ROUND_TRIP_MS;

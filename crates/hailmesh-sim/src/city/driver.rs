@@ -3,6 +3,7 @@
 
 mod free_time;
 mod leg;
+mod next_ride;
 mod true_ending;
 
 use std::collections::BTreeSet;
@@ -217,19 +218,13 @@ impl Host {
             self.plan_break(shared, at_ms);
         }
         self.go_online(shared, at_ms);
+        self.choose_next_rides(shared, at_ms);
         // What the node knows of the ride may differ from what the person remembers.
         match self.driver().ride() {
-            None => {
-                let rides = self
-                    .market
-                    .as_ref()
-                    .map(|market| market.rides(self.clock.reads(at_ms)))
-                    .unwrap_or_default();
-                match rides.iter().find(|view| view.state == RideState::EnRoute) {
-                    Some(view) => self.set_out(shared, at_ms, view.ride),
-                    None => self.rest_or_wait(shared, at_ms),
-                }
-            }
+            None => match self.waiting_ride(at_ms) {
+                Some(ride) => self.set_out(shared, at_ms, ride),
+                None => self.rest_or_wait(shared, at_ms),
+            },
             Some(ride) => {
                 let state = self.ride(at_ms, ride).map(|view| view.state);
                 match state {
@@ -262,11 +257,12 @@ impl Host {
                 self.become_idle(shared, at_ms);
                 // After a ride without a signed bill, the node waits for the driver's word that the car is empty.
                 let is_unsigned = self.ride(at_ms, ride).is_some_and(|view| view.claimed.is_some());
-                if state == RideState::Completed && is_unsigned && self.driver().is_free() {
+                if state == RideState::Completed && is_unsigned && self.driver().online {
                     self.go_online(shared, at_ms);
                 }
             }
             RideState::InProgress if self.driver().ride() == Some(ride) => {
+                self.choose_next_rides(shared, at_ms);
                 // The door may be open before the next look.
                 if let Task::Boarding { arrived_ms, .. } = &self.driver().task {
                     let ready = (*arrived_ms + shared.boarding_ms).max(at_ms);
@@ -310,6 +306,12 @@ impl Host {
         self.rest_or_wait(shared, at_ms);
         self.move_to(shared, at_ms, shared.roads().point(at));
         self.return_online(shared, at_ms);
+        if shared.options.has_next_rides
+            && self.driver().ride().is_none()
+            && let Some(ride) = self.waiting_ride(at_ms)
+        {
+            self.set_out(shared, at_ms, ride);
+        }
     }
 
     /// A rider at the car says something.
@@ -418,6 +420,8 @@ impl Host {
                 let told = self.ride(at_ms, trip.ride).is_some_and(|view| view.total.is_some());
                 if !told {
                     self.bill(shared, at_ms, trip);
+                } else if let Some(next) = self.waiting_ride(at_ms) {
+                    self.set_out(shared, at_ms, next);
                 }
             }
         }

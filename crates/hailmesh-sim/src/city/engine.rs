@@ -4,6 +4,7 @@ mod count;
 mod fault_log;
 mod frames;
 mod gossip;
+mod next_ride;
 pub(super) mod open;
 mod relay;
 mod results;
@@ -360,6 +361,7 @@ impl Engine {
             OutgoingKind::SeeksFarCars => (16, 0),
             // These only tell the checker something. Nothing happens.
             OutgoingKind::Defended(_)
+            | OutgoingKind::OnBoard(_)
             | OutgoingKind::HostileKey(_)
             | OutgoingKind::Contradiction { .. }
             | OutgoingKind::Read { .. } => {
@@ -427,6 +429,12 @@ impl Engine {
                 }
             }
             OutgoingKind::Waits(agreement) => drop(self.passengers.insert(agreement, from)),
+            OutgoingKind::OnBoard(agreement) => {
+                if !self.passengers.get(&agreement).is_some_and(|rider| self.shared.refuses_next_ride(*rider))
+                {
+                    self.checker.bound(from, Role::Driver, agreement, false);
+                }
+            }
             OutgoingKind::Bound { role, agreement, live } => {
                 if role == Role::Rider && live {
                     self.passengers.insert(agreement, from);

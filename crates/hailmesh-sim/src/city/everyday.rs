@@ -84,6 +84,13 @@ impl Shared {
         Draws::of(self.seed, 0xca9c, host.into(), left_ms).chance(cancelled)
     }
 
+    /// Whether a driver or rider of a town has switched next rides off.
+    pub(super) fn refuses_next_ride(&self, host: u32) -> bool {
+        self.options.has_next_rides
+            && self.options.everyday.is_some()
+            && Draws::of(self.seed, 0x9e87, host.into(), 0).chance(0.2)
+    }
+
     /// Whether a driver whose typed code has no answer gets no long code either.
     pub(super) fn stays_dark(&self, host: u32, arrived_ms: u64) -> bool {
         self.options.everyday.is_some() && Draws::of(self.seed, 0xda2c, host.into(), arrived_ms).chance(0.75)

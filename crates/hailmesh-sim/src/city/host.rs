@@ -131,6 +131,8 @@ pub(super) enum OutgoingKind {
     },
     /// An attacker waits for the car of this agreement.
     Waits(AgreementId),
+    /// The passenger of this agreement has boarded, so with its consent the car may promise itself again.
+    OnBoard(AgreementId),
     /// Bound, or no longer, to an agreement.
     Bound {
         role: Role,
@@ -633,6 +635,12 @@ impl Host {
     fn note_binding(&mut self, shared: &Shared, at_ms: u64, ride: RideId, role: Role, state: RideState) {
         let Some(view) = self.ride(at_ms, ride) else { return };
         let Some(agreement) = view.agreement else { return };
+        if shared.options.has_next_rides
+            && role == Role::Driver
+            && matches!(state, RideState::Firm | RideState::InProgress)
+        {
+            self.note_passenger(at_ms);
+        }
         let live = match state {
             RideState::Firm | RideState::Committed => true,
             RideState::EnRoute | RideState::Arrived | RideState::InProgress => return,

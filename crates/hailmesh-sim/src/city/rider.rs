@@ -26,6 +26,9 @@ pub(super) struct RiderPerson {
     pub(super) outcome: RideOutcome,
     /// The fare on the receipt and that of the fastest route, until the shard takes them.
     pub(super) fares: Option<(Amount, Option<Amount>)>,
+    /// How long the search for the first car took, until the shard takes it.
+    pub(super) first_car_ms: Option<u64>,
+    has_had_car: bool,
     /// Whether the rider's node has passed over a car for its fare.
     pub(super) is_too_dear: bool,
     pub(super) mood: Phase,
@@ -61,6 +64,8 @@ impl RiderPerson {
             next_ms,
             outcome,
             fares: None,
+            first_car_ms: None,
+            has_had_car: false,
             is_too_dear: false,
             mood: Phase::Early,
             ride: None,
@@ -102,7 +107,13 @@ impl Host {
         }
     }
 
+    /// When the rider gives up.
     fn deadline(&mut self, shared: &Shared) -> u64 {
+        let limit_ms = shared.options.search_limit_ms.filter(|_| !self.rider().has_had_car);
+        self.rider().outcome.requested_ms + limit_ms.map_or(u64::MAX, u64::from).min(shared.patience_ms)
+    }
+
+    fn latest_pickup_ms(&mut self, shared: &Shared) -> u64 {
         self.rider().outcome.requested_ms + shared.patience_ms
     }
 
@@ -110,6 +121,9 @@ impl Host {
         let request = self.rider().request;
         let from = shared.pickup(request);
         self.execute(shared, at_ms, Action::Move(Private(from)));
+        if shared.refuses_next_ride(self.id) {
+            self.prefer_next_ride(shared, at_ms, false);
+        }
         // A crash ends a search, but not an agreement.
         let open = match self.market.as_ref() {
             Some(market) => {
@@ -171,6 +185,10 @@ impl Host {
         }
         if self.rider().mood != Phase::Waiting || self.rider().ride.is_some_and(|own| own != ride) {
             return;
+        }
+        let person = self.rider();
+        if state == RideState::Firm && !std::mem::replace(&mut person.has_had_car, true) {
+            person.first_car_ms = Some(at_ms.saturating_sub(person.outcome.requested_ms));
         }
         let deadline = self.deadline(shared);
         match state {
@@ -281,7 +299,7 @@ impl Host {
 
     fn ask(&mut self, shared: &Shared, at_ms: u64) {
         let deadline = self.deadline(shared);
-        let left = deadline.saturating_sub(at_ms);
+        let left = self.latest_pickup_ms(shared).saturating_sub(at_ms);
         if self.market.is_none() || left < 1_000 {
             self.rider().next_ms = Some(deadline.max(at_ms + 1));
             return;

@@ -153,6 +153,10 @@ pub struct Options {
     pub fare_limit: Option<FareLimit>,
     /// Whether each drive takes a random multiple of its expected time, which neither nodes nor dispatchers know.
     pub has_traffic: bool,
+    /// Whether a car with a passenger takes its next ride, under nodes and built-in dispatchers alike.
+    pub has_next_rides: bool,
+    /// How long a rider searches for a first car, milliseconds. Without a limit, until its patience ends.
+    pub search_limit_ms: Option<u32>,
     /// Share of the hosts that freeze now and then while there are faults, 0 to 1.
     pub(super) freezing: f64,
     /// Whether an application's nodes may join. Riders then send unusual requests too, and drivers claim no-shows.

@@ -77,6 +77,7 @@ pub(super) struct Shard {
     pub(super) fares: BTreeMap<u32, Amount>,
     /// The fare of each served request by its fastest route.
     pub(super) route_fares: BTreeMap<u32, Amount>,
+    pub(super) first_car_ms: BTreeMap<u32, u64>,
     /// The requests whose node has passed over a car for its fare.
     pub(super) too_dear: Vec<u32>,
     pub(super) events: u64,
@@ -103,6 +104,7 @@ impl Shard {
             to_external: Vec::new(),
             finished: Vec::new(),
             fares: BTreeMap::new(),
+            first_car_ms: BTreeMap::new(),
             route_fares: BTreeMap::new(),
             too_dear: Vec::new(),
             events: 0,
@@ -277,6 +279,7 @@ impl Shard {
                 self.fares.insert(person.request, fare);
                 self.route_fares.extend(by_route.map(|fare| (person.request, fare)));
             }
+            self.first_car_ms.extend(person.first_car_ms.take().map(|ms| (person.request, ms)));
             self.too_dear.extend(std::mem::take(&mut person.is_too_dear).then_some(person.request));
         }
         let next = next_ms(&host);

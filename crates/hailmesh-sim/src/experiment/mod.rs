@@ -178,6 +178,18 @@ impl City {
         self
     }
 
+    /// Lets a car with a passenger take its next ride, under nodes and built-in dispatchers alike.
+    pub const fn next_ride(mut self) -> Self {
+        self.options.has_next_rides = true;
+        self
+    }
+
+    /// Riders who have found no car within this time give up.
+    pub fn search_limit(mut self, limit: std::time::Duration) -> Self {
+        self.options.search_limit_ms = limit.as_millis().try_into().ok();
+        self
+    }
+
     /// Drivers decide by hand, within seconds, and agree to this share of requests.
     pub fn acceptance(self, share: f64) -> Self {
         self.with(|settings| settings.acceptance = share)

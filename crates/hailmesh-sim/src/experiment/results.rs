@@ -28,6 +28,8 @@ pub struct Report {
     /// What the tariff of each of those rides gives for its fastest route, where that differs by policy.
     pub(crate) route_fares: BTreeMap<u32, Amount>,
     pub(crate) refusals: Refusals,
+    /// How long after each request its first car agreed, milliseconds.
+    pub(crate) first_car_ms: BTreeMap<u32, u64>,
     pub(crate) operations: Operations,
     pub(crate) rules: Assigned,
     /// The stories of an application's rides around the first violation.
@@ -105,7 +107,7 @@ impl Report {
         name: String,
         scenario: &Arc<Scenario>,
         options: &Options,
-        Dispatched { outcome, asked, refusals }: Dispatched,
+        Dispatched { outcome, asked, refusals, first_car_ms }: Dispatched,
     ) -> Self {
         let served = outcome.rides.iter().filter(|ride| ride.picked_up_ms.is_some());
         let fare =
@@ -123,6 +125,7 @@ impl Report {
             fares,
             route_fares: BTreeMap::new(),
             refusals,
+            first_car_ms,
             rules: Assigned::default(),
             stories: String::new(),
             operations: Operations::default(),
@@ -175,6 +178,12 @@ impl Report {
     #[must_use]
     pub fn service_faults(&self) -> &[city::Violation] {
         self.service_faults.as_deref().unwrap_or_default()
+    }
+
+    /// How soon riders had their first firm car.
+    #[must_use]
+    pub fn first_car(&self) -> report::FirstCar {
+        report::FirstCar::of(self.outcome(), &self.first_car_ms)
     }
 
     /// The text of `replay.json`, which `hailmesh sim watch` plays.

@@ -151,7 +151,7 @@ pub(super) fn reasons(
         let drive_ms = |time: &FreeTime| {
             let driven_ms = ride
                 .requested_ms
-                .saturating_sub(time.from_ms + RETURN_DELAY_MS)
+                .saturating_sub(time.from_ms.saturating_add(RETURN_DELAY_MS))
                 .try_into()
                 .unwrap_or(u32::MAX);
             let stand = operations.stand(scenario, run.fleet, time.car, time.at, ride.requested_ms);

@@ -42,6 +42,12 @@ pub trait Dispatcher {
     fn rematches(&self) -> bool {
         false
     }
+
+    /// Whether the batches of a city with [next rides](crate::City::next_ride) also hold the cars that are finishing a
+    /// ride. Such a car's place is its drop-off, and [`Batch::drive`] includes the rest of that ride.
+    fn looks_ahead(&self) -> bool {
+        false
+    }
 }
 
 /// What a [`Dispatcher`] tells a car.
@@ -247,5 +253,9 @@ impl Dispatcher for BuiltIn {
 
     fn rematches(&self) -> bool {
         *self == Self::Rematch
+    }
+
+    fn looks_ahead(&self) -> bool {
+        true
     }
 }

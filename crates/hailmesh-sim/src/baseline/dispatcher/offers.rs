@@ -176,7 +176,7 @@ impl Dispatch<'_> {
             self.rides[number as usize].picked_up_ms.is_some_and(|at| at.min(self.limit(number)) <= now);
         let stays = self.offers.sent_to[car as usize].is_some_and(|other| !self.offers.has_request(other));
         let is_late = due_ms.is_none() && self.in_time(now, car, number).is_none();
-        is_picked_up || stays || is_late || self.limit(number) < now
+        is_picked_up || stays || is_late || self.search_end_ms(number) < now
     }
 
     /// The car that is on its way to this request, if one is, stops and is idle.

@@ -94,6 +94,7 @@ impl Engine {
         }
         if let (Some(log), Ok(AnyStatement::DriverOffer(offer))) = (self.service.as_mut(), heard.statement())
         {
+            log.note_mark(at_ms, from, offer.body());
             log.terms.extend(offer.body().live.clone().map(|terms| (from, (terms, offer.body().cell))));
         }
         let (live, ttl) = match heard.statement() {

@@ -33,6 +33,10 @@ impl Engine {
             fares: shards.iter_mut().flat_map(|shard| std::mem::take(&mut shard.fares)).collect(),
             route_fares: shards.iter_mut().flat_map(|shard| std::mem::take(&mut shard.route_fares)).collect(),
             refusals,
+            first_car_ms: shards
+                .iter_mut()
+                .flat_map(|shard| std::mem::take(&mut shard.first_car_ms))
+                .collect(),
             service_faults: self.service.take().map(|log| log.checks.violations),
             base: city::Report { seed: shared.seed, run: self.finish(shards) },
             name: Policy::PeerToPeer.to_string(),

@@ -8,7 +8,7 @@ use hailmesh_wire::{DriverTerms, Frame, FrameContent, Kind, RejectReason, RideSt
 
 use super::Engine;
 use super::frames::Exchange;
-use crate::checker::{Car, Fate, GRACE_MS, Message, Order, Service, Step, Town};
+use crate::checker::{Car, Fate, Finishing, GRACE_MS, Message, Order, Service, Step, Town};
 use crate::city::host::{Host, Person};
 use crate::city::rider::Phase;
 use crate::city::shard::Shard;
@@ -25,6 +25,8 @@ pub(super) struct ServiceLog {
     next_look_ms: u64,
     /// The terms and the cell of each car's last offer.
     pub(super) terms: BTreeMap<u32, (DriverTerms, Cell)>,
+    /// When each car is free by its last offer, if that was marked.
+    pub(super) free_ms: BTreeMap<u32, u64>,
     /// The car of each agreement.
     pub(super) cars: BTreeMap<AgreementId, u32>,
     /// The recent exchanges of rides under way, with their times. Their limits pace a repeated message, and drop nothing.
@@ -49,6 +51,7 @@ impl Engine {
             cars.extend(self.car_of(host, at_ms).map(|car| (host.id, car)));
             orders.extend(self.order_of(host, at_ms));
         }
+        self.check_next_riders(shards, at_ms, &cars, &orders);
         orders.sort_by_key(|order| order.host);
         let shared = &self.shared;
         let calm_ms = shared.calm_since_ms(at_ms);
@@ -71,11 +74,17 @@ impl Engine {
     fn car_of(&self, host: &Host, at_ms: u64) -> Option<Car> {
         let Person::Driver(driver) = &host.person else { return None };
         let (terms, cell) = self.service.as_ref()?.terms.get(&host.id)?.clone();
+        let drop_off = driver.drop_off().zip(self.service.as_ref()?.free_ms.get(&host.id));
+        let finishing = drop_off.map(|((.., true_ms), offered_ms)| Finishing {
+            true_ms: true_ms.saturating_sub(at_ms),
+            offered_ms: offered_ms.saturating_sub(at_ms),
+        });
         Some(Car {
-            at: driver.set_out_from(&self.shared, at_ms),
+            at: drop_off.map_or_else(|| driver.set_out_from(&self.shared, at_ms), |((_, place, _), _)| place),
+            finishing,
             terms,
             cell,
-            is_idle: driver.is_free(),
+            is_idle: driver.is_free() || finishing.is_some() && self.has_live_offer(host.id),
             is_bound: self.checker.bookings.is_bound(host.id),
             reachable_ms: self.reachable_ms(host, at_ms),
         })

@@ -268,6 +268,7 @@ impl fmt::Display for Trial {
         for (is_set, name) in [
             (settings.node.hide_start, "hidden starts"),
             (self.options.has_traffic, "traffic"),
+            (self.options.has_next_rides, "next rides"),
             (self.options.is_relayed, "relayed"),
             (self.options.has_second_relay, "two relays"),
         ] {

@@ -40,7 +40,7 @@ impl Trial {
     /// The town has 1 to 50 km a side, 1 to 40 cars, and up to two days of demand. Half of the towns begin with the
     /// faults of [`Trial::of`]. All day, phones may sleep or lose their signal, and drivers may cancel or take
     /// the wrong passenger. In a fifth of the towns, a crowd orders at once over one narrow line. Half have traffic
-    /// and noisy positions, and a map without speeds may be too slow or too fast for its town.
+    /// and noisy positions, and a map without speeds may be too slow or too fast for its town. Half have next rides.
     #[must_use]
     pub fn in_town(seed: u64) -> Self {
         let draws = &mut Draws::of(seed, 0x7011, 0, 0);
@@ -169,6 +169,7 @@ fn options(draws: &mut Draws, crowd: Option<Crowd>) -> Options {
         freezing: *pick(draws, &[0.0, 0.0, 0.3]),
         everyday: Some(everyday),
         has_traffic: draws.chance(0.5),
+        has_next_rides: draws.chance(0.5),
         has_mail: true,
         checks_service: true,
         ..Options::default()

@@ -46,6 +46,13 @@ fn every_persistence_point_of_the_protocol_occurs() {
         let changes = |records: &str| records.contains("RiderCancelled") && records.contains("Bound");
         let has_changed = ran.points.iter().any(|point| changes(&point.clause.records));
         assert!(has_changed || scenario.nearer_ms.is_none(), "{}", scenario.name);
+        let at_driver = ran.points.iter().filter(|point| point.host == 0);
+        let before_bill = at_driver.take_while(|point| !point.clause.records.contains("Complete"));
+        assert!(
+            !scenario.chains || before_bill.filter(|point| point.clause.name == "W2").count() == 2,
+            "{}",
+            scenario.name
+        );
         for point in ran.points {
             seen.entry(point.clause.name).or_default().insert(point.clause.records);
         }

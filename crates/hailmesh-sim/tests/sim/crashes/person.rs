@@ -1,7 +1,7 @@
 //! The people of a scenario. They look at their nodes, remember what they have done, and try
 //! again what did not work, also after a crash.
 
-use hailmesh_market::{Action, RideOrder, RideRequest, RideView, Role};
+use hailmesh_market::{Action, Preferences, RideOrder, RideRequest, RideView, Role};
 use hailmesh_sim::cluster::people::{
     DriverHabit, HERE, NEAR, RiderHabit, THERE, profile, ride_request, rides_had, usd,
 };
@@ -15,6 +15,8 @@ use super::scenario::{CAR_CHANGE_MS, Scenario};
 pub(crate) const POLL_INTERVAL_MS: u64 = 500;
 /// How long people wait before they try the same thing again, or look without news.
 const RETRY_DELAY_MS: u64 = 2_000;
+/// Until when a driver who takes next rides waits for one.
+const NEXT_RIDE_WAIT_MS: u64 = 60_000;
 /// How often a rider asks for a ride before it gives up.
 const TRIES_MAX: u32 = 8;
 
@@ -72,10 +74,22 @@ impl Person {
             let mode = if habit == DriverHabit::Haggles { AcceptMode::Ask } else { AcceptMode::Auto };
             cluster.go_online(name, HERE, profile(mode));
         }
-        let open = rides.iter().find(|ride| !ride.state.is_over());
+        let mut live = rides.iter().filter(|ride| !ride.state.is_over());
+        let open = live.clone().rfind(|ride| ride.total.is_none()).or(live.next());
         self.is_done = open.is_none();
         let Some(ride) = open else { return self.rate(cluster, name, scenario, &rides) };
         if scenario.nearer_ms.is_some_and(|at| cluster.now_ms < at + CAR_CHANGE_MS) {
+            return;
+        }
+        if scenario.chains
+            && is_first
+            && ride.state == RideState::InProgress
+            && rides[0].state != RideState::EnRoute
+            && cluster.now_ms < NEXT_RIDE_WAIT_MS
+        {
+            let mut preferences = Preferences::default();
+            preferences.next_ride = Some(true);
+            cluster.execute(name, Action::Prefer(preferences)).ok();
             return;
         }
         let next = habit.next_action(ride, self.erred, cluster.boarding_code(ride));

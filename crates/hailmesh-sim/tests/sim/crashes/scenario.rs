@@ -24,6 +24,8 @@ pub(crate) struct Scenario {
     pub(crate) nearer_ms: Option<u64>,
     /// Whether both meet again. Their next slots name how the ones before ended.
     pub(crate) again: bool,
+    /// Whether the driver takes next rides, and keeps its passenger until it has one.
+    pub(crate) chains: bool,
     /// Whether both rate what is completed.
     pub(crate) rates: bool,
     /// Whether both write notes, and the rider tips and pays.
@@ -47,6 +49,7 @@ impl Scenario {
             wanted_ms: 1_000,
             nearer_ms: None,
             again: false,
+            chains: false,
             rates: false,
             writes: false,
             changes: None,
@@ -118,6 +121,14 @@ pub(crate) fn scenarios() -> Vec<Scenario> {
         Scenario { drivers: 2, nearer_ms: Some(3_000), ..plain("nearer-car") },
         Scenario { drivers: 2, tune: |config| config.hide_start = true, ..plain("hidden-cars") },
         Scenario { riders: 2, ..plain("two-riders") },
+        Scenario { riders: 2, chains: true, ..plain("next-ride") },
+        Scenario {
+            riders: 2,
+            chains: true,
+            driver: DriverHabit::PaysToll,
+            rider: RiderHabit::Disputes,
+            ..plain("next-ride-after-dispute")
+        },
         Scenario { writes: true, ..plain("notes") },
         Scenario { changes: Some(2), ..plain("changes") },
         Scenario {

@@ -47,7 +47,8 @@ impl OpenRun {
                 at: node.odometer.at,
                 terms,
                 cell,
-                is_idle: engine.has_live_offer(node.host),
+                is_idle: engine.has_live_offer(node.host) && !node.odometer.has_passenger,
+                finishing: None,
                 is_bound: engine.checker.bookings.is_bound(node.host),
                 reachable_ms: node.link.reachable_ms(),
             };

@@ -91,6 +91,7 @@ impl OpenRun {
         let node = &mut self.nodes[id.0];
         self.watched.insert((id, view.ride));
         let log = self.rides.entry((id, view.ride)).or_default();
+        let was_on_board = log.view.as_ref().is_some_and(|before| before.state == InProgress);
         if log.view.replace(view.clone()).is_none_or(|before| before.state != view.state) {
             log.entered.push((view.state, self.now_ms));
         }
@@ -98,7 +99,11 @@ impl OpenRun {
             .agreement
             .filter(|_| matches!(view.state, Committed | Firm | EnRoute | Arrived | InProgress));
         let before = std::mem::replace(&mut log.bound, bound);
-        if bound.or(before).is_some() {
+        // P34.1: a passenger waits no more, so the car may promise itself again.
+        if let Some(agreement) = bound.filter(|_| view.role == Role::Driver && view.state == InProgress) {
+            self.engine.checker.bound(node.host, Role::Driver, agreement, false);
+        }
+        if was_on_board || view.state == InProgress {
             node.odometer.has_passenger = view.state == InProgress;
         }
         if bound == before {

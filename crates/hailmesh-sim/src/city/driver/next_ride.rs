@@ -1,0 +1,52 @@
+//! A driver who takes a next ride with a passenger on board (P34).
+
+use hailmesh_market::{Action, Boarding, Preferences, RideId};
+use hailmesh_wire::RideState;
+
+use super::{DriverPerson, Task};
+use crate::city::host::{Host, OutgoingKind};
+use crate::city::shared::Shared;
+use crate::roads::Junction;
+
+impl DriverPerson {
+    /// The ride of the passenger, with where and when it truly ends.
+    pub(in crate::city) fn drop_off(&self) -> Option<(RideId, Junction, u64)> {
+        let Task::ToDrop(trip) = &self.task else { return None };
+        Some((trip.ride, trip.leg.to, trip.leg.due_ms))
+    }
+}
+
+impl Host {
+    pub(in crate::city) fn prefer_next_ride(&mut self, shared: &Shared, at_ms: u64, is_on: bool) {
+        let mut preferences = Preferences::default();
+        preferences.next_ride = Some(is_on);
+        if self.market.as_ref().is_some_and(|market| market.preferences() != preferences) {
+            self.execute(shared, at_ms, Action::Prefer(preferences));
+        }
+    }
+
+    /// The driver takes next rides until a break or the end of the shift is due.
+    pub(super) fn choose_next_rides(&mut self, shared: &Shared, at_ms: u64) {
+        if shared.options.has_next_rides && !shared.refuses_next_ride(self.id) {
+            let (works, _) = shared.shift_at(self.id, at_ms);
+            let is_rested = at_ms < self.driver().break_ms;
+            self.prefer_next_ride(shared, at_ms, works && is_rested);
+        }
+    }
+
+    /// The ride whose rider waits for this car.
+    pub(super) fn waiting_ride(&self, at_ms: u64) -> Option<RideId> {
+        let rides = self.market.as_ref()?.rides(self.clock.reads(at_ms));
+        rides.iter().find(|view| view.state == RideState::EnRoute).map(|view| view.ride)
+    }
+
+    /// Tells the checker of a passenger whose boarding is proven.
+    pub(in crate::city) fn note_passenger(&mut self, at_ms: u64) -> Option<()> {
+        let now = self.clock.reads(at_ms);
+        let market = self.market.as_ref()?;
+        let ride = market.rides(now).into_iter().find(|view| view.state == RideState::InProgress)?;
+        let agreement = ride.agreement?;
+        (market.details(ride.ride, now)?.boarding == Boarding::Proven)
+            .then(|| self.say(at_ms, OutgoingKind::OnBoard(agreement)))
+    }
+}

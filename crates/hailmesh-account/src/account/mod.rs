@@ -107,13 +107,17 @@ impl Account {
             hailmesh_rt::spawn(account.clone().count_online_time());
             hailmesh_rt::spawn(account.clone().restore_card());
             hailmesh_rt::spawn(account.clone().restore_start());
-            hailmesh_rt::spawn(account.clone().restore_preferences());
         }
         if account.node().role() == Some(Role::Rider) {
             hailmesh_rt::spawn(account.clone().restore_choices());
         }
         if account.node().role().is_some() {
-            hailmesh_rt::spawn(account.clone().follow_orders());
+            let account = account.clone();
+            hailmesh_rt::spawn(async move {
+                // No order may go on without its rider's choice.
+                account.restore_preferences().await;
+                account.follow_orders().await;
+            });
         }
         hailmesh_rt::spawn(account.clone().follow_coop());
         hailmesh_rt::spawn(account.clone().watch_revocations());

@@ -14,34 +14,42 @@ const VERSION: u32 = 1;
 pub(super) struct SavedPreferences {
     version: u32,
     far_pickups: bool,
+    next_ride: Option<bool>,
 }
 
 impl Account {
-    /// The user's preferences. A damaged file gives the defaults.
-    #[must_use]
-    pub fn preferences(&self) -> Preferences {
-        let mut preferences = Preferences::default();
-        preferences.far_pickups = self.0.preferences.get().is_ok_and(|saved| saved.far_pickups);
-        preferences
-    }
-
-    /// Replaces the preferences, also for the next start of the node.
+    /// Changes the preferences that are given, also for the next start of the node.
     ///
     /// # Errors
     /// When the preferences are not stored.
-    pub async fn set_preferences(&self, preferences: Preferences) -> Result<(), Error> {
+    #[doc(hidden)]
+    pub async fn prefer(
+        &self,
+        far_pickups: Option<bool>,
+        next_ride: Option<bool>,
+    ) -> Result<Preferences, Error> {
+        let mut preferences = self.node().preferences().await?;
+        preferences.far_pickups = far_pickups.unwrap_or(preferences.far_pickups);
+        preferences.next_ride = next_ride.or(preferences.next_ride);
         self.0.preferences.change(|saved| {
-            *saved = SavedPreferences { version: VERSION, far_pickups: preferences.far_pickups };
+            let next_ride = next_ride.or(saved.next_ride);
+            *saved = SavedPreferences { version: VERSION, far_pickups: preferences.far_pickups, next_ride };
             Ok(())
         })?;
         self.node().execute(Action::Prefer(preferences)).await?;
-        Ok(())
+        Ok(preferences)
     }
 
-    /// Gives the node the saved preferences at its start.
-    pub(super) async fn restore_preferences(self) {
-        if self.preferences() != Preferences::default() {
-            let _stopped = self.node().execute(Action::Prefer(self.preferences())).await;
+    /// Gives the node the saved preferences that its settings leave open. A damaged file may have held a refusal.
+    pub(super) async fn restore_preferences(&self) {
+        let cautious = SavedPreferences { next_ride: Some(false), ..SavedPreferences::default() };
+        let saved = self.0.preferences.get().unwrap_or(cautious);
+        if saved != SavedPreferences::default()
+            && let Ok(mut preferences) = self.node().preferences().await
+        {
+            preferences.far_pickups = saved.far_pickups;
+            preferences.next_ride = preferences.next_ride.or(saved.next_ride);
+            let _stopped = self.node().execute(Action::Prefer(preferences)).await;
         }
     }
 }

@@ -2,6 +2,7 @@
 
 use axum::Json;
 use axum::extract::State;
+use hailmesh_node::market::Preferences;
 
 use crate::app::App;
 use crate::http::extract::Body;
@@ -13,26 +14,34 @@ use crate::schemas::Problem;
 pub(crate) struct PreferencesJson {
     /// Whether a driver takes pickups up to an hour away, beyond `policy.pickup_max_ms`.
     far_pickups: Option<bool>,
+    /// Whether a driver takes a next ride with a passenger on board, so that two rides can be open. For a rider,
+    /// whether the drivers of later agreements may. While it is null, a driver takes none and a rider allows it.
+    next_ride: Option<bool>,
+}
+
+impl From<Preferences> for PreferencesJson {
+    fn from(Preferences { far_pickups, next_ride, .. }: Preferences) -> Self {
+        Self { far_pickups: Some(far_pickups), next_ride }
+    }
 }
 
 /// The user's preferences.
 #[utoipa::path(get, path = "/v1/preferences", tag = "offers", responses((status = 200, body = PreferencesJson)))]
-pub(crate) async fn read(State(app): State<App>) -> Json<PreferencesJson> {
-    Json(PreferencesJson { far_pickups: Some(app.account.preferences().far_pickups) })
+pub(crate) async fn read(State(app): State<App>) -> Result<Json<PreferencesJson>, Problem> {
+    Ok(Json(app.node.preferences().await?.into()))
 }
 
 /// Changes the user's preferences.
 #[utoipa::path(put, path = "/v1/preferences", tag = "offers", request_body = PreferencesJson, responses(
     (status = 200, body = PreferencesJson),
-    (status = 409, description = "Not a driver", body = Problem)
+    (status = 409, description = "`far_pickups` is for drivers", body = Problem)
 ))]
 pub(crate) async fn change(
     State(app): State<App>,
     Body(change, _): Body<PreferencesJson>,
 ) -> Result<Json<PreferencesJson>, Problem> {
-    app.account.require_driver()?;
-    let mut preferences = app.account.preferences();
-    preferences.far_pickups = change.far_pickups.unwrap_or(preferences.far_pickups);
-    app.account.set_preferences(preferences).await?;
-    Ok(read(State(app)).await)
+    if change.far_pickups == Some(true) {
+        app.account.require_driver()?;
+    }
+    Ok(Json(app.account.prefer(change.far_pickups, change.next_ride).await?.into()))
 }

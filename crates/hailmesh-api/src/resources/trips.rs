@@ -92,7 +92,7 @@ pub(crate) async fn quotes(
         probe(&app, scope, &trip).await?;
         quotes = quoted(&app, trip.clone()).await?;
     }
-    add_eta_ranges(&app, &mut quotes, &trip).await?;
+    explain_etas(&app, &mut quotes, &trip).await?;
     if quotes.items.is_empty() {
         quotes.hint = obstacle(&app, &trip).await?;
         let far = app.account.map().exactly(|| app.node.far_car(trip.clone())).await?;
@@ -128,11 +128,13 @@ async fn probe(app: &App, scope: Scope, order: &RideOrder) -> Result<(), Problem
     Ok(())
 }
 
-async fn add_eta_ranges(app: &App, quotes: &mut QuotesJson, order: &RideOrder) -> Result<(), Problem> {
+async fn explain_etas(app: &App, quotes: &mut QuotesJson, order: &RideOrder) -> Result<(), Problem> {
     let drivers: Vec<_> = quotes.items.iter().filter_map(|quote| quote.driver.parse().ok()).collect();
     let ranges =
         app.account.map().exactly(|| app.node.drive_ranges(drivers.clone(), order.request.clone())).await?;
-    for (quote, range) in quotes.items.iter_mut().zip(ranges) {
+    let drop_offs = app.node.drop_off_times(drivers).await?;
+    for ((quote, range), drop_off) in quotes.items.iter_mut().zip(ranges).zip(drop_offs) {
+        quote.finishing_another_ride = drop_off.is_some();
         [quote.eta_ms_min, quote.eta_ms_max] = [0, 1].map(|end| Some(range?[end].as_millis()));
     }
     Ok(())

@@ -138,7 +138,7 @@ operations! {
         offer::start => Read,
         offer::set_start => Drive,
         preferences::read => Read,
-        preferences::change => Drive,
+        preferences::change => RideOrDrive,
         payment::payee => Read,
         payment::set_payee => Drive,
         trips::position => RideOrDrive,

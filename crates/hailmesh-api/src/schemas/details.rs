@@ -39,6 +39,9 @@ pub struct RideDetailsJson {
     pub car_area: Option<CarAreaJson>,
     /// Whether the car is at the pickup, and its driver has not said so yet.
     pub at_pickup: bool,
+    /// Whether the car first drops off another passenger. A rider reads this until it sees the car.
+    #[serde(default)]
+    pub finishing_another_ride: bool,
     /// The distance that the bill names, metres. With a fixed fare it is that of the agreed route.
     pub dist_m: Option<u32>,
     /// The time from boarding to the bill, by the driver's clock.

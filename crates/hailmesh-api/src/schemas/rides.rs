@@ -102,6 +102,9 @@ pub struct QuoteJson {
     /// The longest likely time to the pickup; present with `eta_ms_min`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub eta_ms_max: Option<u32>,
+    /// Whether the car first drops off another passenger. `eta_ms` includes that.
+    #[serde(default)]
+    pub finishing_another_ride: bool,
 }
 
 /// A request for a ride.

@@ -189,6 +189,7 @@ impl Engine {
 
     /// Gives a new marketplace the settings that the journal does not hold, and resumes.
     async fn go_on(&mut self, mut market: Marketplace) {
+        market.set_preferences(self.market.preferences());
         market.set_rules(self.market.rules().clone());
         market.set_path(self.path);
         let coop = self.market.coop_commands();
@@ -221,12 +222,8 @@ impl Engine {
         }
     }
 
-    /// Sets position, profile, preferences, prepared notes and the hiding of a shift's start again.
+    /// Sets position, profile, prepared notes and the hiding of a shift's start again.
     pub(super) async fn reapply_settings(&mut self) {
-        if let Some(preferences) = self.last.preferences {
-            let _always_taken =
-                self.market.execute(self.clock.now(), hailmesh_market::Action::Prefer(preferences));
-        }
         if let Some(hides) = self.last.hides_start {
             // Only a driver has set it, and a driver's marketplace takes it.
             let _ = self.market.execute(self.clock.now(), hailmesh_market::Action::HideStart(hides));

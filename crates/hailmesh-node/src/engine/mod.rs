@@ -136,7 +136,6 @@ pub(crate) struct LastSettings {
     pub(crate) notes: Option<NoteCommand>,
     /// The last [`Action::HideStart`].
     pub(crate) hides_start: Option<bool>,
-    pub(crate) preferences: Option<hailmesh_market::Preferences>,
 }
 
 /// The state of the loop.
@@ -552,7 +551,6 @@ impl Engine {
     fn remember_setting(&mut self, command: Action) {
         match command {
             Action::Move(point) => self.last.position = Some(*point.expose()),
-            Action::Prefer(preferences) => self.last.preferences = Some(preferences),
             Action::HideStart(hides) => self.last.hides_start = Some(hides),
             Action::GoOnline(profile) => self.last.profile = Some(profile),
             Action::GoOffline | Action::Shutdown => self.last.profile = None,

@@ -29,6 +29,8 @@ pub(crate) enum Lookup {
     ChangeQuote(RideId, Box<NewRoute>, Reply<Result<ChangeQuote, Refusal>>),
     Itinerary(RideId, Reply<Option<Itinerary>>),
     DriveRanges(Vec<PublicKey>, Box<RideRequest>, Reply<Vec<Option<[Duration; 2]>>>),
+    DropOffTimes(Vec<PublicKey>, Reply<Vec<Option<Timestamp>>>),
+    Preferences(Reply<hailmesh_market::Preferences>),
     Pace(Reply<f64>),
     Now(Reply<Timestamp>),
     NewRideId(Reply<RideId>),
@@ -82,6 +84,10 @@ impl Engine {
             Lookup::DriveRanges(drivers, request, reply) => {
                 drop(reply.send(Ok(self.market.drive_ranges(&drivers, &request))))
             }
+            Lookup::DropOffTimes(drivers, reply) => {
+                drop(reply.send(Ok(self.market.drop_off_times(&drivers))))
+            }
+            Lookup::Preferences(reply) => drop(reply.send(Ok(self.market.preferences()))),
             Lookup::Pace(reply) => drop(reply.send(Ok(self.market.pace()))),
             Lookup::Now(reply) => drop(reply.send(Ok(self.clock.now()))),
             Lookup::NewRideId(reply) => drop(reply.send(Ok(self.market.new_ride_id(self.clock.now())))),

@@ -1,7 +1,7 @@
 //! Messages, payment, the details of a ride, and estimates.
 
 use hailmesh_market::codes::Refusal;
-use hailmesh_market::{Quote, RideDetails, RideId, RideNotes, RideOrder, RideRequest};
+use hailmesh_market::{Preferences, Quote, RideDetails, RideId, RideNotes, RideOrder, RideRequest};
 use hailmesh_types::{Class, Duration, GeoPoint, PublicKey, Timestamp};
 
 use super::NodeHandle;
@@ -86,6 +86,22 @@ impl NodeHandle {
         request: RideRequest,
     ) -> Result<Vec<Option<[Duration; 2]>>, NodeError> {
         self.read(|reply| Lookup::DriveRanges(drivers, Box::new(request), reply)).await
+    }
+
+    /// When each of these quoted cars drops off its passenger; none for a free car.
+    ///
+    /// # Errors
+    /// When the node has stopped.
+    pub async fn drop_off_times(&self, drivers: Vec<PublicKey>) -> Result<Vec<Option<Timestamp>>, NodeError> {
+        self.read(|reply| Lookup::DropOffTimes(drivers, reply)).await
+    }
+
+    /// The user's present choices.
+    ///
+    /// # Errors
+    /// When the node has stopped.
+    pub async fn preferences(&self) -> Result<Preferences, NodeError> {
+        self.read(Lookup::Preferences).await
     }
 
     /// The ratio of the drive time that this node expects to the time by its map (P14.10).

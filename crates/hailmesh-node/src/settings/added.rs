@@ -20,8 +20,13 @@ pub struct AddedSettings {
 
 impl AddedSettings {
     /// The section and the name of each key.
-    pub const KEYS: [(&str, &str); 3] =
-        [("network", "relay_phones"), ("driver", "customers"), ("rider", "known_customer")];
+    pub const KEYS: [(&str, &str); 5] = [
+        ("network", "relay_phones"),
+        ("driver", "customers"),
+        ("rider", "known_customer"),
+        ("driver", "next_ride"),
+        ("rider", "allow_next_ride"),
+    ];
 }
 
 #[derive(Debug, Clone, Default, Deserialize)]
@@ -29,6 +34,8 @@ impl AddedSettings {
 pub(crate) struct AddedDriverSettings {
     #[serde(deserialize_with = "peer_keys")]
     pub(crate) customers: BTreeSet<PeerKey>,
+    #[serde(deserialize_with = "optional_flag")]
+    pub(crate) next_ride: Option<bool>,
 }
 
 #[derive(Debug, Clone, Default, Deserialize)]
@@ -36,6 +43,8 @@ pub(crate) struct AddedDriverSettings {
 pub(crate) struct AddedRiderSettings {
     #[serde(deserialize_with = "lenient::flag")]
     pub(crate) known_customer: bool,
+    #[serde(deserialize_with = "optional_flag")]
+    pub(crate) allow_next_ride: Option<bool>,
 }
 
 #[derive(Debug, Clone, Default, Deserialize)]
@@ -43,6 +52,10 @@ pub(crate) struct AddedRiderSettings {
 pub(crate) struct AddedNetworkSettings {
     #[serde(deserialize_with = "phone_count")]
     pub(crate) relay_phones: Option<u32>,
+}
+
+fn optional_flag<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<bool>, D::Error> {
+    lenient::flag(deserializer).map(Some)
 }
 
 fn phone_count<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<u32>, D::Error> {

@@ -168,6 +168,12 @@ const PLAIN: &[Key] = &[
         "Peer ids of known customers, such as a hotel. Their guests' cancellations and no-shows never lock them out.",
         "[]",
     ),
+    optional(
+        "driver.next_ride",
+        Some("--next-ride"),
+        "Whether to take a next ride while a passenger is on board, so that two rides can be open. Unless it is set, the last choice in the app holds.",
+        "false",
+    ),
     key("driver.tariff.currency", Some("--tariff"), "ISO 4217, three upper-case letters."),
     key(
         "driver.tariff.base",
@@ -238,6 +244,12 @@ const PLAIN: &[Key] = &[
         "rider.change_car",
         None,
         "Whether to change to a nearer car that costs no more while the first one is on its way and leaving it is free.",
+    ),
+    optional(
+        "rider.allow_next_ride",
+        None,
+        "Whether your driver may offer a next ride, which publishes the area (0.1 km²) and the minute of your arrival. Unless it is set, the last choice in the app holds.",
+        "true",
     ),
     optional(
         "rider.known_customer",

@@ -79,6 +79,10 @@ pub struct StartOptions {
     pub is_customer: bool,
     /// How many phones a relay carries, if not the default number.
     pub relay_phones: Option<u32>,
+    /// Whether a driver takes a next ride with a passenger on board (P34), if the user has chosen.
+    pub takes_next_ride: Option<bool>,
+    /// Whether a rider allows its driver that, if the user has chosen.
+    pub allows_next_ride: Option<bool>,
     /// The simulated city in which the node runs.
     pub simulation: Option<Simulation>,
 }
@@ -89,6 +93,8 @@ impl StartOptions {
     pub fn configure(&mut self, settings: &crate::settings::AddedSettings) {
         self.rules.customers.extend(&settings.driver.customers);
         self.relay_phones = settings.network.relay_phones.or(self.relay_phones);
+        self.takes_next_ride = settings.driver.next_ride.or(self.takes_next_ride);
+        self.allows_next_ride = settings.rider.allow_next_ride.or(self.allows_next_ride);
         self.is_customer |= settings.rider.known_customer;
     }
 }
@@ -304,7 +310,15 @@ impl Opening<'_> {
         change: Change,
     ) -> Result<Opened, StartError> {
         let Self { role, is_browser, settings, home, journal, closed } = *self;
-        let StartOptions { rules, is_offline, is_customer, relay_phones, simulation } = options;
+        let StartOptions {
+            rules,
+            is_offline,
+            is_customer,
+            relay_phones,
+            takes_next_ride,
+            allows_next_ride,
+            simulation,
+        } = options;
         let random = |purpose| random(simulation.as_ref(), purpose);
         let signatures =
             simulation.as_ref().map_or_else(|| Arc::new(Ed25519) as _, |city| Arc::clone(&city.signatures));
@@ -353,6 +367,9 @@ impl Opening<'_> {
         )
         .map_err(StartError::Recover)?;
         let rule_faults = RuleFaults::default();
+        let mut preferences = market.preferences();
+        preferences.next_ride = if role == Some(Role::Driver) { takes_next_ride } else { allows_next_ride };
+        market.set_preferences(preferences);
         market.set_rules(rule_faults.guard(rules));
         simulation.iter().for_each(|city| market.set_travel_time(Arc::clone(&city.travel)));
         // Until the first ping has returned.

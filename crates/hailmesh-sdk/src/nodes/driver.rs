@@ -34,6 +34,12 @@ impl Builder<Driver> {
         self.set("driver.accept", "ask")
     }
 
+    /// Takes a next ride during the last ten minutes of a ride, if its passenger allows that. [`Driver::next_job`]
+    /// returns it once the earlier job is billed. With [`by_hand`](Self::by_hand), requests then come during a job, too.
+    pub fn next_ride(self) -> Self {
+        self.set("driver.next_ride", "true")
+    }
+
     /// Starts off shift, until [`Driver::go_online`].
     pub fn offline(mut self) -> Self {
         self.0.start.is_offline = true;
@@ -59,6 +65,11 @@ impl Builder<Driver> {
 
 fn is_under_way(view: &RideView) -> bool {
     matches!(view.state, EnRoute | Arrived | InProgress)
+}
+
+/// The oldest job without a bill. One with a bill comes only as the first after a restart.
+fn due_job(rides: Vec<RideView>, last: Option<RideId>) -> Option<RideView> {
+    rides.into_iter().rfind(|view| is_under_way(view) && (view.total.is_none() || last.is_none()))
 }
 
 impl Driver {
@@ -92,10 +103,8 @@ impl Driver {
     /// Dropping the future loses no request.
     pub async fn next_ask(&self) -> Result<Ask, Error> {
         loop {
-            let view = self
-                .0
-                .next_new(&self.0.last_ask, |view| view.state == Requested && view.wanted.is_some())
-                .await?;
+            let is_ask = |view: &RideView| view.state == Requested && view.wanted.is_some();
+            let view = self.0.next_new(&self.0.last_ask, |rides, _| rides.into_iter().rfind(is_ask)).await?;
             if let Some(wanted) = view.wanted {
                 return Ok(Ask { driver: Arc::clone(&self.0), id: view.ride, wanted });
             }
@@ -107,7 +116,7 @@ impl Driver {
     ///
     /// Dropping the future loses no job.
     pub async fn next_job(&self) -> Result<Job, Error> {
-        Ok(self.handle(self.0.next_new(&self.0.last_job, is_under_way).await?.ride))
+        Ok(self.handle(self.0.next_new(&self.0.last_job, due_job).await?.ride))
     }
 
     /// Waits within the node's [timeout](Builder::timeout) until the car has an agreed ride. An open ride is returned

@@ -40,6 +40,12 @@ impl Builder<Rider> {
         self
     }
 
+    /// Keeps drivers from offering a next ride during this rider's rides. Such an offer publishes the area and the
+    /// minute of the drop-off.
+    pub fn refuse_next_ride(self) -> Self {
+        self.set("rider.allow_next_ride", "false")
+    }
+
     /// Starts the node, which listens to the cars around it. With a home, it goes on with the rides and searches of
     /// its last run.
     ///

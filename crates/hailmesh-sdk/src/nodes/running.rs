@@ -130,15 +130,15 @@ impl Running {
     pub(super) async fn next_new(
         &self,
         last: &Mutex<Option<RideId>>,
-        is_wanted: fn(&RideView) -> bool,
+        choose: impl Fn(Vec<RideView>, Option<RideId>) -> Option<RideView>,
     ) -> Result<RideView, Error> {
         use crate::node::Event::{Asked, Ride};
         let changes_a_ride =
             |event: &NodeEvent| matches!(event, NodeEvent::Market(Ride { .. } | Asked { .. }));
         watch(self.node(), changes_a_ride, || async {
-            let found = self.node().rides().await?.into_iter().rfind(is_wanted);
+            let rides = self.node().rides().await?;
             let mut last = last.lock().unwrap_or_else(PoisonError::into_inner);
-            Ok(found.filter(|view| last.replace(view.ride) != Some(view.ride)))
+            Ok(choose(rides, *last).filter(|view| last.replace(view.ride) != Some(view.ride)))
         })
         .await
     }

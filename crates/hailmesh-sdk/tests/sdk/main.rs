@@ -10,6 +10,7 @@ mod fleet;
 mod gateway;
 #[path = "../../examples/hotel.rs"]
 mod hotel;
+mod next_ride;
 mod nodes;
 mod open_city;
 mod order_endings;

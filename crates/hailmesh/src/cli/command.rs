@@ -51,7 +51,13 @@ impl CommandLine {
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
     /// Run a driver node and offer rides.
-    Driver(DriverArgs),
+    Driver {
+        #[command(flatten)]
+        args: DriverArgs,
+        /// Take a next ride while a passenger is on board. `hailmesh offer --off` makes a ride your last.
+        #[arg(long, env = "HAILMESH_NEXT_RIDE", action = clap::ArgAction::SetTrue, value_parser = clap::builder::FalseyValueParser::new())]
+        next_ride: bool,
+    },
     /// Run a rider node, for `hailmesh ride` and other programs.
     Rider(RiderArgs),
     /// Run a public node, through which others connect; it has no rides.

@@ -112,7 +112,7 @@ mod tests {
     fn read(line: &[&str]) -> Result<Place, String> {
         let line = ["hailmesh"].iter().chain(line).map(OsString::from);
         match CommandLine::try_parse_from(line).map_err(|error| error.to_string())?.command {
-            Command::Driver(args) => Ok(args.at.unwrap()),
+            Command::Driver { args, .. } => Ok(args.at.unwrap()),
             Command::Here { place: Spot::Point(place) } => Ok(place),
             other => panic!("{other:?}"),
         }

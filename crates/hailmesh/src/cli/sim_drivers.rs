@@ -20,6 +20,12 @@ pub(crate) struct SimDriverArgs {
     /// Draw each drive's time from the spread of recorded trips. Neither nodes nor dispatchers know the draw.
     #[arg(long, env = "HAILMESH_SIM_TRAFFIC", action = ArgAction::SetTrue, value_parser = FalseyValueParser::new())]
     pub(crate) traffic: bool,
+    /// Let a car with a passenger take its next ride, under nodes and dispatchers alike.
+    #[arg(long, env = "HAILMESH_SIM_NEXT_RIDE", action = ArgAction::SetTrue, value_parser = FalseyValueParser::new())]
+    pub(crate) next_ride: bool,
+    /// How long riders search for a first car, 1s to 24h. Without it, until their patience ends.
+    #[arg(long, value_name = "SPAN", env = "HAILMESH_SIM_SEARCH_LIMIT", value_parser = patience)]
+    pub(crate) search_limit: Option<u32>,
     /// Time that a driver looks at a request before answering, evenly distributed: 2s..8s, or one value.
     /// Without it 2s..8s, if drivers decide.
     #[arg(long, value_name = "SPAN", env = "HAILMESH_SIM_DECISION_TIME", value_parser = decision_time, conflicts_with = "acceptance", help_heading = HEADING)]

@@ -28,7 +28,9 @@ pub(super) async fn run(
         Ok((node, _)) => node,
         Err(failure) if failure.exit != Exit::Unreachable || args.print || args.phone => return Err(failure),
         // No node runs yet, so this process runs one.
-        Err(_) if args.drive => return node::driver(global, homes, &DriverArgs::default(), true, out).await,
+        Err(_) if args.drive => {
+            return node::driver(global, homes, &DriverArgs::default(), None, true, out).await;
+        }
         Err(_) => return node::rider(global, homes, &RiderArgs::default(), true, out).await,
     };
     let wanted = LinkRequestJson { phone: args.phone, ..LinkRequestJson::default() };

@@ -3,7 +3,7 @@
 use tokio_util::sync::CancellationToken;
 
 use crate::cli::{DemoArgs, Global};
-use crate::demo::{self, DemoConfig, Report, Scene, Streets};
+use crate::demo::{self, DemoConfig, News, Report, Scene, Streets};
 use crate::exit::{Exit, Failure};
 use crate::homes::Homes;
 use crate::output::{self, Output};
@@ -45,7 +45,7 @@ pub(super) async fn run(global: &Global, args: &DemoArgs, out: Output) -> Result
     if config.rides.is_none() {
         out.remark("press Ctrl-C to end it");
     }
-    let report = demo::run_on(streets, config.clone(), stop.clone(), |scene| show(&scene, out)).await?;
+    let report = demo::run_with_news(streets, config.clone(), stop.clone(), |news| show(&news, out)).await?;
     if out.json {
         out.document(&report)?;
     } else {
@@ -77,8 +77,21 @@ async fn streets(global: &Global, out: Output) -> Streets {
 }
 
 /// Prints a line for each event: on stdout, or on stderr beside JSON.
-fn show(scene: &Scene, out: Output) {
-    let line = match scene {
+fn show(news: &News, out: Output) {
+    let line = match news {
+        News::Scene(scene) => in_words(scene),
+        News::NextRide(ride) => format!("ride {ride:>4}  its car is finishing another ride first"),
+    };
+    if out.json || matches!(news, News::Scene(Scene::Open { .. })) {
+        out.remark(line);
+    } else {
+        // A closed pipe ends the process here; other errors show at the end.
+        let _ = out.line(line);
+    }
+}
+
+fn in_words(scene: &Scene) -> String {
+    match scene {
         Scene::Open { nodes, took, watch } => {
             let watch = watch.as_ref().map_or_else(String::new, |url| format!("\nwatch the city: {url}"));
             format!("{nodes} nodes are connected after {:.1} s{watch}", took.as_secs_f64())
@@ -93,12 +106,6 @@ fn show(scene: &Scene, out: Output) {
             total.as_ref().map(output::money).unwrap_or_default()
         ),
         Scene::Failed { rider, why } => format!("rider {rider:>2}    no ride: {why}"),
-    };
-    if out.json || matches!(scene, Scene::Open { .. }) {
-        out.remark(line);
-    } else {
-        // A closed pipe ends the process here; other errors show at the end.
-        let _ = out.line(line);
     }
 }
 

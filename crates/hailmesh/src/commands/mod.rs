@@ -58,7 +58,9 @@ pub async fn execute(line: CommandLine) -> Result<Exit, Failure> {
     let homes = || Homes::new(&global);
     match command {
         Command::Booking(args) => booking::run(&homes()?, args.action, out).await,
-        Command::Driver(args) => node::driver(&global, &homes()?, &args, false, out).await,
+        Command::Driver { args, next_ride } => {
+            node::driver(&global, &homes()?, &args, next_ride.then_some(true), false, out).await
+        }
         Command::Rider(args) => node::rider(&global, &homes()?, &args, false, out).await,
         Command::Relay { web } => node::relay(&global, &homes()?, web, out).await,
         Command::App(args) => app::run(&global, &homes()?, &args, out).await,

@@ -55,6 +55,7 @@ pub(super) async fn driver(
     global: &Global,
     homes: &Homes,
     args: &DriverArgs,
+    next_ride: Option<bool>,
     opens_app: bool,
     out: Output,
 ) -> Result<Exit, Failure> {
@@ -67,7 +68,8 @@ pub(super) async fn driver(
     for remark in track.iter().flat_map(Track::remarks) {
         out.remark(format!("track      {remark}"));
     }
-    let flags = settings::of_driver(settings::of_global(global), &args)?;
+    let mut flags = settings::of_driver(settings::of_global(global), &args)?;
+    next_ride.into_iter().for_each(|is_on| settings::put(&mut flags, "driver", "next_ride", is_on));
     let home = homes.of(RoleArg::Driver);
     let loaded = settings::load(global, homes, &home, flags)?;
     let mut settings = loaded.settings.clone();
@@ -223,6 +225,7 @@ impl NodeLaunch<'_> {
         };
         let mut options = StartOptions::default();
         options.configure(&self.loaded.added);
+        let allows_next_ride = options.allows_next_ride;
         // A driver in the app goes online with a button. A current ride goes on.
         options.is_offline = self.opens_app || setup.shift.is_ended();
         let starting = Node::start_with_options(config, options, |_| {});
@@ -243,7 +246,7 @@ impl NodeLaunch<'_> {
         let desk_routes = desk.as_ref().map(DeskService::routes).unwrap_or_default();
         let starting = desk.map(|desk| {
             let (settings, home) = (self.settings.clone(), home.dir().join(DESK_FOLDER));
-            DeskLaunch { desk, relay: node.clone(), settings, home }.start()
+            DeskLaunch { desk, relay: node.clone(), settings, allows_next_ride, home }.start()
         });
         let stop_desk = OptionFuture::from(OptionFuture::from(starting).await);
         if let Some(monitor) = &mut monitor {

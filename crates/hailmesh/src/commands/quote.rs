@@ -96,7 +96,8 @@ fn row(quote: &QuoteJson) -> Vec<String> {
         |(least, most): (u32, u32)| format!("{} to {} min", least / 60_000, most.div_ceil(60_000));
     vec![
         output::money(&quote.fare),
-        range.map_or_else(|| eta(quote.eta_ms), in_minutes),
+        range.map_or_else(|| eta(quote.eta_ms), in_minutes)
+            + if quote.finishing_another_ride { ", finishing another ride" } else { "" },
         if quote.accept == "ask" { "the driver" } else { "the node, at once" }.to_owned(),
         output::short(&quote.driver),
     ]

@@ -112,6 +112,11 @@ fn choose<N>(
         chosen = rides;
     }
     let mut chosen = one_side(chosen);
+    // A driver with a next ride means the one on board.
+    if given.is_none() && chosen.iter().all(|found| found.ride.role() == Some(Role::Driver)) {
+        let on_board = take(&mut chosen, |found| found.ride.state() == Some(RideState::InProgress));
+        chosen = if on_board.is_empty() { chosen } else { on_board };
+    }
     if chosen.len() > 1 {
         let list: Vec<String> = chosen.iter().map(|found| row_of(&found.ride).join("  ")).collect();
         let what =

@@ -110,7 +110,7 @@ pub(super) fn of_rider(mut flags: Dict, args: &RiderArgs) -> Dict {
     flags
 }
 
-fn put(flags: &mut Dict, section: &str, key: &str, value: impl Into<Value>) {
+pub(super) fn put(flags: &mut Dict, section: &str, key: &str, value: impl Into<Value>) {
     let entry = flags.entry(section.to_owned()).or_insert_with(|| Value::from(Dict::new()));
     if let Value::Dict(_, section) = entry {
         section.insert(key.to_owned(), value.into());

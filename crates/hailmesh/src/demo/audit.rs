@@ -2,12 +2,20 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use hailmesh_market::matching::free_at;
 use hailmesh_node::NodeHandle;
 use hailmesh_types::{AgreementId, PublicKey, Timestamp};
 use hailmesh_wire::{Accept, AnyStatement, Confirm, DecodeError, Receipt, RideState};
 
 use super::city::City;
 use crate::exit::Failure;
+
+/// A driver may have one rider in each stage (P34.1).
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Stage {
+    Waiting,
+    Served,
+}
 
 /// The contents of a city's receipts.
 #[derive(Debug, Default)]
@@ -16,8 +24,8 @@ pub struct Audit {
     driver_slots: BTreeMap<(PublicKey, u8, u64), BTreeSet<AgreementId>>,
     /// Agreements by the rider slot they use.
     rider_slots: BTreeMap<(PublicKey, u64), BTreeSet<AgreementId>>,
-    /// When each person was bound, by the node that holds the receipt.
-    spans: BTreeMap<usize, BTreeMap<AgreementId, (Timestamp, Timestamp)>>,
+    /// When each person was in a stage of a ride, by the node that holds the receipt.
+    spans: BTreeMap<(usize, Stage), BTreeMap<AgreementId, (Timestamp, Timestamp)>>,
     /// How many valid receipts each completed agreement has: two is right.
     completed: BTreeMap<AgreementId, u32>,
     /// Rides agreed before this time belong to an earlier run, from journals on disk: they
@@ -50,6 +58,8 @@ impl Audit {
         let facts = receipt.verify(&[])?;
         let mut accept: Option<Accept> = None;
         let mut confirm: Option<Confirm> = None;
+        let mut boarded_at = None;
+        let mut is_next_ride = false;
         let mut last = facts.agreed_at;
         for bytes in &receipt.statements {
             let statement = AnyStatement::decode(bytes.clone())?;
@@ -59,6 +69,8 @@ impl Audit {
             match statement {
                 AnyStatement::Accept(statement) => accept = Some(statement.body().clone()),
                 AnyStatement::Confirm(statement) => confirm = Some(statement.body().clone()),
+                AnyStatement::Boarded(statement) => boarded_at = Some(statement.body().issued),
+                AnyStatement::DriverOffer(offer) => is_next_ride = free_at(offer.body()).is_some(),
                 _ => {}
             }
         }
@@ -70,7 +82,13 @@ impl Audit {
         // A ride without an end binds for ever.
         let is_over = facts.cosigned || facts.ended.is_some();
         let until = if is_over { last } else { Timestamp::MAX };
-        self.spans.entry(holder).or_default().insert(agreement, (facts.agreed_at, until));
+        let waiting = (facts.agreed_at, boarded_at.unwrap_or(until));
+        self.spans.entry((holder, Stage::Waiting)).or_default().insert(agreement, waiting);
+        let served_from = if is_next_ride { boarded_at } else { Some(facts.agreed_at) };
+        self.spans
+            .entry((holder, Stage::Served))
+            .or_default()
+            .extend(served_from.map(|from| (agreement, (from, until))));
         let is_of_this_run = self.since.is_none_or(|since| facts.agreed_at >= since);
         if is_of_this_run && facts.cosigned && facts.states.contains(&RideState::Completed) {
             *self.completed.entry(agreement).or_default() += 1;
@@ -83,7 +101,14 @@ impl Audit {
     pub fn double_bookings(&self) -> usize {
         let drivers = self.driver_slots.values().filter(|agreements| agreements.len() > 1).count();
         let riders = self.rider_slots.values().filter(|agreements| agreements.len() > 1).count();
-        drivers + riders + self.spans.values().map(overlaps).sum::<usize>()
+        let in_stage = |wanted| {
+            self.spans
+                .iter()
+                .filter(|((_, stage), _)| *stage == wanted)
+                .map(|(_, spans)| overlaps(spans))
+                .sum::<usize>()
+        };
+        drivers + riders + in_stage(Stage::Waiting).max(in_stage(Stage::Served))
     }
 
     /// Completed rides of which both sides hold a receipt that verifies.

@@ -138,6 +138,28 @@ pub async fn run_on(
     stop: CancellationToken,
     mut tell: impl FnMut(Scene),
 ) -> Result<Report, Failure> {
+    run_with_news(streets, config, stop, |news| {
+        if let News::Scene(scene) = news {
+            tell(scene);
+        }
+    })
+    .await
+}
+
+/// What happens in the city.
+#[derive(Debug)]
+pub(crate) enum News {
+    Scene(Scene),
+    /// The driver of the ride with this number has agreed with another passenger on board.
+    NextRide(u32),
+}
+
+pub(crate) async fn run_with_news(
+    streets: Streets,
+    config: DemoConfig,
+    stop: CancellationToken,
+    mut tell: impl FnMut(News),
+) -> Result<Report, Failure> {
     let begun = Instant::now();
     let now_ms = u64::try_from(jiff::Timestamp::now().as_millisecond()).unwrap_or_default();
     let since = Timestamp::from_millis(now_ms).ok();
@@ -148,7 +170,7 @@ pub async fn run_on(
     let watch = Watch::new(&config, streets);
     // A machine without a free port has a demo without a picture.
     let url = if config.is_watched { Arc::clone(&watch).serve().await.ok() } else { None };
-    tell(Scene::Open { nodes: city.nodes().count(), took: begun.elapsed(), watch: url });
+    tell(News::Scene(Scene::Open { nodes: city.nodes().count(), took: begun.elapsed(), watch: url }));
     city.meter.begin();
     let before = figures::Counters::read(&city);
     let measured = Instant::now();
@@ -162,8 +184,8 @@ pub async fn run_on(
     let (mut settled, mut completed) = (0, 0);
     let mut result = Ok(());
     loop {
-        let scene = tokio::select! {
-            scene = heard.recv() => scene,
+        let news = tokio::select! {
+            news = heard.recv() => news,
             () = tokio::time::sleep(STALL_TIMEOUT) => {
                 result = Err(Failure::failed(format!(
                     "nothing has happened for {} s after {completed} completed rides",
@@ -173,7 +195,11 @@ pub async fn run_on(
             }
             () = stop.cancelled() => None,
         };
-        let Some(scene) = scene else { break };
+        let Some(news) = news else { break };
+        let News::Scene(scene) = news else {
+            tell(news);
+            continue;
+        };
         match &scene {
             Scene::Firm { settle, .. } => {
                 settled += 1;
@@ -183,7 +209,7 @@ pub async fn run_on(
             Scene::Open { .. } | Scene::Failed { .. } => {}
         }
         watch.note(&scene);
-        tell(scene);
+        tell(News::Scene(scene));
         if config.rides.is_some_and(|rides| completed >= rides) {
             break;
         }

@@ -6,7 +6,9 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use hailmesh_api::schemas::Money;
-use hailmesh_market::{Action, BillObjection, Completion, Event, Response, RideId, RideRequest, RideView};
+use hailmesh_market::{
+    Action, BillObjection, Completion, Event, Preferences, Response, RideId, RideRequest, RideView,
+};
 use hailmesh_node::{EventItem, NodeEvent, NodeHandle};
 use hailmesh_types::{AgreementId, Class, Features, GeoPoint, Private, Seats, Text};
 use hailmesh_wire::{Receipt, RideState};
@@ -19,7 +21,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::city::City;
 use super::watch::Watch;
-use super::{DemoConfig, Scene};
+use super::{DemoConfig, News, Scene};
 
 /// How long a rider searches for a driver.
 const SEARCH_TIMEOUT: Duration = Duration::from_secs(20);
@@ -66,8 +68,10 @@ impl Meeting {
 pub(super) struct SharedState {
     city: Arc<City>,
     seed: u64,
+    /// Whether drivers take next rides. A city that is only measured has none.
+    has_next_rides: bool,
     meeting: Meeting,
-    scenes: mpsc::UnboundedSender<Scene>,
+    scenes: mpsc::UnboundedSender<News>,
     watch: Arc<Watch>,
     /// Rides that may still begin; a failed ride returns its ticket.
     tickets: Arc<Semaphore>,
@@ -82,13 +86,14 @@ impl SharedState {
     pub(super) fn new(
         city: Arc<City>,
         config: &DemoConfig,
-        scenes: mpsc::UnboundedSender<Scene>,
+        scenes: mpsc::UnboundedSender<News>,
         watch: Arc<Watch>,
         closing: CancellationToken,
     ) -> Self {
         let rides = config.rides.map_or(Semaphore::MAX_PERMITS, |rides| rides as usize);
         Self {
             seed: config.seed,
+            has_next_rides: config.is_watched,
             meeting: Meeting::default(),
             scenes,
             watch,
@@ -129,7 +134,7 @@ impl SharedState {
 
     fn tell(&self, scene: Scene) {
         // At the end of the demo the receiver is gone.
-        let _ = self.scenes.send(scene);
+        let _ = self.scenes.send(News::Scene(scene));
     }
 
     /// A driver: moves around until a ride becomes firm, and then drives it.
@@ -138,6 +143,10 @@ impl SharedState {
         let mut rng = self.rng(number as u64);
         let mut at = self.city.streets.place(&mut rng);
         let mut events = node.updates(None);
+        let mut preferences = Preferences::default();
+        preferences.next_ride = Some(self.has_next_rides);
+        // This fails only when the node ends.
+        let _ = node.execute(Action::Prefer(preferences)).await;
         self.watch.drive(number, at, Duration::ZERO, false);
         loop {
             let next = timeout(Duration::from_millis(rng.random_range(MOVE_PAUSE_MS)), events.next()).await;
@@ -185,11 +194,12 @@ impl SharedState {
         let way = self.watch.pace(Duration::from_millis(rng.random_range(RIDE_MS)));
         if let Some(drop) = &drop {
             self.watch.drive(driver, *drop.expose(), way, true);
+            // The drive takes seconds, and only from there does the node expect so early a drop-off.
+            node.execute(Action::Move(*drop)).await.map_err(said)?;
         }
         sleep(way).await;
         if let Some(drop) = drop {
             self.watch.drive(driver, *drop.expose(), Duration::ZERO, false);
-            node.execute(Action::Move(drop)).await.map_err(said)?;
         }
         node.execute(Action::Complete(ride, Completion::default())).await.map_err(said)?;
         reach(node, ride, |view| view.state == RideState::Completed).await?;
@@ -259,6 +269,9 @@ impl SharedState {
             settle: Duration::from_millis(view.settle_ms.unwrap_or_default()),
             asked: view.asked,
         });
+        if self.is_behind_passenger(&view).await == Some(true) {
+            let _ = self.scenes.send(News::NextRide(number));
+        }
         // The car that comes may be a nearer one than the first, with an agreement and a code of its own.
         let view = reach(node, ride, |view| matches!(view.state, RideState::Arrived | RideState::InProgress))
             .await?;
@@ -274,6 +287,11 @@ impl SharedState {
         }
         self.tell(Scene::Completed { ride: number, total: done.total.map(|total| money(total.minor())) });
         Ok(())
+    }
+
+    async fn is_behind_passenger(&self, view: &RideView) -> Option<bool> {
+        let rides = self.city.drivers[self.driver_of(view).await?].rides().await.ok()?;
+        Some(rides.iter().any(|other| other.state == RideState::InProgress))
     }
 
     /// The number of the driver of a ride.

@@ -15,7 +15,7 @@ use hailmesh_market::Role;
 use hailmesh_node::config::{RiderSettings, Settings, StoreSettings};
 use hailmesh_node::home::{Existing, Home, write_private};
 use hailmesh_node::keys::IdentityKey;
-use hailmesh_node::{Node, NodeConfig, NodeError, NodeHandle};
+use hailmesh_node::{Node, NodeConfig, NodeError, NodeHandle, StartOptions};
 use hailmesh_office::DeskService;
 use prometheus_client::registry::Registry;
 use tokio::net::TcpListener;
@@ -34,6 +34,7 @@ pub(super) struct DeskLaunch {
     pub(super) relay: NodeHandle,
     /// Those of the relay.
     pub(super) settings: Settings,
+    pub(super) allows_next_ride: Option<bool>,
     pub(super) home: PathBuf,
 }
 
@@ -88,7 +89,9 @@ impl DeskLaunch {
             home: Some(home.clone()),
             registry: Registry::default(),
         };
-        let (node, task) = Node::start(config).await.map_err(text)?;
+        let mut options = StartOptions::default();
+        options.allows_next_ride = self.allows_next_ride;
+        let (node, task) = Node::start_with_options(config, options, |_| {}).await.map_err(text)?;
         self.relay.exempt_desk(node.peer_id()).await.map_err(text)?;
         let mut setup = AccountSetup::default();
         setup.map = Arc::new(MapFiles::new(self.settings.app.map.iter().map(PathBuf::from).collect()));

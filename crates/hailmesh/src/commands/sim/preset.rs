@@ -64,6 +64,8 @@ impl Setup {
         let mut options = Options::default();
         options.is_relayed = preset.is_some();
         options.has_traffic = flags.traffic;
+        options.has_next_rides = flags.next_ride;
+        options.search_limit_ms = flags.search_limit;
         options.drivers = drivers(flags, &settings)?;
         if offer_to.is_some() && options.drivers.is_none() {
             return Err(Failure::usage("--offer-to needs drivers who decide")
@@ -194,6 +196,8 @@ impl Setup {
         let rows = [
             (PRESET_LABEL, preset),
             ("driving times", traffic),
+            ("next rides", self.options.has_next_rides.then(|| "on".to_owned())),
+            ("longest search", self.options.search_limit_ms.map(|ms| format!("{} s", ms / 1_000))),
             (DRIVERS_LABEL, drivers),
             ("seed of the demand", demand),
         ];
@@ -225,6 +229,12 @@ impl Setup {
         }
         if self.options.has_traffic {
             line += " --traffic";
+        }
+        if self.options.has_next_rides {
+            line += " --next-ride";
+        }
+        if let Some(ms) = self.options.search_limit_ms {
+            let _ = write!(line, " --search-limit {ms}ms");
         }
         if let Some(preset) = self.preset {
             let _ = write!(line, " --preset {}", preset.name());

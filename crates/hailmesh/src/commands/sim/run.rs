@@ -92,6 +92,7 @@ pub(super) fn run(setup: &Setup, out: Output) -> Result<(Exit, Vec<Figures>), Fa
         }
         runs.push(figures);
         asked.drivers.push(drivers);
+        asked.first_car.push(result.first_car());
         asked.unserved.push(unserved);
         asked.signed_earnings.push(result.earnings());
     }

@@ -5,7 +5,8 @@ use std::io::{self, IsTerminal as _};
 
 use hailmesh_sim::city::settings::REAL_NODE_SETTINGS;
 use hailmesh_sim::report::{
-    self, Answer, Column, DriverFigures, DriverTable, Figures, Group, Report, Summary, UnservedTable,
+    self, Answer, Column, DriverFigures, DriverTable, Figures, FirstCar, Group, Report, Summary,
+    UnservedTable,
 };
 use hailmesh_sim::scenario::{LeftOut, TimeCheck};
 use hailmesh_sim::{Knowledge, Unserved};
@@ -30,6 +31,8 @@ pub(super) struct RunDetails {
     /// One for each run; none in a report of an earlier release.
     #[serde(default)]
     pub(super) unserved: Vec<Unserved>,
+    #[serde(default)]
+    pub(super) first_car: Vec<FirstCar>,
     /// For each run, the sum of the fares on its receipts.
     #[serde(default)]
     pub(super) signed_earnings: Vec<f64>,
@@ -91,6 +94,8 @@ struct JsonRun<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     unserved: Option<Unserved>,
     #[serde(skip_serializing_if = "Option::is_none")]
+    first_car: Option<FirstCar>,
+    #[serde(skip_serializing_if = "Option::is_none")]
     signed_earnings: Option<f64>,
 }
 
@@ -107,6 +112,7 @@ pub(super) fn show(report: &Report, asked: &RunDetails, out: Output) -> Result<(
             figures,
             drivers: asked.drivers.get(index).copied().flatten(),
             unserved: asked.unserved.get(index).copied(),
+            first_car: asked.first_car.get(index).copied(),
             signed_earnings: asked.signed_earnings.get(index).copied(),
         };
         let runs = runs.iter().enumerate().map(run).collect();
@@ -175,6 +181,8 @@ fn print(report: &Report, details: &RunDetails, out: Output) -> Result<(), Failu
         None => out.line(format!("{}\n", one_line(&report::verdict(summary))))?,
     }
     table(&report::PEOPLE, &groups)?;
+    let first_cars = details.first_car.iter().zip(&summary.runs).map(|(shares, run)| shares.row(run));
+    text_table(FirstCar::COLUMNS, &Vec::from_iter(first_cars), out)?;
     text_table(&UnservedTable::columns(), &UnservedTable::of(&summary.runs, &details.unserved).rows, out)?;
     text_table(DriverTable::COLUMNS, &DriverTable::of(&summary.runs, &details.drivers).rows, out)?;
     let nodes: Vec<Group<'_>> = groups.into_iter().filter(Group::is_nodes).collect();

@@ -22,6 +22,7 @@ mod manual;
 mod maps;
 mod money;
 mod names;
+mod next_ride;
 mod notes;
 mod one_price;
 mod order_store;

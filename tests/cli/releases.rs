@@ -275,7 +275,7 @@ fn doctor_names_the_release(user: &Place) {
 }
 
 /// A user of the release and one of this program, in one network.
-fn users(release: &Path) -> (Place, Place) {
+pub(crate) fn users(release: &Path) -> (Place, Place) {
     let mut theirs = Place::new("releases");
     // The shell drops this program from its arguments.
     theirs.go_through(&["sh", "-c", "shift; exec \"$0\" \"$@\"", &text(release)]);
@@ -283,12 +283,12 @@ fn users(release: &Path) -> (Place, Place) {
 }
 
 /// Starts a node that knows the node of another user.
-fn joins(user: &Place, role: &str, other: &Place) -> Node {
+pub(crate) fn joins(user: &Place, role: &str, other: &Place) -> Node {
     let invite = other.json(0, &["invite"]);
     user.node(&[role, "--at", AT, "--bootstrap", invite["invite"].as_str().expect("a line")])
 }
 
-fn id(ride: &Value) -> String {
+pub(crate) fn id(ride: &Value) -> String {
     ride["ride_id"].as_str().expect("an id").to_owned()
 }
 

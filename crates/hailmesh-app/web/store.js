@@ -37,6 +37,7 @@ import { remembered } from "./settings.js";
  * @property {{ items: OfferJson[], explain: ExplainJson | null }} offers those of the other side nearby
  * @property {ProfileJson | null} profile what a driver offers
  * @property {import("./schema.js").PreferencesJson} preferences
+ * @property {import("./schema.js").RideJson | null} nextRide a driver's request or ride behind the one on board
  * @property {boolean} hidesStart whether a driver shows only a coarse cell where the shift begins
  * @property {EarningsJson | null} earnings a driver's, of the last seven days
  * @property {UnpaidRide[]} unpaid what a driver had yet to collect at the last reading
@@ -71,6 +72,7 @@ export const state = {
   profile: null,
   hidesStart: true,
   preferences: {},
+  nextRide: null,
   earnings: null,
   unpaid: [],
   hours: [],
@@ -168,6 +170,8 @@ export function setTrip(change) {
  */
 export function updateRide(ride) {
   if (state.ride?.ride_id === ride.ride_id && state.ride.history.length <= ride.history.length) assign({ ride });
+  if (state.nextRide?.ride_id === ride.ride_id && state.nextRide.history.length <= ride.history.length)
+    assign({ nextRide: ride });
 }
 
 export const isDriver = () => state.node?.role === "driver";

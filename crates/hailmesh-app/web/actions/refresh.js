@@ -8,6 +8,7 @@ import { assign, isDriver, pendingChange, redraw, state, subscribe } from "../st
 import { announceBooked, bookedRevisions, bookedRideId, followBookedRides, isHidden } from "./booked-ride.js";
 import { readOwnBookings } from "./desk.js";
 import { readDriver } from "./drivers.js";
+import { showNextRide } from "./next-ride.js";
 import { announce, laterNotices } from "./notices.js";
 import { readOrder, showOrder } from "./own-ride.js";
 import { isRequest, noteRequestGone } from "./requests.js";
@@ -36,12 +37,16 @@ export async function refresh() {
   const wasKnown = state.node !== null;
   // A node joins a co-op only at its start.
   if (!wasKnown || state.gone) await readCoop();
+  if (!wasKnown || state.gone) assign({ preferences: await askNode("GET /v1/preferences") });
   // The event of a first peer that came between the two answers counts as known.
   assign({ node: { ...node, peers: market.peers }, market });
   if (!wasKnown && !isDriver()) await readOwnBookings();
   const order = isDriver() ? null : await readOrder().catch(() => orderBefore);
   const ordered = [order, orderBefore].some(isOrderOpen) ? order?.ride : null;
-  const open = (ordered ?? market.rides.at(0))?.ride_id;
+  const onBoard = isDriver() ? market.rides.find(one => one.state === "in_progress") : null;
+  const open = (ordered ?? onBoard ?? market.rides.at(0))?.ride_id;
+  const nextId = onBoard && (market.rides.find(one => one !== onBoard) ?? state.nextRide)?.ride_id;
+  const next = nextId && nextId !== open ? await readRide(nextId) : null;
   const id = open ?? state.ride?.ride_id ?? bookedRideId() ?? (isDriver() ? null : await unseenRideId());
   const ride = id ? await readRide(id) : null;
   const former = before && isOpen(before) && id !== before.ride_id ? await readRide(before.ride_id) : null;
@@ -56,13 +61,14 @@ export async function refresh() {
     const due = beingCollected()?.ride;
     if (due?.cancelled_by && due.ride_id === before?.ride_id && isOpen(before)) remember("collecting", null);
     announce(former, wasKnown);
+    showNextRide(next, wasKnown);
     if (isHidden(shown, parts)) showRide(null, NO_RIDE_PARTS, wasKnown);
     else showRide(shown, parts, wasKnown);
   } else refreshSoon();
   if (isDriver()) {
     assign({ hours: (await askNode("GET /v1/hours")).items });
     const [{ profile }, start] = await Promise.all([askNode("GET /v1/offer"), askNode("GET /v1/offer/start")]);
-    assign({ profile: profile ?? null, hidesStart: start.hidden, preferences: await askNode("GET /v1/preferences") });
+    assign({ profile: profile ?? null, hidesStart: start.hidden });
   }
 }
 

@@ -48,7 +48,8 @@ export const answerRequest = ({ ride_id: id }, answer) =>
   });
 
 function isWaiting() {
-  const { ride, busy, gone } = state;
+  const { busy, gone } = state;
+  const ride = state.nextRide ?? state.ride;
   if (!isDriver() || busy || gone) return false;
   return Boolean(pendingChange()) || (isRequest(ride) && Date.parse(ride?.wanted?.until ?? "") > now());
 }

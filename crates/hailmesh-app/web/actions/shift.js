@@ -8,6 +8,7 @@ import { remember, remembered } from "../settings.js";
 import { mayDrive, redraw, set, state } from "../store.js";
 import { canAlertHidden, notifyBeforeStop, prepareAlerts } from "./alerts.js";
 import { fix, followPosition, stopFollowing } from "./position.js";
+import { savePreferences } from "./preferences.js";
 import { readCoop } from "./refresh.js";
 
 /** Time between two reports. */
@@ -49,10 +50,13 @@ let isRelayFull = false;
 /** Call it in a tap: only then do browsers ask their user, keep the screen on and allow sound. */
 export async function goOnline() {
   absence = null;
+  remember("last-ride", null);
   prepare();
   await inTurn(async () => {
     // Before the screen can say so: the page may be closed at any moment.
     remember("shift", now());
+    // In the app, next rides are on until the driver switches them off.
+    if (state.preferences.next_ride === null) await savePreferences({ next_ride: true });
     await offer(true).catch(error => {
       if (!isOwn) remember("shift", null);
       throw error;
@@ -68,6 +72,16 @@ export const goOffline = () =>
     await offer(false);
     absence = null;
     endDuty();
+  });
+
+/** Whether the driver has said that no further ride shall come. */
+export const isLastRide = () => Boolean(remembered("last-ride"));
+
+/** The shift ends with the rides that are agreed. Until then the screen stays on. */
+export const takeNoMoreRides = () =>
+  inTurn(async () => {
+    await offer(false);
+    remember("last-ride", true);
   });
 
 /** Asks for all that a shift needs. Call it in a tap. */
@@ -187,6 +201,7 @@ async function isOffline() {
 async function adopt() {
   if (await isOffline()) return;
   isOnDuty = true;
+  remember("last-ride", null);
   stayAwake();
   await report();
 }
@@ -210,7 +225,7 @@ async function resume() {
   renewPosition();
   stayAwake();
   if (absentSince) absence = { since: absentSince, until: now() };
-  await offer(true);
+  await offer(!isLastRide());
   [isInterrupted, absentSince] = [false, 0];
   await report();
 }
@@ -246,6 +261,7 @@ function endDuty() {
   isOnDuty = isOwn = isInterrupted = isPaused = false;
   absentSince = 0;
   remember("shift", null);
+  remember("last-ride", null);
   lock?.release().catch(() => {});
   if (!isOpen(state.ride)) stopFollowing();
   redraw();

@@ -77,7 +77,8 @@ export function billScreen(ride, total) {
 export function collectScreen(ride, payment, details) {
   const isPresent = state.ride?.ride_id === ride.ride_id;
   const isFare = isOpen(ride) || ride.state === "completed";
-  const request = state.ride?.state === "requested" ? state.ride : null;
+  const next = isPresent ? state.nextRide : state.ride;
+  const request = next?.state === "requested" ? next : null;
   const disabled = isOff(`collect ${ride.ride_id} ${request?.ride_id}`);
   const later = () =>
     act(async () => {
@@ -101,9 +102,7 @@ export function collectScreen(ride, payment, details) {
       driveOn(ride),
       collectPanel(ride, payment, details?.bill, disabled),
       isOpen(ride) && h("small", { role: "status" }, t("The rider has not agreed yet. You need not wait for that.")),
-      !isPresent &&
-        isUnderWay(state.ride) &&
-        h("p", { class: "drive-warning", role: "status" }, t("You have a new ride")),
+      isUnderWay(next) && h("p", { class: "drive-warning", role: "status" }, t("You have a new ride")),
       isEarly && place(ride.drop, isPresent ? state.messages?.drop : null),
       !hasUnread && isOpen(ride) && contactRow(ride),
       !payment.payee && h("button", { class: "quiet", onclick: addCode }, t("Add your bank's code for later rides")),

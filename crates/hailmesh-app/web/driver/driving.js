@@ -7,6 +7,7 @@ import { t } from "../say.js";
 import { state } from "../store.js";
 import { h } from "../view.js";
 import { arrival } from "./directions.js";
+import { nextRequest, nextRideNote } from "./next-ride.js";
 import { onTheWay } from "./on-map.js";
 import { driveOn, troubles } from "./pieces.js";
 
@@ -15,11 +16,12 @@ import { driveOn, troubles } from "./pieces.js";
 
 /**
  * @param {RideJson} ride
- * @returns {Screen | null} null before the car sets off, and at its goal
+ * @returns {Screen | null} null before the car sets off, and at its goal, unless a next rider asks
  */
 export function drivingScreen(ride) {
-  if (!guidance()?.isDriving) return null;
-  const details = h("button", { class: "quiet", onclick: showDetails }, t("Details"));
+  const request = nextRequest();
+  if (!request && !guidance()?.isDriving) return null;
+  const details = !request && h("button", { class: "quiet", onclick: showDetails }, t("Details"));
   return {
     ...onTheWay(ride),
     sheet: h(
@@ -27,6 +29,7 @@ export function drivingScreen(ride) {
       { key: "driving", class: "stack drive-ride" },
       h("div", { class: "row ends drive-top" }, h("b", null, arrival()), details),
       driveOn(ride),
+      request ?? nextRideNote(),
       newMessage(ride),
       troubles(ride),
     ),

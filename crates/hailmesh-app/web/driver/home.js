@@ -59,7 +59,11 @@ export function homeScreen() {
         null,
         openMatters(),
         (!isOn || !state.hidesStart) && startSwitch(),
-        !isOn && [preferenceSwitch(t("I take pickups up to an hour away"), "far_pickups"), demandSwitch()],
+        !isOn && [
+          preferenceSwitch(t("I take pickups up to an hour away"), "far_pickups"),
+          preferenceSwitch(t("Offer me the next ride before a drop-off"), "next_ride"),
+          demandSwitch(),
+        ],
       ),
       h(
         "div",

@@ -12,6 +12,7 @@ import { t } from "../say.js";
 import { state } from "../store.js";
 import { h } from "../view.js";
 import { arrival } from "./directions.js";
+import { lastRideSwitch, nextRideNote } from "./next-ride.js";
 import { onTheWay } from "./on-map.js";
 import {
   cancelButton,
@@ -70,6 +71,8 @@ export function tripScreen(ride) {
         troubles(ride),
         !isDeclined && previousStop(),
         unpaidRow(),
+        nextRideNote(),
+        lastRideSwitch(),
       ),
       h(
         "form",

@@ -39,6 +39,8 @@ export function staleFor({ seen }) {
  */
 export function positionNote(ride) {
   if (isDeskSilent(ride)) return deskSilence(ride);
+  if (state.details?.finishing_another_ride && !ride.silent && !isCutOff())
+    return h("p", { role: "status" }, t("Your driver is finishing another ride first."));
   if (bookedTimeAhead() && !ride.silent) return null;
   // A car that waits at the pickup has no news.
   const isMoving = ride.state !== "arrived";

@@ -44,7 +44,9 @@ export function carsScreen(from, to) {
     bar: back(onback),
     onback,
     role: { class: introduction() ? "sheet tall" : "sheet" },
-    chip: trip.isLater ? t("Book a ride for later") : carsNear(trip.quotes?.far_car ? 0 : undefined),
+    chip: trip.isLater
+      ? t("Book a ride for later")
+      : carsNear(trip.quotes?.far_car ? 0 : state.offers.items.length || trip.quotes?.items.length),
     things: { ...carsAround(), pins: [from, ...routePins(via, end)], ...course },
     scene: `cars ${to.lat} ${to.lon} ${via.length}`,
     points: [from, to, ...course.line],
@@ -94,9 +96,14 @@ function offer() {
   const line = one => {
     // An offer's place is rough, so it would put a car that stands in front of the rider minutes away.
     const eta = !hailed() && t("There in {time}", { time: timeToPickup(one.car) });
-    const consent = one.car.accept === "ask" ? t("the driver must agree") : "";
-    if (all.length === 1) return priceRow(eta || one.name, consent, money(one.car.fare));
-    return card(one.name, [eta, consent].filter(Boolean).join(" · "), one.car.fare, {
+    const remarks = [
+      one.car.finishing_another_ride && t("finishing another ride"),
+      one.car.accept === "ask" && t("the driver must agree"),
+    ]
+      .filter(Boolean)
+      .join(" · ");
+    if (all.length === 1) return priceRow(eta || one.name, remarks, money(one.car.fare));
+    return card(one.name, [eta, remarks].filter(Boolean).join(" · "), one.car.fare, {
       checked: one === chosen,
       onchange: () => setTrip({ choice: one.key }),
     });

@@ -119,7 +119,7 @@ function title(ride) {
   if (state.details?.at_pickup) return bike ? t("Your motorbike is at the pickup") : t("Your car is at the pickup");
   if (!ride.eta_ms) return bike ? t("Your motorbike is on its way") : t("Your car is on its way");
   const time = span(ride.eta_ms);
-  if (isRough()) {
+  if (isRough() || (state.details?.finishing_another_ride && !ride.silent)) {
     return bike ? t("Your motorbike is about {time} away", { time }) : t("Your car is about {time} away", { time });
   }
   if (staleFor(ride) || !ride.seen_at) return t("Your driver was {time} away", { time });

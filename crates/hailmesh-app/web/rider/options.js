@@ -6,6 +6,7 @@ import { hailed } from "../actions/sticker.js";
 import { hasRoomForStop } from "../actions/stops.js";
 import { classNames } from "../coop/pieces.js";
 import { toggle } from "../parts.js";
+import { preferenceSwitch } from "../ride/preference-switch.js";
 import { t } from "../say.js";
 import { remember } from "../settings.js";
 import { setTrip, state, trip } from "../store.js";
@@ -76,6 +77,16 @@ export function options() {
       trip.kind !== "two-wheeler" && seats(),
       toggle(t("I have no cash"), trip.hasNoCash, (/** @type {boolean} */ hasNoCash) => want({ hasNoCash })),
       note(),
+      !trip.isLater && [
+        preferenceSwitch(t("My driver may offer a next ride"), "next_ride"),
+        h(
+          "small",
+          null,
+          t(
+            "You still ride alone. Up to 10 minutes before you arrive, anyone can then see that a car gets free within about 200 m of your destination, and when. Its next rider sees the plate.",
+          ),
+        ),
+      ],
     ],
   );
 }

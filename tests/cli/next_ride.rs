@@ -1,0 +1,94 @@
+//! Next rides with real processes (P34).
+
+use crate::phones;
+use crate::process::{AT, FROM, Node, Place, TO, text, texts};
+use crate::releases::{id, joins, release, users};
+
+/// One car serves three riders without ever being free, and is killed once with two live rides. The last rider's
+/// program verifies all receipts.
+fn serves_a_chain(relay: &Place, last_rider: Place) {
+    let _relay = relay.node(&["relay"]);
+    let invite = relay.json(0, &["invite"]);
+    let car = Place::new("releases");
+    let start = || {
+        car.node(&["driver", "--next-ride", "--at", AT, "--bootstrap", invite["invite"].as_str().unwrap()])
+    };
+    let mut driver = start();
+    let riders = [Place::new("releases"), Place::new("releases"), last_rider];
+    let _nodes = riders.each_ref().map(|rider| joins(rider, "rider", relay));
+    let drop_off = |rider: &Place| {
+        car.json(0, &["ride", "complete"]);
+        let ride = id(&rider.newest(&rider.home("rider")));
+        // Behind a relay, a ride of seconds needs its rider's word.
+        rider.run(&["ride", "accept"]);
+        rider.wait_state(&rider.home("rider"), &ride, "completed");
+        let file = text(&rider.path("ride.receipt"));
+        rider.refused(0, &["ride", "receipt", &ride, "--out", &file]);
+        assert!(riders[2].json(0, &["verify", &file])["states"].to_string().contains("completed"));
+    };
+    for (number, [from, to]) in [[FROM, TO], [TO, FROM], [FROM, TO]].into_iter().enumerate() {
+        let rider = &riders[number];
+        let ride = id(&rider.json(0, &["ride", "request", "--from", from, "--to", to]));
+        let coming = rider.wait_state(&rider.home("rider"), &ride, "en_route");
+        if number == 1 {
+            driver.kill();
+            driver = start();
+        }
+        if let Some(passenger) = riders[..number].last() {
+            assert_eq!(car.json(0, &["ride", "show"])["state"], "in_progress");
+            assert!(car.refused_by_any(&["ride", "arrive"]).contains("another ride is under way"));
+            drop_off(passenger);
+        }
+        car.json(0, &["ride", "arrive"]);
+        car.json(0, &["ride", "board", "--code", coming["boarding_code"].as_str().unwrap()]);
+    }
+    drop_off(&riders[2]);
+}
+
+#[test]
+fn one_car_serves_three_riders_in_a_chain() {
+    serves_a_chain(&Place::new("releases"), Place::new("releases"));
+}
+
+#[test]
+#[ignore = "builds release 5c3be22; run it with --ignored"]
+fn a_relay_and_a_rider_of_5c3be22_take_part_in_a_chain() {
+    let release = release("5c3be22");
+    serves_a_chain(&users(&release).0, users(&release).0);
+}
+
+#[test]
+fn the_demo_shows_next_rides_when_cars_are_scarce() {
+    let place = Place::new("demo");
+    let demo = Node::spawn(place.command(&["demo", "--drivers", "3", "--riders", "6"]));
+    demo.wait_stdout(|line| line.contains("finishing another ride"));
+    assert_eq!(demo.interrupt(), Some(0), "{}", demo.stderr());
+}
+
+#[test]
+fn the_simulator_reports_how_soon_riders_have_a_car() {
+    let run = [
+        "sim",
+        "run",
+        "grid",
+        "--fleet",
+        "9",
+        "--policy",
+        "first-come",
+        "--next-ride",
+        "--search-limit",
+        "30s",
+    ];
+    let place = Place::new("sim");
+    assert_eq!(place.json(0, &run)["runs"][0]["first_car"]["served_within_30s"], 1.0);
+    assert!(texts(&place.run(&run)).0.contains("car within 30 s"));
+}
+
+#[test]
+#[cfg_attr(
+    any(lacks = "time", lacks = "phone"),
+    ignore = "slow; set HAILMESH_TEST_ALL=1; needs chromium, playwright, deploy/bundle"
+)]
+fn a_driver_takes_the_next_ride_with_one_tap() {
+    phones::play_from("next_ride.py", &phones::place(), &[], &["one_tap"]);
+}

@@ -177,7 +177,8 @@ impl Driver {
         let fare = fare.less(figures.discount.unwrap_or(Amount::ZERO)).rounded(request.ext.cash_step());
         let body = Complete {
             to: one.counterparty(),
-            issued: shared.now,
+            // The rider orders bills by this time, since they may overtake each other.
+            issued: last.map_or(shared.now, |last| shared.now.max(last.issued + Duration::from_millis(1))),
             agreement_id: one.bound.agreement,
             confirm_id: confirm.id(),
             board_secret: one.boarding_secret(),

@@ -167,7 +167,8 @@ impl Rider {
         if one.firm_at.is_none() {
             return to.refuse(RejectReason::Busy);
         }
-        if one.notebook().is_withdrawn(&complete.id()) {
+        let is_overtaken = one.complete.as_ref().is_some_and(|later| later.body().issued > body.issued);
+        if is_overtaken || one.notebook().is_withdrawn(&complete.id()) {
             return to.nothing();
         }
         let known = one.knows(&complete.id());

@@ -545,6 +545,19 @@ fn the_ride_brings_the_car_to_its_destination() {
 }
 
 #[test]
+fn a_bill_that_arrives_late_does_not_replace_its_correction() {
+    let mut pair = Pair::new(98, |_| {});
+    pair.board();
+    pair.drive(|ride| Action::Complete(ride, with_toll(2_000))).unwrap();
+    let dear = pair.said::<Complete>();
+    pair.drive(|ride| Action::Complete(ride, with_toll(1_500))).unwrap();
+    pair.world.run(1_000);
+    let driver = pair.world.peer(pair.driver);
+    pair.world.say(driver, pair.rider, &dear);
+    assert_eq!(pair.world.view(pair.rider, pair.ride).total, Some(pair.said::<Complete>().body().total));
+}
+
+#[test]
 fn a_finished_ride_keeps_its_fare_and_few_statements_of_the_other_side() {
     let mut pair = Pair::new(98, |_| {});
     pair.board();

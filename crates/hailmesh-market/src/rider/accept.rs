@@ -131,7 +131,10 @@ impl Rider {
         if let Some(search) = self.searches.get_mut(&ride) {
             search.note_accepted_drive(shared, &mut asked, body);
         }
-        let search = self.searches.get(&ride).filter(|_| self.is_shopping(ride));
+        // P7.21: the copy of a released ACCEPT cannot be confirmed, so it must not displace one that waits.
+        let is_released =
+            self.chains.get(&body.to).is_some_and(|own| own.chain.released.contains(&accept.id()));
+        let search = self.searches.get(&ride).filter(|_| self.is_shopping(ride) && !is_released);
         if search.is_some_and(|search| search.check_accept(shared, &asked, accept).is_ok()) {
             self.ask_far_better(shared, ride, &asked);
             self.weigh_accept(shared, ride, to, asked, accept);

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use hailmesh_market::matching::StraightLine;
-use hailmesh_market::{Action, Event, RideId, RideRequest, Role};
-use hailmesh_types::Duration;
+use hailmesh_market::{Action, DriverProfile, Event, RideId, RideRequest, Role};
+use hailmesh_types::{Duration, Resolution};
 use hailmesh_wire::{AcceptMode, Kind, RideState};
 
 use crate::nearer::Slow;
@@ -331,4 +331,37 @@ fn after_two_declines_two_phones_ring_at_once() {
     street.answer(1, 5_000, Action::Decline);
     street.world.run(2_000);
     assert_eq!(street.ringing(), [false, false, true, true, false]);
+}
+
+#[test]
+fn the_copy_of_a_released_yes_does_not_displace_the_one_that_waits() {
+    let mut street = Street::new(4);
+    let slow = street.drivers[2];
+    let tells_drive =
+        DriverProfile { precision: Resolution::DRIVER, accept_mode: AcceptMode::Ask, ..profile() };
+    street.world.execute(slow, Action::GoOnline(tells_drive)).unwrap();
+    let rings = street.world.run_until(30_000, |world| shown(world, street.drivers[3]).is_some());
+    assert!(rings);
+    let market = street.world.hosts[slow].market.as_mut().unwrap();
+    market.set_travel_time(Arc::new(StraightLine { speed_kmh: 5 }));
+    street.answer(2, 0, Action::Accept);
+    street.answer(3, 300, Action::Accept);
+    street.world.run(300);
+    assert!(street.world.last_state(slow).unwrap().is_over(), "{}", street.world.transcript());
+    let released = street.world.statements::<hailmesh_wire::Accept>(slow, Whose::Own).remove(0);
+    let peer = street.world.peer(slow);
+    street.world.say(peer, street.rider, &released);
+    street.world.run(4_000);
+    assert_eq!(street.coming(), [3], "{}", street.world.transcript());
+}
+
+#[test]
+fn a_far_better_car_that_turns_up_while_a_yes_waits_is_asked_first() {
+    let mut street = Street::new(4);
+    street.answer(3, 0, Action::Accept);
+    street.world.run(200);
+    street.drivers.push(street.world.driver_with(NEAR, |_| {}, |_| {}));
+    street.world.run(5_000);
+    assert_eq!(street.coming(), [4], "{}", street.world.transcript());
+    assert_eq!(street.world.statements::<hailmesh_wire::Confirm>(street.rider, Whose::Own).len(), 1);
 }

@@ -145,9 +145,10 @@ impl Look<'_> {
     fn is_too_far(&self, car: &BookedDriver, [least, drive]: [Duration; 2], estimates: &Drives) -> bool {
         let Self { shared, now, order, search, .. } = *self;
         let request = &order.request;
-        // P34.5: behind a passenger, even the car's `pickup_by` must be in time.
-        if !car.is_free() && drive.saturating_add(drive.half()) > longest_drive(shared, now, request, search)
-        {
+        // P34.5: behind a passenger, the car must be in time with its penalty and a delay of half its drive.
+        let with_margins =
+            drive.saturating_add(drive.half()).saturating_add(busy_car_penalty(car, drive, now));
+        if !car.is_free() && with_margins > longest_drive(shared, now, request, search) {
             return true;
         }
         let is_told_far =

@@ -218,10 +218,8 @@ impl Case<'_> {
             .get(&agreed_host)
             .filter(|car| is_by_distance && self.drive_ms(car) > FARTHER_MAX_MS)?;
         let is_far_better = |car: &Car| {
-            // P34.5: the drive from a drop-off counts twice.
-            let penalty_ms = car.finishing.map_or(0, |rest| self.expected_ms(car) - rest.offered_ms);
             self.drive_ms(car) + FARTHER_MAX_MS < self.drive_ms(agreed)
-                && self.expected_ms(car) + penalty_ms + FARTHER_MAX_MS < self.expected_ms(agreed)
+                && self.expected_ms(car) + self.penalty_ms(car) + FARTHER_MAX_MS < self.expected_ms(agreed)
                 && self.costs_at_most(car, self.fare(&agreed.terms.tariff), 100)
         };
         let (host, car) = self.able_cars().find(|(_, car)| is_far_better(car))?;
@@ -273,8 +271,17 @@ impl Case<'_> {
             self.order.request.pickup_within.map_or(u64::MAX, |within| ms(within).saturating_sub(waited_ms));
         let most_ms = left_ms.min(ms(self.town.pickup_max)) * WITHIN_PERCENT_MAX / 100;
         // P34.5: a car with a passenger may take half as long again.
-        let most_ms = if car.finishing.is_some() { most_ms * 2 / 3 } else { most_ms };
+        let most_ms = if car.finishing.is_some() {
+            most_ms.saturating_sub(self.penalty_ms(car)) * 2 / 3
+        } else {
+            most_ms
+        };
         self.drive_ms(car) + CELL_DRIVE_MS <= most_ms && self.expected_ms(car) + CELL_DRIVE_MS <= most_ms
+    }
+
+    /// P34.5: the drive from a drop-off counts twice.
+    fn penalty_ms(&self, car: &Car) -> u64 {
+        car.finishing.map_or(0, |rest| self.expected_ms(car) - rest.offered_ms)
     }
 
     fn fits(&self, car: &Car) -> bool {

@@ -868,6 +868,7 @@ export interface StreetJson {
 }
 export interface PreferencesJson {
   far_pickups?: boolean | null;
+  next_ride?: boolean | null;
 }
 export interface PromisesJson {
   desk_silent_since?: string | null;
@@ -901,6 +902,7 @@ export interface QuoteJson {
   eta_ms_max?: number | null;
   eta_ms_min?: number | null;
   fare: Money;
+  finishing_another_ride?: boolean;
   ride_time_ms: number;
   tariff: TariffJson;
 }
@@ -963,6 +965,7 @@ export interface RideDetailsJson {
   dist_m?: number | null;
   drop_area?: AreaJson | null;
   duration_ms?: number | null;
+  finishing_another_ride?: boolean;
   metered?: boolean;
   no_show_fee?: Money | null;
   objections: Message[];

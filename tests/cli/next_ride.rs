@@ -2,11 +2,11 @@
 
 use crate::phones;
 use crate::process::{AT, FROM, Node, Place, TO, text, texts};
-use crate::releases::{id, joins, release, users};
+use crate::releases::{id, joins};
 
 /// One car serves three riders without ever being free, and is killed once with two live rides. The last rider's
 /// program verifies all receipts.
-fn serves_a_chain(relay: &Place, last_rider: Place) {
+pub(crate) fn serves_a_chain(relay: &Place, last_rider: Place) {
     let _relay = relay.node(&["relay"]);
     let invite = relay.json(0, &["invite"]);
     let car = Place::new("releases");
@@ -48,13 +48,6 @@ fn serves_a_chain(relay: &Place, last_rider: Place) {
 #[test]
 fn one_car_serves_three_riders_in_a_chain() {
     serves_a_chain(&Place::new("releases"), Place::new("releases"));
-}
-
-#[test]
-#[ignore = "builds release 5c3be22; run it with --ignored"]
-fn a_relay_and_a_rider_of_5c3be22_take_part_in_a_chain() {
-    let release = release("5c3be22");
-    serves_a_chain(&users(&release).0, users(&release).0);
 }
 
 #[test]

@@ -274,8 +274,15 @@ fn doctor_names_the_release(user: &Place) {
     assert!(out.contains("hailmesh 0.0.0"), "{out}\n{err}");
 }
 
+#[test]
+#[ignore = "builds release 5c3be22; run it with --ignored"]
+fn a_relay_and_a_rider_of_5c3be22_take_part_in_a_chain() {
+    let release = release("5c3be22");
+    crate::next_ride::serves_a_chain(&users(&release).0, users(&release).0);
+}
+
 /// A user of the release and one of this program, in one network.
-pub(crate) fn users(release: &Path) -> (Place, Place) {
+fn users(release: &Path) -> (Place, Place) {
     let mut theirs = Place::new("releases");
     // The shell drops this program from its arguments.
     theirs.go_through(&["sh", "-c", "shift; exec \"$0\" \"$@\"", &text(release)]);

@@ -11,6 +11,7 @@ use hailmesh_types::Role;
 use hailmesh_wire::{Kind, Outcome, RideState};
 
 use crate::contacts::only_contacts_of_ended_rides_are_erased;
+use crate::next_ride::only_a_proven_boarding_opens_the_next_slot;
 use crate::orders::{
     orders_come_back_and_each_write_can_be_repeated, orders_share_the_transaction_of_records,
 };
@@ -431,37 +432,6 @@ async fn several_drivers_and_riders(place: &Place) {
     store.append(&[ended(slot(1, 0), Outcome::HoldLapsed)]).await.expect("it ends");
     store.append(&accepted(2, 0)).await.expect("lane 0 is free");
     assert!(matches!(store.append(&accepted(1, 1)).await, Err(Error::Conflict { .. })), "lane 0 is taken");
-    store.close().await;
-}
-
-async fn only_a_proven_boarding_opens_the_next_slot(place: &Place) {
-    let store = place.open().await;
-    let is_refused =
-        async |records: &[Record]| matches!(store.append(records).await, Err(Error::Conflict { .. }));
-    let firm = |number| Record::Firm { slot: slot(1, number), at: at(5) };
-    let boarding = |number| [secret(slot(1, number), SecretPurpose::Boarding, 7)];
-    store.append(&[1, 2].map(|number| Record::Key(key_record(number, Role::Driver)))).await.unwrap();
-    store.append(&accepted(1, 0)).await.unwrap();
-    store.append(&[firm(0), progress(slot(1, 0), RideState::InProgress, 0)]).await.unwrap();
-    assert!(is_refused(&accepted(1, 1)).await, "the driver's word");
-
-    store.append(&boarding(0)).await.unwrap();
-    assert!(is_refused(&accepted(2, 0)).await, "another key");
-    store
-        .append_all(&[
-            accepted(1, 1),
-            vec![ended(slot(1, 1), Outcome::HoldLapsed)],
-            accepted(1, 2),
-            vec![firm(2)],
-        ])
-        .await
-        .unwrap();
-    assert!(is_refused(&accepted(1, 3)).await, "two waiting riders");
-    assert!(is_refused(&boarding(2)).await, "two parties on board");
-
-    store.append(&[ended(slot(1, 0), Outcome::CompletedUnilateral)]).await.unwrap();
-    store.append(&boarding(2)).await.unwrap();
-    store.append(&accepted(1, 3)).await.unwrap();
     store.close().await;
 }
 

@@ -16,6 +16,7 @@ mod contacts;
 mod crash;
 mod files;
 mod key_value;
+mod next_ride;
 mod orders;
 mod place;
 mod pooler;

@@ -24,7 +24,7 @@ use crate::matching::{Exclusion, Pace, StraightLine, TownPace, TravelTime};
 use crate::notes::PreparedNotes;
 use crate::output::{Event, Output};
 use crate::path::{NetworkPath, SLOW_ROUND_TRIP_MIN};
-use crate::preferences::Preferences;
+use crate::preferences::{FAR_PICKUP_MAX, Preferences};
 use crate::presence::Presence;
 use crate::proof_of_work::{ProofsOfWork, next_hour};
 use crate::ride::{Agreement, Ride, Seen};
@@ -501,6 +501,12 @@ impl Shared {
     /// Whether the node still takes new business.
     pub(crate) fn has_room(&self) -> bool {
         self.halted.is_none() && self.outbox.len() < self.config.limits.outbox
+    }
+
+    /// The longest drive to a pickup that this driver takes.
+    pub(crate) fn pickup_limit(&self) -> Duration {
+        let usual = self.config.pickup_max;
+        if self.preferences.far_pickups { usual.max(FAR_PICKUP_MAX) } else { usual }
     }
 }
 

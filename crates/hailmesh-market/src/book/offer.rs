@@ -6,7 +6,7 @@ use hailmesh_wire::{Body, DriverOffer, RiderOffer, ShiftCert, Signed, Verified};
 use super::entries::{EntryId, Posted};
 use super::index::IndexEntry;
 use super::{OfferBook, Rank, SideIndex};
-use crate::matching::{TimeExtension, free_at};
+use crate::matching::extensions::{TimeExtension, free_at};
 use crate::trust::certificates::Level;
 
 /// What both kinds of offer have in common (P4.2, P4.3).

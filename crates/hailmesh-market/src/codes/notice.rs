@@ -45,7 +45,7 @@ messages! {
         ChangeAsked { ride: String, sum: Money } = "change_asked" =>
             format!("{ride}: the rider asks for another route, for {sum} in all: accept or decline the change"),
         ChangeRunsIntoPromise { ride: String } = "change_runs_into_promise" =>
-            format!("{ride}: with this change you would be late for a ride that you have promised"),
+            format!("{ride}: with this change you would be late for a booking or next ride that you have promised"),
 
         // ---- for a rider ----
         AllDeclined = "all_declined" =>

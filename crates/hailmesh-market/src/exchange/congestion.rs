@@ -8,7 +8,7 @@
 
 use hailmesh_types::{Duration, Timestamp};
 
-use super::window::{Slowdown, Window};
+use super::window::{INITIAL_WINDOW, Slowdown, Window};
 use super::{About, Open};
 use crate::input::OutboundId;
 use crate::path::ROUND_TRIP_MAX;
@@ -18,9 +18,6 @@ use crate::shared::Shared;
 /// The size of the window on a quick link, and after a gap in the signal. Below that, the link is congested.
 const SIZE_MAX: usize = 48;
 const SIZE_AFTER_GAP: usize = 8;
-/// The window for the probes of a quote until the link is measured, as in TCP's slow start. A search also dials so many
-/// cars ahead.
-pub(crate) const INITIAL_WINDOW: usize = 3;
 /// An exchange takes room for this long. On a slowed link, a question takes it until it ends.
 const IN_FLIGHT_TIME: Duration = Duration::from_secs(2);
 /// An answer is late after this margin and one and a half usual round trips.

@@ -16,9 +16,9 @@ use crate::tables::HashKey;
 use crate::tables::rates::Buckets;
 use crate::tables::sorted::SortedMap;
 
-pub(crate) use congestion::INITIAL_WINDOW;
 pub(crate) use outbox::{Outbox, outlives_end};
 pub(crate) use responder::{ReplyCache, Responder};
+pub(crate) use window::INITIAL_WINDOW;
 
 /// Time without an answer after which a driver counts as silent: a node that exists answers at once.
 pub(crate) const SILENCE_THRESHOLD: Duration = Duration::from_millis(800);

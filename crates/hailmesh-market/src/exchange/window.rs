@@ -2,6 +2,10 @@
 
 use hailmesh_types::{Duration, Timestamp};
 
+/// The window for the probes of a quote until the link is measured, as in TCP's slow start. A search also dials so many
+/// cars ahead.
+pub(crate) const INITIAL_WINDOW: usize = 3;
+
 #[derive(Default)]
 pub(super) struct Window {
     pub(super) slowdown: Option<Slowdown>,

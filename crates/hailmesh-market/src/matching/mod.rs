@@ -8,7 +8,7 @@
 
 mod candidates;
 pub(crate) mod estimate;
-mod extensions;
+pub(crate) mod extensions;
 mod pace;
 mod price;
 pub(crate) mod priority;

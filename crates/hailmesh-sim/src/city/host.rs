@@ -672,37 +672,4 @@ impl Host {
         self.peer = peer;
         self.say(at_ms, OutgoingKind::Identity(peer));
     }
-
-    pub(super) fn person_starts(&mut self, shared: &Shared, at_ms: u64) {
-        match self.person {
-            Person::Driver(_) => self.driver_starts(shared, at_ms),
-            Person::Rider(_) => self.rider_starts(shared, at_ms),
-            Person::Hostile(_) => self.hostile_starts(shared, at_ms),
-        }
-    }
-
-    fn hear(&mut self, shared: &Shared, at_ms: u64, from: u32, remark: Remark) {
-        match self.person {
-            Person::Driver(_) => self.driver_is_told(shared, at_ms, from, remark),
-            Person::Rider(_) => self.rider_is_told(shared, at_ms, from, remark),
-            Person::Hostile(_) => {}
-        }
-    }
-
-    /// When the person next does something by itself.
-    pub(super) fn person_ms(&self) -> Option<u64> {
-        match &self.person {
-            Person::Driver(person) => person.acts_ms(),
-            Person::Rider(person) => person.next_ms,
-            Person::Hostile(hostile) => hostile.next_ms,
-        }
-    }
-
-    pub(super) fn person_acts(&mut self, shared: &Shared, at_ms: u64) {
-        match self.person {
-            Person::Driver(_) => self.driver_acts(shared, at_ms),
-            Person::Rider(_) => self.rider_acts(shared, at_ms),
-            Person::Hostile(_) => self.hostile_acts(at_ms),
-        }
-    }
 }

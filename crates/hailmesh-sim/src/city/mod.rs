@@ -29,6 +29,7 @@ pub mod fault;
 mod freeze;
 mod host;
 mod host_faults;
+mod host_person;
 mod hostile;
 mod link;
 mod overlay;

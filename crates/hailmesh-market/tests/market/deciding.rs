@@ -340,10 +340,11 @@ fn the_copy_of_a_released_yes_does_not_displace_the_one_that_waits() {
     let tells_drive =
         DriverProfile { precision: Resolution::DRIVER, accept_mode: AcceptMode::Ask, ..profile() };
     street.world.execute(slow, Action::GoOnline(tells_drive)).unwrap();
+    street.world.run(7_500);
+    let market = street.world.hosts[slow].market.as_mut().unwrap();
+    market.set_travel_time(Arc::new(StraightLine { speed_kmh: 8 }));
     let rings = street.world.run_until(30_000, |world| shown(world, street.drivers[3]).is_some());
     assert!(rings);
-    let market = street.world.hosts[slow].market.as_mut().unwrap();
-    market.set_travel_time(Arc::new(StraightLine { speed_kmh: 5 }));
     street.answer(2, 0, Action::Accept);
     street.answer(3, 300, Action::Accept);
     street.world.run(300);

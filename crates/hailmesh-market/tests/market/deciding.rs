@@ -366,3 +366,17 @@ fn a_far_better_car_that_turns_up_while_a_yes_waits_is_asked_first() {
     assert_eq!(street.coming(), [4], "{}", street.world.transcript());
     assert_eq!(street.world.statements::<hailmesh_wire::Confirm>(street.rider, Whose::Own).len(), 1);
 }
+
+/// The seeded bug delays a search by at most 5 s, which the checks of service allow.
+#[test]
+fn a_new_offer_wakes_a_search() {
+    let rings_soon = || {
+        let mut street = Street::new(0);
+        street.world.run(16_000);
+        let driver = person(&mut street.world, NEAR);
+        street.world.run_until(1_500, |world| shown(world, driver).is_some())
+    };
+    assert!(rings_soon());
+    #[cfg(feature = "seeded-bugs")]
+    assert!(!hailmesh_market::seeded_bug::ServiceBug::IgnoresNewOffers.during(rings_soon));
+}

@@ -118,7 +118,6 @@ fn the_checks_of_service_find_each_seeded_bug() {
         (ServiceBug::LateTurn, "served"),
         (ServiceBug::ShortWideSearch, "served"),
         (ServiceBug::QueueWithoutTimer, "served"),
-        (ServiceBug::IgnoresNewOffers, "near"),
     ];
     for (bug, check) in bugs.into_iter().take(if crate::is_full_run() { bugs.len() } else { 1 }) {
         let found = (0..TOWN_SEEDS).find(|seed| {

@@ -102,7 +102,8 @@ async fn a_car_beyond_the_limit_is_named_and_comes_if_its_driver_allows_that() {
     let place = Place::new("beyond");
     let start = || place.node(&["driver", "--at", BEYOND_THE_LIMIT]);
     let quote = ["quote", "--from", FROM, "--to", TO];
-    let (driver, rider) = (start(), place.rider(&[]));
+    let driver = start();
+    let rider = place.rider(&[]);
     place.wait_offer(&place.home("rider"));
     assert!(place.refused_by_any(&quote).contains("min away, and its driver does not come that far"));
 

@@ -233,7 +233,8 @@ impl Step<'_> {
             self.set_free(to, slot);
         }
         let accept = if guard == Guard::Pass {
-            let (prev, nth) = (self.driver_prev(&chain, to, slot), self.accepts_signed(to, slot));
+            let prev = self.driver_prev(&chain, to, slot);
+            let nth = self.accepts_signed(to, slot);
             let accept = Statement::Accept { driver: to, rider, slot, request: id, prev, nth };
             self.world.book.number(accept)
         } else {

@@ -137,7 +137,7 @@ impl Network {
         self.times.as_ref()
     }
 
-    /// The same roads with these recorded times.
+    /// Replaces the recorded times of these roads.
     #[doc(hidden)]
     #[must_use]
     pub fn with_times(self, times: Option<TimeModel>) -> Self {

@@ -98,7 +98,7 @@ struct Draft<'s> {
 }
 
 impl Directions {
-    /// The same directions for a drive that takes this time. All steps are stretched alike.
+    /// Stretches all steps of the directions alike, so that the drive takes this time.
     #[must_use]
     pub fn taking(mut self, time: Duration) -> Self {
         let factor = f64::from(time.as_millis()) / f64::from(self.route.time.as_millis().max(1));

@@ -147,7 +147,9 @@ impl Driver {
         request: &Verified<Request>,
         reason: RejectReason,
     ) {
-        let (rider, about, slot) = (*request.signer(), request.id(), Some(self.chain.lane.slot));
+        let rider = *request.signer();
+        let about = request.id();
+        let slot = Some(self.chain.lane.slot);
         let refusal = Rejection { to: rider, about, reason, slot, retry: Duration::ZERO };
         shared.reject(to, &self.shift.signer, &refusal);
     }

@@ -81,7 +81,8 @@ impl Driver {
             None => {
                 let from = || shared.origin(to.peer);
                 if let Some(until) = self.abuse.hold_budget.refused_until(shared.now, from, to.peer) {
-                    let (slot, retry) = (Some(self.chain.lane.slot), Duration::between(shared.now, until));
+                    let slot = Some(self.chain.lane.slot);
+                    let retry = Duration::between(shared.now, until);
                     let refusal = Rejection { to: rider, about: id, reason: RejectReason::Rate, slot, retry };
                     return shared.reject(to, &self.shift.signer, &refusal);
                 }

@@ -27,7 +27,7 @@ impl Shared {
         self.eta_counted(now, one).map(|(drive, gone)| drive.saturating_sub(gone))
     }
 
-    /// The same for the user: it counts down only until the next position is due (P8.10).
+    /// The time to the pickup that the user sees. It counts down only until the next position is due (P8.10).
     pub(super) fn eta_shown(&self, now: Timestamp, one: &Agreement) -> Option<Duration> {
         let area = one.car_area();
         let (drive, gone) = self.eta_counted(area.map_or(now, |area| now.min(area.until)), one)?;

@@ -165,7 +165,7 @@ impl Marketplace {
         self.estimate_ride_at(points, class, self.shared.now)
     }
 
-    /// The same for a ride that starts at this time.
+    /// Estimates the metres and the duration of a ride that starts at this time.
     #[doc(hidden)]
     #[must_use]
     pub fn estimate_ride_at(&self, points: &[GeoPoint], class: Class, start: Timestamp) -> (u32, Duration) {

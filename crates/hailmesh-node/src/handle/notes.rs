@@ -52,7 +52,7 @@ impl NodeHandle {
         self.estimate_ride_at(points, class, self.now().await?).await
     }
 
-    /// The same for a ride that starts at this time.
+    /// Estimates the metres and the duration of a ride that starts at this time.
     ///
     /// # Errors
     /// When the node has stopped.

@@ -136,11 +136,13 @@ impl Shared {
         self.begin_exchange(peer, Vec::new(), frame.encode(), about);
     }
 
-    /// The rides that are open or have ended within a period, the newest first. A driver's unsigned claims are always
-    /// among them, since a rider may return and sign after days.
+    /// The rides that are open or have ended within a period, the newest first. A driver's unsigned claims and
+    /// unanswered endings are always among them, since a rider may return and sign after days.
     fn rides_with_mail(&self, period: Duration) -> Vec<&Agreement> {
         let awaits_signature = |one: &Agreement| {
-            one.role() == Role::Driver && one.has_mail(self.now, MAIL_PERIOD) && one.open_claim().is_some()
+            one.role() == Role::Driver
+                && one.has_mail(self.now, MAIL_PERIOD)
+                && (one.open_claim().is_some() || self.outbox.holds_row_of(one.slot()))
         };
         let mut rides: Vec<&Agreement> = self
             .agreements

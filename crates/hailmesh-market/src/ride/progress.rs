@@ -59,9 +59,12 @@ impl Shared {
     /// it.
     pub(crate) fn follow_peer(&mut self, slot: SlotRef, peer: Option<PeerKey>) {
         let (Some(peer), Some(one)) = (peer, self.agreements.get_mut(&slot)) else { return };
+        // A statement of the rider's earlier run may come late, and must not lead away from the present run.
+        let is_stale = !self.peers.contains_key(&peer) && self.peers.contains_key(&one.bound.peer);
         // A driver's transport identity is its key (P3.1): no other peer speaks for it.
         if one.role() == Role::Driver
             && one.bound.peer != peer
+            && !is_stale
             && self.exchanges.moves.take(&one.bound.counterparty, self.now)
         {
             one.bound.peer = peer;

@@ -147,6 +147,11 @@ fn a_payment_reaches_a_rider_whose_status_was_refused_after_two_restarts() {
     );
 }
 
+#[test]
+fn a_late_status_of_a_riders_earlier_run_does_not_misdirect_a_payment() {
+    assert_eq!(replay("notes/0.18.sent+1.14.after/turned").0, 2);
+}
+
 /// Runs a schedule that must break no guarantee. Returns its number of crashes and its log.
 fn replay(name: &str) -> (usize, Vec<String>) {
     let plan: Plan = name.parse().unwrap();

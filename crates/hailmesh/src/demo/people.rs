@@ -31,6 +31,9 @@ const STEP_TIMEOUT: Duration = Duration::from_secs(20);
 const PICKUP_MS: std::ops::Range<u64> = 200..700;
 /// Duration of the ride, likewise.
 const RIDE_MS: std::ops::Range<u64> = 300..1_200;
+/// Where cars are scarce, a ride lasts until its car has the next one, or so long. Nodes publish offers in real time,
+/// one in 11 s (P13.9).
+const NEXT_RIDE_TIMEOUT: Duration = Duration::from_secs(12);
 /// Pause between two rides of a rider, likewise.
 const RIDE_PAUSE_MS: std::ops::Range<u64> = 100..600;
 /// Pause between two moves of a driver without a ride.
@@ -188,6 +191,7 @@ impl SharedState {
             code = self.meeting.hear(agreement) => code,
             _ = reach(node, ride, |view| view.state.is_over()) => return Err("the rider said no code".to_owned()),
         };
+        let mut events = node.updates(None);
         node.execute(Action::Board(ride, code)).await.map_err(said)?;
         reach(node, ride, |view| view.state == RideState::InProgress).await?;
         let drop = known(node, ride).await?.drop;
@@ -197,7 +201,16 @@ impl SharedState {
             // The drive takes seconds, and only from there does the node expect so early a drop-off.
             node.execute(Action::Move(*drop)).await.map_err(said)?;
         }
-        sleep(way).await;
+        let drive = sleep(way);
+        if self.has_next_rides && self.city.riders.len() > self.city.drivers.len() {
+            let next_ride = async {
+                while events.next().await.is_some_and(|next| firm_ride(&next.item).is_none()) {}
+                sleep(Duration::from_millis(RIDE_MS.start)).await;
+            };
+            // Without a next ride, the car becomes free.
+            let _ = timeout(NEXT_RIDE_TIMEOUT, next_ride).await;
+        }
+        drive.await;
         if let Some(drop) = drop {
             self.watch.drive(driver, *drop.expose(), Duration::ZERO, false);
         }

@@ -453,7 +453,9 @@ impl Admission {
         // 9
         let author = offer.signer().as_bytes();
         let known = book.find(author);
-        let (sequence, may_speak) = book.look(known, offer, now);
+        // An author keeps its rate by its own clock, and a delay can bring its offers together.
+        let sent = body.made().clamp(now - self.config.limits.clock_tolerance, now);
+        let (sequence, may_speak) = book.look(known, offer, sent);
         match sequence {
             Sequence::Same => return Err(Stop::Duplicate),
             Sequence::Old => return Err(Stop::OldSequence),
@@ -556,7 +558,7 @@ impl Admission {
         }
         // 18, with the charge of 16
         // A peer may pass on an offer long after its author has paid for it (P15.5).
-        book.record(entry, &offer, if matches!(route, Route::Direct(_)) { since } else { now });
+        book.record(entry, &offer, if matches!(route, Route::Direct(_)) { since } else { sent });
         if late {
             self.stats.add_late();
         }

@@ -72,6 +72,8 @@ pub(super) struct Entry {
     id: [u8; 8],
     keep_until: Timestamp,
     bucket: Bucket,
+    /// Withdrawals have their own rate limit, so that one whose live offer was missed costs no later live offer.
+    withdrawal_bucket: Bucket,
     /// Whether a withdrawal costs no token: none has come since the last live offer.
     has_free_withdrawal: bool,
     pub(super) posted: Posted,
@@ -164,7 +166,8 @@ impl Entries {
             Ordering::Equal => Sequence::Fork,
         };
         let is_free = !is_live && entry.has_free_withdrawal;
-        (sequence, is_free || entry.bucket.has_token(self.rate, now))
+        let bucket = if is_live { entry.bucket } else { entry.withdrawal_bucket };
+        (sequence, is_free || bucket.has_token(self.rate, now))
     }
 
     /// Charges an author for an offer that was not admitted in the end.
@@ -209,6 +212,7 @@ impl Entries {
             id: [0; 8],
             keep_until: Timestamp::MIN,
             bucket: Bucket::default(),
+            withdrawal_bucket: Bucket::default(),
             has_free_withdrawal: true,
             posted: Posted::Nothing,
             queued: NEVER,
@@ -264,7 +268,8 @@ impl Entries {
 impl Entry {
     fn charge(&mut self, is_live: bool, rate: Rate, now: Timestamp) {
         if is_live || !std::mem::take(&mut self.has_free_withdrawal) {
-            self.bucket.take(rate, now);
+            let bucket = if is_live { &mut self.bucket } else { &mut self.withdrawal_bucket };
+            bucket.take(rate, now);
         }
     }
 }

@@ -451,12 +451,16 @@ fn the_withdrawal_of_each_live_offer_is_free() {
     let judgement = node.hear(&sign(&key(1), withdrawal(4)));
     assert_eq!(judgement.news, [News::Withdrawn(public(&key(1)), hailmesh_market::Role::Driver)]);
     assert!(node.book.is_empty());
-    assert_eq!(node.hear(&sign(&key(1), withdrawal(5))).stop, Stop::AuthorRate);
+    let further = [5, 6, 7, 8].map(|seq| node.hear(&sign(&key(1), withdrawal(seq))).stop);
+    assert_eq!(further, [Stop::None, Stop::None, Stop::None, Stop::AuthorRate]);
     node.now = start() + secs(10);
-    let back = driver_offer(6, node.now, home());
+    let back = driver_offer(9, node.now, home());
     assert_eq!(node.hear(&sign(&key(1), back)).stop, Stop::None);
     // A driver who goes offline after a ride withdraws the same slot a second time.
-    assert_eq!(node.hear(&sign(&key(1), DriverOffer { issued: node.now, ..withdrawal(7) })).stop, Stop::None);
+    assert_eq!(
+        node.hear(&sign(&key(1), DriverOffer { issued: node.now, ..withdrawal(10) })).stop,
+        Stop::None
+    );
     assert!(node.book.is_empty());
 }
 

@@ -68,6 +68,7 @@ impl Driver {
         request: &Verified<Request>,
         drive: Duration,
     ) {
+        let ext = TimeExtension::Pace.append(Extensions::NONE, shared.applied_pace());
         let body = Reject {
             to: *request.signer(),
             issued: shared.now,
@@ -75,8 +76,7 @@ impl Driver {
             reason: RejectReason::TooFar,
             slot: Some(self.chain.lane.slot),
             retry: Duration::ZERO,
-            ext: TimeExtension::Drive
-                .append(Extensions::NONE, self.tells_drive().then(|| priority::rounded(drive))),
+            ext: TimeExtension::Drive.append(ext, self.tells_drive().then(|| priority::rounded(drive))),
         };
         shared.send_reject(to, &self.shift.signer, body);
     }

@@ -4,7 +4,7 @@
 
 use std::cell::LazyCell;
 
-use hailmesh_types::{Cell, Duration, PublicKey, Timestamp};
+use hailmesh_types::{Cell, Duration, PublicKey, Role, Timestamp};
 use hailmesh_wire::{Attachment, DriverOffer, Extensions, Frame, Invite, RiderOffer, Verified};
 
 use super::plan::rider_level;
@@ -12,7 +12,8 @@ use super::{Driver, OpenInvite, Requests};
 use crate::book::BookedRider;
 use crate::exchange::{About, Responder};
 use crate::matching::{
-    Candidate, DECISION_PERIOD, DENSE_RADIUS_M, DRIVE_MAX, Exclusion, Query, RiderWant, search_riders,
+    CONTESTED_RIDERS_MIN, Candidate, DECISION_PERIOD, DENSE_RADIUS_M, DRIVE_MAX, Exclusion, Query, RiderWant,
+    search_riders,
 };
 use crate::shared::Shared;
 use crate::timers::Timer;
@@ -47,7 +48,9 @@ impl Driver {
     /// A free driver invites the riders whose turn has come.
     pub(super) fn invite(&mut self, shared: &mut Shared) {
         let now = shared.now;
-        let limit = shared.config.limits.invites_open.min(INVITES_MAX);
+        // A crowd that leaves a car unasked is on a congested line, where each INVITE needs a new connection.
+        let is_crowd = shared.book.live_count(Role::Rider, now) >= CONTESTED_RIDERS_MIN;
+        let limit = shared.config.limits.invites_open.min(if is_crowd { 1 } else { INVITES_MAX });
         let period = DECISION_PERIOD;
         let later = now + period.saturating_mul(IDLE_DECISION_PERIODS);
         if !self.online || !self.is_free() || self.away || shared.halted.is_some() {

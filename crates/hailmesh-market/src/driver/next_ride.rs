@@ -9,13 +9,11 @@ use hailmesh_wire::{DriverOffer, NoteContent, Phrase};
 use super::Driver;
 use crate::codes::Refusal;
 use crate::journal::SlotRef;
-use crate::matching::{NEXT_RIDE_LEAD_MAX, Spot, allows_next_ride, free_at};
+use crate::matching::{DROP_OFF_STEP, NEXT_RIDE_LEAD_MAX, Spot, allows_next_ride, free_at};
 use crate::ride::Agreement;
 use crate::shared::Shared;
 use crate::timers::Timer;
 
-/// The step of a published time of drop-off.
-const MINUTE: Duration = Duration::from_secs(60);
 /// How often the drop-off is estimated again without a new position.
 const ESTIMATE_INTERVAL: Duration = Duration::from_secs(15);
 
@@ -78,8 +76,9 @@ impl Driver {
         let told = self.drop_off.map(|drop_off| drop_off.at);
         let expected = shared.unless_guessed(|| shared.expected_drop_off(one)).unwrap_or(told)?;
         // An estimate that wavers around a full minute must not give that away.
-        let still_holds = |at: &Timestamp| (*at - MINUTE - MINUTE.half()..=*at).contains(&expected);
-        let full_minute = expected.as_millis().next_multiple_of(MINUTE.as_millis().into());
+        let still_holds =
+            |at: &Timestamp| (*at - DROP_OFF_STEP - DROP_OFF_STEP.half()..=*at).contains(&expected);
+        let full_minute = expected.as_millis().next_multiple_of(DROP_OFF_STEP.as_millis().into());
         let at = told.filter(still_holds).or(Timestamp::from_millis(full_minute).ok())?;
         let cell = self.position.as_ref()?.drop_off_cell(one.destination()?);
         Some(DropOff { cell, at, is_offered: self.may_offer_after(shared, one, at) })

@@ -66,7 +66,7 @@ impl Driver {
         if ServiceBug::RefusesRivals.is_active() && told.is_some() {
             return to.refuse(RejectReason::Busy);
         }
-        let weighted_drive = priority::credible(told, drives.told);
+        let weighted_drive = priority::credible(told, drives.told.saturating_sub(self.busy_time(shared.now)));
         let shown_until = self.requests.pending.values().map(|pending| pending.wanted.until).next();
         let room = shared.config.limits.pending_asks.saturating_sub(self.requests.pending.len());
         let budget = &self.abuse.hold_budget;

@@ -14,7 +14,7 @@ use crate::exchange::Responder;
 use crate::exchange::frames::Rejection;
 use crate::handshake::{DriverEvent, DriverWrite, Guard};
 use crate::journal::{Bound, Record, SecretPurpose};
-use crate::matching::{DRIVE_MAX, desk_pickup_at, rounded_up};
+use crate::matching::{DRIVE_MAX, TimeExtension, desk_pickup_at, rounded_up};
 use crate::ride::Agreement;
 use crate::ride::agreement::opening_bytes;
 use crate::shared::Shared;
@@ -238,7 +238,7 @@ impl Driver {
             hold: plan.hold,
             pickup_by: shared.now + eta.saturating_add(slack),
             vehicle_commit: commit(Purpose::Vehicle, &vehicle),
-            ext: Extensions::of_route_support(),
+            ext: TimeExtension::Pace.append(Extensions::of_route_support(), shared.applied_pace()),
         };
         Some((shared.sign(&self.shift.signer, body), vehicle))
     }

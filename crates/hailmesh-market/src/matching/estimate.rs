@@ -75,6 +75,11 @@ impl Shared {
         }
     }
 
+    /// P14.10: how long this node expects a minute of its map to take, unless the map has the town's speeds.
+    pub(crate) fn applied_pace(&self) -> Option<Duration> {
+        self.travel.learns().then(|| self.at_pace(Duration::from_secs(60)))
+    }
+
     /// The shortest and the longest drive that a car is likely to have, if it shows a cell that hides minutes.
     pub(crate) fn drive_range(&self, class: Class, from: Cell, pickup: GeoPoint) -> Option<[Duration; 2]> {
         let finer = Resolution::new(from.resolution().get() + 1)

@@ -22,7 +22,8 @@ pub(crate) enum TimeExtension {
     PickupLimit = 0x0051,
     /// In a REQUEST: its place in the car's queue (P5.17).
     WeightedDrive = 0x0052,
-    /// In a driver's offer: how long a minute of its map has taken (P14.10).
+    /// In a driver's offer: how long a minute of its map has taken. In an ACCEPT or REJECT: how long a minute takes in
+    /// the drive that it names (P14.10).
     Pace = 0x0053,
     /// In the offer of a driver in the background: the time until its next one (P5.19).
     Background = 0x0054,

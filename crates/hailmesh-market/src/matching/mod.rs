@@ -37,12 +37,16 @@ pub use travel::{DRIVE_MAX, Spot, StraightLine, TravelTime};
 pub const ETA_STEP: Duration = Duration::from_secs(30);
 /// A car offers its next ride at most this long before its drop-off (P34.4).
 pub const NEXT_RIDE_LEAD_MAX: Duration = Duration::from_secs(600);
+/// A published time of drop-off is rounded up to this step, so the car may be empty that much sooner.
+pub(crate) const DROP_OFF_STEP: Duration = Duration::from_secs(60);
 /// Nodes tell each other drives in these steps, because they follow from exact places (P5.17, P5.20).
 pub(crate) const TOLD_DRIVE_STEP: Duration = Duration::from_secs(10);
 /// The greatest length that a REQUEST can state (P4.5).
 pub(crate) const RIDE_MAX_M: u32 = 500_000;
 /// Shortest time between two decisions on the offers.
 pub(crate) const DECISION_PERIOD: Duration = Duration::from_millis(100);
+/// From this number of waiting riders on, a free car is asked within seconds.
+pub(crate) const CONTESTED_RIDERS_MIN: usize = 8;
 /// The radius within which a node counts offers to judge how dense its market is, metres.
 pub(crate) const DENSE_RADIUS_M: f64 = 1_500.0;
 

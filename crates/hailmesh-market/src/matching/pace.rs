@@ -2,13 +2,15 @@
 //! hour of the day. It needs only times, and no tracks. Drivers tell it in their offers, because a rider has few
 //! rides to learn from (P14.10).
 
+use std::ops::RangeInclusive;
+
 use hailmesh_types::{Duration, PublicKey, Timestamp};
 
 const HOURS_PER_DAY: usize = 24;
 /// The least and the greatest correction.
-const FACTOR_RANGE: (f64, f64) = (1.0 / 3.0, 2.0);
-/// A ride that differs from its estimate by more than this factor was no plain drive.
-const OUTLIER_FACTOR: f64 = 4.0;
+const FACTOR_RANGE: (f64, f64) = (0.2, 2.0);
+/// A ride that takes another multiple of its estimate was no plain drive. A map's speeds are those of a slow town.
+const PLAIN_DRIVE_FACTORS: RangeInclusive<f64> = 0.125..=4.0;
 /// Shorter rides are mostly boarding.
 const RIDE_TIME_MIN: Duration = Duration::from_secs(120);
 /// The map counts as much as so many seconds of riding.
@@ -65,9 +67,7 @@ impl Pace {
     /// Takes a ride that began at a time.
     pub(crate) fn learn(&mut self, at: Timestamp, expected: Duration, took: Duration) {
         let [expected_s, took_s] = [expected, took].map(|time| f64::from(time.as_millis()) / 1_000.0);
-        if expected < RIDE_TIME_MIN
-            || !(1.0 / OUTLIER_FACTOR..=OUTLIER_FACTOR).contains(&(took_s / expected_s))
-        {
+        if expected < RIDE_TIME_MIN || !PLAIN_DRIVE_FACTORS.contains(&(took_s / expected_s)) {
             return;
         }
         for (other, sums) in self.0.get_or_insert_default().iter_mut().enumerate() {
@@ -97,7 +97,9 @@ impl Pace {
         let prior =
             town.median.map_or(1.0, |pace| bounded(f64::from(pace.as_millis()) / 1_000.0 / TOLD_MAP_S));
         let prior_s = PRIOR_S * f64::from(u8::try_from(town.told.len().max(1)).unwrap_or(u8::MAX));
-        scaled(time, bounded((took_s + prior * prior_s) / (expected_s + prior_s)))
+        // In a geometric mean, a fast town is learned as soon as a slow one.
+        let own = if expected_s > 0.0 { took_s / expected_s } else { prior };
+        scaled(time, bounded(prior * (own / prior).powf(expected_s / (expected_s + prior_s))))
     }
 }
 

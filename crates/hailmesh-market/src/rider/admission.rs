@@ -28,6 +28,8 @@ const FINE_CARS_MIN: usize = 12;
 
 /// The least by which a car ranks worse while it has a passenger, who may delay it.
 const BUSY_CAR_PENALTY_MIN: Duration = Duration::from_secs(60);
+/// P34.5: a car with a passenger must still be in time if its wait grows by this part.
+const BUSY_CAR_DELAY_DIVISOR: u32 = 4;
 
 /// Cars, each with its shortest and its expected drive.
 type Found = Vec<(Candidate<DriverOffer>, [Duration; 2])>;
@@ -142,13 +144,12 @@ impl Look<'_> {
         self.shared.never(car.key(), self.now).filter(|why| !is_excused || *why != Exclusion::Level)
     }
 
-    fn is_too_far(&self, car: &BookedDriver, [least, drive]: [Duration; 2], estimates: &Drives) -> bool {
+    fn is_too_far(&self, car: &BookedDriver, drives: [Duration; 2], estimates: &Drives) -> bool {
         let Self { shared, now, order, search, .. } = *self;
         let request = &order.request;
-        // P34.5: behind a passenger, the car must be in time with its penalty and a delay of half its drive.
-        let with_margins =
-            drive.saturating_add(drive.half()).saturating_add(busy_car_penalty(car, drive, now));
-        if !car.is_free() && with_margins > longest_drive(shared, now, request, search) {
+        let [least, drive] = estimates.promised(car, now).map_or(drives, |wait| [wait; 2]);
+        let delay = Duration::from_millis(drive.as_millis() / BUSY_CAR_DELAY_DIVISOR);
+        if !car.is_free() && drive.saturating_add(delay) > longest_drive(shared, now, request, search) {
             return true;
         }
         let is_told_far =

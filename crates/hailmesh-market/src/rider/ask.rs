@@ -263,6 +263,9 @@ impl Rider {
         let why = if is_own_fault { AskFailure::SlowLink } else { why };
         let pause = if is_own_fault {
             pause
+        } else if why.is_silence() && !asked.waits && search.paused {
+            // The time in which the rider can change cars is too short for a growing backoff.
+            REFUSAL_BACKOFF.half()
         } else if why.is_silence() && !asked.waits {
             search.note_silent(&asked.offer, false);
             // Without another car, the rider goes on trying one that may be in a tunnel.
@@ -363,16 +366,17 @@ impl Rider {
             is_shopping && offer.is_some_and(|own| own.id() == body.rider_offer_id)
         });
         let Some(search) = current else { return from.refuse(RejectReason::Unknown) };
-        // All cars of a town may share an address, so only an INVITE that changes something counts.
         let is_known = shared.book.driver(&driver).is_some_and(|car| car.offer.id() == body.offer_id);
-        if is_known && !search.refused.contains_key(&driver) {
-            return from.nothing();
-        }
-        if !self.invites.take(&shared.origin(from.peer), now) {
-            return if is_known { from.nothing() } else { from.refuse(RejectReason::Rate) };
+        // All cars of a town may share an address, so only a peer's own INVITEs count against its offer.
+        if !is_known && !self.invites.take(&from.peer, now) {
+            return from.refuse(RejectReason::Rate);
         }
         from.nothing();
-        search.forgive(&driver);
+        if search.refused.contains_key(&driver) && self.ended_backoffs.take(&shared.origin(from.peer), now) {
+            search.forgive(&driver);
+        } else if is_known {
+            return;
+        }
         let offered = from.attachments.iter().find_map(|attachment| match attachment {
             Attachment::DriverOffer(bytes) => Some((shared.read_offer)(bytes)),
             _ => None,

@@ -14,6 +14,7 @@ use super::Rider;
 use super::certificates::Certificates;
 use super::choice::Ranked;
 use super::deciding::ANSWER_TIME;
+use super::drives::ToldDrive;
 use super::rule::added_cost_ms;
 use super::search::{CHANGES_MAX, Search};
 use super::wait::Wait;
@@ -195,7 +196,7 @@ impl Rider {
             let is_other = *key != agreed.counterparty() && (has_time || !one.is_human());
             // A sure car is not left for one that may not come.
             let is_trusted = one.booked.level >= level && !self.experience.standings.is_poor(now, key);
-            car.is_beaten_by(one.drive)
+            car.is_beaten_by(one.drive.saturating_add(one.penalty))
                 && is_no_dearer
                 && is_other
                 && is_trusted
@@ -248,7 +249,12 @@ impl Rider {
         let (slot, driver) = (left.slot(), left.counterparty());
         if let Some(search) = self.searches.get_mut(&ride) {
             if let Some(drive) = shared.eta_left(now, left) {
-                search.drives.note_told(driver, left.offer.body(), drive, now);
+                search.drives.note_told(
+                    driver,
+                    left.offer.body(),
+                    ToldDrive::new(drive, &left.accept.body().ext),
+                    now,
+                );
             }
             search.changes += 1;
             search.left_car = search.left_car.or(Some(driver)).filter(|first| *first != nearer);

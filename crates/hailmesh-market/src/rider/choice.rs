@@ -141,7 +141,7 @@ impl Survey {
 /// ask the others.
 pub(crate) fn quotes(
     shared: &mut Shared,
-    rider: Option<&mut Rider>,
+    mut rider: Option<&mut Rider>,
     now: Timestamp,
     order: &RideOrder,
 ) -> (Vec<Quote>, Explain) {
@@ -154,17 +154,18 @@ pub(crate) fn quotes(
         .unwrap_or(fare_time);
     let none = Experience::default();
     let survey = rank(shared, rider.as_ref().map_or(&none, |rider| &rider.experience), now, order, None);
-    if let Some(rider) = rider {
+    if let Some(rider) = &mut rider {
         rider.experience.note_rate(now, survey.rate, survey.length);
         rider.note_quote(shared, now, &order.request, &survey);
     }
+    let told = rider.as_ref().and_then(|rider| rider.experience.quoted_drives(&order.request, now));
     let quote = |one: &Ranked| {
         let terms = one.booked.offer.body().live.as_ref()?;
         Some(Quote {
             driver: *one.booked.key(),
             fare: one.fare?,
             tariff: terms.tariff,
-            drive: one.drive,
+            drive: told.and_then(|told| told.promised(&one.booked, now)).unwrap_or(one.drive),
             accept_mode: terms.accept_mode,
             dist_m,
             ride_time,

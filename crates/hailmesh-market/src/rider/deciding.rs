@@ -24,19 +24,23 @@ pub(super) const ANSWER_TIME: Duration = Duration::from_secs(8);
 const EXCLUSIVE_TIME: Duration = Duration::from_secs(7);
 /// How long after [`ANSWER_TIME`] the rider still waits for a better car. Then it takes the next yes.
 const WIDENED_CHOICE_TIME: Duration = Duration::from_secs(3);
-/// Most drivers who decide at once.
+/// The maximum number of drivers who decide at once, until several have declined.
 const DECIDING_MAX: usize = 4;
 /// How many REQUESTs can wait behind those of other riders, before they count against K.
 pub(super) const QUEUED_MAX: usize = 12;
 /// A car that is better by this much is asked at once, and is worth keeping a yes waiting. Closer cars are equal.
 const BETTER_BY_MIN: Duration = Duration::from_secs(15);
 /// A car that is better by this much is still asked after another one has said yes.
-const FAR_BETTER_BY_MIN: Duration = Duration::from_secs(120);
+pub(super) const FAR_BETTER_BY_MIN: Duration = Duration::from_secs(120);
 /// Such a car's link may be the slowest, whatever the rider's is: three round trips of a second, and a margin.
 pub(super) const SLOWEST_ANSWER_TIME: Duration = Duration::from_millis(3_500);
 
 fn is_clearly_better(cost: u64, than: u64) -> bool {
     cost.saturating_add(BETTER_BY_MIN.as_millis().into()) <= than
+}
+
+fn is_far_better(cost: u64, than: u64) -> bool {
+    cost.saturating_add(FAR_BETTER_BY_MIN.as_millis().into()) <= than
 }
 
 impl Search {
@@ -56,6 +60,8 @@ impl Search {
     /// When the rider asks a second driver, and when all.
     pub(super) fn widens_at(&self, now: Timestamp) -> Option<[Timestamp; 2]> {
         let first = self.deciding(now).map(|asked| asked.request.body().issued).min()?;
+        // The answers of a gap in the signal are lost, so its time counts against no driver.
+        let first = first.max(self.informed);
         Some([first + EXCLUSIVE_TIME, first + ANSWER_TIME])
     }
 
@@ -68,13 +74,16 @@ impl Search {
     pub(super) fn has_room_for(&self, one: &Ranked, now: Timestamp) -> bool {
         let Some([second, all]) = self.widens_at(now) else { return true };
         let count = self.deciding(now).count();
+        // A decline restarts the time of the first driver. So from the first one on, two more phones ring for each
+        // further decline, and for each answer time that the rider has waited.
+        let waited = now.millis_since(self.started) / u64::from(ANSWER_TIME.as_millis());
+        let steps = self.decline_count.saturating_add(waited as usize).min(DECIDING_MAX);
+        if one.is_human() && self.decline_count > 0 && count + 1 < 2 * steps {
+            return true;
+        }
         if now >= all || self.deciding(now).all(|asked| is_clearly_better(one.preference(), asked.preference))
         {
             return count < DECIDING_MAX || !one.is_human();
-        }
-        // Each decline restarts the time of the first driver, so declines widen the search as time does.
-        if one.is_human() && count < self.decline_count.min(DECIDING_MAX) {
-            return true;
         }
         // Two equal cars ring together: whichever driver is quicker, the rider loses nothing.
         let is_equal =
@@ -88,12 +97,12 @@ impl Search {
         let are_answering = self.escalation(now) == 0;
         let answer_due = |asked: &Asked| {
             let sent = asked.request.body().issued;
-            let is_far_better =
-                asked.preference.saturating_add(FAR_BETTER_BY_MIN.as_millis().into()) <= than.preference;
             let usual = asked.is_awaited(now).then(|| asked.silent_at().unwrap_or(sent + ANSWER_TIME));
             usual.max(
-                (is_far_better && are_answering && !asked.offer.is_background())
-                    .then(|| sent + SLOWEST_ANSWER_TIME),
+                (is_far_better(asked.preference, than.preference)
+                    && are_answering
+                    && !asked.offer.is_background())
+                .then(|| sent + SLOWEST_ANSWER_TIME),
             )
         };
         let awaited =
@@ -134,7 +143,7 @@ impl Rider {
         let mut others = survey.ranked.iter().filter(|one| one.booked.key() != than.offer.key());
         let best = others.find(|one| !ringing.contains(one.booked.key()));
         if let Some(best) = best
-            .filter(|_| !shared.is_congested())
+            .filter(|_| !(shared.is_congested() && search.has_met_busy_car))
             .filter(|best| best.preference() <= to_beat && best.due <= now && search.has_room_for(best, now))
         {
             self.ask(shared, ride, (best.booked.clone(), best.preference()), None, None);

@@ -6,12 +6,12 @@ use std::sync::{Mutex, PoisonError};
 use hailmesh_types::{
     Cell, Class, Duration, GeoPoint, Private, PublicKey, Resolution, StatementId, Timestamp,
 };
-use hailmesh_wire::DriverOffer;
+use hailmesh_wire::{DriverOffer, Extensions};
 
 use crate::book::BookedDriver;
 use crate::command::RideRequest;
 use crate::matching::estimate::BESIDE_DRIVE_MAX;
-use crate::matching::{Spot, StraightLine, busy_time, free_at, tells_drive};
+use crate::matching::{Spot, StraightLine, TimeExtension, busy_time, free_at, tells_drive};
 use crate::shared::Shared;
 
 /// Most probes without an answer, and most cars that are probed for one pickup.
@@ -58,7 +58,28 @@ struct Probe {
     /// The answer holds while the car shows this cell, and this time of a drop-off.
     cell: Cell,
     free_at: Option<Timestamp>,
-    drive: Option<Duration>,
+    drive: Option<ToldDrive>,
+}
+
+/// A drive that a car has named, and the pace at which the car has estimated it (P14.10).
+#[derive(Clone, Copy)]
+pub(super) struct ToldDrive {
+    time: Duration,
+    pace: Option<Duration>,
+}
+
+impl ToldDrive {
+    /// The drive of an answer with these extensions.
+    pub(super) fn new(time: Duration, extensions: &Extensions) -> Self {
+        Self { time, pace: TimeExtension::Pace.read(extensions).filter(|pace| *pace > Duration::ZERO) }
+    }
+
+    /// The drive at the rider's pace. Otherwise a car that has not learned the town's pace would seem farther than all others.
+    fn at_own_pace(self, shared: &Shared) -> Duration {
+        let Some((own, told)) = shared.applied_pace().zip(self.pace) else { return self.time };
+        let [time, own, told] = [self.time, own, told].map(|time| u64::from(time.as_millis()));
+        Duration::from_millis((time * own / told).try_into().unwrap_or(u32::MAX))
+    }
 }
 
 impl Drives {
@@ -87,10 +108,12 @@ impl Drives {
 
     fn of_free(&self, shared: &Shared, car: &BookedDriver) -> [Duration; 2] {
         let (cell, line) = (car.cell(), StraightLine { speed_kmh: shared.config.speed_kmh });
-        if let Some(told) = self.told(car) {
-            return [told.max(self.floor(line, cell)); 2];
-        }
         let drive = shared.drive_by(self.class, Spot::Cell(cell), Spot::Point(*self.pickup.expose()));
+        // On fast roads, twice the usual speed is no bound.
+        let floor = move || self.floor(line, cell).min(drive.half());
+        if let Some(told) = self.told(car) {
+            return [told.at_own_pace(shared).max(floor()); 2];
+        }
         let drive = if cell == self.pickup_cell { drive.min(BESIDE_DRIVE_MAX) } else { drive };
         // Such a car tells the drive from its cell, which the rider has just estimated.
         let answers_by_cell = !car.is_free() || !car.decides() && cell.resolution() >= Resolution::DRIVER;
@@ -100,7 +123,7 @@ impl Drives {
         // A pickup in the middle of a coarse cell is not beside the car for that.
         let drive = if cell.resolution() < Resolution::DRIVER { drive.max(BESIDE_DRIVE_MAX) } else { drive };
         let nearer = line.over(NEARER_MARGINS_MAX * cell.resolution().margin_m());
-        match self.floor(line, cell) {
+        match floor() {
             Duration::ZERO => [Duration::ZERO, drive],
             floor => [
                 drive
@@ -130,8 +153,14 @@ impl Drives {
     }
 
     /// The drive that a car has named from its present cell.
-    pub(super) fn told(&self, car: &BookedDriver) -> Option<Duration> {
+    pub(super) fn told(&self, car: &BookedDriver) -> Option<ToldDrive> {
         self.probe_of(car)?.drive
+    }
+
+    /// The wait that a car would promise, if it has named one at a pace of its own.
+    pub(super) fn promised(&self, car: &BookedDriver, now: Timestamp) -> Option<Duration> {
+        let told = self.told(car).filter(|told| told.pace.is_some())?;
+        Some(told.time.saturating_add(busy_time(car.offer.body(), now)))
     }
 
     /// The first of these cars that have not been probed, as many as can be now.
@@ -187,7 +216,7 @@ impl Drives {
         &mut self,
         driver: &PublicKey,
         request: StatementId,
-        drive: Option<Duration>,
+        drive: Option<ToldDrive>,
     ) -> bool {
         let Some(probe) = self.probes.get_mut(driver).filter(|probe| probe.open == Some(request)) else {
             return false;
@@ -201,11 +230,11 @@ impl Drives {
         &mut self,
         driver: PublicKey,
         offer: &DriverOffer,
-        drive: Duration,
+        drive: ToldDrive,
         now: Timestamp,
     ) -> bool {
         let has_room = self.probes.len() < TOLD_MAX || self.probes.contains_key(&driver);
-        let drive = drive.saturating_sub(busy_time(offer, now));
+        let drive = ToldDrive { time: drive.time.saturating_sub(busy_time(offer, now)), ..drive };
         let probe = Probe { open: None, cell: offer.cell, free_at: free_at(offer), drive: Some(drive) };
         has_room
             && tells_drive(offer)

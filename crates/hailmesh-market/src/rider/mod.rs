@@ -41,7 +41,7 @@ mod wide_search;
 use std::collections::{BTreeMap, VecDeque};
 
 use hailmesh_types::{
-    Cell, Duration, GeoPoint, Private, PublicKey, Resolution, Role, StatementId, Timestamp,
+    Cell, Duration, GeoPoint, PeerKey, Private, PublicKey, Resolution, Role, StatementId, Timestamp,
 };
 use hailmesh_wire::DriverOffer;
 
@@ -86,7 +86,10 @@ pub(crate) struct Rider {
     pub(crate) here: Option<Private<GeoPoint>>,
     /// The rider is bound and has left the offer topics.
     pub(crate) away: bool,
-    invites: Buckets<Option<Origin>>,
+    /// The rate limit on the INVITEs of one peer.
+    invites: Buckets<Option<PeerKey>>,
+    /// The rate limit on the backoffs that INVITEs from one address end.
+    ended_backoffs: Buckets<Option<Origin>>,
     unasked: Bucket,
 }
 
@@ -115,6 +118,7 @@ impl Rider {
             here: None,
             away: false,
             invites: Buckets::new(limits.invites, limits.request_buckets, shared.hash_key),
+            ended_backoffs: Buckets::new(limits.invites, limits.request_buckets, shared.hash_key),
             unasked: Bucket::FULL,
         }
     }

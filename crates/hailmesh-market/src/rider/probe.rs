@@ -8,7 +8,7 @@ use hailmesh_types::{Duration, Resolution, Timestamp};
 use hailmesh_wire::{Accept, Reject, RejectReason, Verified};
 
 use super::choice::{Ranked, Survey, rank};
-use super::drives::{Drives, OPEN_PROBES_MAX};
+use super::drives::{Drives, OPEN_PROBES_MAX, ToldDrive};
 use super::request::{draft_request, send_request};
 use super::search::Search;
 use super::searching::CLOSE_DRIVE_MAX;
@@ -42,7 +42,8 @@ impl Survey {
     /// The pickup limit for a car that has named no drive yet, so that its phone rings only if it is a good choice.
     pub(super) fn limit_for(&self, shared: &Shared, chosen: &Ranked) -> Option<Duration> {
         let rival = self.ranked.iter().find(|one| one.booked.key() != chosen.booked.key())?;
-        let is_uncertain = !chosen.is_first && chosen.is_worth_probing(shared);
+        // On a congested link, a refusal would cost the rider its turn (P12.4).
+        let is_uncertain = !chosen.is_first && chosen.is_worth_probing(shared) && !shared.is_congested();
         is_uncertain.then(|| rival.drive.max(chosen.drive).saturating_add(RIVAL_MARGIN))
     }
 }
@@ -75,7 +76,7 @@ impl Search {
         }
         let [_, expected] = self.drives.of(shared, &asked.offer);
         let drive = expected.clamp(accept.eta.saturating_sub(ETA_STEP), accept.eta);
-        self.drives.note_told(*asked.offer.key(), offer, drive, shared.now);
+        self.drives.note_told(*asked.offer.key(), offer, ToldDrive::new(drive, &accept.ext), shared.now);
         // A preference of zero marks the user's own choice.
         if asked.preference > 0 {
             let [_, believed] = self.drives.of(shared, &asked.offer);
@@ -170,6 +171,7 @@ impl Rider {
     pub(super) fn note_drive(&mut self, shared: &mut Shared, reject: &Verified<Reject>) -> bool {
         let (body, driver) = (reject.body(), *reject.signer());
         let drive = TimeExtension::Drive.read(&body.ext).filter(|_| body.reason == RejectReason::TooFar);
+        let drive = drive.map(|time| ToldDrive::new(time, &body.ext));
         if self
             .experience
             .quoted

@@ -5,7 +5,7 @@ use hailmesh_wire::RideState;
 
 use super::certificates::Certificates;
 use super::choice::{Ranked, Survey};
-use super::need::Need;
+use super::deciding::FAR_BETTER_BY_MIN;
 use super::search::{CHANGES_MAX, Declined, Search};
 use super::wait::Wait;
 use super::{Asked, Chain, Rider};
@@ -29,8 +29,9 @@ const RANDOM_ESCALATION_MIN: u32 = 4;
 const NEARBY_DRIVE_MAX: Duration = Duration::from_secs(120);
 /// The margin beyond the round trips in which a newcomer hears of the cars around it.
 const CATCH_UP_MARGIN: Duration = Duration::from_secs(1);
-/// Round trips in which a newcomer without a relay gets a list of peers, dials them and asks them.
-const MESH_CATCH_UP_TRIPS: u32 = 8;
+/// Round trips in which a newcomer without a relay gets a list of peers, dials them and asks them. A rider that knows
+/// only far cars waits as long for a relay's late answer.
+const CATCH_UP_TRIPS_MAX: u32 = 8;
 /// A rider waits for no further peers or probes if a car may be as near as this.
 pub(super) const CLOSE_DRIVE_MAX: Duration = Duration::from_secs(30);
 /// On a congested link, a car that is worse than the best by up to so much counts as equal.
@@ -45,19 +46,27 @@ fn opens_at(shared: &Shared) -> Timestamp {
     }
 }
 
-/// Whether a node that has only just come (P15.4), or begun a wide search, is about to hear of better cars than these.
-fn is_catching_up(shared: &Shared, survey: &Survey, need: Option<Need>) -> bool {
+/// Whether a node that has only just come (P15.4), or begun a wide search, is about to hear of a better car than the
+/// best one, whose drive `drive_of` gives.
+fn is_catching_up(
+    shared: &Shared,
+    survey: &Survey,
+    search: &Search,
+    drive_of: fn(&Ranked) -> Duration,
+) -> bool {
     let best = survey.ranked.first();
     let Some(path) = shared.path.filter(|_| best.is_none_or(|best| !best.is_first)) else { return false };
     let asked = shared.listening.catch_up.since;
     if asked.is_none() && best.is_none() {
         return true;
     }
-    let Some(since) = asked.max(need.map(|need| need.since)) else { return false };
-    let trips = if path.has_relay { 1 } else { MESH_CATCH_UP_TRIPS };
-    let awaits_peers = !path.has_relay && best.is_none_or(|best| best.least_drive > CLOSE_DRIVE_MAX);
+    // Gossip can bring a first car before the node has a peer to ask.
+    let since = asked.max(search.need.map(|need| need.since)).unwrap_or(search.started);
+    let has_far_car = best.is_some_and(|best| best.drive > FAR_BETTER_BY_MIN);
+    let trips = if path.has_relay && !has_far_car { 1 } else { CATCH_UP_TRIPS_MAX };
+    let awaits_peers = !path.has_relay && best.is_none_or(|best| drive_of(best) > CLOSE_DRIVE_MAX);
     shared.now < since + CATCH_UP_MARGIN + shared.round_trips(trips)
-        && (awaits_peers || shared.exchanges.awaits_cars())
+        && (awaits_peers || asked.is_none() && has_far_car || shared.exchanges.awaits_cars())
 }
 
 /// When a search looks at the market again without an event: when a car's turn or a retry comes, within bounds.
@@ -70,9 +79,9 @@ fn next_look(survey: &Survey, retry: Option<Timestamp>, now: Timestamp) -> Times
 impl Search {
     /// Puts the search off while its node catches up. Returns whether it has.
     fn defer_if_catching_up(&mut self, shared: &mut Shared, survey: &Survey) -> bool {
-        let is_new = self.first_request.is_none() && !self.is_open_to_invites;
+        let is_new = self.asks.is_empty() && self.answers.is_empty() && !self.is_open_to_invites;
         let is_back = shared.presence.grace_until(shared.now).is_some();
-        let is_early = (is_new || is_back) && is_catching_up(shared, survey, self.need);
+        let is_early = (is_new || is_back) && is_catching_up(shared, survey, self, |best| best.least_drive);
         if is_early {
             self.informed = shared.now;
             if !survey.ranked.is_empty() {
@@ -298,7 +307,12 @@ impl Rider {
         let open = search.asks.len();
         search.warn_of_fare(shared, chosen, survey);
         search.note_choice(shared, chosen, survey);
-        let limit = survey.limit_for(shared, chosen);
+        // A car that is asked early because it may be near is to agree only if it is near.
+        let is_early = chosen.least_drive < chosen.drive
+            && !shared.is_congested()
+            && is_catching_up(shared, survey, search, |best| best.drive);
+        let limit =
+            survey.limit_for(shared, chosen).into_iter().chain(is_early.then_some(FAR_BETTER_BY_MIN)).min();
         self.ask(shared, ride, (chosen.booked.clone(), chosen.preference()), limit, None);
         let is_sent = self.searches.get(&ride).is_some_and(|search| search.asks.len() > open);
         let is_awaited = !(is_sent && chosen.booked.is_background());

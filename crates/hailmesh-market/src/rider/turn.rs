@@ -6,13 +6,18 @@ use hailmesh_types::{Duration, Timestamp};
 use super::choice::{Ranked, Survey, longest_drive};
 use super::search::Search;
 use crate::book::BookedDriver;
-use crate::matching::{is_high, priority};
+use crate::matching::{DROP_OFF_STEP, busy_time, is_high, priority};
 use crate::seeded_bug::ServiceBug;
 use crate::shared::Shared;
 
 /// A car that is free within this time after a search starts was there before, and other riders have had their
 /// turn.
 const STANDING_CAR_TOLERANCE: Duration = Duration::from_secs(2);
+
+/// The part of a rider's wait in which the car drives empty. The rest of a ride on board is the same for all riders.
+fn empty_drive(shared: &Shared, car: &BookedDriver, wait: Duration) -> Duration {
+    wait.saturating_sub(busy_time(car.offer.body(), shared.now))
+}
 
 impl Search {
     /// Gives each ranked car its turn. A dearer car counts as farther.
@@ -49,8 +54,17 @@ impl Search {
         car.since <= self.informed + STANDING_CAR_TOLERANCE
     }
 
-    /// From when on the rider asks a car, given its drive to the pickup.
-    pub(super) fn turn_with(&self, shared: &Shared, car: &BookedDriver, drive: Duration) -> Timestamp {
+    /// From when on the rider asks a car that could be at the pickup after this wait.
+    pub(super) fn turn_with(&self, shared: &Shared, car: &BookedDriver, wait: Duration) -> Timestamp {
+        let drive = empty_drive(shared, car, wait);
+        let turn = self.turn_by_drive(shared, car, drive);
+        let Some(free_at) = car.free_at().filter(|_| shared.config.has_turns()) else { return turn };
+        let delay = priority::next_ride_delay(drive, shared.book.authors());
+        let delayed = self.wait.since + delay.min(self.order.request.patience.half());
+        turn.max(delayed.min(free_at - DROP_OFF_STEP))
+    }
+
+    fn turn_by_drive(&self, shared: &Shared, car: &BookedDriver, drive: Duration) -> Timestamp {
         let since = self.askable_since(car);
         let is_left_over = since <= self.informed + STANDING_CAR_TOLERANCE;
         if !self.paused && (is_left_over || !shared.config.has_turns()) {
@@ -66,8 +80,8 @@ impl Search {
     pub(super) fn weighted_drive_to_tell(&self, shared: &Shared, car: &BookedDriver) -> Option<Duration> {
         let competes = self.other_riders > 0 || shared.now > self.wait.since + shared.config.timers.ask_human;
         competes.then(|| {
-            let [_, drive] = self.drives.of(shared, car);
-            self.weighted_drive(shared, priority::rounded(drive), shared.now)
+            let [_, wait] = self.drives.of(shared, car);
+            self.weighted_drive(shared, priority::rounded(empty_drive(shared, car, wait)), shared.now)
         })
     }
 

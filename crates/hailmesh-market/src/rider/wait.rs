@@ -2,6 +2,8 @@
 
 use hailmesh_types::{Cell, Duration, GeoPoint, Private, Timestamp};
 
+use crate::topics::published_cell::START_RESOLUTION;
+
 /// A search continues the wait of one that has ended within this time and distance.
 const PAUSE_MAX: Duration = Duration::from_secs(60);
 const DISTANCE_MAX_M: f64 = 100.0;
@@ -28,6 +30,10 @@ impl Wait {
     }
 
     pub(super) fn note_late(&mut self, cell: Cell) {
+        // Other cars of so coarse a cell may stand at the pickup.
+        if cell.resolution() <= START_RESOLUTION {
+            return;
+        }
         self.late_cells.truncate(LATE_CELLS_MAX - 1);
         self.late_cells.insert(0, cell);
     }

@@ -16,7 +16,7 @@ use crate::admission::News;
 use crate::book::Offer;
 use crate::exchange::{About, Responder};
 use crate::marketplace::{Marketplace, Side};
-use crate::matching::DECISION_PERIOD;
+use crate::matching::{CONTESTED_RIDERS_MIN, DECISION_PERIOD};
 use crate::output::{Output, Verdict};
 use crate::rider::Page;
 use crate::shared::Shared;
@@ -36,8 +36,6 @@ const OFFERS_MAX: u16 = 128;
 const ANSWER_RANGE_M: f64 = 130_000.0;
 /// Further cars of one coarse cell come after all others.
 const COARSE_CELL_OFFERS_MAX: usize = 8;
-/// Among so many waiting riders, a node passes on only the cars whose withdrawals it would hear.
-const CONTESTED_RIDERS_MIN: usize = 8;
 /// Room that an answer leaves for the frame around its offers, bytes.
 const FRAME_OVERHEAD_BYTES: usize = 64;
 /// The size of the length in front of each offer, bytes.

@@ -325,12 +325,14 @@ fn a_car_that_was_cancelled_for_being_late_is_not_asked_again_from_there() {
 }
 
 #[test]
-fn after_two_declines_two_phones_ring_at_once() {
+fn after_two_declines_three_phones_ring_at_once() {
     let mut street = Street::new(5);
-    street.answer(0, 5_000, Action::Decline);
-    street.answer(1, 5_000, Action::Decline);
+    street.answer(0, 1_000, Action::Decline);
+    street.world.run(1_000);
+    assert_eq!(street.ringing(), [false, true, false, false, false]);
+    street.answer(1, 1_000, Action::Decline);
     street.world.run(2_000);
-    assert_eq!(street.ringing(), [false, false, true, true, false]);
+    assert_eq!(street.ringing(), [false, false, true, true, true]);
 }
 
 #[test]

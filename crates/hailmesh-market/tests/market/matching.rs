@@ -347,8 +347,8 @@ fn a_car_that_stands_for_long_goes_on_inviting() {
     let mut world = World::of(157);
     world.driver(HERE);
     // Riders whom no car reaches in time are invited, and do not ask.
-    for _ in 0..6 {
-        for i in 0..50 {
+    for _ in 0..11 {
+        for i in 0..28 {
             let rider = world.rider();
             let impatient = ride_request(&off(3_000.0, f64::from(i) * 20.0 - 500.0), THERE);
             let (patience, pickup_within) = (Duration::from_secs(140), Some(Duration::from_secs(1)));
@@ -357,7 +357,7 @@ fn a_car_that_stands_for_long_goes_on_inviting() {
         world.run(150_000);
     }
     let invited = world.transcript().matches("INVITE").count();
-    assert!(invited > 256, "{invited} of 300");
+    assert!(invited > 256, "{invited} of 308");
 }
 
 #[test]

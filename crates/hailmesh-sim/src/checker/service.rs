@@ -4,6 +4,7 @@
 //! |---|---|
 //! | served | a fitting free car could come well in time, and the rider has neither a car nor that driver's answer |
 //! | near | the agreed car is over three minutes farther than such a car |
+//! | nearer | a rider keeps its first car for 30 s of the free time, while such a car is beside it |
 //! | used | a free car stays free for 150 s while reachable riders want it, whatever their competition and their line |
 //! | punctual | the drives to pickups take over 1.5 times as long or as short as promised, beyond chance |
 //! | private | a next rider or an offer has more of a ride on board than the cell and minute of its drop-off |
@@ -31,6 +32,8 @@ pub(crate) const GRACE_MS: u64 = 30_000;
 const UNUSED_MAX_MS: u64 = 150_000;
 /// How much farther than another free car the agreed one may be, milliseconds.
 const FARTHER_MAX_MS: u64 = 180_000;
+/// A car within this drive is beside a rider, milliseconds.
+const BESIDE_MAX_MS: u64 = 180_000;
 /// A drive or a fare is well within a limit if it takes at most this share of it.
 const WITHIN_PERCENT_MAX: u64 = 80;
 /// The drive that a published cell may hide, milliseconds.
@@ -108,12 +111,14 @@ pub(crate) struct Service {
     wanted_ms: BTreeMap<u32, u64>,
     /// Since when each order has been without a car; none for one that has a car.
     waiting_ms: BTreeMap<OrderKey, Option<u64>>,
+    /// The first car of each order, and when the order had it.
+    first_cars: BTreeMap<OrderKey, (u32, u64)>,
     /// The checks that have failed for a host. Each is reported once.
     failed: BTreeSet<(&'static str, u32)>,
 }
 
 impl Service {
-    /// Checks *served* and *used* for the orders that wait, and *near* for those that have got a car since the last look.
+    /// Checks *served* and *used* for the orders that wait, *near* for those that have just got a car, and *nearer* later.
     pub(crate) fn look(&mut self, now_ms: u64, town: &Town<'_>, cars: &BTreeMap<u32, Car>, orders: &[Order]) {
         self.note_free_cars(now_ms, cars);
         let before = std::mem::take(&mut self.waiting_ms);
@@ -122,19 +127,31 @@ impl Service {
             let pickup = town.roads.snap(order.request.from.0);
             let key = (order.host, order.placed_ms, pickup);
             let waiting_ms = before.get(&key).copied().unwrap_or(Some(now_ms));
-            let case = Case { service: self, town, cars, order, pickup, now_ms };
+            let first_car = order.car.map(|car| *self.first_cars.entry(key).or_insert((car, now_ms)));
+            let case = Case {
+                service: self,
+                town,
+                cars,
+                order,
+                pickup,
+                now_ms,
+                node_count: cars.len() + orders.len(),
+            };
             wanted.extend(case.wanted_cars());
             let fault = match (waiting_ms, order.car) {
                 _ if order.is_congested => None,
                 (Some(since_ms), None) => case.unserved(since_ms).map(|what| ("served", what)),
-                (Some(_), Some(car)) => case.passed_over(car).map(|what| ("near", what)),
-                (None, _) => None,
+                (Some(_), Some(car)) => case.passed_over(car, 0, u64::MAX).map(|what| ("near", what)),
+                (None, _) => {
+                    first_car.and_then(|first| case.kept_far_car(first)).map(|what| ("nearer", what))
+                }
             };
             if let Some((check, what)) = fault {
                 self.fail(now_ms, check, order.host, &what);
             }
             self.waiting_ms.insert(key, order.car.is_none().then(|| waiting_ms.unwrap_or(now_ms)));
         }
+        self.first_cars.retain(|key, _| self.waiting_ms.contains_key(key));
         self.check_used(now_ms, &wanted);
     }
 
@@ -196,6 +213,7 @@ struct Case<'a> {
     order: &'a Order,
     pickup: Junction,
     now_ms: u64,
+    node_count: usize,
 }
 
 impl Case<'_> {
@@ -211,19 +229,31 @@ impl Case<'_> {
         Some(format!("has had no car for {waited_s} s, while car {host} is free {drive_s} s away"))
     }
 
-    fn passed_over(&self, agreed_host: u32) -> Option<String> {
+    fn kept_far_car(&self, (first_host, agreed_ms): (u32, u64)) -> Option<String> {
+        let agreed = self.cars.get(&first_host).filter(|_| self.order.car == Some(first_host))?;
+        let driven_ms = self.now_ms - agreed_ms;
+        let could_change = self.order.request.change_car
+            && driven_ms < ms(self.town.tariff.cancel_free.min(agreed.terms.tariff.cancel_free))
+            && self.order.reachable_ms.max(agreed.reachable_ms) <= agreed_ms
+            && self.has_lasted(agreed_ms);
+        could_change.then(|| self.passed_over(first_host, driven_ms, BESIDE_MAX_MS))?
+    }
+
+    /// Names a far better car within a drive than the agreed one, which has been on its way for a time.
+    fn passed_over(&self, agreed_host: u32, driven_ms: u64, within_ms: u64) -> Option<String> {
         let is_by_distance = self.order.request.first.is_none();
-        let agreed = self
-            .cars
-            .get(&agreed_host)
-            .filter(|car| is_by_distance && self.drive_ms(car) > FARTHER_MAX_MS)?;
+        let gain_ms = FARTHER_MAX_MS + driven_ms;
+        let agreed =
+            self.cars.get(&agreed_host).filter(|car| is_by_distance && self.drive_ms(car) > gain_ms)?;
         let is_far_better = |car: &Car| {
-            self.drive_ms(car) + FARTHER_MAX_MS < self.drive_ms(agreed)
-                && self.expected_ms(car) + self.penalty_ms(car) + FARTHER_MAX_MS < self.expected_ms(agreed)
+            self.drive_ms(car) + gain_ms < self.drive_ms(agreed)
+                && self.expected_ms(car) <= within_ms
+                && self.expected_ms(car) + self.penalty_ms(car) + gain_ms < self.expected_ms(agreed)
                 && self.costs_at_most(car, self.fare(&agreed.terms.tariff), 100)
         };
         let (host, car) = self.able_cars().find(|(_, car)| is_far_better(car))?;
-        let [agreed_s, nearer_s] = [agreed, car].map(|car| self.drive_ms(car) / 1_000);
+        let [agreed_s, nearer_s] =
+            [self.drive_ms(agreed) - driven_ms, self.drive_ms(car)].map(|ms| ms / 1_000);
         Some(format!("has car {agreed_host}, {agreed_s} s away, while car {host} is free {nearer_s} s away"))
     }
 
@@ -270,13 +300,19 @@ impl Case<'_> {
         let left_ms =
             self.order.request.pickup_within.map_or(u64::MAX, |within| ms(within).saturating_sub(waited_ms));
         let most_ms = left_ms.min(ms(self.town.pickup_max)) * WITHIN_PERCENT_MAX / 100;
-        // P34.5: a car with a passenger may take half as long again.
-        let most_ms = if car.finishing.is_some() {
-            most_ms.saturating_sub(self.penalty_ms(car)) * 2 / 3
-        } else {
-            most_ms
-        };
-        self.drive_ms(car) + CELL_DRIVE_MS <= most_ms && self.expected_ms(car) + CELL_DRIVE_MS <= most_ms
+        // P34.5: a car with a passenger may take a quarter longer.
+        let most_ms = if car.finishing.is_some() { most_ms * 4 / 5 } else { most_ms };
+        self.drive_ms(car) + CELL_DRIVE_MS <= most_ms
+            && self.expected_ms(car) + CELL_DRIVE_MS <= most_ms
+            && self.has_turn(car)
+    }
+
+    /// P34.5: the busier its town, the later a rider asks for a long drive from a drop-off.
+    fn has_turn(&self, car: &Car) -> bool {
+        let usual_ms = 900_000.0 / (self.node_count as f64).sqrt();
+        let beyond_ms = (self.penalty_ms(car) + CELL_DRIVE_MS).saturating_sub(usual_ms as u64);
+        let delay_ms = (6 * beyond_ms).min(ms(self.order.request.patience.half()));
+        car.finishing.is_none() || delay_ms == 0 || self.has_lasted(self.order.placed_ms + delay_ms)
     }
 
     /// P34.5: the drive from a drop-off counts twice.

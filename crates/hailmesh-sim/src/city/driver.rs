@@ -362,6 +362,7 @@ impl Host {
         {
             return;
         }
+        self.follow_change(shared, at_ms);
         let (works, _) = shared.shift_at(self.id, at_ms);
         match &mut self.driver().task {
             Task::Idle { .. } => self.rest_or_reposition(shared, at_ms),

@@ -91,6 +91,15 @@ impl Shared {
             && Draws::of(self.seed, 0x9e87, host.into(), 0).chance(0.2)
     }
 
+    /// How long after getting in a passenger names another destination, and which. Only towns with next rides have that.
+    pub(super) fn new_destination(&self, host: u32) -> Option<(u64, GeoPoint)> {
+        let mut draws = Draws::of(self.seed, 0xde57, host.into(), 0);
+        (self.options.has_next_rides && self.options.everyday.is_some() && draws.chance(0.2)).then(|| {
+            let other = self.request(draws.between(1, self.scenario.requests.len() as u32) - 1);
+            (draws.log_uniform(30_000, 600_000).into(), self.roads().point(other.to_junction))
+        })
+    }
+
     /// Whether a driver whose typed code has no answer gets no long code either.
     pub(super) fn stays_dark(&self, host: u32, arrived_ms: u64) -> bool {
         self.options.everyday.is_some() && Draws::of(self.seed, 0xda2c, host.into(), arrived_ms).chance(0.75)

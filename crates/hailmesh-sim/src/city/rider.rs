@@ -1,6 +1,7 @@
 //! What a rider does: it asks for a ride, waits, boards, and leaves at the destination.
 
-use hailmesh_market::{Action, Boarding, Record, Response, RideId, RideOrder, RideRequest, Role};
+use hailmesh_market::route::{NewRoute, RouteCommand};
+use hailmesh_market::{Action, Boarding, Record, Response, RideId, RideOrder, RideRequest, Role, Waypoint};
 use hailmesh_types::{AgreementId, Amount, Class, Duration, Features, Private, Seats, Text};
 use hailmesh_wire::RideState;
 
@@ -238,7 +239,8 @@ impl Host {
     pub(super) fn rider_acts(&mut self, shared: &Shared, at_ms: u64) {
         let deadline = self.deadline(shared);
         self.rider().next_ms = None;
-        match self.rider().mood {
+        let mood = self.rider().mood;
+        match mood {
             Phase::Early => {
                 self.rider().mood = Phase::Waiting;
                 self.ask(shared, at_ms);
@@ -261,6 +263,7 @@ impl Host {
                     self.rider().next_ms = Some(deadline);
                 }
             }
+            Phase::Riding if !shared.cancels(self.id, 0) => _ = self.change_destination(shared, at_ms),
             Phase::Riding => {
                 if let Some(ride) = self.rider().ride
                     && let Some(Ok(_)) = self.execute(shared, at_ms, Action::Cancel(ride))
@@ -283,6 +286,14 @@ impl Host {
             // With a plan of faults the node stays up until everything is delivered.
             Phase::Leaving => self.rider().done = shared.settings.faults.is_none(),
         }
+    }
+
+    fn change_destination(&mut self, shared: &Shared, at_ms: u64) -> Option<Response> {
+        let ride = self.rider().ride?;
+        let (_, place) = shared.new_destination(self.id)?;
+        let route = NewRoute::new(Vec::new(), Some(Waypoint::new(place, Text::default())));
+        let quote = self.market.as_mut()?.quote_change(self.clock.reads(at_ms), ride, &route).ok()?;
+        self.execute(shared, at_ms, RouteCommand::Change(ride, route, quote.total.amount).into())?.ok()
     }
 
     /// In a town, a rider closes the app after its ride, once no crash can bring the node back.
@@ -373,9 +384,10 @@ impl Host {
             );
         let remark = Remark::Code { agreement, code: code.expose().clone(), direction };
         self.say(at_ms, OutgoingKind::Remark { to: from, remark });
+        let change_ms = shared.new_destination(self.id).map(|(after_ms, _)| at_ms + after_ms);
         let person = self.rider();
         person.mood = Phase::Riding;
-        person.next_ms = regrets.then_some(regret_ms);
+        person.next_ms = regrets.then_some(regret_ms).or(change_ms);
         let outcome = &mut person.outcome;
         outcome.vehicle = Some(from);
         // A car next to the rider can be there before the node says that it comes.

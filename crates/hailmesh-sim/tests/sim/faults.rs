@@ -62,6 +62,32 @@ fn random_towns_serve_every_rider_who_can_be_served() {
     assert!(only().is_some() || tally.rides > 5 * count, "{tally}");
 }
 
+/// The quick run has the first of these towns only.
+#[test]
+fn towns_with_rare_conditions_pass_the_checks_of_service() {
+    let towns = [
+        (7559, "cars that have learned different paces"),
+        (5061, "roads that are faster than twice the usual speed"),
+        (7025, "a town that is four times as fast as its map"),
+        (394, "a first offer before the first peer of a mesh"),
+        (7721, "a first offer before the relay's answer"),
+        (6173, "a relay's answer that a gap delays"),
+        (6008, "several declines on a slow link"),
+        (5324, "a far automatic car while near drivers decide"),
+        (7551, "a nearer car that leaves a tunnel"),
+        (7521, "a late car in a coarse cell"),
+        (7280, "an empty car whose bill is unsigned"),
+        (6087, "a withdrawal whose offer was missed"),
+        (7505, "offers that a delay brings together"),
+        (5347, "INVITEs from one address"),
+        (7325, "a crowd and drivers who decide"),
+        (139, "a signed fee that is posted after a day"),
+    ];
+    for (seed, condition) in towns.into_iter().take(if crate::is_full_run() { towns.len() } else { 1 }) {
+        assert_eq!(Trial::in_town(seed).run().expect("sound settings").violations, [], "{seed}: {condition}");
+    }
+}
+
 #[test]
 fn trials_run_with_and_without_hidden_starts_and_relays() {
     for setting in ["hidden starts", "relayed"] {
@@ -114,6 +140,7 @@ fn the_checks_of_service_find_each_seeded_bug() {
         (ServiceBug::IgnoresCongestion, "used"),
         (ServiceBug::HalvesEstimates, "punctual"),
         (ServiceBug::IgnoresCost, "near"),
+        (ServiceBug::IgnoresNewOffers, "nearer"),
         (ServiceBug::RareWideSearch, "served"),
         (ServiceBug::LateTurn, "served"),
         (ServiceBug::ShortWideSearch, "served"),

@@ -1,9 +1,10 @@
 //! A driver who takes a next ride with a passenger on board (P34).
 
+use hailmesh_market::route::{ChangeState, RouteCommand};
 use hailmesh_market::{Action, Boarding, Preferences, RideId};
 use hailmesh_wire::RideState;
 
-use super::{DriverPerson, Task};
+use super::{DriverPerson, Leg, Task, Trip};
 use crate::city::host::{Host, OutgoingKind};
 use crate::city::shared::Shared;
 use crate::roads::Junction;
@@ -32,6 +33,21 @@ impl Host {
             let is_rested = at_ms < self.driver().break_ms;
             self.prefer_next_ride(shared, at_ms, works && is_rested);
         }
+    }
+
+    /// The driver of a town accepts its passenger's new destination, whoever waits, and turns toward it.
+    pub(super) fn follow_change(&mut self, shared: &Shared, at_ms: u64) -> Option<()> {
+        let Task::ToDrop(trip) = self.driver().task else { return None };
+        let market = self.market.as_ref().filter(|_| shared.options.everyday.is_some())?;
+        let change = market.itinerary(trip.ride, self.clock.reads(at_ms))?.change?;
+        let to = shared.roads().snap(change.to?.point.0);
+        if change.state == ChangeState::Pending {
+            self.execute(shared, at_ms, RouteCommand::Accept(trip.ride, change.number).into());
+        } else if change.state == ChangeState::Accepted && to != trip.leg.to {
+            let (from, turn_ms) = trip.leg.next_turn(shared, at_ms);
+            self.driver().task = Task::ToDrop(Trip { leg: Leg::new(shared, from, to, turn_ms), ..trip });
+        }
+        Some(())
     }
 
     /// The ride whose rider waits for this car.

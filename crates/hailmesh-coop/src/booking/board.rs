@@ -11,7 +11,7 @@ use super::status::{BookedCar, BookingNews, BookingState};
 use crate::pass::Vehicle;
 use crate::sealed::Sealed;
 
-/// Most open bookings in one answer.
+/// Maximum number of open bookings in one answer.
 const PAGE_SIZE: usize = 40;
 /// The longest text of a promise. The desk stores it.
 const PROMISE_BYTES_MAX: usize = 512;
@@ -39,6 +39,11 @@ impl Desk {
     /// Takes the expected time of a booking's [`Booking::approach`], by which the desk calls its member.
     pub fn note_approach(&mut self, id: BookingId, drive: Duration) {
         let _erased = self.change(id, |booking| booking.member_drive = Some(drive));
+    }
+
+    /// Takes the drive of the nearest free car to a [`Booking::unpromised_pickup`], by which the search begins in time.
+    pub fn note_nearest_car(&mut self, id: BookingId, drive: Option<Duration>) {
+        let _erased = self.change(id, |booking| booking.nearest_car_drive = drive);
     }
 
     /// Takes a member's promises and withdrawals, and lists what is open.

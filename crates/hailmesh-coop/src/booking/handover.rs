@@ -25,13 +25,13 @@ use crate::watcher::{CarVerdict, RideReport};
 const HAIL_TIME: Duration = minutes(1);
 /// What a member who is far away gets beyond its drive.
 const DRIVE_MARGIN: Duration = minutes(12);
-/// What a member who is online gets beyond twice its drive, if that is less: a long drive is less certain.
+/// The margin for a car that is online. A member who has promised gets it beyond twice its drive.
 const ONLINE_DRIVE_MARGIN: Duration = minutes(5);
 /// A car that would come later than this after the passenger is ready is not asked.
 const DELAY_MAX: Duration = minutes(30);
 /// After so long a search for a booking ahead, its rider and a clerk are warned.
 const SEARCH_WARNING_DELAY: Duration = minutes(3);
-/// Most firm cars that are replaced. Each has learned the pickup.
+/// Maximum number of firm cars that are replaced. Each has learned the pickup.
 const REPLACEMENTS_MAX: u32 = 3;
 
 impl Booking {
@@ -63,7 +63,10 @@ impl Booking {
                 let late = before_pickup(needed.max(LATE_HAIL_LEAD_TIME));
                 self.member_online_until.map_or(early, |until| until.min(late).max(early))
             }
-            BookingState::Noted => before_pickup(SEARCH_LEAD_TIME),
+            BookingState::Noted => {
+                let needed = self.nearest_car_drive.unwrap_or_default().saturating_add(ONLINE_DRIVE_MARGIN);
+                before_pickup(needed.clamp(SEARCH_LEAD_TIME, REMINDER_LEAD_TIME))
+            }
             _ => before_pickup(REMINDER_LEAD_TIME),
         };
         at.max(self.attempt.map_or(Timestamp::MIN, |last| last.started + ATTEMPT_INTERVAL_MIN))

@@ -12,7 +12,7 @@ use super::times::{self, LATE_MAX, REMINDER_LEAD_TIME, SEARCH_TIME};
 use crate::sealed::Sealed;
 use crate::text;
 
-/// Most news that a booking keeps.
+/// Maximum number of news that a booking keeps.
 const NEWS_MAX: usize = 16;
 
 /// A booking.
@@ -71,6 +71,9 @@ pub struct Booking {
     /// The drive from that area to the pickup, by the desk's map.
     #[serde(skip)]
     pub(super) member_drive: Option<Duration>,
+    /// The drive of the nearest free car, while no member has promised.
+    #[serde(skip)]
+    pub(super) nearest_car_drive: Option<Duration>,
     /// Until when the member who has promised counts as online.
     #[serde(skip)]
     pub(super) member_online_until: Option<Timestamp>,
@@ -154,6 +157,7 @@ impl Booking {
             is_reminded: false,
             member_area: None,
             member_drive: None,
+            nearest_car_drive: None,
             member_online_until: None,
         };
         booking.begin_again(now);
@@ -222,6 +226,13 @@ impl Booking {
     #[must_use]
     pub fn approach(&self) -> Option<[GeoPoint; 2]> {
         Some([self.member_area?.centre(), self.order.from.waypoint().ok()?.point.0])
+    }
+
+    /// The pickup of a booking that is due within the hour, and that no member has promised.
+    #[must_use]
+    pub fn unpromised_pickup(&self) -> Option<GeoPoint> {
+        let is_due = self.is_reminded && self.status.state == BookingState::Noted;
+        Some(is_due.then(|| self.order.from.waypoint().ok())??.point.0)
     }
 
     pub(super) fn promised(&self) -> Option<&MemberPromise> {

@@ -19,10 +19,11 @@ mod times;
 mod views;
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use hailmesh_account::Account;
 use hailmesh_coop::booking::{BookingId, Desk};
+use hailmesh_node::NodeHandle;
 use hailmesh_site::LocalSite;
 use tokio::sync::{Mutex, Notify, watch};
 
@@ -40,6 +41,7 @@ pub struct DeskService {
     desk: Arc<Mutex<Option<Desk>>>,
     /// That of its node, while that runs.
     account: watch::Sender<Option<Account>>,
+    relay: OnceLock<NodeHandle>,
     api: watch::Sender<Option<ride_access::NodeApi>>,
     problem: watch::Sender<Option<String>>,
     /// How many messages of each ride a clerk has read.
@@ -61,6 +63,7 @@ impl DeskService {
             site,
             desk: Arc::default(),
             account: watch::Sender::default(),
+            relay: OnceLock::new(),
             api: watch::Sender::default(),
             problem: watch::Sender::default(),
             messages_read: Mutex::default(),
@@ -82,6 +85,11 @@ impl DeskService {
         self.api.send_replace(started.as_ref().ok().and_then(ride_access::NodeApi::new));
         self.account.send_replace(started.ok());
         self.step_due.notify_one();
+    }
+
+    /// Gives the desk the co-op's relay, which knows all free cars. Only the first call counts.
+    pub fn set_relay(&self, relay: NodeHandle) {
+        self.relay.get_or_init(|| relay);
     }
 
     /// Why it does not work, if so.

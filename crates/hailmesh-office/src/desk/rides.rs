@@ -72,6 +72,7 @@ impl DeskService {
             node.erase_contacts(EndedRides::AllSecretsOf(ride)).await.map_err(OfficeError::node)?;
         }
         self.estimate_approaches(node).await?;
+        self.estimate_nearest_cars(node).await?;
         let rides = self.with_desk(|desk| desk.live_rides().collect()).await?;
         let mut reports = reports(node, rides).await.map_err(OfficeError::node)?;
         // Before a booking counts as ended, the store has its receipt.

@@ -1,9 +1,9 @@
 //! Driving times at the desk: those that its map expects, and those that its rides took.
 
 use hailmesh_coop::booking::{Booking, BookingState};
-use hailmesh_node::NodeHandle;
 use hailmesh_node::market::RideView;
 use hailmesh_node::wire::RideState;
+use hailmesh_node::{NodeHandle, SearchRequest};
 
 use super::DeskService;
 use crate::error::{OfficeError, Result};
@@ -21,6 +21,26 @@ impl DeskService {
             let (_, drive) =
                 node.estimate_ride_at(ends.into(), class, start).await.map_err(OfficeError::node)?;
             self.with_desk(|desk| desk.note_approach(id, drive)).await?;
+        }
+        Ok(())
+    }
+
+    /// Tells the desk how long the nearest free car needs to each pickup that no member has promised.
+    pub(super) async fn estimate_nearest_cars(&self, node: &NodeHandle) -> Result<()> {
+        let Some(relay) = self.relay.get() else { return Ok(()) };
+        let pickup = |one: &Booking| Some((one.unpromised_pickup()?, one.clone()));
+        let due: Vec<_> = self.with_desk(|desk| desk.bookings().filter_map(pickup).collect()).await?;
+        for (pickup, Booking { order, status, .. }) in due {
+            let search =
+                SearchRequest { near: Some(pickup), class: Some(order.class), ..SearchRequest::default() };
+            let cars = relay.search(search).await.map_err(OfficeError::node)?.items;
+            let mut drive = None;
+            if let Some(car) = cars.iter().find(|car| car.seats.get() >= order.seats) {
+                let estimate =
+                    node.estimate_ride_at(vec![car.cell.centre(), pickup], order.class, status.pickup_at);
+                drive = Some(estimate.await.map_err(OfficeError::node)?.1);
+            }
+            self.with_desk(|desk| desk.note_nearest_car(status.id, drive)).await?;
         }
         Ok(())
     }

@@ -9,6 +9,7 @@ use hailmesh_coop::watcher::RideReport;
 use hailmesh_coop::{Fares, Grant, Issuer, Profile, Vehicle};
 use hailmesh_market::coop::CoopCommand;
 use hailmesh_market::journal::SecretSeed;
+use hailmesh_market::matching::{DriverWant, Query};
 use hailmesh_market::{Config, DriverProfile, RideId, Role};
 use hailmesh_types::{Class, Currency, NetworkName, PublicKey, Tariff, Text, Timestamp};
 use hailmesh_wire::MemberCard;
@@ -226,6 +227,7 @@ impl Office {
         let (host, now) = (self.host, cluster.time(self.host));
         let actions = self.with_desk(cluster, |desk, conditions, cluster| {
             desk.review(now, conditions);
+            estimate_nearest_cars(desk, cluster);
             desk.advance(now, &SecretSeed(ISSUER_SEED), |ride| {
                 let market = cluster.hosts[host].market.as_ref()?;
                 let (details, driver) =
@@ -240,5 +242,27 @@ impl Office {
         for action in actions.into_iter().flatten() {
             cluster.execute(host, action).ok();
         }
+    }
+}
+
+/// Tells the desk what its relay knows of the free cars near each pickup that no member has promised.
+fn estimate_nearest_cars(desk: &mut Desk, cluster: &Cluster) {
+    let mut relays = cluster.hosts.iter().filter(|host| host.role.is_none());
+    let Some(relay) = relays.find_map(|host| host.market.as_ref()) else { return };
+    let due: Vec<_> =
+        desk.bookings().filter_map(|one| Some((one.status.id, one.unpromised_pickup()?))).collect();
+    for (id, near) in due {
+        let query = Query {
+            near,
+            radius_m: None,
+            limit: 1,
+            want: DriverWant::default(),
+            speed_kmh: 0,
+            exclude: &|_| None,
+        };
+        desk.note_nearest_car(
+            id,
+            relay.search_drivers(cluster.clock(), query).candidates.first().map(|car| car.eta),
+        );
     }
 }

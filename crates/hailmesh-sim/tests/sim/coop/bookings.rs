@@ -71,6 +71,18 @@ fn a_promise_becomes_a_ride_at_its_fare_and_an_early_car_charges_no_waiting() {
 }
 
 #[test]
+fn a_far_car_is_called_in_time_with_or_without_a_promise() {
+    for promises in [0.0, 1.0] {
+        let mut town = Town::new(49);
+        let mut habits = Habits::RELIABLE;
+        habits.promises = promises;
+        town.add_car(place("40.8200,-73.9776").0, habits);
+        town.book(trip().in_minutes(70)).unwrap();
+        assert_eq!(settle(&mut town).on_time, 1, "{promises}");
+    }
+}
+
+#[test]
 fn a_promise_keeps_its_driver_only_from_rides_that_would_run_into_it() {
     let (mut town, car, _) = promised(|_| {});
     town.request(trip()).unwrap();

@@ -47,6 +47,7 @@ struct DeskNode {
 impl DeskLaunch {
     /// Tries once to start the node, and then keeps it running. Awaiting the result stops it.
     pub(super) async fn start(self) -> impl Future<Output = ()> {
+        self.desk.set_relay(self.relay.clone());
         let (stop, mut started) = (CancellationToken::new(), self.try_node().await);
         let (stopped, desk) = (stop.clone(), Arc::clone(&self.desk));
         let steps = tokio::spawn(async move { desk.run().await });

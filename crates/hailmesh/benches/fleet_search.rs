@@ -1,6 +1,6 @@
-//! The search for a fleet, against one run of that fleet's nodes with a8a16c0. It needs Linux.
+//! The search for a fleet, against its minimum fleet, and against one run of nodes with a8a16c0. It needs Linux.
 //!
-//! `RELEASE_A8A16C0` names that program, built with the same profile. `TRIPS` and `MAP` name a week of trips and its town.
+//! `TRIPS` and `MAP` name a week of trips and its town. `RELEASE_A8A16C0` may name that program, built with the same profile.
 
 use std::process::Command;
 use std::time::Instant;
@@ -10,6 +10,7 @@ use serde_json::Value;
 type Outcome<T> = Result<T, Box<dyn std::error::Error>>;
 
 const RATIO_MAX: f64 = 5.0;
+const MINIMUM_FLEET_SHARE_MAX: f64 = 0.1;
 
 /// The processor time of the ended children, in clock ticks.
 fn ticks() -> Outcome<f64> {
@@ -18,8 +19,8 @@ fn ticks() -> Outcome<f64> {
 }
 
 fn main() -> Outcome<()> {
-    let [Ok(released), Ok(trips), Ok(map)] = ["RELEASE_A8A16C0", "TRIPS", "MAP"].map(std::env::var) else {
-        println!("skipped: set RELEASE_A8A16C0, TRIPS and MAP");
+    let [Ok(trips), Ok(map)] = ["TRIPS", "MAP"].map(std::env::var) else {
+        println!("skipped: set TRIPS and MAP");
         return Ok(());
     };
     let run = |program: &str, more: &[&str]| -> Outcome<(Value, [f64; 2])> {
@@ -33,6 +34,11 @@ fn main() -> Outcome<()> {
         Ok((serde_json::from_slice(&output.stdout)?, [begun.elapsed().as_secs_f64(), ticks()? - before]))
     };
     let (answer, search) = run(env!("CARGO_BIN_EXE_hailmesh"), &[])?;
+    let minimum_s = answer["minimum_fleet_wall_s"].as_f64().ok_or("the search has no minimum fleet")?;
+    let share = minimum_s / (search[0] - minimum_s);
+    println!("the minimum fleet adds {share:.4} to the search");
+    assert!(share <= MINIMUM_FLEET_SHARE_MAX, "the share is above {MINIMUM_FLEET_SHARE_MAX}");
+    let Ok(released) = std::env::var("RELEASE_A8A16C0") else { return Ok(()) };
     let fleet = answer["runs"][0]["fleet"].to_string();
     let (_, one) = run(&released, &["--policy", "p2p", "--fleet", &fleet])?;
     let [elapsed, processor] = [0, 1].map(|kind| search[kind] / one[kind]);

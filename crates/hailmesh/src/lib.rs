@@ -39,6 +39,7 @@ mod service;
 pub mod signals;
 pub mod telemetry;
 pub mod track;
+mod workbook;
 
 use std::process::ExitCode;
 
@@ -50,6 +51,9 @@ use crate::exit::{Exit, Failure};
 /// Runs the program with the arguments of this process.
 #[must_use]
 pub fn main() -> ExitCode {
+    if let Some(code) = workbook::run_as_child() {
+        return code;
+    }
     // Usage errors exit here with code 2, help and version with 0.
     let line = CommandLine::try_parse_from(std::env::args_os()).unwrap_or_else(|error| error.exit());
     #[cfg(all(target_os = "linux", target_env = "gnu"))]

@@ -7,6 +7,7 @@ pub(crate) mod file;
 pub(crate) mod inert;
 
 use std::io::{self, IsTerminal as _, Write as _};
+use std::sync::Mutex;
 
 use comfy_table::{ColumnConstraint, ContentArrangement, Table, Width, presets};
 use hailmesh_api::schemas::{ExplainJson, Money, TariffJson};
@@ -164,8 +165,22 @@ pub fn theirs(text: &str) -> String {
     lines + "\""
 }
 
+/// The first warnings that [`say`] has printed, which a report repeats.
+static WARNINGS: Mutex<Vec<String>> = Mutex::new(Vec::new());
+const WARNINGS_MAX: usize = 1_000;
+
+pub(crate) fn warnings() -> Vec<String> {
+    WARNINGS.lock().map(|warnings| warnings.clone()).unwrap_or_default()
+}
+
 /// One line on stderr. Errors are ignored, because the terminal may be closed.
 pub fn say(text: impl AsRef<str>) {
+    if text.as_ref().starts_with("warning")
+        && let Ok(mut warnings) = WARNINGS.lock()
+        && warnings.len() < WARNINGS_MAX
+    {
+        warnings.push(text.as_ref().to_owned());
+    }
     let _ = writeln!(io::stderr(), "{}", inert::lines(text.as_ref()));
 }
 

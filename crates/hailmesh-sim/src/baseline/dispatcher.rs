@@ -5,7 +5,7 @@ mod offers;
 mod rules;
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BinaryHeap, VecDeque};
+use std::collections::{BTreeMap, BinaryHeap};
 
 use hailmesh_market::matching::NEXT_RIDE_LEAD_MAX;
 use hailmesh_types::Duration;
@@ -19,7 +19,7 @@ use crate::driver_model::DriverModel;
 use crate::experiment::Refusals;
 use crate::outcome::{RideOutcome, RunOutcome};
 use crate::policy::Policy;
-use crate::scenario::{Operations, Scenario, TripRequest};
+use crate::scenario::{Calls, Operations, Scenario, TripRequest};
 
 /// How often idle cars look whether to move, and how long a car is idle before it does,
 /// milliseconds.
@@ -52,8 +52,7 @@ pub(super) struct Dispatch<'a> {
     /// Requests with a car on its way that can still be sent elsewhere.
     coming: Vec<u32>,
     offers: Offers,
-    /// The requests for which no car has been called yet, each after the time of its call.
-    calls: VecDeque<(u64, u32)>,
+    calls: Calls,
     operations: &'a Operations,
     /// When each car last looked whether to return to its stand.
     looked_ms: Vec<u64>,
@@ -120,7 +119,7 @@ impl<'a> Dispatch<'a> {
             waiting: Vec::new(),
             coming: Vec::new(),
             offers: Offers::new(scenario.requests.len(), cars, drivers),
-            calls: operations.calls(scenario).into(),
+            calls: Calls::new(scenario, operations),
             operations,
             looked_ms: vec![0; cars],
             rides: rides.collect(),
@@ -171,8 +170,17 @@ impl<'a> Dispatch<'a> {
         limit_ms.map_or(u64::MAX, |ms| self.request(number).t_ms + u64::from(ms)).min(self.limit(number))
     }
 
+    fn plan_calls(&mut self, now: u64) {
+        self.fleet.advance(now);
+        let is_free =
+            |car: &&u32| self.idle_since[**car as usize] <= now && self.operations.works(**car, now);
+        let free =
+            self.idle.iter().filter(is_free).map(|car| (self.fleet.junction(*car), self.fleet.seats(*car)));
+        self.calls.plan(self.scenario, self.operations, now, free);
+    }
+
     fn receive(&mut self, now: u64) -> u32 {
-        let (_, number) = self.calls.pop_front().expect("the caller saw one");
+        let number = self.calls.pop(self.scenario, self.operations).expect("the caller saw one");
         self.note(Event::Requested, now, number, NONE);
         number
     }
@@ -258,13 +266,14 @@ impl<'a> Dispatch<'a> {
         let request = self.request(number);
         let left_ms = picked_up_ms + self.scenario.boarding_ms;
         let trip = self.fleet.traffic.drive(request.from_junction, request.to_junction, left_ms);
-        let dropped_ms = left_ms + u64::from(trip.ms);
+        let hire_ms = self.operations.hire_ms(number);
+        let dropped_ms = left_ms + u64::from(trip.ms) + hire_ms;
         self.note(Event::PickedUp, picked_up_ms, number, car);
         let ride = &mut self.rides[number as usize];
         ride.dropped_ms = (dropped_ms <= self.scenario.end_ms()).then_some(dropped_ms);
         (ride.trip_m, ride.trip_ms) = (trip.m, trip.ms);
         self.fleet.serve(car, request, left_ms, dropped_ms);
-        let lead = if self.has_next_rides { NEXT_RIDE_LEAD_MAX } else { Duration::ZERO };
+        let lead = if self.has_next_rides && hire_ms == 0 { NEXT_RIDE_LEAD_MAX } else { Duration::ZERO };
         self.busy.push(Reverse((self.fleet.nears_drop_off_ms(car, lead).max(picked_up_ms), car)));
     }
 

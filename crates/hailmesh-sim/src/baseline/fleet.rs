@@ -53,6 +53,10 @@ impl<'a> Fleet<'a> {
         self.cars[car as usize].has_seats_for(request)
     }
 
+    pub(super) fn seats(&self, car: u32) -> u8 {
+        self.cars[car as usize].seats
+    }
+
     pub(super) fn place(&self, car: u32) -> GeoPoint {
         self.traffic.roads.point(self.whereabouts[car as usize].at)
     }

@@ -50,6 +50,8 @@ pub(super) struct DriverPerson {
     turn_ms: u64,
     /// Where the passenger says that it wants to go.
     direction: Option<Junction>,
+    /// How long the passenger keeps the car at the destination.
+    hire_ms: u64,
     /// How many stops of the ride are behind the car.
     stops_passed: usize,
     /// How many random choices the driver has made.
@@ -108,6 +110,7 @@ impl DriverPerson {
             looked_ms: 0,
             turn_ms: 0,
             direction: None,
+            hire_ms: 0,
             stops_passed: 0,
             draws: 0,
             empty_m: 0,
@@ -315,13 +318,14 @@ impl Host {
     }
 
     /// A rider at the car says something.
-    pub(super) fn driver_is_told(&mut self, shared: &Shared, at_ms: u64, _from: u32, remark: Remark) {
+    pub(super) fn driver_is_told(&mut self, shared: &Shared, at_ms: u64, from: u32, remark: Remark) {
         match remark {
             Remark::Code { agreement, code, direction } => {
                 let Task::Boarding { trip, code: known, .. } = &mut self.driver().task else { return };
                 if trip.agreement == agreement && known.is_none() {
                     *known = Some(code);
                     self.driver().direction = direction;
+                    self.driver().hire_ms = shared.operations.hire_ms(from.wrapping_sub(shared.fleet));
                     self.proceed(shared, at_ms);
                 }
             }
@@ -537,8 +541,9 @@ impl Host {
             return;
         };
         let from = leg.to;
-        let leg = Leg::new(shared, from, to, at_ms);
+        let mut leg = Leg::new(shared, from, to, at_ms);
         let person = self.driver();
+        leg.due_ms += person.hire_ms;
         person.full_m += u64::from(leg.drive_m);
         person.task = Task::ToDrop(Trip { ride, agreement, leg });
         person.next_ms = Some(leg.next_fix(at_ms));

@@ -1,5 +1,6 @@
 //! A run: window after window, and the messages between hosts in between.
 
+mod calls;
 mod count;
 mod fault_log;
 mod frames;
@@ -34,7 +35,6 @@ use super::fault::FaultCounts;
 use super::host::{Arrival, Host, Outgoing, OutgoingKind, Person, RELAY_HOST};
 use super::hostile::Hostile;
 use super::link::Draws;
-use super::rider::RiderPerson;
 use super::settings::{Options, RunError, Settings};
 use super::shard::{Broadcast, Shard, Window};
 use super::shared::Shared;
@@ -45,7 +45,7 @@ use crate::experiment::{Report, Shares};
 use crate::outcome::{Moment, RideOutcome, RunOutcome, Traffic};
 use crate::policy::Policy;
 use crate::roads::{Junction, Roads};
-use crate::scenario::{Operations, Scenario, VehicleStart};
+use crate::scenario::{Calls, Operations, Scenario, VehicleStart};
 
 /// Drivers come online one after the other over this long.
 const RAMP_UP_MS: u32 = 20_000;
@@ -184,9 +184,7 @@ struct Engine {
     fleet: u32,
     length_ms: u64,
     end_ms: u64,
-    /// Requests whose riders are not up yet, by the time they come up.
-    to_come: std::vec::IntoIter<(u64, u32)>,
-    next_rider: Option<(u64, u32)>,
+    calls: Calls,
     identities: HashMap<PeerKey, u32, HashKey>,
     peers: HashMap<u32, PeerKey, HashKey>,
     connected: HashMap<u32, BTreeSet<u32>, HashKey>,
@@ -226,18 +224,12 @@ struct Engine {
 impl Engine {
     fn new(shared: Arc<Shared>, fleet: u32, length_ms: u64) -> Self {
         let scenario = &shared.scenario;
-        let lead = shared.settings.rider_lead_ms.min(WARM_UP_MS);
-        let calls = shared.operations.calls(scenario).into_iter();
-        let up: Vec<(u64, u32)> = calls.map(|(at_ms, index)| (WARM_UP_MS + at_ms - lead, index)).collect();
         let end_ms = WARM_UP_MS + scenario.hour_ms + scenario.drain_ms;
-        let mut to_come = up.into_iter();
-        let next_rider = to_come.next();
         Self {
             fleet,
             length_ms,
             end_ms,
-            to_come,
-            next_rider,
+            calls: Calls::new(scenario, &shared.operations),
             identities: HashMap::default(),
             peers: HashMap::default(),
             connected: HashMap::default(),
@@ -279,7 +271,8 @@ impl Engine {
 
     /// The next window in which something happens.
     fn next_window(&self, shards: &[Shard]) -> Option<Window> {
-        let rider = self.next_rider.map(|(at, _)| at / self.length_ms);
+        let rider =
+            [self.next_rider_ms(), self.next_plan_ms()].into_iter().flatten().map(|at| at / self.length_ms);
         let gossip = self.gossip.first().map(|spread| spread.message.at_ms / self.length_ms + 1);
         let index = shards.iter().filter_map(|shard| shard.next()).chain(rider).chain(gossip).min()?;
         Some(Window { index, length_ms: self.length_ms })
@@ -303,20 +296,6 @@ impl Engine {
         }
         run_window(&self.shared, shards, workers, window, std::mem::take(&mut self.gossip));
         self.exchange(shards);
-    }
-
-    fn bring_riders(&mut self, shards: &mut [Shard], window: Window) {
-        while let Some((at_ms, index)) = self.next_rider.filter(|(at_ms, _)| *at_ms < window.until_ms()) {
-            let trip = self.shared.request(index);
-            let ends = (trip.from_junction, trip.to_junction);
-            let outcome = unserved(self.shared.roads(), index, WARM_UP_MS + trip.t_ms, ends);
-            let id = self.fleet + index;
-            let call_ms = WARM_UP_MS + self.shared.operations.call_ms(&self.shared.scenario, index);
-            let person = Person::Rider(RiderPerson::new(index, outcome, call_ms));
-            let place = id as usize % shards.len();
-            shards[place].add(Host::new(&self.shared, id, person, at_ms.max(window.start_ms())));
-            self.next_rider = self.to_come.next();
-        }
     }
 
     /// Puts all messages of a window in one order and sends them on.

@@ -84,7 +84,7 @@ impl Shared {
             rules,
             patience_ms: scenario.patience_ms,
             boarding_ms: scenario.boarding_ms,
-            config: Arc::new(config(settings)),
+            config: Arc::new(config(settings, operations)),
             signatures: signatures(settings.signing, seed),
             travel: travel::for_threads(&scenario.roads, &settings.node, settings.threads),
             scenario: Arc::clone(scenario),
@@ -204,9 +204,13 @@ fn eclipsed(hostile: &[Behaviour], honest: u32, seed: u64) -> BTreeSet<u32> {
 }
 
 /// The configuration of every node of a run.
-fn config(settings: &Settings) -> Config {
+fn config(settings: &Settings, operations: &Operations) -> Config {
     let mut config = settings.node.clone();
     config.rider_precision = settings.rider_precision;
+    if operations.booking_count() > 0 {
+        // As for a promised ride, drivers go any distance to a booking.
+        config.pickup_max = hailmesh_market::matching::DRIVE_MAX;
+    }
     config
 }
 

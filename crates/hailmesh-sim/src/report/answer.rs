@@ -1,9 +1,15 @@
 //! How many cars a firm needs, in its owner's words.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use serde::{Deserialize, Serialize};
 
 use crate::quoted::counted;
+use crate::scenario::{DEFAULT_SEATS, LeftOut, Reading, VehicleStart};
 use crate::{Reason, RideOutcome, RunOutcome, Unserved};
+
+/// An answer above this multiple of the minimum fleet, plus one car, gets an explanation.
+const UNEXPLAINED_FACTOR_MAX: f64 = 1.3;
 
 /// The share of customers who are to be picked up within a time.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
@@ -29,7 +35,21 @@ impl ServiceLevel {
     /// The share of a run's customers who were picked up within the time.
     #[must_use]
     pub fn share_of(self, run: &RunOutcome) -> f64 {
-        run.rides.iter().filter(|ride| self.is_on_time(ride)).count() as f64 / run.rides.len().max(1) as f64
+        self.share_without(run, &BTreeSet::new())
+    }
+
+    /// [`ServiceLevel::share_of`] without some requests.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn share_without(self, run: &RunOutcome, requests: &BTreeSet<u32>) -> f64 {
+        let counted = run.rides.iter().filter(|ride| !requests.contains(&ride.request));
+        counted.clone().filter(|ride| self.is_on_time(ride)).count() as f64 / counted.count().max(1) as f64
+    }
+
+    /// The requests of a run that were not picked up within the time.
+    #[doc(hidden)]
+    pub fn missed(self, run: &RunOutcome) -> impl Iterator<Item = u32> {
+        run.rides.iter().filter(move |ride| !self.is_on_time(ride)).map(|ride| ride.request)
     }
 }
 
@@ -92,6 +112,19 @@ pub struct Answer {
     unserved: Unserved,
     /// What the owner must know about the input.
     notes: Vec<String>,
+    /// The requests that even the largest fleet of the search has missed. They count in no share.
+    #[serde(default)]
+    unservable: BTreeSet<u32>,
+    /// The fewest cars for all trips, with full foresight and no waiting.
+    minimum_fleet: Option<u32>,
+    /// Why the next smaller fleet has lost customers.
+    #[serde(default)]
+    unserved_with_fewer: Unserved,
+    #[serde(default)]
+    booked_share: f64,
+    /// The hours and seats of the cars, and the rows that were left out.
+    #[serde(default)]
+    conditions: String,
 }
 
 impl Answer {
@@ -99,6 +132,38 @@ impl Answer {
     #[must_use]
     pub fn new(level: ServiceLevel, searched: bool, notes: Vec<String>) -> Self {
         Self { level, searched, notes, ..Self::default() }
+    }
+
+    /// Takes what a search has found beside its runs, before those are added.
+    #[doc(hidden)]
+    pub fn set_bounds(&mut self, minimum_fleet: u32, unservable: BTreeSet<u32>) {
+        self.minimum_fleet = Some(minimum_fleet);
+        self.unservable = unservable;
+    }
+
+    /// Takes the input, the cars of [`Answer::fleet`], and the losses of the next smaller fleet.
+    #[doc(hidden)]
+    pub fn describe(&mut self, reading: &Reading, cars: &[VehicleStart], unserved_with_fewer: Unserved) {
+        let Reading { scenario, operations, .. } = reading;
+        self.unserved_with_fewer = unserved_with_fewer;
+        self.booked_share = operations.booking_count() as f64 / scenario.requests.len().max(1) as f64;
+        let mut sentences = vec![reading.working_hours_in_words()];
+        let mut large_cars = BTreeMap::new();
+        for car in cars.iter().filter(|car| car.seats > DEFAULT_SEATS) {
+            *large_cars.entry(car.seats).or_insert(0) += 1;
+        }
+        let large_cars =
+            large_cars.iter().map(|(seats, count)| format!("{} with {seats} seats", counted(*count, "car")));
+        sentences.extend(listed("The fleet includes", large_cars));
+        if let hires @ 1.. =
+            (0..).take(scenario.requests.len()).filter(|trip| operations.hire_ms(*trip) > 0).count()
+        {
+            let hires = counted(hires as u64, "trip");
+            sentences
+                .push(format!("On {hires} the car waits or leaves the map, so the recorded time counts."));
+        }
+        sentences.extend(listed("Left out:", scenario.left_out.iter().map(LeftOut::in_words)));
+        self.conditions = sentences.join(" ");
     }
 
     /// Adds a run. The answer is about the policy of the first.
@@ -110,7 +175,7 @@ impl Answer {
             self.policies.len() - 1
         });
         let own = &mut self.policies[at];
-        let share = self.level.share_of(run);
+        let share = self.level.share_without(run, &self.unservable);
         match own.tried.binary_search_by_key(&run.fleet, |tried| tried.fleet) {
             Ok(at) => own.tried[at].on_time_shares.push(share),
             Err(at) => own.tried.insert(at, Tried { fleet: run.fleet, on_time_shares: vec![share] }),
@@ -165,6 +230,10 @@ impl Answer {
             None if self.searched => format!("No fleet picks up {level}."),
             None => format!("No fleet that you named picks up {level}."),
         };
+        if !self.unservable.is_empty() {
+            let trips = counted(self.unservable.len() as u64, "trip");
+            text += &format!(" This leaves out {trips} that no fleet reaches in time.");
+        }
         for other in others {
             let who = self.label(&other.policy);
             text += &match other.cars {
@@ -203,7 +272,7 @@ impl Answer {
             other.map(|other| format!("; with {}, {}", counted(other.fleet.into(), "car"), other.spread())),
         );
         if first.cars.is_none() {
-            text += &format!(". The commonest reason: {}", self.reason());
+            text += &format!(". The commonest reason: {}", Self::reason(self.unserved));
         }
         if !self.searched {
             text += ". Without --fleet and --cars, the smallest fleet is searched for";
@@ -211,18 +280,40 @@ impl Answer {
         text + &format!(". Customers give up after {}.", span(self.patience_s))
     }
 
-    fn reason(&self) -> &'static str {
-        let commonest = self
-            .unserved
-            .counts()
-            .into_iter()
-            .filter(|(_, count)| *count > 0)
-            .max_by_key(|(_, count)| *count);
+    /// The paragraphs below the headline. The caller must escape them.
+    #[must_use]
+    pub fn paragraphs(&self) -> Vec<String> {
+        let all = [Some(self.explanation()), self.comparison_with_minimum(), Some(self.conditions.clone())];
+        all.into_iter().flatten().filter(|text| !text.is_empty()).collect()
+    }
+
+    fn comparison_with_minimum(&self) -> Option<String> {
+        let minimum = self.minimum_fleet?;
+        let text = format!(
+            "If all trips were known in advance, {} could pick up every customer without any wait.",
+            counted(minimum.into(), "car")
+        );
+        Some(match self.policies.first()?.cars {
+            Some(cars) if cars < minimum => {
+                format!("{text} Fewer suffice here, because customers wait and a few may be missed.")
+            }
+            Some(cars) if f64::from(cars - 1) > UNEXPLAINED_FACTOR_MAX * f64::from(minimum) => format!(
+                "{text} Far more are needed here: {} of 100 trips are booked ahead, and with fewer cars, {}.",
+                of_100(self.booked_share),
+                Self::reason(self.unserved_with_fewer)
+            ),
+            _ => text,
+        })
+    }
+
+    fn reason(unserved: Unserved) -> &'static str {
+        let commonest =
+            unserved.counts().into_iter().filter(|(_, count)| *count > 0).max_by_key(|(_, count)| *count);
         match commonest.map(|(reason, _)| reason) {
             Some(Reason::TooManyPeople) => "parties have more people than a car has seats",
             Some(Reason::TooDear) => "the fare is more than customers accept",
             Some(Reason::Declined) => "drivers decline, or do not answer",
-            Some(Reason::NoFreeCar) => "the cars within reach are busy",
+            Some(Reason::NoFreeCar) => "the cars within reach are busy or off duty",
             Some(Reason::TooFar) | None => "pickups lie too far from where free cars wait",
             Some(Reason::Missed) => "a free car could have come in time, and was not sent",
         }
@@ -235,7 +326,7 @@ impl Answer {
     /// The customers of 100 who were on time: the heads, and a row for each fleet. The caller must escape the heads.
     #[must_use]
     pub fn table(&self) -> (Vec<String>, Vec<Vec<String>>) {
-        let fleets: std::collections::BTreeSet<u32> =
+        let fleets: BTreeSet<u32> =
             self.policies.iter().flat_map(|one| &one.tried).map(|tried| tried.fleet).collect();
         let row = |fleet: u32| {
             let cell = |one: &PolicyAnswer| {
@@ -249,6 +340,11 @@ impl Answer {
         let heads = self.policies.iter().map(|one| format!("{}: on time", self.label(&one.policy)));
         (["Cars".to_owned()].into_iter().chain(heads).collect(), fleets.into_iter().map(row).collect())
     }
+}
+
+/// A sentence that lists some parts; none without parts.
+fn listed(start: &str, parts: impl Iterator<Item = String>) -> Option<String> {
+    parts.reduce(|all, part| format!("{all}, {part}")).map(|all| format!("{start} {all}."))
 }
 
 /// A share in per cent, rounded down so that a miss never reads as the level.

@@ -132,12 +132,10 @@ pub fn html_answering(
 }
 
 fn first_screen(page: &mut String, report: &Report, answer: &Answer) {
-    let _ = writeln!(
-        page,
-        "<p class=\"answer\">{}</p>\n<p>{}</p>",
-        escape(&answer.headline()),
-        escape(&answer.explanation())
-    );
+    let _ = writeln!(page, "<p class=\"answer\">{}</p>", escape(&answer.headline()));
+    for paragraph in answer.paragraphs() {
+        let _ = writeln!(page, "<p>{}</p>", escape(&paragraph));
+    }
     let service = format!("Picked up {}", answer.within());
     let hours = format!("The hours of the day, with {}", counted(answer.fleet().unwrap_or(0).into(), "car"));
     figures(page, &[(&service, charts::service(report, answer)), (&hours, charts::hours(answer))]);

@@ -41,7 +41,8 @@ pub fn markdown_answering(
     let rss = summary.peak_rss_mib.map_or_else(String::new, |mib| format!(", {mib:.0} MiB at most"));
     // Writing to a String cannot fail.
     let _ = write!(text, "# {}\n\n", plain(&summary.scenario));
-    let opening = answer.map(|answer| [&[answer.headline(), answer.explanation()], answer.notes()].concat());
+    let opening =
+        answer.map(|answer| [vec![answer.headline()], answer.paragraphs(), answer.notes().to_vec()].concat());
     for paragraph in opening.unwrap_or_else(|| vec![verdict(summary)]) {
         let _ = write!(text, "{}\n\n", plain(&paragraph));
     }

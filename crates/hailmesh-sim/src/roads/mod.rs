@@ -256,6 +256,13 @@ impl Roads {
         }
     }
 
+    /// The straight line between two junctions, metres. It is taken on a plane, which is quick and good within a region.
+    pub(crate) fn line_m(&self, from: Junction, to: Junction) -> u32 {
+        let [from, to] = [from, to].map(|junction| self.point(junction));
+        let east = (to.lon() - from.lon()) * from.lat().to_radians().cos();
+        (east.hypot(to.lat() - from.lat()) * METRES_PER_DEGREE) as u32
+    }
+
     /// The junction nearest to a position, of several the one with the lowest number.
     /// Distances are taken on a plane that touches the globe in the middle of the network.
     #[must_use]

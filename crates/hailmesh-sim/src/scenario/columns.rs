@@ -1,7 +1,7 @@
 //! Recognises the columns of a trip file by their names and their first values.
 
 use super::ScenarioError;
-use super::dates::Written;
+use super::dates::{self, Written};
 use super::names::{Known, Name, Word};
 use super::sheet::{Finding, FoundColumn, MAX_PEOPLE, name};
 use super::values::{self, Kind};
@@ -130,7 +130,7 @@ impl<'a> Field<'a> {
         ))
     }
 
-    /// The column that is no time of a request, and for which this one can stand.
+    /// The column that this field can be read as, other than the time of the request.
     fn meaning(&self) -> Option<&'static str> {
         use Word::{
             Booking, Cancelled, Date, Destination, Duration, Id, Latitude, Longitude, Origin, People, Place,
@@ -170,8 +170,26 @@ impl<'a> Field<'a> {
         })
     }
 
+    /// Whether this field has the times at which the pickups of another were ordered: they come shortly before, and
+    /// also for callers who got no car.
+    fn precedes(&self, pickup: &Self) -> bool {
+        let filled = |field: &Self| field.cells.iter().filter(|cell| !values::is_blank(cell)).count();
+        let may_be_order = match self.subject {
+            Some(Word::Request) => filled(self) >= filled(pickup),
+            Some(Word::Booking) | None => filled(self) > filled(pickup),
+            _ => false,
+        };
+        let is_shortly_before = |(own, later): &(&String, &String)| {
+            dates::seconds(own)
+                .zip(dates::seconds(later))
+                .is_some_and(|(own, later)| (0.0..=3_600.0).contains(&(later - own)))
+        };
+        may_be_order
+            && 2 * self.cells.iter().zip(pickup.cells).filter(is_shortly_before).count() > filled(pickup)
+    }
+
     fn are_cells_distinct(&self) -> bool {
-        self.cells.windows(2).all(|pair| pair[0] != pair[1])
+        self.cells.windows(2).all(|pair| pair[0] != pair[1] || pair[0].is_empty())
     }
 
     /// Whether the name leaves no doubt, so that a second such name is an error.
@@ -251,6 +269,13 @@ impl<'a> Search<'a> {
     /// The time of the request. A "date" may have the time too.
     fn time(&self) -> Result<FoundColumn, ScenarioError> {
         let mut best = self.best_by(TIME, Field::time_rank);
+        if let [pickup] = best[..]
+            && pickup.subject == Some(Word::Origin)
+            && let [order, ..] =
+                self.best_by(TIME, |field| field.precedes(pickup).then(|| field.subject_rank()))[..]
+        {
+            return Ok(order.read_as(TIME));
+        }
         let is_doubtful = |field: &&Field<'a>| !field.is_certain() || field.subject == Some(Word::Booking);
         if self.named(TIME).is_none() && best.iter().all(is_doubtful) {
             let dates = self.best(DATE);

@@ -213,6 +213,12 @@ impl Written {
         }
     }
 
+    /// A date that has one reading, with its day and month exchanged; none if that gives no date.
+    pub(super) fn exchanged(self) -> Option<Self> {
+        let at = self.day_first.filter(|_| self.day_first == self.month_first)?;
+        Some(Self::plain(at.with().day(at.month()).month(at.day()).build().ok()?, self.offset))
+    }
+
     /// Whether the two orders give two dates.
     pub(crate) fn is_ambiguous(self) -> bool {
         self.month_first.zip(self.day_first).is_some_and(|(one, other)| one != other)
@@ -232,6 +238,14 @@ pub(super) fn time_of_day(text: &str) -> Option<Time> {
 pub(super) fn seconds_of_day(text: &str) -> Option<f64> {
     let seconds = time_of_day(text).map(|time| time.duration_since(Time::midnight()).as_secs_f64());
     seconds.or_else(|| ["24:00", "24:00:00"].contains(&text).then_some(86_400.0))
+}
+
+/// A time of day or a date with a time as seconds, to compare the cells of one row.
+pub(super) fn seconds(text: &str) -> Option<f64> {
+    seconds_of_day(text).or_else(|| {
+        let written = Written::read(text)?;
+        Some(written.day_first.or(written.month_first)?.duration_since(DateTime::ZERO).as_secs_f64())
+    })
 }
 
 fn english_time_of_day(text: &str) -> Option<Time> {

@@ -20,6 +20,22 @@ pub struct LeftOut {
     pub example: String,
 }
 
+impl LeftOut {
+    /// The rows and their reason, in an owner's words.
+    pub(crate) fn in_words(&self) -> String {
+        let why = match self.reason.as_str() {
+            "far_from_roads" => "with a place beyond the map".to_owned(),
+            "cut_off" => "with a junction that no road leads to and from".to_owned(),
+            "fields" => "with too few or too many cells".to_owned(),
+            "other_time" => "of other days".to_owned(),
+            "cancelled" => "with a cancelled order".to_owned(),
+            "repeated" => "with a repeated trip".to_owned(),
+            column => format!("with an unusable \"{column}\""),
+        };
+        format!("{} {why}", crate::quoted::counted(self.rows, "row"))
+    }
+}
+
 impl fmt::Display for LeftOut {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.rows {
@@ -37,6 +53,15 @@ struct Tally {
     reason: String,
     rows: u64,
     first: ScenarioError,
+}
+
+impl Tally {
+    fn add_to(self, tallies: &mut Vec<Self>) {
+        match tallies.iter_mut().find(|known| known.reason == self.reason) {
+            Some(known) => known.rows += self.rows,
+            None => tallies.push(self),
+        }
+    }
 }
 
 /// Takes the good rows of a file and counts the others.
@@ -63,10 +88,7 @@ impl RowFilter {
             Err(error) => error,
         };
         let Some(reason) = error.of_row() else { return Err(error) };
-        match self.faults.iter_mut().find(|known| known.reason == reason) {
-            Some(known) => known.rows += 1,
-            None => self.faults.push(Tally { reason: reason.to_owned(), rows: 1, first: error }),
-        }
+        Tally { reason: reason.to_owned(), rows: 1, first: error }.add_to(&mut self.faults);
         self.bad += 1;
         self.check_excess(EXCESS_BAD_ROWS_MAX).map(|()| None)
     }
@@ -79,10 +101,7 @@ impl RowFilter {
 
     /// Leaves out a good row that is not wanted.
     pub(crate) fn skip(&mut self, reason: &str, why: ScenarioError) {
-        match self.skipped.iter_mut().find(|known| known.reason == reason) {
-            Some(known) => known.rows += 1,
-            None => self.skipped.push(Tally { reason: reason.to_owned(), rows: 1, first: why }),
-        }
+        Tally { reason: reason.to_owned(), rows: 1, first: why }.add_to(&mut self.skipped);
     }
 
     /// Refuses the file for its commonest fault, if the bad rows exceed the good ones by more than `allowed`.
@@ -99,6 +118,22 @@ impl RowFilter {
     /// When most rows are bad, so that the file itself is wrong, or when no row is left.
     pub(crate) fn finish(self) -> Result<Vec<LeftOut>, ScenarioError> {
         self.check_excess(0)?;
+        self.into_left_out()
+    }
+
+    /// [`RowFilter::finish`] for the tables of one file, of which one must have mostly good rows.
+    pub(crate) fn finish_all(filters: Vec<Self>) -> Result<Vec<LeftOut>, ScenarioError> {
+        filters.iter().map(|filter| filter.check_excess(0)).reduce(Result::or).transpose()?;
+        let mut all = Self::default();
+        for filter in filters {
+            all.good += filter.good;
+            filter.faults.into_iter().for_each(|tally| tally.add_to(&mut all.faults));
+            filter.skipped.into_iter().for_each(|tally| tally.add_to(&mut all.skipped));
+        }
+        all.into_left_out()
+    }
+
+    fn into_left_out(self) -> Result<Vec<LeftOut>, ScenarioError> {
         let skipped: u64 = self.skipped.iter().map(|tally| tally.rows).sum();
         if let Some(all) = self.skipped.last().filter(|_| skipped == self.good) {
             return Err(all.first.clone());

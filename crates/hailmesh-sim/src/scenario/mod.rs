@@ -4,6 +4,8 @@
 //! [`GridCity`], or from a TOML [`Description`] that names one of them. Nothing here opens
 //! a file: readers are arguments, and names are given only for error messages.
 
+mod calls;
+mod cars;
 mod columns;
 mod dates;
 mod description;
@@ -11,8 +13,10 @@ mod error;
 mod files;
 mod form;
 mod grid;
+mod hires;
 mod left_out;
 mod lines;
+mod minimum_fleet;
 mod names;
 mod number;
 mod operations;
@@ -23,6 +27,8 @@ mod recorded;
 mod records;
 mod sheet;
 mod speeds;
+mod stands;
+mod tables;
 mod times;
 mod trips;
 mod units;
@@ -46,16 +52,19 @@ pub use places::Geocoder;
 pub use reading::{Ids, Reading};
 pub use recorded::RecordedTrips;
 pub use speeds::TimeCheck;
+#[doc(hidden)]
+pub use tables::{Table, TableFile};
 pub use trips::TripFormat;
 pub use units::TimeUnit;
 
+pub(crate) use calls::Calls;
+pub(crate) use cars::DEFAULT_SEATS;
 pub(crate) use dates::Written;
 pub(crate) use form::not_pbf;
 pub(crate) use left_out::RowFilter;
 pub(crate) use lines::Limited;
 pub(crate) use operations::RETURN_DELAY_MS;
 pub(crate) use places::SNAP_DISTANCE_MAX_M;
-pub(crate) use reading::DEFAULT_SEATS;
 pub(crate) use sheet::{Row, Sheet};
 
 /// The size limit of each of the four [`Files`].

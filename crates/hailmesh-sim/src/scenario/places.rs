@@ -95,30 +95,37 @@ impl<'a> Places<'a> {
     /// The junctions nearest to the places of a row, if all are near the roads.
     pub(super) fn junctions<const N: usize>(
         &mut self,
-        line: u64,
+        row: &Row<'_>,
         points: [GeoPoint; N],
     ) -> Result<[Junction; N], ScenarioError> {
         let nearest = points.map(|point| self.nearest(point));
         if let Some((point, (_, metres))) =
             points.iter().zip(nearest).find(|(_, (_, metres))| *metres > SNAP_DISTANCE_MAX_M)
         {
-            return Err(self.too_far(line, *point, metres));
+            return Err(self.too_far(row, *point, metres));
         }
         for (_, metres) in nearest.into_iter().filter(|(_, metres)| *metres > MOVED_FAR_M) {
             self.moved_far += 1;
             if metres > self.farthest.0 {
-                self.farthest = (metres, line);
+                self.farthest = (metres, row.line);
             }
         }
         Ok(nearest.map(|(junction, _)| junction))
     }
 
-    fn too_far(&self, line: u64, point: GeoPoint, metres: f64) -> ScenarioError {
+    /// The ends of a trip moved onto the map, if one of them is on it already.
+    pub(super) fn clipped(&self, ends: [GeoPoint; 2]) -> Option<[GeoPoint; 2]> {
+        ends.iter()
+            .any(|end| self.is_near(*end))
+            .then(|| ends.map(|end| self.roads.point(self.roads.snap(end))))
+    }
+
+    fn too_far(&self, row: &Row<'_>, point: GeoPoint, metres: f64) -> ScenarioError {
         let shown = |point: GeoPoint| format!("{},{}", point.lat(), point.lon());
         let meant = point.swapped().filter(|point| self.is_near(*point));
         ScenarioError::FarFromRoads {
-            file: self.file.to_owned(),
-            line,
+            file: row.file.to_owned(),
+            line: row.line,
             place: shown(point),
             km: metres / 1_000.0,
             expected: match meant {

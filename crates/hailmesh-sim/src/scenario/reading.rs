@@ -4,20 +4,14 @@ use std::io::Read;
 use std::sync::Arc;
 
 use super::files::RoadReading;
-use super::left_out::RowFilter;
-use super::operations::{Operations, Shift};
+use super::hires::{self, RecordedTime};
+use super::operations::Operations;
 use super::period::{DAY_MS, HOUR_MS, Instant};
-use super::places::{Geocoder, Places};
-use super::sheet::{Row, Sheet};
+use super::places::Geocoder;
 use super::speeds::{self, TimeCheck};
+use super::tables::TableFile;
 use super::trips::{self, TripFormat};
-use super::{
-    BOARDING_MS, DRAIN_MS, PATIENCE_MS, Scenario, ScenarioError, TABLE_LIMIT, TripRequest, VehicleStart,
-};
-use super::{columns, dates};
-
-/// The seats of a car of which no file says otherwise.
-pub(crate) const DEFAULT_SEATS: u8 = 4;
+use super::{BOARDING_MS, DRAIN_MS, PATIENCE_MS, Scenario, ScenarioError, TripRequest};
 
 /// A scenario, and what else its tables say.
 #[derive(Debug, Clone)]
@@ -34,8 +28,9 @@ pub struct Reading {
     /// Simulated against recorded times, after [`Reading::with_recorded_times`].
     pub time_checks: Vec<TimeCheck>,
     start: Instant,
-    /// What each request took from its pickup to its destination.
-    recorded_ms: Vec<Option<u64>>,
+    /// Whether the times are in UTC, and no zone of the town is known.
+    pub(super) is_utc: bool,
+    recorded: Vec<Option<RecordedTime>>,
 }
 
 /// What tables call the parts of a scenario, in the scenario's order. A list is empty where there is no table.
@@ -61,7 +56,8 @@ impl From<Scenario> for Reading {
             operations: Operations::default(),
             time_checks: Vec::new(),
             start: Instant::default(),
-            recorded_ms: Vec::new(),
+            is_utc: false,
+            recorded: Vec::new(),
         }
     }
 }
@@ -87,12 +83,24 @@ impl Reading {
     /// As there.
     pub fn of_trips_with(
         name: &str,
-        RoadReading { roads, numbers, mut left_out }: RoadReading,
+        roads: RoadReading,
         (file, reader): (&str, impl Read),
         format: &TripFormat,
         geocoder: Geocoder<'_>,
     ) -> Result<Self, ScenarioError> {
-        let read = trips::read(file, reader, &roads, format, geocoder)?;
+        Self::of_trip_file(name, roads, TableFile::csv(file, reader), format, geocoder)
+    }
+
+    /// [`Reading::of_trips_with`] for a file that may be a workbook.
+    #[doc(hidden)]
+    pub fn of_trip_file(
+        name: &str,
+        RoadReading { roads, numbers, mut left_out }: RoadReading,
+        tables: TableFile<'_>,
+        format: &TripFormat,
+        geocoder: Geocoder<'_>,
+    ) -> Result<Self, ScenarioError> {
+        let read = trips::read(tables, &roads, format, geocoder)?;
         let requests: Vec<TripRequest> = read.trips.iter().map(|trip| trip.request).collect();
         left_out.extend(read.left_out);
         let last_ms = requests.last().map_or(0, |request| request.t_ms);
@@ -107,12 +115,25 @@ impl Reading {
             boarding_ms: BOARDING_MS,
             left_out,
         };
-        let (notices_ms, recorded_ms) =
-            read.trips.iter().map(|trip| (trip.timing.notice_ms, trip.timing.took_ms)).unzip();
+        let notices_ms = read.trips.iter().map(|trip| trip.timing.notice_ms).collect();
+        let recorded = read
+            .trips
+            .iter()
+            .map(|trip| Some(RecordedTime { ms: trip.timing.took_ms?, leaves_map: trip.leaves_map }))
+            .collect();
+        let is_utc = read.clock.has_offsets() && read.start.offset_ms == 0 && format.time_zone.is_none();
         let (requests, times) = read.trips.into_iter().map(|trip| (trip.id, trip.time)).unzip();
         let ids = Ids { requests, vehicles: Vec::new(), junctions: numbers, times };
         let operations = Operations { notices_ms, ..Operations::default() };
-        Ok(Self { ids, remarks: read.remarks, operations, start: read.start, recorded_ms, ..scenario.into() })
+        Ok(Self {
+            ids,
+            remarks: read.remarks,
+            operations,
+            start: read.start,
+            is_utc,
+            recorded,
+            ..scenario.into()
+        })
     }
 
     /// The start of the run: in the file's own seconds, or in seconds since 1970. A time without an offset counts as UTC.
@@ -128,19 +149,25 @@ impl Reading {
     }
 
     /// Compares the times of the roads with the recorded ones of half of the trips, if there are any. With `sets_speeds`,
-    /// the other half first sets the speeds.
+    /// the other half first sets the speeds. A trip whose time no drive explains then keeps its car for that time.
     ///
     /// # Errors
     /// None at present.
     pub fn with_recorded_times(mut self, sets_speeds: bool) -> Result<Self, ScenarioError> {
-        let [setting, checking] = speeds::halves(&self.scenario, &self.recorded_ms);
+        self.compare_speeds(sets_speeds);
+        self.operations.hires_ms = hires::extra_times_ms(&self.scenario, &self.recorded);
+        Ok(self)
+    }
+
+    fn compare_speeds(&mut self, sets_speeds: bool) {
+        let [setting, checking] = speeds::halves(&self.scenario, &self.recorded);
         if checking.is_empty() {
-            let is_recorded = self.recorded_ms.iter().any(Option::is_some);
+            let is_recorded = self.recorded.iter().any(Option::is_some);
             self.remarks.extend(
                 is_recorded
                     .then(|| "warning: too few recorded times fit the map to set its speeds".to_owned()),
             );
-            return Ok(self);
+            return;
         }
         speeds::fit(&mut self.scenario, &setting, clock_of_run(self.start), sets_speeds);
         if sets_speeds {
@@ -153,90 +180,10 @@ impl Reading {
             "simulated against recorded times, of trips that set no speed: {}",
             checks.join(", ")
         ));
-        Ok(self)
-    }
-
-    /// Adds the cars of a table with the columns `lat` and `lon`, and perhaps `vehicle_id`, `seats`, `shift_start`
-    /// and `shift_end`.
-    ///
-    /// # Errors
-    /// When a column is missing, or most rows are wrong.
-    pub fn with_cars(mut self, file: &str, reader: impl Read) -> Result<Self, ScenarioError> {
-        let columns = [("lat", &["lat", "latitude"][..]), ("lon", &["lon", "lng", "longitude"])];
-        let optional = [
-            ("vehicle_id", &["vehicle_id"][..]),
-            ("seats", &["seats"]),
-            ("shift_start", &["shift_start"]),
-            ("shift_end", &["shift_end"]),
-        ];
-        let mut sheet = Sheet::open_spelled(file, reader, TABLE_LIMIT, &columns, &optional)?;
-        let notable = sheet.survey(columns::notable);
-        let start_hour = self.start_hour();
-        let mut unread_shift = None;
-        self.operations.shifts.resize(self.scenario.vehicles.len(), None);
-        let mut places = Places::new(file, &self.scenario.roads);
-        let mut filter = RowFilter::default();
-        while let Some(row) = sheet.next().transpose() {
-            let read = row.and_then(|row| Ok((read_car(&row, &mut places)?, read_shift(&row, start_hour))));
-            if let Some(((car, id), shift)) = filter.sift(read)? {
-                self.operations.shifts.push(shift.clone().unwrap_or_default());
-                unread_shift = unread_shift.or(shift.err());
-                self.scenario.vehicles.push(car);
-                self.ids.vehicles.push(id);
-            }
-        }
-        self.scenario.left_out.extend(filter.finish()?);
-        self.remarks.extend(places.remarks());
-        self.remarks.extend(
-            unread_shift
-                .map(|error| format!("warning: a car always works if its shift cannot be read: {error}")),
-        );
-        self.remarks.extend(columns::unused_remark(file, &notable, &Vec::from_iter(sheet.columns())));
-        Ok(self)
-    }
-
-    /// Adds cars at pickups that are spread over the whole demand. A smaller fleet has the first cars of a larger one.
-    #[must_use]
-    pub fn with_placed_cars(mut self, count: u32) -> Self {
-        const GOLDEN_RATIO: f64 = 1.618_033_988_749_895;
-        let requests = &self.scenario.requests;
-        let car = |number: u32| {
-            let request = requests
-                .get(((f64::from(number) * GOLDEN_RATIO).fract() * requests.len() as f64) as usize)?;
-            Some(VehicleStart { point: request.from, junction: request.from_junction, seats: DEFAULT_SEATS })
-        };
-        self.scenario.vehicles.extend((1..=count).filter_map(car));
-        self.remarks.push(format!("the cars have {DEFAULT_SEATS} seats, and start at pickups of the trips"));
-        self
     }
 }
 
 /// The offset that turns the time of simulated clocks into that of a file whose run begins at `start`.
 fn clock_of_run(start: Instant) -> Vec<(i64, i64)> {
     vec![(0, (start.ms + start.offset_ms - crate::city::timestamp(0).as_millis().cast_signed()) / 1_000)]
-}
-
-fn read_car(row: &Row<'_>, places: &mut Places<'_>) -> Result<(VehicleStart, String), ScenarioError> {
-    let point = row.point("lat", "lon")?;
-    let seats = if row.has("seats") { row.people("seats")? } else { DEFAULT_SEATS };
-    let [junction] = places.junctions(row.line, [point])?;
-    Ok((VehicleStart { point, junction, seats }, row.text("vehicle_id").to_owned()))
-}
-
-/// The shift of a car in a run that starts at this hour of the day; none if the car always works.
-fn read_shift(row: &Row<'_>, start_hour: u64) -> Result<Option<Shift>, ScenarioError> {
-    if row.text("shift_start").is_empty() && row.text("shift_end").is_empty() {
-        return Ok(None);
-    }
-    let read_ms = |column: &str| {
-        let hours = || row.whole(column, 0, 24).ok().map(|hours| hours as f64 * 3_600.0);
-        let seconds = dates::seconds_of_day(row.text(column)).or_else(hours);
-        seconds
-            .map(|seconds| seconds as i64 * 1_000)
-            .ok_or_else(|| row.refuse(column, "a time of day such as 06:00"))
-    };
-    let start_ms = read_ms("shift_start")?;
-    let length_ms = (read_ms("shift_end")? - start_ms).rem_euclid(DAY_MS);
-    Ok((length_ms > 0)
-        .then_some(Shift { start_ms: start_ms - (start_hour * HOUR_MS).cast_signed(), length_ms }))
 }

@@ -1,13 +1,12 @@
 //! A trip file as the source of a map's times.
 
-use std::io::Read;
-
 use hailmesh_roads::times::{MODEL_SPEED_KMH, RoutedDrive, TimeModel};
 use hailmesh_roads::{Network, Vehicle};
 use hailmesh_types::{Duration, Timestamp};
 use jiff::SignedDuration;
 use jiff::tz::TimeZone;
 
+use super::tables::TableFile;
 use super::times::Clock;
 use super::trips::{self, Trip, TripFormat};
 use super::{Geocoder, RoadReading, ScenarioError};
@@ -35,12 +34,12 @@ impl RecordedTrips {
     /// As [`Reading::of_trips`](super::Reading::of_trips).
     pub fn read(
         RoadReading { roads, .. }: RoadReading,
-        (file, reader): (&str, impl Read),
+        tables: TableFile<'_>,
         format: &TripFormat,
         geocoder: Geocoder<'_>,
     ) -> Result<Self, ScenarioError> {
         let mut read =
-            trips::read(file, reader, &roads, &TripFormat { is_for_map: true, ..format.clone() }, geocoder)?;
+            trips::read(tables, &roads, &TripFormat { is_for_map: true, ..format.clone() }, geocoder)?;
         read.trips.retain(|trip| trip.timing.took_ms.is_some());
         Ok(Self { remarks: read.remarks, trips: read.trips, clock: read.clock, map: roads.known_map() })
     }

@@ -9,19 +9,24 @@ use super::dates::Written;
 use super::left_out::RowFilter;
 use super::period::{DAY_MS, Instant};
 use super::places::{Geocoder, Places};
-use super::sheet::{Row, Sheet};
+use super::sheet::{FoundColumn, Row, Sheet};
 use super::times::{Clock, Notation, RowTime, TimeCell};
 use super::{ScenarioError, TripRequest, values};
 use crate::quoted::quoted;
 
 /// A pickup that lies longer after its order was booked.
 const WAIT_MAX_MS: i64 = 3_600_000;
+/// No trip covers its straight line faster, metres a second.
+const SPEED_MAX_MPS: f64 = 36.0;
 
 /// A row whose times cannot be judged before the whole file is read.
 pub(super) struct Record {
     pub(super) request: TripRequest,
     pub(super) id: Option<String>,
+    /// The index of the row's [`Source`].
+    pub(super) source: usize,
     pub(super) line: u64,
+    pub(super) off_map: Option<Box<OffMap>>,
     pub(super) time: TimeCell,
     pub(super) day: Option<Written>,
     booked_day: Option<Written>,
@@ -29,6 +34,24 @@ pub(super) struct Record {
     further: Vec<(&'static str, TimeCell)>,
     /// How long the trip took, in a unit that only the whole file shows.
     pub(super) duration: Option<f64>,
+}
+
+/// A trip with one end beyond the map. It counts only if its recorded time shows that this place is real.
+pub(super) struct OffMap {
+    pub(super) error: ScenarioError,
+    pub(super) time_min_ms: u64,
+}
+
+/// A table whose rows have been read.
+pub(super) struct Source {
+    /// The table's name in errors.
+    pub(super) label: String,
+    pub(super) sheet: Option<String>,
+    /// The date that the sheet's name gives.
+    pub(super) day: Option<Written>,
+    pub(super) columns: Vec<FoundColumn>,
+    pub(super) notable: Vec<(usize, String)>,
+    pub(super) filter: RowFilter,
 }
 
 /// When a trip was wanted, and what it took.
@@ -45,18 +68,32 @@ impl Record {
         row: &Row<'_>,
         places: &mut Places<'_>,
         geocoder: Geocoder<'_>,
+        source: usize,
         day: Option<Written>,
     ) -> Result<Self, ScenarioError> {
         let from = places.read(row, ["o_lat", "o_lon", "o"], geocoder)?;
         let to = places.read(row, ["d_lat", "d_lon", "d"], geocoder)?;
         let party = row.party("passengers")?;
-        let [from_junction, to_junction] = places.junctions(row.line, [from, to])?;
+        let mut ends = [from, to];
+        let mut off_map = None;
+        let [from_junction, to_junction] = places.junctions(row, ends).or_else(|error| {
+            let is_timed = [DROPPED, DURATION].iter().any(|column| !values::is_blank(row.text(column)));
+            ends = places.clipped(ends).filter(|_| is_timed).ok_or_else(|| error.clone())?;
+            off_map = Some(Box::new(OffMap {
+                error,
+                time_min_ms: (from.distance_m(to) / SPEED_MAX_MPS * 1e3) as u64,
+            }));
+            places.junctions(row, ends)
+        })?;
+        let [from, to] = ends;
         let further = [BOOKED_FOR, BOOKED_AT, PICKED_UP, DROPPED].into_iter();
         let mut sixtieths = row.text(DURATION).trim_end_matches(char::is_alphabetic).split(':');
         Ok(Self {
             request: TripRequest { t_ms: 0, from, to, from_junction, to_junction, party },
             id: row.has("request_id").then(|| row.text("request_id").to_owned()),
+            source,
             line: row.line,
+            off_map,
             time: [TIME, BOOKED_FOR]
                 .into_iter()
                 .find_map(|column| TimeCell::of(row, column))
@@ -99,70 +136,104 @@ impl Record {
     }
 }
 
-/// Reads the rows of a sheet, without cancelled orders and repeated trips.
-pub(super) fn read(
-    file: &str,
-    sheet: &mut Sheet<'_>,
-    places: &mut Places<'_>,
-    geocoder: Geocoder<'_>,
-    filter: &mut RowFilter,
-    remarks: &mut Vec<String>,
-) -> Result<Vec<Record>, ScenarioError> {
-    let mut records = Vec::new();
-    let mut cancelled = Vec::new();
-    let mut seen = BTreeSet::new();
-    let mut twins = 0;
-    let mut date = String::new();
-    while let Some(row) = sheet.next().transpose() {
-        let row = match row {
-            Ok(row) => row,
-            Err(error) => {
-                filter.sift::<()>(Err(error))?;
-                continue;
+/// The rows of all tables of a file.
+#[derive(Default)]
+pub(super) struct Records {
+    sources: Vec<Source>,
+    /// Each row with what tells it apart from others at its places.
+    rows: Vec<(Record, String)>,
+    /// Each cancelled order after its source and its line.
+    cancelled: Vec<(usize, u64, Result<Record, ScenarioError>)>,
+}
+
+impl Records {
+    /// Adds the rows of a table. After an error, it has added none.
+    pub(super) fn add(
+        &mut self,
+        mut source: Source,
+        sheet: &mut Sheet<'_>,
+        places: &mut Places<'_>,
+        geocoder: Geocoder<'_>,
+    ) -> Result<(), ScenarioError> {
+        let index = self.sources.len();
+        let mut rows = Vec::new();
+        let mut cancelled = Vec::new();
+        let mut date = source.day.and(source.sheet.clone()).unwrap_or_default();
+        while let Some(row) = sheet.next().transpose() {
+            let row = match row {
+                Ok(row) => row,
+                Err(error) => {
+                    source.filter.sift::<()>(Err(error))?;
+                    continue;
+                }
+            };
+            // A list may write each date only once.
+            if !row.text(DATE).is_empty() {
+                date = row.text(DATE).to_owned();
             }
-        };
-        // A list may write each date only once.
-        if !row.text(DATE).is_empty() {
-            date = row.text(DATE).to_owned();
-        }
-        let day = row.has(DATE).then(|| Written::read_day(&date)).flatten();
-        let record = Record::read(&row, places, geocoder, day);
-        if values::is_cancelled(row.text(STATUS)) || values::is_yes(row.text(CANCELLED)) {
-            cancelled.push((row.line, record));
-            continue;
-        }
-        let Some(record) = filter.sift(record)? else { continue };
-        let TripRequest { from, to, .. } = record.request;
-        let is_new = seen.insert((
-            from,
-            to,
-            [row.text("request_id"), &date, &record.time.text, row.text(BOOKED_FOR)].join("\n"),
-        ));
-        match record.id.as_ref().filter(|id| !is_new && !id.is_empty()) {
-            Some(id) => filter
-                .skip("repeated", unwanted(file, row.line, &format!("trip \"{}\" is repeated", quoted(id)))),
-            None => {
-                twins += u64::from(!is_new);
-                records.push(record);
+            let day = if row.has(DATE) { Written::read_day(&date) } else { source.day };
+            let record = Record::read(&row, places, geocoder, index, day);
+            if values::is_cancelled(row.text(STATUS)) || values::is_yes(row.text(CANCELLED)) {
+                cancelled.push((index, row.line, record));
+            } else if let Some(record) = source.filter.sift(record)? {
+                let date = if record.time.has_date() && !row.has(DATE) { "" } else { &date };
+                let key = [row.text("request_id"), date, &record.time.text, row.text(BOOKED_FOR)].join("\n");
+                rows.push((record, key));
             }
         }
+        self.sources.push(source);
+        self.rows.extend(rows);
+        self.cancelled.extend(cancelled);
+        Ok(())
     }
-    if twins > 0 {
-        remarks.push(format!("warning: {file}: trips with the time and places of another, which run because they have no id: {twins}"));
-    }
-    let are_all_cancelled = records.is_empty() && !cancelled.is_empty();
-    remarks.extend(
-        are_all_cancelled.then(|| format!("warning: {file}: all orders are cancelled, and run all the same")),
-    );
-    for (line, record) in cancelled {
-        if are_all_cancelled {
-            records.extend(filter.sift(record)?);
-        } else {
-            filter.sift(Ok(()))?;
-            filter.skip("cancelled", unwanted(file, line, "the order is cancelled"));
+
+    /// The tables, and their rows without cancelled orders and repeated trips.
+    pub(super) fn finish(
+        mut self,
+        file: &str,
+        warnings: &mut Vec<String>,
+    ) -> Result<(Vec<Source>, Vec<Record>), ScenarioError> {
+        let mut records = self.take_distinct(file, warnings);
+        let are_all_cancelled = records.is_empty() && !self.cancelled.is_empty();
+        warnings.extend(
+            are_all_cancelled
+                .then(|| format!("warning: {file}: all orders are cancelled, and run all the same")),
+        );
+        for (source, line, record) in self.cancelled {
+            let Source { label, filter, .. } = &mut self.sources[source];
+            if are_all_cancelled {
+                records.extend(filter.sift(record)?);
+            } else {
+                filter.sift(Ok(()))?;
+                filter.skip("cancelled", unwanted(label, line, "the order is cancelled"));
+            }
         }
+        Ok((self.sources, records))
     }
-    Ok(records)
+
+    fn take_distinct(&mut self, file: &str, warnings: &mut Vec<String>) -> Vec<Record> {
+        let mut records = Vec::new();
+        let mut seen = BTreeSet::new();
+        let mut twins = 0;
+        for (record, key) in std::mem::take(&mut self.rows) {
+            let is_new = seen.insert((record.request.from, record.request.to, key));
+            let Source { label, filter, .. } = &mut self.sources[record.source];
+            match record.id.as_ref().filter(|id| !is_new && !id.is_empty()) {
+                Some(id) => filter.skip(
+                    "repeated",
+                    unwanted(label, record.line, &format!("trip \"{}\" is repeated", quoted(id))),
+                ),
+                None => {
+                    twins += u64::from(!is_new);
+                    records.push(record);
+                }
+            }
+        }
+        if twins > 0 {
+            warnings.push(format!("warning: {file}: trips with the time and places of another, which run because they have no id: {twins}"));
+        }
+        records
+    }
 }
 
 fn unwanted(file: &str, line: u64, why: &str) -> ScenarioError {

@@ -7,14 +7,15 @@ use hailmesh_types::{FileLimit, GeoPoint};
 
 use super::lines::Lines;
 use super::number::{self, DecimalMark};
+use super::tables::Table;
 use super::{ScenarioError, TABLE_LIMIT};
 use crate::quoted::quoted;
 
 /// The header is one of so many first lines that are not blank: a title or comments may be above it.
 const HEADER_LINES_MAX: usize = 50;
-/// Most further lines of a row whose quoted field has line breaks.
+/// Maximum number of further lines of a row whose quoted field has line breaks.
 const CONTINUED_LINES_MAX: usize = 16;
-/// Most people of a party and most seats of a car: what nodes can say.
+/// Maximum number of people of a party and of seats of a car: what nodes can say.
 pub(super) const MAX_PEOPLE: u64 = 16;
 /// The first lines and columns whose values show what the columns hold, and the characters of a cell that count.
 const SAMPLE_LINES: usize = 200;
@@ -35,12 +36,15 @@ pub(crate) struct Sheet<'a> {
     /// The line of the header, which tables that were joined repeat.
     header: String,
     rows: u64,
+    /// Whether each cell has its place, as in a workbook, so that the length of a row says nothing.
+    is_grid: bool,
 }
 
 /// A column: its name here, and how files spell it.
 type Column<'s> = (&'static str, &'s [&'s str]);
 
 /// A wanted column, and where the file has it.
+#[derive(Clone)]
 pub(crate) struct FoundColumn {
     pub(crate) name: &'static str,
     pub(crate) index: usize,
@@ -63,21 +67,35 @@ struct Header {
 }
 
 impl Header {
-    /// The first line that has all columns, or else the first with most of them.
-    fn find(lines: &mut Lines<'_>, find: Finder<'_>) -> Result<Option<Self>, String> {
+    /// The first line that has all columns, alone or with the line above it, or else the first with most of them.
+    fn find(
+        lines: &mut Lines<'_>,
+        mut separator: Option<u8>,
+        find: Finder<'_>,
+    ) -> Result<Option<Self>, String> {
         let score = |finding: &Finding| finding.as_ref().map_or_else(|(found, _)| *found, |_| usize::MAX);
-        let mut separator = None;
+        let mut above = String::new();
         let mut best: Option<Self> = None;
         for _ in 0..HEADER_LINES_MAX {
-            let Some(text) = lines.next()?.map(str::to_owned) else { break };
+            let Some(mut text) = lines.next()?.map(str::to_owned) else { break };
             if let Some(named) = named_separator(&text) {
                 separator = Some(named);
                 continue;
             }
             let mut splitter = Splitter::of(&text, separator);
             let sample = splitter.sample(lines)?;
+            let joined = splitter.joined_header(&std::mem::replace(&mut above, text.clone()), &text);
             splitter.split(&text);
-            let finding = find(&splitter.all(), &sample);
+            let mut finding = find(&splitter.all(), &sample);
+            if finding.is_err()
+                && let Some(joined) = joined
+            {
+                splitter.split(&joined);
+                if let whole @ Ok(_) = find(&splitter.all(), &sample) {
+                    finding = whole;
+                    text = joined;
+                }
+            }
             let is_whole = finding.is_ok();
             if best.as_ref().is_none_or(|best| score(&finding) > score(&best.finding)) {
                 best = Some(Self { line: lines.number(), text, splitter, finding });
@@ -140,8 +158,19 @@ impl<'a> Sheet<'a> {
         columns: &[Column<'_>],
         optional: &[Column<'_>],
     ) -> Result<Self, ScenarioError> {
+        Self::of_table(file, Table::csv(reader), limit, columns, optional)
+    }
+
+    /// [`Sheet::open_spelled`] for a table that may be part of a workbook.
+    pub(super) fn of_table(
+        file: &str,
+        table: Table<'a>,
+        limit: FileLimit,
+        columns: &[Column<'_>],
+        optional: &[Column<'_>],
+    ) -> Result<Self, ScenarioError> {
         let names = columns.iter().map(|(name, _)| *name).collect::<Vec<_>>().join(",");
-        Self::open_with(file, reader, limit, &names, &|header, _| {
+        Self::open_with(file, table, limit, &names, &|header, _| {
             find_spelled(file, header, columns, optional)
         })
     }
@@ -149,21 +178,32 @@ impl<'a> Sheet<'a> {
     /// Reads the header, whose columns `find` recognises. An empty file is told to have the columns `expected`.
     pub(crate) fn open_with(
         file: &str,
-        reader: impl Read + 'a,
+        table: Table<'a>,
         limit: FileLimit,
         expected: &str,
         find: Finder<'_>,
     ) -> Result<Self, ScenarioError> {
         let unreadable = |reason| ScenarioError::Unreadable { file: file.to_owned(), reason };
-        let mut lines = Lines::open(reader, limit).map_err(unreadable)?;
+        let is_grid = table.sheet.is_some();
+        let mut lines = Lines::open(table.text, limit).map_err(unreadable)?;
         let Some(Header { line, text, splitter, finding }) =
-            Header::find(&mut lines, find).map_err(unreadable)?
+            Header::find(&mut lines, is_grid.then_some(b','), find).map_err(unreadable)?
         else {
             return Err(ScenarioError::Empty { file: file.to_owned(), columns: expected.to_owned() });
         };
         let wanted = finding.map_err(|(_, error)| Header::locate(line, error))?;
         let columns = splitter.fields;
-        Ok(Self { file: file.to_owned(), lines, splitter, wanted, columns, line, header: text, rows: 0 })
+        Ok(Self {
+            file: file.to_owned(),
+            lines,
+            splitter,
+            wanted,
+            columns,
+            line,
+            header: text,
+            rows: 0,
+            is_grid,
+        })
     }
 
     /// Shows the fields of the header to `look`, with the next cells below each field.
@@ -196,8 +236,10 @@ impl<'a> Sheet<'a> {
                     row.map_err(|reason| ScenarioError::Unreadable { file: self.file.clone(), reason })?;
                 self.splitter.split(row.as_ref().unwrap_or(&first));
             }
-            // A row may hold nothing but the separator that `sep=` names.
-            if self.splitter.fields > 0 {
+            // A row may hold nothing but the separator that `sep=` names, or a remark beside the table.
+            let is_beside =
+                self.is_grid && self.wanted.iter().all(|column| self.splitter.field(column.index).is_empty());
+            if self.splitter.fields > 0 && !is_beside {
                 self.rows += 1;
                 return self.row().map(Some);
             }
@@ -235,7 +277,7 @@ impl<'a> Sheet<'a> {
         let line = self.line;
         // A row that is too short was cut off; one with more than empty fields beyond the
         // header has a separator too many, at an unknown place.
-        if splitter.written < *columns || splitter.fields > *columns {
+        if !self.is_grid && (splitter.written < *columns || splitter.fields > *columns) {
             let found = splitter.written as u64;
             return Err(ScenarioError::Fields { file: file.clone(), line, found, expected: *columns as u64 });
         }
@@ -279,6 +321,7 @@ fn find_spelled(file: &str, header: &[&str], columns: &[Column<'_>], optional: &
 /// Cuts lines into fields.
 struct Splitter {
     reader: Reader,
+    separator: u8,
     text: Vec<u8>,
     ends: Vec<usize>,
     /// Fields of the line.
@@ -294,7 +337,7 @@ impl Splitter {
         let most = [b'|', b'\t', b';', b','].into_iter().max_by_key(|&one| count(one));
         let separator = named.or(most).unwrap_or(b',');
         let reader = ReaderBuilder::new().delimiter(separator).build();
-        Self { reader, text: Vec::new(), ends: Vec::new(), written: 0, fields: 0 }
+        Self { reader, separator, text: Vec::new(), ends: Vec::new(), written: 0, fields: 0 }
     }
 
     fn split(&mut self, line: &str) {
@@ -313,13 +356,38 @@ impl Splitter {
         (0..self.fields).map(|index| self.field(index)).collect()
     }
 
+    /// Two lines of a header as one. A name above also holds for the names to its right, as that of a merged cell does.
+    /// None if the lower line has numbers, and so is a row.
+    fn joined_header(&mut self, above: &str, below: &str) -> Option<String> {
+        self.split(above);
+        let groups: Vec<String> =
+            self.all().iter().map(|name| name.chars().take(SAMPLE_CHARS_MAX).collect()).collect();
+        self.split(below);
+        if groups.is_empty() || self.all().iter().any(|name| name.starts_with(char::is_numeric)) {
+            return None;
+        }
+        let mut group = "";
+        let names = (0..self.fields.max(groups.len()).min(SAMPLE_COLUMNS_MAX)).map(|index| {
+            let upper = groups.get(index).map_or("", String::as_str);
+            let lower = self.field(index);
+            if !upper.is_empty() || lower.is_empty() {
+                group = upper;
+            }
+            format!("\"{}\"", format!("{group} {lower}").trim().replace('"', "\"\""))
+        });
+        Some(names.collect::<Vec<_>>().join(&char::from(self.separator).to_string()))
+    }
+
     /// The cells of the next lines, by column.
     fn sample(&mut self, lines: &mut Lines<'_>) -> Result<Vec<Vec<String>>, String> {
         let mut sample = vec![Vec::new(); SAMPLE_COLUMNS_MAX];
         for after in 0..SAMPLE_LINES {
             let Some(line) = lines.peek(after)? else { break };
             self.split(line);
-            for (cells, index) in sample.iter_mut().zip(0..self.fields) {
+            if self.fields == 0 {
+                continue;
+            }
+            for (cells, index) in sample.iter_mut().zip(0..) {
                 cells.push(self.field(index).chars().take(SAMPLE_CHARS_MAX).collect());
             }
         }

@@ -7,6 +7,7 @@ use hailmesh_roads::times::TimeModel;
 use hailmesh_types::Duration;
 use serde::{Deserialize, Serialize};
 
+use super::hires::RecordedTime;
 use super::recorded::{TRIPS_MAX, fit_map};
 use super::{Scenario, TripRequest};
 use crate::fit::{Sample, fitted, median};
@@ -49,8 +50,12 @@ fn ratio(scenario: &Scenario, (trip, recorded_ms): &Timed) -> f64 {
 }
 
 /// The trips with a likely recorded time: those that set the speeds, and those that check them.
-pub(super) fn halves(scenario: &Scenario, recorded_ms: &[Option<u64>]) -> [Vec<Timed>; 2] {
-    let all = scenario.requests.iter().zip(recorded_ms).filter_map(|(trip, ms)| Some((*trip, (*ms)? as f64)));
+pub(super) fn halves(scenario: &Scenario, recorded: &[Option<RecordedTime>]) -> [Vec<Timed>; 2] {
+    let all = scenario
+        .requests
+        .iter()
+        .zip(recorded)
+        .filter_map(|(trip, time)| Some((*trip, time.filter(|time| !time.leaves_map)?.ms as f64)));
     let some = all.clone().step_by(all.count() / TRIPS_MAX + 1);
     let likely: Vec<Timed> = some.filter(|trip| sample(scenario, trip).is_likely()).collect();
     [0, 1].map(|first| likely.iter().skip(first).step_by(2).copied().collect())

@@ -1,6 +1,6 @@
 //! The times of a file's requests: of which kind they are, and what they count.
 
-use jiff::tz::Offset;
+use jiff::tz::{Offset, TimeZone};
 
 use super::dates::{DateOrder, SERIAL_DAY_OF_1970, SERIAL_DAYS, Written, seconds_of_day};
 use super::period::{Instant, SPAN_MAX_MS};
@@ -118,6 +118,10 @@ pub(super) struct Clock {
     is_ordered: bool,
     /// Whether numbers are a spreadsheet's days.
     is_serial: bool,
+    /// Whether a spreadsheet has exchanged day and month where it could, and left the other dates as text.
+    is_exchanged: bool,
+    /// The zone on whose clocks times with an offset are shown.
+    pub(super) zone: Option<TimeZone>,
 }
 
 impl Clock {
@@ -137,7 +141,31 @@ impl Clock {
             .any(|date| date.is_ambiguous() || date.shown_order().is_some());
         let order = order.map_or_else(|| shown_order(times), Ok)?;
         let is_serial = form == Form::Number && is_serial(times);
-        Ok(Self { form, order, is_ordered, is_serial })
+        let clock = |is_exchanged| Self { form, order, is_ordered, is_serial, is_exchanged, zone: None };
+        Ok(clock(may_be_exchanged(times) && clock(true).span_ms(times) < clock(false).span_ms(times)))
+    }
+
+    fn span_ms(&self, times: &[RowTime]) -> Option<i64> {
+        let all = || times.iter().filter_map(|time| self.instant(*time)).map(|instant| instant.ms);
+        Some(all().max()? - all().min()?)
+    }
+
+    /// What a spreadsheet has done, or may have done, to these dates.
+    pub(super) fn damage(&self, times: &[RowTime]) -> Option<&'static str> {
+        if self.is_exchanged {
+            return Some(
+                "a spreadsheet has exchanged day and month up to the 12th of a month; this is undone",
+            );
+        }
+        let mut dates = times.iter().filter_map(|time| time.written()?.local(self.order));
+        let first = dates.next().filter(|first| first.day() <= 12)?;
+        (dates.clone().all(|date| date.day() == first.day())
+            && dates.any(|date| date.month() != first.month()))
+        .then_some("all trips have the same day in different months: day and month may be exchanged")
+    }
+
+    pub(super) fn has_offsets(&self) -> bool {
+        self.form == Form::WithOffset
     }
 
     /// None for a time of another kind than most.
@@ -150,8 +178,11 @@ impl Clock {
             }
             RowTime::Number(seconds) => without_offset((seconds * 1_000.0).round() as i64),
             RowTime::Date(written) => {
+                let written = self.is_exchanged.then(|| written.exchanged()).flatten().unwrap_or(written);
                 let offset = written.offset.unwrap_or(Offset::UTC);
                 let at = offset.to_timestamp(written.local(self.order)?).ok()?;
+                let zone = self.zone.as_ref().filter(|_| self.has_offsets());
+                let offset = zone.map_or(offset, |zone| zone.to_offset(at));
                 Some(Instant { ms: at.as_millisecond(), offset_ms: i64::from(offset.seconds()) * 1_000 })
             }
         }
@@ -189,11 +220,15 @@ impl Clock {
     /// The clock whose order of day and month brings these times closest together.
     pub(super) fn closest(times: &[RowTime]) -> Option<Self> {
         let clocks = [DateOrder::DayFirst, DateOrder::MonthFirst].map(|order| Self::of(times, Some(order)));
-        clocks.into_iter().flatten().min_by_key(|clock| {
-            let all = || times.iter().filter_map(|time| clock.instant(*time)).map(|instant| instant.ms);
-            all().max().zip(all().min()).map(|(last, first)| last - first)
-        })
+        clocks.into_iter().flatten().min_by_key(|clock| clock.span_ms(times))
     }
+}
+
+/// Whether some dates are text with a day after the 12th, and all others could have their day and month exchanged.
+fn may_be_exchanged(times: &[RowTime]) -> bool {
+    let mut dates = times.iter().filter_map(|time| time.written());
+    dates.clone().any(|date| date.shown_order().is_some())
+        && dates.all(|date| date.shown_order().is_some() || date.exchanged().is_some())
 }
 
 /// The order that most dates show, or the index of a date that needs one.

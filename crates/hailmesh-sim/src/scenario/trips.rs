@@ -1,19 +1,22 @@
-//! Reads a table of trips onto roads.
+//! Reads the tables of a trip file onto roads.
 
-use std::io::Read;
+use std::collections::{BTreeMap, BTreeSet};
 
+use jiff::tz::TimeZone;
+
+use super::calls::CALL_LEAD_MAX_MS;
 use super::columns::{self, BOOKED_FOR, DATE, DROPPED, TIME};
-use super::dates::{DateOrder, Days};
+use super::dates::{DateOrder, Days, Written};
 use super::left_out::RowFilter;
-use super::operations::CALL_LEAD_MAX_MS;
 use super::period::{DAY_MS, HOUR_MS, Instant, Period};
 use super::places::{Geocoder, Places};
-use super::records::{self, Record, Timing};
+use super::records::{Record, Records, Source, Timing};
 use super::sheet::{FoundColumn, Sheet, name};
+use super::tables::TableFile;
 use super::times::{Clock, Notation, RowTime};
 use super::units::TimeUnit;
 use super::{LeftOut, ScenarioError, TABLE_LIMIT, TripRequest};
-use crate::quoted::counted;
+use crate::quoted::{counted, quoted};
 use crate::roads::Roads;
 
 const EXPECTED_TIME: &str = "seconds, a number from 0 to 31536000, or a time such as 2026-03-18 16:00:00";
@@ -31,6 +34,10 @@ pub struct TripFormat {
     pub days: Option<Days>,
     /// What plain numbers in the column of times count.
     pub time_unit: Option<TimeUnit>,
+    /// The sheets of a workbook to read. Without any, all visible sheets with trips are read.
+    pub sheets: Vec<String>,
+    /// The town's time zone, in which days, hours and shifts count if the file has UTC or other offsets.
+    pub time_zone: Option<TimeZone>,
     /// Whether the trips are read for a map, which takes any number of days and runs nothing.
     pub(super) is_for_map: bool,
 }
@@ -42,6 +49,8 @@ pub(super) struct Trip {
     /// The time of the request on the file's clock, or its seconds.
     pub(super) time: String,
     pub(super) timing: Timing,
+    pub(super) leaves_map: bool,
+    source: usize,
 }
 
 /// The trips of a file in the order of their times.
@@ -55,103 +64,189 @@ pub(super) struct Trips {
 }
 
 /// A file whose rows are read.
-struct Table<'a> {
-    file: &'a str,
-    columns: &'a [FoundColumn],
+struct TripFile<'a> {
+    name: &'a str,
+    sources: Vec<Source>,
     format: &'a TripFormat,
-    filter: RowFilter,
     warnings: Vec<String>,
 }
 
+/// How a table holds its times. The times of all tables with one layout are judged together.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct TimeLayout {
+    column: String,
+    is_dated: bool,
+    are_all_booked: bool,
+}
+
 pub(super) fn read(
-    file: &str,
-    reader: impl Read,
+    tables: TableFile<'_>,
     roads: &Roads,
     format: &TripFormat,
     geocoder: Geocoder<'_>,
 ) -> Result<Trips, ScenarioError> {
-    let expected = "request_id,t_s,o_lat,o_lon,d_lat,d_lon,passengers";
-    let find = |header: &[&str], sample: &[Vec<String>]| columns::find(file, header, sample, &format.columns);
-    let mut sheet = Sheet::open_with(file, reader, TABLE_LIMIT, expected, &find)?;
-    let notable = sheet.survey(columns::notable);
-    let mut places = Places::new(file, roads);
-    let mut filter = RowFilter::default();
+    let name = &tables.name.clone();
+    let mut places = Places::new(name, roads);
     let mut warnings = Vec::new();
-    let records = records::read(file, &mut sheet, &mut places, geocoder, &mut filter, &mut warnings)?;
+    let (sources, records) =
+        read_rows(tables, format, &mut places, geocoder, &mut warnings)?.finish(name, &mut warnings)?;
     let needs_date = records.iter().any(|record| !record.time.has_date());
-    let mut table = Table { file, columns: sheet.columns(), format, filter, warnings };
-    let (clock, timed) = table.read_times(records)?;
-    let (start, trips) = table.within_period(timed, &clock);
-    let left_out = table.filter.finish()?;
+    let mut file = TripFile { name, sources, format, warnings };
+    let (clock, timed) = file.read_all_times(records)?;
+    let (start, trips) = file.within_period(timed, &clock);
+    let left_out = RowFilter::finish_all(
+        file.sources.iter_mut().map(|source| std::mem::take(&mut source.filter)).collect(),
+    )?;
+
+    let is_timed = trips.iter().any(|trip| trip.timing.took_ms.is_some());
     let is_used = |column: &&FoundColumn| match column.name {
         DATE => needs_date && clock.has_dates(),
-        DROPPED => trips.iter().any(|trip| trip.timing.took_ms.is_some()),
+        DROPPED => is_timed,
         _ => true,
     };
-    let used: Vec<&FoundColumn> = sheet.columns().iter().filter(is_used).collect();
-    let run_start = (!format.is_for_map).then_some(start);
-    let mut remarks =
-        vec![summary(file, &trips, &clock, &left_out), how_read(file, &used, &clock, run_start)];
-    remarks.extend(table.warnings);
-    remarks.extend(columns::unused_remark(file, &notable, &used));
+    let mut remarks = vec![summary(name, &trips, &clock, &file.sources, &left_out)];
+    for source in &file.sources {
+        let used: Vec<&FoundColumn> = source.columns.iter().filter(is_used).collect();
+        remarks.push(how_read(name, &used, &clock, (!format.is_for_map).then_some(start)));
+        file.warnings.extend(columns::unused_remark(name, &source.notable, &used));
+    }
+    remarks.extend(file.warnings);
     if !format.is_for_map {
         remarks.extend(empty_hours(&trips).into_iter().chain(places.remarks()));
     }
+    let mut said = BTreeSet::new();
+    remarks.retain(|remark| said.insert(remark.clone()));
     Ok(Trips { trips, start, clock, left_out, remarks })
 }
 
-impl Table<'_> {
-    fn column(&self, name: &str) -> Option<&FoundColumn> {
-        self.columns.iter().find(|column| column.name == name)
+fn read_rows(
+    tables: TableFile<'_>,
+    format: &TripFormat,
+    places: &mut Places<'_>,
+    geocoder: Geocoder<'_>,
+    warnings: &mut Vec<String>,
+) -> Result<Records, ScenarioError> {
+    const EXPECTED: &str = "request_id,t_s,o_lat,o_lon,d_lat,d_lon,passengers";
+    let mut records = Records::default();
+    tables.read_each(&format.sheets, warnings, |label, table| {
+        let sheet_name = table.sheet.clone();
+        let find =
+            |header: &[&str], sample: &[Vec<String>]| columns::find(label, header, sample, &format.columns);
+        let mut sheet = Sheet::open_with(label, table, TABLE_LIMIT, EXPECTED, &find)?;
+        let source = Source {
+            label: label.to_owned(),
+            day: sheet_name.as_deref().and_then(Written::read_day),
+            sheet: sheet_name,
+            columns: sheet.columns().to_vec(),
+            notable: sheet.survey(columns::notable),
+            filter: RowFilter::default(),
+        };
+        records.add(source, &mut sheet, places, geocoder)
+    })?;
+    Ok(records)
+}
+
+impl TimeLayout {
+    fn of(source: &Source) -> Self {
+        let column = |name| source.columns.iter().find(|column| column.name == name);
+        let index = |name| column(name).map(|column| column.index);
+        Self {
+            column: column(TIME).map_or(TIME, |column| &column.shown).to_owned(),
+            is_dated: column(DATE).is_some() || source.day.is_some(),
+            are_all_booked: index(BOOKED_FOR) == index(TIME),
+        }
+    }
+}
+
+impl TripFile<'_> {
+    fn warn(&mut self, what: &str) {
+        self.warnings.push(format!("warning: {}: {what}", self.name));
     }
 
-    fn time_column(&self) -> &str {
-        self.column(TIME).map_or(TIME, |column| &column.shown)
+    /// Counts a row as bad, because its time is not as expected.
+    fn take_back(&mut self, record: &Record, expected: &str) -> Result<(), ScenarioError> {
+        let error = self.refuse(record, expected);
+        self.sources[record.source].filter.take_back(error)
     }
 
     fn refuse(&self, record: &Record, expected: &str) -> ScenarioError {
         ScenarioError::Value {
-            file: self.file.to_owned(),
+            file: self.sources[record.source].label.clone(),
             line: record.line,
-            column: self.time_column().to_owned(),
+            column: TimeLayout::of(&self.sources[record.source]).column,
             value: record.time.text.clone(),
             expected: expected.to_owned(),
         }
     }
 
-    /// The clock of the file, and the rows whose times can be read by it.
-    fn read_times(&mut self, records: Vec<Record>) -> Result<(Clock, Vec<(Record, Timing)>), ScenarioError> {
+    /// The clock of most rows, and all rows whose times can be read.
+    fn read_all_times(
+        &mut self,
+        records: Vec<Record>,
+    ) -> Result<(Clock, Vec<(Record, Timing)>), ScenarioError> {
+        let layouts: Vec<TimeLayout> = self.sources.iter().map(TimeLayout::of).collect();
+        let mut groups: BTreeMap<&TimeLayout, Vec<Record>> = BTreeMap::new();
+        records
+            .into_iter()
+            .for_each(|record| groups.entry(&layouts[record.source]).or_default().push(record));
+        let mut groups = Vec::from_iter(groups);
+        groups.sort_by_key(|(_, records)| records.len());
+        let mut clock = self.clock(&[])?;
+        let mut all = Vec::new();
+        for (layout, records) in groups {
+            let (own_clock, timed) = self.read_times(layout, records)?;
+            if self.sources.len() > 1 && !own_clock.has_dates() {
+                self.warn("sheets without dates count as one day; name each sheet by its date, or choose one with --sheet");
+            }
+            clock = own_clock;
+            all.extend(timed);
+        }
+        if self.format.time_zone.is_some() && !clock.has_offsets() {
+            self.warn("--time-zone is ignored, because the times are local already");
+        }
+        Ok((clock, all))
+    }
+
+    /// The clock of the rows with one layout, and those whose times can be read by it.
+    fn read_times(
+        &mut self,
+        layout: &TimeLayout,
+        records: Vec<Record>,
+    ) -> Result<(Clock, Vec<(Record, Timing)>), ScenarioError> {
         let unit =
-            self.format.time_unit.or(name(self.time_column()).ends_with("_s").then_some(TimeUnit::Seconds));
+            self.format.time_unit.or(name(&layout.column).ends_with("_s").then_some(TimeUnit::Seconds));
         let cells: Vec<_> = records.iter().map(|record| &record.time).collect();
-        let notation = Notation::of(&cells, unit, self.column(DATE).is_some());
+        let notation = Notation::of(&cells, unit, layout.is_dated);
         let mut readable = Vec::new();
         for record in records {
             match notation.read(&record.time, record.day) {
                 Some(time) => readable.push((record, time)),
-                None => self.filter.take_back(self.refuse(&record, EXPECTED_TIME))?,
+                None => self.take_back(&record, EXPECTED_TIME)?,
             }
         }
         let clock = self.clock(&readable)?;
         let is_guess =
             |guess: &TimeUnit| unit.is_none() && (*guess != TimeUnit::Seconds || !clock.has_dates());
         if let Some(guess) = notation.unit.filter(is_guess) {
-            let what = format!("the numbers of \"{}\" are read as {}", self.time_column(), guess.words());
-            self.warnings.push(format!("warning: {}: {what}; --time-unit sets another unit", self.file));
+            let what = format!("the numbers of \"{}\" are read as {}", layout.column, guess.words());
+            self.warn(&format!("{what}; --time-unit sets another unit"));
         }
-        let index = |name| self.column(name).map(|column| column.index);
-        let are_all_booked = index(BOOKED_FOR) == index(TIME);
         let duration_unit_ms = duration_unit_ms(&readable);
         let mut timed = Vec::new();
         for (record, time) in readable {
             let Some(mut timing) = record.timing(time, &notation, &clock) else {
-                self.filter
-                    .take_back(self.refuse(&record, &format!("{}, as in most rows", clock.words())))?;
+                self.take_back(&record, &format!("{}, as in most rows", clock.words()))?;
                 continue;
             };
             timing.took_ms =
                 record.duration.map(|count| (count * duration_unit_ms) as u64).or(timing.took_ms);
-            if are_all_booked {
+            if let Some(off_map) = &record.off_map
+                && (self.format.is_for_map || timing.took_ms < Some(off_map.time_min_ms))
+            {
+                self.sources[record.source].filter.take_back(off_map.error.clone())?;
+                continue;
+            }
+            if layout.are_all_booked {
                 timing.notice_ms = CALL_LEAD_MAX_MS;
             }
             timed.push((record, timing));
@@ -162,13 +257,17 @@ impl Table<'_> {
     fn clock(&mut self, rows: &[(Record, RowTime)]) -> Result<Clock, ScenarioError> {
         const AMBIGUOUS: &str = "no date shows whether the day or the month comes first";
         let times: Vec<RowTime> = rows.iter().map(|(_, time)| *time).collect();
-        Clock::of(&times, self.format.date_order).or_else(|index| {
+        let mut clock = Clock::of(&times, self.format.date_order).or_else(|index| {
             let (record, _) = &rows[index];
-            // A date in a column of its own is a guess of ours, for which no file is refused.
-            let closest = Clock::closest(&times).filter(|_| !record.time.has_date());
-            self.warnings.push(format!("warning: {}: {AMBIGUOUS}; --date-order says it", self.file));
+            // A date in a column of its own, and a further sheet, are guesses of ours, for which no file is refused.
+            let closest =
+                Clock::closest(&times).filter(|_| !record.time.has_date() || self.sources.len() > 1);
+            self.warn(&format!("{AMBIGUOUS}; --date-order says it"));
             closest.ok_or_else(|| self.refuse(record, &format!("YYYY-MM-DD, because {AMBIGUOUS}")))
-        })
+        })?;
+        clock.zone.clone_from(&self.format.time_zone);
+        clock.damage(&times).into_iter().for_each(|what| self.warn(what));
+        Ok(clock)
     }
 
     /// The start of the run, and its trips in order.
@@ -177,7 +276,8 @@ impl Table<'_> {
         for (record, _) in
             rows.extract_if(.., |(_, timing)| !self.format.is_for_map && !period.contains(timing.wanted))
         {
-            self.filter.skip("other_time", self.refuse(&record, &period.expected));
+            let why = self.refuse(&record, &period.expected);
+            self.sources[record.source].filter.skip("other_time", why);
         }
         let calls = rows.iter().map(|(_, Timing { wanted, notice_ms, .. })| Instant {
             ms: wanted.ms - CALL_LEAD_MAX_MS.min(*notice_ms).cast_signed(),
@@ -186,7 +286,12 @@ impl Table<'_> {
         let start = calls.min().unwrap_or_default().full_hour();
         let trip = |(record, timing): (Record, Timing)| Trip {
             request: TripRequest { t_ms: timing.wanted.ms.abs_diff(start.ms), ..record.request },
-            id: record.id.unwrap_or_else(|| format!("line {}", record.line)),
+            id: record.id.unwrap_or_else(|| match &self.sources[record.source].sheet {
+                Some(sheet) if self.sources.len() > 1 => format!("line {} of {sheet}", record.line),
+                _ => format!("line {}", record.line),
+            }),
+            leaves_map: record.off_map.is_some(),
+            source: record.source,
             time: if clock.has_dates() {
                 timing.wanted.written("%F %T")
             } else {
@@ -206,7 +311,9 @@ fn duration_unit_ms(rows: &[(Record, RowTime)]) -> f64 {
     let unit = |(Record { request, duration, .. }, _): &(Record, RowTime)| {
         Some(request.from.distance_m(request.to) * USUAL_MS_PER_M / (*duration)?)
     };
-    let fitting = crate::fit::median(rows.iter().filter_map(unit)).unwrap_or(1e3);
+    let fitting =
+        crate::fit::median(rows.iter().filter(|(record, _)| record.off_map.is_none()).filter_map(unit))
+            .unwrap_or(1e3);
     let error = |unit: &f64| (unit / fitting).ln().abs();
     [1e3, 60e3, 3_600e3, 86_400e3, 1.0]
         .into_iter()
@@ -227,8 +334,8 @@ fn hour(at: Instant, clock: &Clock) -> String {
     }
 }
 
-/// What was understood: the trips, their days, the busiest hour, and how many rows are left out.
-fn summary(file: &str, trips: &[Trip], clock: &Clock, left_out: &[LeftOut]) -> String {
+/// What was understood: the trips, their days, the busiest hour, the trips of each sheet, and how many rows are left out.
+fn summary(file: &str, trips: &[Trip], clock: &Clock, sources: &[Source], left_out: &[LeftOut]) -> String {
     let day = |trip: &Trip| (trip.timing.wanted.ms + trip.timing.wanted.offset_ms).div_euclid(DAY_MS);
     let days = trips.chunk_by(|one, next| day(one) == day(next)).count();
     let mut text =
@@ -243,10 +350,18 @@ fn summary(file: &str, trips: &[Trip], clock: &Clock, left_out: &[LeftOut]) -> S
     if let booked @ 1.. = trips.iter().filter(|trip| trip.timing.notice_ms > 0).count() {
         text += &format!("; {booked} booked ahead");
     }
+    let mut counts = vec![0; sources.len()];
+    trips.iter().for_each(|trip| counts[trip.source] += 1);
+    let of_sheet =
+        |(source, count): (&Source, u32)| Some(format!("{count} in \"{}\"", quoted(source.sheet.as_ref()?)));
+    let sheets: Vec<String> = sources.iter().zip(counts).filter_map(of_sheet).collect();
+    if !sheets.is_empty() {
+        text += &format!("; by sheet, {}", sheets.join(", "));
+    }
     let reasons: Vec<String> =
         left_out.iter().map(|rows| format!("{} ({})", rows.rows, rows.reason)).collect();
     text + &if reasons.is_empty() {
-        "; all rows are used".to_owned()
+        format!("; all rows{} are used", if sheets.is_empty() { "" } else { " of these" })
     } else {
         format!("; rows left out: {}", reasons.join(", "))
     }

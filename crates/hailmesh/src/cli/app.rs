@@ -101,8 +101,11 @@ pub(crate) struct TimesArgs {
     #[arg(long, value_name = "FILE", env = "HAILMESH_MAP_TRIPS")]
     pub(crate) trips: Option<PathBuf>,
     /// The town's time zone, such as Europe/Lisbon. Without it, that of this machine if it fits the town.
-    #[arg(long, value_name = "ZONE", env = "HAILMESH_MAP_TIME_ZONE", value_parser = TimeZone::get, requires = "trips")]
+    #[arg(long, value_name = "ZONE", env = "HAILMESH_MAP_TIME_ZONE", value_parser = super::sim_trips::time_zone, requires = "trips")]
     pub(crate) time_zone: Option<TimeZone>,
+    /// Read this sheet of a workbook. Repeat it for others. Without it, all visible sheets with trips.
+    #[arg(long, value_name = "NAME", env = "HAILMESH_MAP_SHEET", requires = "trips")]
+    pub(crate) sheet: Vec<String>,
     /// Name a column that is not recognised: duration=Dauer. Repeat it for others.
     #[arg(long, value_name = "COLUMN=NAME", env = "HAILMESH_MAP_COLUMN", value_delimiter = ';', value_parser = column, requires = "trips")]
     pub(crate) column: Vec<(String, String)>,

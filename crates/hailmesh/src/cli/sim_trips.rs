@@ -5,6 +5,8 @@ use std::path::PathBuf;
 use clap::{Args, ValueEnum};
 use hailmesh_sim::report::ServiceLevel;
 use hailmesh_sim::scenario::{DateOrder, Days, RECORD_COLUMNS, TRIP_COLUMNS, TimeUnit, TripFormat};
+use jiff::fmt::temporal::{DateTimeParser, DateTimePrinter};
+use jiff::tz::TimeZone;
 
 /// A user's own trips.
 #[derive(Debug, Clone, Default, Args)]
@@ -19,6 +21,12 @@ pub(crate) struct TripArgs {
     /// Name a column that is not recognised: t_s=Abfahrt. Repeat it for others. passengers= turns a column off.
     #[arg(long, value_name = "COLUMN=NAME", env = "HAILMESH_SIM_COLUMN", value_delimiter = ';', value_parser = column)]
     pub(crate) column: Vec<(String, String)>,
+    /// Read this sheet of a workbook. Repeat it for others. Without it, all visible sheets with trips.
+    #[arg(long, value_name = "NAME", env = "HAILMESH_SIM_SHEET")]
+    pub(crate) sheet: Vec<String>,
+    /// The town's time zone, for a file whose times are in UTC: Europe/Lisbon, or +02:00.
+    #[arg(long, value_name = "ZONE", env = "HAILMESH_SIM_TIME_ZONE", value_parser = time_zone, allow_hyphen_values = true)]
+    pub(crate) time_zone: Option<TimeZone>,
     /// How to read 3/4/2026, if no date of the file shows it.
     #[arg(long, value_name = "ORDER", env = "HAILMESH_SIM_DATE_ORDER", value_enum)]
     pub(crate) date_order: Option<Order>,
@@ -72,6 +80,8 @@ impl TripArgs {
             Order::DayFirst => DateOrder::DayFirst,
             Order::MonthFirst => DateOrder::MonthFirst,
         });
+        format.sheets.clone_from(&self.sheet);
+        format.time_zone.clone_from(&self.time_zone);
         format.days = self.days;
         format.time_unit = self.time_unit.map(|unit| match unit {
             Unit::Seconds => TimeUnit::Seconds,
@@ -92,12 +102,19 @@ impl TripArgs {
         let others = [
             ("date-order", name(self.date_order)),
             ("days", self.days.map(|days| days.to_string())),
+            (
+                "time-zone",
+                self.time_zone
+                    .as_ref()
+                    .and_then(|zone| DateTimePrinter::new().time_zone_to_string(zone).ok()),
+            ),
             ("time-unit", name(self.time_unit)),
             ("idle-cars", name(self.idle_cars)),
             ("service", self.service.map(|level| format!("{},{}s", level.share, level.within_s))),
         ];
         files
             .chain(columns)
+            .chain(self.sheet.iter().map(|name| ("sheet", name.clone())))
             .chain(others.into_iter().filter_map(|(flag, value)| Some((flag, value?))))
             .collect()
     }
@@ -105,6 +122,19 @@ impl TripArgs {
 
 fn name(value: Option<impl ValueEnum>) -> Option<String> {
     Some(value?.to_possible_value()?.get_name().to_owned())
+}
+
+pub(super) fn time_zone(text: &str) -> Result<TimeZone, &'static str> {
+    // In the notation of POSIX, UTC+2 would lie west of Greenwich.
+    let offset = text.strip_prefix("UTC").unwrap_or(text);
+    let hours = offset.parse().ok().and_then(|hours| jiff::tz::Offset::from_hours(hours).ok());
+    let fixed =
+        || DateTimeParser::new().parse_time_zone(offset).ok().filter(|_| offset.starts_with(['+', '-']));
+    hours
+        .map(TimeZone::fixed)
+        .or_else(fixed)
+        .or_else(|| TimeZone::get(text).ok())
+        .ok_or("expected a zone such as Europe/Lisbon, or +02:00")
 }
 
 fn service(text: &str) -> Result<ServiceLevel, &'static str> {

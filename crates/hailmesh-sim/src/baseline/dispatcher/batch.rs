@@ -135,10 +135,7 @@ impl Batch<'_> {
     /// A car's drive to a pickup, by their ids. None if the car would be late, lacks the seats, or has declined.
     #[must_use]
     pub fn drive(&self, car: u32, request: u32) -> Option<Duration> {
-        let call = || (self.run.operations.call_ms(self.run.scenario, request), request);
-        let is_called = (request as usize) < self.run.rides.len()
-            && self.run.calls.front().is_none_or(|next| call() < *next);
-        let exist = car < self.run.fleet.size() && is_called;
+        let exist = car < self.run.fleet.size() && self.run.calls.is_called(request);
         exist.then(|| self.run.drive_ms(self.now, car, request))?.map(|ms| Duration::from_millis(ms.into()))
     }
 

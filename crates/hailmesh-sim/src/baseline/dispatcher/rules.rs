@@ -14,13 +14,16 @@ impl Dispatch<'_> {
         let mut changed_ms = 0;
         loop {
             let freed = self.busy.peek().map(|&Reverse((at, _))| at);
-            let made = self.calls.front().map(|(at, _)| *at);
+            let made = self.calls.next_call_ms();
+            let planned = self.calls.next_plan_ms();
             let returned = self.idle.iter().map(|car| self.return_ms(*car)).min();
             let shift_change =
                 (0..self.fleet.size()).map(|car| self.operations.shift_at(car, changed_ms).1).min();
             let answered = self.offers.next_ms();
-            let next =
-                [freed, made, answered, returned, shift_change, self.next_look].into_iter().flatten().min();
+            let next = [freed, made, planned, answered, returned, shift_change, self.next_look]
+                .into_iter()
+                .flatten()
+                .min();
             let Some(now) = next.filter(|now| *now <= self.scenario.end_ms()) else { break };
             self.lose_the_late(now);
             if self.next_look.is_some() || self.operations.returns {
@@ -36,6 +39,8 @@ impl Dispatch<'_> {
                 if !self.too_dear[request as usize] {
                     self.take_nearest(now, request);
                 }
+            } else if planned == Some(now) {
+                self.plan_calls(now);
             } else if answered == Some(now) {
                 for (request, car) in self.take_answer(now) {
                     if self.waiting.contains(&request) && !self.offers.has_request(request) {
@@ -91,7 +96,7 @@ impl Dispatch<'_> {
                 self.take_answer(at);
             }
             self.withdraw(now);
-            while self.calls.front().is_some_and(|(at, _)| *at < now) {
+            while self.calls.next_call_ms().is_some_and(|at| at < now) {
                 let request = self.receive(now);
                 self.waiting.push(request);
             }
@@ -101,6 +106,9 @@ impl Dispatch<'_> {
                 self.idle.push(car);
             }
             self.lose_the_late(now);
+            if self.calls.next_plan_ms().is_some_and(|at| at <= now) {
+                self.plan_calls(now);
+            }
             if self.operations.returns {
                 self.return_to_stands(now);
                 // The positions of returning cars are most of the work, and only a rider needs them.

@@ -26,12 +26,13 @@ impl Host {
         }
     }
 
-    /// The driver takes next rides until a break or the end of the shift is due.
+    /// The driver takes next rides until a break or the end of the shift is due, but not during a hire.
     pub(super) fn choose_next_rides(&mut self, shared: &Shared, at_ms: u64) {
         if shared.options.has_next_rides && !shared.refuses_next_ride(self.id) {
             let (works, _) = shared.shift_at(self.id, at_ms);
             let is_rested = at_ms < self.driver().break_ms;
-            self.prefer_next_ride(shared, at_ms, works && is_rested);
+            let is_hired = self.driver().hire_ms > 0;
+            self.prefer_next_ride(shared, at_ms, works && is_rested && !is_hired);
         }
     }
 

@@ -26,7 +26,8 @@ pub(crate) async fn fit_times(
     args: &TimesArgs,
     out: Output,
 ) -> Result<Option<TimeModel>, Failure> {
-    let TimesArgs { trips: Some(file), time_zone, column, date_order, time_unit } = args.clone() else {
+    let TimesArgs { trips: Some(file), time_zone, sheet, column, date_order, time_unit } = args.clone()
+    else {
         return Ok(None);
     };
     // Addresses and routes need the plain map, and a bad file must leave the earlier map in place.
@@ -35,7 +36,7 @@ pub(crate) async fn fit_times(
     let plain = folder.path().join(MAP_FILE);
     let imported = hailmesh_region::import_with_rights(extract, speeds, rights, &plain).await;
     let imported = imported.map_err(|error| Failure::failed(format!("{}: {error}", extract.display())))?;
-    let flags = TripArgs { column, date_order, time_unit, ..TripArgs::default() };
+    let flags = TripArgs { sheet, column, date_order, time_unit, ..TripArgs::default() };
     let trips = tokio::task::block_in_place(|| super::trips::recorded(&file, &plain, &flags))?;
     trips.remarks.iter().for_each(|remark| out.remark(one_line(remark)));
     if trips.is_empty() {

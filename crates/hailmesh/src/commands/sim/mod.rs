@@ -24,7 +24,6 @@ mod table;
 mod town;
 mod trips;
 mod watch;
-mod workbook;
 
 use hailmesh_sim::city::Settings;
 use hailmesh_sim::city::settings::Signing;

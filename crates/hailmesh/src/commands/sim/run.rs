@@ -36,11 +36,17 @@ pub(super) fn run(setup: &Setup, out: Output) -> Result<(Exit, Vec<Figures>), Fa
     let mut bench = Runner::new(setup, out)?;
     let mut files = args.out.as_deref().map(Files::create).transpose()?;
     let seeds = unique(&args.seed);
+    bench.reading.remarks = unique(&[bench.reading.remarks, crate::output::warnings()].concat());
     let mut answer =
         setup.service_level().map(|level| Answer::new(level, setup.searches, notes(&bench.reading.remarks)));
     let mut known = Vec::new();
+    let mut minimum_fleet_wall_s = None;
     if let Some(answer) = answer.as_mut().filter(|_| setup.searches) {
-        known = search::run(&bench, &policies, &seeds)?;
+        let found = search::run(&bench, &policies, &seeds)?;
+        let searched = Instant::now();
+        answer.set_bounds(bench.reading.operations.minimum_fleet(&bench.scenario), found.unservable);
+        minimum_fleet_wall_s = Some(searched.elapsed().as_secs_f64());
+        known = found.runs;
         known.iter().for_each(|(_, ran)| answer.add(ran.result.outcome()));
         bench.scenario = bench.with_placed_cars(answer.fleet().unwrap_or(1));
     }
@@ -71,7 +77,7 @@ pub(super) fn run(setup: &Setup, out: Output) -> Result<(Exit, Vec<Figures>), Fa
             if is_new {
                 answer.add(result.outcome());
             }
-            examples.extend((case.policy == policies[0]).then(|| (result.outcome().clone(), unserved)));
+            examples.extend((case.policy == policies[0]).then(|| result.clone()));
         }
         past.add(*case, figures.wall_s);
         if let Some(files) = &mut files {
@@ -97,17 +103,9 @@ pub(super) fn run(setup: &Setup, out: Output) -> Result<(Exit, Vec<Figures>), Fa
         asked.signed_earnings.push(result.earnings());
     }
     if let Some(answer) = &mut answer {
-        examples.extend(
-            known
-                .iter()
-                .filter(|(case, _)| case.policy == policies[0] && Some(case.fleet) == answer.fleet())
-                .map(|(_, ran)| {
-                    (ran.result.outcome().clone(), ran.result.reasons().into_iter().flatten().collect())
-                }),
-        );
-        if let Some((run, unserved)) = examples.iter().find(|(run, _)| Some(run.fleet) == answer.fleet()) {
-            answer.illustrate(run, *unserved, bench.reading.start_hour());
-        }
+        let searched = known.iter().filter(|(case, _)| case.policy == policies[0]);
+        examples.extend(searched.map(|(_, ran)| ran.result.clone()));
+        illustrate(answer, &bench, &examples);
     }
     broken
         .extend(known.into_iter().filter_map(|(case, ran)| Some((case, ran.violations.into_iter().next()?))));
@@ -115,6 +113,7 @@ pub(super) fn run(setup: &Setup, out: Output) -> Result<(Exit, Vec<Figures>), Fa
         start_s: Some(bench.reading.start_s()),
         time_checks: bench.reading.time_checks.clone(),
         answer,
+        minimum_fleet_wall_s,
     };
     let summary = Summary {
         scenario: bench.scenario.name.clone(),
@@ -142,6 +141,18 @@ pub(super) fn run(setup: &Setup, out: Output) -> Result<(Exit, Vec<Figures>), Fa
         files.report(&report, &asked, &replay, out)?;
     }
     Ok((bench.verdict(&broken, &failed, &seeds, &names)?, report.summary.runs))
+}
+
+/// Gives the answer the details of its fleet and of the next smaller one, from the runs of its policy.
+fn illustrate(answer: &mut Answer, bench: &Runner<'_>, runs: &[hailmesh_sim::Report]) {
+    let unserved = |run: &hailmesh_sim::Report| run.reasons().into_iter().flatten().collect();
+    let Some(chosen) = runs.iter().find(|run| Some(run.outcome().fleet) == answer.fleet()) else { return };
+    let outcome = chosen.outcome();
+    let smaller =
+        runs.iter().filter(|run| run.outcome().fleet < outcome.fleet).max_by_key(|run| run.outcome().fleet);
+    let cars = bench.scenario.fleet(outcome.fleet, outcome.seed).unwrap_or_default();
+    answer.illustrate(outcome, unserved(chosen), bench.reading.start_hour());
+    answer.describe(&bench.reading, &cars, smaller.map(unserved).unwrap_or_default());
 }
 
 /// The remarks that belong beside an answer: what was understood, how true the times are, and the warnings.

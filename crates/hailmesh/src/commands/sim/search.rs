@@ -3,9 +3,11 @@
 //! One seed that fails rules a fleet out, so the other seeds run only for the candidate. The runs of a round share the
 //! cores, and which runs there are does not depend on their number.
 
+use std::collections::BTreeSet;
+
+use hailmesh_sim::Policy;
 use hailmesh_sim::city::Settings;
 use hailmesh_sim::report::ServiceLevel;
-use hailmesh_sim::{Policy, Scenario};
 use indicatif::MultiProgress;
 
 use super::progress::{self, PastRuns};
@@ -13,53 +15,73 @@ use super::runner::{Case, Ran, Runner};
 use crate::exit::Failure;
 
 /// The search gives up at so many times the cars that the busiest moment takes.
-const SPARE_FACTOR: usize = 3;
+const SPARE_FACTOR: u32 = 3;
 
 struct Search<'a> {
     runner: &'a Runner<'a>,
     level: ServiceLevel,
     seeds: &'a [u64],
     runs: Vec<(Case, Ran)>,
+    unservable: BTreeSet<u32>,
 }
 
-/// All runs of the search, in the order of the policies.
-pub(super) fn run(
-    runner: &Runner<'_>,
-    policies: &[Policy],
-    seeds: &[u64],
-) -> Result<Vec<(Case, Ran)>, Failure> {
+pub(super) struct SearchResult {
+    /// The runs, in the order of the policies.
+    pub(super) runs: Vec<(Case, Ran)>,
+    /// The requests that even the largest fleet misses, and that the search has left out.
+    pub(super) unservable: BTreeSet<u32>,
+}
+
+pub(super) fn run(runner: &Runner<'_>, policies: &[Policy], seeds: &[u64]) -> Result<SearchResult, Failure> {
     let level = runner.setup.service_level().unwrap_or_default();
-    let mut search = Search { runner, level, seeds, runs: Vec::new() };
-    let peak = peak_cars(&runner.scenario);
-    let most = u32::try_from(SPARE_FACTOR * peak).unwrap_or(u32::MAX);
+    let mut search = Search { runner, level, seeds, runs: Vec::new(), unservable: BTreeSet::new() };
+    let peak = runner.reading.operations.peak_cars(&runner.scenario);
+    let most = SPARE_FACTOR.saturating_mul(peak);
     // A dispatcher runs far more quickly than nodes, and finds the range for them.
     let scout = super::compare::DISPATCHER.parse().map_err(Failure::failed)?;
-    let guess = search.smallest(scout, peak as u32 / 2, most)?;
+    search.round(scout, [most], &seeds[..1])?;
+    search.leave_out_unservable(most);
+    search.runs.clear();
+    let guess = search.smallest(scout, peak / 2, most)?;
     let curve = [1, 2, 3].map(|quarter| (guess * quarter).div_ceil(4));
     // These fleets are for the chart.
     search.round(scout, curve, &seeds[..1])?;
-    for policy in policies {
-        search.smallest(*policy, guess, most)?;
+    loop {
+        for policy in policies {
+            search.smallest(*policy, guess, most)?;
+        }
+        if !search.leave_out_unservable(most) {
+            break;
+        }
     }
     search.runs.retain(|(case, _)| policies.contains(&case.policy));
     search.runs.sort_by_key(|(case, _)| policies.iter().position(|policy| *policy == case.policy));
-    Ok(search.runs)
-}
-
-/// The most cars that are busy at once, if each comes at the last moment and drives back after its ride.
-fn peak_cars(scenario: &Scenario) -> usize {
-    let requests = &scenario.requests;
-    let drives = requests.iter().map(|trip| {
-        trip.t_ms + 2 * u64::from(scenario.roads.drive_at(trip.from_junction, trip.to_junction, trip.t_ms).ms)
-    });
-    let mut ends_ms: Vec<u64> = drives.map(|ms| ms + scenario.patience_ms + scenario.boarding_ms).collect();
-    ends_ms.sort_unstable();
-    let busy =
-        (1..).zip(requests).map(|(begun, trip)| begun - ends_ms.partition_point(|end| *end < trip.t_ms));
-    busy.max().unwrap_or(1)
+    Ok(SearchResult { runs: search.runs, unservable: search.unservable })
 }
 
 impl Search<'_> {
+    fn share_of(&self, ran: &Ran) -> f64 {
+        self.level.share_without(ran.result.outcome(), &self.unservable)
+    }
+
+    /// Leaves out the requests that the largest fleet misses, if they are over half of the misses that the level
+    /// allows. The search would otherwise add cars that cannot help. Returns whether it has left out further requests.
+    fn leave_out_unservable(&mut self, most: u32) -> bool {
+        let is_hindered = |(case, ran): &&(Case, Ran)| {
+            case.fleet == most && self.share_of(ran) < self.level.share.midpoint(1.0)
+        };
+        let missed =
+            self.runs.iter().filter(is_hindered).flat_map(|(_, ran)| self.level.missed(ran.result.outcome()));
+        let all: BTreeSet<u32> = missed.chain(self.unservable.iter().copied()).collect();
+        // An answer for less than half of the trips would be none.
+        let is_growing =
+            all.len() > self.unservable.len() && 2 * all.len() <= self.runner.scenario.requests.len();
+        if is_growing {
+            self.unservable = all;
+        }
+        is_growing
+    }
+
     /// The smallest fleet that suffices, or else `most`.
     fn smallest(&mut self, policy: Policy, guess: u32, most: u32) -> Result<u32, Failure> {
         let mut step = (guess / 16).max(1);
@@ -89,8 +111,7 @@ impl Search<'_> {
     /// The smallest fleet that has not failed, after the largest below it that has, or 0.
     fn bounds(&self, policy: Policy) -> (u32, Option<u32>) {
         let own = self.runs.iter().filter(|(case, _)| case.policy == policy);
-        let misses =
-            own.clone().filter(|(_, ran)| self.level.share_of(ran.result.outcome()) < self.level.share);
+        let misses = own.clone().filter(|(_, ran)| self.share_of(ran) < self.level.share);
         let failed: Vec<u32> = misses.map(|(case, _)| case.fleet).collect();
         let enough = own.map(|(case, _)| case.fleet).filter(|fleet| !failed.contains(fleet)).min();
         (
@@ -139,12 +160,7 @@ impl Search<'_> {
     /// Says what so many of the latest runs have reached.
     fn tell(&self, policy: Policy, runs: usize) {
         let result = |(case, ran): &(Case, Ran)| {
-            format!(
-                "fleet {}, seed {}: {:.1} %",
-                case.fleet,
-                case.seed,
-                self.level.share_of(ran.result.outcome()) * 100.0
-            )
+            format!("fleet {}, seed {}: {:.1} %", case.fleet, case.seed, self.share_of(ran) * 100.0)
         };
         let results: Vec<String> = self.runs[self.runs.len() - runs..].iter().map(result).collect();
         let who = if policy == Policy::PeerToPeer { "Hailmesh" } else { "a dispatcher" };

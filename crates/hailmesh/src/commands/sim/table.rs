@@ -49,6 +49,9 @@ pub(super) struct OwnData {
     pub(super) time_checks: Vec<TimeCheck>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) answer: Option<Answer>,
+    /// How long the minimum fleet took to compute, seconds.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) minimum_fleet_wall_s: Option<f64>,
 }
 
 /// What `--json` prints: the fields of a [`Summary`], and more.
@@ -171,7 +174,9 @@ fn print(report: &Report, details: &RunDetails, out: Output) -> Result<(), Failu
     let groups = report::groups(&summary.runs);
     match &details.own.answer {
         Some(answer) => {
-            out.line(format!("{}\n{}\n", one_line(&answer.headline()), answer.explanation()))?;
+            out.line(one_line(&answer.headline()))?;
+            answer.paragraphs().iter().try_for_each(|paragraph| out.line(one_line(paragraph)))?;
+            out.line("")?;
             if answer.is_searched() {
                 let (heads, rows) = answer.table();
                 let heads: Vec<_> = heads.iter().map(|head| one_line(head)).collect();

@@ -1,7 +1,7 @@
 //! Opens a user's own trips, cars and roads.
 
 use std::fs::{self, File};
-use std::io::{BufRead as _, BufReader, Cursor, Read};
+use std::io::{BufRead as _, BufReader, Read};
 use std::path::Path;
 
 use hailmesh_node::config::expand_home;
@@ -11,17 +11,18 @@ use hailmesh_roads::Speeds;
 use hailmesh_sim::Roads;
 use hailmesh_sim::city::Settings;
 use hailmesh_sim::scenario::{
-    EDGES, NODES, REQUESTS, Reading, RecordedTrips, RoadReading, ScenarioError, TABLE_LIMIT, VEHICLES,
+    EDGES, NODES, REQUESTS, Reading, RecordedTrips, RoadReading, ScenarioError, TABLE_LIMIT, TableFile,
+    VEHICLES,
 };
 use hailmesh_types::GeoPoint;
 use tempfile::TempDir;
 use tokio::runtime::Handle;
 
 use super::scenario::{Wanted, bad};
-use super::workbook;
 use crate::cli::sim_trips::TripArgs;
 use crate::exit::{Exit, Failure};
 use crate::output::{file, one_line};
+use crate::workbook;
 
 fn has_extension(path: &Path, extensions: &[&str]) -> bool {
     path.extension().is_some_and(|own| extensions.iter().any(|one| own.eq_ignore_ascii_case(one)))
@@ -36,23 +37,19 @@ pub(super) fn is_trip_file(name: &str, flags: &TripArgs) -> bool {
             || has_extension(&path, &["csv", "tsv", "txt", "xlsx", "xlsm", "xlsb", "xls", "ods"]))
 }
 
-/// The name of a table in errors, and its text.
-type Table = (String, Box<dyn Read>);
-
-fn open(path: &Path) -> Result<Table, Failure> {
+fn open(path: &Path) -> Result<TableFile<'static>, Failure> {
     file::protect(path);
     let name = one_line(&path.to_string_lossy()).into_owned();
     let refuse = |why: String| Failure::new(Exit::BadConfig, format!("{name}: {why}"));
     let mut reader =
         BufReader::new(open_within(path, TABLE_LIMIT).map_err(|error| refuse(error.to_string()))?);
     if !reader.fill_buf().is_ok_and(workbook::is_workbook) {
-        return Ok((name, Box::new(reader)));
+        return Ok(TableFile::csv(&name, reader));
     }
-    let csv = workbook::to_csv(&name, reader).map_err(refuse)?;
-    Ok((name, Box::new(Cursor::new(csv))))
+    Ok(TableFile::workbook(&name, workbook::sheets(reader).map_err(|error| refuse(error.to_string()))?))
 }
 
-fn open_in(folder: &Path, file: &str) -> Result<Table, Failure> {
+fn open_in(folder: &Path, file: &str) -> Result<TableFile<'static>, Failure> {
     open(&folder.join(file)).map_err(|failure| {
         failure.hint(format!(
             "a scenario folder holds {NODES}, {EDGES}, {REQUESTS} and {VEHICLES}; {MAP_FILE} can replace the first two, and --fleet the last"
@@ -114,8 +111,8 @@ fn town(path: &Path, uniform_speed_kmh: Option<f64>) -> Result<(RoadReading, Opt
         if !path.join(NODES).exists() && path.join(MAP_FILE).exists() {
             return town(&path.join(MAP_FILE), uniform_speed_kmh);
         }
-        let (_, nodes) = open_in(path, NODES)?;
-        let (_, edges) = open_in(path, EDGES)?;
+        let nodes = open_in(path, NODES)?.into_largest();
+        let edges = open_in(path, EDGES)?.into_largest();
         let roads =
             RoadReading::of_tables(&one_line(&path.to_string_lossy()), nodes, edges, uniform_speed_kmh);
         return Ok((roads.map_err(bad)?, None));
@@ -147,10 +144,10 @@ pub(super) fn file(path: &Path, wanted: &Wanted<'_>) -> Result<Reading, Failure>
 
 /// The trips of a table that have a recorded time, on the roads of a map.
 pub(super) fn recorded(path: &Path, map: &Path, flags: &TripArgs) -> Result<RecordedTrips, Failure> {
-    let (file, table) = open(path)?;
+    let tables = open(path)?;
     let (roads, map) = town(map, None)?;
     let geocoder = |address: &str| map.as_ref()?.find(address);
-    RecordedTrips::read(roads, (&file, table), &flags.format(), &geocoder).map_err(explain)
+    RecordedTrips::read(roads, tables, &flags.format(), &geocoder).map_err(explain)
 }
 
 /// A scenario folder. The flags can replace its roads and its cars.
@@ -171,21 +168,21 @@ pub(super) fn folder(path: &Path, wanted: &Wanted<'_>) -> Result<Reading, Failur
 fn read(
     path: &Path,
     map: &Path,
-    (file, trips): Table,
-    cars: Option<Table>,
+    trips: TableFile<'_>,
+    cars: Option<TableFile<'_>>,
     wanted: &Wanted<'_>,
 ) -> Result<Reading, Failure> {
     let whole = fs::canonicalize(path).unwrap_or_else(|_| path.to_owned());
     let name = whole.file_name().unwrap_or(path.as_os_str()).to_string_lossy();
     let (roads, map) = town(map, wanted.uniform_speed_kmh)?;
     let geocoder = |address: &str| map.as_ref()?.find(address);
-    let reading = Reading::of_trips_with(&name, roads, (&file, trips), &wanted.trips.format(), &geocoder)
-        .map_err(explain)?;
+    let reading =
+        Reading::of_trip_file(&name, roads, trips, &wanted.trips.format(), &geocoder).map_err(explain)?;
     let mut reading =
         reading.with_recorded_times(!path.is_dir() && wanted.uniform_speed_kmh.is_none()).map_err(bad)?;
     reading.operations.returns = !path.is_dir();
     match cars {
-        Some((file, cars)) => reading.with_cars(&file, cars).map_err(bad),
+        Some(cars) => reading.with_car_file(cars).map_err(bad),
         None => Ok(reading.with_placed_cars(wanted.fleet.unwrap_or_default())),
     }
 }

@@ -1,0 +1,155 @@
+//! The cars for a user's trips: those of a table, or made-up ones.
+
+use std::collections::BTreeMap;
+use std::io::Read;
+
+use super::left_out::RowFilter;
+use super::operations::Shift;
+use super::period::{DAY_MS, HOUR_MS};
+use super::places::Places;
+use super::reading::Reading;
+use super::sheet::{Row, Sheet};
+use super::tables::{Table, TableFile};
+use super::{ScenarioError, TABLE_LIMIT, VehicleStart, columns, dates};
+use crate::quoted::counted;
+
+/// The seats of a car of which no file says otherwise.
+pub(crate) const DEFAULT_SEATS: u8 = 4;
+/// Large cars are so many times as common as large parties, because they also take other trips.
+const LARGE_CAR_FACTOR: u64 = 3;
+
+impl Reading {
+    /// Adds the cars of a table with the columns `lat` and `lon`, and perhaps `vehicle_id`, `seats`, `shift_start`
+    /// and `shift_end`.
+    ///
+    /// # Errors
+    /// When a column is missing, or most rows are wrong.
+    pub fn with_cars(self, file: &str, reader: impl Read) -> Result<Self, ScenarioError> {
+        self.with_car_file(TableFile::csv(file, reader))
+    }
+
+    /// [`Reading::with_cars`] for a file that may be a workbook.
+    #[doc(hidden)]
+    pub fn with_car_file(mut self, tables: TableFile<'_>) -> Result<Self, ScenarioError> {
+        let mut warnings = Vec::new();
+        tables.read_each(&[], &mut warnings, |label, table| self.add_cars(label, table))?;
+        if self.is_utc && self.operations.shifts.iter().any(Option::is_some) {
+            warnings.push("warning: the trips' times are in UTC, so the shifts are too; --time-zone names the town's zone".to_owned());
+        }
+        self.remarks.extend(warnings);
+        Ok(self)
+    }
+
+    /// Adds the cars of one table, or none after an error.
+    fn add_cars(&mut self, file: &str, table: Table<'_>) -> Result<(), ScenarioError> {
+        let columns = [("lat", &["lat", "latitude"][..]), ("lon", &["lon", "lng", "longitude"])];
+        let optional = [
+            ("vehicle_id", &["vehicle_id"][..]),
+            ("seats", &["seats"]),
+            ("shift_start", &["shift_start"]),
+            ("shift_end", &["shift_end"]),
+        ];
+        let mut sheet = Sheet::of_table(file, table, TABLE_LIMIT, &columns, &optional)?;
+        let notable = sheet.survey(columns::notable);
+        let start_hour = self.start_hour();
+        let mut cars = Vec::new();
+        self.operations.shifts.resize(self.scenario.vehicles.len(), None);
+        let mut places = Places::new(file, &self.scenario.roads);
+        let mut filter = RowFilter::default();
+        while let Some(row) = sheet.next().transpose() {
+            let read = row.and_then(|row| Ok((read_car(&row, &mut places)?, read_shift(&row, start_hour))));
+            cars.extend(filter.sift(read)?);
+        }
+        self.scenario.left_out.extend(filter.finish()?);
+        let mut unread_shift = None;
+        for ((car, id), shift) in cars {
+            self.operations.shifts.push(shift.clone().unwrap_or_default());
+            unread_shift = unread_shift.or(shift.err());
+            self.scenario.vehicles.push(car);
+            self.ids.vehicles.push(id);
+        }
+        self.remarks.extend(places.remarks());
+        self.remarks.extend(
+            unread_shift
+                .map(|error| format!("warning: a car always works if its shift cannot be read: {error}")),
+        );
+        self.remarks.extend(columns::unused_remark(file, &notable, &Vec::from_iter(sheet.columns())));
+        Ok(())
+    }
+
+    /// Adds cars at pickups that are spread over the whole demand. A smaller fleet has the first cars of a larger one.
+    /// The cars have four seats, or more for large parties.
+    #[must_use]
+    pub fn with_placed_cars(mut self, count: u32) -> Self {
+        const GOLDEN_RATIO: f64 = 1.618_033_988_749_895;
+        let requests = &self.scenario.requests;
+        let mut parties: Vec<u8> = requests.iter().map(|request| request.party).collect();
+        parties.sort_unstable_by(|one, other| other.cmp(one));
+        let car = |number: u32| {
+            let request = requests
+                .get(((f64::from(number) * GOLDEN_RATIO).fract() * requests.len() as f64) as usize)?;
+            // Reversed bits spread any first cars evenly over the largest parties.
+            let rank = ((u64::from((number - 1).reverse_bits()) * parties.len() as u64) >> u32::BITS)
+                / LARGE_CAR_FACTOR;
+            let seats = parties[rank as usize].max(DEFAULT_SEATS);
+            Some(VehicleStart { point: request.from, junction: request.from_junction, seats })
+        };
+        self.scenario.vehicles.extend((1..=count).filter_map(car));
+        let more = if parties.first() > Some(&DEFAULT_SEATS) { " or more" } else { "" };
+        self.remarks
+            .push(format!("the cars have {DEFAULT_SEATS} seats{more}, and start at pickups of the trips"));
+        self
+    }
+
+    /// Which hours the cars work, and how many trips lie outside all shifts.
+    pub(crate) fn working_hours_in_words(&self) -> String {
+        let shifts = &self.operations.shifts;
+        if shifts.iter().all(Option::is_none) {
+            return "All cars work 24 hours a day.".to_owned();
+        }
+        let time = |ms: i64| {
+            let minutes = (ms + (self.start_hour() * HOUR_MS).cast_signed()).rem_euclid(DAY_MS) / 60_000;
+            format!("{:02}:{:02}", minutes / 60, minutes % 60)
+        };
+        let span = |shift: Shift| {
+            format!("from {} to {}", time(shift.start_ms), time(shift.start_ms + shift.length_ms))
+        };
+        let mut counts = BTreeMap::new();
+        for shift in shifts {
+            *counts.entry(shift.map_or_else(|| "all day".to_owned(), span)).or_insert(0) += 1;
+        }
+        let parts: Vec<String> =
+            counts.iter().map(|(hours, count)| format!("{} {hours}", counted(*count, "car"))).collect();
+        let is_covered = |at_ms| (0..).take(shifts.len()).any(|car| self.operations.works(car, at_ms));
+        let text = format!("Shifts{}: {}.", if self.is_utc { " in UTC" } else { "" }, parts.join(", "));
+        match self.scenario.requests.iter().filter(|trip| !is_covered(trip.t_ms)).count() {
+            0 => text,
+            count => format!("{text} No car works at the time of {}.", counted(count as u64, "trip")),
+        }
+    }
+}
+
+fn read_car(row: &Row<'_>, places: &mut Places<'_>) -> Result<(VehicleStart, String), ScenarioError> {
+    let point = row.point("lat", "lon")?;
+    let seats = if row.has("seats") { row.people("seats")? } else { DEFAULT_SEATS };
+    let [junction] = places.junctions(row, [point])?;
+    Ok((VehicleStart { point, junction, seats }, row.text("vehicle_id").to_owned()))
+}
+
+/// The shift of a car in a run that starts at this hour of the day; none if the car always works.
+fn read_shift(row: &Row<'_>, start_hour: u64) -> Result<Option<Shift>, ScenarioError> {
+    if row.text("shift_start").is_empty() && row.text("shift_end").is_empty() {
+        return Ok(None);
+    }
+    let read_ms = |column: &str| {
+        let hours = || row.whole(column, 0, 24).ok().map(|hours| hours as f64 * 3_600.0);
+        let seconds = dates::seconds_of_day(row.text(column)).or_else(hours);
+        seconds
+            .map(|seconds| seconds as i64 * 1_000)
+            .ok_or_else(|| row.refuse(column, "a time of day such as 06:00"))
+    };
+    let start_ms = read_ms("shift_start")?;
+    let length_ms = (read_ms("shift_end")? - start_ms).rem_euclid(DAY_MS);
+    Ok((length_ms > 0)
+        .then_some(Shift { start_ms: start_ms - (start_hour * HOUR_MS).cast_signed(), length_ms }))
+}

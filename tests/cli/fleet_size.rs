@@ -1,5 +1,9 @@
 //! How many cars a firm needs, from its own files. Those in `own_firm` are made up.
 
+mod drawn_firms;
+mod operations;
+mod workbooks;
+
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
@@ -54,6 +58,11 @@ impl Firm {
         self.run(&format!("{args} --map town.osm --fleet 3 --policy batched:5"))
     }
 
+    /// The part of the last report that shows without a click.
+    fn first_screen(&self) -> String {
+        self.read("report/report.html").split("<details>").next().unwrap().replace("&quot;", "\"")
+    }
+
     /// Writes `made.csv`, with a trip across the town for each row.
     fn make(&self, header: &str, rows: &[&str]) {
         let rows: String = rows.iter().map(|row| format!("{row},21.01,31.0,21.0,31.02\n")).collect();
@@ -70,6 +79,12 @@ impl Outcome {
 
     fn numbers(&self, name: &str) -> Vec<f64> {
         self.column(name).iter().map(|cell| cell.parse().expect(&self.rides)).collect()
+    }
+
+    /// The fleet that was found for each policy.
+    fn cars(&self) -> Vec<u64> {
+        let policies = self.json["answer"]["policies"].as_array().unwrap();
+        policies.iter().map(|policy| policy["cars"].as_u64().expect(&self.said)).collect()
     }
 
     fn of_runs(&self, figure: &str) -> Vec<f64> {
@@ -272,14 +287,12 @@ fn the_search_finds_the_smallest_fleet_that_meets_the_level_with_every_seed() {
     let opening = "3 cars pick up 95 of 100 customers within 15 minutes. A central dispatcher needs 3.";
     assert!(text.starts_with(opening) && text.contains("3 runs with different seeds"), "{text}");
     assert!(said.contains("searching"), "{said}");
-    let page = firm.read("report/report.html");
-    let (first_screen, _) = page.split_once("<details>").unwrap();
+    let first_screen = firm.first_screen();
     assert!(first_screen.contains(opening) && !first_screen.contains("p2p"));
     assert_eq!(first_screen.matches("<svg").count(), 2);
 
-    firm.make("time,pax", &["08:00,6", "09:00,1"]);
-    let (text, _) = firm.command(0, "sim run made.csv --map town.osm");
-    assert!(text.starts_with("No fleet picks up") && text.contains("than a car has seats"), "{text}");
+    let (text, _) = firm.command(0, "sim run trips.csv --map town.osm --fare-limit 0.5x --policy batched:5");
+    assert!(text.starts_with("No fleet picks up") && text.contains("more than customers accept"), "{text}");
     assert!(firm.command(2, "sim run trips.csv --service 95").1.contains("95%,15m"));
 }
 

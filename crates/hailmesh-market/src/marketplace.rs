@@ -576,7 +576,10 @@ impl Marketplace {
         let shared = &mut self.shared;
         match (&mut self.side, about) {
             // ACCEPT and CONFIRM are only answered by what follows them.
-            (_, About::Row(_, Kind::Accept | Kind::Confirm) | About::Status(_) | About::Once) => {}
+            (
+                _,
+                About::Row(_, Kind::Accept | Kind::Confirm) | About::Status(_) | About::Invite | About::Once,
+            ) => {}
             (_, About::Row(id, Kind::Note)) => shared.on_note_answered(&id, true),
             (_, About::Row(id, _)) => {
                 let about_it = |one: &&Agreement| !from.attachments.is_empty() && one.knows(&id);

@@ -18,13 +18,13 @@ use crate::matching::{
 use crate::shared::Shared;
 use crate::timers::Timer;
 
-/// Most open INVITEs (P5.11).
+/// Maximum number of open INVITEs (P5.11).
 const INVITES_MAX: usize = 3;
 /// How long an INVITE is valid (P12).
 const INVITE_TTL: Duration = Duration::from_secs(5);
 /// INVITEs of one slot that are remembered, the latest: a rider is invited once for it.
 const INVITED_MAX: usize = 256;
-/// Most waiting riders that a driver compares.
+/// Maximum number of waiting riders that a driver compares.
 const VIEW_MAX: usize = 64;
 /// Without an event, the driver looks at the market again after this many decision periods.
 const IDLE_DECISION_PERIODS: u32 = 50;
@@ -50,7 +50,8 @@ impl Driver {
         let now = shared.now;
         // A crowd that leaves a car unasked is on a congested line, where each INVITE needs a new connection.
         let is_crowd = shared.book.live_count(Role::Rider, now) >= CONTESTED_RIDERS_MIN;
-        let limit = shared.config.limits.invites_open.min(if is_crowd { 1 } else { INVITES_MAX });
+        let room = if is_crowd { usize::from(shared.may_invite_crowd()) } else { INVITES_MAX };
+        let limit = shared.config.limits.invites_open.min(room);
         let period = DECISION_PERIOD;
         let later = now + period.saturating_mul(IDLE_DECISION_PERIODS);
         if !self.online || !self.is_free() || self.away || shared.halted.is_some() {
@@ -202,7 +203,7 @@ impl Driver {
         let frame = Frame::statement(invite.bytes()).with(Attachment::DriverOffer(own.bytes().to_vec()));
         // Anybody can publish a rider offer, so it names no address. The node is connected, or has met the
         // rider's before, or both are at one relay. Otherwise the rider asks, as it does without an INVITE.
-        shared.send(&mut Responder::none(), terms.peer, Vec::new(), frame, About::Once);
+        shared.send(&mut Responder::none(), terms.peer, Vec::new(), frame, About::Invite);
     }
 
     /// The published offer, or the next one (P5.11): the invited rider need not have heard it.

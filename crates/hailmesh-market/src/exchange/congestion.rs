@@ -32,6 +32,8 @@ const BACKOFF_MAX: Duration = Duration::from_secs(8);
 const SLOWDOWN_TTL: Duration = Duration::from_secs(60);
 /// After this time, a slower path counts as the usual one.
 const BASE_ROUND_TRIP_TTL: Duration = Duration::from_secs(180);
+/// Many cars invite one crowd, so each pauses for this multiple of the time that its INVITE took.
+const INVITE_BACKOFF_FACTOR: u32 = 8;
 
 impl Shared {
     /// How many further questions the node may send now.
@@ -113,6 +115,21 @@ impl Shared {
             _ if is_late => {}
             _ => self.grow_window(),
         }
+    }
+
+    /// An exchange has its answer, or has failed.
+    pub(super) fn measure_invite(&mut self, id: OutboundId) {
+        if let Some(Open { about: About::Invite, sent_at, .. }) = self.exchanges.open.get(&id) {
+            let backoff = Duration::between(*sent_at, self.now).saturating_mul(INVITE_BACKOFF_FACTOR);
+            self.exchanges.window.invites_resume_at = Some(self.now + backoff.min(SLOWDOWN_TTL));
+        }
+    }
+
+    /// P5.11: whether the last INVITE and its backoff are over.
+    pub(crate) fn may_invite_crowd(&self) -> bool {
+        let is_backing_off = |at: Timestamp| (at - SLOWDOWN_TTL..at).contains(&self.now);
+        !self.exchanges.window.invites_resume_at.is_some_and(is_backing_off)
+            && !self.exchanges.open.values().any(|open| matches!(open.about, About::Invite))
     }
 
     /// No message has come for so long since a check.

@@ -110,6 +110,7 @@ impl Shared {
 
     /// An exchange that this node began is over. Returns its purpose.
     pub(crate) fn answered(&mut self, id: OutboundId) -> Option<(PeerKey, About)> {
+        self.measure_invite(id);
         self.exchanges.open.remove(&id).map(|open| (open.peer, open.about))
     }
 

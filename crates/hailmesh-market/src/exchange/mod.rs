@@ -44,6 +44,8 @@ pub(crate) enum About {
     LinkCheck,
     /// An empty frame, which opens a connection to a car ahead of a REQUEST, or keeps it open.
     Keepalive,
+    /// An INVITE, whose time paces the next ones.
+    Invite,
     /// Anything whose answer changes nothing by itself.
     Once,
 }

@@ -14,6 +14,8 @@ pub(super) struct Window {
     pub(super) measured_at: Option<Timestamp>,
     /// The number of the first exchange after that measurement. Of checks that are sent together, one counts.
     pub(super) unmeasured_from: u64,
+    /// The end of a driver's backoff after its last INVITE.
+    pub(super) invites_resume_at: Option<Timestamp>,
 }
 
 #[derive(Clone, Copy)]

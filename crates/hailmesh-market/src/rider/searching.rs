@@ -101,6 +101,13 @@ impl Search {
         self.asks.values().map(|asked| asked.answer_time).fold(least, Duration::max)
     }
 
+    /// P12.4: whether the window has room for another REQUEST. A WAIT ends an exchange, but the driver's answer still
+    /// has to cross a congested link.
+    fn fits_window(&self, shared: &Shared) -> bool {
+        let deferred = self.asks.values().filter(|asked| asked.human && asked.waits);
+        shared.window_room() > if shared.is_congested() { deferred.count() } else { 0 }
+    }
+
     /// The car to ask next. Until drivers have been silent, that is the best one, once the probes have their answers.
     fn pick<'s>(
         &self,
@@ -299,7 +306,7 @@ impl Rider {
         if let Some(due) = step_over.filter(|due| *due > now) {
             return shared.timers.set(Timer::Hedge.of(ride), due);
         }
-        if shared.window_room() == 0 {
+        if !search.fits_window(shared) {
             return shared
                 .timers
                 .set(Timer::Hedge.of(ride), now + DECISION_PERIOD.max(shared.round_trips(1).half()));

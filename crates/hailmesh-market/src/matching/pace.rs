@@ -13,8 +13,10 @@ const FACTOR_RANGE: (f64, f64) = (0.2, 2.0);
 const PLAIN_DRIVE_FACTORS: RangeInclusive<f64> = 0.125..=4.0;
 /// Shorter rides are mostly boarding.
 const RIDE_TIME_MIN: Duration = Duration::from_secs(120);
-/// The map counts as much as so many seconds of riding.
-const PRIOR_S: f64 = 300.0;
+/// The map counts as much as the shortest ride, because towns differ more than the rides of one town do.
+const MAP_WEIGHT_S: f64 = RIDE_TIME_MIN.as_millis() as f64 / 1_000.0;
+/// Another driver's pace counts as much as so many seconds of riding.
+const DRIVER_WEIGHT_S: f64 = 300.0;
 /// How much a ride counts for the hours beside its own, and for all others.
 const ADJACENT_HOUR_WEIGHT: f64 = 0.5;
 const OTHER_HOUR_WEIGHT: f64 = 0.1;
@@ -23,7 +25,7 @@ const DECAY_FACTOR: f64 = 0.95;
 /// A pace is told as the time that so many seconds of the map take, in steps that many drivers share.
 const TOLD_MAP_S: f64 = 60.0;
 const TOLD_STEP_S: f64 = 2.0;
-/// Most drivers whose pace is remembered, the latest.
+/// Maximum number of drivers whose pace is remembered, the latest.
 const DRIVERS_MAX: usize = 15;
 
 /// For each hour of the day in UTC, weighted sums of the seconds that rides were expected to take, and took.
@@ -96,7 +98,8 @@ impl Pace {
         let (expected_s, took_s) = self.0.as_ref().map_or((0.0, 0.0), |sums| sums[hour(at)]);
         let prior =
             town.median.map_or(1.0, |pace| bounded(f64::from(pace.as_millis()) / 1_000.0 / TOLD_MAP_S));
-        let prior_s = PRIOR_S * f64::from(u8::try_from(town.told.len().max(1)).unwrap_or(u8::MAX));
+        let driver_count = f64::from(u8::try_from(town.told.len()).unwrap_or(u8::MAX));
+        let prior_s = if town.is_known() { DRIVER_WEIGHT_S * driver_count } else { MAP_WEIGHT_S };
         // In a geometric mean, a fast town is learned as soon as a slow one.
         let own = if expected_s > 0.0 { took_s / expected_s } else { prior };
         scaled(time, bounded(prior * (own / prior).powf(expected_s / (expected_s + prior_s))))

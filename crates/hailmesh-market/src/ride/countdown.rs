@@ -62,7 +62,9 @@ impl Shared {
 
     /// The longest drive that may be expected from the car's next position. A jump, as after a stale fix, has no limit.
     pub(super) fn next_drive_max(&self, one: &Agreement, next: Seen) -> Option<Duration> {
-        let last = self.last_fix(one).filter(|last| one.is_car_coming() && next.is_reachable_from(last))?;
+        // The car has promised its time from its last position, however long it had stood there.
+        let last = self.last_fix(one).map(|last| Seen { at: last.at.max(one.bound.at), ..last });
+        let last = last.filter(|last| one.is_car_coming() && next.is_reachable_from(last))?;
         let drive = self.unless_guessed(|| self.drive_from_fix(one)).unwrap_or(one.drive_max)?;
         Some(drive.saturating_add(Duration::between(last.at, next.at)))
     }

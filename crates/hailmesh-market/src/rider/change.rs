@@ -38,7 +38,7 @@ const DRIVE_MAX: Duration = Duration::from_secs(600);
 const NEAR_TOPICS_DRIVE_MAX: Duration = Duration::from_secs(180);
 /// What the first change has to save; each later one as much more.
 const GAIN_MIN: Duration = Duration::from_secs(30);
-/// Most open REQUESTs for a nearer car. All but one wait behind those of other riders.
+/// Maximum number of open REQUESTs for a nearer car. All but one wait behind those of other riders.
 const ASKS_MAX: usize = 4;
 /// How often the search for a nearer car looks for room in the window (P12.4).
 const WINDOW_RETRY_INTERVAL: Duration = Duration::from_secs(1);
@@ -61,6 +61,17 @@ impl ReplaceableCar {
     fn is_beaten_by(&self, drive: Duration) -> bool {
         drive <= self.within.min(DRIVE_MAX)
     }
+}
+
+/// What is left of the agreed car's drive at the rider's pace. Until the car shows a position, its time has its own pace.
+fn drive_left(shared: &Shared, agreed: &Agreement) -> Option<Duration> {
+    let left = shared.eta_left(shared.now, agreed)?;
+    let is_by_position = agreed.seen.is_some_and(|seen| Some(seen.at) > agreed.en_route_at);
+    Some(if is_by_position {
+        left
+    } else {
+        ToldDrive::new(left, &agreed.accept.body().ext).at_own_pace(shared)
+    })
 }
 
 impl Search {
@@ -103,7 +114,7 @@ impl Rider {
         if fallback.is_some() {
             return Some(ReplaceableCar { slot: one.slot(), within: shared.config.pickup_max, fallback });
         }
-        let left = shared.eta_left(shared.now, one).filter(|_| is_free && search.changes < CHANGES_MAX)?;
+        let left = drive_left(shared, one).filter(|_| is_free && search.changes < CHANGES_MAX)?;
         let within = left.saturating_sub(GAIN_MIN.saturating_mul(search.changes + 1));
         (within > Duration::ZERO).then(|| ReplaceableCar { slot: one.slot(), within, fallback })
     }
@@ -227,8 +238,8 @@ impl Rider {
         agreed.is_some_and(|one| {
             // The car's cell can be false. Times are rounded up on the wire, so the least possible time counts.
             let eta = accept.body().eta.saturating_sub(ETA_STEP);
-            accept.body().fare <= one.bound.fare
-                && shared.eta_left(shared.now, one).is_some_and(|left| eta < left)
+            let eta = ToldDrive::new(eta, &accept.body().ext).at_own_pace(shared);
+            accept.body().fare <= one.bound.fare && drive_left(shared, one).is_some_and(|left| eta < left)
         })
     }
 

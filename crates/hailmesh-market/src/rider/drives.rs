@@ -14,10 +14,10 @@ use crate::matching::estimate::BESIDE_DRIVE_MAX;
 use crate::matching::{Spot, StraightLine, TimeExtension, busy_time, free_at, tells_drive};
 use crate::shared::Shared;
 
-/// Most probes without an answer, and most cars that are probed for one pickup.
+/// Maximum number of probes without an answer, and of cars that are probed for one pickup.
 pub(super) const OPEN_PROBES_MAX: usize = 16;
 const PROBES_MAX: usize = 48;
-/// Most cars whose drive is remembered.
+/// Maximum number of cars whose drive is remembered.
 const TOLD_MAX: usize = 256;
 /// The least time that a rider waits for the answers to its first probes. Later answers count when they come.
 const PROBE_TIMEOUT: Duration = Duration::from_millis(1_250);
@@ -33,7 +33,7 @@ const DOUBTED_FLOOR_FACTOR: u32 = 3;
 const NEARER_MARGINS_MAX: f64 = 5.0;
 /// Distance from a cell to the pickup within which a car may stand at the pickup, whatever the roads, metres.
 const ADJACENT_M: f64 = 75.0;
-/// Most cells for which the shortest drive is kept.
+/// Maximum number of cells for which the shortest drive is kept.
 const FLOORS_MAX: usize = 1_024;
 
 /// What a rider knows of the drives to one pickup.
@@ -75,7 +75,7 @@ impl ToldDrive {
     }
 
     /// The drive at the rider's pace. Otherwise a car that has not learned the town's pace would seem farther than all others.
-    fn at_own_pace(self, shared: &Shared) -> Duration {
+    pub(super) fn at_own_pace(self, shared: &Shared) -> Duration {
         let Some((own, told)) = shared.applied_pace().zip(self.pace) else { return self.time };
         let [time, own, told] = [self.time, own, told].map(|time| u64::from(time.as_millis()));
         Duration::from_millis((time * own / told).try_into().unwrap_or(u32::MAX))

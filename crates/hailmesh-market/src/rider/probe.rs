@@ -4,7 +4,7 @@
 //! rings, the rider sends a *probe* to each car that may be the best: a REQUEST with a pickup limit of zero. The
 //! driver's node refuses it, and names its drive.
 
-use hailmesh_types::{Duration, Resolution, Timestamp};
+use hailmesh_types::{Duration, PublicKey, Resolution, StatementId, Timestamp};
 use hailmesh_wire::{Accept, Reject, RejectReason, Verified};
 
 use super::choice::{Ranked, Survey, rank};
@@ -49,6 +49,13 @@ impl Survey {
 }
 
 impl Search {
+    /// The open REQUEST to a driver that has to refuse it with this drive.
+    fn request_limited_below(&self, driver: &PublicKey, drive: Duration) -> Option<StatementId> {
+        let asked = self.asks.values().find(|asked| asked.offer.key() == driver && !asked.waits)?;
+        let limit = TimeExtension::PickupLimit.read(&asked.request.body().ext)?;
+        (limit.saturating_add(TOLD_DRIVE_STEP) <= drive).then(|| asked.request.id())
+    }
+
     /// The cars whose answers may change which one is the best, the likeliest first. None if the user has chosen a car.
     fn contenders<'s>(&self, shared: &Shared, survey: &'s Survey) -> Vec<&'s Ranked> {
         let Some(best) = survey.ranked.first().filter(|best| !best.is_first) else { return Vec::new() };
@@ -170,8 +177,8 @@ impl Rider {
     /// first to name its car's drive.
     pub(super) fn note_drive(&mut self, shared: &mut Shared, reject: &Verified<Reject>) -> bool {
         let (body, driver) = (reject.body(), *reject.signer());
-        let drive = TimeExtension::Drive.read(&body.ext).filter(|_| body.reason == RejectReason::TooFar);
-        let drive = drive.map(|time| ToldDrive::new(time, &body.ext));
+        let time = TimeExtension::Drive.read(&body.ext).filter(|_| body.reason == RejectReason::TooFar);
+        let drive = time.map(|time| ToldDrive::new(time, &body.ext));
         if self
             .experience
             .quoted
@@ -191,7 +198,11 @@ impl Rider {
             None => search.drives.note_answer(&driver, body.about, drive),
         };
         if is_taken {
-            search.take_ask(shared, &body.to, &body.about, &driver);
+            // A probe's answer also answers a REQUEST with a lower limit, whose refusal would bring a backoff.
+            let outdated = time.and_then(|time| search.request_limited_below(&driver, time));
+            for request in outdated.into_iter().chain([body.about]) {
+                search.take_ask(shared, &body.to, &request, &driver);
+            }
             shared.timers.set_by(Timer::Decide.of(search.ride), shared.now + ANSWER_BATCH_TIME);
         }
         is_taken

@@ -6,7 +6,7 @@ use std::fmt::Write as _;
 
 use hailmesh_wire::{AnyStatement, Frame, FrameContent, Kind, Outcome, RejectReason};
 
-/// Most steps in a story, the latest.
+/// Maximum number of steps in a story, the latest.
 const STEPS_MAX: usize = 30;
 
 /// A frame of a search.

@@ -26,6 +26,8 @@ use super::{VIOLATIONS_MAX, Violation};
 use crate::roads::{Junction, Roads};
 use crate::traffic::LOG_DEVIATIONS;
 
+/// The time between two looks at a town, milliseconds.
+pub(crate) const LOOK_INTERVAL_MS: u64 = 5_000;
 /// How long two reachable nodes may take to find each other, milliseconds.
 pub(crate) const GRACE_MS: u64 = 30_000;
 /// How long a car may stay free while riders want it, milliseconds.
@@ -103,7 +105,7 @@ type OrderKey = (u32, u64, Junction);
 pub(crate) struct Service {
     pub(crate) violations: Vec<Violation>,
     pub(crate) dealings: Dealings,
-    /// Since when each free car has been free.
+    /// Since when each free car has been free, to the next look.
     free_ms: BTreeMap<u32, u64>,
     /// When each car with a passenger has offered to be free.
     drop_off_ms: BTreeMap<u32, u64>,
@@ -284,7 +286,8 @@ impl Case<'_> {
                 host,
             ))) && !dealings.has_declined(rider, host, self.order.placed_ms)
                 && !(car.terms.accept_mode == AcceptMode::Ask
-                    && dealings.shown_ms(rider, host) >= free_ms.max(self.order.placed_ms))
+                    && dealings.shown_ms(rider, host)
+                        >= free_ms.saturating_sub(LOOK_INTERVAL_MS).max(self.order.placed_ms))
                 && self.is_in_time(car)
                 && self.fits(car);
             is_able.then_some((host, car))

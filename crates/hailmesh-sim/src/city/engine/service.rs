@@ -8,13 +8,11 @@ use hailmesh_wire::{DriverTerms, Frame, FrameContent, Kind, RejectReason, RideSt
 
 use super::Engine;
 use super::frames::Exchange;
-use crate::checker::{Car, Fate, Finishing, GRACE_MS, Message, Order, Service, Step, Town};
+use crate::checker::{Car, Fate, Finishing, GRACE_MS, LOOK_INTERVAL_MS, Message, Order, Service, Step, Town};
 use crate::city::host::{Host, Person};
 use crate::city::rider::Phase;
 use crate::city::shard::Shard;
 
-/// The time between two looks, milliseconds.
-const LOOK_INTERVAL_MS: u64 = 5_000;
 /// The latest answer in an exchange, as from a phone that was frozen, milliseconds.
 const ANSWER_DELAY_MAX_MS: u64 = 600_000;
 

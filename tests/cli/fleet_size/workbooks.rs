@@ -100,3 +100,12 @@ fn a_far_cell_costs_nothing_and_a_huge_row_is_refused() {
     firm.make_open_document(&[("table:name='Trips'", &huge)]);
     assert!(firm.command(7, "sim run made.ods --map town.osm").1.contains("the limit of 896 MiB"));
 }
+
+#[test]
+fn dates_that_have_lost_their_format_are_read_beside_the_others() {
+    let firm = Firm::new();
+    for middle in ["2026-03-18 12:00", "46099.5"] {
+        firm.make("pickup_time", &["2026-03-18 06:00", middle, "46099.75"]);
+        assert_eq!(firm.dispatch("made.csv").numbers("requested_s"), [0.0, 21_600.0, 43_200.0]);
+    }
+}

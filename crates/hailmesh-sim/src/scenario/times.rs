@@ -171,9 +171,14 @@ impl Clock {
     /// None for a time of another kind than most.
     pub(super) fn instant(&self, time: RowTime) -> Option<Instant> {
         let without_offset = |ms| Some(Instant { ms, offset_ms: 0 });
+        // A spreadsheet's count of days is a local time whose cell has lost its format.
+        let is_local = match time {
+            RowTime::Number(days) => SERIAL_DAYS.contains(&days) && days.fract() != 0.0,
+            RowTime::Date(written) => written.offset.is_none(),
+        };
         match time {
-            _ if time.form() != self.form => None,
-            RowTime::Number(days) if self.is_serial => {
+            _ if time.form() != self.form && !(is_local && self.is_local()) => None,
+            RowTime::Number(days) if self.is_local() => {
                 without_offset(((days - SERIAL_DAY_OF_1970) * 86_400.0).round() as i64 * 1_000)
             }
             RowTime::Number(seconds) => without_offset((seconds * 1_000.0).round() as i64),

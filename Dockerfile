@@ -11,6 +11,8 @@ FROM debian:trixie-slim AS base
 COPY --from=buildpack-deps:trixie-curl /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/ca-certificates.crt
 RUN install -d -m 0700 -o 10001 -g 10001 /data /tokens
 COPY deploy/entrypoint.sh deploy/forward.pl /usr/local/bin/
+# COPY keeps the modes of the clone, which a strict umask closes to other users.
+RUN chmod 0755 /usr/local/bin/entrypoint.sh /usr/local/bin/forward.pl
 USER 10001:10001
 ENV HAILMESH_HOME=/data
 VOLUME /data
@@ -33,7 +35,7 @@ RUN newest=$(ls -d /opt/hailmesh_*_"$(dpkg --print-architecture)" | sort -V | ta
 USER 10001:10001
 
 FROM rust:1.95-trixie AS build
-RUN apt-get update -q && apt-get install -q -y --no-install-recommends npm
+RUN apt-get update -q && apt-get install -q -y --no-install-recommends brotli npm
 WORKDIR /src
 COPY Cargo.toml Cargo.lock ./
 COPY crates crates
@@ -41,10 +43,12 @@ COPY migrations migrations
 COPY tests tests
 COPY deploy deploy
 RUN rustup target add wasm32-unknown-unknown
+# Compose builds its trial city with the profile `quick`.
+ARG PROFILE=release
 RUN --mount=type=cache,target=/usr/local/cargo/registry \
     --mount=type=cache,target=/src/target \
-    cargo build --locked --release -p hailmesh --features postgres \
-    && install -m 0755 target/release/hailmesh /usr/local/bin/hailmesh \
+    cargo build --locked --profile "$PROFILE" -p hailmesh --features postgres \
+    && install -m 0755 "target/$PROFILE/hailmesh" /usr/local/bin/hailmesh \
     && deploy/bundle /usr/local/share/hailmesh/bundle
 
 FROM base AS compiled

@@ -52,7 +52,7 @@ x-bootstrap: &bootstrap
 services:
   relay:
     <<: *node
-    build: { context: ., target: "${CITY_BUILD:-compiled}" }
+    build: { context: ., target: "${CITY_BUILD:-compiled}", args: { PROFILE: quick } }
     command: [relay]
     environment:
       <<: *network
@@ -66,6 +66,9 @@ services:
   site:
     <<: *peer
     profiles: [phones]
+    # Real users get a release build.
+    image: ${CITY_IMAGE:-hailmesh:release}
+    build: { context: ., target: "${CITY_BUILD:-compiled}" }
     command: [relay]
     environment:
       <<: *bootstrap

@@ -381,6 +381,15 @@ pub fn create_private_dir(dir: &Path) -> io::Result<()> {
     let created = fs::create_dir(dir);
     match created {
         Err(error) if error.kind() == io::ErrorKind::AlreadyExists && dir.is_dir() => Ok(()),
+        Err(error) => Err(error),
+        Ok(()) => sync_parent(dir),
+    }
+}
+
+/// Makes the entry of a new folder durable. A parent that is writable but not readable cannot be opened for that.
+fn sync_parent(dir: &Path) -> io::Result<()> {
+    match sync_dir(&dir.join("..")) {
+        Err(error) if error.kind() == io::ErrorKind::PermissionDenied => Ok(()),
         other => other,
     }
 }

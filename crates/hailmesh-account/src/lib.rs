@@ -1,6 +1,5 @@
-//! What a node keeps and does for its user beside the market: stored documents, the membership of a co-op,
-//! the map, orders, and the background tasks that give all this to the node. It runs natively and in a browser, with
-//! or without the API.
+//! A user's state outside the marketplace: stored documents, co-op membership, the map and durable orders, with the
+//! background tasks that keep the node in sync with them. It runs natively and in a browser, with or without the API.
 //!
 //! A program reads an [`AccountSetup`], which completes its settings, starts the node with them, and calls
 //! [`Account::start`].

@@ -15,7 +15,7 @@ use crate::auth::{Scope, Token, Tokens};
 use crate::map_import::MapImporter;
 use crate::schemas::{CheckJson, Code, Point, Problem};
 
-/// Most event streams at the same time.
+/// Maximum number of event streams at the same time.
 pub(crate) const STREAMS_MAX: usize = 64;
 
 /// Distance within which the offers of others confirm a position, metres.

@@ -1,10 +1,10 @@
-//! The local HTTP API of a node, and its tokens.
+//! The local HTTP API of a node, built on axum.
 //!
 //! One server belongs to one [`NodeHandle`](hailmesh_node::NodeHandle) and its user's account
 //! (`hailmesh-account`), and calls only their methods. [`serve`] listens on a socket; [`Embedded`] gives the
 //! same resources without one, on any platform.
 //!
-//! # Who may call
+//! # Authentication
 //!
 //! The server speaks plain HTTP on loopback only; phones come over TLS ([`PublicAddress`]). A loopback port is
 //! still reachable by every program and every web page of the machine, so that each request
@@ -17,11 +17,11 @@
 //! 3. the scope of that token: `read`, `ride`, `drive`, or `admin` for all of them;
 //! 4. 64 KiB of JSON at most, and a deadline.
 //!
-//! The answer to a refused request is an RFC 9457 problem document. Its `code` is stable
-//! ([`Code`]) and meant for programs, its `detail` for people. Where a person can meet it, its
-//! `message` has a finer code with arguments, as notices, reasons and objections do.
+//! An error response is an RFC 9457 problem document. Its `code` is stable ([`Code`]) and meant for programs, its
+//! `detail` for people. Where a person can meet it, its `message` has a finer code with arguments, as notices, reasons
+//! and objections do.
 //!
-//! # What it says
+//! # Conventions
 //!
 //! Times are RFC 3339 UTC, durations end in `_ms`, distances in `_m`, and money is
 //! `{amount, currency}` in minor units. The types of [`schemas`] are the contract; the

@@ -5,7 +5,7 @@ use futures::future::BoxFuture;
 
 use crate::schemas::{Code, Problem};
 
-/// Most bytes of an extract that a node reads itself, beside its other work.
+/// Maximum size in bytes of an extract that a node reads itself, beside its other work.
 pub(crate) const EXTRACT_BYTES_MAX: u64 = 256 << 20;
 
 /// Writes a map where the account finds it.

@@ -1,5 +1,5 @@
-//! What a co-operative signs, and what it exchanges with its nodes (P28). There is no clock here, no
-//! randomness and no I/O.
+//! The signed documents of a co-operative, and the messages between its office and its nodes (P28). The crate is
+//! sans-I/O, and uses no clock or randomness.
 //!
 //! * A root key signs the [`Profile`], and a [`Link`] names that key.
 //! * A driver sends a [`Question`] with its [`Application`], and gets its [`MemberStatus`].

@@ -1,9 +1,8 @@
-//! What strangers, users and machines can feed to Hailmesh, as functions from bytes to
-//! checks.
+//! Fuzz targets for the untrusted input of Hailmesh.
 //!
-//! A [`Target`] takes any bytes and says what did not hold; a panic counts as well. Nothing
-//! here knows an engine: the tests of this crate replay the committed corpus and try a
-//! bounded number of changed inputs, and `fuzz/` hands the same functions to libFuzzer.
+//! A [`Target`] takes arbitrary bytes and reports violated invariants; a panic is a failure too. The targets are
+//! independent of the fuzzing engine: the tests of this crate replay the committed corpus and try a bounded number of
+//! mutated inputs, and `fuzz/` hands the same functions to libFuzzer.
 //!
 //! Targets read their bytes with [`Input`], so that every input means something: which
 //! golden vector to begin with and how to change it, which message to deliver next, when to
@@ -67,7 +66,7 @@ pub struct Target {
     pub seeds: fn() -> Vec<(String, Vec<u8>)>,
     /// Longest input that makes sense, bytes.
     pub len_max: usize,
-    /// Most memory that the checks of one input may hold at a time, bytes, what the checks
+    /// Maximum memory that the checks of one input may hold at a time, bytes, what the checks
     /// themselves need included.
     pub memory_max: u64,
     /// Longest that an input may take in any build, of machines that are busy.

@@ -1,6 +1,7 @@
-//! The marketplace as pure state machines.
+//! The marketplace as deterministic, sans-I/O state machines: the offer book (an rstar R-tree), matching, the handshake
+//! and rides.
 //!
-//! # The one thing to get right
+//! # Persist before send
 //!
 //! [`Marketplace`] neither reads a clock nor performs I/O. It is told what happened
 //! with [`Marketplace::handle_input`] or [`Marketplace::execute`], and asked what to do

@@ -1,4 +1,4 @@
-//! The network of a Hailmesh node.
+//! The libp2p network layer of a Hailmesh node.
 //!
 //! A [`Service`] runs one libp2p swarm on a task of its own. It does three
 //! things, and does not interpret the messages:
@@ -11,11 +11,11 @@
 //!   and neither changes an agreement: only the signed statements in the frames do.
 //!   The service lets no REQUEST or INVITE pass to or from an incompatible release (P25.3).
 //! * **Peers** (P15): the service dials bootstrap addresses, stored peers and peers of the
-//!   local network again, with growing pauses, as long as it needs them. If it cannot be dialled
+//!   local network again, with exponential backoff, as long as it needs them. If it cannot be dialled
 //!   itself, others reach it through relays, and the two go on directly where their routers let them.
 //!   A browser dials the WebSocket of a relay, and reaches all others through it.
 //!
-//! # How to drive it
+//! # Usage and backpressure
 //!
 //! [`Service::start`] returns when every listen address is bound, with a cloneable
 //! [`Handle`] that takes [`Command`]s and with the one receiver of [`Events`]. Both queues
@@ -23,14 +23,14 @@
 //! network, and the peers wait. It always accepts commands, so a node that sends commands
 //! while it handles an event cannot cause a deadlock.
 //!
-//! # What a stranger can fill
+//! # Resource limits
 //!
 //! Every queue, table and text that a peer can fill has a named limit in [`Limits`], in
 //! [`GossipConfig`] or beside the table itself: connections in all, per peer and per
 //! address; streams per connection; frames in bytes and in seconds; topics per peer;
 //! remembered peers in all and per address prefix.
 //!
-//! # What is absent
+//! # Out of scope
 //!
 //! This crate does not decode statements, verify their signatures, write files or
 //! read the environment.
@@ -79,5 +79,5 @@ pub use service::detached;
 pub use service::{Closed, Events, Handle, NotTaken, Service, Started};
 pub use tap::{Tap, Tapped};
 
-/// Most bytes of a message on a WebSocket (P15.13).
+/// Maximum size in bytes of a message on a WebSocket (P15.13).
 pub const WEB_MESSAGE_BYTES_MAX: usize = 65_536;

@@ -1,4 +1,4 @@
-//! A Hailmesh node.
+//! A Hailmesh node: the tokio event loop that connects the marketplace to the network and the journal.
 //!
 //! [`Node::start`] takes a home, reads the journal in it, opens the network and runs the
 //! main loop: `select!` over the network, commands of the local user, the next timer of the
@@ -22,9 +22,9 @@
 //! the node rebuilds the marketplace from the journal and continues. It never continues
 //! without the store.
 //!
-//! # What never reaches a log
+//! # Logging
 //!
-//! Coordinates, contacts, boarding codes, secrets; of keys at most a short hash.
+//! Logs contain no coordinates, contacts, boarding codes or secrets. A key appears only as a short hash.
 #![forbid(unsafe_code)]
 
 mod changed_rides;

@@ -1,8 +1,8 @@
-//! Reads extracts of OpenStreetMap in their packed form, as described at
-//! <https://wiki.openstreetmap.org/wiki/PBF_Format>, and as the XML that its website exports.
+//! Parses OpenStreetMap extracts as PBF, as described at <https://wiki.openstreetmap.org/wiki/PBF_Format>, and as the
+//! XML that its website exports.
 //!
-//! Only what roads and maps need: positions, ways, members of relations, and tags. The libraries for
-//! this format bring a compiler of schemas, which took a tenth of the time of every first build.
+//! The parser reads only what roads and maps need: positions, ways, members of relations, and tags. Libraries for this
+//! format depend on a protobuf compiler, which adds about a tenth to the time of a clean build.
 #![forbid(unsafe_code)]
 
 mod blobs;
@@ -13,7 +13,7 @@ use std::io::{self, BufRead as _, BufReader, Read};
 
 use blobs::{Blobs, too_large};
 
-/// Most entries of a list of one way or relation. OpenStreetMap allows 2,000 places in a way and
+/// Maximum number of entries of a list of one way or relation. OpenStreetMap allows 2,000 places in a way and
 /// 32,000 members in a relation.
 const LIST_MAX: usize = 1_000_000;
 

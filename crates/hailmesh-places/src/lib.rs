@@ -1,7 +1,7 @@
-//! Finds the place that a person means.
+//! An offline geocoder for names, addresses, coordinates and map links.
 //!
-//! [`position`] reads coordinates and the links of other maps. A [`Gazetteer`] finds names and addresses, and
-//! says whether one of them is surely meant. The crate uses no files, threads, database or network.
+//! [`position`] reads coordinates and the links of other maps. A [`Gazetteer`] finds names and addresses, and reports
+//! whether the best match is unambiguous. The crate uses no files, threads, database or network.
 #![forbid(unsafe_code)]
 
 mod columns;

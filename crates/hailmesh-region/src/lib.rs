@@ -1,7 +1,7 @@
 //! The map of a town, made from an extract of OpenStreetMap.
 //!
-//! [`import`] makes it. [`Region`] says what is drawn in a tile of the map, where a place is, and which
-//! roads there are. Nobody else learns what its user looks at. A [`Pack`] is the same town as one download.
+//! [`import`] builds the map. [`Region`] serves its tiles, geocoding and road network locally, so no query leaves the
+//! device. A [`Pack`] is the same town as one download.
 //!
 //! Searches and routes read the map's pieces (`pieces.rs`), which a phone downloads as it needs them.
 #![forbid(unsafe_code)]
@@ -48,7 +48,7 @@ pub use {
 
 /// The largest extract that [`import`] reads.
 pub const EXTRACT_LIMIT: FileLimit = FileLimit::mib(2_048);
-/// Most points of an extract. Each takes 16 bytes of memory while the map is made.
+/// Maximum number of points of an extract. Each takes 16 bytes of memory while the map is made.
 const POINTS_MAX: usize = 150_000_000;
 
 /// Why a map cannot be made or read.

@@ -1,8 +1,8 @@
 //! The road network of a town, and routes on it.
 //!
-//! A [`Builder`] makes a [`Network`] from the elements of an extract of OpenStreetMap. Its bytes are what a
-//! map stores. [`Roads`] prepares a network for questions: the [`Route`] of a trip, and the [`Approaches`]
-//! of many cars to one pickup. [`ByRoad`] answers the questions of a marketplace with them.
+//! A [`Builder`] makes a [`Network`] from the elements of an extract of OpenStreetMap. Its bytes are what a map stores.
+//! [`Roads`] prepares a network for shortest-path queries: the [`Route`] of a trip, and the [`Approaches`] of many cars
+//! to one pickup. [`ByRoad`] uses them to estimate travel times for a marketplace.
 //!
 //! Searches run on sectors, which `partition.rs` makes once and `router.rs` reads as they are reached.
 //! `steps.rs` turns a route into manoeuvres.

@@ -1,4 +1,4 @@
-//! What a node needs from its platform: tasks, timers, clocks and the limit of open files.
+//! A runtime abstraction over tokio and the browser: tasks, timers, clocks and the limit of open files.
 //!
 //! Natively these are the items of tokio and `std`. In a browser they have the same names and run on its event
 //! loop. Portable code takes them from here; tokio's channels and `select!` work on both.

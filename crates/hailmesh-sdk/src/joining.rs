@@ -22,7 +22,7 @@ const IDLE_TIMEOUT: Duration = Duration::from_secs(20);
 pub struct OfficeClient;
 
 impl OfficeClient {
-    /// The head of an answer.
+    /// Sends a request, and returns once the response headers have arrived.
     async fn send(url: &str, body: Option<String>) -> Result<reqwest::Response, String> {
         let builder = reqwest::Client::builder().connect_timeout(IDLE_TIMEOUT).read_timeout(IDLE_TIMEOUT);
         let builder = builder.redirect(reqwest::redirect::Policy::none());
@@ -33,7 +33,7 @@ impl OfficeClient {
     }
 }
 
-/// The last cause of an error says most.
+/// The root cause of an error, which is the most specific message.
 pub fn cause(error: reqwest::Error) -> String {
     std::iter::successors(error.source(), |error| (*error).source())
         .last()

@@ -1,10 +1,10 @@
-//! Marketplaces in one process, on simulated time.
+//! A deterministic discrete-event simulator that runs the production marketplace.
 //!
 //! Begin with [`City`]: it runs rules, prices or a [`Dispatcher`] of your own, and returns a [`Report`].
 //!
-//! [`cluster`] is a few marketplaces, the people at them, a network and journals. The
-//! crash tests, the fuzzer and the market's own tests run in it. [`city`] is a whole city of
-//! them. [`day`] is a co-op's cluster with stops, bookings and calls. [`checker`] is the rulebook of all.
+//! [`cluster`] is a few marketplaces, the people at them, a network and journals. The crash tests, the fuzzer and the
+//! market's own tests run in it. [`city`] is a whole city of them. [`day`] is a co-op's cluster with stops, bookings
+//! and calls. [`checker`] checks the invariants of all three.
 //!
 //! # What is real and what is modelled
 //!
@@ -16,9 +16,8 @@
 //! long messages take and which are lost, how gossip spreads, when machines fail, and
 //! what their clocks say ([`city`]).
 //!
-//! Beside the nodes stand dispatchers that see everything ([`baseline`]). They show how good
-//! matches could be with central control. Drivers who decide by hand are the same people on both sides
-//! ([`driver_model`]).
+//! Central dispatchers with full information are the [`baseline`]. They show how good matches could be with central
+//! control. Drivers who decide by hand are the same people on both sides ([`driver_model`]).
 //!
 //! # In tests of your own crate
 //!
@@ -34,7 +33,7 @@
 //! hailmesh-wire.opt-level = 2
 //! ```
 //!
-//! # One seed, one trace
+//! # Determinism
 //!
 //! The crate reads no clock, no files and no entropy. A run depends on its scenario, its
 //! settings and its seed, and not on the number of threads. A hash over everything that

@@ -1,9 +1,8 @@
-//! What a relay serves to browsers, on one port: the app with the node as WebAssembly, the map of the town,
-//! and libp2p over WebSocket (P15.13).
+//! A relay's web server. On one port, it serves the app with the node as WebAssembly, the map of the town, and libp2p
+//! over WebSocket (P15.13).
 //!
-//! The site writes nothing of its visitors to disk; subscriptions and live links (P29) are in memory.
-//! [`Site::open`] finds every fault of the configuration before a node starts; [`Site::serve`] then answers
-//! for that node.
+//! The site writes nothing of its visitors to disk; subscriptions and live links (P29) are in memory. [`Site::open`]
+//! validates the configuration before a node starts; [`Site::serve`] then answers for that node.
 #![forbid(unsafe_code)]
 
 mod acme;

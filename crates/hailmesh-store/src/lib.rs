@@ -1,4 +1,4 @@
-//! The journal of a node in memory, SQLite, Postgres or a key-value store.
+//! A node's write-ahead journal: in SQLite or Postgres through sqlx, in a key-value store, or in memory.
 //!
 //! A [`Store`] keeps the [`Record`](hailmesh_market::Record)s that a marketplace emits
 //! (P11). One batch is one transaction, durable when [`Store::append`] returns;
@@ -16,14 +16,14 @@
 //!
 //! The same holds when the future of an append is dropped before it is finished.
 //!
-//! # What the schema refuses
+//! # Constraints
 //!
 //! The constraints of the databases refuse forbidden records (P11.5), so that even a bug in
 //! this crate cannot bind a person twice: see `migrations/sqlite` and `migrations/postgres`
 //! in the repository. In memory and over a [`KeyValue`] the same rules are plain Rust, and one
 //! conformance suite, `tests/store`, runs on all four.
 //!
-//! # One user at a time
+//! # Locking
 //!
 //! A journal belongs to one identity and to one running node (P17.4). SQLite holds an
 //! exclusive lock on its file; Postgres holds an advisory lock for the identity as long as
@@ -31,12 +31,12 @@
 //! connection and another node has used the journal in the meantime, the store refuses to
 //! continue. Postgres behind a transaction pooler cannot keep that lock and is refused.
 //!
-//! # Other versions
+//! # Migrations
 //!
 //! Opening migrates the journal of every earlier release. It refuses that of a newer version
 //! with [`Error::Newer`] and leaves it unchanged. [`Store::inspect`] tells which applies.
 //!
-//! # What is absent
+//! # Out of scope
 //!
 //! There is no pool, no query language and no clock. Decisions are the market's; this
 //! crate neither interprets statements nor resolves contradictions.

@@ -1,4 +1,4 @@
-//! The wire format of Hailmesh: statements, frames, receipts and evidence.
+//! The wire format of Hailmesh: statements, frames, receipts and evidence, in canonical CBOR with Ed25519 signatures.
 //!
 //! Parsing here *is* validation: a decoded value is canonical, complete and within every
 //! bound of the protocol. The types also say whether its signature has been checked:

@@ -13,9 +13,9 @@ use super::{Scope, Token, digest, hex};
 use crate::http::refusal::ApiRefusal;
 use crate::schemas::{Code, Problem};
 
-/// Most sessions; the one that was not used for longest makes room.
+/// Maximum number of sessions; the one that was not used for longest makes room.
 const SESSIONS_MAX: usize = 64;
-/// Most links that wait to be opened.
+/// Maximum number of links that wait to be opened.
 const LINKS_MAX: usize = 16;
 /// How long a link may be opened.
 pub(crate) const LINK_LIFETIME: Duration = Duration::from_secs(600);

@@ -29,10 +29,10 @@ use crate::auth::{Scope, Token, digest};
 use crate::router::router;
 use crate::schemas::{CheckJson, Problem};
 
-/// Most connections at a time. Further ones wait, so that a program on this machine cannot use up the
+/// Maximum number of connections at a time. Further ones wait, so that a program on this machine cannot use up the
 /// files that the node needs for its network.
 const CONNECTIONS_MAX: usize = 256;
-/// Most connections from other machines, so that strangers leave enough for local programs.
+/// Maximum number of connections from other machines, so that strangers leave enough for local programs.
 const PUBLIC_CONNECTIONS_MAX: usize = 64;
 /// How long a client may take to send the head of a request.
 const REQUEST_HEAD_TIMEOUT: Duration = Duration::from_secs(5);

@@ -23,7 +23,7 @@ use crate::schemas::{
     Problem, RefreshQuery, RideRequestJson, WaypointJson,
 };
 
-/// The desk of the co-op, as it answers now or has answered last.
+/// Returns the status of the co-op's desk, or its last known status.
 #[utoipa::path(get, path = "/v1/desk", tag = "bookings", responses(
     (status = 200, body = DeskJson),
     (status = 409, description = "There is no co-op, it takes no bookings, or it has never answered", body = Problem)
@@ -50,8 +50,8 @@ pub(crate) async fn set_push(
     Ok(Json(DoneJson {}))
 }
 
-/// Books a ride for later at the co-op's desk, which reads all of it. The node stores it, waits up to 8 s for the
-/// desk, and then keeps trying: see `state`. Each piece of news comes as a notice.
+/// Books a ride for later at the co-op's desk, which reads all of it. The node stores it, waits up to 8 s for the desk,
+/// and then retries in the background: see `state`. Each update arrives as a notice.
 #[utoipa::path(post, path = "/v1/bookings", tag = "bookings", request_body = BookingRequestJson,
     params(("Idempotency-Key" = String, Header, description = "The same key and body again give the same booking, also after a restart")),
     responses(
@@ -133,7 +133,7 @@ async fn order(app: &App, body: BookingRequestJson) -> Result<Order, Problem> {
     Ok(order)
 }
 
-/// The bookings of this rider. For 30 s after each look, the node asks the desk every 3 s.
+/// The bookings of this rider. For 30 s after each call, the node polls the desk every 3 s.
 #[utoipa::path(get, path = "/v1/bookings", tag = "bookings", params(RefreshQuery), responses((status = 200, body = BookingsJson)))]
 pub(crate) async fn list(
     State(app): State<App>,
@@ -161,8 +161,8 @@ pub(crate) async fn show(
     Ok(Json(booking_json(desk, &desk.booking(id)?)))
 }
 
-/// Cancels a booking before boarding. If that costs a fee, the request names it. It is `cancelling` until the desk
-/// has confirmed.
+/// Cancels a booking before boarding. If a fee is due, the request must state its amount. It is `cancelling` until the
+/// desk has confirmed.
 #[utoipa::path(post, path = "/v1/bookings/{booking_id}/cancel", tag = "bookings", params(("booking_id" = String, Path, description = "Booking id"), CancelQuery),
     responses((status = 200, body = BookingJson), (status = 404, body = Problem, description = "No such booking"), (status = 409, body = Problem, description = "Too late, or `fee_due`")))]
 pub(crate) async fn cancel(

@@ -148,7 +148,7 @@ pub(crate) async fn enrol(
     refresh(State(app), caller).await
 }
 
-/// Asks the co-op for news at once. The node does that by itself every five minutes.
+/// Fetches updates from the co-op now. The node does that by itself every five minutes.
 #[utoipa::path(post, path = "/v1/coop/refresh", tag = "coop", responses(
     (status = 200, body = CoopJson),
     (status = 404, description = "This node has joined none", body = Problem)

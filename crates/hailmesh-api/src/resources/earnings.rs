@@ -10,9 +10,9 @@ use crate::app::App;
 use crate::http::extract::Params;
 use crate::schemas::{Code, EarnedJson, EarningsJson, PeriodJson, Problem};
 
-/// Most times in `split`: the midnights of a year.
+/// Maximum number of times in `split`: the midnights of a year.
 const SPLITS_MAX: usize = 366;
-/// Most rides that are listed; the sums count all.
+/// Maximum number of rides that are listed; the sums count all.
 const LISTED_RIDES_MAX: usize = 500;
 
 /// The rides that count, and how they are grouped.

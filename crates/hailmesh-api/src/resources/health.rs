@@ -7,13 +7,14 @@ use axum::response::IntoResponse;
 use crate::app::App;
 use crate::schemas::{Code, Problem};
 
-/// Whether the process answers. It needs no token.
+/// Liveness probe: succeeds while the process responds. It needs no token.
 #[utoipa::path(get, path = "/healthz", tag = "health", security(()), responses((status = 200, description = "`ok`", body = String)))]
 pub(crate) async fn healthz() -> &'static str {
     "ok\n"
 }
 
-/// Whether the node runs and its store works, and no check of a relay fails. It needs no token.
+/// Readiness probe: succeeds while the node runs, its store works, and no health check of a relay fails. It needs no
+/// token.
 #[utoipa::path(get, path = "/readyz", tag = "health", security(()), responses(
     (status = 200, description = "`ready`", body = String),
     (status = 503, description = "The store does not work, or a check fails", body = Problem)

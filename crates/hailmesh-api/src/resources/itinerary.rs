@@ -26,7 +26,7 @@ pub(crate) async fn show(State(app): State<App>, RidePath(ride): RidePath) -> An
     Ok(Json(itinerary_json(&app.node.itinerary(ride).await?, pickup_at)))
 }
 
-/// Says how many stops are passed. A driver's node also sees that from its position.
+/// Reports how many stops the car has passed. A driver's node also sees that from its position.
 #[utoipa::path(put, path = "/v1/rides/{id}/passed", tag = "rides", params(("id" = String, Path, description = "Ride id")), request_body = PassedJson,
     responses((status = 200, body = ItineraryJson), (status = 404, body = Problem, description = "No such ride"), (status = 409, body = Problem, description = "Not on board, or no such stop")))]
 pub(crate) async fn passed(

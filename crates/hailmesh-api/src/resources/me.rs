@@ -1,4 +1,4 @@
-//! What the node knows of its user.
+//! Returns the user's profile.
 
 use axum::Json;
 use axum::extract::State;
@@ -11,17 +11,17 @@ use crate::http::extract::Body;
 use crate::json::from_json::{driver, phone, text};
 use crate::schemas::{Code, DoneJson, MeJson, Problem, RideRequestJson};
 
-/// Most entries of each list, and most characters of the name of a place and of any other text.
+/// Maximum number of entries of each list, and of characters of the name of a place and of any other text.
 const LIST_ENTRIES_MAX: usize = 20;
 const TEXT_CHARACTERS_MAX: usize = 128;
 
-/// What the node knows of its user.
+/// Returns the user's profile.
 #[utoipa::path(get, path = "/v1/me", tag = "app", responses((status = 200, body = MeJson)))]
 pub(crate) async fn me(State(app): State<App>) -> Json<MeJson> {
     Json(me_json(app.account.details()))
 }
 
-/// Changes what the node knows of its user. Missing fields stay unchanged.
+/// Updates the user's profile. Missing fields stay unchanged.
 #[utoipa::path(put, path = "/v1/me", tag = "app", request_body = MeJson, responses(
     (status = 200, body = DoneJson),
     (status = 422, description = "A text or a list is too long, or a place is off the globe", body = Problem)

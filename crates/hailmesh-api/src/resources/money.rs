@@ -7,10 +7,10 @@ use crate::http::extract::Params;
 use crate::http::refusal::ApiRefusal;
 use crate::schemas::{Code, MoneyQuery, Problem, ReadMoneyJson};
 
-/// Most characters of a typed amount.
+/// Maximum length in characters of a typed amount.
 const TYPED_CHARACTERS_MAX: usize = 64;
 
-/// Reads an amount as a user has typed it, by the same rules as the command line.
+/// Parses an amount that a user has typed, by the same rules as the command line.
 #[utoipa::path(get, path = "/v1/money", tag = "app", params(MoneyQuery), responses(
     (status = 200, body = ReadMoneyJson),
     (status = 400, description = "No amount in that currency, or one that can mean two", body = Problem)

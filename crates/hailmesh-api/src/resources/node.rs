@@ -38,7 +38,7 @@ pub(crate) async fn state(
     Ok(Json(StateJson { pace: app.node.pace().await.unwrap_or(state.pace), ..state }))
 }
 
-/// Tokens of lesser scope for other programs. Only an administrator gets them.
+/// Returns tokens with narrower scopes for other programs. Only an administrator gets them.
 #[utoipa::path(get, path = "/v1/tokens", tag = "node", responses(
     (status = 200, body = TokensJson),
     (status = 403, description = "Not an administrator", body = Problem)

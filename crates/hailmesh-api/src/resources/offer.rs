@@ -27,8 +27,8 @@ pub(crate) async fn get(State(app): State<App>) -> Result<Json<OwnOfferJson>, Pr
         .ok_or_else(|| Problem::new(Code::NoOffer, "this node offers nothing"))
 }
 
-/// Starts offering rides, or changes the offer. Missing fields stay unchanged. The offer
-/// outlasts a restart, until its configuration changes. Fees above their bounds are capped.
+/// Starts offering rides, or changes the offer. Missing fields stay unchanged. The offer survives a restart, until its
+/// configuration changes. Fees above their bounds are capped.
 #[utoipa::path(put, path = "/v1/offer", tag = "offers", params(OfferQuery), request_body = ProfileJson, responses(
     (status = 200, description = "The whole offer", body = ProfileJson,
         headers(("Hailmesh-Warning" = String, description = "What the driver should know about capped fees or unusual prices"),
@@ -78,8 +78,8 @@ pub(crate) struct AttendedParams {
     background: Option<bool>,
 }
 
-/// Says that the driver still has its device at hand. From the first call on, the node stops offering rides
-/// when no further call comes in time. `DELETE /v1/offer` ends that watch.
+/// Heartbeat: reports that the driver is still at the device. From the first call on, the node stops offering rides
+/// when no further call comes in time. `DELETE /v1/offer` ends the need for heartbeats.
 #[utoipa::path(post, path = "/v1/offer/attended", tag = "offers", params(AttendedParams), responses(
     (status = 200, body = DoneJson),
     (status = 409, description = "Not a driver", body = Problem)
@@ -119,7 +119,7 @@ pub(crate) async fn start(State(app): State<App>) -> Result<Json<ShiftStartJson>
 }
 
 /// Switches the hiding of the place where a shift begins on or off. A driver who starts at a rank needs none. The
-/// choice outlasts a restart.
+/// choice survives a restart.
 #[utoipa::path(put, path = "/v1/offer/start", tag = "offers", request_body = ShiftStartJson, responses(
     (status = 200, body = ShiftStartJson),
     (status = 409, description = "Not a driver", body = Problem)

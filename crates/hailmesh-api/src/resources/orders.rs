@@ -18,12 +18,12 @@ use crate::schemas::{
     CancelQuery, Code, FeedEntryJson, FeedJson, OrderJson, OrderRequestJson, OrdersJson, Problem,
 };
 
-/// Places an order, which the node looks after.
+/// Places a durable order under an idempotency key.
 ///
 /// Until the passenger boards, the node replaces a car that cancels, or that is silent and late, also after a restart.
-/// It pays no fee for that. Up to 200 orders run side by side, and `GET /v1/feed` reports each change. The call is safe
-/// to repeat: a key gives the same order, also after that has failed or is cancelled. The answer names the fields
-/// of a repeated call that were not applied.
+/// It pays no fee for that. Up to 200 orders run concurrently, and `GET /v1/feed` reports each change. A retry with the
+/// same key returns the same order, even if that order has failed or been cancelled. `ignored_fields` lists the fields
+/// in which the retry differs from the first request.
 #[utoipa::path(put, path = "/v1/orders/{order_key}", tag = "orders", params(("order_key" = String, Path, description = "Your name for the order")), request_body = OrderRequestJson,
     responses((status = 200, body = OrderJson), (status = 409, body = Problem, description = "The key belongs to another trip or passenger, the user has another ride, or the node is no rider")))]
 pub(crate) async fn place(
@@ -54,7 +54,7 @@ pub(crate) async fn place(
     order_json(&app, placed?).await.map(Json)
 }
 
-/// An order, open or not. At least the last 10,000 are remembered.
+/// Returns an open or finished order. The node retains at least the last 10,000.
 #[utoipa::path(get, path = "/v1/orders/{order_key}", tag = "orders", params(("order_key" = String, Path, description = "Your name for the order")),
     responses((status = 200, body = OrderJson), (status = 404, body = Problem, description = "No such order")))]
 pub(crate) async fn show(
@@ -64,7 +64,7 @@ pub(crate) async fn show(
     order_json(&app, app.account.orders().await.status(&checked(key)?).await?).await.map(Json)
 }
 
-/// The orders that are not over.
+/// Lists the open orders.
 #[utoipa::path(get, path = "/v1/orders", tag = "orders", responses((status = 200, body = OrdersJson)))]
 pub(crate) async fn list(State(app): State<App>) -> Result<Json<OrdersJson>, Problem> {
     let mut items = Vec::new();
@@ -74,9 +74,10 @@ pub(crate) async fn list(State(app): State<App>) -> Result<Json<OrdersJson>, Pro
     Ok(Json(OrdersJson { items }))
 }
 
-/// Ends an order for good. If that costs a fee, the request names it. An order that is over stays as it is.
+/// Cancels an order. If a fee is due, the request must state its amount. A finished order is left unchanged.
 ///
-/// An unknown key gives 404, and is remembered: an order that comes under it later is `cancelled` from the start.
+/// An unknown key returns 404 and leaves a tombstone: an order that arrives later with that key is `cancelled` from the
+/// start.
 #[utoipa::path(post, path = "/v1/orders/{order_key}/cancel", tag = "orders", params(("order_key" = String, Path, description = "Your name for the order"), CancelQuery),
     responses((status = 200, body = OrderJson), (status = 404, body = Problem, description = "No such order"), (status = 409, body = Problem, description = "The passenger is on board, or `fee_due`: it costs more than the request names")))]
 pub(crate) async fn cancel(
@@ -100,9 +101,10 @@ pub(crate) struct FeedQuery {
     wait: Option<String>,
 }
 
-/// Each new car, code, ending and sum of a rider's or a driver's node.
+/// Reads the feed: a durable log of changes to the node's orders and rides.
 ///
-/// Entries are stored before they are shown, so a client goes on from its last `next` after a restart of either side.
+/// Pass the cursor `next` of each response as `after` in the following request. Entries are persisted before they are
+/// returned, so the cursor remains valid when either side restarts.
 #[utoipa::path(get, path = "/v1/feed", tag = "orders", params(FeedQuery), responses((status = 200, body = FeedJson)))]
 pub(crate) async fn feed(
     State(app): State<App>,

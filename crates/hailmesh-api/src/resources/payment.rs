@@ -142,7 +142,7 @@ pub(crate) async fn proof(State(app): State<App>, RidePath(ride): RidePath) -> R
     Ok(([(header::CONTENT_DISPOSITION, name)], paid.proof.encode()).into_response())
 }
 
-/// The code and the number that this driver gives each of its riders.
+/// Returns the payment code and the phone number that this driver gives each of its riders.
 #[utoipa::path(get, path = "/v1/payee", tag = "offers", responses((status = 200, body = OwnPayeeJson)))]
 pub(crate) async fn payee(State(app): State<App>) -> Json<OwnPayeeJson> {
     let DriverCardJson { code, phone } = card_json(app.account.card());
@@ -150,8 +150,8 @@ pub(crate) async fn payee(State(app): State<App>) -> Json<OwnPayeeJson> {
     Json(OwnPayeeJson { payee: payee_json(&code, None), code, phone, refused })
 }
 
-/// Changes them, also for the next start. With a code the offer has the feature `transfers`. A ride keeps the
-/// first code that it got.
+/// Updates and persists the driver's payment code and phone number. With a code the offer has the feature `transfers`.
+/// A ride keeps the first code that it got.
 #[utoipa::path(put, path = "/v1/payee", tag = "offers", request_body = DriverCardJson, responses(
     (status = 200, body = OwnPayeeJson),
     (status = 409, description = "Not a driver", body = Problem),

@@ -23,7 +23,7 @@ use crate::schemas::{
 /// Default and greatest number of places in an answer.
 const PLACES_DEFAULT: u8 = 8;
 const PLACES_MAX: u8 = 50;
-/// Most characters of a search. Links of other maps have several hundred.
+/// Maximum length in characters of a search. Links of other maps have several hundred.
 const QUERY_CHARACTERS_MAX: usize = 2_000;
 
 /// What the map of the town covers.
@@ -102,8 +102,8 @@ pub(crate) async fn tile(
     })
 }
 
-/// The places that a text may mean. A position or a link needs no map. Only this node learns what is looked
-/// for: it opens no link, and refuses one that holds no position of a place.
+/// Geocodes a text: returns the places that it may mean. A position or a link needs no map. Only this node learns what
+/// is looked for: it opens no link, and refuses one that holds no position of a place.
 #[utoipa::path(get, path = "/v1/places", tag = "places", params(SearchQuery), responses(
     (status = 200, body = PlacesJson),
     (status = 404, description = "There is no map", body = Problem)

@@ -41,7 +41,7 @@ pub(crate) async fn open(
     }))
 }
 
-/// The promises of this driver. For 30 s after each look, the node asks the desk every 3 s.
+/// The promises of this driver. For 30 s after each call, the node polls the desk every 3 s.
 #[utoipa::path(get, path = "/v1/promises", tag = "bookings", params(RefreshQuery), responses((status = 200, body = PromisesJson)))]
 pub(crate) async fn list(
     State(app): State<App>,

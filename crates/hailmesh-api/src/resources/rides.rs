@@ -77,7 +77,7 @@ pub(crate) async fn show(
     answer(&app, scope, ride).await
 }
 
-/// The warnings about a ride that hold now, and what its bill is made of.
+/// Returns the current warnings about a ride, and the line items of its bill.
 #[utoipa::path(get, path = "/v1/rides/{id}/details", tag = "rides", params(("id" = String, Path, description = "Ride id")),
     responses((status = 200, body = RideDetailsJson), (status = 404, description = "No such ride", body = Problem)))]
 pub(crate) async fn details(
@@ -130,8 +130,8 @@ pub(crate) async fn receipt(
     Ok(response)
 }
 
-/// Accepts: a driver a rider's request, a rider the final fare. For a day after the end, a rider that names
-/// the `total` accepts the driver's claim.
+/// Accepts a request (driver) or a final fare (rider). For a day after the end, a rider that names the `total` accepts
+/// the driver's claim.
 #[utoipa::path(post, path = "/v1/rides/{id}/accept", tag = "rides", params(("id" = String, Path, description = "Ride id"), AcceptQuery),
     responses((status = 200, body = RideJson), (status = 404, body = Problem, description = "No such ride"), (status = 409, body = Problem, description = "Not possible in this state")))]
 pub(crate) async fn accept(
@@ -186,7 +186,7 @@ pub(crate) async fn end(
     act(&app, scope, ride, Action::EndAlone(ride)).await
 }
 
-/// Ends a ride before boarding, or stops a search. If that costs a fee, the request names it.
+/// Ends a ride before boarding, or stops a search. If a fee is due, the request must state its amount.
 #[utoipa::path(post, path = "/v1/rides/{id}/cancel", tag = "rides", params(("id" = String, Path, description = "Ride id"), CancelQuery),
     responses((status = 200, body = RideJson), (status = 404, body = Problem, description = "No such ride"), (status = 409, body = Problem, description = "Not possible in this state, or `fee_due`: it costs more than the request names")))]
 pub(crate) async fn cancel(
@@ -199,7 +199,7 @@ pub(crate) async fn cancel(
     answer(&app, scope, ride).await
 }
 
-/// Says that the driver sets out.
+/// Reports that the driver has left for the pickup.
 #[utoipa::path(post, path = "/v1/rides/{id}/en-route", tag = "rides", params(("id" = String, Path, description = "Ride id")), request_body = EnRouteJson,
     responses((status = 200, body = RideJson), (status = 404, body = Problem, description = "No such ride"), (status = 409, body = Problem, description = "Not possible in this state")))]
 pub(crate) async fn en_route(
@@ -211,7 +211,7 @@ pub(crate) async fn en_route(
     act(&app, scope, ride, Action::EnRoute(ride, Duration::from_millis(body.eta_ms))).await
 }
 
-/// Says that the driver is at the pickup.
+/// Reports that the driver is at the pickup.
 #[utoipa::path(post, path = "/v1/rides/{id}/arrive", tag = "rides", params(("id" = String, Path, description = "Ride id")),
     responses((status = 200, body = RideJson), (status = 404, body = Problem, description = "No such ride"), (status = 409, body = Problem, description = "Not possible in this state")))]
 pub(crate) async fn arrive(
@@ -222,8 +222,8 @@ pub(crate) async fn arrive(
     act(&app, scope, ride, Action::Arrive(ride)).await
 }
 
-/// Says that the rider is on board, with the rider's code. After `rider_unreachable` the node keeps the code, and the
-/// ride begins when the rider's node takes it.
+/// Boards the passenger with the boarding code. After `rider_unreachable` the node keeps the code, and the ride begins
+/// when the rider's node takes it.
 #[utoipa::path(post, path = "/v1/rides/{id}/board", tag = "rides", params(("id" = String, Path, description = "Ride id")), request_body = BoardJson,
     responses((status = 200, body = RideJson), (status = 404, body = Problem, description = "No such ride"), (status = 409, body = Problem, description = "Not possible in this state, or a wrong code")))]
 pub(crate) async fn board(
@@ -287,7 +287,7 @@ pub(crate) async fn board_unconfirmed(
     act(&app, scope, ride, Action::BoardUnconfirmed(ride)).await
 }
 
-/// Says that the passenger is in the car of a driver who has started without the code. For riders.
+/// Confirms that the passenger is in the car of a driver who has started without the code. For riders.
 #[utoipa::path(post, path = "/v1/rides/{id}/confirm-boarding", tag = "rides", params(("id" = String, Path, description = "Ride id")),
     responses((status = 200, body = RideJson), (status = 404, body = Problem, description = "No such ride"), (status = 409, body = Problem, description = "Not possible in this state")))]
 pub(crate) async fn confirm_boarding(
@@ -298,8 +298,8 @@ pub(crate) async fn confirm_boarding(
     act(&app, scope, ride, Action::AnswerBoarding(ride, true)).await
 }
 
-/// Says that the passenger is not in the car of a driver who has started without the code.
-/// The ride ends with nothing due, also after its driver has finished it, and its order looks for another car. For riders.
+/// Reports that the passenger is not in the car of a driver who has started without the code. The ride ends with
+/// nothing due, also after its driver has finished it, and its order looks for another car. For riders.
 #[utoipa::path(post, path = "/v1/rides/{id}/deny-boarding", tag = "rides", params(("id" = String, Path, description = "Ride id")),
     responses((status = 200, body = RideJson), (status = 404, body = Problem, description = "No such ride"), (status = 409, body = Problem, description = "Not possible in this state")))]
 pub(crate) async fn deny_boarding(

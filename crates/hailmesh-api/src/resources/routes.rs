@@ -15,7 +15,7 @@ use crate::http::extract::Params;
 use crate::json::from_json::class;
 use crate::schemas::{Code, DirectionsQuery, Fallback, Point, Problem, RouteJson, RouteStep};
 
-/// The quickest way between two places, by the map of this node. Nobody else learns of it.
+/// Returns the fastest route between two places, by the map of this node. Nobody else learns of it.
 #[utoipa::path(get, path = "/v1/route", tag = "places", params(DirectionsQuery), responses(
     (status = 200, body = RouteJson),
     (status = 422, description = "No such class", body = Problem)

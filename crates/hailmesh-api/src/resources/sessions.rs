@@ -69,7 +69,7 @@ pub(crate) async fn sessions(
     Json(SessionsJson { items: app.sessions.all().iter().map(json).collect() })
 }
 
-/// Signs a browser out. One that is no administrator can sign out itself only.
+/// Signs a browser out. A session without the scope `admin` can only sign itself out.
 #[utoipa::path(delete, path = "/v1/sessions/{id}", tag = "app", params(("id" = String, Path, description = "Session id")), responses(
     (status = 200, body = DoneJson),
     (status = 404, description = "No such session", body = Problem)

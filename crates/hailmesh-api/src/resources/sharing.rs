@@ -71,7 +71,7 @@ pub(crate) async fn start_sharing(
     Ok(Json(LiveLinkJson { url: Some(app.account.sites().start_sharing(ride, site).await?) }))
 }
 
-/// What to pass on to the passenger of a firm ride. It makes the live link, if a site takes one.
+/// Returns a text to forward to the passenger of a firm ride. It makes the live link, if a site takes one.
 #[utoipa::path(post, path = "/v1/rides/{id}/passenger-text", tag = "rides", params(("id" = String, Path, description = "Ride id")),
     responses((status = 200, body = PassengerTextJson), (status = 404, body = Problem, description = "No such ride"), (status = 409, body = Problem, description = "Not a rider, or no car is coming")))]
 pub(crate) async fn passenger_text(

@@ -13,7 +13,7 @@ use crate::app::App;
 use crate::http::extract::Params;
 use crate::schemas::{Code, Problem};
 
-/// Most bytes of the receipts of one statement. Base64 adds a third, and the other cells less than that.
+/// Maximum size in bytes of the receipts of one statement. Base64 adds a third, and the other cells less than that.
 const RECEIPTS_BYTES_MAX: usize = STATEMENT_FILE_BYTES_MAX / 5 * 3;
 
 /// The period of a statement.

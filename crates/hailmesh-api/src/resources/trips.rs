@@ -67,7 +67,7 @@ pub(crate) async fn hide(State(app): State<App>) -> Result<Json<DoneJson>, Probl
     Ok(Json(DoneJson {}))
 }
 
-/// The fare of a ride with each car that this node would ask. Without `probe` the node asks no driver.
+/// Quotes the fare of a ride with each car that this node would ask. Without `probe` the node asks no driver.
 ///
 /// A node without a near car asks its peers for far ones, which later quotes show.
 #[utoipa::path(post, path = "/v1/quotes", tag = "rides", params(QuoteQuery), request_body = QuoteRequestJson, responses(
@@ -168,8 +168,8 @@ async fn quoted(app: &App, trip: RideOrder) -> Result<QuotesJson, Problem> {
     Ok(QuotesJson { fallback, ..quotes_json(&answer, own.map(|hour| hour.currency)) })
 }
 
-/// Requests a ride. With `wait` the answer comes when the ride is firm or the search has
-/// ended; otherwise at once. A person must watch such a ride: a program wants `PUT /v1/orders/{order_key}`.
+/// Requests a ride. With `wait` the answer comes when the ride is firm or the search has ended; otherwise at once. A
+/// person must watch such a ride: a backend should use `PUT /v1/orders/{order_key}`.
 #[utoipa::path(post, path = "/v1/rides", tag = "rides", request_body = RideRequestJson,
     params(WaitQuery, ("Idempotency-Key" = String, Header, description = "The same key and body again give the same ride, until a day after its end")),
     responses(

@@ -20,7 +20,7 @@ use crate::schemas::{Code, Problem};
 
 /// Longest body.
 const BODY_BYTES_MAX: usize = 64 * 1024;
-/// Most requests processed at the same time; more wait.
+/// Maximum number of requests processed at the same time; more wait.
 const REQUESTS_MAX: usize = 256;
 
 #[derive(OpenApi)]

@@ -145,7 +145,7 @@ pub struct PlacesQuery {
     pub q: String,
     /// `LAT,LON`: of equal places the nearest come first. The default is the middle of the map.
     pub near: Option<String>,
-    /// Most places in the answer, 1 to 50; the default is 8.
+    /// Maximum number of places in the answer, 1 to 50; the default is 8.
     #[param(minimum = 1, maximum = 50)]
     pub limit: Option<u8>,
 }
@@ -215,7 +215,7 @@ pub(crate) struct SearchQuery {
     pub(crate) q: String,
     /// `LAT,LON`: of equal places the nearest come first. The default is the middle of the map.
     pub(crate) near: Option<String>,
-    /// Most places in the answer, 1 to 50; the default is 8.
+    /// Maximum number of places in the answer, 1 to 50; the default is 8.
     #[param(minimum = 1, maximum = 50)]
     pub(crate) limit: Option<u8>,
     /// With 0, a node that downloads its map in pieces searches only the landmarks and around `near`. Each further

@@ -203,7 +203,7 @@ pub struct BookingJson {
     pub refusal: Option<Message>,
     /// Since when the desk has not answered. The other fields may be out of date then.
     pub desk_silent_since: Option<String>,
-    /// What to pass on to the passenger, until boarding.
+    /// Returns a text to forward to the passenger, until boarding.
     pub passenger_text: Option<PassengerTextJson>,
     /// The booking's ride under `/v1/rides/{id}`, once a driver is bound. Null with an office of an earlier release.
     pub ride_id: Option<String>,

@@ -6,7 +6,7 @@ use utoipa::ToSchema;
 
 use super::{MessageSchema, Money, Point};
 
-/// The warnings about a ride that hold now, and what its bill is made of.
+/// Returns the current warnings about a ride, and the line items of its bill.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct RideDetailsJson {

@@ -229,7 +229,7 @@ pub struct StateJson {
     pub pace: f64,
 }
 
-/// The pace of a node that tells none.
+/// The default pace, for responses that omit it.
 const fn unknown_pace() -> f64 {
     1.0
 }
@@ -250,7 +250,7 @@ pub struct OffersQuery {
     /// Least number of seats.
     #[param(minimum = 1, maximum = 16)]
     pub seats: Option<u8>,
-    /// Most offers in the answer; 50 by default, at most 500.
+    /// Maximum number of offers in the answer; 50 by default, at most 500.
     #[param(minimum = 1, maximum = 500)]
     pub limit: Option<u32>,
 }
@@ -361,7 +361,7 @@ pub struct InviteJson {
     pub invite: String,
 }
 
-/// Tokens of lesser scope for other programs.
+/// Returns tokens with narrower scopes for other programs.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct TokensJson {
     /// Allows reading.

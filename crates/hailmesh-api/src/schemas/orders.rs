@@ -48,7 +48,7 @@ pub struct OrderJson {
     pub ignored_fields: Vec<String>,
 }
 
-/// The orders that are not over.
+/// Lists the open orders.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 #[doc(hidden)]
 pub struct OrdersJson {

@@ -60,7 +60,7 @@ pub(crate) struct DirectionsQuery {
     pub(crate) steps: Option<bool>,
 }
 
-/// The quickest way between two places.
+/// Returns the fastest route between two places.
 #[derive(Debug, Serialize, ToSchema)]
 #[non_exhaustive]
 pub struct RouteJson {

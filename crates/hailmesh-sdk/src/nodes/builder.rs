@@ -25,7 +25,7 @@ use crate::joining::{self, OfficeClient};
 
 const DEFAULT_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// The options of a node, from [`Driver::at`](crate::Driver::at) or [`Rider::at`](crate::Rider::at).
+/// A builder for a node, created by [`Driver::at`](crate::Driver::at) or [`Rider::at`](crate::Rider::at).
 ///
 /// By default a node has a new identity, stores nothing, and estimates drives by the straight line.
 #[must_use = "no node runs before `start`"]
@@ -58,8 +58,8 @@ impl<Side> Builder<Side> {
         Self(options, PhantomData)
     }
 
-    /// Keeps the identity and a SQLite journal in this folder, so that rides outlast a restart. The folder is
-    /// created if needed, and serves one node at a time.
+    /// Keeps the identity and a SQLite journal in this folder, so that rides survive a restart. The folder is created
+    /// if needed, and serves one node at a time.
     pub fn home(mut self, dir: impl Into<PathBuf>) -> Self {
         self.0.home = Some(dir.into());
         self
@@ -78,9 +78,9 @@ impl<Side> Builder<Side> {
         self
     }
 
-    /// How long the calls that name this timeout wait for the other side before [`Error::Timeout`]: 60 s by default,
-    /// and without end for `Duration::MAX`. A search ends by its trip's patience instead. The other calls that wait have
-    /// no limit: put them into `tokio::time::timeout`.
+    /// Sets how long a call waits for the other side before it returns [`Error::Timeout`], if its documentation
+    /// mentions this timeout. The default is 60 s, and `Duration::MAX` disables the timeout. A search ends by its
+    /// trip's patience instead. The other calls that wait have no limit: wrap them in `tokio::time::timeout`.
     pub fn timeout(mut self, timeout: Duration) -> Self {
         self.0.timeout = timeout;
         self

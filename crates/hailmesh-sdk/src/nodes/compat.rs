@@ -8,22 +8,23 @@ use crate::node::RideOrder;
 use crate::node::RideState::{Arrived, Completed, EnRoute, Firm, InProgress};
 
 impl Rider {
-    /// Begins to look for a car for the rider itself, and returns at once. [`Ride::agreed`] waits for the car.
-    /// A person must watch such a ride, and there is one at a time; a program wants [`place_order`](Self::place_order).
+    /// Begins to look for a car for the rider itself, and returns at once. [`Ride::agreed`] waits for the car. A person
+    /// must watch such a ride, and there is one at a time; a backend should use [`place_order`](Self::place_order).
     ///
-    /// The `key` is your own name of this order, such as its number. The call is safe to repeat, with a home also after
-    /// a crash: it returns the key's ride if that is open or has had a car, and otherwise searches again. A key with
-    /// other places, seats or another name is [`Error::Invalid`]. At least the last 10,000 keys are remembered.
+    /// `key` is an idempotency key, such as your order number, and survives a crash if the node has a home. A retry
+    /// returns the key's ride if that is open or has had a car, and otherwise searches again. Reusing a key with
+    /// different places, seats or passenger name returns [`Error::Invalid`]. At least the last 10,000 keys are
+    /// remembered.
     ///
-    /// If the future is dropped, the order may be placed all the same, and [`ride_of`](Self::ride_of) finds it.
+    /// If the future is dropped, the order may still be placed, and [`ride_of`](Self::ride_of) finds it.
     #[deprecated(since = "0.1.5", note = "use `place_order`, which also replaces a lost car")]
     pub async fn begin(&self, key: &str, trip: Trip) -> Result<Ride, Error> {
         self.search(Some(key), trip.order(&self.0, None)?).await
     }
 
-    /// As [`begin`](Self::begin), for someone else, such as a hotel's guest. Such rides run side by side.
+    /// As [`begin`](Self::begin), for someone else, such as a hotel's guest. Such rides run concurrently.
     ///
-    /// If the future is dropped, the order may be placed all the same.
+    /// If the future is dropped, the order may still be placed.
     #[deprecated(since = "0.1.5", note = "use `place_order`, which also replaces a lost car")]
     pub async fn begin_for(&self, passenger: &Passenger, key: &str, trip: Trip) -> Result<Ride, Error> {
         self.search(Some(key), trip.order(&self.0, Some(passenger))?).await

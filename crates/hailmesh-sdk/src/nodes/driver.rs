@@ -23,7 +23,7 @@ use crate::rules::DriverRule;
 pub struct Driver(pub(super) Arc<Running>);
 
 impl Builder<Driver> {
-    /// Follows this rule from the first offer on. A home does not keep the rule, so give it at each start.
+    /// Follows this rule from the first offer on. The rule is not persisted, so set it at each start.
     pub fn rule(mut self, rule: impl DriverRule) -> Self {
         self.0.start.rules.driver = Some(Arc::new(rule));
         self
@@ -47,8 +47,8 @@ impl Builder<Driver> {
     }
 
     /// Exempts the rider with this [key](crate::Rider::customer_key) from the guard against riders who hold cars
-    /// without riding (P20.2). Otherwise a hotel's guests count as one rider: after two have cancelled, the car
-    /// refuses all of them for minutes. A home does not keep customers, so name them at each start.
+    /// without riding (P20.2). Otherwise a hotel's guests count as one rider: after two have cancelled, the car refuses
+    /// all of them for minutes. Customers are not persisted, so add them at each start.
     pub fn customer(mut self, key: PeerKey) -> Self {
         self.0.start.rules.customers.insert(key);
         self
@@ -73,7 +73,7 @@ fn due_job(rides: Vec<RideView>, last: Option<RideId>) -> Option<RideView> {
 }
 
 impl Driver {
-    /// The options of a car at this place.
+    /// Returns a builder for a driver at this position.
     pub fn at(place: GeoPoint) -> Builder<Self> {
         Builder::new(Role::Driver, place)
     }
@@ -84,23 +84,23 @@ impl Driver {
 
     /// Begins a shift, with the offer of the settings.
     ///
-    /// If the future is dropped, the car may be online all the same. It is safe to repeat.
+    /// If the future is dropped, the car may still be online. The call is idempotent.
     pub async fn go_online(&self) -> Result<(), Error> {
         let offer = self.0.account.offer().map_or_else(|| self.0.settings.driver.profile(), Ok);
         self.0.account.change_offer(offer.map_err(Error::invalid)?, true).await.map_err(Error::of_account)
     }
 
-    /// Ends the shift, with a home also for the next start. A ride under way goes on.
+    /// Ends the shift. A node with a home stays offline after a restart. A ride in progress continues.
     ///
-    /// If the future is dropped, the car may be offline all the same. It is safe to repeat.
+    /// If the future is dropped, the car may still be offline. The call is idempotent.
     pub async fn go_offline(&self) -> Result<(), Error> {
         self.0.account.end_shift().await.map_err(Error::of_account)
     }
 
-    /// Waits without a timeout until a rider asks a car that answers [by hand](Builder::by_hand). Each request comes
-    /// once, and the next only after its answer or its end, within 15 s.
+    /// Waits without a timeout until a rider asks a car that answers [by hand](Builder::by_hand). Each request is
+    /// delivered once. The next request follows when this one is answered or expires, which takes at most 15 s.
     ///
-    /// Dropping the future loses no request.
+    /// This method is cancel safe, so it loses no request.
     pub async fn next_ask(&self) -> Result<Ask, Error> {
         loop {
             let is_ask = |view: &RideView| view.state == Requested && view.wanted.is_some();
@@ -111,10 +111,10 @@ impl Driver {
         }
     }
 
-    /// Waits without a timeout until the car has an agreed ride. Each job comes once. After a restart from a home, an
-    /// open one comes again, at the step that it had reached.
+    /// Waits without a timeout until the car has an agreed ride. Each job is delivered once per run. After a restart
+    /// from a home, an open job is delivered again in its current state.
     ///
-    /// Dropping the future loses no job.
+    /// This method is cancel safe, so it loses no job.
     pub async fn next_job(&self) -> Result<Job, Error> {
         Ok(self.handle(self.0.next_new(&self.0.last_job, due_job).await?.ride))
     }
@@ -123,7 +123,7 @@ impl Driver {
     /// at once, also after a restart from a home, and until its bill is signed. A loop needs
     /// [`next_job`](Self::next_job).
     ///
-    /// Dropping the future changes nothing.
+    /// This method is cancel safe.
     pub async fn next_ride(&self) -> Result<Job, Error> {
         let mut events = self.events();
         let agreed = async {
@@ -137,34 +137,34 @@ impl Driver {
         timeout(self.0.timeout, agreed).await.unwrap_or(Err(Error::Timeout("a ride")))
     }
 
-    /// The job with this [id](Job::id), open or not.
+    /// Returns the open or finished job with this [id](Job::id).
     ///
-    /// Dropping the future changes nothing.
+    /// This method is cancel safe.
     pub async fn job(&self, id: RideId) -> Result<Option<Job>, Error> {
         Ok(self.node().ride(id).await?.map(|_| self.handle(id)))
     }
 
-    /// The latest jobs, open or not, the newest first. After a restart the node has at least those among its last
-    /// 256 agreements.
+    /// Returns the latest open and finished jobs, newest first. After a restart the node has at least those among its
+    /// last 256 agreements.
     ///
-    /// Dropping the future changes nothing.
+    /// This method is cancel safe.
     pub async fn jobs(&self) -> Result<Vec<Job>, Error> {
         let was_firm = |view: &&RideView| view.history.iter().any(|step| step.state == Firm);
         Ok(self.node().rides().await?.iter().filter(was_firm).map(|view| self.handle(view.ride)).collect())
     }
 
-    /// Where the free car should wait, by [`DriverRule::waits_at`] and to about 200 m; none to stay.
+    /// Returns where [`DriverRule::waits_at`] sends the free car, to about 200 m, or `None` if the car should stay.
     ///
-    /// Dropping the future changes nothing.
+    /// This method is cancel safe.
     pub async fn waits_at(&self) -> Result<Option<GeoPoint>, Error> {
         Ok(self.node().status().await?.snapshot.advice.map(|advice| advice.cell.centre()))
     }
 
-    /// Applies to the [co-op](Network::coop), and returns the code to show its clerk; none if nothing is left to
-    /// decide. The node fetches its credential by itself after the approval. Class, model and colour come from the
+    /// Applies to the [co-op](Network::coop), and returns the code to show its clerk, or `None` if no approval is
+    /// pending. The node fetches its credential by itself after the approval. Class, model and colour come from the
     /// settings `driver.class` and `driver.vehicle`.
     ///
-    /// If the future is dropped, the application may be sent all the same. It is safe to repeat.
+    /// If the future is dropped, the application may still be sent. The call is idempotent.
     pub async fn enrol(&self, name: &str, licence: &str, plate: &str) -> Result<Option<String>, Error> {
         let coop = self.0.account.restored_coop().await.map_err(Error::invalid)?;
         let class = self.0.settings.driver.profile().map_err(Error::invalid)?.class;
@@ -184,41 +184,42 @@ impl Driver {
 
     /// Waits until the node has a peer. A node starts without one, and keeps trying.
     ///
-    /// Dropping the future changes nothing.
+    /// This method is cancel safe.
     pub async fn connected(&self) -> Result<(), Error> {
         self.0.connected().await
     }
 
-    /// Tells the node its new position. A restart within an hour, at the same [place](Self::at) as before, goes on here.
+    /// Updates the node's position. A node that restarts within an hour with the same [initial position](Self::at)
+    /// resumes from the updated one.
     ///
-    /// If the future is dropped, the position may be set all the same.
+    /// If the future is dropped, the position may still be set.
     pub async fn move_to(&self, place: GeoPoint) -> Result<(), Error> {
         self.0.execute(Action::Move(Private(place))).await.map(|()| self.0.account.note_place(place))
     }
 
-    /// Waits for the entries of the feed after the one with this number, at first 0. The feed has each job, step,
-    /// ending and sum, also one that comes days later. With a home it goes on after a restart.
+    /// Waits for feed entries after the cursor `after`, which starts at 0. The feed reports each job, step, ending and
+    /// amount, even one that is signed days later. If the node has a home, the cursor remains valid after a restart.
     ///
-    /// Dropping the future loses no entry.
+    /// This method is cancel safe, so it loses no entry.
     pub async fn feed(&self, after: u64) -> Result<crate::FeedPage, Error> {
         self.0.feed(after).await
     }
 
-    /// The node's events from now on, its problems among them, as a `Stream` that ends with the node.
+    /// Subscribes to the node's events, including its problems. The `Stream` ends when the node stops.
     #[must_use]
     pub fn events(&self) -> UpdateStream {
         self.node().updates(None)
     }
 
-    /// The node's full interface.
+    /// Returns the low-level handle of the node.
     #[must_use]
     pub fn node(&self) -> &NodeHandle {
         self.0.node()
     }
 
-    /// Stops the node, and returns when its home is free. An agreed ride stays agreed.
+    /// Shuts the node down, and returns when its home is unlocked. An agreed ride stays agreed.
     ///
-    /// If the future is dropped, the node may stop all the same.
+    /// If the future is dropped, the node may still stop.
     pub async fn stop(&self) {
         self.0.stop().await;
     }
@@ -245,10 +246,10 @@ impl Ask {
         self.wanted
     }
 
-    /// Says yes, and waits a few seconds for the rider's choice. Returns whether the ride is this car's, in which case
-    /// [`Driver::next_job`] gives it. A rider may have taken another car, or stopped waiting.
+    /// Accepts the request, and waits a few seconds for the rider's choice. Returns whether the ride is this car's, in
+    /// which case [`Driver::next_job`] gives it. A rider may have taken another car, or stopped waiting.
     ///
-    /// If the future is dropped, the yes may count all the same.
+    /// If the future is dropped, the request may still be accepted.
     pub async fn accept(&self) -> Result<bool, Error> {
         if !self.answer(Action::Accept(self.id)).await? {
             return Ok(false);
@@ -257,9 +258,9 @@ impl Ask {
         Ok(!view.state.is_over())
     }
 
-    /// Says no, unless the request has ended already. The rider does not ask this car again for the same ride.
+    /// Declines the request, unless it has already ended. The rider does not ask this car again for the same ride.
     ///
-    /// If the future is dropped, the no may count all the same.
+    /// If the future is dropped, the request may still be declined.
     pub async fn decline(&self) -> Result<(), Error> {
         self.answer(Action::Decline(self.id)).await.map(drop)
     }

@@ -21,11 +21,12 @@ pub struct Receipt {
     pub bytes: Vec<u8>,
 }
 
-/// The end of a ride or of a search, whichever it is.
+/// The outcome of a ride or a search.
 #[derive(Debug, Clone)]
 #[non_exhaustive]
 pub struct Ending {
-    /// Such as `Completed`, `Cancelled` or `NoShow`. A search without a car is `Expired` or `Declined`.
+    /// The terminal state, such as `Completed`, `Cancelled` or `NoShow`. A search without a car is `Expired` or
+    /// `Declined`.
     pub state: RideState,
     /// The side that has cancelled, if one has.
     pub cancelled_by: Option<Role>,

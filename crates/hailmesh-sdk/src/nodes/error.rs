@@ -15,7 +15,7 @@ pub enum Error {
     /// The node cannot start.
     #[error(transparent)]
     Start(Box<StartError>),
-    /// No driver agreed within the rider's patience. The answer `policy` is the no of a driver or of its rule.
+    /// No driver agreed within the rider's patience. The answer `policy` means that a driver or its rule declined.
     #[error(
         "no car was found; peers: {}, cars heard: {}, requests sent: {}, refused by a driver or its rule: {}",
         .0.peers, .0.explain.heard, .0.asked, .0.answers.get("policy").unwrap_or(&0)

@@ -12,7 +12,7 @@ use crate::node::RideState::{Arrived, InProgress};
 use crate::node::{Action, Completion, Itinerary, Message, Refusal, RideId, RideView, Update};
 
 /// A driver's side of an agreed ride: [`arrive`](Self::arrive), [`board`](Self::board), [`complete`](Self::complete),
-/// [`ended`](Self::ended). A step out of turn is [`Error::Refused`], so after a restart go on from the
+/// [`ended`](Self::ended). A step in the wrong order returns [`Error::Refused`], so after a restart resume from the
 /// [`view`](Self::view). The rider may cancel at any time before boarding. Dropping a `Job` does not cancel it.
 ///
 /// | the view's state | next step |
@@ -32,30 +32,32 @@ pub struct Job {
 }
 
 impl Job {
-    /// The ride's id on this node, by which [`Driver::job`](crate::Driver::job) finds it. It prints and parses.
+    /// The ride's id on this node, by which [`Driver::job`](crate::Driver::job) finds it. The id implements `Display`
+    /// and `FromStr`.
     #[must_use]
     pub const fn id(&self) -> RideId {
         self.id
     }
 
-    /// The ride now: its id, state, places and fare. Its `agreement` is the same on both sides.
+    /// Returns a snapshot of the ride: its id, state, places and fare. Its `agreement` is the same on both sides.
     ///
-    /// Dropping the future changes nothing.
+    /// This method is cancel safe.
     pub async fn view(&self) -> Result<RideView, Error> {
         self.driver.view(self.id).await
     }
 
-    /// Where the passenger waits.
+    /// Returns the exact pickup.
     ///
-    /// Dropping the future changes nothing.
+    /// This method is cancel safe.
     pub async fn pickup(&self) -> Result<GeoPoint, Error> {
         let view = self.driver.watch_ride(self.id, |view| view.pickup.is_some()).await?;
         view.pickup.map(|pickup| pickup.0).ok_or_else(|| ended(view))
     }
 
-    /// Who rides, once the rider's node has said so: at the arrival, or with the pickup if someone else has ordered.
+    /// Returns the passenger's details once the rider's node has sent them: at the arrival, or with the pickup if
+    /// someone else has ordered.
     ///
-    /// Dropping the future changes nothing.
+    /// This method is cancel safe.
     pub async fn passenger(&self) -> Result<Option<Passenger>, Error> {
         Ok(self.view().await?.contact.map(|contact| {
             let [name, phone, note] = contact.0;
@@ -65,17 +67,17 @@ impl Job {
 
     /// Records that the car is at the pickup. The node tells the rider.
     ///
-    /// If the future is dropped, the arrival may be recorded all the same.
+    /// If the future is dropped, the arrival may still be recorded.
     pub async fn arrive(&self) -> Result<(), Error> {
         self.driver.execute(Action::Arrive(self.id)).await
     }
 
-    /// Returns when the rider's node has taken its [code](crate::Ride::boarding_code), within the node's
-    /// [timeout](crate::Builder::timeout). A wrong code, or a rider's node out of reach, is [`Error::Boarding`].
-    /// In the second case the node keeps the code, and the ride begins when the rider's node takes it. Another call with
-    /// that code then succeeds.
+    /// Boards the passenger, and returns when the rider's node has verified the [code](crate::Ride::boarding_code),
+    /// within the node's [timeout](crate::Builder::timeout). A wrong code, or a rider's node out of reach, is
+    /// [`Error::Boarding`]. In the second case the node keeps the code, and the ride begins when the rider's node takes
+    /// it. Another call with that code then succeeds.
     ///
-    /// If the future is dropped, the passenger may be on board all the same.
+    /// If the future is dropped, the passenger may still be on board.
     pub async fn board(&self, code: impl Into<String>) -> Result<(), Error> {
         let mut events = self.driver.node().updates(None);
         self.driver.execute(Action::Board(self.id, code.into())).await?;
@@ -98,7 +100,7 @@ impl Job {
     /// Begins the ride on the driver's word, when the passenger has no code that works. Try [`board`](Self::board) with
     /// the passenger's digits first. If the rider [denies](crate::Ride::answer_boarding) it, the ride ends with nothing due.
     ///
-    /// If the future is dropped, the ride may have begun all the same. It is safe to repeat.
+    /// If the future is dropped, the ride may still have begun. The call is idempotent.
     pub async fn board_unconfirmed(&self) -> Result<(), Error> {
         self.driver.execute(Action::BoardUnconfirmed(self.id)).await
     }
@@ -119,13 +121,13 @@ impl Job {
         }
     }
 
-    /// Where to drive with the passenger on board: the stops that are still ahead, and then the destination. These
-    /// come a moment after the boarding, so it waits for them within the node's [timeout](crate::Builder::timeout). It
-    /// is empty only for a ride without a destination, which goes by the meter.
+    /// Returns the remaining stops, followed by the destination. They are revealed just after boarding, so the call
+    /// waits for them within the node's [timeout](crate::Builder::timeout). It is empty only for a ride without a
+    /// destination, which goes by the meter.
     ///
     /// The places come from the rider's node. While that is down, the call times out, and the driver asks the passenger.
     ///
-    /// Dropping the future changes nothing.
+    /// This method is cancel safe.
     pub async fn route(&self) -> Result<Vec<GeoPoint>, Error> {
         let has_all_places = || async {
             let itinerary = self.itinerary().await?;
@@ -139,9 +141,9 @@ impl Job {
         Ok(itinerary.ahead().map(|place| place.point.0).collect())
     }
 
-    /// Records that so many stops are behind the car. The node also notices that by itself when the car leaves a stop.
+    /// Records how many stops the car has passed. The node also notices that by itself when the car leaves a stop.
     ///
-    /// If the future is dropped, the stops may be recorded all the same.
+    /// If the future is dropped, the stops may still be recorded.
     pub async fn pass_stops(&self, count: usize) -> Result<(), Error> {
         self.driver.execute(RouteCommand::Passed(self.id, count)).await
     }
@@ -149,7 +151,7 @@ impl Job {
     /// Accepts or declines the rider's change of the route, by its `number` in the [`itinerary`](Self::itinerary).
     /// Only a car that answers [by hand](crate::Builder::by_hand) has to.
     ///
-    /// If the future is dropped, the answer may be given all the same.
+    /// If the future is dropped, the answer may still be given.
     pub async fn answer_change(&self, number: u8, accepts: bool) -> Result<(), Error> {
         let answer = if accepts { RouteCommand::Accept } else { RouteCommand::Decline };
         self.driver.execute(answer(self.id, number)).await
@@ -158,7 +160,7 @@ impl Job {
     /// Signs the bill for the agreed fare and any waiting. The node sends it to the rider, who [pays](crate::Ride::pay).
     /// The car is then at the destination, unless your program has moved it during the ride.
     ///
-    /// If the future is dropped, the bill may be sent all the same. It is safe to repeat.
+    /// If the future is dropped, the bill may still be sent. The call is idempotent.
     pub async fn complete(&self) -> Result<(), Error> {
         self.complete_with(Completion::default()).await
     }
@@ -166,7 +168,7 @@ impl Job {
     /// As [`complete`](Self::complete), with tolls (`extra`), a `discount`, or the `dist_m` of a ride by the
     /// meter. A rider must consent to tolls; without an answer in two minutes, the node bills without them.
     ///
-    /// If the future is dropped, the bill may be sent all the same. Each call sends another bill, five at most.
+    /// If the future is dropped, the bill may still be sent. Each call sends another bill, five at most.
     pub async fn complete_with(&self, figures: Completion) -> Result<(), Error> {
         self.driver.execute(Action::Complete(self.id, figures)).await
     }
@@ -174,7 +176,7 @@ impl Job {
     /// Waits until the rider has signed the bill, or the node has ended the ride alone after two minutes. The node's
     /// [timeout](crate::Builder::timeout) counts on top of those.
     ///
-    /// Dropping the future changes nothing.
+    /// This method is cancel safe.
     pub async fn receipt(&self) -> Result<Receipt, Error> {
         // The node waits a second time for a bill without its tolls.
         let bills = if self.view().await?.total.is_some() { 2 } else { 0 };
@@ -184,43 +186,43 @@ impl Job {
 
     /// Ends the ride before boarding. The rider's node may look for another car.
     ///
-    /// If the future is dropped, the ride may be cancelled all the same.
+    /// If the future is dropped, the ride may still be cancelled.
     pub async fn cancel(&self) -> Result<(), Error> {
         self.driver.execute(Action::Cancel(self.id)).await
     }
 
-    /// Where the ride goes: its stops, how many are passed, and its last change.
+    /// Returns the ride's stops, the number already passed, and the last change of route.
     ///
-    /// Dropping the future changes nothing.
+    /// This method is cancel safe.
     pub async fn itinerary(&self) -> Result<Itinerary, Error> {
         self.driver.itinerary(self.id).await
     }
 
-    /// Sends the rider up to 600 bytes of text. The node repeats the message until the other node has it.
+    /// Sends the rider up to 600 bytes of text. The node retries until the other node acknowledges the message.
     ///
-    /// If the future is dropped, the message may be sent all the same.
+    /// If the future is dropped, the message may still be sent.
     pub async fn send_message(&self, text: &str) -> Result<(), Error> {
         self.driver.send_message(self.id, text).await
     }
 
-    /// The messages of both sides so far, the oldest first.
+    /// Returns the messages of both sides, oldest first.
     ///
-    /// Dropping the future changes nothing.
+    /// This method is cancel safe.
     pub async fn messages(&self) -> Result<Vec<Message>, Error> {
         self.driver.messages(self.id).await
     }
 
-    /// Waits for the rider's message with this number, counted from 0. One can come for a day after the ride.
+    /// Waits for the rider's message with this zero-based index. Messages can arrive for a day after the ride.
     ///
-    /// Dropping the future changes nothing.
+    /// This method is cancel safe.
     pub async fn received_message(&self, number: usize) -> Result<Message, Error> {
         self.driver.received_message(self.id, number).await
     }
 
-    /// Waits until the ride is over in any way, and says what is owed now. A rider may sign a claim later, which the
-    /// [feed](crate::Driver::feed) reports.
+    /// Waits until the ride reaches a terminal state, and returns what is owed now. A rider may sign a claim later,
+    /// which the [feed](crate::Driver::feed) reports.
     ///
-    /// Dropping the future changes nothing.
+    /// This method is cancel safe.
     pub async fn ended(&self) -> Result<Ending, Error> {
         self.driver.ending(self.id).await
     }

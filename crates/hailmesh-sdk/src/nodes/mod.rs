@@ -1,7 +1,7 @@
 //! Real nodes. `network` and `builder` start them, and `running` is what both sides share.
 //!
 //! * `driver`, `job`: a car and its side of a ride; `rider`, `ride`, `trip`: the other side.
-//! * `placed_order`: an order that the node looks after; `ending`: how a ride has ended.
+//! * `placed_order`: a durable order; `ending`: how a ride has ended.
 //! * `city`: the same nodes in a simulated city.
 
 mod builder;

@@ -6,8 +6,8 @@ use hailmesh_node::{Node, NodeConfig, NodeHandle};
 
 use super::Error;
 
-/// Where nodes meet. There is no default, so a test cannot call a real car by accident. A program that takes its
-/// network as an argument also runs in a simulated city, whose network is `OpenCity::network`.
+/// The network that a node joins. There is no default, so a test cannot call a real car by accident. A program that
+/// takes its network as an argument also runs in a simulated city, whose network is `OpenCity::network`.
 ///
 /// ```no_run
 #[doc = include_str!("../../tests/sdk/rustdoc/network.rs")]
@@ -28,7 +28,7 @@ pub(super) enum Kind {
 }
 
 impl Network {
-    /// A new network for tests, which uses only loopback. Its relay runs until it and its nodes are dropped.
+    /// Starts a network for tests, which uses only loopback. Its relay runs until it and its nodes are dropped.
     ///
     /// If the future is dropped, no relay runs.
     pub async fn local() -> Result<Self, Error> {
@@ -38,14 +38,14 @@ impl Network {
         Ok(Self(Kind::Local(starting.await.map_err(Error::start)?.0)))
     }
 
-    /// A real network; the public one is named `main`. `invite` is a line of `hailmesh invite`, or a peer's
+    /// Selects a real network; the public one is named `main`. `invite` is a line of `hailmesh invite`, or a peer's
     /// multiaddress. Nodes listen on all interfaces, and connect in the background.
     #[must_use]
     pub fn join(name: &str, invite: &str) -> Self {
         Self(Kind::Open { name: name.to_owned(), invite: invite.to_owned() })
     }
 
-    /// The real network of a co-op, by the link on its poster. Each node needs a [home](crate::Builder::home), into
+    /// Selects the network of a co-op by the link on its poster. Each node needs a [home](crate::Builder::home), into
     /// which it downloads the co-op's profile and map. A driver must also [enrol](crate::Driver::enrol).
     pub fn coop(link: &str) -> Result<Self, Error> {
         Ok(Self(Kind::Coop(link.parse().map_err(Error::invalid)?)))

@@ -1,4 +1,4 @@
-//! An order that a rider's node looks after.
+//! A durable order, which a rider's node manages until its trip ends.
 
 use std::sync::Arc;
 
@@ -20,14 +20,14 @@ pub struct PlacedOrder {
 }
 
 impl Rider {
-    /// Stores an order, and returns at once. The node looks for cars until the trip's [deadline](Trip::deadline), with
-    /// a home also after a restart. Orders run side by side.
+    /// Stores an order, and returns at once. The node looks for cars until the trip's [deadline](Trip::deadline), and
+    /// resumes after a restart if it has a home. Orders run concurrently.
     ///
-    /// The `key` is your name for the order: up to 128 letters, digits and `-_.:`. The call is safe to repeat, and gives
-    /// the same order also after that has failed or is cancelled. A key with other places, seats or another name is
+    /// `key` is an idempotency key of up to 128 letters, digits and `-_.:`. A retry returns the same order, even if
+    /// that order has failed or been cancelled. Reusing a key with different places, seats or passenger name returns
     /// [`Error::Invalid`]. At least the last 10,000 keys are remembered.
     ///
-    /// If the future is dropped, the order may be placed all the same.
+    /// If the future is dropped, the order may still be placed.
     pub async fn place_order(
         &self,
         key: &str,
@@ -40,9 +40,9 @@ impl Rider {
         ))
     }
 
-    /// The order that was [placed](Self::place_order) with this key, open or not.
+    /// Returns the open or finished order that was [placed](Self::place_order) with this key.
     ///
-    /// Dropping the future changes nothing.
+    /// This method is cancel safe.
     pub async fn placed_order(&self, key: &str) -> Result<Option<PlacedOrder>, Error> {
         match self.0.orders.status(key).await {
             Err(hailmesh_account::Error::NotFound(_)) => Ok(None),
@@ -53,7 +53,7 @@ impl Rider {
     /// [Cancels](PlacedOrder::cancel) the order with this key. If there is none yet, one that is placed under the key
     /// later is cancelled from the start.
     ///
-    /// If the future is dropped, the order may be cancelled all the same. It is safe to repeat.
+    /// If the future is dropped, the order may still be cancelled. The call is idempotent.
     pub async fn cancel_order(&self, key: &str, fee_max: Amount) -> Result<Option<OrderStatus>, Error> {
         match self.0.orders.cancel(key.to_owned(), fee_max).await {
             Err(hailmesh_account::Error::NotFound(_)) => Ok(None),
@@ -61,9 +61,9 @@ impl Rider {
         }
     }
 
-    /// The [placed](Self::place_order) orders that are not over, the oldest first.
+    /// Returns the open [orders](Self::place_order), oldest first.
     ///
-    /// Dropping the future changes nothing.
+    /// This method is cancel safe.
     pub async fn open_orders(&self) -> Result<Vec<PlacedOrder>, Error> {
         let open = self.0.orders.open_orders().await.map_err(Error::of_account)?;
         Ok(open.into_iter().map(|status| self.order_handle(status)).collect())
@@ -75,7 +75,7 @@ impl Rider {
 }
 
 impl PlacedOrder {
-    /// Your name for the order.
+    /// Returns the order's idempotency key.
     #[must_use]
     pub fn key(&self) -> &str {
         &self.key
@@ -88,45 +88,45 @@ impl PlacedOrder {
         &self.ignored_fields
     }
 
-    /// The order now.
+    /// Returns a snapshot of the order.
     ///
-    /// Dropping the future changes nothing.
+    /// This method is cancel safe.
     pub async fn status(&self) -> Result<OrderStatus, Error> {
         self.rider.orders.status(&self.key).await.map_err(Error::of_account)
     }
 
     /// Waits until the order has a car, and returns the ride with that car. Another may still replace it.
     ///
-    /// Dropping the future changes nothing.
+    /// This method is cancel safe.
     pub async fn agreed(&self) -> Result<Ride, Error> {
         self.ride_when(|state| state != OrderState::Searching).await
     }
 
     /// Waits until a car is at the pickup, or has been. Its driver may still cancel.
     ///
-    /// Dropping the future changes nothing.
+    /// This method is cancel safe.
     pub async fn arrived(&self) -> Result<Ride, Error> {
         self.ride_when(|state| matches!(state, OrderState::Arrived | OrderState::InProgress)).await
     }
 
     /// Waits until the passenger is on board, and returns the ride to [pay](Ride::pay).
     ///
-    /// Dropping the future changes nothing.
+    /// This method is cancel safe.
     pub async fn boarded(&self) -> Result<Ride, Error> {
         self.ride_when(|state| state == OrderState::InProgress).await
     }
 
-    /// Waits until the order is over in any way.
+    /// Waits until the order is completed, cancelled or failed.
     ///
-    /// Dropping the future changes nothing.
+    /// This method is cancel safe.
     pub async fn ended(&self) -> Result<OrderStatus, Error> {
         self.status_when(OrderState::is_over).await
     }
 
-    /// Ends the order for good. If that costs more than `fee_max`, the order goes on, and the error is
-    /// [`FeeDue`](crate::node::Refusal::FeeDue) with the sum. An order that is over stays as it is.
+    /// Cancels the order. If the fee exceeds `fee_max`, the order stays open, and the error is
+    /// [`FeeDue`](crate::node::Refusal::FeeDue) with the amount. A finished order is left unchanged.
     ///
-    /// If the future is dropped, the order may be cancelled all the same. It is safe to repeat.
+    /// If the future is dropped, the order may still be cancelled. The call is idempotent.
     pub async fn cancel(&self, fee_max: Amount) -> Result<OrderStatus, Error> {
         self.rider.orders.cancel(self.key.clone(), fee_max).await.map_err(Error::of_account)
     }

@@ -13,8 +13,8 @@ use crate::node::{Action, Itinerary, Message, RideId, RideView};
 /// A rider's side of a ride: [`agreed`](Self::agreed), [`arrived`](Self::arrived), [`billed`](Self::billed),
 /// [`pay`](Self::pay). The first three wait without a timeout, and fail if the ride ends before their step.
 ///
-/// Until boarding, the node may change to another: a nearer one (`rider.change_car`), or the next after a
-/// driver has cancelled. The ride keeps its id. Dropping a `Ride` does not cancel it.
+/// Until boarding, the node may change to another car: a nearer one (`rider.change_car`), or the next after a driver
+/// has cancelled. The ride keeps its id. Dropping a `Ride` does not cancel it.
 ///
 /// ```no_run
 #[doc = include_str!("../../tests/sdk/rustdoc/ride.rs")]
@@ -48,15 +48,16 @@ fn code_of(view: RideView) -> Result<String, Error> {
 }
 
 impl Ride {
-    /// The ride's id on this node, by which [`Rider::ride`](crate::Rider::ride) finds it. It prints and parses.
+    /// The ride's id on this node, by which [`Rider::ride`](crate::Rider::ride) finds it. The id implements `Display`
+    /// and `FromStr`.
     #[must_use]
     pub const fn id(&self) -> RideId {
         self.id
     }
 
-    /// The ride now: its id, state, fare and vehicle. Its `agreement` is the same on both sides.
+    /// Returns a snapshot of the ride: its id, state, fare and vehicle. Its `agreement` is the same on both sides.
     ///
-    /// Dropping the future changes nothing.
+    /// This method is cancel safe.
     pub async fn view(&self) -> Result<RideView, Error> {
         self.rider.view(self.id).await
     }
@@ -75,7 +76,7 @@ impl Ride {
 
     /// Waits until the car is at the pickup, or has been.
     ///
-    /// Dropping the future changes nothing.
+    /// This method is cancel safe.
     pub async fn arrived(&self) -> Result<(), Error> {
         self.rider
             .reach(self.id, |view| matches!(view.state, Arrived | InProgress | Completed))
@@ -83,35 +84,35 @@ impl Ride {
             .map(drop)
     }
 
-    /// The code that the passenger gives the driver of the present car: six digits, or 26 characters after too many
-    /// wrong tries. Each car has another, and a driver may cancel even after the arrival. The
+    /// Returns the code that the passenger gives the driver of the current car: six digits, or 26 characters after too
+    /// many wrong tries. Each car has a different code, and a driver may cancel even after the arrival. The
     /// [feed](crate::Rider::feed) has each new code.
     ///
-    /// Dropping the future changes nothing.
+    /// This method is cancel safe.
     pub async fn boarding_code(&self) -> Result<String, Error> {
         code_of(self.view().await?)
     }
 
-    /// [`arrived`](Self::arrived) within the node's [timeout](crate::Builder::timeout), and then
+    /// Waits for [`arrived`](Self::arrived) within the node's [timeout](crate::Builder::timeout), and then returns the
     /// [`boarding_code`](Self::boarding_code).
     ///
-    /// Dropping the future changes nothing.
+    /// This method is cancel safe.
     pub async fn code(&self) -> Result<String, Error> {
         self.rider.until(self.id, &[Arrived, InProgress], "the car", self.rider.timeout).await?;
         self.boarding_code().await
     }
 
-    /// Says whether the passenger is in the car, when the [feed](crate::FeedEntry::boarding) shows only the driver's
-    /// word for it. A no ends the ride with nothing due, and its order looks for another car.
+    /// Confirms or denies that the passenger is in the car, when the [feed](crate::FeedEntry::boarding) shows only the
+    /// driver's word for it. A denial ends the ride with nothing due, and its order looks for another car.
     ///
-    /// If the future is dropped, the answer may be given all the same. It is safe to repeat.
+    /// If the future is dropped, the answer may still be given. The call is idempotent.
     pub async fn answer_boarding(&self, is_aboard: bool) -> Result<(), Error> {
         self.rider.execute(Action::AnswerBoarding(self.id, is_aboard)).await
     }
 
     /// Waits for the driver's bill, and returns its total. The node signs a plausible bill by itself (P9.4).
     ///
-    /// Dropping the future changes nothing.
+    /// This method is cancel safe.
     pub async fn billed(&self) -> Result<Money, Error> {
         bill_of(self.rider.watch_ride(self.id, is_billed).await?)
     }
@@ -122,7 +123,7 @@ impl Ride {
     /// A bill above the agreed fare that the node cannot vouch for, as with a toll, is [`Error::Bill`]. A driver who
     /// gets no answer for two minutes ends the ride with a claim, which this signs in the same way for a day.
     ///
-    /// If the future is dropped, the bill may be signed all the same.
+    /// If the future is dropped, the bill may still be signed.
     pub async fn pay(&self) -> Result<Receipt, Error> {
         let view = self.rider.node().wait_ride(self.id, is_billed, self.rider.timeout).await?;
         let view = view.filter(is_billed).ok_or(Error::Timeout("the bill"))?;
@@ -131,9 +132,9 @@ impl Ride {
         if bill.amount > limit { Err(Error::Bill(bill)) } else { self.accept_bill(bill.amount).await }
     }
 
-    /// Signs a bill or a claim if it has this total, as after [`Error::Bill`]. It is safe to repeat.
+    /// Signs a bill or a claim if it has this total, as after [`Error::Bill`]. The call is idempotent.
     ///
-    /// If the future is dropped, the bill may be signed all the same.
+    /// If the future is dropped, the bill may still be signed.
     pub async fn accept_bill(&self, total: Amount) -> Result<Receipt, Error> {
         if let Err(error) = self.rider.execute(Action::AcceptFare(self.id, total)).await {
             let view = self.view().await?;
@@ -148,7 +149,7 @@ impl Ride {
 
     /// Refuses the bill. The driver can send another, or end the ride with a claim.
     ///
-    /// If the future is dropped, the bill may be refused all the same.
+    /// If the future is dropped, the bill may still be refused.
     pub async fn decline_bill(&self) -> Result<(), Error> {
         self.rider.execute(Action::Decline(self.id)).await
     }
@@ -156,56 +157,57 @@ impl Ride {
     /// Waits within the node's [timeout](crate::Builder::timeout) until the ride is completed, and consents to nothing.
     /// A ride that ends long before its estimated time, as on loopback, needs [`pay`](Self::pay).
     ///
-    /// Dropping the future changes nothing.
+    /// This method is cancel safe.
     pub async fn receipt(&self) -> Result<Receipt, Error> {
         self.rider.receipt(self.id, self.rider.timeout).await
     }
 
     /// Ends the search, or the ride before boarding, and its order. [`RideView::cancel_fee`] says what that costs.
     ///
-    /// If the future is dropped, the ride may be cancelled all the same.
+    /// If the future is dropped, the ride may still be cancelled.
     pub async fn cancel(&self) -> Result<(), Error> {
         self.rider.orders.cancel_ride(self.id, Amount::MAX).await.map_err(Error::of_account)
     }
 
     /// Ends a ride after boarding whose driver has vanished. It signs no sum, and the driver can still claim the fare.
     ///
-    /// If the future is dropped, the ride may be ended all the same.
+    /// If the future is dropped, the ride may still be ended.
     pub async fn end_alone(&self) -> Result<(), Error> {
         self.rider.execute(Action::EndAlone(self.id)).await
     }
 
-    /// Where the ride goes: its stops, how many are passed, and its last change.
+    /// Returns the ride's stops, the number already passed, and the last change of route.
     ///
-    /// Dropping the future changes nothing.
+    /// This method is cancel safe.
     pub async fn itinerary(&self) -> Result<Itinerary, Error> {
         self.rider.itinerary(self.id).await
     }
 
-    /// Sends the driver up to 600 bytes of text. The node repeats the message until the other node has it.
+    /// Sends the driver up to 600 bytes of text. The node retries until the other node acknowledges the message.
     ///
-    /// If the future is dropped, the message may be sent all the same.
+    /// If the future is dropped, the message may still be sent.
     pub async fn send_message(&self, text: &str) -> Result<(), Error> {
         self.rider.send_message(self.id, text).await
     }
 
-    /// The messages of both sides so far, the oldest first.
+    /// Returns the messages of both sides, oldest first.
     ///
-    /// Dropping the future changes nothing.
+    /// This method is cancel safe.
     pub async fn messages(&self) -> Result<Vec<Message>, Error> {
         self.rider.messages(self.id).await
     }
 
-    /// Waits for the driver's message with this number, counted from 0. One can come for a day after the ride.
+    /// Waits for the driver's message with this zero-based index. Messages can arrive for a day after the ride.
     ///
-    /// Dropping the future changes nothing.
+    /// This method is cancel safe.
     pub async fn received_message(&self, number: usize) -> Result<Message, Error> {
         self.rider.received_message(self.id, number).await
     }
 
-    /// Waits until the ride is over in any way, and says what is owed now. The [feed](crate::Rider::feed) has later sums.
+    /// Waits until the ride reaches a terminal state, and returns what is owed now. The [feed](crate::Rider::feed) has
+    /// later sums.
     ///
-    /// Dropping the future changes nothing.
+    /// This method is cancel safe.
     pub async fn ended(&self) -> Result<Ending, Error> {
         self.rider.ending(self.id).await
     }

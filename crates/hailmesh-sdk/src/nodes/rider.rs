@@ -17,8 +17,8 @@ const QUOTE_POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// How long a quote waits for further cars, if the node has only just heard of the first.
 const FURTHER_CARS_DELAY: Duration = Duration::from_secs(1);
 
-/// A rider's node. It looks after up to 200 [orders](Self::place_order) at once, and runs
-/// until it is stopped or its clones and rides are all dropped.
+/// A rider's node. It manages up to 200 [orders](Self::place_order) at once, and runs until it is stopped or its clones
+/// and rides are all dropped.
 ///
 /// ```no_run
 #[doc = include_str!("../../tests/sdk/rustdoc/rider.rs")]
@@ -27,7 +27,7 @@ const FURTHER_CARS_DELAY: Duration = Duration::from_secs(1);
 pub struct Rider(pub(super) Arc<Running>);
 
 impl Builder<Rider> {
-    /// Ranks cars by this rule. A home does not keep the rule, so give it at each start.
+    /// Ranks cars by this rule. The rule is not persisted, so set it at each start.
     pub fn rule(mut self, rule: impl RiderRule) -> Self {
         self.0.start.rules.rider = Some(Arc::new(rule));
         self
@@ -46,8 +46,8 @@ impl Builder<Rider> {
         self.set("rider.allow_next_ride", "false")
     }
 
-    /// Starts the node, which listens to the cars around it. With a home, it goes on with the rides and searches of
-    /// its last run.
+    /// Starts the node, which listens to the cars around it. If it has a home, it resumes the rides and searches of its
+    /// last run.
     ///
     /// If the future is dropped, no node runs.
     pub async fn start(self, network: &Network) -> Result<Rider, Error> {
@@ -56,7 +56,7 @@ impl Builder<Rider> {
 }
 
 impl Rider {
-    /// The options of a rider at this place.
+    /// Returns a builder for a rider at this position.
     pub fn at(place: GeoPoint) -> Builder<Self> {
         Builder::new(Role::Rider, place)
     }
@@ -65,10 +65,10 @@ impl Rider {
         Ride { rider: Arc::clone(&self.0), id }
     }
 
-    /// The fare with each car that the node would ask, the best first; none if it hears of no car within 10 s. The
-    /// node moves to the pickup if it does not listen there.
+    /// Returns a quote for each car that the node would ask, best first. The list is empty if the node hears of no car
+    /// within 10 s. The node moves to the pickup if it does not listen there.
     ///
-    /// Dropping the future orders nothing.
+    /// This method is cancel safe, and orders nothing.
     pub async fn quote(&self, trip: Trip) -> Result<Vec<Quote>, Error> {
         let order = trip.order(&self.0, None)?;
         order.check()?;
@@ -92,38 +92,39 @@ impl Rider {
         quotes().await
     }
 
-    /// The ride with this [id](Ride::id), open or not. A search that has found no car is forgotten at a restart.
+    /// Returns the open or finished ride with this [id](Ride::id). A search that has found no car is forgotten at a
+    /// restart.
     ///
-    /// Dropping the future changes nothing.
+    /// This method is cancel safe.
     pub async fn ride(&self, id: RideId) -> Result<Option<Ride>, Error> {
         Ok(self.node().ride(id).await?.map(|_| self.handle(id)))
     }
 
-    /// The last ride that was [begun](Self::begin) with this key, as [`ride`](Self::ride) finds it.
+    /// Returns the last ride that was [begun](Self::begin) with this key, as [`ride`](Self::ride) finds it.
     ///
-    /// Dropping the future changes nothing.
+    /// This method is cancel safe.
     pub async fn ride_of(&self, key: &str) -> Result<Option<Ride>, Error> {
         let Some(id) = self.0.orders.ride_of(key).await.map_err(Error::of_account)? else { return Ok(None) };
         self.ride(id).await
     }
 
-    /// The ride or search under way, also after a restart from a home; of several, the newest.
+    /// Returns the newest open ride or search, including one restored from the home.
     ///
-    /// Dropping the future changes nothing.
+    /// This method is cancel safe.
     pub async fn open_ride(&self) -> Result<Option<Ride>, Error> {
         Ok(self.open_rides().await?.pop())
     }
 
-    /// All rides and searches under way, the oldest first.
+    /// Returns all open rides and searches, oldest first.
     ///
-    /// Dropping the future changes nothing.
+    /// This method is cancel safe.
     pub async fn open_rides(&self) -> Result<Vec<Ride>, Error> {
         let open = self.node().rides().await?.into_iter().rev().filter(|view| view.state.is_open());
         Ok(open.map(|view| self.handle(view.ride)).collect())
     }
 
-    /// What an operator needs to [exempt](Builder::customer) this rider. It outlasts a restart only for a
-    /// [known customer](Builder::known_customer).
+    /// Returns the key that an operator needs to [exempt](Builder::customer) this rider. The key survives a restart
+    /// only for a [known customer](Builder::known_customer).
     #[must_use]
     pub fn customer_key(&self) -> PeerKey {
         self.node().net().local_peer()
@@ -131,42 +132,42 @@ impl Rider {
 
     /// Waits until the node has a peer. A node starts without one, and keeps trying.
     ///
-    /// Dropping the future changes nothing.
+    /// This method is cancel safe.
     pub async fn connected(&self) -> Result<(), Error> {
         self.0.connected().await
     }
 
-    /// Tells the node its new position.
+    /// Updates the node's position.
     ///
-    /// If the future is dropped, the position may be set all the same.
+    /// If the future is dropped, the position may still be set.
     pub async fn move_to(&self, place: GeoPoint) -> Result<(), Error> {
         self.0.execute(Action::Move(Private(place))).await
     }
 
-    /// Waits for the entries of the feed after the one with this number, at first 0. The feed has each car, code,
-    /// ending and sum, also one that comes days later. With a home it goes on after a restart.
+    /// Waits for feed entries after the cursor `after`, which starts at 0. The feed reports each car, code, ending and
+    /// amount, even one that is signed days later. If the node has a home, the cursor remains valid after a restart.
     ///
-    /// Dropping the future loses no entry.
+    /// This method is cancel safe, so it loses no entry.
     pub async fn feed(&self, after: u64) -> Result<crate::FeedPage, Error> {
         self.0.feed(after).await
     }
 
-    /// The node's events from now on, its problems among them, as a `Stream` that ends with the node.
+    /// Subscribes to the node's events, including its problems. The `Stream` ends when the node stops.
     #[must_use]
     pub fn events(&self) -> UpdateStream {
         self.node().updates(None)
     }
 
-    /// The node's full interface.
+    /// Returns the low-level handle of the node.
     #[must_use]
     pub fn node(&self) -> &NodeHandle {
         self.0.node()
     }
 
-    /// Stops the node, and returns when its home is free. An agreed ride stays agreed, so [cancel](Ride::cancel) what
-    /// nobody will take.
+    /// Shuts the node down, and returns when its home is unlocked. An agreed ride stays agreed, so
+    /// [cancel](Ride::cancel) what nobody will take.
     ///
-    /// If the future is dropped, the node may stop all the same.
+    /// If the future is dropped, the node may still stop.
     pub async fn stop(&self) {
         self.0.stop().await;
     }

@@ -38,8 +38,8 @@ impl std::fmt::Debug for Running {
     }
 }
 
-/// Looks at the node now, and after each event that matters, until it finds something. It outlasts an outage of the
-/// store.
+/// Queries the node now and after each relevant event, until the query has a result. It retries while the store is
+/// unavailable.
 pub(super) async fn watch<T, Look: Future<Output = Result<Option<T>, Error>>>(
     node: &NodeHandle,
     matters: impl Fn(&NodeEvent) -> bool,

@@ -65,32 +65,32 @@ impl Trip {
         Self { stop_count: self.stop_count + 1, ..self }
     }
 
-    /// How many people ride, 1 to 16.
+    /// Sets the number of passengers, from 1 to 16.
     pub const fn seats(self, seats: u8) -> Self {
         Self { seats, ..self }
     }
 
-    /// The class of the vehicle, such as `Class::LARGE`.
+    /// Sets the vehicle class, such as `Class::LARGE`.
     pub const fn class(self, class: Class) -> Self {
         Self { class: Some(class), ..self }
     }
 
-    /// What the vehicle must have, such as `Features::CHILD_SEAT`.
+    /// Sets the features that the vehicle must have, such as `Features::CHILD_SEAT`.
     pub const fn features(self, features: Features) -> Self {
         Self { features, ..self }
     }
 
-    /// The most to pay, waiting included. Without a limit, the rider passes over unusually dear cars (P14.7).
+    /// Sets the maximum fare, including waiting. Without a maximum, the node skips unusually expensive cars (P14.7).
     pub const fn max_fare(self, limit: Money) -> Self {
         Self { max_fare: Some(limit), ..self }
     }
 
-    /// How long [`Rider::begin`](crate::Rider::begin) searches before [`Error::NoCar`]; 60 s by default.
+    /// Sets how long [`Rider::begin`](crate::Rider::begin) searches before [`Error::NoCar`]; 60 s by default.
     pub const fn patience(self, patience: Duration) -> Self {
         Self { patience, ..self }
     }
 
-    /// For how long a [placed order](crate::Rider::place_order) looks for cars: 1 s to 2 h, and 30 min by default. A
+    /// Sets how long a [placed order](crate::Rider::place_order) looks for cars: 1 s to 2 h, and 30 min by default. A
     /// car that is on its way by then still comes.
     pub const fn deadline(self, after: Duration) -> Self {
         Self { deadline: Some(after), ..self }
@@ -152,15 +152,15 @@ impl Trip {
     }
 }
 
-/// Who rides. Only the driver of the agreed ride sees this, and each text may be empty.
+/// A passenger's contact details. Only the driver of the agreed ride sees them, and each field may be empty.
 #[derive(Clone, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Passenger {
-    /// At most 32 bytes.
+    /// The passenger's name, of at most 32 bytes.
     pub name: String,
-    /// At most 24 bytes.
+    /// The passenger's phone number, of at most 24 bytes.
     pub phone: String,
-    /// Where to meet, or what to know; at most 200 bytes.
+    /// A note for the driver, of at most 200 bytes.
     pub note: String,
 }
 

@@ -52,8 +52,8 @@ const MOMENT: Duration = Duration::from_millis(1);
 ///   minutes. Your own people are the test's to play: [`drive`](Self::drive), [`passenger`](Self::passenger) and
 ///   [`board`](Self::board).
 ///
-/// One seed gives one result, unless your program brings chance of its own: a `select!` that is not `biased`, several
-/// tasks on one `watch` channel, or the order of a `HashMap`.
+/// A run is deterministic for its seed, unless your program adds randomness, for example with a `select!` that is not
+/// `biased`, several tasks on one `watch` channel, or the order of a `HashMap`.
 #[derive(Debug, Clone)]
 pub struct OpenCity(Arc<World>);
 
@@ -67,8 +67,8 @@ pub struct SimulatedPassenger {
     pub direction: Option<GeoPoint>,
 }
 
-/// A handle that names one of your nodes in a city: a [`Driver`], [`Job`], [`Rider`] or [`Ride`]. It names the node
-/// over all restarts from its home.
+/// A handle that identifies one of your nodes in a city: a [`Driver`], [`Job`], [`Rider`] or [`Ride`]. It remains valid
+/// when the node restarts from its home.
 pub trait OnNode: sealed::Handle {}
 
 mod sealed {
@@ -142,7 +142,7 @@ impl OpenCity {
         }
     }
 
-    /// Where your drivers and riders start.
+    /// Returns the network on which to start your drivers and riders.
     #[must_use]
     pub fn network(&self) -> Network {
         Network(Kind::City(Arc::clone(&self.0)))
@@ -156,18 +156,19 @@ impl OpenCity {
 
     /// Waits until the city's [`minutes`](City::minutes) are over, and ten more for the last riders.
     ///
-    /// Dropping the future changes nothing.
+    /// This method is cancel safe.
     pub async fn until_end(&self) {
         sleep_until(self.0.opened + Duration::from_millis(self.0.with(|state| state.run.end_ms()))).await;
     }
 
-    /// Your drivers that run now, in the order of their first starts. A test needs no access to your program's own.
+    /// Returns your running drivers, in the order of their first starts. A test therefore needs no access to your
+    /// program's handles.
     #[must_use]
     pub fn drivers(&self) -> Vec<Driver> {
         self.running(Role::Driver).into_iter().map(Driver).collect()
     }
 
-    /// Your riders that run now, in the order of their first starts.
+    /// Returns your running riders, in the order of their first starts.
     #[must_use]
     pub fn riders(&self) -> Vec<Rider> {
         self.running(Role::Rider).into_iter().map(Rider).collect()
@@ -214,7 +215,7 @@ impl OpenCity {
     /// Plays your driver at the pickup: calls the simulated passenger, and waits for the code. It fails when the ride
     /// ends first, as when the rider has given up. For a no-show, do not call it.
     ///
-    /// Dropping the future changes nothing, and the passenger answers again.
+    /// This method is cancel safe: the passenger answers the next call too.
     pub async fn passenger(&self, job: &Job) -> Result<SimulatedPassenger, Error> {
         let (_, id) = self.find(job);
         loop {
@@ -245,16 +246,17 @@ impl OpenCity {
 
     /// As [`board`](Self::board), but returns at once: the passenger gives the code when the ride's present car is there.
     ///
-    /// Dropping the future changes nothing.
+    /// This method is cancel safe.
     pub async fn give_code(&self, ride: &Ride, code: impl Into<String>) -> Result<(), Error> {
         let agreement = self.simulated_agreement(ride).await?;
         self.0.with(|state| state.run.give_code(agreement, code.into()));
         Ok(())
     }
 
-    /// The simulated car of a ride stops for good, and its node says nothing more. For your own, use [`crash`](Self::crash).
+    /// Stops the simulated car of a ride permanently, and silences its node. For a car of your own, use
+    /// [`crash`](Self::crash).
     ///
-    /// Dropping the future changes nothing.
+    /// This method is cancel safe.
     pub async fn vanish_car(&self, ride: &Ride) -> Result<(), Error> {
         let agreement = self.simulated_agreement(ride).await?;
         self.0.with(|state| state.run.vanish_car(agreement));
@@ -271,7 +273,7 @@ impl OpenCity {
             .ok_or_else(|| Error::invalid("the ride has no simulated car"))
     }
 
-    /// Cuts a node off from all others until it is [healed](Self::heal), also over restarts.
+    /// Partitions a node from all others until it is [healed](Self::heal), even across restarts.
     #[track_caller]
     pub fn cut(&self, node: &impl OnNode) {
         let (_, id) = self.find(node);
@@ -285,7 +287,7 @@ impl OpenCity {
         self.0.with(|state| state.run.set_cut(id, false));
     }
 
-    /// Delays each message from and to a node by this time from now on, also over restarts. Zero ends that.
+    /// Delays each message from and to a node by this time from now on, even across restarts. Zero removes the delay.
     #[track_caller]
     pub fn delay(&self, node: &impl OnNode, one_way: Duration) {
         let (_, id) = self.find(node);
@@ -304,8 +306,8 @@ impl OpenCity {
         sleep(MOMENT).await;
     }
 
-    /// What has happened in a ride so far, one step a line, for the message of an assertion. `id` is that of a job or a
-    /// ride of this node.
+    /// Returns the history of a ride, with one line for each step, for the message of an assertion. `id` is that of a
+    /// job or a ride of this node.
     #[must_use]
     #[track_caller]
     pub fn story(&self, node: &impl OnNode, id: crate::node::RideId) -> String {

@@ -115,7 +115,7 @@ const OFFERS: usize = 1_000;
 /// Number of peers that publish the offers: one may forward 800 at once, and 200 per topic,
 /// and all nearby offers may be in one topic.
 const PEERS: usize = 6;
-/// Most offers that wait for their verdict.
+/// Maximum number of offers that wait for their verdict.
 const WINDOW: usize = 100;
 
 /// A service without a node, connected with a rider that listens to all these topics.

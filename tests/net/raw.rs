@@ -17,7 +17,7 @@ use tokio::time::timeout;
 
 use crate::city::{DEADLINE, NETWORK};
 
-/// Most bytes that are read from a stream without framing.
+/// Maximum number of bytes that are read from a stream without framing.
 const STREAM_BYTES: u64 = 100_000;
 /// Largest frame with its length and padding (P5.1).
 const FRAME_BYTES: u64 = 8_192;

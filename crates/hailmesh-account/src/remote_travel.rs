@@ -13,7 +13,7 @@ use hailmesh_rt::time::Instant;
 use hailmesh_types::{Class, Duration, GeoPoint, Timestamp};
 use tokio::sync::{mpsc, oneshot};
 
-/// Most answers that are kept, and most questions that wait.
+/// Maximum number of answers that are kept, and of questions that wait.
 const ANSWERS_MAX: usize = 8_192;
 const JOBS_MAX: usize = 512;
 /// A guess starts from one of so many last drives, if its ends are together within this distance, metres.

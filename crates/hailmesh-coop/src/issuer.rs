@@ -15,7 +15,7 @@ use crate::{Base64, FieldError, MapCertificate, Pass, Sealed, Vehicle};
 pub const CREDENTIAL_LIFE: Duration = Duration::from_secs(7 * 86_400);
 /// The age at which a credential or a revocation is signed anew.
 pub const RENEW_AFTER: Duration = Duration::from_secs(86_400);
-/// Most serials of one revocation. A serial is needed there only while a credential of it lasts.
+/// Maximum number of serials of one revocation. A serial is needed there only while a credential of it lasts.
 pub const REVOKED_MAX: usize = 256;
 /// A credential begins so much earlier, for phones whose clock is behind.
 const CREDENTIAL_BACKDATING: Duration = Duration::from_secs(3_600);

@@ -16,11 +16,11 @@ pub const MAP_PATH: &str = "/coop/map";
 pub const MEMBER_PATH: &str = "/coop/member";
 /// `POST` a [`Complaint`] or a [`SignedComplaint`]; the answer is `{}` once it is stored.
 pub const COMPLAINTS_PATH: &str = "/coop/complaints";
-/// Most bytes of an answer but the map.
+/// Maximum size in bytes of an answer but the map.
 pub const ANSWER_BYTES_MAX: usize = 64 << 10;
 /// How far the time of a question may be from the co-op's clock.
 pub const QUESTION_LIFE: Duration = Duration::from_secs(600);
-/// Most characters of a complaint.
+/// Maximum length in characters of a complaint.
 pub const COMPLAINT_CHARACTERS_MAX: usize = 2_000;
 
 /// The `reason` that a driver gets for an application that the staff have declined.

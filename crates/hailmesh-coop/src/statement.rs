@@ -10,7 +10,7 @@ use jiff::tz::Offset;
 
 use crate::Base64;
 
-/// Most bytes of a statement: enough for some 25,000 rides.
+/// Maximum size in bytes of a statement: enough for some 25,000 rides.
 pub const STATEMENT_FILE_BYTES_MAX: usize = 128 << 20;
 
 pub(crate) const HEADINGS: [&str; 7] = ["time", "ride", "kind", "disputed", "amount", "currency", "receipt"];

@@ -10,7 +10,7 @@ use jiff::tz::Offset;
 use crate::statement::{HEADINGS, TOTAL_LABEL, number};
 use crate::{RideProof, STATEMENT_FILE_BYTES_MAX, SignedRide, Total};
 
-/// Most bytes of a row: the longest receipt takes a third of them.
+/// Maximum size in bytes of a row: the longest receipt takes a third of them.
 const ROW_BYTES_MAX: usize = 64 << 10;
 const COLUMNS_MAX: usize = 64;
 /// The headings stand within so many lines.

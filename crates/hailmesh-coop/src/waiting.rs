@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-/// Most applications that wait.
+/// Maximum number of applications that wait.
 pub const WAITING_MAX: usize = 1_000;
 
 /// The application to evict for a new one: none while there is room, else the newest of the source that has

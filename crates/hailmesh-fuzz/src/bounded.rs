@@ -10,7 +10,7 @@ use rand_chacha::ChaCha8Rng;
 
 use crate::{Checked, Finding, Input, Target, mutated};
 
-/// Most random decisions about one changed input.
+/// Maximum number of random decisions about one changed input.
 const DECISIONS_MAX: usize = 1_024;
 
 /// What a bounded run did.

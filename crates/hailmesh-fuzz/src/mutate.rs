@@ -7,9 +7,9 @@ const TELLING: [u8; 24] = [
     0x00, 0x01, 0x17, 0x18, 0x19, 0x1a, 0x1b, 0x20, 0x2c, 0x40, 0x58, 0x59, 0x7f, 0x80, 0x81, 0x86, 0x9f,
     0xa0, 0xbf, 0xf6, 0xf9, 0xff, b'"', b'\n',
 ];
-/// Most changes of one input.
+/// Maximum number of changes of one input.
 const CHANGES_MAX: usize = 6;
-/// Most bytes that one change puts in.
+/// Maximum number of bytes that one change puts in.
 const PIECE_MAX: usize = 64;
 
 /// `base` with up to six changes, which the input decides: flipped bits, other bytes,

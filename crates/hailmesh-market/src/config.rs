@@ -65,7 +65,7 @@ pub struct Timers {
     pub ask_human: Duration,
     /// Time between two parallel asks.
     pub hedge_step: Duration,
-    /// Most parallel asks K, 1–5.
+    /// Maximum number of parallel asks K, 1–5.
     pub hedge_max: u8,
     /// How long a driver is bound to a rider who does not answer, 2–20 s.
     pub hold: Duration,

@@ -91,15 +91,15 @@ pub struct Limits {
     pub lapse_span: Duration,
     /// `hold` for riders below L3 once `lapsed_all` is used up.
     pub hold_short: Duration,
-    /// Most REQUESTs that wait for the driver's user.
+    /// Maximum number of REQUESTs that wait for the driver's user.
     pub pending_asks: usize,
-    /// Most COUNTERs per (ride key, attempt, driver).
+    /// Maximum number of COUNTERs per (ride key, attempt, driver).
     pub counters: u8,
     /// Rate limit on INVITEs that a rider takes.
     pub invites: Rate,
-    /// Most INVITEs open at a rider.
+    /// Maximum number of INVITEs open at a rider.
     pub invites_open: usize,
-    /// Most ACCEPTs kept as a witness (P7.22).
+    /// Maximum number of ACCEPTs kept as a witness (P7.22).
     pub witnessed_accepts: usize,
     /// How long an ACCEPT is kept as a witness.
     pub witness_span: Duration,
@@ -109,17 +109,17 @@ pub struct Limits {
     pub status: Rate,
     /// Rate limit on POSITION from one counterparty.
     pub position: Rate,
-    /// Most wrong boarding codes per agreement.
+    /// Maximum number of wrong boarding codes per agreement.
     pub wrong_codes: u8,
-    /// Most EN_ROUTE per agreement.
+    /// Maximum number of EN_ROUTE per agreement.
     pub en_route: u8,
-    /// Most ARRIVED per agreement.
+    /// Maximum number of ARRIVED per agreement.
     pub arrived: u8,
-    /// Most COMPLETE per agreement.
+    /// Maximum number of COMPLETE per agreement.
     pub complete: u8,
-    /// Most DISPUTE per agreement and side.
+    /// Maximum number of DISPUTE per agreement and side.
     pub disputes: u8,
-    /// Most RATING per agreement and side.
+    /// Maximum number of RATING per agreement and side.
     pub ratings: u8,
     /// Answers kept to be given again.
     pub sticky_answers: usize,

@@ -8,7 +8,7 @@ use crate::command::RideRequest;
 use crate::journal::{RideId, SecretSeed};
 use crate::matching::{DETOUR_FACTOR, RIDE_MAX_M};
 
-/// Most stops of a ride.
+/// Maximum number of stops of a ride.
 pub const STOPS_MAX: usize = hailmesh_wire::route::STOPS_MAX;
 
 /// All that a rider's user asks for.

@@ -21,7 +21,7 @@ use crate::rider::quotes;
 use crate::shared::Halt;
 use crate::view::{Quote, Repositioning, RideView, SideState, Snapshot};
 
-/// Most peers that [`Marketplace::offerers`] names.
+/// Maximum number of peers that [`Marketplace::offerers`] names.
 const OFFERERS_MAX: usize = 32;
 
 impl Marketplace {

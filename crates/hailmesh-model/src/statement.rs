@@ -20,9 +20,9 @@ pub type Id = u32;
 /// the first.
 pub type Key = u8;
 
-/// Most riders of one configuration.
+/// Maximum number of riders of one configuration.
 pub const RIDERS_MAX: u8 = 4;
-/// Most keys of one configuration.
+/// Maximum number of keys of one configuration.
 const KEYS_MAX: u8 = 8;
 
 /// The key of a driver, by how often its key was replaced.

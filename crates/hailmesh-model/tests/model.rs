@@ -8,7 +8,7 @@ use stateright::Model;
 /// Least number of different states in the full run, and in the quick one.
 const UNIQUE_MIN: usize = 1_300_000;
 const QUICK_UNIQUE_MIN: usize = 100_000;
-/// Most steps of a configuration in the quick run.
+/// Maximum number of steps of a configuration in the quick run.
 const QUICK_STEPS: usize = 40_000;
 
 #[test]

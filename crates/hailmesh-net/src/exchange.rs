@@ -21,7 +21,7 @@ use crate::event::SendFailure;
 
 /// The protocol of exchanges.
 pub const MATCH_PROTOCOL: &str = "/hailmesh/match/1";
-/// Most bytes of a frame without its length and filler.
+/// Maximum size in bytes of a frame without its length and filler.
 pub const FRAME_CONTENT_BYTES_MAX: usize = FRAME_BYTES_MAX - 4;
 
 /// The libp2p behaviour for frames.

@@ -7,7 +7,7 @@ use hailmesh_net::Multiaddr;
 
 use crate::settings::{INVITE_PREFIX, ValueError, dialable};
 
-/// Most addresses in a line.
+/// Maximum number of addresses in a line.
 const ADDRESSES_MAX: usize = 8;
 
 /// The invite line for these addresses, which name their peers; nothing when there are none.

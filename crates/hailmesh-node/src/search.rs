@@ -17,7 +17,7 @@ pub struct SearchRequest {
     pub radius_m: Option<u32>,
     /// The side whose offers are searched: drivers or riders.
     pub side: Role,
-    /// Most results, 1 to 500.
+    /// Maximum number of results, 1 to 500.
     pub limit: usize,
     /// Only this class of vehicle.
     pub class: Option<Class>,

@@ -16,7 +16,7 @@ use crate::{Office, Page};
 
 /// Wrong sign-ins within this time share an entry.
 const WRONG_SIGN_IN_PERIOD: Duration = Duration::from_secs(3_600);
-/// Most entries of wrong sign-ins. The oldest gives way; no other entry ever does.
+/// Maximum number of entries of wrong sign-ins. The oldest gives way; no other entry ever does.
 const WRONG_SIGN_IN_ENTRIES_MAX: u32 = 200;
 
 /// An entry of the audit log.

@@ -21,18 +21,18 @@ use crate::store::{self, OfficeTransaction};
 use crate::time::{column, shown};
 use crate::{Office, Page};
 
-/// Most open complaints about one member that their riders have signed, and most that they have not, before only
+/// Maximum number of open complaints about one member that their riders have signed, and of unsigned ones, before only
 /// senders with few of them get room. Those that get none are counted for the staff, and their senders try again.
 pub const OPEN_COMPLAINTS_MAX: u32 = 100;
-/// Most of each of the two kinds, whoever sends them.
+/// Maximum number of each of the two kinds, whoever sends them.
 const OPEN_COMPLAINTS_HARD_MAX: u32 = 500;
 /// What "few" means. It is also the most that one sender has open about one ride.
 const SENDER_COMPLAINTS_MAX: u32 = 3;
-/// Most open complaints about one ride that its rider has not signed.
+/// Maximum number of open complaints about one ride that its rider has not signed.
 const UNSIGNED_RIDE_COMPLAINTS_MAX: u32 = 30;
-/// Most complaints in the store. The oldest closed one gives way to a new one.
+/// Maximum number of complaints in the store. The oldest closed one gives way to a new one.
 pub const COMPLAINTS_MAX: u32 = 10_000;
-/// Most closed complaints in the overview.
+/// Maximum number of closed complaints in the overview.
 const CLOSED_SHOWN_MAX: u32 = 200;
 
 /// A complaint as staff see it.

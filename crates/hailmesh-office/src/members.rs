@@ -18,9 +18,9 @@ use crate::store::{self, OfficeTransaction};
 use crate::time::{column, date_of, end_of, from_column, shown};
 use crate::{Office, Photo, Warning, random};
 
-/// Most characters of the reason for a revocation.
+/// Maximum length in characters of the reason for a revocation.
 const REASON_CHARACTERS_MAX: usize = 200;
-/// Most years that a paper may still last. A licence for life fits, and a mistyped year does not.
+/// Maximum number of years that a paper may still last. A licence for life fits, and a mistyped year does not.
 const PAPER_YEARS_MAX: i16 = 100;
 
 /// A driver that was approved.

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-/// Most items of a page.
+/// Maximum number of items of a page.
 const PAGE_SIZE: u32 = 50;
 
 /// At most 50 items of a list.

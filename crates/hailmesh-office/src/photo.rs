@@ -15,7 +15,7 @@ use crate::error::{OfficeError, Result};
 
 /// The largest file of a photograph.
 pub const PHOTO_FILE_LIMIT: FileLimit = FileLimit::mib(8);
-/// Most pixels of a photograph: those of a phone's camera at its best.
+/// Maximum number of pixels of a photograph: those of a phone's camera at its best.
 const PIXELS_MAX: usize = 52_000_000;
 /// The sides in pixels and the qualities that are tried, until the file is small enough.
 const SIDES_PX: [usize; 4] = [224, 176, 128, 80];

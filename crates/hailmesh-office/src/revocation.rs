@@ -18,7 +18,7 @@ use crate::time::{DAY_MS, column, from_column};
 const CLOCK_SKEW_MARGIN: Duration = Duration::from_secs(3_600);
 /// The `seq` of a list is the store's, times this, plus the number of its day: a revocation outranks any date.
 const SEQ_DAYS_MAX: i64 = 100_000;
-/// Most lists in the news, and how many of the latest revocations may ask for one of their own date.
+/// Maximum number of lists in the news, and how many of the latest revocations may ask for one of their own date.
 const LISTS_MAX: usize = 3;
 const DATED_REVOCATIONS_MAX: u32 = 16;
 /// How far a restored store skips ahead, beyond the lists that it has forgotten, even those of a fast clock.

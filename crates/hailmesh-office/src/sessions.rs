@@ -15,7 +15,7 @@ use crate::{Office, now, random};
 const LINK_LIFETIME: Duration = Duration::from_secs(86_400);
 /// How long a session lasts.
 pub(crate) const SESSION_LIFETIME: Duration = Duration::from_secs(30 * 86_400);
-/// Most characters of a clerk's name.
+/// Maximum length in characters of a clerk's name.
 const NAME_CHARACTERS_MAX: usize = 64;
 
 /// A clerk's session, or a link that is not used yet.

@@ -13,7 +13,7 @@ const BLOB_MAX: usize = 32 * 1024 * 1024;
 const GROWTH_MAX: u64 = 20;
 /// The required features that this crate reads.
 const FEATURES: [&[u8]; 3] = [b"OsmSchema-V0.6", b"DenseNodes", b"LocationsOnWays"];
-/// Most bytes of a feature's name that an error shows.
+/// Maximum size in bytes of a feature's name that an error shows.
 const FEATURE_SHOWN: usize = 40;
 
 /// The blocks of a file.

@@ -7,7 +7,7 @@ use quick_xml::events::{BytesStart, Event};
 
 use crate::{EachWithPlaces, Element, Found, LIST_MAX, PbfError};
 
-/// Most bytes of one tag, comment or text of the XML, and of all texts of one element.
+/// Maximum size in bytes of one tag, comment or text of the XML, and of all texts of one element.
 const TEXT_BYTES_MAX: u64 = 16 * 1024 * 1024;
 
 /// The deepest nesting that is read. An extract has four levels.

@@ -16,7 +16,7 @@ use crate::vocabulary::Vocabulary;
 use crate::words::{is_number, words};
 use crate::{Entry, Fit, Found};
 
-/// Most ways to read a search as a corner, and most streets for each of its two parts.
+/// Maximum number of ways to read a search as a corner, and of streets for each of its two parts.
 const STREET_PAIRS_MAX: usize = 3;
 const STREETS_MAX: usize = 200;
 

@@ -11,9 +11,9 @@ use crate::kinds::{Prominence, kind_words};
 use crate::lexicon::{generic_words, is_filler};
 use crate::words::{other_spellings, words};
 
-/// Most towns, stations and other landmarks that have an index of their own.
+/// Maximum number of towns, stations and other landmarks that have an index of their own.
 const LANDMARKS_MAX: usize = 5_000;
-/// Most other names of the streets of one name. Each part with such a street stores them all.
+/// Maximum number of other names of the streets of one name. Each part with such a street stores them all.
 const OTHER_NAMES_MAX: usize = 512;
 
 /// The number of a word in its index.

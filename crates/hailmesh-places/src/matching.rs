@@ -8,7 +8,7 @@ use crate::kinds::{kind_words, translations};
 use crate::lexicon::{SIDE_STREETS, equivalents, has, is_filler, is_generic};
 use crate::words::{is_number, is_unspaced};
 
-/// Most words of a search that count.
+/// Maximum number of words of a search that count.
 pub(crate) const WORDS_MAX: usize = 16;
 /// A word of so many letters may have a typing error.
 const TYPO_FROM: usize = 4;

@@ -10,7 +10,7 @@ use crate::words::is_number;
 /// Lengths of a typed word that may be several words, and the least length of each of them.
 const RUN_LETTERS: std::ops::RangeInclusive<usize> = 5..=40;
 const PIECE_LETTERS_MIN: usize = 2;
-/// Most ways to split one word, and most other readings of a search.
+/// Maximum number of ways to split one word, and of other readings of a search.
 const SPLITS_MAX: usize = 3;
 const READINGS_MAX: usize = 4;
 

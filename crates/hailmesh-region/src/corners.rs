@@ -10,7 +10,7 @@ use crate::text::inert;
 use crate::tiles::{LEVELS, Line, MapPoint, Point, UNITS, nearest_on, points, units_per_metre};
 use crate::{Drawing, IndexedMap, RegionError, unpacked};
 
-/// Most tiles that are read for a pair of streets, most segments of each street in a tile, and most corners.
+/// Maximum number of tiles that are read for a pair of streets, of segments of each street in a tile, and of corners.
 const TILES_MAX: usize = 32;
 const SEGMENTS_MAX: usize = 2_000;
 const CORNERS_MAX: usize = 50;

@@ -18,9 +18,9 @@ use crate::text::inert;
 pub(crate) const MAGIC: &[u8; 16] = b"hailmesh town\n\0\x01";
 /// The largest pack.
 pub const PACK_LIMIT: FileLimit = FileLimit::mib(128);
-/// Most places that a search knows. A town of a million people has a fifth as many.
+/// Maximum number of places that a search knows. A town of a million people has a fifth as many.
 pub(crate) const PLACES_MAX: u32 = 1_000_000;
-/// Most bytes of the places, unpacked.
+/// Maximum size in bytes of the places, unpacked.
 pub(crate) const UNPACKED_BYTES_MAX: usize = 128 << 20;
 /// Places are kept to 1e-6 degree, a decimetre: so many 1e-7 degrees.
 pub(crate) const STEP_E7: i32 = 10;

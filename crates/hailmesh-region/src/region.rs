@@ -16,7 +16,7 @@ use crate::pack::{Pack, TileKey};
 use crate::pieces::{Manifest, PieceStore, Pieces};
 use crate::{About, Place, RegionError};
 
-/// Most bytes of a tile; a dense one has 100 kB.
+/// Maximum size in bytes of a tile; a dense one has 100 kB.
 const TILE_BYTES_MAX: usize = 16 << 20;
 
 /// A map that is read.

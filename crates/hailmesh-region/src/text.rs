@@ -2,7 +2,7 @@
 
 use hailmesh_types::Text;
 
-/// Most characters of a text: what OpenStreetMap allows.
+/// Maximum length in characters of a text: what OpenStreetMap allows.
 const TEXT_CHARS_MAX: usize = 255;
 
 /// A text of a map as one line that cannot steer a terminal or reorder the text around it. Any user of

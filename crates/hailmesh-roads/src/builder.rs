@@ -17,9 +17,9 @@ use crate::{Speeds, Vehicle, Vehicles};
 
 /// Points of a road that are farther apart are a mistake in the extract, metres.
 const SEGMENT_M_MAX: f64 = 50_000.0;
-/// Most edges of a turn restriction; a longer one is left out.
+/// Maximum number of edges of a turn restriction; a longer one is left out.
 const RESTRICTION_EDGES_MAX: usize = 32;
-/// Most numbered exits of an extract; further ones have no number.
+/// Maximum number of numbered exits of an extract; further ones have no number.
 const EXITS_MAX: usize = 100_000;
 
 /// Collects the roads of an extract. Its elements may come in any order, and more than once.

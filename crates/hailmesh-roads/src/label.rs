@@ -20,9 +20,9 @@ const RANKS: [&[&str]; 7] = [
 const TRUNK_RANK: u8 = 1;
 const STREET_RANK: u8 = 5;
 const SERVICE_RANK: u8 = 7;
-/// Most characters of a text.
+/// Maximum length in characters of a text.
 const TEXT_CHARS_MAX: usize = 100;
-/// Most bytes of all texts of a network. Further roads have none. Those of Porto take 0.15 MB.
+/// Maximum size in bytes of all texts of a network. Further roads have none. Those of Porto take 0.15 MB.
 const TEXT_BYTES_MAX: usize = 16 << 20;
 
 /// The names and the kind of a road.

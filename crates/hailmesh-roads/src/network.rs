@@ -11,11 +11,11 @@ use crate::profile::{JunctionRules, Profile, Rotation};
 use crate::restricted::Restricted;
 use crate::times::TimeModel;
 
-/// Most links of a network. A town of a million people has about 100,000.
+/// Maximum number of links of a network. A town of a million people has about 100,000.
 pub const LINKS_MAX: usize = 2_000_000;
-/// Most points of all links.
+/// Maximum number of points of all links.
 pub(crate) const POINTS_MAX: usize = 15_000_000;
-/// Most turns for each link, and for a small network beyond those. They grow with the square of the roads at a
+/// Maximum number of turns for each link, and for a small network beyond those. They grow with the square of the roads at a
 /// junction.
 const TURNS_PER_LINK: u64 = 10;
 const EXTRA_TURNS: u64 = 1_000_000;

@@ -16,7 +16,7 @@ use crate::profile::{JunctionRules, LinkRules, Profile};
 use crate::times::TimeModel;
 
 const VERSION: u8 = 1;
-/// Most bytes of the columns, unpacked.
+/// Maximum size in bytes of the columns, unpacked.
 pub(crate) const UNPACKED_BYTES_MAX: usize = 96 << 20;
 /// Positions are kept to 1e-5 degree, about a metre: so many 1e-7 degrees.
 pub(crate) const STEP_E7: i32 = 100;

@@ -7,7 +7,7 @@ use hailmesh_types::{FileLimit, plain_text};
 pub const SPEEDS_LIMIT: FileLimit = FileLimit::mib(64);
 /// The highest speed, km/h.
 const KMH_MAX: f32 = 250.0;
-/// Most lines before the first speed: `sep=;` and the names of the columns.
+/// Maximum number of lines before the first speed: `sep=;` and the names of the columns.
 const HEADER_LINES: usize = 2;
 
 /// Why a file of speeds cannot be read.

@@ -15,11 +15,11 @@ use tokio::time::Instant;
 
 use crate::table::{Refusal, Table, token};
 
-/// Most links, ended ones included.
+/// Maximum number of links, ended ones included.
 const LINKS_MAX: usize = 4_096;
 /// A link is forgotten so long after the last request of a writer.
 const LINK_LIFETIME: Duration = Duration::from_secs(3_600);
-/// Most bytes of a report.
+/// Maximum size in bytes of a report.
 const REPORT_BYTES_MAX: usize = 2_048;
 
 const ENDED: Refusal = (StatusCode::GONE, "This ride is no longer shared.\n");

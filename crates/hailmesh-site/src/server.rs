@@ -18,13 +18,13 @@ use tower::Layer as _;
 use crate::limiter::{ConnectionLimiter, Permit};
 use crate::tls::Acceptor;
 
-/// Most connections that download files or are not yet peers. Peers have the limits of the node (P15.10).
+/// Maximum number of connections that download files or are not yet peers. Peers have the limits of the node (P15.10).
 pub const CONNECTIONS_MAX: usize = 1_024;
 /// Time for the handshake of TLS, for the head of a request, and for the handshake of libp2p, each.
 pub const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long a connection may download: enough for a large map at 1 Mbit/s.
 const CONNECTION_DURATION_MAX: Duration = Duration::from_secs(1_200);
-/// Most bytes of the head of a request.
+/// Maximum size in bytes of the head of a request.
 const HEAD_BYTES_MAX: usize = 16 << 10;
 /// Pause after a failed accept: the process may have run out of file descriptors.
 const ACCEPT_RETRY_DELAY: Duration = Duration::from_millis(100);

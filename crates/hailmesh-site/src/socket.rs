@@ -13,7 +13,7 @@ use tokio::time::timeout;
 use crate::limiter::ConnectionLimiter;
 use crate::server::{HANDSHAKE_TIMEOUT, Visitor};
 
-/// Most bridges at a time.
+/// Maximum number of bridges at a time.
 pub const BRIDGES_MAX: usize = 1_024;
 /// The buffers of a socket: most messages are smaller, and a relay has thousands.
 const BUFFER_BYTES: usize = 4 << 10;

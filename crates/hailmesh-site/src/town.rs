@@ -15,7 +15,7 @@ use crate::Link;
 use crate::bundle::File;
 use crate::map::{MapCertifier, ServedMap};
 
-/// Most further relays that a browser is told of.
+/// Maximum number of further relays that a browser is told of.
 const RELAYS_MAX: usize = 3;
 /// For so long every visitor gets the same answer, so that a flood causes no work.
 const CACHE_TTL: Duration = Duration::from_secs(1);

@@ -7,11 +7,11 @@ use hailmesh_market::journal::{Bound, Record, SecretPurpose, SlotRef};
 use hailmesh_types::{Private, PublicKey, Role, StatementId, Timestamp};
 use hailmesh_wire::{Kind, Outcome, RideState};
 
-/// Most pieces of evidence in a journal; the oldest are removed first (P20).
+/// Maximum number of pieces of evidence in a journal; the oldest are removed first (P20).
 pub const EVIDENCE_KEPT: usize = 10_000;
-/// Most bans in a journal (P20); those that end first are removed first.
+/// Maximum number of bans in a journal (P20); those that end first are removed first.
 pub const BANS_KEPT: usize = 10_000;
-/// Most addresses of good peers (P20); the least recently good ones are removed first.
+/// Maximum number of addresses of good peers (P20); the least recently good ones are removed first.
 pub const PEERS_KEPT: usize = 1_000;
 /// Greatest length of a peer's address; longer ones are not stored.
 pub const PEER_ADDRESS_BYTES_MAX: usize = 512;

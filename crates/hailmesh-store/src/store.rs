@@ -16,7 +16,7 @@ use crate::{EndedRides, Error, StoreUrl, platform};
 /// The options for opening a store.
 #[derive(Debug, Clone)]
 pub struct Options {
-    /// Most bytes the database file may grow to (SQLite, in pages of 4,096 bytes; the
+    /// Maximum number of bytes the database file may grow to (SQLite, in pages of 4,096 bytes; the
     /// write-ahead log of up to some MiB comes on top). Beyond it appends fail with
     /// [`Error::Unavailable`], and the stored data stays. Without a value there is no
     /// limit. Memory and Postgres ignore it.

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::str::FromStr;
 
-/// Most seats an offer or a party may name.
+/// Maximum number of seats an offer or a party may name.
 pub const SEATS_MAX: u8 = 16;
 
 /// A class of vehicle. Unknown numbers mean "other" and are kept (P2, table of types).

@@ -19,7 +19,7 @@ const FRAME_VERSION: u8 = 1;
 const WAIT_MS_MAX: u32 = 30_000;
 /// Bytes of the length prefix of a frame.
 const LENGTH_BYTES: usize = 4;
-/// Most bytes of an attachment, and of any payload but OFFERS: the longest content is a statement.
+/// Maximum size in bytes of an attachment, and of any payload but OFFERS: the longest content is a statement.
 const PART_BYTES_MAX: usize = STATEMENT_BYTES_MAX;
 
 /// One message in one direction of an exchange.

@@ -74,7 +74,7 @@ impl Kind {
         matches!(self, Self::DriverOffer | Self::RiderOffer | Self::Evidence | Self::Revocation)
     }
 
-    /// Most bytes of a statement of this kind (P4.1). RELEASE and COSIGN must fit into the
+    /// Maximum size in bytes of a statement of this kind (P4.1). RELEASE and COSIGN must fit into the
     /// next ACCEPT as its proof (P3.5): otherwise a rider could send one that is too long,
     /// and the driver could not prove the end of its slot.
     #[must_use]

@@ -11,11 +11,11 @@ use crate::{DecodeError, Opening, prefixed};
 
 /// How long a relay keeps a letter.
 pub const LETTER_LIFETIME: Duration = Duration::from_secs(7 * 24 * 3_600);
-/// Most bytes of a sealed letter.
+/// Maximum size in bytes of a sealed letter.
 pub const SEALED_BYTES_MAX: usize = 7 * PADDING_STEP_BYTES;
-/// Most mailboxes that one FETCH names.
+/// Maximum number of mailboxes that one FETCH names.
 pub const FETCHED_MAILBOXES_MAX: usize = 256;
-/// Most statements that a letter acknowledges.
+/// Maximum number of statements that a letter acknowledges.
 pub const ACKNOWLEDGED_MAX: usize = 32;
 
 /// A sealed letter is a multiple of this long, so that its size says little.

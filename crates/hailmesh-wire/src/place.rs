@@ -11,7 +11,7 @@ use crate::statements::Addrs;
 use crate::{Address, DecodeError, Opening, Purpose};
 
 const CLAUSE: &str = "P5.3";
-/// Most bytes of a contact card that are not text: the heads of the record and of three strings.
+/// Maximum size in bytes of a contact card that are not text: the heads of the record and of three strings.
 const CONTACT_HEADS_BYTES: usize = 8;
 
 /// Where to pick up the rider, and how to reach the rider's node.

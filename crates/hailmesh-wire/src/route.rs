@@ -4,11 +4,11 @@ use hailmesh_types::{Amount, Duration, GeoPoint, Private, StatementId, Text};
 
 use crate::statements::Extensions;
 
-/// Most stops of a route.
+/// Maximum number of stops of a route.
 pub const STOPS_MAX: usize = 3;
-/// Most changes that a rider asks for in one ride.
+/// Maximum number of changes that a rider asks for in one ride.
 pub const CHANGES_MAX: u8 = 4;
-/// Most bytes of a place's label, so that four places fit into a note.
+/// Maximum size in bytes of a place's label, so that four places fit into a note.
 const LABEL_BYTES_MAX: usize = 128;
 /// The bounds of a REQUEST's figures (P4.5).
 const DIST_MAX_M: u32 = 500_000;

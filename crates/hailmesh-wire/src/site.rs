@@ -3,7 +3,7 @@
 use hailmesh_types::Private;
 use sha2::{Digest as _, Sha256};
 
-/// Most bytes of the origin of a site.
+/// Maximum size in bytes of the origin of a site.
 const ORIGIN_BYTES_MAX: usize = 270;
 
 /// An id or an encryption key for push notifications and live links: 16 random bytes.

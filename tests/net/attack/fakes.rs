@@ -23,7 +23,7 @@ const FAKES: usize = 40;
 /// Honest cars, farther from the rider than all of them.
 const HONEST: [&str; 5] =
     ["40.7680,-73.9820", "40.7690,-73.9850", "40.7500,-73.9920", "40.7490,-73.9900", "40.7660,-73.9950"];
-/// Most bytes that come to a third party at whose address all of them are said to be.
+/// Maximum number of bytes that come to a third party at whose address all of them are said to be.
 const THIRD_PARTY_BYTES_MAX: usize = 20_000;
 /// Twice what it may take, for a crowded machine.
 const MATCH_TIMEOUT: Duration = Duration::from_secs(6);

@@ -11,7 +11,7 @@ use super::Coop;
 use super::office::SyncError;
 use crate::error::{AccountRefusal, Error};
 
-/// Most complaints that wait, and most that are remembered.
+/// Maximum number of pending complaints, and of remembered ones.
 const WAITING_COMPLAINTS_MAX: usize = 32;
 const COMPLAINTS_MAX: usize = 256;
 

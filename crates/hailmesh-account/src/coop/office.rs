@@ -15,7 +15,7 @@ use crate::error::{AccountRefusal, Error};
 
 /// How long an answer may take.
 const OFFICE_TIMEOUT: Duration = Duration::from_secs(10);
-/// Most characters that are shown of the office's words.
+/// Maximum number of characters that are shown of the office's words.
 const DETAIL_CHARACTERS_MAX: usize = 200;
 
 /// The status and the body of an answer, or why none came.

@@ -18,9 +18,9 @@ use crate::coop::office::SyncError;
 use crate::error::{AccountRefusal, Error};
 use crate::random::random;
 
-/// Most bookings that are still to come.
+/// Maximum number of bookings that are still to come.
 const OPEN_BOOKINGS_MAX: usize = 20;
-/// Most bookings in all. The oldest that has ended is removed.
+/// Maximum number of bookings in all. The oldest that has ended is removed.
 const BOOKINGS_MAX: usize = 100;
 /// How often contact details are checked against the node's retention.
 const EXPIRY_INTERVAL: Duration = Duration::from_secs(3_600);

@@ -18,7 +18,7 @@ const SILENCE_MIN: Duration = Duration::from_secs(30);
 /// By so long before the pickup, a desk whose clock is right has a firm car or is searching.
 const DISPATCH_LEAD_TIME: Duration = Duration::from_secs(600);
 
-/// Most rides of one booking. The desk replaces a car three times.
+/// Maximum number of rides of one booking. The desk replaces a car three times.
 const RIDES_MAX: usize = 8;
 
 /// A booking of this rider.

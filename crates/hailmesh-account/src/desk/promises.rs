@@ -16,7 +16,7 @@ use super::notice::BookingNotice;
 use crate::clock::now;
 use crate::error::Error;
 
-/// Most open bookings that are remembered, so that the member can promise one.
+/// Maximum number of open bookings that are remembered, so that the member can promise one.
 const LISTED_MAX: usize = 400;
 /// So long before the hail, a member who is offline is told to go online.
 const ONLINE_LEAD_TIME: Duration = Duration::from_secs(300);

@@ -20,7 +20,7 @@ use crate::coop::Coop;
 use crate::coop::office::OfficeTransport;
 use crate::map::Map;
 
-/// Most push tokens and live links that a node serves at a time; a desk has many. The oldest is dropped.
+/// Maximum number of push tokens and live links that a node serves at a time; a desk has many. The oldest is dropped.
 const TASKS_MAX: usize = 128;
 /// How many of the latest rides are taken up again after a start, beside those under way.
 const RESUMED_RIDES: usize = 4;

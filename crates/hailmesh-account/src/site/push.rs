@@ -18,7 +18,7 @@ use crate::error::Error;
 const ANSWER_WAIT: Duration = Duration::from_secs(3);
 /// How often a ride under way is looked at without an event. A bill causes none.
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
-/// Most failed requests with one token; then the driver gives up.
+/// Maximum number of failed requests with one token; then the driver gives up.
 const FAILURES_MAX: usize = 100;
 
 impl Sites {

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use crate::error::{AccountRefusal, Error};
 use crate::storage::{Document, Saved};
 
-/// Most drivers.
+/// Maximum number of drivers.
 const CHOSEN_DRIVERS_MAX: usize = 500;
 
 /// What a rider thinks of a driver.

@@ -15,17 +15,17 @@ use super::status::{BookingNews, BookingState};
 use super::times::LATE_MAX;
 use crate::watcher::RideReport;
 
-/// Most open bookings of all riders' nodes together. Those of clerks do not count.
+/// Maximum number of open bookings of all riders' nodes together. Those of clerks do not count.
 const RIDER_BOOKINGS_MAX: usize = 5_000;
-/// Most open bookings from one network address, which many phones may share, once cars are scarce.
+/// Maximum number of open bookings from one network address, which many phones may share, once cars are scarce.
 const ADDRESS_BOOKINGS_MAX: usize = 20;
-/// Most bookings from one address within so long of a new one. Each sends a car, also if it is a prank.
+/// Maximum number of bookings from one address within so long of a new one. Each sends a car, also if it is a prank.
 const SIMULTANEOUS_BOOKINGS_MAX: usize = 5;
 const SIMULTANEOUS_SPAN: Duration = Duration::from_secs(3_600);
 /// Cars are scarce from so many open bookings of riders for each car, or so few cars for each simultaneous booking.
 const SCARCE_BOOKINGS_PER_CAR: usize = 2;
 const SCARCE_CARS_PER_BOOKING: usize = 2;
-/// Most ended bookings of riders' nodes that had no car. The oldest is erased early.
+/// Maximum number of ended bookings of riders' nodes that had no car. The oldest is erased early.
 const UNSERVED_BOOKINGS_MAX: usize = 5_000;
 
 pub(super) const FIRST_ID: BookingId = BookingId(Hash::from_bytes([0; 32]));

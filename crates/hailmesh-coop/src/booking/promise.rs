@@ -14,7 +14,7 @@ use crate::text;
 
 /// Where a member posts a sealed [`BoardQuestion`].
 pub const PROMISES_PATH: &str = "/coop/promises";
-/// Most promises of one member that are open at once.
+/// Maximum number of promises of one member that are open at once.
 pub(super) const PROMISES_MAX: usize = 32;
 /// What the window of a promise adds to its ride, for boarding, traffic and paying.
 const WINDOW_MARGIN: Duration = minutes(5);

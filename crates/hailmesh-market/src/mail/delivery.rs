@@ -15,7 +15,7 @@ use crate::output::Event;
 use crate::ride::Agreement;
 use crate::shared::Shared;
 
-/// Most relays whose mail a node uses.
+/// Maximum number of relays whose mail a node uses.
 const MAIL_RELAYS_MAX: usize = 8;
 /// How long a connected peer has to answer, beyond two round trips, before a statement goes by mail.
 const POST_DELAY: Duration = Duration::from_secs(1);
@@ -24,7 +24,7 @@ const FETCH_INTERVAL: Duration = Duration::from_secs(60);
 const RECENT_PERIOD: Duration = Duration::from_secs(24 * 3_600);
 /// How often it fetches that of all rides.
 const FETCH_ALL_INTERVAL: Duration = Duration::from_secs(3_600);
-/// Most FETCHes of one round. Each brings one letter, and the next round brings the rest.
+/// Maximum number of FETCHes of one round. Each brings one letter, and the next round brings the rest.
 const FETCHES_PER_ROUND_MAX: usize = 1_024;
 /// The pause after an exchange with a relay has failed.
 const RETRY_DELAY: Duration = Duration::from_secs(10);

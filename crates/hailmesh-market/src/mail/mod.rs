@@ -19,7 +19,7 @@ pub use store::{MAILBOXES_MAX, MAILBOXES_PER_ORIGIN_MAX, MailAnswer, MailStore, 
 
 /// For so long after its end, a ride has mail: a letter may wait for a week, and so may its answer.
 pub const MAIL_PERIOD: Duration = LETTER_LIFETIME.saturating_mul(2);
-/// Most rides that have mail, the newest. A node keeps them in memory, and its store gives them back at a start.
+/// Maximum number of rides that have mail, the newest. A node keeps them in memory, and its store gives them back at a start.
 pub const MAIL_RIDES_MAX: usize = 4_096;
 
 /// What a node remembers of its relays' mailboxes. After a restart it finds that out again.

@@ -13,9 +13,9 @@ use crate::limits::Rate;
 use crate::tables::HashKey;
 use crate::tables::rates::{Bucket, Buckets};
 
-/// Most mailboxes that hold a letter.
+/// Maximum number of mailboxes that hold a letter.
 pub const MAILBOXES_MAX: usize = 16_384;
-/// Most of those that one address has opened since the relay's start, once half of all are taken.
+/// Maximum number of mailboxes that one address has opened since the relay's start, once half of all are taken.
 pub const MAILBOXES_PER_ORIGIN_MAX: usize = 512;
 
 /// The frames of one peer.
@@ -24,7 +24,7 @@ const FRAME_RATE: Rate = Rate::per_second(10, 64);
 const WRITE_RATE: Rate = Rate::per_second(2, 128);
 /// The letters that all addresses together may write beyond their shares.
 const SPARE_WRITE_RATE: Rate = Rate::per_second(10, 512);
-/// Most peers, and most addresses, whose rates are counted.
+/// Maximum number of peers, and of addresses, whose rates are counted.
 const RATE_BUCKETS_MAX: usize = 8_192;
 
 /// What a relay stores of a letter. It names no key, no address of the network and no other letter.

@@ -120,7 +120,7 @@ pub struct Query<'a, W> {
     pub near: GeoPoint,
     /// Leaves out offers that are certainly farther away than this, metres.
     pub radius_m: Option<u32>,
-    /// Most candidates to return.
+    /// Maximum number of candidates to return.
     pub limit: usize,
     /// What the other side must offer.
     pub want: W,

@@ -16,7 +16,7 @@ use crate::output::Event;
 use crate::ride::Agreement;
 use crate::shared::Shared;
 
-/// Most phrases and texts of one side. The other notes of a ride must find room beside them.
+/// Maximum number of phrases and texts of one side. The other notes of a ride must find room beside them.
 const MESSAGES_MAX: usize = 22;
 
 /// How much of the room for messages a note takes. A live link takes that of its end, too, and places that of

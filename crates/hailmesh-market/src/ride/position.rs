@@ -32,7 +32,7 @@ const STEP_M: f64 = 50.0;
 pub(super) const STALL_TIMEOUT: Duration = Duration::from_secs(180);
 /// Places that stay hidden because a shift began there, the latest.
 const STARTS_MAX: usize = 4;
-/// Most corrections of a shift's first position that are hidden too. More would displace the first from the list.
+/// Maximum number of corrections of a shift's first position that are hidden too. More would displace the first from the list.
 const START_CORRECTIONS_MAX: u8 = 3;
 /// A receiver's fix moves by less than this while the car stands, metres.
 const FIX_DRIFT_M: f64 = 100.0;

@@ -9,7 +9,7 @@ use crate::exchange::Responder;
 use crate::journal::{Record, RideId, SlotRef};
 use crate::shared::Shared;
 
-/// Most statements that a slot keeps of a kind that one party signs once. One more shows a
+/// Maximum number of statements that a slot keeps of a kind that one party signs once. One more shows a
 /// contradiction; those after it show nothing new.
 const SINGLE_MAX: usize = 3;
 

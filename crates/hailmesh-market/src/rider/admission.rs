@@ -20,9 +20,9 @@ use crate::shared::Shared;
 use crate::topics::published_cell::START_RESOLUTION;
 use crate::trust::certificates::Level;
 
-/// Most drivers that a rider compares while they answer.
+/// Maximum number of drivers that a rider compares while they answer.
 const VIEW_MAX: usize = 64;
-/// Most cars that a rider looks through to find `FINE_CARS_MIN` that show a fine cell.
+/// Maximum number of cars that a rider looks through to find `FINE_CARS_MIN` that show a fine cell.
 const COARSE_VIEW_MAX: usize = 384;
 const FINE_CARS_MIN: usize = 12;
 

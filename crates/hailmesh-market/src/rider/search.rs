@@ -21,9 +21,9 @@ use crate::timers::Timer;
 
 /// How long a rider does not ask a driver again that has declined.
 pub(super) const REFUSAL_BACKOFF: Duration = Duration::from_secs(20);
-/// Most changes to a nearer car in one ride (P7.24).
+/// Maximum number of changes to a nearer car in one ride (P7.24).
 pub(super) const CHANGES_MAX: u32 = 2;
-/// Most drivers remembered as having declined.
+/// Maximum number of drivers remembered as having declined.
 const REFUSALS_MAX: usize = 1_000;
 /// How many silent drivers one that agrees and vanishes counts for.
 const VANISHED_WEIGHT: u32 = 3;

@@ -12,7 +12,7 @@ use crate::tables::sorted::SortedMap;
 const CANCELLATION_TTL: Duration = Duration::from_secs(3_600);
 /// The longest pause of a driver that stays silent.
 const PAUSE_MAX: Duration = Duration::from_secs(3_600);
-/// Most drivers remembered.
+/// Maximum number of drivers remembered.
 const KNOWN_MAX: usize = 1_024;
 
 /// Drivers that have stayed silent or left. All others are in good standing.

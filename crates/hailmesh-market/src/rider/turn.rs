@@ -76,7 +76,7 @@ impl Search {
         since + priority::ask_delay(self.weighted_drive(shared, drive, since), self.other_riders)
     }
 
-    /// P5.17: the weighted drive for a REQUEST. A rider tells none while it has no sign of competition.
+    /// P5.17: the weighted drive for a REQUEST. It is omitted without competing riders.
     pub(super) fn weighted_drive_to_tell(&self, shared: &Shared, car: &BookedDriver) -> Option<Duration> {
         let competes = self.other_riders > 0 || shared.now > self.wait.since + shared.config.timers.ask_human;
         competes.then(|| {

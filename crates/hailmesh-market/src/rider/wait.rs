@@ -7,7 +7,7 @@ use crate::topics::published_cell::START_RESOLUTION;
 /// A search continues the wait of one that has ended within this time and distance.
 const PAUSE_MAX: Duration = Duration::from_secs(60);
 const DISTANCE_MAX_M: f64 = 100.0;
-/// Most cells of late cars that are remembered, the latest.
+/// Maximum number of cells of late cars that are remembered, the latest.
 const LATE_CELLS_MAX: usize = 16;
 
 /// One or more searches at a pickup.

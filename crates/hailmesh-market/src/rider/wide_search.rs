@@ -18,7 +18,7 @@ use crate::timers::TimerKey;
 const PAUSE_PER_PAGE: Duration = Duration::from_secs(10);
 /// The longest pause, and that of an idle rider. Offers then arrive before their predecessors expire.
 const PAUSE_MAX: Duration = Duration::from_secs(45);
-/// Most offers that a rider reads from one peer before it begins again.
+/// Maximum number of offers that a rider reads from one peer before it begins again.
 const OFFERS_MAX: u16 = 2_048;
 /// No car covers the straight line to a pickup faster, metres a second.
 const SPEED_MAX_MPS: f64 = 36.0;

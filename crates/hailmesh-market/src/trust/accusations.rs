@@ -13,7 +13,7 @@ use crate::output::{Event, Output};
 use crate::shared::{PendingEvidence, Shared};
 use crate::timers::Timer;
 
-/// Most pieces of evidence that wait to be gossiped.
+/// Maximum number of pieces of evidence that wait to be gossiped.
 const PENDING_MAX: usize = 256;
 
 impl Shared {

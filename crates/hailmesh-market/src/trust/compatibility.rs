@@ -6,7 +6,7 @@ use hailmesh_types::{PeerKey, Timestamp};
 use crate::tables::rates::Bucket;
 use crate::tables::sorted::SortedMap;
 
-/// Most peers remembered; the oldest verdict goes first.
+/// Maximum number of peers remembered; the oldest verdict goes first.
 const PEERS_MAX: usize = 1_024;
 
 /// The peers that are incompatible, or that a rider has dialled to learn it.

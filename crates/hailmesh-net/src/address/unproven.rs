@@ -11,13 +11,13 @@ use libp2p::{Multiaddr, PeerId};
 
 use crate::address::{self, TransportKind};
 
-/// Most peer ids that are dialled at one unverified address at a time; an honest address has one. Once as many
+/// Maximum number of peer ids that are dialled at one unverified address at a time; an honest address has one. Once as many
 /// were tried on a host over QUIC, only TCP is used: a dial to a machine that does not answer sends it
 /// 8,400 bytes over QUIC and next to nothing over TCP.
 const PEERS_MAX: usize = 2;
 /// How long a peer counts that was not found there.
 const FAILED_DIAL_TTL: Duration = Duration::from_secs(60);
-/// Most addresses remembered.
+/// Maximum number of addresses remembered.
 const ADDRS_MAX: usize = 4_096;
 
 /// Who was looked for where, and not found yet.

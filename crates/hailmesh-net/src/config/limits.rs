@@ -25,7 +25,7 @@ const MEMORY_BYTES_PER_PHONE: u64 = 512 << 10;
 pub struct Limits {
     /// Established connections in all.
     pub connections: u32,
-    /// Most of them that other peers have dialled, so that those cannot take every slot.
+    /// Maximum number of inbound connections, so that those cannot take every slot.
     pub connections_inbound: u32,
     /// Connections that others are establishing.
     pub pending_inbound: u32,

@@ -97,7 +97,7 @@ pub struct DiscoveryConfig {
     pub redial_min: Duration,
     /// Longest such pause.
     pub redial_max: Duration,
-    /// Most dials of the search at the same time; exchanges need the rest of
+    /// Maximum number of dials of the search at the same time; exchanges need the rest of
     /// `limits.pending_outbound`.
     pub dials: usize,
 }
@@ -139,7 +139,7 @@ pub struct GossipConfig {
     pub history_told: usize,
     /// Whether own messages go to every subscribed peer.
     pub flood_publish: bool,
-    /// Most messages that wait for one peer.
+    /// Maximum number of messages that wait for one peer.
     pub queue: usize,
     /// An own message is dropped after waiting this long for a peer.
     pub publish_expiry: Duration,
@@ -147,9 +147,9 @@ pub struct GossipConfig {
     pub forward_expiry: Duration,
     /// How long a message id counts as seen; at least 180 s (P13.5).
     pub duplicate_cache: Duration,
-    /// Most messages accepted from one packet of a peer.
+    /// Maximum number of messages accepted from one packet of a peer.
     pub messages_per_packet: usize,
-    /// Most ids announced or requested in one packet.
+    /// Maximum number of ids announced or requested in one packet.
     pub ids_per_packet: usize,
     /// Scores of peers.
     pub score: ScoreConfig,
@@ -185,13 +185,13 @@ impl Default for GossipConfig {
 pub struct ScoreConfig {
     /// Points per second in a mesh.
     pub time_in_mesh: f64,
-    /// Most points from that, per topic.
+    /// Maximum score from time in a mesh, per topic.
     pub time_in_mesh_cap: f64,
     /// Points for being the first to deliver a message.
     pub first_delivery: f64,
     /// Share of these points that remains after a second, 0 to 1.
     pub first_delivery_decay: f64,
-    /// Most points from that, per topic.
+    /// Maximum score from first deliveries, per topic.
     pub first_delivery_cap: f64,
     /// Points, at most 0, times the square of the number of rejected messages.
     pub invalid: f64,
@@ -435,7 +435,7 @@ impl Limits {
     }
 }
 
-/// Most topics that this node and each of its peers may be subscribed to (P13.2).
+/// Maximum number of topics that this node and each of its peers may be subscribed to (P13.2).
 pub(crate) const SUBSCRIPTIONS_MAX: usize = TOPICS_MAX;
 
 struct Millis(Duration);

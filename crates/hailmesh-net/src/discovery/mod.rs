@@ -21,7 +21,7 @@ use crate::address::{peer_id, peer_key};
 use crate::config::{Config, DiscoveryConfig};
 use crate::platform::WEB_ONLY;
 
-/// Most addresses of one stored peer.
+/// Maximum number of addresses of one stored peer.
 const ADDRS_PER_PEER: usize = 3;
 /// A peer is removed after this many failures in a row.
 const FAILURES_MAX: u32 = 8;
@@ -29,7 +29,7 @@ const FAILURES_MAX: u32 = 8;
 const ISOLATED_BACKOFF_MAX: Duration = Duration::from_secs(4);
 /// For how long a peer of another network is not dialled.
 const OTHER_NETWORK_BACKOFF: Duration = Duration::from_secs(600);
-/// Most stored peers of other networks.
+/// Maximum number of stored peers of other networks.
 const OTHER_NETWORK_PEERS_MAX: usize = 1_000;
 /// With more connected peers than this, peers of the local network are not dialled at once.
 const LOCAL_PEERS_MAX: usize = 24;

@@ -6,7 +6,7 @@ use libp2p::{Multiaddr, PeerId};
 
 use super::{Backoff, Discovery};
 
-/// Most partners that a relay names, and that a node uses.
+/// Maximum number of partners that a relay names, and that a node uses.
 pub(crate) const PARTNERS_MAX: usize = 3;
 
 #[derive(Debug)]

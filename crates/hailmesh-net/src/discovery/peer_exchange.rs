@@ -11,13 +11,13 @@ use libp2p::request_response::{Behaviour, Codec, Config, ProtocolSupport};
 use super::partners::PARTNERS_MAX;
 
 pub(crate) const PROTOCOL: StreamProtocol = StreamProtocol::new("/hailmesh/peers/1");
-/// Most sought keys in a message, and most listings of others.
+/// Maximum number of sought keys in a message, and of listings of others.
 pub(crate) const ENTRIES_MAX: usize = 24;
-/// Most addresses of a partner: TCP and QUIC, for IPv4, IPv6 and a name.
+/// Maximum number of addresses of a partner: TCP and QUIC, for IPv4, IPv6 and a name.
 const PARTNER_ADDRS_MAX: usize = 6;
 /// More than the largest message.
 const MESSAGE_BYTES_MAX: u64 = 10_240;
-/// Most messages on their way over one connection.
+/// Maximum number of messages on their way over one connection.
 const STREAMS_MAX: usize = 4;
 
 /// What a driver or a relay lets its peers pass on. Riders have none: their addresses are not public.

@@ -29,7 +29,7 @@ pub(crate) const GOSSIP_PREFIX: &str = "/hailmesh/gossip";
 /// Largest packet (P13.5). libp2p compares the limit with a whole read buffer, so a smaller
 /// one would close streams when many small messages arrive together.
 const PACKET_BYTES_MAX: usize = 65_536;
-/// Most subscriptions and unsubscriptions in one packet of a peer.
+/// Maximum number of subscriptions and unsubscriptions in one packet of a peer.
 const SUBSCRIPTIONS_PER_PACKET_MAX: usize = 2 * SUBSCRIPTIONS_MAX;
 /// How long a peer stays out of a mesh that it has left. libp2p's default is 60 s at the peer that stays and 10 s at
 /// the one that has left, so a node that returns to a topic would be refused, and penalised for asking.
@@ -38,7 +38,7 @@ const MESH_BACKOFF: Duration = Duration::from_secs(10);
 const DECAY_INTERVAL_S: u8 = 5;
 /// Greatest absolute value of the application's part of a score.
 const APP_SCORE_MAX: f64 = 10_000.0;
-/// Most stored scores of disconnected peers.
+/// Maximum number of stored scores of disconnected peers.
 const STORED_SCORES_MAX: usize = 1_000;
 
 /// The router, with a limit of topics per peer, all of one network.

@@ -19,7 +19,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use crate::address;
 use crate::shared_transport::Shared;
 
-/// Most open requests at one relay. The relay counts a renewed reservation among its ten.
+/// Maximum number of open requests at one relay. The relay counts a renewed reservation among its ten.
 const REQUESTS_PER_RELAY_MAX: usize = 9;
 
 type Error = <client::Transport as Transport>::Error;

@@ -14,13 +14,13 @@ use libp2p::relay::Event;
 use crate::config::limits::Limits;
 use crate::saturation::Limit;
 
-/// Most circuits that one peer has opened, once the relay is half full. Below that it may open a quarter of all.
+/// Maximum number of circuits that one peer has opened, once the relay is half full. Below that it may open a quarter of all.
 const CIRCUITS_OF_PEER_MAX: usize = 16;
-/// Most circuits to one peer before addresses get shares: fewer than the handshakes that a node takes at a time.
+/// Maximum number of circuits to one peer before addresses get shares: fewer than the handshakes that a node takes at a time.
 const CIRCUITS_TO_PEER_MAX: usize = 48;
 /// An address with no more circuits than this loses none.
 const CIRCUITS_GUARANTEED: usize = 4;
-/// Most requests of one peer for circuits that have no answer yet.
+/// Maximum number of requests of one peer for circuits that have no answer yet.
 const UNANSWERED_MAX: usize = 64;
 
 /// A peer and the address that it counts for.

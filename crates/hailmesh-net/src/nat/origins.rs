@@ -11,9 +11,9 @@ use hailmesh_types::PeerKey;
 use libp2p::request_response::{Behaviour, Codec, Config, ProtocolSupport};
 use libp2p::{PeerId, StreamProtocol};
 
-/// Most notes that wait for their connections.
+/// Maximum number of notes that wait for their connections.
 const NOTES_MAX: usize = 256;
-/// Most notes on their way over one connection.
+/// Maximum number of notes on their way over one connection.
 const STREAMS_MAX: usize = 32;
 
 /// What a relay says.

@@ -24,7 +24,7 @@ use crate::nat::circuits::Circuits;
 use crate::nat::relays::{CIRCUIT_BYTES_MAX, CIRCUIT_DURATION_MAX};
 use crate::service::{Handle, Order};
 
-/// Most connections that wait for the swarm.
+/// Maximum number of connections that wait for the swarm.
 const WAITING_MAX: usize = 256;
 /// Time to find the other end of a bridge; less than a browser waits.
 const BRIDGE_DIAL_TIMEOUT: Duration = Duration::from_secs(8);

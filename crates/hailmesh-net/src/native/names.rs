@@ -26,11 +26,11 @@ use crate::shared_transport::Shared;
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(8);
 /// Time for one address of a name while others wait.
 const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(4);
-/// Most addresses of one name that are dialled.
+/// Maximum number of addresses of one name that are dialled.
 const ADDRS_MAX: usize = 16;
-/// Most names remembered of those that commands have given.
+/// Maximum number of remembered names from commands.
 const USER_NAMES_MAX: usize = 64;
-/// Most lookups at a time in this process, for the user's names and again for those of strangers: a
+/// Maximum number of lookups at a time in this process, for the user's names and again for those of strangers: a
 /// stranger's name server may never answer.
 const LOOKUPS_MAX: usize = 8;
 

@@ -34,7 +34,7 @@ const CIRCUIT_TIMEOUT: Duration = Duration::from_secs(15);
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 /// Time for a peer to answer a ping, which goes out every 15 s.
 pub(super) const PING_TIMEOUT: Duration = Duration::from_secs(10);
-/// Most addresses of one peer that are dialled at the same time.
+/// Maximum number of addresses of one peer that are dialled at the same time.
 const DIAL_CONCURRENCY: NonZeroU8 = NonZeroU8::new(4).unwrap();
 
 /// How the agent of a node in a browser ends.

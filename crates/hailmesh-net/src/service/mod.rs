@@ -55,7 +55,7 @@ use behaviour::Behaviour;
 pub(crate) use handle::Order;
 pub use handle::{Closed, Events, Handle, NotTaken};
 
-/// Most orders in one turn of the loop.
+/// Maximum number of orders in one turn of the loop.
 const ORDERS_PER_TURN: usize = 64;
 /// How long an unspecified address may take to find its interfaces.
 const LISTEN_TIMEOUT: Duration = Duration::from_secs(2);

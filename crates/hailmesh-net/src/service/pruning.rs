@@ -20,11 +20,11 @@ const SPARE_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long a circuit is kept beside a direct connection. An exchange that the other side has just begun on it
 /// would be lost, so it is not closed in the middle of a handshake.
 const REPLACED_TIMEOUT: Duration = Duration::from_secs(1);
-/// Most idle peers of a node that is no relay. That leaves room below 32 for those that are just joining.
+/// Maximum number of idle peers of a node that is no relay. That leaves room below 32 for those that are just joining.
 const IDLE_PEERS_MAX: usize = 28;
 /// Peers that are reached through this node take the places of others, but leave so many.
 const IDLE_PEERS_MIN: usize = 16;
-/// Most listeners of this node's cell that pruning prefers to the other peers that have dialled this node.
+/// Maximum number of listeners of this node's cell that pruning prefers to the other peers that have dialled this node.
 const CELL_LISTENERS_MAX: usize = 8;
 
 /// Why an idle peer stays; the strongest reason first.

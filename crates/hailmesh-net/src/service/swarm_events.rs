@@ -40,9 +40,9 @@ impl Peer {
     }
 }
 
-/// Most characters stored of a text that a peer sends about itself.
+/// Maximum number of stored characters of a text that a peer sends about itself.
 const TEXT_CHARS_MAX: usize = 64;
-/// Most addresses used of those that a peer announces.
+/// Maximum number of a peer's announced addresses that are used.
 const ANNOUNCED_ADDRS_MAX: usize = 16;
 /// Connection slots that are free for newcomers, or a quarter of all if that is less.
 const FREE_SLOTS: usize = 8;

@@ -13,7 +13,7 @@ use super::{EventLoop, Peer};
 use crate::address::web::{self, BridgeTarget};
 use crate::address::{self, TransportKind};
 
-/// Most bridges that wait for their nodes to identify themselves.
+/// Maximum number of bridges that wait for their nodes to identify themselves.
 const PENDING_BRIDGES_MAX: usize = 1_024;
 
 /// What browsers need of the addresses that a peer announces.

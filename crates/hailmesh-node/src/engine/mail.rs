@@ -16,7 +16,7 @@ use tokio::sync::mpsc;
 use crate::platform::home::Home;
 use crate::status::metrics::MailMetrics;
 
-/// Most frames that wait for each task.
+/// Maximum number of frames that wait for each task.
 const WAITING_FRAMES_MAX: usize = 1_024;
 
 /// A peer's frame, and the way to reply.

@@ -54,7 +54,7 @@ pub(crate) use mail::MailService;
 pub(crate) use network::{Current, Link};
 pub(crate) use reading::{EngineStatus, Lookup};
 
-/// Most events of the network in one turn.
+/// Maximum number of events of the network in one turn.
 const EVENTS_PER_TURN: usize = 64;
 /// How often the loop checks the clock and updates the metrics.
 pub(crate) const TICK_INTERVAL: Duration = Duration::from_secs(1);

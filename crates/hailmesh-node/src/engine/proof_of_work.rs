@@ -7,7 +7,7 @@ use hailmesh_market::WorkOrder;
 use hailmesh_wire::{pow_challenge, pow_search};
 use tokio::sync::mpsc;
 
-/// Most proofs that may wait for the loop.
+/// Maximum number of proofs that may wait for the loop.
 const PENDING_PROOFS_MAX: usize = 64;
 /// Candidates tried in one piece: a hundredth of a second or two.
 const TRIES_PER_BATCH: u64 = 1 << 14;

@@ -16,7 +16,7 @@ use crate::search::{QuoteAnswer, SearchAnswer, SearchItem, SearchRequest};
 use crate::status::clock_skew::ClockSkew;
 use crate::status::{Observations, Problem};
 
-/// Most answers to a search.
+/// Maximum number of answers to a search.
 const ITEMS_MAX: usize = 500;
 
 type Reply<T> = oneshot::Sender<Result<T, NodeError>>;

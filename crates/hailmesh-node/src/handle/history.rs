@@ -7,7 +7,7 @@ use hailmesh_market::{Record, RideId, RideView, StoredRide};
 use super::NodeHandle;
 use crate::error::NodeError;
 
-/// Most rides on one page.
+/// Maximum number of rides on one page.
 pub const RIDES_MAX: usize = 500;
 
 /// A page of rides.

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-/// Most characters of a key, a value or a line that an error repeats.
+/// Maximum length in characters of a key, a value or a line that an error repeats.
 const QUOTED_MAX: usize = 160;
 
 /// An error in the configuration.

@@ -100,7 +100,7 @@ pub struct StoreSettings {
     /// `sqlite:PATH`, `postgres://…` or `memory`; absent: `hailmesh.db` in the home.
     #[serde(deserialize_with = "lenient::optional_text", skip_serializing_if = "Option::is_none")]
     pub url: Option<String>,
-    /// Most bytes that a SQLite journal may grow to; its log of a few MiB comes on top.
+    /// Maximum number of bytes that a SQLite journal may grow to; its log of a few MiB comes on top.
     /// When it is full, the node signs nothing more, but it loses nothing. Absent: no
     /// limit.
     #[serde(deserialize_with = "lenient::optional_number", skip_serializing_if = "Option::is_none")]
@@ -449,7 +449,7 @@ macro_rules! timer_settings {
             $($(#[doc = $doc])*
             #[serde(deserialize_with = "lenient::number")]
             pub $key: u64,)*
-            /// Most parallel requests, 1 to 5; not a time.
+            /// Maximum number of parallel requests, 1 to 5; not a time.
             #[serde(deserialize_with = "lenient::number")]
             pub hedge_max: u64,
         }

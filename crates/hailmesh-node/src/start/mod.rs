@@ -37,7 +37,7 @@ use crate::status::Observations;
 use crate::status::clock_skew::ClockSkew;
 use crate::status::metrics::Metrics;
 
-/// Most requests that may wait for the loop.
+/// Maximum number of requests that may wait for the loop.
 const PENDING_REQUESTS_MAX: usize = 256;
 
 /// The configuration of a node's start.

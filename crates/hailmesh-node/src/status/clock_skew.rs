@@ -8,7 +8,7 @@ use std::collections::VecDeque;
 
 use hailmesh_types::{PeerKey, Timestamp};
 
-/// Most authors that are remembered; a new one replaces the one not heard for longest.
+/// Maximum number of authors that are remembered; a new one replaces the one not heard for longest.
 const AUTHORS_MAX: usize = 32;
 /// Number of offers of an author that count.
 const OFFERS_PER_AUTHOR: usize = 3;

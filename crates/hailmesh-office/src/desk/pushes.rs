@@ -16,7 +16,7 @@ use crate::sessions::SESSION_LIFETIME;
 use crate::store::OfficeTransaction;
 use crate::time::{DAY_MS, column};
 
-/// Most bytes of a stored subscription.
+/// Maximum size in bytes of a stored subscription.
 const SUBSCRIPTION_BYTES_MAX: usize = 4_096;
 /// How long the desk tries to send a push, and how long a push service then keeps it, seconds.
 const PUSH_LIFETIME_S: u32 = 3_600;

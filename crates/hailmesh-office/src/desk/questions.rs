@@ -18,7 +18,7 @@ use crate::error::{CodedError, CodedResult, OfficeError};
 use crate::messages::Action;
 use crate::{Office, now};
 
-/// Most bytes of the name of a district, so that a page of the board fits an answer.
+/// Maximum size in bytes of the name of a district, so that a page of the board fits an answer.
 const DISTRICT_BYTES_MAX: usize = 80;
 
 impl DeskService {

@@ -25,7 +25,7 @@ use crate::{Office, OfficeError};
 
 /// How long a request may take to send its body, and again to wait for its turn.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(20);
-/// Most requests without a sign-in that use the store at once, and so stand before a clerk's.
+/// Maximum number of requests without a sign-in that use the store at once, and so stand before a clerk's.
 const ANONYMOUS_REQUESTS_MAX: usize = 2;
 
 /// The routes of an office. The first of `maps` that exists is its map. Requests must carry

@@ -29,7 +29,7 @@ use crate::{
     web_files,
 };
 
-/// Most bytes of a body with a photograph: 1 MiB in Base64, and the dates.
+/// Maximum size in bytes of a body with a photograph: 1 MiB in Base64, and the dates.
 const PAPERS_BYTES_MAX: usize = 1_368 << 10;
 const REASON_BYTES_MAX: usize = 8 << 10;
 

@@ -18,7 +18,7 @@ use crate::region::{Region, Reply, Source};
 use crate::text::inert;
 use crate::{About, RegionError};
 
-/// Most bytes of the roads. A town of a million people has 1 MB.
+/// Maximum size in bytes of the roads. A town of a million people has 1 MB.
 const ROADS_BYTES_MAX: u32 = 128 << 20;
 
 /// Of too many places, the houses that are farthest away are left out.

@@ -38,7 +38,7 @@ pub struct RoadFiles {
     pub may_lack_roads: bool,
 }
 
-/// Most points that are kept, as for a map.
+/// Maximum number of points that are kept, as for a map.
 const POINTS_MAX: usize = 150_000_000;
 const SMALLER_EXTRACT_HINT: &str = "take an extract or an area of a city";
 

@@ -10,7 +10,7 @@ const BINS_MAX: u64 = 120;
 /// With few requests, bins are wider, down to so many: a share of two or three requests shows only noise.
 const BINS_MIN: u64 = 8;
 const REQUESTS_PER_BIN: u64 = 12;
-/// Most samples of a run. Those of a month would make its report tens of megabytes.
+/// Maximum number of samples of a run. Those of a month would make its report tens of megabytes.
 const LOOKS_MAX: usize = 240;
 /// Bins of waits.
 const WAIT_BINS: u64 = 60;

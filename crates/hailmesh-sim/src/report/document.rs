@@ -12,7 +12,7 @@ use crate::scenario::LeftOut;
 
 /// The largest `report.json`.
 pub const REPORT_LIMIT: FileLimit = FileLimit::mib(128);
-/// Most runs of a saved report, most pairs of a policy and a fleet, and most bins of a curve: the plots of
+/// Maximum number of runs of a saved report, of pairs of a policy and a fleet, and of bins of a curve: the plots of
 /// each pair look at all runs.
 const RUNS_MAX: usize = 10_000;
 const GROUPS_MAX: usize = 1_000;
@@ -30,7 +30,7 @@ pub struct Summary {
     pub left_out: Vec<LeftOut>,
     /// Time all runs took together, with reading the scenario, seconds.
     pub wall_s: f64,
-    /// Most memory the process has held, MiB, where the system says.
+    /// Maximum memory the process has held, MiB, where the system says.
     pub peak_rss_mib: Option<f64>,
     /// The figures of each policy, fleet and seed.
     pub runs: Vec<Figures>,

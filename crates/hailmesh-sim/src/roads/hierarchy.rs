@@ -10,9 +10,9 @@ use super::Junction;
 use super::cost::Cost;
 use super::network::Network;
 
-/// Most costs that are remembered.
+/// Maximum number of costs that are remembered.
 const KNOWN_COSTS_MAX: usize = 65_536;
-/// Most paths that are remembered.
+/// Maximum number of paths that are remembered.
 const KNOWN_PATHS_MAX: usize = 4_096;
 
 /// A contraction hierarchy and the scratch space of the threads that ask it.

@@ -105,9 +105,9 @@ const MIN_TRIP_M: f64 = 500.0;
 /// Tries to find a trip that is long enough before any two junctions will do.
 const TRIP_TRIES_MAX: u32 = 64;
 const SEATS: u8 = 4;
-/// Most junctions with one-way streets, whose fastest paths are prepared one by one.
+/// Maximum number of junctions with one-way streets, whose fastest paths are prepared one by one.
 const ONE_WAY_JUNCTIONS_MAX: u32 = 500_000;
-/// Most requests of all hours, and most centres, each of which every request looks at.
+/// Maximum number of requests of all hours, and of centres, each of which every request looks at.
 const REQUESTS_MAX: f64 = 2e7;
 const CENTRES_MAX: f64 = 1_000.0;
 

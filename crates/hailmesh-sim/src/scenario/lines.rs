@@ -9,7 +9,7 @@ use super::form;
 
 /// Longest line: a file without line ends is no table.
 const LINE_LIMIT: FileLimit = FileLimit::mib(1);
-/// Most blank lines in a row: twice the rows of a spreadsheet.
+/// Maximum number of blank lines in a row: twice the rows of a spreadsheet.
 const BLANK_LINES_MAX: u64 = 1 << 21;
 
 /// The lines of a text that are not blank, with any line ending.

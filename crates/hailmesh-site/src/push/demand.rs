@@ -7,7 +7,7 @@ use hailmesh_types::{Class, GeoPoint, Role};
 
 /// A car farther from a rider than this is of no use, metres.
 const REACH_M: u32 = 5_000;
-/// Most riders that are looked at in one round.
+/// Maximum number of riders that are looked at in one round.
 const RIDERS_MAX: usize = 128;
 
 /// A place, and the class of vehicle that is offered or wanted there.

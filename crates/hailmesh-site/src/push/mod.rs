@@ -30,11 +30,11 @@ pub(crate) use routes::routes;
 use sender::{Recipient, Sender};
 pub use services::PushServices;
 
-/// Most subscriptions.
+/// Maximum number of subscriptions.
 const SUBSCRIPTIONS_MAX: usize = 4_096;
 /// A subscription is forgotten so long after its page has last sent it.
 const SUBSCRIPTION_LIFETIME: Duration = Duration::from_secs(12 * 3_600);
-/// Most pushes that a driver causes with one token and one reason, and the least time between two.
+/// Maximum number of pushes that a driver causes with one token and one reason, and the least time between two.
 const PUSHES_PER_REASON_MAX: u32 = 24;
 const REASON_INTERVAL: Duration = Duration::from_secs(10);
 /// Least time between two pushes about waiting riders to one driver.
@@ -46,7 +46,7 @@ const PARALLEL_PUSHES: usize = 16;
 const TTL_S: u32 = 300;
 /// The page of a phone that is online again makes a kept `timer` untrue.
 const TIMER_TTL_S: u32 = 30;
-/// Most further tries of a push of the site's own, and the pause before the first, which then doubles.
+/// Maximum number of further tries of a push of the site's own, and the pause before the first, which then doubles.
 const RETRIES_MAX: u32 = 6;
 const RETRY_DELAY: Duration = Duration::from_secs(3);
 

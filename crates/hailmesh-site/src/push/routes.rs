@@ -22,7 +22,7 @@ use super::sender::Recipient;
 use super::{GONE, Push, PushServices, Subscription};
 use crate::table::{Refusal, decode, token};
 
-/// Most bytes of a subscription.
+/// Maximum size in bytes of a subscription.
 const BODY_BYTES_MAX: usize = 4_096;
 
 #[derive(Deserialize)]

@@ -11,7 +11,7 @@ use tokio::time::Instant;
 use super::message::{BrowserKeys, PROOF_LIFETIME_S, VapidKey};
 use crate::limiter::{ConnectionLimiter, household};
 
-/// Most requests at a time.
+/// Maximum number of requests at a time.
 const REQUESTS_MAX: usize = 64;
 /// How long a push service may take.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(8);
@@ -21,7 +21,7 @@ const SPARE_PUSHES_MAX: u32 = 1_200;
 const PUSHES_PER_ADDRESS_MAX: u32 = 120;
 const ADDRESSES_MAX: usize = 4_096;
 const BUDGET_PERIOD: Duration = Duration::from_secs(60);
-/// Most origins of push services whose proofs are kept.
+/// Maximum number of origins of push services whose proofs are kept.
 const PROOFS_MAX: usize = 256;
 
 /// A browser's subscription.

@@ -22,7 +22,7 @@ use crate::DecodeError;
 const NULL: u8 = 0xf6;
 /// The first byte of an array of `n` elements is this plus `n`, for `n` below 24.
 const ARRAY: u8 = 0x80;
-/// Most fields of a record: then its first byte holds their number.
+/// Maximum number of fields of a record: then its first byte holds their number.
 const FIELDS_MAX: u8 = 23;
 
 /// How a field looks on the wire.

@@ -17,11 +17,11 @@ use crate::{AnyStatement, DecodeError, Kind, Opening, Purpose};
 
 /// Fewest statements: DRIVER_OFFER, REQUEST, ACCEPT, CONFIRM (P10.2).
 const STATEMENTS_MIN: usize = 4;
-/// Most statements (P10.1).
+/// Maximum number of statements (P10.1).
 const STATEMENTS_MAX: usize = 16;
-/// Most certificates: two of each party (P10.1).
+/// Maximum number of certificates: two of each party (P10.1).
 const CERTS_MAX: usize = 4;
-/// Most openings: one of each purpose (P10.1).
+/// Maximum number of openings: one of each purpose (P10.1).
 const OPENINGS_MAX: usize = 3;
 
 /// The order of the statements in a receipt (P10.2).

@@ -11,7 +11,7 @@ use crate::DecodeError;
 use crate::codec::{self, Cells, Codec, Millis, Reader, RecordReader, RecordWriter, U16, U64, Writer, codes};
 use crate::limits::{ADDR_BYTES_MAX, STATEMENT_BYTES_MAX};
 
-/// Most bytes that an envelope adds to its body (P2.1).
+/// Maximum number of bytes that an envelope adds to its body (P2.1).
 const ENVELOPE_BYTES: usize = 115;
 /// Bounds of `ttl` (P4.2).
 type Ttl = Millis<10_000, 120_000>;

@@ -36,7 +36,7 @@ pub(crate) struct SimDriverArgs {
     /// Share of the requests shown that drivers do not answer, 0 to 1.
     #[arg(long, value_name = "SHARE", env = "HAILMESH_SIM_UNANSWERED", value_parser = share, conflicts_with = "acceptance", help_heading = HEADING)]
     pub(crate) unanswered: Option<f64>,
-    /// Most drivers to whom a dispatcher offers a ride at once, 1 to 10. Without it dispatchers run with one and
+    /// Maximum number of drivers to whom a dispatcher offers a ride at once, 1 to 10. Without it dispatchers run with one and
     /// with several, and the run with the shorter wait counts.
     #[arg(long, value_name = "N", env = "HAILMESH_SIM_OFFER_TO", value_parser = value_parser!(u8).range(1..=10), help_heading = HEADING)]
     pub(crate) offer_to: Option<u8>,

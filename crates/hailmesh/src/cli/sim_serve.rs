@@ -9,7 +9,7 @@ use super::sim_experiment::ExperimentArgs;
 
 const HELP: &str = "\
 Prints the address and the token of the control API, with --json as one line, and runs until Ctrl-C. That API adds
-nodes, advances the clock, plays people, strikes faults and reports. Each added node has the ordinary HTTP API.
+nodes, advances the clock, plays people, injects faults and reports. Each added node has the ordinary HTTP API.
 
 Examples:
   hailmesh sim serve grid --fleet 20 --json

@@ -12,7 +12,7 @@ use crate::exit::{Exit, Failure};
 use crate::homes::Homes;
 use crate::output::{self, Output};
 
-/// Most days that one request asks for.
+/// Maximum number of days that one request asks for.
 const REQUEST_DAYS_MAX: usize = 366;
 
 pub(super) async fn run(homes: &Homes, days: u16, out: Output) -> Result<Exit, Failure> {

@@ -18,9 +18,9 @@ use super::figures::{Delivery, histogram, ms};
 /// Timeout of a delivery, after which the message is lost: nodes announce a message for two
 /// heartbeats, and no node asks for it after that.
 const DELIVERY_TIMEOUT: Duration = Duration::from_secs(5);
-/// Most pending messages; beyond it the oldest time out early.
+/// Maximum number of pending messages; beyond it the oldest time out early.
 const PENDING_MAX: usize = 100_000;
-/// Most remembered deliveries of messages that the meter does not know yet.
+/// Maximum number of remembered deliveries of messages that the meter does not know yet.
 const EARLY_MAX: usize = 1_024;
 
 /// Measures the gossip of all nodes of a city.

@@ -8,7 +8,7 @@ use hailmesh_types::Text;
 /// Characters that stay of the beginning and of the end of a long line of a message.
 const HEAD_CHARS: usize = 500;
 const TAIL_CHARS: usize = 300;
-/// Most lines of a message.
+/// Maximum number of lines of a message.
 const LINES_MAX: usize = 60;
 
 /// A text on one line: line breaks, control and direction characters are written as escapes, such as `\n`

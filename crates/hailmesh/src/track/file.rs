@@ -11,13 +11,13 @@ use serde_json::Value;
 
 use super::{Fix, Lines};
 
-/// Most points of a file.
+/// Maximum number of points of a file.
 const POINTS_MAX: usize = 200_000;
 /// Longest file.
 const FILE_LIMIT: FileLimit = FileLimit::mib(64);
 /// Longest GeoJSON, which is parsed as a whole.
 const JSON_LIMIT: FileLimit = FileLimit::mib(32);
-/// Most objects and lists of GeoJSON. However short, they take about 650 and 180 bytes of memory each.
+/// Maximum number of objects and lists of GeoJSON. However short, they take about 650 and 180 bytes of memory each.
 const JSON_PARTS_MAX: [(char, &str, usize); 2] = [('{', "objects", 1_000_000), ('[', "lists", 2_000_000)];
 /// Deepest nesting of XML.
 const DEPTH_MAX: usize = 100;

@@ -36,7 +36,7 @@ const NODES_MAX: usize = 64;
 const NODES_OF_ADDRESS_MAX: usize = 4;
 /// How many nodes hold each entry. Every query connects to at least as many.
 const REPLICATION: NonZeroUsize = NonZeroUsize::new(5).unwrap();
-/// Most areas in which a node looks for others. Strangers choose the topics of a relay.
+/// Maximum number of areas in which a node looks for others. Strangers choose the topics of a relay.
 const OWN_AREAS_MAX: usize = 512;
 /// Nodes in one answer.
 const ANSWER_NODES_MAX: usize = 16;

@@ -28,7 +28,7 @@ use self::deferred::Deferred;
 use crate::address::unproven::UnprovenDials;
 use crate::address::{self, TransportKind};
 
-/// Most addresses that one side names. A node has up to four: QUIC and TCP, over IPv4 and IPv6. Behind
+/// Maximum number of addresses that one side names. A node has up to four: QUIC and TCP, over IPv4 and IPv6. Behind
 /// a router that takes another port for every peer it sees more, and none of them helps.
 const ADDRS_MAX: usize = 6;
 

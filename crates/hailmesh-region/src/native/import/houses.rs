@@ -9,7 +9,7 @@ use hailmesh_types::GeoPoint;
 use super::names::{address, street_of};
 use crate::text::inert;
 
-/// Most numbers between two houses of a row; a greater gap is a mistake.
+/// Maximum number of numbers between two houses of a row; a greater gap is a mistake.
 const GAP_MAX: u32 = 200;
 
 /// Points and ways count their ids apart.

@@ -10,7 +10,7 @@ use crate::commands::itinerary::stop_count;
 use crate::exit::{Exit, Failure};
 use crate::output::{self, Output};
 
-/// Most pages of open bookings that are read.
+/// Maximum number of pages of open bookings that are read.
 const PAGES_MAX: usize = 10;
 
 pub(super) async fn open_bookings(node: &Client) -> Result<Vec<OpenBookingJson>, Failure> {

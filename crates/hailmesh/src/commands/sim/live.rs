@@ -38,7 +38,7 @@ struct Model {
 }
 
 impl Model {
-    /// Most deliveries that are simulated; beyond it each one stands for several.
+    /// Maximum number of deliveries that are simulated; beyond it each one stands for several.
     const SAMPLES_MAX: u64 = 200_000;
 
     fn of(gossip: &Gossip, latency: Option<Latency>, seed: u64) -> Self {

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-/// Most memory held so far, MiB.
+/// Maximum memory held so far, MiB.
 pub(super) fn peak_rss_mib() -> Option<f64> {
     status("VmHWM:")
 }

@@ -12,7 +12,7 @@ use super::rides::RideLog;
 use super::{ExternalId, OpenRun};
 use crate::city::engine::WARM_UP_MS;
 
-/// Most stories that a failure prints.
+/// Maximum number of stories that a failure prints.
 const STORIES_MAX: usize = 4;
 
 /// One step of a story.
@@ -36,7 +36,7 @@ impl OpenRun {
         self.nodes[id.0].lines.push(line);
     }
 
-    /// As [`OpenRun::note`], for a fault. The rides that it strikes are the first suspects of a failure.
+    /// As [`OpenRun::note`], for a fault. The rides that it affects are the first suspects of a failure.
     pub fn note_fault(&mut self, id: ExternalId, what: &str) {
         let line = self.line(format!("the node {what}"), true);
         self.nodes[id.0].lines.push(line);

@@ -145,7 +145,7 @@ async fn ask_code(
     Ok(Json(PassengerAnswer { code: passenger.code, direction }))
 }
 
-/// The simulated car of your rider's ride stops for good, and its node says nothing more.
+/// Stops the simulated car of your rider's ride permanently, and silences its node.
 #[utoipa::path(post, path = "/v1/nodes/{name}/rides/{id}/vanish-car", tag = "faults", responses((status = 200, body = Clock)),
     params(("name" = String, Path, description = "The name of the node"), ("id" = String, Path, description = "The ride's id on that node")))]
 async fn vanish_car(
@@ -166,14 +166,14 @@ async fn crash(State(city): State<CityHandle>, PathParams(name): PathParams<Stri
     act(&city, move |served| served.crash(&name)).await
 }
 
-/// Starts a node again with what was durable. One that runs crashes first.
+/// Restarts a node from its durable state. A running node is crashed first.
 #[utoipa::path(post, path = "/v1/nodes/{name}/restart", tag = "faults", responses((status = 200, body = Clock)),
     params(("name" = String, Path, description = "The name of the node")))]
 async fn restart(State(city): State<CityHandle>, PathParams(name): PathParams<String>) -> Answer<Clock> {
     act(&city, move |served| served.restart(&name)).await
 }
 
-/// Cuts a node off from all others, also over restarts. Its API still answers.
+/// Partitions a node from all others, even across restarts. Its API still answers.
 #[utoipa::path(post, path = "/v1/nodes/{name}/cut", tag = "faults", responses((status = 200, body = Clock)),
     params(("name" = String, Path, description = "The name of the node")))]
 async fn cut(State(city): State<CityHandle>, PathParams(name): PathParams<String>) -> Answer<Clock> {
@@ -187,7 +187,7 @@ async fn heal(State(city): State<CityHandle>, PathParams(name): PathParams<Strin
     change_link(&city, name, OpenCity::heal).await
 }
 
-/// Delays each message from and to a node by this time. Zero ends that.
+/// Delays each message from and to a node by this time. Zero removes the delay.
 #[utoipa::path(post, path = "/v1/nodes/{name}/delay", tag = "faults", request_body = Span, responses((status = 200, body = Clock)),
     params(("name" = String, Path, description = "The name of the node")))]
 async fn delay(
@@ -199,7 +199,7 @@ async fn delay(
     change_link(&city, name, move |city, node| city.delay(node, time)).await
 }
 
-/// What the checks of safety and service have found so far. The city goes on.
+/// Returns the violations that the safety and service checks have found so far.
 #[utoipa::path(get, path = "/v1/report", tag = "report", responses((status = 200, body = Report)))]
 async fn get_report(State(city): State<CityHandle>) -> Answer<Report> {
     let found = city.call(|served| Ok(served.city.findings())).await?;

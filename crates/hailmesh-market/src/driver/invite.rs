@@ -42,6 +42,7 @@ struct Waiting {
     key: PublicKey,
     drive: Duration,
     due: Timestamp,
+    is_connected: bool,
 }
 
 impl Driver {
@@ -50,8 +51,7 @@ impl Driver {
         let now = shared.now;
         // A crowd that leaves a car unasked is on a congested line, where each INVITE needs a new connection.
         let is_crowd = shared.book.live_count(Role::Rider, now) >= CONTESTED_RIDERS_MIN;
-        let room = if is_crowd { usize::from(shared.may_invite_crowd()) } else { INVITES_MAX };
-        let limit = shared.config.limits.invites_open.min(room);
+        let limit = shared.config.limits.invites_open.min(if is_crowd { 1 } else { INVITES_MAX });
         let period = DECISION_PERIOD;
         let later = now + period.saturating_mul(IDLE_DECISION_PERIODS);
         if !self.online || !self.is_free() || self.away || shared.halted.is_some() {
@@ -74,7 +74,9 @@ impl Driver {
             .cell()
             .map_or_else(Vec::new, |here| self.waiting(shared, here, &self.suited(shared, here, VIEW_MAX)));
         let next = waiting.iter().map(|one| one.due).filter(|due| *due > now).min();
-        for rider in waiting.iter().filter(|one| one.due <= now).take(limit - open) {
+        let may_dial = !is_crowd || shared.may_invite_crowd();
+        let due = waiting.iter().filter(|one| one.due <= now && (one.is_connected || may_dial));
+        for rider in due.take(limit - open) {
             self.send_invite(shared, &rider.key);
         }
         shared.timers.set_by(Timer::Invite, next.unwrap_or(later).clamp(now + period, later));
@@ -121,8 +123,14 @@ impl Driver {
                 let (drive, due) = self.turn_of(shared, here, &one.booked);
                 let due = due.max(self.turn_in_crowd(*free_cars, here, &one.booked));
                 let key = *one.booked.key();
+                let is_connected = shared.peers.contains_key(&terms.peer);
                 let is_near = drive <= shared.config.pickup_max && drive < DRIVE_MAX;
-                (is_near && !self.was_invited(&key, terms.attempt)).then_some(Waiting { key, drive, due })
+                (is_near && !self.was_invited(&key, terms.attempt)).then_some(Waiting {
+                    key,
+                    drive,
+                    due,
+                    is_connected,
+                })
             })
             .collect();
         waiting.sort_by_key(|one| (one.drive, *one.key.as_bytes()));

@@ -71,6 +71,7 @@ fn towns_with_rare_conditions_pass_the_checks_of_service() {
         (7025, "a town that is four times as fast as its map"),
         (7833, "a fast town with two cars and short rides"),
         (7476, "a crowd whose drivers decide by hand"),
+        (7573, "a crowd that many free cars invite"),
         (7773, "a probe that is answered after the REQUEST has left"),
         (7502, "a noisy first position of a car that has stood for long"),
         (394, "a first offer before the first peer of a mesh"),

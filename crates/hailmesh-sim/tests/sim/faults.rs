@@ -151,7 +151,9 @@ fn the_checks_of_service_find_each_seeded_bug() {
         (ServiceBug::QueueWithoutTimer, "served"),
     ];
     for (bug, check) in bugs.into_iter().take(if crate::is_full_run() { bugs.len() } else { 1 }) {
-        let found = (0..TOWN_SEEDS).find(|seed| {
+        // Only one town in hundreds frees a car beside a rider who can still change.
+        let first_seed = if check == "nearer" { 525 } else { 0 };
+        let found = (first_seed..first_seed + TOWN_SEEDS).find(|seed| {
             let violations = || Trial::in_town(*seed).run().expect("sound settings").violations;
             bug.during(violations).iter().any(|violation| violation.property == check)
                 && violations().is_empty()

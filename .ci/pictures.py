@@ -3,13 +3,13 @@
 
 usage: .ci/pictures.py [MAP LAT,LON PICKUP DESTINATION]
 
-The chart comes from the table in docs/performance.md, and the diagram from Cargo's metadata. With a map and places on
+The chart comes from docs/matching.csv, and the diagram from Cargo's metadata. With a map and places on
 it, the browser test tests/web/tour.py also takes the screenshots; that needs the build of the tests and `.ci/bundle`.
 Needs Graphviz and the Python package matplotlib.
 """
 
+import csv
 import json
-import re
 import shutil
 import subprocess
 import sys
@@ -46,12 +46,9 @@ def screenshots(folder: Path, town_map: str, *places: str) -> None:
 
 
 def chart() -> None:
-    figure_cell = r" \**([-+\d.]+)[^|]*\|"
-    row = rf"(?m)^\| `?(\w+)[^|]*\| ([\d,]+) \|{figure_cell * 4}"
-    fleets = (ROOT / "docs/performance.md").read_text().partition("### Other towns")[0]
-    rows = re.findall(row, fleets.replace("\N{MINUS SIGN}", "-"))
-    if not rows:
-        sys.exit("docs/performance.md has no matching table")
+    table = csv.DictReader((ROOT / "docs/matching.csv").read_text().splitlines())
+    columns = ["town", "cars", "wait_s", "served", "wait_ratio", "served_gap"]
+    rows = [[row[column] for column in columns] for row in table if row["kind"].startswith("deciding")]
     plt.rcParams.update({"svg.fonttype": "none", "svg.hashsalt": "hailmesh"})
     figure, panels = plt.subplots(1, 2, sharey=True, figsize=(9, 8), layout="constrained")
     waits = [(float(wait), float(wait) / float(ratio)) for _, _, wait, _, ratio, _ in rows]

@@ -37,16 +37,22 @@ struct Means {
     served_share: f64,
     empty_km_share: f64,
     yeses_in_vain_per_ride: f64,
+    /// The shares of served riders who had their first car within these times.
+    car_within_30s_share: f64,
+    car_within_60s_share: f64,
 }
 
 impl Means {
     /// Adds one of so many runs.
-    fn add(&mut self, Ran { figures, drivers, .. }: &Ran, runs: usize) {
+    fn add(&mut self, Ran { result, figures, drivers, .. }: &Ran, runs: usize) {
         let part = |figure: Option<f64>| figure.unwrap_or_default() / runs as f64;
         self.wait_s += part(figures.wait_s.all_mean);
         self.served_share += part(figures.served_share);
         self.empty_km_share += part(figures.empty_km_share);
         self.yeses_in_vain_per_ride += part(drivers.and_then(|drivers| drivers.yeses_in_vain_per_ride));
+        let first_car = result.first_car();
+        self.car_within_30s_share += part(Some(first_car.served_within_30s));
+        self.car_within_60s_share += part(Some(first_car.served_within_60s));
     }
 }
 

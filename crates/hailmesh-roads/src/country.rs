@@ -15,6 +15,8 @@ const ROAD_DENSITY: [f64; 2] = [5.0, 9.0];
 const CENTRE_DENSITY: f64 = 20.0;
 /// A slower road is a street or a lane, wherever it is.
 const COUNTRY_ROAD_KMH_MIN: u8 = 30;
+/// An extract of at most so many squares a side is one town, whose roads thin out only because the extract ends.
+const SINGLE_TOWN_SQUARES_MAX: i32 = 20;
 const STEP_PERCENT: f64 = 25.0;
 
 impl Network {
@@ -29,6 +31,13 @@ impl Network {
         for ends in links.clone().flat_map(|link| self.shape(link).windows(2)) {
             *road_m.entry(square_of(ends[0])).or_default() +=
                 plane.distance_m(ends[0], ends[1]).min(SQUARE_M);
+        }
+        let span = |axis: usize| {
+            let squares = || road_m.keys().map(|square| square[axis]);
+            squares().max().unwrap_or_default() - squares().min().unwrap_or_default()
+        };
+        if span(0).max(span(1)) <= SINGLE_TOWN_SQUARES_MAX {
+            return vec![0; self.links.len()];
         }
         let density_around = |[row, column]: [i32; 2]| {
             let around =

@@ -46,6 +46,7 @@ fn a_large_party_gets_one_large_car() {
     let firm = Firm::new();
     assert!(firm.run("party.csv --map town.osm").cars().iter().all(|cars| (3..=4).contains(cars)));
     assert!(firm.first_screen().contains("The fleet includes 1 car with 5 seats."));
+    assert_eq!(firm.run("party.csv --map town.osm --fleet 6 --policy batched:5").of_runs("served"), [11.0]);
 }
 
 #[test]

@@ -78,12 +78,23 @@ impl Reading {
     }
 
     /// Adds cars at pickups that are spread over the whole demand. A smaller fleet has the first cars of a larger one.
-    /// The cars have four seats, or more for large parties.
+    /// The cars have four seats.
     #[must_use]
-    pub fn with_placed_cars(mut self, count: u32) -> Self {
+    pub fn with_placed_cars(self, count: u32) -> Self {
+        self.with_cars_that_seat(count, 0.0)
+    }
+
+    /// [`Reading::with_placed_cars`], with some larger cars if four seats suffice for less than this share of the trips.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_cars_that_seat(mut self, count: u32, share: f64) -> Self {
         const GOLDEN_RATIO: f64 = 1.618_033_988_749_895;
         let requests = &self.scenario.requests;
         let mut parties: Vec<u8> = requests.iter().map(|request| request.party).collect();
+        let seated = parties.iter().filter(|party| **party <= DEFAULT_SEATS).count();
+        if seated as f64 >= share * parties.len() as f64 {
+            parties.fill(DEFAULT_SEATS);
+        }
         parties.sort_unstable_by(|one, other| other.cmp(one));
         let car = |number: u32| {
             let request = requests

@@ -44,6 +44,11 @@ pub(super) struct Runner<'a> {
     pub(super) out: Output,
 }
 
+/// Only a search chooses seats. The cars of `--fleet` have four.
+fn seated_share(setup: &Setup) -> f64 {
+    setup.service_level().filter(|_| setup.searches).map_or(0.0, |level| level.share)
+}
+
 impl<'a> Runner<'a> {
     /// Loads the scenario, and checks that it has the cars of every fleet.
     pub(super) fn new(setup: &'a Setup, out: Output) -> Result<Self, Failure> {
@@ -52,6 +57,7 @@ impl<'a> Runner<'a> {
             uniform_speed_kmh: args.uniform_speed,
             demand_seed: setup.demand_seed,
             trips: &setup.trips,
+            seated_share: seated_share(setup),
             fleet: args.fleet.iter().max().map(|most| FLEET_MAX.min(*most)).or(setup.searches.then_some(1)),
         };
         let reading = scenario::read(&args.scenario, &wanted, out)?;
@@ -82,7 +88,7 @@ impl<'a> Runner<'a> {
     /// The scenario with so many cars, as `--fleet` would place them.
     pub(super) fn with_placed_cars(&self, fleet: u32) -> Arc<Scenario> {
         let scenario = Scenario { vehicles: Vec::new(), ..Scenario::clone(&self.scenario) };
-        Arc::new(Reading::from(scenario).with_placed_cars(fleet).scenario)
+        Arc::new(Reading::from(scenario).with_cars_that_seat(fleet, seated_share(self.setup)).scenario)
     }
 
     /// One run.

@@ -28,11 +28,19 @@ pub(super) struct Wanted<'a> {
     pub(super) trips: &'a TripArgs,
     /// The largest fleet, for trips without a table of cars.
     pub(super) fleet: Option<u32>,
+    /// The share of the trips for which that fleet must have enough seats.
+    pub(super) seated_share: f64,
 }
 
 /// Loads a scenario as it is, apart from the seed of its demand.
 pub(super) fn load(name: &str, demand_seed: Option<u64>, out: Output) -> Result<Scenario, Failure> {
-    let wanted = Wanted { uniform_speed_kmh: None, demand_seed, trips: &TripArgs::default(), fleet: None };
+    let wanted = Wanted {
+        uniform_speed_kmh: None,
+        demand_seed,
+        trips: &TripArgs::default(),
+        fleet: None,
+        seated_share: 0.0,
+    };
     read(name, &wanted, out).map(|reading| reading.scenario)
 }
 

@@ -72,7 +72,12 @@ impl Search<'_> {
         };
         let missed =
             self.runs.iter().filter(is_hindered).flat_map(|(_, ran)| self.level.missed(ran.result.outcome()));
-        let all: BTreeSet<u32> = missed.chain(self.unservable.iter().copied()).collect();
+        // A larger car could serve a party that the level allows to miss.
+        let scenario = &self.runner.scenario;
+        let is_seated = |request: &u32| {
+            scenario.vehicles.iter().any(|car| car.seats >= scenario.requests[*request as usize].party)
+        };
+        let all: BTreeSet<u32> = missed.filter(is_seated).chain(self.unservable.iter().copied()).collect();
         // An answer for less than half of the trips would be none.
         let is_growing =
             all.len() > self.unservable.len() && 2 * all.len() <= self.runner.scenario.requests.len();

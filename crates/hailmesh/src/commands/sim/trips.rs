@@ -183,7 +183,7 @@ fn read(
     reading.operations.returns = !path.is_dir();
     match cars {
         Some(cars) => reading.with_car_file(cars).map_err(bad),
-        None => Ok(reading.with_placed_cars(wanted.fleet.unwrap_or_default())),
+        None => Ok(reading.with_cars_that_seat(wanted.fleet.unwrap_or_default(), wanted.seated_share)),
     }
 }
 

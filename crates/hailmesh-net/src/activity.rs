@@ -8,7 +8,7 @@ use std::task::{Context, Poll};
 
 use futures::future::{BoxFuture, Either, select};
 use futures::{AsyncRead, AsyncWrite, FutureExt as _, TryFutureExt as _};
-use hailmesh_rt::time::Instant;
+use hailmesh_rt::time::{Duration, Instant, timeout};
 use libp2p::core::muxing::{
     StreamMuxer, StreamMuxerBox, StreamMuxerEvent, StreamMuxerExt as _, SubstreamBox,
 };
@@ -29,6 +29,8 @@ struct State {
     peers: BTreeMap<PeerId, Weak<LastRead>>,
     /// The peer whose connection the present dials are to replace.
     replaced: Option<watch::Receiver<Instant>>,
+    /// The time after which those dials fail.
+    timeout: Option<Duration>,
 }
 
 impl Activity {
@@ -36,10 +38,12 @@ impl Activity {
         self.of(peer).map(|last| *last.borrow())
     }
 
-    /// The dials that `dial` begins fail as soon as the peer delivers bytes on a connection that it already has.
-    pub(crate) fn while_silent(&self, peer: &PeerId, dial: impl FnOnce()) {
+    /// The dials that `dial` begins fail as soon as the peer delivers bytes on a connection that it already has, or
+    /// after `timeout`.
+    pub(crate) fn while_silent(&self, peer: &PeerId, timeout: Option<Duration>, dial: impl FnOnce()) {
         let replaced = self.of(peer).map(|last| last.subscribe());
         self.locked().replaced = replaced;
+        self.locked().timeout = timeout;
         dial();
         self.locked().replaced = None;
     }
@@ -90,12 +94,16 @@ impl Transport for ObservedTransport {
         let activity = self.activity.clone();
         let dial = self.inner.dial(addr, opts)?.map_ok(move |connection| activity.register(connection));
         let Some(mut replaced) = self.activity.locked().replaced.clone() else { return Ok(dial.boxed()) };
-        Ok(Box::pin(async move {
+        let while_silent = async move {
             match select(dial, pin!(replaced.changed())).await {
                 Either::Left((dialled, _)) => dialled,
                 Either::Right((Ok(()), _)) => Err(io::Error::other("the present connection delivers")),
                 Either::Right((Err(_closed), dial)) => dial.await,
             }
+        };
+        let Some(limit) = self.activity.locked().timeout else { return Ok(while_silent.boxed()) };
+        Ok(Box::pin(async move {
+            timeout(limit, while_silent).await.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into()))
         }))
     }
 

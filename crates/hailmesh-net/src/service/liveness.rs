@@ -5,13 +5,13 @@
 
 use hailmesh_rt::time::{Duration, Instant};
 use hailmesh_wire::{Frame, FrameContent};
-use libp2p::PeerId;
 use libp2p::request_response::OutboundRequestId;
 use libp2p::swarm::dial_opts::{DialOpts, PeerCondition};
+use libp2p::{Multiaddr, PeerId};
 
 use super::behaviour::PING_TIMEOUT;
 use super::{EventLoop, Peer};
-use crate::address;
+use crate::address::{self, TransportKind};
 use crate::discovery::jitter;
 use crate::event::Report;
 
@@ -24,6 +24,13 @@ const RELAY_CHECK_DELAY: Wait = Wait(Duration::from_millis(500), 2);
 const STALL_TIMEOUT: Wait = Wait(Duration::from_secs(2), 4);
 /// The first backoff of such dials. The first ones may go through a relay whose connection is dead, too.
 const REDIAL_DELAY: Wait = Wait(Duration::from_millis(700), 4);
+/// The time for a redial of a relay, in its shortest round trips. A slower dial shows a full line, on which the old
+/// connection only waits for a retransmission. To replace it would end all its circuits.
+const RELAY_REDIAL_TIMEOUT: Wait = Wait(Duration::from_millis(1_500), 6);
+/// A path is congested if a round trip takes this long, in its shortest ones.
+const CONGESTED_ROUND_TRIP_MIN: Wait = Wait(Duration::from_millis(400), 2);
+/// The minimum time between two checks of a relay on a congested path. A crowd's checks alone could fill the line.
+const CONGESTED_CHECK_INTERVAL: Duration = Duration::from_secs(8);
 /// After this silence a peer is disconnected.
 const SILENCE_MAX: Wait = Wait(Duration::from_secs(10), 8);
 /// A peer gains no more time by answering pings late.
@@ -34,6 +41,7 @@ const ROUND_TRIP_MAX: Duration = Duration::from_secs(3);
 pub(crate) struct Liveness {
     /// The moving average of its pings.
     round_trip: Option<Duration>,
+    round_trip_min: Option<Duration>,
     /// When a relay has last answered a check.
     checked_at: Option<Instant>,
     silence: Option<Silence>,
@@ -56,6 +64,18 @@ impl Liveness {
     fn note_round_trip(&mut self, took: Duration) {
         let took = took.min(ROUND_TRIP_MAX);
         self.round_trip = Some(self.round_trip.map_or(took, |mean| (mean + took) / 2));
+        self.round_trip_min = Some(self.round_trip_min.map_or(took, |least| least.min(took)));
+    }
+
+    fn is_congested(&self) -> bool {
+        let Wait(margin, trips) = CONGESTED_ROUND_TRIP_MIN;
+        self.round_trip_min.is_some_and(|least| margin + least * trips <= self.round_trip())
+    }
+
+    /// Whether a relay is to be checked because another peer has been silent since this time.
+    fn is_check_due(&self, since: Instant, now: Instant) -> bool {
+        let pause = if self.is_congested() { CONGESTED_CHECK_INTERVAL } else { Duration::ZERO };
+        self.check.is_none() && self.checked_at.is_none_or(|at| at <= since && at + pause <= now)
     }
 
     pub(super) fn expect_answer(&mut self, now: Instant) {
@@ -168,6 +188,8 @@ impl EventLoop {
             return;
         }
         self.note_delivered_bytes();
+        let mut relays = self.reservations.by_relay.keys().filter_map(|relay| self.peers.get(relay));
+        self.swarm.behaviour_mut().punch.is_paused = relays.any(|relay| relay.liveness.is_congested());
         if let Some(since) =
             self.peers.values().filter_map(|peer| peer.liveness.silent_for(RELAY_CHECK_DELAY, now)).max()
         {
@@ -211,7 +233,7 @@ impl EventLoop {
         for (peer, Peer { liveness, keeps_mail, .. }) in &mut self.peers {
             let is_relay = *keeps_mail && self.discovery.is_bootstrap(peer)
                 || self.reservations.by_relay.contains_key(peer);
-            if is_relay && liveness.check.is_none() && liveness.checked_at.is_none_or(|at| at <= since) {
+            if is_relay && liveness.is_check_due(since, now) {
                 let frame = Frame::new(FrameContent::None).encode();
                 liveness.check = Some((self.swarm.behaviour_mut().exchange.send_request(peer, frame), now));
                 liveness.expect_answer(now);
@@ -227,7 +249,15 @@ impl EventLoop {
         if !state.is_relay {
             addrs.extend(self.common_relays());
         }
+        // The line may be full. TCP tries it with 60 bytes, while QUIC sends kilobytes, and repeats them.
+        let is_tcp = |addr: &Multiaddr| address::carrier(addr) == Some(TransportKind::Tcp);
+        if state.keeps_mail && addrs.iter().any(is_tcp) {
+            addrs.retain(is_tcp);
+        }
+        let Wait(margin, trips) = RELAY_REDIAL_TIMEOUT;
+        let timeout =
+            state.liveness.round_trip_min.filter(|_| state.keeps_mail).map(|least| margin + least * trips);
         let opts = DialOpts::peer_id(peer).condition(PeerCondition::Always).addresses(addrs).build();
-        self.activity.clone().while_silent(&peer, || self.dial(opts, now));
+        self.activity.clone().while_silent(&peer, timeout, || self.dial(opts, now));
     }
 }

@@ -43,6 +43,8 @@ pub(crate) struct HolePunching {
     unproven: UnprovenDials,
     /// The inbound circuits on which punching has not begun.
     deferred: Vec<(PeerId, oneshot::Sender<()>)>,
+    /// Whether the link is congested, so that this node takes no part in an attempt.
+    pub(crate) is_paused: bool,
 }
 
 /// The public address at which the peer of a connection sees this node.
@@ -53,13 +55,13 @@ struct Observation {
     translated: Option<Multiaddr>,
 }
 
-/// The other side named addresses that this node does not dial for a stranger.
+/// The other side named addresses that this node does not dial for a stranger, or not on a congested link.
 #[derive(Debug)]
 struct RefusedAddresses;
 
 impl fmt::Display for RefusedAddresses {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("addresses that a stranger may not aim this node at")
+        f.write_str("addresses that this node does not dial now")
     }
 }
 
@@ -84,6 +86,7 @@ impl HolePunching {
             dials: BTreeSet::new(),
             unproven: UnprovenDials::default(),
             deferred: Vec::new(),
+            is_paused: false,
         }
     }
 
@@ -154,7 +157,8 @@ impl HolePunching {
 
     fn allows(&mut self, peer: &PeerId, addrs: &[Multiaddr]) -> bool {
         let now = Instant::now();
-        addrs.len() <= ADDRS_MAX
+        !self.is_paused
+            && addrs.len() <= ADDRS_MAX
             && addrs.iter().all(|addr| {
                 let (bare, _) = address::split_peer(addr);
                 address::is_public(&bare)

@@ -38,6 +38,15 @@ fn a_stranger_cannot_direct_hole_punching_at_a_third_party() {
 }
 
 #[test]
+fn a_node_does_not_punch_while_its_link_is_congested() {
+    let mut punch = HolePunching::new(PeerId::random());
+    for is_paused in [true, false] {
+        punch.is_paused = is_paused;
+        assert_eq!(punch.allows(&PeerId::random(), &[host(1)]), !is_paused);
+    }
+}
+
+#[test]
 fn only_a_few_public_addresses_are_named() {
     let mut punch = HolePunching::new(PeerId::random());
     punch.observed(connection(0), &addr("/ip4/192.168.1.1/tcp/80"));

@@ -271,7 +271,11 @@ impl Marketplace {
                 Ok(Response::Done)
             }
             (_, Action::Rate(ride, stars, text)) => shared.rate(ride, stars, text),
-            (_, Action::Dispute(ride, text)) => shared.dispute_ride(ride, text),
+            (side, Action::Dispute(ride, text)) => shared.dispute_ride(ride, text).inspect(|_| {
+                if let (Side::Rider(rider), Ok(slot)) = (side, shared.slot_of_ride(ride)) {
+                    rider.change_back_if_failed(shared, slot);
+                }
+            }),
             (Side::Driver(driver), action) => driver.execute(shared, action),
             (Side::Rider(rider), action) => rider.execute(shared, action),
             (Side::Relay, _) => Err(Refusal::Relay),
@@ -341,7 +345,7 @@ impl Marketplace {
                 Side::Rider(rider) => {
                     shared.on_status_due(slot);
                     shared.note_lateness(slot);
-                    rider.change_back_if_stuck(shared, slot);
+                    rider.change_back_if_failed(shared, slot);
                 }
                 _ => shared.on_status_due(slot),
             },

@@ -5,7 +5,7 @@ use std::time::Duration;
 use hailmesh_node::market::{Action, Event, Response, RideId, RideRequest};
 use hailmesh_node::wire::RideState;
 use hailmesh_node::{EventItem, NodeEvent};
-use hailmesh_types::{GeoPoint, Private};
+use hailmesh_types::{GeoPoint, Private, Text};
 
 use super::checker::TownChecker;
 use crate::city::{DEADLINE, HERE, NEAR, Person, Ride, point, ride_request};
@@ -58,6 +58,11 @@ impl People<'_> {
             Ok(Response::Ride(ride)) => ride,
             other => return self.checker.wrong(format!("a rider cannot ask: {other:?}")),
         };
+        self.follow(rider, ride, trap, false).await;
+    }
+
+    /// Takes a ride from its search to its end. With `has_changed`, the rider has left an honest car for a nearer one.
+    async fn follow(&self, rider: &Person, ride: RideId, trap: Option<u32>, has_changed: bool) {
         let settled = |state: RideState| {
             !state.is_open()
                 || matches!(
@@ -84,7 +89,7 @@ impl People<'_> {
                 let finished = async { Ride::agreed(driver, rider, ride).await.finish(driver, rider).await };
                 tokio::select! {
                     biased;
-                    _ = changed => return self.give_up(rider, ride).await,
+                    _ = changed => return Box::pin(self.follow(rider, ride, trap, true)).await,
                     _ = finished => {}
                 }
                 // Back to where the attackers are.
@@ -94,6 +99,16 @@ impl People<'_> {
             }
         }
         // A car that nobody sees coming.
+        if has_changed {
+            let text = Text::new("There is no car here").expect("a short text");
+            // The node may have left the car already.
+            let _ = rider.node.execute(Action::Dispute(ride, text)).await;
+            let next = rider.node.wait_ride(ride, |now| now.agreement != view.agreement, 3 * DEADLINE).await;
+            if matches!(&next, Ok(Some(now)) if now.agreement != view.agreement) {
+                return Box::pin(self.follow(rider, ride, trap, true)).await;
+            }
+            self.checker.wrong(format!("a false car has cost a rider its honest one: {next:?}"));
+        }
         self.checker.until(CAR_TIMEOUT, |checker| trap.is_none_or(|number| checker.is_met(number))).await;
         self.give_up(rider, ride).await;
     }

@@ -446,6 +446,11 @@ impl Agreement {
         self.statements.iter().filter(of_side).filter_map(decoded)
     }
 
+    /// Whether this side has disputed the ride.
+    pub(crate) fn has_own_dispute(&self) -> bool {
+        self.disputes(true).next().is_some()
+    }
+
     /// Whether the rider has declined the driver's last bill.
     pub(crate) fn is_declined(&self) -> bool {
         let bill = self.complete.as_ref().map(|complete| complete.id());

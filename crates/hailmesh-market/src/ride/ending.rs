@@ -6,6 +6,7 @@ use hailmesh_wire::{
 };
 
 use super::agreement::{Agreement, Ending, decoded};
+use super::boarding::Boarding;
 use crate::codes::{Reason, Refusal};
 use crate::journal::{Record, RideId, SlotRef};
 use crate::matching::{Spot, desk_pickup_at};
@@ -50,6 +51,15 @@ impl Agreement {
         })
     }
 
+    /// Whether the driver's VOID leaves a waiting rider behind. After a claim of a no-show that can be true, and that the
+    /// user has not disputed, nobody waits.
+    pub(crate) fn is_rider_stranded(&self, now: Timestamp) -> bool {
+        let is_no_show = self.void().is_some_and(|void| void.body().outcome == Outcome::NoShowClaimed)
+            && self.firm_at.is_some_and(|at| at + self.no_show_wait() <= now)
+            && !self.has_own_dispute();
+        self.boarding() == Boarding::No && !is_no_show
+    }
+
     /// What the driver may claim if the rider does not come, at most the agreed fare (P9.6).
     pub(crate) fn no_show_fee(&self) -> Option<Amount> {
         let fee = Amount::from_minor(tariff_of(self.offer.body())?.no_show_fee.into()).ok()?;
@@ -87,7 +97,7 @@ impl Shared {
         let is_silent = self.is_out_of_reach(now, one);
         let accept = one.accept.body();
         let is_overdue = self.is_car_late(now, one);
-        let is_disputed = one.disputes(true).next().is_some();
+        let is_disputed = one.has_own_dispute();
         let late =
             is_overdue || is_silent || one.elsewhere_m.is_some() || is_disputed || self.is_revoked(one);
         cancel_fee(tariff, one.role(), one.phase, since_ack, late).unwrap_or_default().min(accept.fare)

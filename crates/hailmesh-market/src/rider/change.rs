@@ -5,7 +5,7 @@
 //! nothing for it, and a driver who dislikes it shortens the free time. The car that is left is free
 //! again and nearer to another rider, which is why the whole city waits less.
 //!
-//! The nearer car may be false. If it does not come, the rider changes back in the same way.
+//! The nearer car may be false. If it does not come, or the user disputes it, the rider changes back in the same way.
 
 use hailmesh_types::{Amount, Duration, Money, PublicKey};
 use hailmesh_wire::{Accept, EndReason, Outcome, RideState, Verified};
@@ -48,7 +48,7 @@ pub(super) struct ReplaceableCar {
     slot: SlotRef,
     /// The longest drive to the pickup of a car that may replace this one.
     within: Duration,
-    /// The car that was left for this one, if this one is stuck. No other may then replace it.
+    /// The car that was left for this one, if this one is stuck or disputed. No other may then replace it.
     fallback: Option<PublicKey>,
 }
 
@@ -110,7 +110,9 @@ impl Rider {
             return None;
         }
         let is_free = shared.fee_to_cancel(shared.now, one) == Amount::ZERO;
-        let fallback = search.left_car.filter(|_| is_free && one.is_car_stuck(shared.now));
+        // Only the user can tell that a car which has reported its arrival is not there.
+        let has_failed = || one.is_car_stuck(shared.now) || one.has_own_dispute();
+        let fallback = search.left_car.filter(|_| is_free && has_failed());
         if fallback.is_some() {
             return Some(ReplaceableCar { slot: one.slot(), within: shared.config.pickup_max, fallback });
         }
@@ -119,8 +121,8 @@ impl Rider {
         (within > Duration::ZERO).then(|| ReplaceableCar { slot: one.slot(), within, fallback })
     }
 
-    /// Asks the car that was left for the car of this slot, if that one is stuck.
-    pub(crate) fn change_back_if_stuck(&mut self, shared: &mut Shared, slot: SlotRef) {
+    /// Asks the car that was left for the car of this slot, if that one is stuck or disputed.
+    pub(crate) fn change_back_if_failed(&mut self, shared: &mut Shared, slot: SlotRef) {
         if let Some(ride) = self.ride_of_key(&slot.key)
             && self.leavable(shared, ride).is_some_and(|car| car.fallback.is_some())
         {

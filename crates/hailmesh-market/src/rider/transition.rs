@@ -206,17 +206,16 @@ impl Rider {
         let theirs =
             if is_completed { Some(Outcome::CompletedUnilateral) } else { shared.drivers_end(&slot) };
         let is_current = shared.now < one.accept.body().pickup_by + SEARCH_AGAIN_PERIOD;
-        let mut was_left = false;
-        if was_firm
+        // P7.25: a false nearer car may name any outcome.
+        let is_nearer_car = self.searches.get(&ride).is_some_and(|search| search.left_car.is_some());
+        let is_cancellation =
+            theirs == Some(Outcome::DriverCancelled) || is_nearer_car && one.is_rider_stranded(shared.now);
+        let was_left = was_firm
             && is_current
             && outcome == Outcome::CounterpartyVoid
-            && theirs == Some(Outcome::DriverCancelled)
-        {
-            was_left = self.note_cancellation(shared, ride, driver);
-        }
-        if let Some(search) =
-            self.searches.get_mut(&ride).filter(|search| was_left || search.left_car.is_some())
-        {
+            && is_cancellation
+            && self.note_cancellation(shared, ride, driver);
+        if let Some(search) = self.searches.get_mut(&ride).filter(|_| was_left || is_nearer_car) {
             search.deadline = shared.now + search.order.request.patience;
         }
         let was_alone = was_firm && outcome == Outcome::RiderCancelled && why == EndReason::Unreachable;

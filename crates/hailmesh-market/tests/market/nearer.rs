@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use hailmesh_market::matching::{Spot, StraightLine, TravelTime};
 use hailmesh_market::{Action, DriverProfile, RideRequest, Role};
-use hailmesh_types::{Amount, Duration};
+use hailmesh_types::{Amount, Duration, Text};
 use hailmesh_wire::RideState;
 
 use crate::scenarios::{HERE, NEAR, THERE, finish, firm_pair, receipt};
@@ -176,6 +176,49 @@ fn a_nearer_car_that_answers_and_never_comes_is_kept_only_until_the_first_agrees
         assert_eq!(is_under_way(&world, nearer), !is_first_free);
         assert!(is_under_way(&world, rider) && (!is_first_free || is_under_way(&world, honest)));
         assert_eq!(world.last_ride(nearer).unwrap().conceded, None);
+    }
+}
+
+/// The rider changes to a car that reports its arrival at once. Returns that car.
+fn change_to_arrived_car(world: &mut World, honest: Name, rider: Name) -> Name {
+    let nearer = change_to_false_car(world, honest, rider);
+    world.execute(nearer, Action::Arrive(world.last_ride(nearer).unwrap().ride)).unwrap();
+    world.run(300_000);
+    assert_eq!(world.last_state(rider), Some(RideState::Arrived), "the rider may be on the stairs");
+    nearer
+}
+
+fn say_that_no_car_is_here(world: &mut World, rider: Name) {
+    let text = Text::new("There is no car here").unwrap();
+    world.execute(rider, Action::Dispute(world.last_ride(rider).unwrap().ride, text)).unwrap();
+}
+
+#[test]
+fn the_first_car_comes_back_when_the_rider_disputes_the_arrival_of_a_nearer_one() {
+    let mut world = World::of(12);
+    let honest = world.driver(&north(1_500.0));
+    let rider = world.rider();
+    let nearer = change_to_arrived_car(&mut world, honest, rider);
+    say_that_no_car_is_here(&mut world, rider);
+    world.run(10_000);
+    assert!(is_under_way(&world, honest) && is_under_way(&world, rider), "{}", world.transcript());
+    assert_eq!(world.last_ride(nearer).unwrap().conceded, None);
+}
+
+#[test]
+fn a_nearer_car_ends_the_ride_by_a_no_show_only_if_the_rider_has_not_disputed_it() {
+    for is_disputed in [true, false] {
+        let mut world = World::of(13);
+        let honest = world.driver(&north(1_500.0));
+        let rider = world.rider();
+        let nearer = change_to_arrived_car(&mut world, honest, rider);
+        if is_disputed {
+            say_that_no_car_is_here(&mut world, rider);
+        }
+        world.execute(nearer, Action::NoShow(world.last_ride(nearer).unwrap().ride)).unwrap();
+        world.run(10_000);
+        assert_eq!(is_under_way(&world, honest), is_disputed, "{}", world.transcript());
+        assert_eq!(world.last_state(rider) == Some(RideState::NoShow), !is_disputed);
     }
 }
 

@@ -158,7 +158,12 @@ impl Marketplace {
         match input {
             Input::Gossip { message, topic, heard } => self.on_gossip(message, &topic, &heard),
             Input::Request { exchange, peer, frame } => self.on_request(exchange, peer, &frame),
-            Input::Response { ask, peer, frame } => self.on_response(ask, peer, &frame),
+            Input::Response { ask, peer, frame } => {
+                self.on_response(ask, peer, &frame);
+                if let (true, Side::Rider(rider)) = (self.shared.catch_up_after_gap(), &mut self.side) {
+                    rider.wake_searches(&mut self.shared);
+                }
+            }
             Input::SendFailed { ask, .. } => self.on_send_failed(ask),
             Input::PeerConnected { peer, origin } => self.on_peer_connected(peer, origin),
             Input::PeerGone { peer } => self.shared.disconnected(&peer),
@@ -380,7 +385,7 @@ impl Marketplace {
         let Side::Rider(rider) = &mut self.side else { return };
         match self.shared.note_heard() {
             Some(LinkCheck::HadGap) if !self.shared.is_congested() => {
-                self.shared.catch_up_again();
+                self.shared.end_gap();
                 rider.on_reconnected(&mut self.shared);
             }
             Some(_) => rider.wake_searches(&mut self.shared),

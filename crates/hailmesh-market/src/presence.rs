@@ -22,6 +22,8 @@ pub(crate) struct Presence {
     heard_at: Option<Timestamp>,
     /// When the node began to check its link, if no message has come since.
     checked_at: Option<Timestamp>,
+    /// Whether a gap may have hidden offers that the node has not asked for yet.
+    is_catch_up_due: bool,
 }
 
 impl Presence {

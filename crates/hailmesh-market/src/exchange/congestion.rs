@@ -1,7 +1,7 @@
 //! Congestion control (P12.4): one window for the questions of all searches and quotes of a node.
 //!
 //! A silent car says nothing about the link, since it may not exist. So only a late answer to a check of the link
-//! shrinks the window, by half as in TCP. Prompt answers let it grow again. Handshakes and rides never wait for it.
+//! shrinks the window. Prompt answers let it grow again, as in TCP. Handshakes and rides never wait for it.
 //!
 //! The retry budgets of gRPC and Finagle would not serve. They count failed or repeated calls, while a crowd fills its
 //! line with first questions, and false cars could use such a budget up.
@@ -18,6 +18,8 @@ use crate::shared::Shared;
 /// The size of the window on a quick link, and after a gap in the signal. Below that, the link is congested.
 const SIZE_MAX: usize = 48;
 const SIZE_AFTER_GAP: usize = 8;
+/// A late check divides the window by this. TCP's two is too little: one check on a full line takes up to ten seconds.
+const DECREASE_FACTOR: usize = 4;
 /// An exchange takes room for this long. On a slowed link, a question takes it until it ends.
 const IN_FLIGHT_TIME: Duration = Duration::from_secs(2);
 /// An answer is late after this margin and one and a half usual round trips.
@@ -27,7 +29,7 @@ const RELAY_CHECK_WAIT_MAX: Duration = Duration::from_secs(10);
 const MESH_CHECK_WAIT_MAX: Duration = Duration::from_secs(1);
 /// The minimum time from one measurement of the link to the next check.
 const CHECK_INTERVAL_MIN: Duration = Duration::from_secs(1);
-const BACKOFF_MAX: Duration = Duration::from_secs(8);
+const BACKOFF_MAX: Duration = Duration::from_secs(20);
 /// The window is whole again so long after the last late check.
 const SLOWDOWN_TTL: Duration = Duration::from_secs(60);
 /// After this time, a slower path counts as the usual one.
@@ -67,7 +69,16 @@ impl Shared {
     pub(crate) fn quote_room(&self) -> usize {
         let open = self.exchanges.open.values().filter(|open| matches!(open.about, About::Request(_)));
         let room = self.spare_room();
-        if self.is_in_slow_start() { room.min(INITIAL_WINDOW.saturating_sub(open.count())) } else { room }
+        if self.is_in_slow_start() {
+            room.min(self.initial_window().saturating_sub(open.count()))
+        } else {
+            room
+        }
+    }
+
+    /// The window in slow start. Where a round trip is short, the wait for a measurement costs the user nothing.
+    pub(crate) fn initial_window(&self) -> usize {
+        if self.is_link_slow() { INITIAL_WINDOW } else { 1 }
     }
 
     /// Whether a relay could measure the link, and has not just done so.
@@ -111,7 +122,7 @@ impl Shared {
         let is_late = took > LATENESS_MARGIN.saturating_add(usual).saturating_add(usual.half());
         match open.about {
             About::LinkCheck if id.0 < self.exchanges.window.unmeasured_from => {}
-            About::LinkCheck if is_late => self.shrink_window(took, SIZE_AFTER_GAP / 2),
+            About::LinkCheck if is_late => self.shrink_window(took, SIZE_AFTER_GAP / DECREASE_FACTOR),
             _ if is_late => {}
             _ => self.grow_window(),
         }
@@ -149,11 +160,11 @@ impl Shared {
         }
     }
 
-    /// Halves the window after a check that took so long. The backoff doubles with each half, and has full jitter.
+    /// Shrinks the window after a check that took so long. The backoff grows as the window shrinks, and has full jitter.
     fn shrink_window(&mut self, took: Duration, first_size: usize) {
-        let size = self.slowdown().map_or(first_size, |slowdown| (slowdown.size / 2).max(1));
+        let size = self.slowdown().map_or(first_size, |slowdown| (slowdown.size / DECREASE_FACTOR).max(1));
         let delay = took.min(ROUND_TRIP_MAX);
-        let backoff = delay.saturating_mul((SIZE_AFTER_GAP / 2 / size) as u32).min(BACKOFF_MAX);
+        let backoff = delay.saturating_mul((DECREASE_FACTOR / size).pow(2) as u32).min(BACKOFF_MAX);
         let resumes_at = self.now + self.jitter(backoff);
         self.set_window(Some(Slowdown { size, at: self.now, delay, resumes_at }));
     }

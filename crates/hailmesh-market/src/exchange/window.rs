@@ -2,8 +2,8 @@
 
 use hailmesh_types::{Duration, Timestamp};
 
-/// The window for the probes of a quote until the link is measured, as in TCP's slow start. A search also dials so many
-/// cars ahead.
+/// The largest window for a quote until the link is measured, as in TCP's slow start. A search also dials so many cars
+/// ahead.
 pub(crate) const INITIAL_WINDOW: usize = 3;
 
 #[derive(Default)]

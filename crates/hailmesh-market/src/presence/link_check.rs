@@ -36,6 +36,26 @@ impl Shared {
         Some(LinkCheck::HadGap)
     }
 
+    /// A gap has ended. A line that has just filled looks the same, so a relay is checked again before the node asks
+    /// for anything.
+    pub(crate) fn end_gap(&mut self) {
+        self.presence.is_catch_up_due = true;
+        if self.path.is_some_and(|path| path.has_relay) {
+            self.check_peers(&BTreeSet::new());
+        }
+        self.catch_up_after_gap();
+    }
+
+    /// Asks for the offers that a gap has hidden, once the window has room. Returns whether it has asked.
+    pub(crate) fn catch_up_after_gap(&mut self) -> bool {
+        let is_due = self.presence.is_catch_up_due && self.spare_room() > 0;
+        if is_due {
+            self.presence.is_catch_up_due = false;
+            self.catch_up_again();
+        }
+        is_due
+    }
+
     /// Checks the link if an answer is overdue, and sets when to look again.
     pub(crate) fn check_link(&mut self) {
         let now = self.now;
@@ -61,8 +81,11 @@ impl Shared {
 
     /// Sends a check to every peer that has none, so that strangers who answer late cannot feign a gap.
     pub(crate) fn send_link_checks(&mut self) {
-        let silent: BTreeSet<PeerKey> = self.exchanges.silent_peers(self.now).collect();
-        let others = self.car_listeners().filter(|peer| !silent.contains(peer));
+        self.check_peers(&self.exchanges.silent_peers(self.now).collect());
+    }
+
+    fn check_peers(&mut self, skipped: &BTreeSet<PeerKey>) {
+        let others = self.car_listeners().filter(|peer| !skipped.contains(peer));
         for peer in others.collect::<Vec<_>>() {
             self.begin_exchange(peer, Vec::new(), Frame::new(FrameContent::None).encode(), About::LinkCheck);
         }

@@ -26,8 +26,11 @@ pub(super) struct QuotedCars {
 
 impl Rider {
     pub(super) fn connect_to_best(&mut self, shared: &mut Shared, order: &RideOrder, survey: &Survey) {
-        let cars = best_cars(survey);
         let before = self.quoted_cars.take().map(|quoted| quoted.cars).unwrap_or_default();
+        let mut cars = best_cars(survey);
+        if shared.is_in_slow_start() {
+            cars.truncate(shared.initial_window().max(before.len()));
+        }
         send_keepalives(shared, cars.iter().filter(|car| !before.contains(car)));
         self.quoted_cars = Some(QuotedCars { order: order.clone(), cars, until: shared.now + SHOWN_TIME });
         shared.timers.set_by(TimerKey::QUOTE, shared.now + KEEPALIVE_INTERVAL);

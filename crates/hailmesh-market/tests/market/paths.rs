@@ -84,8 +84,8 @@ fn on_a_slow_link_a_rider_connects_to_its_three_best_cars_ahead() {
 }
 
 #[test]
-fn a_quote_probes_more_than_three_cars_only_over_a_quick_link() {
-    for (one_way_ms, probes) in [(20, 8), (600, 3)] {
+fn a_quote_probes_only_one_car_over_a_link_that_has_just_slowed() {
+    for (one_way_ms, probes) in [(20, 8), (600, 1)] {
         let mut world = World::of(78);
         for _ in 0..8 {
             world.driver_with(
@@ -104,6 +104,23 @@ fn a_quote_probes_more_than_three_cars_only_over_a_quick_link() {
         }
         assert_eq!(world.times_sent(rider, Kind::Request), probes);
     }
+}
+
+#[test]
+fn a_line_that_has_just_filled_is_not_taken_for_a_gap_that_needs_a_catch_up() {
+    let (mut world, riders) = slow_street(1);
+    set_latency(&mut world, 20);
+    world.network.latency_ms = (2_500, 2_500);
+    world.request(riders[0], &north(0.0), THERE);
+    world.run(2_000);
+    world.sent.clear();
+    world.run(7_000);
+    let is_near = |frame: &[u8]| matches!(Frame::decode(frame).unwrap().content, FrameContent::Near(_));
+    assert!(
+        !world.sent.iter().any(|(from, _, frame)| *from == riders[0] && is_near(frame)),
+        "{}",
+        world.transcript()
+    );
 }
 
 #[test]

@@ -66,6 +66,7 @@ fn random_towns_serve_every_rider_who_can_be_served() {
 #[test]
 fn towns_with_rare_conditions_pass_the_checks_of_service() {
     let towns = [
+        (5324, "a search that two gaps interrupt"),
         (7559, "cars that have learned different paces"),
         (5061, "roads that are faster than twice the usual speed"),
         (7025, "a town that is four times as fast as its map"),

@@ -34,11 +34,13 @@ def round_trips(town):
     rider.reads("1 car near you")
 
     line.one_way_s = ONE_WAY_S
+    opened_at = time.monotonic()
     with rider.page.expect_websocket():
         rider.page.reload(wait_until="commit")
     trips = trips_until(lambda: rider.ask("GET", "/v1/offers")["items"], time.monotonic())
     # Playwright reports a WebSocket when its request goes out.
     print(f"first offer: {trips:.1f} round trips, after the 2 of TCP and TLS")
+    print(f"opening the app to the first offer: {time.monotonic() - opened_at:.1f} s")
     print("connections of two pages:", sum(len(peer["addresses"]) for peer in relay.json("peers", "list")["items"]))
 
     rider.choose()

@@ -363,14 +363,16 @@ fn the_traffic_of_a_town_spares_its_fast_roads() {
     assert!(time_ms(5, 2.1, 2.9).abs_diff(2 * time_ms(10, 2.1, 2.9)) < 200);
 }
 
-#[test]
-fn the_traffic_of_a_town_ends_where_its_streets_do() {
-    // Thirty blocks of 100 m each way, and a main road that leads on through open country.
+/// Thirty blocks of 100 m each way, and a main road of this length that leads on through open country. Returns the seconds
+/// of one kilometre in the town, and of one beyond it.
+fn seconds_in_town_and_country(main_road_km: i64) -> [u32; 2] {
     let place = |id: i64| Some(at((id / 100) as f64 / 5.0, (id % 100) as f64 / 5.0));
     let mut builder = Builder::new(Rights::default());
     for line in 0..30 {
         builder.way(line, &Vec::from_iter((0..30).map(|north| line * 100 + north)), &[STREET]);
-        let across = Vec::from_iter((0..if line == 15 { 120 } else { 30 }).map(|east| east * 100 + line));
+        let across = Vec::from_iter(
+            (0..if line == 15 { 10 * main_road_km } else { 30 }).map(|east| east * 100 + line),
+        );
         builder.way(100 + line, &across, &[("highway", "secondary"), ("maxspeed", "50")]);
     }
     let network =
@@ -379,5 +381,17 @@ fn the_traffic_of_a_town_ends_where_its_streets_do() {
     let seconds = |east: f64| {
         roads.ride(at(east, 3.0), at(east + 2.0, 3.0), Vehicle::Car).unwrap().time.as_millis() / 1_000
     };
-    assert!(seconds(2.1) > 150 && (88..=92).contains(&seconds(12.1)), "{:?}", [2.1, 12.1].map(seconds));
+    [2.1, 12.1].map(seconds)
+}
+
+#[test]
+fn the_traffic_of_a_town_ends_where_its_streets_do() {
+    let [town, country] = seconds_in_town_and_country(12);
+    assert!(town > 150 && (88..=92).contains(&country), "{town} s, {country} s");
+}
+
+#[test]
+fn the_edge_of_a_small_extract_is_no_open_country() {
+    let [_, edge] = seconds_in_town_and_country(9);
+    assert!(edge > 150, "{edge} s");
 }

@@ -152,8 +152,13 @@ fn the_checks_of_service_find_each_seeded_bug() {
         (ServiceBug::QueueWithoutTimer, "served"),
     ];
     for (bug, check) in bugs.into_iter().take(if crate::is_full_run() { bugs.len() } else { 1 }) {
-        // Only one town in hundreds frees a car beside a rider who can still change.
-        let first_seed = if check == "nearer" { 525 } else { 0 };
+        let first_seed = match bug {
+            // Only one town in hundreds frees a car beside a rider who can still change.
+            ServiceBug::IgnoresNewOffers => 525,
+            // About as few free a far car while a rider without a near one waits.
+            ServiceBug::RareWideSearch => 184,
+            _ => 0,
+        };
         let found = (first_seed..first_seed + TOWN_SEEDS).find(|seed| {
             let violations = || Trial::in_town(*seed).run().expect("sound settings").violations;
             bug.during(violations).iter().any(|violation| violation.property == check)

@@ -21,7 +21,6 @@ use crate::journal::SecretSeed;
 use crate::matching::TravelTime;
 use crate::output::Output;
 use crate::path::NetworkPath;
-use crate::presence::link_check::LinkCheck;
 use crate::ride::Agreement;
 use crate::rider::{AskFailure, Rider};
 use crate::rules::NodeRules;
@@ -152,16 +151,18 @@ impl Marketplace {
             Input::Request { peer, .. } | Input::Response { peer, .. } => Some(peer),
             _ => None,
         };
-        if sender.is_some() || matches!(input, Input::Gossip { .. }) {
-            self.on_link_proven();
+        if let Side::Rider(rider) = &mut self.side
+            && (sender.is_some() || matches!(input, Input::Gossip { .. }))
+        {
+            rider.on_link_proven(&mut self.shared);
         }
         match input {
             Input::Gossip { message, topic, heard } => self.on_gossip(message, &topic, &heard),
             Input::Request { exchange, peer, frame } => self.on_request(exchange, peer, &frame),
             Input::Response { ask, peer, frame } => {
                 self.on_response(ask, peer, &frame);
-                if let (true, Side::Rider(rider)) = (self.shared.catch_up_after_gap(), &mut self.side) {
-                    rider.wake_searches(&mut self.shared);
+                if let Side::Rider(rider) = &mut self.side {
+                    rider.on_link_measured(&mut self.shared);
                 }
             }
             Input::SendFailed { ask, .. } => self.on_send_failed(ask),
@@ -380,18 +381,6 @@ impl Marketplace {
     }
 
     // ---- peers ----
-
-    fn on_link_proven(&mut self) {
-        let Side::Rider(rider) = &mut self.side else { return };
-        match self.shared.note_heard() {
-            Some(LinkCheck::HadGap) if !self.shared.is_congested() => {
-                self.shared.end_gap();
-                rider.on_reconnected(&mut self.shared);
-            }
-            Some(_) => rider.wake_searches(&mut self.shared),
-            None => {}
-        }
-    }
 
     fn on_peer_connected(&mut self, peer: PeerKey, origin: Origin) {
         let shared = &mut self.shared;

@@ -23,6 +23,7 @@ mod choice;
 mod deciding;
 mod drives;
 mod keepalive;
+mod link;
 mod need;
 mod offer;
 mod probe;

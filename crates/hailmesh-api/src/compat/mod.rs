@@ -1,6 +1,7 @@
 //! Superseded names that released programs use. The note of each says what replaces it.
 #![expect(deprecated, missing_docs, reason = "superseded names")]
 
+mod orders;
 #[deprecated(note = "use `schemas`")]
 pub mod types;
 

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 pub use super::Problem;
+pub use super::orders::{FeedEntryJson, FeedJson, OrderJson, OrderRequestJson, OrdersJson};
 use crate::schemas;
 pub use crate::schemas::*;
 

@@ -6,11 +6,11 @@ use std::sync::Arc;
 use hailmesh_types::{PeerKey, Role, StatementId, Timestamp};
 use hailmesh_wire::limits::NOTES_MAX;
 use hailmesh_wire::route::{CHANGES_MAX, RouteNote};
-use hailmesh_wire::{Kind, Note, NoteContent, RejectReason, RideState, Verified};
+use hailmesh_wire::{Frame, Kind, Note, NoteContent, RejectReason, RideState, Verified};
 
 use super::notebook::Notebook;
 use crate::codes::{Notice, Refusal};
-use crate::exchange::Responder;
+use crate::exchange::{About, Responder};
 use crate::journal::SlotRef;
 use crate::output::Event;
 use crate::ride::Agreement;
@@ -96,9 +96,24 @@ impl Shared {
     /// Signs a note, stores it, and sends it in its turn.
     pub(crate) fn send_note(&mut self, slot: SlotRef, content: NoteContent) -> Result<(), Refusal> {
         let mut book = self.agreements.get(&slot).ok_or(Refusal::MessagesClosed)?.notebook();
-        self.sign_note(slot, &mut book, content)?;
+        let is_queued_message = content.is_message() && book.undelivered().is_some();
+        let id = self.sign_note(slot, &mut book, content)?;
         self.keep_notes(slot, &book);
+        if is_queued_message {
+            self.send_ahead(slot, &book, id);
+        }
         Ok(())
+    }
+
+    /// Sends a message once before its turn. On a congested link, the notes before it have often arrived long before
+    /// their answers do.
+    fn send_ahead(&mut self, slot: SlotRef, book: &Notebook, id: StatementId) {
+        let peer =
+            self.agreements.get(&slot).map(Agreement::peer).filter(|peer| self.peers.contains_key(peer));
+        let entry = book.entries.iter().find(|entry| entry.note.id() == id);
+        if let Some((peer, entry)) = peer.zip(entry) {
+            self.begin_exchange(peer, Vec::new(), Frame::statement(entry.note.bytes()).encode(), About::Once);
+        }
     }
 
     /// Signs a note into a notebook. Nothing has changed before [`Shared::keep_notes`].

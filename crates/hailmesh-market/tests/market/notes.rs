@@ -87,6 +87,22 @@ fn messages_wait_through_a_sleep_and_a_restart_and_arrive_once_in_order() {
 }
 
 #[test]
+fn a_message_does_not_wait_for_the_answer_to_the_one_before() {
+    let mut pair = Pair::under_way(900);
+    pair.cut();
+    let texts = ["one", "two"];
+    for text in texts {
+        pair.write(Role::Rider, text).unwrap();
+        pair.world.run(1_000);
+    }
+    let chat = |is_delivered| texts.map(|text| (text.to_owned(), is_delivered));
+    assert_eq!([pair.chat(Role::Driver), pair.chat(Role::Rider)], [chat(true), chat(false)]);
+    pair.heal();
+    pair.world.run(60_000);
+    assert_eq!([pair.chat(Role::Driver), pair.chat(Role::Rider)], [chat(true), chat(true)]);
+}
+
+#[test]
 fn messages_end_at_their_bound_and_leave_room_for_the_payment() {
     let mut pair = Pair::under_way(901);
     pair.order(Role::Driver, card("first")).unwrap();

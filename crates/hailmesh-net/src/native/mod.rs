@@ -1,6 +1,7 @@
 //! The network of an operating system: sockets, name lookups, the local network and the process's memory.
 
 mod browsers;
+mod coalescing;
 mod listen;
 mod names;
 mod tcp;
@@ -79,6 +80,7 @@ pub(crate) fn transport(
 ) -> (names::DnsTransport, Browsers) {
     let (inlet, browsers) = browsers::inlet(noise.clone(), circuits);
     let tcp = tcp::Tcp::new()
+        .map(|stream, _| coalescing::Coalescing::new(stream))
         .upgrade(Version::V1Lazy)
         .authenticate(noise.clone())
         .multiplex(yamux::Config::default())

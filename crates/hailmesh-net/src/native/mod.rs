@@ -9,6 +9,7 @@ mod tcp;
 use std::io;
 use std::time::Duration;
 
+use futures::future::Either;
 use libp2p::core::muxing::StreamMuxerBox;
 use libp2p::core::transport::{MemoryTransport, OrTransport};
 use libp2p::core::upgrade::Version;
@@ -17,6 +18,7 @@ use libp2p::metrics::BandwidthTransport;
 use libp2p::{Multiaddr, PeerId, Transport, mdns, noise, quic, yamux};
 use prometheus_client::registry::Registry;
 
+use crate::address::{self, Scope};
 use crate::config::Config;
 use crate::nat::circuits::Circuits;
 
@@ -80,7 +82,11 @@ pub(crate) fn transport(
 ) -> (names::DnsTransport, Browsers) {
     let (inlet, browsers) = browsers::inlet(noise.clone(), circuits);
     let tcp = tcp::Tcp::new()
-        .map(|stream, _| coalescing::Coalescing::new(stream))
+        .map(|stream, endpoint| match address::scope(endpoint.get_remote_address()) {
+            // Packets cost nothing there, and the delay would be most of a round trip.
+            Scope::Loopback => Either::Left(stream),
+            _ => Either::Right(coalescing::Coalescing::new(stream)),
+        })
         .upgrade(Version::V1Lazy)
         .authenticate(noise.clone())
         .multiplex(yamux::Config::default())

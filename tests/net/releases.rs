@@ -28,6 +28,7 @@ async fn an_old_car_is_neither_quoted_nor_asked() {
     for is_forwarded in [false, true] {
         let relay = Spec::relay().start().await;
         let rider = Spec::rider().knows(&relay).await.start().await;
+        until_subscribed(&relay).await;
         let mut old = Release::start(OLD).await;
         old.offer_to(if is_forwarded { &relay } else { &rider }).await;
         let finding = old.during(finding(&rider)).await;
@@ -53,6 +54,7 @@ async fn a_request_for_an_old_car_is_withheld_and_counts_against_no_one() {
         "l0".clone_into(&mut settings.policy.driver_level);
     });
     let rider = rider.knows(&relay).await.start().await;
+    until_subscribed(&relay).await;
     let mut old = Release::start(OLD).await;
     old.offer_to(&relay).await;
     old.during(rider.sees_drivers(1)).await;
@@ -97,6 +99,13 @@ async fn an_old_rider_binds_no_driver_and_is_not_blamed() {
 
     let answer = compatible.ask(&driver, &request(&offer)).await;
     assert_eq!(Frame::peek_kind(&answer.encode()), Some(Kind::Accept), "{answer:?}");
+}
+
+/// A relay keeps no old car in its book, so only a rider that has subscribed hears of one.
+async fn until_subscribed(relay: &Person) {
+    // The first topic is that of evidence.
+    let has_cells = async || relay.node.peers().await.into_iter().find(|peer| peer.mesh_topics > 1);
+    eventually("the rider's topics", has_cells).await;
 }
 
 async fn finding(person: &Person) -> Finding {

@@ -109,15 +109,15 @@ def order(rider, delay_s=0):
     rider.ask("rides", trip | {"patience_ms": 600_000, "change_car": delay_s > 0})
 
 
-def slowest_message(rider, car, is_over):
-    """The rider of a ride under way writes to its driver, again and again."""
-    ours = rider.ride()
-    theirs = car.ride()
+def slowest_message(writer, reader, is_over):
+    """One side of a ride under way writes to the other, again and again."""
+    ours = writer.ride()
+    theirs = reader.ride()
     times = [0]
     while not is_over.wait(6):
-        text = f"number {len(times)}."
-        rider.ask(f"rides/{ours}/messages", {"text": text})
-        times.append(wait(lambda text=text: text in str(car.ask(f"rides/{theirs}/messages")), 60))
+        text = f"number {len(times)} of the {writer.machine}"
+        writer.ask(f"rides/{ours}/messages", {"text": text})
+        times.append(wait(lambda text=text: text in str(reader.ask(f"rides/{theirs}/messages")), 60))
     return max(times)
 
 
@@ -160,11 +160,12 @@ def measure(stack, program, options):
 
     bytes_before = sent_bytes()
     is_over = threading.Event()
-    with ThreadPoolExecutor(len(riders) + 2) as pool:
+    with ThreadPoolExecutor(len(riders) + 3) as pool:
         try:
             tasks = [pool.submit(order, rider, draw.uniform(0.01, 5)) for rider in riders]
             tasks.append(pool.submit(starve, relay, options.relay_share, is_over))
-            message = pool.submit(slowest_message, passenger, busy_car, is_over)
+            to_car = pool.submit(slowest_message, passenger, busy_car, is_over)
+            to_rider = pool.submit(slowest_message, busy_car, passenger, is_over)
             took_s = wait(lambda: all(car.ride() for car in cars), options.limit)
             taken = sum(bool(car.ride()) for car in cars)
             sent_mb = (sent_bytes() - bytes_before) / 1e6
@@ -175,7 +176,8 @@ def measure(stack, program, options):
     notices = {"refused": "refuses your requests", "told of false cars": "may not exist", "told of load": "overloaded"}
     told = collections.Counter(name for name, text in notices.items() for rider in riders if rider.has_said(text))
     print(f"{program}: {taken} of {len(cars)} cars in {took_s:.0f} s; the relay has sent {sent_mb:.1f} MB")
-    print(f"  slowest message {message.result():.0f} s; riders", ", ".join(f"{it}: {told[it]}" for it in notices))
+    print(f"  slowest message to the car {to_car.result():.0f} s, to the rider {to_rider.result():.0f} s")
+    print("  riders", ", ".join(f"{it}: {told[it]}" for it in notices))
 
 
 def main():

@@ -178,14 +178,6 @@ impl TravelTime for RemoteTravel {
         self.answer(Trip::ride(from, to, class))?.ok()?.ok()
     }
 
-    fn fastest_ride(&self, from: GeoPoint, to: GeoPoint, class: Class) -> Option<Duration> {
-        // Only the answer about a ride makes the node learn again, so that is asked last.
-        let fastest = self.answer(Trip::drive(Spot::Point(from), Spot::Point(to), class));
-        let of_fare = self.answer(Trip::ride(from, to, class));
-        let (_, time) = fastest.or(of_fare)?.ok()?.ok()?;
-        Some(time)
-    }
-
     fn in_traffic(&self, ends: [Spot; 2], start: Timestamp, time: Duration) -> Duration {
         let estimate =
             |times: &TimeModel| times.estimate(RoutedDrive { ends: ends.map(Spot::centre), start, time });

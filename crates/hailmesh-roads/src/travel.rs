@@ -184,11 +184,6 @@ impl TravelTime for ByRoad {
         self.estimate(Trip::ride(from, to, class)).ok()?.ok()
     }
 
-    fn fastest_ride(&self, from: GeoPoint, to: GeoPoint, class: Class) -> Option<Duration> {
-        let (_, time) = self.estimate(Trip::drive(Spot::Point(from), Spot::Point(to), class)).ok()?.ok()?;
-        Some(time)
-    }
-
     fn in_traffic(&self, ends: [Spot; 2], start: Timestamp, time: Duration) -> Duration {
         self.times()
             .map_or(time, |times| times.estimate(RoutedDrive { ends: ends.map(Spot::centre), start, time }))

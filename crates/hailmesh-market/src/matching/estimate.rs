@@ -209,7 +209,7 @@ impl Shared {
         let ended = one.ended.filter(|ended| ended.outcome == Outcome::Completed)?;
         let bill = one.complete.as_ref().map(|bill| bill.body()).filter(|bill| !bill.amended)?;
         let (from, to) = (one.pickup()?.point, one.destination()?);
-        let expected = self.travel.fastest_ride(from, to, one.request.body().class)?;
+        let (_, expected) = self.travel.ride(from, to, one.request.body().class)?;
         let boarded = one.boarded_at?;
         let on_board = Duration::between(boarded, bill.issued.min(ended.at));
         self.pace.learn(boarded, expected, on_board.saturating_sub(STANDING_TIME));

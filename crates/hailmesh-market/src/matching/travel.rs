@@ -52,12 +52,6 @@ pub trait TravelTime: Send + Sync {
         None
     }
 
-    /// The time of a ride by its fastest route, which may be longer than that of the fare. A node learns its pace
-    /// against this time, because the pace corrects drives to pickups, and those take the fastest route too.
-    fn fastest_ride(&self, from: GeoPoint, to: GeoPoint, class: Class) -> Option<Duration> {
-        self.ride(from, to, class).map(|(_, time)| time)
-    }
-
     /// Corrects the `time` of a drive or ride for its ends and its start. The result should hold for a whole hour,
     /// because fares follow from it.
     fn in_traffic(&self, _ends: [Spot; 2], _start: Timestamp, time: Duration) -> Duration {

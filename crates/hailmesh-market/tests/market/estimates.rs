@@ -178,38 +178,6 @@ fn rides_in_a_jam_change_the_pace_over_a_restart_and_never_the_price() {
 }
 
 #[test]
-fn a_ride_over_a_bypass_does_not_make_the_town_seem_faster() {
-    struct Bypass;
-
-    impl TravelTime for Bypass {
-        fn drive(&self, from: Spot, to: Spot) -> Duration {
-            PLAIN.drive(from, to)
-        }
-
-        fn ride(&self, from: GeoPoint, to: GeoPoint, class: Class) -> Option<(u32, Duration)> {
-            PLAIN.ride(from, to, class)
-        }
-
-        fn fastest_ride(&self, _: GeoPoint, _: GeoPoint, _: Class) -> Option<Duration> {
-            Some(Duration::from_secs(420))
-        }
-
-        fn learns(&self) -> bool {
-            true
-        }
-    }
-
-    let Pair { mut world, driver, rider, ride, .. } = pair(None, Some(PLAIN), &off(2_500.0, 0.0));
-    world.hosts[driver].market.as_mut().unwrap().set_travel_time(Arc::new(Bypass));
-    board(&mut world, driver, rider, ride);
-    world.run(450_000);
-    complete(&mut world, driver, rider, ride);
-    let [with_bypass, without] =
-        [driver, rider].map(|name| world.hosts[name].market.as_ref().unwrap().pace());
-    assert!((with_bypass - 1.0).abs() < 0.03 && without < 0.9, "{with_bypass}, {without}");
-}
-
-#[test]
 fn a_new_rider_takes_the_pace_of_two_drivers_for_the_pickup_and_not_for_the_fare() {
     let to = off(3_000.0, 0.0);
     let quoted = |slower_percents: &[u64]| {

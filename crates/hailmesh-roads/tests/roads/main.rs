@@ -395,16 +395,3 @@ fn the_edge_of_a_small_extract_is_no_open_country() {
     let [_, edge] = seconds_in_town_and_country(9);
     assert!(edge > 150, "{edge} s");
 }
-
-#[test]
-fn the_fastest_ride_takes_a_bypass_for_which_no_rider_pays() {
-    let mut builder = town(0, &[]);
-    builder.way(1, &[10, 15, 35, 30], &[("highway", "primary"), ("maxspeed", "100")]);
-    let roads = Roads::new(built(builder, &Speeds::default()).network, 5);
-    let travel = ByRoad::new(Arc::new(roads), StraightLine { speed_kmh: 5 });
-    let [from, to] = [at(0.9, 0.0), at(3.1, 0.0)];
-    let (dist_m, of_fare) = travel.ride(from, to, Class::STANDARD).unwrap();
-    let fastest = travel.fastest_ride(from, to, Class::STANDARD).unwrap();
-    assert!(dist_m < 1_200 && fastest < of_fare, "{dist_m} m in {of_fare:?}, or {fastest:?}");
-    assert_eq!(fastest, travel.drive(Spot::Point(from), Spot::Point(to)));
-}

@@ -78,6 +78,9 @@ impl Driver {
         // Waiting has ended when the code was first typed.
         if one.typed_code().is_none_or(|typed| typed.body().code != code) {
             keep_code(shared, slot, ask.bytes().to_vec());
+        } else if shared.exchanges.has_open_board_ask(shared.now - BOARD_ASK_RETRY_DELAY) {
+            // A repeated tap shares the answer to the first.
+            return Ok(Response::Ride(ride));
         }
         let until = shared.now + BOARD_ASK_TIMEOUT;
         self.asking = Some(PendingBoardAsk { slot, code, until, stage: AskStage::Sent });

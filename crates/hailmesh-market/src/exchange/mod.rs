@@ -89,6 +89,11 @@ impl Exchanges {
         self.open.values().any(|open| matches!(open.about, About::LinkCheck))
     }
 
+    /// Whether a BOARD_ASK that was sent after this time has no answer yet.
+    pub(crate) fn has_open_board_ask(&self, after: Timestamp) -> bool {
+        self.open.values().any(|open| matches!(open.about, About::Board(_)) && after < open.sent_at)
+    }
+
     /// The peers that a check of the link leaves out: they have one, or are the silent drivers.
     pub(crate) fn silent_peers(&self, now: Timestamp) -> impl Iterator<Item = PeerKey> {
         let is_silent = move |open: &&Open| match open.about {

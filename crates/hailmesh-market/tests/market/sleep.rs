@@ -168,6 +168,16 @@ fn a_wrong_code_that_arrives_twice_costs_one_try() {
 }
 
 #[test]
+fn a_code_that_is_entered_many_times_at_once_is_sent_once() {
+    let mut trip = Trip::at(RideState::EnRoute);
+    let code = trip.code();
+    (0..50).for_each(|_| trip.type_code(&code));
+    trip.world.run(1_000);
+    assert_eq!(trip.world.times_sent(trip.driver, Kind::BoardAsk), 1);
+    trip.assert_both(RideState::InProgress);
+}
+
+#[test]
 fn a_rider_boards_with_the_long_code_and_sleeps_through_the_ride() {
     let mut trip = Trip::at(RideState::EnRoute);
     let (driver, rider, ride) = (trip.driver, trip.rider, trip.drivers_ride());

@@ -126,6 +126,13 @@ pub(crate) struct Peer {
     abuse: i32,
 }
 
+impl Peer {
+    /// Whether the peer has joined a topic of drivers or of riders.
+    pub(crate) const fn hears_offers(&self) -> bool {
+        self.hears_cars || self.extra_car_topics < 0
+    }
+}
+
 /// Evidence that waits to be gossiped.
 pub(crate) struct PendingEvidence {
     pub(crate) at: Timestamp,

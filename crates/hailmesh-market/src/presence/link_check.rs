@@ -85,7 +85,9 @@ impl Shared {
     }
 
     fn check_peers(&mut self, skipped: &BTreeSet<PeerKey>) {
-        let others = self.car_listeners().filter(|peer| !skipped.contains(peer));
+        // The next message of a neighbour that was left out would look like the end of a gap.
+        let neighbours = self.peers.iter().filter(|(_, peer)| peer.hears_offers());
+        let others = neighbours.map(|(key, _)| *key).filter(|key| !skipped.contains(key));
         for peer in others.collect::<Vec<_>>() {
             self.begin_exchange(peer, Vec::new(), Frame::new(FrameContent::None).encode(), About::LinkCheck);
         }

@@ -22,6 +22,7 @@ use crate::exchange::{self, Exchange};
 use crate::gossip::router::Router;
 use crate::metrics::Metrics;
 use crate::nat::circuits::Circuits;
+use crate::nat::identification::Identification;
 use crate::nat::load::SharedLoad;
 use crate::nat::punch::HolePunching;
 use crate::nat::server::RelayServer;
@@ -50,7 +51,7 @@ pub(crate) struct Behaviour {
     memory: Toggle<MemoryLimit>,
     pub(crate) gossip: Router,
     pub(crate) exchange: Exchange,
-    identify: identify::Behaviour,
+    pub(crate) identify: Identification,
     ping: ping::Behaviour,
     mdns: Toggle<Mdns>,
     /// The same over IPv6, because one behaviour supports only one family.
@@ -94,7 +95,6 @@ pub(crate) fn swarm(
     let agent = format!("hailmesh/{}{suffix}", env!("CARGO_PKG_VERSION"));
     let identify = identify::Config::new(protocol_version(config), keypair.public())
         .with_agent_version(agent)
-        .with_cache_size(0)
         .with_hide_listen_addrs(!config.tell_listeners)
         .with_push_listen_addr_updates(true);
     let (circuits, relayed) = relay::client::new(local);
@@ -104,7 +104,7 @@ pub(crate) fn swarm(
         memory: limits.memory_bytes.and_then(platform::memory_limit).into(),
         gossip: Router::new(config, &metrics.saturation, registry.as_deref_mut())?,
         exchange: exchange::behaviour(limits, metrics.frames_refused.clone()),
-        identify: identify::Behaviour::new(identify),
+        identify: Identification::new(identify),
         ping: ping::Behaviour::new(ping::Config::new().with_timeout(PING_TIMEOUT)),
         mdns: platform::mdns(config, local, false).into(),
         mdns6: platform::mdns(config, local, true).into(),

@@ -600,6 +600,7 @@ impl EventLoop {
                 self.emit(Event::Moved);
             }
             self.close_circuits(now);
+            self.identify_lasting_circuits(now);
             self.enable_relay();
             self.prune_peers(now);
             self.swarm.behaviour_mut().gossip.keep_up(now);

@@ -58,6 +58,12 @@ impl Peer {
 }
 
 impl EventLoop {
+    /// Identifies the peers whose circuits last: more statements will follow, or a spare circuit would have closed.
+    pub(super) fn identify_lasting_circuits(&mut self, now: Instant) {
+        let lasts = |state: &Peer| state.has_business || state.since + 3 * SPARE_TIMEOUT <= now;
+        self.swarm.behaviour_mut().identify.begin_if(|peer| self.peers.get(peer).is_some_and(lasts));
+    }
+
     /// Closes the circuits that a direct connection has replaced, and those on which nothing is said.
     pub(super) fn close_circuits(&mut self, now: Instant) {
         let mut idle: Vec<ConnectionId> = Vec::new();

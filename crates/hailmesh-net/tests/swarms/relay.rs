@@ -6,10 +6,10 @@ use std::time::Duration;
 use futures::future::join_all;
 use hailmesh_net::{Command, Config, Event, GossipConfig, Handle, Limits, Multiaddr, Verdict};
 use hailmesh_types::{Cell, NetworkName, Resolution};
-use hailmesh_wire::Topic;
+use hailmesh_wire::{Frame, FrameContent, Topic};
 
 use crate::exchange::{ask, echo, result};
-use crate::support::{Node, TCP, config, evidence};
+use crate::support::{DEADLINE, Node, TCP, config, evidence};
 
 /// A relay whose node follows its peers' topics, accepts all gossip and answers all requests.
 async fn relay(change: impl FnOnce(&mut Config)) -> (Handle, Multiaddr) {
@@ -150,6 +150,31 @@ async fn sixteen_probes_at_once_are_all_answered_also_at_another_relay() {
         _ => None,
     });
     all.await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_circuit_carries_announcements_only_once_more_is_to_follow() {
+    let (_relay, addr) = relay(|_| {}).await;
+    let (mut rider, car) = tokio::join!(phone(&addr), phone(&addr));
+    let ends = [rider.handle.clone(), car.handle.clone()];
+    let unidentified = async || {
+        join_all(ends.iter().map(Handle::peers))
+            .await
+            .iter()
+            .flatten()
+            .filter(|peer| peer.agent.is_none())
+            .count()
+    };
+    let questions: Vec<_> = (0..20).map(|number| ask(number, &car, vec![1])).collect();
+    let wait = ask(20, &car, Frame::new(FrameContent::Wait { ms: 1_000 }).encode());
+    echo(car);
+    for (number, question) in (0..).zip(questions) {
+        rider.send(question).await;
+        result(&mut rider, number).await.unwrap();
+    }
+    assert_eq!(unidentified().await, 2);
+    rider.send(wait).await;
+    tokio::time::timeout(DEADLINE / 2, async { while unidentified().await > 0 {} }).await.unwrap();
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

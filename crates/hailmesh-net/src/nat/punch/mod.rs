@@ -7,14 +7,11 @@
 //! Only the two sides of a ride punch. Most circuits carry one question, and the packets of a failing attempt obey
 //! no congestion control.
 
-mod deferred;
-
 use std::collections::{BTreeSet, VecDeque};
 use std::fmt;
 use std::net::IpAddr;
 use std::task::{Context, Poll};
 
-use futures::channel::oneshot;
 use hailmesh_rt::time::Instant;
 use libp2p::core::Endpoint;
 use libp2p::core::transport::PortUse;
@@ -24,7 +21,7 @@ use libp2p::swarm::{
 };
 use libp2p::{Multiaddr, PeerId, dcutr};
 
-use self::deferred::Deferred;
+use super::deferred::{Deferred, StartSignals};
 use crate::address::unproven::UnprovenDials;
 use crate::address::{self, TransportKind};
 
@@ -42,7 +39,7 @@ pub(crate) struct HolePunching {
     dials: BTreeSet<ConnectionId>,
     unproven: UnprovenDials,
     /// The inbound circuits on which punching has not begun.
-    deferred: Vec<(PeerId, oneshot::Sender<()>)>,
+    deferred: StartSignals,
     /// Whether the link is congested, so that this node takes no part in an attempt.
     pub(crate) is_paused: bool,
 }
@@ -85,21 +82,14 @@ impl HolePunching {
             seen: VecDeque::new(),
             dials: BTreeSet::new(),
             unproven: UnprovenDials::default(),
-            deferred: Vec::new(),
+            deferred: StartSignals::default(),
             is_paused: false,
         }
     }
 
     /// Begins to punch on the circuits that a peer has dialled. On the others, that peer begins.
     pub(crate) fn begin(&mut self, peer: &PeerId) {
-        self.deferred.retain(|(other, _)| other != peer);
-    }
-
-    fn defer(&mut self, peer: PeerId) -> oneshot::Receiver<()> {
-        let (sender, start) = oneshot::channel();
-        self.deferred.retain(|(_, sender)| !sender.is_canceled());
-        self.deferred.push((peer, sender));
-        start
+        self.deferred.send_if(|other| other == peer);
     }
 
     /// The peer of an open connection sees this node at an address. libp2p tells hole punching only of
@@ -189,7 +179,7 @@ impl NetworkBehaviour for HolePunching {
         local: &Multiaddr,
         remote: &Multiaddr,
     ) -> Result<THandler<Self>, ConnectionDenied> {
-        let start = address::is_relayed(local).then(|| self.defer(peer));
+        let start = address::is_relayed(local).then(|| self.deferred.add(peer));
         let behaviour = if start.is_some() { &mut self.with_named() } else { &mut self.inner };
         let inner = behaviour.handle_established_inbound_connection(connection, peer, local, remote)?;
         Ok(Deferred { inner, start })

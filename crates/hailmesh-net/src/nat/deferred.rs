@@ -1,11 +1,29 @@
-//! A connection handler that starts on a signal. libp2p's own would punch on every new circuit.
+//! A connection handler that starts on a signal, or when its peer opens a stream. libp2p's own start on every new circuit.
 
 use std::task::{Context, Poll};
 
 use futures::FutureExt as _;
 use futures::channel::oneshot;
+use libp2p::PeerId;
 use libp2p::swarm::handler::ConnectionEvent;
 use libp2p::swarm::{ConnectionHandler, ConnectionHandlerEvent, SubstreamProtocol};
+
+/// The signals of the handlers that have not started.
+#[derive(Default)]
+pub(super) struct StartSignals(Vec<(PeerId, oneshot::Sender<()>)>);
+
+impl StartSignals {
+    pub(super) fn add(&mut self, peer: PeerId) -> oneshot::Receiver<()> {
+        let (sender, start) = oneshot::channel();
+        self.0.retain(|(_, sender)| !sender.is_canceled());
+        self.0.push((peer, sender));
+        start
+    }
+
+    pub(super) fn send_if(&mut self, is_due: impl Fn(&PeerId) -> bool) {
+        self.0.retain(|(peer, _)| !is_due(peer));
+    }
+}
 
 pub(crate) struct Deferred<H> {
     pub(super) inner: H,
@@ -51,6 +69,9 @@ impl<H: ConnectionHandler> ConnectionHandler for Deferred<H> {
             H::OutboundOpenInfo,
         >,
     ) {
+        if matches!(event, ConnectionEvent::FullyNegotiatedInbound(_)) {
+            self.start = None;
+        }
         self.inner.on_connection_event(event);
     }
 }

@@ -170,8 +170,7 @@ impl EventLoop {
     /// Behind a relay, the other side's link is taken to be like this node's. Otherwise the median peer counts, of
     /// those that this node has chosen if there are any.
     fn usual_round_trip(&self) -> Option<Duration> {
-        let relays = self.reservations.by_relay.keys().filter_map(|relay| self.peers.get(relay));
-        if let Some(to_relay) = relays.filter_map(|relay| relay.liveness.round_trip).min() {
+        if let Some(to_relay) = self.relay_liveness().filter_map(|relay| relay.round_trip).min() {
             return Some(2 * to_relay);
         }
         [false, true].into_iter().find_map(|inbound| {
@@ -182,14 +181,25 @@ impl EventLoop {
         })
     }
 
+    /// The liveness of the relays at which this node has a reservation.
+    fn relay_liveness(&self) -> impl Iterator<Item = &Liveness> {
+        self.reservations.by_relay.keys().filter_map(|relay| Some(&self.peers.get(relay)?.liveness))
+    }
+
+    /// Whether this node has relays, and each is congested or owes the answer to a check.
+    pub(super) fn are_relays_slow(&self) -> bool {
+        let mut relays = self.relay_liveness().peekable();
+        relays.peek().is_some() && relays.all(|relay| relay.is_congested() || relay.check.is_some())
+    }
+
     pub(super) fn watch_silent_peers(&mut self, now: Instant) {
         // A relay cannot dial its phones, and they return by themselves.
         if self.config.is_relay {
             return;
         }
         self.note_delivered_bytes();
-        let mut relays = self.reservations.by_relay.keys().filter_map(|relay| self.peers.get(relay));
-        self.swarm.behaviour_mut().punch.is_paused = relays.any(|relay| relay.liveness.is_congested());
+        let is_congested = self.relay_liveness().any(Liveness::is_congested);
+        self.swarm.behaviour_mut().punch.is_paused = is_congested;
         if let Some(since) =
             self.peers.values().filter_map(|peer| peer.liveness.silent_for(RELAY_CHECK_DELAY, now)).max()
         {

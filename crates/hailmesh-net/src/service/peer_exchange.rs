@@ -32,6 +32,8 @@ const SUGGESTIONS_WAIT_FACTOR: u32 = 4;
 const FIRST_LIST_TIMEOUT: Duration = Duration::from_secs(3);
 /// A driver is sought when it has not been reached for this long. A dial that is merely slow must not alarm all peers.
 const SEEK_DELAY: Duration = Duration::from_secs(5);
+/// The same on a congested link, where the answer would only bring a second dial of the same address.
+const CONGESTED_SEEK_DELAY: Duration = Duration::from_secs(30);
 /// A rider dials far drivers only after this time, in which a newcomer hears of the near ones.
 const FAR_CARS_DELAY: Duration = Duration::from_secs(2);
 /// A driver is sought until the node has not tried to reach it for this long.
@@ -193,9 +195,10 @@ impl EventLoop {
         if self.search.next_round.is_some_and(|at| now < at) {
             return;
         }
+        let delay = if self.are_relays_slow() { CONGESTED_SEEK_DELAY } else { SEEK_DELAY };
         let missing = &mut self.search.missing;
         missing.retain(|key, (_, last)| now < *last + SEEK_TTL && !self.peers.contains_key(&peer_id(key)));
-        let overdue = missing.iter().filter(|(_, (first, _))| *first + SEEK_DELAY <= now);
+        let overdue = missing.iter().filter(|(_, (first, _))| *first + delay <= now);
         let sought = overdue.map(|(key, _)| *key).collect();
         let wants_peers = self.wants_peers();
         let lacks_car_since = self.search.lacks_car_since.filter(|_| wants_peers);

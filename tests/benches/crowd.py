@@ -168,6 +168,7 @@ def measure(stack, program, options):
             to_rider = pool.submit(slowest_message, busy_car, passenger, is_over)
             took_s = wait(lambda: all(car.ride() for car in cars), options.limit)
             taken = sum(bool(car.ride()) for car in cars)
+            waiting = [rider for rider in riders if not rider.ride()]
             sent_mb = (sent_bytes() - bytes_before) / 1e6
         finally:
             is_over.set()
@@ -178,6 +179,7 @@ def measure(stack, program, options):
     print(f"{program}: {taken} of {len(cars)} cars in {took_s:.0f} s; the relay has sent {sent_mb:.1f} MB")
     print(f"  slowest message to the car {to_car.result():.0f} s, to the rider {to_rider.result():.0f} s")
     print("  riders", ", ".join(f"{it}: {told[it]}" for it in notices))
+    print("  waiting riders not told of load:", sum(not rider.has_said("overloaded") for rider in waiting))
 
 
 def main():

@@ -433,6 +433,11 @@ impl Shared {
         round_trip.unwrap_or_default().saturating_mul(count)
     }
 
+    /// Whether a relay forwards this node's gossip.
+    pub(crate) fn has_relay(&self) -> bool {
+        self.path.is_some_and(|path| path.has_relay)
+    }
+
     /// Whether a search saves round trips at the cost of spare connections and holds (P12.2).
     pub(crate) fn is_link_slow(&self) -> bool {
         self.round_trips(1) >= SLOW_ROUND_TRIP_MIN
@@ -451,7 +456,7 @@ impl Shared {
 
     /// The peers that a wide search asks (P15.17). In a mesh, other riders know only what their drivers do.
     pub(crate) fn far_car_sources(&self) -> impl Iterator<Item = PeerKey> {
-        let has_relay = self.path.is_some_and(|path| path.has_relay);
+        let has_relay = self.has_relay();
         let is_source = move |peer: &Peer| {
             peer.hears_cars && (has_relay || peer.extra_car_topics < RIDER_EXTRA_TOPICS_MIN)
         };

@@ -126,7 +126,7 @@ messages! {
         DistanceUnknown { ride: String } = "distance_unknown" =>
             format!("{ride}: your node has had no position on the way, so the bill charges no distance"),
         LinkCongested = "link_congested" =>
-            "your connection is overloaded, so finding a car takes longer; keep waiting, or try another network",
+            "your connection is overloaded or weak, so finding a car takes longer; keep waiting, or try another network",
     }
 }
 

@@ -8,10 +8,10 @@
 
 use hailmesh_types::{Duration, Timestamp};
 
-use super::window::{INITIAL_WINDOW, Slowdown, Window};
+use super::window::{INITIAL_WINDOW, Queue, Slowdown, Window};
 use super::{About, Open};
 use crate::input::OutboundId;
-use crate::path::ROUND_TRIP_MAX;
+use crate::path::{ROUND_TRIP_MAX, SLOW_ROUND_TRIP_MIN};
 use crate::seeded_bug::ServiceBug;
 use crate::shared::Shared;
 
@@ -24,6 +24,10 @@ const DECREASE_FACTOR: usize = 4;
 const IN_FLIGHT_TIME: Duration = Duration::from_secs(2);
 /// An answer is late after this margin and one and a half usual round trips.
 const LATENESS_MARGIN: Duration = Duration::from_millis(700);
+/// With this margin, an answer has waited in a queue. As in TCP's HyStart, that warns before the line drops packets.
+const QUEUEING_MARGIN: Duration = Duration::from_millis(100);
+/// As in CoDel, a queue that has not emptied for so long is congestion, however short it is.
+const STANDING_QUEUE_MAX: Duration = Duration::from_secs(2);
 /// The maximum wait for a check's answer. A relay always answers, while all peers of a mesh may be gone.
 const RELAY_CHECK_WAIT_MAX: Duration = Duration::from_secs(10);
 const MESH_CHECK_WAIT_MAX: Duration = Duration::from_secs(1);
@@ -34,8 +38,8 @@ const BACKOFF_MAX: Duration = Duration::from_secs(20);
 const SLOWDOWN_TTL: Duration = Duration::from_secs(60);
 /// After this time, a slower path counts as the usual one.
 const BASE_ROUND_TRIP_TTL: Duration = Duration::from_secs(180);
-/// Many cars invite one crowd, so each pauses for this multiple of the time that its INVITE took.
-const INVITE_BACKOFF_FACTOR: u32 = 8;
+/// Many nodes share a crowd's line, so each pauses for up to this multiple of the time that its INVITE or REQUEST took.
+const CROWD_BACKOFF_FACTOR: u32 = 8;
 
 impl Shared {
     /// How many further questions the node may send now.
@@ -53,6 +57,8 @@ impl Shared {
                 About::Request(_) | About::Keepalive => is_recent || slowdown.is_some(),
                 // On a quick link, silent peers of a mesh must not take the room of REQUESTs.
                 About::Near(_) => slowdown.is_some(),
+                // Of checks that are sent together, only the first answer is awaited.
+                About::LinkCheck => false,
                 _ => is_recent && self.is_congested(),
             }
         };
@@ -76,15 +82,42 @@ impl Shared {
         }
     }
 
-    /// The window in slow start. Where a round trip is short, the wait for a measurement costs the user nothing.
-    pub(crate) fn initial_window(&self) -> usize {
-        if self.is_link_slow() { INITIAL_WINDOW } else { 1 }
+    /// The room for the probes and dials ahead of a search. Its user waits, so only a suspected queue holds them back.
+    pub(crate) fn search_room(&self) -> usize {
+        if self.suspects_queue() { self.quote_room() } else { self.spare_room() }
     }
 
-    /// Whether a relay could measure the link, and has not just done so.
+    /// The window in slow start. Where a round trip is short, the wait for a measurement costs the user nothing.
+    pub(crate) fn initial_window(&self) -> usize {
+        if self.usual_round_trip() >= SLOW_ROUND_TRIP_MIN { INITIAL_WINDOW } else { 1 }
+    }
+
+    /// Whether a relay could measure the link, and no answer has just shown its queue to be empty.
     pub(crate) fn is_in_slow_start(&self) -> bool {
-        self.path.is_some_and(|path| path.has_relay)
-            && self.exchanges.window.measured_at.is_none_or(|at| at + CHECK_INTERVAL_MIN < self.now)
+        self.has_relay()
+            && !matches!(self.exchanges.window.queue, Queue::EmptyAt(at) if self.now <= at + CHECK_INTERVAL_MIN)
+    }
+
+    pub(crate) const fn suspect_queue(&mut self) {
+        if !self.suspects_queue() {
+            self.exchanges.window.queue = Queue::Suspected;
+        }
+    }
+
+    const fn suspects_queue(&self) -> bool {
+        matches!(self.exchanges.window.queue, Queue::Suspected | Queue::StandingSince(_))
+    }
+
+    /// Notes whether an answer has waited in a queue. Returns whether the queue before a relay has stood for too long.
+    fn note_queue(&mut self, has_waited: bool, is_check: bool) -> bool {
+        let queue = &mut self.exchanges.window.queue;
+        match *queue {
+            _ if !has_waited => *queue = Queue::EmptyAt(self.now),
+            Queue::StandingSince(since) => return self.has_relay() && since + STANDING_QUEUE_MAX <= self.now,
+            Queue::Suspected if is_check => *queue = Queue::StandingSince(self.now),
+            _ => {}
+        }
+        false
     }
 
     /// Whether a check of the link was late, so that silence says nothing about a car.
@@ -95,6 +128,17 @@ impl Shared {
     /// Whether the window is smaller than one gap explains. The node then sends only what it needs to get a car.
     pub(crate) fn is_congested(&self) -> bool {
         self.congestion_delay().is_some()
+    }
+
+    /// Whether the host's pings are late. They cover every connection to a relay, while a check may take an idle one.
+    pub(crate) fn are_pings_late(&self) -> bool {
+        self.path.is_some_and(|path| path.has_relay && self.excess_delay(path.round_trip) > LATENESS_MARGIN)
+    }
+
+    /// Whether a relay has owed the answer to a check for seconds. A full line and a gap in the signal look alike.
+    pub(crate) fn is_link_stalled(&self) -> bool {
+        self.has_relay()
+            && self.current_checks().any(|sent_at| sent_at + RELAY_CHECK_WAIT_MAX.half() <= self.now)
     }
 
     /// The round trip of a congested link.
@@ -114,24 +158,42 @@ impl Shared {
         }
     }
 
+    /// Whether the window rests on a measurement so old that the link may have recovered unseen.
+    pub(crate) fn is_window_stale(&self) -> bool {
+        self.is_congested()
+            && self.exchanges.window.measured_at.is_some_and(|at| at + BACKOFF_MAX.half() <= self.now)
+    }
+
     /// The answer of an exchange has come.
     pub(crate) fn measure_answer(&mut self, id: OutboundId) {
         let Some(open) = self.exchanges.open.get(&id) else { return };
         let took = Duration::between(open.sent_at, self.now);
-        let usual = self.exchanges.window.base_round_trip.map_or(self.round_trips(1), |(least, _)| least);
-        let is_late = took > LATENESS_MARGIN.saturating_add(usual).saturating_add(usual.half());
-        match open.about {
-            About::LinkCheck if id.0 < self.exchanges.window.unmeasured_from => {}
-            About::LinkCheck if is_late => self.shrink_window(took, SIZE_AFTER_GAP / DECREASE_FACTOR),
-            _ if is_late => {}
-            _ => self.grow_window(),
+        let excess = self.excess_delay(took);
+        let is_check = matches!(open.about, About::LinkCheck);
+        let has_standing_queue = self.note_queue(excess > QUEUEING_MARGIN, is_check);
+        if is_check && id.0 < self.exchanges.window.unmeasured_from {
+            return;
         }
+        if !has_standing_queue && excess <= LATENESS_MARGIN {
+            self.grow_window();
+        } else if is_check {
+            self.shrink_window(took, SIZE_AFTER_GAP / DECREASE_FACTOR);
+        }
+    }
+
+    /// A rival has got a car first, and the refusal took so long. One question at a time from each rider of a crowd
+    /// still keeps their line full, so a congested rider backs off.
+    pub(crate) fn note_rival(&mut self, took: Duration) {
+        let Some(slowdown) = self.slowdown().filter(|_| self.is_congested()) else { return };
+        let backoff = self.jitter(took.saturating_mul(CROWD_BACKOFF_FACTOR).min(BACKOFF_MAX));
+        let resumes_at = slowdown.resumes_at.max(self.now + backoff);
+        self.exchanges.window.slowdown = Some(Slowdown { resumes_at, ..slowdown });
     }
 
     /// An exchange has its answer, or has failed.
     pub(super) fn measure_invite(&mut self, id: OutboundId) {
         if let Some(Open { about: About::Invite, sent_at, .. }) = self.exchanges.open.get(&id) {
-            let backoff = Duration::between(*sent_at, self.now).saturating_mul(INVITE_BACKOFF_FACTOR);
+            let backoff = Duration::between(*sent_at, self.now).saturating_mul(CROWD_BACKOFF_FACTOR);
             self.exchanges.window.invites_resume_at = Some(self.now + backoff.min(SLOWDOWN_TTL));
         }
     }
@@ -169,8 +231,14 @@ impl Shared {
         self.set_window(Some(Slowdown { size, at: self.now, delay, resumes_at }));
     }
 
+    /// Adds one to the window. An empty queue also ends the backoff.
     fn grow_window(&mut self) {
-        let grown = self.slowdown().map(|slowdown| Slowdown { size: slowdown.size + 1, ..slowdown });
+        let is_empty = matches!(self.exchanges.window.queue, Queue::EmptyAt(at) if at == self.now);
+        let grown = self.slowdown().map(|slowdown| Slowdown {
+            size: slowdown.size + 1,
+            resumes_at: if is_empty { slowdown.resumes_at.min(self.now) } else { slowdown.resumes_at },
+            ..slowdown
+        });
         self.set_window(grown.filter(|slowdown| slowdown.size <= SIZE_AFTER_GAP));
     }
 
@@ -188,13 +256,25 @@ impl Shared {
         slowdown.filter(|slowdown| (slowdown.at..slowdown.at + SLOWDOWN_TTL).contains(&self.now))
     }
 
+    /// The part of a round trip that the path and its jitter do not explain.
+    fn excess_delay(&self, took: Duration) -> Duration {
+        let usual = self.usual_round_trip();
+        took.saturating_sub(usual.saturating_add(usual.half()))
+    }
+
+    fn usual_round_trip(&self) -> Duration {
+        self.exchanges.window.base_round_trip.map_or(self.round_trips(1), |(least, _)| least)
+    }
+
     fn awaits_check(&self) -> bool {
-        let has_relay = self.path.is_some_and(|path| path.has_relay);
-        let wait = if has_relay { RELAY_CHECK_WAIT_MAX } else { MESH_CHECK_WAIT_MAX };
-        let mut checks =
-            self.exchanges.open.iter().filter(|(_, open)| matches!(open.about, About::LinkCheck));
-        checks.any(|(id, check)| {
-            id.0 >= self.exchanges.window.unmeasured_from && self.now < check.sent_at + wait
-        })
+        let wait = if self.has_relay() { RELAY_CHECK_WAIT_MAX } else { MESH_CHECK_WAIT_MAX };
+        self.current_checks().any(|sent_at| self.now < sent_at + wait)
+    }
+
+    /// When the open checks were sent that are newer than the last measurement.
+    fn current_checks(&self) -> impl Iterator<Item = Timestamp> {
+        let newer =
+            self.exchanges.open.iter().filter(|(id, _)| id.0 >= self.exchanges.window.unmeasured_from);
+        newer.filter(|(_, open)| matches!(open.about, About::LinkCheck)).map(|(_, check)| check.sent_at)
     }
 }

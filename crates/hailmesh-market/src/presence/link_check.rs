@@ -40,7 +40,7 @@ impl Shared {
     /// for anything.
     pub(crate) fn end_gap(&mut self) {
         self.presence.is_catch_up_due = true;
-        if self.path.is_some_and(|path| path.has_relay) {
+        if self.has_relay() {
             self.check_peers(&BTreeSet::new());
         }
         self.catch_up_after_gap();
@@ -89,6 +89,7 @@ impl Shared {
         let neighbours = self.peers.iter().filter(|(_, peer)| peer.hears_offers());
         let others = neighbours.map(|(key, _)| *key).filter(|key| !skipped.contains(key));
         for peer in others.collect::<Vec<_>>() {
+            self.suspect_queue();
             self.begin_exchange(peer, Vec::new(), Frame::new(FrameContent::None).encode(), About::LinkCheck);
         }
     }

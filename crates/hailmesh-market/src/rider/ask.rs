@@ -258,6 +258,9 @@ impl Rider {
         let Some(search) = self.searches.get_mut(&ride) else { return };
         let Some(asked) = search.close_ask(shared, request) else { return };
         let (driver, now) = (*asked.offer.key(), shared.now);
+        if matches!(why, AskFailure::Refused(RejectReason::Busy)) && !asked.waits {
+            shared.note_rival(Duration::between(asked.request.body().issued, now));
+        }
         let standings = &mut self.experience.standings;
         let is_own_fault = why.is_silence() && !asked.waits && shared.is_congested();
         let why = if is_own_fault { AskFailure::SlowLink } else { why };

@@ -53,7 +53,8 @@ impl Search {
         if shared.is_link_slow() {
             let mut cars = best_cars(survey);
             cars.retain(|car| !shared.peers.contains_key(&car.to_peer_key()));
-            send_keepalives(shared, cars.iter().filter(|car| !self.dialled.contains(car)));
+            let new = cars.iter().filter(|car| !self.dialled.contains(car));
+            send_keepalives(shared, new.take(shared.search_room()));
             self.dialled = cars;
         }
     }

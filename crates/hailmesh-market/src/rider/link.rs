@@ -17,9 +17,9 @@ impl Rider {
         }
     }
 
-    /// An answer has come, and may have made room in the window.
+    /// An answer has come, and may have made room in the window. By a later look, the next check would have closed it.
     pub(crate) fn on_link_measured(&self, shared: &mut Shared) {
-        if shared.catch_up_after_gap() {
+        if shared.catch_up_after_gap() || shared.is_congested() && shared.window_room() > 0 {
             self.wake_searches(shared);
         }
     }

@@ -121,7 +121,7 @@ impl Rider {
                 && best.least_drive <= CLOSE_DRIVE_MAX
                 && may_ask
         });
-        for car in new.into_iter().take(shared.spare_room()) {
+        for car in new.into_iter().take(shared.search_room()) {
             if let Some(best) = beside.filter(|best| best.booked.key() == car.key()) {
                 self.searches.get(&ride)?.note_choice(shared, best, survey);
                 self.ask(shared, ride, (car.clone(), best.preference()), Some(CLOSE_DRIVE_MAX), None);

@@ -346,9 +346,12 @@ impl Search {
         self.refused.entry(driver).and_modify(|refusal| refusal.is_silence = is_silence);
     }
 
-    /// Tells the user, once, that its link is congested, or that many drivers do not answer.
+    /// Tells the user, once, that its link is poor, or that many drivers do not answer.
     pub(super) fn warn_of_silence(&mut self, shared: &mut Shared) {
-        if shared.is_congested() && !std::mem::replace(&mut self.has_warned_of_congestion, true) {
+        let has_met_delay = self.is_link_slowed || !self.silent.is_empty();
+        let is_link_poor =
+            shared.is_congested() || shared.is_link_stalled() || has_met_delay && shared.are_pings_late();
+        if is_link_poor && !std::mem::replace(&mut self.has_warned_of_congestion, true) {
             shared.tell(Notice::LinkCongested);
         }
         let are_silent = self.silent.values().sum::<u32>() >= SILENT_DRIVERS_THRESHOLD;

@@ -307,6 +307,9 @@ impl Rider {
             return shared.timers.set(Timer::Hedge.of(ride), due);
         }
         if !search.fits_window(shared) {
+            if shared.is_window_stale() {
+                shared.send_link_checks();
+            }
             return shared
                 .timers
                 .set(Timer::Hedge.of(ride), now + DECISION_PERIOD.max(shared.round_trips(1).half()));

@@ -67,3 +67,19 @@ fn a_rider_on_a_congested_link_blames_no_car_and_gets_one() {
     assert_eq!(world.warned(rider, "may not exist"), 0);
     assert!(world.view(rider, ride).asked <= 6, "{}", world.transcript());
 }
+
+#[test]
+fn congested_riders_pause_after_a_rival_has_got_their_car() {
+    let mut world = World::of(9104);
+    let cars: Vec<Name> = (0..8).map(|_| world.driver(HERE)).collect();
+    let riders = crowd(&mut world, cars[0], 24);
+    crate::paths::set_latency(&mut world, 20);
+    world.network.latency_ms = (900, 1_000);
+    for rider in &riders {
+        world.request(*rider, HERE, THERE);
+    }
+    let are_taken = |world: &World| cars.iter().all(|car| world.last_state(*car) == Some(RideState::EnRoute));
+    assert!(world.run_until(60_000, are_taken));
+    let requests: usize = riders.iter().map(|rider| world.times_sent(*rider, Kind::Request)).sum();
+    assert!(requests <= 70, "{requests}");
+}

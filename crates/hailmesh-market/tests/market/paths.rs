@@ -8,7 +8,7 @@ use crate::scenarios::{HERE, THERE, firm_pair};
 use crate::start_cells::north;
 use crate::world::*;
 
-fn set_latency(world: &mut World, one_way_ms: u32) {
+pub(crate) fn set_latency(world: &mut World, one_way_ms: u32) {
     world.network.latency_ms = (one_way_ms.into(), one_way_ms.into());
     for market in world.hosts.iter_mut().flat_map(|host| &mut host.market) {
         market.set_path(NetworkPath::new(Duration::from_millis(2 * one_way_ms), true));
@@ -83,27 +83,64 @@ fn on_a_slow_link_a_rider_connects_to_its_three_best_cars_ahead() {
     );
 }
 
+/// A rider among eight hidden cars, on a quick link whose messages now take this long.
+fn hidden_cars_behind_a_queue(one_way_ms: u64) -> (World, Name) {
+    let mut world = World::of(78);
+    for _ in 0..8 {
+        world.driver_with(HERE, |config| config.hide_start = true, |car| car.precision = Resolution::DRIVER);
+    }
+    let rider = crate::probes::listening(&mut world, HERE);
+    set_latency(&mut world, 20);
+    world.network.latency_ms = (one_way_ms, one_way_ms);
+    world.run(1_500);
+    (world, rider)
+}
+
+fn look_at_price(world: &mut World, rider: Name, time_ms: u32) {
+    for _ in 0..time_ms / 50 {
+        world.execute(rider, Action::Probe(Box::new(ride_request(HERE, THERE).into()))).unwrap();
+        world.run(50);
+    }
+}
+
 #[test]
-fn a_quote_probes_only_one_car_over_a_link_that_has_just_slowed() {
-    for (one_way_ms, probes) in [(20, 8), (600, 1)] {
-        let mut world = World::of(78);
-        for _ in 0..8 {
-            world.driver_with(
-                HERE,
-                |config| config.hide_start = true,
-                |car| car.precision = Resolution::DRIVER,
-            );
-        }
-        let rider = crate::probes::listening(&mut world, HERE);
-        set_latency(&mut world, 20);
-        world.network.latency_ms = (one_way_ms, one_way_ms);
-        world.run(1_500);
-        for _ in 0..20 {
-            world.execute(rider, Action::Probe(Box::new(ride_request(HERE, THERE).into()))).unwrap();
-            world.run(50);
-        }
+fn a_quote_probes_one_car_at_a_time_over_a_link_that_has_just_slowed() {
+    for (one_way_ms, probes) in [(20, 8), (300, 2), (600, 1)] {
+        let (mut world, rider) = hidden_cars_behind_a_queue(one_way_ms);
+        look_at_price(&mut world, rider, 1_000);
         assert_eq!(world.times_sent(rider, Kind::Request), probes);
     }
+}
+
+#[test]
+fn an_order_sends_no_burst_of_probes_into_a_queue_that_its_quote_has_met() {
+    let (mut world, rider) = hidden_cars_behind_a_queue(300);
+    look_at_price(&mut world, rider, 50);
+    world.run(700);
+    world.request(rider, HERE, THERE);
+    world.run(300);
+    assert!(world.times_sent(rider, Kind::Request) <= 3, "{}", world.transcript());
+}
+
+#[test]
+fn a_short_queue_that_never_empties_is_congestion() {
+    let (mut world, rider) = hidden_cars_behind_a_queue(300);
+    look_at_price(&mut world, rider, 4_000);
+    let ride = world.request(rider, HERE, THERE);
+    assert!(world.run_until(20_000, |world| world.state(rider, ride) == Some(RideState::EnRoute)));
+    assert_eq!(world.warned(rider, "overloaded"), 1);
+}
+
+#[test]
+fn a_rider_whose_link_stalls_is_told_before_any_answer_comes() {
+    let (mut world, rider) = hidden_cars_behind_a_queue(20);
+    let relay = world.join(None, Config::default());
+    world.execute(relay, Action::Move(place(HERE))).unwrap();
+    world.run(5_000);
+    world.network.latency_ms = (20_000, 20_000);
+    world.request(rider, HERE, THERE);
+    world.run(12_000);
+    assert_eq!(["overloaded or weak", "may not exist"].map(|text| world.warned(rider, text)), [1, 0]);
 }
 
 #[test]

@@ -74,13 +74,34 @@ fn nor_do_silent_cars_all_over_the_district() {
     }
 }
 
-#[test]
-fn a_rider_whom_silent_cars_keep_waiting_is_told_once() {
+fn rider_among_silent_cars() -> (World, Name) {
     let (mut world, rider) = street(410, 40, 0.0);
     // Its relay answers, so the rider knows that it has a signal.
     let relay = world.join(None, Default::default());
     world.execute(relay, Action::Move(place(HERE))).unwrap();
     world.network.cut.extend((1..=HONEST.len()).map(|honest| (rider, rider + honest)));
+    (world, rider)
+}
+
+#[test]
+fn a_rider_whose_pings_are_late_is_told_of_its_link_and_not_of_false_cars() {
+    let (mut world, rider) = rider_among_silent_cars();
+    let set_ping = |world: &mut World, round_trip_ms| {
+        let path =
+            hailmesh_market::NetworkPath::new(hailmesh_types::Duration::from_millis(round_trip_ms), true);
+        world.hosts[rider].market.as_mut().unwrap().set_path(path);
+    };
+    set_ping(&mut world, 100);
+    world.ask(rider, ride_request(HERE, THERE));
+    world.run(300);
+    set_ping(&mut world, 1_500);
+    world.run(40_000);
+    assert_eq!(["overloaded", "may not exist"].map(|text| world.warned(rider, text)), [1, 0]);
+}
+
+#[test]
+fn a_rider_whom_silent_cars_keep_waiting_is_told_once() {
+    let (mut world, rider) = rider_among_silent_cars();
     world.ask(rider, ride_request(HERE, THERE));
     assert!(world.run_until(5_000, |world| world.warned(rider, "may not exist") > 0));
     world.run(20_000);

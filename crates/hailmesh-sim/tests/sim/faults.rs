@@ -88,6 +88,7 @@ fn towns_with_rare_conditions_pass_the_checks_of_service() {
         (7325, "a crowd and drivers who decide"),
         (139, "a signed fee that is posted after a day"),
         (9081, "a silent neighbour, and one that is known to listen only to riders"),
+        (9212, "long delays that end, and drivers who decide"),
     ];
     for (seed, condition) in towns.into_iter().take(if crate::is_full_run() { towns.len() } else { 1 }) {
         assert_eq!(Trial::in_town(seed).run().expect("sound settings").violations, [], "{seed}: {condition}");

@@ -93,7 +93,8 @@ impl Search {
 
     /// Until when a better car than this one may still say yes.
     fn awaits_better(&self, than: &Asked, now: Timestamp) -> Option<Timestamp> {
-        // Where cars stay silent, one that has said nothing yet is unlikely to exist.
+        // Where cars stay silent, one that has said nothing yet is unlikely to exist. But lost messages look the
+        // same, so a far better car keeps its usual time.
         let are_answering = self.escalation(now) == 0;
         let answer_due = |asked: &Asked| {
             let sent = asked.request.body().issued;
@@ -105,8 +106,10 @@ impl Search {
                 .then(|| sent + SLOWEST_ANSWER_TIME),
             )
         };
-        let awaited =
-            self.asks.values().filter(|asked| !asked.is_queued && (are_answering || asked.takes_time()));
+        let is_worth_waiting = |asked: &Asked| {
+            are_answering || asked.takes_time() || is_far_better(asked.preference, than.preference)
+        };
+        let awaited = self.asks.values().filter(|asked| !asked.is_queued && is_worth_waiting(asked));
         let better = awaited.filter(|asked| is_clearly_better(asked.preference, than.preference));
         let answered = better.filter_map(answer_due).max()?;
         let latest = self.widens_at(now).map_or(answered, |[_, widened]| {

@@ -20,7 +20,7 @@ pub(crate) struct Identification {
 }
 
 impl Identification {
-    /// It keeps no addresses for dials: discovery does, within its bounds.
+    /// Identify keeps no addresses for dials: discovery does, within its bounds.
     pub(crate) fn new(config: identify::Config) -> Self {
         Self { inner: identify::Behaviour::new(config.with_cache_size(0)), deferred: StartSignals::default() }
     }

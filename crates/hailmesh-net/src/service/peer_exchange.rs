@@ -32,7 +32,7 @@ const SUGGESTIONS_WAIT_FACTOR: u32 = 4;
 const FIRST_LIST_TIMEOUT: Duration = Duration::from_secs(3);
 /// A driver is sought when it has not been reached for this long. A dial that is merely slow must not alarm all peers.
 const SEEK_DELAY: Duration = Duration::from_secs(5);
-/// The same on a congested link, where the answer would only bring a second dial of the same address.
+/// The delay before a driver is sought on a congested link, where the answer would only repeat a slow dial.
 const CONGESTED_SEEK_DELAY: Duration = Duration::from_secs(30);
 /// A rider dials far drivers only after this time, in which a newcomer hears of the near ones.
 const FAR_CARS_DELAY: Duration = Duration::from_secs(2);

@@ -55,6 +55,12 @@ fn release_5c3be22_rides_with_this_program_in_both_roles() {
     rides_in_both_roles("5c3be22");
 }
 
+#[test]
+#[ignore = "builds release 21a8b44; run it with --ignored"]
+fn release_21a8b44_rides_with_this_program_in_both_roles() {
+    rides_in_both_roles("21a8b44");
+}
+
 /// Release 396fbe8 neither probes nor tells its drive (P5.20).
 #[test]
 #[ignore = "builds release 396fbe8; run it with --ignored"]

@@ -74,7 +74,8 @@ fn opens_whole(release: &str) {
         let home = unpack(&place, release, role);
         let untouched = files(&home);
         let said = diagnosis(&place, &home);
-        assert!(said.starts_with("ok") && said.ends_with("the next start migrates it"), "{said}");
+        let outlook = if release == "21a8b44" { "opens" } else { "the next start migrates it" };
+        assert!(said.starts_with("ok") && said.ends_with(outlook), "{said}");
         assert!(files(&home) == untouched, "doctor has changed the home");
 
         let node = place.node(&[role, "--home", &home]);
@@ -135,6 +136,25 @@ fn homes_of_a8a16c0_open_whole() {
 #[test]
 fn homes_of_5c3be22_open_whole() {
     opens_whole("5c3be22");
+}
+
+#[test]
+fn homes_of_21a8b44_open_whole() {
+    opens_whole("21a8b44");
+}
+
+#[test]
+fn a_car_of_21a8b44_keeps_its_passenger_and_its_next_ride() {
+    let place = Place::new("fixture");
+    unpack(&place, "21a8b44", "next-ride");
+    let expected = fs::read(place.path("next-ride/expected.json")).expect("read");
+    let expected: Value = serde_json::from_slice(&expected).expect("JSON");
+    let home = text(&place.path("next-ride/car"));
+    let _node = place.node(&["driver", "--home", &home]);
+    for ride in ["aboard", "next"].map(|name| expected[name]["driver"].as_str().expect("an id")) {
+        let shown = place.json(0, &["--home", &home, "ride", "show", ride]);
+        assert_holds(&shown, &expected["answers"]["car"][format!("/v1/rides/{ride}")], ride);
+    }
 }
 
 #[test]

@@ -42,6 +42,12 @@ fn the_co_op_of_5c3be22_opens_whole() {
     opens_whole("5c3be22");
 }
 
+#[test]
+#[cfg_attr(any(lacks = "faketime", lacks = "namespaces"), ignore = "needs faketime, user namespaces and ip")]
+fn the_co_op_of_21a8b44_opens_whole() {
+    opens_whole("21a8b44");
+}
+
 fn opens_whole(release: &str) {
     let mut place = Place::new("unused");
     let mut tar = Command::new("tar");

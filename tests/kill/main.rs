@@ -1,6 +1,6 @@
 //! Real processes that are killed at named points of what they write, with real journals on
 //! disk: the node that ships, in SQLite and on a Postgres server. The same properties hold
-//! as for crashes in memory (`crates/hailmesh-sim/tests/sim/crashes`), and are judged by the
+//! as for crashes in memory (`tests/core/sim/crashes`), and are judged by the
 //! same code.
 //!
 //! ```text

@@ -1,5 +1,5 @@
 //! Rides, and what people do in them. All of them end within seconds. Those in which people wait
-//! for minutes are in `crates/hailmesh-sim/tests/sim/crashes`, on virtual time.
+//! for minutes are in `tests/core/sim/crashes`, on virtual time.
 
 use hailmesh_node::config::Settings;
 use hailmesh_sim::cluster::people::{DriverHabit, HERE, RiderHabit};

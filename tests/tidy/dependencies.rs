@@ -185,8 +185,8 @@ const IMPURE: [&str; 10] = [
 /// metric registries, two TLS providers, or a link error.
 const SINGLE: [&str; 5] = ["ed25519-dalek", "prometheus-client", "axum", "rustls", "libsqlite3-sys"];
 
-/// The package of these tests: it may use everything.
-const TESTS: &str = "hailmesh-tests";
+/// The packages of tests, which may use everything.
+const TESTS: [&str; 2] = ["hailmesh-tests", "hailmesh-core-tests"];
 
 #[test]
 fn our_crates_depend_on_each_other_only_in_one_direction() {
@@ -197,7 +197,7 @@ fn our_crates_depend_on_each_other_only_in_one_direction() {
     let mut violations = Violations::default();
     for package in metadata.workspace_packages() {
         let name = package.name.as_str();
-        if name == TESTS {
+        if TESTS.contains(&name) {
             continue;
         }
         let manifest = manifest_of(&metadata, name);
@@ -315,12 +315,40 @@ fn a_crate_has_one_test_program() {
     // Cargo compiles and links each program by itself, and runs one after the other.
     let metadata = metadata();
     let mut violations = Violations::default();
-    for package in metadata.workspace_packages().into_iter().filter(|package| package.name != TESTS) {
+    for package in
+        metadata.workspace_packages().into_iter().filter(|package| !TESTS.contains(&package.name.as_str()))
+    {
         let programs = package.targets.iter().filter(|target| target.is_test());
         let names: Vec<&str> = programs.map(|target| target.name.as_str()).collect();
         if names.len() > 1 {
             let what = format!("the test programs {names:?} must be modules of one");
             violations.add(format!("crates/{}/tests", package.name), 1, what);
+        }
+    }
+    violations.assert_none();
+}
+
+#[test]
+fn the_tests_of_optimised_crates_are_in_an_unoptimised_package() {
+    let metadata = metadata();
+    let packages = metadata.workspace_packages();
+    let core = packages.iter().find(|package| package.name == "hailmesh-core-tests").expect("a member");
+    let workspace = text_file("Cargo.toml");
+    let profile = workspace.lines().skip_while(|(_, line)| *line != "[profile.dev.package]").skip(1);
+    let mut violations = Violations::default();
+    for (number, line) in profile.take_while(|(_, line)| !line.starts_with('[')) {
+        // The model check spends its time in generic code that its tests instantiate.
+        let optimised = packages.iter().find(|package| names_dependency(line, &package.name));
+        let Some(package) = optimised.filter(|package| package.name != "hailmesh-model") else { continue };
+        let units = format!("{}-units", package.name.trim_start_matches("hailmesh-"));
+        if package.targets.iter().any(|target| target.test)
+            || core.targets.iter().all(|target| target.name != units)
+        {
+            violations.add(
+                "Cargo.toml",
+                number,
+                format!("the tests of {} belong in tests/core", package.name),
+            );
         }
     }
     violations.assert_none();

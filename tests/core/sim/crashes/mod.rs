@@ -63,7 +63,7 @@ fn every_persistence_point_of_the_protocol_occurs() {
             println!("    {kind}");
         }
     }
-    for clause in clauses_of(include_str!("../../../../../docs/protocol.md")) {
+    for clause in clauses_of(include_str!("../../../../docs/protocol.md")) {
         // Honest hosts give no cause for evidence.
         let occurs = clause == "W11" || seen.contains_key(clause.as_str());
         assert!(occurs, "{clause} occurs in no scenario");

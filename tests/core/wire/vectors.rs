@@ -36,7 +36,8 @@ pub(crate) fn hex(bytes: impl AsRef<[u8]>) -> String {
     reason = "a test reads its own golden files, and a human may replace them"
 )]
 pub(crate) fn golden(file: &str, value: &Value) {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/vectors").join(file);
+    let path =
+        Path::new(env!("CARGO_MANIFEST_DIR")).join("../../crates/hailmesh-wire/tests/vectors").join(file);
     let mut text = serde_json::to_string_pretty(value).expect("JSON without maps of odd keys");
     text.push('\n');
     if std::env::var_os("UPDATE_VECTORS").is_some() {

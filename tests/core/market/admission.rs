@@ -662,3 +662,14 @@ fn an_author_whose_certificate_is_only_named_is_a_stranger() {
     let mut strict = Node::with(Limits::default(), 8, &[public(&issuer())]);
     assert_eq!(strict.hear(&bytes).stop, Stop::CertificateUnknown);
 }
+
+#[test]
+fn offers_that_a_delay_brings_together_count_at_their_times_of_issue() {
+    let mut node = Node::new(Limits::default());
+    node.now = start() + secs(25);
+    for (seq, issued_s) in (1..).zip([0, 0, 0, 10, 20]) {
+        let offer = driver_offer(seq, start() + secs(issued_s), home());
+        assert_eq!(node.hear(&sign(&key(1), offer)).stop, Stop::None, "offer {seq}");
+    }
+    assert_eq!(node.hear(&sign(&key(1), driver_offer(6, node.now, home()))).stop, Stop::AuthorRate);
+}

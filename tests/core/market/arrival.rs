@@ -1,12 +1,15 @@
 //! When a rider's node believes that its car has come (P8.10), before and after a restart.
 
+use std::sync::Arc;
+
+use hailmesh_market::matching::{Spot, StraightLine, TravelTime};
 use hailmesh_market::{Action, BillObjection, Completion, RideDetails};
 use hailmesh_types::{Amount, Cell, Duration, Resolution};
 use hailmesh_wire::{Arrived, Boarded, Kind, RideState};
 
 use crate::matching::off;
 use crate::ride::Pair;
-use crate::scenarios::{HERE, NEAR};
+use crate::scenarios::{HERE, NEAR, THERE};
 use crate::world::*;
 
 impl Pair {
@@ -208,6 +211,34 @@ fn one_bad_fix_neither_throws_the_countdown_nor_makes_the_car_late() {
     let after = pair.both(|view| view.eta.unwrap().as_millis());
     assert!((0..2).all(|side| after[side] <= before[side] + 30_000), "{before:?}, then {after:?}");
     assert_ne!(pair.both(|view| view.cancel_fee)[1], Some(Amount::ZERO));
+}
+
+#[test]
+fn a_noisy_first_fix_of_a_car_that_has_stood_for_long_adds_no_minutes() {
+    /// From 30 m west of the car, the way leads ten minutes round a railway.
+    struct Railway;
+    impl TravelTime for Railway {
+        fn drive(&self, from: Spot, to: Spot) -> Duration {
+            let is_beyond = matches!(from, Spot::Point(car) if car.lon() < place(&off(0.0, -30.0)).0.lon());
+            let detour = Duration::from_secs(if is_beyond { 600 } else { 0 });
+            StraightLine { speed_kmh: 20 }.drive(from, to).saturating_add(detour)
+        }
+    }
+    let mut world = World::of(711);
+    let (car, rider) = (world.driver(&off(0.0, 0.0)), world.rider());
+    for name in [car, rider] {
+        world.hosts[name].market.as_mut().unwrap().set_travel_time(Arc::new(Railway));
+    }
+    world.run(900_000);
+    world.request(rider, NEAR, THERE);
+    world.run(6_000);
+    let etas =
+        |world: &World| [car, rider].map(|name| world.last_ride(name).unwrap().eta.unwrap().as_millis());
+    let before = etas(&world);
+    world.execute(car, Action::Move(place(&off(0.0, -50.0)))).unwrap();
+    world.run(6_000);
+    let after = etas(&world);
+    assert!((0..2).all(|side| after[side] <= before[side] + 30_000), "{before:?}, then {after:?}");
 }
 
 #[test]

@@ -8,6 +8,7 @@ use hailmesh_types::{Duration, Resolution};
 use hailmesh_wire::{AcceptMode, Kind, RideState};
 
 use crate::nearer::Slow;
+use crate::paths::set_latency;
 use crate::scenarios::{NEAR, THERE, finish};
 use crate::world::*;
 
@@ -371,14 +372,28 @@ fn a_far_better_car_that_turns_up_while_a_yes_waits_is_asked_first() {
 
 /// The seeded bug delays a search by at most 5 s, which the checks of service allow.
 #[test]
-fn a_new_offer_wakes_a_search() {
-    let rings_soon = || {
-        let mut street = Street::new(0);
-        street.world.run(16_000);
-        let driver = person(&mut street.world, NEAR);
-        street.world.run_until(1_500, |world| shown(world, driver).is_some())
-    };
-    assert!(rings_soon());
-    #[cfg(feature = "seeded-bugs")]
-    assert!(!hailmesh_market::seeded_bug::ServiceBug::IgnoresNewOffers.during(rings_soon));
+pub(crate) fn a_new_offer_wakes_a_search() {
+    let mut street = Street::new(0);
+    street.world.run(16_000);
+    let driver = person(&mut street.world, NEAR);
+    assert!(street.world.run_until(1_500, |world| shown(world, driver).is_some()));
+}
+
+#[test]
+fn four_declines_on_a_slow_link_leave_the_fifth_driver_ringing_within_30_s() {
+    let mut street = Street::new(5);
+    set_latency(&mut street.world, 700);
+    let start_ms = street.world.now_ms;
+    let mut rung_ms = [None; 4];
+    while !street.ringing()[4] {
+        assert!(street.world.now_ms < start_ms + 30_000, "{}", street.world.transcript());
+        for (driver, rung_ms) in street.drivers.iter().zip(&mut rung_ms) {
+            if let Some(ride) = shown(&street.world, *driver)
+                && street.world.now_ms >= *rung_ms.get_or_insert(street.world.now_ms) + 6_000
+            {
+                street.world.execute(*driver, Action::Decline(ride)).unwrap();
+            }
+        }
+        street.world.run(100);
+    }
 }

@@ -1,8 +1,11 @@
 //! A late rider is no attacker (P20.2), and a slow link makes a search ask less (P12.4).
 
-use hailmesh_market::{Action, Input, Origin};
+use hailmesh_market::{Action, Config, Input, Origin, RideRequest};
+use hailmesh_types::Duration;
 use hailmesh_wire::{Kind, RideState};
 
+use crate::deciding::{person, shown};
+use crate::paths::set_latency;
 use crate::scenarios::{HERE, THERE};
 use crate::start_cells::north;
 use crate::world::*;
@@ -57,7 +60,7 @@ fn each_rider_of_a_crowd_gets_its_first_car_back_from_a_false_nearer_one() {
 }
 
 #[test]
-fn a_rider_on_a_congested_link_blames_no_car_and_gets_one() {
+pub(crate) fn a_rider_on_a_congested_link_blames_no_car_and_gets_one() {
     let mut world = World::of(9103);
     let cars: Vec<Name> = (0..12).map(|number| world.driver(&north(50.0 * f64::from(number)))).collect();
     let rider = crowd(&mut world, cars[0], 1)[0];
@@ -73,7 +76,7 @@ fn congested_riders_pause_after_a_rival_has_got_their_car() {
     let mut world = World::of(9104);
     let cars: Vec<Name> = (0..8).map(|_| world.driver(HERE)).collect();
     let riders = crowd(&mut world, cars[0], 24);
-    crate::paths::set_latency(&mut world, 20);
+    set_latency(&mut world, 20);
     world.network.latency_ms = (900, 1_000);
     for rider in &riders {
         world.request(*rider, HERE, THERE);
@@ -82,4 +85,68 @@ fn congested_riders_pause_after_a_rival_has_got_their_car() {
     assert!(world.run_until(60_000, are_taken));
     let requests: usize = riders.iter().map(|rider| world.times_sent(*rider, Kind::Request)).sum();
     assert!(requests <= 70, "{requests}");
+}
+
+fn patient_request() -> RideRequest {
+    RideRequest { patience: Duration::from_secs(600), ..ride_request(HERE, THERE) }
+}
+
+/// Each driver says yes within three seconds of a ring. Returns whether all cars are on their way in time.
+fn are_all_taken(world: &mut World, cars: &[Name], within_s: u32) -> bool {
+    (0..within_s / 3).any(|_| {
+        for car in cars {
+            if let Some(ride) = shown(world, *car) {
+                world.execute(*car, Action::Accept(ride)).unwrap();
+            }
+        }
+        world.run(3_000);
+        cars.iter().all(|car| world.rides(*car).iter().any(|ride| ride.state == RideState::EnRoute))
+    })
+}
+
+#[test]
+fn a_congested_crowd_takes_all_cars_whose_drivers_decide() {
+    let mut world = World::of(9105);
+    let cars: Vec<Name> =
+        (0..6).map(|number| person(&mut world, &north(150.0 * f64::from(number)))).collect();
+    let riders = crowd(&mut world, cars[0], 24);
+    set_latency(&mut world, 20);
+    world.network.latency_ms = (900, 1_500);
+    for rider in riders {
+        world.ask(rider, patient_request());
+    }
+    assert!(are_all_taken(&mut world, &cars, 90));
+}
+
+#[test]
+fn a_rider_gets_a_driver_who_decides_soon_after_long_delays_have_ended() {
+    let mut world = World::of(9106);
+    world.join(None, Config::default());
+    let car = person(&mut world, HERE);
+    let rider = crowd(&mut world, car, 1)[0];
+    set_latency(&mut world, 20);
+    world.network.latency_ms = (8_000, 8_000);
+    world.ask(rider, patient_request());
+    world.run(40_000);
+    world.network.latency_ms = (20, 20);
+    assert!(are_all_taken(&mut world, &[car], 30), "{}", world.transcript());
+}
+
+#[test]
+fn a_car_invites_one_rider_of_a_crowd_at_a_time() {
+    let invited = |size| {
+        let mut world = World::of(9107);
+        let car = world.driver(&north(1_000.0));
+        world.network.drops = Some(|kind, _| kind == Kind::Invite);
+        for rider in crowd(&mut world, car, size) {
+            // No car is near enough for these riders, so they ask none and publish their offers.
+            world
+                .ask(rider, RideRequest { pickup_within: Some(Duration::from_secs(1)), ..patient_request() });
+        }
+        assert!(world.run_until(60_000, |world| world.times_sent(car, Kind::Invite) > 0));
+        world.run(1_000);
+        world.times_sent(car, Kind::Invite)
+    };
+    assert!(invited(4) > 1);
+    assert_eq!(invited(12), 1);
 }

@@ -95,7 +95,7 @@ fn parked(world: &mut World, at: &str, config: Config) -> Name {
 }
 
 #[test]
-fn a_freed_car_takes_the_nearest_waiting_rider() {
+pub(crate) fn a_freed_car_takes_the_nearest_waiting_rider() {
     for seed in 100..124 {
         let mut world = World::of(seed);
         let (driver, rider, ride) = firm_pair(&mut world);

@@ -1,10 +1,11 @@
 //! Nodes that have just come, and what they ask (P15.4, P15.5).
 
-use hailmesh_market::{Action, Input, Origin, OutboundId};
-use hailmesh_types::{Cell, NetworkName, PeerKey, Resolution, Role};
-use hailmesh_wire::{Address, DriverOffer, Frame, FrameContent, Near, Signed, Topic};
+use hailmesh_market::{Action, Config, Input, MessageRef, NetworkPath, Origin, OutboundId, RideRequest};
+use hailmesh_types::{Cell, Duration, NetworkName, PeerKey, Resolution, Role};
+use hailmesh_wire::{Address, DriverOffer, Frame, FrameContent, Near, RideState, Signed, Topic};
 
-use crate::scenarios::{HERE, NEAR};
+use crate::scenarios::{HERE, NEAR, THERE};
+use crate::start_cells::north;
 use crate::world::*;
 
 fn known(world: &World, name: Name) -> usize {
@@ -116,4 +117,69 @@ fn an_old_offer_from_a_peer_leaves_its_author_the_whole_burst() {
         node.hear(&sign(&key(1), driver_offer(seq, start(), home())));
     }
     assert_eq!(node.admission.stats().accepted(), 4);
+}
+
+/// A newcomer orders as gossip brings it the offer of a far car. A peer that knows a near car is connected after
+/// `connect_ms`, and its answer takes `answer_ms`. Returns whether only the near car agrees.
+fn takes_the_near_car(has_relay: bool, connect_ms: u64, answer_ms: u64) -> bool {
+    let mut world = World::of(704);
+    let relay = world.join(None, Config::default());
+    let near = world.driver(&north(100.0));
+    let far = world.join(Some(Role::Driver), Config::default());
+    // The far car knows no other.
+    world.network.cut.extend([(relay, far), (near, far)]);
+    world.go_online_at(far, &north(2_000.0), profile());
+    world.run(30_000);
+    let rider = world.rider();
+    let path = NetworkPath::new(Duration::from_millis(400), has_relay);
+    world.hosts[rider].market.as_mut().unwrap().set_path(path);
+    for other in [relay, near, far] {
+        world.input(rider, Input::PeerGone { peer: world.peer(other) });
+    }
+    world.input(rider, Input::PeerConnected { peer: world.peer(far), origin: Origin::Loopback });
+    world.network.cut.extend([(relay, rider), (near, rider)]);
+    world.network.deaf.insert(rider);
+    // The cluster would tell the rider of each node that shares a topic with it.
+    let topics = world.hosts[relay].topics.clone();
+    for other in [relay, near, far] {
+        world.hosts[other].topics.clear();
+    }
+    world.execute(rider, Action::Move(place(&north(0.0)))).unwrap();
+
+    let offer = world.hosts[far].offer.clone().unwrap();
+    let cell = Signed::<DriverOffer>::decode(offer.clone()).unwrap().body().cell;
+    let message = MessageRef { id: [0; 16], source: world.peer(far) };
+    let topic = Topic::drivers(&NetworkName::default(), cell);
+    world.input(rider, Input::Gossip { message, topic, heard: offer.to_vec().into() });
+    assert_eq!(known(&world, rider), 1);
+    world.ask(rider, RideRequest { change_car: false, ..ride_request(&north(0.0), THERE) });
+
+    world.run(connect_ms);
+    world.network.cut.retain(|(_, to)| *to != rider);
+    world.network.latency_ms = (answer_ms / 2, answer_ms / 2);
+    let peer = world.peer(relay);
+    world.input(rider, Input::PeerConnected { peer, origin: Origin::Loopback });
+    for topic in topics {
+        world.input(rider, Input::PeerSubscribed { peer, topic });
+    }
+    world.run(answer_ms * 3 / 4);
+    world.network.latency_ms = (20, 20);
+    world.run(10_000);
+    world.last_state(near) == Some(RideState::EnRoute) && world.rides(far).is_empty()
+}
+
+#[test]
+fn a_first_offer_does_not_overtake_the_first_peer_of_a_mesh() {
+    assert!(takes_the_near_car(false, 1_000, 400));
+}
+
+#[test]
+fn a_first_offer_does_not_overtake_the_answer_of_a_relay() {
+    assert!(takes_the_near_car(true, 200, 400));
+}
+
+#[test]
+fn a_newcomer_with_a_far_car_waits_seconds_for_a_late_relay_and_no_longer() {
+    assert!(takes_the_near_car(true, 0, 3_000));
+    assert!(!takes_the_near_car(true, 20_000, 400));
 }

@@ -281,6 +281,25 @@ fn a_busy_car_is_asked_once_a_delay_would_still_be_in_time() {
 }
 
 #[test]
+fn a_far_rider_does_not_defer_an_empty_car_whose_bill_is_unsigned() {
+    let (mut taxi, first) = Taxi::with_passenger();
+    // Each node that a rider hears defers a far car further.
+    for number in 0..30 {
+        taxi.world.driver_with(
+            &off(500.0, f64::from(number)),
+            |_| {},
+            |car| car.class = "large".parse().unwrap(),
+        );
+    }
+    taxi.world.run(300_000);
+    taxi.drive_to(THERE, 10);
+    let toll = Completion { extra: Some(usd(900).amount), ..Completion::default() };
+    taxi.act(Action::Complete(first.job, toll), 15);
+    taxi.agree(&off(500.0, 0.0), THERE, None);
+    assert_eq!(taxi.view(first).state, RideState::InProgress);
+}
+
+#[test]
 fn a_rider_changes_to_a_sooner_free_car_after_the_usual_free_time() {
     let (mut taxi, _, next) = Taxi::with_two_rides();
     taxi.world.run(180_000);

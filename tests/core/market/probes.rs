@@ -19,7 +19,7 @@ use crate::world::*;
 const LINE: StraightLine = StraightLine { speed_kmh: 20 };
 
 /// A driver who decides, with a real node's settings, whose shift begins there.
-fn starting(world: &mut World, at: &str) -> Name {
+pub(crate) fn starting(world: &mut World, at: &str) -> Name {
     world.driver_with(
         at,
         |config| config.hide_start = true,
@@ -75,7 +75,7 @@ fn ask_from(world: &mut World, rider: Name, at: &str) {
 }
 
 #[test]
-fn of_the_cars_in_one_coarse_cell_only_the_nearest_rings() {
+pub(crate) fn of_the_cars_in_one_coarse_cell_only_the_nearest_rings() {
     for (pickup_m, nearest) in [(-380.0, 0), (10.0, 1), (350.0, 2)] {
         let mut world = World::of(59);
         let cars = [-400.0, 0.0, 400.0].map(|metres| starting(&mut world, &north(metres)));
@@ -494,4 +494,36 @@ fn a_car_that_has_moved_may_name_its_drive_again_without_being_passed_over() {
     world.run(60_000);
     let answers = world.last_ride(rider).unwrap().no_match.unwrap().answers;
     assert!(answers.is_empty(), "{answers:?}");
+}
+
+#[test]
+fn a_probe_that_is_answered_after_the_request_has_left_brings_no_backoff() {
+    let mut world = World::of(59);
+    let cars = [380.0, 430.0].map(|metres| starting(&mut world, &north(metres)));
+    let rider = listening(&mut world, &north(-400.0));
+    world.network.latency_ms = (700, 700);
+    world.request(rider, &north(-400.0), THERE);
+    let ring = |world: &World| cars.iter().all(|car| rings(world, *car) > 0);
+    assert!(world.run_until(14_000, ring), "{}", world.transcript());
+}
+
+#[test]
+fn a_late_car_does_not_exclude_the_other_cars_of_its_coarse_cell() {
+    let mut world = World::of(59);
+    let late = starting(&mut world, &north(-400.0));
+    let rider = listening(&mut world, &north(400.0));
+    let pickup_within = Some(Duration::from_secs(300));
+    let request = RideRequest { pickup_within, change_car: false, ..ride_request(&north(400.0), THERE) };
+    let ride = world.ask(rider, request.clone());
+    agree(&mut world, late, rider);
+    let beside = starting(&mut world, &north(400.0));
+    // The car drives away from its rider.
+    for step in 1..=10 {
+        world.execute(late, Action::Move(place(&north(-400.0 - 200.0 * f64::from(step))))).unwrap();
+        world.run(15_000);
+    }
+    assert!(world.view(rider, ride).eta > pickup_within);
+    world.execute(rider, Action::Cancel(ride)).unwrap();
+    world.ask(rider, request);
+    assert!(world.run_until(5_000, |world| rings(world, beside) > 0), "{}", world.transcript());
 }

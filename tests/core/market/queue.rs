@@ -45,7 +45,7 @@ fn deciding() -> (World, Name) {
 }
 
 #[test]
-fn the_driver_sees_one_request_at_a_time_and_the_nearest_next() {
+pub(crate) fn the_driver_sees_one_request_at_a_time_and_the_nearest_next() {
     let (mut world, driver) = deciding();
     for (north_m, party) in [(1_800.0, 3), (400.0, 1), (1_000.0, 2)] {
         rider(&mut world, north_m, party);
@@ -87,7 +87,7 @@ fn a_queued_request_whose_rider_gives_up_never_rings() {
 }
 
 #[test]
-fn after_an_unanswered_request_the_next_one_leaves_time_to_decide() {
+pub(crate) fn after_an_unanswered_request_the_next_one_leaves_time_to_decide() {
     let (mut world, driver) = deciding();
     let other = rider(&mut world, 300.0, 1);
     assert!(world.run_until(20_000, |world| party(world, driver) == Some(1)));

@@ -1,9 +1,9 @@
 //! A phone loses its signal for a moment, and its connections show no sign of it (P8.17).
 
-use hailmesh_market::{Action, Config, RideRequest};
+use hailmesh_market::{Action, Config, Input, Origin, RideRequest};
 use hailmesh_sim::cluster::Arrival;
-use hailmesh_types::Duration;
-use hailmesh_wire::{Frame, FrameContent, Kind, RideState};
+use hailmesh_types::{Cell, Duration, PeerKey, Resolution};
+use hailmesh_wire::{Frame, FrameContent, Kind, RideState, Topic};
 
 use crate::deciding::{agree, person};
 use crate::scenarios::THERE;
@@ -32,7 +32,7 @@ fn order(world: &mut World, rider: Name) {
     );
 }
 
-fn cut_off(world: &mut World, name: Name) {
+pub(crate) fn cut_off(world: &mut World, name: Name) {
     world.network.cut.extend((0..world.hosts.len()).flat_map(|other| [(name, other), (other, name)]));
 }
 
@@ -51,6 +51,48 @@ fn a_rider_without_a_signal_as_it_orders_gets_the_nearest_car() {
         world.network.cut.clear();
         assert_comes(&mut world, near, 10_000);
     }
+}
+
+#[test]
+fn a_search_that_two_gaps_interrupt_keeps_to_its_near_driver() {
+    let (mut world, far, rider) = street(&[2_500.0]);
+    let near = person(&mut world, &north(100.0));
+    world.run(30_000);
+    cut_off(&mut world, rider);
+    order(&mut world, rider);
+    for _ in 0..2 {
+        cut_off(&mut world, rider);
+        world.run(9_000);
+        world.network.cut.clear();
+        world.run(1_500);
+    }
+    agree(&mut world, near, rider);
+    assert_eq!(world.last_state(near), Some(RideState::EnRoute), "{}", world.transcript());
+    assert!(world.rides(far).iter().all(|ride| ride.state.is_over()));
+}
+
+#[test]
+fn a_rider_checks_its_link_with_a_neighbour_that_listens_only_to_riders() {
+    let (mut world, _, rider) = street(&[100.0]);
+    let peer = PeerKey::from_bytes([9; 32]);
+    let topic = Topic::riders(&Config::default().network, Cell::at(place(&north(0.0)).0, Resolution::TOPIC));
+    world.input(rider, Input::PeerConnected { peer, origin: Origin::Loopback });
+    world.input(rider, Input::PeerSubscribed { peer, topic });
+    cut_off(&mut world, rider);
+    order(&mut world, rider);
+    world.run(5_000);
+    assert!(world.sent.contains(&(rider, peer, Frame::new(FrameContent::None).encode())));
+}
+
+#[test]
+fn a_nearer_car_that_leaves_a_tunnel_replaces_the_far_one() {
+    let (mut world, near, rider) = street(&[100.0, 2_500.0]);
+    cut_off(&mut world, near);
+    world.request(rider, &north(0.0), THERE);
+    assert_comes(&mut world, near + 1, 10_000);
+    world.run(50_000);
+    world.network.cut.clear();
+    assert_comes(&mut world, near, 25_000);
 }
 
 #[test]

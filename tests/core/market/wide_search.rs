@@ -98,7 +98,7 @@ fn party_of_two() -> RideRequest {
 }
 
 #[test]
-fn the_nearest_far_car_is_quoted_with_its_drive_and_comes() {
+pub(crate) fn the_nearest_far_car_is_quoted_with_its_drive_and_comes() {
     let mut region = Region::new();
     let [_, car, _] = [25_000.0, 15_000.0, 40_000.0].map(|metres| region.car(metres));
     region.world.run(900_000);
@@ -109,7 +109,7 @@ fn the_nearest_far_car_is_quoted_with_its_drive_and_comes() {
 }
 
 #[test]
-fn a_far_car_that_is_free_only_later_comes_and_peers_learn_no_finer_place() {
+pub(crate) fn a_far_car_that_is_free_only_later_comes_and_peers_learn_no_finer_place() {
     let mut region = Region::new();
     region.order();
     region.world.run(900_000);

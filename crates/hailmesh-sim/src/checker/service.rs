@@ -369,3 +369,60 @@ impl Case<'_> {
 fn ms(time: Duration) -> u64 {
     time.as_millis().into()
 }
+
+#[cfg(test)]
+mod tests {
+    use hailmesh_market::matching::StraightLine;
+    use hailmesh_types::Private;
+
+    use super::*;
+    use crate::cluster::people::{HERE, THERE, profile, ride_request};
+    use crate::scenario::GridCity;
+
+    /// Random towns seldom free a car beside a rider who can still change.
+    #[test]
+    fn a_rider_who_keeps_a_far_car_beside_a_free_one_fails_nearer() {
+        let roads = GridCity::default().generate().unwrap().roads;
+        let [pickup, far] = [0, roads.len() as u32 - 1].map(Junction);
+        let travel = StraightLine { speed_kmh: 20 };
+        let pickup_max = Duration::from_secs(3_600);
+        let tariff = Tariff::default();
+        let town = Town { roads: &roads, travel: &travel, pickup_max, tariff, round_trip_ms: 100 };
+        let offered = profile(AcceptMode::Auto);
+        let car = |at, is_idle: bool| Car {
+            at,
+            terms: DriverTerms {
+                class: offered.class,
+                seats: offered.seats,
+                features: offered.features,
+                tariff,
+                accept_mode: AcceptMode::Auto,
+            },
+            cell: Cell::at(roads.point(at), Resolution::DRIVER),
+            is_idle,
+            finishing: None,
+            is_bound: !is_idle,
+            reachable_ms: 0,
+        };
+        for change_car in [true, false] {
+            let request =
+                RideRequest { from: Private(roads.point(pickup)), change_car, ..ride_request(HERE, THERE) };
+            let orders = [Order {
+                host: 2,
+                placed_ms: 1,
+                request,
+                is_parallel: false,
+                is_congested: false,
+                reachable_ms: 0,
+                car: Some(0),
+            }];
+            let mut service = Service::default();
+            for now_ms in (1..10).map(|look| look * LOOK_INTERVAL_MS) {
+                let cars = [(0, car(far, false)), (1, car(pickup, now_ms > LOOK_INTERVAL_MS))];
+                service.look(now_ms, &town, &cars.into(), &orders);
+            }
+            let failed: Vec<_> = service.violations.iter().map(|violation| violation.property).collect();
+            assert_eq!(failed, Vec::from_iter(change_car.then_some("nearer")));
+        }
+    }
+}

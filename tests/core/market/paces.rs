@@ -1,0 +1,119 @@
+//! Towns whose roads are far faster than their nodes expect (P14.10).
+
+use std::sync::Arc;
+
+use hailmesh_market::matching::{Spot, StraightLine, TravelTime};
+use hailmesh_market::{Action, Completion, RideRequest};
+use hailmesh_types::{Class, Duration, GeoPoint};
+use hailmesh_wire::{Request, RideState};
+
+use crate::deciding::{agree, rings};
+use crate::probes::{listening, starting};
+use crate::scenarios::{THERE, board};
+use crate::start_cells::north;
+use crate::world::*;
+
+/// A map with one speed. If that is only a guess, its node learns the town's pace.
+struct Map {
+    speed_kmh: u16,
+    is_guess: bool,
+}
+
+const SLOW_GUESS: Map = Map { speed_kmh: 20, is_guess: true };
+
+impl TravelTime for Map {
+    fn drive(&self, from: Spot, to: Spot) -> Duration {
+        StraightLine { speed_kmh: self.speed_kmh }.drive(from, to)
+    }
+
+    fn ride(&self, from: GeoPoint, to: GeoPoint, _: Class) -> Option<(u32, Duration)> {
+        Some(((from.distance_m(to) * 1.3) as u32, self.drive(Spot::Point(from), Spot::Point(to))))
+    }
+
+    fn learns(&self) -> bool {
+        self.is_guess
+    }
+}
+
+fn give(world: &mut World, name: Name, map: Map) {
+    world.hosts[name].market.as_mut().unwrap().set_travel_time(Arc::new(map));
+}
+
+fn pace(world: &World, name: Name) -> f64 {
+    world.hosts[name].market.as_ref().unwrap().pace()
+}
+
+/// A driver who decides and a rider, who have ridden so far, so often, in a quarter of their map's time.
+fn after_fast_rides(metres: f64, count: usize) -> (World, Name, Name) {
+    let mut world = World::of(362);
+    let car = starting(&mut world, &north(0.0));
+    let rider = listening(&mut world, &north(0.0));
+    for name in [car, rider] {
+        give(&mut world, name, SLOW_GUESS);
+    }
+    for _ in 0..count {
+        world.execute(car, Action::Move(place(&north(0.0)))).unwrap();
+        world.run(40_000);
+        let ride = world.request(rider, &north(0.0), &north(metres));
+        agree(&mut world, car, rider);
+        board(&mut world, car, rider, ride);
+        let planned = world.statements::<Request>(rider, Whose::Own).pop().unwrap().body().ride_time;
+        let boarding_ms = 30_000;
+        world.run(boarding_ms + u64::from(planned.as_millis()) / 4);
+        let job = world.last_ride(car).unwrap().ride;
+        world.execute(car, Action::Complete(job, Completion::default())).unwrap();
+        world.run(1_000);
+        // A node asks its user about a ride that ends minutes before its time.
+        if world.view(rider, ride).doubt.is_some() {
+            world.execute(rider, Action::Accept(ride)).unwrap();
+        }
+        assert!(world.run_until(5_000, |world| world.state(car, job) == Some(RideState::Completed)));
+    }
+    (world, car, rider)
+}
+
+#[test]
+fn a_town_that_is_four_times_as_fast_as_its_map_is_learned_in_three_rides() {
+    let (world, car, _) = after_fast_rides(4_000.0, 3);
+    assert!((0.24..0.3).contains(&pace(&world, car)), "{}", pace(&world, car));
+}
+
+#[test]
+fn one_short_ride_teaches_half_of_a_fast_pace() {
+    let (world, car, _) = after_fast_rides(600.0, 1);
+    assert!((0.4..0.55).contains(&pace(&world, car)), "{}", pace(&world, car));
+}
+
+#[test]
+fn a_near_car_that_has_not_learned_the_pace_rings_before_a_far_one_that_has() {
+    let (mut world, far, rider) = after_fast_rides(4_000.0, 3);
+    world.execute(far, Action::Move(place(&north(-1_900.0)))).unwrap();
+    let near = starting(&mut world, &north(900.0));
+    give(&mut world, near, SLOW_GUESS);
+    world.run(60_000);
+    assert!(pace(&world, near) > 3.0 * pace(&world, far));
+    let earlier_rings = rings(&world, far);
+    world.request(rider, &north(0.0), THERE);
+    world.run(4_000);
+    assert_eq!([rings(&world, near), rings(&world, far) - earlier_rings], [1, 0], "{}", world.transcript());
+}
+
+#[test]
+fn a_drive_at_over_twice_the_usual_speed_is_believed() {
+    let mut world = World::of(363);
+    let car = starting(&mut world, &north(3_500.0));
+    let rider = listening(&mut world, &north(0.0));
+    for name in [car, rider] {
+        give(&mut world, name, Map { speed_kmh: 110, is_guess: false });
+    }
+    let request =
+        RideRequest { pickup_within: Some(Duration::from_secs(240)), ..ride_request(&north(0.0), THERE) };
+    world.execute(rider, Action::Probe(Box::new(request.clone().into()))).unwrap();
+    world.run(2_000);
+    let now = world.time(rider);
+    let (quotes, _) = world.hosts[rider].market.as_mut().unwrap().quote_order(now, &request.clone().into());
+    assert!(quotes[0].drive < Duration::from_secs(180), "{quotes:?}");
+    world.ask(rider, request);
+    agree(&mut world, car, rider);
+    assert_eq!(world.last_state(car), Some(RideState::EnRoute));
+}

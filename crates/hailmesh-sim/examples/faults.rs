@@ -1,4 +1,5 @@
 //! Tiny cities with random faults, as many as there is time for. With `--towns`, whole towns with the checks of service.
+//! The program prints each failing seed, and the rate of failures.
 //!
 //! ```text
 //! cargo run --release -p hailmesh-sim --example faults -- --seeds 0..1000000 [--threads 2] [--towns]
@@ -27,7 +28,7 @@ fn main() -> ExitCode {
         match tally {
             Ok(tally) => {
                 for failure in &tally.failures {
-                    println!("{failure}");
+                    println!("seed {} fails", failure.trial.seed);
                 }
                 all.add(tally);
             }

@@ -6,6 +6,7 @@
 //!
 //! A trial in a [`town`] also draws the town, lasts up to two days, and has the checks of service.
 
+mod tally;
 mod town;
 
 use std::fmt;
@@ -16,12 +17,12 @@ use std::sync::{Arc, Mutex};
 use hailmesh_market::Config;
 use hailmesh_types::Duration;
 
+pub use self::tally::{Failure, Tally};
 use self::town::Town;
 use super::engine::{Run, WARM_UP_MS, run_ruled};
-use super::fault::{FaultCounts, Faults, Slow, Spike};
+use super::fault::{Faults, Slow, Spike};
 use super::link::Draws;
 use super::settings::{Options, Partition, RunError, Settings};
-use crate::checker::{Settled, Violation};
 use crate::cluster::SeededBug;
 use crate::experiment::Shares;
 use crate::scenario::{GridCity, Scenario};
@@ -38,9 +39,7 @@ const FAULT_TAIL_MS: u64 = 40_000;
 const RECOVERY_MS: u64 = 60_000;
 /// When faults begin: nodes are up, and the first request is about to come.
 const FAULTS_START_MS: u32 = 50_000;
-/// Failures that a tally keeps; one is enough.
-const FAILURES_MAX: usize = 20;
-/// When they end.
+/// When faults end.
 const FAULTS_END_MS: u64 = WARM_UP_MS + DEMAND_MS as u64 + FAULT_TAIL_MS;
 
 /// A city and what goes wrong in it.
@@ -313,135 +312,6 @@ impl fmt::Display for Trial {
         }
         if self.capped {
             write!(f, ", small limits")?;
-        }
-        Ok(())
-    }
-}
-
-/// A trial with violations.
-#[derive(Debug, Clone)]
-pub struct Failure {
-    /// The trial.
-    pub trial: Trial,
-    /// The first hundred violations.
-    pub violations: Vec<Violation>,
-}
-
-impl fmt::Display for Failure {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}", self.trial)?;
-        for violation in self.violations.iter().take(5) {
-            write!(f, "\n    {violation}")?;
-        }
-        Ok(())
-    }
-}
-
-/// Sums over trials. They do not depend on the number of threads.
-#[derive(Debug, Clone, Default)]
-pub struct Tally {
-    /// The number of trials.
-    pub seeds: u64,
-    /// How long all nodes together were up, milliseconds of simulated time.
-    pub node_ms: u64,
-    /// REQUESTs sent.
-    pub handshakes: u64,
-    /// Agreements that both sides were firm on.
-    pub firm: u64,
-    /// Rides that were begun.
-    pub rides: u64,
-    /// Nodes that crashed.
-    pub restarts: u64,
-    /// What the journals say about agreements at the end of the trials.
-    pub settled: Settled,
-    /// Faults by their kind.
-    pub fault_counts: FaultCounts,
-    /// Violations in all.
-    pub violations: u64,
-    /// Trials with violations, by their seeds, the first few.
-    pub failures: Vec<Failure>,
-}
-
-impl Tally {
-    fn count(&mut self, trial: Trial, run: Run) {
-        let traffic = run.outcome.traffic.unwrap_or_default();
-        self.seeds += 1;
-        #[expect(
-            clippy::cast_possible_truncation,
-            clippy::cast_sign_loss,
-            reason = "counted in milliseconds"
-        )]
-        {
-            self.node_ms += (traffic.node_s * 1_000.0).round() as u64;
-        }
-        self.handshakes += traffic.handshakes;
-        self.firm += run.agreements;
-        let begun = run.outcome.rides.iter().filter(|ride| ride.picked_up_ms.is_some());
-        self.rides += begun.count() as u64;
-        self.restarts += traffic.restarts;
-        self.settled.add(&run.settled);
-        self.fault_counts.add(&run.fault_counts);
-        self.violations += run.violations.len() as u64;
-        if !run.violations.is_empty() {
-            self.failures.push(Failure { trial, violations: run.violations });
-            self.failures.sort_by_key(|failure| failure.trial.seed);
-            self.failures.truncate(FAILURES_MAX);
-        }
-    }
-
-    /// Adds other trials.
-    pub fn add(&mut self, other: Self) {
-        let Self {
-            seeds,
-            node_ms,
-            handshakes,
-            firm,
-            rides,
-            restarts,
-            settled,
-            fault_counts,
-            violations,
-            failures,
-        } = other;
-        self.seeds += seeds;
-        self.node_ms += node_ms;
-        self.handshakes += handshakes;
-        self.firm += firm;
-        self.rides += rides;
-        self.restarts += restarts;
-        self.settled.add(&settled);
-        self.fault_counts.add(&fault_counts);
-        self.violations += violations;
-        self.failures.extend(failures);
-        self.failures.sort_by_key(|failure| failure.trial.seed);
-        self.failures.truncate(FAILURES_MAX);
-    }
-
-    /// Simulated time of all nodes together, hours.
-    #[must_use]
-    #[expect(clippy::cast_precision_loss, reason = "a figure for people")]
-    pub fn node_hours(&self) -> f64 {
-        self.node_ms as f64 / 3_600_000.0
-    }
-}
-
-impl fmt::Display for Tally {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        writeln!(
-            f,
-            "{} seeds: {:.1} node-hours, {} handshakes, {} firm agreements, {} rides, {} restarts, {} violations",
-            self.seeds,
-            self.node_hours(),
-            self.handshakes,
-            self.firm,
-            self.rides,
-            self.restarts,
-            self.violations
-        )?;
-        writeln!(f, "faults: {}", self.fault_counts)?;
-        write!(f, "at the end: {}", self.settled)?;
-        for failure in &self.failures {
-            write!(f, "\n{failure}")?;
         }
         Ok(())
     }

@@ -45,8 +45,9 @@ COPY deploy deploy
 RUN rustup target add wasm32-unknown-unknown
 # Compose builds its trial city with the profile `quick`.
 ARG PROFILE=release
-RUN --mount=type=cache,target=/usr/local/cargo/registry \
-    --mount=type=cache,target=/src/target \
+# Compose runs two such builds at once, and Cargo's lock of its registry lies outside the cache.
+RUN --mount=type=cache,target=/usr/local/cargo/registry,sharing=locked \
+    --mount=type=cache,target=/src/target,sharing=locked \
     cargo build --locked --profile "$PROFILE" -p hailmesh --features postgres \
     && install -m 0755 "target/$PROFILE/hailmesh" /usr/local/bin/hailmesh \
     && deploy/bundle /usr/local/share/hailmesh/bundle

@@ -66,8 +66,8 @@ services:
   site:
     <<: *peer
     profiles: [phones]
-    # Real users get a release build.
-    image: ${CITY_IMAGE:-hailmesh:release}
+    # Real users get a release build, whose tag must differ from that of the trial city.
+    image: ${CITY_SITE_IMAGE:-hailmesh:release}
     build: { context: ., target: "${CITY_BUILD:-compiled}" }
     command: [relay]
     environment:

@@ -2,10 +2,24 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::files::{TextFile, Violations, rust_files};
+use crate::files::{TextFile, Violations, root, rust_files};
 
 /// The crates that build for a browser too.
 const PORTABLE: [&str; 7] = ["account", "api", "net", "node", "region", "rt", "store"];
+
+/// The crates that have import cycles. A crate leaves this list with its last cycle, and none joins it.
+const CYCLIC: [&str; 10] = [
+    "hailmesh",
+    "hailmesh-coop",
+    "hailmesh-model",
+    "hailmesh-office",
+    "hailmesh-region",
+    "hailmesh-roads",
+    "hailmesh-sim",
+    "hailmesh-site",
+    "hailmesh-types",
+    "hailmesh-wire",
+];
 
 /// The path of a module or an item from the root of its crate.
 type Path = Vec<String>;
@@ -15,9 +29,14 @@ type Imports = BTreeMap<Path, BTreeSet<Path>>;
 #[test]
 fn only_a_module_and_its_children_import_each_other() {
     let mut violations = Violations::default();
-    for name in ["account", "api", "market", "net", "node"] {
-        for cycle in cycles(&imports(&sources(name))) {
-            violations.add(format!("crates/hailmesh-{name}/src"), 1, format!("an import cycle of {cycle}"));
+    for entry in std::fs::read_dir(root().join("crates")).expect("crates/ can be read") {
+        let name = entry.expect("an entry").file_name().display().to_string();
+        let folder = format!("crates/{name}/src/");
+        let found = cycles(&imports(&sources_in(&folder)));
+        if !CYCLIC.contains(&name.as_str()) {
+            found.iter().for_each(|cycle| violations.add(&folder, 1, format!("an import cycle of {cycle}")));
+        } else if found.is_empty() {
+            violations.add(&folder, 1, "has no import cycle: remove it from CYCLIC");
         }
     }
     violations.assert_none();
@@ -142,10 +161,13 @@ fn is_compat(path: &str) -> bool {
 }
 
 fn sources(name: &str) -> Vec<TextFile> {
-    let folder = format!("crates/hailmesh-{name}/src/");
+    sources_in(&format!("crates/hailmesh-{name}/src/"))
+}
+
+fn sources_in(folder: &str) -> Vec<TextFile> {
     let mut files = rust_files();
     files.retain(|file| {
-        file.path.starts_with(&folder) && !file.path.ends_with("/tests.rs") && !is_compat(&file.path)
+        file.path.starts_with(folder) && !file.path.ends_with("/tests.rs") && !is_compat(&file.path)
     });
     assert!(!files.is_empty(), "{folder} has no sources");
     files

@@ -98,7 +98,7 @@ pub(crate) struct Columns {
     pub(crate) points: Vec<[i32; 2]>,
     pub(crate) boxes: Vec<BoundingBox>,
     pub(crate) labels: Vec<Label>,
-    /// Of each link.
+    /// The number of each link's label.
     pub(crate) label_numbers: Vec<u32>,
 }
 
@@ -108,11 +108,12 @@ pub(crate) struct Appendix {
     /// Of each turn that is closed to through traffic: its index, who may take it, and the restriction that it enters.
     pub(crate) turns: Vec<(u32, Vehicles, Restricted)>,
     pub(crate) links: Vec<LinkExtra>,
-    /// For each junction.
+    /// The direction of traffic at each junction that is a mini-roundabout.
     pub(crate) mini_roundabouts: Vec<Option<Rotation>>,
-    /// Of the labels.
+    /// The exit numbers of the labels.
     pub(crate) exits: String,
-    /// For each link. The column follows the appendix, and releases up to 5c3be22 neither write nor read it.
+    /// How far each link is a country road, percent. These bytes are stored after the rest of the appendix, where
+    /// releases up to 5c3be22 neither write nor read them.
     #[serde(skip)]
     pub(crate) country_percents: Vec<u8>,
 }

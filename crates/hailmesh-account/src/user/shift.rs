@@ -11,7 +11,7 @@ use crate::error::Error;
 use crate::storage::{Document, Saved, Storage};
 
 const FILE: &str = "shift.json";
-/// Version 1 has no place.
+/// The version of the file's format. Version 1 lacks the car's last position.
 const VERSION: u32 = 2;
 /// A position is stored once it is this far from the stored one, metres, or that is this old, milliseconds.
 const MOVE_MIN_M: f64 = 200.0;

@@ -225,7 +225,8 @@ fn a_noisy_first_fix_of_a_car_that_has_stood_for_long_adds_no_minutes() {
         }
     }
     let mut world = World::of(711);
-    let (car, rider) = (world.driver(&off(0.0, 0.0)), world.rider());
+    let car = world.driver(&off(0.0, 0.0));
+    let rider = world.rider();
     for name in [car, rider] {
         world.hosts[name].market.as_mut().unwrap().set_travel_time(Arc::new(Railway));
     }

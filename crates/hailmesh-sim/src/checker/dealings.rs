@@ -152,6 +152,11 @@ impl Dealings {
         self.pair(rider, car).declined_ms >= placed_ms
     }
 
+    /// Whether this rider has left the car after an agreement.
+    pub(super) fn has_left(&self, rider: u32, car: u32) -> bool {
+        self.pair(rider, car).left_rides > 0
+    }
+
     /// When a car has last taken a request of this rider into its queue.
     pub(super) fn shown_ms(&self, rider: u32, car: u32) -> u64 {
         self.pair(rider, car).shown_ms

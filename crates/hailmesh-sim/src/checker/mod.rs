@@ -45,7 +45,7 @@ pub use endings::{Parties, Settled, settled};
 pub use journal::{Journal, Slot, by_accept, sides};
 pub use points::{Clause, Point, clause_of, clauses_of, clears, queued};
 pub use receipts::Receipts;
-pub(crate) use service::{Car, Finishing, GRACE_MS, LOOK_INTERVAL_MS, Order, Service, Town};
+pub(crate) use service::{Car, Countdown, Finishing, GRACE_MS, LOOK_INTERVAL_MS, Order, Service, Town};
 use statements::Statements;
 
 /// Violations that a run keeps; one is a failure already.

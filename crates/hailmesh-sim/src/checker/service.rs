@@ -5,14 +5,17 @@
 //! | served | a fitting free car could come well in time, and the rider has neither a car nor that driver's answer |
 //! | near | the agreed car is over three minutes farther than such a car |
 //! | nearer | a rider keeps its first car for 30 s of the free time, while such a car is beside it |
+//! | comes | a rider keeps a car that has stopped or is far too late, while such a car would come far sooner |
 //! | used | a free car stays free for 150 s while reachable riders want it, whatever their competition and their line |
 //! | punctual | the drives to pickups take over 1.5 times as long or as short as promised, beyond chance |
 //! | private | a next rider or an offer has more of a ride on board than the cell and minute of its drop-off |
-//! | told | a next rider whose car is late has no message, or would pay for leaving |
+//! | told | a next rider whose car is late has no message, or would pay for leaving a car that has a passenger |
 //! | unharmed | in a town without attackers, a defence refuses or blames a node, or a limit drops its offer |
-//! | settled | the two sides of a ride keep different endings or sums, or its driver cannot record a payment |
+//! | settled | the two sides of a ride keep different endings or sums, its rider cannot sign the bill, or its driver cannot record a payment |
 //!
 //! docs/guarantees.md names every case that these checks excuse.
+
+mod comes;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -21,6 +24,7 @@ use hailmesh_market::matching::{Spot, TravelTime};
 use hailmesh_types::{Cell, Duration, Money, Resolution, Tariff};
 use hailmesh_wire::{AcceptMode, DriverTerms};
 
+pub(crate) use self::comes::Countdown;
 use super::dealings::Dealings;
 use super::{VIOLATIONS_MAX, Violation};
 use crate::roads::{Junction, Roads};
@@ -58,6 +62,8 @@ pub(crate) struct Car {
     pub(crate) is_idle: bool,
     /// With this, `at` is the drop-off.
     pub(crate) finishing: Option<Finishing>,
+    /// Since when the car stands in the middle of a drive.
+    pub(crate) stopped_ms: Option<u64>,
     /// Whether the car is held or firm.
     pub(crate) is_bound: bool,
     /// Since when its node runs and has a signal; in the future while it does not.
@@ -84,6 +90,7 @@ pub(crate) struct Order {
     pub(crate) reachable_ms: u64,
     /// The host of the agreed car.
     pub(crate) car: Option<u32>,
+    pub(crate) countdown: Option<Countdown>,
 }
 
 /// What holds for all orders of a town.
@@ -115,15 +122,19 @@ pub(crate) struct Service {
     waiting_ms: BTreeMap<OrderKey, Option<u64>>,
     /// The first car of each order, and when the order had it.
     first_cars: BTreeMap<OrderKey, (u32, u64)>,
+    /// Since when each order has kept a failing car although it could have a better one.
+    failing_ms: BTreeMap<OrderKey, u64>,
     /// The checks that have failed for a host. Each is reported once.
     failed: BTreeSet<(&'static str, u32)>,
 }
 
 impl Service {
-    /// Checks *served* and *used* for the orders that wait, *near* for those that have just got a car, and *nearer* later.
+    /// Checks *served* and *used* for the orders that wait, *near* for those that have just got a car, and *nearer* and
+    /// *comes* later.
     pub(crate) fn look(&mut self, now_ms: u64, town: &Town<'_>, cars: &BTreeMap<u32, Car>, orders: &[Order]) {
         self.note_free_cars(now_ms, cars);
         let before = std::mem::take(&mut self.waiting_ms);
+        let failing_before = std::mem::take(&mut self.failing_ms);
         let mut wanted = BTreeSet::new();
         for order in orders {
             let pickup = town.roads.snap(order.request.from.0);
@@ -148,6 +159,13 @@ impl Service {
                     first_car.and_then(|first| case.kept_far_car(first)).map(|what| ("nearer", what))
                 }
             };
+            if let Some(what) = case.kept_failing_car().filter(|_| !order.is_congested) {
+                let since_ms = failing_before.get(&key).copied().unwrap_or(now_ms);
+                self.failing_ms.insert(key, since_ms);
+                if since_ms + GRACE_MS <= now_ms {
+                    self.fail(now_ms, "comes", order.host, &what);
+                }
+            }
             if let Some((check, what)) = fault {
                 self.fail(now_ms, check, order.host, &what);
             }
@@ -401,6 +419,7 @@ mod tests {
             cell: Cell::at(roads.point(at), Resolution::DRIVER),
             is_idle,
             finishing: None,
+            stopped_ms: None,
             is_bound: !is_idle,
             reachable_ms: 0,
         };
@@ -415,6 +434,7 @@ mod tests {
                 is_congested: false,
                 reachable_ms: 0,
                 car: Some(0),
+                countdown: None,
             }];
             let mut service = Service::default();
             for now_ms in (1..10).map(|look| look * LOOK_INTERVAL_MS) {

@@ -1,9 +1,12 @@
 //! What a driver does: it goes to the pickup that its node names, lets the rider in, drives to
 //! the destination, and waits for the next ride.
 
+mod bill;
 mod free_time;
 mod leg;
 mod next_ride;
+mod private;
+mod stopping;
 mod true_ending;
 
 use std::collections::BTreeSet;
@@ -11,11 +14,12 @@ use std::collections::BTreeSet;
 use hailmesh_market::codes::Refusal;
 use hailmesh_market::matching::ETA_STEP;
 use hailmesh_market::route::RouteCommand;
-use hailmesh_market::{Action, Completion, DriverProfile, RideId};
+use hailmesh_market::{Action, DriverProfile, RideId};
 use hailmesh_types::{AgreementId, Class, Duration, Features, GeoPoint, Private, Seats, Text};
 use hailmesh_wire::{AcceptMode, RideState, VehicleCard};
 
 use self::leg::Leg;
+use self::private::Overlap;
 use super::host::{Host, OutgoingKind, Person};
 use super::people::{Arrival, REPEAT_DELAY_MS, Remark};
 use super::screen::Screen;
@@ -39,6 +43,11 @@ pub(super) struct DriverPerson {
     pub(super) wrong_passengers: BTreeSet<AgreementId>,
     /// The drives to pickups that the node could know, each divided by the time that it has promised.
     pub(super) pickup_ratios: Vec<f64>,
+    /// Since when the car stands in the middle of a drive.
+    pub(super) stopped_ms: Option<u64>,
+    /// When the driver has billed the passenger.
+    billed_ms: Option<u64>,
+    overlap: Option<Overlap>,
     /// Whether the driver has told its node to offer rides.
     online: bool,
     /// When the driver wants a break.
@@ -104,6 +113,9 @@ impl DriverPerson {
             unrecorded: BTreeSet::new(),
             wrong_passengers: BTreeSet::new(),
             pickup_ratios: Vec::new(),
+            stopped_ms: None,
+            billed_ms: None,
+            overlap: None,
             online: false,
             break_ms: u64::MAX,
             idle_since_ms: WARM_UP_MS,
@@ -135,6 +147,8 @@ impl DriverPerson {
             self.empty_m += leg.driven_m(self.turn_ms);
         }
         self.task = Task::Idle { at };
+        self.stopped_ms = None;
+        self.billed_ms = None;
         (at, self.turn_ms.max(at_ms))
     }
 
@@ -254,6 +268,7 @@ impl Host {
             self.collect(shared, at_ms, ride);
         }
         match state {
+            RideState::Firm => _ = self.note_overlap(shared, at_ms, ride),
             RideState::EnRoute if self.driver().ride().is_none() => self.set_out(shared, at_ms, ride),
             state if !is_under_way(state) && self.driver().ride() == Some(ride) => {
                 self.check_true_ending(shared, at_ms, ride);
@@ -367,6 +382,7 @@ impl Host {
             return;
         }
         self.follow_change(shared, at_ms);
+        self.stop_if_due(shared, at_ms);
         let (works, _) = shared.shift_at(self.id, at_ms);
         match &mut self.driver().task {
             Task::Idle { .. } => self.rest_or_reposition(shared, at_ms),
@@ -386,6 +402,9 @@ impl Host {
                 let next = trip.leg.next_fix(at_ms);
                 self.driver().next_ms = Some(next);
                 self.move_to(shared, at_ms, shared.fix(self.id, at_ms, place));
+                if let Task::ToDrop(trip) = self.driver().task {
+                    self.bill_if_hurried(shared, at_ms, trip);
+                }
             }
             Task::ToPickup(trip) => {
                 let trip = *trip;
@@ -411,12 +430,15 @@ impl Host {
                 let person = self.driver();
                 person.task = Task::Paying(trip);
                 person.next_ms = Some(at_ms + REPEAT_DELAY_MS);
+                let billed_ms = person.billed_ms;
                 if !person.wrong_passengers.contains(&trip.agreement) {
-                    let remark = Remark::There { at_ms };
+                    let remark = Remark::There { at_ms, billed_ms: billed_ms.unwrap_or(at_ms) };
                     self.say(at_ms, OutgoingKind::Call { agreement: trip.agreement, remark });
                 }
                 self.move_to(shared, at_ms, place);
-                self.bill(shared, at_ms, trip);
+                if billed_ms.is_none() {
+                    self.bill(shared, at_ms, trip);
+                }
             }
             Task::Paying(trip) => {
                 // A node that was down when we arrived has not been told yet.
@@ -430,15 +452,6 @@ impl Host {
                 }
             }
         }
-    }
-
-    fn bill(&mut self, shared: &Shared, at_ms: u64, trip: Trip) {
-        let dist_m = self.driver().direction.filter(|_| shared.options.is_open).map(|_| trip.leg.drive_m);
-        self.execute(
-            shared,
-            at_ms,
-            Action::Complete(trip.ride, Completion { dist_m, ..Completion::default() }),
-        );
     }
 
     /// The first stop that is still ahead. Only the rides of an open run have stops.

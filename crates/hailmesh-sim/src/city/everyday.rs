@@ -44,19 +44,25 @@ pub(super) struct Everyday {
     pub(super) outages: f64,
     /// The share of the pickups at which another person gets in, and the driver starts without a code.
     pub(super) wrong_passengers: f64,
+    /// The share of the drives to a pickup on which the car stops for good. With a passenger, a third as many do.
+    pub(super) stopping: f64,
+    /// The share of the bills with a toll.
+    pub(super) tolls: f64,
     pub(super) crowd: Option<Crowd>,
 }
 
 impl fmt::Display for Everyday {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { automatic, cancelled, gaps, vanishing, addresses, outages, wrong_passengers, crowd } =
-            self;
+        let Self {
+            automatic, cancelled, gaps, vanishing, outages, wrong_passengers, stopping, tolls, ..
+        } = self;
         write!(f, "automatic {automatic}, cancelled {cancelled}, gaps {gaps}, vanishing {vanishing}")?;
         write!(f, ", outages {outages}, wrong passengers {wrong_passengers}")?;
-        if let Some(Crowd { riders, kbit_s, .. }) = crowd {
+        write!(f, ", stopping {stopping}, tolls {tolls}")?;
+        if let Some(Crowd { riders, kbit_s, .. }) = self.crowd {
             write!(f, ", a crowd of {riders} at {kbit_s} kbit/s")?;
         }
-        addresses.map_or(Ok(()), |count| write!(f, ", {count} addresses"))
+        self.addresses.map_or(Ok(()), |count| write!(f, ", {count} addresses"))
     }
 }
 

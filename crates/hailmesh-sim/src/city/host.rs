@@ -556,6 +556,7 @@ impl Host {
                 }
                 Output::Send { ask, peer, frame, addrs } => {
                     let run = self.run;
+                    self.check_private(shared, at_ms, &frame);
                     self.pass_hint(at_ms, peer, &addrs);
                     self.say(at_ms, OutgoingKind::Send { to: peer, run, ask, frame });
                 }
@@ -621,6 +622,7 @@ impl Host {
                     self.driver_is_asked(shared, at_ms, ride);
                 }
             }
+            Event::FareDisputed { total, .. } => self.note_bill(total),
             Event::KeyReplaced { .. } => self.learn_identity(at_ms),
             Event::Cloned { .. } => {
                 let text = format!("host {} believes that it was copied", self.id);

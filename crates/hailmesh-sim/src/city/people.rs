@@ -35,6 +35,8 @@ pub(super) enum Remark {
     There {
         /// The time of arrival at the destination, milliseconds.
         at_ms: u64,
+        /// When the driver has sent the bill, milliseconds.
+        billed_ms: u64,
     },
 }
 

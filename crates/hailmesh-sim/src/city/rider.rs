@@ -1,5 +1,7 @@
 //! What a rider does: it asks for a ride, waits, boards, and leaves at the destination.
 
+mod bill;
+
 use hailmesh_market::route::{NewRoute, RouteCommand};
 use hailmesh_market::{Action, Boarding, Record, Response, RideId, RideOrder, RideRequest, Role, Waypoint};
 use hailmesh_types::{AgreementId, Amount, Class, Duration, Features, Private, Seats, Text};
@@ -17,8 +19,6 @@ use crate::outcome::RideOutcome;
 const RETRY_DELAY_MS: u64 = 1_000;
 /// How long a node stays up after its ride, for what is still to be delivered.
 const LINGER_MS: u64 = 20_000;
-/// How long a rider at its destination takes to agree to a bill that its node has not paid by itself.
-const BILL_READING_MS: u64 = 5_000;
 
 /// A person who wants a ride.
 pub(super) struct RiderPerson {
@@ -36,6 +36,8 @@ pub(super) struct RiderPerson {
     pub(super) ride: Option<RideId>,
     /// The agreement to which the rider's node was bound last.
     agreed: Option<AgreementId>,
+    /// The total of the last bill about which the node has asked.
+    shown_total: Option<Amount>,
     /// Whether the rider's node is no longer needed.
     pub(super) done: bool,
 }
@@ -50,7 +52,10 @@ pub(super) enum Phase {
     /// The rider sits in the car.
     Riding,
     /// The rider has arrived, and reads the bill.
-    Paying,
+    Paying {
+        /// When the driver has sent the bill, milliseconds.
+        billed_ms: u64,
+    },
     /// The rider has paid, or has given up.
     Leaving,
     /// The rider has closed the app, and opens it again in the evening.
@@ -71,6 +76,7 @@ impl RiderPerson {
             mood: Phase::Early,
             ride: None,
             agreed: None,
+            shown_total: None,
             done: false,
         }
     }
@@ -273,15 +279,7 @@ impl Host {
                 }
             }
             Phase::Gone => {}
-            Phase::Paying => {
-                let person = self.rider();
-                (person.mood, person.next_ms) = (Phase::Leaving, Some(at_ms + LINGER_MS - BILL_READING_MS));
-                // Its node asks if the ride was much quicker than the map says.
-                let view = person.ride.and_then(|ride| self.ride(at_ms, ride));
-                if let Some(view) = view.filter(|view| view.state.is_open() && view.total.is_some()) {
-                    self.execute(shared, at_ms, Action::Accept(view.ride));
-                }
-            }
+            Phase::Paying { billed_ms } => _ = self.answer_bill(shared, at_ms, billed_ms),
             Phase::Leaving if shared.options.everyday.is_some() => self.close_app(shared, at_ms),
             // With a plan of faults the node stays up until everything is delivered.
             Phase::Leaving => self.rider().done = shared.settings.faults.is_none(),
@@ -334,12 +332,11 @@ impl Host {
     pub(super) fn rider_is_told(&mut self, shared: &Shared, at_ms: u64, from: u32, remark: Remark) {
         match remark {
             Remark::Here(arrival) => self.greet(shared, at_ms, from, arrival),
-            Remark::There { at_ms: there } => {
+            Remark::There { at_ms: there, billed_ms } => {
                 let person = self.rider();
                 if person.mood == Phase::Riding {
                     person.outcome.dropped_ms = Some(there);
-                    person.mood = Phase::Paying;
-                    person.next_ms = Some(at_ms + BILL_READING_MS);
+                    self.get_out(shared, at_ms, billed_ms);
                 }
             }
             Remark::Code { .. } | Remark::Gone { .. } | Remark::Later { .. } => {}

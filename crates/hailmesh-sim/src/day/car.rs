@@ -8,7 +8,7 @@ use hailmesh_coop::{Profile, QUESTION_LIFE};
 use hailmesh_market::coop::CoopCommand;
 use hailmesh_market::matching::{Spot, StraightLine, TravelTime as _};
 use hailmesh_market::route::{ChangeState, RouteCommand};
-use hailmesh_market::{Action, Completion, DriverProfile, Event, RideId, RideView, Role};
+use hailmesh_market::{Action, Completion, DriverProfile, Event, Preferences, RideId, RideView, Role};
 use hailmesh_types::{CashStep, Cell, Duration, GeoPoint, Private, Resolution, Text, Timestamp};
 use hailmesh_wire::{AcceptMode, RideState};
 
@@ -45,15 +45,27 @@ pub struct Habits {
     pub withdraws: f64,
     /// The share of the member's promises for which it does not answer.
     pub oversleeps: f64,
+    /// Whether the member takes a next ride with a passenger on board (P34).
+    pub takes_next_rides: bool,
 }
 
 impl Habits {
     /// A member that promises all bookings that it can, keeps its promises, and accepts every request in 2 to 8 s.
-    pub const RELIABLE: Self =
-        Self { model: DriverModel::accepting(1.0, 0.0), promises: 1.0, withdraws: 0.0, oversleeps: 0.0 };
+    pub const RELIABLE: Self = Self {
+        model: DriverModel::accepting(1.0, 0.0),
+        promises: 1.0,
+        withdraws: 0.0,
+        oversleeps: 0.0,
+        takes_next_rides: false,
+    };
     /// The habits of the members of a co-op as it starts.
-    pub const CO_OP: Self =
-        Self { model: DriverModel::CO_OP, promises: 0.1, withdraws: 0.05, oversleeps: 0.05 };
+    pub const CO_OP: Self = Self {
+        model: DriverModel::CO_OP,
+        promises: 0.1,
+        withdraws: 0.05,
+        oversleeps: 0.05,
+        takes_next_rides: false,
+    };
 }
 
 pub(super) struct Car {
@@ -79,6 +91,8 @@ struct Job {
     ride: RideId,
     traffic_percent: u32,
     arrived_at: Option<Timestamp>,
+    /// Whether the passenger on board has not allowed a next ride.
+    is_private: bool,
     /// From boarding on, what the passenger says of the way. It counts while the node shows none.
     spoken_goals: Option<Vec<GeoPoint>>,
 }
@@ -134,6 +148,11 @@ impl Car {
         if !cluster.hosts[host].is_online {
             self.rides.extend(cluster.rides(host).iter().map(|view| view.ride));
             cluster.execute(host, Action::Move(Private(self.at))).ok();
+            if self.habits.takes_next_rides {
+                let mut preferences = Preferences::default();
+                preferences.next_ride = Some(true);
+                cluster.execute(host, Action::Prefer(preferences)).ok();
+            }
             cluster.hosts[host].is_online =
                 cluster.execute(host, Action::GoOnline(self.offer.clone())).is_ok();
         }
@@ -147,11 +166,16 @@ impl Car {
         if cluster.now_ms < self.next_step_ms {
             return;
         }
+        let mut has_driven = false;
         for ride in self.rides.clone() {
             match cluster.ride(host, ride).filter(|view| !view.state.is_over()) {
                 None => _ = self.rides.remove(&ride),
                 Some(view) if view.wanted.is_some() => self.decide(cluster, ride),
-                Some(view) if view.total.is_none() => _ = self.drive(cluster, office, &view, waiting),
+                Some(view) if view.total.is_none() => {
+                    if !std::mem::replace(&mut has_driven, true) {
+                        self.drive(cluster, office, &view, waiting);
+                    }
+                }
                 // The desk that had this ride may have been replaced.
                 Some(_) if cluster.now_ms >= self.next_step_ms + SIGNATURE_WAIT_MS => {
                     _ = cluster.execute(host, Action::EndAlone(ride))
@@ -250,7 +274,13 @@ impl Car {
         self.next_step_ms = cluster.now_ms + u64::from(STEP_MS);
         self.job.take_if(|job| job.ride != ride);
         let traffic_percent = self.draws.between(TRAFFIC_PERCENT.0, TRAFFIC_PERCENT.1);
-        let job = self.job.get_or_insert(Job { ride, traffic_percent, arrived_at: None, spoken_goals: None });
+        let job = self.job.get_or_insert(Job {
+            ride,
+            traffic_percent,
+            arrived_at: None,
+            is_private: false,
+            spoken_goals: None,
+        });
         let mut passenger =
             waiting.iter_mut().filter(|one| one.trip.from == pickup && one.ride_name == view.name);
         let command = match view.state {
@@ -268,10 +298,17 @@ impl Car {
                 if job.spoken_goals.is_none() {
                     let passenger = passenger.next()?;
                     job.spoken_goals = Some(passenger.trip.goals());
+                    job.is_private = passenger.refuses_next_ride();
                     passenger.check_boarding(cluster, office, self.host, self.offer.vehicle.plate.as_str());
                     if passenger.boarded_at.replace(now).is_some() {
                         cluster.checker.violation("S4", "a passenger has boarded two cars");
                     }
+                }
+                if job.is_private && cluster.hosts[self.host].market.as_ref()?.snapshot(now).offer.is_some() {
+                    job.is_private = false;
+                    cluster
+                        .checker
+                        .violation("private", "a car offers a next ride without its passenger's consent");
                 }
                 self.follow_route(cluster, ride)?.then(|| Action::Complete(ride, Completion::default()))?
             }

@@ -161,6 +161,11 @@ impl Passenger {
         }
     }
 
+    /// A booking without a choice refuses.
+    pub(super) const fn refuses_next_ride(&self) -> bool {
+        !matches!(self.channel, Channel::Street(..))
+    }
+
     pub(super) fn ready_at(&self) -> Timestamp {
         self.asked_at + self.trip.lead.unwrap_or_default()
     }

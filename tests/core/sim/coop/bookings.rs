@@ -408,3 +408,12 @@ fn in_a_day_with_faults_nobody_is_bound_twice_or_dropped_untold() {
         report.bookings.served + report.bookings.unserved - report.missed_by_desk - report.lost_by_restore;
     assert!(report.on_time * 10 >= reachable * 8);
 }
+
+#[test]
+fn members_who_take_next_rides_offer_none_without_their_passengers_consent() {
+    let mut day = day();
+    day.seed = 1;
+    day.habits.takes_next_rides = true;
+    let report = day.run();
+    assert!(report.violations.is_empty() && report.unsettled == 0, "{report}");
+}

@@ -1,5 +1,6 @@
 //! A desk's orders among random crashes of the desk and of cars. `HAILMESH_FAULT_SEED` names one seed.
 
+mod comes;
 mod true_ending;
 
 use std::collections::BTreeMap;

@@ -24,6 +24,11 @@ impl Leg {
         Self { from, to, left_ms, due_ms: left_ms + u64::from(drive.ms), drive_m: drive.m, stretch }
     }
 
+    /// A drive that never ends, because the car stands.
+    pub(super) fn standing(shared: &Shared, at: Junction, since_ms: u64) -> Self {
+        Self { due_ms: since_ms + u64::from(u32::MAX), ..Self::new(shared, at, at, since_ms) }
+    }
+
     fn driven_ms(&self, at_ms: u64) -> u64 {
         at_ms.clamp(self.left_ms, self.due_ms) - self.left_ms
     }

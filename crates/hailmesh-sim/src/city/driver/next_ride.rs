@@ -39,7 +39,8 @@ impl Host {
     /// The driver of a town accepts its passenger's new destination, whoever waits, and turns toward it.
     pub(super) fn follow_change(&mut self, shared: &Shared, at_ms: u64) -> Option<()> {
         let Task::ToDrop(trip) = self.driver().task else { return None };
-        let market = self.market.as_ref().filter(|_| shared.options.everyday.is_some())?;
+        let is_moving = self.driver().stopped_ms.is_none();
+        let market = self.market.as_ref().filter(|_| shared.options.everyday.is_some() && is_moving)?;
         let change = market.itinerary(trip.ride, self.clock.reads(at_ms))?.change?;
         let to = shared.roads().snap(change.to?.point.0);
         if change.state == ChangeState::Pending {
@@ -47,6 +48,7 @@ impl Host {
         } else if change.state == ChangeState::Accepted && to != trip.leg.to {
             let (from, turn_ms) = trip.leg.next_turn(shared, at_ms);
             self.driver().task = Task::ToDrop(Trip { leg: Leg::new(shared, from, to, turn_ms), ..trip });
+            self.driver().overlap.iter_mut().for_each(|overlap| overlap.door = to);
         }
         Some(())
     }

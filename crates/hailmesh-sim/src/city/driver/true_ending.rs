@@ -3,7 +3,7 @@
 use hailmesh_market::{Action, RideId};
 use hailmesh_wire::RideState;
 
-use super::{Task, Trip};
+use super::Trip;
 use crate::city::host::{Host, OutgoingKind};
 use crate::city::shared::Shared;
 
@@ -26,10 +26,10 @@ impl Host {
         true
     }
 
-    /// The node has ended a ride. In a town, none is completed before its car has reached the destination.
+    /// The node has ended a ride. In a town, none is completed before its driver has billed it.
     pub(super) fn check_true_ending(&mut self, shared: &Shared, at_ms: u64, ride: RideId) {
-        let is_under_way =
-            shared.options.everyday.is_some() && !matches!(self.driver().task, Task::Paying(_));
+        let has_billed = self.driver().billed_ms.is_some();
+        let is_under_way = shared.options.everyday.is_some() && !has_billed;
         if is_under_way && self.ride(at_ms, ride).is_some_and(|view| view.state == RideState::Completed) {
             let what = format!("the ride of driver {} is completed in mid-trip", self.id);
             self.say(at_ms, OutgoingKind::Violation("true ending", what));

@@ -1,4 +1,4 @@
-//! The checks *private* and *told*, for cars that offer a next ride (P34).
+//! The check *told*, and the offers' part of *private*, for cars that offer a next ride (P34).
 
 use std::collections::BTreeMap;
 
@@ -65,11 +65,10 @@ fn fault_of(rider: &Host, car: &Host, at_ms: u64, in_touch_ms: u64) -> Option<(&
     {
         return None;
     }
-    if next.seen_at.is_some() {
-        return Some(("private", "sees a car that has another passenger"));
+    if next.cancel_fee.is_some_and(|fee| fee > Amount::ZERO) {
+        return Some(("told", "would pay for leaving a car that has another passenger"));
     }
     let must_know = next.late_at? + NEWS_DELAY_MAX < now && in_touch_ms > NEWS_DELAY_MAX.as_millis().into();
     let is_told = !rider.market.as_ref()?.notes(next.ride, now)?.messages.is_empty();
-    (must_know && !(is_told && next.cancel_fee == Some(Amount::ZERO)))
-        .then_some(("told", "has a late car, and no message or no free cancellation"))
+    (must_know && !is_told).then_some(("told", "has a late car, and no message"))
 }

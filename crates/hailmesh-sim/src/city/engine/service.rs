@@ -8,7 +8,9 @@ use hailmesh_wire::{DriverTerms, Frame, FrameContent, Kind, RejectReason, RideSt
 
 use super::Engine;
 use super::frames::Exchange;
-use crate::checker::{Car, Fate, Finishing, GRACE_MS, LOOK_INTERVAL_MS, Message, Order, Service, Step, Town};
+use crate::checker::{
+    Car, Countdown, Fate, Finishing, GRACE_MS, LOOK_INTERVAL_MS, Message, Order, Service, Step, Town,
+};
 use crate::city::host::{Host, Person};
 use crate::city::rider::Phase;
 use crate::city::shard::Shard;
@@ -80,6 +82,7 @@ impl Engine {
         Some(Car {
             at: drop_off.map_or_else(|| driver.set_out_from(&self.shared, at_ms), |((_, place, _), _)| place),
             finishing,
+            stopped_ms: driver.stopped_ms,
             terms,
             cell,
             is_idle: driver.is_free() || finishing.is_some() && self.has_live_offer(host.id),
@@ -98,6 +101,11 @@ impl Engine {
             .filter(|_| rider.mood == Phase::Waiting && shared.rules.rules(host.id).is_none())?;
         let patience = Duration::from_millis(u32::try_from(shared.patience_ms).unwrap_or(u32::MAX));
         let ride = rider.ride.and_then(|ride| host.ride(at_ms, ride));
+        let countdown =
+            ride.as_ref().and_then(|ride| ride.eta.zip(ride.late_at)).map(|(eta, late_at)| Countdown {
+                left_ms: eta.as_millis().into(),
+                delay_ms: Duration::between(late_at, host.clock.reads(at_ms) + eta).as_millis().into(),
+            });
         let agreement = ride
             .filter(|ride| ride.state.is_open() && ride.state != RideState::Requested)
             .and_then(|ride| ride.agreement);
@@ -110,6 +118,7 @@ impl Engine {
             request: shared.order(rider.request, patience).request,
             reachable_ms: self.reachable_ms(host, at_ms),
             car: agreement.and_then(|agreement| log.cars.get(&agreement).copied()),
+            countdown,
         })
     }
 

@@ -9,7 +9,7 @@ use crate::city::engine::Run;
 use crate::city::fault::FaultCounts;
 
 /// The checks that a town may fail at a small rate. All others guard safety, money or privacy, and must always hold.
-const RATED_CHECKS: [&str; 6] = ["served", "near", "nearer", "used", "punctual", "unharmed"];
+const RATED_CHECKS: [&str; 7] = ["served", "near", "nearer", "comes", "used", "punctual", "unharmed"];
 
 /// A trial with violations.
 #[derive(Debug, Clone)]

@@ -24,6 +24,8 @@ const BLOCK_MAX_M: u32 = 2_000;
 const LONG_SHARE: f64 = 0.03;
 /// The share of the towns with a crowd on a narrow line.
 const CROWD_SHARE: f64 = 0.2;
+/// The share of the pickups that lie at another rider's drop-off.
+const AT_DROP_OFF_SHARE: f64 = 0.2;
 
 #[derive(Debug, Clone)]
 pub(super) struct Town {
@@ -38,8 +40,8 @@ impl Trial {
     /// The trial of a seed in a whole town, with a real node's settings. It also has the checks of service.
     ///
     /// The town has 1 to 50 km a side, 1 to 40 cars, and up to two days of demand. Half of the towns begin with the
-    /// faults of [`Trial::of`]. All day, phones may sleep or lose their signal, and drivers may cancel or take
-    /// the wrong passenger. In a fifth of the towns, a crowd orders at once over one narrow line. Half have traffic
+    /// faults of [`Trial::of`]. All day, phones may sleep or lose their signal, and drivers may cancel, stop for
+    /// good, bill a toll or take the wrong passenger. In a fifth of the towns, a crowd orders at once over one narrow line. Half have traffic
     /// and noisy positions, and a map without speeds may be too slow or too fast for its town. Half have next rides.
     #[must_use]
     pub fn in_town(seed: u64) -> Self {
@@ -67,7 +69,7 @@ impl Trial {
             riders,
             settings,
             capped: false,
-            options: options(draws, town.crowd),
+            options: options(draws, seed, town.crowd),
             town: Some(town),
         }
     }
@@ -124,6 +126,7 @@ impl Town {
             request.t_ms =
                 if draws.chance(1.0 / 3.0) { in_wave_ms } else { draws.between(0, self.demand_ms) }.into();
         }
+        self.move_pickups_to_drop_offs(&mut scenario, &mut draws);
         let venue = scenario.requests.first().map(|first| (first.from, first.from_junction));
         if let Some((crowd, (place, junction))) = self.crowd.zip(venue) {
             let leaving = scenario.requests.iter_mut().filter(|request| request.to_junction != junction);
@@ -139,6 +142,21 @@ impl Town {
         scenario.drain_ms = scenario.patience_ms + RECOVERY_MS + SETTLING_MS;
         Ok(scenario)
     }
+
+    /// Some riders order where and when the rider before them is about to get out.
+    fn move_pickups_to_drop_offs(&self, scenario: &mut Scenario, draws: &mut Draws) {
+        for index in 1..scenario.requests.len() {
+            let [.., before, next] = &mut scenario.requests[..=index] else { continue };
+            let ride_ms = scenario.roads.drive(before.from_junction, before.to_junction).ms;
+            let at_ms = before.t_ms + u64::from(ride_ms + draws.between(0, 3 * MINUTE_MS));
+            let is_possible = at_ms < self.demand_ms.into() && next.to_junction != before.to_junction;
+            if draws.chance(AT_DROP_OFF_SHARE) && is_possible {
+                next.from = before.to;
+                next.from_junction = before.to_junction;
+                next.t_ms = at_ms;
+            }
+        }
+    }
 }
 
 impl fmt::Display for Town {
@@ -150,9 +168,12 @@ impl fmt::Display for Town {
     }
 }
 
-fn options(draws: &mut Draws, crowd: Option<Crowd>) -> Options {
+fn options(draws: &mut Draws, seed: u64, crowd: Option<Crowd>) -> Options {
     let relays = draws.between(0, 2);
+    let trouble = &mut Draws::of(seed, 0x7011, 3, 0);
     let everyday = Everyday {
+        stopping: *pick(trouble, &[0.0, 0.15]),
+        tolls: *pick(trouble, &[0.0, 0.5]),
         automatic: *pick(draws, &[0.0, 0.5, 1.0]),
         cancelled: *pick(draws, &[0.0, 0.2]),
         gaps: *pick(draws, &[0.0, 0.2, 1.0]),

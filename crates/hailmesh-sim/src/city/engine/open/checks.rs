@@ -49,6 +49,7 @@ impl OpenRun {
                 cell,
                 is_idle: engine.has_live_offer(node.host) && !node.odometer.has_passenger,
                 finishing: None,
+                stopped_ms: None,
                 is_bound: engine.checker.bookings.is_bound(node.host),
                 reachable_ms: node.link.reachable_ms(),
             };
@@ -92,6 +93,7 @@ impl OpenRun {
             is_parallel: order.is_parallel,
             reachable_ms: node.link.reachable_ms(),
             car: car.filter(|car| !is_lost(car)),
+            countdown: None,
         })
     }
 

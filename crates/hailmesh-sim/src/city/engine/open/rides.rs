@@ -68,7 +68,10 @@ impl OpenRun {
                 if let Some(agreement) = self.rides.get(&(id, *ride)).and_then(RideLog::agreement) {
                     self.say(
                         id,
-                        OutgoingKind::Call { agreement, remark: Remark::There { at_ms: self.now_ms } },
+                        OutgoingKind::Call {
+                            agreement,
+                            remark: Remark::There { at_ms: self.now_ms, billed_ms: self.now_ms },
+                        },
                     );
                 }
             }

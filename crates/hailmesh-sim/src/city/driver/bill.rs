@@ -1,0 +1,43 @@
+//! A driver's bill. In a town it may have a toll, and a driver with a next rider may send it before the drop-off.
+
+use hailmesh_market::{Action, Completion};
+use hailmesh_types::Amount;
+
+use super::Trip;
+use crate::city::host::Host;
+use crate::city::link::Draws;
+use crate::city::shared::Shared;
+
+/// A toll, minor units.
+const TOLL: u64 = 250;
+/// How long before the drop-off an early bill is sent, milliseconds.
+const EARLY_MS: (u32, u32) = (30_000, 80_000);
+
+impl Host {
+    fn toll(&self, shared: &Shared, trip: Trip) -> Option<Amount> {
+        let share = shared.options.everyday?.tolls;
+        let has_toll = Draws::of(shared.seed, 0x7012, self.id.into(), trip.leg.left_ms).chance(share);
+        Amount::from_minor(TOLL).ok().filter(|_| has_toll)
+    }
+
+    pub(super) fn bill(&mut self, shared: &Shared, at_ms: u64, trip: Trip) {
+        let dist_m = self.driver().direction.filter(|_| shared.options.is_open).map(|_| trip.leg.drive_m);
+        let figures = Completion { dist_m, extra: self.toll(shared, trip), ..Completion::default() };
+        self.driver().billed_ms = Some(at_ms);
+        self.execute(shared, at_ms, Action::Complete(trip.ride, figures));
+    }
+
+    /// Sends every second bill with a toll while the car still moves, if a next rider waits.
+    pub(super) fn bill_if_hurried(&mut self, shared: &Shared, at_ms: u64, trip: Trip) {
+        let mut draws = Draws::of(shared.seed, 0x7013, self.id.into(), trip.leg.left_ms);
+        let is_due =
+            draws.chance(0.5) && trip.leg.due_ms <= at_ms + u64::from(draws.between(EARLY_MS.0, EARLY_MS.1));
+        if is_due
+            && self.toll(shared, trip).is_some()
+            && self.driver().billed_ms.is_none()
+            && self.waiting_ride(at_ms).is_some()
+        {
+            self.bill(shared, at_ms, trip);
+        }
+    }
+}

@@ -1,0 +1,60 @@
+//! A rider's answer to a bill that its node has not signed, and the rider's part of the check *settled*.
+
+use hailmesh_market::Action;
+use hailmesh_market::codes::Refusal;
+use hailmesh_types::Amount;
+
+use super::{LINGER_MS, Phase};
+use crate::city::host::{Host, OutgoingKind, Person};
+use crate::city::link::Draws;
+use crate::city::shared::Shared;
+
+/// How long a rider at its destination takes to answer a bill, milliseconds.
+const READING_MS: u64 = 5_000;
+const TOWN_READING_MS: (u32, u32) = (2_000, 90_000);
+/// The share of a town's riders who walk off without an answer.
+const WALKING_OFF_SHARE: f64 = 0.2;
+/// A bill stands for at least this long (P9.4), milliseconds.
+const BILL_TIME_MIN_MS: u64 = 100_000;
+
+impl Host {
+    /// The node asks its user about a bill.
+    pub(in crate::city) fn note_bill(&mut self, total: Amount) {
+        if let Person::Rider(person) = &mut self.person {
+            person.shown_total = Some(total);
+        }
+    }
+
+    /// The rider has arrived, and begins to read the bill.
+    pub(super) fn get_out(&mut self, shared: &Shared, at_ms: u64, billed_ms: u64) {
+        let mut draws = Draws::of(shared.seed, 0xb111, self.id.into(), 0);
+        let (reading_ms, answers) = match shared.options.everyday {
+            Some(_) => (
+                draws.log_uniform(TOWN_READING_MS.0, TOWN_READING_MS.1).into(),
+                !draws.chance(WALKING_OFF_SHARE),
+            ),
+            None => (READING_MS, true),
+        };
+        let person = self.rider();
+        person.mood = if answers { Phase::Paying { billed_ms } } else { Phase::Leaving };
+        person.next_ms = Some(at_ms + reading_ms);
+    }
+
+    /// Agrees to the bill that the node has shown last.
+    pub(super) fn answer_bill(&mut self, shared: &Shared, at_ms: u64, billed_ms: u64) -> Option<()> {
+        let person = self.rider();
+        person.mood = Phase::Leaving;
+        person.next_ms = Some(at_ms + LINGER_MS - READING_MS);
+        let (ride, total) = person.ride.zip(person.shown_total)?;
+        self.ride(at_ms, ride).filter(|view| !view.signed)?;
+        let refusal = self.execute(shared, at_ms, Action::AcceptFare(ride, total))?.err()?;
+
+        let is_whole = self.host_faults.as_ref().is_none_or(|faults| faults.lost.is_empty());
+        let is_in_time = shared.calm_since_ms(at_ms) <= billed_ms && at_ms < billed_ms + BILL_TIME_MIN_MS;
+        let is_acceptable = !matches!(refusal, Refusal::BillUnacceptable { .. });
+        (shared.options.everyday.is_some() && is_whole && is_in_time && is_acceptable).then(|| {
+            let what = format!("host {} cannot sign the bill that it was shown: {refusal}", self.id);
+            self.say(at_ms, OutgoingKind::Violation("settled", what));
+        })
+    }
+}

@@ -5,7 +5,7 @@
 //! * A driver sends a [`Question`] with its [`Application`], and gets its [`MemberStatus`].
 //! * The [`Issuer`] signs the [`Pass`] of a member, and revocations.
 //! * A rider sends a [`Complaint`].
-//! * The desk keeps bookings, and members promise them: `booking`. The `watcher` judges their cars.
+//! * The desk keeps bookings, and members promise them: `booking`. The `watcher` reports their rides.
 //! * A driver writes its statement with [`write_statement`], and the co-op checks it as a [`StatementReading`].
 #![forbid(unsafe_code)]
 

@@ -279,7 +279,7 @@ impl Marketplace {
             (_, Action::Rate(ride, stars, text)) => shared.rate(ride, stars, text),
             (side, Action::Dispute(ride, text)) => shared.dispute_ride(ride, text).inspect(|_| {
                 if let (Side::Rider(rider), Ok(slot)) = (side, shared.slot_of_ride(ride)) {
-                    rider.change_back_if_failed(shared, slot);
+                    rider.replace_if_failing(shared, slot);
                 }
             }),
             (Side::Driver(driver), action) => driver.execute(shared, action),
@@ -351,7 +351,7 @@ impl Marketplace {
                 Side::Rider(rider) => {
                     shared.on_status_due(slot);
                     shared.note_lateness(slot);
-                    rider.change_back_if_failed(shared, slot);
+                    rider.replace_if_failing(shared, slot);
                 }
                 _ => shared.on_status_due(slot),
             },

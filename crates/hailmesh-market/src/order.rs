@@ -3,6 +3,7 @@
 use hailmesh_types::{Amount, Cell, Duration, GeoPoint, Private, PublicKey, Timestamp};
 pub use hailmesh_wire::Waypoint;
 
+use crate::Preferences;
 use crate::codes::Refusal;
 use crate::command::RideRequest;
 use crate::journal::{RideId, SecretSeed};
@@ -27,10 +28,13 @@ pub struct RideOrder {
     pub id: Option<RideId>,
     /// The starting time for which the ride is estimated and priced. By default it is that of the quote or the order.
     pub priced_at: Option<Timestamp>,
+    /// Whether the driver may offer a next ride during this one (P34.3). Without a choice, the node's
+    /// [preference](Preferences::next_ride) holds.
+    pub allows_next_ride: Option<bool>,
     /// The terms of a desk. With them, the ride runs beside the node's other rides.
     #[doc(hidden)]
     pub desk: Option<Box<DeskTerms>>,
-    /// Drivers who have cancelled an earlier ride of this passenger, and are not asked again (P8.16).
+    /// Drivers who have cancelled on this passenger or did not come, and are not asked again (P7.26, P8.16).
     #[doc(hidden)]
     pub excluded_drivers: Vec<PublicKey>,
 }
@@ -44,6 +48,7 @@ impl From<RideRequest> for RideOrder {
             is_parallel: false,
             id: None,
             priced_at: None,
+            allows_next_ride: None,
             desk: None,
             excluded_drivers: Vec::new(),
         }
@@ -54,6 +59,15 @@ impl RideOrder {
     /// Whether a desk calls on a promise. Its fare holds whatever tariff and band have become (P31.8).
     pub(crate) fn is_promised(&self) -> bool {
         self.desk.as_ref().is_some_and(|desk| desk.member.is_some())
+    }
+
+    /// P34.3: a desk consents only with its passenger, and only if its own node does not refuse.
+    pub(crate) fn consents_to_next_ride(&self, preferences: Preferences) -> bool {
+        let by_node = preferences.next_ride != Some(false);
+        match self.desk {
+            Some(_) => by_node && self.allows_next_ride == Some(true),
+            None => self.allows_next_ride.unwrap_or(by_node),
+        }
     }
 
     /// Checks the route.

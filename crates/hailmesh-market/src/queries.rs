@@ -8,6 +8,7 @@ use hailmesh_wire::{Address, DriverOffer, RiderOffer};
 use crate::admission::AdmissionStats;
 use crate::command::RideRequest;
 use crate::config::DEFAULT_PICKUP_MAX;
+use crate::driver::plan::PlannedRide;
 use crate::handshake::LaneState;
 use crate::journal::RideId;
 use crate::marketplace::{Marketplace, Side};
@@ -29,6 +30,15 @@ impl Marketplace {
     #[must_use]
     pub fn rides(&self, now: Timestamp) -> Vec<RideView> {
         self.shared.rides.keys().rev().filter_map(|ride| self.ride(*ride, now)).collect()
+    }
+
+    /// A driver's rides in the order in which it serves them, each with its next step. Empty for other nodes.
+    #[must_use]
+    pub fn plan(&self, now: Timestamp) -> Vec<PlannedRide> {
+        match &self.side {
+            Side::Driver(driver) => driver.planned_rides(&self.shared, now),
+            _ => Vec::new(),
+        }
     }
 
     /// An id for [`RideOrder::id`].
@@ -143,6 +153,20 @@ impl Marketplace {
         let busy = |key: &PublicKey| self.shared.book.driver(key)?.free_at().map(|_| Exclusion::Busy);
         let exclude =
             |key: &PublicKey| ask(key).or_else(|| self.shared.never(key, now)).or_else(|| busy(key));
+        search_drivers(&self.shared.book, now, &Query { exclude: &exclude, speed_kmh, ..query })
+    }
+
+    /// The cars around a place that offer a ride after their present one (P34.4). Their cells hold their drop-offs.
+    #[must_use]
+    pub fn search_finishing_drivers(
+        &self,
+        now: Timestamp,
+        query: Query<'_, DriverWant>,
+    ) -> SearchReport<DriverOffer> {
+        let (ask, speed_kmh) = (query.exclude, self.shared.config.speed_kmh);
+        let free = |key: &PublicKey| self.shared.book.driver(key)?.is_free().then_some(Exclusion::Busy);
+        let exclude =
+            |key: &PublicKey| ask(key).or_else(|| self.shared.never(key, now)).or_else(|| free(key));
         search_drivers(&self.shared.book, now, &Query { exclude: &exclude, speed_kmh, ..query })
     }
 

@@ -213,7 +213,7 @@ impl Shared {
             one.heard = now;
             dials.push(Output::Dial { peer: one.peer(), addrs: one.addrs.clone() });
             self.timers.set(Timer::Status(slot), now);
-            if drives && one.is_in_progress() && one.complete.is_some() {
+            if drives && one.is_in_progress() && one.complete.is_some() || one.has_bill_after_void() {
                 self.timers.set(Timer::Cosign(slot), now + periods.cosign);
             }
             if drives && firm {

@@ -9,6 +9,8 @@ impl EndReason {
     pub const UNCONFIRMED_RIDE: Self = Self::Other(10);
     /// The rider says that its passenger is not in the car.
     pub const WRONG_PASSENGER: Self = Self::Other(11);
+    /// The driver has gone on to its next rider, and the bill still waits for an answer (P34.2).
+    pub const NEXT_RIDE: Self = Self::Other(12);
 }
 
 impl Dispute {

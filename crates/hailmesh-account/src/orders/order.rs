@@ -58,8 +58,9 @@ pub(super) struct Order {
     /// The order's other rides that have had a car, which may turn out to have the passenger.
     #[serde(default, with = "stored")]
     pub(super) former_rides: Vec<RideId>,
-    #[serde(default, with = "stored")]
-    pub(super) cancelling_drivers: Vec<PublicKey>,
+    /// The drivers who have cancelled or did not come. The order does not ask them again.
+    #[serde(default, with = "stored", rename = "cancelling_drivers")]
+    pub(super) lost_drivers: Vec<PublicKey>,
     /// As [`SavedTrip::field_digests`], of the first call.
     #[serde(default)]
     pub(super) field_digests: BTreeMap<String, u16>,
@@ -97,7 +98,7 @@ impl Order {
             is_interrupted: false,
             setbacks: 0,
             former_rides: Vec::new(),
-            cancelling_drivers: Vec::new(),
+            lost_drivers: Vec::new(),
             field_digests: BTreeMap::new(),
             options: OrderOptions::default(),
             is_tombstone: false,
@@ -152,16 +153,21 @@ impl Order {
 
     /// The next search; none after the deadline.
     pub(super) fn search(&self, now: Timestamp) -> Option<RideOrder> {
+        self.search_beside_car(now).filter(|search| search.request.patience >= SEARCH_TIME_MIN)
+    }
+
+    /// The search for a sooner car than the agreed one, which the deadline does not end.
+    pub(super) fn search_beside_car(&self, now: Timestamp) -> Option<RideOrder> {
         let mut search = self.trip.as_ref()?.resumed(Duration::between(self.id.made()?, now))?;
         search.request.patience = Duration::between(now, self.deadline);
         self.prepare(&mut search);
-        (search.request.patience >= SEARCH_TIME_MIN).then_some(search)
+        Some(search)
     }
 
     /// Makes a trip the search for the order's ride.
     pub(super) fn prepare(&self, search: &mut RideOrder) {
         search.id = Some(self.ride);
-        search.excluded_drivers.clone_from(&self.cancelling_drivers);
+        search.excluded_drivers.clone_from(&self.lost_drivers);
         if self.key.is_some() {
             search.request.patience = search.request.patience.min(SEARCH_TIME);
         }

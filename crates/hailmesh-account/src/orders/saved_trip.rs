@@ -32,6 +32,8 @@ pub(super) struct SavedTrip {
     note: String,
     is_for_passenger: bool,
     is_parallel: bool,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    allows_next_ride: Option<bool>,
 }
 
 impl SavedTrip {
@@ -56,6 +58,7 @@ impl SavedTrip {
             note: request.note.as_str().to_owned(),
             is_for_passenger: order.is_for_passenger,
             is_parallel: order.is_parallel,
+            allows_next_ride: order.allows_next_ride,
         }
     }
 
@@ -67,6 +70,7 @@ impl SavedTrip {
     /// A digest of each further field, by its name in the API. Two bytes show a change, and reveal no telephone number.
     pub(super) fn field_digests(&self) -> BTreeMap<String, u16> {
         let fields = [
+            ("allow_next_ride", json!(self.allows_next_ride)),
             ("change_car", json!(self.change_car)),
             ("class", json!(self.class)),
             ("deadline_ms", json!(self.patience_ms)),
@@ -117,6 +121,7 @@ impl SavedTrip {
         }
         order.is_for_passenger = self.is_for_passenger;
         order.is_parallel = self.is_parallel;
+        order.allows_next_ride = self.allows_next_ride;
         Some(order)
     }
 }

@@ -6,9 +6,9 @@
 use std::collections::BTreeMap;
 
 use hailmesh_coop::booking::{ATTEMPT_INTERVAL_MIN, SEARCH_TIME};
-use hailmesh_coop::watcher::{CarVerdict, RideReport};
+use hailmesh_coop::watcher::RideReport;
 use hailmesh_node::market::codes::Reason;
-use hailmesh_node::market::{Action, Boarding, RideId, RideOrder, Role};
+use hailmesh_node::market::{Action, Boarding, CarVerdict, RideId, RideOrder, Role};
 use hailmesh_node::wire::RideState;
 use hailmesh_types::{Duration, Timestamp};
 
@@ -19,7 +19,7 @@ use super::status::{OrderReason, OrderState};
 const ARRIVAL_NOTICE_MIN: Duration = Duration::from_secs(30);
 /// The deadline of a personal order moves in steps of this size, since each is a write.
 const RENEWAL_STEP: Duration = Duration::from_secs(60);
-/// Maximum number of former rides, and of cancelling drivers, that an order remembers.
+/// Maximum number of former rides, and of lost drivers, that an order remembers.
 const FORMER_CARS_MAX: usize = 64;
 
 /// The rides of an order that its node knows.
@@ -63,8 +63,8 @@ impl Order {
         }
         let is_held_up = reports.values().any(|report| report.holds_up_search(now));
         if let Some(report) = report {
-            for driver in &report.details.watch.cancelling_drivers {
-                remember(&mut self.cancelling_drivers, *driver);
+            for driver in &report.details.watch.lost_drivers {
+                remember(&mut self.lost_drivers, *driver);
             }
             if report.view.state.is_open() {
                 self.retry_at = None;
@@ -172,17 +172,17 @@ impl Order {
         }
     }
 
-    /// Ends a search that must not go on, and follows the watcher's verdict on a car.
+    /// Ends a search that must not go on, and follows the node's verdict on a car.
     fn watch(&self, now: Timestamp, report: &RideReport, is_held_up: bool) -> Option<Action> {
         self.key.as_ref()?;
         if report.view.state == RideState::Requested {
             return (now > self.deadline || is_held_up || report.has_passenger()).then(|| report.ending());
         }
-        match report.verdict(now) {
+        match report.details.watch.verdict {
             CarVerdict::Keep => None,
-            CarVerdict::SeekNearer => Some(Action::SeekNearerCar(self.ride, Box::new(self.search(now)?))),
-            // After the deadline, a late car that answers is better than none.
-            CarVerdict::Replace if now >= self.deadline && !report.details.is_out_of_reach => None,
+            CarVerdict::SeekNearer => {
+                Some(Action::SeekNearerCar(self.ride, Box::new(self.search_beside_car(now)?)))
+            }
             CarVerdict::Replace | CarVerdict::Finish => Some(report.ending()),
         }
     }

@@ -5,7 +5,7 @@
 
 use hailmesh_market::journal::SecretSeed;
 use hailmesh_market::notes::PlaceLabels;
-use hailmesh_market::{Action, DeskTerms, NoteCommand, RideId, RideOrder, RideView, Role};
+use hailmesh_market::{Action, CarVerdict, DeskTerms, NoteCommand, RideId, RideOrder, RideView, Role};
 use hailmesh_types::{Amount, Duration, Money, Private, Resolution, Timestamp};
 use hailmesh_wire::{RejectReason, RideState};
 
@@ -19,7 +19,7 @@ use super::times::{
     ON_TIME_TOLERANCE, REMINDER_LEAD_TIME, RETENTION_TIME, SEARCH_LEAD_TIME, SEARCH_TIME, drive_between,
     minutes,
 };
-use crate::watcher::{CarVerdict, RideReport};
+use crate::watcher::RideReport;
 
 /// How long one hail lasts. The next one listens where the member is by then.
 const HAIL_TIME: Duration = minutes(1);
@@ -33,6 +33,8 @@ const DELAY_MAX: Duration = minutes(30);
 const SEARCH_WARNING_DELAY: Duration = minutes(3);
 /// Maximum number of firm cars that are replaced. Each has learned the pickup.
 const REPLACEMENTS_MAX: u32 = 3;
+/// Maximum number of drivers that a booking remembers as lost.
+const LOST_DRIVERS_MAX: usize = 16;
 
 impl Booking {
     /// When the desk has to look at it next. For one that is over, that is its erasure.
@@ -96,6 +98,11 @@ impl Booking {
             }
             self.return_to(boarded.view.ride);
             return self.advance(time, Some(boarded), None, issuer);
+        }
+        for driver in report.iter().flat_map(|report| &report.details.watch.lost_drivers) {
+            if !self.lost_drivers.contains(driver) && self.lost_drivers.len() < LOST_DRIVERS_MAX {
+                self.lost_drivers.push(*driver);
+            }
         }
         if let Some(attempt) = self.live_attempt() {
             match report {
@@ -179,6 +186,7 @@ impl Booking {
         } else {
             request.patience = Duration::between(now, self.deadline).clamp(ATTEMPT_INTERVAL_MIN, SEARCH_TIME);
         }
+        order.excluded_drivers.clone_from(&self.lost_drivers);
         order.desk = Some(Box::new(DeskTerms {
             ride,
             issuer: issuer.clone(),
@@ -217,7 +225,7 @@ impl Booking {
         if time.may_end() {
             self.warn_if_late(now, view);
         }
-        match report.verdict(now) {
+        match report.details.watch.verdict {
             _ if !time.may_end() => {}
             CarVerdict::Keep => {}
             CarVerdict::SeekNearer => {

@@ -104,6 +104,9 @@ pub struct Order {
     /// For the driver.
     #[serde(default)]
     pub note: String,
+    /// Whether the passenger lets the driver offer a next ride (P34.3).
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub allows_next_ride: bool,
 }
 
 impl Order {
@@ -134,6 +137,7 @@ impl Order {
         });
         order.via = field("via", self.via.iter().map(Place::waypoint).collect::<Result<_, _>>())?;
         order.is_for_passenger = true;
+        order.allows_next_ride = Some(self.allows_next_ride);
         order.check()?;
         Ok(order)
     }

@@ -52,6 +52,9 @@ pub struct Booking {
     /// The last firm ride that the desk has cancelled. The passenger may have boarded just before.
     #[serde(default, with = "text::option")]
     pub(super) replaced_ride: Option<RideId>,
+    /// The shift keys of the drivers who have cancelled or did not come. The desk does not call them again.
+    #[serde(default, with = "text::list", skip_serializing_if = "Vec::is_empty")]
+    pub(super) lost_drivers: Vec<PublicKey>,
     /// The town's offset from UTC at the pickup, as of the last review.
     pub(super) utc_offset_s: Option<i32>,
     #[serde(default)]
@@ -150,6 +153,7 @@ impl Booking {
             driver: None,
             earlier_rides: Vec::new(),
             replaced_ride: None,
+            lost_drivers: Vec::new(),
             utc_offset_s: None,
             was_outpriced: false,
             deadline: pickup_at,
@@ -170,6 +174,7 @@ impl Booking {
         status.state = if is_ahead { BookingState::Noted } else { BookingState::Searching };
         (status.car, status.fare, self.replacements, self.updated_at) = (None, None, 0, now);
         self.deadline = if is_ahead { status.pickup_at + LATE_MAX } else { now + SEARCH_TIME };
+        self.lost_drivers.clear();
         self.is_reminded = now + REMINDER_LEAD_TIME >= status.pickup_at;
         self.attempt.iter_mut().for_each(|attempt| attempt.started = attempt.started.min(now));
         self.set_phase(AttemptPhase::Ending);

@@ -119,7 +119,10 @@ messages! {
              `hailmesh ride confirm-boarding` or `deny-boarding`"
         ),
         WrongPassenger { ride: String } = "wrong_passenger" =>
-            format!("{ride}: the rider is not in your car, so you have the wrong passenger: the rider owes nothing"),
+            format!(
+            "{ride}: the rider is not in your car, so you have the wrong passenger: the rider owes nothing; \
+             offer rides again when your car is empty"
+        ),
         CancelledAboard { ride: String } = "cancelled_aboard" => format!(
             "{ride}: the rider's node cancelled before it knew of the boarding: drive on, and finish the ride as usual"
         ),
@@ -127,6 +130,8 @@ messages! {
             format!("{ride}: your node has had no position on the way, so the bill charges no distance"),
         LinkCongested = "link_congested" =>
             "your connection is overloaded or weak, so finding a car takes longer; keep waiting, or try another network",
+        ExtraUnsigned { ride: String, sum: Money } = "extra_unsigned" =>
+            format!("{ride}: the rider has not agreed to the extra of {sum}, so only the fare is owed"),
     }
 }
 

@@ -1,11 +1,11 @@
 //! The driver's side: it offers rides, answers REQUESTs, and drives.
 //!
 //! * `offer`, `own_offers`: what it publishes; `invite`: which waiting rider it invites to send a REQUEST.
-//! * `request`: what a REQUEST gets, `plan` on which terms, `queue` and `pending` when not at once; `firm`: from there to the end.
+//! * `request`: what a REQUEST gets, `terms` on which terms, `queue` and `pending` when not at once; `firm`: from there to the end.
 //! * `drives`: how far a pickup is, for the user and for an asking rider.
 //! * `transition`: signs, stores and sends what the handshake's table asks for.
 //! * `ride`, `boarding`: the user's commands on the way; `misstated`: a ride that is not the requested one.
-//! * `next_ride`: what it offers with a passenger on board.
+//! * `next_ride`: what it offers with a passenger on board; `plan`: its rides in order.
 //! * `shift_key`: the key it signs with. `listening`: when it stops listening to offers.
 //! * `repositioning`: where a free car would be of more use; `rule`: asks a rule of the user's own.
 //! * `abuse_limits`, `hold_budget`: rate limits, and riders that hold the car without riding.
@@ -22,13 +22,14 @@ mod next_ride;
 mod offer;
 mod own_offers;
 mod pending;
-mod plan;
+pub(crate) mod plan;
 mod queue;
 mod repositioning;
 mod request;
 mod ride;
 mod rule;
 mod shift_key;
+mod terms;
 mod transition;
 
 use std::collections::{BTreeMap, VecDeque};
@@ -85,6 +86,8 @@ pub(crate) struct Driver {
     ride_ends: Option<Timestamp>,
     /// Where and when the latest passenger gets out, if a next ride depends on that.
     drop_off: Option<DropOff>,
+    /// The ride whose rider has said that the person in the car is somebody else.
+    denied_ride: Option<RideId>,
     /// Whether the driver has stopped listening to offers, because it is busy.
     pub(crate) away: bool,
     /// Until when the driver does not listen to other cars, because many are free.
@@ -153,6 +156,7 @@ impl Driver {
             asking: None,
             ride_ends: None,
             drop_off: None,
+            denied_ride: None,
             away: false,
             crowded_until: Timestamp::MIN,
             compared: None,
@@ -247,6 +251,7 @@ impl Driver {
         match action {
             Action::GoOnline(profile) => self.go_online(shared, profile),
             Action::GoOffline => {
+                self.denied_ride = None;
                 self.go_offline(shared);
                 Ok(Response::Done)
             }

@@ -4,13 +4,16 @@
 //! the car's position.
 
 use hailmesh_types::{Cell, Duration, Timestamp};
-use hailmesh_wire::{DriverOffer, NoteContent, Phrase};
+use hailmesh_wire::{DriverOffer, EndReason, NoteContent, Phrase};
 
 use super::Driver;
 use crate::codes::Refusal;
+use crate::exchange::Responder;
+use crate::handshake::DriverEvent;
 use crate::journal::SlotRef;
 use crate::matching::{DROP_OFF_STEP, NEXT_RIDE_LEAD_MAX, Spot, allows_next_ride, free_at};
 use crate::ride::Agreement;
+use crate::ride::ending::EndingTerms;
 use crate::shared::Shared;
 use crate::timers::Timer;
 
@@ -94,20 +97,31 @@ impl Driver {
         both_agree && ends_soon && keeps_key && !shared.is_at_home(one.destination())
     }
 
-    /// The wait of a rider whose car still has its earlier passenger.
-    pub(super) fn wait_behind_passenger(&self, shared: &Shared, next: &Agreement) -> Option<Duration> {
-        let DropOff { cell, at, .. } = self.drop_off.filter(|_| shared.is_behind_passenger(next))?;
+    /// P34.6: the wait of a next rider who must not learn the car's place. It follows from the cell and the minute alone.
+    pub(super) fn wait_from_drop_off(&self, shared: &Shared, next: &Agreement) -> Option<Duration> {
+        let DropOff { cell, at, .. } = self.drop_off?;
         let drive = shared.drive_by(shared.class, Spot::Cell(cell), Spot::Point(next.pickup()?.point));
-        Some(Duration::between(shared.now, at).saturating_add(drive))
+        let sets_out_at = if shared.is_behind_passenger(next) { at.max(shared.now) } else { at };
+        Some(Duration::between(shared.now, sets_out_at + drive))
     }
 
     /// P34.2: ends the billed ride on board before the next rider is met, and refuses while it has no bill.
+    /// The passenger can still sign that bill.
     pub(super) fn end_ride_on_board(&mut self, shared: &mut Shared) -> Result<(), Refusal> {
         let Some(one) = self.slot_on_board().and_then(|slot| shared.agreements.get(&slot)) else {
             return Ok(());
         };
-        let ride = one.bound.ride;
-        self.end_alone(shared, ride).map(drop).map_err(|_| Refusal::Busy { ride })
+        if one.complete.is_none() {
+            return Err(Refusal::Busy { ride: one.bound.ride });
+        }
+        let slot = one.slot();
+        let reason = if one.has_standing_bill() { EndReason::NEXT_RIDE } else { EndReason::User };
+        let terms = EndingTerms { reason, ..EndingTerms::default() };
+        self.apply_with(shared, &mut Responder::none(), slot.key, DriverEvent::EndAlone, None, terms);
+        if let Some(until) = shared.agreements.get(&slot).and_then(|one| shared.awaits_signature_until(one)) {
+            shared.timers.set(Timer::Cosign(slot), until);
+        }
+        Ok(())
     }
 }
 

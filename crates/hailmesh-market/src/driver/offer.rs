@@ -96,6 +96,7 @@ impl Driver {
         }
         self.online = true;
         shared.occupied_until = Timestamp::MIN;
+        self.denied_ride = None;
         if let Some(point) = exact {
             self.on_move(shared, point);
         }

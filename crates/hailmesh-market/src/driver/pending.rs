@@ -4,7 +4,7 @@
 use hailmesh_types::{Amount, Duration, PeerKey, PublicKey, Role, StatementId, Timestamp};
 use hailmesh_wire::{Counter, Extensions, Frame, Reject, RejectReason, Request, RideState, Verified};
 
-use super::plan::Plan;
+use super::terms::AcceptTerms;
 use super::{Driver, Pending, Requests, Unrouted};
 use crate::action::Response;
 use crate::codes::{Reason, Refusal};
@@ -156,12 +156,16 @@ impl Driver {
 
     /// The ride on the screen that this REQUEST repeats. A rider that has missed the WAIT asks again, and the user
     /// decides once.
-    pub(super) fn shown_as(&self, request: &Verified<Request>, plan: &Plan) -> Option<(RideId, Wanted)> {
+    pub(super) fn shown_as(
+        &self,
+        request: &Verified<Request>,
+        terms: &AcceptTerms,
+    ) -> Option<(RideId, Wanted)> {
         let (ride, Pending { request: shown, wanted, .. }) = self.requests.pending.first_key_value()?;
         let is_repeated = shown.signer() == request.signer()
             && shown.body().issued <= request.body().issued
             && shown.body().pickup_cell == request.body().pickup_cell
-            && *wanted == what_is_wanted(request.body(), plan, wanted.pickup, wanted.until);
+            && *wanted == what_is_wanted(request.body(), terms, wanted.pickup, wanted.until);
         is_repeated.then_some((*ride, *wanted))
     }
 
@@ -171,13 +175,13 @@ impl Driver {
         shared: &mut Shared,
         peer: PeerKey,
         request: Verified<Request>,
-        plan: &Plan,
+        terms: &AcceptTerms,
         pickup: Duration,
         until: Timestamp,
     ) {
-        let wanted = what_is_wanted(request.body(), plan, pickup, until);
+        let wanted = what_is_wanted(request.body(), terms, pickup, until);
         let ride =
-            self.shown_as(&request, plan).map_or_else(|| shared.new_ride(Role::Driver), |(ride, _)| ride);
+            self.shown_as(&request, terms).map_or_else(|| shared.new_ride(Role::Driver), |(ride, _)| ride);
         if let Some(entry) = shared.rides.get_mut(&ride) {
             entry.request = Some(request.id());
         }
@@ -216,8 +220,8 @@ impl Driver {
         let pending = pending.ok_or_else(|| shared.wrong_state(ride, &[RideState::Requested]))?;
         let (request, peer) = (pending.request.clone(), pending.peer);
         let mut to = Responder::toward(peer, *request.signer());
-        if let Ok(plan) = self.plan(shared, &request) {
-            self.bind(shared, &mut to, &request, plan);
+        if let Ok(terms) = self.accept_terms(shared, &request) {
+            self.bind(shared, &mut to, &request, terms);
             return Ok(Response::Ride(ride));
         }
         self.take_pending(shared, ride)?;
@@ -298,8 +302,8 @@ impl Driver {
             };
             to.signer = Some(rider);
             let busy = Err(Guard::Refuse(RejectReason::Busy));
-            match if self.can_accept() { self.plan(shared, &request) } else { busy } {
-                Ok(plan) => self.agree_or_ask(shared, &mut to, request, plan),
+            match if self.can_accept() { self.accept_terms(shared, &request) } else { busy } {
+                Ok(terms) => self.agree_or_ask(shared, &mut to, request, terms),
                 Err(guard) => {
                     let event = DriverEvent::Request { request: id, rider, guard, accept: id };
                     self.apply(shared, &mut to, self.shift.key, event);
@@ -311,7 +315,7 @@ impl Driver {
 }
 
 /// What the user sees of a REQUEST.
-fn what_is_wanted(request: &Request, plan: &Plan, pickup: Duration, until: Timestamp) -> Wanted {
+fn what_is_wanted(request: &Request, terms: &AcceptTerms, pickup: Duration, until: Timestamp) -> Wanted {
     let trip = request.drop_cell.map(|drop| {
         let (from, to) = (request.pickup_cell.centre(), drop.centre());
         #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "at most half the globe")]
@@ -321,9 +325,9 @@ fn what_is_wanted(request: &Request, plan: &Plan, pickup: Duration, until: Times
         Trip { dist_m: request.dist, ride_time: request.ride_time, away_m, towards }
     });
     Wanted {
-        fare: plan.fare,
-        by_tariff: plan.by_tariff,
-        currency: plan.currency(),
+        fare: terms.fare,
+        by_tariff: terms.by_tariff,
+        currency: terms.currency(),
         seats: request.party,
         pickup,
         trip,

@@ -6,7 +6,7 @@ use hailmesh_wire::{Frame, FrameContent, RejectReason, Request, Verified};
 
 use super::Driver;
 use super::drives::Drives;
-use super::plan::Plan;
+use super::terms::AcceptTerms;
 use crate::exchange::Responder;
 use crate::exchange::frames::Rejection;
 use crate::matching::{TimeExtension, priority, rounded_up};
@@ -50,7 +50,7 @@ impl Driver {
         shared: &mut Shared,
         to: &mut Responder,
         request: Verified<Request>,
-        plan: Plan,
+        terms: AcceptTerms,
         drives: &Drives,
     ) {
         let Some(peer) = to.peer else { return };
@@ -58,8 +58,8 @@ impl Driver {
         let (ttl, until) = (body.ttl, shared.now + body.ttl);
         // A time below the `ttl` tells the rider that its REQUEST waits behind another.
         let wait = |is_behind| Frame::new(FrameContent::Wait { ms: ttl.as_millis() - u32::from(is_behind) });
-        if let Some((_, shown)) = self.shown_as(&request, &plan) {
-            self.ask_user(shared, peer, request, &plan, shown.pickup, until);
+        if let Some((_, shown)) = self.shown_as(&request, &terms) {
+            self.ask_user(shared, peer, request, &terms, shown.pickup, until);
             return to.answer(wait(false));
         }
         let told = TimeExtension::WeightedDrive.read(&body.ext);
@@ -71,18 +71,18 @@ impl Driver {
         let room = shared.config.limits.pending_asks.saturating_sub(self.requests.pending.len());
         let budget = &self.abuse.hold_budget;
         let from = shared.origin(to.peer);
-        let is_suspected = plan.is_for_stranger(shared, peer) && budget.suspects(shared.now, from, peer);
+        let is_suspected = terms.is_for_stranger(shared, peer) && budget.suspects(shared.now, from, peer);
         let queue = &mut self.requests.queue;
         // One REQUEST per rider: otherwise one rider could keep the others out.
         queue.retain(|one| one.request.signer() != request.signer());
         let place = queue
             .partition_point(|one| (one.is_suspected, one.weighted_drive) <= (is_suspected, weighted_drive));
         let queued = Queued { request, peer, drive: drives.agreed, weighted_drive, until, is_suspected };
-        if let Some(delay) = self.delay_of(shared, &plan, peer) {
+        if let Some(delay) = self.delay_of(shared, &terms, peer) {
             return self.put_off(shared, to, &queued, delay);
         }
         if place == 0 && !self.decides() && self.turn_of_request(shared, &queued) <= shared.now {
-            return self.bind(shared, to, &queued.request, plan);
+            return self.bind(shared, to, &queued.request, terms);
         }
         let queue = &mut self.requests.queue;
         queue.insert(place, queued);
@@ -117,20 +117,22 @@ impl Driver {
                 return;
             }
             let first = self.requests.queue.remove(0);
-            let plan = self.plan(shared, &first.request);
-            if let Some(delay) = plan.as_ref().ok().and_then(|plan| self.delay_of(shared, plan, first.peer)) {
+            let terms = self.accept_terms(shared, &first.request);
+            if let Some(delay) =
+                terms.as_ref().ok().and_then(|terms| self.delay_of(shared, terms, first.peer))
+            {
                 self.put_off(shared, &mut first.responder(), &first, delay);
                 continue;
             }
-            match plan {
-                Ok(plan) if !self.decides() => {
-                    self.bind(shared, &mut first.responder(), &first.request, plan)
+            match terms {
+                Ok(terms) if !self.decides() => {
+                    self.bind(shared, &mut first.responder(), &first.request, terms)
                 }
-                Ok(plan) => self.ask_user(
+                Ok(terms) => self.ask_user(
                     shared,
                     first.peer,
                     first.request,
-                    &plan,
+                    &terms,
                     rounded_up(first.drive),
                     first.until,
                 ),
@@ -149,9 +151,9 @@ impl Driver {
     }
 
     /// P20.2: for how long the car stays free for riders from other addresses.
-    pub(super) fn delay_of(&self, shared: &Shared, plan: &Plan, peer: PeerKey) -> Option<Duration> {
+    pub(super) fn delay_of(&self, shared: &Shared, terms: &AcceptTerms, peer: PeerKey) -> Option<Duration> {
         let until = self.abuse.hold_budget.delayed_until(shared.now, shared.origin(Some(peer)));
-        (shared.now < until && plan.is_for_stranger(shared, peer))
+        (shared.now < until && terms.is_for_stranger(shared, peer))
             .then(|| Duration::between(shared.now, until))
     }
 

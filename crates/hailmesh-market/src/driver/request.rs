@@ -9,7 +9,7 @@ use hailmesh_wire::{
 };
 
 use super::Driver;
-use super::plan::{Plan, has_worked};
+use super::terms::{AcceptTerms, has_worked};
 use crate::exchange::Responder;
 use crate::exchange::frames::Rejection;
 use crate::handshake::{DriverEvent, DriverWrite, Guard};
@@ -31,7 +31,7 @@ fn may_be_vouched(shared: &Shared, request: &Request) -> bool {
 
 impl Driver {
     /// The checks before the signature of a REQUEST: proof of work, and the rate limits of P20. What a
-    /// REQUEST says of its certificates is checked after the signature, in [`Driver::plan`].
+    /// REQUEST says of its certificates is checked after the signature, in [`Driver::accept_terms`].
     pub(crate) fn admits(
         &mut self,
         shared: &Shared,
@@ -70,12 +70,12 @@ impl Driver {
         if self.requests.declined.contains(&rider) {
             return self.turn_down(shared, to, &request, RejectReason::Policy);
         }
-        let plan = match self.plan(shared, &request) {
-            Ok(plan) => plan,
+        let terms = match self.accept_terms(shared, &request) {
+            Ok(terms) => terms,
             Err(Guard::Counter) => return self.counter(shared, to, &request, request.body().max_fare),
             Err(guard) => return self.apply(shared, to, key, refused(guard)),
         };
-        let is_allowed = match plan.identity {
+        let is_allowed = match terms.identity {
             Some(identity) => self.abuse.by_identity.take(&identity, shared.now),
             None if shared.is_customer(to.peer) => true,
             None => {
@@ -92,13 +92,14 @@ impl Driver {
         if !is_allowed {
             return self.apply(shared, to, key, refused(Guard::Refuse(RejectReason::Rate)));
         }
-        if self.is_ruled_out(shared, request.body(), Money { amount: plan.fare, currency: plan.currency() }) {
+        if self.is_ruled_out(shared, request.body(), Money { amount: terms.fare, currency: terms.currency() })
+        {
             return self.turn_down(shared, to, &request, RejectReason::Policy);
         }
         if self.lacks_route(shared, request.body()) {
             return self.await_route(shared, to, request);
         }
-        self.agree_or_ask(shared, to, request, plan);
+        self.agree_or_ask(shared, to, request, terms);
     }
 
     /// P8.17: whether a REQUEST is of the search that holds this car. Its rider has then missed the ACCEPT.
@@ -122,7 +123,7 @@ impl Driver {
         shared: &mut Shared,
         to: &mut Responder,
         request: Verified<Request>,
-        plan: Plan,
+        terms: AcceptTerms,
     ) {
         let Some(drives) = self.drives_to(shared, request.body()) else {
             return to.refuse(RejectReason::Busy);
@@ -131,11 +132,11 @@ impl Driver {
             return self.refuse_as_too_far(shared, to, &request, drives.told);
         }
         // If the fare is from a COUNTER, the driver has already agreed.
-        let is_delayed = to.peer.and_then(|peer| self.delay_of(shared, &plan, peer)).is_some();
-        if plan.counter.is_none() || is_delayed {
-            self.enqueue(shared, to, request, plan, &drives);
+        let is_delayed = to.peer.and_then(|peer| self.delay_of(shared, &terms, peer)).is_some();
+        if terms.counter.is_none() || is_delayed {
+            self.enqueue(shared, to, request, terms, &drives);
         } else {
-            self.bind(shared, to, &request, plan);
+            self.bind(shared, to, &request, terms);
         }
     }
 
@@ -145,18 +146,17 @@ impl Driver {
         shared: &mut Shared,
         to: &mut Responder,
         request: &Verified<Request>,
-        plan: Plan,
+        mut terms: AcceptTerms,
     ) {
         let Some(peer) = to.peer else { return };
-        let mut plan = plan;
-        if plan.is_for_stranger(shared, peer)
+        if terms.is_for_stranger(shared, peer)
             && self.abuse.hold_budget.shortens_hold(shared.now, shared.origin(to.peer))
         {
-            plan.hold = plan.hold.min(shared.config.limits.hold_short);
+            terms.hold = terms.hold.min(shared.config.limits.hold_short);
         }
         // The ACCEPT and the CONFIRM take one round trip together.
-        plan.hold = plan.hold.max(shared.round_trips(2));
-        let Some((accept, vehicle)) = self.draft_accept(shared, request, &plan) else {
+        terms.hold = terms.hold.max(shared.round_trips(2));
+        let Some((accept, vehicle)) = self.draft_accept(shared, request, &terms) else {
             return to.refuse(RejectReason::Busy);
         };
         let (rider, id, now) = (*request.signer(), request.id(), shared.now);
@@ -175,11 +175,11 @@ impl Driver {
             accept: accept.id(),
             agreement: agreement_id(&id, &accept.id()),
             fare: accept.body().fare,
-            currency: plan.currency(),
+            currency: terms.currency(),
             at: now,
             deadline: now + accept.body().hold,
         };
-        let Plan { offer, counter, .. } = plan;
+        let AcceptTerms { offer, counter, .. } = terms;
         let mut one =
             Agreement::new(bound.clone(), offer.clone(), counter.clone(), request.clone(), accept.clone());
         one.asked_from = shared.origin(Some(bound.peer));
@@ -205,12 +205,12 @@ impl Driver {
         &self,
         shared: &mut Shared,
         request: &Verified<Request>,
-        plan: &Plan,
+        terms: &AcceptTerms,
     ) -> Option<(Verified<Accept>, Opening)> {
         let salt = shared.random();
         let slot = self.chain.lane.slot;
         let prev = self.prev(shared, slot)?;
-        let terms = plan.offer.body().live.as_ref()?;
+        let tariff = &terms.offer.body().live.as_ref()?.tariff;
         let vehicle = shared.vehicle_to_show(&self.profile.as_ref()?.vehicle).to_opening(salt);
         // P14.6: an ACCEPT names the time that the user has seen. Without a user it is the told drive.
         let shown = self.requests.pending.values().find(|pending| pending.request.id() == request.id());
@@ -227,15 +227,15 @@ impl Driver {
             to: *request.signer(),
             issued: shared.now,
             request_id: request.id(),
-            offer_id: plan.offer.id(),
-            tariff_hash: tariff_hash(&terms.tariff),
+            offer_id: terms.offer.id(),
+            tariff_hash: tariff_hash(tariff),
             lane: 0,
             slot,
             prev,
             fare_kind: if fixed { FareKind::Fixed } else { FareKind::Metered },
-            fare: plan.fare,
+            fare: terms.fare,
             eta,
-            hold: plan.hold,
+            hold: terms.hold,
             pickup_by: shared.now + eta.saturating_add(slack),
             vehicle_commit: commit(Purpose::Vehicle, &vehicle),
             ext: TimeExtension::Pace.append(Extensions::of_route_support(), shared.applied_pace()),

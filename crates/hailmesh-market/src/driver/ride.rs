@@ -15,8 +15,10 @@ use crate::exchange::Responder;
 use crate::handshake::DriverEvent;
 use crate::journal::{RideId, SlotRef};
 use crate::matching::DECISION_PERIOD;
+use crate::output::Event;
 use crate::ride::Agreement;
 use crate::ride::ending::{EndingTerms, NoShowTerms};
+use crate::ride::overlap::PARKING_RADIUS_M;
 use crate::shared::Shared;
 use crate::timers::Timer;
 
@@ -31,8 +33,6 @@ const ETA_ERROR_MAX_MS: u32 = 20_000;
 const ETA_REFRESH_INTERVAL: Duration = Duration::from_secs(120);
 /// Longest ride that a COMPLETE states without figures of the user.
 const RIDE_MAX: Duration = Duration::from_secs(12 * 3_600);
-/// A car within this distance of its destination may have arrived.
-const PARKING_RADIUS_M: f64 = 150.0;
 /// How much longer than planned a ride may take after a declined bill.
 const TRAFFIC_MARGIN: Duration = Duration::from_secs(1_800);
 
@@ -60,8 +60,15 @@ impl Driver {
         };
         let now = shared.now;
         let told = one.eta.unwrap_or_default();
-        let drive =
-            || self.wait_behind_passenger(shared, one).or_else(|| shared.drive_from_fix(one)).unwrap_or(told);
+        let counted = told.saturating_sub(Duration::between(one.en_route_at.unwrap_or(now), now));
+        let drive = || {
+            let known = if shared.hides_drop_off(one) {
+                self.wait_from_drop_off(shared, one)
+            } else {
+                shared.drive_from_fix(one)
+            };
+            known.unwrap_or(counted)
+        };
         let is_next_ride = one.is_next_ride();
         let eta = if one.phase == RideState::Firm {
             let may_wait = one.firm_at.is_some_and(|at| now < at + ROUTE_TIMEOUT);
@@ -70,8 +77,9 @@ impl Driver {
             }
             Some(drive())
         } else {
-            let counted = told.saturating_sub(Duration::between(one.en_route_at.unwrap_or(now), now));
-            let is_hidden = self.place().is_some_and(|here| !shared.is_shown(one, here));
+            // A car without positions of its own would repeat its first drive, and so seem to stand.
+            let is_tracked = is_next_ride || shared.here.is_some_and(|here| Some(here.at) > one.firm_at);
+            let is_hidden = is_tracked && self.place().is_some_and(|here| !shared.is_shown(one, here));
             let is_due = is_next_ride && one.en_route_at.is_some_and(|at| now >= at + ETA_REFRESH_INTERVAL);
             is_hidden
                 .then(drive)
@@ -201,6 +209,7 @@ impl Driver {
         if is_metered && dist.is_none() && driven_m == 0 {
             shared.tell(Notice::DistanceUnknown { ride: shared.name_of(ride) });
         }
+        self.follow_drop_off(shared);
         self.apply_deferred_release(shared);
         Ok(Response::Ride(ride))
     }
@@ -270,6 +279,12 @@ impl Driver {
     }
 
     pub(super) fn on_cosign_overdue(&mut self, shared: &mut Shared, slot: SlotRef) {
+        if let Some(ended) = shared.agreements.get(&slot).filter(|one| one.ended.is_some()) {
+            let ride = ended.bound.ride;
+            let notice = lapse_of_extra(shared, ended).filter(|_| !ended.is_cosigned());
+            notice.into_iter().for_each(|notice| shared.tell(notice));
+            return shared.notify(Event::Seen { ride });
+        }
         // The COSIGN may have waited for this node (P8.17).
         if let Some(until) =
             shared.presence.grace_until(shared.now).or_else(|| self.drives_on_until(shared, slot))
@@ -295,15 +310,25 @@ impl Driver {
     fn bill_without_extra(&mut self, shared: &mut Shared, slot: SlotRef) -> bool {
         let Some(one) = shared.agreements.get(&slot).filter(|one| !one.is_declined()) else { return false };
         let Some(bill) = one.complete.as_ref().map(|complete| complete.body()) else { return false };
-        let item = |code| bill.items.iter().find(|item| item.code == code).map(|item| item.amount);
-        let (ride, has_extra) = (one.bound.ride, item(ItemCode::Extra).is_some_and(|sum| sum > Amount::ZERO));
+        let Some(notice) = lapse_of_extra(shared, one) else { return false };
         let figures = Completion {
             extra: Some(Amount::ZERO),
-            discount: discount_given(one, bill, item(ItemCode::Extra).unwrap_or_default()),
+            discount: discount_given(one, bill, extra_of(bill)),
             ..Completion::default()
         };
-        has_extra && self.complete(shared, ride, figures).is_ok()
+        self.complete(shared, one.bound.ride, figures).map(|_| shared.tell(notice)).is_ok()
     }
+}
+
+fn extra_of(bill: &Complete) -> Amount {
+    bill.items.iter().find(|item| item.code == ItemCode::Extra).map_or(Amount::ZERO, |item| item.amount)
+}
+
+/// What the driver is told when the time for a bill with an extra is over.
+fn lapse_of_extra(shared: &Shared, one: &Agreement) -> Option<Notice> {
+    let amount = Some(extra_of(one.complete.as_ref()?.body())).filter(|extra| *extra > Amount::ZERO)?;
+    let sum = Money { amount, currency: one.bound.currency };
+    Some(Notice::ExtraUnsigned { ride: shared.name_of(one.bound.ride), sum })
 }
 
 /// What the user has taken off a bill. Item 8 also holds what rounding and a lower agreed fare take off.

@@ -10,7 +10,7 @@ use crate::shared::Shared;
 use crate::trust::certificates::Level;
 
 /// The terms of an ACCEPT.
-pub(super) struct Plan {
+pub(super) struct AcceptTerms {
     pub(super) offer: Verified<DriverOffer>,
     pub(super) counter: Option<Verified<Counter>>,
     pub(super) fare: Amount,
@@ -21,7 +21,7 @@ pub(super) struct Plan {
     pub(super) identity: Option<PublicKey>,
 }
 
-impl Plan {
+impl AcceptTerms {
     /// Whether the budget of wasted holds applies to the rider (P20.2).
     pub(super) fn is_for_stranger(&self, shared: &Shared, peer: PeerKey) -> bool {
         self.identity.is_none() && !shared.is_customer(Some(peer))
@@ -48,7 +48,11 @@ const fn refuse<T>(reason: RejectReason) -> Result<T, Guard> {
 }
 
 impl Driver {
-    pub(super) fn plan(&mut self, shared: &mut Shared, request: &Verified<Request>) -> Result<Plan, Guard> {
+    pub(super) fn accept_terms(
+        &mut self,
+        shared: &mut Shared,
+        request: &Verified<Request>,
+    ) -> Result<AcceptTerms, Guard> {
         let body = request.body();
         if !shared.has_room() {
             return refuse(RejectReason::Busy);
@@ -70,7 +74,7 @@ impl Driver {
         let mut fares = limit.into_iter().flat_map(|limit| [step.round(limit), limit]);
         match fares.find(|fare| promised_fare.is_some() || shared.coop.allows_fare(body, *fare)) {
             Some(fare) => {
-                Ok(Plan { offer, counter, fare, by_tariff: step.round(ask).max(fare), hold, identity })
+                Ok(AcceptTerms { offer, counter, fare, by_tariff: step.round(ask).max(fare), hold, identity })
             }
             None => refuse(RejectReason::Tariff),
         }

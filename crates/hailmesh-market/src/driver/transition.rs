@@ -201,6 +201,7 @@ impl Driver {
         }
         records.push(shared.close(slot, outcome, proof));
         if is_wrong_passenger {
+            self.hold_back_requests(shared, one.bound.ride);
             shared.tell(Notice::WrongPassenger { ride: shared.name_of(one.bound.ride) });
         } else if alone && release.is_some() && !has_crossed && one.signed_cost() < Some(one.fare()) {
             self.left_in_the_car(shared, &one);
@@ -222,6 +223,7 @@ impl Driver {
     /// until the ride would have ended, but no longer than the driver waits for a signature.
     fn left_in_the_car(&mut self, shared: &mut Shared, one: &Agreement) {
         self.withdraw(shared);
+        self.denied_ride = None;
         let wait = shared.config.timers.cosign;
         shared.occupied_until =
             one.boarded_at.map_or(shared.now, |at| at + one.ride_time()).min(shared.now + wait);

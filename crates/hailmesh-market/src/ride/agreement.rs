@@ -11,6 +11,8 @@ use hailmesh_wire::{
     Signed, Verified, final_fare, tariff_of,
 };
 
+use super::approach::Approach;
+use super::overlap::Departure;
 use super::track::{Seen, Track};
 use crate::input::Origin;
 use crate::journal::{Bound, Record, SecretPurpose, SlotRef};
@@ -107,8 +109,9 @@ pub(crate) struct Agreement {
     pub(crate) jump: Option<Seen>,
     /// Where it was when it last got any further, and when this node heard that.
     pub(crate) moved: Option<Seen>,
-    /// The least distance of the car from the pickup, metres, and when its rider heard of it.
-    pub(crate) nearest: Option<(f64, Timestamp)>,
+    pub(crate) approach: Approach,
+    /// How far the car of a next ride is past its earlier passenger's drop-off.
+    pub(super) departure: Departure,
     pub(crate) track: Track,
     /// When this node last sent its position to the other side, and that position.
     pub(crate) told: Option<(Timestamp, Seen)>,
@@ -118,8 +121,6 @@ pub(crate) struct Agreement {
     pub(crate) positions: Bucket,
     /// When the last EN_ROUTE was signed, by this driver or that of this rider.
     pub(crate) en_route_at: Option<Timestamp>,
-    /// When a rider last heard an EN_ROUTE with a shorter time than the one before.
-    pub(crate) neared_at: Option<Timestamp>,
     /// A place was opened that the driver has not compared with the REQUEST yet (P9.8).
     pub(crate) has_new_place: bool,
     pub(crate) card: CardState,
@@ -182,13 +183,13 @@ impl Agreement {
             hidden_since: None,
             jump: None,
             moved: None,
-            nearest: None,
+            approach: Approach::default(),
+            departure: Departure::default(),
             track: Track::default(),
             told: None,
             has_told_hidden: false,
             positions: Bucket::default(),
             en_route_at: None,
-            neared_at: None,
             has_new_place: false,
             card: CardState::Unasked,
             is_driver_vouched: false,

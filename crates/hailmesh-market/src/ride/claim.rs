@@ -3,8 +3,8 @@
 //! The rider's node has answered the VOID with a RELEASE by then, and a COSIGN beside that would be evidence
 //! against it (E8). So it agrees by a note.
 
-use hailmesh_types::{Amount, Role};
-use hailmesh_wire::{Kind, NoteContent, Outcome, Release};
+use hailmesh_types::{Amount, Role, Timestamp};
+use hailmesh_wire::{EndReason, Kind, NoteContent, Outcome, Release};
 
 use super::agreement::{Agreement, decoded};
 use super::boarding::Boarding;
@@ -16,7 +16,7 @@ impl Agreement {
     /// What the driver's VOID names, unless the rider has co-signed a bill after all.
     pub(crate) fn stated_claim(&self) -> Option<Amount> {
         let fee = self.void()?.body().fee;
-        (fee > Amount::ZERO && !self.is_cosigned()).then_some(fee)
+        (fee > Amount::ZERO && self.ended.is_some() && !self.is_cosigned()).then_some(fee)
     }
 
     /// The driver's claim. Without a boarding, none follows a free cancellation or the rider's no (P9.13).
@@ -58,9 +58,23 @@ impl Agreement {
             .or_else(|| self.agreed_claim())
             .or_else(|| self.conceded())
     }
+
+    /// P34.2: whether the driver has ended the ride for its next one, and the rider has yet to answer the bill.
+    pub(crate) fn has_bill_after_void(&self) -> bool {
+        let is_answered =
+            self.is_cosigned() || self.last_statement(Kind::Release, self.role() == Role::Rider).is_some();
+        self.has_standing_bill()
+            && !is_answered
+            && self.void().is_some_and(|void| void.body().reason == EndReason::NEXT_RIDE)
+    }
 }
 
 impl Shared {
+    /// Until when a driver expects the answer to the bill of a ride that has ended.
+    pub(crate) fn awaits_signature_until(&self, one: &Agreement) -> Option<Timestamp> {
+        one.ended.filter(|_| one.has_bill_after_void()).map(|ended| ended.at + self.config.timers.cosign)
+    }
+
     /// The rider's user agrees to the claim that it has seen.
     pub(crate) fn agree_to_claim(&mut self, slot: SlotRef, total: Option<Amount>) -> Result<(), Refusal> {
         let Some(one) = self.agreements.get(&slot) else { return Ok(()) };

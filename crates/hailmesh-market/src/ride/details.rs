@@ -13,6 +13,8 @@ use crate::codes::{Objection, Reason};
 use crate::journal::{Record, RideId};
 use crate::marketplace::{Marketplace, Side};
 use crate::matching::desk_pickup_at;
+use crate::rider::Rider;
+use crate::shared::Shared;
 
 /// The warnings about a ride, and what its bill is made of. The default is that of a ride without either.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -75,6 +77,12 @@ pub struct RideDetails {
     pub is_metered: bool,
     /// Whether the car is finishing another ride before it comes (P34). A rider reads this until it sees the car.
     pub is_finishing_another_ride: bool,
+    /// The name of the ride that this driver has to bill before it serves this one.
+    pub comes_after: Option<String>,
+    /// Whether a rider's car has stalled, or is expected after its latest promised time (P7.26).
+    pub is_delayed: bool,
+    /// What a ride by the meter has cost so far, by this node's count, until it has a bill.
+    pub metered_fare: Option<Money>,
     /// What a rider's program judges the car by.
     #[doc(hidden)]
     pub watch: WatchFacts,
@@ -124,8 +132,14 @@ impl Marketplace {
         details.is_finishing_another_ride = shared.is_finishing_another(one);
         details.is_undelivered = shared.outbox.holds_row_of(one.bound.slot);
         details.is_out_of_reach = one.is_firm() && shared.is_out_of_reach(now, one);
-        if one.role() == Role::Rider {
-            details.watch = shared.watch_facts(now, one);
+        details.metered_fare = shared.metered_fare(now, one);
+        details.comes_after = shared
+            .ride_before(one)
+            .filter(|before| before.is_firm() && !before.has_standing_bill() && one.ended.is_none())
+            .map(|before| shared.name_of(before.bound.ride));
+        if let Side::Rider(rider) = &self.side {
+            details.watch = shared.watch_facts(now, one, rider.verdict(shared, now, one));
+            details.is_delayed = Rider::is_delayed(shared, now, one);
             details.cancel_free_until =
                 details.cancel_free_until.map(|at| at.max(shared.departure_at(one).unwrap_or(at)));
             let from = shared.origin(Some(one.peer()));
@@ -173,9 +187,18 @@ impl Marketplace {
     }
 }
 
+impl Shared {
+    fn metered_fare(&self, now: Timestamp, one: &Agreement) -> Option<Money> {
+        let is_running = one.is_firm() && one.is_in_progress() && one.complete.is_none();
+        let car = if one.role() == Role::Driver { self.here } else { one.seen };
+        (is_running && one.accept.body().fare_kind == FareKind::Metered)
+            .then(|| Money { amount: one.owed(now, car.as_ref()), currency: one.bound.currency })
+    }
+}
+
 impl Agreement {
     /// The details that follow from its records.
-    pub(super) fn details(&self) -> RideDetails {
+    pub(crate) fn details(&self) -> RideDetails {
         let money = |amount| Money { amount, currency: self.bound.currency };
         let declined = self.disputes(self.role() == Role::Rider).filter(|it| it.body().only_declines_bill());
         let bills = declined.filter_map(|dispute| {

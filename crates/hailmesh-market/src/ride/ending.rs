@@ -86,12 +86,17 @@ impl Shared {
     /// P9.5: what it costs this side to cancel now, at most the agreed fare. Nothing if the car is or
     /// will be late or has stalled, while the other side is out of reach, if the car was elsewhere when its driver said
     /// ARRIVED, if the driver is revoked, or if the user disputes the ride. Nothing, too, before a booked car has to
-    /// leave, for an overdue ride whose driver is gone, and for one that rests on the driver's word.
+    /// leave, for an overdue ride whose driver is gone, for one that rests on the driver's word, and while
+    /// the car may have another passenger.
     pub(crate) fn fee_to_cancel(&self, now: Timestamp, one: &Agreement) -> Amount {
         let Some(tariff) = tariff_of(one.offer.body()) else { return Amount::ZERO };
         let since_ack = one.firm_at.map_or(Duration::ZERO, |at| Duration::between(at, now));
         let is_gone = one.overdue_at().is_some_and(|at| now >= at) && !self.peers.contains_key(&one.peer());
-        if is_gone || one.runs_on_word() || self.departure_at(one).is_some_and(|at| now < at) {
+        if is_gone
+            || one.runs_on_word()
+            || self.is_finishing_another(one)
+            || self.departure_at(one).is_some_and(|at| now < at)
+        {
             return Amount::ZERO;
         }
         let is_silent = self.is_out_of_reach(now, one);

@@ -8,13 +8,29 @@ use crate::matching::estimate::STOP_TIME;
 use crate::matching::{Spot, free_at};
 use crate::shared::Shared;
 
+/// A car within this distance of its destination may have arrived, metres.
+pub(crate) const PARKING_RADIUS_M: f64 = 150.0;
+/// How far a car must be from the cell of a drop-off before its next rider sees it, metres. The distance counts from the
+/// cell and not from the door, so the first position tells nothing of the door.
+const CLEARANCE_M: f64 = 300.0;
+
+/// How far a car is past the drop-off of its billed ride.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(super) enum Departure {
+    #[default]
+    NotThereYet,
+    NearDropOff,
+    Clear,
+}
+
 impl Agreement {
     /// Whether the ride was agreed on a marked offer, and its car has not come yet.
     pub(crate) fn is_next_ride(&self) -> bool {
         free_at(self.offer.body()).is_some() && self.arrived_at.or(self.boarded_at).is_none()
     }
 
-    fn has_standing_bill(&self) -> bool {
+    /// Whether the driver has sent a bill that the rider has not declined.
+    pub(crate) fn has_standing_bill(&self) -> bool {
         self.complete.is_some() && !self.is_declined()
     }
 }
@@ -42,12 +58,26 @@ impl Shared {
         })
     }
 
-    /// Whether a position would tell a next rider where in the published cell the passenger has got out.
-    pub(super) fn is_at_drop_off(&self, next: &Agreement, car: GeoPoint) -> bool {
-        let cell_of = |place| Cell::at(place, next.offer.body().cell.resolution());
-        self.ride_before(next)
-            .and_then(Agreement::destination)
-            .is_some_and(|end| cell_of(end) == cell_of(car))
+    /// P34.6: whether the car's place could tell this next rider where the passenger gets out, or has got out.
+    pub(crate) fn hides_drop_off(&self, next: &Agreement) -> bool {
+        self.is_behind_passenger(next)
+            || next.departure != Departure::Clear && self.ride_before(next).is_some()
+    }
+
+    /// A driver's car is, or has just been, at this place. A bill may come early, so only the way shows the drop-off.
+    pub(super) fn follow_departure(&mut self, car: GeoPoint) -> Option<()> {
+        let next = self.agreements.values().find(|one| one.is_firm() && one.is_next_ride())?;
+        let door = self.ride_before(next).filter(|_| !self.is_behind_passenger(next))?.destination()?;
+        let cell = Cell::at(door, next.offer.body().cell.resolution());
+        let departure = match next.departure {
+            Departure::NotThereYet if door.distance_m(car) <= PARKING_RADIUS_M => Departure::NearDropOff,
+            Departure::NearDropOff if cell.centre().distance_m(car) > cell.radius_m() + CLEARANCE_M => {
+                Departure::Clear
+            }
+            unchanged => unchanged,
+        };
+        self.agreements.get_mut(&next.slot())?.departure = departure;
+        Some(())
     }
 
     /// Whether the car is finishing another ride, as far as this side can tell.
@@ -59,8 +89,8 @@ impl Shared {
     /// When this driver expects to drop off its passenger: by its position, or without one by the agreed time.
     pub(crate) fn expected_drop_off(&self, one: &Agreement) -> Option<Timestamp> {
         let boarded = one.boarded_at?;
-        if one.has_standing_bill() {
-            return Some(self.now);
+        if let Some(bill) = one.complete.as_ref().filter(|_| one.has_standing_bill()) {
+            return Some(bill.body().issued);
         }
         let Some(here) = self.here.filter(|here| here.at > boarded) else {
             return Some(self.now.max(boarded + one.ride_time()));

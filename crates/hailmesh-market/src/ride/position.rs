@@ -28,8 +28,8 @@ const FASTEST_M_MS: f64 = 0.02;
 /// Within this distance of the pickup the rider sees the car itself, metres.
 const IN_SIGHT_M: f64 = 200.0;
 /// A car that has not got so far, metres, for so long is not coming, as far as its rider can tell (P9.5).
-const STEP_M: f64 = 50.0;
-pub(super) const STALL_TIMEOUT: Duration = Duration::from_secs(180);
+pub(super) const STEP_M: f64 = 50.0;
+pub(crate) const STALL_TIMEOUT: Duration = Duration::from_secs(180);
 /// Places that stay hidden because a shift began there, the latest.
 const STARTS_MAX: usize = 4;
 /// Maximum number of corrections of a shift's first position that are hidden too. More would displace the first from the list.
@@ -112,7 +112,7 @@ impl Agreement {
                 (Private(cell.centre()), cell.radius_m().ceil() as u32, self.firm_at?)
             }
         };
-        let until = self.neared_at.map_or(since, |at| at.max(since)) + STALL_TIMEOUT;
+        let until = self.approach.progress_at().map_or(since, |at| at.max(since)) + STALL_TIMEOUT;
         Some(CarArea { centre, radius_m, since, until })
     }
 
@@ -120,27 +120,6 @@ impl Agreement {
     pub(super) fn is_car_stalled(&self, now: Timestamp) -> bool {
         let is_coming = self.role() == Role::Rider && !self.is_car_there();
         self.moved.is_some_and(|moved| is_coming && now >= moved.at + STALL_TIMEOUT)
-    }
-
-    /// Whether the car has lately come nearer to the pickup than ever, or has named a shorter time.
-    pub(super) fn is_car_approaching(&self, now: Timestamp) -> bool {
-        self.nearest.map(|(_, at)| at).max(self.neared_at).is_some_and(|at| now < at + STALL_TIMEOUT)
-    }
-
-    /// Whether a firm car has neither come nor come nearer for minutes.
-    pub(crate) fn is_car_stuck(&self, now: Timestamp) -> bool {
-        self.firm_at.is_some_and(|at| at + STALL_TIMEOUT <= now)
-            && !self.is_car_there()
-            && !self.is_car_approaching(now)
-    }
-
-    fn note_approach(&mut self, car: GeoPoint, now: Timestamp) {
-        if !self.is_in_progress()
-            && let Some(away_m) = self.pickup().map(|pickup| pickup.point.distance_m(car))
-            && self.nearest.is_none_or(|(nearest_m, _)| away_m < nearest_m - STEP_M)
-        {
-            self.nearest = Some((away_m, now));
-        }
     }
 
     /// A rider hears ARRIVED. Waiting begins with the first one of a car that can be there. Returns the
@@ -189,6 +168,9 @@ impl Shared {
         let drive_max = under_way.and_then(|one| self.next_drive_max(one, Seen { point, at }));
         if let Some(one) = slot.and_then(|slot| self.agreements.get_mut(&slot)) {
             one.drive_max = drive_max;
+        }
+        for car in self.here.iter().map(|before| before.point.0).chain([point.0]).collect::<Vec<_>>() {
+            self.follow_departure(car);
         }
         self.here = Some(Seen { point, at });
         if self.starts.is_empty() {
@@ -287,8 +269,8 @@ impl Shared {
     pub(crate) fn is_shown(&self, one: &Agreement, car: GeoPoint) -> bool {
         let is_near = |place: PickupPlace| place.point.distance_m(car) < IN_SIGHT_M;
         let is_start = self.hidden_cells().contains(&Cell::at(car, START_RESOLUTION));
-        let is_private = (is_start || self.is_at_drop_off(one, car)) && !one.pickup().is_some_and(is_near);
-        one.role() == Role::Rider || !is_private && !self.is_behind_passenger(one)
+        let is_private = is_start && !one.pickup().is_some_and(is_near) || self.hides_drop_off(one);
+        one.role() == Role::Rider || !is_private
     }
 
     /// Where the car was last and when, if its rider may see it there.
@@ -307,7 +289,7 @@ impl Shared {
     }
 
     /// Whether the car is at the pickup, and its driver has not said so yet.
-    pub(super) fn is_at_pickup(&self, one: &Agreement) -> bool {
+    pub(crate) fn is_at_pickup(&self, one: &Agreement) -> bool {
         let is_coming = one.is_firm() && matches!(one.phase, RideState::Firm | RideState::EnRoute);
         let car = self.last_fix(one).filter(|_| is_coming && one.hidden_since.is_none());
         let Some((car, pickup)) = car.zip(one.pickup()) else { return false };
@@ -377,6 +359,14 @@ impl Shared {
         to.nothing();
     }
 
+    fn note_approach(&mut self, slot: SlotRef, car: GeoPoint) -> Option<()> {
+        let one = self.agreements.get(&slot).filter(|one| !one.is_in_progress())?;
+        let away_m = one.pickup()?.point.distance_m(car);
+        let drive = self.unless_guessed(|| self.drive_from_fix(one)).flatten();
+        self.agreements.get_mut(&slot)?.approach.note(self.now, drive, Some(away_m));
+        Some(())
+    }
+
     fn take_position(&mut self, slot: SlotRef, fix: Seen, accuracy: u16) -> Option<()> {
         self.note_lateness(slot);
         let one = self.agreements.get(&slot)?;
@@ -396,10 +386,10 @@ impl Shared {
         if one.moved.is_none_or(|moved| moved.point.0.distance_m(fix.point.0) > STEP_M) {
             one.moved = Some(Seen { at: self.now, ..fix });
         }
-        one.note_approach(fix.point.0, self.now);
         let arrival = has_come.then(|| one.note_arrival(self.now)).flatten();
         let ride = one.bound.ride;
         if is_car {
+            self.note_approach(slot, fix.point.0);
             self.follow_car(slot, fix);
         }
         if arrival.is_some() {

@@ -1,10 +1,11 @@
 //! What a program needs to judge the car of a ride that no person watches.
 
-use hailmesh_types::{Duration, PublicKey, Timestamp};
+use hailmesh_types::{PublicKey, Timestamp};
 use hailmesh_wire::{EndReason, Outcome};
 
 use super::agreement::Agreement;
 use crate::journal::SlotRef;
+use crate::rider::leaving::CarVerdict;
 use crate::shared::Shared;
 
 /// What a rider's node knows of its own link, and of the car of one ride.
@@ -16,40 +17,40 @@ pub struct WatchFacts {
     pub online_since: Option<Timestamp>,
     /// Whether a connected relay may hold mail that came while the node was away.
     pub has_unread_mail: bool,
-    /// For how long the driver has not been heard.
-    pub silence: Duration,
-    /// The planned time from the pickup to the destination.
-    pub ride_time: Duration,
-    /// Whether the car has come nearer within the last minutes.
-    pub is_approaching: bool,
+    /// What the order or the booking has to do about the car.
+    pub verdict: CarVerdict,
     /// Whether the rider has left the ride, and its driver has yet to say how it ended.
     pub awaits_driver: bool,
     /// Whether the node has lost the ride's key, so that its driver was never told of the end (P11.8).
     pub is_key_lost: bool,
     /// Whether the rider has said that the passenger is not in this car.
     pub is_wrong_passenger: bool,
-    /// The drivers who have cancelled this ride.
-    pub cancelling_drivers: Vec<PublicKey>,
+    /// The drivers who have cancelled this ride, or whom the rider has left because they did not come.
+    pub lost_drivers: Vec<PublicKey>,
 }
 
 impl Shared {
-    pub(super) fn watch_facts(&self, now: Timestamp, one: &Agreement) -> WatchFacts {
+    /// Whether a connected relay may hold mail that came while the node was away.
+    pub(crate) fn has_unread_mail(&self) -> bool {
+        self.mail.unread_relays().any(|relay| self.peers.contains_key(relay))
+    }
+
+    pub(super) fn watch_facts(&self, now: Timestamp, one: &Agreement, verdict: CarVerdict) -> WatchFacts {
         let slots =
             (0..=one.slot().slot).filter_map(|slot| self.agreements.get(&SlotRef { slot, ..one.slot() }));
-        let is_cancelled = |one: &&Agreement| {
+        let is_lost = |one: &&Agreement| {
             let void = one.void().filter(|void| void.body().outcome == Outcome::DriverCancelled);
             void.is_some_and(|void| void.body().reason == EndReason::User)
+                || one.cancellation().is_some_and(|release| release.body().reason == EndReason::Late)
         };
         WatchFacts {
             online_since: self.presence.online_since(),
-            has_unread_mail: self.mail.unread_relays().any(|relay| self.peers.contains_key(relay)),
-            silence: Duration::between(one.heard, now),
-            ride_time: one.ride_time(),
-            is_approaching: one.is_car_approaching(now),
+            has_unread_mail: self.has_unread_mail(),
+            verdict,
             awaits_driver: one.awaits_void_until().is_some_and(|until| now < until),
             is_key_lost: one.awaits_void_until().is_some() && one.own_end().is_none(),
             is_wrong_passenger: one.is_wrong_passenger(),
-            cancelling_drivers: slots.filter(is_cancelled).map(Agreement::counterparty).collect(),
+            lost_drivers: slots.filter(is_lost).map(Agreement::counterparty).collect(),
         }
     }
 }

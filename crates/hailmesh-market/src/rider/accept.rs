@@ -260,7 +260,7 @@ impl Rider {
             pickup_commit: commit(Purpose::Pickup, &pickup),
             drop_commit: drop.as_ref().map(|drop| commit(Purpose::Drop, drop)),
             board_hash: board_hash(&secret),
-            ext: next_ride_consent(shared.preferences.next_ride != Some(false)),
+            ext: next_ride_consent(search.order.consents_to_next_ride(shared.preferences)),
         };
         let confirm = shared.sign(&chain.signer, body);
         Some(Draft { confirm, pickup, contact, drop, secret, code })
@@ -280,6 +280,7 @@ impl Rider {
         let (ride, now) = (search.ride, shared.now);
         let why = (!records.is_empty()).then_some(Reason::NearerCar);
         search.paused = true;
+        search.need = None;
         let ack_timeout = search.ack_timeout(shared);
         let driver = *accept.signer();
         let currency = asked.offer.offer.body().live.as_ref().map(|terms| terms.tariff.currency);
@@ -431,6 +432,11 @@ impl Rider {
             shared.heard(&id);
         }
         let record = shared.note_theirs(slot, void);
+        if shared.agreements.get(&slot).is_some_and(|one| one.is_firm() && one.has_bill_after_void()) {
+            shared.persist(record);
+            shared.timers.set_by(Timer::Cosign(slot), now + shared.config.timers.cosign);
+            return to.nothing();
+        }
         let terms = EndingTerms { ref_id: Some(void.id()), ..EndingTerms::default() };
         self.apply(shared, to, slot, RiderEvent::Void { accept, driver }, record, terms);
         shared.correct_end(slot);

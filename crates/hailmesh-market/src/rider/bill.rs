@@ -238,17 +238,35 @@ impl Rider {
     }
 
     /// The user does not agree to the bill.
-    pub(super) fn dispute_fare(&self, shared: &mut Shared, ride: RideId) -> Result<Response, Refusal> {
+    pub(super) fn dispute_fare(&mut self, shared: &mut Shared, ride: RideId) -> Result<Response, Refusal> {
         let slot = billed_slot(shared, ride)?;
         let one = shared.agreements.get(&slot).filter(|one| one.complete.is_some()).ok_or(Refusal::NoBill)?;
         if one.is_declined() {
             return Ok(Response::Ride(ride));
         }
         if shared.dispute(slot, why(Dispute::DECLINED)) {
+            self.apply_deferred_void(shared, slot);
             Ok(Response::Ride(ride))
         } else {
             Err(Refusal::TooManyDisputes)
         }
+    }
+
+    /// P34.2: ends a ride whose bill has outlasted the driver's VOID. An unanswered extra must not cost the signature of
+    /// the fare (P9.4), so the node agrees to the claim if it objects to nothing else.
+    pub(super) fn apply_deferred_void(&mut self, shared: &mut Shared, slot: SlotRef) -> Option<()> {
+        let one = shared.agreements.get(&slot).filter(|one| one.is_firm())?;
+        let void = one.void()?;
+        let bill = one.details().bill?;
+        let objections = one.objections(shared.origin(Some(one.peer())));
+        let claim = void.body().fee;
+        let is_agreed = matches!(objections[..], [Objection::Amended { .. }])
+            && Some(claim) <= bill.ride.amount.checked_add(bill.waiting.amount).min(one.total());
+
+        let event = RiderEvent::Void { accept: one.bound.accept, driver: one.counterparty() };
+        let terms = EndingTerms { ref_id: Some(void.id()), ..EndingTerms::default() };
+        self.apply(shared, &mut Responder::none(), slot, event, None, terms);
+        is_agreed.then(|| shared.agree_to_claim(slot, Some(claim)).ok())?
     }
 }
 

@@ -7,7 +7,7 @@
 //! * `search`, `asked`: the state of one search, and of one REQUEST; `certificates`: what a desk presents.
 //! * `accept`: from an ACCEPT to the end of the ride. `ride`: what the driver says on the way.
 //! * `transition`: signs, stores and sends what the handshake's table asks for.
-//! * `change`: a nearer car while the first one is on its way. `need`, `wide_search`: cars beyond the topics.
+//! * `leaving`: when it leaves its car; `change`: for which. `need`, `wide_search`: cars beyond the topics.
 //! * `boarding`: the answer to a driver who has begun without the code.
 //! * `bill`: what the driver asks in the end. `ride_key`: the key of one wanted ride.
 
@@ -23,6 +23,7 @@ mod choice;
 mod deciding;
 mod drives;
 mod keepalive;
+pub(crate) mod leaving;
 mod link;
 mod need;
 mod offer;
@@ -147,8 +148,7 @@ impl Rider {
 
     /// The rides that need a car, or may change to a nearer one.
     pub(crate) fn searching_rides(&self) -> impl Iterator<Item = RideId> {
-        let searching =
-            self.searches.values().filter(|search| !search.paused || search.order.request.change_car);
+        let searching = self.searches.values().filter(|search| !search.paused || search.may_change());
         searching.map(|search| search.ride)
     }
 
@@ -244,6 +244,7 @@ impl Rider {
     pub(crate) fn on_timer(&mut self, shared: &mut Shared, key: TimerKey) {
         match (key.timer, key.owner) {
             (Timer::Doubt(slot), _) => self.on_ack_timeout(shared, slot),
+            (Timer::Cosign(slot), _) => _ = self.apply_deferred_void(shared, slot),
             (Timer::Ask(request), _) => self.on_ask_overdue(shared, request),
             (Timer::Hedge | Timer::Decide, Owner::Search(ride)) => self.continue_search(shared, ride),
             (Timer::OpenAfter, Owner::Search(ride)) => self.open_search(shared, ride),

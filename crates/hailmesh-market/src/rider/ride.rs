@@ -84,9 +84,7 @@ impl Rider {
         }
         // If one EN_ROUTE has overtaken another, the later one counts.
         if one.en_route_at.is_none_or(|at| at <= body.issued) {
-            if one.en_route_at.is_some() && Some(body.eta) < one.eta {
-                one.neared_at = Some(shared.now);
-            }
+            one.approach.note(shared.now, Some(body.eta), None);
             one.en_route_at = Some(body.issued);
             one.eta = Some(body.eta);
             // The car may be much farther than its cell seemed (P7.25).

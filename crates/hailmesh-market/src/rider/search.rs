@@ -99,6 +99,8 @@ pub(super) struct Search {
     pub(super) is_open_to_invites: bool,
     /// The rider is bound. It asks no other driver, except for one that is nearer (P7.24).
     pub(super) paused: bool,
+    /// Whether an order or a booking wants a failing car replaced, although its passenger takes no nearer one.
+    pub(super) is_watched: bool,
     /// How often the rider has changed to a nearer car.
     pub(super) changes: u32,
     /// The car that the rider has first left for a nearer one, while it may need that car back.
@@ -178,11 +180,17 @@ impl Search {
             offer: None,
             is_open_to_invites: false,
             paused: false,
+            is_watched: false,
             changes: 0,
             left_car: None,
             was_left: false,
             agreed: None,
         }
+    }
+
+    /// Whether the search goes on beside an agreed car (P7.26).
+    pub(super) const fn may_change(&self) -> bool {
+        self.order.request.change_car || self.is_watched
     }
 
     /// How long the rider waits for the ACK of a driver (P7.11), and then for its first message (P8.15).

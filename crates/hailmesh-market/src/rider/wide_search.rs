@@ -102,7 +102,7 @@ impl Rider {
     /// The needs of the user's searches and last quote.
     fn users_needs(&self, now: Timestamp) -> impl Iterator<Item = Need> {
         let quoted = self.wide_search.quoted.filter(|(_, until)| now < *until).map(|(need, _)| need);
-        self.searches.values().filter(|search| !search.paused).filter_map(|search| search.need).chain(quoted)
+        self.searches.values().filter_map(|search| search.need).chain(quoted)
     }
 
     fn needs(&self, shared: &Shared) -> Vec<Need> {

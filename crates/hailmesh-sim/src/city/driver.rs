@@ -14,7 +14,7 @@ use std::collections::BTreeSet;
 use hailmesh_market::codes::Refusal;
 use hailmesh_market::matching::ETA_STEP;
 use hailmesh_market::route::RouteCommand;
-use hailmesh_market::{Action, DriverProfile, RideId};
+use hailmesh_market::{Action, DriverProfile, DriverStep, RideId};
 use hailmesh_types::{AgreementId, Class, Duration, Features, GeoPoint, Private, Seats, Text};
 use hailmesh_wire::{AcceptMode, RideState, VehicleCard};
 
@@ -273,9 +273,11 @@ impl Host {
             state if !is_under_way(state) && self.driver().ride() == Some(ride) => {
                 self.check_true_ending(shared, at_ms, ride);
                 self.become_idle(shared, at_ms);
-                // After a ride without a signed bill, the node waits for the driver's word that the car is empty.
+                // After an unsigned bill or a wrong passenger, the node waits for the driver's word that the car is empty.
                 let is_unsigned = self.ride(at_ms, ride).is_some_and(|view| view.claimed.is_some());
-                if state == RideState::Completed && is_unsigned && self.driver().online {
+                let must_let_out =
+                    self.first_step(at_ms).is_some_and(|first| first.step == DriverStep::LetOut);
+                if (state == RideState::Completed && is_unsigned || must_let_out) && self.driver().online {
                     self.go_online(shared, at_ms);
                 }
             }
@@ -403,6 +405,7 @@ impl Host {
                 self.driver().next_ms = Some(next);
                 self.move_to(shared, at_ms, shared.fix(self.id, at_ms, place));
                 if let Task::ToDrop(trip) = self.driver().task {
+                    self.choose_next_rides(shared, at_ms);
                     self.bill_if_hurried(shared, at_ms, trip);
                 }
             }

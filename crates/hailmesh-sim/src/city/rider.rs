@@ -384,6 +384,7 @@ impl Host {
         let change_ms = shared.new_destination(self.id).map(|(after_ms, _)| at_ms + after_ms);
         let person = self.rider();
         person.mood = Phase::Riding;
+        person.shown_total = None;
         person.next_ms = regrets.then_some(regret_ms).or(change_ms);
         let outcome = &mut person.outcome;
         outcome.vehicle = Some(from);

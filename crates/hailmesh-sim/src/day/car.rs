@@ -166,13 +166,16 @@ impl Car {
         if cluster.now_ms < self.next_step_ms {
             return;
         }
-        let mut has_driven = false;
+        let first = cluster.hosts[host]
+            .market
+            .as_ref()
+            .and_then(|market| market.plan(cluster.time(host)).first().map(|first| first.ride));
         for ride in self.rides.clone() {
             match cluster.ride(host, ride).filter(|view| !view.state.is_over()) {
                 None => _ = self.rides.remove(&ride),
                 Some(view) if view.wanted.is_some() => self.decide(cluster, ride),
                 Some(view) if view.total.is_none() => {
-                    if !std::mem::replace(&mut has_driven, true) {
+                    if first == Some(ride) {
                         self.drive(cluster, office, &view, waiting);
                     }
                 }

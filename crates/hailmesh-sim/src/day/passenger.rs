@@ -69,6 +69,11 @@ impl Trip {
         self
     }
 
+    /// Every second passenger allows a next ride (P34.3).
+    fn allows_next_ride(&self) -> bool {
+        self.from.lat_e7() % 2 == 0
+    }
+
     pub(super) fn goals(&self) -> Vec<GeoPoint> {
         self.via.iter().copied().chain([self.to]).collect()
     }
@@ -78,6 +83,7 @@ impl Trip {
         let mut order =
             RideOrder::from(RideRequest { from, to, patience: PATIENCE, ..ride_request(NEAR, THERE) });
         order.via = self.via.iter().map(|stop| Waypoint::new(*stop, Text::default())).collect();
+        order.allows_next_ride = Some(self.allows_next_ride());
         order
     }
 
@@ -98,6 +104,7 @@ impl Trip {
             name: String::new(),
             phone: String::new(),
             note: String::new(),
+            allows_next_ride: self.allows_next_ride(),
         }
     }
 }
@@ -161,9 +168,8 @@ impl Passenger {
         }
     }
 
-    /// A booking without a choice refuses.
-    pub(super) const fn refuses_next_ride(&self) -> bool {
-        !matches!(self.channel, Channel::Street(..))
+    pub(super) fn refuses_next_ride(&self) -> bool {
+        !self.trip.allows_next_ride()
     }
 
     pub(super) fn ready_at(&self) -> Timestamp {

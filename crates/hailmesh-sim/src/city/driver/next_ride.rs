@@ -1,7 +1,7 @@
 //! A driver who takes a next ride with a passenger on board (P34).
 
 use hailmesh_market::route::{ChangeState, RouteCommand};
-use hailmesh_market::{Action, Boarding, Preferences, RideId};
+use hailmesh_market::{Action, Boarding, DriverStep, PlannedRide, Preferences, RideId};
 use hailmesh_wire::RideState;
 
 use super::{DriverPerson, Leg, Task, Trip};
@@ -53,10 +53,15 @@ impl Host {
         Some(())
     }
 
-    /// The ride whose rider waits for this car.
+    pub(super) fn first_step(&self, at_ms: u64) -> Option<PlannedRide> {
+        self.market.as_ref()?.plan(self.clock.reads(at_ms)).into_iter().next()
+    }
+
+    /// The ride whose rider waits for this car, once the pickup is known.
     pub(super) fn waiting_ride(&self, at_ms: u64) -> Option<RideId> {
-        let rides = self.market.as_ref()?.rides(self.clock.reads(at_ms));
-        rides.iter().find(|view| view.state == RideState::EnRoute).map(|view| view.ride)
+        let plan = self.market.as_ref()?.plan(self.clock.reads(at_ms));
+        let ride = plan.iter().find(|planned| planned.step == DriverStep::DriveToPickup)?.ride;
+        (self.ride(at_ms, ride)?.state == RideState::EnRoute).then_some(ride)
     }
 
     /// Tells the checker of a passenger whose boarding is proven.

@@ -1,0 +1,217 @@
+//! The rule for leaving a car (P7.26). A search changes its car by it, and orders and bookings give a car up by it.
+//!
+//! | the car | the rider leaves it |
+//! |---|---|
+//! | is on its way | for one that is a little sooner, twice at most, if the user allows changes |
+//! | is *failing*: it has stalled, or will be far too late | for any that is far sooner; the time that it has stood counts |
+//! | is *lost*: it is silent and late, or long overdue without progress | at once, if an order or a booking looks for the next |
+//!
+//! Leaving never costs a fee.
+
+use hailmesh_types::{Amount, Duration, PublicKey, Timestamp};
+use hailmesh_wire::RideState;
+
+use super::Rider;
+use super::deciding::FAR_BETTER_BY_MIN;
+use super::drives::ToldDrive;
+use super::search::{CHANGES_MAX, Search};
+use crate::coop::credential::credential_of;
+use crate::journal::{RideId, SlotRef};
+use crate::matching::desk_pickup_at;
+use crate::ride::Agreement;
+use crate::ride::boarding::{Boarding, DRIVERS_END_TIMEOUT};
+use crate::ride::position::STALL_TIMEOUT;
+use crate::shared::Shared;
+
+/// Longest drive of a car that is worth a change from one that is not failing.
+pub(super) const NEARER_DRIVE_MAX: Duration = Duration::from_secs(600);
+/// What the first change has to save; each later one as much more.
+pub(super) const GAIN_MIN: Duration = Duration::from_secs(30);
+/// Maximum delay of a car that is not failing, after its latest promised time.
+const DELAY_MAX: Duration = Duration::from_secs(300);
+/// Maximum time without progress after the latest promised time.
+const OVERDUE_MAX: Duration = Duration::from_secs(600);
+/// Maximum silence of a booked car, from so long before the pickup on. Earlier, its driver may wait with a locked phone.
+const BOOKED_SILENCE_MAX: Duration = Duration::from_secs(240);
+const REPLACEMENT_LEAD_TIME: Duration = Duration::from_secs(480);
+/// Maximum silence of a car that has arrived. It may be leaving a garage with its passenger.
+const SILENCE_AT_PICKUP_MAX: Duration = Duration::from_secs(660);
+/// Minimum time online before a car has had time to answer.
+const JUDGING_DELAY: Duration = Duration::from_secs(60);
+
+/// What an order or a booking has to do about its car.
+#[doc(hidden)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum CarVerdict {
+    /// Nothing.
+    #[default]
+    Keep,
+    /// The car is failing, and the node needs the order to look for a sooner one.
+    SeekNearer,
+    /// The car is lost.
+    Replace,
+    /// The trip must be over, and its driver is gone.
+    Finish,
+}
+
+/// How a car that is not at the pickup is getting on.
+#[derive(Clone, Copy)]
+pub(super) struct Progress {
+    /// What is left of the drive, at the rider's pace.
+    left: Duration,
+    /// How long after its latest promised time the car is expected.
+    delay: Duration,
+    /// For how long it has made no progress since that time.
+    overdue: Duration,
+    /// For how long it is known to have made no progress; zero for the length of a red light.
+    standstill: Duration,
+    /// Since when the rider has heard of no progress.
+    since: Timestamp,
+}
+
+impl Progress {
+    /// None without a firm car that has yet to come.
+    pub(super) fn of(shared: &Shared, now: Timestamp, one: &Agreement) -> Option<Self> {
+        let firm_at =
+            one.firm_at.filter(|_| one.is_firm() && one.boarding() == Boarding::No && !one.is_car_there())?;
+        let due = one.accept.body().pickup_by.max(desk_pickup_at(one.request.body()).unwrap_or(firm_at));
+        let since = one.approach.progress_at().max(shared.departure_at(one)).unwrap_or(firm_at).max(firm_at);
+        // A hidden car tells its progress only every two minutes.
+        let has_listened = shared.presence.online_since().is_some_and(|online| now >= online + STALL_TIMEOUT);
+        let overdue = if has_listened { Duration::between(since.max(due), now) } else { Duration::ZERO };
+        let stood = if shared.is_at_pickup(one) { Duration::ZERO } else { one.approach.stood_since(since) };
+        let standstill = Some(stood.max(overdue)).filter(|time| *time >= STALL_TIMEOUT).unwrap_or_default();
+        let left = drive_left(shared, now, one).unwrap_or_default();
+        Some(Self { left, delay: Duration::between(due, now + left), overdue, standstill, since })
+    }
+
+    pub(super) fn is_stalled(self) -> bool {
+        self.standstill > Duration::ZERO
+    }
+
+    pub(super) fn is_failing(self) -> bool {
+        self.is_stalled() || self.delay > DELAY_MAX
+    }
+
+    /// The wait that another car has to beat. A car that has stood for a time may well stand as long again.
+    pub(super) fn wait(self) -> Duration {
+        self.left.saturating_add(self.standstill)
+    }
+}
+
+/// What is left of the agreed car's drive at the rider's pace. Until the car shows a position, its time has its own pace.
+fn drive_left(shared: &Shared, now: Timestamp, agreed: &Agreement) -> Option<Duration> {
+    let left = shared.eta_left(now, agreed)?;
+    let is_by_position = agreed.seen.is_some_and(|seen| Some(seen.at) > agreed.en_route_at);
+    Some(if is_by_position {
+        left
+    } else {
+        ToldDrive::new(left, &agreed.accept.body().ext).at_own_pace(shared)
+    })
+}
+
+/// The car that is on its way and may be left for another.
+pub(super) struct ReplaceableCar {
+    pub(super) slot: SlotRef,
+    /// None if its driver has reported its arrival.
+    pub(super) progress: Option<Progress>,
+    /// The longest wait for a car that may replace this one.
+    pub(super) within: Option<Duration>,
+    /// The car that was left for this one, if this one has not come nearer or is disputed. It may have any wait.
+    pub(super) fallback: Option<PublicKey>,
+}
+
+impl ReplaceableCar {
+    pub(super) fn is_failing(&self) -> bool {
+        self.fallback.is_some() || self.progress.is_some_and(Progress::is_failing)
+    }
+
+    pub(super) fn is_beaten_by(&self, wait: Duration) -> bool {
+        Some(wait) <= self.within
+    }
+}
+
+impl Search {
+    /// The longest wait for a car that is worth a change from this one, if any is.
+    fn wait_worth_a_change(&self, shared: &Shared, one: &Agreement, progress: Progress) -> Option<Duration> {
+        let is_favourite =
+            || shared.coop.is_favourite(credential_of(&one.offer).map(|it| &it.body().subject));
+        let takes_nearer = self.order.request.change_car && self.changes < CHANGES_MAX && !is_favourite();
+        let gain = GAIN_MIN.saturating_mul(self.changes + 1);
+        let nearer = takes_nearer.then(|| progress.left.saturating_sub(gain).min(NEARER_DRIVE_MAX));
+        let far_sooner = progress.is_failing().then(|| progress.wait().saturating_sub(FAR_BETTER_BY_MIN));
+        nearer.max(far_sooner).filter(|wait| *wait > Duration::ZERO)
+    }
+}
+
+/// Whether the rider may leave a car for another at all. A silent car may have a passenger who is not at this node.
+fn may_leave(shared: &Shared, now: Timestamp, one: &Agreement) -> bool {
+    one.is_firm()
+        && one.boarding() == Boarding::No
+        && !(one.is_for_passenger() && shared.is_out_of_reach(now, one))
+        && shared.fee_to_cancel(now, one) == Amount::ZERO
+}
+
+/// Whether a silent car counts as lost.
+fn is_gone(shared: &Shared, now: Timestamp, one: &Agreement) -> bool {
+    let pickup_at = desk_pickup_at(one.request.body());
+    let silence = Duration::between(one.heard, now);
+    if one.phase == RideState::Arrived {
+        return Duration::between(one.heard.max(pickup_at.unwrap_or(one.heard)), now)
+            >= SILENCE_AT_PICKUP_MAX;
+    }
+    let is_late = now > one.accept.body().pickup_by && pickup_at.is_none_or(|at| now > at);
+    let is_booking_near = pickup_at.is_some_and(|at| now + REPLACEMENT_LEAD_TIME >= at);
+    shared.is_out_of_reach(now, one) && (is_late || is_booking_near && silence >= BOOKED_SILENCE_MAX)
+}
+
+impl Rider {
+    /// The agreement that this ride's search may leave for another car, if it has one.
+    pub(super) fn leavable(&self, shared: &Shared, ride: RideId) -> Option<ReplaceableCar> {
+        let now = shared.now;
+        let search = self.searches.get(&ride).filter(|search| search.may_change())?;
+        let one = shared
+            .agreements
+            .get(&self.bound_slot(&search.key)?)
+            .filter(|one| may_leave(shared, now, one))?;
+        let progress = Progress::of(shared, now, one);
+        let within = progress.and_then(|progress| search.wait_worth_a_change(shared, one, progress));
+        // Only the user can tell that a car which has reported its arrival is not there.
+        let has_failed =
+            || progress.is_some_and(|it| now >= it.since + STALL_TIMEOUT) || one.has_own_dispute();
+        let fallback = search.left_car.filter(|_| has_failed());
+        (within.is_some() || fallback.is_some()).then(|| ReplaceableCar {
+            slot: one.slot(),
+            progress,
+            within,
+            fallback,
+        })
+    }
+
+    /// Judges a car for its order or booking, once the node has been connected for a while and has read its mail.
+    pub(crate) fn verdict(&self, shared: &Shared, now: Timestamp, one: &Agreement) -> CarVerdict {
+        let is_informed = shared.presence.online_since().is_some_and(|since| now >= since + JUDGING_DELAY);
+        if !one.is_firm() || !is_informed || shared.has_unread_mail() {
+            return CarVerdict::Keep;
+        }
+        if one.boarding() != Boarding::No {
+            let is_abandoned = now > one.heard + one.ride_time() + DRIVERS_END_TIMEOUT;
+            return if is_abandoned { CarVerdict::Finish } else { CarVerdict::Keep };
+        }
+        let progress = Progress::of(shared, now, one).filter(|_| may_leave(shared, now, one));
+        if is_gone(shared, now, one) || progress.is_some_and(|progress| progress.overdue >= OVERDUE_MAX) {
+            return CarVerdict::Replace;
+        }
+        let is_searching = self.searches.get(&one.bound.ride).is_some_and(|search| search.may_change());
+        if !is_searching && progress.is_some_and(Progress::is_failing) {
+            CarVerdict::SeekNearer
+        } else {
+            CarVerdict::Keep
+        }
+    }
+
+    /// Whether a rider's car has stalled, or is expected after its latest promised time.
+    pub(crate) fn is_delayed(shared: &Shared, now: Timestamp, one: &Agreement) -> bool {
+        Progress::of(shared, now, one).is_some_and(|it| it.is_stalled() || it.delay > Duration::ZERO)
+    }
+}

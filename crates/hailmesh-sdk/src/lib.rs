@@ -59,8 +59,8 @@ pub use nodes::{OnNode, OpenCity, SimulatedPassenger};
 pub mod node {
     #[doc(inline)]
     pub use hailmesh_market::{
-        Action, Boarding, Completion, DriverProfile, Event, NoMatch, NoteCommand, Quote, Response, RideId,
-        RideOrder, RideRequest, RideView, Update, Wanted, Waypoint,
+        Action, Boarding, Completion, DriverProfile, DriverStep, Event, NoMatch, NoteCommand, Quote,
+        Response, RideId, RideOrder, RideRequest, RideView, Update, Wanted, Waypoint,
         codes::{BoardingRefusal, Refusal},
         notes::Message,
         route::{ChangeState, ChangeView, Itinerary},

@@ -164,6 +164,7 @@ pub(crate) fn order_from_json(
     }
     let mut order = RideOrder::from(request_from_json(json, &rider, known)?);
     order.is_for_passenger = json.for_passenger;
+    order.allows_next_ride = json.allow_next_ride;
     let from = order.request.from.0;
     order.via = json.via.iter().map(|stop| waypoint(stop, Some(from))).collect::<Result<_, _>>()?;
     if let Some(points) = order.points() {

@@ -33,7 +33,8 @@ pub(crate) fn next_step(ride: &RideView, details: &RideDetails, reveal: bool) ->
             step(Some("accept"), "accept, decline or propose another fare".to_owned())
         }
         (Role::Driver, RideState::Firm | RideState::EnRoute) => {
-            step(Some("arrive"), drive(ride.pickup, "the pickup"))
+            let first = details.comes_after.as_ref().map(|name| format!("complete ride {name} first; after that, "));
+            step(Some("arrive"), first.unwrap_or_default() + &drive(ride.pickup, "the pickup"))
         }
         (Role::Driver, RideState::Arrived) => step(Some("board"), "ask the rider for the code".to_owned()),
         (Role::Driver, RideState::InProgress) if ride.declined => {

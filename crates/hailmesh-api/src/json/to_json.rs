@@ -218,7 +218,7 @@ pub(crate) fn offers_json(answer: &SearchAnswer) -> OffersJson {
     }
 }
 
-fn offer(item: &SearchItem) -> OfferJson {
+pub(crate) fn offer(item: &SearchItem) -> OfferJson {
     OfferJson {
         author: item.author.to_string(),
         side: match item.side {
@@ -363,6 +363,7 @@ impl RideJson {
             seen: ride.seen_at.filter(|_| reveal).map(|(_, at)| time(at)),
             sharing: ride.sharing,
             silent: ride.silent,
+            finishing_another_ride: details.is_finishing_another_ride,
             relayed: ride.relayed,
             has_receipt: ride.has_receipt,
             cancel_fee: in_currency(ride.cancel_fee),
@@ -418,6 +419,8 @@ pub(crate) fn details_json(details: &RideDetails, trip: Trip, reveal: bool) -> R
         }),
         at_pickup: details.is_at_pickup,
         finishing_another_ride: details.is_finishing_another_ride,
+        delayed: details.is_delayed,
+        metered_fare: details.metered_fare.map(sum),
         overdue_at: details.overdue_at.map(time),
         dist_m: trip.dist_m,
         duration_ms: trip.duration.map(|time| time.as_millis().into()),

@@ -88,6 +88,7 @@ async fn order(app: &App, body: BookingRequestJson) -> Result<Order, Problem> {
         phone,
         note,
         for_passenger,
+        allow_next_ride,
         ..
     } = body;
     let pickup_at = pickup_at_ms(&pickup_at)?;
@@ -123,6 +124,7 @@ async fn order(app: &App, body: BookingRequestJson) -> Result<Order, Problem> {
         name: request.name.to_string(),
         phone: request.phone.to_string(),
         note: request.note.to_string(),
+        allows_next_ride: allow_next_ride,
     };
     order.ride_order().map_err(|error| Problem::with_message(Code::BadValue, error))?;
     if let Some(coop) = app.account.coop() {

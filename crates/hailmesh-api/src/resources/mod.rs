@@ -20,6 +20,7 @@ pub(crate) mod offers;
 pub(crate) mod orders;
 pub(crate) mod payment;
 pub(crate) mod places;
+pub(crate) mod plan;
 pub(crate) mod preferences;
 pub(crate) mod promises;
 pub(crate) mod rides;

@@ -20,7 +20,7 @@ use crate::schemas::{
 
 /// Places a durable order under an idempotency key.
 ///
-/// Until the passenger boards, the node replaces a car that cancels, or that is silent and late, also after a restart.
+/// Until the passenger boards, the node replaces a car that cancels, or that does not come, also after a restart.
 /// It pays no fee for that. Up to 200 orders run concurrently, and `GET /v1/feed` reports each change. A retry with the
 /// same key returns the same order, even if that order has failed or been cancelled. `ignored_fields` lists the fields
 /// in which the retry differs from the first request.

@@ -199,6 +199,18 @@ pub(crate) async fn cancel(
     answer(&app, scope, ride).await
 }
 
+/// Leaves a car that does not come, if that is free. Unlike after `cancel`, the ride's order looks for another car, and
+/// does not ask this one again. For riders.
+#[utoipa::path(post, path = "/v1/rides/{id}/leave", tag = "rides", params(("id" = String, Path, description = "Ride id")),
+    responses((status = 200, body = RideJson), (status = 404, body = Problem, description = "No such ride"), (status = 409, body = Problem, description = "Not possible in this state, or `fee_due`")))]
+pub(crate) async fn leave(
+    State(app): State<App>,
+    Extension(Caller(scope)): Extension<Caller>,
+    RidePath(ride): RidePath,
+) -> Result<RideAnswer, Problem> {
+    act(&app, scope, ride, Action::Leave(ride)).await
+}
+
 /// Reports that the driver has left for the pickup.
 #[utoipa::path(post, path = "/v1/rides/{id}/en-route", tag = "rides", params(("id" = String, Path, description = "Ride id")), request_body = EnRouteJson,
     responses((status = 200, body = RideJson), (status = 404, body = Problem, description = "No such ride"), (status = 409, body = Problem, description = "Not possible in this state")))]

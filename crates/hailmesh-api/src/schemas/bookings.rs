@@ -128,6 +128,9 @@ pub struct BookingRequestJson {
     /// desk answers.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub follows: bool,
+    /// Whether the driver may offer a next ride during this one, which tells others roughly where it ends.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub allow_next_ride: bool,
 }
 
 /// A booking, as the desk has last described it.

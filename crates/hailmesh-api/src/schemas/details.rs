@@ -63,6 +63,11 @@ pub struct RideDetailsJson {
     /// Whether the fare goes by the meter, so that the agreed sum is its limit.
     #[serde(default)]
     pub metered: bool,
+    /// What a ride by the meter has cost so far, by this node's count, until it has a bill.
+    pub metered_fare: Option<Money>,
+    /// Whether a rider's car has stalled, or is expected after `late_at`.
+    #[serde(default)]
+    pub delayed: bool,
 }
 
 /// A cell in which a place is.

@@ -17,6 +17,7 @@ mod money;
 mod notes;
 mod offer;
 mod orders;
+mod plan;
 mod problem;
 mod rides;
 mod routes;
@@ -53,6 +54,7 @@ pub use notes::{
 };
 pub use offer::{OfferQuery, OwnOfferJson, ProfileJson, TariffChangeJson, TariffJson, VehicleJson};
 pub use orders::*;
+pub use plan::{AllOffersJson, FinishingCarJson, PlanJson, PlannedRideJson};
 pub use problem::{Code, Problem};
 pub use rides::*;
 pub(crate) use routes::DirectionsQuery;

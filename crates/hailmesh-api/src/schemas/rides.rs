@@ -173,6 +173,10 @@ pub struct RideRequestJson {
     /// settings fill neither, its position is never shared, and the default of `change_car` is false.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub for_passenger: bool,
+    /// Whether the driver may offer a next ride during this one, which tells others roughly where it ends. The default
+    /// is the node's preference `next_ride`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub allow_next_ride: Option<bool>,
 }
 
 impl RideRequestJson {
@@ -197,6 +201,7 @@ impl RideRequestJson {
             note: String::new(),
             via: Vec::new(),
             for_passenger: false,
+            allow_next_ride: None,
         }
     }
 }
@@ -303,6 +308,9 @@ pub struct RideJson {
     /// Whether the node of the other side does not answer now, during an agreed ride.
     #[serde(default)]
     pub silent: bool,
+    /// Whether the car first drops off another passenger. A rider reads this until it sees the car.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub finishing_another_ride: bool,
     /// Whether a relay carries what the two nodes say, during an agreed ride.
     #[serde(default)]
     pub relayed: bool,

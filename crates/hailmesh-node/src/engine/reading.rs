@@ -3,9 +3,9 @@
 use hailmesh_market::Role;
 use hailmesh_market::codes::Refusal;
 use hailmesh_market::coop::{CoopView, Ineligibility, Vouched};
-use hailmesh_market::matching::{Candidate, DRIVE_MAX, DriverWant, Query, RiderWant};
+use hailmesh_market::matching::{Candidate, DRIVE_MAX, DriverWant, Query, RiderWant, free_at};
 use hailmesh_market::route::{ChangeQuote, Itinerary, NewRoute};
-use hailmesh_market::{RideId, RideOrder, RideRequest, RideView, Snapshot};
+use hailmesh_market::{DriverStep, RideId, RideOrder, RideRequest, RideView, Snapshot};
 use hailmesh_types::{Class, Duration, GeoPoint, PublicKey, SEATS_MAX, Seats, Timestamp};
 use hailmesh_wire::{DriverOffer, RiderOffer, Topic};
 use tokio::sync::oneshot;
@@ -25,6 +25,7 @@ type Reply<T> = oneshot::Sender<Result<T, NodeError>>;
 pub(crate) enum Lookup {
     Core(oneshot::Sender<EngineStatus>),
     Search(Box<SearchRequest>, Reply<SearchAnswer>),
+    FinishingCars(Box<SearchRequest>, Reply<Vec<(SearchItem, Timestamp)>>),
     Quote(Box<RideOrder>, Reply<QuoteAnswer>),
     ChangeQuote(RideId, Box<NewRoute>, Reply<Result<ChangeQuote, Refusal>>),
     Itinerary(RideId, Reply<Option<Itinerary>>),
@@ -37,6 +38,7 @@ pub(crate) enum Lookup {
     FarCar(Box<RideOrder>, Reply<Option<(hailmesh_market::Quote, bool)>>),
     Estimate(Vec<GeoPoint>, Class, Timestamp, Reply<(u32, Duration)>),
     Rides(Reply<Vec<RideView>>),
+    Plan(Reply<Vec<(DriverStep, RideView)>>),
     Ride(RideId, Reply<Option<RideView>>),
     Notes(RideId, Reply<Option<hailmesh_market::RideNotes>>),
     Details(RideId, Reply<Option<hailmesh_market::RideDetails>>),
@@ -68,6 +70,7 @@ impl Engine {
         match reading {
             Lookup::Core(reply) => drop(reply.send(self.core())),
             Lookup::Search(request, reply) => drop(reply.send(self.search(&request))),
+            Lookup::FinishingCars(request, reply) => drop(reply.send(self.finishing_cars(&request))),
             Lookup::Quote(request, reply) => drop(reply.send(Ok(self.quote(&request)))),
             Lookup::FarCar(order, reply) => {
                 drop(reply.send(Ok(self.market.far_car(self.clock.now(), *order))))
@@ -96,6 +99,7 @@ impl Engine {
                 self.when_durable(reply, |engine, _| engine.market.vouched(ride)).await
             }
             Lookup::Rides(reply) => self.when_durable(reply, |engine, now| engine.market.rides(now)).await,
+            Lookup::Plan(reply) => self.when_durable(reply, Self::plan).await,
             Lookup::Ride(ride, reply) => {
                 self.when_durable(reply, |engine, now| engine.market.ride(ride, now)).await
             }
@@ -161,13 +165,7 @@ impl Engine {
         let now = self.clock.now();
         let (items, explain) = match request.side {
             Role::Driver => {
-                let want = DriverWant {
-                    class: request.class,
-                    seats: request.seats.unwrap_or(Seats::ONE),
-                    ..DriverWant::default()
-                };
-                let report =
-                    self.market.search_drivers(now, around(near, request.radius_m, request.limit, want));
+                let report = self.market.search_drivers(now, cars_around(near, request));
                 (
                     report.candidates.iter().filter_map(|found| driver_item(now, near, found)).collect(),
                     report.explain,
@@ -194,6 +192,19 @@ impl Engine {
             }
         };
         Ok(SearchAnswer { items, explain, peers: self.peers.len(), now, hint: None })
+    }
+
+    fn finishing_cars(&self, request: &SearchRequest) -> Result<Vec<(SearchItem, Timestamp)>, NodeError> {
+        let near = self.place(request.near)?;
+        let now = self.clock.now();
+        let report = self.market.search_finishing_drivers(now, cars_around(near, request));
+        let with_time = |found| driver_item(now, near, found).zip(free_at(found.booked.offer.body()));
+        Ok(report.candidates.iter().filter_map(with_time).collect())
+    }
+
+    fn plan(&self, now: Timestamp) -> Vec<(DriverStep, RideView)> {
+        let plan = self.market.plan(now).into_iter();
+        plan.filter_map(|planned| Some((planned.step, self.market.ride(planned.ride, now)?))).collect()
     }
 
     fn quote(&mut self, order: &RideOrder) -> QuoteAnswer {
@@ -247,6 +258,15 @@ fn rider_item(now: Timestamp, near: GeoPoint, found: &Candidate<RiderOffer>) -> 
 /// banned keys.
 fn around<W>(near: GeoPoint, radius_m: Option<u32>, limit: usize, want: W) -> Query<'static, W> {
     Query { near, radius_m, limit, want, speed_kmh: 0, exclude: &|_| None }
+}
+
+fn cars_around(near: GeoPoint, request: &SearchRequest) -> Query<'static, DriverWant> {
+    let want = DriverWant {
+        class: request.class,
+        seats: request.seats.unwrap_or(Seats::ONE),
+        ..DriverWant::default()
+    };
+    around(near, request.radius_m, request.limit.min(ITEMS_MAX), want)
 }
 
 fn most_seats() -> Seats {

@@ -10,7 +10,7 @@ mod travel;
 
 use std::sync::Arc;
 
-use hailmesh_market::{Action, Response, RideId, RideView, Role};
+use hailmesh_market::{Action, DriverStep, Response, RideId, RideView, Role};
 use hailmesh_net::{Multiaddr, PeerId, PeerInfo, peer_id};
 use hailmesh_rt::time::{Duration, timeout};
 use hailmesh_store::Store;
@@ -23,7 +23,7 @@ use crate::contacts::Retention;
 use crate::engine::{Current, EngineStatus, Lookup, Request};
 use crate::error::{ActionError, NodeError};
 use crate::events::{EventItem, EventLog, NodeEvent, UpdateStream};
-use crate::search::{SearchAnswer, SearchRequest};
+use crate::search::{SearchAnswer, SearchItem, SearchRequest};
 use crate::status::diagnostics::{Facts, findings};
 use crate::status::{self, NodeStatus};
 use history::lacks_statements;
@@ -81,6 +81,26 @@ impl NodeHandle {
             answer.hint = self.status().await?.obstacle().map(ToString::to_string);
         }
         Ok(answer)
+    }
+
+    /// The cars of a search that first finish another ride, each with the time of its drop-off. [`NodeHandle::search`]
+    /// finds only free cars.
+    ///
+    /// # Errors
+    /// As [`NodeHandle::search`].
+    pub async fn finishing_cars(
+        &self,
+        request: SearchRequest,
+    ) -> Result<Vec<(SearchItem, Timestamp)>, NodeError> {
+        self.read(|reply| Lookup::FinishingCars(Box::new(request), reply)).await
+    }
+
+    /// A driver's rides in the order in which it serves them, each with its next step. Empty for other nodes.
+    ///
+    /// # Errors
+    /// [`NodeError::Store`] while the store does not work.
+    pub async fn plan(&self) -> Result<Vec<(DriverStep, RideView)>, NodeError> {
+        self.read(Lookup::Plan).await
     }
 
     /// Every ride that this node has in memory, newest first: all that are not over, and

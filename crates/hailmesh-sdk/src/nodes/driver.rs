@@ -9,8 +9,8 @@ use tokio::time::timeout;
 
 use super::running::Running;
 use super::{Builder, Error, Job, Network};
-use crate::node::RideState::{Arrived, EnRoute, Firm, InProgress, Requested};
-use crate::node::{Action, NodeError, NodeHandle, RideId, RideView, UpdateStream, Wanted};
+use crate::node::RideState::{Arrived, EnRoute, Firm, InProgress};
+use crate::node::{Action, DriverStep, NodeError, NodeHandle, RideId, RideView, UpdateStream, Wanted};
 use crate::rules::DriverRule;
 
 /// A car's node. While it is online it offers rides, and agrees to requests by itself or [by hand](Builder::by_hand).
@@ -67,9 +67,19 @@ fn is_under_way(view: &RideView) -> bool {
     matches!(view.state, EnRoute | Arrived | InProgress)
 }
 
-/// The oldest job without a bill. One with a bill comes only as the first after a restart.
-fn due_job(rides: Vec<RideView>, last: Option<RideId>) -> Option<RideView> {
-    rides.into_iter().rfind(|view| is_under_way(view) && (view.total.is_none() || last.is_none()))
+/// The job whose passenger is in the car or has just left it, or else the one whose rider waits.
+fn open_job(plan: Vec<(DriverStep, RideView)>) -> Option<RideView> {
+    plan.into_iter().map(|(_, view)| view).filter(is_under_way).min_by_key(|view| view.state != InProgress)
+}
+
+/// The first job without a bill. One with a bill comes only as the first after a restart.
+fn due_job(mut plan: Vec<(DriverStep, RideView)>, last: Option<RideId>) -> Option<RideView> {
+    plan.retain(|(_, view)| view.total.is_none() || last.is_none());
+    open_job(plan)
+}
+
+fn due_ask(plan: Vec<(DriverStep, RideView)>, _last: Option<RideId>) -> Option<RideView> {
+    plan.into_iter().find(|(step, _)| *step == DriverStep::Answer).map(|(_, view)| view)
 }
 
 impl Driver {
@@ -103,8 +113,7 @@ impl Driver {
     /// This method is cancel safe, so it loses no request.
     pub async fn next_ask(&self) -> Result<Ask, Error> {
         loop {
-            let is_ask = |view: &RideView| view.state == Requested && view.wanted.is_some();
-            let view = self.0.next_new(&self.0.last_ask, |rides, _| rides.into_iter().rfind(is_ask)).await?;
+            let view = self.0.next_new(&self.0.last_ask, due_ask).await?;
             if let Some(wanted) = view.wanted {
                 return Ok(Ask { driver: Arc::clone(&self.0), id: view.ride, wanted });
             }
@@ -128,13 +137,21 @@ impl Driver {
         let mut events = self.events();
         let agreed = async {
             loop {
-                if let Some(view) = self.node().rides().await?.into_iter().rfind(is_under_way) {
+                if let Some(view) = open_job(self.node().plan().await?) {
                     return Ok(self.handle(view.ride));
                 }
                 events.next().await.ok_or(NodeError::Stopped)?;
             }
         };
         timeout(self.0.timeout, agreed).await.unwrap_or(Err(Error::Timeout("a ride")))
+    }
+
+    /// Returns the car's rides in the order in which it serves them, each with its next step. A bill that awaits its
+    /// signature comes last, also after the next job has begun.
+    ///
+    /// This method is cancel safe.
+    pub async fn plan(&self) -> Result<Vec<(DriverStep, Job)>, Error> {
+        Ok(self.node().plan().await?.into_iter().map(|(step, view)| (step, self.handle(view.ride))).collect())
     }
 
     /// Returns the open or finished job with this [id](Job::id).

@@ -8,8 +8,8 @@ use super::running::Running;
 use super::{Error, Passenger, Ride, Rider, Trip};
 use crate::{OrderState, OrderStatus};
 
-/// An order from [`Rider::place_order`]. Until its passenger boards, the node replaces a car that cancels, or that is
-/// silent and late. It pays no fee for that. [`Rider::feed`] reports each car with its code.
+/// An order from [`Rider::place_order`]. Until its passenger boards, the node replaces a car that cancels, or that
+/// does not come. It pays no fee for that. [`Rider::feed`] reports each car with its code.
 ///
 /// Dropping a `PlacedOrder` does not cancel it.
 #[derive(Debug, Clone)]

@@ -12,8 +12,8 @@ use tokio_util::sync::DropGuard;
 
 use super::{Error, Network};
 use crate::node::{
-    Action, EventItem, Itinerary, Message, NodeError, NodeEvent, NodeHandle, NoteCommand, Refusal, RideId,
-    RideState, RideView,
+    Action, DriverStep, EventItem, Itinerary, Message, NodeError, NodeEvent, NodeHandle, NoteCommand,
+    Refusal, RideId, RideState, RideView,
 };
 
 /// How often a call without a timeout looks whether the store works again.
@@ -126,19 +126,19 @@ impl Running {
         }
     }
 
-    /// Waits for a ride that is as wanted, and is not the `last` one that this has returned.
+    /// Waits for a ride of a driver's plan that is as wanted, and is not the `last` one that this has returned.
     pub(super) async fn next_new(
         &self,
         last: &Mutex<Option<RideId>>,
-        choose: impl Fn(Vec<RideView>, Option<RideId>) -> Option<RideView>,
+        choose: impl Fn(Vec<(DriverStep, RideView)>, Option<RideId>) -> Option<RideView>,
     ) -> Result<RideView, Error> {
         use crate::node::Event::{Asked, Ride};
         let changes_a_ride =
             |event: &NodeEvent| matches!(event, NodeEvent::Market(Ride { .. } | Asked { .. }));
         watch(self.node(), changes_a_ride, || async {
-            let rides = self.node().rides().await?;
+            let plan = self.node().plan().await?;
             let mut last = last.lock().unwrap_or_else(PoisonError::into_inner);
-            Ok(choose(rides, *last).filter(|view| last.replace(view.ride) != Some(view.ride)))
+            Ok(choose(plan, *last).filter(|view| last.replace(view.ride) != Some(view.ride)))
         })
         .await
     }

@@ -32,6 +32,7 @@ pub struct Trip {
     patience: Duration,
     deadline: Option<Duration>,
     first_driver: Option<PublicKey>,
+    allows_next_ride: Option<bool>,
 }
 
 impl Trip {
@@ -54,6 +55,7 @@ impl Trip {
             patience: DEFAULT_PATIENCE,
             deadline: None,
             first_driver: None,
+            allows_next_ride: None,
         }
     }
 
@@ -99,6 +101,12 @@ impl Trip {
     /// Asks the `driver` of a [quote](crate::Rider::quote) first, and others if that one does not agree.
     pub const fn first_driver(self, driver: PublicKey) -> Self {
         Self { first_driver: Some(driver), ..self }
+    }
+
+    /// Sets whether the driver may offer a next ride during this one, which tells others roughly where it ends. By default
+    /// the rider's node decides: see [`refuse_next_ride`](crate::Builder::refuse_next_ride).
+    pub const fn allow_next_ride(self, is_allowed: bool) -> Self {
+        Self { allows_next_ride: Some(is_allowed), ..self }
     }
 
     pub(super) const fn options(self) -> OrderOptions {
@@ -148,6 +156,7 @@ impl Trip {
             self.stops.into_iter().flatten().map(|stop| Waypoint::new(stop, Text::default())).collect();
         order.is_for_passenger = passenger.is_some();
         order.is_parallel = passenger.is_some();
+        order.allows_next_ride = self.allows_next_ride;
         Ok(order)
     }
 }

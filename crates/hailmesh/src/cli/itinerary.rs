@@ -59,6 +59,10 @@ pub(crate) struct PassengerArgs {
         value_parser = phone_number
     )]
     pub(crate) passenger_phone: Option<String>,
+    /// Whether the driver may offer a next ride during this one, which tells others roughly where it ends [default: the
+    /// node's preference; false for a booking].
+    #[arg(long, value_name = "BOOL", env = "HAILMESH_ALLOW_NEXT_RIDE", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
+    pub(crate) allow_next_ride: Option<bool>,
 }
 
 /// Change the destination or the stops after boarding. You sign the new total, and the driver accepts or declines.

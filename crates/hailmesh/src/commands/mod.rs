@@ -27,6 +27,7 @@ mod offer;
 mod offers;
 mod order;
 mod passphrase;
+mod plan;
 mod quote;
 mod receipt;
 mod request;

@@ -2,9 +2,9 @@
 
 mod desk;
 mod siblings;
+mod terminal;
 mod track;
 
-use std::io::IsTerminal as _;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -13,15 +13,14 @@ use std::time::Duration;
 use figment::value::Dict;
 use futures::future::OptionFuture;
 use hailmesh_account::{Account, AccountSetup, Coop, MapFiles, folder};
-use hailmesh_api::schemas::RideJson;
-use hailmesh_api::{ApiConfig, PublicAddress, ServeError, Server, Token, profile_json, update_event};
-use hailmesh_market::{RideView, Role, SideState};
+use hailmesh_api::{ApiConfig, PublicAddress, ServeError, Server, Token, profile_json};
+use hailmesh_market::{Role, SideState};
 use hailmesh_node::config::{Loaded, Settings};
 use hailmesh_node::home::{
     Existing, Home, HomeLock, SMALL_FILE_LIMIT, check_private, read_within, write_private,
 };
 use hailmesh_node::keys::IdentityKey;
-use hailmesh_node::{EventItem, Finding, Node, NodeConfig, NodeHandle, NodeUpdate, StartError, StartOptions};
+use hailmesh_node::{Finding, Node, NodeConfig, NodeHandle, StartError, StartOptions};
 use hailmesh_office::DeskService;
 use hailmesh_sdk::joining::OfficeClient;
 use hailmesh_site::Site;
@@ -34,8 +33,8 @@ pub(super) use self::desk::DESK_FOLDER;
 use self::desk::DeskLaunch;
 use super::health::{Monitor, Subjects};
 pub(super) use super::joined::Hosted;
-use super::ride::{called, next_step_of, state};
-use super::{app, events, joined, offer, passphrase, settings, site};
+use super::ride::{called, state};
+use super::{app, joined, offer, passphrase, settings, site};
 use crate::cli::web::WebArgs;
 use crate::cli::{DriverArgs, Global, RiderArgs, RoleArg};
 use crate::client::ApiFile;
@@ -272,7 +271,7 @@ impl NodeLaunch<'_> {
             tokio::spawn(site.serve(node.clone(), self.settings.clone(), maps))
         });
         let url = server.as_ref().map(Server::url);
-        let teller = tokio::spawn(tell(node.clone(), events, home.clone(), url, self.out));
+        let teller = tokio::spawn(terminal::tell(node.clone(), events, home.clone(), url, self.out));
         let drive = self.track.map(|track| tokio::spawn(track::drive(node.clone(), track)));
         if self.settings.network.mdns {
             let network = self.settings.network.name.clone();
@@ -468,10 +467,7 @@ impl NodeLaunch<'_> {
             }
         }
         // After a restart during a ride the user sees its state.
-        let rides = node.rides().await.unwrap_or_default();
-        let open = rides.iter().filter(|ride| ride.state.is_open());
-        let steps: Vec<(RideJson, String)> =
-            open.filter_map(|ride| Some((shown(ride), next_step(ride)?))).collect();
+        let steps = terminal::open_rides(node).await;
         for (ride, next) in &steps {
             out.remark(format!("ride       {} is {}", called(&ride.summary), state(&ride.summary)));
             out.remark(format!("next       {next}"));
@@ -605,78 +601,4 @@ async fn follow_token(home: &Home, server: Option<&Server>) {
             Err(error) => tracing::debug!(%error, "api-token cannot be read"),
         }
     }
-}
-
-/// Prints events: JSON lines on stdout, or text on stderr.
-async fn tell(
-    node: NodeHandle,
-    mut events: hailmesh_node::UpdateStream,
-    home: Home,
-    url: Option<String>,
-    out: Output,
-) {
-    while let Some(NodeUpdate { item, update, .. }) = events.next().await {
-        let EventItem::Numbered(numbered) = item else { continue };
-        let mut event = update_event(&numbered, update.as_ref());
-        event.id += node.event_id_offset();
-        // A new shift key is a new peer id (P17.4).
-        if event.kind == "key_replaced"
-            && let Some(url) = url.clone()
-            && let Err(failure) = write_api_file(&node, &home, url).await
-        {
-            tracing::warn!("{}", failure.message);
-        }
-        if out.json {
-            if out.document(&event).is_err() {
-                return;
-            }
-        } else if !is_noise(&event)
-            && matches!(
-                event.kind.as_str(),
-                "ride"
-                    | "asked"
-                    | "fare_disputed"
-                    | "boarding_refused"
-                    | "problem"
-                    | "notice"
-                    | "cloned"
-                    | "evidence"
-            )
-        {
-            out.remark(events::in_words(&event));
-            if let Some(more) = super::itinerary::of_event(&node, &event).await {
-                out.remark(format!("         {more}"));
-            }
-            if let Some(next) = next(&node, &event).await {
-                out.remark(format!("         next: {next}"));
-            }
-        }
-    }
-}
-
-/// The next step for the user of this node after a change of a ride.
-async fn next(node: &NodeHandle, event: &hailmesh_api::schemas::EventJson) -> Option<String> {
-    if let Some(step) = super::itinerary::step_after(node, event).await {
-        return Some(step);
-    }
-    let ride = event.fields.get("ride_id")?.as_str()?.parse().ok()?;
-    if !matches!(event.kind.as_str(), "ride" | "asked") {
-        return None;
-    }
-    next_step(&node.ride(ride).await.ok()??)
-}
-
-fn next_step(ride: &RideView) -> Option<String> {
-    next_step_of(&shown(ride), ride.drop.is_some())
-}
-
-/// Events that would repeat another line.
-fn is_noise(event: &hailmesh_api::schemas::EventJson) -> bool {
-    event.kind == "ride" && event.role() == Some(Role::Driver) && event.state() == Some(RideState::Requested)
-}
-
-/// A ride for the terminal. It leaves out codes when stderr is not a terminal, because it
-/// may end up in a log.
-fn shown(ride: &RideView) -> RideJson {
-    RideJson::new(ride, &Default::default(), std::io::stderr().is_terminal())
 }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use hailmesh_api::schemas::{Money, OfferJson, OffersJson, TariffJson};
+use hailmesh_api::schemas::{AllOffersJson, Money, OfferJson, TariffJson};
 
 use crate::cli::OffersArgs;
 use crate::client::{self, Pick};
@@ -29,7 +29,7 @@ pub(super) async fn run(homes: &Homes, args: &OffersArgs, out: Output) -> Result
         query.push(("seats", seats.to_string()));
     }
     let offers = node.coded_answer(node.query_request("/v1/offers", &query)?).await;
-    let mut offers: OffersJson = offers.map_err(|refused| {
+    let mut offers: AllOffersJson = offers.map_err(|refused| {
         if refused.code == "no_position" {
             return Failure::usage("this node has no position yet: add --near LAT,LON");
         }
@@ -43,8 +43,8 @@ pub(super) async fn run(homes: &Homes, args: &OffersArgs, out: Output) -> Result
     ticks.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
     loop {
         ticks.tick().await;
-        let now: OffersJson = node.query("/v1/offers", &query).await?;
-        if !same(&now.items, &offers.items) {
+        let now: AllOffersJson = node.query("/v1/offers", &query).await?;
+        if !same(&now, &offers) {
             print(&now, out)?;
             offers = now;
         }
@@ -52,23 +52,31 @@ pub(super) async fn run(homes: &Homes, args: &OffersArgs, out: Output) -> Result
 }
 
 /// Whether two lists show the same offers; the age does not count.
-fn same(a: &[OfferJson], b: &[OfferJson]) -> bool {
-    let plain = |offer: &OfferJson| OfferJson { age_ms: 0, expires_ms: 0, ..offer.clone() };
-    a.len() == b.len() && a.iter().zip(b).all(|(a, b)| plain(a) == plain(b))
+fn same(a: &AllOffersJson, b: &AllOffersJson) -> bool {
+    let plain = |(offer, _): (&OfferJson, _)| OfferJson { age_ms: 0, expires_ms: 0, ..offer.clone() };
+    listed(a).map(plain).eq(listed(b).map(plain))
 }
 
-fn print(offers: &OffersJson, out: Output) -> Result<(), Failure> {
+/// Each offer, and for a car that is finishing another ride the time until its drop-off.
+fn listed(all: &AllOffersJson) -> impl Iterator<Item = (&OfferJson, Option<u64>)> {
+    let finishing = all.finishing.iter().map(|car| (&car.offer, Some(car.free_in_ms)));
+    all.offers.items.iter().map(|offer| (offer, None)).chain(finishing)
+}
+
+fn print(all: &AllOffersJson, out: Output) -> Result<(), Failure> {
     if out.json {
-        return out.document(offers);
+        return out.document(all);
     }
-    if !offers.items.is_empty() {
-        let rows = offers.items.iter().map(row).collect();
+    let offers = &all.offers;
+    let rows: Vec<_> = listed(all).map(row).collect();
+    let is_empty = rows.is_empty();
+    if !is_empty {
         out.table(&["AUTHOR", "AWAY", "CAR", "PRICE"], rows)?;
     }
     for line in output::explain(&offers.explain) {
         out.remark(line);
     }
-    if offers.items.is_empty() {
+    if is_empty {
         let hint = offers.hint.clone().unwrap_or_else(|| output::no_match_hint(&offers.explain));
         out.remark(format!("next: {}", hint.replace("--pickup-within", "--radius")));
     }
@@ -80,7 +88,9 @@ fn surged(tariff: &TariffJson, price: u32) -> u64 {
     u64::from(price) * u64::from(tariff.surge) / 1_000
 }
 
-fn row(offer: &OfferJson) -> Vec<String> {
+fn row((offer, free_in_ms): (&OfferJson, Option<u64>)) -> Vec<String> {
+    let finishing =
+        free_in_ms.map(|ms| format!(", finishing another ride for {} min", ms.div_ceil(60_000).max(1)));
     let price = match (&offer.tariff, &offer.max_fare) {
         (Some(tariff), _) => price(tariff),
         (None, Some(most)) => format!("pays at most {}", output::money(most)),
@@ -89,7 +99,7 @@ fn row(offer: &OfferJson) -> Vec<String> {
     vec![
         output::short(&offer.author),
         output::distance(offer.distance_max_m),
-        format!("{}, {}", offer.class, offer.seats),
+        format!("{}, {}{}", offer.class, offer.seats, finishing.unwrap_or_default()),
         price,
     ]
 }

@@ -80,6 +80,12 @@ fn show(order: &OrderJson, out: Output) -> Result<(), Failure> {
         ("ride", ride.map(|ride| called(&ride.summary).to_string())),
         ("vehicle", ride.and_then(|ride| ride.vehicle.as_ref()).map(vehicle)),
         ("there in", coming(order).and_then(|ride| ride.eta_ms).map(eta)),
+        (
+            "note",
+            coming(order)
+                .filter(|ride| ride.finishing_another_ride)
+                .map(|_| super::ride::FINISHING.to_owned()),
+        ),
         ("boarding code", coming(order).and_then(|ride| ride.boarding_code.clone())),
         ("long code", coming(order).and_then(|ride| ride.boarding_secret.clone())),
         ("fare", ride.and_then(|ride| ride.summary.fare.as_ref()).map(output::money)),

@@ -138,6 +138,7 @@ pub(super) fn name_passenger(request: &mut RideRequestJson, person: &PassengerAr
     request.name = person.passenger.clone().unwrap_or_default();
     request.phone = person.passenger_phone.clone().unwrap_or_default();
     request.for_passenger = person.passenger.is_some();
+    request.allow_next_ride = person.allow_next_ride;
 }
 
 /// A trip whose places are known.
@@ -357,6 +358,9 @@ async fn firm(node: &Client, ride: &RideJson, out: Output) -> Result<(), Failure
     let eta = eta_ms.map_or_else(String::new, |ms| format!(", there in {}", eta(ms)));
     let settled = ride.settle_ms.map_or_else(String::new, |ms| format!(", settled in {ms} ms"));
     out.line(format!("ride {} is firm: {most}{fare}{eta}{settled}", called(summary)))?;
+    if ride.finishing_another_ride {
+        out.line(super::ride::FINISHING)?;
+    }
     if let Some(driver) = &summary.counterparty {
         out.line(format!("driver {driver}"))?;
     }

@@ -22,6 +22,9 @@ use crate::exit::{Exit, Failure};
 use crate::homes::Homes;
 use crate::output::{self, Output};
 
+/// What a rider is told of a car that has, or may still have, another passenger.
+pub(super) const FINISHING: &str = "the car is finishing another ride";
+
 pub(super) async fn run(homes: &Homes, action: RideCommand, out: Output) -> Result<Exit, Failure> {
     let nothing = json!({});
     match action {
@@ -247,6 +250,9 @@ async fn act_on(
     if let Some(next) = next_step_on(&after, &itinerary::of(found).await) {
         out.remark(format!("next: {next}"));
     }
+    if let Some(next) = super::plan::step_of_other_ride(&found.node, &after.summary).await {
+        out.remark(format!("next: {next}"));
+    }
     Ok(())
 }
 
@@ -377,6 +383,13 @@ async fn post(found: &SelectedRide, action: &str, body: &impl Serialize) -> Resu
         Ok(after) => return Ok(after),
         Err(CodedFailure { failure, code }) => (node.named(failure).await, code),
     };
+    if code == "busy"
+        && let Some(first) = super::plan::on_board(&super::plan::of(node).await).map(called)
+    {
+        let text = format!("ride {first} comes first: its passenger has no bill yet");
+        return Err(Failure { message: text, ..refused }
+            .hint(format!("`hailmesh ride complete {first}` sends the bill")));
+    }
     if refused.exit != Exit::Failed || refused.hint.is_some() {
         return Err(refused);
     }
@@ -514,7 +527,7 @@ pub(super) fn wanted(wanted: &WantedJson) -> String {
         (Some(dist), Some(time)) => {
             words.push_str(&format!(", {} in {}", output::distance(dist.into()), output::span(time)));
         }
-        _ => words.push_str(" at most, without a destination"),
+        _ => words.push_str(" at most: by the meter, without a destination"),
     }
     match (&wanted.towards, wanted.away_m) {
         (Some(towards), Some(away)) => {

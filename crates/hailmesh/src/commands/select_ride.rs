@@ -3,18 +3,21 @@
 //! The user gives the name of the ride, the beginning of its id, or nothing. The command
 //! narrows the choice: `arrive`, for example, fits only a driver's ride that is on its way.
 //! If both sides of a ride run on one machine, the command uses the rider's, unless only
-//! the driver can do it.
+//! the driver can do it. Between a driver's two rides, its plan decides.
 
-use hailmesh_api::schemas::{RideSummary, RidesJson};
+use hailmesh_api::schemas::{PlannedRideJson, RideSummary, RidesJson};
 use hailmesh_market::RideId;
 use hailmesh_types::Role;
 use hailmesh_wire::RideState;
 
+use super::plan;
 use super::ride::{called, row_of};
 use crate::client::{self, Client};
 use crate::exit::Failure;
 use crate::homes::Homes;
 
+/// The actions that fit either of a driver's two rides for its user, and cannot be undone.
+const IRREVERSIBLE_ACTIONS: [&str; 4] = ["cancel", "dispute", "end", "say"];
 /// Rides on a page, the most that a node gives.
 const PAGE_SIZE: &str = "500";
 
@@ -52,7 +55,11 @@ pub(super) async fn find(homes: &Homes, given: Option<&str>, action: &str) -> Re
         return Err(unknown(&id.to_string()));
     }
     let mut rides = Vec::new();
+    let mut plan = Vec::new();
     for (node, _) in nodes {
+        if given.is_none() {
+            plan.extend(plan::of(&node).await);
+        }
         let mut before = None;
         loop {
             let mut query = vec![("limit", PAGE_SIZE.to_owned())];
@@ -67,11 +74,17 @@ pub(super) async fn find(homes: &Homes, given: Option<&str>, action: &str) -> Re
             }
         }
     }
-    choose(rides, given, action)
+    let found = choose(rides, &plan, given, action)?;
+    let is_in_doubt = IRREVERSIBLE_ACTIONS.contains(&action) && found.ride.role() == Some(Role::Driver);
+    match is_in_doubt.then(|| plan::ask_which(&plan, &found.ride, action)).transpose()?.flatten() {
+        Some(name) => Box::pin(find(homes, Some(&name), action)).await,
+        None => Ok(found),
+    }
 }
 
 fn choose<N>(
     mut rides: Vec<SelectedRide<N>>,
+    plan: &[PlannedRideJson],
     given: Option<&str>,
     action: &str,
 ) -> Result<SelectedRide<N>, Failure> {
@@ -112,10 +125,11 @@ fn choose<N>(
         chosen = rides;
     }
     let mut chosen = one_side(chosen);
-    // A driver with a next ride means the one on board.
-    if given.is_none() && chosen.iter().all(|found| found.ride.role() == Some(Role::Driver)) {
-        let on_board = take(&mut chosen, |found| found.ride.state() == Some(RideState::InProgress));
-        chosen = if on_board.is_empty() { chosen } else { on_board };
+    if let Some(on_board) = plan::on_board(plan)
+        && chosen.iter().all(|found| found.ride.role() == Some(Role::Driver))
+        && chosen.iter().any(|found| found.ride.ride_id == on_board.ride_id)
+    {
+        chosen.retain(|found| found.ride.ride_id == on_board.ride_id);
     }
     if chosen.len() > 1 {
         let list: Vec<String> = chosen.iter().map(|found| row_of(&found.ride).join("  ")).collect();
@@ -228,7 +242,7 @@ mod tests {
         given: Option<&str>,
         action: &str,
     ) -> Result<String, String> {
-        let found = choose(rides(of), given, action);
+        let found = choose(rides(of), &[], given, action);
         found.map(|found| format!("{} {}", found.ride.role, found.node)).map_err(|failure| failure.message)
     }
 

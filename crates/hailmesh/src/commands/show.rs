@@ -7,8 +7,8 @@ use hailmesh_types::Role;
 use hailmesh_wire::RideState;
 
 use super::ride::{
-    called, cost, details, eta, next_step, next_step_on, objections, refusal, state, state_in_words, vehicle,
-    wanted, without_paid_claim,
+    FINISHING, called, cost, details, eta, next_step, next_step_on, objections, refusal, state,
+    state_in_words, vehicle, wanted, without_paid_claim,
 };
 use super::select_ride::SelectedRide;
 use super::{drivers, itinerary, notes};
@@ -54,6 +54,7 @@ pub(super) async fn run(found: &SelectedRide, out: Output) -> Result<(), Failure
     add("with", summary.counterparty.clone());
     add("agreement", summary.agreement.clone());
     add("fare", summary.fare.as_ref().map(output::money));
+    add("meter", details.metered_fare.as_ref().map(|sum| format!("{} so far", output::money(sum))));
     add("total", ride.total.as_ref().map(output::money).filter(|_| summary.is_open()));
     add("cost", Some(cost(summary)).filter(|_| !summary.is_open()));
     add("items", details.bill.as_ref().and_then(items));
@@ -177,7 +178,11 @@ fn arrival(ride: &RideJson) -> Option<String> {
         0 => format!("in {}", eta(0)),
         minutes => format!("in {minutes} min"),
     };
-    Some(if ride.summary.role() == Some(Role::Rider) { format!("the car is there {left}") } else { left })
+    Some(match ride.summary.role() {
+        Some(Role::Rider) if ride.finishing_another_ride => format!("{FINISHING}, and is there {left}"),
+        Some(Role::Rider) => format!("the car is there {left}"),
+        _ => left,
+    })
 }
 
 /// What a user must know while the node of the other side is not connected.

@@ -1,6 +1,6 @@
 //! `hailmesh status`.
 
-use hailmesh_api::schemas::{NodeJson, RideJson, RideSummary, StateJson};
+use hailmesh_api::schemas::{NodeJson, PlannedRideJson, RideJson, RideSummary, StateJson};
 use hailmesh_types::Cell;
 use serde_json::{Value, json};
 
@@ -15,8 +15,9 @@ pub(super) async fn run(homes: &Homes, out: Output) -> Result<Exit, Failure> {
     let client = client::find(homes, Pick::Rider, out).await?;
     let node: NodeJson = client.get("/v1/node").await?;
     let state: StateJson = client.get("/v1/state").await?;
+    let plan = super::plan::of(&client).await;
     if out.json {
-        out.document(&document(&node, &state))?;
+        out.document(&document(&node, &state, &plan))?;
         return Ok(Exit::Ok);
     }
     let mut lines = vec![
@@ -74,7 +75,8 @@ pub(super) async fn run(homes: &Homes, out: Output) -> Result<Exit, Failure> {
     if state.outbox > 0 {
         lines.push(("outbox", format!("{} statements wait for their answer", state.outbox)));
     }
-    match state.rides.as_slice() {
+    let planned: Vec<_> = plan.into_iter().map(|planned| planned.ride).collect();
+    match if planned.is_empty() { &state.rides[..] } else { &planned[..] } {
         [] if state.halted.is_some() => {
             lines.push(("ride", "unknown until the journal works again".to_owned()))
         }
@@ -106,7 +108,7 @@ fn ride_line(ride: &RideSummary) -> String {
     format!("{} is {}{fare}", called(ride), state(ride))
 }
 
-fn document(node: &NodeJson, state: &StateJson) -> Value {
+fn document(node: &NodeJson, state: &StateJson, plan: &[PlannedRideJson]) -> Value {
     json!({
         "version": node.version,
         "role": node.role,
@@ -137,6 +139,7 @@ fn document(node: &NodeJson, state: &StateJson) -> Value {
         "halted": state.halted,
         "rides": state.rides,
         "ride": state.rides.first(),
+        "plan": plan,
         "transport_note": node.transport_note,
         "last_error": node.last_error,
         "hints": node.hints,

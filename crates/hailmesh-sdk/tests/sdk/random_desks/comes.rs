@@ -54,7 +54,7 @@ impl Case {
     }
 
     async fn play(&self, city: &OpenCity) -> Outcome {
-        let [start, drop_off, far] = [point(40.009, -73.99), point(40.009, -73.96), point(40.035, -73.998)];
+        let [start, drop_off, far] = [point(40.009, -73.975), point(40.009, -73.96), point(40.035, -73.998)];
         let car = Driver::at(start).next_ride().start(&city.network()).await?;
         let passenger = Rider::at(start).start(&city.network()).await?;
         let mut on_board = None;
@@ -110,7 +110,7 @@ impl Case {
 
     async fn stand(&self, city: &OpenCity, car: &Driver, time: Duration) -> Outcome {
         let until = city.elapsed() + time;
-        let at = point(40.009, -73.99 + 0.00005 * self.driven.as_secs_f64());
+        let at = point(40.009, -73.975 + 0.00003 * self.driven.as_secs_f64());
         car.move_to(at).await?;
         while city.elapsed() < until {
             sleep(Duration::from_secs(15)).await;
@@ -125,7 +125,7 @@ impl Case {
 fn run(seed: u64) {
     let case = Case::draw(&mut ChaCha8Rng::seed_from_u64(seed));
     println!("seed {seed}: {case:?}");
-    let town = City::grid().drivers(0).riders_per_hour(0.0).minutes(120).seed(seed);
+    let town = City::grid().drivers(0).riders_per_hour(0.0).loss(0.0).minutes(120).seed(seed);
     OpenCity::run(&town, async |city| case.play(&city).await).assert_sound();
 }
 

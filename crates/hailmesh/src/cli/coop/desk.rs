@@ -116,6 +116,9 @@ pub(crate) struct BookArgs {
     /// Seats needed, 1 to 16.
     #[arg(long, env = "HAILMESH_SEATS", default_value_t = 1, value_parser = clap::value_parser!(u8).range(1..=16))]
     pub(crate) seats: u8,
+    /// The passenger lets the driver offer a next ride during this one, which tells others roughly where it ends.
+    #[arg(long, env = "HAILMESH_ALLOW_NEXT_RIDE", action = ArgAction::SetTrue, value_parser = FalseyValueParser::new())]
+    pub(crate) allow_next_ride: bool,
     /// Do not wait for the car.
     #[arg(long, env = "HAILMESH_COOP_NO_WAIT", action = ArgAction::SetTrue, value_parser = FalseyValueParser::new())]
     pub(crate) no_wait: bool,

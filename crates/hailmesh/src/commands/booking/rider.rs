@@ -56,6 +56,7 @@ pub(in crate::commands) async fn book(
         note: args.note.clone(),
         for_passenger: order.person.passenger.is_some(),
         follows: false,
+        allow_next_ride: order.person.allow_next_ride == Some(true),
     };
     let booking: BookingJson =
         node.post_once("/v1/bookings", &body, &idempotency_key(args)?, Duration::ZERO).await?;

@@ -129,6 +129,7 @@ impl DeskClient {
             name: args.name.unwrap_or_default(),
             phone: args.phone.unwrap_or_default(),
             note: args.note.unwrap_or_default(),
+            allows_next_ride: args.allow_next_ride,
         };
         let mut secret = [0; 32];
         getrandom::fill(&mut secret).map_err(Failure::failed)?;

@@ -12,12 +12,14 @@ pub const SQLITE: &[MigrationFile] = &[
     (1, "journal", include_str!("sqlite/0001_journal.sql")),
     (2, "orders", include_str!("sqlite/0002_orders.sql")),
     (3, "next_ride", include_str!("sqlite/0003_next_ride.sql")),
+    (4, "no_samples", include_str!("sqlite/0004_no_samples.sql")),
 ];
 /// The journal in Postgres.
 pub const POSTGRES: &[MigrationFile] = &[
     (1, "journal", include_str!("postgres/0001_journal.sql")),
     (2, "orders", include_str!("postgres/0002_orders.sql")),
     (3, "next_ride", include_str!("postgres/0003_next_ride.sql")),
+    (4, "no_samples", include_str!("postgres/0004_no_samples.sql")),
 ];
 /// A co-op's store.
 pub const OFFICE: &[MigrationFile] = &[

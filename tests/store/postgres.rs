@@ -6,7 +6,8 @@ use std::pin::Pin;
 use std::task::Poll;
 use std::time::Duration;
 
-use hailmesh_market::journal::Record;
+use hailmesh_market::journal::{Record, SecretPurpose};
+use hailmesh_store::orders::OrderWrite::{Ended, Entry, Open};
 use hailmesh_store::{Error, Options, Store, StoreUrl};
 use hailmesh_types::PublicKey;
 use hailmesh_types::Role;
@@ -49,6 +50,43 @@ async fn postgres() {
     clock.says("bad addresses, newer schema");
     crate::upgrade::on_postgres(&server).await;
     clock.says("released journals");
+}
+
+#[tokio::test]
+#[cfg_attr(lacks = "initdb", ignore = "needs initdb and postgres")]
+async fn the_statistics_get_no_sample_of_a_name_and_lose_those_of_earlier_releases() {
+    const COLUMNS: [(&str, &str); 4] =
+        [("open_orders", "body"), ("ended_orders", "body"), ("feed", "body"), ("secrets", "bytes")];
+    async fn sampled(admin: &mut PgConnection) -> usize {
+        let all: Vec<(String, String)> =
+            sqlx::query_as("SELECT tablename::text, attname::text FROM pg_stats")
+                .fetch_all(admin)
+                .await
+                .expect("read");
+        all.iter().filter(|(table, column)| COLUMNS.contains(&(table, column))).count()
+    }
+    let server = Server::private().await;
+    let place = place(&server, 0);
+    let store = place.open().await;
+    let name = |number: u8| format!(r#"["Guest {number}"]"#);
+    let rows =
+        (1..=3).flat_map(|n| [Open([n; 32], name(n)), Ended([n; 32], name(n)), Entry(n.into(), name(n))]);
+    let contact = secret(slot(1, 0), SecretPurpose::Contact, 7);
+    let ride = [vec![Record::Key(key_record(1, Role::Driver))], accepted(1, 0), vec![contact]];
+    store.append_with_orders(&ride, &rows.collect::<Vec<_>>()).await.expect("stored");
+    let mut admin = raw(&server, &place).await;
+    sqlx::raw_sql("ANALYZE").execute(&mut admin).await.expect("analysed");
+    assert_eq!(sampled(&mut admin).await, 0);
+
+    // The journal as release 21a8b44 leaves it.
+    let undo =
+        COLUMNS.map(|(table, column)| format!("ALTER TABLE {table} ALTER {column} SET STATISTICS -1;"));
+    let undo = undo.concat() + "DELETE FROM _sqlx_migrations WHERE version = 4; ANALYZE";
+    sqlx::raw_sql(AssertSqlSafe(undo)).execute(&mut admin).await.expect("written");
+    assert_eq!(sampled(&mut admin).await, COLUMNS.len());
+    let store = place.reopen(store).await;
+    assert_eq!(sampled(&mut admin).await, 0);
+    assert_eq!(store.orders().await.expect("read").open, [1, 2, 3].map(name));
 }
 
 #[tokio::test]

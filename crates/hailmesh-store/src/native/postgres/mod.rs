@@ -336,10 +336,10 @@ impl Connection for Session {
         Ok(())
     }
 
-    /// A plain `VACUUM` leaves the bytes of deleted rows in the file, and the statistics hold
-    /// samples of rows. It does not wait for a reader such as a backup, because rides would.
+    /// A plain `VACUUM` leaves the bytes of deleted rows in the file. This one does not wait for a reader such as a
+    /// backup, because rides would.
     async fn vacuum(&mut self, table: &'static str) -> Result<(), Error> {
-        self.run(format!("VACUUM (FULL, ANALYZE, SKIP_LOCKED) {table}")).await
+        self.run(format!("VACUUM (FULL, SKIP_LOCKED) {table}")).await
     }
 
     async fn close(mut self) {

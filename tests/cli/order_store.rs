@@ -7,9 +7,10 @@ use std::process::Command;
 
 use hailmesh::client::Client;
 use serde_json::Value;
+use sqlx::{Connection as _, PgConnection};
 
 use crate::orders::{order, wait_feed};
-use crate::process::{Place, get, text, texts};
+use crate::process::{FROM, Place, TO, get, text, texts};
 use crate::server::Server;
 use crate::upgrade::{assert_holds, fixture, unpack};
 
@@ -103,6 +104,26 @@ async fn a_new_home_on_postgres_knows_every_order_and_sends_no_second_car() {
         let page = read(&home, &format!("/v1/feed?after={}&feed_id={feed_id}", feed["next"])).await;
         assert_eq!(page["has_gap"], has_gap);
     }
+}
+
+#[tokio::test]
+#[cfg_attr(lacks = "initdb", ignore = "needs initdb and postgres")]
+async fn a_database_in_latin_1_keeps_any_name_over_a_restart() {
+    const NAME: &str = "Łukasz 王 🚕";
+    let server = Server::private().await;
+    let mut admin = PgConnection::connect(&server.url).await.unwrap();
+    let create = "CREATE DATABASE latin ENCODING 'LATIN1' LOCALE 'C' TEMPLATE template0";
+    sqlx::raw_sql(create).execute(&mut admin).await.unwrap();
+    let url = format!("{}&dbname=latin", server.url);
+    let place = Place::new("latin");
+    let rider = place.node(&["rider", "--store", &url]);
+    place.json(0, &["order", "place", "guest", "--passenger", NAME, "--from", FROM, "--to", TO]);
+    rider.kill();
+
+    let _driver = place.driver(&[]);
+    let _rider = place.rider(&["--store", &url]);
+    wait_feed(&place, "order guest: firm");
+    assert!(place.json(0, &["order", "show", "guest"]).to_string().contains(NAME));
 }
 
 #[test]

@@ -44,8 +44,17 @@ fn decode<T: DeserializeOwned>(body: &str) -> Result<T, Error> {
         .map_err(|_| Error::Storage("the journal has a damaged order or feed entry".to_owned()))
 }
 
+/// JSON in ASCII, since the encoding of a Postgres database may lack the letters of a name.
 fn encode(document: &impl Serialize) -> String {
-    serde_json::to_string(document).expect("the keys of all maps are text")
+    let json = serde_json::to_string(document).expect("the keys of all maps are text");
+    let mut ascii = String::with_capacity(json.len());
+    for unit in json.encode_utf16() {
+        match u8::try_from(unit).ok().filter(u8::is_ascii) {
+            Some(byte) => ascii.push(byte.into()),
+            None => ascii.push_str(&format!("\\u{unit:04x}")),
+        }
+    }
+    ascii
 }
 
 impl OrderStore {

@@ -127,19 +127,56 @@ async fn a_database_in_latin_1_keeps_any_name_over_a_restart() {
 }
 
 #[test]
-fn erasing_leaves_no_passengers_name_in_the_home() {
-    let place = Place::new("erased");
-    let home = text(&place.home("rider"));
+fn orders_outlast_a_journal_in_memory_and_call_no_second_car() {
+    let place = Place::new("memory");
     let _driver = place.driver(&[]);
-    let _rider = place.rider(&[]);
-    let is_stored = || Command::new("grep").args(["-rqa", "Guest of", &home]).status().unwrap().success();
+    let rider = place.rider(&["--store", "memory"]);
     order(&place, "firm");
     wait_feed(&place, "order firm: firm");
-    order(&place, "searching");
-    assert!(is_stored());
-    for key in ["searching", "firm"] {
-        place.json(0, &["order", "cancel", key]);
+    order(&place, "cancelled");
+    place.json(0, &["order", "cancel", "cancelled"]);
+    let searching = order(&place, "searching");
+    rider.kill();
+
+    let _rider = place.rider(&["--store", "memory"]);
+    wait_feed(&place, "order firm: failed");
+    assert_eq!(order(&place, "firm")["order_reason"], "journal_restored");
+    assert_eq!(order(&place, "cancelled")["order_state"], "cancelled");
+    assert_eq!(order(&place, "searching")["deadline"], searching["deadline"]);
+}
+
+#[test]
+fn a_journal_in_memory_takes_over_the_files_of_5c3be22_once() {
+    let place = Place::new("fixture");
+    unpack(&place, "5c3be22", "orders");
+    let home = text(&place.path("orders/hotel"));
+    for _ in 0..2 {
+        let node = place.node(&["--home", &home, "rider", "--store", "memory"]);
+        assert_eq!(
+            place.json(0, &["--home", &home, "order", "show", "cancelled-3"])["order_state"],
+            "cancelled"
+        );
+        node.kill();
+        assert_eq!(fs::read_dir(place.path("orders/hotel/orders")).into_iter().flatten().count(), 0);
     }
-    place.json(0, &["--home", &home, "erase", "--all"]);
-    assert!(!is_stored());
+}
+
+#[test]
+fn erasing_leaves_no_passengers_name_in_the_home() {
+    for store in [&[][..], &["--store", "memory"]] {
+        let place = Place::new("erased");
+        let home = text(&place.home("rider"));
+        let _driver = place.driver(&[]);
+        let _rider = place.rider(store);
+        let is_stored = || Command::new("grep").args(["-rqa", "Guest of", &home]).status().unwrap().success();
+        order(&place, "firm");
+        wait_feed(&place, "order firm: firm");
+        order(&place, "searching");
+        assert!(is_stored());
+        for key in ["searching", "firm"] {
+            place.json(0, &["order", "cancel", key]);
+        }
+        place.json(0, &["--home", &home, "erase", "--all"]);
+        assert!(!is_stored(), "{store:?}");
+    }
 }

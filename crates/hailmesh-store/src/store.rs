@@ -1,11 +1,13 @@
 //! The store that the node uses, for all kinds of journal.
 
 use std::fmt;
+use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
 use hailmesh_market::journal::{Record, RideId};
 use hailmesh_types::{PeerKey, PublicKey};
+use hailmesh_wire::SigningKey;
 
 use crate::journal::Journal;
 use crate::key_value::{KeyValue, Rows};
@@ -39,6 +41,8 @@ impl Default for Options {
 #[derive(Clone)]
 pub struct Store {
     journal: Arc<dyn Journal>,
+    /// The journal that has the orders and the feed, if `journal` is in memory and they must outlast it.
+    order_journal: Option<Arc<dyn Journal>>,
     kind: &'static str,
 }
 
@@ -58,7 +62,7 @@ impl Store {
                 (platform::open_postgres(address.expose(), url, identity, &options).await?, "postgres")
             }
         };
-        Ok(Self { journal, kind })
+        Ok(Self { journal, order_journal: None, kind })
     }
 
     /// Opens the journal of `identity` in a key-value store, and creates it if the store is empty. Like one in
@@ -67,13 +71,44 @@ impl Store {
     /// # Errors
     /// As [`Store::open`].
     pub async fn open_key_value(values: Box<dyn KeyValue>, identity: &PublicKey) -> Result<Self, Error> {
-        Ok(Self { journal: Arc::new(Rows::open(values, identity).await?), kind: "browser" })
+        Ok(Self {
+            journal: Arc::new(Rows::open(values, identity).await?),
+            order_journal: None,
+            kind: "browser",
+        })
     }
 
     /// A journal in memory, which is lost at the end of the process (P11.7).
     #[must_use]
     pub fn memory() -> Self {
-        Self { journal: Arc::new(tokio::sync::Mutex::new(Memory::default())), kind: "memory" }
+        Self {
+            journal: Arc::new(tokio::sync::Mutex::new(Memory::default())),
+            order_journal: None,
+            kind: "memory",
+        }
+    }
+
+    /// A journal in memory, whose orders and feed are in an SQLite journal at this path. Orders belong to a home, so
+    /// that file opens under any identity.
+    ///
+    /// # Errors
+    /// As [`Store::open`].
+    #[doc(hidden)]
+    pub async fn memory_with_orders_at(path: &Path, options: Options) -> Result<Self, Error> {
+        let any_identity = SigningKey::from_bytes(&[0; 32]).verifying_key().into();
+        let order_journal = platform::open_sqlite(path, &any_identity, &options).await?;
+        Ok(Self { order_journal: Some(order_journal), ..Self::memory() })
+    }
+
+    /// Whether orders and the feed outlast the process.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn has_durable_orders(&self) -> bool {
+        self.kind != "memory" || self.order_journal.is_some()
+    }
+
+    fn journal_of_orders(&self) -> &dyn Journal {
+        &**self.order_journal.as_ref().unwrap_or(&self.journal)
     }
 
     /// Everything that a marketplace needs to continue, in the order of [`Record`].
@@ -128,19 +163,25 @@ impl Store {
         if orders.is_empty() && batches.iter().all(|batch| batch.is_empty()) {
             return Ok(());
         }
-        self.journal.append(batches, orders).await
+        let Some(order_journal) = &self.order_journal else {
+            return self.journal.append(batches, orders).await;
+        };
+        if !orders.is_empty() {
+            order_journal.append(&[], orders).await?;
+        }
+        self.journal.append(batches, &[]).await
     }
 
     /// The open orders and the feed.
     #[doc(hidden)]
     pub async fn orders(&self) -> Result<StoredOrders, Error> {
-        self.journal.orders().await
+        self.journal_of_orders().orders().await
     }
 
     /// The last order that has ended under this key.
     #[doc(hidden)]
     pub async fn ended_order(&self, key: OrderKey) -> Result<Option<String>, Error> {
-        self.journal.ended_order(key).await
+        self.journal_of_orders().ended_order(key).await
     }
 
     /// Rides all of whose slots have ended, newest ride first, at most `limit`, only
@@ -172,6 +213,10 @@ impl Store {
     /// # Errors
     /// As [`Store::append`].
     pub async fn erase_contacts(&self, rides: EndedRides, spared: &[RideId]) -> Result<Vec<RideId>, Error> {
+        if let Some(order_journal) = &self.order_journal {
+            // That journal has no rides, but may have traces of ended orders.
+            order_journal.erase_contacts(rides, spared).await?;
+        }
         self.journal.erase_contacts(rides, spared).await
     }
 
@@ -252,6 +297,9 @@ impl Store {
     /// Closes the store for this and all its clones, and frees its lock. Later calls fail
     /// with [`Error::Unavailable`]; a journal in memory continues to work.
     pub async fn close(&self) {
+        if let Some(order_journal) = &self.order_journal {
+            order_journal.close().await;
+        }
         self.journal.close().await;
     }
 }

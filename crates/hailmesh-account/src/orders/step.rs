@@ -76,6 +76,11 @@ impl Order {
             }
             self.retry_at?;
         }
+        if report.is_none() && matches!(self.state, OrderState::Firm | OrderState::Arrived) {
+            // A journal in memory has lost the ride. Its car may still come, so the order calls no other.
+            self.enter(OrderState::Failed, Some(OrderReason::JournalRestored));
+            return None;
+        }
         // The node knows no search after a restart.
         let Some(search) = self.search(now) else {
             self.give_up();

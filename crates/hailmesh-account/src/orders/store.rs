@@ -120,7 +120,7 @@ impl OrderStore {
         }
         self.damaged_files = files.damaged;
         self.write().await?;
-        for name in files.names.iter().filter(|_| self.node.is_journal_durable()) {
+        for name in files.names.iter().filter(|_| self.node.has_durable_orders()) {
             home.remove(name)
                 .unwrap_or_else(|error| tracing::warn!(%error, "a file of orders is not removed"));
         }

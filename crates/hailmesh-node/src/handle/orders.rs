@@ -28,4 +28,11 @@ impl NodeHandle {
     pub fn is_journal_durable(&self) -> bool {
         self.shared.journal.kind() != "memory"
     }
+
+    /// Whether orders and the feed outlast the process.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn has_durable_orders(&self) -> bool {
+        self.shared.journal.has_durable_orders()
+    }
 }

@@ -28,7 +28,7 @@ use crate::engine::{
 use crate::error::{NodeError, StartError};
 use crate::events::EventLog;
 use crate::handle::{NodeHandle, Shared};
-use crate::home_types::{ABSENT_MARK, Mark, agree};
+use crate::home_types::{ABSENT_MARK, Mark, ORDERS_FILE, agree};
 use crate::keys::{IdentityKey, peer_of};
 use crate::platform::home::{Home, HomeLock};
 use crate::settings::Settings;
@@ -217,6 +217,23 @@ fn boxed(
     })
 }
 
+/// Opens the journal that the settings name. One in memory leaves its orders in the home, where the next run finds them.
+async fn open_store(
+    role: Option<Role>,
+    settings: &Settings,
+    home: Option<&Home>,
+    identity: &IdentityKey,
+) -> Result<Store, StartError> {
+    let url: StoreUrl = settings.store_url(home.map(Home::dir)).parse()?;
+    if let Some(home) = home.filter(|_| url == StoreUrl::Memory && role.is_some()) {
+        match Store::memory_with_orders_at(&home.dir().join(ORDERS_FILE), settings.store.options()).await {
+            Ok(store) => return Ok(store),
+            Err(error) => tracing::warn!(%error, "orders and the feed will end with this run"),
+        }
+    }
+    Ok(Store::open(&url, &identity.public(), settings.store.options()).await?)
+}
+
 /// Starts a node with a journal, which tests of this crate can make fail.
 pub(crate) async fn start(
     config: NodeConfig,
@@ -236,10 +253,7 @@ pub(crate) async fn start(
     let is_browser = of_browser.is_some();
     let store = match of_browser.or_else(|| Some(options.simulation.as_ref()?.store.clone())) {
         Some(store) => store,
-        None => {
-            let url: StoreUrl = settings.store_url(home.as_ref().map(Home::dir)).parse()?;
-            Store::open(&url, &identity.public(), settings.store.options()).await?
-        }
+        None => open_store(role, &settings, home.as_ref(), &identity).await?,
     };
     let journal = Journal::new(store, points);
     let closed = watch::Sender::new(false);

@@ -152,6 +152,11 @@ impl Dealings {
         self.pair(rider, car).declined_ms >= placed_ms
     }
 
+    /// A car stands on its way to a rider, who must not order it again. That counts as its driver's no.
+    pub(super) fn note_stopped(&mut self, at_ms: u64, rider: u32, car: u32) {
+        self.pairs.entry((rider, car)).or_default().declined_ms = at_ms;
+    }
+
     /// Whether this rider has left the car after an agreement.
     pub(super) fn has_left(&self, rider: u32, car: u32) -> bool {
         self.pair(rider, car).left_rides > 0

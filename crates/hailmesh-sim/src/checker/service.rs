@@ -141,6 +141,11 @@ impl Service {
             let key = (order.host, order.placed_ms, pickup);
             let waiting_ms = before.get(&key).copied().unwrap_or(Some(now_ms));
             let first_car = order.car.map(|car| *self.first_cars.entry(key).or_insert((car, now_ms)));
+            if let Some(car) =
+                order.car.filter(|car| cars.get(car).is_some_and(|car| car.stopped_ms.is_some()))
+            {
+                self.dealings.note_stopped(now_ms, order.host, car);
+            }
             let case = Case {
                 service: self,
                 town,

@@ -401,9 +401,9 @@ impl Host {
                 self.move_to(shared, at_ms, place);
             }
             Task::ToPickup(trip) | Task::ToDrop(trip) if at_ms < trip.leg.due_ms => {
-                let next = trip.leg.next_fix(at_ms);
-                self.driver().next_ms = Some(next);
-                self.move_to(shared, at_ms, shared.fix(self.id, at_ms, place));
+                let leg = trip.leg;
+                self.driver().next_ms = Some(leg.next_fix(at_ms));
+                self.move_to(shared, at_ms, leg.fix(shared, self.id, at_ms));
                 if let Task::ToDrop(trip) = self.driver().task {
                     self.choose_next_rides(shared, at_ms);
                     self.bill_if_hurried(shared, at_ms, trip);

@@ -1,5 +1,7 @@
 //! A car's way from one junction to another.
 
+use hailmesh_types::GeoPoint;
+
 use super::POSITION_INTERVAL_MS;
 use crate::city::shared::{Shared, WARM_UP_MS};
 use crate::roads::Junction;
@@ -14,6 +16,8 @@ pub(in crate::city) struct Leg {
     pub(super) due_ms: u64,
     pub(super) drive_m: u32,
     stretch: Stretch,
+    /// When the car has stopped for good, if it has.
+    stopped_ms: Option<u64>,
 }
 
 impl Leg {
@@ -21,22 +25,42 @@ impl Leg {
         let traffic =
             Traffic { roads: shared.roads(), seed: shared.options.has_traffic.then_some(shared.seed) };
         let (drive, stretch) = traffic.stretched_drive(from, to, left_ms.saturating_sub(WARM_UP_MS));
-        Self { from, to, left_ms, due_ms: left_ms + u64::from(drive.ms), drive_m: drive.m, stretch }
+        Self {
+            from,
+            to,
+            left_ms,
+            due_ms: left_ms + u64::from(drive.ms),
+            drive_m: drive.m,
+            stretch,
+            stopped_ms: None,
+        }
     }
 
-    /// A drive that never ends, because the car stands.
-    pub(super) fn standing(shared: &Shared, at: Junction, since_ms: u64) -> Self {
-        Self { due_ms: since_ms + u64::from(u32::MAX), ..Self::new(shared, at, at, since_ms) }
+    /// The car stays where it is, so the drive never ends.
+    pub(super) fn stop(&mut self, at_ms: u64) {
+        self.stopped_ms = Some(at_ms);
+        self.due_ms = at_ms + u64::from(u32::MAX);
     }
 
     fn driven_ms(&self, at_ms: u64) -> u64 {
-        at_ms.clamp(self.left_ms, self.due_ms) - self.left_ms
+        at_ms.clamp(self.left_ms, self.stopped_ms.unwrap_or(self.due_ms)) - self.left_ms
     }
 
     /// Where the car is now.
     pub(super) fn at(&self, shared: &Shared, at_ms: u64) -> Junction {
         let driven = self.stretch.street_ms(self.driven_ms(at_ms));
         shared.roads().junction_after(self.from, self.to, driven)
+    }
+
+    /// What the car's receiver reports. A town's blocks may be kilometres long, so its cars are also between junctions.
+    pub(super) fn fix(&self, shared: &Shared, host: u32, at_ms: u64) -> GeoPoint {
+        let roads = shared.roads();
+        let place = if shared.options.everyday.is_some() {
+            roads.point_after(self.from, self.to, self.stretch.street_ms(self.driven_ms(at_ms)))
+        } else {
+            roads.point(self.at(shared, at_ms))
+        };
+        shared.fix(host, at_ms, place)
     }
 
     /// The next junction at which the car can turn, and when it is there.

@@ -1,6 +1,6 @@
 //! A car of a town that stops on its way, while its node stays online. It drives again once its ride has ended.
 
-use super::{Leg, Task};
+use super::Task;
 use crate::city::host::Host;
 use crate::city::link::Draws;
 use crate::city::shared::Shared;
@@ -20,7 +20,7 @@ impl Host {
         let stop_ms = leg.left_ms + draws.next() % (leg.due_ms - leg.left_ms).max(1);
         let is_due = draws.chance(share) && (stop_ms..leg.due_ms).contains(&at_ms);
         (is_due && driver.stopped_ms.is_none()).then(|| {
-            *leg = Leg::standing(shared, leg.at(shared, at_ms), at_ms);
+            leg.stop(at_ms);
             driver.stopped_ms = Some(at_ms);
         })
     }

@@ -97,7 +97,7 @@ pub enum Action {
     /// End a search, or leave a car if that is free, without knowing where the passenger is (riders; P8.22).
     #[doc(hidden)]
     Leave(RideId),
-    /// Keep the failing car of this order's ride until a far sooner one agrees (riders; P7.26).
+    /// Keep the failing car of this order's ride until a sooner one agrees (riders; P7.26).
     #[doc(hidden)]
     SeekNearerCar(RideId, Box<RideOrder>),
     /// Replace the user's preferences.

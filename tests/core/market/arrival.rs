@@ -133,7 +133,7 @@ fn a_car_at_its_rank_is_shown_by_its_published_cell_and_its_time_counts_down() {
     assert_eq!(pair.both(|view| view.seen_at)[1], None);
 
     // A car that does not leave comes no nearer, and its rider learns that no position has come.
-    pair.world.run(215_000);
+    pair.move_car(HERE, 215_000);
     assert!(pair.eta() >= Some(first) && area.until < pair.world.time(pair.rider));
 
     pair.move_car(&off(1_200.0, 0.0), 1_000);

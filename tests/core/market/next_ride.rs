@@ -1,5 +1,9 @@
 //! A car with a passenger agrees to its next ride (P34).
 
+mod delay;
+mod door;
+mod open_bill;
+
 use hailmesh_market::codes::Refusal;
 use hailmesh_market::matching::free_at;
 use hailmesh_market::route::{NewRoute, RouteCommand};
@@ -248,6 +252,7 @@ fn a_passenger_who_ends_alone_may_still_be_in_the_car() {
     taxi.drive_to(HERE, 30);
     assert_eq!((taxi.view(next).state, taxi.view(next).seen_at), (RideState::EnRoute, None));
     taxi.world.run(400_000);
+    taxi.drive_to(THERE, 30);
     taxi.drive_to(BEYOND, 10);
     assert!(taxi.view(next).seen_at.is_some());
 }

@@ -78,9 +78,11 @@ impl Driver {
     fn estimate_drop_off(&self, shared: &Shared, one: &Agreement) -> Option<DropOff> {
         let told = self.drop_off.map(|drop_off| drop_off.at);
         let expected = shared.unless_guessed(|| shared.expected_drop_off(one)).unwrap_or(told)?;
+        let has_set_out = one.has_standing_bill() && shared.ride_after(one).is_some();
         // An estimate that wavers around a full minute must not give that away.
-        let still_holds =
-            |at: &Timestamp| (*at - DROP_OFF_STEP - DROP_OFF_STEP.half()..=*at).contains(&expected);
+        let still_holds = |at: &Timestamp| {
+            has_set_out || (*at - DROP_OFF_STEP - DROP_OFF_STEP.half()..=*at).contains(&expected)
+        };
         let full_minute = expected.as_millis().next_multiple_of(DROP_OFF_STEP.as_millis().into());
         let at = told.filter(still_holds).or(Timestamp::from_millis(full_minute).ok())?;
         let cell = self.position.as_ref()?.drop_off_cell(one.destination()?);

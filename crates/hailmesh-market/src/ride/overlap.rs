@@ -89,8 +89,8 @@ impl Shared {
     /// When this driver expects to drop off its passenger: by its position, or without one by the agreed time.
     pub(crate) fn expected_drop_off(&self, one: &Agreement) -> Option<Timestamp> {
         let boarded = one.boarded_at?;
-        if let Some(bill) = one.complete.as_ref().filter(|_| one.has_standing_bill()) {
-            return Some(bill.body().issued);
+        if one.has_standing_bill() {
+            return Some(self.now);
         }
         let Some(here) = self.here.filter(|here| here.at > boarded) else {
             return Some(self.now.max(boarded + one.ride_time()));

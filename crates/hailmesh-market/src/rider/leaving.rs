@@ -2,8 +2,8 @@
 //!
 //! | the car | the rider leaves it |
 //! |---|---|
-//! | is on its way | for one that is a little sooner, twice at most, if the user allows changes |
-//! | is *failing*: it has stalled, or will be far too late | for any that is far sooner; the time that it has stood counts |
+//! | is on its way | for a near one that is a little sooner, twice at most, if the user allows changes |
+//! | is *failing*: it has stalled, or will be far too late | for any that is a little sooner; the time that it has stood counts |
 //! | is *lost*: it is silent and late, or long overdue without progress | at once, if an order or a booking looks for the next |
 //!
 //! Leaving never costs a fee.
@@ -12,7 +12,6 @@ use hailmesh_types::{Amount, Duration, PublicKey, Timestamp};
 use hailmesh_wire::RideState;
 
 use super::Rider;
-use super::deciding::FAR_BETTER_BY_MIN;
 use super::drives::ToldDrive;
 use super::search::{CHANGES_MAX, Search};
 use crate::coop::credential::credential_of;
@@ -27,6 +26,8 @@ use crate::shared::Shared;
 pub(super) const NEARER_DRIVE_MAX: Duration = Duration::from_secs(600);
 /// What the first change has to save; each later one as much more.
 pub(super) const GAIN_MIN: Duration = Duration::from_secs(30);
+/// The part of a standstill that traffic explains.
+const TRAFFIC_STOP_MAX: Duration = Duration::from_secs(120);
 /// Maximum delay of a car that is not failing, after its latest promised time.
 const DELAY_MAX: Duration = Duration::from_secs(300);
 /// Maximum time without progress after the latest promised time.
@@ -95,7 +96,7 @@ impl Progress {
 
     /// The wait that another car has to beat. A car that has stood for a time may well stand as long again.
     pub(super) fn wait(self) -> Duration {
-        self.left.saturating_add(self.standstill)
+        self.left.saturating_add(self.standstill.saturating_sub(TRAFFIC_STOP_MAX))
     }
 }
 
@@ -137,10 +138,13 @@ impl Search {
         let is_favourite =
             || shared.coop.is_favourite(credential_of(&one.offer).map(|it| &it.body().subject));
         let takes_nearer = self.order.request.change_car && self.changes < CHANGES_MAX && !is_favourite();
-        let gain = GAIN_MIN.saturating_mul(self.changes + 1);
-        let nearer = takes_nearer.then(|| progress.left.saturating_sub(gain).min(NEARER_DRIVE_MAX));
-        let far_sooner = progress.is_failing().then(|| progress.wait().saturating_sub(FAR_BETTER_BY_MIN));
-        nearer.max(far_sooner).filter(|wait| *wait > Duration::ZERO)
+        let within = progress.wait().saturating_sub(GAIN_MIN.saturating_mul(self.changes + 1));
+        let within = if progress.is_failing() {
+            Some(within)
+        } else {
+            takes_nearer.then(|| within.min(NEARER_DRIVE_MAX))
+        };
+        within.filter(|wait| *wait > Duration::ZERO)
     }
 }
 

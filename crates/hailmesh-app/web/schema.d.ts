@@ -58,6 +58,7 @@ export type RideJson = RideSummary & {
   doubt_message?: Message;
   drop?: Point | null;
   eta_ms?: number | null;
+  finishing_another_ride?: boolean;
   has_receipt: boolean;
   history: StepJson[];
   late_at?: string | null;
@@ -83,6 +84,15 @@ export type NoMatchJson = ExplainJson & {
   countered?: Money | null;
 };
 export type OrderState = "searching" | "firm" | "arrived" | "in_progress" | "completed" | "cancelled" | "failed";
+export type AllOffersJson = OffersJson & {
+  finishing?: FinishingCarJson[];
+};
+export type FinishingCarJson = OfferJson & {
+  free_in_ms: number;
+};
+export type PlannedRideJson = RideSummary & {
+  step: string;
+};
 export type PromiseJson = OpenBookingJson & {
   online_by: string;
   state: PromiseState;
@@ -168,7 +178,7 @@ export interface Answers {
   "POST /v1/offer/attended": DoneJson;
   "GET /v1/offer/start": ShiftStartJson;
   "PUT /v1/offer/start": ShiftStartJson;
-  "GET /v1/offers": OffersJson;
+  "GET /v1/offers": AllOffersJson;
   "GET /v1/open-bookings": OpenBookingsJson;
   "GET /v1/orders": OrdersJson;
   "GET /v1/orders/{order_key}": OrderJson;
@@ -181,6 +191,7 @@ export interface Answers {
   "GET /v1/places": PlacesJson;
   "GET /v1/places/district": DistrictJson;
   "GET /v1/places/street": StreetJson;
+  "GET /v1/plan": PlanJson;
   "PUT /v1/position": DoneJson;
   "DELETE /v1/position": DoneJson;
   "GET /v1/preferences": PreferencesJson;
@@ -215,6 +226,7 @@ export interface Answers {
   "POST /v1/rides/{id}/end": RideJson;
   "POST /v1/rides/{id}/end-as-agreed": RideJson;
   "GET /v1/rides/{id}/itinerary": ItineraryJson;
+  "POST /v1/rides/{id}/leave": RideJson;
   "GET /v1/rides/{id}/live-link": LiveLinkJson;
   "PUT /v1/rides/{id}/live-link": LiveLinkJson;
   "DELETE /v1/rides/{id}/live-link": DoneJson;
@@ -866,6 +878,9 @@ export interface DistrictJson {
 export interface StreetJson {
   street?: string | null;
 }
+export interface PlanJson {
+  items: PlannedRideJson[];
+}
 export interface PreferencesJson {
   far_pickups?: boolean | null;
   next_ride?: boolean | null;
@@ -962,11 +977,13 @@ export interface RideDetailsJson {
   car_area?: CarAreaJson | null;
   code_waiting?: boolean;
   declined: boolean;
+  delayed?: boolean;
   dist_m?: number | null;
   drop_area?: AreaJson | null;
   duration_ms?: number | null;
   finishing_another_ride?: boolean;
   metered?: boolean;
+  metered_fare?: Money | null;
   no_show_fee?: Money | null;
   objections: Message[];
   out_of_reach: boolean;
@@ -1125,6 +1142,7 @@ export interface BoardJson {
   code: string;
 }
 export interface BookingRequestJson {
+  allow_next_ride?: boolean;
   class?: string | null;
   features?: string[];
   follows?: boolean;
@@ -1212,6 +1230,7 @@ export interface OrderRequestJson {
   trip: RideRequestJson;
 }
 export interface RideRequestJson {
+  allow_next_ride?: boolean | null;
   change_car?: boolean | null;
   class?: string | null;
   currency?: string | null;

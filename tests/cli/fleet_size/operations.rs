@@ -94,3 +94,12 @@ fn an_answer_far_above_the_minimum_is_explained() {
     let text = "1 car could pick up every customer without any wait. Far more are needed here: 0 of 100 trips are booked";
     assert!(firm.first_screen().contains(text), "{}", firm.read("report/report.md"));
 }
+
+#[test]
+fn no_next_ride_begins_after_the_shift() {
+    let firm = Firm::new();
+    firm.make("request_time", &["2026-03-18 17:58:00", "2026-03-18 18:01:00"]);
+    firm.write("shift.csv", "lat,lon,shift_start,shift_end\n21.01,31.0,08:00,18:00\n");
+    let args = "made.csv --map town.osm --cars shift.csv --uniform-speed 14 --patience 30m --next-ride";
+    assert_eq!(firm.run(args).of_runs("served"), [1.0; 2]);
+}

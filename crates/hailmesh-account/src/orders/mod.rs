@@ -192,6 +192,11 @@ impl Orders {
                 Some(order) if order.key.is_some() && order.is_open() => {
                     orders.cancel_open(&mut store, order, fee_max).await?;
                 }
+                // The rider may yet deny the driver's word, and now wants no other car then.
+                Some(order) if order.key.is_some() && order.trip.is_some() => {
+                    order.trip = None;
+                    store.put(order);
+                }
                 Some(_) => {}
                 None => {
                     let empty = Order::new(orders.node.new_ride_id().await?, Some(digests(&key, "")), None);

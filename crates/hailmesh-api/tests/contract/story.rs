@@ -430,7 +430,7 @@ pub(crate) async fn rides<'d>(driver: &mut Party<'d>, rider: &mut Party<'d>) {
     rider.call("POST", "/v1/rides/{id}/deny-boarding", &id, None, 409).await;
     rider.call("POST", "/v1/rides/{id}/leave", &id, None, 409).await;
     let plan = driver.call("GET", "/v1/plan", "", None, 200).await;
-    assert_eq!(plan["items"][0]["step"], "drive_to_destination");
+    assert_eq!(plan.json()["items"][0]["step"], "drive_to_destination");
     driver.call("POST", "/v1/rides/{id}/withdraw-bill", &theirs, None, 200).await;
     driver.call("POST", "/v1/rides/{id}/complete", &theirs, Some(json!({})), 200).await;
     // It ended long before its time, so the rider's node asks its user.

@@ -386,7 +386,7 @@ async fn post(found: &SelectedRide, action: &str, body: &impl Serialize) -> Resu
     if code == "busy"
         && let Some(first) = super::plan::on_board(&super::plan::of(node).await).map(called)
     {
-        let text = format!("ride {first} comes first: its passenger has no bill yet");
+        let text = format!("another ride is under way: ride {first} comes first, and has no bill yet");
         return Err(Failure { message: text, ..refused }
             .hint(format!("`hailmesh ride complete {first}` sends the bill")));
     }

@@ -36,7 +36,15 @@ pub(crate) fn serves_a_chain(relay: &Place, last_rider: Place) {
         }
         if let Some(passenger) = riders[..number].last() {
             assert_eq!(car.json(0, &["ride", "show"])["state"], "in_progress");
-            assert!(car.refused_by_any(&["ride", "arrive"]).contains("another ride is under way"));
+            let plan = car.json(0, &["status"])["plan"].clone();
+            assert_eq!([&plan[0]["step"], &plan[1]["step"]], ["drive_to_destination", "drive_to_pickup"]);
+            let first = plan[0]["name"].as_str().unwrap();
+            assert!(car.refused_by_any(&["ride", "arrive"]).contains(&format!("ride {first} comes first")));
+            let (_, warning) = texts(&car.run(&["ride", "say", "Nearly there"]));
+            assert!(
+                warning.contains(&format!("you have two rides: first {first} (your passenger)")),
+                "{warning}"
+            );
             drop_off(passenger);
         }
         car.json(0, &["ride", "arrive"]);
@@ -84,4 +92,31 @@ fn the_simulator_reports_how_soon_riders_have_a_car() {
 )]
 fn a_driver_takes_the_next_ride_with_one_tap() {
     phones::play_from("next_ride.py", &phones::place(), &[], &["one_tap"]);
+}
+
+#[test]
+#[cfg_attr(
+    any(lacks = "time", lacks = "phone"),
+    ignore = "slow; set HAILMESH_TEST_ALL=1; needs chromium, playwright, deploy/bundle"
+)]
+fn a_toll_waits_in_the_background_and_is_signed_during_the_next_ride() {
+    phones::play_from("next_ride.py", &phones::place(), &[], &["a_toll_in_the_background"]);
+}
+
+#[test]
+#[cfg_attr(
+    any(lacks = "time", lacks = "phone"),
+    ignore = "slow; set HAILMESH_TEST_ALL=1; needs chromium, playwright, deploy/bundle"
+)]
+fn a_ride_by_the_meter_shows_its_sum_and_a_denial_takes_two_taps() {
+    phones::play_from("next_ride.py", &phones::place(), &[], &["by_the_meter"]);
+}
+
+#[test]
+#[cfg_attr(
+    any(lacks = "time", lacks = "phone"),
+    ignore = "slow; set HAILMESH_TEST_ALL=1; needs chromium, playwright, deploy/bundle"
+)]
+fn a_rider_whose_car_is_delayed_finds_another() {
+    phones::play_from("next_ride.py", &phones::place(), &[], &["a_delayed_car"]);
 }

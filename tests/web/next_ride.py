@@ -1,7 +1,7 @@
-"""A next ride on three small phones. The arguments are those of phone.py."""
+"""Next rides, a delayed car and the meter on small phones. The arguments are those of phone.py."""
 
 from playwright.sync_api import expect
-from town import main
+from town import AT, main
 
 SMALL = {"viewport": {"width": 360, "height": 640}}
 CONSENT = "My driver may offer a next ride"
@@ -43,6 +43,7 @@ def one_tap(town):
     second.reads("Your driver is finishing another ride first")
     second.sees("heading", "^Your car is about")
     second.look("next-waiting")
+    assert second.drawn()["cars"] == []
     assert second.ask("GET", "/v1/preferences")["next_ride"] is False
 
     driver.move(drop["lat"], drop["lon"])
@@ -58,5 +59,117 @@ def one_tap(town):
     driver.sees("button", "Go online")
 
 
+def with_two_rides(town):
+    """Returns the relay, a driver, its passenger with the drop-off, and the node of a rider who waits there."""
+    relay = town.relay()
+    driver = town.phone_driver(relay, **SMALL)
+    passenger = town.phone(relay.link, **SMALL)
+    passenger.choose("Ash Street")
+    passenger.press("Ask for this ride")
+    driver.press("Take this ride")
+    drop = board(driver, passenger)["drop"]
+    return relay, driver, passenger, drop
+
+
+def a_toll_in_the_background(town):
+    """The passenger walks off without answering a toll, and signs it while the next rider is on board."""
+    relay, driver, passenger, drop = with_two_rides(town)
+    door = f"{drop['lat']},{drop['lon']}"
+    third = town.node("rider", "--bootstrap", relay.run("invite"))
+    third.watch(lambda offers: offers.get("finishing"), "offers", "--near", door, "--watch")
+    assert "finishing another ride" in third.run("offers", "--near", door)
+    third.run("order", "place", "guest", "--from", door, "--to", AT)
+    driver.reads("Pickup near")
+    driver.press("^Take next ride")
+    third.watch(lambda entry: entry["state"] == "en_route", "order", "feed")
+    assert "the car is finishing another ride" in third.run("order", "show", "guest")
+    third.run("ride", "say", "Blue door")
+    driver.sees("button", "^Your next ride is agreed.*1 new")
+    driver.fits_small(driver.find("switch", "The next ride is my last"))
+    driver.look("toll-next-card")
+    driver.press("^Your next ride is agreed")
+    driver.reads("Blue door")
+    driver.sees("button", "Cancel the next ride")
+    driver.look("toll-next-page")
+    driver.press("^Back")
+
+    driver.move(drop["lat"], drop["lon"])
+    driver.find("textbox", "Toll or extra").fill("2.50")
+    driver.press("Finish the ride")
+    driver.sees("heading", "^Pick up")
+    driver.sees("button", "^Your bill of .* waits for an answer")
+    driver.look("toll-background")
+    driver.press("I am here")
+    driver.find("textbox", "^Boarding code").fill(third.json("order", "show", "guest")["ride"]["boarding_code"])
+    driver.press("Start the ride")
+    driver.sees("button", "Finish the ride")
+    driver.look("toll-second-ride")
+
+    passenger.press("^Agree")
+    passenger.sees("heading", "Pay the driver")
+    driver.sees("button", "to collect")
+    first = driver.ask("GET", "/v1/rides")["items"][-1]
+    assert first["cost"]["amount"] == first["fare"]["amount"] + 250, first
+    assert "valid receipt" in passenger.saved_receipt(third)
+
+
+def a_delayed_car(town):
+    """The passenger's new destination makes the car late for its next rider."""
+    relay, driver, passenger, _ = with_two_rides(town)
+    rider = town.phone(relay.link, **SMALL)
+    rider.choose("Ash Street")
+    rider.press("Ask for this ride")
+    driver.press("^Take next ride")
+    rider.reads("Your driver is finishing another ride first")
+
+    ride = passenger.ask("GET", "/v1/state")["rides"][0]["ride_id"]
+    route = {"via": [], "to": {"lat": 40.7985, "lon": -73.9855}}
+    total = passenger.ask("POST", f"/v1/rides/{ride}/change-quote", route)["total"]["amount"]
+    passenger.ask("POST", f"/v1/rides/{ride}/change", {**route, "total": total})
+    driver.press("^Accept")
+    rider.sees("heading", "^Your car is delayed")
+    rider.look("next-delayed")
+    rider.press("Find another car")
+    rider.reads("The app looks for another")
+    town.driver(relay)
+    rider.sees("heading", "^Your car is(?! delayed)")
+
+
+def by_the_meter(town):
+    """A request without a destination, whose rider is never in the car."""
+    relay = town.relay()
+    driver = town.phone_driver(relay, **SMALL)
+    node = town.node("rider", "--bootstrap", relay.run("invite"))
+    rider = town.app(node, **SMALL)
+    node.begin("ride", "request", "--from", AT)
+    driver.sees("heading", "^By the meter.*at most")
+    driver.look("meter-request")
+    driver.press("Take this ride")
+    ride = board(driver, rider)
+    for phone, screen in ((driver, "meter-driver"), (rider, "meter-rider")):
+        phone.reads("By the meter: .* so far")
+        phone.look(screen)
+    driver.ask("POST", f"/v1/rides/{ride['ride_id']}/complete", {})
+    rider.reads("By the meter, at most")
+    rider.look("meter-bill")
+    rider.press("^Agree")
+    rider.press("^Done")
+    driver.press("Received in cash")
+
+    rider.book(driver)
+    driver.sees("heading", "^Pick up")
+    ride = driver.ask("GET", "/v1/plan")["items"][0]["ride_id"]
+    rider.boarding_code()
+    node.stop()
+    for step, body in (("board-unconfirmed", None), ("complete", {}), ("end", None)):
+        driver.ask("POST", f"/v1/rides/{ride}/{step}", body)
+    node.start()
+    rider.press("I was not in this car")
+    rider.look("deny-question")
+    rider.press("I was not, and need no car")
+    rider.sees("heading", "^Where to")
+    assert node.json("order", "list")["items"] == []
+
+
 if __name__ == "__main__":
-    main([one_tap], __doc__)
+    main([one_tap, a_toll_in_the_background, a_delayed_car, by_the_meter], __doc__)

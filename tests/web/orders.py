@@ -81,6 +81,9 @@ def a_wrong_passenger(town):
     driver.look("orders-wrong-passenger")
     rider.reads("The app looks for another")
     rider.look("orders-after-the-no")
+    assert driver.ask("GET", "/v1/state")["offer"] is None
+    driver.press("My car is empty again")
+    driver.sees("button", "Take this ride")
     for phone in (driver, rider):
         (first,) = (one for one in phone.ask("GET", "/v1/rides")["items"] if one["agreement"])
         assert (first["state"], first["claimed"]) == ("cancelled", None)

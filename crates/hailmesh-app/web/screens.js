@@ -9,6 +9,7 @@ import { pricesScreen } from "./coop/prices.js";
 import { directions } from "./driver/directions.js";
 import { earningsScreen } from "./driver/earnings.js";
 import { driveScreen } from "./driver/index.js";
+import { nextRideScreen } from "./driver/next-ride.js";
 import { vehicleScreen } from "./driver/vehicle.js";
 import { nodeScreen } from "./node.js";
 import { isOpen } from "./ride-states.js";
@@ -64,6 +65,7 @@ function pages() {
       ? { screen: deviceScreen, menu: { icon: "signal", label: t("This phone") } }
       : { screen: nodeScreen, menu: { icon: "signal", label: t("Connection and devices") } },
     messages: { screen: () => ({ ...messagesScreen(), overlay: directions().overlay }) },
+    next: { screen: () => ({ ...nextRideScreen(), overlay: directions().overlay }), isOffered: drives },
     booking: { screen: bookingPage(drives ? "promiseScreen" : "bookingScreen"), isOffered: hasCoop },
     receipt: { screen: receiptScreen },
     emergency: { screen: emergencyScreen },

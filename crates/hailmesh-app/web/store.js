@@ -37,7 +37,10 @@ import { remembered } from "./settings.js";
  * @property {{ items: OfferJson[], explain: ExplainJson | null }} offers those of the other side nearby
  * @property {ProfileJson | null} profile what a driver offers
  * @property {import("./schema.js").PreferencesJson} preferences
- * @property {import("./schema.js").RideJson | null} nextRide a driver's request or ride behind the one on board
+ * @property {import("./schema.js").PlannedRideJson[]} plan a driver's rides in their order
+ * @property {RideJson | null} nextRide a driver's request or ride behind the one on board
+ * @property {Pick<State, "messages" | "details"> | null} nextParts of that ride
+ * @property {RideJson | null} waitingBill an earlier ride whose bill awaits its signature in the background
  * @property {boolean} hidesStart whether a driver shows only a coarse cell where the shift begins
  * @property {EarningsJson | null} earnings a driver's, of the last seven days
  * @property {UnpaidRide[]} unpaid what a driver had yet to collect at the last reading
@@ -72,7 +75,10 @@ export const state = {
   profile: null,
   hidesStart: true,
   preferences: {},
+  plan: [],
   nextRide: null,
+  nextParts: null,
+  waitingBill: null,
   earnings: null,
   unpaid: [],
   hours: [],

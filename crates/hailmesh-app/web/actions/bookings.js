@@ -40,6 +40,7 @@ export async function book(at) {
   const body = {
     pickup_at: new Date(at).toISOString(),
     follows: true,
+    allow_next_ride: state.preferences.next_ride ?? true,
     ...places,
     ...needs(),
     ...contact(),

@@ -35,12 +35,14 @@ export async function setHidesStart(hidden) {
  */
 export async function sendBill({ ride_id: id }, extra) {
   remember("collecting", id);
+  remember("put-off", null);
   remember("toll", extra ? { id, extra } : null);
-  const openBill = () => (isBillDeclined(state.ride) ? undefined : state.ride?.total?.amount);
+  const billed = () => [state.ride, state.waitingBill].find(one => one?.ride_id === id) ?? null;
+  const openBill = () => (isBillDeclined(billed()) ? undefined : billed()?.total?.amount);
   const before = openBill();
   const answer = askNode("POST /v1/rides/{id}/complete", { id, body: { extra } });
   // The answer waits some seconds for the rider's signature. The driver goes on once the node shows the bill.
-  for (let isSent = false; !isSent; isSent ||= openBill() !== before) {
+  for (let isSent = false; !isSent; isSent ||= !billed() || openBill() !== before) {
     isSent = Boolean(await Promise.race([answer, pause(BILL_POLL_INTERVAL_MS)]));
     await refresh();
   }

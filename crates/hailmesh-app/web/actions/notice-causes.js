@@ -1,6 +1,7 @@
 // A notice of the node is shown only while its cause lasts.
 import { isBillDeclined, isOpen, isSearching, isUnderWay, objections } from "../ride-states.js";
 import { isDriver, state } from "../store.js";
+import { hasWrongPassenger } from "./plan.js";
 
 /** @import { Message } from "../schema.js" */
 
@@ -41,6 +42,7 @@ const RIDE_NOTICE_CAUSES = {
   arrived_elsewhere: () => state.ride?.state === "arrived" && !state.ride.cancel_fee?.amount,
   left_other_vehicle: () => !["in_progress", "completed"].includes(state.ride?.state ?? ""),
   ended_unsigned: forItsTime,
+  wrong_passenger: () => !hasWrongPassenger(),
   // It names a button of the ride's own screen.
   completed_early: () => !state.page,
   cancelled_aboard: duringRide,

@@ -1,6 +1,6 @@
 // What the node tells its user: notices, and turns of a ride that need attention.
 import { now } from "../backend.js";
-import { isOpen, isUnderWay } from "../ride-states.js";
+import { isDenied, isOpen, isUnderWay } from "../ride-states.js";
 import { fromNode, t } from "../say.js";
 import { isDriver, set, state } from "../store.js";
 import { alertUser } from "./alerts.js";
@@ -28,7 +28,7 @@ export function hearNotice(notice) {
   else if (isDeskNews(notice) || /^change_(accepted|declined)/.test(notice.code)) alertUser(fromNode(notice));
   else if (document.hidden) alertUser(t("Hailmesh has news for you"));
   // The screens of a ride show its messages. One about an earlier ride has only this notice.
-  if (isMessage && notice.args.ride === state.ride?.name) return;
+  if (isMessage && [state.ride, state.nextRide].some(one => one?.name === notice.args.ride)) return;
   const earlier = shownNotices().filter(one => identity(one) !== identity(notice));
   const isOnItsPage = isBookingShown(notice) && !document.hidden;
   heardAt.set(notice, now());
@@ -71,6 +71,7 @@ export function whyLost(ride) {
   if (isOpen(ride) || ride.cancelled_by === "driver") return "";
   const had = (/** @type {string} */ stage) => ride.history.some(one => one.state === stage);
   if (ride.history.at(-1)?.message?.code === "lost_to_nearer_car") return t("A nearer car has taken the rider.");
+  if (isDenied(ride)) return t("The rider says that somebody else was in your car.");
   if (had("firm")) return ride.cancelled_by === "rider" ? t("The rider has cancelled.") : "";
   // A yes of the node alone is no concern of its driver.
   return (had("held") && state.profile?.accept === "ask") || loss.id === ride.ride_id ? notWon() : "";

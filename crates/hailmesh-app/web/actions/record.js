@@ -157,6 +157,11 @@ export async function denyBoarding({ ride_id: id }) {
   showEverywhere(id, {});
 }
 
+/** @type {(order: import("../schema.js").OrderJson) => Promise<void>} */
+export async function endOrder({ order_key: id }) {
+  await askNode("POST /v1/orders/{order_key}/cancel", { id });
+}
+
 /**
  * @param {string} id of a ride
  * @param {Partial<Pick<RideRecord, "messages" | "payment">>} change

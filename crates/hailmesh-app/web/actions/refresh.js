@@ -11,6 +11,7 @@ import { readDriver } from "./drivers.js";
 import { showNextRide } from "./next-ride.js";
 import { announce, laterNotices } from "./notices.js";
 import { readOrder, showOrder } from "./own-ride.js";
+import { readPlan } from "./plan.js";
 import { isRequest, noteRequestGone } from "./requests.js";
 import { useTown } from "./town.js";
 import { beingCollected, collect, readUnpaid, unpaidRide } from "./unpaid.js";
@@ -43,10 +44,10 @@ export async function refresh() {
   if (!wasKnown && !isDriver()) await readOwnBookings();
   const order = isDriver() ? null : await readOrder().catch(() => orderBefore);
   const ordered = [order, orderBefore].some(isOrderOpen) ? order?.ride : null;
-  const onBoard = isDriver() ? market.rides.find(one => one.state === "in_progress") : null;
-  const open = (ordered ?? onBoard ?? market.rides.at(0))?.ride_id;
-  const nextId = onBoard && (market.rides.find(one => one !== onBoard) ?? state.nextRide)?.ride_id;
-  const next = nextId && nextId !== open ? await readRide(nextId) : null;
+  const { plan, shownId, nextId, billId } = isDriver() ? await readPlan() : { plan: [] };
+  const open = isDriver() ? shownId : (ordered ?? market.rides.at(0))?.ride_id;
+  const [next, waitingBill] = await Promise.all([nextId, billId].map(id => (id ? readRide(id) : null)));
+  const nextParts = isOpen(next) ? await readParts(next) : null;
   const id = open ?? state.ride?.ride_id ?? bookedRideId() ?? (isDriver() ? null : await unseenRideId());
   const ride = id ? await readRide(id) : null;
   const former = before && isOpen(before) && id !== before.ride_id ? await readRide(before.ride_id) : null;
@@ -56,7 +57,7 @@ export async function refresh() {
   if (state.ride === before && state.order === orderBefore && state.itinerary === itinerary) {
     showOrder(order);
     watchOrder(shown);
-    assign(sums);
+    assign({ ...sums, plan, nextParts, waitingBill });
     // A rider who has just cancelled is not there to pay.
     const due = beingCollected()?.ride;
     if (due?.cancelled_by && due.ride_id === before?.ride_id && isOpen(before)) remember("collecting", null);

@@ -3,6 +3,7 @@ import { act, openPage } from "../actions.js";
 import { isCutOff } from "../actions/connection.js";
 import { endUnsigned, sendBill } from "../actions/driver.js";
 import { metresShortOf } from "../actions/guidance.js";
+import { putOffBill } from "../actions/plan.js";
 import { isDeskRide } from "../actions/record.js";
 import { refresh } from "../actions/refresh.js";
 import { collect } from "../actions/unpaid.js";
@@ -50,6 +51,8 @@ export function billScreen(ride, total) {
       topLine(ride, ride.next?.action === "end" && endAlone(ride)),
       heading("billed", t("You asked for {price}", { price: money(total) })),
       h("p", { role: "status" }, isCutOff() ? t("Waiting for a connection…") : waiting),
+      isUnderWay(state.nextRide) &&
+        h("button", { class: "main", disabled, onclick: () => act(() => goOn(ride)) }, t("Go to the next rider")),
       driveOn(ride),
       ride.silent && tollInCash(ride, disabled),
       contactRow(ride),
@@ -69,6 +72,15 @@ export function billScreen(ride, total) {
 }
 
 /**
+ * Leaves an open bill to wait in the background.
+ * @param {RideJson} ride
+ */
+async function goOn(ride) {
+  putOffBill(ride.ride_id);
+  await refresh();
+}
+
+/**
  * @param {RideJson} ride one that has ended, or whose bill is not signed yet
  * @param {PaymentJson} payment
  * @param {RideDetailsJson | null} details
@@ -82,6 +94,7 @@ export function collectScreen(ride, payment, details) {
   const disabled = isOff(`collect ${ride.ride_id} ${request?.ride_id}`);
   const later = () =>
     act(async () => {
+      if (isOpen(ride) && isUnderWay(next)) return goOn(ride);
       if (isOpen(ride)) await endUnsigned(ride).then(refresh);
       collect(null);
     });

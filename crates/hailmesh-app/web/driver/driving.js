@@ -3,11 +3,12 @@ import { guidance, showDetails } from "../actions/guidance.js";
 import { openRidePage } from "../actions/record.js";
 import { unread } from "../ride/messages.js";
 import { wording } from "../ride/phrases.js";
+import { meterLine } from "../ride/price.js";
 import { t } from "../say.js";
 import { state } from "../store.js";
 import { h } from "../view.js";
 import { arrival } from "./directions.js";
-import { nextRequest, nextRideNote } from "./next-ride.js";
+import { lastRideSwitch, nextRequest, nextRideNote } from "./next-ride.js";
 import { onTheWay } from "./on-map.js";
 import { driveOn, troubles } from "./pieces.js";
 
@@ -29,7 +30,8 @@ export function drivingScreen(ride) {
       { key: "driving", class: "stack drive-ride" },
       h("div", { class: "row ends drive-top" }, h("b", null, arrival()), details),
       driveOn(ride),
-      request ?? nextRideNote(),
+      state.details?.metered_fare && h("small", null, meterLine(state.details.metered_fare)),
+      request ?? [nextRideNote(), ride.state === "in_progress" && lastRideSwitch()],
       newMessage(ride),
       troubles(ride),
     ),

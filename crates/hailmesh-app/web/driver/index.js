@@ -1,4 +1,5 @@
 // The driver's side: which screen belongs to which moment.
+import { hasWrongPassenger } from "../actions/plan.js";
 import { beingCollected } from "../actions/unpaid.js";
 import { standingScreen } from "../coop/standing.js";
 import { heading } from "../parts.js";
@@ -16,6 +17,7 @@ import { questionScreen } from "./question.js";
 import { requestScreen } from "./request.js";
 import { stopScreen } from "./stop.js";
 import { tripScreen } from "./trip.js";
+import { wrongPassengerScreen } from "./wrong-passenger.js";
 
 /** @import { PricedRide } from "../ride-states.js" */
 /** @import { RideJson } from "../schema.js" */
@@ -24,6 +26,7 @@ import { tripScreen } from "./trip.js";
 /** @returns {Screen} */
 export function driveScreen() {
   const { ride } = state;
+  if (hasWrongPassenger()) return wrongPassengerScreen();
   const unpaid = beingCollected();
   if (unpaid) return collectScreen(unpaid.ride, unpaid.payment, unpaid.details);
   if (ride && isOpen(ride)) return screenOf(ride);

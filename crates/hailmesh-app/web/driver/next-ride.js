@@ -1,14 +1,20 @@
-// The next ride on the screens of the one on board.
-import { act } from "../actions.js";
+// The next ride on the screens of the one on board, and its own page.
+import { act, openPage } from "../actions.js";
+import { refresh } from "../actions/refresh.js";
 import { answerRequest } from "../actions/requests.js";
+import { cancelNextRide } from "../actions/plan.js";
 import { goOnline, isLastRide, takeNoMoreRides } from "../actions/shift.js";
+import { streetAt } from "../actions/town.js";
 import { now } from "../backend.js";
-import { money } from "../money.js";
-import { toggle } from "../parts.js";
+import { heading, toggle } from "../parts.js";
 import { isOpen, isUnderWay } from "../ride-states.js";
+import { contactRow, unread, unreadMark } from "../ride/messages.js";
 import { countdown, span, t, way } from "../say.js";
-import { state } from "../store.js";
+import { leavePage } from "../shell/bar.js";
+import { redraw, state } from "../store.js";
 import { h } from "../view.js";
+import { place } from "./pieces.js";
+import { askedFare, pickupName } from "./request.js";
 import { isOff } from "./tap-guard.js";
 
 /** @import { RideJson } from "../schema.js" */
@@ -17,7 +23,7 @@ import { isOff } from "./tap-guard.js";
 export function nextRequest() {
   const ride = state.nextRide;
   if (ride?.state !== "requested" || !ride.wanted) return null;
-  const { fare, pickup_ms: there, dist_m: dist, until } = ride.wanted;
+  const { pickup_ms: there, dist_m: dist, until } = ride.wanted;
   const disabled = isOff(`next ${ride.ride_id}`);
   return h(
     "section",
@@ -25,7 +31,8 @@ export function nextRequest() {
     h(
       "div",
       { role: "status" },
-      h("b", { class: "drive-line" }, [money(fare), dist && way(dist)].filter(Boolean).join(" · ")),
+      h("b", { class: "drive-line" }, [askedFare(ride.wanted), dist && way(dist)].filter(Boolean).join(" · ")),
+      h("span", { class: "drive-line" }, pickupName(state.nextParts?.details?.pickup_area)),
       t("Pickup in about {time}, after this ride", { time: span(there) }),
     ),
     h(
@@ -42,10 +49,67 @@ export function nextRequest() {
   );
 }
 
-/** What has become of the next ride. */
+/** What has become of the next ride. An agreed one leads to its page. */
 export function nextRideNote() {
-  const text = state.nextRide && standing(state.nextRide);
-  return Boolean(text) && h("b", { role: "status" }, text);
+  const { nextRide: ride, nextParts } = state;
+  const text = ride && standing(ride);
+  if (!ride || !isUnderWay(ride)) return Boolean(text) && h("b", { role: "status" }, text);
+  const messages = nextParts?.messages;
+  return h(
+    "button",
+    { key: "next ride", class: "row ends drive-next-ride", onclick: () => openPage("next") },
+    h(
+      "span",
+      { class: "wide" },
+      h("b", { class: "drive-line", role: "status" }, text),
+      h("small", { dir: "auto" }, messages?.pickup || streetAt(ride.pickup)),
+    ),
+    " ",
+    (messages && unreadMark(unread(ride, messages))) || "›",
+  );
+}
+
+/** The next ride about whose cancellation the driver is being asked. */
+let askedId = "";
+
+/** @returns {import("../screen.js").Screen} */
+export function nextRideScreen() {
+  const { nextRide: ride, nextParts } = state;
+  const title = heading("next", t("Your next ride"));
+  if (!ride || !isUnderWay(ride)) {
+    return {
+      bar: leavePage(),
+      page: [title, h("p", { role: "status" }, (ride && standing(ride)) || t("No next ride is agreed."))],
+    };
+  }
+  const messages = nextParts?.messages ?? null;
+  return {
+    bar: leavePage(),
+    page: [title, place(ride.pickup, messages?.pickup), contactRow(ride, messages), cancellation(ride)],
+  };
+}
+
+/** @param {RideJson} ride */
+function cancellation({ ride_id: id }) {
+  /** @param {string} rideId */
+  const ask = rideId => {
+    askedId = rideId;
+    redraw();
+  };
+  if (askedId !== id) return h("button", { class: "stop", onclick: () => ask(id) }, t("Cancel the next ride"));
+  const cancel = () =>
+    act(async () => {
+      await cancelNextRide(id);
+      await refresh();
+      openPage("");
+    });
+  return h(
+    "div",
+    { key: "cancel", class: "stack", role: "alertdialog", "aria-label": t("Cancel this ride?") },
+    h("p", null, t("The rider has to find another car, and you earn nothing.")),
+    h("button", { class: "drive-end", disabled: isOff(`cancel next ${id}`), onclick: cancel }, t("Yes, cancel")),
+    h("button", { class: "main", onclick: () => ask("") }, t("Keep the ride")),
+  );
 }
 
 /** @param {RideJson} ride */

@@ -3,6 +3,7 @@ import { act, stepRide } from "../actions.js";
 import { isCutOff } from "../actions/connection.js";
 import { metresShortOf } from "../actions/guidance.js";
 import { isAboutRide } from "../actions/notice-causes.js";
+import { wasPutOff } from "../actions/plan.js";
 import { isDeskRide } from "../actions/record.js";
 import { passStops, stopsAhead } from "../actions/stops.js";
 import { streetAt } from "../actions/town.js";
@@ -121,7 +122,7 @@ export function troubles(ride) {
  */
 export function driveOn(ride) {
   const isEarly = !ride.drop || metresShortOf(ride.drop) > 0 || stopsAhead().length > 0;
-  if (ride.state !== "in_progress" || !ride.total || !isEarly) return null;
+  if (ride.state !== "in_progress" || !ride.total || !isEarly || wasPutOff(ride.ride_id)) return null;
   return h("button", { disabled: state.busy, onclick: () => stepRide("withdraw-bill") }, t("Drive on"));
 }
 

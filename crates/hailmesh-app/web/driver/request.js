@@ -42,7 +42,11 @@ export function requestScreen(ride, { fare, pickup_ms: there, dist_m: dist, ride
       h(
         "div",
         { class: "row ends" },
-        heading(`asked ${ride.ride_id}`, h("span", { class: "big" }, money(fare))),
+        heading(
+          `asked ${ride.ride_id}`,
+          h("span", { class: "big" }, dist ? money(fare) : t("By the meter")),
+          !dist && h("small", { class: "drive-line" }, t("at most {price}", { price: money(fare) })),
+        ),
         perKm &&
           h(
             "span",
@@ -79,7 +83,8 @@ export function requestScreen(ride, { fare, pickup_ms: there, dist_m: dist, ride
  * A request at the foot of the page on which the driver collects the last fare.
  * @type {(ride: RideJson, wanted: WantedJson, disabled: boolean) => unknown}
  */
-export function requestStrip(ride, { fare, pickup_ms: there, until }, disabled) {
+export function requestStrip(ride, wanted, disabled) {
+  const { pickup_ms: there, until } = wanted;
   const left = countdown(Math.max(0, Date.parse(until) - now()));
   return h(
     "section",
@@ -88,11 +93,18 @@ export function requestStrip(ride, { fare, pickup_ms: there, until }, disabled) 
       "div",
       { class: "wide" },
       h("small", { class: "drive-line", role: "status" }, t("Someone wants a ride")),
-      h("b", null, `${money(fare)} · `, t("{time} away", { time: span(there) })),
+      h("b", null, `${askedFare(wanted)} · `, t("{time} away", { time: span(there) })),
     ),
     h("button", { disabled, onclick: () => answerRequest(ride, "accept") }, t("Take"), h("small", null, left)),
   );
 }
+
+/**
+ * The fare of a request. Without a destination, the sum is only the meter's limit.
+ * @param {WantedJson} wanted
+ */
+export const askedFare = ({ fare, dist_m: dist }) =>
+  dist ? money(fare) : t("By the meter, at most {price}", { price: money(fare) });
 
 /** A request names no booking. But a node rings for no other ride at the time of a promise. */
 function isPromised() {
@@ -102,8 +114,14 @@ function isPromised() {
 
 function areaNames() {
   const { pickup_area: pickup, drop_area: drop } = state.details ?? {};
-  const [from, to] = [districtsOf(pickup) || districtOrStreetAt(pickup?.centre), districtsOf(drop)];
-  return [from && t("Pickup near {name}", { name: from }), to && t("Destination near {name}", { name: to })];
+  const to = districtsOf(drop);
+  return [pickupName(pickup), to && t("Destination near {name}", { name: to })];
+}
+
+/** @param {AreaJson | null | undefined} area */
+export function pickupName(area) {
+  const name = districtsOf(area) || districtOrStreetAt(area?.centre);
+  return name && t("Pickup near {name}", { name });
 }
 
 /**

@@ -1,9 +1,10 @@
 // A sum that only the driver has signed, and the rider's agreement to it after the end of the ride.
 import { act } from "../actions.js";
-import { agreeToClaim, denyBoarding } from "../actions/record.js";
+import { agreeToClaim, denyBoarding, endOrder } from "../actions/record.js";
+import { endTrip } from "../actions/rider.js";
 import { money } from "../money.js";
 import { fromNode, t } from "../say.js";
-import { state } from "../store.js";
+import { redraw, state } from "../store.js";
 import { h } from "../view.js";
 
 /** @import { PaymentJson, RideDetailsJson, RideJson } from "../schema.js" */
@@ -52,10 +53,40 @@ export function claimPanel(ride, payment, details) {
   );
 }
 
+/** The ride about which the rider is being asked again. */
+let askedId = "";
+
 /**
- * The rider's no to a ride that only its driver says has taken place.
+ * The rider's no to a ride that only its driver says has taken place. It cannot be undone, so it takes two taps.
  * @type {(ride: RideJson, details: RideDetailsJson | null) => unknown}
  */
-export const denyButton = (ride, details) =>
-  details?.boarding === "drivers_word" &&
-  h("button", { disabled: state.busy, onclick: () => act(() => denyBoarding(ride)) }, t("I was not in this car"));
+export function denyButton(ride, details) {
+  if (details?.boarding !== "drivers_word") return null;
+  /** @param {string} rideId */
+  const ask = rideId => {
+    askedId = rideId;
+    redraw();
+  };
+  if (askedId !== ride.ride_id) return h("button", { onclick: () => ask(ride.ride_id) }, t("I was not in this car"));
+  const order = state.order?.ride?.ride_id === ride.ride_id ? state.order : null;
+  /** @type {(text: string, work: () => Promise<void>) => unknown} */
+  const answer = (text, work) => h("button", { disabled: state.busy, onclick: () => act(work) }, text);
+  const title = t("Were you really not in this car?");
+  return h(
+    "div",
+    { key: "deny", class: "stack", role: "alertdialog", "aria-label": title },
+    h("p", null, h("b", null, title), " ", t("The driver is told, and you owe nothing.")),
+    // It lies where the first tap was, so that a double tap changes nothing.
+    h("button", { onclick: () => ask("") }, t("I was in it")),
+    order
+      ? [
+          answer(t("I was not, and still need a car"), () => denyBoarding(ride)),
+          answer(t("I was not, and need no car"), () =>
+            endOrder(order)
+              .then(() => denyBoarding(ride))
+              .then(endTrip),
+          ),
+        ]
+      : answer(t("I was not in this car"), () => denyBoarding(ride)),
+  );
+}

@@ -1,6 +1,7 @@
 // How the driver is paid: the sum in cash, the bank's code for the rider to scan, and Received.
 import { act, openPage } from "../actions.js";
 import { confirmPayment } from "../actions/record.js";
+import { refresh } from "../actions/refresh.js";
 import { collect, unpaidRides } from "../actions/unpaid.js";
 import { money } from "../money.js";
 import { t } from "../say.js";
@@ -10,9 +11,24 @@ import { payeeLines, qrCode } from "./bank.js";
 
 /** @import { Money, PaidJson, PaymentJson, RideDetailsJson, RideJson } from "../schema.js" */
 
-/** What the driver has put off. One fare opens at once, and several lead to the list of rides. */
-export function unpaidRow() {
-  const all = unpaidRides();
+/** What the driver has put off: a bill without an answer, and fares. */
+export const unpaidRow = () => [waitingBillRow(), faresRow()];
+
+function waitingBillRow() {
+  const bill = state.waitingBill;
+  if (!bill?.total) return null;
+  const onclick = () =>
+    act(async () => {
+      collect(bill.ride_id);
+      await refresh();
+    });
+  const text = t("Your bill of {price} waits for an answer", { price: money(bill.total) });
+  return h("button", { key: "waiting bill", class: "unpaid", onclick }, text);
+}
+
+/** One fare opens at once, and several lead to the list of rides. */
+function faresRow() {
+  const all = unpaidRides().filter(one => one.ride.ride_id !== state.waitingBill?.ride_id);
   if (!all.length) return null;
   /** @type {Map<string, number>} */
   const sums = new Map();

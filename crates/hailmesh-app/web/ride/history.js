@@ -7,7 +7,7 @@ import { heading } from "../parts.js";
 import { isOpen } from "../ride-states.js";
 import { date, hour, t } from "../say.js";
 import { toStart } from "../shell/bar.js";
-import { redraw } from "../store.js";
+import { redraw, state } from "../store.js";
 import { h } from "../view.js";
 import { unread, unreadMark } from "./messages.js";
 import { outcome, timeOf } from "./receipt.js";
@@ -85,7 +85,8 @@ export function historyScreen({ title = t("My rides"), above, below } = {}) {
 /** @param {RideRecord} record */
 function row(record) {
   const { ride, messages, payment, from, to } = record;
-  const onclick = () => (isOpen(ride) ? openPage("") : openReceipt(ride.ride_id));
+  const onclick = () =>
+    isOpen(ride) ? openPage(ride.ride_id === state.nextRide?.ride_id ? "next" : "") : openReceipt(ride.ride_id);
   const isClaim = !payment.paid && !ride.cost?.amount && Boolean(ride.claimed?.amount);
   const agreed = ride.state === "completed" ? ride.fare : null;
   const sum = isClaim ? ride.claimed : (payment.paid?.amount ?? payment.due ?? ride.cost ?? agreed);

@@ -8,5 +8,10 @@ import { state } from "../store.js";
 /** @param {PricedRide} ride */
 export function priceLine(ride) {
   const price = money(ride.fare);
-  return state.details?.metered ? t("By the meter, at most {price}", { price }) : t("Agreed price: {price}", { price });
+  const { metered, metered_fare: sum } = state.details ?? {};
+  if (sum) return `${meterLine(sum)}, ${t("at most {price}", { price })}`;
+  return metered ? t("By the meter, at most {price}", { price }) : t("Agreed price: {price}", { price });
 }
+
+/** @param {import("../schema.js").Money} sum */
+export const meterLine = sum => t("By the meter: {price} so far", { price: money(sum) });

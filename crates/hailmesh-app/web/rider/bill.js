@@ -35,7 +35,7 @@ export function billScreen(ride) {
     role: {},
     sheet: [
       heading("bill", t("The driver asks {price}", { price: money(total) })),
-      h("p", null, compared),
+      h("p", null, state.details?.metered ? t("By the meter, at most {price}", { price: agreed }) : compared),
       (all.length ? all : [ride.doubt_message]).map(objection => h("p", { class: "said soft" }, fromNode(objection))),
       h(
         "div",

@@ -22,7 +22,7 @@ export function terms(ride) {
     if (!late || ride.state === "arrived") return costs;
     return `${costs}. ${t("If no car has come by {time}, it is free", { time: hour(Date.parse(late)) })}`;
   }
-  const until = state.details?.cancel_free_until;
+  const until = !ride.finishing_another_ride && state.details?.cancel_free_until;
   const free = until ? Date.parse(until) - now() : 0;
   return free > 0 ? t("Free to cancel for {time}", { time: countdown(free) }) : t("Cancelling is free now");
 }

@@ -17,6 +17,9 @@ import { h } from "../view.js";
 
 /** A car that moves reports every 5 s, through a relay every 15 s. This leaves time for a red light. */
 const MAX_POSITION_AGE_MS = 60_000;
+/** Of latitude. */
+export const METRES_PER_DEGREE = 111_195;
+const CIRCLE_CORNERS = 36;
 const MOTORBIKE_ICON_PATH =
   "M5 13a3 3 0 1 0 0 6 3 3 0 0 0 0-6M19 13a3 3 0 1 0 0 6 3 3 0 0 0 0-6M19 16L15 6h-3M5 16h7l4-6M4 10h5l3 6";
 
@@ -40,7 +43,13 @@ export function staleFor({ seen }) {
 export function positionNote(ride) {
   if (isDeskSilent(ride)) return deskSilence(ride);
   if (state.details?.finishing_another_ride && !ride.silent && !isCutOff())
-    return h("p", { role: "status" }, t("Your driver is finishing another ride first."));
+    return h(
+      "p",
+      { role: "status" },
+      t("Your driver is finishing another ride first."),
+      " ",
+      t("It ends in the circle."),
+    );
   if (bookedTimeAhead() && !ride.silent) return null;
   // A car that waits at the pickup has no news.
   const isMoving = ride.state !== "arrived";
@@ -91,6 +100,22 @@ export function vehicleRow(ride) {
 export function carOnMap(ride) {
   const area = state.details?.car_area;
   const car = { mine: true, kind: requestedAs(ride)?.kind };
+  if (area && state.details?.finishing_another_ride) return { cars: [], areas: [], cells: [dropOffCircle(area)] };
   if (!area) return { cars: ride.seen_at ? [{ ...ride.seen_at, ...car }] : [], areas: [] };
   return { cars: [{ ...area.centre, ...car, isRough: true }], areas: [{ ...area.centre, metres: area.radius_m }] };
+}
+
+/**
+ * Where the car's present ride ends. The car itself may be far from there.
+ * @param {import("../schema.js").CarAreaJson} area
+ */
+function dropOffCircle({ centre, radius_m: radius }) {
+  const north = radius / METRES_PER_DEGREE;
+  const east = north / Math.cos((centre.lat * Math.PI) / 180);
+  const angles = Array.from({ length: CIRCLE_CORNERS }, (_, n) => (2 * Math.PI * n) / CIRCLE_CORNERS);
+  const outline = angles.map(angle => ({
+    lat: centre.lat + north * Math.cos(angle),
+    lon: centre.lon + east * Math.sin(angle),
+  }));
+  return { centre, outline, label: t("Drop-off"), isAbove: centre.lat > (state.ride?.pickup?.lat ?? 0), isPale: true };
 }

@@ -1,5 +1,5 @@
 // The car is on its way, or waits at the pickup.
-import { act } from "../actions.js";
+import { act, stepRide } from "../actions.js";
 import { bookingOf } from "../actions/booked-ride.js";
 import { startSharing } from "../actions/live-link.js";
 import { isBike, labelsOf, openAside, requestedAs } from "../actions/own-ride.js";
@@ -10,12 +10,13 @@ import { now } from "../backend.js";
 import { bookedAdvice, earlyTitle, isDeskSilent } from "../booking/ride-notes.js";
 import { money } from "../money.js";
 import { heading, toggle } from "../parts.js";
+import { isOrderOpen } from "../ride-states.js";
 import { contactRow } from "../ride/messages.js";
 import { countdown, hour, span, t, way } from "../say.js";
 import { set, setTrip, state, trip } from "../store.js";
 import { h } from "../view.js";
 import { terms } from "./cancel.js";
-import { carOnMap, isRough, positionNote, staleFor, vehicleRow } from "./car.js";
+import { METRES_PER_DEGREE, carOnMap, isRough, positionNote, staleFor, vehicleRow } from "./car.js";
 import { lockNote } from "./lock-note.js";
 import { overdueQuestion } from "./overdue.js";
 import { passOnButton } from "./passenger.js";
@@ -26,9 +27,6 @@ import { shareButton } from "./sharing.js";
 /** @import { PricedRide } from "../ride-states.js" */
 /** @import { CarAreaJson, RideJson } from "../schema.js" */
 /** @import { Screen } from "../screen.js" */
-
-/** Of latitude. */
-const METRES_PER_DEGREE = 111_195;
 
 /**
  * @param {PricedRide} ride
@@ -63,6 +61,12 @@ export function comingScreen(ride) {
       h(
         "div",
         { class: "stack" },
+        mayFindAnother(ride) &&
+          h(
+            "button",
+            { key: "another", disabled: state.busy, onclick: () => stepRide("leave") },
+            t("Find another car"),
+          ),
         isForPassenger && passOnButton(requestedAs(ride)?.told, ride.agreement, () => startSharing(ride, "passenger")),
       ),
       boardingCode(ride.ride_id, ride, isHere || Boolean(ride.silent) || isDeskSilent(ride), contactRow(ride)),
@@ -106,6 +110,13 @@ const extent = ({ centre, radius_m: radius }) =>
 const agreements = ({ history }) =>
   history.slice(history.findLastIndex(one => one.state === "requested") + 1).filter(one => one.state === "firm");
 
+/**
+ * Only an order looks for another car.
+ * @param {RideJson} ride
+ */
+const mayFindAnother = ride =>
+  Boolean(state.details?.delayed) && !ride.cancel_fee?.amount && isOrderOpen(state.order) && !bookingOf(ride);
+
 const nearer = () => t("A nearer car comes instead, and the price is not higher. Look for this one.");
 
 /**
@@ -117,6 +128,7 @@ function title(ride) {
   if (ride.state === "firm") return t("Confirming with the driver");
   if (ride.state === "arrived") return bike ? t("Your motorbike is here") : t("Your car is here");
   if (state.details?.at_pickup) return bike ? t("Your motorbike is at the pickup") : t("Your car is at the pickup");
+  if (state.details?.delayed && !ride.silent) return delay(ride);
   if (!ride.eta_ms) return bike ? t("Your motorbike is on its way") : t("Your car is on its way");
   const time = span(ride.eta_ms);
   if (isRough() || (state.details?.finishing_another_ride && !ride.silent)) {
@@ -124,6 +136,14 @@ function title(ride) {
   }
   if (staleFor(ride) || !ride.seen_at) return t("Your driver was {time} away", { time });
   return bike ? t("Your motorbike is {time} away", { time }) : t("Your car is {time} away", { time });
+}
+
+/** @param {PricedRide} ride */
+function delay(ride) {
+  const late = isBike(ride) ? t("Your motorbike is delayed") : t("Your car is delayed");
+  return ride.eta_ms
+    ? [late, h("small", { class: "below" }, t("At least {time} more", { time: span(ride.eta_ms) }))]
+    : late;
 }
 
 /**

@@ -77,7 +77,7 @@ export function options() {
       trip.kind !== "two-wheeler" && seats(),
       toggle(t("I have no cash"), trip.hasNoCash, (/** @type {boolean} */ hasNoCash) => want({ hasNoCash })),
       note(),
-      !trip.isLater && [
+      [
         preferenceSwitch(t("My driver may offer a next ride"), "next_ride"),
         h(
           "small",

@@ -1,0 +1,61 @@
+// A driver's plan: which ride has the screen, which comes next, and which bill waits in the background.
+import { askNode } from "../client.js";
+import { isOpen } from "../ride-states.js";
+import { remember, remembered } from "../settings.js";
+import { state } from "../store.js";
+
+/** @import { PlannedRideJson } from "../schema.js" */
+
+/**
+ * @typedef {object} Arrangement
+ * @property {PlannedRideJson[]} plan
+ * @property {string} [shownId]
+ * @property {string} [nextId]
+ * @property {string} [billId]
+ */
+
+/** @returns {Promise<Arrangement>} */
+export async function readPlan() {
+  const plan = (await askNode("GET /v1/plan")).items;
+  const bill = plan.findLast(one => one.step === "await_signature");
+  const rides = plan.filter(one => isOpen(one) && one !== bill);
+  const isBillInFront = bill && isOpen(bill) && !(rides[0]?.step === "drive_to_pickup" && (await isPutOff(bill)));
+  const [shown, next] = isBillInFront ? [bill, ...rides] : rides;
+  // A next ride that has just ended stays, so that its driver reads why.
+  const nextId = shown?.state === "in_progress" ? (next ?? state.nextRide)?.ride_id : undefined;
+  const shownId = shown?.ride_id;
+  return {
+    plan,
+    shownId,
+    nextId: nextId === shownId ? undefined : nextId,
+    billId: isBillInFront ? undefined : bill?.ride_id,
+  };
+}
+
+/**
+ * Whether an open bill makes way for the next rider. One with a toll does so by itself, since only its rider's answer
+ * tells what there is to collect.
+ * @param {PlannedRideJson} bill
+ */
+async function isPutOff({ ride_id: id }) {
+  if (!wasPutOff(id) && (await askNode("GET /v1/rides/{id}/details", { id })).bill?.extra.amount) putOffBill(id);
+  return wasPutOff(id) && remembered("collecting") !== id;
+}
+
+/** @param {string} rideId */
+export function putOffBill(rideId) {
+  remember("put-off", rideId);
+  remember("collecting", null);
+}
+
+/**
+ * Whether the driver has gone on from this ride's bill to the next rider.
+ * @param {string} rideId
+ */
+export const wasPutOff = rideId => remembered("put-off") === rideId;
+
+/** Whether a wrong passenger may still be in the car. The node passes on no request until the driver says otherwise. */
+export const hasWrongPassenger = () => state.plan.some(one => one.step === "let_out");
+
+/** @param {string} id */
+export const cancelNextRide = id => askNode("POST /v1/rides/{id}/cancel", { id });

@@ -17,8 +17,8 @@ use crate::journal::{RideId, SlotRef};
 use crate::matching::DECISION_PERIOD;
 use crate::output::Event;
 use crate::ride::Agreement;
+use crate::ride::departure::PARKING_RADIUS_M;
 use crate::ride::ending::{EndingTerms, NoShowTerms};
-use crate::ride::overlap::PARKING_RADIUS_M;
 use crate::shared::Shared;
 use crate::timers::Timer;
 

@@ -12,7 +12,7 @@ use hailmesh_wire::{
 };
 
 use super::approach::Approach;
-use super::overlap::Departure;
+use super::departure::Departure;
 use super::track::{Seen, Track};
 use crate::input::Origin;
 use crate::journal::{Bound, Record, SecretPurpose, SlotRef};

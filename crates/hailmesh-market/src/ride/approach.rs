@@ -4,8 +4,8 @@ use std::ops::Range;
 
 use hailmesh_types::{Duration, Timestamp};
 
-use super::position::STEP_M;
-
+/// A car has moved, or come nearer, from this distance on, metres.
+pub(super) const STEP_M: f64 = 50.0;
 /// A drive counts as shorter from this difference on.
 const DRIVE_STEP: Duration = Duration::from_secs(5);
 /// A drive that has grown by more than this is a detour. A stopped car's times waver by up to a minute (P34.4).

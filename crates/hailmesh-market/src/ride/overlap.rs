@@ -3,25 +3,11 @@
 use hailmesh_types::{Cell, Duration, GeoPoint, Role, Timestamp};
 
 use super::Agreement;
+use super::departure::Departure;
 use crate::journal::SlotRef;
 use crate::matching::estimate::STOP_TIME;
 use crate::matching::{Spot, free_at};
 use crate::shared::Shared;
-
-/// A car within this distance of its destination may have arrived, metres.
-pub(crate) const PARKING_RADIUS_M: f64 = 150.0;
-/// How far a car must be from the cell of a drop-off before its next rider sees it, metres. The distance counts from the
-/// cell and not from the door, so the first position tells nothing of the door.
-const CLEARANCE_M: f64 = 300.0;
-
-/// How far a car is past the drop-off of its billed ride.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub(super) enum Departure {
-    #[default]
-    NotThereYet,
-    NearDropOff,
-    Clear,
-}
 
 impl Agreement {
     /// Whether the ride was agreed on a marked offer, and its car has not come yet.
@@ -69,13 +55,7 @@ impl Shared {
         let next = self.agreements.values().find(|one| one.is_firm() && one.is_next_ride())?;
         let door = self.ride_before(next).filter(|_| !self.is_behind_passenger(next))?.destination()?;
         let cell = Cell::at(door, next.offer.body().cell.resolution());
-        let departure = match next.departure {
-            Departure::NotThereYet if door.distance_m(car) <= PARKING_RADIUS_M => Departure::NearDropOff,
-            Departure::NearDropOff if cell.centre().distance_m(car) > cell.radius_m() + CLEARANCE_M => {
-                Departure::Clear
-            }
-            unchanged => unchanged,
-        };
+        let departure = next.departure.after(car, door, cell);
         self.agreements.get_mut(&next.slot())?.departure = departure;
         Some(())
     }

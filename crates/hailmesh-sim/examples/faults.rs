@@ -1,24 +1,52 @@
 //! Tiny cities with random faults, as many as there is time for. With `--towns`, whole towns with the checks of service.
-//! The program prints each failing seed, and the rate of failures.
+//! The program prints each failing seed, and the rate of failures. With `--hashes` it prints the trace hash of each town,
+//! which an edit keeps if it changes no behaviour.
 //!
 //! ```text
-//! cargo run --release -p hailmesh-sim --example faults -- --seeds 0..1000000 [--threads 2] [--towns]
+//! cargo run --release -p hailmesh-sim --example faults -- --seeds 0..1000000 [--threads 2] [--towns | --hashes]
 //! ```
 
 use std::ops::Range;
 use std::process::ExitCode;
 
-use hailmesh_sim::city::{Tally, town_trials, trials};
+use hailmesh_sim::city::{Tally, Trial, town_trials, trials};
 
 /// So many seeds between two progress reports.
 const SEEDS_PER_REPORT: u64 = 1_000;
-const USAGE: &str = "usage: faults --seeds FROM..TO [--threads N] [--towns]";
+const USAGE: &str = "usage: faults --seeds FROM..TO [--threads N] [--towns | --hashes]";
+
+#[derive(PartialEq)]
+enum Mode {
+    TinyCities,
+    Towns,
+    Hashes,
+}
 
 fn main() -> ExitCode {
-    let Some((seeds, threads, in_towns)) = arguments() else {
-        eprintln!("{USAGE}");
-        return ExitCode::from(2);
-    };
+    match arguments() {
+        Some((seeds, _, Mode::Hashes)) => print_hashes(seeds),
+        Some((seeds, threads, mode)) => check(seeds, threads, mode == Mode::Towns),
+        None => {
+            eprintln!("{USAGE}");
+            ExitCode::from(2)
+        }
+    }
+}
+
+fn print_hashes(seeds: Range<u64>) -> ExitCode {
+    for seed in seeds {
+        match Trial::in_town(seed).run() {
+            Ok(run) => println!("{seed} {}", blake3::Hash::from(run.outcome.trace_hash)),
+            Err(error) => {
+                eprintln!("seed {seed}: {error}");
+                return ExitCode::FAILURE;
+            }
+        }
+    }
+    ExitCode::SUCCESS
+}
+
+fn check(seeds: Range<u64>, threads: usize, in_towns: bool) -> ExitCode {
     let mut all = Tally::default();
     let mut from = seeds.start;
     while from < seeds.end {
@@ -54,24 +82,24 @@ fn main() -> ExitCode {
     }
 }
 
-fn arguments() -> Option<(Range<u64>, usize, bool)> {
+fn arguments() -> Option<(Range<u64>, usize, Mode)> {
     let (mut seeds, mut threads) = (None, 2);
-    let mut in_towns = false;
+    let mut mode = Mode::TinyCities;
     let mut arguments = std::env::args().skip(1);
     while let Some(argument) = arguments.next() {
-        if argument == "--towns" {
-            in_towns = true;
-            continue;
-        }
-        let value = arguments.next()?;
         match argument.as_str() {
+            "--towns" => mode = Mode::Towns,
+            "--hashes" => mode = Mode::Hashes,
             "--seeds" => {
+                let value = arguments.next()?;
                 let (from, to) = value.split_once("..")?;
                 seeds = Some(from.parse().ok()?..to.parse().ok()?);
             }
-            "--threads" => threads = value.parse().ok().filter(|threads| (1..=64).contains(threads))?,
+            "--threads" => {
+                threads = arguments.next()?.parse().ok().filter(|threads| (1..=64).contains(threads))?
+            }
             _ => return None,
         }
     }
-    Some((seeds?, threads, in_towns))
+    Some((seeds?, threads, mode))
 }

@@ -115,6 +115,7 @@ impl Search {
         survey: &'s Survey,
         escalation: u32,
         answers_due: Option<Timestamp>,
+        salt: u64,
     ) -> Option<&'s Ranked> {
         let now = shared.now;
         if shared.presence.doubts_link(now) {
@@ -124,10 +125,10 @@ impl Search {
         let awaits_node = self.awaits_node(now);
         let may_ask = |one: &&Ranked| !(awaits_node && one.is_human());
         if escalation > 0 {
-            return self.draw(shared, candidates.filter(may_ask), escalation);
+            return self.draw(shared, candidates.filter(may_ask), escalation, salt);
         }
         if shared.is_congested() {
-            return spread(shared, candidates.filter(may_ask).filter(|one| one.due <= now));
+            return spread(shared, candidates.filter(may_ask).filter(|one| one.due <= now), salt);
         }
         if let Some(due) = answers_due {
             shared.timers.set_by(Timer::Decide.of(self.ride), due);
@@ -139,21 +140,19 @@ impl Search {
     /// The cheapest cars may all be fakes. With each escalation the rider looks farther, and at last leaves it to chance.
     fn draw<'s>(
         &self,
-        shared: &mut Shared,
+        shared: &Shared,
         candidates: impl Iterator<Item = &'s Ranked>,
         escalation: u32,
+        salt: u64,
     ) -> Option<&'s Ranked> {
         let is_random = escalation >= RANDOM_ESCALATION_MIN && self.asks.len() % 2 == 1;
-        let salt = u64::from_le_bytes(shared.random());
         candidates.take(CANDIDATE_COUNT << (2 * escalation)).min_by_key(|one| {
             let key = one.booked.key();
             let is_unknown = is_random && !shared.peers.contains_key(&key.to_peer_key());
             let far = u64::from(one.drive.max(NEARBY_DRIVE_MAX).as_millis());
             // A cell is drawn first, so hundreds of cars at one corner count as one.
             let cell = shuffled(one.booked.offer.body().cell.index(), salt).saturating_mul(far);
-            let [a, b, c, d, e, f, g, h, ..] = *key.as_bytes();
-            let draw =
-                is_random.then(|| (cell, shuffled(u64::from_le_bytes([a, b, c, d, e, f, g, h]), salt)));
+            let draw = is_random.then(|| (cell, shuffled_key(key, salt)));
             (is_unknown, self.silent_beside(&one.booked, shared.now), draw)
         })
     }
@@ -252,6 +251,8 @@ impl Rider {
         let ringing = self.ringing_for_others(ride);
         survey.ranked.retain(|one| !ringing.contains(one.booked.key()));
         let Some(search) = self.searches.get_mut(&ride) else { return };
+        let salt = u64::from_le_bytes(shared.random());
+        let open_before = search.asks.len();
         search.connect_ahead(shared, &survey);
         let is_early = search.defer_if_catching_up(shared, &survey);
         let probes_due = self.probe(shared, ride, &survey, !is_early);
@@ -267,8 +268,13 @@ impl Rider {
         search.warn_if_declined(shared, is_nobody_left);
         let retry = search.next_retry(now);
 
-        let pick = search.pick(shared, &survey, escalation, answers_due);
-        self.ask_in_turn(shared, ride, &survey, pick, escalation);
+        if search.asks.len() > open_before {
+            // A REQUEST has gone out with the probes.
+            shared.timers.set(Timer::Hedge.of(ride), now + shared.config.timers.hedge_step);
+        } else {
+            let pick = search.pick(shared, &survey, escalation, answers_due, salt);
+            self.ask_in_turn(shared, ride, &survey, pick, escalation);
+        }
         if is_nobody_left && !is_early {
             // P5.13: there is no driver to ask, so the rider publishes its offer. Every car around would answer it.
             self.open_search(shared, ride);
@@ -467,16 +473,21 @@ impl Rider {
 }
 
 /// P12.4: one of the nearly best cars, a connected one if possible. A crowd that asked the best would take one at a time.
-fn spread<'s>(shared: &mut Shared, cars: impl Iterator<Item = &'s Ranked>) -> Option<&'s Ranked> {
+fn spread<'s>(shared: &Shared, cars: impl Iterator<Item = &'s Ranked>, salt: u64) -> Option<&'s Ranked> {
     let mut cars = cars.peekable();
     let worst = cars.peek()?.preference().saturating_add(SPREAD_MARGIN.as_millis().into());
     cars.filter(|one| one.preference() <= worst).min_by_key(|one| {
         let is_connected = shared.peers.contains_key(&one.booked.key().to_peer_key());
-        (!one.is_first, !is_connected, u64::from_le_bytes(shared.random()))
+        (!one.is_first, !is_connected, shuffled_key(one.booked.key(), salt))
     })
 }
 
 /// The rank of a number in a random order that no stranger can foresee.
 fn shuffled(number: u64, salt: u64) -> u64 {
     (number ^ salt).wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 32
+}
+
+fn shuffled_key(key: &PublicKey, salt: u64) -> u64 {
+    let [a, b, c, d, e, f, g, h, ..] = *key.as_bytes();
+    shuffled(u64::from_le_bytes([a, b, c, d, e, f, g, h]), salt)
 }

@@ -56,6 +56,8 @@ def one_tap(town):
     driver.press("^Later")
     second.press("Cancel ride")
     second.press("^Yes|^Cancel")
+    driver.reads("The rider has cancelled")
+    first.press("^Agree")
     driver.sees("button", "Go online")
 
 
@@ -75,7 +77,7 @@ def a_toll_in_the_background(town):
     """The passenger walks off without answering a toll, and signs it while the next rider is on board."""
     relay, driver, passenger, drop = with_two_rides(town)
     door = f"{drop['lat']},{drop['lon']}"
-    third = town.node("rider", "--bootstrap", relay.run("invite"))
+    third = town.node("rider", "--at", door, "--bootstrap", relay.run("invite"))
     third.watch(lambda offers: offers.get("finishing"), "offers", "--near", door, "--watch")
     assert "finishing another ride" in third.run("offers", "--near", door)
     third.run("order", "place", "guest", "--from", door, "--to", AT)

@@ -19,7 +19,7 @@ export async function readPlan() {
   const plan = (await askNode("GET /v1/plan")).items;
   const bill = plan.findLast(one => one.step === "await_signature");
   const rides = plan.filter(one => isOpen(one) && one !== bill);
-  const isBillInFront = bill && isOpen(bill) && !(rides[0]?.step === "drive_to_pickup" && (await isPutOff(bill)));
+  const isBillInFront = bill && isOpen(bill) && !(await isPutOff(bill, rides[0]?.step === "drive_to_pickup"));
   const [shown, next] = isBillInFront ? [bill, ...rides] : rides;
   // A next ride that has just ended stays, so that its driver reads why.
   const nextId = shown?.state === "in_progress" ? (next ?? state.nextRide)?.ride_id : undefined;
@@ -36,9 +36,11 @@ export async function readPlan() {
  * Whether an open bill makes way for the next rider. One with a toll does so by itself, since only its rider's answer
  * tells what there is to collect.
  * @param {PlannedRideJson} bill
+ * @param {boolean} hasNextRider
  */
-async function isPutOff({ ride_id: id }) {
-  if (!wasPutOff(id) && (await askNode("GET /v1/rides/{id}/details", { id })).bill?.extra.amount) putOffBill(id);
+async function isPutOff({ ride_id: id }, hasNextRider) {
+  const mayYield = hasNextRider && !wasPutOff(id);
+  if (mayYield && (await askNode("GET /v1/rides/{id}/details", { id })).bill?.extra.amount) putOffBill(id);
   return wasPutOff(id) && remembered("collecting") !== id;
 }
 

@@ -61,7 +61,7 @@ export function nextRideNote() {
     h(
       "span",
       { class: "wide" },
-      h("b", { class: "drive-line", role: "status" }, text),
+      h("b", { class: "drive-line" }, text),
       h("small", { dir: "auto" }, messages?.pickup || streetAt(ride.pickup)),
     ),
     " ",

@@ -18,9 +18,9 @@ use crate::driver::{Driver, Shifts, boarding_refused};
 use crate::exchange::{About, Responder};
 use crate::input::{InboundId, Input, Origin, OutboundId};
 use crate::journal::SecretSeed;
+use crate::link::NetworkPath;
 use crate::matching::TravelTime;
 use crate::output::Output;
-use crate::path::NetworkPath;
 use crate::ride::Agreement;
 use crate::rider::{AskFailure, Rider};
 use crate::rules::NodeRules;
@@ -410,7 +410,7 @@ impl Marketplace {
 
     /// Sets what the host has measured of the network. Timers that wait for other nodes grow with its round trip (P12.2).
     pub const fn set_path(&mut self, path: NetworkPath) {
-        self.shared.path = Some(path);
+        self.shared.link.path = Some(path);
     }
 
     /// A relay has said where a connected peer comes from (P15.14).
@@ -507,7 +507,9 @@ impl Marketplace {
 
     /// Handles a peer's answer in an exchange that this node began.
     fn on_response(&mut self, id: OutboundId, peer: PeerKey, frame: &[u8]) {
-        self.shared.measure_answer(id);
+        let now = self.shared.now;
+        let (link, jitter) = self.shared.link_with_jitter();
+        link.on_answer(now, id, jitter);
         let Some((asked, about)) = self.shared.answered(id) else { return };
         if asked != peer {
             return;

@@ -19,11 +19,11 @@ use crate::coop::Coop;
 use crate::exchange::{Exchanges, Outbox};
 use crate::input::{Origin, WorkOrder};
 use crate::journal::{Record, RideId, SlotRef};
+use crate::link::{Link, LinkSnapshot};
 use crate::mail::Mail;
 use crate::matching::{Exclusion, Pace, StraightLine, TownPace, TravelTime};
 use crate::notes::PreparedNotes;
 use crate::output::{Event, Output};
-use crate::path::{NetworkPath, SLOW_ROUND_TRIP_MIN};
 use crate::preferences::{FAR_PICKUP_MAX, Preferences};
 use crate::presence::Presence;
 use crate::proof_of_work::{ProofsOfWork, next_hour};
@@ -163,7 +163,7 @@ pub(crate) struct Shared {
     pub(crate) timers: Timers,
     pub(crate) peers: SortedMap<PeerKey, Peer>,
     pub(crate) presence: Presence,
-    pub(crate) path: Option<NetworkPath>,
+    pub(crate) link: Link,
     pub(crate) compatibility: Compatibility,
     pub(crate) addresses: Vec<Address>,
     pub(crate) book: OfferBook,
@@ -244,7 +244,7 @@ impl Shared {
             timers: Timers::default(),
             peers: SortedMap::new(),
             presence: Presence::default(),
-            path: None,
+            link: Link::default(),
             compatibility: Compatibility::default(),
             addresses: Vec::new(),
             book: OfferBook::with_hash_key(limits, hash_key),
@@ -338,11 +338,7 @@ impl Shared {
 
     /// A random span below `most`.
     pub(crate) fn jitter(&mut self, most: Duration) -> Duration {
-        let span = u64::from(most.as_millis());
-        if span == 0 {
-            return Duration::ZERO;
-        }
-        Duration::from_millis(u32::try_from(self.rng.next_u64() % span).unwrap_or(0))
+        jitter(&mut self.rng, most)
     }
 
     /// When to publish an offer again (P13.9).
@@ -429,18 +425,16 @@ impl Shared {
 
     /// The time of so many round trips to another node (P12.2).
     pub(crate) fn round_trips(&self, count: u32) -> Duration {
-        let round_trip = self.path.map(|path| path.round_trip).max(self.congestion_delay());
-        round_trip.unwrap_or_default().saturating_mul(count)
+        self.link.round_trip(self.now).saturating_mul(count)
     }
 
-    /// Whether a relay forwards this node's gossip.
-    pub(crate) fn has_relay(&self) -> bool {
-        self.path.is_some_and(|path| path.has_relay)
+    pub(crate) fn link_snapshot(&self) -> LinkSnapshot {
+        self.link.snapshot(self.now, self.presence.doubts_link(self.now))
     }
 
-    /// Whether a search saves round trips at the cost of spare connections and holds (P12.2).
-    pub(crate) fn is_link_slow(&self) -> bool {
-        self.round_trips(1) >= SLOW_ROUND_TRIP_MIN
+    /// The link, and the jitter for an event that may make it back off.
+    pub(crate) fn link_with_jitter(&mut self) -> (&mut Link, impl FnOnce(Duration) -> Duration) {
+        (&mut self.link, |most| jitter(&mut self.rng, most))
     }
 
     /// When an answer of this peer is due, with half a round trip to spare. A connection takes two more.
@@ -456,7 +450,7 @@ impl Shared {
 
     /// The peers that a wide search asks (P15.17). In a mesh, other riders know only what their drivers do.
     pub(crate) fn far_car_sources(&self) -> impl Iterator<Item = PeerKey> {
-        let has_relay = self.has_relay();
+        let has_relay = self.link.has_relay();
         let is_source = move |peer: &Peer| {
             peer.hears_cars && (has_relay || peer.extra_car_topics < RIDER_EXTRA_TOPICS_MIN)
         };
@@ -534,4 +528,12 @@ pub(crate) fn spare_seq(seq: &mut u64, limit: u64, sent: u64) -> Option<u64> {
         *seq = next;
         next
     })
+}
+
+fn jitter(rng: &mut ChaCha8Rng, most: Duration) -> Duration {
+    let span = u64::from(most.as_millis());
+    if span == 0 {
+        return Duration::ZERO;
+    }
+    Duration::from_millis(u32::try_from(rng.next_u64() % span).unwrap_or(0))
 }

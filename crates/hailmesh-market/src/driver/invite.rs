@@ -74,7 +74,7 @@ impl Driver {
             .cell()
             .map_or_else(Vec::new, |here| self.waiting(shared, here, &self.suited(shared, here, VIEW_MAX)));
         let next = waiting.iter().map(|one| one.due).filter(|due| *due > now).min();
-        let may_dial = !is_crowd || shared.may_invite_crowd();
+        let may_dial = !is_crowd || shared.link.may_invite_crowd(shared.now);
         let due = waiting.iter().filter(|one| one.due <= now && (one.is_connected || may_dial));
         for rider in due.take(limit - open) {
             self.send_invite(shared, &rider.key);

@@ -57,7 +57,7 @@ impl Driver {
     fn leave_if_crowded(&mut self, shared: &mut Shared) {
         let Some(cell) = self.cell().filter(|_| self.online && self.is_free()) else { return };
         // Without a relay, only the cars of a cell can tell a newcomer of each other.
-        let is_needed = shared.path.is_some_and(|path| !path.has_relay);
+        let is_needed = shared.link.path.is_some_and(|path| !path.has_relay);
         let stays = is_needed || shared.config.timers.listen_ahead == Duration::ZERO;
         let few = || shared.count_near::<DriverOffer>(cell.centre()) < shared.config.idle_crowd;
         let pause = if stays || !self.offer.live || few() {

@@ -80,9 +80,9 @@ impl Shared {
         frame: Vec<u8>,
         about: About,
     ) -> OutboundId {
-        self.note_base_round_trip();
         let ask = OutboundId(self.exchanges.next);
         self.exchanges.next += 1;
+        self.link.on_sent(self.now, ask, about.traffic());
         let is_judged = match about {
             About::Request(_) | About::Row(_, Kind::Confirm) => true,
             About::Near(near) => self.role == Some(Role::Rider) && near.side == Role::Driver,
@@ -110,7 +110,7 @@ impl Shared {
 
     /// An exchange that this node began is over. Returns its purpose.
     pub(crate) fn answered(&mut self, id: OutboundId) -> Option<(PeerKey, About)> {
-        self.measure_invite(id);
+        self.link.on_ended(self.now, id);
         self.exchanges.open.remove(&id).map(|open| (open.peer, open.about))
     }
 

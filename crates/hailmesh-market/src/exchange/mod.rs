@@ -1,10 +1,8 @@
 //! Frames to and from one peer (P5): what is answered, what is repeated, what is kept.
 
-mod congestion;
 pub(crate) mod frames;
 mod outbox;
 mod responder;
-mod window;
 
 use hailmesh_types::{Duration, PeerKey, PublicKey, Role, StatementId, Timestamp};
 use hailmesh_wire::{Kind, Near};
@@ -12,13 +10,13 @@ use hailmesh_wire::{Kind, Near};
 use crate::input::OutboundId;
 use crate::journal::SlotRef;
 use crate::limits::Limits;
+use crate::link::Traffic;
 use crate::tables::HashKey;
 use crate::tables::rates::Buckets;
 use crate::tables::sorted::SortedMap;
 
 pub(crate) use outbox::{Outbox, outlives_end};
 pub(crate) use responder::{ReplyCache, Responder};
-pub(crate) use window::INITIAL_WINDOW;
 
 /// Time without an answer after which a driver counts as silent: a node that exists answers at once.
 pub(crate) const SILENCE_THRESHOLD: Duration = Duration::from_millis(800);
@@ -50,6 +48,19 @@ pub(crate) enum About {
     Once,
 }
 
+impl About {
+    const fn traffic(self) -> Traffic {
+        match self {
+            Self::Request(_) => Traffic::Request,
+            Self::Keepalive => Traffic::Dial,
+            Self::Near(_) => Traffic::Near,
+            Self::LinkCheck => Traffic::Check,
+            Self::Invite => Traffic::Invite,
+            _ => Traffic::Other,
+        }
+    }
+}
+
 /// An exchange of ours without an answer.
 struct Open {
     peer: PeerKey,
@@ -63,7 +74,6 @@ struct Open {
 pub(crate) struct Exchanges {
     open: SortedMap<OutboundId, Open>,
     next: u64,
-    window: window::Window,
     pub(crate) begun: Buckets<PeerKey>,
     /// Questions for offers that a peer may ask.
     pub(crate) nears: Buckets<PeerKey>,
@@ -113,7 +123,6 @@ impl Exchanges {
         Self {
             open: SortedMap::new(),
             next: 0,
-            window: window::Window::default(),
             begun: Buckets::new(limits.exchanges, limits.peer_buckets, hash_key),
             nears: Buckets::new(limits.nears, limits.peer_buckets, hash_key),
             statuses: Buckets::new(limits.status, limits.peer_buckets, hash_key),

@@ -32,7 +32,9 @@ impl Shared {
             return Some(LinkCheck::Passed);
         }
         self.presence.back_at = Some(self.now);
-        self.note_gap(took);
+        let now = self.now;
+        let (link, jitter) = self.link_with_jitter();
+        link.on_gap(now, took, jitter);
         Some(LinkCheck::HadGap)
     }
 
@@ -40,7 +42,7 @@ impl Shared {
     /// for anything.
     pub(crate) fn end_gap(&mut self) {
         self.presence.is_catch_up_due = true;
-        if self.has_relay() {
+        if self.link.has_relay() {
             self.check_peers(&BTreeSet::new());
         }
         self.catch_up_after_gap();
@@ -48,7 +50,7 @@ impl Shared {
 
     /// Asks for the offers that a gap has hidden, once the window has room. Returns whether it has asked.
     pub(crate) fn catch_up_after_gap(&mut self) -> bool {
-        let is_due = self.presence.is_catch_up_due && self.spare_room() > 0;
+        let is_due = self.presence.is_catch_up_due && self.link.spare_room(self.now) > 0;
         if is_due {
             self.presence.is_catch_up_due = false;
             self.catch_up_again();
@@ -67,7 +69,7 @@ impl Shared {
             overdue.is_some_and(|due| self.presence.heard_at.is_none_or(|at| at + PROOF_TTL < due));
         let is_doubted = is_unproven || self.presence.checked_at.is_some();
         // A congested link still brings messages, so that only the time of an answer shows it.
-        match overdue.and_then(|due| self.next_measurement(due)) {
+        match overdue.and_then(|due| self.link.next_measurement(now, due)) {
             _ if is_doubted => {}
             Some(at) if now < at => return self.timers.set_by(TimerKey::LINK_CHECK, at),
             Some(_) => {}
@@ -89,7 +91,6 @@ impl Shared {
         let neighbours = self.peers.iter().filter(|(_, peer)| peer.hears_offers());
         let others = neighbours.map(|(key, _)| *key).filter(|key| !skipped.contains(key));
         for peer in others.collect::<Vec<_>>() {
-            self.suspect_queue();
             self.begin_exchange(peer, Vec::new(), Frame::new(FrameContent::None).encode(), About::LinkCheck);
         }
     }

@@ -259,10 +259,11 @@ impl Rider {
         let Some(asked) = search.close_ask(shared, request) else { return };
         let (driver, now) = (*asked.offer.key(), shared.now);
         if matches!(why, AskFailure::Refused(RejectReason::Busy)) && !asked.waits {
-            shared.note_rival(Duration::between(asked.request.body().issued, now));
+            let (link, jitter) = shared.link_with_jitter();
+            link.on_rival(now, Duration::between(asked.request.body().issued, now), jitter);
         }
         let standings = &mut self.experience.standings;
-        let is_own_fault = why.is_silence() && !asked.waits && shared.is_congested();
+        let is_own_fault = why.is_silence() && !asked.waits && shared.link.is_congested(shared.now);
         let why = if is_own_fault { AskFailure::SlowLink } else { why };
         let pause = if is_own_fault {
             pause

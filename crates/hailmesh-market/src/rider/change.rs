@@ -130,7 +130,7 @@ impl Rider {
         };
         let Some(search) = self.searches.get(&ride).filter(|search| has_room(search)) else { return };
         let now = shared.now;
-        if shared.spare_room() == 0 {
+        if shared.link.spare_room(shared.now) == 0 {
             return shared.timers.set_by(Timer::Decide.of(ride), now + WINDOW_RETRY_INTERVAL);
         }
         let Some(agreed) = shared.agreements.get(&car.slot) else { return };

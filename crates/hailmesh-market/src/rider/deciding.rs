@@ -146,7 +146,7 @@ impl Rider {
         let mut others = survey.ranked.iter().filter(|one| one.booked.key() != than.offer.key());
         let best = others.find(|one| !ringing.contains(one.booked.key()));
         if let Some(best) = best
-            .filter(|_| !(shared.is_congested() && search.has_met_busy_car))
+            .filter(|_| !(shared.link.is_congested(shared.now) && search.has_met_busy_car))
             .filter(|best| best.preference() <= to_beat && best.due <= now && search.has_room_for(best, now))
         {
             self.ask(shared, ride, (best.booked.clone(), best.preference()), None, None);

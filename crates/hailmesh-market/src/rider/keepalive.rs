@@ -7,7 +7,8 @@ use hailmesh_wire::{Frame, FrameContent};
 use super::Rider;
 use super::choice::{Survey, rank};
 use super::search::Search;
-use crate::exchange::{About, INITIAL_WINDOW, Responder};
+use crate::exchange::{About, Responder};
+use crate::link::INITIAL_WINDOW;
 use crate::order::RideOrder;
 use crate::shared::Shared;
 use crate::timers::TimerKey;
@@ -28,8 +29,8 @@ impl Rider {
     pub(super) fn connect_to_best(&mut self, shared: &mut Shared, order: &RideOrder, survey: &Survey) {
         let before = self.quoted_cars.take().map(|quoted| quoted.cars).unwrap_or_default();
         let mut cars = best_cars(survey);
-        if shared.is_in_slow_start() {
-            cars.truncate(shared.initial_window().max(before.len()));
+        if let Some(window) = shared.link.slow_start_window(shared.now) {
+            cars.truncate(window.max(before.len()));
         }
         send_keepalives(shared, cars.iter().filter(|car| !before.contains(car)));
         self.quoted_cars = Some(QuotedCars { order: order.clone(), cars, until: shared.now + SHOWN_TIME });
@@ -50,11 +51,11 @@ impl Rider {
 
 impl Search {
     pub(super) fn connect_ahead(&mut self, shared: &mut Shared, survey: &Survey) {
-        if shared.is_link_slow() {
+        if shared.link_snapshot().has_long_round_trip() {
             let mut cars = best_cars(survey);
             cars.retain(|car| !shared.peers.contains_key(&car.to_peer_key()));
             let new = cars.iter().filter(|car| !self.dialled.contains(car));
-            send_keepalives(shared, new.take(shared.search_room()));
+            send_keepalives(shared, new.take(shared.link_snapshot().spare_room));
             self.dialled = cars;
         }
     }
@@ -66,7 +67,7 @@ fn best_cars(survey: &Survey) -> Vec<PublicKey> {
 
 /// Sends an empty frame to those of the cars that are still free.
 fn send_keepalives<'c>(shared: &mut Shared, cars: impl Iterator<Item = &'c PublicKey>) {
-    for car in cars.take(shared.spare_room()) {
+    for car in cars.take(shared.link.spare_room(shared.now)) {
         if let Some(addrs) = shared.book.driver(car).map(|booked| booked.offer.body().addrs.clone()) {
             shared.send(
                 &mut Responder::none(),

@@ -8,7 +8,7 @@ impl Rider {
     /// A message of a peer has come.
     pub(crate) fn on_link_proven(&mut self, shared: &mut Shared) {
         match shared.note_heard() {
-            Some(LinkCheck::HadGap) if !shared.is_congested() => {
+            Some(LinkCheck::HadGap) if !shared.link.is_congested(shared.now) => {
                 shared.end_gap();
                 self.on_reconnected(shared);
             }
@@ -19,7 +19,9 @@ impl Rider {
 
     /// An answer has come, and may have made room in the window. By a later look, the next check would have closed it.
     pub(crate) fn on_link_measured(&self, shared: &mut Shared) {
-        if shared.catch_up_after_gap() || shared.is_congested() && shared.window_room() > 0 {
+        if shared.catch_up_after_gap()
+            || shared.link.is_congested(shared.now) && shared.link.room(shared.now) > 0
+        {
             self.wake_searches(shared);
         }
     }

@@ -16,7 +16,7 @@ impl Rider {
             return;
         }
         // P12.4: the offer would reach every neighbour on the line, and bring a connection from every free car.
-        if let Some(delay) = shared.congestion_delay() {
+        if let Some(delay) = shared.link.congestion_delay(shared.now) {
             return shared.timers.set(Timer::OpenAfter.of(ride), shared.now + delay);
         }
         shared.timers.clear(Timer::OpenAfter.of(ride));

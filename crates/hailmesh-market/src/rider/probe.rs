@@ -34,7 +34,7 @@ fn is_coarse(car: &BookedDriver) -> bool {
 impl Ranked {
     /// Whether the car may be nearer than it seems. On a slow link, only a ringing phone is worth the round trip (P12.2).
     fn is_worth_probing(&self, shared: &Shared) -> bool {
-        self.least_drive < self.drive && (self.is_human() || !shared.is_link_slow())
+        self.least_drive < self.drive && (self.is_human() || !shared.link_snapshot().has_long_round_trip())
     }
 }
 
@@ -43,7 +43,8 @@ impl Survey {
     pub(super) fn limit_for(&self, shared: &Shared, chosen: &Ranked) -> Option<Duration> {
         let rival = self.ranked.iter().find(|one| one.booked.key() != chosen.booked.key())?;
         // On a congested link, a refusal would cost the rider its turn (P12.4).
-        let is_uncertain = !chosen.is_first && chosen.is_worth_probing(shared) && !shared.is_congested();
+        let is_uncertain =
+            !chosen.is_first && chosen.is_worth_probing(shared) && !shared.link.is_congested(shared.now);
         is_uncertain.then(|| rival.drive.max(chosen.drive).saturating_add(RIVAL_MARGIN))
     }
 }
@@ -121,7 +122,7 @@ impl Rider {
                 && best.least_drive <= CLOSE_DRIVE_MAX
                 && may_ask
         });
-        for car in new.into_iter().take(shared.search_room()) {
+        for car in new.into_iter().take(shared.link_snapshot().spare_room) {
             if let Some(best) = beside.filter(|best| best.booked.key() == car.key()) {
                 self.searches.get(&ride)?.note_choice(shared, best, survey);
                 self.ask(shared, ride, (car.clone(), best.preference()), Some(CLOSE_DRIVE_MAX), None);
@@ -157,8 +158,10 @@ impl Rider {
         shared.keys.add(key, signer);
         // The user has asked for no ride yet, so drivers learn nothing of its destination.
         let pickup_only = RideRequest { to: None, max_fare: None, ..order.request.clone() }.into();
-        let room = shared.quote_room();
-        let awaits_room = room < new.len() && shared.is_in_slow_start() && !shared.is_congested();
+        let room = shared.link.quote_room(shared.now);
+        let awaits_room = room < new.len()
+            && shared.link.slow_start_window(now).is_some()
+            && !shared.link.is_congested(shared.now);
         for car in new.into_iter().take(room) {
             let Some(body) = draft_request(shared, &key, &pickup_only, car, Some(Duration::ZERO)) else {
                 break;

@@ -357,9 +357,9 @@ impl Search {
     /// Tells the user, once, that its link is poor, or that many drivers do not answer.
     pub(super) fn warn_of_silence(&mut self, shared: &mut Shared) {
         let has_met_delay = self.is_link_slowed || !self.silent.is_empty();
-        let is_link_poor =
-            shared.is_congested() || shared.is_link_stalled() || has_met_delay && shared.are_pings_late();
-        if is_link_poor && !std::mem::replace(&mut self.has_warned_of_congestion, true) {
+        if shared.link.is_poor(shared.now, has_met_delay)
+            && !std::mem::replace(&mut self.has_warned_of_congestion, true)
+        {
             shared.tell(Notice::LinkCongested);
         }
         let are_silent = self.silent.values().sum::<u32>() >= SILENT_DRIVERS_THRESHOLD;

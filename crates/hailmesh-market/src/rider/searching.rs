@@ -13,6 +13,7 @@ use crate::action::Response;
 use crate::codes::{Notice, Reason, Refusal};
 use crate::handshake::{RiderChain, RiderEvent};
 use crate::journal::RideId;
+use crate::link::LinkState;
 use crate::matching::DECISION_PERIOD;
 use crate::order::RideOrder;
 use crate::shared::Shared;
@@ -55,7 +56,9 @@ fn is_catching_up(
     drive_of: fn(&Ranked) -> Duration,
 ) -> bool {
     let best = survey.ranked.first();
-    let Some(path) = shared.path.filter(|_| best.is_none_or(|best| !best.is_first)) else { return false };
+    let Some(path) = shared.link.path.filter(|_| best.is_none_or(|best| !best.is_first)) else {
+        return false;
+    };
     let asked = shared.listening.catch_up.since;
     if asked.is_none() && best.is_none() {
         return true;
@@ -95,7 +98,10 @@ impl Search {
     fn hedge_step(&self, shared: &Shared) -> Duration {
         let least = shared.config.timers.hedge_step;
         // Rivals take the cars here, and on a slow link the rider hears of that late.
-        if shared.is_link_slow() && self.has_met_busy_car && !shared.is_slowed() {
+        if shared.link_snapshot().has_long_round_trip()
+            && self.has_met_busy_car
+            && shared.link.state(shared.now) == LinkState::Clear
+        {
             return least;
         }
         self.asks.values().map(|asked| asked.answer_time).fold(least, Duration::max)
@@ -105,7 +111,7 @@ impl Search {
     /// has to cross a congested link.
     fn fits_window(&self, shared: &Shared) -> bool {
         let deferred = self.asks.values().filter(|asked| asked.human && asked.waits);
-        shared.window_room() > if shared.is_congested() { deferred.count() } else { 0 }
+        shared.link.room(shared.now) > if shared.link.is_congested(shared.now) { deferred.count() } else { 0 }
     }
 
     /// The car to ask next. Until drivers have been silent, that is the best one, once the probes have their answers.
@@ -127,7 +133,7 @@ impl Search {
         if escalation > 0 {
             return self.draw(shared, candidates.filter(may_ask), escalation, salt);
         }
-        if shared.is_congested() {
+        if shared.link.is_congested(shared.now) {
             return spread(shared, candidates.filter(may_ask).filter(|one| one.due <= now), salt);
         }
         if let Some(due) = answers_due {
@@ -204,7 +210,7 @@ impl Rider {
         let wait = Wait::after(self.experience.last_wait.take(), ride_request.from, shared.now);
         let mut search = Search::new(ride, key, order, certificates, wait, shared.now);
         // P5.20: a slow link leaves no time to probe the quoted cars again.
-        if shared.is_link_slow()
+        if shared.link_snapshot().has_long_round_trip()
             && let Some(quoted) = self.experience.quoted_drives(&search.order.request, shared.now)
         {
             search.drives.take_answers_of(quoted);
@@ -231,7 +237,7 @@ impl Rider {
     /// Looks at the market again and asks the driver whose turn it is.
     pub(super) fn continue_search(&mut self, shared: &mut Shared, ride: RideId) {
         if let Some(search) = self.searches.get_mut(&ride) {
-            search.is_link_slowed = shared.is_slowed();
+            search.is_link_slowed = shared.link.state(shared.now) != LinkState::Clear;
             search.other_riders = shared.book.live_count(Role::Rider, shared.now);
         }
         if !self.is_shopping(ride) {
@@ -313,7 +319,7 @@ impl Rider {
             return shared.timers.set(Timer::Hedge.of(ride), due);
         }
         if !search.fits_window(shared) {
-            if shared.is_window_stale() {
+            if shared.link.needs_measurement(now) {
                 shared.send_link_checks();
             }
             return shared
@@ -325,7 +331,7 @@ impl Rider {
         search.note_choice(shared, chosen, survey);
         // A car that is asked early because it may be near is to agree only if it is near.
         let is_early = chosen.least_drive < chosen.drive
-            && !shared.is_congested()
+            && !shared.link.is_congested(shared.now)
             && is_catching_up(shared, survey, search, |best| best.drive);
         let limit =
             survey.limit_for(shared, chosen).into_iter().chain(is_early.then_some(FAR_BETTER_BY_MIN)).min();

@@ -149,9 +149,9 @@ impl Rider {
             let questions =
                 needs.iter().map(|need| (need.next_question(readings.get(&(peer, need.place))), need.place));
             let Some(((due, skip), cell)) = questions.min() else { return };
-            let last = readings.get(&(peer, cell)).filter(|_| shared.is_congested());
+            let last = readings.get(&(peer, cell)).filter(|_| shared.link.is_congested(shared.now));
             let due = last.map_or(due, |reading| reading.at + PAUSE_MAX);
-            if due <= now && shared.window_room() > 0 && shared.may_ask_near(&peer) {
+            if due <= now && shared.link.room(shared.now) > 0 && shared.may_ask_near(&peer) {
                 let pages =
                     readings.get(&(peer, cell)).filter(|_| skip > 0).map_or(0, |reading| reading.pages);
                 readings.insert((peer, cell), Reading { at: now, pages: pages + 1, next_skip: None });

@@ -111,7 +111,7 @@ impl Shared {
         if let Some(around) = self.listening.catch_up.around
             && side == Role::Driver
             && self.listens_in(side, cell)
-            && self.path.is_some_and(|path| !path.has_relay)
+            && self.link.path.is_some_and(|path| !path.has_relay)
             && self.mark_asked(&peer)
         {
             self.ask_near(peer, Near { side, cell: around, skip: 0 });
@@ -152,7 +152,7 @@ impl Shared {
         let peers: Vec<PeerKey> = next.take(number).map(|source| source.peer).collect();
         let pause = if lacking > 0 { INITIAL_PAUSE } else { catch_up.pause.saturating_mul(2).min(PAUSE_MAX) };
         (catch_up.turn, catch_up.pause) = (catch_up.turn + number, pause);
-        for peer in peers.into_iter().take(self.spare_room()) {
+        for peer in peers.into_iter().take(self.link.spare_room(self.now)) {
             self.ask_near(peer, Near { side: self.own_side().other(), cell, skip: 0 });
         }
         let jitter = self.jitter(pause);

@@ -3,9 +3,7 @@
 use hailmesh_types::Duration;
 
 /// No timer follows a longer round trip than this.
-pub(crate) const ROUND_TRIP_MAX: Duration = Duration::from_secs(3);
-/// From this round trip on, a link is slow.
-pub(crate) const SLOW_ROUND_TRIP_MIN: Duration = Duration::from_millis(750);
+pub(super) const ROUND_TRIP_MAX: Duration = Duration::from_secs(3);
 
 /// The way from this node to other drivers and riders.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -67,6 +67,7 @@ impl Look<'_> {
             drive,
             least_drive,
             penalty: busy_car_penalty(&car.booked, drive, self.now),
+            is_connected: self.shared.peers.contains_key(&car.booked.key().to_peer_key()),
             booked: car.booked,
             fare: car.fare,
             fare_ms: car.fare.and_then(|fare| self.fare_ms(fare)).unwrap_or(0),
@@ -75,7 +76,7 @@ impl Look<'_> {
             is_first: false,
             is_high: false,
         });
-        Survey { ranked: ranked.collect(), explain, rate: None, length: self.length }
+        Survey { ranked: ranked.collect(), explain, length: self.length, ..Survey::default() }
     }
 
     fn want(&self, dist_m: u32, ride_time: Duration) -> DriverWant {

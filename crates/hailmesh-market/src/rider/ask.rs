@@ -91,9 +91,9 @@ impl Rider {
         (driver, preference): (BookedDriver, u64),
         limit: Option<Duration>,
         counter: Option<Verified<Counter>>,
-    ) {
-        let request = self.sign_request(shared, ride, &driver, limit, counter.as_ref().map(|it| it.id()));
-        let Some((request, search)) = request.zip(self.searches.get_mut(&ride)) else { return };
+    ) -> Option<()> {
+        let request = self.sign_request(shared, ride, &driver, limit, counter.as_ref().map(|it| it.id()))?;
+        let search = self.searches.get_mut(&ride)?;
         let id = request.id();
         let now = shared.now;
         let human = driver.decides();
@@ -123,6 +123,7 @@ impl Rider {
             entry.asked += 1;
         }
         shared.timers.set(Timer::Ask(id), now + timeout.max(answer_time.saturating_mul(2)));
+        Some(())
     }
 
     /// A REQUEST to this driver, open or not any more.
@@ -350,7 +351,8 @@ impl Rider {
         let agreeable = limit.is_none_or(|limit| fare <= limit.amount)
             && by_tariff.is_some_and(|by_tariff| fare <= by_tariff.total);
         if agreeable && asked.counter.is_none() {
-            return self.ask(shared, ride, (asked.offer, asked.preference), None, Some(counter));
+            self.ask(shared, ride, (asked.offer, asked.preference), None, Some(counter));
+            return;
         }
         if let Some(tariff) = tariff {
             search.note_countered(Money { amount: fare, currency: tariff.currency });

@@ -96,8 +96,15 @@ impl Rider {
             let certificates =
                 order.desk.as_ref().map(|desk| Certificates::issue(shared, &desk.issuer, slot.key));
             let wait = Wait::after(None, order.request.from, shared.now);
-            let mut search =
-                Search::new(ride, slot.key, order, certificates.unwrap_or_default(), wait, shared.now);
+            let mut search = Search::new(
+                ride,
+                slot.key,
+                order,
+                certificates.unwrap_or_default(),
+                wait,
+                &shared.config.timers,
+                shared.now,
+            );
             search.paused = true;
             search.is_watched = true;
             self.searches.insert(ride, Box::new(search));

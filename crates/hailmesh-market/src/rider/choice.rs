@@ -13,6 +13,7 @@ use super::wait::Wait;
 use crate::book::BookedDriver;
 use crate::command::RideRequest;
 use crate::journal::RideId;
+use crate::link::INITIAL_WINDOW;
 use crate::matching::{DECISION_PERIOD, Exclusion, Explain, GoingRate, TimeExtension, ride_length};
 use crate::order::RideOrder;
 use crate::seeded_bug::ServiceBug;
@@ -89,6 +90,7 @@ pub(super) struct Ranked {
     pub(super) is_first: bool,
     /// Whether the car's fare is so high that the rider first looks around.
     pub(super) is_high: bool,
+    pub(super) is_connected: bool,
 }
 
 impl Ranked {
@@ -122,6 +124,7 @@ impl BookedDriver {
 }
 
 /// What a rider sees of the drivers around it.
+#[derive(Default)]
 pub(super) struct Survey {
     /// The drivers, in the order in which the rider asks them.
     pub(super) ranked: Vec<Ranked>,
@@ -129,9 +132,20 @@ pub(super) struct Survey {
     pub(super) rate: Option<GoingRate>,
     /// The length of the ride that the rate is for.
     pub(super) length: Duration,
+    /// Whether no car is left to ask, and none is being asked.
+    pub(super) is_exhausted: bool,
+    /// Whether the node is still hearing of the cars around it, so that it is too early to ask any.
+    pub(super) is_early: bool,
+    /// Whether the node may yet hear of a better car, unless the best is nearer than it seems.
+    pub(super) may_lack_better: bool,
 }
 
 impl Survey {
+    /// Those of the best cars to which the node has no connection.
+    pub(super) fn unconnected_best(&self) -> impl Iterator<Item = &Ranked> {
+        self.ranked.iter().take(INITIAL_WINDOW).filter(|one| !one.is_connected)
+    }
+
     pub(super) fn cars(&self) -> impl Iterator<Item = &BookedDriver> {
         self.ranked.iter().map(|one| &one.booked)
     }

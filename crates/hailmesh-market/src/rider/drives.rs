@@ -14,6 +14,10 @@ use crate::matching::estimate::BESIDE_DRIVE_MAX;
 use crate::matching::{Spot, StraightLine, TimeExtension, busy_time, free_at, tells_drive};
 use crate::shared::Shared;
 
+/// A rider waits for no further peers or probes if a car may be as near as this.
+pub(super) const CLOSE_DRIVE_MAX: Duration = Duration::from_secs(30);
+/// Answers that come within this time share one look at the book.
+pub(super) const ANSWER_BATCH_TIME: Duration = Duration::from_millis(50);
 /// Maximum number of probes without an answer, and of cars that are probed for one pickup.
 pub(super) const OPEN_PROBES_MAX: usize = 16;
 const PROBES_MAX: usize = 48;
@@ -35,6 +39,11 @@ const NEARER_MARGINS_MAX: f64 = 5.0;
 const ADJACENT_M: f64 = 75.0;
 /// Maximum number of cells for which the shortest drive is kept.
 const FLOORS_MAX: usize = 1_024;
+
+/// Whether a car's cell hides minutes of driving, which a probe can find out.
+pub(super) fn is_coarse(car: &BookedDriver) -> bool {
+    car.is_free() && car.cell().resolution() < Resolution::DRIVER
+}
 
 /// What a rider knows of the drives to one pickup.
 pub(super) struct Drives {
@@ -163,11 +172,14 @@ impl Drives {
         Some(told.time.saturating_add(busy_time(car.offer.body(), now)))
     }
 
-    /// The first of these cars that have not been probed, as many as can be now.
-    pub(super) fn to_probe<'c>(&self, cars: impl Iterator<Item = &'c BookedDriver>) -> Vec<&'c BookedDriver> {
+    pub(super) fn is_probed(&self, car: &BookedDriver) -> bool {
+        self.probe_of(car).is_some()
+    }
+
+    /// How many further cars can be probed now.
+    pub(super) fn probe_room(&self) -> usize {
         let open = self.probes.values().filter(|probe| probe.open.is_some()).count();
-        let room = OPEN_PROBES_MAX.saturating_sub(open).min(PROBES_MAX.saturating_sub(self.probes.len()));
-        cars.filter(|car| self.probe_of(car).is_none()).take(room).collect()
+        OPEN_PROBES_MAX.saturating_sub(open).min(PROBES_MAX.saturating_sub(self.probes.len()))
     }
 
     /// Whether REQUESTs to these cars should wait, because a map on another thread still searches the routes that
@@ -182,22 +194,22 @@ impl Drives {
         shared.now < self.since + ROUTE_TIMEOUT && shared.unless_guessed(|| cars.for_each(describe)).is_none()
     }
 
-    /// Until when the rider waits for the answers of these cars, if it does.
-    pub(super) fn awaits_answers<'c>(
-        &self,
-        mut cars: impl Iterator<Item = &'c BookedDriver>,
-        now: Timestamp,
-    ) -> Option<Timestamp> {
-        let is_open = |car| self.probe_of(car).is_some_and(|probe| probe.open.is_some());
-        self.awaited_until.filter(|until| now < *until && cars.any(is_open))
+    /// Whether a car owes the answer to a probe.
+    pub(super) fn awaits(&self, car: &BookedDriver) -> bool {
+        self.probe_of(car).is_some_and(|probe| probe.open.is_some())
+    }
+
+    /// Until when the rider waits for answers. The time counts from its first probe, or else from now.
+    pub(super) fn answers_due(&self, now: Timestamp, round_trip: Duration) -> Timestamp {
+        let timeout = PROBE_TIMEOUT.max(round_trip.saturating_mul(3).saturating_add(PROBE_MARGIN));
+        self.awaited_until.unwrap_or(now + timeout)
     }
 
     /// Notes a probe that has been sent.
     pub(super) fn note_probe(&mut self, car: &BookedDriver, request: StatementId, shared: &Shared) {
         self.probes
             .insert(*car.key(), Probe { open: Some(request), cell: car.cell(), free_at: None, drive: None });
-        let timeout = PROBE_TIMEOUT.max(shared.round_trips(3).saturating_add(PROBE_MARGIN));
-        self.awaited_until.get_or_insert(shared.now + timeout);
+        self.awaited_until = Some(self.answers_due(shared.now, shared.round_trips(1)));
     }
 
     /// Takes the drives that cars have named for a quote.

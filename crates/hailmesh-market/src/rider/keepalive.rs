@@ -6,7 +6,7 @@ use hailmesh_wire::{Frame, FrameContent};
 
 use super::Rider;
 use super::choice::{Survey, rank};
-use super::search::Search;
+use crate::book::BookedDriver;
 use crate::exchange::{About, Responder};
 use crate::link::INITIAL_WINDOW;
 use crate::order::RideOrder;
@@ -49,18 +49,6 @@ impl Rider {
     }
 }
 
-impl Search {
-    pub(super) fn connect_ahead(&mut self, shared: &mut Shared, survey: &Survey) {
-        if shared.link_snapshot().has_long_round_trip() {
-            let mut cars = best_cars(survey);
-            cars.retain(|car| !shared.peers.contains_key(&car.to_peer_key()));
-            let new = cars.iter().filter(|car| !self.dialled.contains(car));
-            send_keepalives(shared, new.take(shared.link_snapshot().spare_room));
-            self.dialled = cars;
-        }
-    }
-}
-
 fn best_cars(survey: &Survey) -> Vec<PublicKey> {
     survey.cars().take(INITIAL_WINDOW).map(|car| *car.key()).collect()
 }
@@ -68,14 +56,13 @@ fn best_cars(survey: &Survey) -> Vec<PublicKey> {
 /// Sends an empty frame to those of the cars that are still free.
 fn send_keepalives<'c>(shared: &mut Shared, cars: impl Iterator<Item = &'c PublicKey>) {
     for car in cars.take(shared.link.spare_room(shared.now)) {
-        if let Some(addrs) = shared.book.driver(car).map(|booked| booked.offer.body().addrs.clone()) {
-            shared.send(
-                &mut Responder::none(),
-                car.to_peer_key(),
-                addrs,
-                Frame::new(FrameContent::None),
-                About::Keepalive,
-            );
+        if let Some(booked) = shared.book.driver(car).cloned() {
+            send_keepalive(shared, &booked);
         }
     }
+}
+
+pub(super) fn send_keepalive(shared: &mut Shared, car: &BookedDriver) {
+    let (peer, addrs) = (car.key().to_peer_key(), car.offer.body().addrs.clone());
+    shared.send(&mut Responder::none(), peer, addrs, Frame::new(FrameContent::None), About::Keepalive);
 }

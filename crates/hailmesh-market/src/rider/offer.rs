@@ -1,6 +1,6 @@
 //! The rider's offer, by which drivers find its search (P5.13).
 
-use hailmesh_types::{Cell, Role, Timestamp};
+use hailmesh_types::{Cell, Duration, Role, Timestamp};
 use hailmesh_wire::{AnyStatement, Extensions, RiderOffer, RiderTerms, Verified};
 
 use super::{Chain, Rider};
@@ -8,6 +8,15 @@ use crate::journal::{Record, RideId};
 use crate::output::{Event, Output};
 use crate::shared::{SEQ_BLOCK_SIZE, Shared, spare_seq};
 use crate::timers::Timer;
+
+/// P5.13: when a search that begins now publishes its offer. Its probes and its handshake come first, unless the
+/// user wants no delay.
+pub(super) fn opens_at(shared: &Shared) -> Timestamp {
+    match shared.config.timers.open_after {
+        Duration::ZERO => shared.now,
+        delay => shared.now + delay.max(shared.round_trips(8)),
+    }
+}
 
 impl Rider {
     /// Publishes the search, unless the ride request forbids it.

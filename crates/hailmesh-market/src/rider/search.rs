@@ -13,6 +13,7 @@ use super::wait::Wait;
 use super::{AskFailure, Asked};
 use crate::book::BookedDriver;
 use crate::codes::Notice;
+use crate::config::Timers;
 use crate::journal::RideId;
 use crate::matching::GoingRate;
 use crate::order::RideOrder;
@@ -51,6 +52,9 @@ pub(super) struct Search {
     pub(super) wait: Wait,
     pub(super) attempt: u16,
     pub(super) deadline: Timestamp,
+    /// The least time between two REQUESTs, and K, the maximum number without an answer (P5.8).
+    pub(super) hedge_step: Duration,
+    pub(super) hedge_max: usize,
     pub(super) first_request: Option<Timestamp>,
     pub(super) last_request: Option<Timestamp>,
     pub(super) asks: BTreeMap<StatementId, Asked>,
@@ -140,6 +144,7 @@ impl Search {
         order: RideOrder,
         certificates: Certificates,
         wait: Wait,
+        timers: &Timers,
         now: Timestamp,
     ) -> Self {
         Self {
@@ -153,6 +158,8 @@ impl Search {
             drives: Drives::new(&order.request, now),
             order: RideOrder { priced_at: order.priced_at.or(Some(now)), ..order },
             certificates,
+            hedge_step: timers.hedge_step,
+            hedge_max: timers.hedge_max.into(),
             first_request: None,
             last_request: None,
             asks: BTreeMap::new(),

@@ -1,177 +1,21 @@
-//! The course of a search for a ride: when to ask, and when to give up (P5.8, P7.1 to P7.6).
+//! The beginning and the end of a search for a ride (P7.1 to P7.6).
 
-use hailmesh_types::{Duration, PublicKey, Role, Timestamp};
+use hailmesh_types::{PublicKey, Role};
 use hailmesh_wire::RideState;
 
 use super::certificates::Certificates;
-use super::choice::{Ranked, Survey};
-use super::deciding::FAR_BETTER_BY_MIN;
+use super::offer::opens_at;
 use super::search::{CHANGES_MAX, Declined, Search};
 use super::wait::Wait;
-use super::{Asked, Chain, Rider};
+use super::{Chain, Rider};
 use crate::action::Response;
-use crate::codes::{Notice, Reason, Refusal};
+use crate::codes::{Reason, Refusal};
 use crate::handshake::{RiderChain, RiderEvent};
 use crate::journal::RideId;
-use crate::link::LinkState;
-use crate::matching::DECISION_PERIOD;
 use crate::order::RideOrder;
 use crate::shared::Shared;
 use crate::timers::Timer;
 use crate::view::NoMatch;
-
-/// Without an event, the rider looks at the market again after this many decision periods.
-const IDLE_DECISION_PERIODS: u32 = 50;
-/// How many drivers a rider chooses among, quadrupled per escalation.
-const CANDIDATE_COUNT: usize = 8;
-/// From this escalation on the rider asks every second driver at random.
-const RANDOM_ESCALATION_MIN: u32 = 4;
-/// Of cars farther away than this, fewer are drawn, in proportion.
-const NEARBY_DRIVE_MAX: Duration = Duration::from_secs(120);
-/// The margin beyond the round trips in which a newcomer hears of the cars around it.
-const CATCH_UP_MARGIN: Duration = Duration::from_secs(1);
-/// Round trips in which a newcomer without a relay gets a list of peers, dials them and asks them. A rider that knows
-/// only far cars waits as long for a relay's late answer.
-const CATCH_UP_TRIPS_MAX: u32 = 8;
-/// A rider waits for no further peers or probes if a car may be as near as this.
-pub(super) const CLOSE_DRIVE_MAX: Duration = Duration::from_secs(30);
-/// On a congested link, a car that is worse than the best by up to so much counts as equal.
-const SPREAD_MARGIN: Duration = Duration::from_secs(120);
-
-/// P5.13: when a search that begins now publishes its offer. Its probes and its handshake come first, unless the
-/// user wants no delay.
-fn opens_at(shared: &Shared) -> Timestamp {
-    match shared.config.timers.open_after {
-        Duration::ZERO => shared.now,
-        delay => shared.now + delay.max(shared.round_trips(8)),
-    }
-}
-
-/// Whether a node that has only just come (P15.4), or begun a wide search, is about to hear of a better car than the
-/// best one, whose drive `drive_of` gives.
-fn is_catching_up(
-    shared: &Shared,
-    survey: &Survey,
-    search: &Search,
-    drive_of: fn(&Ranked) -> Duration,
-) -> bool {
-    let best = survey.ranked.first();
-    let Some(path) = shared.link.path.filter(|_| best.is_none_or(|best| !best.is_first)) else {
-        return false;
-    };
-    let asked = shared.listening.catch_up.since;
-    if asked.is_none() && best.is_none() {
-        return true;
-    }
-    // Gossip can bring a first car before the node has a peer to ask.
-    let since = asked.max(search.need.map(|need| need.since)).unwrap_or(search.started);
-    let has_far_car = best.is_some_and(|best| best.drive > FAR_BETTER_BY_MIN);
-    let trips = if path.has_relay && !has_far_car { 1 } else { CATCH_UP_TRIPS_MAX };
-    let awaits_peers = !path.has_relay && best.is_none_or(|best| drive_of(best) > CLOSE_DRIVE_MAX);
-    shared.now < since + CATCH_UP_MARGIN + shared.round_trips(trips)
-        && (awaits_peers || asked.is_none() && has_far_car || shared.exchanges.awaits_cars())
-}
-
-/// When a search looks at the market again without an event: when a car's turn or a retry comes, within bounds.
-fn next_look(survey: &Survey, retry: Option<Timestamp>, now: Timestamp) -> Timestamp {
-    let next = survey.ranked.iter().map(|one| one.due).filter(|due| *due > now).chain(retry).min();
-    let latest = now + DECISION_PERIOD.saturating_mul(IDLE_DECISION_PERIODS);
-    next.unwrap_or(latest).clamp(now + DECISION_PERIOD, latest)
-}
-
-impl Search {
-    /// Puts the search off while its node catches up. Returns whether it has.
-    fn defer_if_catching_up(&mut self, shared: &mut Shared, survey: &Survey) -> bool {
-        let is_new = self.asks.is_empty() && self.answers.is_empty() && !self.is_open_to_invites;
-        let is_back = shared.presence.grace_until(shared.now).is_some();
-        let is_early = (is_new || is_back) && is_catching_up(shared, survey, self, |best| best.least_drive);
-        if is_early {
-            self.informed = shared.now;
-            if !survey.ranked.is_empty() {
-                shared.timers.set(Timer::OpenAfter.of(self.ride), opens_at(shared));
-            }
-        }
-        is_early
-    }
-
-    /// The time from one REQUEST to the next while the first has no answer (P5.8).
-    fn hedge_step(&self, shared: &Shared) -> Duration {
-        let least = shared.config.timers.hedge_step;
-        // Rivals take the cars here, and on a slow link the rider hears of that late.
-        if shared.link_snapshot().has_long_round_trip()
-            && self.has_met_busy_car
-            && shared.link.state(shared.now) == LinkState::Clear
-        {
-            return least;
-        }
-        self.asks.values().map(|asked| asked.answer_time).fold(least, Duration::max)
-    }
-
-    /// P12.4: whether the window has room for another REQUEST. A WAIT ends an exchange, but the driver's answer still
-    /// has to cross a congested link.
-    fn fits_window(&self, shared: &Shared) -> bool {
-        let deferred = self.asks.values().filter(|asked| asked.human && asked.waits);
-        shared.link.room(shared.now) > if shared.link.is_congested(shared.now) { deferred.count() } else { 0 }
-    }
-
-    /// The car to ask next. Until drivers have been silent, that is the best one, once the probes have their answers.
-    fn pick<'s>(
-        &self,
-        shared: &mut Shared,
-        survey: &'s Survey,
-        escalation: u32,
-        answers_due: Option<Timestamp>,
-        salt: u64,
-    ) -> Option<&'s Ranked> {
-        let now = shared.now;
-        if shared.presence.doubts_link(now) {
-            return None;
-        }
-        let candidates = survey.ranked.iter().filter(|one| self.has_room_for(one, now));
-        let awaits_node = self.awaits_node(now);
-        let may_ask = |one: &&Ranked| !(awaits_node && one.is_human());
-        if escalation > 0 {
-            return self.draw(shared, candidates.filter(may_ask), escalation, salt);
-        }
-        if shared.link.is_congested(shared.now) {
-            return spread(shared, candidates.filter(may_ask).filter(|one| one.due <= now), salt);
-        }
-        if let Some(due) = answers_due {
-            shared.timers.set_by(Timer::Decide.of(self.ride), due);
-            return None;
-        }
-        self.first_due(candidates, now).filter(may_ask)
-    }
-
-    /// The cheapest cars may all be fakes. With each escalation the rider looks farther, and at last leaves it to chance.
-    fn draw<'s>(
-        &self,
-        shared: &Shared,
-        candidates: impl Iterator<Item = &'s Ranked>,
-        escalation: u32,
-        salt: u64,
-    ) -> Option<&'s Ranked> {
-        let is_random = escalation >= RANDOM_ESCALATION_MIN && self.asks.len() % 2 == 1;
-        candidates.take(CANDIDATE_COUNT << (2 * escalation)).min_by_key(|one| {
-            let key = one.booked.key();
-            let is_unknown = is_random && !shared.peers.contains_key(&key.to_peer_key());
-            let far = u64::from(one.drive.max(NEARBY_DRIVE_MAX).as_millis());
-            // A cell is drawn first, so hundreds of cars at one corner count as one.
-            let cell = shuffled(one.booked.offer.body().cell.index(), salt).saturating_mul(far);
-            let draw = is_random.then(|| (cell, shuffled_key(key, salt)));
-            (is_unknown, self.silent_beside(&one.booked, shared.now), draw)
-        })
-    }
-
-    /// Tells the user, once, that the chosen car costs far more than the others.
-    fn warn_of_fare(&mut self, shared: &mut Shared, chosen: &Ranked, survey: &Survey) {
-        let is_dear = survey.rate.is_some_and(|rate| rate.is_exceeded_tenfold(chosen.fare_ms));
-        if let Some(fare) = chosen.fare.filter(|_| is_dear && !self.has_warned_of_fare) {
-            self.has_warned_of_fare = true;
-            shared.tell(Notice::FareHigh { sum: fare });
-        }
-    }
-}
 
 impl Rider {
     /// P7.1: the user wants a ride. It gets one at a time (P3.4), unless it orders for others.
@@ -208,7 +52,7 @@ impl Rider {
         self.chains.insert(key, chain);
         self.here = Some(ride_request.from);
         let wait = Wait::after(self.experience.last_wait.take(), ride_request.from, shared.now);
-        let mut search = Search::new(ride, key, order, certificates, wait, shared.now);
+        let mut search = Search::new(ride, key, order, certificates, wait, &shared.config.timers, shared.now);
         // P5.20: a slow link leaves no time to probe the quoted cars again.
         if shared.link_snapshot().has_long_round_trip()
             && let Some(quoted) = self.experience.quoted_drives(&search.order.request, shared.now)
@@ -232,113 +76,6 @@ impl Rider {
         let Some(slot) = self.bound() else { return Ok(()) };
         let ride = shared.agreements.get(&slot).map(|one| one.bound.ride);
         Err(ride.map_or(Refusal::StoreUnavailable, |ride| Refusal::Busy { ride }))
-    }
-
-    /// Looks at the market again and asks the driver whose turn it is.
-    pub(super) fn continue_search(&mut self, shared: &mut Shared, ride: RideId) {
-        if let Some(search) = self.searches.get_mut(&ride) {
-            search.is_link_slowed = shared.link.state(shared.now) != LinkState::Clear;
-            search.other_riders = shared.book.live_count(Role::Rider, shared.now);
-        }
-        if !self.is_shopping(ride) {
-            return self.look_for_nearer(shared, ride);
-        }
-        if self.settle_waiting(shared, ride) {
-            return;
-        }
-        shared.check_link();
-        let now = shared.now;
-        let Some(search) = self.searches.get_mut(&ride) else { return };
-        let mut survey = search.rank_drivers(shared, &self.experience);
-        if search.note_need(shared, &survey) {
-            self.ask_for_far_cars(shared);
-        }
-        let has_cars = !survey.ranked.is_empty();
-        let ringing = self.ringing_for_others(ride);
-        survey.ranked.retain(|one| !ringing.contains(one.booked.key()));
-        let Some(search) = self.searches.get_mut(&ride) else { return };
-        let salt = u64::from_le_bytes(shared.random());
-        let open_before = search.asks.len();
-        search.connect_ahead(shared, &survey);
-        let is_early = search.defer_if_catching_up(shared, &survey);
-        let probes_due = self.probe(shared, ride, &survey, !is_early);
-        let answers_due = if is_early { Some(now + DECISION_PERIOD) } else { probes_due };
-
-        let Some(search) = self.searches.get_mut(&ride) else { return };
-        search.looked = Some(now);
-        search.rate = survey.rate;
-        self.experience.note_rate(now, survey.rate, survey.length);
-        let escalation = search.escalation(now);
-        let is_nobody_left = !has_cars && search.asks.is_empty();
-        search.warn_of_silence(shared);
-        search.warn_if_declined(shared, is_nobody_left);
-        let retry = search.next_retry(now);
-
-        if search.asks.len() > open_before {
-            // A REQUEST has gone out with the probes.
-            shared.timers.set(Timer::Hedge.of(ride), now + shared.config.timers.hedge_step);
-        } else {
-            let pick = search.pick(shared, &survey, escalation, answers_due, salt);
-            self.ask_in_turn(shared, ride, &survey, pick, escalation);
-        }
-        if is_nobody_left && !is_early {
-            // P5.13: there is no driver to ask, so the rider publishes its offer. Every car around would answer it.
-            self.open_search(shared, ride);
-        }
-        shared.timers.set_by(Timer::Decide.of(ride), next_look(&survey, retry, now));
-    }
-
-    /// Asks the picked car if the open REQUESTs leave room and time for it (P5.14), and sets when to ask the next.
-    fn ask_in_turn(
-        &mut self,
-        shared: &mut Shared,
-        ride: RideId,
-        survey: &Survey,
-        pick: Option<&Ranked>,
-        escalation: u32,
-    ) {
-        let now = shared.now;
-        let timers = shared.config.timers;
-        let Some(search) = self.searches.get_mut(&ride) else { return };
-        let has_room = escalation > 0 || search.unanswered_count(now) < usize::from(timers.hedge_max);
-        let Some(chosen) = pick.filter(|_| has_room) else {
-            let silent = search.asks.values().filter_map(Asked::silent_at);
-            let changes = silent.chain(search.widens_at(now).into_iter().flatten());
-            if let Some(next) = changes.filter(|at| *at > now).min() {
-                shared.timers.set(Timer::Hedge.of(ride), next);
-            }
-            return;
-        };
-        let pause = Duration::from_millis(search.hedge_step(shared).as_millis() >> escalation);
-        // Drivers who decide have their own pauses (`has_room_for`).
-        let is_manual = escalation == 0 && chosen.is_human();
-        let pause = if is_manual { pause.min(DECISION_PERIOD) } else { pause };
-        let step_over =
-            search.last_request.filter(|_| !is_manual && !search.asks.is_empty()).map(|last| last + pause);
-        if let Some(due) = step_over.filter(|due| *due > now) {
-            return shared.timers.set(Timer::Hedge.of(ride), due);
-        }
-        if !search.fits_window(shared) {
-            if shared.link.needs_measurement(now) {
-                shared.send_link_checks();
-            }
-            return shared
-                .timers
-                .set(Timer::Hedge.of(ride), now + DECISION_PERIOD.max(shared.round_trips(1).half()));
-        }
-        let open = search.asks.len();
-        search.warn_of_fare(shared, chosen, survey);
-        search.note_choice(shared, chosen, survey);
-        // A car that is asked early because it may be near is to agree only if it is near.
-        let is_early = chosen.least_drive < chosen.drive
-            && !shared.link.is_congested(shared.now)
-            && is_catching_up(shared, survey, search, |best| best.drive);
-        let limit =
-            survey.limit_for(shared, chosen).into_iter().chain(is_early.then_some(FAR_BETTER_BY_MIN)).min();
-        self.ask(shared, ride, (chosen.booked.clone(), chosen.preference()), limit, None);
-        let is_sent = self.searches.get(&ride).is_some_and(|search| search.asks.len() > open);
-        let is_awaited = !(is_sent && chosen.booked.is_background());
-        shared.timers.set(Timer::Hedge.of(ride), if is_awaited { now + pause } else { now });
     }
 
     /// Ends a search if there is no other driver to ask, and only the user can agree to a proposed
@@ -476,24 +213,4 @@ impl Rider {
         self.listen(shared);
         true
     }
-}
-
-/// P12.4: one of the nearly best cars, a connected one if possible. A crowd that asked the best would take one at a time.
-fn spread<'s>(shared: &Shared, cars: impl Iterator<Item = &'s Ranked>, salt: u64) -> Option<&'s Ranked> {
-    let mut cars = cars.peekable();
-    let worst = cars.peek()?.preference().saturating_add(SPREAD_MARGIN.as_millis().into());
-    cars.filter(|one| one.preference() <= worst).min_by_key(|one| {
-        let is_connected = shared.peers.contains_key(&one.booked.key().to_peer_key());
-        (!one.is_first, !is_connected, shuffled_key(one.booked.key(), salt))
-    })
-}
-
-/// The rank of a number in a random order that no stranger can foresee.
-fn shuffled(number: u64, salt: u64) -> u64 {
-    (number ^ salt).wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 32
-}
-
-fn shuffled_key(key: &PublicKey, salt: u64) -> u64 {
-    let [a, b, c, d, e, f, g, h, ..] = *key.as_bytes();
-    shuffled(u64::from_le_bytes([a, b, c, d, e, f, g, h]), salt)
 }

@@ -3,7 +3,7 @@
 
 use hailmesh_types::{Duration, Timestamp};
 
-use super::choice::{Ranked, Survey, longest_drive};
+use super::choice::{Survey, longest_drive};
 use super::search::Search;
 use crate::book::BookedDriver;
 use crate::matching::{DROP_OFF_STEP, busy_time, is_high, priority};
@@ -36,17 +36,6 @@ impl Search {
                 one.due = one.due.max(best.due);
             }
         }
-    }
-
-    /// The first of these cars whose turn has come. A rider that knows of no other, and has waited for an answer in vain,
-    /// waits for no turn.
-    pub(super) fn first_due<'a>(
-        &self,
-        mut cars: impl Iterator<Item = &'a Ranked>,
-        now: Timestamp,
-    ) -> Option<&'a Ranked> {
-        let skips_turn = self.other_riders == 0 && self.widens_at(now).is_some_and(|[_, all]| now >= all);
-        cars.find(|one| one.due <= now || skips_turn && !one.is_high)
     }
 
     /// Whether a car was free before this search.

@@ -1,0 +1,179 @@
+//! One look of a search at the market: it ranks the cars, lets the planner decide, and carries the plan out.
+
+use hailmesh_types::{Duration, Role};
+
+use super::Rider;
+use super::choice::{Ranked, Survey};
+use super::deciding::FAR_BETTER_BY_MIN;
+use super::drives::{ANSWER_BATCH_TIME, CLOSE_DRIVE_MAX};
+use super::keepalive::send_keepalive;
+use super::offer::opens_at;
+use super::planner::{Question, plan};
+use super::request::send_request;
+use super::search::Search;
+use crate::codes::Notice;
+use crate::journal::RideId;
+use crate::link::LinkState;
+use crate::matching::tells_drive;
+use crate::shared::Shared;
+use crate::timers::Timer;
+
+/// The margin beyond the round trips in which a newcomer hears of the cars around it.
+const CATCH_UP_MARGIN: Duration = Duration::from_secs(1);
+/// Round trips in which a newcomer without a relay gets a list of peers, dials them and asks them. A rider that knows
+/// only far cars waits as long for a relay's late answer.
+const CATCH_UP_TRIPS_MAX: u32 = 8;
+
+impl Rider {
+    /// Looks at the market again, and asks the cars whose turn it is.
+    pub(super) fn continue_search(&mut self, shared: &mut Shared, ride: RideId) {
+        let now = shared.now;
+        if let Some(search) = self.searches.get_mut(&ride) {
+            search.is_link_slowed = shared.link.state(now) != LinkState::Clear;
+            search.other_riders = shared.book.live_count(Role::Rider, now);
+        }
+        if !self.is_shopping(ride) {
+            return self.look_for_nearer(shared, ride);
+        }
+        if self.settle_waiting(shared, ride) {
+            return;
+        }
+        let Some(cars) = self.survey_market(shared, ride) else { return };
+        let salt = u64::from_le_bytes(shared.random());
+        let link = shared.link_snapshot();
+        let Some(search) = self.searches.get_mut(&ride) else { return };
+        let plan = plan(search, &cars, link, now, salt);
+        if link.has_long_round_trip() {
+            search.dialled = cars.unconnected_best().map(|car| *car.booked.key()).collect();
+        }
+
+        shared.timers.set_by(Timer::Decide.of(ride), plan.look_again_at);
+        if let Some(at) = plan.hedge_at {
+            shared.timers.set(Timer::Hedge.of(ride), at);
+        }
+        if plan.lacks_room && shared.link.needs_measurement(now) {
+            shared.send_link_checks();
+        }
+        self.send_questions(shared, ride, &cars, &plan.questions);
+        if cars.is_exhausted && !cars.is_early {
+            // P5.13: there is no driver to ask, so the rider publishes its offer. Every car around would answer it.
+            self.open_search(shared, ride);
+        }
+    }
+
+    /// Ranks the cars for a search without a car, asks for more if they are too few, and warns the user.
+    fn survey_market(&mut self, shared: &mut Shared, ride: RideId) -> Option<Survey> {
+        let now = shared.now;
+        shared.check_link();
+        let search = self.searches.get_mut(&ride)?;
+        let mut cars = search.rank_drivers(shared, &self.experience);
+        if search.note_need(shared, &cars) {
+            self.ask_for_far_cars(shared);
+        }
+        let ringing = self.ringing_for_others(ride);
+        let search = self.searches.get_mut(&ride)?;
+        cars.is_exhausted = cars.ranked.is_empty() && search.asks.is_empty();
+        cars.ranked.retain(|one| !ringing.contains(one.booked.key()));
+        search.note_catching_up(shared, &mut cars);
+
+        search.looked = Some(now);
+        search.rate = cars.rate;
+        self.experience.note_rate(now, cars.rate, cars.length);
+        search.warn_of_silence(shared);
+        search.warn_if_declined(shared, cars.is_exhausted);
+        Some(cars)
+    }
+
+    /// Sends the questions of a plan. If a route or a proof of work is missing, the search looks again soon.
+    fn send_questions(
+        &mut self,
+        shared: &mut Shared,
+        ride: RideId,
+        cars: &Survey,
+        questions: &[(Question, &Ranked)],
+    ) {
+        let Some(search) = self.searches.get(&ride) else { return };
+        let probed = questions.iter().filter(|(question, _)| *question == Question::Probe);
+        let best = cars.cars().take(1).filter(|car| tells_drive(car.offer.body()));
+        let awaits_routes =
+            search.drives.awaits_routes(shared, probed.map(|(_, car)| &car.booked).chain(best));
+        let retry_delay =
+            if awaits_routes { ANSWER_BATCH_TIME } else { search.hedge_step.max(ANSWER_BATCH_TIME) };
+        for &(question, car) in questions {
+            let is_ready = question == Question::Dial || !awaits_routes;
+            if !is_ready || self.send_question(shared, ride, cars, question, car).is_none() {
+                return shared.timers.set(Timer::Hedge.of(ride), shared.now + retry_delay);
+            }
+        }
+    }
+
+    fn send_question(
+        &mut self,
+        shared: &mut Shared,
+        ride: RideId,
+        cars: &Survey,
+        question: Question,
+        car: &Ranked,
+    ) -> Option<()> {
+        match question {
+            Question::Dial => send_keepalive(shared, &car.booked),
+            Question::Probe => {
+                let request = self.sign_request(shared, ride, &car.booked, Some(Duration::ZERO), None)?;
+                self.searches.get_mut(&ride)?.drives.note_probe(&car.booked, request.id(), shared);
+                send_request(shared, &car.booked, &request);
+            }
+            Question::Request { limit } => {
+                let search = self.searches.get_mut(&ride)?;
+                search.warn_of_fare(shared, car, cars);
+                search.note_choice(shared, car, cars);
+                self.ask(shared, ride, (car.booked.clone(), car.preference()), limit, None)?;
+            }
+        }
+        Some(())
+    }
+}
+
+impl Search {
+    /// Notes whether the node is still hearing of the cars around it.
+    fn note_catching_up(&mut self, shared: &mut Shared, cars: &mut Survey) {
+        let is_new = self.asks.is_empty() && self.answers.is_empty() && !self.is_open_to_invites;
+        let is_back = shared.presence.grace_until(shared.now).is_some();
+        cars.is_early = (is_new || is_back) && self.is_catching_up(shared, cars, |best| best.least_drive);
+        cars.may_lack_better = self.is_catching_up(shared, cars, |best| best.drive);
+        if cars.is_early {
+            self.informed = shared.now;
+            if !cars.ranked.is_empty() {
+                shared.timers.set(Timer::OpenAfter.of(self.ride), opens_at(shared));
+            }
+        }
+    }
+
+    /// Whether a node that has only just come (P15.4), or begun a wide search, is about to hear of a better car than the
+    /// best one, whose drive `drive_of` gives.
+    fn is_catching_up(&self, shared: &Shared, cars: &Survey, drive_of: fn(&Ranked) -> Duration) -> bool {
+        let best = cars.ranked.first();
+        let Some(path) = shared.link.path.filter(|_| best.is_none_or(|best| !best.is_first)) else {
+            return false;
+        };
+        let asked = shared.listening.catch_up.since;
+        if asked.is_none() && best.is_none() {
+            return true;
+        }
+        // Gossip can bring a first car before the node has a peer to ask.
+        let since = asked.max(self.need.map(|need| need.since)).unwrap_or(self.started);
+        let has_far_car = best.is_some_and(|best| best.drive > FAR_BETTER_BY_MIN);
+        let trips = if path.has_relay && !has_far_car { 1 } else { CATCH_UP_TRIPS_MAX };
+        let awaits_peers = !path.has_relay && best.is_none_or(|best| drive_of(best) > CLOSE_DRIVE_MAX);
+        shared.now < since + CATCH_UP_MARGIN + shared.round_trips(trips)
+            && (awaits_peers || asked.is_none() && has_far_car || shared.exchanges.awaits_cars())
+    }
+
+    /// Tells the user, once, that the chosen car costs far more than the others.
+    fn warn_of_fare(&mut self, shared: &mut Shared, chosen: &Ranked, cars: &Survey) {
+        let is_dear = cars.rate.is_some_and(|rate| rate.is_exceeded_tenfold(chosen.fare_ms));
+        if let Some(fare) = chosen.fare.filter(|_| is_dear && !self.has_warned_of_fare) {
+            self.has_warned_of_fare = true;
+            shared.tell(Notice::FareHigh { sum: fare });
+        }
+    }
+}

@@ -1,0 +1,98 @@
+//! The planner: the one place that decides which cars a search asks, and when (P5.8).
+//!
+//! [`plan`] is pure. Each of its stages lets the search go on to the next, or pauses it. `look` sends the questions.
+
+mod drives;
+mod pace;
+mod pick;
+
+use hailmesh_types::{Duration, Timestamp};
+
+use super::choice::{Ranked, Survey};
+use super::search::Search;
+use crate::link::LinkSnapshot;
+use crate::matching::DECISION_PERIOD;
+
+/// The longest time between two looks of a search without a car.
+const LOOK_INTERVAL_MAX: Duration = Duration::from_secs(5);
+
+/// What a search does now.
+pub(super) struct Plan<'a> {
+    pub(super) questions: Vec<(Question, &'a Ranked)>,
+    /// Whether a REQUEST waits for room in the window.
+    pub(super) lacks_room: bool,
+    pub(super) look_again_at: Timestamp,
+    pub(super) hedge_at: Option<Timestamp>,
+}
+
+/// What a rider can ask of a car.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Question {
+    /// An empty frame, which opens a connection ahead of a REQUEST (P12.3).
+    Dial,
+    /// How far the car is (P5.20).
+    Probe,
+    /// Whether it takes the ride. A car that tells its drive is to agree only within the limit.
+    Request { limit: Option<Duration> },
+}
+
+/// Why a search asks no further car for now, and when that may change without news.
+struct Pause {
+    until: Option<Timestamp>,
+}
+
+struct Planner<'s, 'a> {
+    search: &'s Search,
+    cars: &'a Survey,
+    link: LinkSnapshot,
+    now: Timestamp,
+    /// Orders the cars where chance decides.
+    salt: u64,
+    plan: Plan<'a>,
+}
+
+pub(super) fn plan<'a>(
+    search: &Search,
+    cars: &'a Survey,
+    link: LinkSnapshot,
+    now: Timestamp,
+    salt: u64,
+) -> Plan<'a> {
+    let look_again_at = next_turn(search, cars, now);
+    let plan = Plan { questions: Vec::new(), lacks_room: false, look_again_at, hedge_at: None };
+    let mut planner = Planner { search, cars, link, now, salt, plan };
+    let (Ok(pause) | Err(pause)) = planner.run_stages();
+    Plan { hedge_at: pause.until, ..planner.plan }
+}
+
+impl<'a> Planner<'_, 'a> {
+    fn run_stages(&mut self) -> Result<Pause, Pause> {
+        self.dial_ahead();
+        let drives_due = self.learn_drives()?;
+        let car = self.pick(drives_due)?;
+        self.limit_open_requests()?;
+        self.keep_pace(car)?;
+        self.fit_window()?;
+        Ok(self.request(car))
+    }
+
+    fn ask(&mut self, question: Question, car: &'a Ranked) {
+        self.link.room = self.link.room.saturating_sub(1);
+        self.link.spare_room = self.link.spare_room.min(self.link.room);
+        self.plan.questions.push((question, car));
+    }
+
+    /// The pause until an open REQUEST counts as silent, or lets a further phone ring.
+    fn pause_for_answers(&self) -> Pause {
+        let silent = self.search.asks.values().filter_map(|asked| asked.silent_at());
+        let changes = silent.chain(self.search.widens_at(self.now).into_iter().flatten());
+        Pause { until: changes.filter(|at| *at > self.now).min() }
+    }
+}
+
+/// When the next car's turn comes or a backoff ends, within bounds.
+fn next_turn(search: &Search, cars: &Survey, now: Timestamp) -> Timestamp {
+    let turns = cars.ranked.iter().map(|one| one.due).filter(|due| *due > now);
+    let latest = now + LOOK_INTERVAL_MAX;
+    turns.chain(search.next_retry(now)).min().unwrap_or(latest).clamp(now + DECISION_PERIOD, latest)
+}

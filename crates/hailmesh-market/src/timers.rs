@@ -25,7 +25,7 @@ pub enum Timer {
     Share,
     /// A REQUEST was not answered in time (P7.4).
     Ask(StatementId),
-    /// The next parallel REQUEST may go out (P5.8).
+    /// Never set: `Decide` also times the next parallel REQUEST (P5.8).
     Hedge,
     /// The rider looks at the market again.
     Decide,
@@ -148,6 +148,11 @@ impl Timers {
         if self.set.iter().all(|(earlier, set)| *set != timer || *earlier > at) {
             self.set(timer, at);
         }
+    }
+
+    /// Makes the search for a ride look at the market by this time. Each look sets the time of the next.
+    pub(crate) fn wake_search(&mut self, ride: RideId, at: Timestamp) {
+        self.set_by(Timer::Decide.of(ride), at);
     }
 
     /// Sets a timer, or clears it if `at` is none.

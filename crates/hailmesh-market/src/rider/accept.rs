@@ -330,7 +330,7 @@ impl Rider {
         if let Some(entry) = shared.rides.get_mut(&ride) {
             (entry.slot, entry.request, entry.refusal) = (Some(slot), Some(request.id()), None);
         }
-        for timer in [Timer::Hedge, Timer::Decide, Timer::OpenAfter, Timer::Patience] {
+        for timer in [Timer::Decide, Timer::OpenAfter, Timer::Patience] {
             shared.timers.clear(timer.of(ride));
         }
         shared.timers.set(Timer::Doubt(slot), now + ack_timeout);
@@ -399,7 +399,7 @@ impl Rider {
         self.experience.standings.answered(ack.signer());
         // The rider may have learned of a nearer car since it asked this one.
         if self.leavable(shared, ride).is_some() {
-            shared.timers.set(Timer::Decide.of(ride), now + silence.half());
+            shared.timers.wake_search(ride, now + silence.half());
         }
         self.leave_if_firm(shared);
     }

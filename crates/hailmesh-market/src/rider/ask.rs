@@ -146,7 +146,7 @@ impl Rider {
             let body = asked.request.body();
             asked.is_queued = ms < body.ttl.as_millis();
             if asked.is_queued {
-                shared.timers.set_by(Timer::Hedge.of(ride), shared.now);
+                shared.timers.wake_search(ride, shared.now);
             }
             let own = body.issued + body.ttl;
             let due = own.min(shared.now + Duration::from_millis(ms));
@@ -188,7 +188,7 @@ impl Rider {
         {
             search.has_resent = true;
             search.close_ask(shared, &request);
-            return shared.timers.set_by(Timer::Decide.of(search.ride), shared.now);
+            return shared.timers.wake_search(search.ride, shared.now);
         }
         self.drop_ask(shared, &request, why, BUSY_BACKOFF, false);
     }
@@ -297,7 +297,7 @@ impl Rider {
         search.refuse(now, driver, why, pause, over);
         // In a shortage most queued REQUESTs end so. They have held back no other car, so no new look is needed.
         if asked.is_queued && is_over && !search.paused && (1..QUEUED_MAX).contains(&search.asks.len()) {
-            return shared.timers.set_by(Timer::Decide.of(ride), now + pause);
+            return shared.timers.wake_search(ride, now + pause);
         }
         self.continue_search(shared, ride);
     }
@@ -394,6 +394,6 @@ impl Rider {
         let Some(search) = self.searches.get(&ride) else { return };
         // An inviting driver is ranked like any other, so a street of them costs one look at the book.
         let soonest = search.looked.map_or(now, |looked| looked + DECISION_PERIOD);
-        shared.timers.set_by(Timer::Decide.of(ride), soonest.max(now));
+        shared.timers.wake_search(ride, soonest.max(now));
     }
 }

@@ -26,7 +26,6 @@ use crate::order::RideOrder;
 use crate::ride::Agreement;
 use crate::ride::ending::EndingTerms;
 use crate::shared::Shared;
-use crate::timers::Timer;
 use crate::trust::certificates::Level;
 
 /// The nearest topics (P13.2) have the cars within this drive.
@@ -125,7 +124,7 @@ impl Rider {
             && self.leavable(shared, ride).is_some_and(|car| car.is_beaten_by(drive))
             && let Some(search) = self.searches.get(&ride)
         {
-            shared.timers.set_by(Timer::Decide.of(ride), search.turn_with(shared, booked, drive));
+            shared.timers.wake_search(ride, search.turn_with(shared, booked, drive));
         }
     }
 
@@ -138,12 +137,12 @@ impl Rider {
         let Some(search) = self.searches.get(&ride).filter(|search| has_room(search)) else { return };
         let now = shared.now;
         if shared.link.spare_room(shared.now) == 0 {
-            return shared.timers.set_by(Timer::Decide.of(ride), now + WINDOW_RETRY_INTERVAL);
+            return shared.timers.wake_search(ride, now + WINDOW_RETRY_INTERVAL);
         }
         let Some(agreed) = shared.agreements.get(&car.slot) else { return };
         let level = shared.book.driver(&agreed.counterparty()).map_or(Level::L0, |booked| booked.level);
         // A car that did not answer at first may be far nearer.
-        search.next_retry(now).into_iter().for_each(|at| shared.timers.set_by(Timer::Decide.of(ride), at));
+        search.next_retry(now).into_iter().for_each(|at| shared.timers.wake_search(ride, at));
         let survey = search.rank_drivers(shared, &self.experience);
         // A driver who decides is asked only if leaving is still free when the answer comes.
         let has_time = shared.fee_to_cancel(now + ANSWER_TIME, agreed) == Amount::ZERO;
@@ -182,7 +181,7 @@ impl Rider {
             return;
         };
         if at > now {
-            return shared.timers.set_by(Timer::Decide.of(ride), at);
+            return shared.timers.wake_search(ride, at);
         }
         let limit = car.within.filter(|_| fallback.is_none()).unwrap_or(shared.config.pickup_max);
         self.ask(shared, ride, (chosen.booked.clone(), chosen.preference()), Some(limit), None);

@@ -18,7 +18,6 @@ use crate::matching::{DECISION_PERIOD, Exclusion, Explain, GoingRate, TimeExtens
 use crate::order::RideOrder;
 use crate::seeded_bug::ServiceBug;
 use crate::shared::Shared;
-use crate::timers::Timer;
 use crate::view::{Choice, Quote};
 
 /// How much more than the best car a favourite may cost, in time and money together, milliseconds (P27.5).
@@ -349,6 +348,6 @@ impl Rider {
         }
         let due = search.turn_with(shared, booked, drive);
         let soonest = search.looked.map_or(now, |looked| looked + DECISION_PERIOD);
-        shared.timers.set_by(Timer::Decide.of(ride), due.max(soonest).max(now));
+        shared.timers.wake_search(ride, due.max(soonest).max(now));
     }
 }

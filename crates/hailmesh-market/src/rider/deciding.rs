@@ -196,7 +196,7 @@ impl Rider {
         let Some(search) = self.searches.get_mut(&ride) else { return false };
         let until = search.awaits_better(&waiting.asked, shared.now).map(|until| until.min(waiting.until));
         if let Some(until) = until.filter(|until| shared.now < *until) {
-            shared.timers.set(Timer::Hedge.of(ride), until);
+            shared.timers.set(Timer::Decide.of(ride), until);
             search.waiting = Some(waiting);
             return true;
         }

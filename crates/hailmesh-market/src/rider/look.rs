@@ -47,10 +47,7 @@ impl Rider {
             search.dialled = cars.unconnected_best().map(|car| *car.booked.key()).collect();
         }
 
-        shared.timers.set_by(Timer::Decide.of(ride), plan.look_again_at);
-        if let Some(at) = plan.hedge_at {
-            shared.timers.set(Timer::Hedge.of(ride), at);
-        }
+        shared.timers.set(Timer::Decide.of(ride), plan.look_again_at);
         if plan.lacks_room && shared.link.needs_measurement(now) {
             shared.send_link_checks();
         }
@@ -102,7 +99,7 @@ impl Rider {
         for &(question, car) in questions {
             let is_ready = question == Question::Dial || !awaits_routes;
             if !is_ready || self.send_question(shared, ride, cars, question, car).is_none() {
-                return shared.timers.set(Timer::Hedge.of(ride), shared.now + retry_delay);
+                return shared.timers.set(Timer::Decide.of(ride), shared.now + retry_delay);
             }
         }
     }

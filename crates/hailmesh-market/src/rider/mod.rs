@@ -162,7 +162,7 @@ impl Rider {
     /// Makes each search that needs a car look at the market now.
     pub(crate) fn wake_searches(&self, shared: &mut Shared) {
         for ride in self.searching_rides().filter(|ride| self.is_shopping(*ride)) {
-            shared.timers.set_by(Timer::Decide.of(ride), shared.now);
+            shared.timers.wake_search(ride, shared.now);
         }
     }
 
@@ -248,7 +248,7 @@ impl Rider {
             (Timer::Doubt(slot), _) => self.on_ack_timeout(shared, slot),
             (Timer::Cosign(slot), _) => _ = self.apply_deferred_void(shared, slot),
             (Timer::Ask(request), _) => self.on_ask_overdue(shared, request),
-            (Timer::Hedge | Timer::Decide, Owner::Search(ride)) => self.continue_search(shared, ride),
+            (Timer::Decide, Owner::Search(ride)) => self.continue_search(shared, ride),
             (Timer::OpenAfter, Owner::Search(ride)) => self.open_search(shared, ride),
             (Timer::Patience, Owner::Search(ride)) => self.on_patience_over(shared, ride),
             (Timer::Publish, Owner::Search(ride)) => self.publish(shared, ride),

@@ -14,7 +14,6 @@ use crate::command::RideRequest;
 use crate::matching::{ETA_STEP, TOLD_DRIVE_STEP, TimeExtension, answers_probes, tells_drive};
 use crate::order::RideOrder;
 use crate::shared::Shared;
-use crate::timers::Timer;
 
 impl Search {
     /// The open REQUEST to a driver that has to refuse it with this drive.
@@ -116,7 +115,7 @@ impl Rider {
             for request in outdated.into_iter().chain([body.about]) {
                 search.take_ask(shared, &body.to, &request, &driver);
             }
-            shared.timers.set_by(Timer::Decide.of(search.ride), shared.now + ANSWER_BATCH_TIME);
+            shared.timers.wake_search(search.ride, shared.now + ANSWER_BATCH_TIME);
         }
         is_taken
     }

@@ -18,7 +18,6 @@ use crate::ride::agreement::RightCode;
 use crate::ride::ending::EndingTerms;
 use crate::ride::openings::Stage;
 use crate::shared::Shared;
-use crate::timers::Timer;
 
 /// The slot of ours that a driver's statement about an agreement belongs to.
 pub(super) fn rider_slot(
@@ -88,7 +87,7 @@ impl Rider {
             one.en_route_at = Some(body.issued);
             one.eta = Some(body.eta);
             // The car may be much farther than its cell seemed (P7.25).
-            shared.timers.set_by(Timer::Decide.of(one.bound.ride), shared.now);
+            shared.timers.wake_search(one.bound.ride, shared.now);
         }
         let ride = one.bound.ride;
         let record = shared.note_theirs(slot, en_route);

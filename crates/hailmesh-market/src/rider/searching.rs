@@ -172,7 +172,7 @@ impl Rider {
             shared.timers.clear(Timer::Ask(*request));
         }
         shared.timers.clear(Timer::Listen);
-        for timer in [Timer::Hedge, Timer::Decide, Timer::OpenAfter, Timer::Patience] {
+        for timer in [Timer::Decide, Timer::OpenAfter, Timer::Patience] {
             shared.timers.clear(timer.of(ride));
         }
         // The key is for the next ride. It comes now, because before that the disk was needed for
@@ -209,7 +209,7 @@ impl Rider {
         }
         shared.timers.set(Timer::Patience.of(ride), search.deadline);
         shared.timers.set(Timer::OpenAfter.of(ride), opens_at(shared));
-        shared.timers.set(Timer::Decide.of(ride), now);
+        shared.timers.wake_search(ride, now);
         self.listen(shared);
         true
     }

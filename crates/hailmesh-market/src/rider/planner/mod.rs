@@ -22,7 +22,6 @@ pub(super) struct Plan<'a> {
     /// Whether a REQUEST waits for room in the window.
     pub(super) lacks_room: bool,
     pub(super) look_again_at: Timestamp,
-    pub(super) hedge_at: Option<Timestamp>,
 }
 
 /// What a rider can ask of a car.
@@ -48,7 +47,8 @@ struct Planner<'s, 'a> {
     now: Timestamp,
     /// Orders the cars where chance decides.
     salt: u64,
-    plan: Plan<'a>,
+    questions: Vec<(Question, &'a Ranked)>,
+    lacks_room: bool,
 }
 
 pub(super) fn plan<'a>(
@@ -58,11 +58,11 @@ pub(super) fn plan<'a>(
     now: Timestamp,
     salt: u64,
 ) -> Plan<'a> {
-    let look_again_at = next_turn(search, cars, now);
-    let plan = Plan { questions: Vec::new(), lacks_room: false, look_again_at, hedge_at: None };
-    let mut planner = Planner { search, cars, link, now, salt, plan };
+    let mut planner = Planner { search, cars, link, now, salt, questions: Vec::new(), lacks_room: false };
     let (Ok(pause) | Err(pause)) = planner.run_stages();
-    Plan { hedge_at: pause.until, ..planner.plan }
+    let next_turn = next_turn(search, cars, now);
+    let look_again_at = pause.until.map_or(next_turn, |until| until.min(next_turn));
+    Plan { questions: planner.questions, lacks_room: planner.lacks_room, look_again_at }
 }
 
 impl<'a> Planner<'_, 'a> {
@@ -79,7 +79,7 @@ impl<'a> Planner<'_, 'a> {
     fn ask(&mut self, question: Question, car: &'a Ranked) {
         self.link.room = self.link.room.saturating_sub(1);
         self.link.spare_room = self.link.spare_room.min(self.link.room);
-        self.plan.questions.push((question, car));
+        self.questions.push((question, car));
     }
 
     /// The pause until an open REQUEST counts as silent, or lets a further phone ring.

@@ -29,7 +29,7 @@ impl<'a> Planner<'_, 'a> {
         if self.link.room > if self.link.is_congested() { deferred.count() } else { 0 } {
             return Ok(());
         }
-        self.plan.lacks_room = true;
+        self.lacks_room = true;
         Err(Pause { until: Some(self.now + DECISION_PERIOD.max(self.link.round_trip.half())) })
     }
 

@@ -16,7 +16,7 @@ const SPREAD_MARGIN: Duration = Duration::from_secs(120);
 
 impl<'a> Planner<'_, 'a> {
     /// The car to ask next. The best one is known only when the news of cars is due.
-    pub(super) fn pick(&mut self, drives_due: Option<Timestamp>) -> Result<&'a Ranked, Pause> {
+    pub(super) fn pick(&self, drives_due: Option<Timestamp>) -> Result<&'a Ranked, Pause> {
         let Self { search, cars, link, now, .. } = *self;
         let candidates = cars.ranked.iter().filter(|one| search.has_room_for(one, now));
         let awaits_node = search.awaits_node(now);
@@ -29,8 +29,9 @@ impl<'a> Planner<'_, 'a> {
         } else if link.is_congested() {
             self.spread(candidates.filter(may_ask).filter(|one| one.due <= now))
         } else if let Some(due) = drives_due {
-            self.plan.look_again_at = self.plan.look_again_at.min(due);
-            None
+            return Err(Pause {
+                until: Some(self.pause_for_answers().until.map_or(due, |until| until.min(due))),
+            });
         } else {
             self.first_due(candidates).filter(may_ask)
         };

@@ -7,8 +7,8 @@ use hailmesh_wire::DriverOffer;
 use itertools::Itertools as _;
 
 use super::choice::{Look, Ranked, Survey, longest_asked, longest_drive};
+use super::conduct::{Neighbourhood, neighbourhood};
 use super::drives::Drives;
-use super::search::Search;
 use crate::book::BookedDriver;
 use crate::command::RideRequest;
 use crate::coop::Ineligibility;
@@ -39,10 +39,12 @@ impl Look<'_> {
     pub(super) fn admit(&self, dist_m: u32, ride_time: Duration) -> Survey {
         let want = self.want(dist_m, ride_time);
         let max_fare = self.order.request.max_fare;
-        let shuns = self.search.is_some_and(Search::shuns);
-        let (mut cars, mut explain) = self.find(want.clone(), shuns);
-        if cars.is_empty() && shuns {
-            (cars, explain) = self.find(want.clone(), false);
+        let silences = self.search.map(|search| search.conducts.silences()).unwrap_or_default();
+        let shunned: Vec<_> =
+            silences.iter().filter(|(_, it)| it.has_vanished).map(|(area, _)| *area).collect();
+        let (mut cars, mut explain) = self.find(want.clone(), &shunned);
+        if cars.is_empty() && !shunned.is_empty() {
+            (cars, explain) = self.find(want.clone(), &[]);
         }
         if cars.is_empty()
             && max_fare.is_none()
@@ -50,14 +52,14 @@ impl Look<'_> {
             && let Some(hour) = inflated(want.hour_value, cheapest.currency)
         {
             // Every car costs more than the table allows. If several do, or did a while ago, prices have risen.
-            let dearer = self.find(DriverWant { hour_value: Some(hour), ..want }, false);
+            let dearer = self.find(DriverWant { hour_value: Some(hour), ..want }, &[]);
             if dearer.0.len() >= COMPARED_CARS_MIN || self.known_rate().is_some() {
                 (cars, explain) = dearer;
             }
         }
         if let Some(offered) = max_fare.filter(|_| cars.is_empty() && self.search.is_some()) {
             // No tariff is low enough, so the rider may offer its limit to drivers who decide themselves.
-            let (dearer, _) = self.find(DriverWant { max_fare: None, ..want }, false);
+            let (dearer, _) = self.find(DriverWant { max_fare: None, ..want }, &[]);
             cars = dearer
                 .into_iter()
                 .filter_map(|(car, drives)| Some((car.offered(offered)?, drives)))
@@ -95,8 +97,8 @@ impl Look<'_> {
         }
     }
 
-    /// Searches the book. With `shuns`, it passes over the addresses at which drivers have vanished (P5.14).
-    fn find(&self, want: DriverWant, shuns: bool) -> (Found, Explain) {
+    /// Searches the book. It passes over the `shunned` addresses, where drivers have agreed and vanished (P5.14).
+    fn find(&self, want: DriverWant, shunned: &[Neighbourhood]) -> (Found, Explain) {
         let Self { shared, now, order, search, .. } = *self;
         let request = &order.request;
         let hailed = shared.coop.hailed_by(order);
@@ -111,7 +113,7 @@ impl Look<'_> {
             if is_other || search.is_some_and(|search| search.leaves_alone(car, now)) {
                 return Some(Exclusion::Busy);
             }
-            if shuns && search.is_some_and(|search| search.is_shunned(car)) {
+            if !shunned.is_empty() && shunned.contains(&neighbourhood(car)) {
                 return Some(Exclusion::Unreachable);
             }
             let drives = estimates.of(shared, car);

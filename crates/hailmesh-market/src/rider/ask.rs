@@ -4,9 +4,10 @@ use hailmesh_types::{Duration, Money, PublicKey, StatementId};
 use hailmesh_wire::{Attachment, Counter, Invite, Reject, RejectReason, Request, Verified, tariff_of};
 
 use super::choice::longest_drive;
+use super::conduct::REFUSAL_BACKOFF;
 use super::deciding::{QUEUED_MAX, SLOWEST_ANSWER_TIME};
 use super::request::{draft_request, send_request};
-use super::search::{REFUSAL_BACKOFF, Search};
+use super::search::Search;
 use super::{AskFailure, Asked, Rider};
 use crate::book::BookedDriver;
 use crate::codes::Notice;
@@ -378,8 +379,9 @@ impl Rider {
             return from.refuse(RejectReason::Rate);
         }
         from.nothing();
-        if search.refused.contains_key(&driver) && self.ended_backoffs.take(&shared.origin(from.peer), now) {
-            search.forgive(&driver);
+        if search.conducts.has_backoff(&driver) && self.ended_backoffs.take(&shared.origin(from.peer), now) {
+            // The driver can be reached, and wants a REQUEST.
+            search.conducts.end_backoff(&driver);
         } else if is_known {
             return;
         }

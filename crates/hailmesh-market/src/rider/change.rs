@@ -142,7 +142,7 @@ impl Rider {
         let Some(agreed) = shared.agreements.get(&car.slot) else { return };
         let level = shared.book.driver(&agreed.counterparty()).map_or(Level::L0, |booked| booked.level);
         // A car that did not answer at first may be far nearer.
-        search.next_retry(now).into_iter().for_each(|at| shared.timers.wake_search(ride, at));
+        search.conducts.backoffs(now).for_each(|backoff| shared.timers.wake_search(ride, backoff.until));
         let survey = search.rank_drivers(shared, &self.experience);
         // A driver who decides is asked only if leaving is still free when the answer comes.
         let has_time = shared.fee_to_cancel(now + ANSWER_TIME, agreed) == Amount::ZERO;

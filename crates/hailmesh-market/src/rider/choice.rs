@@ -13,7 +13,6 @@ use super::wait::Wait;
 use crate::book::BookedDriver;
 use crate::command::RideRequest;
 use crate::journal::RideId;
-use crate::link::INITIAL_WINDOW;
 use crate::matching::{DECISION_PERIOD, Exclusion, Explain, GoingRate, TimeExtension, ride_length};
 use crate::order::RideOrder;
 use crate::seeded_bug::ServiceBug;
@@ -140,11 +139,6 @@ pub(super) struct Survey {
 }
 
 impl Survey {
-    /// Those of the best cars to which the node has no connection.
-    pub(super) fn unconnected_best(&self) -> impl Iterator<Item = &Ranked> {
-        self.ranked.iter().take(INITIAL_WINDOW).filter(|one| !one.is_connected)
-    }
-
     pub(super) fn cars(&self) -> impl Iterator<Item = &BookedDriver> {
         self.ranked.iter().map(|one| &one.booked)
     }

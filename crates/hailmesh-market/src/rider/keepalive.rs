@@ -14,7 +14,7 @@ use crate::shared::Shared;
 use crate::timers::TimerKey;
 
 /// The time between two empty frames. A circuit closes after 10 s without a frame (P15.10).
-const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(8);
+pub(super) const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(8);
 /// How long a price counts as shown.
 const SHOWN_TIME: Duration = Duration::from_secs(60);
 

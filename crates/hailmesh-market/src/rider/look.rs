@@ -6,7 +6,7 @@ use super::Rider;
 use super::choice::{Ranked, Survey};
 use super::deciding::FAR_BETTER_BY_MIN;
 use super::drives::{ANSWER_BATCH_TIME, CLOSE_DRIVE_MAX};
-use super::keepalive::send_keepalive;
+use super::keepalive::{KEEPALIVE_INTERVAL, send_keepalive};
 use super::offer::opens_at;
 use super::planner::{Question, plan};
 use super::request::send_request;
@@ -41,11 +41,8 @@ impl Rider {
         let Some(cars) = self.survey_market(shared, ride) else { return };
         let salt = u64::from_le_bytes(shared.random());
         let link = shared.link_snapshot();
-        let Some(search) = self.searches.get_mut(&ride) else { return };
+        let Some(search) = self.searches.get(&ride) else { return };
         let plan = plan(search, &cars, link, now, salt);
-        if link.has_long_round_trip() {
-            search.dialled = cars.unconnected_best().map(|car| *car.booked.key()).collect();
-        }
 
         shared.timers.set(Timer::Decide.of(ride), plan.look_again_at);
         if plan.lacks_room && shared.link.needs_measurement(now) {
@@ -113,7 +110,13 @@ impl Rider {
         car: &Ranked,
     ) -> Option<()> {
         match question {
-            Question::Dial => send_keepalive(shared, &car.booked),
+            Question::Dial => {
+                send_keepalive(shared, &car.booked);
+                self.searches
+                    .get_mut(&ride)?
+                    .conducts
+                    .note_dial(*car.booked.key(), shared.now + KEEPALIVE_INTERVAL);
+            }
             Question::Probe => {
                 let request = self.sign_request(shared, ride, &car.booked, Some(Duration::ZERO), None)?;
                 self.searches.get_mut(&ride)?.drives.note_probe(&car.booked, request.id(), shared);

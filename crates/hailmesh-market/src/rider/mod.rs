@@ -20,6 +20,7 @@ mod boarding;
 mod certificates;
 mod change;
 mod choice;
+mod conduct;
 mod deciding;
 mod drives;
 mod keepalive;

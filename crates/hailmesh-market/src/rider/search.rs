@@ -1,12 +1,13 @@
 //! The state of one search for a ride: which drivers were asked, and how they have answered.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use hailmesh_types::{Duration, Money, PublicKey, StatementId, Tariff, Timestamp};
-use hailmesh_wire::{Address, RejectReason, RiderOffer, Verified};
+use hailmesh_wire::{RejectReason, RiderOffer, Verified};
 
 use super::asked::WaitingAccept;
 use super::certificates::Certificates;
+use super::conduct::{Backoff, Conducts, REFUSAL_BACKOFF};
 use super::drives::Drives;
 use super::need::Need;
 use super::wait::Wait;
@@ -20,12 +21,8 @@ use crate::order::RideOrder;
 use crate::shared::Shared;
 use crate::timers::Timer;
 
-/// How long a rider does not ask a driver again that has declined.
-pub(super) const REFUSAL_BACKOFF: Duration = Duration::from_secs(20);
 /// Maximum number of changes to a nearer car in one ride (P7.24).
 pub(super) const CHANGES_MAX: u32 = 2;
-/// Maximum number of drivers remembered as having declined.
-const REFUSALS_MAX: usize = 1_000;
 /// How many silent drivers one that agrees and vanishes counts for.
 const VANISHED_WEIGHT: u32 = 3;
 /// The ACK timeout after another driver of this search has failed or was left: cars
@@ -59,7 +56,7 @@ pub(super) struct Search {
     pub(super) last_request: Option<Timestamp>,
     pub(super) asks: BTreeMap<StatementId, Asked>,
     pub(super) waiting: Option<WaitingAccept>,
-    pub(super) refused: BTreeMap<PublicKey, Backoff>,
+    pub(super) conducts: Conducts,
     pub(super) declined: Declined,
     /// How often a driver has declined, or let the time pass.
     pub(super) decline_count: usize,
@@ -67,8 +64,6 @@ pub(super) struct Search {
     pub(super) has_met_busy_car: bool,
     /// Whether a REQUEST has failed without counting against its car.
     pub(super) has_resent: bool,
-    /// The best cars of the last look to which the rider was still connecting.
-    pub(super) dialled: Vec<PublicKey>,
     /// How many other riders this rider heard at its last look.
     pub(super) other_riders: usize,
     pub(super) drives: Drives,
@@ -82,10 +77,6 @@ pub(super) struct Search {
     pub(super) answers: BTreeMap<String, u32>,
     /// Every driver that was asked has said something.
     pub(super) all_answered: bool,
-    /// How many drivers have not answered at all, by the neighbourhood of their network address.
-    silent: BTreeMap<Option<[u8; 7]>, u32>,
-    /// Where drivers have agreed and then vanished.
-    vanished: BTreeSet<[u8; 7]>,
     /// How many drivers have not answered since the last one that did.
     unanswered: u32,
     /// The user has been told that many drivers do not answer.
@@ -126,17 +117,6 @@ pub(super) enum Declined {
     AllBefore,
 }
 
-/// A driver that has declined is not asked for a while.
-#[derive(Debug, Clone, Copy)]
-pub(super) struct Backoff {
-    until: Timestamp,
-    /// Sequence number of the requested offer, if it is over for good. The next offer counts at
-    /// once.
-    over: Option<u64>,
-    /// The driver has said nothing.
-    is_silence: bool,
-}
-
 impl Search {
     pub(super) fn new(
         ride: RideId,
@@ -164,20 +144,17 @@ impl Search {
             last_request: None,
             asks: BTreeMap::new(),
             waiting: None,
-            refused: BTreeMap::new(),
+            conducts: Conducts::default(),
             declined: Declined::None,
             decline_count: 0,
             has_met_busy_car: false,
             has_resent: false,
-            dialled: Vec::new(),
             other_riders: 0,
             need: None,
             looked: None,
             rate: None,
             answers: BTreeMap::new(),
             all_answered: true,
-            silent: BTreeMap::new(),
-            vanished: BTreeSet::new(),
             unanswered: 0,
             has_warned_of_silence: false,
             has_warned_of_congestion: false,
@@ -230,24 +207,9 @@ impl Search {
     /// Whether the rider does not ask a car for now.
     pub(super) fn leaves_alone(&self, car: &BookedDriver, now: Timestamp) -> bool {
         let driver = car.key();
-        let refusal = self.refused.get(driver).filter(|refusal| refusal.until > now);
         self.asks.values().any(|asked| asked.offer.key() == driver)
             || self.order.excluded_drivers.contains(driver)
-            || refusal.is_some_and(|refusal| refusal.over.is_none_or(|over| car.offer.body().seq <= over))
-    }
-
-    /// When the rider may next ask a driver again that has refused or not answered.
-    pub(super) fn next_retry(&self, now: Timestamp) -> Option<Timestamp> {
-        self.refused.values().map(|refusal| refusal.until).filter(|until| *until > now).min()
-    }
-
-    /// Since when a car can be asked: it has become free, or has room for REQUESTs again.
-    pub(super) fn askable_since(&self, car: &BookedDriver) -> Timestamp {
-        let is_of_offer = |refusal: &&Backoff| refusal.over.is_some_and(|over| car.offer.body().seq <= over);
-        self.refused
-            .get(car.key())
-            .filter(is_of_offer)
-            .map_or(car.since, |refusal| refusal.until.max(car.since))
+            || self.conducts.is_backing_off(car, now)
     }
 
     /// The escalation: how often silence on a quick link has made the rider ask faster. One lost message is no reason yet.
@@ -291,30 +253,7 @@ impl Search {
     /// so it counts for several.
     pub(super) fn note_silent(&mut self, driver: &BookedDriver, had_agreed: bool) {
         self.unanswered = self.unanswered.saturating_add(if had_agreed { VANISHED_WEIGHT } else { 1 });
-        let area = neighbourhood(driver);
-        if self.silent.len() < REFUSALS_MAX {
-            *self.silent.entry(area).or_default() += 1;
-            self.vanished.extend(area.filter(|_| had_agreed));
-        }
-    }
-
-    /// Whether a driver at a neighbouring address has agreed and then vanished. Thousands of others may do
-    /// the same, so the rider looks past them.
-    pub(super) fn is_shunned(&self, driver: &BookedDriver) -> bool {
-        neighbourhood(driver).is_some_and(|area| self.vanished.contains(&area))
-    }
-
-    /// Whether the rider avoids any addresses, because drivers there have agreed and then vanished.
-    pub(super) fn shuns(&self) -> bool {
-        !self.vanished.is_empty()
-    }
-
-    /// How many drivers at neighbouring addresses are silent, those with an open REQUEST included.
-    pub(super) fn silent_beside(&self, driver: &BookedDriver, now: Timestamp) -> u32 {
-        let area = neighbourhood(driver);
-        let late = |asked: &&Asked| asked.is_silent(now) && neighbourhood(&asked.offer) == area;
-        let late = u32::try_from(self.asks.values().filter(late).count()).unwrap_or(u32::MAX);
-        self.silent.get(&area).copied().unwrap_or(0).saturating_add(late)
+        self.conducts.note_silence(driver, had_agreed);
     }
 
     /// Remembers that a driver did not agree, and why.
@@ -326,20 +265,14 @@ impl Search {
         pause: Duration,
         over: Option<u64>,
     ) {
-        // The next turn counts from the end of a refusal.
-        self.refused.retain(|_, refusal| refusal.until + REFUSAL_BACKOFF > now);
-        if self.refused.len() < REFUSALS_MAX {
-            self.refused.insert(driver, Backoff { until: now + pause, over, is_silence: why.is_silence() });
-        }
+        self.conducts.back_off(
+            now,
+            driver,
+            Backoff { until: now + pause, over, is_silence: why.is_silence() },
+        );
         self.has_met_busy_car |= matches!(why, AskFailure::Refused(RejectReason::Busy));
         self.all_answered &= !why.is_silence();
         *self.answers.entry(why.name()).or_default() += 1;
-    }
-
-    /// A driver that sends an INVITE can be reached and wants a REQUEST, so earlier refusals no
-    /// longer count.
-    pub(super) fn forgive(&mut self, driver: &PublicKey) {
-        self.refused.remove(driver);
     }
 
     /// Forgets all silence, and the REQUESTs and probes without an answer.
@@ -348,28 +281,27 @@ impl Search {
             shared.timers.clear(Timer::Ask(request));
         }
         self.drives.forget_open_probes();
-        self.silent.clear();
-        self.vanished.clear();
+        self.conducts.forgive_silence();
         self.note_answer();
-        self.refused.retain(|_, refusal| !refusal.is_silence);
         self.need = None;
     }
 
     /// An agreement has ended before the ride, perhaps because a message did not arrive.
     pub(super) fn note_fell_through(&mut self, now: Timestamp, driver: PublicKey, is_silence: bool) {
         self.note_misfit(now, driver, "fell through");
-        self.refused.entry(driver).and_modify(|refusal| refusal.is_silence = is_silence);
+        self.conducts.back_off(now, driver, Backoff { until: now + REFUSAL_BACKOFF, over: None, is_silence });
     }
 
     /// Tells the user, once, that its link is poor, or that many drivers do not answer.
     pub(super) fn warn_of_silence(&mut self, shared: &mut Shared) {
-        let has_met_delay = self.is_link_slowed || !self.silent.is_empty();
+        let silent_count: u32 = self.conducts.silences().values().map(|silence| silence.count).sum();
+        let has_met_delay = self.is_link_slowed || silent_count > 0;
         if shared.link.is_poor(shared.now, has_met_delay)
             && !std::mem::replace(&mut self.has_warned_of_congestion, true)
         {
             shared.tell(Notice::LinkCongested);
         }
-        let are_silent = self.silent.values().sum::<u32>() >= SILENT_DRIVERS_THRESHOLD;
+        let are_silent = silent_count >= SILENT_DRIVERS_THRESHOLD;
         if are_silent && !self.is_link_slowed && !self.has_warned_of_congestion && !self.has_warned_of_silence
         {
             self.has_warned_of_silence = true;
@@ -389,9 +321,4 @@ impl Search {
             self.countered = Some(fare);
         }
     }
-}
-
-/// Where a driver says that it can be reached; drivers with neighbouring addresses may be one person.
-fn neighbourhood(driver: &BookedDriver) -> Option<[u8; 7]> {
-    driver.offer.body().addrs.first().and_then(Address::neighbourhood)
 }

@@ -5,7 +5,7 @@ use hailmesh_types::{Duration, PublicKey, StatementId};
 use hailmesh_wire::{Cosign, EndReason, Extensions, Frame, Kind, Outcome, Release, RideState};
 
 use super::Rider;
-use super::search::REFUSAL_BACKOFF;
+use super::conduct::REFUSAL_BACKOFF;
 use crate::codes::{Notice, Reason};
 use crate::exchange::{About, Responder, outlives_end};
 use crate::handshake::{RiderEvent, RiderSend, RiderWrite};

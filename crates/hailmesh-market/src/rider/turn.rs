@@ -54,7 +54,7 @@ impl Search {
     }
 
     fn turn_by_drive(&self, shared: &Shared, car: &BookedDriver, drive: Duration) -> Timestamp {
-        let since = self.askable_since(car);
+        let since = self.conducts.askable_since(car);
         let is_left_over = since <= self.informed + STANDING_CAR_TOLERANCE;
         if !self.paused && (is_left_over || !shared.config.has_turns()) {
             return since;

@@ -6,6 +6,7 @@
 use hailmesh_types::{Duration, Timestamp};
 
 use super::{Pause, Planner, Question};
+use crate::link::INITIAL_WINDOW;
 use crate::matching::{DECISION_PERIOD, TOLD_DRIVE_STEP};
 use crate::rider::choice::Ranked;
 use crate::rider::drives::{CLOSE_DRIVE_MAX, is_coarse};
@@ -16,9 +17,11 @@ const RUNNER_UP_MARGIN: Duration = Duration::from_secs(45);
 impl<'a> Planner<'_, 'a> {
     /// Connects to the best cars, where the round trips of a connection would delay a REQUEST.
     pub(super) fn dial_ahead(&mut self) {
-        let (search, cars) = (self.search, self.cars);
-        let room = if self.link.has_long_round_trip() { self.link.spare_room } else { 0 };
-        let new = cars.unconnected_best().filter(|car| !search.dialled.contains(car.booked.key()));
+        let Self { search, cars, link, now, .. } = *self;
+        let room = if link.has_long_round_trip() { link.spare_room } else { 0 };
+        let best = cars.ranked.iter().take(INITIAL_WINDOW);
+        let new =
+            best.filter(|car| !car.is_connected && !search.conducts.is_being_dialled(car.booked.key(), now));
         new.take(room).for_each(|car| self.ask(Question::Dial, car));
     }
 

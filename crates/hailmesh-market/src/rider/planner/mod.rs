@@ -94,5 +94,9 @@ impl<'a> Planner<'_, 'a> {
 fn next_turn(search: &Search, cars: &Survey, now: Timestamp) -> Timestamp {
     let turns = cars.ranked.iter().map(|one| one.due).filter(|due| *due > now);
     let latest = now + LOOK_INTERVAL_MAX;
-    turns.chain(search.next_retry(now)).min().unwrap_or(latest).clamp(now + DECISION_PERIOD, latest)
+    turns
+        .chain(search.conducts.backoffs(now).map(|backoff| backoff.until))
+        .min()
+        .unwrap_or(latest)
+        .clamp(now + DECISION_PERIOD, latest)
 }

@@ -4,6 +4,7 @@ use hailmesh_types::{Duration, PublicKey, Timestamp};
 
 use super::{Pause, Planner};
 use crate::rider::choice::Ranked;
+use crate::rider::conduct::neighbourhood;
 
 /// How many drivers a rider chooses among, quadrupled per escalation.
 const CANDIDATE_COUNT: usize = 8;
@@ -49,12 +50,17 @@ impl<'a> Planner<'_, 'a> {
     /// The cheapest cars may all be fakes. With each escalation the rider looks farther, and at last leaves it to chance.
     fn draw(&self, cars: impl Iterator<Item = &'a Ranked>, escalation: u32) -> Option<&'a Ranked> {
         let is_random = escalation >= RANDOM_ESCALATION_MIN && self.search.asks.len() % 2 == 1;
+        let mut silences = self.search.conducts.silences();
+        for asked in self.search.asks.values().filter(|asked| asked.is_silent(self.now)) {
+            silences.entry(neighbourhood(&asked.offer)).or_default().count += 1;
+        }
         cars.take(CANDIDATE_COUNT << (2 * escalation)).min_by_key(|one| {
             let far = u64::from(one.drive.max(NEARBY_DRIVE_MAX).as_millis());
             // A cell is drawn first, so hundreds of cars at one corner count as one.
             let cell = self.shuffled(one.booked.cell().index()).saturating_mul(far);
             let draw = is_random.then(|| (cell, self.shuffled_key(one.booked.key())));
-            (is_random && !one.is_connected, self.search.silent_beside(&one.booked, self.now), draw)
+            let silent_beside = silences.get(&neighbourhood(&one.booked)).map_or(0, |silence| silence.count);
+            (is_random && !one.is_connected, silent_beside, draw)
         })
     }
 

@@ -136,11 +136,9 @@ impl Rider {
             self.chains.get(&body.to).is_some_and(|own| own.chain.released.contains(&accept.id()));
         let search = self.searches.get(&ride).filter(|_| self.is_shopping(ride) && !is_released);
         if search.is_some_and(|search| search.check_accept(shared, &asked, accept).is_ok()) {
-            self.ask_far_better(shared, ride, &asked);
-            self.weigh_accept(shared, ride, to, asked, accept);
-        } else {
-            self.take_accept(shared, to, Some(&asked), accept);
+            return self.weigh_accept(shared, ride, to, asked, accept);
         }
+        self.take_accept(shared, to, Some(&asked), accept);
         self.continue_search(shared, ride);
     }
 

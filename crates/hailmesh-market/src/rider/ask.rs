@@ -5,8 +5,8 @@ use hailmesh_wire::{Attachment, Counter, Invite, Reject, RejectReason, Request, 
 
 use super::choice::longest_drive;
 use super::conduct::REFUSAL_BACKOFF;
-use super::deciding::{QUEUED_MAX, SLOWEST_ANSWER_TIME};
-use super::request::{draft_request, send_request};
+use super::planner::{QUEUED_MAX, SLOWEST_ANSWER_TIME};
+use super::request::{draft_request, send_question};
 use super::search::Search;
 use super::{AskFailure, Asked, Rider};
 use crate::book::BookedDriver;
@@ -99,7 +99,7 @@ impl Rider {
         let now = shared.now;
         let human = driver.decides();
         let timeout = if human { request.body().ttl } else { shared.config.timers.ask_auto };
-        send_request(shared, &driver, &request);
+        send_question(shared, &driver, Some(&request))?;
         let answer_time = shared.answer_time(&driver.key().to_peer_key());
         let asked = Asked {
             offer: driver,

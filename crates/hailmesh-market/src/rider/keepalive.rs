@@ -1,13 +1,11 @@
-//! A rider connects to its best cars before it asks them: while its user looks at a price, and in a search on a slow
-//! link (P12.3). A REQUEST then saves the round trips of a circuit and its encryption.
+//! A rider connects to its best cars while its user looks at a price (P12.3). A REQUEST then saves the round trips of a
+//! circuit and its encryption.
 
 use hailmesh_types::{Duration, PublicKey, Timestamp};
-use hailmesh_wire::{Frame, FrameContent};
 
 use super::Rider;
 use super::choice::{Survey, rank};
-use crate::book::BookedDriver;
-use crate::exchange::{About, Responder};
+use super::request::send_question;
 use crate::link::INITIAL_WINDOW;
 use crate::order::RideOrder;
 use crate::shared::Shared;
@@ -57,12 +55,7 @@ fn best_cars(survey: &Survey) -> Vec<PublicKey> {
 fn send_keepalives<'c>(shared: &mut Shared, cars: impl Iterator<Item = &'c PublicKey>) {
     for car in cars.take(shared.link.spare_room(shared.now)) {
         if let Some(booked) = shared.book.driver(car).cloned() {
-            send_keepalive(shared, &booked);
+            send_question(shared, &booked, None);
         }
     }
-}
-
-pub(super) fn send_keepalive(shared: &mut Shared, car: &BookedDriver) {
-    let (peer, addrs) = (car.key().to_peer_key(), car.offer.body().addrs.clone());
-    shared.send(&mut Responder::none(), peer, addrs, Frame::new(FrameContent::None), About::Keepalive);
 }

@@ -4,14 +4,15 @@ use hailmesh_types::{Duration, Role};
 
 use super::Rider;
 use super::choice::{Ranked, Survey};
-use super::deciding::FAR_BETTER_BY_MIN;
 use super::drives::{ANSWER_BATCH_TIME, CLOSE_DRIVE_MAX};
-use super::keepalive::{KEEPALIVE_INTERVAL, send_keepalive};
+use super::keepalive::KEEPALIVE_INTERVAL;
 use super::offer::opens_at;
+use super::planner::FAR_BETTER_BY_MIN;
 use super::planner::{Question, plan};
-use super::request::send_request;
+use super::request::send_question;
 use super::search::Search;
 use crate::codes::Notice;
+use crate::exchange::Responder;
 use crate::journal::RideId;
 use crate::link::LinkState;
 use crate::matching::tells_drive;
@@ -27,6 +28,11 @@ const CATCH_UP_TRIPS_MAX: u32 = 8;
 impl Rider {
     /// Looks at the market again, and asks the cars whose turn it is.
     pub(super) fn continue_search(&mut self, shared: &mut Shared, ride: RideId) {
+        self.look(shared, ride, &mut Responder::none());
+    }
+
+    /// A look whose CONFIRM, if there is one, answers `to`.
+    pub(super) fn look(&mut self, shared: &mut Shared, ride: RideId, to: &mut Responder) {
         let now = shared.now;
         if let Some(search) = self.searches.get_mut(&ride) {
             search.is_link_slowed = shared.link.state(now) != LinkState::Clear;
@@ -35,23 +41,43 @@ impl Rider {
         if !self.is_shopping(ride) {
             return self.look_for_nearer(shared, ride);
         }
-        if self.settle_waiting(shared, ride) {
-            return;
-        }
-        let Some(cars) = self.survey_market(shared, ride) else { return };
+        let Some(cars) = self.cars_to_ask(shared, ride) else { return };
         let salt = u64::from_le_bytes(shared.random());
         let link = shared.link_snapshot();
         let Some(search) = self.searches.get(&ride) else { return };
         let plan = plan(search, &cars, link, now, salt);
 
+        if plan.confirms {
+            return self.confirm_waiting(shared, ride, to);
+        }
         shared.timers.set(Timer::Decide.of(ride), plan.look_again_at);
         if plan.lacks_room && shared.link.needs_measurement(now) {
             shared.send_link_checks();
         }
-        self.send_questions(shared, ride, &cars, &plan.questions);
+        self.put_questions(shared, ride, &cars, &plan.questions);
         if cars.is_exhausted && !cars.is_early {
             // P5.13: there is no driver to ask, so the rider publishes its offer. Every car around would answer it.
             self.open_search(shared, ride);
+        }
+    }
+
+    /// The cars that a search may ask, in order. A desk's rides do not compete for a driver who decides.
+    fn cars_to_ask(&mut self, shared: &mut Shared, ride: RideId) -> Option<Survey> {
+        let search = self.searches.get(&ride)?;
+        if search.is_without_car() {
+            return self.survey_market(shared, ride);
+        }
+        let mut cars = search.rank_drivers(shared, &self.experience);
+        let ringing = self.ringing_for_others(ride);
+        cars.ranked.retain(|one| !ringing.contains(one.booked.key()));
+        Some(cars)
+    }
+
+    fn confirm_waiting(&mut self, shared: &mut Shared, ride: RideId, to: &mut Responder) {
+        let Some(yes) = self.searches.get_mut(&ride).and_then(|search| search.waiting.take()) else { return };
+        self.take_accept(shared, to, Some(&yes.asked), &yes.accept);
+        if self.is_shopping(ride) {
+            shared.timers.wake_search(ride, shared.now);
         }
     }
 
@@ -79,7 +105,7 @@ impl Rider {
     }
 
     /// Sends the questions of a plan. If a route or a proof of work is missing, the search looks again soon.
-    fn send_questions(
+    fn put_questions(
         &mut self,
         shared: &mut Shared,
         ride: RideId,
@@ -95,13 +121,13 @@ impl Rider {
             if awaits_routes { ANSWER_BATCH_TIME } else { search.hedge_step.max(ANSWER_BATCH_TIME) };
         for &(question, car) in questions {
             let is_ready = question == Question::Dial || !awaits_routes;
-            if !is_ready || self.send_question(shared, ride, cars, question, car).is_none() {
+            if !is_ready || self.put_question(shared, ride, cars, question, car).is_none() {
                 return shared.timers.set(Timer::Decide.of(ride), shared.now + retry_delay);
             }
         }
     }
 
-    fn send_question(
+    fn put_question(
         &mut self,
         shared: &mut Shared,
         ride: RideId,
@@ -111,7 +137,7 @@ impl Rider {
     ) -> Option<()> {
         match question {
             Question::Dial => {
-                send_keepalive(shared, &car.booked);
+                send_question(shared, &car.booked, None)?;
                 self.searches
                     .get_mut(&ride)?
                     .conducts
@@ -119,13 +145,15 @@ impl Rider {
             }
             Question::Probe => {
                 let request = self.sign_request(shared, ride, &car.booked, Some(Duration::ZERO), None)?;
+                send_question(shared, &car.booked, Some(&request))?;
                 self.searches.get_mut(&ride)?.drives.note_probe(&car.booked, request.id(), shared);
-                send_request(shared, &car.booked, &request);
             }
             Question::Request { limit } => {
                 let search = self.searches.get_mut(&ride)?;
-                search.warn_of_fare(shared, car, cars);
-                search.note_choice(shared, car, cars);
+                if search.is_without_car() {
+                    search.warn_of_fare(shared, car, cars);
+                    search.note_choice(shared, car, cars);
+                }
                 self.ask(shared, ride, (car.booked.clone(), car.preference()), limit, None)?;
             }
         }

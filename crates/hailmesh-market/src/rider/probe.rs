@@ -7,7 +7,7 @@ use hailmesh_wire::{Accept, Reject, RejectReason, Verified};
 
 use super::choice::rank;
 use super::drives::{ANSWER_BATCH_TIME, Drives, OPEN_PROBES_MAX, ToldDrive, is_coarse};
-use super::request::{draft_request, send_request};
+use super::request::{draft_request, send_question};
 use super::search::Search;
 use super::{Asked, Rider};
 use crate::command::RideRequest;
@@ -75,8 +75,9 @@ impl Rider {
                 break;
             };
             let request = shared.sign(signer, body);
-            drives.note_probe(car, request.id(), shared);
-            send_request(shared, car, &request);
+            if send_question(shared, car, Some(&request)).is_some() {
+                drives.note_probe(car, request.id(), shared);
+            }
         }
         if awaits_room {
             shared.send_link_checks();

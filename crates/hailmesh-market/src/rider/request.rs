@@ -1,7 +1,7 @@
-//! What a rider writes into a REQUEST (P4.5).
+//! What a rider writes into a REQUEST (P4.5), and the one way of its questions to a car.
 
 use hailmesh_types::{Cell, Duration, PublicKey, Resolution};
-use hailmesh_wire::{Extensions, Frame, Request, Verified};
+use hailmesh_wire::{Extensions, Frame, FrameContent, Request, Verified};
 
 use crate::book::BookedDriver;
 use crate::exchange::{About, Responder};
@@ -83,9 +83,22 @@ pub(super) fn draft_request(
     })
 }
 
-/// Sends a REQUEST to the addresses of its driver's offer.
-pub(super) fn send_request(shared: &mut Shared, driver: &BookedDriver, request: &Verified<Request>) {
-    let (peer, addrs) = (driver.key().to_peer_key(), driver.offer.body().addrs.clone());
-    let frame = Frame::statement(request.bytes());
-    shared.send(&mut Responder::none(), peer, addrs, frame, About::Request(request.id()));
+/// Sends a car a question, if the window has room for it (P12.4): a REQUEST, or else an empty frame that opens a
+/// connection. The answer to a COUNTER belongs to a handshake, and never waits.
+pub(super) fn send_question(
+    shared: &mut Shared,
+    car: &BookedDriver,
+    request: Option<&Verified<Request>>,
+) -> Option<()> {
+    let is_handshake = request.is_some_and(|request| request.body().counter_id.is_some());
+    if !is_handshake && shared.link.room(shared.now) == 0 {
+        return None;
+    }
+    let (frame, about) = match request {
+        Some(request) => (Frame::statement(request.bytes()), About::Request(request.id())),
+        None => (Frame::new(FrameContent::None), About::Keepalive),
+    };
+    let addrs = car.offer.body().addrs.clone();
+    shared.send(&mut Responder::none(), car.key().to_peer_key(), addrs, frame, about);
+    Some(())
 }

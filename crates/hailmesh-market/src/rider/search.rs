@@ -172,6 +172,11 @@ impl Search {
         }
     }
 
+    /// Whether the search has neither an agreed car nor a yes.
+    pub(super) const fn is_without_car(&self) -> bool {
+        !self.paused && self.waiting.is_none()
+    }
+
     /// Whether the search goes on beside an agreed car (P7.26).
     pub(super) const fn may_change(&self) -> bool {
         self.order.request.change_car || self.is_watched

@@ -2,12 +2,14 @@
 //!
 //! [`plan`] is pure. Each of its stages lets the search go on to the next, or pauses it. `look` sends the questions.
 
+mod deciding;
 mod drives;
 mod pace;
 mod pick;
 
 use hailmesh_types::{Duration, Timestamp};
 
+pub(super) use self::deciding::{ANSWER_TIME, FAR_BETTER_BY_MIN, QUEUED_MAX, SLOWEST_ANSWER_TIME};
 use super::choice::{Ranked, Survey};
 use super::search::Search;
 use crate::link::LinkSnapshot;
@@ -19,6 +21,8 @@ const LOOK_INTERVAL_MAX: Duration = Duration::from_secs(5);
 /// What a search does now.
 pub(super) struct Plan<'a> {
     pub(super) questions: Vec<(Question, &'a Ranked)>,
+    /// Whether the rider confirms the yes that waits.
+    pub(super) confirms: bool,
     /// Whether a REQUEST waits for room in the window.
     pub(super) lacks_room: bool,
     pub(super) look_again_at: Timestamp,
@@ -48,6 +52,7 @@ struct Planner<'s, 'a> {
     /// Orders the cars where chance decides.
     salt: u64,
     questions: Vec<(Question, &'a Ranked)>,
+    confirms: bool,
     lacks_room: bool,
 }
 
@@ -58,15 +63,18 @@ pub(super) fn plan<'a>(
     now: Timestamp,
     salt: u64,
 ) -> Plan<'a> {
-    let mut planner = Planner { search, cars, link, now, salt, questions: Vec::new(), lacks_room: false };
+    let mut planner =
+        Planner { search, cars, link, now, salt, questions: Vec::new(), confirms: false, lacks_room: false };
     let (Ok(pause) | Err(pause)) = planner.run_stages();
     let next_turn = next_turn(search, cars, now);
     let look_again_at = pause.until.map_or(next_turn, |until| until.min(next_turn));
-    Plan { questions: planner.questions, lacks_room: planner.lacks_room, look_again_at }
+    let Planner { questions, confirms, lacks_room, .. } = planner;
+    Plan { questions, confirms, lacks_room, look_again_at }
 }
 
 impl<'a> Planner<'_, 'a> {
     fn run_stages(&mut self) -> Result<Pause, Pause> {
+        self.weigh_yes()?;
         self.dial_ahead();
         let drives_due = self.learn_drives()?;
         let car = self.pick(drives_due)?;

@@ -2,11 +2,11 @@
 
 use hailmesh_types::Duration;
 
+use super::deciding::FAR_BETTER_BY_MIN;
 use super::{Pause, Planner, Question};
 use crate::link::LinkState;
 use crate::matching::DECISION_PERIOD;
 use crate::rider::choice::Ranked;
-use crate::rider::deciding::FAR_BETTER_BY_MIN;
 
 impl<'a> Planner<'_, 'a> {
     /// At most K REQUESTs are without an answer, until silence escalates the search.

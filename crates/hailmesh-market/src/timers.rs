@@ -156,7 +156,7 @@ impl Timers {
     }
 
     /// Sets a timer, or clears it if `at` is none.
-    pub(crate) fn set_or_clear(&mut self, timer: Timer, at: Option<Timestamp>) {
+    pub(crate) fn set_or_clear(&mut self, timer: impl Into<TimerKey>, at: Option<Timestamp>) {
         match at {
             Some(at) => self.set(timer, at),
             None => self.clear(timer),

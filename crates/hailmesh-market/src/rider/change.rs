@@ -10,7 +10,7 @@ use hailmesh_wire::{Accept, EndReason, Outcome, RideState, Verified};
 
 use super::Rider;
 use super::certificates::Certificates;
-use super::choice::Ranked;
+use super::choice::{Ranked, Survey};
 use super::drives::ToldDrive;
 use super::leaving::{GAIN_MIN, NEARER_DRIVE_MAX, Progress, ReplaceableCar};
 use super::planner::ANSWER_TIME;
@@ -30,10 +30,6 @@ use crate::trust::certificates::Level;
 
 /// The nearest topics (P13.2) have the cars within this drive.
 const NEAR_TOPICS_DRIVE_MAX: Duration = Duration::from_secs(180);
-/// Maximum number of open REQUESTs for a nearer car. All but one wait behind those of other riders.
-const ASKS_MAX: usize = 4;
-/// How often the search for a nearer car looks for room in the window (P12.4).
-const WINDOW_RETRY_INTERVAL: Duration = Duration::from_secs(1);
 
 impl ReplaceableCar {
     /// Whether the cars that could replace this one are beside the rider.
@@ -79,7 +75,7 @@ impl Rider {
         if needs_far_cars {
             self.ask_for_far_cars(shared);
         }
-        self.look_for_nearer(shared, ride);
+        self.continue_search(shared, ride);
     }
 
     /// Lets a firm ride change from a failing car from now on, also if a restart has ended its search.
@@ -128,22 +124,14 @@ impl Rider {
         }
     }
 
-    /// Asks a nearer car, one at a time.
-    pub(super) fn look_for_nearer(&mut self, shared: &mut Shared, ride: RideId) {
-        let Some(car) = self.leavable(shared, ride) else { return };
-        let has_room = |search: &Search| {
-            search.asks.len() < ASKS_MAX && search.asks.values().all(|asked| asked.is_queued)
-        };
-        let Some(search) = self.searches.get(&ride).filter(|search| has_room(search)) else { return };
+    /// The cars for which the rider would leave the agreed one, each with its turn. None while it would not leave.
+    pub(super) fn better_cars(&self, shared: &Shared, ride: RideId) -> Option<Survey> {
         let now = shared.now;
-        if shared.link.spare_room(shared.now) == 0 {
-            return shared.timers.wake_search(ride, now + WINDOW_RETRY_INTERVAL);
-        }
-        let Some(agreed) = shared.agreements.get(&car.slot) else { return };
+        let car = self.leavable(shared, ride)?;
+        let search = self.searches.get(&ride)?;
+        let agreed = shared.agreements.get(&car.slot)?;
         let level = shared.book.driver(&agreed.counterparty()).map_or(Level::L0, |booked| booked.level);
-        // A car that did not answer at first may be far nearer.
-        search.conducts.backoffs(now).for_each(|backoff| shared.timers.wake_search(ride, backoff.until));
-        let survey = search.rank_drivers(shared, &self.experience);
+        let mut survey = search.rank_drivers(shared, &self.experience);
         // A driver who decides is asked only if leaving is still free when the answer comes.
         let has_time = shared.fee_to_cancel(now + ANSWER_TIME, agreed) == Amount::ZERO;
         let cost_of_agreed = |other: &Ranked| {
@@ -154,7 +142,7 @@ impl Rider {
             Some(fare_ms.saturating_add(left.as_millis().into()).saturating_add_signed(added))
         };
         let fallback = car.fallback.filter(|first| survey.cars().any(|one| one.key() == first));
-        let is_better = |one: &&Ranked| {
+        let is_better = |one: &Ranked| {
             if let Some(fallback) = fallback {
                 return *one.booked.key() == fallback;
             }
@@ -172,19 +160,13 @@ impl Rider {
                 && cost_of_agreed(one).is_none_or(|most| one.cost() <= most)
                 && (car.is_failing() || !search.is_farther_by_map(shared, &one.booked, agreed))
         };
-        let ringing = self.ringing_for_others(ride);
-        let better = survey.ranked.iter().filter(is_better).filter(|one| !ringing.contains(one.booked.key()));
-        let Some((at, chosen)) = better
-            .map(|one| (search.turn_with(shared, &one.booked, one.drive).max(now), one))
-            .min_by_key(|(at, one)| (*at, one.drive))
-        else {
-            return;
-        };
-        if at > now {
-            return shared.timers.wake_search(ride, at);
+        survey.ranked.retain(is_better);
+        for one in &mut survey.ranked {
+            one.due = search.turn_with(shared, &one.booked, one.drive);
         }
-        let limit = car.within.filter(|_| fallback.is_none()).unwrap_or(shared.config.pickup_max);
-        self.ask(shared, ride, (chosen.booked.clone(), chosen.preference()), Some(limit), None);
+        survey.change_limit =
+            Some(car.within.filter(|_| fallback.is_none()).unwrap_or(shared.config.pickup_max));
+        Some(survey)
     }
 
     /// Whether this ACCEPT is of a car that is worth the change.

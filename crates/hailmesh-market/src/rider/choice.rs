@@ -130,6 +130,8 @@ pub(super) struct Survey {
     pub(super) rate: Option<GoingRate>,
     /// The length of the ride that the rate is for.
     pub(super) length: Duration,
+    /// The longest drive for which the rider would leave its agreed car, if it has one.
+    pub(super) change_limit: Option<Duration>,
     /// Whether no car is left to ask, and none is being asked.
     pub(super) is_exhausted: bool,
     /// Whether the node is still hearing of the cars around it, so that it is too early to ask any.

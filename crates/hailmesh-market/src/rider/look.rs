@@ -38,9 +38,6 @@ impl Rider {
             search.is_link_slowed = shared.link.state(now) != LinkState::Clear;
             search.other_riders = shared.book.live_count(Role::Rider, now);
         }
-        if !self.is_shopping(ride) {
-            return self.look_for_nearer(shared, ride);
-        }
         let Some(cars) = self.cars_to_ask(shared, ride) else { return };
         let salt = u64::from_le_bytes(shared.random());
         let link = shared.link_snapshot();
@@ -50,7 +47,7 @@ impl Rider {
         if plan.confirms {
             return self.confirm_waiting(shared, ride, to);
         }
-        shared.timers.set(Timer::Decide.of(ride), plan.look_again_at);
+        shared.timers.set_or_clear(Timer::Decide.of(ride), plan.look_again_at);
         if plan.lacks_room && shared.link.needs_measurement(now) {
             shared.send_link_checks();
         }
@@ -64,10 +61,11 @@ impl Rider {
     /// The cars that a search may ask, in order. A desk's rides do not compete for a driver who decides.
     fn cars_to_ask(&mut self, shared: &mut Shared, ride: RideId) -> Option<Survey> {
         let search = self.searches.get(&ride)?;
-        if search.is_without_car() {
-            return self.survey_market(shared, ride);
-        }
-        let mut cars = search.rank_drivers(shared, &self.experience);
+        let mut cars = match (self.is_shopping(ride), &search.waiting) {
+            (true, None) => return self.survey_market(shared, ride),
+            (true, Some(_)) => search.rank_drivers(shared, &self.experience),
+            (false, _) => self.better_cars(shared, ride)?,
+        };
         let ringing = self.ringing_for_others(ride);
         cars.ranked.retain(|one| !ringing.contains(one.booked.key()));
         Some(cars)

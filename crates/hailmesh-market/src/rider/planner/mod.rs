@@ -2,6 +2,7 @@
 //!
 //! [`plan`] is pure. Each of its stages lets the search go on to the next, or pauses it. `look` sends the questions.
 
+mod change;
 mod deciding;
 mod drives;
 mod pace;
@@ -25,7 +26,8 @@ pub(super) struct Plan<'a> {
     pub(super) confirms: bool,
     /// Whether a REQUEST waits for room in the window.
     pub(super) lacks_room: bool,
-    pub(super) look_again_at: Timestamp,
+    /// None if only news can change the plan.
+    pub(super) look_again_at: Option<Timestamp>,
 }
 
 /// What a rider can ask of a car.
@@ -66,14 +68,14 @@ pub(super) fn plan<'a>(
     let mut planner =
         Planner { search, cars, link, now, salt, questions: Vec::new(), confirms: false, lacks_room: false };
     let (Ok(pause) | Err(pause)) = planner.run_stages();
-    let next_turn = next_turn(search, cars, now);
-    let look_again_at = pause.until.map_or(next_turn, |until| until.min(next_turn));
+    let look_again_at = pause.until.into_iter().chain(next_turn(search, cars, now)).min();
     let Planner { questions, confirms, lacks_room, .. } = planner;
     Plan { questions, confirms, lacks_room, look_again_at }
 }
 
 impl<'a> Planner<'_, 'a> {
     fn run_stages(&mut self) -> Result<Pause, Pause> {
+        self.change_car()?;
         self.weigh_yes()?;
         self.dial_ahead();
         let drives_due = self.learn_drives()?;
@@ -98,13 +100,10 @@ impl<'a> Planner<'_, 'a> {
     }
 }
 
-/// When the next car's turn comes or a backoff ends, within bounds.
-fn next_turn(search: &Search, cars: &Survey, now: Timestamp) -> Timestamp {
+/// When the next car's turn comes or a backoff ends. A search without a car also looks again without a cause.
+fn next_turn(search: &Search, cars: &Survey, now: Timestamp) -> Option<Timestamp> {
     let turns = cars.ranked.iter().map(|one| one.due).filter(|due| *due > now);
-    let latest = now + LOOK_INTERVAL_MAX;
-    turns
-        .chain(search.conducts.backoffs(now).map(|backoff| backoff.until))
-        .min()
-        .unwrap_or(latest)
-        .clamp(now + DECISION_PERIOD, latest)
+    let retries = search.conducts.backoffs(now).map(|backoff| backoff.until);
+    let latest = cars.change_limit.is_none().then(|| now + LOOK_INTERVAL_MAX);
+    turns.chain(retries).chain(latest).min().map(|at| at.max(now + DECISION_PERIOD))
 }

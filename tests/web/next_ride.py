@@ -87,11 +87,12 @@ def a_toll_in_the_background(town):
     assert "the car is finishing another ride" in third.run("order", "show", "guest")
     third.run("ride", "say", "Blue door")
     driver.sees("button", "^Your next ride is agreed.*1 new")
-    driver.fits_small(driver.find("switch", "The next ride is my last"))
+    driver.fits_small(driver.find("button", "^Your next ride is agreed"))
     driver.look("toll-next-card")
     driver.press("^Your next ride is agreed")
     driver.reads("Blue door")
     driver.sees("button", "Cancel the next ride")
+    driver.fits_small(driver.find("switch", "The next ride is my last"))
     driver.look("toll-next-page")
     driver.press("^Back")
 

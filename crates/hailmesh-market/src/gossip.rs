@@ -11,6 +11,7 @@ use crate::journal::SlotRef;
 use crate::marketplace::{Marketplace, Side};
 use crate::output::{Event, Output, Verdict};
 use crate::rider::Rider;
+use crate::seeded_bug::ServiceBug;
 use crate::shared::{Halt, Shared};
 use crate::timers::Timer;
 
@@ -109,7 +110,8 @@ impl Rider {
             if let News::Driver(booked) = one {
                 shared.note_pace(booked);
                 shared.watch_counterparty(booked);
-                self.searching_rides().for_each(|ride| self.on_driver_heard(shared, ride, booked));
+                let rides = self.searching_rides().filter(|_| !ServiceBug::IgnoresNewOffers.is_active());
+                rides.for_each(|ride| self.on_driver_heard(shared, ride, booked));
             }
         });
         if shared.knows_more() {

@@ -8,6 +8,7 @@ mod objection;
 mod reason;
 mod refusal;
 mod refusal_kind;
+mod waits_for;
 
 pub use notice::Notice;
 pub use objection::Objection;
@@ -15,6 +16,7 @@ pub use reason::Reason;
 pub use refusal::{BoardingRefusal, Refusal};
 pub use refusal_kind::RefusalKind;
 pub(crate) use refusal_kind::Wording;
+pub use waits_for::WaitsFor;
 
 /// Declares messages whose English is a value of the type after `->`, and their conversion to that type.
 macro_rules! messages_as {

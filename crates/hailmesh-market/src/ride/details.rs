@@ -9,7 +9,7 @@ use super::boarding::Boarding;
 use super::position::CarArea;
 use super::view::disputes;
 use super::watch::WatchFacts;
-use crate::codes::{Objection, Reason};
+use crate::codes::{Objection, Reason, WaitsFor};
 use crate::journal::{Record, RideId};
 use crate::marketplace::{Marketplace, Side};
 use crate::matching::desk_pickup_at;
@@ -83,6 +83,8 @@ pub struct RideDetails {
     pub is_delayed: bool,
     /// What a ride by the meter has cost so far, by this node's count, until it has a bill.
     pub metered_fare: Option<Money>,
+    /// What a rider's search waits for, while it has no car.
+    pub waits_for: Option<WaitsFor>,
     /// What a rider's program judges the car by.
     #[doc(hidden)]
     pub watch: WatchFacts,
@@ -103,6 +105,13 @@ pub struct BillParts {
 }
 
 impl Marketplace {
+    /// What a rider's search waits for, while it has no car. No event tells of a change.
+    #[must_use]
+    pub fn waits_for(&self, ride: RideId) -> Option<&WaitsFor> {
+        let Side::Rider(rider) = &self.side else { return None };
+        rider.waits_for(ride)
+    }
+
     /// The details of a ride; none when this node does not remember it, or has forgotten its statements.
     #[must_use]
     pub fn details(&self, ride: RideId, now: Timestamp) -> Option<RideDetails> {
@@ -119,6 +128,7 @@ impl Marketplace {
         details.refused_until = refusal.filter(|refusal| refusal.is_told).map(|refusal| refusal.until);
         details.is_asking = matches!(&self.side, Side::Rider(rider) if rider.is_asking(ride));
         details.is_declined = matches!(&self.side, Side::Rider(rider) if rider.is_declined(ride));
+        details.waits_for = self.waits_for(ride).cloned();
         if let Side::Driver(driver) = &self.side
             && let Some(request) = driver.pending_request(ride)
         {

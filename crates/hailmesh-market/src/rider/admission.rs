@@ -92,9 +92,14 @@ impl Look<'_> {
             hour_value: config.hour_value,
             dist_m: Some(dist_m),
             ride_time: Some(ride_time),
-            // P16.5: without issuers every driver is L0.
-            min_level: if config.issuers.is_empty() { Level::L0 } else { config.driver_level },
+            min_level: self.level_min(),
         }
+    }
+
+    /// P16.5: without issuers every driver is L0.
+    pub(super) fn level_min(&self) -> Level {
+        let config = &self.shared.config;
+        if config.issuers.is_empty() { Level::L0 } else { config.driver_level }
     }
 
     /// Searches the book. It passes over the `shunned` addresses, where drivers have agreed and vanished (P5.14).
@@ -141,13 +146,13 @@ impl Look<'_> {
     }
 
     /// Why the rider does not deal with a driver. A member keeps a promised ride, whatever its tariff has become.
-    fn barred(&self, car: &BookedDriver) -> Option<Exclusion> {
+    pub(super) fn barred(&self, car: &BookedDriver) -> Option<Exclusion> {
         let is_excused = self.order.is_promised()
             && self.shared.flaw_of(car, self.now) == Some(Ineligibility::OutsideBand);
         self.shared.never(car.key(), self.now).filter(|why| !is_excused || *why != Exclusion::Level)
     }
 
-    fn is_too_far(&self, car: &BookedDriver, drives: [Duration; 2], estimates: &Drives) -> bool {
+    pub(super) fn is_too_far(&self, car: &BookedDriver, drives: [Duration; 2], estimates: &Drives) -> bool {
         let Self { shared, now, order, search, .. } = *self;
         let request = &order.request;
         let [least, drive] = estimates.promised(car, now).map_or(drives, |wait| [wait; 2]);

@@ -3,6 +3,7 @@
 use hailmesh_types::{Duration, PublicKey, StatementId, Timestamp};
 use hailmesh_wire::{Accept, Counter, RejectReason, Request, Verified};
 
+use super::conduct::Cause;
 use crate::book::BookedDriver;
 use crate::exchange::SILENCE_THRESHOLD;
 
@@ -66,7 +67,17 @@ pub(crate) enum AskFailure {
 
 impl AskFailure {
     pub(super) const fn is_silence(self) -> bool {
-        matches!(self, Self::NoAnswer | Self::Unreachable | Self::SlowLink)
+        matches!(self.cause(), Cause::Silence)
+    }
+
+    pub(super) const fn cause(self) -> Cause {
+        match self {
+            Self::NoAnswer | Self::Unreachable | Self::SlowLink => Cause::Silence,
+            Self::Refused(RejectReason::Busy | RejectReason::SlotAhead | RejectReason::Expired) => {
+                Cause::Busy
+            }
+            Self::Refused(_) | Self::Misfit(_) => Cause::Refusal,
+        }
     }
 
     /// A stable name in snake case.

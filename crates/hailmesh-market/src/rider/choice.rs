@@ -11,11 +11,11 @@ use super::search::Search;
 use super::standing::Standings;
 use super::wait::Wait;
 use crate::book::BookedDriver;
+use crate::codes::WaitsFor;
 use crate::command::RideRequest;
 use crate::journal::RideId;
 use crate::matching::{DECISION_PERIOD, Exclusion, Explain, GoingRate, TimeExtension, ride_length};
 use crate::order::RideOrder;
-use crate::seeded_bug::ServiceBug;
 use crate::shared::Shared;
 use crate::view::{Choice, Quote};
 
@@ -130,6 +130,8 @@ pub(super) struct Survey {
     pub(super) rate: Option<GoingRate>,
     /// The length of the ride that the rate is for.
     pub(super) length: Duration,
+    /// Why a search without a car has none to ask, if so.
+    pub(super) shortage: Option<WaitsFor>,
     /// The longest drive for which the rider would leave its agreed car, if it has one.
     pub(super) change_limit: Option<Duration>,
     /// Whether no car is left to ask, and none is being asked.
@@ -210,6 +212,9 @@ pub(super) fn rank(
     look.sort(&mut survey.ranked);
     if let Some(search) = search {
         search.set_turns(shared, &mut survey);
+        survey.spoil(search);
+        let lacks_cars = survey.ranked.is_empty() && search.is_without_car();
+        survey.shortage = lacks_cars.then(|| look.shortage(search, &survey.explain, (dist_m, ride_time)));
     }
     survey
 }
@@ -273,8 +278,7 @@ impl Look<'_> {
         let salt = self.search.map_or(0, |search| search.key.as_bytes()[0]);
         ranked.sort_by_cached_key(|one| {
             let key = *one.booked.key().as_bytes();
-            let cost = if ServiceBug::IgnoresCost.is_active() { 0 } else { one.cost() };
-            (!is_named(one), !one.is_first, cost, key[0] ^ salt, key)
+            (!is_named(one), !one.is_first, one.cost(), key[0] ^ salt, key)
         });
     }
 }
@@ -333,8 +337,7 @@ impl Rider {
     /// turn comes.
     pub(crate) fn on_driver_heard(&self, shared: &mut Shared, ride: RideId, booked: &BookedDriver) {
         let now = shared.now;
-        let search = self.searches.get(&ride).filter(|_| !ServiceBug::IgnoresNewOffers.is_active());
-        let Some(search) = search else { return };
+        let Some(search) = self.searches.get(&ride) else { return };
         let [least, drive] = search.drives.of(shared, booked);
         if !self.is_shopping(ride) {
             return self.on_nearer_heard(shared, ride, booked, drive);

@@ -25,8 +25,15 @@ pub(super) struct Backoff {
     pub(super) until: Timestamp,
     /// Sequence number of the requested offer, if it is over for good. The next offer counts at once.
     pub(super) over: Option<u64>,
-    /// The driver has said nothing.
-    pub(super) is_silence: bool,
+    pub(super) cause: Cause,
+}
+
+/// Why a car is left alone. The user hears of the greatest.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Cause {
+    Silence,
+    Busy,
+    Refusal,
 }
 
 /// How often a car, or all cars of a neighbourhood, have not answered.
@@ -116,7 +123,7 @@ impl Conducts {
     pub(super) fn forgive_silence(&mut self) {
         for conduct in self.0.values_mut() {
             conduct.silence = Silence::default();
-            conduct.backoff.take_if(|backoff| backoff.is_silence);
+            conduct.backoff.take_if(|backoff| backoff.cause == Cause::Silence);
         }
     }
 
@@ -130,7 +137,7 @@ impl Conducts {
         if self.0.len() >= CARS_MAX && !self.0.contains_key(&driver) {
             // Silence costs an attacker nothing, so it makes room first.
             let worth =
-                |one: &Conduct| (one.silence.has_vanished, one.backoff.map(|it| (!it.is_silence, it.until)));
+                |one: &Conduct| (one.silence.has_vanished, one.backoff.map(|it| (it.cause, it.until)));
             let least = self.0.iter().min_by_key(|(_, one)| worth(one)).map(|(key, _)| *key);
             least.and_then(|key| self.0.remove(&key));
         }

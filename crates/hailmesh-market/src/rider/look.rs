@@ -41,8 +41,9 @@ impl Rider {
         let Some(cars) = self.cars_to_ask(shared, ride) else { return };
         let salt = u64::from_le_bytes(shared.random());
         let link = shared.link_snapshot();
-        let Some(search) = self.searches.get(&ride) else { return };
+        let Some(search) = self.searches.get_mut(&ride) else { return };
         let plan = plan(search, &cars, link, now, salt);
+        search.waits_for = plan.waits_for;
 
         if plan.confirms {
             return self.confirm_waiting(shared, ride, to);

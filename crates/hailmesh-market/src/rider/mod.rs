@@ -1,9 +1,9 @@
 //! The rider's side: it looks for a car, agrees with one driver, and pays.
 //!
-//! * `searching`: when to ask and when to give up; `choice`: which driver; `request`, `ask`: the REQUEST and
-//!   its answers; `standing`: what is known of drivers; `offer`: how drivers hear of a rider who waits.
-//! * `admission`: which cars could come; `turn`: when each is asked.
-//! * `deciding`: drivers who decide by hand; `drives`: how far cars are; `probe`: asking them for that.
+//! * `searching`: how a search begins and ends; `look`: one look at the market; `planner`: whom to ask, and when.
+//! * `choice`: the ranking of cars; `admission`: which could come; `turn`: when each is asked; `shortage`: why none is.
+//! * `request`, `ask`: the REQUEST and its answers; `deciding`: which yes counts; `offer`: how drivers hear of a rider.
+//! * `drives`, `probe`: how far cars are; `conduct`, `standing`: how they have behaved, in a search and before it.
 //! * `search`, `asked`: the state of one search, and of one REQUEST; `certificates`: what a desk presents.
 //! * `accept`: from an ACCEPT to the end of the ride. `ride`: what the driver says on the way.
 //! * `transition`: signs, stores and sends what the handshake's table asks for.
@@ -37,6 +37,8 @@ mod ride_key;
 mod rule;
 mod search;
 mod searching;
+mod seeded_bugs;
+mod shortage;
 mod standing;
 mod transition;
 mod turn;

@@ -7,13 +7,13 @@ use hailmesh_wire::{RejectReason, RiderOffer, Verified};
 
 use super::asked::WaitingAccept;
 use super::certificates::Certificates;
-use super::conduct::{Backoff, Conducts, REFUSAL_BACKOFF};
+use super::conduct::{Backoff, Cause, Conducts, REFUSAL_BACKOFF};
 use super::drives::Drives;
 use super::need::Need;
 use super::wait::Wait;
 use super::{AskFailure, Asked};
 use crate::book::BookedDriver;
-use crate::codes::Notice;
+use crate::codes::{Notice, WaitsFor};
 use crate::config::Timers;
 use crate::journal::RideId;
 use crate::matching::GoingRate;
@@ -69,6 +69,8 @@ pub(super) struct Search {
     pub(super) drives: Drives,
     /// None while a fitting car is near.
     pub(super) need: Option<Need>,
+    /// What the search has waited for since its last look.
+    pub(super) waits_for: WaitsFor,
     /// When the rider last looked at the market.
     pub(super) looked: Option<Timestamp>,
     /// The lowest going rate so far. Cars that are busy, or have been asked, still show what is
@@ -151,6 +153,7 @@ impl Search {
             has_resent: false,
             other_riders: 0,
             need: None,
+            waits_for: WaitsFor::LookingAround,
             looked: None,
             rate: None,
             answers: BTreeMap::new(),
@@ -270,11 +273,7 @@ impl Search {
         pause: Duration,
         over: Option<u64>,
     ) {
-        self.conducts.back_off(
-            now,
-            driver,
-            Backoff { until: now + pause, over, is_silence: why.is_silence() },
-        );
+        self.conducts.back_off(now, driver, Backoff { until: now + pause, over, cause: why.cause() });
         self.has_met_busy_car |= matches!(why, AskFailure::Refused(RejectReason::Busy));
         self.all_answered &= !why.is_silence();
         *self.answers.entry(why.name()).or_default() += 1;
@@ -294,7 +293,8 @@ impl Search {
     /// An agreement has ended before the ride, perhaps because a message did not arrive.
     pub(super) fn note_fell_through(&mut self, now: Timestamp, driver: PublicKey, is_silence: bool) {
         self.note_misfit(now, driver, "fell through");
-        self.conducts.back_off(now, driver, Backoff { until: now + REFUSAL_BACKOFF, over: None, is_silence });
+        let cause = if is_silence { Cause::Silence } else { Cause::Refusal };
+        self.conducts.back_off(now, driver, Backoff { until: now + REFUSAL_BACKOFF, over: None, cause });
     }
 
     /// Tells the user, once, that its link is poor, or that many drivers do not answer.

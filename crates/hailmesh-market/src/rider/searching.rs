@@ -9,7 +9,7 @@ use super::search::{CHANGES_MAX, Declined, Search};
 use super::wait::Wait;
 use super::{Chain, Rider};
 use crate::action::Response;
-use crate::codes::{Reason, Refusal};
+use crate::codes::{Reason, Refusal, WaitsFor};
 use crate::handshake::{RiderChain, RiderEvent};
 use crate::journal::RideId;
 use crate::order::RideOrder;
@@ -105,6 +105,11 @@ impl Rider {
     /// Whether a REQUEST for this ride waits for its answer.
     pub(crate) fn is_asking(&self, ride: RideId) -> bool {
         self.searches.get(&ride).is_some_and(|search| !search.asks.is_empty() || search.waiting.is_some())
+    }
+
+    /// What the search for this ride waits for, while it has no car.
+    pub(crate) fn waits_for(&self, ride: RideId) -> Option<&WaitsFor> {
+        self.searches.get(&ride).filter(|_| self.is_shopping(ride)).map(|search| &search.waits_for)
     }
 
     /// What the user has asked for, while the search lasts.

@@ -7,7 +7,6 @@ use super::choice::{Survey, longest_drive};
 use super::search::Search;
 use crate::book::BookedDriver;
 use crate::matching::{DROP_OFF_STEP, busy_time, is_high, priority};
-use crate::seeded_bug::ServiceBug;
 use crate::shared::Shared;
 
 /// A car that is free within this time after a search starts was there before, and other riders have had their
@@ -58,9 +57,6 @@ impl Search {
         let is_left_over = since <= self.informed + STANDING_CAR_TOLERANCE;
         if !self.paused && (is_left_over || !shared.config.has_turns()) {
             return since;
-        }
-        if ServiceBug::LateTurn.is_active() && self.other_riders > 0 {
-            return since + Duration::from_secs(180);
         }
         since + priority::ask_delay(self.weighted_drive(shared, drive, since), self.other_riders)
     }

@@ -7,12 +7,16 @@ mod deciding;
 mod drives;
 mod pace;
 mod pick;
+mod reason;
+#[cfg(test)]
+mod tests;
 
 use hailmesh_types::{Duration, Timestamp};
 
 pub(super) use self::deciding::{ANSWER_TIME, FAR_BETTER_BY_MIN, QUEUED_MAX, SLOWEST_ANSWER_TIME};
 use super::choice::{Ranked, Survey};
 use super::search::Search;
+use crate::codes::WaitsFor;
 use crate::link::LinkSnapshot;
 use crate::matching::DECISION_PERIOD;
 
@@ -28,6 +32,7 @@ pub(super) struct Plan<'a> {
     pub(super) lacks_room: bool,
     /// None if only news can change the plan.
     pub(super) look_again_at: Option<Timestamp>,
+    pub(super) waits_for: WaitsFor,
 }
 
 /// What a rider can ask of a car.
@@ -56,6 +61,7 @@ struct Planner<'s, 'a> {
     questions: Vec<(Question, &'a Ranked)>,
     confirms: bool,
     lacks_room: bool,
+    awaits_drives: bool,
 }
 
 pub(super) fn plan<'a>(
@@ -65,12 +71,22 @@ pub(super) fn plan<'a>(
     now: Timestamp,
     salt: u64,
 ) -> Plan<'a> {
-    let mut planner =
-        Planner { search, cars, link, now, salt, questions: Vec::new(), confirms: false, lacks_room: false };
+    let mut planner = Planner {
+        search,
+        cars,
+        link,
+        now,
+        salt,
+        questions: Vec::new(),
+        confirms: false,
+        lacks_room: false,
+        awaits_drives: false,
+    };
     let (Ok(pause) | Err(pause)) = planner.run_stages();
     let look_again_at = pause.until.into_iter().chain(next_turn(search, cars, now)).min();
+    let waits_for = planner.waits_for();
     let Planner { questions, confirms, lacks_room, .. } = planner;
-    Plan { questions, confirms, lacks_room, look_again_at }
+    Plan { questions, confirms, lacks_room, look_again_at, waits_for }
 }
 
 impl<'a> Planner<'_, 'a> {
@@ -79,6 +95,7 @@ impl<'a> Planner<'_, 'a> {
         self.weigh_yes()?;
         self.dial_ahead();
         let drives_due = self.learn_drives()?;
+        self.awaits_drives = drives_due.is_some();
         let car = self.pick(drives_due)?;
         self.limit_open_requests()?;
         self.keep_pace(car)?;

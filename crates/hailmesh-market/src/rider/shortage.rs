@@ -1,0 +1,86 @@
+//! Why a search has no car to ask, and which car its user could have for more money or more time.
+
+use hailmesh_types::{Duration, Money};
+
+use super::choice::Look;
+use super::conduct::Cause;
+use super::search::{Declined, Search};
+use crate::book::BookedDriver;
+use crate::codes::WaitsFor;
+use crate::matching::{DRIVE_MAX, Exclusion, Explain, fare_as_time};
+
+/// Maximum number of cars, the nearest, among which one is offered to the user.
+const ALTERNATIVES_MAX: usize = 16;
+/// Cars that have offered rides within this time count as busy, and not as unknown.
+const BUSY_CARS_TTL: Duration = Duration::from_secs(1_800);
+
+/// A car that fits the ride, and is not asked.
+struct Alternative {
+    fare: Money,
+    fare_ms: u64,
+    drive: Duration,
+    is_too_far: bool,
+}
+
+impl Look<'_> {
+    /// What a search waits for whose ranking is empty. A car that the user could have comes before those that have said no.
+    pub(super) fn shortage(&self, search: &Search, explain: &Explain, trip: (u32, Duration)) -> WaitsFor {
+        let nearest = self.shared.book.nearest_drivers(self.order.request.from.0, self.now);
+        let fitting =
+            nearest.take(ALTERNATIVES_MAX).filter_map(|(car, _)| self.alternative(search, car, trip));
+        let (far, near): (Vec<_>, Vec<_>) = fitting.partition(|car| car.is_too_far);
+        let dear = near.iter().filter(|_| explain.passed_over.is_some());
+
+        if let Some(car) = dear.min_by_key(|car| car.fare_ms.saturating_add(car.drive.as_millis().into())) {
+            WaitsFor::CarTooDear { sum: car.fare, time_ms: WaitsFor::rounded(car.drive) }
+        } else if let Some(answer) = self.last_answers(search) {
+            answer
+        } else if let Some(car) = far.iter().min_by_key(|car| car.drive) {
+            WaitsFor::CarTooFar { sum: car.fare, time_ms: WaitsFor::rounded(car.drive) }
+        } else if explain.excluded.keys().any(|why| !matches!(why, Exclusion::Busy | Exclusion::TooFar)) {
+            WaitsFor::NoFittingCar
+        } else if self.shared.peers.is_empty() {
+            WaitsFor::NoConnection
+        } else if explain.last_offer.is_some_and(|at| self.now < at + BUSY_CARS_TTL) {
+            WaitsFor::CarsBusy
+        } else {
+            WaitsFor::NoCarKnown
+        }
+    }
+
+    /// What the cars have said that the search leaves alone for now.
+    fn last_answers(&self, search: &Search) -> Option<WaitsFor> {
+        Some(match search.conducts.backoffs(self.now).map(|backoff| backoff.cause).max()? {
+            Cause::Busy => WaitsFor::CarsBusy,
+            Cause::Silence if search.declined == Declined::None => WaitsFor::NoCarAnswers,
+            Cause::Silence | Cause::Refusal => WaitsFor::DriversDeclined,
+        })
+    }
+
+    fn alternative(
+        &self,
+        search: &Search,
+        car: &BookedDriver,
+        (dist_m, ride_time): (u32, Duration),
+    ) -> Option<Alternative> {
+        let request = &self.order.request;
+        let offer = car.offer.body();
+        let terms = offer.live.as_ref().filter(|terms| {
+            terms.class == request.class
+                && terms.seats >= request.party
+                && terms.features.contains(request.features)
+        })?;
+        let is_open = self.shared.coop.hailed_by(self.order).is_none()
+            && !search.leaves_alone(car, self.now)
+            && !search.wait.is_late(car.cell())
+            && car.level >= self.level_min()
+            && self.barred(car).is_none();
+        let drives = is_open.then(|| search.drives.of(self.shared, car))?;
+        let drive = Some(search.drives.promised(car, self.now).unwrap_or(drives[1]))
+            .filter(|drive| *drive < DRIVE_MAX)?;
+        let total = terms.tariff.fare(dist_m, ride_time, Duration::ZERO).ok()?.total;
+        let fare = Money { amount: offer.ext.cash_step().round(total), currency: terms.tariff.currency };
+        let fare_ms = fare_as_time(self.shared.config.hour_value, fare)?;
+        Some(Alternative { fare, fare_ms, drive, is_too_far: self.is_too_far(car, drives, &search.drives) })
+    }
+}

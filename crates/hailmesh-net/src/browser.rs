@@ -12,9 +12,10 @@ use libp2p::core::muxing::StreamMuxerBox;
 use libp2p::core::transport::Boxed;
 use libp2p::core::upgrade::Version;
 use libp2p::identity::Keypair;
-use libp2p::{Multiaddr, PeerId, Transport as _, noise, websocket_websys, yamux};
+use libp2p::{Multiaddr, PeerId, Transport as _, websocket_websys, yamux};
 use prometheus_client::registry::Registry;
 
+use crate::activity::ObservedNoise;
 use crate::config::Config;
 use crate::error::{Error, ListenReason};
 use crate::nat::circuits::Circuits;
@@ -90,7 +91,7 @@ pub(crate) const fn discovered(event: Infallible) -> Option<Vec<(PeerId, Multiad
 /// WebSocket with noise and yamux.
 pub(crate) fn transport(
     _keypair: &Keypair,
-    noise: &noise::Config,
+    noise: &ObservedNoise,
     _registry: Option<&mut Registry>,
     _names: UserNames,
     _circuits: Circuits,

@@ -5,7 +5,7 @@ use std::io;
 use axum::extract::ws::{Message, WebSocket, WebSocketUpgrade};
 use axum::response::Response;
 use futures::future::ready;
-use futures::{AsyncRead, AsyncWrite, SinkExt as _, StreamExt as _, TryStreamExt as _};
+use futures::{AsyncRead, AsyncWrite, SinkExt as _, StreamExt as _, TryStreamExt as _, stream};
 use hailmesh_net::{BridgeTarget, Handle, WEB_MESSAGE_BYTES_MAX};
 use rw_stream_sink::RwStreamSink;
 use tokio::time::timeout;
@@ -17,6 +17,8 @@ use crate::server::{HANDSHAKE_TIMEOUT, Visitor};
 pub const BRIDGES_MAX: usize = 1_024;
 /// The buffers of a socket: most messages are smaller, and a relay has thousands.
 const BUFFER_BYTES: usize = 4 << 10;
+/// A browser passes on only whole messages, and its node judges the link by what arrives (P15.11). So one fits a packet.
+const SENT_MESSAGE_BYTES_MAX: usize = 1_200;
 
 /// Makes the visitor a peer. It keeps its permit until it has proved a key.
 pub(crate) fn peer(upgrade: WebSocketUpgrade, visitor: Visitor, net: Handle) -> Response {
@@ -47,8 +49,10 @@ fn bounded(upgrade: WebSocketUpgrade) -> WebSocketUpgrade {
 
 /// The binary messages of a socket as one stream. Text ends it.
 fn bytes_of(socket: WebSocket) -> impl AsyncRead + AsyncWrite + Send + Unpin + 'static {
-    let socket =
-        socket.sink_map_err(io::Error::other).with(|bytes: Vec<u8>| ready(Ok(Message::binary(bytes))));
+    let socket = socket.sink_map_err(io::Error::other).with_flat_map(|bytes: Vec<u8>| {
+        let messages = bytes.chunks(SENT_MESSAGE_BYTES_MAX).map(|part| Ok(Message::binary(part.to_vec())));
+        stream::iter(Vec::from_iter(messages))
+    });
     let socket = socket.map(|message| message.map_err(io::Error::other)).try_filter_map(|message| {
         ready(match message {
             Message::Binary(bytes) => Ok(Some(Vec::from(bytes))),

@@ -15,10 +15,11 @@ use libp2p::core::muxing::StreamMuxerBox;
 use libp2p::core::transport::{DialOpts, ListenerId, PortUse, TransportError, TransportEvent};
 use libp2p::core::upgrade::Version;
 use libp2p::multiaddr::Protocol;
-use libp2p::{Multiaddr, PeerId, Transport, noise, tcp, yamux};
+use libp2p::{Multiaddr, PeerId, Transport, tcp, yamux};
 use tokio::sync::{mpsc, oneshot};
 
 use super::names;
+use crate::activity::ObservedNoise;
 use crate::address::web::BridgeTarget;
 use crate::nat::circuits::Circuits;
 use crate::nat::relays::{CIRCUIT_BYTES_MAX, CIRCUIT_DURATION_MAX};
@@ -39,7 +40,7 @@ type Connection = (PeerId, StreamMuxerBox);
 
 /// The ways into the transports of a running swarm.
 pub(crate) struct Browsers {
-    noise: noise::Config,
+    noise: ObservedNoise,
     inlet: mpsc::Sender<(Connection, SocketAddr)>,
     circuits: Circuits,
 }
@@ -53,7 +54,7 @@ impl std::fmt::Debug for Browsers {
 /// A transport whose inbound connections are made elsewhere.
 pub(super) struct InboundTransport<T>(ListenerId, mpsc::Receiver<(T, SocketAddr)>);
 
-pub(super) fn inlet(noise: noise::Config, circuits: Circuits) -> (InboundTransport<Connection>, Browsers) {
+pub(super) fn inlet(noise: ObservedNoise, circuits: Circuits) -> (InboundTransport<Connection>, Browsers) {
     let (inlet, connections) = mpsc::channel(WAITING_MAX);
     (InboundTransport(ListenerId::next(), connections), Browsers { noise, inlet, circuits })
 }

@@ -15,9 +15,10 @@ use libp2p::core::transport::{MemoryTransport, OrTransport};
 use libp2p::core::upgrade::Version;
 use libp2p::identity::Keypair;
 use libp2p::metrics::BandwidthTransport;
-use libp2p::{Multiaddr, PeerId, Transport, mdns, noise, quic, yamux};
+use libp2p::{Multiaddr, PeerId, Transport, mdns, quic, yamux};
 use prometheus_client::registry::Registry;
 
+use crate::activity::ObservedNoise;
 use crate::address::{self, Scope};
 use crate::config::Config;
 use crate::nat::circuits::Circuits;
@@ -75,7 +76,7 @@ pub(crate) fn discovered(event: mdns::Event) -> Option<Vec<(PeerId, Multiaddr)>>
 /// QUIC, TCP with noise and yamux, an in-process transport, and the connections of browsers; resolves names and counts bytes.
 pub(crate) fn transport(
     keypair: &Keypair,
-    noise: &noise::Config,
+    noise: &ObservedNoise,
     registry: Option<&mut Registry>,
     names: UserNames,
     circuits: Circuits,

@@ -13,7 +13,7 @@ use libp2p::swarm::{self, NetworkBehaviour, Swarm};
 use libp2p::{PeerId, Transport, connection_limits, identify, noise, ping, relay, yamux};
 use prometheus_client::registry::Registry;
 
-use crate::activity::Activity;
+use crate::activity::{Activity, ObservedNoise};
 use crate::config::Config;
 use crate::config::limits::Ed25519Only;
 use crate::discovery::areas::Areas;
@@ -122,7 +122,7 @@ pub(crate) fn swarm(
         // negotiation of its protocol.
         .with_substream_upgrade_protocol_override(Version::V1Lazy);
     let circuits = Circuits::new(circuits);
-    let (transport, browsers) = transport(keypair, registry, circuits.clone(), names)?;
+    let (transport, browsers) = transport(keypair, activity, registry, circuits.clone(), names)?;
     Ok((Swarm::new(activity.observe(transport), behaviour, local, swarm_config), browsers, circuits))
 }
 
@@ -131,11 +131,13 @@ type Connections = Boxed<(PeerId, StreamMuxerBox)>;
 /// Circuits over relays, and the transports of the platform.
 fn transport(
     keypair: &Keypair,
+    activity: &Activity,
     registry: Option<&mut Registry>,
     circuits: Circuits,
     names: UserNames,
 ) -> Result<(Connections, Browsers), String> {
     let noise = noise::Config::new(keypair).map_err(|error| error.to_string())?;
+    let noise = ObservedNoise { noise, activity: activity.clone() };
     let (direct, browsers) = platform::transport(keypair, &noise, registry, names, circuits.clone());
     let circuits = circuits
         .upgrade(Version::V1Lazy)

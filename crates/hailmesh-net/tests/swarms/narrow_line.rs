@@ -63,6 +63,45 @@ async fn a_connection_that_delivers_bytes_is_not_replaced() {
     assert_eq!(result(&mut here, 1).await.map(|frame| frame.len()), Ok(8_000));
 }
 
+/// As [`line`], for TCP. Its narrow way takes 10 bytes at a time, at a tenth of the speed.
+async fn tcp_line(to: Multiaddr, is_narrow: Arc<AtomicBool>) -> Multiaddr {
+    let Some(Protocol::Tcp(port)) = to.iter().nth(1) else { panic!("no address of TCP") };
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let own = Protocol::Tcp(listener.local_addr().unwrap().port());
+    tokio::spawn(async move {
+        let (mut from_near, mut to_near) = listener.accept().await.unwrap().0.into_split();
+        let (mut from_far, mut to_far) = TcpStream::connect(("127.0.0.1", port)).await.unwrap().into_split();
+        tokio::spawn(async move { tokio::io::copy(&mut from_near, &mut to_far).await });
+        let mut bytes = [0; 10];
+        while let Ok(length @ 1..) = from_far.read(&mut bytes).await {
+            if is_narrow.load(Ordering::Relaxed) {
+                tokio::time::sleep(10 * TIME_PER_BYTE * length as u32).await;
+            }
+            to_near.write_all(&bytes[..length]).await.ok();
+        }
+    });
+    to.replace(1, |_| Some(own)).unwrap()
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_tcp_connection_that_delivers_part_of_a_frame_is_not_replaced() {
+    let mut patient = config(TCP);
+    patient.limits.frame_read = patient.limits.exchange;
+    let mut here = Node::start("here", patient).await;
+    let there = Node::start("there", config(TCP)).await;
+    let is_narrow = Arc::new(AtomicBool::new(false));
+    here.send(Command::Dial { addr: tcp_line(there.addr(), Arc::clone(&is_narrow)).await }).await;
+    until_pinged(&mut here).await;
+    let [first, second] = [(1, 10), (2, 1_000)].map(|(name, length)| ask(name, &there, vec![7; length]));
+    let _echo = echo(there);
+    // By its end, the node has learned the direct address, which a redial would reach at once.
+    here.send(first).await;
+    assert!(result(&mut here, 1).await.is_ok());
+    is_narrow.store(true, Ordering::Relaxed);
+    here.send(second).await;
+    assert_eq!(result(&mut here, 2).await.map(|frame| frame.len()), Ok(1_000));
+}
+
 /// The address of a proxy for TCP. Once `is_full` is set, the first connection waits 6 s for one retransmission, and the
 /// first answer of each later one takes 3 s.
 async fn lossy_line(to: Multiaddr, is_full: Arc<AtomicBool>) -> Multiaddr {

@@ -1,5 +1,7 @@
 //! When each peer has last delivered bytes (P15.11). On a congested line, bytes keep coming while no message is whole.
 
+mod below_noise;
+
 use std::collections::BTreeMap;
 use std::io;
 use std::pin::{Pin, pin};
@@ -15,6 +17,8 @@ use libp2p::core::muxing::{
 use libp2p::core::transport::{Boxed, DialOpts, ListenerId, TransportError, TransportEvent};
 use libp2p::{Multiaddr, PeerId, Transport};
 use tokio::sync::watch;
+
+pub(crate) use self::below_noise::ObservedNoise;
 
 type Connection = (PeerId, StreamMuxerBox);
 /// The time of a peer's last bytes. Its connections and their streams own it.
@@ -53,13 +57,19 @@ impl Activity {
         ObservedTransport { inner, activity: self.clone() }.boxed()
     }
 
+    /// Observes the streams of a connection. That is the only place for QUIC, whose streams pass on each packet.
     fn register(&self, (peer, inner): Connection) -> Connection {
+        (peer, StreamMuxerBox::new(Observed { inner, last_read: self.join(peer) }))
+    }
+
+    /// The time that a new connection shares with the others of its peer.
+    fn join(&self, peer: PeerId) -> Arc<LastRead> {
         let peers = &mut self.locked().peers;
         peers.retain(|_, last| last.strong_count() > 0);
         let known = peers.get(&peer).and_then(Weak::upgrade);
         let last_read = known.unwrap_or_else(|| Arc::new(LastRead::new(Instant::now())));
         peers.insert(peer, Arc::downgrade(&last_read));
-        (peer, StreamMuxerBox::new(Observed { inner, last_read }))
+        last_read
     }
 
     fn of(&self, peer: &PeerId) -> Option<Arc<LastRead>> {

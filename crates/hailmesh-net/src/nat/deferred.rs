@@ -1,12 +1,14 @@
 //! A connection handler that starts on a signal, or when its peer opens a stream. libp2p's own start on every new circuit.
 
-use std::task::{Context, Poll};
+use std::task::{Context, Poll, ready};
 
 use futures::FutureExt as _;
 use futures::channel::oneshot;
+use futures::future::BoxFuture;
 use libp2p::PeerId;
 use libp2p::swarm::handler::ConnectionEvent;
 use libp2p::swarm::{ConnectionHandler, ConnectionHandlerEvent, SubstreamProtocol};
+use tokio::sync::watch;
 
 /// The signals of the handlers that have not started.
 #[derive(Default)]
@@ -25,10 +27,33 @@ impl StartSignals {
     }
 }
 
+/// Holds a handler back for as long as a flag is set.
+pub(super) struct Pause {
+    is_paused: watch::Receiver<bool>,
+    end: Option<BoxFuture<'static, ()>>,
+}
+
+impl Pause {
+    pub(super) const fn new(is_paused: watch::Receiver<bool>) -> Self {
+        Self { is_paused, end: None }
+    }
+
+    fn poll_end(&mut self, context: &mut Context<'_>) -> Poll<()> {
+        if *self.is_paused.borrow() {
+            let mut flag = self.is_paused.clone();
+            let end = async move { drop(flag.wait_for(|is_paused| !is_paused).await) };
+            ready!(self.end.get_or_insert_with(|| end.boxed()).poll_unpin(context));
+        }
+        self.end = None;
+        Poll::Ready(())
+    }
+}
+
 pub(crate) struct Deferred<H> {
     pub(super) inner: H,
     /// The inner handler is not polled until the sender of this channel is dropped.
     pub(super) start: Option<oneshot::Receiver<()>>,
+    pub(super) pause: Option<Pause>,
 }
 
 impl<H: ConnectionHandler> ConnectionHandler for Deferred<H> {
@@ -51,6 +76,9 @@ impl<H: ConnectionHandler> ConnectionHandler for Deferred<H> {
         &mut self,
         context: &mut Context<'_>,
     ) -> Poll<ConnectionHandlerEvent<H::OutboundProtocol, H::OutboundOpenInfo, H::ToBehaviour>> {
+        if let Some(pause) = &mut self.pause {
+            ready!(pause.poll_end(context));
+        }
         self.start.take_if(|start| start.poll_unpin(context).is_ready());
         if self.start.is_some() { Poll::Pending } else { self.inner.poll(context) }
     }

@@ -43,7 +43,11 @@ impl NetworkBehaviour for Identification {
         remote: &Multiaddr,
     ) -> Result<THandler<Self>, ConnectionDenied> {
         let inner = self.inner.handle_established_inbound_connection(connection, peer, local, remote)?;
-        Ok(Deferred { inner, start: address::is_relayed(local).then(|| self.deferred.add(peer)) })
+        Ok(Deferred {
+            inner,
+            start: address::is_relayed(local).then(|| self.deferred.add(peer)),
+            pause: None,
+        })
     }
 
     fn handle_established_outbound_connection(
@@ -56,7 +60,11 @@ impl NetworkBehaviour for Identification {
     ) -> Result<THandler<Self>, ConnectionDenied> {
         let inner =
             self.inner.handle_established_outbound_connection(connection, peer, remote, role, port)?;
-        Ok(Deferred { inner, start: address::is_relayed(remote).then(|| self.deferred.add(peer)) })
+        Ok(Deferred {
+            inner,
+            start: address::is_relayed(remote).then(|| self.deferred.add(peer)),
+            pause: None,
+        })
     }
 
     fn on_swarm_event(&mut self, event: FromSwarm<'_>) {

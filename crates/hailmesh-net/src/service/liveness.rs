@@ -199,7 +199,7 @@ impl EventLoop {
         }
         self.note_delivered_bytes();
         let is_congested = self.relay_liveness().any(Liveness::is_congested);
-        self.swarm.behaviour_mut().punch.is_paused = is_congested;
+        self.swarm.behaviour().punch.set_paused(is_congested);
         if let Some(since) =
             self.peers.values().filter_map(|peer| peer.liveness.silent_for(RELAY_CHECK_DELAY, now)).max()
         {

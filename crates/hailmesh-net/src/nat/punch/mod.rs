@@ -20,8 +20,9 @@ use libp2p::swarm::{
     THandlerInEvent, THandlerOutEvent, ToSwarm,
 };
 use libp2p::{Multiaddr, PeerId, dcutr};
+use tokio::sync::watch;
 
-use super::deferred::{Deferred, StartSignals};
+use super::deferred::{Deferred, Pause, StartSignals};
 use crate::address::unproven::UnprovenDials;
 use crate::address::{self, TransportKind};
 
@@ -40,8 +41,8 @@ pub(crate) struct HolePunching {
     unproven: UnprovenDials,
     /// The inbound circuits on which punching has not begun.
     deferred: StartSignals,
-    /// Whether the link is congested, so that this node takes no part in an attempt.
-    pub(crate) is_paused: bool,
+    /// Whether the link is congested, so that this node neither begins an attempt nor answers one.
+    is_paused: watch::Sender<bool>,
 }
 
 /// The public address at which the peer of a connection sees this node.
@@ -52,13 +53,13 @@ struct Observation {
     translated: Option<Multiaddr>,
 }
 
-/// The other side named addresses that this node does not dial for a stranger, or not on a congested link.
+/// The other side named addresses that this node does not dial for a stranger.
 #[derive(Debug)]
 struct RefusedAddresses;
 
 impl fmt::Display for RefusedAddresses {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("addresses that this node does not dial now")
+        f.write_str("addresses that this node does not dial")
     }
 }
 
@@ -83,8 +84,17 @@ impl HolePunching {
             dials: BTreeSet::new(),
             unproven: UnprovenDials::default(),
             deferred: StartSignals::default(),
-            is_paused: false,
+            is_paused: watch::Sender::new(false),
         }
+    }
+
+    /// Defers all attempts, or lets them go on. A refusal would use up libp2p's three tries at once.
+    pub(crate) fn set_paused(&self, is_paused: bool) {
+        self.is_paused.send_if_modified(|flag| std::mem::replace(flag, is_paused) != is_paused);
+    }
+
+    fn pause_on(&self, addr: &Multiaddr) -> Option<Pause> {
+        address::is_relayed(addr).then(|| Pause::new(self.is_paused.subscribe()))
     }
 
     /// Begins to punch on the circuits that a peer has dialled. On the others, that peer begins.
@@ -147,8 +157,7 @@ impl HolePunching {
 
     fn allows(&mut self, peer: &PeerId, addrs: &[Multiaddr]) -> bool {
         let now = Instant::now();
-        !self.is_paused
-            && addrs.len() <= ADDRS_MAX
+        addrs.len() <= ADDRS_MAX
             && addrs.iter().all(|addr| {
                 let (bare, _) = address::split_peer(addr);
                 address::is_public(&bare)
@@ -182,7 +191,7 @@ impl NetworkBehaviour for HolePunching {
         let start = address::is_relayed(local).then(|| self.deferred.add(peer));
         let behaviour = if start.is_some() { &mut self.with_named() } else { &mut self.inner };
         let inner = behaviour.handle_established_inbound_connection(connection, peer, local, remote)?;
-        Ok(Deferred { inner, start })
+        Ok(Deferred { inner, start, pause: self.pause_on(local) })
     }
 
     fn handle_established_outbound_connection(
@@ -195,7 +204,7 @@ impl NetworkBehaviour for HolePunching {
     ) -> Result<THandler<Self>, ConnectionDenied> {
         let behaviour = if address::is_relayed(remote) { &mut self.with_named() } else { &mut self.inner };
         let inner = behaviour.handle_established_outbound_connection(connection, peer, remote, role, port)?;
-        Ok(Deferred { inner, start: None })
+        Ok(Deferred { inner, start: None, pause: self.pause_on(remote) })
     }
 
     fn on_swarm_event(&mut self, event: FromSwarm<'_>) {

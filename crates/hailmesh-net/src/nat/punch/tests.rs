@@ -38,15 +38,6 @@ fn a_stranger_cannot_direct_hole_punching_at_a_third_party() {
 }
 
 #[test]
-fn a_node_does_not_punch_while_its_link_is_congested() {
-    let mut punch = HolePunching::new(PeerId::random());
-    for is_paused in [true, false] {
-        punch.is_paused = is_paused;
-        assert_eq!(punch.allows(&PeerId::random(), &[host(1)]), !is_paused);
-    }
-}
-
-#[test]
 fn only_a_few_public_addresses_are_named() {
     let mut punch = HolePunching::new(PeerId::random());
     punch.observed(connection(0), &addr("/ip4/192.168.1.1/tcp/80"));
@@ -110,7 +101,21 @@ fn dialled(event: SwarmEvent<NodeEvent>) -> Option<BTreeSet<Multiaddr>> {
 
 #[tokio::test]
 async fn each_side_dials_the_newest_addresses_of_the_other_once_punching_has_begun() {
+    assert!(round_trips_until_a_dial([false, false]).await >= 20);
+}
+
+#[tokio::test]
+async fn no_side_dials_while_either_is_congested_and_both_do_afterwards() {
+    for paused in [[true, false], [false, true]] {
+        assert!(round_trips_until_a_dial(paused).await >= 60, "{paused:?}");
+    }
+}
+
+/// The driver begins to punch after 20 round trips. A pause of the driver or the rider ends after 60.
+async fn round_trips_until_a_dial([is_driver_paused, is_rider_paused]: [bool; 2]) -> u32 {
     let (mut relay, mut driver, mut rider) = (node(), node(), node());
+    driver.behaviour().punch.set_paused(is_driver_paused);
+    rider.behaviour().punch.set_paused(is_rider_paused);
     for n in 1..=30 {
         driver.behaviour_mut().punch.observed(connection(usize::MAX - n), &host(n));
         rider.behaviour_mut().punch.observed(connection(usize::MAX - n), &host(100 + n));
@@ -129,9 +134,12 @@ async fn each_side_dials_the_newest_addresses_of_the_other_once_punching_has_beg
                 event = driver.select_next_some() => match event {
                     SwarmEvent::NewListenAddr { address, .. } => rider.dial(address).unwrap(),
                     SwarmEvent::Behaviour(NodeEvent::Ping(ping)) if ping.peer == *rider.local_peer_id() => {
-                        round_trips += 1;
+                        round_trips += u32::from(by_driver.is_none() && by_rider.is_none());
                         if round_trips == 20 {
                             driver.behaviour_mut().punch.begin(&ping.peer);
+                        } else if round_trips == 60 {
+                            driver.behaviour().punch.set_paused(false);
+                            rider.behaviour().punch.set_paused(false);
                         }
                     }
                     event => by_driver = by_driver.take().or(dialled(event)),
@@ -141,7 +149,7 @@ async fn each_side_dials_the_newest_addresses_of_the_other_once_punching_has_beg
         }
     };
     hailmesh_rt::time::timeout(Duration::from_secs(30), punching).await.expect("both sides dial");
-    assert!(round_trips >= 20, "punched after {round_trips} round trips");
     assert_eq!(by_rider, Some((25..=30).map(host).collect()));
     assert_eq!(by_driver, Some((125..=130).map(host).collect()));
+    round_trips
 }

@@ -81,8 +81,21 @@ fn the_simulator_reports_how_soon_riders_have_a_car() {
         "30s",
     ];
     let place = Place::new("sim");
-    assert_eq!(place.json(0, &run)["runs"][0]["first_car"]["served_within_30s"], 1.0);
+    let figures = &place.json(0, &run)["runs"][0];
+    assert_eq!(figures["first_car"]["served_within_30s"], 1.0);
     assert!(texts(&place.run(&run)).0.contains("car within 30 s"));
+}
+
+#[test]
+fn the_simulator_reports_what_searches_have_waited_for() {
+    let run = ["sim", "run", "grid", "--fleet", "3", "--policy", "p2p", "--search-limit", "30s"];
+    let place = Place::new("sim");
+    let json = place.json(0, &run);
+    let seconds = json["runs"][0]["search_s"].as_object().unwrap();
+    let total: f64 = seconds.values().map(|seconds| seconds.as_f64().unwrap()).sum();
+    assert!(seconds["car_answering"].as_f64() > Some(0.0), "{seconds:?}");
+    assert!(total > 30.0 && total < 35.0 * json["requests"].as_f64().unwrap(), "{total}");
+    assert!(texts(&place.run(&run)).0.contains("a search waits for"));
 }
 
 #[test]

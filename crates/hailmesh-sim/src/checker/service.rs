@@ -20,6 +20,7 @@ mod comes;
 use std::collections::{BTreeMap, BTreeSet};
 
 use hailmesh_market::RideRequest;
+use hailmesh_market::codes::WaitsFor;
 use hailmesh_market::matching::{Spot, TravelTime};
 use hailmesh_types::{Cell, Duration, Money, Resolution, Tariff};
 use hailmesh_wire::{AcceptMode, DriverTerms};
@@ -91,6 +92,7 @@ pub(crate) struct Order {
     /// The host of the agreed car.
     pub(crate) car: Option<u32>,
     pub(crate) countdown: Option<Countdown>,
+    pub(crate) waits_for: Option<WaitsFor>,
 }
 
 /// What holds for all orders of a town.
@@ -251,7 +253,11 @@ impl Case<'_> {
         let (host, car) = self.able_cars().min_by_key(|(_, car)| self.drive_ms(car))?;
         let waited_s = (self.now_ms - waiting_ms) / 1_000;
         let drive_s = self.drive_ms(car) / 1_000;
-        Some(format!("has had no car for {waited_s} s, while car {host} is free {drive_s} s away"))
+        let reason = self.order.waits_for.as_ref().map(|reason| format!("; its search says: {reason}"));
+        Some(format!(
+            "has had no car for {waited_s} s, while car {host} is free {drive_s} s away{}",
+            reason.unwrap_or_default()
+        ))
     }
 
     fn kept_far_car(&self, (first_host, agreed_ms): (u32, u64)) -> Option<String> {
@@ -440,6 +446,7 @@ mod tests {
                 reachable_ms: 0,
                 car: Some(0),
                 countdown: None,
+                waits_for: None,
             }];
             let mut service = Service::default();
             for now_ms in (1..10).map(|look| look * LOOK_INTERVAL_MS) {

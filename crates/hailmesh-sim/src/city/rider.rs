@@ -2,6 +2,7 @@
 
 mod bill;
 
+use hailmesh_market::codes::WaitsFor;
 use hailmesh_market::route::{NewRoute, RouteCommand};
 use hailmesh_market::{Action, Boarding, Record, Response, RideId, RideOrder, RideRequest, Role, Waypoint};
 use hailmesh_types::{AgreementId, Amount, Class, Duration, Features, Private, Seats, Text};
@@ -30,6 +31,8 @@ pub(super) struct RiderPerson {
     /// How long the search for the first car took, until the shard takes it.
     pub(super) first_car_ms: Option<u64>,
     has_had_car: bool,
+    /// What the search waits for, and since when.
+    waiting: Option<(WaitsFor, u64)>,
     /// Whether the rider's node has passed over a car for its fare.
     pub(super) is_too_dear: bool,
     pub(super) mood: Phase,
@@ -71,6 +74,7 @@ impl RiderPerson {
             outcome,
             fares: None,
             first_car_ms: None,
+            waiting: None,
             has_had_car: false,
             is_too_dear: false,
             mood: Phase::Early,
@@ -183,6 +187,24 @@ impl Host {
         if details.is_some_and(|details| details.boarding == Boarding::DriversWord) {
             self.execute(shared, at_ms, Action::AnswerBoarding(ride, false));
         }
+    }
+
+    /// What the search of this rider waits for.
+    pub(super) fn waits_for(&self) -> Option<&WaitsFor> {
+        let Person::Rider(person) = &self.person else { return None };
+        self.market.as_ref().filter(|_| !person.done)?.waits_for(person.ride?)
+    }
+
+    /// Returns what the search has waited for until now, and for how many milliseconds, if that has changed.
+    pub(super) fn take_ended_wait(&mut self, at_ms: u64) -> Option<(WaitsFor, u64)> {
+        let present = self.waits_for().cloned();
+        let Person::Rider(person) = &mut self.person else { return None };
+        if person.waiting.as_ref().map(|(waits_for, _)| waits_for) == present.as_ref() {
+            return None;
+        }
+        let (ended, since_ms) =
+            std::mem::replace(&mut person.waiting, present.map(|waits_for| (waits_for, at_ms)))?;
+        Some((ended, at_ms.saturating_sub(since_ms)))
     }
 
     pub(super) fn rider_hears(&mut self, shared: &Shared, at_ms: u64, ride: RideId, state: RideState) {

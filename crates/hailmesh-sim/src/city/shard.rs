@@ -78,6 +78,8 @@ pub(super) struct Shard {
     /// The fare of each served request by its fastest route.
     pub(super) route_fares: BTreeMap<u32, Amount>,
     pub(super) first_car_ms: BTreeMap<u32, u64>,
+    /// How long riders have searched, by the code of what they waited for.
+    pub(super) search_ms: BTreeMap<String, u64>,
     /// The requests whose node has passed over a car for its fare.
     pub(super) too_dear: Vec<u32>,
     pub(super) events: u64,
@@ -105,6 +107,7 @@ impl Shard {
             finished: Vec::new(),
             fares: BTreeMap::new(),
             first_car_ms: BTreeMap::new(),
+            search_ms: BTreeMap::new(),
             route_fares: BTreeMap::new(),
             too_dear: Vec::new(),
             events: 0,
@@ -281,6 +284,9 @@ impl Shard {
             }
             self.first_car_ms.extend(person.first_car_ms.take().map(|ms| (person.request, ms)));
             self.too_dear.extend(std::mem::take(&mut person.is_too_dear).then_some(person.request));
+        }
+        if let Some((waits_for, ms)) = host.take_ended_wait(window.until_ms()) {
+            *self.search_ms.entry(waits_for.message().code).or_default() += ms;
         }
         let next = next_ms(&host);
         if matches!(&host.person, Person::Rider(person) if person.done) {

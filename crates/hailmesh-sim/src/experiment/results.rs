@@ -30,6 +30,7 @@ pub struct Report {
     pub(crate) refusals: Refusals,
     /// How long after each request its first car agreed, milliseconds.
     pub(crate) first_car_ms: BTreeMap<u32, u64>,
+    pub(crate) search_times: report::SearchTimes,
     pub(crate) operations: Operations,
     pub(crate) rules: Assigned,
     /// The stories of an application's rides around the first violation.
@@ -126,6 +127,7 @@ impl Report {
             route_fares: BTreeMap::new(),
             refusals,
             first_car_ms,
+            search_times: report::SearchTimes::default(),
             rules: Assigned::default(),
             stories: String::new(),
             operations: Operations::default(),
@@ -184,6 +186,12 @@ impl Report {
     #[must_use]
     pub fn first_car(&self) -> report::FirstCar {
         report::FirstCar::of(self.outcome(), &self.first_car_ms)
+    }
+
+    /// The riders' seconds of searching, by what they waited for.
+    #[must_use]
+    pub const fn search_times(&self) -> &report::SearchTimes {
+        &self.search_times
     }
 
     /// The text of `replay.json`, which `hailmesh sim watch` plays.

@@ -29,6 +29,7 @@ mod map;
 mod markdown;
 mod replay;
 mod rides;
+mod search_times;
 mod trips;
 mod verdict;
 
@@ -46,5 +47,6 @@ pub use map::{Map, MapRide};
 pub use markdown::{markdown, markdown_answering, markdown_of, markdown_with};
 pub use replay::Replay;
 pub use rides::rides_csv;
+pub use search_times::SearchTimes;
 pub use trips::{EPOCH_S, trips_geojson};
 pub use verdict::{UnservedTable, verdict};

@@ -1,11 +1,13 @@
 //! Collects what the shards know at the end of a run.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::Engine;
 use crate::city::host::Person;
 use crate::city::shard::Shard;
 use crate::experiment::Refusals;
+use crate::report::SearchTimes;
 use crate::{DriverCounts, Policy, Report, city};
 
 impl Engine {
@@ -29,7 +31,12 @@ impl Engine {
             log.checks.check_punctual(self.end_ms, &pickup_ratios);
         }
         refusals.too_dear.extend(shards.iter().flat_map(|shard| &shard.too_dear));
+        let mut search_ms = BTreeMap::new();
+        for (code, ms) in shards.iter_mut().flat_map(|shard| std::mem::take(&mut shard.search_ms)) {
+            *search_ms.entry(code).or_default() += ms;
+        }
         Report {
+            search_times: SearchTimes::of(&search_ms),
             fares: shards.iter_mut().flat_map(|shard| std::mem::take(&mut shard.fares)).collect(),
             route_fares: shards.iter_mut().flat_map(|shard| std::mem::take(&mut shard.route_fares)).collect(),
             refusals,

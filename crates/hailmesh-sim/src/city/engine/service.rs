@@ -119,6 +119,7 @@ impl Engine {
             reachable_ms: self.reachable_ms(host, at_ms),
             car: agreement.and_then(|agreement| log.cars.get(&agreement).copied()),
             countdown,
+            waits_for: host.waits_for().cloned(),
         })
     }
 

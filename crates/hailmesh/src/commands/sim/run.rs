@@ -99,6 +99,7 @@ pub(super) fn run(setup: &Setup, out: Output) -> Result<(Exit, Vec<Figures>), Fa
         runs.push(figures);
         asked.drivers.push(drivers);
         asked.first_car.push(result.first_car());
+        asked.search_s.push(result.search_times().clone());
         asked.unserved.push(unserved);
         asked.signed_earnings.push(result.earnings());
     }

@@ -5,7 +5,7 @@ use std::io::{self, IsTerminal as _};
 
 use hailmesh_sim::city::settings::REAL_NODE_SETTINGS;
 use hailmesh_sim::report::{
-    self, Answer, Column, DriverFigures, DriverTable, Figures, FirstCar, Group, Report, Summary,
+    self, Answer, Column, DriverFigures, DriverTable, Figures, FirstCar, Group, Report, SearchTimes, Summary,
     UnservedTable,
 };
 use hailmesh_sim::scenario::{LeftOut, TimeCheck};
@@ -33,6 +33,8 @@ pub(super) struct RunDetails {
     pub(super) unserved: Vec<Unserved>,
     #[serde(default)]
     pub(super) first_car: Vec<FirstCar>,
+    #[serde(default)]
+    pub(super) search_s: Vec<SearchTimes>,
     /// For each run, the sum of the fares on its receipts.
     #[serde(default)]
     pub(super) signed_earnings: Vec<f64>,
@@ -99,6 +101,8 @@ struct JsonRun<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     first_car: Option<FirstCar>,
     #[serde(skip_serializing_if = "Option::is_none")]
+    search_s: Option<&'a SearchTimes>,
+    #[serde(skip_serializing_if = "Option::is_none")]
     signed_earnings: Option<f64>,
 }
 
@@ -116,6 +120,7 @@ pub(super) fn show(report: &Report, asked: &RunDetails, out: Output) -> Result<(
             drivers: asked.drivers.get(index).copied().flatten(),
             unserved: asked.unserved.get(index).copied(),
             first_car: asked.first_car.get(index).copied(),
+            search_s: asked.search_s.get(index),
             signed_earnings: asked.signed_earnings.get(index).copied(),
         };
         let runs = runs.iter().enumerate().map(run).collect();
@@ -188,6 +193,8 @@ fn print(report: &Report, details: &RunDetails, out: Output) -> Result<(), Failu
     table(&report::PEOPLE, &groups)?;
     let first_cars = details.first_car.iter().zip(&summary.runs).map(|(shares, run)| shares.row(run));
     text_table(FirstCar::COLUMNS, &Vec::from_iter(first_cars), out)?;
+    let waits = details.search_s.iter().zip(&summary.runs).flat_map(|(times, run)| times.rows(run));
+    text_table(SearchTimes::COLUMNS, &Vec::from_iter(waits), out)?;
     text_table(&UnservedTable::columns(), &UnservedTable::of(&summary.runs, &details.unserved).rows, out)?;
     text_table(DriverTable::COLUMNS, &DriverTable::of(&summary.runs, &details.drivers).rows, out)?;
     let nodes: Vec<Group<'_>> = groups.into_iter().filter(Group::is_nodes).collect();

@@ -94,6 +94,7 @@ impl OpenRun {
             reachable_ms: node.link.reachable_ms(),
             car: car.filter(|car| !is_lost(car)),
             countdown: None,
+            waits_for: None,
         })
     }
 

@@ -58,6 +58,7 @@ scenarios! {
     a_driver_collects_from_a_rider_whose_phone_stays_dark: "evening.py" "a_dark_phone";
     a_rider_that_slept_shows_the_drivers_waiting_time_as_his_word: "evening.py" "a_late_look";
     an_order_outlasts_its_page_and_two_drivers_but_not_a_long_absence: "orders.py" "a_long_search";
+    a_search_offers_the_car_above_its_limit: "orders.py" "a_dearer_car";
     a_rider_who_is_not_in_the_car_owes_nothing: "orders.py" "a_wrong_passenger";
     the_manuals_pictures_can_be_taken: "tour.py" "a_tour";
     a_shift_in_a_browser: "driver.py" "shift_in_a_browser";

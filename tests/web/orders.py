@@ -89,5 +89,27 @@ def a_wrong_passenger(town):
         assert (first["state"], first["claimed"]) == ("cancelled", None)
 
 
+def a_dearer_car(town):
+    """The only car cancels, and another one asks more than the rider has agreed to."""
+    relay = town.relay()
+    first = town.driver(relay)
+    rider = town.phone(relay.link, viewport=SMALL)
+    rider.book()
+    rider.boarding_code()
+    first.run("offer", "--off")
+    first.run("ride", "cancel")
+    rider.reads("The driver cancelled")
+    town.driver(relay, "--tariff", "base=3.50,km=1.40,min=0.30,minimum=6.50,currency=USD")
+    rider.reads("A car is .* away for")
+    rider.page.reload()
+    rider.reads("at most")
+    rider.reads("The app looks until")
+    rider.fits_small(rider.find("button", "^Ask this car"), rider.find("button", "Stop asking"))
+    rider.look("orders-dearer-car")
+    rider.press("^Ask this car")
+    rider.boarding_code()
+    assert [order["ride"]["fare"]["amount"] >= 650 for order in open_orders(rider)] == [True]
+
+
 if __name__ == "__main__":
-    main([a_long_search, a_wrong_passenger], __doc__)
+    main([a_long_search, a_dearer_car, a_wrong_passenger], __doc__)

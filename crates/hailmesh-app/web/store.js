@@ -99,7 +99,6 @@ export const trip = {
   choice: "",
   showsAll: false,
   showsOptions: false,
-  limit: /** @type {Money | null} */ (null),
   /** The class of vehicle. */
   kind: String(remembered("kind") ?? "standard"),
   seats: 1,

@@ -38,6 +38,7 @@ mod nodes;
 #[doc(inline)]
 pub use hailmesh_account::orders::{FeedEntry, FeedPage, OrderReason, OrderState, OrderStatus};
 #[doc(inline)]
+pub use hailmesh_market::codes::WaitsFor;
 pub use hailmesh_market::rules;
 #[cfg(feature = "sim")]
 #[doc(inline)]

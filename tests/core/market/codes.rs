@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use hailmesh_market::codes::{BoardingRefusal, Notice, Objection, Reason, Refusal};
+use hailmesh_market::codes::{BoardingRefusal, Notice, Objection, Reason, Refusal, WaitsFor};
 use hailmesh_market::{Event, Update};
 use hailmesh_types::{Arg, Duration, Money};
 use hailmesh_wire::RideState;
@@ -10,7 +10,14 @@ use hailmesh_wire::RideState;
 #[test]
 fn codes_are_unique_and_in_snake_case() {
     let mut seen = BTreeSet::new();
-    let lists = [Notice::CODES, Reason::CODES, Refusal::CODES, BoardingRefusal::CODES, Objection::CODES];
+    let lists = [
+        Notice::CODES,
+        Reason::CODES,
+        Refusal::CODES,
+        BoardingRefusal::CODES,
+        Objection::CODES,
+        WaitsFor::CODES,
+    ];
     for (code, _) in lists.into_iter().flatten() {
         assert!(code.bytes().all(|letter| letter.is_ascii_lowercase() || letter == b'_'), "{code}");
         assert!(seen.insert(code), "{code} is used twice");

@@ -53,6 +53,7 @@ mod strangers;
 mod tables;
 mod told;
 mod verdicts;
+mod waits_for;
 mod wide_search;
 mod witness;
 mod work;

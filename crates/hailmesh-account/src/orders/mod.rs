@@ -159,7 +159,9 @@ impl Orders {
         self.reconcile_personal().await?;
         let store = self.lock().await?;
         store.check()?;
-        status_of(store.find(key).await?.as_ref())
+        let status = status_of(store.find(key).await?.as_ref())?;
+        drop(store);
+        Ok(self.explained(status).await)
     }
 
     /// The open orders, the oldest first.
@@ -167,7 +169,22 @@ impl Orders {
         self.reconcile_personal().await?;
         let store = self.lock().await?;
         store.check()?;
-        Ok(store.open_orders().filter_map(Order::status).collect())
+        let open: Vec<_> = store.open_orders().filter_map(Order::status).collect();
+        drop(store);
+        let mut explained = Vec::new();
+        for status in open {
+            explained.push(self.explained(status).await);
+        }
+        Ok(explained)
+    }
+
+    /// Adds what the order's search waits for. The node does not know a search that has yet to begin.
+    async fn explained(&self, status: OrderStatus) -> OrderStatus {
+        if status.state != OrderState::Searching {
+            return status;
+        }
+        let details = self.node.details(status.ride).await.ok();
+        OrderStatus { waits_for: details.and_then(|details| details.waits_for), ..status }
     }
 
     /// An app reads its order after each event of the ride, and must find the two in step.

@@ -123,7 +123,16 @@ impl Order {
         let Self { state, reason, ride, deadline, .. } = *self;
         let key = self.key.clone().filter(|_| !self.is_tombstone)?;
         let is_personal = self.options.is_personal;
-        Some(OrderStatus { key, state, reason, ride, deadline, is_personal, ignored_fields: Vec::new() })
+        Some(OrderStatus {
+            key,
+            state,
+            reason,
+            waits_for: None,
+            ride,
+            deadline,
+            is_personal,
+            ignored_fields: Vec::new(),
+        })
     }
 
     /// The state of the order's search, where the node does not know it.

@@ -1,6 +1,7 @@
 //! What a caller sees of an order.
 
 use hailmesh_node::market::RideId;
+use hailmesh_node::market::codes::WaitsFor;
 use hailmesh_types::Timestamp;
 use serde::{Deserialize, Serialize};
 
@@ -113,6 +114,8 @@ pub struct OrderStatus {
     pub state: OrderState,
     /// Why the order is searching again, or has failed.
     pub reason: Option<OrderReason>,
+    /// What the order's search waits for, while it has no car. The feed does not tell of a change.
+    pub waits_for: Option<WaitsFor>,
     /// The latest ride or search. Another car may come with another ride.
     pub ride: RideId,
     /// Until when the node looks for cars.

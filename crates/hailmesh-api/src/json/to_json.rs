@@ -420,6 +420,7 @@ pub(crate) fn details_json(details: &RideDetails, trip: Trip, reveal: bool) -> R
         at_pickup: details.is_at_pickup,
         finishing_another_ride: details.is_finishing_another_ride,
         delayed: details.is_delayed,
+        waits_for: details.waits_for.clone().map(Into::into),
         metered_fare: details.metered_fare.map(sum),
         overdue_at: details.overdue_at.map(time),
         dist_m: trip.dist_m,

@@ -6,7 +6,7 @@ use hailmesh_account::{AccountRefusal, BookingNotice};
 use hailmesh_coop::OfficeRefusal;
 use hailmesh_coop::booking::{BookingAlert, BookingRefusal};
 use hailmesh_node::config::TariffNotice;
-use hailmesh_node::market::codes::{BoardingRefusal, Notice, Objection, Reason, Refusal};
+use hailmesh_node::market::codes::{BoardingRefusal, Notice, Objection, Reason, Refusal, WaitsFor};
 use hailmesh_pay::PayeeRefusal;
 use hailmesh_types::InputRefusal;
 use serde_json::json;
@@ -18,12 +18,13 @@ use crate::http::refusal::ApiRefusal;
 type Codes = &'static [(&'static str, &'static [&'static str])];
 
 /// Every enum of messages that reaches a client, by the kind of its messages.
-const CODES: [(&str, Codes); 14] = [
+const CODES: [(&str, Codes); 15] = [
     ("notice", Notice::CODES),
     ("notice", TariffNotice::CODES),
     ("notice", BookingNotice::CODES),
     ("notice", BookingAlert::CODES),
     ("reason", Reason::CODES),
+    ("waits_for", WaitsFor::CODES),
     ("objection", Objection::CODES),
     ("refusal", Refusal::CODES),
     ("refusal", BoardingRefusal::CODES),

@@ -68,6 +68,10 @@ pub struct RideDetailsJson {
     /// Whether a rider's car has stalled, or is expected after `late_at`.
     #[serde(default)]
     pub delayed: bool,
+    /// What the search waits for, while it has no car. No event tells of a change, so ask again after some seconds.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = MessageSchema, required = false)]
+    pub waits_for: Option<Message>,
 }
 
 /// A cell in which a place is.

@@ -36,6 +36,10 @@ pub struct OrderJson {
     pub order_reason: Option<String>,
     /// `order_reason` in English.
     pub detail: Option<String>,
+    /// What the search waits for, while it has no car. No event tells of a change, so ask again after some seconds.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = MessageSchema, required = false)]
+    pub waits_for: Option<Message>,
     /// Until when the node looks for cars.
     pub deadline: String,
     /// The latest ride or search. Null while a search waits to begin, or if it has ended without a car before a restart.

@@ -5,7 +5,7 @@ import { assign, setTrip, state, trip } from "../store.js";
 import { bookingOf } from "./booked-ride.js";
 import { marksOf } from "./desk.js";
 
-/** @import { OrderJson, RideJson } from "../schema.js" */
+/** @import { Money, OrderJson, RideJson, RideRequestJson } from "../schema.js" */
 /** @import { Place } from "../store.js" */
 
 /** @param {RideJson} ride */
@@ -27,6 +27,8 @@ export const asideOf = ride => (trip.aside.during === moment(ride) ? trip.aside.
  * @typedef {object} Requested what outlasts a reload
  * @property {string} id the ride, or the latest one of the order
  * @property {string} [orderKey]
+ * @property {RideRequestJson} [trip] what the order has asked for
+ * @property {Money | null} [limit]
  * @property {Place} [to]
  * @property {string} pickup
  * @property {string} drop

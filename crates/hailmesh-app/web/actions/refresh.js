@@ -2,7 +2,7 @@
 import { openPage } from "../actions.js";
 import { backend, now } from "../backend.js";
 import { askNode, isRefusal } from "../client.js";
-import { endOf, isOpen, isOrderOpen } from "../ride-states.js";
+import { endOf, isOpen, isOrderOpen, isSearching } from "../ride-states.js";
 import { remember, remembered } from "../settings.js";
 import { assign, isDriver, pendingChange, redraw, state, subscribe } from "../store.js";
 import { announceBooked, bookedRevisions, bookedRideId, followBookedRides, isHidden } from "./booked-ride.js";
@@ -76,12 +76,12 @@ export async function refresh() {
 let orderTimer = 0;
 
 /**
- * Between two rides, an order changes without an event.
+ * What a search waits for changes without an event, and so does an order between two rides.
  * @param {RideJson | null} ride
  */
 function watchOrder(ride) {
   clearTimeout(orderTimer);
-  if (isOrderOpen(state.order) && !isOpen(ride)) orderTimer = setTimeout(refreshSoon, ORDER_POLL_INTERVAL_MS);
+  if (isOpen(ride) ? isSearching(ride) && !isDriver() : isOrderOpen(state.order)) orderTimer = setTimeout(refreshSoon, ORDER_POLL_INTERVAL_MS);
 }
 
 async function unseenRideId() {

@@ -5,7 +5,7 @@ import { askNode, isRefusal } from "../client.js";
 import { isOrderOpen } from "../ride-states.js";
 import { assign, isDriver, set, state, subscribe, trip, updateRide } from "../store.js";
 import { laterNotices } from "./notices.js";
-import { keepRequested, openAside, sendLabels, showOrder } from "./own-ride.js";
+import { keepRequested, lastRequested, openAside, sendLabels, showOrder } from "./own-ride.js";
 import { renewPickup } from "./places.js";
 import { needs, sure } from "./quotes.js";
 import { NO_RIDE_PARTS, refreshSoon } from "./refresh.js";
@@ -39,7 +39,7 @@ export async function requestRide(fare, driver, farMs) {
   const body = {
     ...{ from: sure(from), to: sure(end), via, ...needs(), ...contact() },
     ...{ max_fare: fare?.amount, currency: fare?.currency, driver: hail ? undefined : driver },
-    pickup_within_ms: farMs && Math.min(farMs + SEARCH_MS, MAX_PICKUP_MS),
+    pickup_within_ms: farMs && pickupLimit(farMs),
     // A passenger is told a plate.
     change_car: !hail && !passenger && !["favourite", driver].includes(trip.choice),
   };
@@ -49,14 +49,40 @@ export async function requestRide(fare, driver, farMs) {
   keepRequested({
     ...{ id: ride?.ride_id ?? "", orderKey: order?.order_key, to, pickup: waypoint(from).label, drop: end.label },
     ...{ passengerPhone: passenger?.phone, kind: trip.kind, hailedAt: hail?.at },
+    ...{ trip: order ? body : undefined, limit: fare },
   });
-  Object.assign(trip, { limit: fare, stars: 0, showsOptions: false });
+  Object.assign(trip, { stars: 0, showsOptions: false });
   // An event may have brought a later state of both already.
   if (state.order?.order_key !== order?.order_key) showOrder(order);
   if (ride && state.ride?.ride_id !== ride.ride_id) assign({ ride });
   if (ride) await sendLabels(ride);
   await keepRecent(to);
 }
+
+/** @param {number} farMs */
+const pickupLimit = farMs => Math.min(farMs + SEARCH_MS, MAX_PICKUP_MS);
+
+/**
+ * Replaces the searching order by one that takes a dearer or a farther car.
+ * @param {Money} fare
+ * @param {number} [farMs] the drive of a car beyond the usual limit
+ */
+export const widenSearch = (fare, farMs) =>
+  act(async () => {
+    const requested = lastRequested();
+    if (!requested?.trip) return;
+    const before = requested.limit;
+    const limit = before?.currency === fare.currency && before.amount > fare.amount ? before : fare;
+    const body = { ...requested.trip, max_fare: limit.amount, currency: limit.currency };
+    if (farMs) body.pickup_within_ms = pickupLimit(farMs);
+    await askNode("POST /v1/orders/{order_key}/cancel", { id: requested.orderKey });
+    const order = await placeOrder(crypto.randomUUID(), body);
+    keepRequested({ ...requested, id: order.ride?.ride_id ?? "", orderKey: order.order_key, trip: body, limit });
+    showOrder(order);
+    assign({ ride: order.ride ?? null });
+    if (order.ride) await sendLabels(order.ride);
+    refreshSoon();
+  });
 
 /** @type {(key: string, trip: RideRequestJson) => Promise<OrderJson>} */
 const placeOrder = (id, trip) =>
@@ -144,7 +170,7 @@ export function closeRide() {
 /** As {@link closeRide}; the next ride begins with no options of this one. */
 export function endTrip() {
   endHail(state.ride);
-  Object.assign(trip, { note: "", seats: 1, stars: 0, limit: null, stops: [], isReturn: false, passenger: null });
+  Object.assign(trip, { note: "", seats: 1, stars: 0, stops: [], isReturn: false, passenger: null });
   Object.assign(trip, { isLater: false, when: null, booker: null, showsOptions: false });
   closeRide();
 }

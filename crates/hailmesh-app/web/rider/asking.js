@@ -1,19 +1,20 @@
 // The node looks for a driver; the rider is not bound yet.
 import { isCutOff } from "../actions/connection.js";
 import { labelsOf, lastRequested, requestedAs } from "../actions/own-ride.js";
-import { stopSearch } from "../actions/rider.js";
+import { stopSearch, widenSearch } from "../actions/rider.js";
 import { backend } from "../backend.js";
 import { callCoop } from "../coop/pieces.js";
+import { isOff } from "../driver/tap-guard.js";
 import { money } from "../money.js";
 import { heading } from "../parts.js";
-import { isSearching } from "../ride-states.js";
+import { isOrderOpen, isSearching } from "../ride-states.js";
 import { stopCount } from "../ride/stops.js";
-import { hour, t } from "../say.js";
-import { state, trip } from "../store.js";
+import { fromNode, hour, t } from "../say.js";
+import { state } from "../store.js";
 import { h } from "../view.js";
 import { LOW_SHEET, carsAround } from "./pieces.js";
 
-/** @import { RideDetailsJson, RideJson } from "../schema.js" */
+/** @import { Message, Money, RideDetailsJson, RideJson } from "../schema.js" */
 /** @import { Screen } from "../screen.js" */
 
 /**
@@ -25,11 +26,12 @@ export function askingScreen(ride) {
   const { details } = state;
   const isAsking = !loss && isSearching(ride) && (ride?.state !== "requested" || (details?.asking ?? ride.asked > 0));
   const [title, note] = progress(ride, isAsking);
+  const limit = lastRequested()?.limit;
   const drop = ride ? labelsOf(ride).drop : lastRequested()?.drop;
   const requested = [
     drop && t("To {name}", { name: drop }),
     state.itinerary?.stops && stopCount(state.itinerary.stops),
-    trip.limit && t("at most {price}", { price: money(trip.limit) }),
+    limit && t("at most {price}", { price: money(limit) }),
   ];
   return {
     role: LOW_SHEET,
@@ -39,7 +41,9 @@ export function askingScreen(ride) {
       h("p", null, requested.filter(Boolean).join(" · ")),
       loss && h("p", { class: "caution" }, loss),
       details?.refused && h("p", { class: "caution", role: "status" }, refusal(details)),
-      !isCutOff() && h("p", { class: "soft", role: "status" }, note),
+      !isCutOff() && h("p", { role: "status" }, note),
+      !isCutOff() && otherCar(details?.waits_for),
+      h("p", { class: "soft" }, timeLeft()),
       h(
         "div",
         { class: "stack" },
@@ -71,17 +75,29 @@ function whyAgain() {
  */
 function progress(ride, isAsking) {
   const isHail = Boolean(ride && requestedAs(ride)?.hailedAt);
-  if (isAsking) {
-    const title = isHail ? t("Asking the driver…") : t("Asking drivers…");
-    return [title, t("A driver has some seconds to answer. You can stop at no cost.")];
-  }
-  if (!state.details?.declined) {
-    return [t("Looking for cars…"), t("No car fits yet. The app goes on looking, and you can stop at no cost.")];
-  }
-  const note = isHail
-    ? t("Its driver did not take the ride.")
-    : t("You can wait at no cost: the app asks every car that becomes free.");
-  return [t("No driver has taken the ride yet"), note];
+  const { waits_for: reason, declined } = state.details ?? {};
+  const note = isHail && declined ? t("Its driver did not take the ride.") : reason ? fromNode(reason) : "";
+  if (isAsking) return [isHail ? t("Asking the driver…") : t("Asking drivers…"), note];
+  return [declined ? t("No driver has taken the ride yet") : t("Looking for cars…"), note];
+}
+
+/**
+ * Offers the car that the search passes over for its price or its distance.
+ * @param {Message | undefined} reason
+ */
+function otherCar(reason) {
+  if (!reason || !["car_too_dear", "car_too_far"].includes(reason.code) || !lastRequested()?.trip) return null;
+  const fare = /** @type {Money} */ (reason.args.sum);
+  const onclick = () => widenSearch(fare, reason.code === "car_too_far" ? Number(reason.args.time_ms) : undefined);
+  const text = t("Ask this car, for {price}", { price: money(fare) });
+  // A tap that was meant for one price must not agree to another.
+  return h("button", { key: "other car", class: "main", disabled: isOff(text), onclick }, text);
+}
+
+function timeLeft() {
+  const { order } = state;
+  if (!order || !isOrderOpen(order)) return t("You can stop at no cost.");
+  return t("The app looks until {time}. You can stop at no cost.", { time: hour(Date.parse(order.deadline)) });
 }
 
 /**

@@ -148,3 +148,17 @@ fn a_repeated_order_names_the_fields_that_it_has_not_applied() {
         Ok(())
     });
 }
+
+#[test]
+fn an_order_says_what_it_waits_for_until_it_has_a_car() {
+    alone_in_a_city(async |city| {
+        let car = Driver::at(place(0.0)).by_hand().start(&city.network()).await?;
+        let placed = order(&start_desk(&city).await?, "a").await?;
+        let ask = car.next_ask().await?;
+        assert_eq!(placed.status().await?.waits_for, Some(hailmesh_sdk::WaitsFor::DriverDeciding));
+        let _job = ask.accept().await?;
+        placed.agreed().await?;
+        assert_eq!(placed.status().await?.waits_for, None);
+        Ok(())
+    });
+}

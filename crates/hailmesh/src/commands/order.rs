@@ -76,6 +76,7 @@ fn show(order: &OrderJson, out: Output) -> Result<(), Failure> {
     let fields = [
         ("order", Some(order.order_key.clone())),
         ("state", Some(state(order))),
+        ("waits", order.waits_for.as_ref().map(ToString::to_string)),
         ("until", is_searching.then(|| output::clock(&order.deadline))),
         ("ride", ride.map(|ride| called(&ride.summary).to_string())),
         ("vehicle", ride.and_then(|ride| ride.vehicle.as_ref()).map(vehicle)),

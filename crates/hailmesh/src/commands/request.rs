@@ -1,5 +1,6 @@
 //! `hailmesh ride request`: requests a ride and waits until it is firm.
 
+use std::convert::Infallible;
 use std::io::{self, IsTerminal as _};
 use std::time::{Duration, Instant};
 
@@ -29,8 +30,8 @@ use crate::signals::Signals;
 /// Additional time for the node after the search, so that the search ends by itself and
 /// gives the reason.
 const SEARCH_MARGIN: Duration = Duration::from_secs(2);
-/// After this long without a ride the command says what it is doing.
-const PROGRESS_DELAY: Duration = Duration::from_secs(4);
+/// How often the command asks what its search waits for.
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(4);
 /// How long, and how often, the command looks for cars to learn the currency of an amount
 /// without one.
 pub(super) const QUOTE_TIMEOUT: Duration = Duration::from_secs(5);
@@ -81,22 +82,9 @@ pub(super) async fn run(
             }
         }
     };
-    let patient = async {
-        tokio::time::sleep(PROGRESS_DELAY).await;
-        let asked = node.get::<RideJson>(&format!("/v1/rides/{ride}")).await.map_or(0, |now| now.asked);
-        let is_alone = node.get::<StateJson>("/v1/state").await.is_ok_and(|state| state.peers == 0);
-        let refusal = refusal(&details(&node, &ride).await);
-        let why = refusal.as_deref().unwrap_or(match asked {
-            0 => "no car fits yet",
-            _ if is_alone => "your node is connected to no peer",
-            _ => "a driver who decides in person has up to 15 s",
-        });
-        out.remark(format!("still looking: {why}; Ctrl-C stops the search"));
-        std::future::pending::<()>().await;
-    };
     let settled = tokio::select! {
         settled = answered => settled?,
-        () = patient => return Ok(Exit::NoMatch),
+        never = report_progress(&node, &ride, out) => match never {},
         () = stop.next() => {
             let now = call_off(&node, &ride).await?;
             if is_firm(&now.summary) {
@@ -132,6 +120,21 @@ pub(super) async fn run(
     }
     refused(&node, &settled, out).await?;
     Ok(Exit::NoMatch)
+}
+
+/// Says what the search waits for, whenever that has changed.
+async fn report_progress(node: &Client, ride: &str, out: Output) -> Infallible {
+    let mut said = None;
+    loop {
+        tokio::time::sleep(PROGRESS_INTERVAL).await;
+        let details = details(node, ride).await;
+        let why = refusal(&details).or_else(|| details.waits_for.map(|waits_for| waits_for.text));
+        if let Some(why) = why.filter(|why| said.as_ref() != Some(why)) {
+            let hint = if said.is_none() { "; Ctrl-C stops the search" } else { "" };
+            out.remark(format!("still looking: {why}{hint}"));
+            said = Some(why);
+        }
+    }
 }
 
 pub(super) fn name_passenger(request: &mut RideRequestJson, person: &PassengerArgs) {

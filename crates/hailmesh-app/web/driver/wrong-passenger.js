@@ -19,7 +19,6 @@ export function wrongPassengerScreen() {
   };
   return {
     mayBeAboard: true,
-    chip: t("Riders do not see you"),
     things: around(),
     role: { role: "alertdialog", "aria-label": title },
     sheet: [

@@ -46,16 +46,19 @@ fn a_search_names_the_fare_with_which_it_would_have_a_car() {
     let Some(WaitsFor::CarTooDear { sum, time_ms }) = reason(&world, thrifty) else { panic!("no dear car") };
     assert!(time_ms <= Duration::from_secs(300), "{time_ms:?}");
     let (rider, ride) = search(&mut world, |request| request.max_fare = Some(sum));
-    assert_eq!(world.view(rider, ride).fare, Some(sum.amount));
+    assert_eq!(world.view(rider, ride).fare, Some((sum.amount, sum.currency)));
 }
 
 #[test]
 fn a_search_names_the_drive_with_which_it_would_have_a_car() {
     let mut world = World::of(3);
-    world.driver(&off(2_000.0, 0.0));
+    world.driver(&off(1_200.0, 0.0));
     let hurried = search(&mut world, |request| request.pickup_within = Some(Duration::from_secs(120)));
+    // The car's next offer brings it into the rider's book.
+    world.run(50_000);
     let Some(WaitsFor::CarTooFar { time_ms, .. }) = reason(&world, hurried) else { panic!("no far car") };
     let (rider, ride) = search(&mut world, |request| request.pickup_within = Some(time_ms.saturating_mul(2)));
+    world.run(50_000);
     assert_eq!(world.state(rider, ride), Some(RideState::EnRoute));
 }
 

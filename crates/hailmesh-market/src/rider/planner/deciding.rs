@@ -41,10 +41,10 @@ impl<'a> Planner<'_, 'a> {
     pub(super) fn weigh_yes(&mut self) -> Result<(), Pause> {
         let Self { search, now, .. } = *self;
         let Some(yes) = &search.waiting else { return Ok(()) };
-        if let Some(car) = self.far_better_car(&yes.asked).filter(|_| now < yes.until)
-            && self.fit_window().is_ok()
-        {
-            self.ask(Question::Request { limit: None }, car);
+        if let Some(car) = self.far_better_car(&yes.asked).filter(|_| now < yes.until) {
+            if self.fit_window().is_ok() {
+                self.ask(Question::Request { limit: None }, car);
+            }
             return Err(Pause { until: Some(yes.until.min(now + DECISION_PERIOD)) });
         }
         let until = search.awaits_better(&yes.asked, now).filter(|_| now < yes.until);

@@ -279,7 +279,8 @@ fn a_search_with_a_yes() {
         ("asks no car that is a little better", Case::of([car(1, Auto)]).with_yes(car(2, Auto)), vec![], true),
         ("waits for a better driver", Case::of([]).asking(asked(car(1, Ask), 2_000)).with_yes(car(2, Ask)), vec![], false),
         ("asks a far better car", far_better(), vec![(REQUEST, 2)], false),
-        ("confirms while the window is closed", far_better().with(|it| it.link.room = 0), vec![], true),
+        ("waits for the window to ask it", far_better().with(|it| it.link.room = 0), vec![], false),
+        ("confirms when the hold runs out", far_better().with(|it| it.search.waiting.as_mut().unwrap().until = now()), vec![], true),
     ];
     for (name, case, questions, confirms) in table {
         assert_eq!((case.steps().0, case.plan().confirms), (questions, confirms), "{name}");

@@ -832,6 +832,7 @@ export interface OrderJson {
   order_state: OrderState;
   personal?: boolean;
   ride?: RideJson | null;
+  waits_for?: Message;
 }
 export interface OwnPayeeJson {
   code: string;
@@ -994,6 +995,7 @@ export interface RideDetailsJson {
   settled: Money[];
   unconfirmed?: boolean;
   unsigned_bill?: BillJson | null;
+  waits_for?: Message;
 }
 export interface BillJson {
   discount: Money;

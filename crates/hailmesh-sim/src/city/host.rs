@@ -165,7 +165,7 @@ pub(super) enum OutgoingKind {
 /// The person at a node.
 pub(super) enum Person {
     Driver(Box<DriverPerson>),
-    Rider(RiderPerson),
+    Rider(Box<RiderPerson>),
     Hostile(Hostile),
 }
 

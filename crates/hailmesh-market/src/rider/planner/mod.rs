@@ -46,7 +46,7 @@ pub(super) enum Question {
     Request { limit: Option<Duration> },
 }
 
-/// Why a search asks no further car for now, and when that may change without news.
+/// A search asks no further car until this time, or until news comes.
 struct Pause {
     until: Option<Timestamp>,
 }

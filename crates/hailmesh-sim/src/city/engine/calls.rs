@@ -43,7 +43,7 @@ impl Engine {
                 (trip.from_junction, trip.to_junction),
             );
             let id = self.fleet + index;
-            let person = Person::Rider(RiderPerson::new(index, outcome, at_ms + lead_ms));
+            let person = Person::Rider(Box::new(RiderPerson::new(index, outcome, at_ms + lead_ms)));
             let place = id as usize % shards.len();
             shards[place].add(Host::new(shared, id, person, at_ms.max(window.start_ms())));
         }

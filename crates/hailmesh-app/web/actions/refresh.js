@@ -81,7 +81,8 @@ let orderTimer = 0;
  */
 function watchOrder(ride) {
   clearTimeout(orderTimer);
-  if (isOpen(ride) ? isSearching(ride) && !isDriver() : isOrderOpen(state.order)) orderTimer = setTimeout(refreshSoon, ORDER_POLL_INTERVAL_MS);
+  if (isOpen(ride) ? isSearching(ride) && !isDriver() : isOrderOpen(state.order))
+    orderTimer = setTimeout(refreshSoon, ORDER_POLL_INTERVAL_MS);
 }
 
 async function unseenRideId() {

@@ -85,7 +85,13 @@ export function nextRideScreen() {
   const messages = nextParts?.messages ?? null;
   return {
     bar: leavePage(),
-    page: [title, place(ride.pickup, messages?.pickup), contactRow(ride, messages), lastRideSwitch(), cancellation(ride)],
+    page: [
+      title,
+      place(ride.pickup, messages?.pickup),
+      contactRow(ride, messages),
+      lastRideSwitch(),
+      cancellation(ride),
+    ],
   };
 }
 

@@ -30,9 +30,9 @@ messages! {
         NoCarAnswers = "no_car_answers" => "the cars that were asked do not answer",
         DriversDeclined = "drivers_declined" => "no driver has taken the ride yet",
         CarTooDear { sum: Money, time_ms: Duration } = "car_too_dear" =>
-            format!("a car is {} min away, but its {sum} are above the limit", minutes(*time_ms)),
+            format!("a car is {} min away for {sum}, which is above the limit", minutes(*time_ms)),
         CarTooFar { sum: Money, time_ms: Duration } = "car_too_far" =>
-            format!("the nearest car is {} min away, for {sum}, which is too far", minutes(*time_ms)),
+            format!("the nearest car is {} min away, which is too far; it asks {sum}", minutes(*time_ms)),
     }
 }
 

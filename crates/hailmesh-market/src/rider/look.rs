@@ -36,6 +36,7 @@ impl Rider {
         let now = shared.now;
         if let Some(search) = self.searches.get_mut(&ride) {
             search.is_link_slowed = shared.link.state(now) != LinkState::Clear;
+            search.online_since = shared.presence.online_since();
             search.other_riders = shared.book.live_count(Role::Rider, now);
         }
         let Some(cars) = self.cars_to_ask(shared, ride) else { return };

@@ -84,6 +84,8 @@ pub(super) struct Search {
     /// The user has been told that many drivers do not answer.
     has_warned_of_silence: bool,
     has_warned_of_congestion: bool,
+    /// Since when the node had been online without a gap, at the last look.
+    pub(super) online_since: Option<Timestamp>,
     /// Whether the node's own link was slowed at the last look.
     pub(super) is_link_slowed: bool,
     /// The user has been told of a fare far above the others.
@@ -161,6 +163,7 @@ impl Search {
             unanswered: 0,
             has_warned_of_silence: false,
             has_warned_of_congestion: false,
+            online_since: None,
             is_link_slowed: false,
             has_warned_of_fare: false,
             countered: None,

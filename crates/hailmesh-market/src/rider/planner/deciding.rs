@@ -85,7 +85,7 @@ impl Search {
     pub(super) fn widens_at(&self, now: Timestamp) -> Option<[Timestamp; 2]> {
         let first = self.deciding(now).map(|asked| asked.request.body().issued).min()?;
         // The answers of a gap in the signal are lost, so its time counts against no driver.
-        let first = first.max(self.informed);
+        let first = first.max(self.informed).max(self.online_since.unwrap_or(first));
         Some([first + EXCLUSIVE_TIME, first + ANSWER_TIME])
     }
 

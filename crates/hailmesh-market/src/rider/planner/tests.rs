@@ -251,6 +251,7 @@ fn a_search_without_a_car() {
         ("has only a silent car", Case::of([]).asking(asked(car(1, Auto), 900)), vec![], 5_000, NoCarAnswers),
         ("leaves the first driver alone", two(Ask).asking(asked(car(1, Ask), 5_000)), vec![], 2_000, DriverDeciding),
         ("then rings a second phone", two(Ask).asking(asked(car(1, Ask), 7_000)), vec![(REQUEST, 2)], 100, DriverDeciding),
+        ("unless it has had a gap", two(Ask).asking(asked(car(1, Ask), 7_000)).with(|it| it.search.online_since = Some(now() - seconds(4))), vec![], 3_000, DriverDeciding),
         ("rings a better phone at once", two(Ask).asking(asked(car(4, Ask), 500)), vec![(REQUEST, 2)], 100, DriverDeciding),
         ("stands in a car's queue", Case::of([]).asking(queued(car(1, Ask))), vec![], 5_000, RivalsTurn),
         ("probes hidden cars", Case::of([hidden_car(5, Ask), hidden_car(6, Ask)]), vec![(Probe, 5), (Probe, 6)], 1_350, ComparingCars),

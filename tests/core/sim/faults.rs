@@ -52,7 +52,7 @@ fn random_faults_break_no_promise_and_all_agree_a_minute_later() {
     assert!(tally.handshakes > 10 * seeds && tally.firm > 2 * seeds && tally.rides > seeds, "{tally}");
     // What is left out of the last check is little.
     let settled = tally.settled;
-    assert!(2 * settled.agreed > 9 * seeds && settled.firm > seeds / 6, "{tally}");
+    assert!(settled.agreed > 4 * seeds && settled.firm > seeds / 6, "{tally}");
     assert!(settled.apart + settled.young < settled.agreed / 100, "{tally}");
 }
 

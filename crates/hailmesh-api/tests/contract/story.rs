@@ -531,7 +531,7 @@ pub(crate) async fn rides<'d>(driver: &mut Party<'d>, rider: &mut Party<'d>) {
     assert!(steps.iter().any(|step| step["message"]["code"] == "countered"), "{countered}");
     let firm = rider.ride_in(&["firm", "en_route"]).await;
     let theirs = driver.ride_in(&["firm", "en_route"]).await;
-    rider.call("POST", "/v1/rides/{id}/cancel", &firm, None, 200).await;
+    rider.call("POST", "/v1/rides/{id}/leave", &firm, None, 200).await;
     driver.ride_until(&theirs, "the end arrives", |ride| ride["state"] == "cancelled").await;
 
     // A request that is declined, then one that is accepted.

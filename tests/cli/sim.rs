@@ -67,7 +67,7 @@ fn a_run_prints_the_document_of_the_contract_and_writes_its_report() {
         assert_eq!(
             fields(run),
             "bytes_per_node_s bytes_per_ride changes_per_ride conflicts_per_ride delivery_ms double_bookings earnings_per_h \
-             empty_km_share events first_car fleet handshakes_per_ride late_share messages_per_ride pickup_s policy seed served served_share signed_earnings trace_hash unserved \
+             empty_km_share events first_car fleet handshakes_per_ride late_share messages_per_ride pickup_s policy search_s seed served served_share signed_earnings trace_hash unserved \
              view_share wait_s wall_s"
         );
         assert_eq!(fields(&run["wait_s"]), "all_mean mean p50 p95");

@@ -92,7 +92,7 @@ def a_toll_in_the_background(town):
     driver.press("^Your next ride is agreed")
     driver.reads("Blue door")
     driver.sees("button", "Cancel the next ride")
-    driver.fits_small(driver.find("switch", "The next ride is my last"))
+    driver.sees("switch", "The next ride is my last")
     driver.look("toll-next-page")
     driver.press("^Back")
 

@@ -149,7 +149,8 @@ impl Marketplace {
     /// Free drivers around a place, and why others are excluded.
     #[must_use]
     pub fn search_drivers(&self, now: Timestamp, query: Query<'_, DriverWant>) -> SearchReport<DriverOffer> {
-        let (ask, speed_kmh) = (query.exclude, self.shared.config.speed_kmh);
+        let ask = query.exclude;
+        let speed_kmh = self.shared.config.speed_kmh;
         let busy = |key: &PublicKey| self.shared.book.driver(key)?.free_at().map(|_| Exclusion::Busy);
         let exclude =
             |key: &PublicKey| ask(key).or_else(|| self.shared.never(key, now)).or_else(|| busy(key));
@@ -163,7 +164,8 @@ impl Marketplace {
         now: Timestamp,
         query: Query<'_, DriverWant>,
     ) -> SearchReport<DriverOffer> {
-        let (ask, speed_kmh) = (query.exclude, self.shared.config.speed_kmh);
+        let ask = query.exclude;
+        let speed_kmh = self.shared.config.speed_kmh;
         let free = |key: &PublicKey| self.shared.book.driver(key)?.is_free().then_some(Exclusion::Busy);
         let exclude =
             |key: &PublicKey| ask(key).or_else(|| self.shared.never(key, now)).or_else(|| free(key));
@@ -173,7 +175,8 @@ impl Marketplace {
     /// Waiting riders around a place, and why others are excluded.
     #[must_use]
     pub fn search_riders(&self, now: Timestamp, query: Query<'_, RiderWant>) -> SearchReport<RiderOffer> {
-        let (ask, speed_kmh) = (query.exclude, self.shared.config.speed_kmh);
+        let ask = query.exclude;
+        let speed_kmh = self.shared.config.speed_kmh;
         let exclude = |key: &PublicKey| ask(key).or_else(|| self.shared.never(key, now));
         search_riders(&self.shared.book, now, &Query { exclude: &exclude, speed_kmh, ..query })
     }

@@ -135,7 +135,8 @@ impl Rider {
         // A driver who decides is asked only if leaving is still free when the answer comes.
         let has_time = shared.fee_to_cancel(now + ANSWER_TIME, agreed) == Amount::ZERO;
         let cost_of_agreed = |other: &Ranked| {
-            let (rule, left) = (shared.rules.rider.as_deref()?, car.progress?.wait());
+            let rule = shared.rules.rider.as_deref()?;
+            let left = car.progress?.wait();
             let fare = Money { amount: agreed.bound.fare, currency: agreed.bound.currency };
             let fare_ms = fare_as_time(shared.config.hour_value, fare).unwrap_or(other.fare_ms);
             let added = added_cost_ms(rule, &agreed.offer, left, (fare, fare_ms))?;

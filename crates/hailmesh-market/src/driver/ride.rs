@@ -345,7 +345,8 @@ fn say_en_route(shared: &mut Shared, slot: SlotRef, eta: Duration) {
     let Some(one) = shared.agreements.get_mut(&slot) else { return };
     let said = one.own_statements().filter(|stored| stored.kind == Kind::EnRoute).count();
     let recent = one.en_route_at.is_some_and(|at| now.millis_since(at) < EN_ROUTE_EVERY_MS);
-    if said >= most || recent {
+    // The times of a long outage would all arrive at its end, and exceed the rider's limit.
+    if said >= most || recent || shared.outbox.holds(slot, Kind::EnRoute) {
         return;
     }
     one.en_route_at = Some(now);

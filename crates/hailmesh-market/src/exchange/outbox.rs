@@ -52,6 +52,10 @@ impl Outbox {
         self.rows.values().any(|row| row.slot == slot)
     }
 
+    pub(crate) fn holds(&self, slot: SlotRef, kind: Kind) -> bool {
+        self.rows.values().any(|row| row.slot == slot && row.kind == kind)
+    }
+
     /// Adds a row; it is first due at `due`.
     #[expect(clippy::too_many_arguments, reason = "a row is all of these")]
     pub(crate) fn put(

@@ -107,8 +107,6 @@ pub(crate) struct Agreement {
     pub(crate) hidden_since: Option<Timestamp>,
     /// A later position that it cannot have reached from there.
     pub(crate) jump: Option<Seen>,
-    /// Where it was when it last got any further, and when this node heard that.
-    pub(crate) moved: Option<Seen>,
     pub(crate) approach: Approach,
     /// How far the car of a next ride is past its earlier passenger's drop-off.
     pub(super) departure: Departure,
@@ -182,7 +180,6 @@ impl Agreement {
             seen: None,
             hidden_since: None,
             jump: None,
-            moved: None,
             approach: Approach::default(),
             departure: Departure::default(),
             track: Track::default(),

@@ -4,8 +4,8 @@ use std::ops::Range;
 
 use hailmesh_types::{Duration, Timestamp};
 
-/// A car has moved, or come nearer, from this distance on, metres.
-pub(super) const STEP_M: f64 = 50.0;
+/// A car has come nearer from this distance on, metres.
+const STEP_M: f64 = 50.0;
 /// A drive counts as shorter from this difference on.
 const DRIVE_STEP: Duration = Duration::from_secs(5);
 /// A drive that has grown by more than this is a detour. A stopped car's times waver by up to a minute (P34.4).
@@ -13,9 +13,18 @@ const DETOUR_MIN: Duration = Duration::from_secs(120);
 /// Maximum number of detours after which progress counts anew. A car that circles must not keep its rider.
 const DETOURS_MAX: u8 = 3;
 
+/// How far a position is from the pickup.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Remainder {
+    pub(super) away_m: f64,
+    /// None while the route is unknown.
+    pub(super) drive: Option<Duration>,
+}
+
 /// The record lows of a car's distance and drive. Only a new low is progress.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Approach {
+    last_position: Option<Remainder>,
     least_away_m: Option<f64>,
     least_drive: Option<Duration>,
     detours: u8,
@@ -25,24 +34,38 @@ pub(crate) struct Approach {
 }
 
 impl Approach {
-    /// Notes an EN_ROUTE or a position: the drive to the pickup, and with a position the distance.
-    pub(crate) fn note(&mut self, now: Timestamp, drive: Option<Duration>, away_m: Option<f64>) {
-        let is_sooner = drive.is_some_and(|drive| self.note_drive(drive));
-        let is_nearer = away_m.is_some_and(|away_m| self.note_distance(away_m));
-        if is_sooner || is_nearer {
+    /// Notes the drive that an EN_ROUTE names.
+    pub(crate) fn note_en_route(&mut self, now: Timestamp, drive: Duration) {
+        let is_sooner = self.note_drives([drive; 2]);
+        self.note_news(now, is_sooner);
+    }
+
+    /// Notes a position. One fix can be hundreds of metres off, so only what two in a row show counts.
+    pub(super) fn note_position(&mut self, now: Timestamp, position: Remainder) {
+        let before = self.last_position.replace(position).unwrap_or(position);
+        let is_sooner =
+            before.drive.zip(position.drive).is_some_and(|drives| self.note_drives(drives.into()));
+        let is_nearer = self.note_distance(before.away_m.max(position.away_m));
+        self.note_news(now, is_sooner || is_nearer);
+    }
+
+    fn note_news(&mut self, now: Timestamp, is_progress: bool) {
+        if is_progress {
             self.progress_at = Some(now);
             self.standing = None;
         }
         self.standing.get_or_insert(now..now).end = now;
     }
 
-    fn note_drive(&mut self, drive: Duration) -> bool {
-        let least = *self.least_drive.get_or_insert(drive);
-        let is_sooner = drive.saturating_add(DRIVE_STEP) <= least;
-        let is_detour = drive > least.saturating_add(DETOUR_MIN) && self.detours < DETOURS_MAX;
+    fn note_drives(&mut self, mut drives: [Duration; 2]) -> bool {
+        drives.sort();
+        let [shorter, longer] = drives;
+        let least = *self.least_drive.get_or_insert(longer);
+        let is_sooner = longer.saturating_add(DRIVE_STEP) <= least;
+        let is_detour = shorter > least.saturating_add(DETOUR_MIN) && self.detours < DETOURS_MAX;
         self.detours += u8::from(is_detour);
         if is_sooner || is_detour {
-            self.least_drive = Some(drive);
+            self.least_drive = Some(longer);
         }
         is_sooner
     }

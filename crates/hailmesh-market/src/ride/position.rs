@@ -5,7 +5,7 @@ use hailmesh_types::{Cell, Duration, GeoPoint, Private, Role, Timestamp};
 use hailmesh_wire::{Frame, FrameContent, PickupPlace, Position, RejectReason, RideState};
 
 use super::agreement::Agreement;
-use super::approach::STEP_M;
+use super::approach::Remainder;
 use super::track::{Seen, Track};
 use crate::exchange::{About, Responder};
 use crate::input::Origin;
@@ -28,7 +28,7 @@ const AWAY_M: f64 = 500.0;
 const FASTEST_M_MS: f64 = 0.02;
 /// Within this distance of the pickup the rider sees the car itself, metres.
 const IN_SIGHT_M: f64 = 200.0;
-/// A car that has not moved for so long is not coming, as far as its rider can tell (P9.5).
+/// A car that has made no progress for so long is not coming, as far as its rider can tell (P9.5).
 pub(crate) const STALL_TIMEOUT: Duration = Duration::from_secs(180);
 /// Places that stay hidden because a shift began there, the latest.
 const STARTS_MAX: usize = 4;
@@ -116,10 +116,10 @@ impl Agreement {
         Some(CarArea { centre, radius_m, since, until })
     }
 
-    /// Whether a rider has seen the car, and not seen it move for a long time.
+    /// Whether a rider has seen the car, and no progress of it for a long time.
     pub(super) fn is_car_stalled(&self, now: Timestamp) -> bool {
-        let is_coming = self.role() == Role::Rider && !self.is_car_there();
-        self.moved.is_some_and(|moved| is_coming && now >= moved.at + STALL_TIMEOUT)
+        let is_coming = self.role() == Role::Rider && !self.is_car_there() && self.seen.is_some();
+        self.approach.progress_at().is_some_and(|at| is_coming && now >= at + STALL_TIMEOUT)
     }
 
     /// A rider hears ARRIVED. Waiting begins with the first one of a car that can be there. Returns the
@@ -248,7 +248,7 @@ impl Shared {
     /// A ride is over: the node forgets the other side's position, and the consent ends.
     pub(crate) fn end_sharing(&mut self, slot: &SlotRef) {
         if let Some(one) = self.agreements.get_mut(slot) {
-            (one.seen, one.jump, one.moved, one.hidden_since) = (None, None, None, None);
+            (one.seen, one.jump, one.hidden_since) = (None, None, None);
             one.track = Track::default();
         }
         if self.firm_slots(None).iter().all(|firm| firm == slot) {
@@ -363,7 +363,7 @@ impl Shared {
         let one = self.agreements.get(&slot).filter(|one| !one.is_in_progress())?;
         let away_m = one.pickup()?.point.distance_m(car);
         let drive = self.unless_guessed(|| self.drive_from_fix(one)).flatten();
-        self.agreements.get_mut(&slot)?.approach.note(self.now, drive, Some(away_m));
+        self.agreements.get_mut(&slot)?.approach.note_position(self.now, Remainder { away_m, drive });
         Some(())
     }
 
@@ -383,9 +383,6 @@ impl Shared {
         one.drive_max = drive_max;
         one.hidden_since =
             (is_car && accuracy >= HIDDEN_ACCURACY_M).then(|| one.hidden_since.unwrap_or(self.now));
-        if one.moved.is_none_or(|moved| moved.point.0.distance_m(fix.point.0) > STEP_M) {
-            one.moved = Some(Seen { at: self.now, ..fix });
-        }
         let arrival = has_come.then(|| one.note_arrival(self.now)).flatten();
         let ride = one.bound.ride;
         if is_car {

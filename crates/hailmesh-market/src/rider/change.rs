@@ -142,7 +142,9 @@ impl Rider {
             let added = added_cost_ms(rule, &agreed.offer, left, (fare, fare_ms))?;
             Some(fare_ms.saturating_add(left.as_millis().into()).saturating_add_signed(added))
         };
-        let fallback = car.fallback.filter(|first| survey.cars().any(|one| one.key() == first));
+        let is_free =
+            |first: &PublicKey| survey.cars().any(|one| one.key() == first && one.free_at().is_none());
+        let fallback = car.fallback.filter(is_free);
         let is_better = |one: &Ranked| {
             if let Some(fallback) = fallback {
                 return *one.booked.key() == fallback;

@@ -28,6 +28,8 @@ pub(super) const NEARER_DRIVE_MAX: Duration = Duration::from_secs(600);
 pub(super) const GAIN_MIN: Duration = Duration::from_secs(30);
 /// The part of a standstill that traffic explains.
 const TRAFFIC_STOP_MAX: Duration = Duration::from_secs(120);
+/// How long a car may stand at the pickup before its driver says so: its passenger may be on the way to it.
+const PICKUP_STOP_MAX: Duration = Duration::from_secs(300);
 /// Maximum delay of a car that is not failing, after its latest promised time.
 const DELAY_MAX: Duration = Duration::from_secs(300);
 /// Maximum time without progress after the latest promised time.
@@ -80,7 +82,8 @@ impl Progress {
         // A hidden car tells its progress only every two minutes.
         let has_listened = shared.presence.online_since().is_some_and(|online| now >= online + STALL_TIMEOUT);
         let overdue = if has_listened { Duration::between(since.max(due), now) } else { Duration::ZERO };
-        let stood = if shared.is_at_pickup(one) { Duration::ZERO } else { one.approach.stood_since(since) };
+        let stood = one.approach.stood_since(since);
+        let stood = if stood < PICKUP_STOP_MAX && shared.is_at_pickup(one) { Duration::ZERO } else { stood };
         let standstill = Some(stood.max(overdue)).filter(|time| *time >= STALL_TIMEOUT).unwrap_or_default();
         let left = drive_left(shared, now, one).unwrap_or_default();
         Some(Self { left, delay: Duration::between(due, now + left), overdue, standstill, since })

@@ -4,7 +4,9 @@ mod bill;
 
 use hailmesh_market::codes::WaitsFor;
 use hailmesh_market::route::{NewRoute, RouteCommand};
-use hailmesh_market::{Action, Boarding, Record, Response, RideId, RideOrder, RideRequest, Role, Waypoint};
+use hailmesh_market::{
+    Action, Boarding, CarVerdict, Record, Response, RideId, RideOrder, RideRequest, Role, Waypoint,
+};
 use hailmesh_types::{AgreementId, Amount, Class, Duration, Features, Private, Seats, Text};
 use hailmesh_wire::RideState;
 
@@ -18,6 +20,8 @@ use crate::outcome::RideOutcome;
 
 /// How long a rider waits before it asks again, milliseconds.
 const RETRY_DELAY_MS: u64 = 1_000;
+/// How often a town's rider asks its node for the verdict on its car.
+const WATCH_INTERVAL_MS: u64 = 30_000;
 /// How long a node stays up after its ride, for what is still to be delivered.
 const LINGER_MS: u64 = 20_000;
 
@@ -146,9 +150,7 @@ impl Host {
         let person = self.rider();
         if person.mood == Phase::Waiting {
             person.ride = open;
-            if open.is_none() {
-                person.next_ms = Some(at_ms);
-            }
+            person.next_ms = Some(at_ms);
         }
     }
 
@@ -223,13 +225,14 @@ impl Host {
         match state {
             RideState::Firm => {
                 let eta = self.ride(at_ms, ride).and_then(|view| view.eta);
+                let watch_ms = self.next_watch_ms(shared, at_ms);
                 let person = self.rider();
                 let promised =
                     eta.map(|eta| person.outcome.requested_ms.max(at_ms + u64::from(eta.as_millis())));
                 person.outcome.promised_ms = person.outcome.promised_ms.or(promised);
                 person.ride = Some(ride);
                 person.outcome.matched_ms = Some(at_ms);
-                person.next_ms = Some(deadline);
+                person.next_ms = Some(watch_ms);
             }
             // The app knows the arrival exactly now. A car that comes too late is of no use, and can
             // serve another rider.
@@ -284,13 +287,10 @@ impl Host {
                     self.execute(shared, at_ms, Action::Cancel(ride));
                 }
             }
-            Phase::Waiting => {
-                if self.rider().ride.is_none() {
-                    self.ask(shared, at_ms);
-                } else {
-                    self.rider().next_ms = Some(deadline);
-                }
-            }
+            Phase::Waiting => match self.rider().ride {
+                Some(ride) => _ = self.watch_car(shared, at_ms, ride),
+                None => self.ask(shared, at_ms),
+            },
             Phase::Riding if !shared.cancels(self.id, 0) => _ = self.change_destination(shared, at_ms),
             Phase::Riding => {
                 if let Some(ride) = self.rider().ride
@@ -306,6 +306,27 @@ impl Host {
             // With a plan of faults the node stays up until everything is delivered.
             Phase::Leaving => self.rider().done = shared.settings.faults.is_none(),
         }
+    }
+
+    /// Does what an order does for a failing car whose search a restart has ended (P7.26).
+    fn watch_car(&mut self, shared: &Shared, at_ms: u64, ride: RideId) -> Option<Response> {
+        self.rider().next_ms = Some(self.next_watch_ms(shared, at_ms));
+        let details = self.market.as_ref()?.details(ride, self.clock.reads(at_ms))?;
+        let order =
+            self.order_at(shared, at_ms).filter(|_| details.watch.verdict == CarVerdict::SeekNearer)?;
+        self.execute(shared, at_ms, Action::SeekNearerCar(ride, Box::new(order)))?.ok()
+    }
+
+    fn next_watch_ms(&mut self, shared: &Shared, at_ms: u64) -> u64 {
+        let deadline = self.deadline(shared);
+        if shared.options.everyday.is_some() { deadline.min(at_ms + WATCH_INTERVAL_MS) } else { deadline }
+    }
+
+    /// The rider's order with the patience that is left, if any is.
+    fn order_at(&mut self, shared: &Shared, at_ms: u64) -> Option<RideOrder> {
+        let left_ms = self.latest_pickup_ms(shared).saturating_sub(at_ms);
+        let patience = Duration::from_millis(u32::try_from(left_ms).unwrap_or(u32::MAX));
+        (left_ms >= 1_000).then(|| shared.order(self.rider().request, patience))
     }
 
     fn change_destination(&mut self, shared: &Shared, at_ms: u64) -> Option<Response> {
@@ -330,13 +351,10 @@ impl Host {
 
     fn ask(&mut self, shared: &Shared, at_ms: u64) {
         let deadline = self.deadline(shared);
-        let left = self.latest_pickup_ms(shared).saturating_sub(at_ms);
-        if self.market.is_none() || left < 1_000 {
+        let Some(order) = self.order_at(shared, at_ms).filter(|_| self.market.is_some()) else {
             self.rider().next_ms = Some(deadline.max(at_ms + 1));
             return;
-        }
-        let patience = Duration::from_millis(u32::try_from(left).unwrap_or(u32::MAX));
-        let order = shared.order(self.rider().request, patience);
+        };
         let answer = self.execute(shared, at_ms, order.into());
         match answer {
             Some(Ok(Response::Ride(ride))) => {

@@ -2,7 +2,7 @@
 
 use hailmesh_market::{Action, CarVerdict, RideDetails};
 use hailmesh_types::Amount;
-use hailmesh_wire::RideState;
+use hailmesh_wire::{EnRoute, RideState};
 
 use super::{Party, Taxi};
 use crate::matching::off;
@@ -57,4 +57,44 @@ fn a_car_that_sends_no_positions_is_trusted_until_its_time() {
     let other = taxi.world.driver(&off(-8_000.0, 0.0));
     taxi.world.run(u64::from(taxi.view(party).eta.unwrap().as_millis()));
     assert_eq!((taxi.view(party).state, taxi.world.last_ride(other)), (RideState::EnRoute, None));
+}
+
+/// A car 3 km from its rider, and a free one a little farther.
+fn car_with_rival() -> (Taxi, Party, Name) {
+    let mut taxi = Taxi::new(None);
+    let party = taxi.agree(&off(-3_000.0, 0.0), HERE, None);
+    let rival = taxi.world.driver(&off(-3_000.0, 1_000.0));
+    (taxi, party, rival)
+}
+
+#[test]
+fn stray_fixes_of_a_stopped_car_are_no_progress() {
+    let (mut taxi, party, rival) = car_with_rival();
+    let stand = off(-2_000.0, 0.0);
+    for stray_m in [80.0, 160.0, 240.0, 320.0, 400.0] {
+        taxi.stand(&stand, 2);
+        taxi.drive_to(&off(-2_000.0 - stray_m, 0.0), 15);
+    }
+    assert_eq!(taxi.world.last_ride(rival).unwrap().agreement, taxi.view(party).agreement);
+    assert_eq!(taxi.world.view(taxi.driver, party.job).conceded, None);
+}
+
+#[test]
+fn a_car_at_the_pickup_has_five_minutes_to_report_its_arrival() {
+    let (mut taxi, party, rival) = car_with_rival();
+    let pickup = off(-3_000.0, 0.0);
+    taxi.stand(&pickup, 5);
+    assert!(taxi.details(party).is_at_pickup && taxi.world.last_ride(rival).is_none());
+    taxi.stand(&pickup, 2);
+    assert_eq!(taxi.world.last_ride(rival).unwrap().agreement, taxi.view(party).agreement);
+}
+
+#[test]
+fn a_rider_in_an_outage_gets_no_backlog_of_times() {
+    let (mut taxi, _, next) = Taxi::with_two_rides();
+    let signed = |taxi: &Taxi| taxi.world.statements::<EnRoute>(taxi.driver, Whose::Own).len();
+    taxi.world.crash(next.rider);
+    let before = signed(&taxi);
+    taxi.stand(NEAR, 8);
+    assert_eq!(signed(&taxi) - before, 1);
 }

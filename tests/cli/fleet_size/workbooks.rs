@@ -109,3 +109,18 @@ fn dates_that_have_lost_their_format_are_read_beside_the_others() {
         assert_eq!(firm.dispatch("made.csv").numbers("requested_s"), [0.0, 21_600.0, 43_200.0]);
     }
 }
+
+#[test]
+fn open_document_times_have_any_form_of_iso_8601() {
+    let firm = Firm::new();
+    let row = |minutes: &str| {
+        let cell = format!("<table:table-cell office:time-value='{minutes}'/></table:table-row>");
+        rows_of("21.01,31.0,21.0,31.02").replace("</table:table-row>", &cell)
+    };
+    let rows = ["PT8H", "PT497M", "P0Y0M0DT8H6M30S", "PT08H20M00S"].map(row).concat();
+    firm.make_open_document(&[(
+        "table:name='Trips'",
+        &(rows_of(&format!("{},time", super::PLACES)) + &rows),
+    )]);
+    assert_eq!(firm.dispatch("made.ods").numbers("requested_s"), [0.0, 390.0, 1_020.0, 1_200.0]);
+}

@@ -71,9 +71,13 @@ fn text(cell: &Data) -> String {
 
 fn time(at: &ExcelDateTime) -> String {
     if at.is_duration() || at.as_f64() < 1.0 {
-        let seconds = (at.as_f64() * 86_400.0).round() as u64;
-        return format!("{:02}:{:02}:{:02}", seconds / 3_600, seconds / 60 % 60, seconds % 60);
+        return hours_minutes_seconds(at.as_f64() * 86_400.0);
     }
     let (year, month, day, hour, minute, second, milli) = at.to_ymd_hms_milli();
     format!("{year:04}-{month:02}-{day:02} {hour:02}:{minute:02}:{second:02}.{milli:03}")
+}
+
+pub(super) fn hours_minutes_seconds(seconds: f64) -> String {
+    let seconds = seconds.round() as u64;
+    format!("{:02}:{:02}:{:02}", seconds / 3_600, seconds / 60 % 60, seconds % 60)
 }

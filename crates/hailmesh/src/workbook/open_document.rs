@@ -5,9 +5,11 @@ use std::error::Error;
 use std::io::{BufReader, Read};
 use std::ops::Range;
 
+use jiff::{Span, SpanRelativeTo};
 use quick_xml::escape::unescape;
 use quick_xml::events::{BytesStart, Event};
 
+use super::cells::hours_minutes_seconds;
 use super::writer::{SheetHead, SheetWriter};
 
 /// The state between two tags. A row and a cell can each stand for a range of equal ones.
@@ -70,9 +72,7 @@ impl Position {
             }
             "table:table-cell" | "table:covered-table-cell" => {
                 self.columns = after(&self.columns, "table:number-columns-repeated");
-                // OpenDocument writes 08:02 as PT08H02M00S.
-                let time = attribute("office:time-value")
-                    .map(|time| time.replace(['P', 'T', 'S'], "").replace(['H', 'M'], ":"));
+                let time = attribute("office:time-value").map(|time| clock_time(&time).unwrap_or(time));
                 let others =
                     ["office:value", "office:date-value", "office:boolean-value", "office:string-value"];
                 self.value = time.or_else(|| others.into_iter().find_map(attribute));
@@ -104,4 +104,10 @@ impl Position {
         }
         Ok(())
     }
+}
+
+/// OpenDocument writes a time of day or a duration in the form of ISO 8601: 08:02 is `PT8H2M`.
+fn clock_time(value: &str) -> Option<String> {
+    let duration = value.parse::<Span>().ok()?.to_duration(SpanRelativeTo::days_are_24_hours()).ok()?;
+    (!duration.is_negative()).then(|| hours_minutes_seconds(duration.as_secs_f64()))
 }

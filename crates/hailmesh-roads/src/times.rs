@@ -13,6 +13,8 @@ use crate::network::whole;
 use crate::plane::Plane;
 
 const VERSION: u8 = 1;
+const APPENDIX_VERSION: u8 = 1;
+const DAY_S: i64 = 86_400;
 /// The mean speed at which a fitted map routes, whatever its node's setting, km/h.
 pub const MODEL_SPEED_KMH: u16 = 20;
 /// The unit of a stored weight.
@@ -41,10 +43,44 @@ pub struct RoutedDrive {
 pub enum DayKind {
     /// Every day.
     Any,
-    /// Monday to Friday.
+    /// A working day.
     Weekday,
-    /// Saturday and Sunday.
+    /// One of the town's [`DaysOff`].
     Weekend,
+}
+
+/// A set of weekdays, by default Saturday and Sunday. Monday is day 0, and the lowest bit.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct DaysOff(u8);
+
+impl Default for DaysOff {
+    fn default() -> Self {
+        Self(0b110_0000)
+    }
+}
+
+impl DaysOff {
+    /// Every set that has a day.
+    pub fn all() -> impl Iterator<Item = Self> {
+        (1..1 << 7).map(Self)
+    }
+
+    /// Whether a weekday is off.
+    #[must_use]
+    pub const fn contains(self, weekday: u8) -> bool {
+        self.0 >> (weekday % 7) & 1 == 1
+    }
+
+    /// The days of the set.
+    pub fn weekdays(self) -> impl Iterator<Item = u8> {
+        (0..7).filter(move |day| self.contains(*day))
+    }
+
+    /// How far a clock must be ahead, in whole days, for most of these days to fall on its Saturday and Sunday.
+    fn weekend_lead_s(self) -> i64 {
+        let missed = |lead: &u8| self.weekdays().filter(|day| !Self::default().contains(day + lead)).count();
+        i64::from((0..7).min_by_key(missed).unwrap_or(0)) * DAY_S
+    }
 }
 
 /// A feature of a drive.
@@ -72,19 +108,38 @@ pub struct TimeModel {
     /// The town's offsets from UTC, each after the Unix time from which it holds, in seconds. Phones have no zone data.
     utc_offsets: Vec<(i64, i64)>,
     weights: BTreeMap<Term, i16>,
+    #[serde(skip)]
+    days_off: DaysOff,
 }
 
 impl TimeModel {
     /// A model that corrects nothing yet, for the town around a place.
     #[must_use]
     pub fn around(place: GeoPoint) -> Self {
-        Self { latitude: place.lat_e7() / 10_000_000, utc_offsets: Vec::new(), weights: BTreeMap::new() }
+        Self {
+            latitude: place.lat_e7() / 10_000_000,
+            utc_offsets: Vec::new(),
+            weights: BTreeMap::new(),
+            days_off: DaysOff::default(),
+        }
     }
 
     /// Sets the town's clock, the earliest offset first. Without an offset, all hours are alike.
     #[must_use]
     pub fn with_utc_offsets(self, utc_offsets: Vec<(i64, i64)>) -> Self {
         Self { utc_offsets, ..self }
+    }
+
+    /// Sets the days on which the terms of the weekend apply.
+    #[must_use]
+    pub fn with_days_off(self, days_off: DaysOff) -> Self {
+        Self { days_off, ..self }
+    }
+
+    /// The town's days off; none if all hours are alike.
+    #[must_use]
+    pub fn days_off(&self) -> Option<DaysOff> {
+        (!self.utc_offsets.is_empty()).then_some(self.days_off)
     }
 
     /// Replaces the weights.
@@ -148,18 +203,21 @@ impl TimeModel {
         })
     }
 
-    fn hour_terms(&self, start: Timestamp) -> Option<impl Iterator<Item = (Term, f64)>> {
-        let unix_s = (start.as_millis() / 1_000).cast_signed();
+    /// The weekday and the hour on the town's clocks; none if all hours are alike.
+    #[must_use]
+    pub fn weekday_and_hour(&self, at: Timestamp) -> Option<(u8, u8)> {
+        let unix_s = (at.as_millis() / 1_000).cast_signed();
         let begun = self.utc_offsets.partition_point(|(from_s, _)| *from_s <= unix_s);
         let (_, offset_s) = self.utc_offsets.get(begun.saturating_sub(1))?;
         let hours = unix_s.saturating_add(*offset_s).div_euclid(3_600);
         // Day 0 of Unix time was a Thursday.
-        let day = if matches!(hours.div_euclid(24).rem_euclid(7), 2 | 3) {
-            DayKind::Weekend
-        } else {
-            DayKind::Weekday
-        };
-        let hour = u8::try_from(hours.rem_euclid(24)).ok()?;
+        let weekday = (hours.div_euclid(24) + 3).rem_euclid(7);
+        u8::try_from(weekday).ok().zip(u8::try_from(hours.rem_euclid(24)).ok())
+    }
+
+    fn hour_terms(&self, start: Timestamp) -> Option<impl Iterator<Item = (Term, f64)>> {
+        let (weekday, hour) = self.weekday_and_hour(start)?;
+        let day = if self.days_off.contains(weekday) { DayKind::Weekend } else { DayKind::Weekday };
         let into_period = f64::from(hour % PERIOD_HOURS) / f64::from(PERIOD_HOURS);
         Some([DayKind::Any, day].into_iter().flat_map(move |days| {
             [
@@ -170,16 +228,31 @@ impl TimeModel {
         }))
     }
 
-    /// A version, then the model in the format of `postcard`.
+    fn with_clock_ahead(mut self, lead_s: i64) -> Self {
+        self.utc_offsets.iter_mut().for_each(|(_, offset_s)| *offset_s = offset_s.saturating_add(lead_s));
+        self
+    }
+
+    /// A version, the model in the format of `postcard`, and an appendix with unusual days off. Release 21a8b44b
+    /// ignores the appendix, so the stored clock is ahead by the days that turn those into its weekend.
     #[must_use]
     pub fn to_bytes(&self) -> Vec<u8> {
+        let stored = self.clone().with_clock_ahead(self.days_off.weekend_lead_s());
         // Writing to memory cannot fail.
-        postcard::to_allocvec(&(VERSION, self)).unwrap_or_default()
+        let mut bytes = postcard::to_allocvec(&(VERSION, stored)).unwrap_or_default();
+        if self.days_off != DaysOff::default() {
+            bytes.extend([APPENDIX_VERSION, self.days_off.0]);
+        }
+        bytes
     }
 
     /// Reads a model of this version. With any other bytes, a map counts as plain.
     #[must_use]
     pub fn from_bytes(bytes: &[u8]) -> Option<Self> {
-        postcard::from_bytes(bytes.strip_prefix(&[VERSION])?).ok()
+        let (stored, appendix): (Self, _) =
+            postcard::take_from_bytes(bytes.strip_prefix(&[VERSION])?).ok()?;
+        let days_off =
+            if let [APPENDIX_VERSION, days, ..] = appendix { DaysOff(*days) } else { DaysOff::default() };
+        Some(stored.with_clock_ahead(-days_off.weekend_lead_s()).with_days_off(days_off))
     }
 }

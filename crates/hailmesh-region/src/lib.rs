@@ -35,7 +35,7 @@ use serde::{Deserialize, Serialize};
 
 pub use hailmesh_places as places;
 #[cfg(not(target_family = "wasm"))]
-pub use native::{Imported, import, import_with_rights, import_with_speeds, import_with_times};
+pub use native::{Draft, EarlierFit, Imported, import, import_with_rights, import_with_speeds};
 pub use pack::{PACK_LIMIT, Pack};
 pub use region::{Region, unpacked};
 pub use tiles::{LEVELS, UNITS};

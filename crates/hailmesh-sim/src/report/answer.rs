@@ -11,6 +11,9 @@ use crate::{Reason, RideOutcome, RunOutcome, Unserved};
 /// An answer above this multiple of the minimum fleet, plus one car, gets an explanation.
 const UNEXPLAINED_FACTOR_MAX: f64 = 1.3;
 
+/// Which car takes which trip moves an answer by one car in so many.
+const CARS_PER_NOISE_CAR: u32 = 10;
+
 /// The share of customers who are to be picked up within a time.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
 #[non_exhaustive]
@@ -35,21 +38,7 @@ impl ServiceLevel {
     /// The share of a run's customers who were picked up within the time.
     #[must_use]
     pub fn share_of(self, run: &RunOutcome) -> f64 {
-        self.share_without(run, &BTreeSet::new())
-    }
-
-    /// [`ServiceLevel::share_of`] without some requests.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn share_without(self, run: &RunOutcome, requests: &BTreeSet<u32>) -> f64 {
-        let counted = run.rides.iter().filter(|ride| !requests.contains(&ride.request));
-        counted.clone().filter(|ride| self.is_on_time(ride)).count() as f64 / counted.count().max(1) as f64
-    }
-
-    /// The requests of a run that were not picked up within the time.
-    #[doc(hidden)]
-    pub fn missed(self, run: &RunOutcome) -> impl Iterator<Item = u32> {
-        run.rides.iter().filter(move |ride| !self.is_on_time(ride)).map(|ride| ride.request)
+        run.rides.iter().filter(|ride| self.is_on_time(ride)).count() as f64 / run.rides.len().max(1) as f64
     }
 }
 
@@ -84,6 +73,15 @@ pub(super) struct PolicyAnswer {
 }
 
 impl PolicyAnswer {
+    /// How far below the answer a fleet comes within a standard error of the level, and at least the usual noise.
+    fn noise_cars(&self, level: ServiceLevel, trips: usize) -> Option<u32> {
+        let cars = self.cars?;
+        let standard_error =
+            (level.share * (1.0 - level.share)).max(1.0 / trips as f64).sqrt() / (trips as f64).sqrt();
+        let nearly_enough = self.tried.iter().find(|tried| tried.worst() >= level.share - standard_error)?;
+        Some(Answer::usual_noise_cars(cars).max(cars - nearly_enough.fleet))
+    }
+
     /// The fleet that suffices, or else the smallest with the best service.
     fn chosen(&self) -> Option<&Tried> {
         let best = self.tried.iter().rev().max_by(|one, other| one.worst().total_cmp(&other.worst()));
@@ -112,11 +110,16 @@ pub struct Answer {
     unserved: Unserved,
     /// What the owner must know about the input.
     notes: Vec<String>,
-    /// The requests that even the largest fleet of the search has missed. They count in no share.
+    /// The requests that count in no share. Only the reports of 0.1.5 have any.
     #[serde(default)]
     unservable: BTreeSet<u32>,
     /// The fewest cars for all trips, with full foresight and no waiting.
     minimum_fleet: Option<u32>,
+    /// By how many cars chance can move the answer of a search.
+    noise_cars: Option<u32>,
+    /// How many cars fewer a dispatcher needs with fixed stands that are chosen from all trips.
+    #[serde(default)]
+    fixed_stands_saving: u32,
     /// Why the next smaller fleet has lost customers.
     #[serde(default)]
     unserved_with_fewer: Unserved,
@@ -134,11 +137,25 @@ impl Answer {
         Self { level, searched, notes, ..Self::default() }
     }
 
-    /// Takes what a search has found beside its runs, before those are added.
+    /// Takes what a search has found beside its runs.
     #[doc(hidden)]
-    pub fn set_bounds(&mut self, minimum_fleet: u32, unservable: BTreeSet<u32>) {
+    pub const fn set_bounds(&mut self, minimum_fleet: u32, fixed_stands_saving: u32) {
         self.minimum_fleet = Some(minimum_fleet);
-        self.unservable = unservable;
+        self.fixed_stands_saving = fixed_stands_saving;
+    }
+
+    /// Whether a fleet is so far above the minimum that this needs an explanation.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn is_far_above(cars: u32, minimum_fleet: u32) -> bool {
+        f64::from(cars) - 1.0 > UNEXPLAINED_FACTOR_MAX * f64::from(minimum_fleet)
+    }
+
+    /// By how many cars chance can move any answer of a search.
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn usual_noise_cars(cars: u32) -> u32 {
+        cars.div_ceil(CARS_PER_NOISE_CAR)
     }
 
     /// Takes the input, the cars of [`Answer::fleet`], and the losses of the next smaller fleet.
@@ -148,6 +165,11 @@ impl Answer {
         self.unserved_with_fewer = unserved_with_fewer;
         self.booked_share = operations.booking_count() as f64 / scenario.requests.len().max(1) as f64;
         let mut sentences = vec![reading.working_hours_in_words()];
+        if operations.has_fixed_stands {
+            sentences.push("Each car has a fixed stand, and returns to it after a ride.".to_owned());
+        }
+        let first = self.policies.first().filter(|_| self.searched);
+        self.noise_cars = first.and_then(|first| first.noise_cars(self.level, scenario.requests.len()));
         let mut large_cars = BTreeMap::new();
         for car in cars.iter().filter(|car| car.seats > DEFAULT_SEATS) {
             *large_cars.entry(car.seats).or_insert(0) += 1;
@@ -175,7 +197,7 @@ impl Answer {
             self.policies.len() - 1
         });
         let own = &mut self.policies[at];
-        let share = self.level.share_without(run, &self.unservable);
+        let share = self.level.share_of(run);
         match own.tried.binary_search_by_key(&run.fleet, |tried| tried.fleet) {
             Ok(at) => own.tried[at].on_time_shares.push(share),
             Err(at) => own.tried.insert(at, Tried { fleet: run.fleet, on_time_shares: vec![share] }),
@@ -274,6 +296,13 @@ impl Answer {
         if first.cars.is_none() {
             text += &format!(". The commonest reason: {}", Self::reason(self.unserved));
         }
+        if let Some(cars) = self.noise_cars {
+            text += &format!(". Chance can move the answer by {}", counted(cars.into(), "car"));
+        }
+        if self.noise_cars.is_some() && self.fixed_stands_saving > 0 {
+            let cars = counted(self.fixed_stands_saving.into(), "car");
+            text += &format!(", and fixed stands that are chosen from these very trips could save {cars}");
+        }
         if !self.searched {
             text += ". Without --fleet and --cars, the smallest fleet is searched for";
         }
@@ -297,7 +326,7 @@ impl Answer {
             Some(cars) if cars < minimum => {
                 format!("{text} Fewer suffice here, because customers wait and a few may be missed.")
             }
-            Some(cars) if f64::from(cars - 1) > UNEXPLAINED_FACTOR_MAX * f64::from(minimum) => format!(
+            Some(cars) if Self::is_far_above(cars, minimum) => format!(
                 "{text} Far more are needed here: {} of 100 trips are booked ahead, and with fewer cars, {}.",
                 of_100(self.booked_share),
                 Self::reason(self.unserved_with_fewer)

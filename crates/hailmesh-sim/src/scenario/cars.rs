@@ -10,13 +10,21 @@ use super::places::Places;
 use super::reading::Reading;
 use super::sheet::{Row, Sheet};
 use super::tables::{Table, TableFile};
-use super::{ScenarioError, TABLE_LIMIT, VehicleStart, columns, dates};
+use super::{Scenario, ScenarioError, TABLE_LIMIT, VehicleStart, dates, field};
 use crate::quoted::counted;
 
 /// The seats of a car of which no file says otherwise.
 pub(crate) const DEFAULT_SEATS: u8 = 4;
 /// Large cars are so many times as common as large parties, because they also take other trips.
 const LARGE_CAR_FACTOR: u64 = 3;
+
+impl Scenario {
+    /// Whether four seats suffice for less than this share of the trips.
+    pub(super) fn needs_large_cars(&self, share: f64) -> bool {
+        let seated = self.requests.iter().filter(|request| request.party <= DEFAULT_SEATS).count();
+        (seated as f64) < share * self.requests.len() as f64
+    }
+}
 
 impl Reading {
     /// Adds the cars of a table with the columns `lat` and `lon`, and perhaps `vehicle_id`, `seats`, `shift_start`
@@ -50,7 +58,7 @@ impl Reading {
             ("shift_end", &["shift_end"]),
         ];
         let mut sheet = Sheet::of_table(file, table, TABLE_LIMIT, &columns, &optional)?;
-        let notable = sheet.survey(columns::notable);
+        let notable = sheet.survey(field::notable);
         let start_hour = self.start_hour();
         let mut cars = Vec::new();
         self.operations.shifts.resize(self.scenario.vehicles.len(), None);
@@ -73,7 +81,7 @@ impl Reading {
             unread_shift
                 .map(|error| format!("warning: a car always works if its shift cannot be read: {error}")),
         );
-        self.remarks.extend(columns::unused_remark(file, &notable, &Vec::from_iter(sheet.columns())));
+        self.remarks.extend(field::unused_remark(file, &notable, &Vec::from_iter(sheet.columns())));
         Ok(())
     }
 
@@ -91,8 +99,7 @@ impl Reading {
         const GOLDEN_RATIO: f64 = 1.618_033_988_749_895;
         let requests = &self.scenario.requests;
         let mut parties: Vec<u8> = requests.iter().map(|request| request.party).collect();
-        let seated = parties.iter().filter(|party| **party <= DEFAULT_SEATS).count();
-        if seated as f64 >= share * parties.len() as f64 {
+        if !self.scenario.needs_large_cars(share) {
             parties.fill(DEFAULT_SEATS);
         }
         parties.sort_unstable_by(|one, other| other.cmp(one));

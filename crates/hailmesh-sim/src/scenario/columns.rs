@@ -1,10 +1,12 @@
-//! Recognises the columns of a trip file by their names and their first values.
+//! Decides the role of each column of a trip file. Names propose a role, and the first values confirm it.
 
 use super::ScenarioError;
-use super::dates::{self, Written};
-use super::names::{Known, Name, Word};
-use super::sheet::{Finding, FoundColumn, MAX_PEOPLE, name};
+use super::field::{Field, fields};
+use super::names::{Known, Word};
+use super::sheet::{FoundColumn, name};
+use super::timeline::{Doubts, Timeline, flag};
 use super::values::{self, Kind};
+use super::zones::ZoneLabel;
 use crate::quoted::quoted;
 
 /// The time of the request, and a date that stands apart from it.
@@ -28,183 +30,11 @@ pub const TRIP_COLUMNS: [&str; 11] =
 pub const RECORD_COLUMNS: &[&str] =
     &[BOOKED_FOR, BOOKED_DATE, BOOKED_AT, PICKED_UP, DROPPED, DURATION, STATUS, CANCELLED];
 
-/// The subjects of a name, the likeliest for the time of a request first.
-const SUBJECTS: [Option<Word>; 6] = [
-    Some(Word::Request),
-    Some(Word::Origin),
-    None,
-    Some(Word::Booking),
-    Some(Word::Scheduled),
-    Some(Word::Destination),
-];
-
-/// A column of the file.
-struct Field<'a> {
-    index: usize,
-    text: &'a str,
-    name: Name,
-    /// What the name is about, and its other words.
-    subject: Option<Word>,
-    what: Vec<Word>,
-    cells: &'a [String],
-    kind: Kind,
-}
-
-impl<'a> Field<'a> {
-    fn new(index: usize, text: &'a str, cells: &'a [String]) -> Self {
-        let mut own = Name::of(text);
-        let mut what = own.words.clone();
-        let is_coordinate = own.has(Word::Latitude) || own.has(Word::Longitude);
-        what.retain(|word| *word != Word::Trip && (*word != Word::Place || !is_coordinate));
-        let subjects: Vec<Word> = what.extract_if(.., |word| SUBJECTS.contains(&Some(*word))).collect();
-        let subject = match subjects[..] {
-            [] => None,
-            [one] => Some(one),
-            _ if own.has(Word::Destination) => Some(Word::Destination),
-            // As in "requested pickup time" and "booked for".
-            _ if own.has(Word::Scheduled) || own.has(Word::Origin) => Some(Word::Scheduled),
-            [first, ..] => Some(first),
-        };
-        if subjects.len() > 1 {
-            own.known = own.known.max(if subject == Some(Word::Destination) {
-                Known::Partly
-            } else {
-                Known::Further
-            });
-        }
-        if TRIP_COLUMNS.contains(&&*name(text)) && name(text) != DATE {
-            own.known = Known::Exact;
-        }
-        Self { index, text, name: own, subject, what, cells, kind: Kind::of(cells) }
-    }
-
-    /// Whether most filled cells meet a condition.
-    fn mostly(&self, condition: impl Fn(&str) -> bool) -> bool {
-        let filled = || self.cells.iter().filter(|cell| !values::is_blank(cell));
-        2 * filled().filter(|cell| condition(cell)).count() > filled().count()
-    }
-
-    fn subject_rank(&self) -> Option<usize> {
-        SUBJECTS.iter().position(|subject| *subject == self.subject)
-    }
-
-    fn is_named_as_time(&self) -> bool {
-        let says_time = self.what.iter().all(|word| matches!(word, Word::Date | Word::Time));
-        let is_implied = self.subject.is_some() && self.kind.is_time();
-        self.name.known < Known::Partly && says_time && (!self.what.is_empty() || is_implied)
-    }
-
-    fn has_dates(&self) -> bool {
-        matches!(self.kind, Kind::Date | Kind::DateTime)
-            || self.name.has(Word::Date) && self.mostly(|cell| Written::read_day(cell).is_some())
-    }
-
-    fn has_times_of_day(&self) -> bool {
-        matches!(self.kind, Kind::DateTime | Kind::TimeOfDay)
-            || self.kind == Kind::Number && self.mostly(|cell| Written::read(cell).is_some())
-    }
-
-    /// How badly the column suits as the time of the request.
-    fn time_rank(&self) -> Option<impl Ord + use<>> {
-        let is_plain_number = self.kind == Kind::Number && !self.has_times_of_day();
-        let is_date = self.what == [Word::Date];
-        let tier = match self.subject {
-            Some(Word::Destination) => return None,
-            _ if !self.is_named_as_time() => {
-                matches!(self.kind, Kind::DateTime | Kind::TimeOfDay).then_some(3)?
-            }
-            _ if self.name.known == Known::Exact => 0,
-            _ if matches!(self.kind, Kind::Empty | Kind::Text) => 5,
-            _ if self.kind == Kind::Date || is_plain_number && is_date => 4,
-            Some(Word::Booking | Word::Scheduled) => 2,
-            _ => 1,
-        };
-        // A bare "time" with plain numbers may be a duration.
-        Some((
-            tier,
-            is_plain_number && self.subject.is_none(),
-            self.what.is_empty(),
-            self.name.known,
-            is_date,
-            self.subject_rank(),
-        ))
-    }
-
-    /// The column that this field can be read as, other than the time of the request.
-    fn meaning(&self) -> Option<&'static str> {
-        use Word::{
-            Booking, Cancelled, Date, Destination, Duration, Id, Latitude, Longitude, Origin, People, Place,
-            Request, Route, Scheduled, Status, Time,
-        };
-        let is_party = |cell: &str| {
-            values::number(cell)
-                .is_some_and(|count| count.fract() == 0.0 && (0.0..=MAX_PEOPLE as f64).contains(&count))
-        };
-        let has_times = self.is_named_as_time()
-            && self.kind != Kind::Date
-            && (self.name.has(Time) || self.has_times_of_day());
-        Some(match (self.subject, &self.what[..]) {
-            _ if self.name.known == Known::Exact => {
-                *TRIP_COLUMNS.iter().find(|own| **own == name(self.text))?
-            }
-            _ if self.name.known == Known::Partly => return None,
-            (Some(Destination), [Latitude]) => "d_lat",
-            (Some(Destination), [Longitude]) => "d_lon",
-            (Some(Origin | Request) | None, [Latitude]) => "o_lat",
-            (Some(Origin | Request) | None, [Longitude]) => "o_lon",
-            (Some(Scheduled), _) if has_times => BOOKED_FOR,
-            (Some(Scheduled), [Date]) => BOOKED_DATE,
-            (Some(Booking), _) if has_times => BOOKED_AT,
-            (Some(Origin), _) if has_times => PICKED_UP,
-            (Some(Destination), _) if has_times => DROPPED,
-            (Some(Origin), [Place] | []) if self.kind != Kind::Number => "o",
-            (Some(Destination), [Place] | []) if self.kind != Kind::Number => "d",
-            (None, [Duration] | [Time, Duration]) => DURATION,
-            (None, [Route]) => "route",
-            (None, [People]) if self.kind == Kind::Empty || self.mostly(is_party) => "passengers",
-            (Some(Request | Booking) | None, [Id]) => "request_id",
-            (None, []) if self.name.has(Word::Trip) && self.are_cells_distinct() => "request_id",
-            (Some(Request | Booking) | None, [Status]) if self.kind != Kind::Number => STATUS,
-            (Some(Request | Booking) | None, [Cancelled] | [Time | Date, Cancelled]) => CANCELLED,
-            _ => return None,
-        })
-    }
-
-    /// Whether this field has the times at which the pickups of another were ordered: they come shortly before, and
-    /// also for callers who got no car.
-    fn precedes(&self, pickup: &Self) -> bool {
-        let filled = |field: &Self| field.cells.iter().filter(|cell| !values::is_blank(cell)).count();
-        let may_be_order = match self.subject {
-            Some(Word::Request) => filled(self) >= filled(pickup),
-            Some(Word::Booking) | None => filled(self) > filled(pickup),
-            _ => false,
-        };
-        let is_shortly_before = |(own, later): &(&String, &String)| {
-            dates::seconds(own)
-                .zip(dates::seconds(later))
-                .is_some_and(|(own, later)| (0.0..=3_600.0).contains(&(later - own)))
-        };
-        may_be_order
-            && 2 * self.cells.iter().zip(pickup.cells).filter(is_shortly_before).count() > filled(pickup)
-    }
-
-    fn are_cells_distinct(&self) -> bool {
-        self.cells.windows(2).all(|pair| pair[0] != pair[1] || pair[0].is_empty())
-    }
-
-    /// Whether the name leaves no doubt, so that a second such name is an error.
-    fn is_certain(&self) -> bool {
-        self.name.known == Known::Exact || self.name.known == Known::Usual && !self.what.is_empty()
-    }
-
-    fn read_as(&self, column: &'static str) -> FoundColumn {
-        FoundColumn { name: column, index: self.index, shown: quoted(self.text) }
-    }
-}
-
-fn fields<'a>(header: &[&'a str], sample: &'a [Vec<String>]) -> Vec<Field<'a>> {
-    let cells = |index: usize| sample.get(index).map_or(&[][..], Vec::as_slice);
-    header.iter().enumerate().map(|(index, text)| Field::new(index, text, cells(index))).collect()
+/// What was decided about the times of a table, beside the roles of its columns.
+#[derive(Default)]
+pub(super) struct TimeReading {
+    pub(super) zone_label: Option<ZoneLabel>,
+    pub(super) doubts: Doubts,
 }
 
 /// The columns of a header.
@@ -229,8 +59,9 @@ impl<'a> Search<'a> {
                 .filter(|field| !wanted.is_empty() && name(field.text) == name(wanted))
                 .collect();
         }
-        let is_free =
-            |field: &&Field<'a>| self.named.iter().all(|(_, taken)| name(taken) != name(field.text));
+        let is_free = |field: &&Field<'a>| {
+            !field.is_excluded && self.named.iter().all(|(_, taken)| name(taken) != name(field.text))
+        };
         let free = self.fields.iter().filter(is_free);
         let least = free.clone().filter_map(&rank).min();
         free.filter(|field| least.is_some() && rank(field) == least).collect()
@@ -257,12 +88,15 @@ impl<'a> Search<'a> {
             [one, other, ..] if name(one.text) == name(other.text) => {
                 Err(ScenarioError::DuplicateColumn { file, column: quoted(&name(one.text)) })
             }
-            [one, other, ..] => {
-                let [one, other] = [one, other].map(|field| quoted(field.text));
-                let reason =
-                    format!("the columns \"{one}\" and \"{other}\" may both be {column}: name one of them");
-                Err(ScenarioError::Unreadable { file, reason })
-            }
+            [first, others @ ..] => match others.iter().find(|other| !first.agrees_with(other)) {
+                Some(other) => {
+                    Err(ScenarioError::Unreadable { file, reason: both_readings(column, first, other) })
+                }
+                None => {
+                    let fullest = others.iter().find(|other| other.filled_cells() > first.filled_cells());
+                    Ok(fullest.unwrap_or(first).read_as(column))
+                }
+            },
         }
     }
 
@@ -335,6 +169,57 @@ impl<'a> Search<'a> {
         }
         best.first().map(|field| Ok(field.read_as(column)))
     }
+
+    /// For each row, the straight line between its places in metres, if those are coordinates.
+    fn distances_m(&self, places: &[Result<FoundColumn, ScenarioError>]) -> Vec<Option<f64>> {
+        let distance_m = |row: usize| {
+            let cells = places.iter().flatten().map(|column| self.fields[column.index].cells[row].as_str());
+            values::distance_m(&cells.collect::<Vec<_>>())
+        };
+        (0..self.fields.first().map_or(0, |field| field.cells.len())).map(distance_m).collect()
+    }
+
+    /// The pickup of a file that has an arrival, but no column for the pickup: a time that is neither an order's nor
+    /// a booking's.
+    fn implied_pickup(&self, found: &[FoundColumn], doubts: &mut Doubts) -> Option<FoundColumn> {
+        let has = |column| found.iter().any(|own| own.name == column);
+        if !has(DROPPED) || has(PICKED_UP) || has(BOOKED_FOR) || self.named(PICKED_UP).is_some() {
+            return None;
+        }
+        let time = &self.fields[found.first()?.index];
+        if matches!(time.subject, None | Some(Word::Origin)) && time.name.known != Known::Exact {
+            return Some(time.read_as(PICKED_UP));
+        }
+        if !has(DURATION) {
+            doubts.add(format!(
+                "the arrival tells no driving time, because \"{}\" is the order; if it is the pickup, add {}",
+                quoted(time.text),
+                flag(PICKED_UP, time.text)
+            ));
+        }
+        None
+    }
+
+    /// Names the second reading of each recorded time that has two.
+    fn add_rivals(&self, doubts: &mut Doubts) {
+        for column in [BOOKED_FOR, PICKED_UP, DROPPED, DURATION] {
+            if let [first, others @ ..] = &self.best(column)[..]
+                && let Some(other) = others.iter().find(|other| !first.agrees_with(other))
+            {
+                doubts.add(format!("{}; until then, the first counts", both_readings(column, first, other)));
+            }
+        }
+    }
+}
+
+fn both_readings(column: &str, one: &Field<'_>, other: &Field<'_>) -> String {
+    format!(
+        "the columns \"{}\" and \"{}\" may both be {column}: choose with {} or {}",
+        quoted(one.text),
+        quoted(other.text),
+        flag(column, one.text),
+        flag(column, other.text)
+    )
 }
 
 /// Finds the columns of trips in a header, with the first cells of each field. `named` has the user's own choices, each
@@ -344,13 +229,15 @@ pub(super) fn find(
     header: &[&str],
     sample: &[Vec<String>],
     named: &[(String, String)],
-) -> Finding {
-    let search = Search { file, fields: fields(header, sample), named };
+) -> Result<(Vec<FoundColumn>, TimeReading), (usize, ScenarioError)> {
+    let mut search = Search { file, fields: fields(header, sample), named };
+    let places = [["o_lat", "o_lon", "o"], ["d_lat", "d_lon", "d"]].map(|end| search.place(end)).concat();
+    let places: Vec<_> = places.into_iter().map(|column| search.one(column, &search.best(column))).collect();
+    let distances_m = search.distances_m(&places);
+    let mut doubts = Timeline::confirm(&mut search.fields, &distances_m, named);
     let time = search.time();
     let date =
         time.as_ref().ok().and_then(|time| search.optional(DATE, &search.date(&search.fields[time.index])));
-    let places = [["o_lat", "o_lon", "o"], ["d_lat", "d_lon", "d"]].map(|end| search.place(end)).concat();
-    let places = places.into_iter().map(|column| search.one(column, &search.best(column)));
     let optional = ["passengers", "request_id"].iter().chain(RECORD_COLUMNS);
     let optional = optional.filter_map(|column| search.optional(column, &search.best(column)));
     let mut found = Vec::new();
@@ -364,7 +251,13 @@ pub(super) fn find(
     found.dedup_by_key(|column| column.name);
     let known =
         search.fields.iter().filter(|field| field.is_named_as_time() || field.meaning().is_some()).count();
-    first_with_missing(errors).map_or(Ok(found), |error| Err((known, error)))
+    if let Some(error) = first_with_missing(errors) {
+        return Err((known, error));
+    }
+    found.extend(search.implied_pickup(&found, &mut doubts));
+    search.add_rivals(&mut doubts);
+    let zone_label = search.fields[found[0].index].name.zone_label;
+    Ok((found, TimeReading { zone_label, doubts }))
 }
 
 /// The first error. That of a missing column names the other missing ones too.
@@ -382,34 +275,4 @@ fn first_with_missing(errors: Vec<ScenarioError>) -> Option<ScenarioError> {
         *found += &format!("; also missing: {}", missing.join(", "));
     }
     Some(first)
-}
-
-/// The fields that look like a date, a time or a status, each with its index.
-pub(super) fn notable(header: &[&str], sample: &[Vec<String>]) -> Vec<(usize, String)> {
-    let is_notable = |field: &Field<'_>| {
-        let words = [Word::Date, Word::Time, Word::Duration, Word::Status, Word::Cancelled];
-        field.kind.is_time()
-            || words.into_iter().any(|word| field.name.has(word))
-            || ["date", "time", "status", "minute", "month", "shift"]
-                .iter()
-                .any(|part| name(field.text).contains(part))
-            || field.cells.iter().any(|cell| values::is_cancelled(cell))
-    };
-    fields(header, sample)
-        .into_iter()
-        .filter(is_notable)
-        .map(|field| (field.index, quoted(field.text)))
-        .collect()
-}
-
-/// Names those of the [`notable`] fields that are not used.
-pub(super) fn unused_remark(
-    file: &str,
-    notable: &[(usize, String)],
-    used: &[&FoundColumn],
-) -> Option<String> {
-    let unused = notable.iter().filter(|(index, _)| used.iter().all(|column| column.index != *index));
-    let names: Vec<String> = unused.map(|(_, name)| format!("\"{name}\"")).collect();
-    (!names.is_empty())
-        .then(|| format!("warning: {file}: not used, but like a date, time or status: {}", names.join(", ")))
 }

@@ -240,14 +240,6 @@ pub(super) fn seconds_of_day(text: &str) -> Option<f64> {
     seconds.or_else(|| ["24:00", "24:00:00"].contains(&text).then_some(86_400.0))
 }
 
-/// A time of day or a date with a time as seconds, to compare the cells of one row.
-pub(super) fn seconds(text: &str) -> Option<f64> {
-    seconds_of_day(text).or_else(|| {
-        let written = Written::read(text)?;
-        Some(written.day_first.or(written.month_first)?.duration_since(DateTime::ZERO).as_secs_f64())
-    })
-}
-
 fn english_time_of_day(text: &str) -> Option<Time> {
     TIME_FORMATS.iter().find_map(|format| Time::strptime(format, text).ok())
 }

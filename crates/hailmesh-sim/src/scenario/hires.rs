@@ -2,6 +2,7 @@
 
 use super::Scenario;
 use super::period::DAY_MS;
+use super::untimed::Untimed;
 
 /// Traffic explains a recorded time of up to this multiple of the drive, plus this margin.
 const TRAFFIC_FACTOR_MAX: u64 = 2;
@@ -12,19 +13,20 @@ const HIRE_MAX_MS: u64 = 7 * DAY_MS as u64;
 /// What a trip took from its pickup to its destination.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct RecordedTime {
-    pub(super) ms: u64,
+    pub(super) ms: Result<u64, Untimed>,
+    pub(super) line: u64,
     /// Whether one end of the trip lies beyond the map, and was moved to its edge.
     pub(super) leaves_map: bool,
 }
 
 /// For each request, how long it keeps its car beyond its drive on the map.
-pub(super) fn extra_times_ms(scenario: &Scenario, recorded: &[Option<RecordedTime>]) -> Vec<u64> {
+pub(super) fn extra_times_ms(scenario: &Scenario, recorded: &[RecordedTime]) -> Vec<u64> {
     let all = scenario.requests.iter().zip(recorded).map(|(trip, recorded)| {
-        let RecordedTime { ms, leaves_map } = recorded.filter(|time| time.ms <= HIRE_MAX_MS)?;
+        let ms = recorded.ms.ok().filter(|ms| *ms <= HIRE_MAX_MS)?;
         let drive = scenario.roads.drive_at(trip.from_junction, trip.to_junction, trip.t_ms);
         let on_map_ms = scenario.boarding_ms + u64::from(drive.ms);
         let beyond_ms = ms.checked_sub(on_map_ms)?;
-        if leaves_map {
+        if recorded.leaves_map {
             // The car drives that part twice, once empty.
             return Some(2 * beyond_ms);
         }

@@ -9,8 +9,12 @@ mod cars;
 mod columns;
 mod dates;
 mod description;
+mod durations;
 mod error;
+mod evidence;
+mod field;
 mod files;
+mod fixed_stands;
 mod form;
 mod grid;
 mod hires;
@@ -29,10 +33,15 @@ mod sheet;
 mod speeds;
 mod stands;
 mod tables;
+mod timeline;
 mod times;
 mod trips;
+mod understood;
 mod units;
+mod untimed;
 mod values;
+#[doc(hidden)]
+pub mod zones;
 
 use std::sync::Arc;
 
@@ -50,12 +59,14 @@ pub use left_out::LeftOut;
 pub use operations::Operations;
 pub use places::Geocoder;
 pub use reading::{Ids, Reading};
-pub use recorded::RecordedTrips;
+pub use recorded::{FittedTrips, RecordedTrips};
 pub use speeds::TimeCheck;
 #[doc(hidden)]
 pub use tables::{Table, TableFile};
 pub use trips::TripFormat;
 pub use units::TimeUnit;
+#[doc(hidden)]
+pub use untimed::UntimedTrips;
 
 pub(crate) use calls::Calls;
 pub(crate) use cars::DEFAULT_SEATS;

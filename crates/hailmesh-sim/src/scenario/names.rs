@@ -1,6 +1,7 @@
 //! What the words in the name of a column say, in English, Spanish, Portuguese and Indonesian.
 
 use super::dates::without_accents;
+use super::zones::ZoneLabel;
 
 /// What a word in a column's name says.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -103,6 +104,7 @@ pub(super) struct Name {
     /// The known words of the name, each once and in their order in [`Word`].
     pub(super) words: Vec<Word>,
     pub(super) known: Known,
+    pub(super) zone_label: Option<ZoneLabel>,
 }
 
 impl Name {
@@ -121,11 +123,11 @@ impl Name {
         words.retain(|word| *word != Word::Filler);
         words.sort_unstable();
         words.dedup();
-        // The time of a trip is how long it took.
+        // The time of a trip may be how long it took.
         if words == [Word::Trip, Word::Time] && plain.contains("time") && !plain.contains("date") {
-            words = vec![Word::Duration];
+            words = vec![Word::Time, Word::Duration];
         }
-        Self { words, known }
+        Self { words, known, zone_label: ZoneLabel::of(&plain) }
     }
 
     pub(super) fn has(&self, word: Word) -> bool {

@@ -25,6 +25,11 @@ pub(super) struct Shift {
 pub struct Operations {
     /// Whether idle cars return to where the latest trips began.
     pub returns: bool,
+    /// Whether cars that return go to where they started instead.
+    #[doc(hidden)]
+    pub has_fixed_stands: bool,
+    /// The seed that chooses the first car of the fleet.
+    pub(super) seed: u64,
     /// For each car.
     pub(super) shifts: Vec<Option<Shift>>,
     /// For each request, how long before its time it was booked.
@@ -36,7 +41,7 @@ pub struct Operations {
 impl Operations {
     /// The operations with the shifts in the order of this seed's [`Scenario::fleet`].
     pub(crate) fn of_seed(&self, seed: u64) -> Self {
-        let mut own = self.clone();
+        let mut own = Self { seed, ..self.clone() };
         own.shifts.rotate_left(Scenario::first_vehicle(self.shifts.len(), seed));
         own
     }
@@ -111,6 +116,11 @@ impl Operations {
     ) -> Option<Junction> {
         if !self.returns || !self.works(car, at_ms) {
             return None;
+        }
+        if self.has_fixed_stands {
+            let cars = &scenario.vehicles;
+            let start = cars[(Scenario::first_vehicle(cars.len(), self.seed) + car as usize) % cars.len()];
+            return Some(start.junction).filter(|stand| *stand != from);
         }
         let working = |cars: u32| (0..cars).filter(|car| self.works(*car, at_ms)).count();
         let stand = *stands::at(scenario, &self.notices_ms, working(fleet), at_ms).get(working(car))?;

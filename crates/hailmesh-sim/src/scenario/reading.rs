@@ -11,6 +11,7 @@ use super::places::Geocoder;
 use super::speeds::{self, TimeCheck};
 use super::tables::TableFile;
 use super::trips::{self, TripFormat};
+use super::untimed::Untimed;
 use super::{BOARDING_MS, DRAIN_MS, PATIENCE_MS, Scenario, ScenarioError, TripRequest};
 
 /// A scenario, and what else its tables say.
@@ -30,7 +31,7 @@ pub struct Reading {
     start: Instant,
     /// Whether the times are in UTC, and no zone of the town is known.
     pub(super) is_utc: bool,
-    recorded: Vec<Option<RecordedTime>>,
+    recorded: Vec<RecordedTime>,
 }
 
 /// What tables call the parts of a scenario, in the scenario's order. A list is empty where there is no table.
@@ -100,7 +101,9 @@ impl Reading {
         format: &TripFormat,
         geocoder: Geocoder<'_>,
     ) -> Result<Self, ScenarioError> {
-        let read = trips::read(tables, &roads, format, geocoder)?;
+        let mut read = trips::read(tables, &roads, format, geocoder)?;
+        let has_wrong_time = read.trips.iter().any(|trip| trip.timing.took_ms.is_err_and(Untimed::is_fault));
+        read.say_rows_used(has_wrong_time);
         let requests: Vec<TripRequest> = read.trips.iter().map(|trip| trip.request).collect();
         left_out.extend(read.left_out);
         let last_ms = requests.last().map_or(0, |request| request.t_ms);
@@ -119,7 +122,11 @@ impl Reading {
         let recorded = read
             .trips
             .iter()
-            .map(|trip| Some(RecordedTime { ms: trip.timing.took_ms?, leaves_map: trip.leaves_map }))
+            .map(|trip| RecordedTime {
+                ms: trip.timing.took_ms,
+                line: trip.line,
+                leaves_map: trip.leaves_map,
+            })
             .collect();
         let is_utc = read.clock.has_offsets() && read.start.offset_ms == 0 && format.time_zone.is_none();
         let (requests, times) = read.trips.into_iter().map(|trip| (trip.id, trip.time)).unzip();
@@ -160,13 +167,16 @@ impl Reading {
     }
 
     fn compare_speeds(&mut self, sets_speeds: bool) {
-        let [setting, checking] = speeds::halves(&self.scenario, &self.recorded);
+        if self.recorded.iter().all(|time| time.ms == Err(Untimed::NoTime)) {
+            return;
+        }
+        let ([setting, checking], untimed) = speeds::halves(&self.scenario, &self.recorded);
+        if !untimed.is_empty() {
+            let warning = if untimed.has_fault() { "warning: " } else { "" };
+            self.remarks.push(format!("{warning}these trips run, but tell no speed: {untimed}"));
+        }
         if checking.is_empty() {
-            let is_recorded = self.recorded.iter().any(Option::is_some);
-            self.remarks.extend(
-                is_recorded
-                    .then(|| "warning: too few recorded times fit the map to set its speeds".to_owned()),
-            );
+            self.remarks.push("warning: too few recorded times fit the map to set its speeds".to_owned());
             return;
         }
         speeds::fit(&mut self.scenario, &setting, clock_of_run(self.start), sets_speeds);

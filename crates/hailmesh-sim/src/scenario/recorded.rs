@@ -7,9 +7,9 @@ use jiff::SignedDuration;
 use jiff::tz::TimeZone;
 
 use super::tables::TableFile;
-use super::times::Clock;
-use super::trips::{self, Trip, TripFormat};
-use super::{Geocoder, RoadReading, ScenarioError};
+use super::trips::{self, Trip, TripFormat, Trips};
+use super::untimed::{Untimed, UntimedTrips};
+use super::{Geocoder, LeftOut, RoadReading, ScenarioError};
 use crate::fit::{Fit, Sample};
 
 /// More trips do not improve a fit.
@@ -17,14 +17,24 @@ pub(super) const TRIPS_MAX: usize = 5_000;
 /// How far ahead a map knows its town's changes of the clocks.
 const CLOCK_HORIZON: SignedDuration = SignedDuration::from_hours(10 * 365 * 24);
 
-/// The trips of a file that have a recorded time.
+/// The trips of a file, on the roads of a plain map.
 #[doc(hidden)]
 pub struct RecordedTrips {
+    read: Trips,
+    map: Option<Network>,
+}
+
+/// What came of the trips of a file.
+#[doc(hidden)]
+pub struct FittedTrips {
+    /// None if too few trips have a likely time.
+    pub fit: Option<Fit>,
     /// How the file was read.
     pub remarks: Vec<String>,
-    trips: Vec<Trip>,
-    clock: Clock,
-    map: Option<Network>,
+    /// The rows that are no trips.
+    pub left_out: Vec<LeftOut>,
+    /// The trips that the fit has left out.
+    pub untimed: UntimedTrips,
 }
 
 impl RecordedTrips {
@@ -38,54 +48,81 @@ impl RecordedTrips {
         format: &TripFormat,
         geocoder: Geocoder<'_>,
     ) -> Result<Self, ScenarioError> {
-        let mut read =
-            trips::read(tables, &roads, &TripFormat { is_for_map: true, ..format.clone() }, geocoder)?;
-        read.trips.retain(|trip| trip.timing.took_ms.is_some());
-        Ok(Self { remarks: read.remarks, trips: read.trips, clock: read.clock, map: roads.known_map() })
+        let read = trips::read(tables, &roads, &TripFormat { is_for_map: true, ..format.clone() }, geocoder)?;
+        Ok(Self { read, map: roads.known_map() })
     }
 
-    /// Whether no trip has a recorded time.
+    /// Whether the file has nothing that could be a recorded time.
     #[must_use]
-    pub const fn is_empty(&self) -> bool {
-        self.trips.is_empty()
+    pub fn is_empty(&self) -> bool {
+        let is_missing = |trip: &Trip| {
+            matches!(trip.timing.took_ms, Err(Untimed::NoTime | Untimed::Unreadable | Untimed::OutOfOrder))
+        };
+        !self.read.is_time_rejected && self.read.trips.iter().all(is_missing)
     }
 
     /// Fits the map to the trips. Times without an offset are in the town's zone, and without dates all hours are alike.
     #[must_use]
-    pub fn fit(self, zone: &TimeZone, now: jiff::Timestamp) -> Option<Fit> {
-        let start_of = |trip: &Trip| match trip.timing.wanted {
-            at if self.clock.is_local() => zone.to_timestamp(at.local()?).ok(),
-            at => jiff::Timestamp::from_millisecond(at.ms).ok(),
-        };
-        let sample = |trip: &Trip| {
-            let start = time_of_week(zone, start_of(trip)?);
+    pub fn fit(mut self, zone: &TimeZone, now: jiff::Timestamp) -> FittedTrips {
+        let (samples, untimed) = self.samples(zone);
+        let fit = self.read.trips.first().and_then(|first| {
+            let since =
+                self.start_of(first, zone).filter(|_| self.read.clock.is_absolute(first.timing.wanted));
+            let local_clock = since.map(|_| vec![(0, 0)]).unwrap_or_default();
+            let fit = Fit::of(&TimeModel::around(first.request.from).with_utc_offsets(local_clock), samples)?;
+            let offsets =
+                since.map(|since| utc_offsets(zone, since, now + CLOCK_HORIZON)).unwrap_or_default();
+            Some(Fit { model: fit.model.map(|model| model.with_utc_offsets(offsets)), ..fit })
+        });
+        self.read.say_rows_used(!untimed.is_empty() || fit.is_none());
+        let Trips { mut remarks, left_out, .. } = self.read;
+        remarks.extend(left_out.iter().map(ToString::to_string));
+        let warning = if untimed.has_fault() { "warning: " } else { "" };
+        remarks.extend((!untimed.is_empty()).then(|| format!("{warning}the fit leaves out {untimed}")));
+        FittedTrips { fit, remarks, left_out, untimed }
+    }
+
+    /// The routed drives of up to [`TRIPS_MAX`] trips with a likely time, and the other trips.
+    fn samples(&mut self, zone: &TimeZone) -> (Vec<Sample>, UntimedTrips) {
+        let route = self.map.take().map(router);
+        let trips = &self.read.trips;
+        let step = trips.iter().filter(|trip| trip.timing.took_ms.is_ok()).count().div_ceil(TRIPS_MAX);
+        let mut timed = 0_usize;
+        let mut sample = |trip: &Trip| {
+            let took = Duration::from_millis(trip.timing.took_ms?.try_into().unwrap_or(u32::MAX));
+            timed += 1;
+            if !(timed - 1).is_multiple_of(step) {
+                return Err(Untimed::Surplus);
+            }
+            let start = time_of_week(zone, self.start_of(trip, zone).ok_or(Untimed::Unreadable)?);
             let drive =
                 RoutedDrive { ends: [trip.request.from, trip.request.to], start, time: Duration::ZERO };
-            Some(Sample { drive, took: Duration::from_millis(trip.timing.took_ms?.try_into().ok()?) })
+            let routed =
+                route.as_ref().and_then(|route| route(Sample { drive, took })).ok_or(Untimed::NoRoute)?;
+            routed.is_likely().then_some(routed).ok_or(Untimed::Unlikely)
         };
-        let first = self.trips.first()?;
-        let since = start_of(first).filter(|_| self.clock.is_absolute(first.timing.wanted));
-        let samples = self.trips.iter().step_by(self.trips.len().div_ceil(TRIPS_MAX)).filter_map(sample);
-        let local_clock = since.map(|_| vec![(0, 0)]).unwrap_or_default();
-        let fit = fit_map(
-            self.map?,
-            &TimeModel::around(first.request.from).with_utc_offsets(local_clock),
-            samples,
-        )?;
-        let offsets = since.map(|since| utc_offsets(zone, since, now + CLOCK_HORIZON)).unwrap_or_default();
-        Some(Fit { model: fit.model.map(|model| model.with_utc_offsets(offsets)), ..fit })
+        let mut untimed = UntimedTrips::default();
+        let samples =
+            trips.iter().filter_map(|trip| sample(trip).map_err(|cause| untimed.add(cause, trip.line)).ok());
+        (samples.collect(), untimed)
+    }
+
+    fn start_of(&self, trip: &Trip, zone: &TimeZone) -> Option<jiff::Timestamp> {
+        match trip.timing.picked_up.unwrap_or(trip.timing.wanted) {
+            at if self.read.clock.is_local() => zone.to_timestamp(at.local()?).ok(),
+            at => jiff::Timestamp::from_millisecond(at.ms).ok(),
+        }
     }
 }
 
-/// Routes these trips on a plain map, and fits a model to those that have a route.
-pub(super) fn fit_map(map: Network, town: &TimeModel, samples: impl Iterator<Item = Sample>) -> Option<Fit> {
+/// A function that gives a sample the time of its route on a plain map, if it has a route.
+pub(super) fn router(map: Network) -> impl Fn(Sample) -> Option<Sample> {
     let roads = hailmesh_roads::Roads::new(map, MODEL_SPEED_KMH);
-    let routed = |mut sample: Sample| {
+    move |mut sample: Sample| {
         let [from, to] = sample.drive.ends;
         sample.drive.time = roads.ride(from, to, Vehicle::Car).ok()?.time;
         Some(sample)
-    };
-    Fit::of(town, samples.filter_map(routed).collect())
+    }
 }
 
 /// A time whose weekday and hour in UTC are those of `at` in the town. Trips may be older than any [`Timestamp`].

@@ -4,20 +4,22 @@ use std::collections::BTreeSet;
 
 use super::columns::{
     BOOKED_AT, BOOKED_DATE, BOOKED_FOR, CANCELLED, DATE, DROPPED, DURATION, PICKED_UP, STATUS, TIME,
+    TimeReading,
 };
 use super::dates::Written;
+use super::durations::WrittenDuration;
+use super::evidence::SPEED_MAX_MPS;
 use super::left_out::RowFilter;
 use super::period::{DAY_MS, Instant};
 use super::places::{Geocoder, Places};
 use super::sheet::{FoundColumn, Row, Sheet};
 use super::times::{Clock, Notation, RowTime, TimeCell};
+use super::untimed::Untimed;
 use super::{ScenarioError, TripRequest, values};
 use crate::quoted::quoted;
 
 /// A pickup that lies longer after its order was booked.
 const WAIT_MAX_MS: i64 = 3_600_000;
-/// No trip covers its straight line faster, metres a second.
-const SPEED_MAX_MPS: f64 = 36.0;
 
 /// A row whose times cannot be judged before the whole file is read.
 pub(super) struct Record {
@@ -32,8 +34,7 @@ pub(super) struct Record {
     booked_day: Option<Written>,
     /// The filled cells with further times, each after its column.
     further: Vec<(&'static str, TimeCell)>,
-    /// How long the trip took, in a unit that only the whole file shows.
-    pub(super) duration: Option<f64>,
+    pub(super) duration: Result<WrittenDuration, Untimed>,
 }
 
 /// A trip with one end beyond the map. It counts only if its recorded time shows that this place is real.
@@ -50,6 +51,7 @@ pub(super) struct Source {
     /// The date that the sheet's name gives.
     pub(super) day: Option<Written>,
     pub(super) columns: Vec<FoundColumn>,
+    pub(super) times: TimeReading,
     pub(super) notable: Vec<(usize, String)>,
     pub(super) filter: RowFilter,
 }
@@ -59,8 +61,9 @@ pub(super) struct Timing {
     pub(super) wanted: Instant,
     /// How long before that it was booked.
     pub(super) notice_ms: u64,
+    pub(super) picked_up: Option<Instant>,
     /// From the recorded pickup to the recorded arrival.
-    pub(super) took_ms: Option<u64>,
+    pub(super) took_ms: Result<u64, Untimed>,
 }
 
 impl Record {
@@ -87,7 +90,7 @@ impl Record {
         })?;
         let [from, to] = ends;
         let further = [BOOKED_FOR, BOOKED_AT, PICKED_UP, DROPPED].into_iter();
-        let mut sixtieths = row.text(DURATION).trim_end_matches(char::is_alphabetic).split(':');
+        let duration = Some(row.text(DURATION)).filter(|text| !values::is_blank(text)).ok_or(Untimed::NoTime);
         Ok(Self {
             request: TripRequest { t_ms: 0, from, to, from_junction, to_junction, party },
             id: row.has("request_id").then(|| row.text("request_id").to_owned()),
@@ -101,38 +104,54 @@ impl Record {
             day,
             booked_day: row.has(BOOKED_DATE).then(|| Written::read_day(row.text(BOOKED_DATE))).flatten(),
             further: further.filter_map(|column| Some((column, TimeCell::of(row, column)?))).collect(),
-            duration: sixtieths.try_fold(0.0, |sum, part| Some(sum * 60.0 + values::number(part.trim())?)),
+            duration: duration.and_then(|text| WrittenDuration::read(text).ok_or(Untimed::Unreadable)),
         })
     }
 
-    /// The times of the row, of which `time` is that of its request.
-    pub(super) fn timing(&self, time: RowTime, notation: &Notation, clock: &Clock) -> Option<Timing> {
+    /// The times of the row, of which `time` is that of its request. A plain duration counts `unit_s` seconds.
+    pub(super) fn timing(
+        &self,
+        time: RowTime,
+        notation: &Notation,
+        clock: &Clock,
+        unit_s: f64,
+    ) -> Option<Timing> {
         let asked = clock.instant(time)?;
         let read = |column: &str| {
-            let (_, cell) = self.further.iter().find(|(own, _)| *own == column)?;
+            let (_, cell) = self.further.iter().find(|(own, _)| *own == column).ok_or(Untimed::NoTime)?;
             let day = self.booked_day.filter(|_| column != BOOKED_AT).or(time.written());
-            let at = clock.instant(notation.read(cell, day)?)?;
-            let is_early = column != BOOKED_AT && at.ms < asked.ms - WAIT_MAX_MS;
+            let at =
+                notation.read(cell, day).and_then(|time| clock.instant(time)).ok_or(Untimed::Unreadable)?;
             // An early date is a placeholder, and an early time of day lies after midnight.
-            if is_early {
-                (!cell.has_date()).then_some(Instant { ms: at.ms + DAY_MS, ..at })
-            } else {
-                Some(at)
+            match column != BOOKED_AT && at.ms < asked.ms - WAIT_MAX_MS {
+                true if cell.has_date() => Err(Untimed::OutOfOrder),
+                true => Ok(Instant { ms: at.ms + DAY_MS, ..at }),
+                false => Ok(at),
             }
         };
-        let picked_up = read(PICKED_UP);
-        let booked_for = read(BOOKED_FOR);
+        let picked_up = read(PICKED_UP).ok();
+        let booked_for = read(BOOKED_FOR).ok();
         let wanted = booked_for.or(picked_up.filter(|at| at.ms - asked.ms > WAIT_MAX_MS)).unwrap_or(asked);
-        let ordered = read(BOOKED_AT).or((picked_up != Some(asked)).then_some(asked));
+        let ordered = read(BOOKED_AT).ok().or((picked_up != Some(asked)).then_some(asked));
         let notice_ms = match (booked_for, ordered.map(|at| wanted.ms - at.ms)) {
             (Some(_), notice_ms) => notice_ms.unwrap_or(DAY_MS),
             (None, notice_ms) => notice_ms.filter(|ms| *ms > WAIT_MAX_MS).unwrap_or(0),
         };
-        let took_ms = picked_up
-            .or(booked_for)
-            .zip(read(DROPPED))
-            .and_then(|(from, to)| (to.ms - from.ms).try_into().ok());
-        Some(Timing { wanted, notice_ms: notice_ms.try_into().unwrap_or(0), took_ms })
+        let start = picked_up.or(booked_for).map_or_else(|| read(PICKED_UP), Ok);
+        let span_ms = read(DROPPED).and_then(|end| Ok((end.ms - start?.ms) as f64));
+        let duration_ms = self.duration.map(|duration| duration.seconds(unit_s) * 1e3);
+        let [duration_ms, span_ms] = [duration_ms, span_ms].map(|ms| self.possible_ms(ms?));
+        let took_ms = duration_ms.or_else(|cause| span_ms.map_err(|other| other.max(cause)));
+        Some(Timing { wanted, notice_ms: notice_ms.try_into().unwrap_or(0), picked_up, took_ms })
+    }
+
+    fn possible_ms(&self, took_ms: f64) -> Result<u64, Untimed> {
+        let least_ms = self.request.from.distance_m(self.request.to) / SPEED_MAX_MPS * 1e3;
+        match took_ms {
+            ..0.0 => Err(Untimed::OutOfOrder),
+            _ if took_ms < least_ms => Err(Untimed::TooFast),
+            _ => Ok(took_ms as u64),
+        }
     }
 }
 

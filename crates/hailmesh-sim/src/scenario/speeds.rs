@@ -8,9 +8,10 @@ use hailmesh_types::Duration;
 use serde::{Deserialize, Serialize};
 
 use super::hires::RecordedTime;
-use super::recorded::{TRIPS_MAX, fit_map};
+use super::recorded::{TRIPS_MAX, router};
+use super::untimed::{Untimed, UntimedTrips};
 use super::{Scenario, TripRequest};
-use crate::fit::{Sample, fitted, median};
+use crate::fit::{Fit, Sample, fitted, median};
 use crate::quoted::counted;
 
 /// The classes of trips by their length in metres.
@@ -49,16 +50,27 @@ fn ratio(scenario: &Scenario, (trip, recorded_ms): &Timed) -> f64 {
     (f64::from(drive.ms) + scenario.boarding_ms as f64) / recorded_ms
 }
 
-/// The trips with a likely recorded time: those that set the speeds, and those that check them.
-pub(super) fn halves(scenario: &Scenario, recorded: &[Option<RecordedTime>]) -> [Vec<Timed>; 2] {
-    let all = scenario
-        .requests
-        .iter()
-        .zip(recorded)
-        .filter_map(|(trip, time)| Some((*trip, time.filter(|time| !time.leaves_map)?.ms as f64)));
-    let some = all.clone().step_by(all.count() / TRIPS_MAX + 1);
-    let likely: Vec<Timed> = some.filter(|trip| sample(scenario, trip).is_likely()).collect();
-    [0, 1].map(|first| likely.iter().skip(first).step_by(2).copied().collect())
+/// The trips with a likely recorded time: those that set the speeds, and those that check them. Then the other trips.
+pub(super) fn halves(scenario: &Scenario, recorded: &[RecordedTime]) -> ([Vec<Timed>; 2], UntimedTrips) {
+    let step = recorded.iter().filter(|time| time.ms.is_ok() && !time.leaves_map).count() / TRIPS_MAX + 1;
+    let mut on_map = 0_usize;
+    let mut likely = |trip: TripRequest, time: &RecordedTime| {
+        let timed = (trip, time.ms? as f64);
+        if time.leaves_map {
+            return Err(Untimed::LeavesMap);
+        }
+        on_map += 1;
+        if !(on_map - 1).is_multiple_of(step) {
+            return Err(Untimed::Surplus);
+        }
+        sample(scenario, &timed).is_likely().then_some(timed).ok_or(Untimed::Unlikely)
+    };
+    let mut untimed = UntimedTrips::default();
+    let trips = scenario.requests.iter().zip(recorded);
+    let likely: Vec<Timed> = trips
+        .filter_map(|(trip, time)| likely(*trip, time).map_err(|cause| untimed.add(cause, time.line)).ok())
+        .collect();
+    ([0, 1].map(|first| likely.iter().skip(first).step_by(2).copied().collect()), untimed)
 }
 
 pub(super) fn check(scenario: &Scenario, trips: &[Timed]) -> Vec<TimeCheck> {
@@ -83,9 +95,8 @@ pub(super) fn fit(scenario: &mut Scenario, trips: &[Timed], clock: Vec<(i64, i64
     let town = TimeModel::around(first.from).with_utc_offsets(clock);
     let samples: Vec<Sample> = trips.iter().map(|trip| sample(scenario, trip)).collect();
     let of_cars = sets_speeds.then(|| fitted(&town, &samples));
-    let of_nodes = scenario
-        .roads
-        .known_map()
-        .and_then(|map| fit_map(map.without_speeds(), &town, samples.into_iter())?.model);
+    let of_nodes = scenario.roads.known_map().and_then(|map| {
+        Fit::of(&town, samples.into_iter().filter_map(router(map.without_speeds())).collect())?.model
+    });
     Arc::make_mut(&mut scenario.roads).set_times(of_cars, of_nodes);
 }

@@ -1,24 +1,30 @@
 //! Reads the tables of a trip file onto roads.
 
+use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
 
-use jiff::tz::TimeZone;
+use jiff::tz::{Offset, TimeZone};
 
 use super::calls::CALL_LEAD_MAX_MS;
-use super::columns::{self, BOOKED_FOR, DATE, DROPPED, TIME};
+use super::columns::{self, BOOKED_FOR, DATE, DROPPED, DURATION, TIME};
 use super::dates::{DateOrder, Days, Written};
 use super::left_out::RowFilter;
-use super::period::{DAY_MS, HOUR_MS, Instant, Period};
+use super::period::{Instant, Period};
 use super::places::{Geocoder, Places};
 use super::records::{Record, Records, Source, Timing};
 use super::sheet::{FoundColumn, Sheet, name};
 use super::tables::TableFile;
+use super::timeline::flag;
 use super::times::{Clock, Notation, RowTime};
 use super::units::TimeUnit;
-use super::{LeftOut, ScenarioError, TABLE_LIMIT, TripRequest};
-use crate::quoted::{counted, quoted};
+use super::untimed::{Untimed, rounding_step_s};
+use super::zones::{self, ZoneLabel};
+use super::{LeftOut, ScenarioError, TABLE_LIMIT, TripRequest, durations, field, understood};
+use crate::fit::median;
 use crate::roads::Roads;
 
+/// Recorded times that are rounded to this step or more tell nothing about trips of under two steps, seconds.
+const COARSE_STEP_MIN_S: u64 = 600;
 const EXPECTED_TIME: &str = "seconds, a number from 0 to 31536000, or a time such as 2026-03-18 16:00:00";
 
 /// What a user says about a trip file, where the file does not show it.
@@ -50,7 +56,8 @@ pub(super) struct Trip {
     pub(super) time: String,
     pub(super) timing: Timing,
     pub(super) leaves_map: bool,
-    source: usize,
+    pub(super) source: usize,
+    pub(super) line: u64,
 }
 
 /// The trips of a file in the order of their times.
@@ -59,8 +66,18 @@ pub(super) struct Trips {
     pub(super) start: Instant,
     pub(super) clock: Clock,
     pub(super) left_out: Vec<LeftOut>,
-    /// How the file was read.
+    /// How the file was read. The first remark is a summary, which [`Trips::say_rows_used`] completes.
     pub(super) remarks: Vec<String>,
+    has_sheets: bool,
+    /// Whether a column that is named as a recorded time is not read as one.
+    pub(super) is_time_rejected: bool,
+}
+
+impl Trips {
+    pub(super) fn say_rows_used(&mut self, is_part_unused: bool) {
+        let used = understood::rows_used(&self.left_out, self.has_sheets, is_part_unused);
+        self.remarks[0].extend(used.map(|used| format!("; {used}")));
+    }
 }
 
 /// A file whose rows are read.
@@ -77,6 +94,7 @@ struct TimeLayout {
     column: String,
     is_dated: bool,
     are_all_booked: bool,
+    zone_label: Option<ZoneLabel>,
 }
 
 pub(super) fn read(
@@ -93,30 +111,37 @@ pub(super) fn read(
     let needs_date = records.iter().any(|record| !record.time.has_date());
     let mut file = TripFile { name, sources, format, warnings };
     let (clock, timed) = file.read_all_times(records)?;
-    let (start, trips) = file.within_period(timed, &clock);
+    let (start, mut trips) = file.within_period(timed, &clock);
+    file.check_zone(&trips, &clock);
+    file.check_rounding(&mut trips);
     let left_out = RowFilter::finish_all(
         file.sources.iter_mut().map(|source| std::mem::take(&mut source.filter)).collect(),
     )?;
 
-    let is_timed = trips.iter().any(|trip| trip.timing.took_ms.is_some());
+    let is_timed = trips.iter().any(|trip| trip.timing.took_ms.is_ok());
     let is_used = |column: &&FoundColumn| match column.name {
         DATE => needs_date && clock.has_dates(),
-        DROPPED => is_timed,
+        DROPPED | DURATION => is_timed,
         _ => true,
     };
-    let mut remarks = vec![summary(name, &trips, &clock, &file.sources, &left_out)];
+    let mut remarks = vec![understood::summary(name, &trips, &clock, &file.sources)];
     for source in &file.sources {
         let used: Vec<&FoundColumn> = source.columns.iter().filter(is_used).collect();
-        remarks.push(how_read(name, &used, &clock, (!format.is_for_map).then_some(start)));
-        file.warnings.extend(columns::unused_remark(name, &source.notable, &used));
+        remarks.push(understood::how_read(name, &used, &clock, (!format.is_for_map).then_some(start)));
+        file.warnings
+            .extend(source.times.doubts.texts.iter().map(|doubt| format!("warning: {name}: {doubt}")));
+        file.warnings.extend(field::unused_remark(name, &source.notable, &used));
     }
+    remarks.extend(understood::example(&trips, &clock, &file.sources));
     remarks.extend(file.warnings);
     if !format.is_for_map {
-        remarks.extend(empty_hours(&trips).into_iter().chain(places.remarks()));
+        remarks.extend(understood::empty_hours(&trips).into_iter().chain(places.remarks()));
     }
     let mut said = BTreeSet::new();
     remarks.retain(|remark| said.insert(remark.clone()));
-    Ok(Trips { trips, start, clock, left_out, remarks })
+    let has_sheets = file.sources.iter().any(|source| source.sheet.is_some());
+    let is_time_rejected = file.sources.iter().any(|source| source.times.doubts.is_time_rejected);
+    Ok(Trips { trips, start, clock, left_out, remarks, has_sheets, is_time_rejected })
 }
 
 fn read_rows(
@@ -130,15 +155,20 @@ fn read_rows(
     let mut records = Records::default();
     tables.read_each(&format.sheets, warnings, |label, table| {
         let sheet_name = table.sheet.clone();
-        let find =
-            |header: &[&str], sample: &[Vec<String>]| columns::find(label, header, sample, &format.columns);
+        let times = Cell::default();
+        let find = |header: &[&str], sample: &[Vec<String>]| {
+            let (found, reading) = columns::find(label, header, sample, &format.columns)?;
+            times.set(reading);
+            Ok(found)
+        };
         let mut sheet = Sheet::open_with(label, table, TABLE_LIMIT, EXPECTED, &find)?;
         let source = Source {
             label: label.to_owned(),
             day: sheet_name.as_deref().and_then(Written::read_day),
             sheet: sheet_name,
             columns: sheet.columns().to_vec(),
-            notable: sheet.survey(columns::notable),
+            times: times.take(),
+            notable: sheet.survey(field::notable),
             filter: RowFilter::default(),
         };
         records.add(source, &mut sheet, places, geocoder)
@@ -154,6 +184,7 @@ impl TimeLayout {
             column: column(TIME).map_or(TIME, |column| &column.shown).to_owned(),
             is_dated: column(DATE).is_some() || source.day.is_some(),
             are_all_booked: index(BOOKED_FOR) == index(TIME),
+            zone_label: source.times.zone_label,
         }
     }
 }
@@ -201,7 +232,7 @@ impl TripFile<'_> {
             clock = own_clock;
             all.extend(timed);
         }
-        if self.format.time_zone.is_some() && !clock.has_offsets() {
+        if self.format.time_zone.is_some() && !clock.has_offsets() && !self.format.is_for_map {
             self.warn("--time-zone is ignored, because the times are local already");
         }
         Ok((clock, all))
@@ -216,7 +247,8 @@ impl TripFile<'_> {
         let unit =
             self.format.time_unit.or(name(&layout.column).ends_with("_s").then_some(TimeUnit::Seconds));
         let cells: Vec<_> = records.iter().map(|record| &record.time).collect();
-        let notation = Notation::of(&cells, unit, layout.is_dated);
+        let mut notation = Notation::of(&cells, unit, layout.is_dated);
+        notation.zone_label = layout.zone_label;
         let mut readable = Vec::new();
         for record in records {
             match notation.read(&record.time, record.day) {
@@ -231,17 +263,18 @@ impl TripFile<'_> {
             let what = format!("the numbers of \"{}\" are read as {}", layout.column, guess.words());
             self.warn(&format!("{what}; --time-unit sets another unit"));
         }
-        let duration_unit_ms = duration_unit_ms(&readable);
+        let on_map = readable.iter().map(|(record, _)| record).filter(|record| record.off_map.is_none());
+        let unit_s = durations::unit_s(on_map.filter_map(|Record { request, duration, .. }| {
+            Some((duration.ok()?, request.from.distance_m(request.to)))
+        }));
         let mut timed = Vec::new();
         for (record, time) in readable {
-            let Some(mut timing) = record.timing(time, &notation, &clock) else {
+            let Some(mut timing) = record.timing(time, &notation, &clock, unit_s) else {
                 self.take_back(&record, &format!("{}, as in most rows", clock.words()))?;
                 continue;
             };
-            timing.took_ms =
-                record.duration.map(|count| (count * duration_unit_ms) as u64).or(timing.took_ms);
             if let Some(off_map) = &record.off_map
-                && (self.format.is_for_map || timing.took_ms < Some(off_map.time_min_ms))
+                && (self.format.is_for_map || timing.took_ms.ok() < Some(off_map.time_min_ms))
             {
                 self.sources[record.source].filter.take_back(off_map.error.clone())?;
                 continue;
@@ -270,6 +303,51 @@ impl TripFile<'_> {
         Ok(clock)
     }
 
+    /// Warns if the hours of the trips count on another clock than the town's.
+    fn check_zone(&mut self, trips: &[Trip], clock: &Clock) -> Option<()> {
+        let Trip { request, timing: Timing { wanted, .. }, .. } = trips.first()?;
+        let written = Offset::from_seconds((wanted.offset_ms / 1_000) as i32).ok()?.to_time_zone();
+        let zone = self.format.time_zone.as_ref().unwrap_or(&written);
+        let at = jiff::Timestamp::from_millisecond(wanted.ms).ok()?;
+        let is_zone_used = clock.has_offsets() || self.format.is_for_map && clock.has_dates();
+        self.warn(&zones::misfit_warning(zone, request.from, at).filter(|_| is_zone_used)?);
+        Some(())
+    }
+
+    /// Warns of rounded times, and sets recorded times aside that are too coarse.
+    fn check_rounding(&mut self, trips: &mut [Trip]) {
+        let street = trips.iter().filter(|trip| trip.timing.notice_ms == 0 && !self.format.is_for_map);
+        if let Some(step_s) = rounding_step_s(street.map(|trip| trip.request.t_ms).collect()) {
+            self.warn(&format!(
+                "the times are rounded to {} minutes; trips that seem to begin together need more cars",
+                step_s / 60
+            ));
+        }
+        // A trip within one step has no time, and seems too fast.
+        let recorded_ms = |trip: &Trip| {
+            trip.timing.took_ms.ok().or((trip.timing.took_ms == Err(Untimed::TooFast)).then_some(0))
+        };
+        let times_ms: Vec<u64> = trips.iter().filter_map(recorded_ms).collect();
+        let usual_s = median(times_ms.iter().map(|ms| *ms as f64 / 1e3)).unwrap_or_default();
+        let Some(step_s) = rounding_step_s(times_ms) else { return };
+        let what = format!("the recorded times are rounded to {} minutes", step_s / 60);
+        let is_recorded = |role: &str| [DURATION, DROPPED].contains(&role);
+        let is_chosen = self.format.columns.iter().any(|(role, name)| is_recorded(role) && !name.is_empty());
+        let column =
+            self.sources.iter().flat_map(|source| &source.columns).rfind(|column| is_recorded(column.name));
+        match column.filter(|_| !is_chosen && step_s >= COARSE_STEP_MIN_S && usual_s < 2.0 * step_s as f64) {
+            Some(column) => {
+                self.warn(&format!(
+                    "{what}, and are not used; {} uses them",
+                    flag(column.name, &column.shown)
+                ));
+                let timed = trips.iter_mut().filter(|trip| recorded_ms(trip).is_some());
+                timed.for_each(|trip| trip.timing.took_ms = Err(Untimed::Rounded));
+            }
+            None => self.warn(&what),
+        }
+    }
+
     /// The start of the run, and its trips in order.
     fn within_period(&mut self, mut rows: Vec<(Record, Timing)>, clock: &Clock) -> (Instant, Vec<Trip>) {
         let period = Period::of(rows.iter().map(|(_, timing)| timing.wanted).collect(), self.format.days);
@@ -292,6 +370,7 @@ impl TripFile<'_> {
             }),
             leaves_map: record.off_map.is_some(),
             source: record.source,
+            line: record.line,
             time: if clock.has_dates() {
                 timing.wanted.written("%F %T")
             } else {
@@ -303,87 +382,4 @@ impl TripFile<'_> {
         trips.sort_by_key(|trip| trip.request.t_ms);
         (start, trips)
     }
-}
-
-/// The unit of a column of durations in which cars have about a town's speed.
-fn duration_unit_ms(rows: &[(Record, RowTime)]) -> f64 {
-    const USUAL_MS_PER_M: f64 = 200.0;
-    let unit = |(Record { request, duration, .. }, _): &(Record, RowTime)| {
-        Some(request.from.distance_m(request.to) * USUAL_MS_PER_M / (*duration)?)
-    };
-    let fitting =
-        crate::fit::median(rows.iter().filter(|(record, _)| record.off_map.is_none()).filter_map(unit))
-            .unwrap_or(1e3);
-    let error = |unit: &f64| (unit / fitting).ln().abs();
-    [1e3, 60e3, 3_600e3, 86_400e3, 1.0]
-        .into_iter()
-        .min_by(|one, other| error(one).total_cmp(&error(other)))
-        .unwrap_or(1e3)
-}
-
-fn by_hour(trips: &[Trip]) -> impl DoubleEndedIterator<Item = &[Trip]> {
-    trips.chunk_by(|one, next| one.request.t_ms / HOUR_MS == next.request.t_ms / HOUR_MS)
-}
-
-/// An hour as the file would write it.
-fn hour(at: Instant, clock: &Clock) -> String {
-    if clock.has_dates() {
-        at.written("%F %H:00")
-    } else {
-        format!("{:02}:00", at.ms / HOUR_MS.cast_signed())
-    }
-}
-
-/// What was understood: the trips, their days, the busiest hour, the trips of each sheet, and how many rows are left out.
-fn summary(file: &str, trips: &[Trip], clock: &Clock, sources: &[Source], left_out: &[LeftOut]) -> String {
-    let day = |trip: &Trip| (trip.timing.wanted.ms + trip.timing.wanted.offset_ms).div_euclid(DAY_MS);
-    let days = trips.chunk_by(|one, next| day(one) == day(next)).count();
-    let mut text =
-        format!("{file}: {} on {}", counted(trips.len() as u64, "trip"), counted(days as u64, "day"));
-    if let Some(busiest) = by_hour(trips).rev().max_by_key(|hour| hour.len()) {
-        text += &format!(
-            ", at most {} in an hour (from {})",
-            busiest.len(),
-            hour(busiest[0].timing.wanted, clock)
-        );
-    }
-    if let booked @ 1.. = trips.iter().filter(|trip| trip.timing.notice_ms > 0).count() {
-        text += &format!("; {booked} booked ahead");
-    }
-    let mut counts = vec![0; sources.len()];
-    trips.iter().for_each(|trip| counts[trip.source] += 1);
-    let of_sheet =
-        |(source, count): (&Source, u32)| Some(format!("{count} in \"{}\"", quoted(source.sheet.as_ref()?)));
-    let sheets: Vec<String> = sources.iter().zip(counts).filter_map(of_sheet).collect();
-    if !sheets.is_empty() {
-        text += &format!("; by sheet, {}", sheets.join(", "));
-    }
-    let reasons: Vec<String> =
-        left_out.iter().map(|rows| format!("{} ({})", rows.rows, rows.reason)).collect();
-    text + &if reasons.is_empty() {
-        format!("; all rows{} are used", if sheets.is_empty() { "" } else { " of these" })
-    } else {
-        format!("; rows left out: {}", reasons.join(", "))
-    }
-}
-
-/// Which column was read as what, and when the run starts.
-fn how_read(file: &str, used: &[&FoundColumn], clock: &Clock, start: Option<Instant>) -> String {
-    let is_time_again = |column: &FoundColumn| column.name != TIME && column.index == used[0].index;
-    let renamed = used.iter().filter(|column| name(&column.shown) != column.name && !is_time_again(column));
-    let mut parts: Vec<String> =
-        renamed.map(|column| format!("{} is \"{}\"", column.name, column.shown)).collect();
-    if !used.iter().any(|column| column.name == "passengers") {
-        parts.push("each trip has one passenger".to_owned());
-    }
-    parts.push(format!("each time is {}", clock.words()));
-    parts.extend(start.map(|start| format!("the run starts at {}", hour(start, clock))));
-    format!("{file}: {}", parts.join("; "))
-}
-
-/// A remark on hours without a request, which lower the earnings of an hour.
-fn empty_hours(trips: &[Trip]) -> Option<String> {
-    let hours = trips.last()?.request.t_ms / HOUR_MS + 1;
-    let empty = hours - by_hour(trips).count() as u64;
-    (empty * 4 > hours).then(|| format!("{empty} of {hours} hours have no trip, and count in earned/h"))
 }

@@ -1,5 +1,7 @@
 //! What the values of a column are.
 
+use hailmesh_types::GeoPoint;
+
 use super::dates::{Written, time_of_day, without_accents};
 
 /// The kind of most filled cells of a column.
@@ -58,6 +60,23 @@ pub(super) fn is_blank(text: &str) -> bool {
 
 pub(super) fn number(text: &str) -> Option<f64> {
     text.replace(',', ".").parse().ok().filter(|number: &f64| number.is_finite())
+}
+
+/// The straight line between two places in metres, from cells that hold their four coordinates and no other number.
+pub(super) fn distance_m(cells: &[&str]) -> Option<f64> {
+    let in_cell = |cell: &&str| {
+        let parts = cell.split(|c: char| !c.is_ascii_digit() && !matches!(c, '.' | '-'));
+        let mut numbers = number(cell).map_or_else(|| parts.filter_map(number).collect(), |only| vec![only]);
+        // Well-known text and GeoJSON have the longitude first.
+        if cell.starts_with(|c: char| c.is_alphabetic() || matches!(c, '[' | '{')) {
+            numbers.reverse();
+        }
+        numbers
+    };
+    let numbers: Vec<f64> =
+        cells.iter().flat_map(in_cell).filter(|number| number.fract() != 0.0 || cells.len() == 4).collect();
+    let [lat, lon, to_lat, to_lon] = numbers[..] else { return None };
+    Some(GeoPoint::from_degrees(lat, lon).ok()?.distance_m(GeoPoint::from_degrees(to_lat, to_lon).ok()?))
 }
 
 /// Whether a status says that an order was cancelled. An order that found no car is still demand.

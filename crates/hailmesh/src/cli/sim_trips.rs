@@ -52,6 +52,8 @@ pub(crate) enum IdleCars {
     Return,
     /// Wait where the last ride ended.
     Stay,
+    /// Drive back to the car's own stand: its place in --cars, or one that is chosen from all trips.
+    Fixed,
 }
 
 /// What a number in a column of times counts.

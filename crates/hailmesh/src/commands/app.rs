@@ -125,9 +125,10 @@ pub(super) async fn map(
         crate::output::file::save_aside(&target)?;
     }
     out.remark(format!("reading {}; a large town takes a minute", extract.display()));
-    let times = super::sim::fit_times(extract, &speeds, rights, times, out).await?;
-    let made = hailmesh_region::import_with_times(extract, &speeds, rights, times, &target).await;
-    let made = made.map_err(|error| Failure::failed(format!("{}: {error}", extract.display())))?;
+    let failed = |error| Failure::failed(format!("{}: {error}", extract.display()));
+    let draft = hailmesh_region::Draft::read(extract, &speeds, rights).map_err(failed)?;
+    let times = super::sim::times_for(&draft, &target, times, out).await?;
+    let made = draft.write(times, &target).await.map_err(failed)?;
     crate::map::warn_if_incomplete(extract);
     out.remark(match made.roads_m {
         Ok(metres) => format!("fares and times follow {:.0} km of roads", metres / 1_000.0),

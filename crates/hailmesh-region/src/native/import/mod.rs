@@ -3,6 +3,7 @@
 mod access_points;
 mod budget;
 mod districts;
+mod draft;
 mod houses;
 mod labels;
 mod names;
@@ -13,12 +14,13 @@ mod write;
 
 use std::path::Path;
 
-use hailmesh_roads::times::TimeModel;
-use hailmesh_roads::{Built, NetworkError, Rights, Speeds};
+use hailmesh_roads::{NetworkError, Rights, Speeds};
 
+pub use self::draft::{Draft, EarlierFit};
 use crate::{About, RegionError};
 
-/// Makes a map of an extract, in place of an earlier one.
+/// Makes a map of an extract, in place of an earlier one. The times that were fitted to recorded trips stay, if the
+/// town is the same and neither map has speeds.
 ///
 /// # Errors
 /// When the extract cannot be read or is beyond a limit, or the map cannot be written. An earlier map stays
@@ -60,30 +62,16 @@ pub async fn import_with_rights(
     rights: Rights,
     map: &Path,
 ) -> Result<Imported, RegionError> {
-    import_with_times(extract, speeds, rights, None, map).await
-}
-
-/// [`import_with_rights`] with the town's recorded times.
-///
-/// # Errors
-/// As there.
-#[doc(hidden)]
-pub async fn import_with_times(
-    extract: &Path,
-    speeds: &Speeds,
-    rights: Rights,
-    times: Option<TimeModel>,
-    map: &Path,
-) -> Result<Imported, RegionError> {
-    let (town, roads) = town::Town::read(extract, speeds, rights)?;
-    let roads = roads.map(|roads| Built { network: roads.network.with_times(times), ..roads });
-    if *speeds != Speeds::default() && roads.as_ref().is_ok_and(|roads| roads.known_speeds == 0) {
-        let what =
-            "none of the speeds belongs to one of its roads: they are for another town or an older map";
-        return Err(std::io::Error::new(std::io::ErrorKind::InvalidData, what).into());
-    }
-    let roads = roads.as_ref().map_err(|error| *error);
-    let about = write::write(map, &town, roads.ok().map(|roads| &roads.network)).await?;
-    let unknown_speeds = roads.map_or(0, |roads| roads.unknown_speeds);
-    Ok(Imported { about, roads_m: roads.map(|roads| roads.network.length_m()), unknown_speeds })
+    let draft = Draft::read(extract, speeds, rights)?;
+    let times = match draft.earlier_fit(map).await {
+        Some(EarlierFit::Suited(times)) => Some(times),
+        Some(EarlierFit::Unsuited) => {
+            tracing::warn!(
+                "the new map is plain: the earlier one's fitted times are for other roads or speeds"
+            );
+            None
+        }
+        None => None,
+    };
+    draft.write(times, map).await
 }

@@ -25,6 +25,11 @@ CREATE TABLE roads (data BLOB NOT NULL) STRICT;
 CREATE TABLE manifest (data BLOB NOT NULL) STRICT;
 CREATE TABLE piece (hash BLOB PRIMARY KEY, data BLOB NOT NULL) STRICT;";
 
+pub(super) fn about(town: &Town) -> About {
+    let bounds = town.corners.map_or([0.0; 4], |(low, high)| [low.lat(), low.lon(), high.lat(), high.lon()]);
+    About { attribution: ATTRIBUTION.to_owned(), bounds, places: town.places.len() as u64 }
+}
+
 /// Writes a map beside its place, and moves it there once it is whole.
 pub(crate) async fn write(path: &Path, town: &Town, roads: Option<&Network>) -> Result<About, RegionError> {
     let mut unfinished = path.as_os_str().to_owned();
@@ -78,8 +83,7 @@ async fn fill(path: &Path, town: &Town, roads: Option<&Network>) -> Result<About
     if let Some(roads) = &roads {
         sqlx::query("INSERT INTO roads VALUES (?)").bind(roads).execute(&mut *all).await?;
     }
-    let bounds = town.corners.map_or([0.0; 4], |(low, high)| [low.lat(), low.lon(), high.lat(), high.lon()]);
-    let about = About { attribution: ATTRIBUTION.to_owned(), bounds, places: town.places.len() as u64 };
+    let about = about(town);
     let text = serde_json::to_string(&about).unwrap_or_default();
     sqlx::query("INSERT INTO about VALUES (?)").bind(text).execute(&mut *all).await?;
     // From the bytes, whose positions are rounded, so that a pack gives the same routes.

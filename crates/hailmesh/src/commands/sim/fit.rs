@@ -2,81 +2,118 @@
 
 use std::path::Path;
 
-use hailmesh_node::home::MAP_FILE;
+use hailmesh_region::{Draft, EarlierFit, Region};
 use hailmesh_roads::times::TimeModel;
-use hailmesh_roads::{Rights, Speeds};
 use hailmesh_sim::fit::{Accuracy, Fit, TRIPS_MIN};
+use hailmesh_sim::scenario::{FittedTrips, zones};
 use hailmesh_types::GeoPoint;
 use jiff::Timestamp;
-use jiff::tz::{Offset, TimeZone};
+use jiff::tz::TimeZone;
 
 use crate::cli::app::TimesArgs;
 use crate::cli::sim_trips::TripArgs;
 use crate::exit::{Exit, Failure};
-use crate::output::{Output, one_line, say};
+use crate::output::{Output, file, one_line, say};
 
-/// Hardly any town's clocks are further from the sun than this, seconds.
-const SOLAR_DIFFERENCE_MAX_S: i32 = 2 * 3_600;
+const WEEKDAYS: [&str; 7] = ["Monday", "Tuesday", "Wednesday", "Thursday", "Friday", "Saturday", "Sunday"];
 
-/// The town's times for the map of an extract, if the flags name trips and those improve the map.
-pub(crate) async fn fit_times(
-    extract: &Path,
-    speeds: &Speeds,
-    rights: Rights,
+/// The town's times for a new map: a fit to the trips of the flags, or else that of the map at `target`.
+pub(crate) async fn times_for(
+    draft: &Draft,
+    target: &Path,
     args: &TimesArgs,
     out: Output,
 ) -> Result<Option<TimeModel>, Failure> {
-    let TimesArgs { trips: Some(file), time_zone, sheet, column, date_order, time_unit } = args.clone()
-    else {
-        return Ok(None);
+    if let Some(trips) = &args.trips
+        && let Some(times) = tokio::task::block_in_place(|| fit(draft.preview(), trips, args.clone(), out))?
+    {
+        return Ok(Some(times));
+    }
+    match draft.earlier_fit(target).await {
+        Some(EarlierFit::Suited(times)) => {
+            say(format!(
+                "the earlier map's fit to recorded trips stays; for a plain map, delete {} before the import",
+                target.display()
+            ));
+            return Ok(Some(times));
+        }
+        Some(EarlierFit::Unsuited) => {
+            say(
+                "warning: the earlier map's fit is for another area or other speeds, and is dropped; --trips fits the new map",
+            );
+            file::save_aside(target)?;
+        }
+        None if args.trips.is_some() => say("warning: the map stays plain"),
+        None => {}
+    }
+    Ok(None)
+}
+
+/// The model of a file's trips, if it improves the plain map.
+fn fit(plain: Region, file: &Path, args: TimesArgs, out: Output) -> Result<Option<TimeModel>, Failure> {
+    let TimesArgs { time_zone, sheet, column, date_order, time_unit, .. } = args;
+    let zone = time_zone.unwrap_or_else(|| guessed_zone(plain.about().middle(), out));
+    let flags = TripArgs {
+        sheet,
+        column,
+        date_order,
+        time_unit,
+        time_zone: Some(zone.clone()),
+        ..TripArgs::default()
     };
-    // Addresses and routes need the plain map, and a bad file must leave the earlier map in place.
-    let folder =
-        tempfile::tempdir().map_err(|error| Failure::failed(format!("no temporary folder: {error}")))?;
-    let plain = folder.path().join(MAP_FILE);
-    let imported = hailmesh_region::import_with_rights(extract, speeds, rights, &plain).await;
-    let imported = imported.map_err(|error| Failure::failed(format!("{}: {error}", extract.display())))?;
-    let flags = TripArgs { sheet, column, date_order, time_unit, ..TripArgs::default() };
-    let trips = tokio::task::block_in_place(|| super::trips::recorded(&file, &plain, &flags))?;
-    trips.remarks.iter().for_each(|remark| out.remark(one_line(remark)));
-    if trips.is_empty() {
-        let what = format!("{}: no trip has a duration or an arrival time", file.display());
+    let trips = super::trips::recorded(file, plain, &flags)?;
+    let is_untimed = trips.is_empty();
+    let fitted = trips.fit(&zone, Timestamp::now());
+    fitted.remarks.iter().for_each(|remark| super::scenario::tell(one_line(remark).into_owned(), out));
+    if is_untimed {
+        let what = format!("{}: no trip has a duration or an arrival time that can be read", file.display());
         return Err(Failure::new(Exit::BadConfig, what).hint("name its column: --column duration=NAME"));
     }
-    let zone = time_zone.unwrap_or_else(|| guessed_zone(imported.about.middle(), out));
-    let Some(fit) = tokio::task::block_in_place(|| trips.fit(&zone, Timestamp::now())) else {
-        say(format!(
-            "warning: the map stays plain: fewer than {TRIPS_MIN} trips have a route and a likely time"
-        ));
+    let Some(fit) = &fitted.fit else {
+        say(format!("warning: there is no fit: fewer than {TRIPS_MIN} trips have a route and a likely time"));
         return Ok(None);
     };
-    report(&fit, out)?;
-    Ok(fit.model)
+    report(fit, &fitted, out)?;
+    Ok(fitted.fit.and_then(|fit| fit.model))
 }
 
 /// This machine's time zone, unless the town lies elsewhere. Then its longitude decides.
 fn guessed_zone(town: Option<GeoPoint>, out: Output) -> TimeZone {
-    let solar_hours = town.map_or(0.0, |town| town.lon() / 15.0).round() as i8;
-    let solar = Offset::from_hours(solar_hours).unwrap_or(Offset::UTC);
+    let now = Timestamp::now();
     let own = TimeZone::system();
-    let difference_s = own.to_offset(Timestamp::now()).seconds() - solar.seconds();
-    let zone = if difference_s.abs() <= SOLAR_DIFFERENCE_MAX_S { own } else { solar.to_time_zone() };
-    let name =
-        zone.iana_name().map_or_else(|| format!("UTC{}", zone.to_offset(Timestamp::now())), str::to_owned);
-    out.remark(format!("the town's time zone is taken to be {name}; --time-zone names another"));
+    let elsewhere = town.filter(|town| !zones::fits(&own, *town, now));
+    let zone = elsewhere.map_or(own, |town| zones::solar_offset(town).to_time_zone());
+    let guess = format!("the town's time zone is taken to be {}", zones::name(&zone, now));
+    // Servers run in UTC wherever they are.
+    if zone.following(now).next().is_none() && (elsewhere.is_some() || zone.to_offset(now).is_zero()) {
+        say(format!("warning: {guess}, without summer time; --time-zone names the right one"));
+    } else {
+        out.remark(format!("{guess}; --time-zone names another"));
+    }
     zone
 }
 
-fn report(fit: &Fit, out: Output) -> Result<(), Failure> {
+fn report(
+    fit: &Fit,
+    FittedTrips { left_out, untimed, .. }: &FittedTrips,
+    out: Output,
+) -> Result<(), Failure> {
     let row = |name: &str, Accuracy { median_error_s, mean_error_s, good_share }: Accuracy| {
         let good = format!("{:.0} %", 100.0 * good_share);
         vec![name.to_owned(), format!("{median_error_s:.0} s"), format!("{mean_error_s:.0} s"), good]
     };
+    let days_off = fit.model.as_ref().and_then(TimeModel::days_off);
+    let days_off: Vec<&str> =
+        days_off.iter().flat_map(|days| days.weekdays()).map(|day| WEEKDAYS[usize::from(day)]).collect();
     if out.json {
         out.document(&serde_json::json!({
             "trips": fit.trips, "before": fit.before, "after": fit.after, "fitted": fit.model.is_some(),
+            "days_off": days_off, "left_out": left_out, "untimed": untimed,
         }))?;
     } else {
+        if !days_off.is_empty() {
+            out.remark(format!("the days off are {}", days_off.join(" and ")));
+        }
         out.remark(format!(
             "the times of {} trips, each held out from the fit that estimates it:",
             fit.trips
@@ -85,7 +122,7 @@ fn report(fit: &Fit, out: Output) -> Result<(), Failure> {
         out.table(&["MAP", "MEDIAN ERROR", "MEAN ERROR", "WITHIN 2 MIN OR 25 %"], rows)?;
     }
     if fit.model.is_none() {
-        say("warning: the map stays plain, because the fit is no better");
+        say("warning: the fit is no better than the plain map, and is not used");
     }
     Ok(())
 }

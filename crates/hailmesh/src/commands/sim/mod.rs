@@ -29,7 +29,7 @@ use hailmesh_sim::city::Settings;
 use hailmesh_sim::city::settings::Signing;
 use hailmesh_types::Resolution;
 
-pub(super) use self::fit::fit_times;
+pub(super) use self::fit::times_for;
 use crate::cli::sim::{Conditions, Signatures, SimCommand};
 use crate::exit::{Exit, Failure};
 use crate::output::Output;

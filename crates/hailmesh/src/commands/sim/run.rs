@@ -42,10 +42,12 @@ pub(super) fn run(setup: &Setup, out: Output) -> Result<(Exit, Vec<Figures>), Fa
     let mut known = Vec::new();
     let mut minimum_fleet_wall_s = None;
     if let Some(answer) = answer.as_mut().filter(|_| setup.searches) {
-        let found = search::run(&bench, &policies, &seeds)?;
-        let searched = Instant::now();
-        answer.set_bounds(bench.reading.operations.minimum_fleet(&bench.scenario), found.unservable);
-        minimum_fleet_wall_s = Some(searched.elapsed().as_secs_f64());
+        let started = Instant::now();
+        let minimum_fleet = bench.reading.operations.minimum_fleet(&bench.scenario);
+        minimum_fleet_wall_s = Some(started.elapsed().as_secs_f64());
+        let found = search::run(bench, &policies, &seeds, minimum_fleet)?;
+        answer.set_bounds(minimum_fleet, found.fixed_stands_saving);
+        bench = found.runner;
         known = found.runs;
         known.iter().for_each(|(_, ran)| answer.add(ran.result.outcome()));
         bench.scenario = bench.with_placed_cars(answer.fleet().unwrap_or(1));
@@ -125,7 +127,7 @@ pub(super) fn run(setup: &Setup, out: Output) -> Result<(Exit, Vec<Figures>), Fa
         runs,
     };
     let failed: Vec<Failed> = args.assertions.iter().flat_map(|one| one.judge(&summary.runs)).collect();
-    let command = setup.command(&fleets, &seeds, &names);
+    let command = bench.command(&fleets, &seeds, &names);
     let remarks = bench.reading.remarks.iter().map(|remark| (REMARK_LABEL.to_owned(), remark.clone()));
     let mut settings: Vec<_> = remarks.chain(setup.described()).chain(described(args)).collect();
     settings.push((CURRENCY_LABEL.to_owned(), setup.options.tariff.currency.to_string()));
@@ -158,8 +160,9 @@ fn illustrate(answer: &mut Answer, bench: &Runner<'_>, runs: &[hailmesh_sim::Rep
 
 /// The remarks that belong beside an answer: what was understood, how true the times are, and the warnings.
 fn notes(remarks: &[String]) -> Vec<String> {
-    let is_notable =
-        |remark: &&String| remark.starts_with("warning") || remark.starts_with("simulated against");
+    const NOTABLE: [&str; 5] =
+        ["columns of", "for example", "warning", "these trips run", "simulated against"];
+    let is_notable = |remark: &&String| NOTABLE.iter().any(|start| remark.starts_with(start));
     remarks.iter().take(1).chain(remarks.iter().skip(1).filter(is_notable)).cloned().collect()
 }
 
@@ -225,7 +228,7 @@ impl Runner<'_> {
         let mut fleets: Vec<u32> = failed.iter().map(|failure| failure.fleet).collect();
         fleets.sort_unstable();
         fleets.dedup();
-        let mut command = self.setup.command(&fleets, seeds, policies);
+        let mut command = self.command(&fleets, seeds, policies);
         for text in unique(&failed.iter().map(|failure| failure.assertion.clone()).collect::<Vec<_>>()) {
             command += &format!(" --assert {}", replay::quoted(&text));
         }

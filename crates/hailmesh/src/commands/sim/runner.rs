@@ -7,7 +7,7 @@ use std::time::Instant;
 use hailmesh_sim::city::settings::RunError;
 use hailmesh_sim::city::{self, Settings, Violation};
 use hailmesh_sim::report::{DriverFigures, Figures};
-use hailmesh_sim::scenario::Reading;
+use hailmesh_sim::scenario::{Reading, VehicleStart};
 use hailmesh_sim::{Policy, Scenario};
 use indicatif::ProgressBar;
 
@@ -36,11 +36,14 @@ pub(super) struct Ran {
 }
 
 /// The common parts of all runs of a command.
+#[derive(Clone)]
 pub(super) struct Runner<'a> {
     pub(super) setup: &'a Setup,
     pub(super) scenario: Arc<Scenario>,
     /// The scenario as it was read, with what else its files say.
     pub(super) reading: Reading,
+    /// The cars at fixed stands that serve all trips. Empty if cars are placed in another way.
+    planned_cars: Vec<VehicleStart>,
     pub(super) out: Output,
 }
 
@@ -82,11 +85,36 @@ impl<'a> Runner<'a> {
         for fleet in if args.fleet.is_empty() { std::slice::from_ref(&all) } else { &args.fleet } {
             scenario.fleet(*fleet, 0).map_err(scenario::bad)?;
         }
-        Ok(Self { setup, scenario: Arc::new(scenario), reading, out })
+        let are_cars_made_up = reading.ids.vehicles.is_empty() && !reading.ids.requests.is_empty();
+        let plans_stands = are_cars_made_up && reading.operations.has_fixed_stands;
+        let runner = Self { setup, scenario: Arc::new(scenario), reading, planned_cars: Vec::new(), out };
+        Ok(if plans_stands { runner.with_fixed_stands() } else { runner })
+    }
+
+    /// Moves the cars to stands that are chosen from all trips.
+    pub(super) fn with_fixed_stands(mut self) -> Self {
+        let Reading { operations, remarks, .. } = &mut self.reading;
+        operations.has_fixed_stands = true;
+        let outdated = remarks.iter_mut().filter(|remark| *remark == scenario::RETURN_REMARK);
+        outdated.for_each(|remark| scenario::FIXED_STANDS_REMARK.clone_into(remark));
+        let level_ms = self.setup.service_level().map(|level| u64::from(level.within_s) * 1_000);
+        let within_ms = level_ms.unwrap_or(u64::MAX).min(self.scenario.patience_ms);
+        self.planned_cars = operations.plan_stands(&self.scenario, within_ms, seated_share(self.setup));
+        self.scenario = self.with_placed_cars(self.scenario.vehicles.len() as u32);
+        self
+    }
+
+    /// The number of cars that serve all trips from fixed stands, or 0.
+    pub(super) const fn planned_fleet(&self) -> u32 {
+        self.planned_cars.len() as u32
     }
 
     /// The scenario with so many cars, as `--fleet` would place them.
     pub(super) fn with_placed_cars(&self, fleet: u32) -> Arc<Scenario> {
+        if !self.planned_cars.is_empty() {
+            let vehicles = self.planned_cars.iter().cycle().take(fleet as usize).copied().collect();
+            return Arc::new(Scenario { vehicles, ..Scenario::clone(&self.scenario) });
+        }
         let scenario = Scenario { vehicles: Vec::new(), ..Scenario::clone(&self.scenario) };
         Arc::new(Reading::from(scenario).with_cars_that_seat(fleet, seated_share(self.setup)).scenario)
     }
@@ -138,7 +166,14 @@ impl<'a> Runner<'a> {
     }
 
     pub(super) fn replay(&self, case: Case) -> String {
-        let command = self.setup.command(&[case.fleet], &[case.seed], &[case.policy.to_string()]);
-        format!("repeat it with: {command}")
+        format!("repeat it with: {}", self.command(&[case.fleet], &[case.seed], &[case.policy.to_string()]))
+    }
+
+    /// The command for these fleets, seeds and policies.
+    pub(super) fn command(&self, fleets: &[u32], seeds: &[u64], policies: &[String]) -> String {
+        let is_chosen_by_search =
+            self.reading.operations.has_fixed_stands && self.setup.trips.idle_cars.is_none();
+        self.setup.command(fleets, seeds, policies)
+            + if is_chosen_by_search { " --idle-cars fixed" } else { "" }
     }
 }

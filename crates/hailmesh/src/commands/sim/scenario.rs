@@ -18,6 +18,8 @@ use crate::output::{Output, say};
 
 /// The name of the synthetic city; a folder of this name is `./grid`.
 pub(super) const GRID: &str = "grid";
+pub(super) const RETURN_REMARK: &str = "idle cars return to where the latest trips began";
+pub(super) const FIXED_STANDS_REMARK: &str = "idle cars return to their fixed stands";
 
 /// What flags say about a scenario.
 #[derive(Clone, Copy)]
@@ -52,10 +54,12 @@ pub(super) fn load(name: &str, demand_seed: Option<u64>, out: Output) -> Result<
 pub(super) fn read(name: &str, wanted: &Wanted<'_>, out: Output) -> Result<Reading, Failure> {
     let mut reading = find(name, wanted)?;
     if let Some(rule) = wanted.trips.idle_cars {
-        reading.operations.returns = rule == IdleCars::Return;
+        reading.operations.returns = rule != IdleCars::Stay;
+        reading.operations.has_fixed_stands = rule == IdleCars::Fixed;
     }
     if reading.operations.returns {
-        reading.remarks.push("idle cars return to where the latest trips began".to_owned());
+        let is_fixed = reading.operations.has_fixed_stands;
+        reading.remarks.push(if is_fixed { FIXED_STANDS_REMARK } else { RETURN_REMARK }.to_owned());
     }
     if reading.ids.requests.is_empty() {
         for (flag, _) in
@@ -65,13 +69,13 @@ pub(super) fn read(name: &str, wanted: &Wanted<'_>, out: Output) -> Result<Readi
         }
     }
     let left_out = reading.scenario.left_out.iter().map(ToString::to_string);
-    reading
-        .remarks
-        .iter()
-        .cloned()
-        .chain(left_out)
-        .for_each(|remark| if remark.starts_with("warning") { say(remark) } else { out.remark(remark) });
+    reading.remarks.iter().cloned().chain(left_out).for_each(|remark| tell(remark, out));
     Ok(reading)
+}
+
+/// Prints a remark about the input. A warning shows even where other remarks do not.
+pub(super) fn tell(remark: String, out: Output) {
+    if remark.starts_with("warning") { say(remark) } else { out.remark(remark) }
 }
 
 fn is_description(path: &Path) -> bool {

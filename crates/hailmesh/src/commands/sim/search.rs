@@ -3,11 +3,9 @@
 //! One seed that fails rules a fleet out, so the other seeds run only for the candidate. The runs of a round share the
 //! cores, and which runs there are does not depend on their number.
 
-use std::collections::BTreeSet;
-
 use hailmesh_sim::Policy;
 use hailmesh_sim::city::Settings;
-use hailmesh_sim::report::ServiceLevel;
+use hailmesh_sim::report::{Answer, ServiceLevel};
 use indicatif::MultiProgress;
 
 use super::progress::{self, PastRuns};
@@ -17,78 +15,84 @@ use crate::exit::Failure;
 /// The search gives up at so many times the cars that the busiest moment takes.
 const SPARE_FACTOR: u32 = 3;
 
-struct Search<'a> {
-    runner: &'a Runner<'a>,
+/// A search with one rule for idle cars.
+struct Search<'a, 's> {
+    runner: Runner<'a>,
     level: ServiceLevel,
-    seeds: &'a [u64],
+    seeds: &'s [u64],
+    /// The largest fleet that is tried.
+    most: u32,
     runs: Vec<(Case, Ran)>,
-    unservable: BTreeSet<u32>,
 }
 
-pub(super) struct SearchResult {
+pub(super) struct SearchResult<'a> {
+    /// The runner with the rule for idle cars that the answer is about.
+    pub(super) runner: Runner<'a>,
     /// The runs, in the order of the policies.
     pub(super) runs: Vec<(Case, Ran)>,
-    /// The requests that even the largest fleet misses, and that the search has left out.
-    pub(super) unservable: BTreeSet<u32>,
+    /// How many cars fewer the dispatcher needs with fixed stands, if the answer is not about those.
+    pub(super) fixed_stands_saving: u32,
 }
 
-pub(super) fn run(runner: &Runner<'_>, policies: &[Policy], seeds: &[u64]) -> Result<SearchResult, Failure> {
-    let level = runner.setup.service_level().unwrap_or_default();
-    let mut search = Search { runner, level, seeds, runs: Vec::new(), unservable: BTreeSet::new() };
-    let peak = runner.reading.operations.peak_cars(&runner.scenario);
-    let most = SPARE_FACTOR.saturating_mul(peak);
+/// Stands that follow the latest trips need no foresight, and so give the answer. Fixed stands replace them where
+/// they leave rare pickups out of reach: no fleet suffices, or only one far above the minimum.
+pub(super) fn run<'a>(
+    runner: Runner<'a>,
+    policies: &[Policy],
+    seeds: &[u64],
+    minimum_fleet: u32,
+) -> Result<SearchResult<'a>, Failure> {
     // A dispatcher runs far more quickly than nodes, and finds the range for them.
     let scout = super::compare::DISPATCHER.parse().map_err(Failure::failed)?;
-    search.round(scout, [most], &seeds[..1])?;
-    search.leave_out_unservable(most);
-    search.runs.clear();
-    let guess = search.smallest(scout, peak / 2, most)?;
-    let curve = [1, 2, 3].map(|quarter| (guess * quarter).div_ceil(4));
-    // These fleets are for the chart.
-    search.round(scout, curve, &seeds[..1])?;
-    loop {
-        for policy in policies {
-            search.smallest(*policy, guess, most)?;
-        }
-        if !search.leave_out_unservable(most) {
-            break;
-        }
+    let mut search = Search::new(runner, seeds);
+    let needed = search.smallest(scout, search.most / SPARE_FACTOR / 2)?;
+    if search.runner.setup.trips.idle_cars.is_some() {
+        search.answer(scout, policies)?;
+        return Ok(search.result(policies, 0));
     }
-    search.runs.retain(|(case, _)| policies.contains(&case.policy));
-    search.runs.sort_by_key(|(case, _)| policies.iter().position(|policy| *policy == case.policy));
-    Ok(SearchResult { runs: search.runs, unservable: search.unservable })
+    let mut fixed = Search::new(search.runner.clone().with_fixed_stands(), seeds);
+    let needed_if_fixed = fixed.smallest(scout, needed.unwrap_or(minimum_fleet))?;
+    let saving = needed.zip(needed_if_fixed).map_or(0, |(cars, fewer)| cars.saturating_sub(fewer));
+    let lacks_reach =
+        |cars| Answer::is_far_above(cars, minimum_fleet) && saving > Answer::usual_noise_cars(cars);
+    if needed_if_fixed.is_some() && needed.is_none_or(lacks_reach) && fixed.answer(scout, policies)? {
+        return Ok(fixed.result(policies, 0));
+    }
+    if !search.answer(scout, policies)? && needed_if_fixed.is_some() && fixed.answer(scout, policies)? {
+        return Ok(fixed.result(policies, 0));
+    }
+    Ok(search.result(policies, saving))
 }
 
-impl Search<'_> {
+impl<'a, 's> Search<'a, 's> {
+    fn new(runner: Runner<'a>, seeds: &'s [u64]) -> Self {
+        let level = runner.setup.service_level().unwrap_or_default();
+        let peak = runner.reading.operations.peak_cars(&runner.scenario);
+        let most = SPARE_FACTOR.saturating_mul(peak.max(runner.planned_fleet()));
+        Self { runner, level, seeds, most, runs: Vec::new() }
+    }
+
     fn share_of(&self, ran: &Ran) -> f64 {
-        self.level.share_without(ran.result.outcome(), &self.unservable)
+        self.level.share_of(ran.result.outcome())
     }
 
-    /// Leaves out the requests that the largest fleet misses, if they are over half of the misses that the level
-    /// allows. The search would otherwise add cars that cannot help. Returns whether it has left out further requests.
-    fn leave_out_unservable(&mut self, most: u32) -> bool {
-        let is_hindered = |(case, ran): &&(Case, Ran)| {
-            case.fleet == most && self.share_of(ran) < self.level.share.midpoint(1.0)
-        };
-        let missed =
-            self.runs.iter().filter(is_hindered).flat_map(|(_, ran)| self.level.missed(ran.result.outcome()));
-        // A larger car could serve a party that the level allows to miss.
-        let scenario = &self.runner.scenario;
-        let is_seated = |request: &u32| {
-            scenario.vehicles.iter().any(|car| car.seats >= scenario.requests[*request as usize].party)
-        };
-        let all: BTreeSet<u32> = missed.filter(is_seated).chain(self.unservable.iter().copied()).collect();
-        // An answer for less than half of the trips would be none.
-        let is_growing =
-            all.len() > self.unservable.len() && 2 * all.len() <= self.runner.scenario.requests.len();
-        if is_growing {
-            self.unservable = all;
-        }
-        is_growing
+    fn result(mut self, policies: &[Policy], fixed_stands_saving: u32) -> SearchResult<'a> {
+        self.runs.retain(|(case, _)| policies.contains(&case.policy));
+        self.runs.sort_by_key(|(case, _)| policies.iter().position(|policy| *policy == case.policy));
+        SearchResult { runner: self.runner, runs: self.runs, fixed_stands_saving }
     }
 
-    /// The smallest fleet that suffices, or else `most`.
-    fn smallest(&mut self, policy: Policy, guess: u32, most: u32) -> Result<u32, Failure> {
+    /// Searches for each policy near the scout's result. Returns whether all have found a fleet.
+    fn answer(&mut self, scout: Policy, policies: &[Policy]) -> Result<bool, Failure> {
+        let guess = self.smallest(scout, self.most / SPARE_FACTOR)?.unwrap_or(self.most);
+        // These fleets are for the chart.
+        self.round(scout, [1, 2, 3].map(|quarter| (guess * quarter).div_ceil(4)), &self.seeds[..1])?;
+        policies.iter().try_fold(true, |all, policy| Ok(self.smallest(*policy, guess)?.is_some() && all))
+    }
+
+    /// The smallest fleet that suffices, if any does.
+    fn smallest(&mut self, policy: Policy, guess: u32) -> Result<Option<u32>, Failure> {
+        let most = self.most;
         let mut step = (guess / 16).max(1);
         loop {
             let (failed, enough) = self.bounds(policy);
@@ -96,12 +100,12 @@ impl Search<'_> {
                 (_, Some(enough)) if enough == failed + 1 => {
                     self.round(policy, [enough], self.seeds)?;
                     if self.bounds(policy).1 == Some(enough) {
-                        return Ok(enough);
+                        return Ok(Some(enough));
                     }
                     step = 1;
                     continue;
                 }
-                (_, None) if failed >= most => return Ok(most),
+                (_, None) if failed >= most => return Ok(None),
                 (0, None) => [guess, guess + step],
                 (_, None) => [failed + step.div_ceil(3), failed + step.max(2)],
                 (0, Some(enough)) if step <= 2 => [enough - 1; 2],
@@ -137,7 +141,7 @@ impl Search<'_> {
         let mut cases: Vec<Case> =
             all.filter(|case| self.runs.iter().all(|(known, _)| known != case)).collect();
         cases.dedup();
-        let runner = self.runner;
+        let runner = &self.runner;
         let cores = runner.setup.settings.threads;
         for cases in cases.chunks(cores) {
             let settings = &Settings { threads: cores / cases.len(), ..runner.setup.settings.clone() };
@@ -169,8 +173,9 @@ impl Search<'_> {
         };
         let results: Vec<String> = self.runs[self.runs.len() - runs..].iter().map(result).collect();
         let who = if policy == Policy::PeerToPeer { "Hailmesh" } else { "a dispatcher" };
+        let stands = if self.runner.reading.operations.has_fixed_stands { " and fixed stands" } else { "" };
         if runs > 0 {
-            self.runner.out.remark(format!("searching with {who}: {} on time", results.join("; ")));
+            self.runner.out.remark(format!("searching with {who}{stands}: {} on time", results.join("; ")));
         }
     }
 }

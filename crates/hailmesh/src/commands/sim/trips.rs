@@ -6,8 +6,8 @@ use std::path::Path;
 
 use hailmesh_node::config::expand_home;
 use hailmesh_node::home::{MAP_FILE, open_within};
-use hailmesh_region::{Region, import_with_speeds};
-use hailmesh_roads::Speeds;
+use hailmesh_region::{Draft, Region};
+use hailmesh_roads::{Network, Rights, Speeds};
 use hailmesh_sim::Roads;
 use hailmesh_sim::city::Settings;
 use hailmesh_sim::scenario::{
@@ -15,7 +15,6 @@ use hailmesh_sim::scenario::{
     VEHICLES,
 };
 use hailmesh_types::GeoPoint;
-use tempfile::TempDir;
 use tokio::runtime::Handle;
 
 use super::scenario::{Wanted, bad};
@@ -57,36 +56,20 @@ fn open_in(folder: &Path, file: &str) -> Result<TableFile<'static>, Failure> {
     })
 }
 
-/// The map of a town, in which addresses are looked up.
-struct TownMap {
-    region: Region,
-    /// Holds a map that was made from an extract.
-    _folder: Option<TempDir>,
+/// Opens a map, or makes the one that `hailmesh map import` would, so that simulated nodes know what real ones do.
+async fn open_map(path: &Path) -> Result<(Region, Network), String> {
+    if !is_extract(path) {
+        return crate::map::roads_of(path).await;
+    }
+    let draft = Draft::read(path, &Speeds::default(), Rights::default());
+    let region = draft.map_err(|error| format!("{}: {error}", path.display()))?.preview();
+    crate::map::warn_if_incomplete(path);
+    crate::map::with_roads(region, &path.display()).await
 }
 
-impl TownMap {
-    /// Opens a map, or makes the one that `hailmesh map import` would, so that simulated nodes know what real ones do.
-    async fn open(path: &Path) -> Result<(Self, hailmesh_roads::Network), String> {
-        let mut map = path.to_owned();
-        let folder = is_extract(path)
-            .then(tempfile::tempdir)
-            .transpose()
-            .map_err(|error| format!("no temporary folder: {error}"))?;
-        if let Some(folder) = &folder {
-            map = folder.path().join(MAP_FILE);
-            let imported = import_with_speeds(path, &Speeds::default(), &map).await;
-            let imported = imported.map_err(|error| format!("{}: {error}", path.display()))?;
-            crate::map::warn_if_incomplete(path);
-            imported.roads_m.map_err(|error| format!("{}: {error}", path.display()))?;
-        }
-        let (region, network) = crate::map::roads_of(&map).await?;
-        Ok((Self { region, _folder: folder }, network))
-    }
-
-    fn find(&self, address: &str) -> Option<GeoPoint> {
-        let found = Handle::current().block_on(self.region.find(address, self.region.about().middle()?, 1));
-        found.ok()?.first().filter(|place| place.fits).map(|place| place.at)
-    }
+fn find(map: &Region, address: &str) -> Option<GeoPoint> {
+    let found = Handle::current().block_on(map.find(address, map.about().middle()?, 1));
+    found.ok()?.first().filter(|place| place.fits).map(|place| place.at)
 }
 
 /// Whether a file is an extract of OpenStreetMap. Its name decides only which error another content gets.
@@ -106,7 +89,7 @@ pub(super) fn roads(path: &Path, uniform_speed_kmh: Option<f64>) -> Result<RoadR
     town(path, uniform_speed_kmh).map(|(roads, _)| roads)
 }
 
-fn town(path: &Path, uniform_speed_kmh: Option<f64>) -> Result<(RoadReading, Option<TownMap>), Failure> {
+fn town(path: &Path, uniform_speed_kmh: Option<f64>) -> Result<(RoadReading, Option<Region>), Failure> {
     if path.is_dir() {
         if !path.join(NODES).exists() && path.join(MAP_FILE).exists() {
             return town(&path.join(MAP_FILE), uniform_speed_kmh);
@@ -118,8 +101,14 @@ fn town(path: &Path, uniform_speed_kmh: Option<f64>) -> Result<(RoadReading, Opt
         return Ok((roads.map_err(bad)?, None));
     }
     file::protect(path);
-    let (map, network) =
-        Handle::current().block_on(TownMap::open(path)).map_err(|why| Failure::new(Exit::BadConfig, why))?;
+    on_map(Handle::current().block_on(open_map(path)), uniform_speed_kmh)
+}
+
+fn on_map(
+    map: Result<(Region, Network), String>,
+    uniform_speed_kmh: Option<f64>,
+) -> Result<(RoadReading, Option<Region>), Failure> {
+    let (map, network) = map.map_err(|why| Failure::new(Exit::BadConfig, why))?;
     let roads = Roads::of_map(network, Settings::default().node.speed_kmh);
     let roads = match uniform_speed_kmh {
         Some(kmh) => roads.and_then(|roads| roads.with_uniform_speed(kmh)),
@@ -143,10 +132,10 @@ pub(super) fn file(path: &Path, wanted: &Wanted<'_>) -> Result<Reading, Failure>
 }
 
 /// The trips of a table that have a recorded time, on the roads of a map.
-pub(super) fn recorded(path: &Path, map: &Path, flags: &TripArgs) -> Result<RecordedTrips, Failure> {
+pub(super) fn recorded(path: &Path, map: Region, flags: &TripArgs) -> Result<RecordedTrips, Failure> {
     let tables = open(path)?;
-    let (roads, map) = town(map, None)?;
-    let geocoder = |address: &str| map.as_ref()?.find(address);
+    let (roads, map) = on_map(Handle::current().block_on(crate::map::with_roads(map, &"the extract")), None)?;
+    let geocoder = |address: &str| find(map.as_ref()?, address);
     RecordedTrips::read(roads, tables, &flags.format(), &geocoder).map_err(explain)
 }
 
@@ -175,7 +164,7 @@ fn read(
     let whole = fs::canonicalize(path).unwrap_or_else(|_| path.to_owned());
     let name = whole.file_name().unwrap_or(path.as_os_str()).to_string_lossy();
     let (roads, map) = town(map, wanted.uniform_speed_kmh)?;
-    let geocoder = |address: &str| map.as_ref()?.find(address);
+    let geocoder = |address: &str| find(map.as_ref()?, address);
     let reading =
         Reading::of_trip_file(&name, roads, trips, &wanted.trips.format(), &geocoder).map_err(explain)?;
     let mut reading =
@@ -192,7 +181,7 @@ fn explain(error: ScenarioError) -> Failure {
     let text = error.to_string();
     if text.contains("the day or the month comes first") {
         bad(error).hint("or add --date-order day-first or --date-order month-first")
-    } else if text.contains("is missing: found") || text.ends_with("name one of them") {
+    } else if text.contains("is missing: found") {
         bad(error)
             .hint("name a column with a flag such as --column t_s=Abfahrt or --column 'o_lat=Start Breite'")
     } else if text.contains("expected a time on the days") {

@@ -1,0 +1,310 @@
+//! Checks what the names of a trip file's times propose against their values, and corrects the proposals.
+
+use super::columns::{BOOKED_FOR, DROPPED, DURATION, PICKED_UP, TIME};
+use super::durations::WrittenDuration;
+use super::evidence::{Evidence, mostly, seconds_of};
+use super::field::Field;
+use super::names::{Known, Word};
+use super::sheet::name;
+use super::values::Kind;
+use super::zones::ZoneLabel;
+use crate::fit::median;
+use crate::quoted::quoted;
+
+/// The offsets of all time zones are multiples of this step, up to this maximum, seconds.
+const OFFSET_STEP_S: f64 = 900.0;
+const OFFSET_MAX_S: f64 = 14.0 * 3_600.0;
+/// People book for multiples of this time, seconds.
+const BOOKING_STEP_S: f64 = 300.0;
+/// Two records of one driving time differ by less, seconds.
+const SAME_DURATION_S: f64 = 120.0;
+
+/// What the user should check, each with the flag that decides it.
+#[derive(Default)]
+pub(super) struct Doubts {
+    pub(super) texts: Vec<String>,
+    /// Whether a column that is named as a recorded time is not read as one.
+    pub(super) is_time_rejected: bool,
+}
+
+impl Doubts {
+    pub(super) fn add(&mut self, text: String) {
+        self.texts.push(text);
+    }
+}
+
+/// The flag that gives a column a role, as a shell reads it.
+pub(super) fn flag(role: &str, column: &str) -> String {
+    format!("--column '{role}={}'", quoted(column).replace('\'', r"'\''"))
+}
+
+/// The fields of a header, with the straight line of each row.
+pub(super) struct Timeline<'t, 'a> {
+    fields: &'t mut [Field<'a>],
+    distances_m: &'t [Option<f64>],
+    /// The user's own choices, which stand.
+    named: &'t [(String, String)],
+    doubts: Doubts,
+}
+
+impl<'t, 'a> Timeline<'t, 'a> {
+    pub(super) fn confirm(
+        fields: &'t mut [Field<'a>],
+        distances_m: &'t [Option<f64>],
+        named: &'t [(String, String)],
+    ) -> Doubts {
+        let mut timeline = Self { fields, distances_m, named, doubts: Doubts::default() };
+        timeline.exclude_copies_in_utc();
+        timeline.tell_clocks_from_durations();
+        timeline.tell_pickups_from_bookings();
+        timeline.exclude_impossible_times();
+        timeline.find_unnamed_duration();
+        timeline.find_unnamed_drive();
+        timeline.compare_duration_with_arrival();
+        timeline.check_order_before_pickup();
+        timeline.doubts
+    }
+
+    /// The indices of the fields that meet a condition, and that the user has not named.
+    fn open(&self, condition: impl Fn(&Field<'a>) -> bool) -> Vec<usize> {
+        let is_named =
+            |field: &Field<'a>| self.named.iter().any(|(_, taken)| name(taken) == name(field.text));
+        let open = self.fields.iter().filter(|field| !field.is_excluded && !is_named(field));
+        open.filter(|field| condition(field)).map(|field| field.index).collect()
+    }
+
+    fn choice(&self, role: &str) -> Option<&str> {
+        self.named.iter().rfind(|(own, _)| own == role).map(|(_, wanted)| wanted.as_str())
+    }
+
+    fn chosen(&self, role: &str) -> Option<&Field<'a>> {
+        let wanted = self.choice(role).filter(|wanted| !wanted.is_empty())?;
+        self.fields.iter().find(|field| name(field.text) == name(wanted))
+    }
+
+    /// The field that the user has named for a role, or else the best known one that is proposed for it.
+    fn holder(&self, role: &str) -> Option<&Field<'a>> {
+        if self.choice(role).is_some() {
+            return self.chosen(role);
+        }
+        let proposed = self.fields.iter().filter(|field| !field.is_excluded && field.meaning() == Some(role));
+        proposed.min_by_key(|field| field.name.known)
+    }
+
+    /// The field from whose time a drive counts, as far as names tell.
+    fn start(&self) -> Option<&Field<'a>> {
+        let clocks = self.fields.iter().filter(|field| field.is_clock() && field.time_rank().is_some());
+        let time = || self.chosen(TIME).or_else(|| clocks.min_by_key(|field| field.time_rank()));
+        self.holder(PICKED_UP).or_else(|| self.holder(BOOKED_FOR)).or_else(time)
+    }
+
+    fn seconds(&self, duration: &Field<'a>) -> Vec<Option<f64>> {
+        seconds_of(&duration.durations(), self.distances_m)
+    }
+
+    fn judge(&self, spans_s: &[Option<f64>]) -> Evidence {
+        Evidence::of(spans_s, self.distances_m)
+    }
+
+    /// Of one time on two clocks, the local one counts. Its distance from UTC shows that a `Z` in it is wrong.
+    fn exclude_copies_in_utc(&mut self) {
+        let is_utc = |field: &Field<'a>| field.name.zone_label == Some(ZoneLabel::Utc);
+        for copy in self.open(|field| field.is_clock() && is_utc(field)) {
+            let utc = &self.fields[copy];
+            let is_offset =
+                |seconds: f64| seconds.abs() <= OFFSET_MAX_S && seconds.round() % OFFSET_STEP_S == 0.0;
+            let Some(local) = self.fields.iter().find(|field| {
+                !is_utc(field) && field.subject == utc.subject && mostly(&utc.spans_to(field), is_offset)
+            }) else {
+                continue;
+            };
+            let label = (!utc.agrees_with(local)).then_some(ZoneLabel::Local);
+            self.fields[local.index].name.zone_label = label;
+            self.fields[copy].is_excluded = true;
+        }
+    }
+
+    /// A name such as "Trip Time" stands for when a trip began, or for how long it took.
+    fn tell_clocks_from_durations(&mut self) {
+        for index in self.open(|field| field.meaning() == Some(DURATION) && field.name.has(Word::Time)) {
+            let field = &self.fields[index];
+            let evidence = self.judge(&self.seconds(field));
+            let mut others = self.fields.iter().filter(|other| other.index != index && other.is_clock());
+            let may_be_clock =
+                field.has_times_of_day() || field.kind == Kind::Number && evidence < Evidence::Possible;
+            let is_only_start = self.fields.iter().all(|other| {
+                other.subject == Some(Word::Destination)
+                    || !other.is_clock() && other.name.known != Known::Exact
+                    || other.time_rank().is_none()
+            });
+            let is_among_clocks =
+                others.any(|other| field.is_shortly_before(other) || other.is_shortly_before(field));
+            if evidence == Evidence::Confirmed || !may_be_clock || !is_among_clocks && !is_only_start {
+                continue;
+            }
+            if !is_among_clocks {
+                self.doubts.add(format!(
+                    "\"{}\" is read as a time of day; if it is how long a trip took, add {}",
+                    quoted(field.text),
+                    flag(DURATION, field.text)
+                ));
+            }
+            self.doubts.is_time_rejected = true;
+            self.fields[index].reread(Some(Word::Origin), Word::Time);
+        }
+    }
+
+    /// A name such as "order pickup time" stands for a booking, or for the pickup of any order.
+    fn tell_pickups_from_bookings(&mut self) {
+        if self.holder(PICKED_UP).is_some() {
+            return;
+        }
+        for index in
+            self.open(|field| field.meaning() == Some(BOOKED_FOR) && !field.name.has(Word::Scheduled))
+        {
+            let field = &self.fields[index];
+            let is_off = |step_s| mostly(&field.moments, |moment| !moment.is_multiple_of(step_s));
+            let is_order = |other: &&Field<'a>| matches!(other.subject, Some(Word::Request | Word::Booking));
+            let follows_order =
+                self.fields.iter().filter(is_order).any(|order| order.is_shortly_before(field));
+            if is_off(60.0) || follows_order && is_off(BOOKING_STEP_S) {
+                self.fields[index].reread(Some(Word::Origin), Word::Time);
+            }
+        }
+    }
+
+    fn exclude_impossible_times(&mut self) {
+        for role in [DROPPED, DURATION] {
+            for index in self.open(|field| field.meaning() == Some(role)) {
+                let field = &self.fields[index];
+                let spans_s = match self.start() {
+                    Some(start) if role == DROPPED => start.spans_to(field),
+                    None if role == DROPPED => continue,
+                    _ => self.seconds(field),
+                };
+                if self.judge(&spans_s) == Evidence::Refuted {
+                    self.reject(
+                        index,
+                        role,
+                        "most trips would end before they begin, or have no car's speed",
+                    );
+                }
+            }
+        }
+    }
+
+    fn reject(&mut self, index: usize, role: &str, why: &str) {
+        let field = &mut self.fields[index];
+        field.is_excluded = true;
+        self.doubts.is_time_rejected = true;
+        let flag = flag(role, field.text);
+        self.doubts
+            .add(format!("\"{}\" is not read as {role}, because {why}; {flag} reads it", quoted(field.text)));
+    }
+
+    /// Fares grow with distances too, so a plain number needs a word for time in its name.
+    fn find_unnamed_duration(&mut self) {
+        if self.choice(DURATION).is_some() || self.holder(DURATION).is_some() {
+            return;
+        }
+        let is_candidate = |field: &Field<'a>| {
+            let has_units =
+                field.mostly(|cell| matches!(WrittenDuration::read(cell), Some(WrittenDuration::Exact(_))));
+            let says_time = field.name.has(Word::Time) || field.name.has(Word::Duration);
+            let is_unknown =
+                field.name.known == Known::Partly || field.meaning().is_none() && field.kind == Kind::Number;
+            field.name.known != Known::Exact
+                && is_unknown
+                && (has_units || says_time || field.kind == Kind::TimeOfDay)
+        };
+        let mut candidates = self.open(is_candidate);
+        candidates.retain(|index| self.judge(&self.seconds(&self.fields[*index])) == Evidence::Confirmed);
+        for (rank, index) in candidates.into_iter().enumerate() {
+            if rank == 0 && self.holder(DROPPED).is_none() {
+                self.adopt(index, DURATION, (None, Word::Duration));
+            } else {
+                self.fields[index].is_excluded = true;
+            }
+        }
+    }
+
+    /// The drive is the shortest span between two times that grows with the distance.
+    fn find_unnamed_drive(&mut self) {
+        let candidates = |role, may_be: &dyn Fn(&Field<'a>) -> bool| match self.holder(role) {
+            Some(holder) => vec![holder.index],
+            None if self.choice(role).is_some() => Vec::new(),
+            None => self
+                .fields
+                .iter()
+                .filter(|field| field.is_clock() && may_be(field))
+                .map(|field| field.index)
+                .collect(),
+        };
+        let is_unknown = |field: &Field<'a>| field.name.known == Known::Partly || !field.is_named_as_time();
+        let starts = candidates(PICKED_UP, &|field| matches!(field.subject, None | Some(Word::Origin)));
+        let ends = candidates(DROPPED, &|field| is_unknown(field) && !field.name.has(Word::Scheduled));
+        let length_s = |(start, end): (usize, usize)| {
+            let spans_s = self.fields[start].spans_to(&self.fields[end]);
+            let length_s = median(spans_s.iter().flatten().copied())?;
+            (self.judge(&spans_s) == Evidence::Confirmed).then_some((length_s as u64, start, end))
+        };
+        let pairs = starts.iter().flat_map(|start| ends.iter().map(|end| (*start, *end)));
+        let Some((_, start, end)) = pairs.filter_map(length_s).min() else { return };
+        for (index, role, subject) in [(start, PICKED_UP, Word::Origin), (end, DROPPED, Word::Destination)] {
+            if self.open(is_unknown).contains(&index) {
+                self.adopt(index, role, (Some(subject), Word::Time));
+            }
+        }
+    }
+
+    fn adopt(&mut self, index: usize, role: &str, (subject, what): (Option<Word>, Word)) {
+        let field = &mut self.fields[index];
+        field.reread(subject, what);
+        self.doubts.add(format!(
+            "\"{}\" is read as {role} for its values alone; {} turns that off",
+            quoted(field.text),
+            flag(role, "")
+        ));
+    }
+
+    /// The duration counts before the arrival, unless the two differ and the values speak for the arrival.
+    fn compare_duration_with_arrival(&mut self) {
+        let (Some(start), Some(end), Some(duration)) =
+            (self.holder(PICKED_UP), self.holder(DROPPED), self.holder(DURATION))
+        else {
+            return;
+        };
+        let spans_s = start.spans_to(end);
+        let durations_s = self.seconds(duration);
+        let gaps_s: Vec<_> =
+            spans_s.iter().zip(&durations_s).map(|(span, own)| Some((*span)? - (*own)?)).collect();
+        let is_rounded = mostly(&end.moments, |moment| moment.is_multiple_of(BOOKING_STEP_S));
+        if is_rounded
+            || self.choice(DURATION).is_some()
+            || !mostly(&gaps_s, |gap_s| gap_s.abs() > SAME_DURATION_S)
+        {
+            return;
+        }
+        let arrival = quoted(end.text);
+        if self.judge(&spans_s) > self.judge(&durations_s) {
+            self.reject(duration.index, DURATION, &format!("\"{arrival}\" suits the distances better"));
+        } else {
+            self.doubts.add(format!(
+                "\"{}\" and \"{arrival}\" give different driving times, and the first counts; {} chooses the second",
+                quoted(duration.text),
+                flag(DURATION, "")
+            ));
+        }
+    }
+
+    fn check_order_before_pickup(&mut self) {
+        let Some(pickup) = self.holder(PICKED_UP) else { return };
+        for index in self.open(|field| field.subject == Some(Word::Request) && field.is_clock()) {
+            let order = &self.fields[index];
+            if mostly(&order.spans_to(pickup), |seconds| seconds < -SAME_DURATION_S) {
+                let why = format!("most of its times follow \"{}\"", quoted(pickup.text));
+                return self.reject(index, TIME, &why);
+            }
+        }
+    }
+}

@@ -1,6 +1,8 @@
 //! How many cars a firm needs, from its own files. Those in `own_firm` are made up.
 
+mod columns;
 mod drawn_firms;
+pub(crate) mod first_week;
 mod operations;
 mod workbooks;
 

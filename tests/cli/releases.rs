@@ -13,6 +13,7 @@ use std::process::Command;
 use serde_json::Value;
 
 use crate::far_car::{User, VILLAGE};
+use crate::fleet_size::first_week;
 use crate::itinerary::{FARTHER, STOP};
 use crate::one_price::RUPIAH;
 use crate::phones;
@@ -104,6 +105,21 @@ fn release_5c3be22_reads_a_fitted_map_and_rides_with_its_users() {
         let ride = rider.json(0, &["ride", "request", "--from", FROM, "--to", TO]);
         rider.wait_state(&rider.home("rider"), &id(&ride), "en_route");
     }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "builds release 21a8b44; run it with --ignored"]
+async fn release_21a8b44_keeps_the_days_off_of_a_new_map() {
+    let (theirs, ours) = users(&release("21a8b44"));
+    for file in ["town.osm", "friday_off.csv"] {
+        std::fs::write(ours.path(file), first_week::sample(file)).unwrap();
+    }
+    let map = text(&theirs.path("data/hailmesh/town.map"));
+    ours.json(
+        0,
+        &["map", "import", "town.osm", "--trips", "friday_off.csv", "--time-zone", "+02:00", "--out", &map],
+    );
+    first_week::assert_quotes(&theirs, &[(first_week::FRIDAY, 8, 11), (first_week::SUNDAY, 8, 27)]).await;
 }
 
 fn rides_in_both_roles(commit: &str) {

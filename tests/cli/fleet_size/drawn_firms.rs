@@ -129,3 +129,37 @@ fn a_dispatcher_needs_little_more_than_the_minimum_for_bookings() {
 fn nodes_need_little_more_than_the_minimum_for_bookings() {
     check_firms(40..47, "p2p");
 }
+
+/// A car at each pickup would reach all trips, so every wait has its fleet.
+fn check_waits(seeds: Range<u64>, policy: &str, trips_max: usize) {
+    let firm = Firm::new();
+    write_town(&firm);
+    for seed in seeds {
+        let mut trips = draw_trips(seed, [0.0, 0.3][seed as usize % 2]);
+        trips.truncate(trips_max);
+        write_trips(&firm, &trips);
+        let mut fewest = u64::MAX;
+        for minutes in [3, 5, 8, 15, 30] {
+            let outcome =
+                firm.run(&format!("made.csv --map . --seed 0 --policy {policy} --service 95%,{minutes}m"));
+            let answer = &outcome.json["answer"];
+            let cars = outcome.cars()[0];
+            println!("seed {seed}, {minutes} minutes: {cars} cars");
+            assert_eq!(answer["unservable"], serde_json::json!([]));
+            let leeway: u64 =
+                ["noise_cars", "fixed_stands_saving"].iter().map(|key| answer[key].as_u64().unwrap()).sum();
+            assert!(cars <= fewest.saturating_add(leeway), "{}", outcome.said);
+            fewest = fewest.min(cars);
+        }
+    }
+}
+
+#[test]
+fn a_longer_wait_needs_no_more_cars_with_a_dispatcher() {
+    check_waits(100..120, "batched:5", usize::MAX);
+}
+
+#[test]
+fn a_longer_wait_needs_no_more_nodes() {
+    check_waits(120..121, "p2p", 12);
+}

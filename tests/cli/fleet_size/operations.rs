@@ -74,13 +74,12 @@ fn shifts_follow_the_named_time_zone() {
 }
 
 #[test]
-fn a_trip_that_no_fleet_reaches_is_counted_beside_the_answer() {
+fn a_single_far_pickup_gets_a_car_of_its_own() {
     let firm = Firm::new();
     firm.write("made.csv", &(firm.read("trips.csv") + "far,2026-03-18 11:00:00,21.2,31.011,21.0,31.015\n"));
     let outcome = firm.run("made.csv --map region.osm");
-    assert_eq!(outcome.cars(), [3, 3]);
-    assert_eq!(outcome.json["answer"]["unservable"], serde_json::json!([12]));
-    assert!(firm.first_screen().contains("This leaves out 1 trip that no fleet reaches in time."));
+    assert!(outcome.cars().iter().all(|cars| (4..=5).contains(cars)), "{}", outcome.said);
+    assert_eq!(outcome.json["runs"][0]["served"], 13);
 }
 
 #[test]

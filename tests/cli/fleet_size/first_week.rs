@@ -1,0 +1,132 @@
+//! A made-up town near Cairo, whose drives take 27 minutes on working days from 07:00 to 09:00, and otherwise 11.
+
+use std::fs;
+use std::path::Path;
+
+use hailmesh::client::Client;
+use serde_json::{Value, json};
+
+use super::Firm;
+use crate::process::Place;
+
+const CAIRO: &str = "--time-zone Africa/Cairo";
+/// Days of January 2027.
+pub(crate) const FRIDAY: u8 = 15;
+pub(crate) const SUNDAY: u8 = 17;
+const TUESDAY: u8 = 19;
+
+pub(crate) fn sample(file: &str) -> String {
+    fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("cli/first_week").join(file)).unwrap()
+}
+
+/// Checks the minutes that the nodes of a user quote for one drive, each on a day and at 20 past an hour.
+pub(crate) async fn assert_quotes(place: &Place, expected: &[(u8, u8, u64)]) {
+    let _driver = place.node(&["driver", "--at", "30.046,31.227"]);
+    let invite = place.json(0, &["invite"]);
+    let _rider =
+        place.node(&["rider", "--at", "30.046,31.227", "--bootstrap", invite["invite"].as_str().unwrap()]);
+    place.wait_offer(&place.home("rider"));
+    let (api, _) = Client::open(&place.home("rider")).await.unwrap();
+    let trip = json!({ "from": { "lat": 30.046, "lon": 31.227 }, "to": { "lat": 30.07, "lon": 31.255 } });
+    for (day, hour, minutes) in expected {
+        let path = format!("/v1/quotes?pickup_at=2027-01-{day}T{:02}:20:00Z", hour - 2);
+        let quotes: Value = api.post(&path, &trip).await.unwrap();
+        let quoted = (quotes["items"][0]["ride_time_ms"].as_u64().unwrap() + 30_000) / 60_000;
+        assert!(quoted.abs_diff(*minutes) <= 2, "{quoted} minutes for {minutes} on day {day} at {hour}:20");
+    }
+}
+
+impl Firm {
+    pub(super) fn near_cairo(trips: &str) -> Self {
+        let mut firm = Self::new();
+        firm.0.go_through(&["env", "TZ=UTC"]);
+        firm.write("town.osm", &sample("town.osm"));
+        firm.write("made.csv", trips);
+        firm
+    }
+
+    /// Fits the user's map to `made.csv`. Returns the result, and what the command says beside it.
+    pub(super) fn fit(&self, flags: &str) -> (Value, String) {
+        let (json, said) =
+            self.command(0, format!("map import town.osm --trips made.csv --json {flags}").trim_end());
+        (serde_json::from_str(&json).unwrap_or_default(), said)
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn one_day_gives_one_answer_under_any_names() {
+    for file in ["day.csv", "trip_time.csv", "bolt.csv", "words.csv"] {
+        let firm = Firm::near_cairo(&sample(file));
+        let outcome = firm.run("made.csv --map town.osm --policy batched:5");
+        assert_eq!(outcome.cars(), [11], "{file}: {}", outcome.said);
+        assert_eq!(firm.fit(CAIRO).0["trips"], outcome.json["requests"], "{file}");
+        assert_quotes(&firm.0, &[(TUESDAY, 8, 36)]).await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_local_time_that_ends_in_z_is_local() {
+    let row = |line: &str| {
+        let (local, rest) = line.split_once(',').unwrap();
+        let local: jiff::civil::DateTime = local.parse().unwrap();
+        let destination = rest.split(',').skip(2).take(2).collect::<Vec<_>>().join(",");
+        format!("{local}.000Z,{}.000Z,{rest},{destination}\n", local - jiff::SignedDuration::from_hours(2))
+    };
+    let rows: String = sample("rush.csv").lines().skip(1).map(row).collect();
+    let rest = "request_lat,request_lng,dropoff_lat,dropoff_lng,trip_duration_seconds,destination_lat,destination_lng";
+    for (local, flag) in [("_local", ""), ("", ""), ("_local", "--column t_s=request_timestamp_local")] {
+        let firm =
+            Firm::near_cairo(&format!("request_timestamp{local},request_timestamp_utc,{rest}\n{rows}"));
+        firm.fit(&format!("{CAIRO} {flag}"));
+        assert_quotes(&firm.0, &[(TUESDAY, 8, 25), (TUESDAY, 10, 12)]).await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_zone_that_does_not_fit_the_town_gets_a_warning() {
+    let firm = Firm::near_cairo(&sample("rush.csv"));
+    let said = firm.fit("--time-zone America/Chicago").1;
+    assert!(said.contains("count in America/Chicago, but the town lies near UTC+02; --time-zone"), "{said}");
+    assert!(!firm.fit(CAIRO).1.contains("warning"));
+    let said = firm.fit("").1;
+    assert!(said.contains("warning: the town's time zone is taken to be UTC+02"), "{said}");
+    assert_quotes(&firm.0, &[(TUESDAY, 8, 25), (TUESDAY, 10, 12)]).await;
+
+    firm.write("made.csv", &sample("bolt.csv"));
+    firm.dispatch("made.csv").assert_says("count in UTC, but the town lies near UTC+02; --time-zone");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_days_off_are_learnt_from_the_trips() {
+    let firm = Firm::near_cairo(&sample("rush.csv"));
+    assert_eq!(firm.fit(CAIRO).0["days_off"], json!(["Saturday", "Sunday"]));
+    firm.write("made.csv", &sample("friday_off.csv"));
+    assert_eq!(firm.fit(CAIRO).0["days_off"], json!(["Friday", "Saturday"]));
+    assert_quotes(&firm.0, &[(FRIDAY, 8, 11), (SUNDAY, 8, 27)]).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_import_keeps_the_fit_of_the_same_town_and_saves_that_of_another() {
+    let firm = Firm::near_cairo(&sample("rush.csv"));
+    firm.fit(CAIRO);
+    assert!(firm.command(0, "map import town.osm").1.contains("fit to recorded trips stays"));
+    assert_quotes(&firm.0, &[(TUESDAY, 8, 25)]).await;
+    let fitted = fs::read(firm.0.path("data/hailmesh/town.map")).unwrap();
+    assert!(
+        firm.command(0, "map import region.osm").1.contains("warning: the earlier map's fit is for another")
+    );
+    assert!(fs::read(firm.0.path("data/hailmesh/town.map.before")).unwrap() == fitted);
+}
+
+#[test]
+fn a_short_wait_gets_fixed_stands_and_leaves_out_no_trip() {
+    let firm = Firm::near_cairo(&sample("morning.csv"));
+    let args = "made.csv --map town.osm --policy batched:5 --uniform-speed 20 --service 95%,5m --seed 0";
+    let outcome = firm.run(args);
+    assert!(outcome.cars()[0] <= 18 && outcome.json["answer"]["unservable"] == json!([]), "{}", outcome.said);
+    assert!(firm.first_screen().contains("Each car has a fixed stand"));
+
+    assert!(firm.read("report/report.md").contains("--idle-cars fixed"));
+    let again = firm.run(&format!("{args} --idle-cars fixed --fleet {}", outcome.cars()[0]));
+    assert_eq!(again.json["runs"][0]["trace_hash"], outcome.json["runs"][0]["trace_hash"]);
+}

@@ -19,6 +19,8 @@ mod geo;
 mod ids;
 mod message;
 mod money;
+mod period;
+mod periods;
 mod place;
 mod points;
 mod private;
@@ -36,6 +38,9 @@ pub use geo::{GeoError, GeoPoint};
 pub use ids::{AgreementId, Hash, KeyError, NetworkName, NetworkNameError, PeerKey, PublicKey, StatementId};
 pub use message::{Arg, InputRefusal, Message, ToArg};
 pub use money::{AMOUNT_MAX, Amount, CashStep, Currency, Money, MoneyError};
+pub use period::{Period, PeriodError};
+#[doc(hidden)]
+pub use periods::{PERIODS_MAX, Periods};
 pub use place::Place;
 pub use private::Private;
 pub use role::Role;

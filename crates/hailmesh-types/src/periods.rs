@@ -1,0 +1,124 @@
+//! The periods of a tariff on a town's clock, and the tariff for a time (P9.14).
+
+use jiff::civil::DateTime;
+use jiff::tz::{Offset, TimeZone};
+use jiff::{SignedDuration, ToSpan as _};
+use serde::{Deserialize, Serialize};
+
+use crate::{Duration, Period, Tariff, Timestamp};
+
+/// The maximum number of periods of one tariff.
+pub const PERIODS_MAX: usize = 16;
+/// How far ahead the changes of a town's clocks are listed, and how many there may be.
+const CLOCK_HORIZON: SignedDuration = SignedDuration::from_hours(10 * 366 * 24);
+const UTC_OFFSETS_MAX: usize = 64;
+/// Within so many days, each yearly date falls on each weekday, apart from a leap day.
+const CALENDAR_CYCLE_DAYS: usize = 12 * 366;
+const MINUTE_MS: u64 = 60_000;
+
+/// The periods of a tariff. The first one that covers a time counts.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Periods {
+    /// The periods in their order.
+    pub list: Vec<Period>,
+    /// The town's offsets from UTC, each after the Unix time from which it holds, in seconds. Phones have no zone data.
+    pub utc_offsets: Vec<(i64, i64)>,
+}
+
+impl Periods {
+    /// Periods in a time zone, by its rules for the next ten years.
+    #[must_use]
+    pub fn in_zone(list: Vec<Period>, zone: &TimeZone, now: jiff::Timestamp) -> Self {
+        let since = now - SignedDuration::from_hours(31 * 24);
+        let changes =
+            zone.following(since).map(|change| change.timestamp()).take_while(|at| *at < now + CLOCK_HORIZON);
+        let offset = |at: jiff::Timestamp| (at.as_second(), zone.to_offset(at).seconds().into());
+        Self {
+            list,
+            utc_offsets: [since].into_iter().chain(changes).map(offset).take(UTC_OFFSETS_MAX).collect(),
+        }
+    }
+
+    /// Whether periods that were read from a document are within all bounds.
+    #[must_use]
+    pub fn is_valid(&self) -> bool {
+        self.list.len() <= PERIODS_MAX
+            && self.list.iter().all(Period::is_valid)
+            && self.utc_offsets.len() <= UTC_OFFSETS_MAX
+    }
+
+    /// What the town's clocks show.
+    #[must_use]
+    pub fn wall_time(&self, at: Timestamp) -> DateTime {
+        let unix_s = (at.as_millis() / 1_000).cast_signed();
+        let offset =
+            self.utc_offsets.iter().rfind(|(from_s, _)| *from_s <= unix_s).or(self.utc_offsets.first());
+        let local_s = unix_s.saturating_add(offset.map_or(0, |(_, offset_s)| *offset_s));
+        Offset::UTC.to_datetime(jiff::Timestamp::from_second(local_s).unwrap_or_default())
+    }
+
+    /// The period at a time on the town's clocks.
+    #[must_use]
+    pub fn at_wall_time(&self, at: DateTime) -> Option<&Period> {
+        self.list.iter().find(|period| period.covers(at))
+    }
+
+    /// The period at a time.
+    #[must_use]
+    pub fn at(&self, at: Timestamp) -> Option<&Period> {
+        self.list.first().and_then(|_| self.at_wall_time(self.wall_time(at)))
+    }
+
+    /// The tariff for a time. Offers, quotes, bookings and simulations all take it from here.
+    #[must_use]
+    pub fn tariff_at(&self, usual: &Tariff, at: Timestamp) -> Tariff {
+        self.at(at).map_or(*usual, |period| period.tariff(usual))
+    }
+
+    /// The times after `from`, up to `until`, at which a period begins or ends.
+    pub fn changes(&self, from: Timestamp, until: Timestamp) -> impl Iterator<Item = Timestamp> {
+        let last_minute = if self.list.is_empty() { 0 } else { until.as_millis() / MINUTE_MS };
+        let minutes = from.as_millis() / MINUTE_MS + 1..=last_minute;
+        let starts = minutes.filter_map(|minute| Timestamp::from_millis(minute * MINUTE_MS).ok());
+        starts.filter(|at| self.at(*at) != self.at(*at - Duration::from_millis(1)))
+    }
+
+    /// The period at a time, if a tariff has its prices rather than the usual ones.
+    #[must_use]
+    pub fn period_of(&self, tariff: &Tariff, usual: &Tariff, at: Timestamp) -> Option<&Period> {
+        let distance = |other: &Tariff| -> u64 {
+            let pairs = other.period_prices().into_iter().zip(tariff.period_prices());
+            pairs.map(|(one, other)| u64::from(one.abs_diff(other))).sum()
+        };
+        self.at(at).filter(|period| distance(&period.tariff(usual)) <= distance(usual))
+    }
+
+    /// A sentence for each period that no time from today on falls in.
+    #[must_use]
+    pub fn warnings(&self, now: Timestamp) -> Vec<String> {
+        let today = self.wall_time(now).date();
+        let single_days =
+            self.list.iter().flat_map(Period::single_dates).flat_map(|day| day.series(1.day()).take(2));
+        let cycle = today.series(1.day()).take(CALENDAR_CYCLE_DAYS);
+        let days: Vec<_> = cycle.chain(single_days.filter(|day| *day >= today)).collect();
+        let mut minutes: Vec<u16> = self.list.iter().flat_map(Period::bounds).chain([0]).collect();
+        minutes.sort_unstable();
+        minutes.dedup();
+        let times = days.iter().flat_map(|day| {
+            minutes.iter().map(move |minute| day.at(0, 0, 0, 0).saturating_add(i64::from(*minute).minutes()))
+        });
+        let applies = |own: &Period| {
+            times.clone().any(|at| {
+                own.covers(at) && self.at_wall_time(at).is_some_and(|first| std::ptr::eq(first, own))
+            })
+        };
+        let unused = self.list.iter().filter(|period| !applies(period));
+        let warning = |period: &Period| {
+            format!(
+                "the period {:?} never applies: its dates are past, or earlier periods cover it",
+                period.name()
+            )
+        };
+        unused.map(warning).collect()
+    }
+}

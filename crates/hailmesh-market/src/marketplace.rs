@@ -23,7 +23,6 @@ use crate::matching::TravelTime;
 use crate::output::Output;
 use crate::ride::Agreement;
 use crate::rider::{AskFailure, Rider};
-use crate::rules::NodeRules;
 use crate::shared::{Halt, Keys, Shared};
 use crate::timers::{Owner, Timer, TimerKey};
 use crate::update::Effect;
@@ -98,17 +97,6 @@ impl Marketplace {
     pub(crate) fn opened(mut shared: Shared, side: Side) -> Self {
         shared.out(Output::Subscribe(Topic::evidence(&shared.config.network)));
         Self { shared, side }
-    }
-
-    /// Follows these rules from the next input on. The journal does not hold them, so set them after each recovery.
-    pub fn set_rules(&mut self, rules: NodeRules) {
-        self.shared.rules = rules;
-    }
-
-    /// The rules that this marketplace follows.
-    #[must_use]
-    pub const fn rules(&self) -> &NodeRules {
-        &self.shared.rules
     }
 
     /// Uses these driving times instead of straight lines: a map of roads is public knowledge. Call

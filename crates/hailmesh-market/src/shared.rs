@@ -153,6 +153,7 @@ pub(crate) struct Shared {
     pub(crate) hash_key: HashKey,
     pub(crate) travel: Arc<dyn TravelTime>,
     pub(crate) rules: NodeRules,
+    pub(crate) own_periods: Option<Arc<crate::coop::OwnPeriods>>,
     pub(crate) pace: Pace,
     pub(crate) town_pace: TownPace,
     /// The class of a driver's own vehicle.
@@ -236,6 +237,7 @@ impl Shared {
             hash_key,
             read_offer: |bytes| Heard::new(bytes),
             rules: NodeRules::default(),
+            own_periods: None,
             travel: Arc::new(StraightLine { speed_kmh: config.speed_kmh }),
             pace: Pace::default(),
             town_pace: TownPace::default(),

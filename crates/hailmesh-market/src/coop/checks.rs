@@ -42,7 +42,10 @@ impl Shared {
         } else if !credential.classes.is_empty() && !credential.classes.contains(&class) {
             Some(Ineligibility::OtherClass)
         } else {
-            self.coop.band(class).filter(|band| !band.allows(tariff)).map(|_| Ineligibility::OutsideBand)
+            self.coop
+                .band(class, now, None)
+                .filter(|band| !band.allows(tariff))
+                .map(|_| Ineligibility::OutsideBand)
         }
     }
 }
@@ -69,8 +72,9 @@ impl Marketplace {
         };
         let shown = shared.vehicle_to_show(&profile.vehicle).credential_commit();
         let is_other = credential.vehicle_commit.is_some_and(|promised| shown != Some(promised));
+        let tariff = shared.periods_of(profile.class, &profile.tariff).tariff_at(&profile.tariff, now);
         shared
-            .flaw_of_terms(credential, profile.class, &profile.tariff, now)
+            .flaw_of_terms(credential, profile.class, &tariff, now)
             .or(is_other.then_some(Ineligibility::OtherVehicle))
     }
 }

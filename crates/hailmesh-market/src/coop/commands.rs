@@ -44,6 +44,13 @@ impl Marketplace {
             }
             CoopCommand::Choices(choices) => shared.coop.choices = choices,
             CoopCommand::PromisedTimes(promised_times) => shared.coop.promised_times = promised_times,
+            CoopCommand::Prices(prices) => {
+                if std::mem::replace(&mut shared.coop.prices, prices) != shared.coop.prices
+                    && let Side::Driver(driver) = &self.side
+                {
+                    driver.offer_changed(shared);
+                }
+            }
             CoopCommand::Hail(identity) => shared.coop.hail(identity),
             CoopCommand::CashStep(currency, minor) => {
                 let step = minor.and_then(CashStep::from_minor).map(|step| (currency, step));
@@ -65,9 +72,11 @@ impl Marketplace {
     /// store has failed.
     #[must_use]
     pub fn coop_commands(&self) -> Vec<CoopCommand> {
-        let Coop { rules, cash_step, member, choices, hailed, promised_times, .. } = &*self.shared.coop;
+        let Coop { rules, prices, cash_step, member, choices, hailed, promised_times, .. } =
+            &*self.shared.coop;
         let revocations = self.shared.admission.certificates().revocations();
         (rules.clone().map(CoopCommand::Rules).into_iter())
+            .chain((!prices.is_empty()).then(|| CoopCommand::Prices(prices.clone())))
             .chain(cash_step.map(|(currency, step)| CoopCommand::CashStep(currency, Some(step.minor()))))
             .chain(revocations.map(|it| CoopCommand::Revocation(Arc::clone(it.bytes()))))
             .chain(member.is_some().then(|| CoopCommand::Member(member.clone())))

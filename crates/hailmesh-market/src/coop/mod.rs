@@ -2,6 +2,7 @@
 //!
 //! * `commands`: how a marketplace is told of it.
 //! * `ineligibility`: why riders do not take a driver; `checks`: how a node finds that out.
+//! * `prices`: the band at a time, and the periods that a driver follows.
 //! * `booking`: the times that a driver keeps free.
 //! * `vehicle`: the check of the car that comes, and the card with its driver's name and photograph.
 //!
@@ -12,19 +13,19 @@ mod checks;
 mod commands;
 pub(crate) mod credential;
 mod ineligibility;
+mod prices;
 pub(crate) mod vehicle;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
-use hailmesh_types::{
-    Amount, CashStep, Cell, Class, Currency, Duration, Private, PublicKey, Tariff, Timestamp,
-};
-use hailmesh_wire::{Credential, MemberCard, Request, VehicleCard, Verified};
+use hailmesh_types::{Amount, CashStep, Cell, Class, Currency, Private, PublicKey, Tariff, Timestamp};
+use hailmesh_wire::{Credential, MemberCard, VehicleCard, Verified};
 
 use crate::order::RideOrder;
 
 pub use ineligibility::Ineligibility;
+pub use prices::{ClassPrices, OwnPeriods};
 
 pub use crate::compat::in_coop::*;
 
@@ -124,6 +125,9 @@ pub enum CoopCommand {
     /// The times that a driver keeps free from now on.
     #[doc(hidden)]
     PromisedTimes(Vec<PromisedTime>),
+    /// The prices of each class from now on. They replace the bands of the rules.
+    #[doc(hidden)]
+    Prices(Vec<ClassPrices>),
 }
 
 /// What a node knows of its issuers and their members.
@@ -163,6 +167,7 @@ pub struct Vouched {
 #[derive(Default)]
 pub(crate) struct Coop {
     rules: Option<Rules>,
+    prices: Vec<ClassPrices>,
     cash_step: Option<(Currency, CashStep)>,
     pub(crate) member: Option<Membership>,
     choices: Choices,
@@ -174,31 +179,11 @@ pub(crate) struct Coop {
 }
 
 impl Coop {
-    pub(crate) fn band(&self, class: Class) -> Option<&FareBand> {
-        self.rules.as_ref()?.bands.iter().find(|band| band.class == class)
-    }
-
     /// The step to which fares in this currency are rounded (P9.9).
     pub(crate) fn cash_step(&self, currency: Currency) -> CashStep {
         self.cash_step
             .filter(|(of, _)| *of == currency)
             .map_or_else(|| CashStep::of(currency), |(_, step)| step)
-    }
-
-    /// Whether this fare for the ride of a REQUEST is in the band, however it was agreed.
-    pub(crate) fn allows_fare(&self, request: &Request, fare: Amount) -> bool {
-        let by = |tariff: &Tariff| tariff.fare(request.dist, request.ride_time, Duration::ZERO).ok();
-        // Each of two prices is rounded, and so is the surge.
-        let slack = 6;
-        self.band(request.class).is_none_or(|band| {
-            // A rider that names no step does not know that fares are rounded.
-            let is_rounded = request.ext.cash_step() != CashStep::ONE;
-            let step = if is_rounded { self.cash_step(band.least.currency) } else { CashStep::ONE };
-            let lowest = |least: Amount| Amount::from_minor(least.minor().saturating_sub(slack));
-            by(&band.least)
-                .is_some_and(|least| lowest(least.total).is_ok_and(|least| fare >= step.round(least)))
-                && by(&band.most).is_none_or(|most| fare.minor() <= most.total.minor() + slack)
-        })
     }
 
     pub(crate) fn is_favourite(&self, identity: Option<&PublicKey>) -> bool {

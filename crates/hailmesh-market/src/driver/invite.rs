@@ -97,7 +97,7 @@ impl Driver {
                 class: Some(profile.class),
                 seats: profile.seats,
                 features: profile.features,
-                tariff: Some(profile.tariff),
+                tariff: self.tariff_at(shared, now),
                 min_level: rider_level(shared),
             },
             speed_kmh: shared.config.speed_kmh,
@@ -223,6 +223,7 @@ impl Driver {
                 && body.slot == self.chain.lane.slot
                 && body.cell == cell
                 && body.expires() > lasts
+                && !self.is_mispriced(shared, body, shared.now)
         });
         if let Some(out) = out {
             return Some(out.clone());

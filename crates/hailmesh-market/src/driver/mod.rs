@@ -1,6 +1,6 @@
 //! The driver's side: it offers rides, answers REQUESTs, and drives.
 //!
-//! * `offer`, `own_offers`: what it publishes; `invite`: which waiting rider it invites to send a REQUEST.
+//! * `offer`, `own_offers`: what it publishes, `periods` at which prices; `invite`: which waiting rider it invites to send a REQUEST.
 //! * `request`: what a REQUEST gets, `terms` on which terms, `queue` and `pending` when not at once; `firm`: from there to the end.
 //! * `drives`: how far a pickup is, for the user and for an asking rider.
 //! * `transition`: signs, stores and sends what the handshake's table asks for.
@@ -22,6 +22,7 @@ mod next_ride;
 mod offer;
 mod own_offers;
 mod pending;
+mod periods;
 pub(crate) mod plan;
 mod queue;
 mod repositioning;

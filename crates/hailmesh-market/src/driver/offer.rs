@@ -29,6 +29,7 @@ const EARLY_REFRESH_COUNT: u64 = 2;
 /// Life and refresh of an offer from the background. One refresh may be lost (P5.19).
 const BACKGROUND_TTL: Duration = Duration::from_secs(30);
 const BACKGROUND_REFRESH: Duration = Duration::from_secs(13);
+const PERIOD_CHANGE_JITTER: Duration = Duration::from_secs(1);
 /// After a longer break a new shift begins (P14.9).
 const BREAK_MAX: Duration = Duration::from_secs(3_600);
 
@@ -278,31 +279,52 @@ impl Driver {
         self.offer.published += 1;
         shared.publish_offer(cell, offer.bytes(), true);
         shared.notify(Event::OfferPublished { role: Role::Driver, seq });
-        shared.timers.set(Timer::Publish, refresh);
+        // All cars of a town change their prices at the same minute.
+        let change =
+            self.next_period_change(shared, refresh).map(|at| at + shared.jitter(PERIOD_CHANGE_JITTER));
+        shared.timers.set(Timer::Publish, change.unwrap_or(refresh));
     }
 
     /// The present offer: the one that only went with an INVITE, or a new one if the author's rate limit
     /// allows.
     pub(super) fn current_offer(&mut self, shared: &mut Shared, cell: Cell) -> Option<Verified<DriverOffer>> {
+        let drafted = self.offer.drafted && shared.now < self.free_since + OFFER_INTERVAL_MIN;
+        let is_current = |own: &DriverOffer| {
+            own.slot == self.chain.lane.slot
+                && own.cell == cell
+                && !self.is_mispriced(shared, own, shared.now)
+        };
+        match self
+            .offer
+            .history
+            .last()
+            .filter(|own| drafted && self.may_offer(shared) && is_current(own.body()))
+        {
+            Some(draft) => Some(draft.clone()),
+            None => self.new_offer(shared, cell, shared.now),
+        }
+    }
+
+    fn may_offer(&self, shared: &Shared) -> bool {
         // Peers would reject an offer that its own certificate does not cover (P27.1).
         let has_ended = !shared.config.issuers.is_empty() && shared.now > self.shift.until;
-        if has_ended || self.is_home(shared) {
-            return None;
-        }
-        let drafted = self.offer.drafted && shared.now < self.free_since + OFFER_INTERVAL_MIN;
-        let draft = self.offer.history.last().filter(|_| drafted);
-        if let Some(draft) =
-            draft.filter(|own| own.body().slot == self.chain.lane.slot && own.body().cell == cell)
-        {
-            return Some(draft.clone());
-        }
+        !has_ended && !self.is_home(shared)
+    }
+
+    /// An offer with the prices of a time, if the author's rate limit allows.
+    pub(super) fn new_offer(
+        &mut self,
+        shared: &mut Shared,
+        cell: Cell,
+        priced_at: Timestamp,
+    ) -> Option<Verified<DriverOffer>> {
         // Offers differ in their delay, so an author stays a tenth below the rate that its peers allow.
         let mut rate = shared.config.limits.author;
         rate.every_us = rate.every_us.saturating_add(rate.every_us / 10);
-        if !self.offer.rate_limit.take(rate, shared.now) {
+        if !self.may_offer(shared) || !self.offer.rate_limit.take(rate, shared.now) {
             return None;
         }
-        let offer = self.draft_offer(shared, cell, true)?;
+        let offer = self.draft_offer(shared, cell, Some(priced_at))?;
         self.offer.history.push(offer.clone(), shared.now);
         self.offer.live = true;
         Some(offer)
@@ -321,14 +343,21 @@ impl Driver {
         let Some(cell) = self.offer.live_offer().map(|offer| offer.body().cell) else {
             return;
         };
-        let Some(offer) = self.draft_offer(shared, cell, false) else { return };
+        let Some(offer) = self.draft_offer(shared, cell, None) else { return };
         self.offer.live = false;
         self.offer.drafted = false;
         shared.publish_offer(cell, offer.bytes(), false);
         shared.notify(Event::OfferWithdrawn { role: Role::Driver });
     }
 
-    fn draft_offer(&mut self, shared: &mut Shared, cell: Cell, live: bool) -> Option<Verified<DriverOffer>> {
+    /// An offer with the prices of a time, or without one a withdrawal.
+    fn draft_offer(
+        &mut self,
+        shared: &mut Shared,
+        cell: Cell,
+        priced_at: Option<Timestamp>,
+    ) -> Option<Verified<DriverOffer>> {
+        let live = priced_at.is_some();
         let seq = self.offer.next_seq(shared, self.shift.key);
         let profile = self.profile.as_ref()?;
         // While held, still the held slot; once firm, the one after (P4.2).
@@ -356,12 +385,12 @@ impl Driver {
             ttl: if live && self.is_background { ttl.min(BACKGROUND_TTL) } else { ttl },
             cell,
             slot,
-            live: live.then(|| DriverTerms {
+            live: priced_at.map(|at| DriverTerms {
                 class: profile.class,
                 seats: profile.seats,
                 features: profile.features,
                 tariff: self
-                    .ruled_tariff(shared, profile)
+                    .ruled_tariff(shared, profile, at)
                     .with_fees_in(step)
                     .with_longer_cancel_free(busy_time),
                 accept_mode: profile.accept_mode,

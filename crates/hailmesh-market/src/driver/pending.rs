@@ -254,7 +254,7 @@ impl Driver {
             return Err(Refusal::FareAboveTariff);
         }
         let pending = self.requests.pending.get(&ride);
-        if pending.is_some_and(|pending| !shared.coop.allows_fare(pending.request.body(), fare)) {
+        if pending.is_some_and(|pending| !shared.coop.allows_fare(pending.request.body(), fare, shared.now)) {
             return Err(Refusal::FareBelowBand);
         }
         let Pending { request, peer, .. } = self.take_pending(shared, ride)?;

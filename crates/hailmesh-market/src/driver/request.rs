@@ -70,6 +70,11 @@ impl Driver {
         if self.requests.declined.contains(&rider) {
             return self.turn_down(shared, to, &request, RejectReason::Policy);
         }
+        match self.reprice(shared, to, &request) {
+            Ok(true) => return,
+            Ok(false) => {}
+            Err(guard) => return self.apply(shared, to, key, refused(guard)),
+        }
         let terms = match self.accept_terms(shared, &request) {
             Ok(terms) => terms,
             Err(Guard::Counter) => return self.counter(shared, to, &request, request.body().max_fare),

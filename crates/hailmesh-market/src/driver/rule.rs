@@ -58,15 +58,22 @@ impl Driver {
         !is_probe(body) && shared.promise_of(body).is_none() && !rule.takes(&request(), &around)
     }
 
-    /// The tariff of the next offer.
-    pub(super) fn ruled_tariff(&self, shared: &Shared, profile: &DriverProfile) -> Tariff {
+    /// The tariff of an offer for a ride that is priced at a time.
+    pub(super) fn ruled_tariff(
+        &self,
+        shared: &Shared,
+        profile: &DriverProfile,
+        priced_at: Timestamp,
+    ) -> Tariff {
+        let plain = self.tariff_at(shared, priced_at).unwrap_or(profile.tariff);
         let factor = self.rule(shared, shared.now).and_then(|(rule, around)| rule.surge(&around));
-        let Some(factor) = factor.filter(|factor| !factor.is_nan()) else { return profile.tariff };
+        let Some(factor) = factor.filter(|factor| !factor.is_nan()) else { return plain };
         #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "the cast saturates")]
         let wanted = ((factor * 1_000.0).round() as u16).clamp(SURGE_ONE, SURGE_MAX);
-        let band = shared.coop.band(profile.class);
-        let mut lower = (SURGE_ONE..=wanted).rev().map(|surge| Tariff { surge, ..profile.tariff });
-        lower.find(|tariff| band.is_none_or(|band| band.allows(tariff))).unwrap_or(profile.tariff)
+        let of_period = shared.coop.prices(profile.class).map(|prices| prices.band_at([priced_at]));
+        let band = of_period.or_else(|| shared.coop.band(profile.class, priced_at, None));
+        let mut lower = (SURGE_ONE..=wanted).rev().map(|surge| Tariff { surge, ..plain });
+        lower.find(|tariff| band.is_none_or(|band| band.allows(tariff))).unwrap_or(plain)
     }
 
     /// Where this free car is to go, by its rule or else toward a shortage.

@@ -72,7 +72,7 @@ impl Driver {
         let limit = fare_limit(&terms.tariff, body, counter.as_ref().map(|counter| counter.body()));
         let limit = limit.map(|limit| limit.min(promised_fare.unwrap_or(Amount::MAX)));
         let mut fares = limit.into_iter().flat_map(|limit| [step.round(limit), limit]);
-        match fares.find(|fare| promised_fare.is_some() || shared.coop.allows_fare(body, *fare)) {
+        match fares.find(|fare| promised_fare.is_some() || shared.coop.allows_fare(body, *fare, shared.now)) {
             Some(fare) => {
                 Ok(AcceptTerms { offer, counter, fare, by_tariff: step.round(ask).max(fare), hold, identity })
             }
@@ -81,7 +81,7 @@ impl Driver {
     }
 
     /// Whether this rider may ask (P16.5, P20). Returns its hold, and its identity if an issuer vouches for it.
-    fn check_rider(
+    pub(super) fn check_rider(
         &mut self,
         shared: &mut Shared,
         request: &Verified<Request>,

@@ -208,11 +208,32 @@ impl Shared {
         self.send_reject(responder, signer, body);
     }
 
+    /// Refuses a REQUEST because its offer does not hold for it, with one that does (P31.8).
+    pub(crate) fn reject_with_offer(
+        &mut self,
+        responder: &mut Responder,
+        signer: &Signer,
+        body: Reject,
+        offer: &[u8],
+    ) {
+        self.send_reject_with(responder, signer, body, Some(Attachment::DriverOffer(offer.to_vec())));
+    }
+
     /// Signs and sends a REJECT, and repeats the same one for ten minutes (P6.2).
     pub(crate) fn send_reject(&mut self, responder: &mut Responder, signer: &Signer, body: Reject) {
+        self.send_reject_with(responder, signer, body, None);
+    }
+
+    fn send_reject_with(
+        &mut self,
+        responder: &mut Responder,
+        signer: &Signer,
+        body: Reject,
+        attachment: Option<Attachment>,
+    ) {
         let Reject { about, reason, .. } = body;
         let statement = self.sign(signer, body);
-        let frame = Frame::statement(statement.bytes());
+        let frame = attachment.into_iter().fold(Frame::statement(statement.bytes()), Frame::with);
         // A wrong or early question gets a new check next time.
         if !matches!(reason, RejectReason::Bad | RejectReason::Unknown) {
             self.exchanges.replies.put(self.now, about, frame.encode(), &self.config.limits);

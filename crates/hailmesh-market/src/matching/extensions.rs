@@ -35,6 +35,8 @@ pub(crate) enum TimeExtension {
     Drive = 0x005b,
     /// In the offer of a car with a passenger: how long after `issued` it is free (P34.4).
     FreeIn = 0x005e,
+    /// In a desk's REQUEST to any other member, under periods: how long ago its pickup was due.
+    PickupOverdue = 0x005f,
 }
 
 impl TimeExtension {
@@ -52,6 +54,13 @@ impl TimeExtension {
 /// When the passenger of a desk is ready; none for the REQUEST of any other rider (P31.8).
 pub(crate) fn desk_pickup_at(request: &Request) -> Option<Timestamp> {
     Some(request.issued + TimeExtension::PickupDelay.read(&request.ext)?)
+}
+
+/// The time whose tariff counts for a desk's REQUEST: that for which the pickup was booked (P31.8).
+pub(crate) fn desk_priced_at(request: &Request) -> Option<Timestamp> {
+    let overdue =
+        [TimeExtension::PromiseOverdue, TimeExtension::PickupOverdue].map(|one| one.read(&request.ext));
+    Some(desk_pickup_at(request)? - overdue.into_iter().flatten().next().unwrap_or_default())
 }
 
 /// When the car of a marked offer expects to drop off its passenger; none for a free car (P34.4).

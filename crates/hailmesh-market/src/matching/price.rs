@@ -143,6 +143,12 @@ impl GoingRate {
         fare_ms > (self.0.saturating_mul(MEDIAN_FACTOR_TENTHS) / 10).max(usual_ms(ride_time))
     }
 
+    /// The highest rate that is not dear beside this one.
+    #[must_use]
+    pub(crate) const fn raised(self) -> Self {
+        Self(self.0.saturating_mul(MEDIAN_FACTOR_TENTHS) / 10)
+    }
+
     /// The same rate for a ride of another length.
     #[must_use]
     pub(crate) fn scaled(&self, from: Duration, to: Duration) -> Self {

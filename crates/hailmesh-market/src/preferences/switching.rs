@@ -1,7 +1,11 @@
-//! Reads and changes the preferences of a running marketplace.
+//! Reads and changes what the user has chosen for a running marketplace.
+
+use std::sync::Arc;
 
 use super::Preferences;
+use crate::coop::OwnPeriods;
 use crate::marketplace::{Marketplace, Side};
+use crate::rules::NodeRules;
 
 impl Marketplace {
     /// The user's present choices.
@@ -17,5 +21,29 @@ impl Marketplace {
             driver.follow_drop_off(&mut self.shared);
             driver.offer_changed(&mut self.shared);
         }
+    }
+
+    /// Follows these rules from the next input on. The journal does not hold them, so set them after each recovery.
+    pub fn set_rules(&mut self, rules: NodeRules) {
+        self.shared.rules = rules;
+    }
+
+    /// Gives a driver periods of its own, from its next offer on. The journal does not hold them.
+    #[doc(hidden)]
+    pub fn set_own_periods(&mut self, periods: Option<Arc<OwnPeriods>>) {
+        self.shared.own_periods = periods;
+    }
+
+    /// The periods of [`Marketplace::set_own_periods`].
+    #[doc(hidden)]
+    #[must_use]
+    pub fn own_periods(&self) -> Option<Arc<OwnPeriods>> {
+        self.shared.own_periods.clone()
+    }
+
+    /// The rules that this marketplace follows.
+    #[must_use]
+    pub const fn rules(&self) -> &NodeRules {
+        &self.shared.rules
     }
 }

@@ -12,7 +12,7 @@ use super::watch::WatchFacts;
 use crate::codes::{Objection, Reason, WaitsFor};
 use crate::journal::{Record, RideId};
 use crate::marketplace::{Marketplace, Side};
-use crate::matching::desk_pickup_at;
+use crate::matching::{desk_pickup_at, desk_priced_at};
 use crate::rider::Rider;
 use crate::shared::Shared;
 
@@ -85,6 +85,8 @@ pub struct RideDetails {
     pub metered_fare: Option<Money>,
     /// What a rider's search waits for, while it has no car.
     pub waits_for: Option<WaitsFor>,
+    /// The name of the period whose prices the ride has, such as `night`, if this node knows it (P9.14).
+    pub period: Option<String>,
     /// What a rider's program judges the car by.
     #[doc(hidden)]
     pub watch: WatchFacts,
@@ -136,8 +138,10 @@ impl Marketplace {
             details.is_finishing_another_ride = driver.chain.on_board.is_some();
             details.drop_cell = request.drop_cell.map(Private);
             details.pickup_at = desk_pickup_at(request);
+            details.period = driver.period_name_of(shared, request);
         }
         let Some(one) = one else { return Some(details) };
+        details.period = self.period_name(one);
         (details.car_area, details.is_at_pickup) = (one.car_area(), shared.is_at_pickup(one));
         details.is_finishing_another_ride = shared.is_finishing_another(one);
         details.is_undelivered = shared.outbox.holds_row_of(one.bound.slot);
@@ -168,6 +172,16 @@ impl Marketplace {
             };
         }
         Some(details)
+    }
+
+    fn period_name(&self, one: &Agreement) -> Option<String> {
+        let tariff = tariff_of(one.offer.body())?;
+        let priced_at = desk_priced_at(one.request.body()).unwrap_or(one.offer.body().issued);
+        if let Side::Driver(driver) = &self.side {
+            return driver.period_name(&self.shared, tariff, priced_at);
+        }
+        let prices = self.shared.coop.prices(one.request.body().class)?;
+        Some(prices.periods.period_of(tariff, &prices.usual, priced_at)?.name().to_owned())
     }
 
     /// The ride that a record of the journal changes.

@@ -80,7 +80,7 @@ impl Search {
                 if body.fare <= self.order.desk.as_ref().map_or(limit, |desk| limit.min(desk.fare_max)) => {}
             _ => return Err("a fare above the limit"),
         }
-        if !self.order.is_promised() && !shared.coop.allows_fare(request, body.fare) {
+        if !self.order.is_promised() && !shared.coop.allows_fare(request, body.fare, shared.now) {
             return Err("a fare outside the band");
         }
         if shared.admission.is_banned(accept.signer(), asked.offer.identity(), shared.now) {

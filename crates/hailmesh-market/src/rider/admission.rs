@@ -88,7 +88,7 @@ impl Look<'_> {
             class: Some(request.class),
             seats: request.party,
             features: request.features,
-            max_fare: request.max_fare.filter(|_| !self.order.is_promised()),
+            max_fare: request.max_fare.filter(|_| !self.is_priced_apart()),
             hour_value: config.hour_value,
             dist_m: Some(dist_m),
             ride_time: Some(ride_time),
@@ -145,10 +145,14 @@ impl Look<'_> {
         (cars.collect(), report.explain)
     }
 
-    /// Why the rider does not deal with a driver. A member keeps a promised ride, whatever its tariff has become.
+    pub(super) fn is_priced_apart(&self) -> bool {
+        self.shared.coop.is_priced_apart(self.order, self.now)
+    }
+
+    /// Why the rider does not deal with a driver.
     pub(super) fn barred(&self, car: &BookedDriver) -> Option<Exclusion> {
-        let is_excused = self.order.is_promised()
-            && self.shared.flaw_of(car, self.now) == Some(Ineligibility::OutsideBand);
+        let is_excused =
+            self.is_priced_apart() && self.shared.flaw_of(car, self.now) == Some(Ineligibility::OutsideBand);
         self.shared.never(car.key(), self.now).filter(|why| !is_excused || *why != Exclusion::Level)
     }
 

@@ -313,7 +313,7 @@ impl Rider {
         {
             shared.book.remove(reject.signer());
         }
-        if self.note_drive(shared, reject) {
+        if self.note_drive(shared, reject) || self.ask_by_new_offer(shared, from, reject).is_some() {
             return from.nothing();
         }
         match from.about {
@@ -328,6 +328,36 @@ impl Rider {
             }
         }
         self.on_request_refused(shared, body.about, body.reason, retry_of(body));
+    }
+
+    /// P31.8: a member answers a desk with an offer for the time of the pickup, and is asked again at once.
+    fn ask_by_new_offer(
+        &mut self,
+        shared: &mut Shared,
+        from: &Responder,
+        reject: &Verified<Reject>,
+    ) -> Option<()> {
+        let Reject { to, about, .. } = reject.body();
+        let ride = self.ride_of_key(to)?;
+        let search = self.searches.get(&ride).filter(|search| search.order.desk.is_some())?;
+        let named = search.asks.get(about).filter(|asked| asked.is(about, reject.signer()))?.offer.offer.id();
+        self.admit_attached_offer(shared, from)?;
+        let car = shared.book.driver(reject.signer()).filter(|car| car.offer.id() != named)?.clone();
+        let asked = self.searches.get_mut(&ride)?.close_ask(shared, about)?;
+        if self.ask(shared, ride, (car, asked.preference), None, None).is_none() {
+            self.continue_search(shared, ride);
+        }
+        Some(())
+    }
+
+    fn admit_attached_offer(&mut self, shared: &mut Shared, from: &Responder) -> Option<()> {
+        let heard = from.attachments.iter().find_map(|attachment| match attachment {
+            Attachment::DriverOffer(bytes) => Some((shared.read_offer)(bytes)),
+            _ => None,
+        })?;
+        let judged = shared.admission.admit_direct(&mut shared.book, shared.now, from.peer?, &heard);
+        self.on_news(shared, judged.news);
+        Some(())
     }
 
     /// Another fare (P5.10): the rider takes it if it is within the signed tariff and its own limit.
@@ -385,14 +415,7 @@ impl Rider {
         } else if is_known {
             return;
         }
-        let offered = from.attachments.iter().find_map(|attachment| match attachment {
-            Attachment::DriverOffer(bytes) => Some((shared.read_offer)(bytes)),
-            _ => None,
-        });
-        if let (Some(heard), Some(peer)) = (offered, from.peer) {
-            let judged = shared.admission.admit_direct(&mut shared.book, now, peer, &heard);
-            self.on_news(shared, judged.news);
-        }
+        self.admit_attached_offer(shared, from);
         let Some(search) = self.searches.get(&ride) else { return };
         // An inviting driver is ranked like any other, so a street of them costs one look at the book.
         let soonest = search.looked.map_or(now, |looked| looked + DECISION_PERIOD);

@@ -28,6 +28,9 @@ const ESTIMATE_ERROR_FACTOR_MAX: u32 = 3;
 /// How long a rider remembers what cars asked.
 const PRICE_TTL: Duration = Duration::from_secs(3_600);
 
+/// Legal tariffs change at full and half hours, of which a rider outside a co-op knows nothing.
+const PERIOD_STEP_MS: u64 = 1_800_000;
+
 /// What a rider knows from its earlier searches.
 #[derive(Default)]
 pub(crate) struct Experience {
@@ -62,8 +65,9 @@ impl Experience {
     }
 
     fn rate(&self, now: Timestamp, ride_time: Duration) -> Option<GoingRate> {
-        let (rate, of, _) = self.rate.filter(|(_, _, at)| now < *at + PRICE_TTL)?;
-        Some(rate.scaled(of, ride_time))
+        let (rate, of, at) = self.rate.filter(|(_, _, at)| now < *at + PRICE_TTL)?;
+        let may_have_risen = at.as_millis() / PERIOD_STEP_MS != now.as_millis() / PERIOD_STEP_MS;
+        Some(if may_have_risen { rate.raised() } else { rate }.scaled(of, ride_time))
     }
 }
 
@@ -234,15 +238,16 @@ impl Look<'_> {
         let seen =
             (!ranked.is_empty()).then(|| GoingRate::of(ranked.iter().map(|one| one.fare_ms).collect()));
         *rate = seen.into_iter().chain(self.search.and_then(|search| search.rate)).min();
-        let usual =
-            seen.into_iter().chain(self.known_rate()).min().filter(|_| self.order.request.max_fare.is_none());
+        // Under periods the band says what is usual, and the rate of a minute ago does not.
+        let is_limited =
+            self.order.request.max_fare.is_some() || self.shared.coop.has_periods(self.order.request.class);
+        let usual = seen.into_iter().chain(self.known_rate()).min().filter(|_| !is_limited);
+        let desk = self.order.desk.as_ref().filter(|_| !self.is_priced_apart());
         let is_dear = |one: &mut Ranked| {
-            let terms = one.booked.offer.body().live.as_ref();
+            let search = self.search.zip(one.booked.offer.body().live.as_ref());
             usual.is_some_and(|rate| rate.is_dear(one.fare_ms, self.length))
-                || self
-                    .search
-                    .zip(terms)
-                    .is_some_and(|(search, terms)| search.is_worse(one.fare, &terms.tariff))
+                || search.is_some_and(|(search, terms)| search.is_worse(one.fare, &terms.tariff))
+                || search.and(desk).zip(one.fare).is_some_and(|(desk, fare)| fare.amount > desk.fare_max)
         };
         for dear in ranked.extract_if(.., is_dear) {
             explain.pass_over(Exclusion::Fare, dear.fare);

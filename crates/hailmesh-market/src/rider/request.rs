@@ -56,6 +56,10 @@ pub(super) fn draft_request(
         ext = TimeExtension::PickupDelay.append(ext, Some(Duration::between(now, desk.pickup_at)));
         ext = TimeExtension::PromiseOverdue
             .append(ext, desk.member.map(|_| Duration::between(desk.pickup_at, now)));
+        let is_overdue =
+            desk.member.is_none() && desk.pickup_at < now && shared.coop.has_periods(ride_request.class);
+        ext = TimeExtension::PickupOverdue
+            .append(ext, is_overdue.then(|| Duration::between(desk.pickup_at, now)));
     }
     Some(Request {
         to: *driver.key(),

@@ -198,11 +198,6 @@ impl Search {
     /// P8.16: whether the user would have to be asked about this car, since it knows of a better one: it costs
     /// more, or waiting and cancelling cost more than there and than usual.
     pub(super) fn is_worse(&self, fare: Option<Money>, tariff: &Tariff) -> bool {
-        // A member keeps a promised fare, whatever its tariff has become.
-        let desk = self.order.desk.as_ref().filter(|desk| desk.member.is_none());
-        if desk.zip(fare).is_some_and(|(desk, fare)| fare.amount > desk.fare_max) {
-            return true;
-        }
         let Some((agreed, known)) = &self.agreed else { return false };
         // An explicit maximum fare is consent.
         let is_dearer = self.order.request.max_fare.is_none()

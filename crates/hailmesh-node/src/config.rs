@@ -13,5 +13,7 @@ pub use crate::settings::{
     TimerSettings, ValueError, VehicleSettings, WHOLE_NUMBER, example_toml, fit_tariff_messages, price,
     price_warning, tariff_overrides,
 };
+#[doc(hidden)]
+pub use crate::settings::{WrittenPeriod, WrittenPeriods};
 
 pub use crate::compat::in_config::*;

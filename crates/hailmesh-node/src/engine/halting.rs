@@ -191,6 +191,7 @@ impl Engine {
     async fn go_on(&mut self, mut market: Marketplace) {
         market.set_preferences(self.market.preferences());
         market.set_rules(self.market.rules().clone());
+        market.set_own_periods(self.market.own_periods());
         market.set_path(self.path);
         let coop = self.market.coop_commands();
         self.market = match self.last.travel.clone() {

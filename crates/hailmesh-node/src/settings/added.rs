@@ -6,7 +6,7 @@ use hailmesh_types::PeerKey;
 use serde::de::{Error as _, Unexpected};
 use serde::{Deserialize, Deserializer};
 
-use super::lenient;
+use super::{WrittenPeriods, lenient};
 
 /// The values of the keys in [`AddedSettings::KEYS`].
 #[doc(hidden)]
@@ -16,17 +16,28 @@ pub struct AddedSettings {
     pub(crate) network: AddedNetworkSettings,
     pub(crate) driver: AddedDriverSettings,
     pub(crate) rider: AddedRiderSettings,
+    /// The value of `driver.periods`, and where it was set.
+    #[serde(skip)]
+    pub periods: Option<(WrittenPeriods, String)>,
 }
 
 impl AddedSettings {
     /// The section and the name of each key.
-    pub const KEYS: [(&str, &str); 5] = [
+    pub const KEYS: [(&str, &str); 7] = [
         ("network", "relay_phones"),
         ("driver", "customers"),
         ("rider", "known_customer"),
         ("driver", "next_ride"),
         ("rider", "allow_next_ride"),
+        ("driver", "time_zone"),
+        ("driver", "periods"),
     ];
+
+    /// The value of `driver.time_zone`.
+    #[must_use]
+    pub fn time_zone(&self) -> Option<&str> {
+        self.driver.time_zone.as_deref()
+    }
 }
 
 #[derive(Debug, Clone, Default, Deserialize)]
@@ -36,6 +47,8 @@ pub(crate) struct AddedDriverSettings {
     pub(crate) customers: BTreeSet<PeerKey>,
     #[serde(deserialize_with = "optional_flag")]
     pub(crate) next_ride: Option<bool>,
+    #[serde(deserialize_with = "lenient::optional_text")]
+    time_zone: Option<String>,
 }
 
 #[derive(Debug, Clone, Default, Deserialize)]

@@ -5,6 +5,7 @@ mod added;
 mod convert;
 mod error;
 mod lenient;
+mod periods;
 mod tariff;
 pub(crate) mod template;
 
@@ -19,6 +20,8 @@ pub use convert::ValueError;
 pub(crate) use convert::{INVITE_PREFIX, dialable};
 pub use error::ConfigError;
 pub(crate) use error::clipped;
+#[doc(hidden)]
+pub use periods::{WrittenPeriod, WrittenPeriods};
 pub use tariff::{TariffNotice, WHOLE_NUMBER, fit_tariff_messages, price, price_warning, tariff_overrides};
 pub use template::{ENV_PREFIX, KEYS, Key, example_toml};
 

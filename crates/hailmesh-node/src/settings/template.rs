@@ -174,6 +174,18 @@ const PLAIN: &[Key] = &[
         "Whether to take a next ride while a passenger is on board, so that two rides can be open. Unless it is set, the last choice in the app holds.",
         "false",
     ),
+    optional(
+        "driver.time_zone",
+        None,
+        "The time zone of driver.periods. Without it, that of the co-op, of a fitted map, or of this machine.",
+        "\"Europe/Lisbon\"",
+    ),
+    optional(
+        "driver.periods",
+        None,
+        "Times with other prices; the first that matches counts. Each may have days or dates. They replace a co-op's periods.",
+        "[{ name = \"night\", from = \"21:00\", to = \"06:00\", tariff = { base = \"3.90\" } }]",
+    ),
     key("driver.tariff.currency", Some("--tariff"), "ISO 4217, three upper-case letters."),
     key(
         "driver.tariff.base",

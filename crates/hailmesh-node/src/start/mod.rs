@@ -83,6 +83,9 @@ pub struct StartOptions {
     pub takes_next_ride: Option<bool>,
     /// Whether a rider allows its driver that, if the user has chosen.
     pub allows_next_ride: Option<bool>,
+    /// A driver's own periods.
+    #[doc(hidden)]
+    pub periods: Option<Arc<hailmesh_market::coop::OwnPeriods>>,
     /// The simulated city in which the node runs.
     pub simulation: Option<Simulation>,
 }
@@ -331,6 +334,7 @@ impl Opening<'_> {
             relay_phones,
             takes_next_ride,
             allows_next_ride,
+            periods,
             simulation,
         } = options;
         let random = |purpose| random(simulation.as_ref(), purpose);
@@ -384,6 +388,7 @@ impl Opening<'_> {
         let mut preferences = market.preferences();
         preferences.next_ride = if role == Some(Role::Driver) { takes_next_ride } else { allows_next_ride };
         market.set_preferences(preferences);
+        market.set_own_periods(periods);
         market.set_rules(rule_faults.guard(rules));
         simulation.iter().for_each(|city| market.set_travel_time(Arc::clone(&city.travel)));
         // Until the first ping has returned.

@@ -8,13 +8,16 @@ use hailmesh_types::{FileLimit, plain_text};
 use serde::Deserialize;
 
 use super::layers;
-use crate::settings::{ConfigError, clipped};
+use crate::settings::{ConfigError, WrittenPeriod, WrittenPeriods, clipped};
 
 /// Greatest size of a configuration file; the one that `config init` writes has 12 KiB.
 const FILE_LIMIT: FileLimit = FileLimit::kib(256);
 
-/// The file that the user names, or that of the home if there is one.
-pub(super) fn read(home: &Path, named: Option<&Path>) -> Result<Option<layers::File>, ConfigError> {
+/// The file that the user names, or that of the home if there is one, with its `driver.periods`.
+pub(super) fn read(
+    home: &Path,
+    named: Option<&Path>,
+) -> Result<Option<(layers::File, WrittenPeriods)>, ConfigError> {
     let path = named.map_or_else(|| home.join(crate::native::home::CONFIG_FILE), Path::to_path_buf);
     match std::fs::File::open(&path).and_then(|file| FILE_LIMIT.read(file)) {
         Ok(bytes) => parse(path, &plain_text(&bytes)).map(Some),
@@ -23,7 +26,7 @@ pub(super) fn read(home: &Path, named: Option<&Path>) -> Result<Option<layers::F
     }
 }
 
-fn parse(path: PathBuf, text: &str) -> Result<layers::File, ConfigError> {
+fn parse(path: PathBuf, text: &str) -> Result<(layers::File, WrittenPeriods), ConfigError> {
     let refuse = |at: usize, what: &str| {
         let before = &text[..text.floor_char_boundary(at)];
         let start = before.rfind('\n').map_or(0, |end| end + 1);
@@ -40,7 +43,31 @@ fn parse(path: PathBuf, text: &str) -> Result<layers::File, ConfigError> {
     let mut table: toml::Table = toml::from_str(text)
         .map_err(|error| refuse(error.span().map_or(0, |span| span.start), error.message()))?;
     keep_prices_as_written(&mut table, text);
-    Ok(layers::File { path, table })
+    let has_periods =
+        table.get("driver").and_then(|driver| driver.get("periods")).is_some_and(|it| !it.is_str());
+    let periods = has_periods.then(|| toml::from_str::<Periods>(text)).transpose();
+    let periods =
+        periods.map_err(|error| refuse(error.span().map_or(0, |span| span.start), error.message()))?;
+    let list = periods.map(|periods| periods.driver.periods).unwrap_or_default();
+    Ok((layers::File { path, table }, WrittenPeriods { text: text.to_owned(), list }))
+}
+
+/// Reads `driver.periods` from a variable or a program, as an inline array.
+pub(super) fn inline_periods(value: &str) -> Result<WrittenPeriods, String> {
+    let text = format!("driver.periods = {value}");
+    let periods: Periods =
+        toml::from_str(&text).map_err(|error| format!("an array of periods ({})", error.message()))?;
+    Ok(WrittenPeriods { text, list: periods.driver.periods })
+}
+
+#[derive(Deserialize)]
+struct Periods {
+    driver: DriverPeriods,
+}
+
+#[derive(Deserialize)]
+struct DriverPeriods {
+    periods: Vec<WrittenPeriod>,
 }
 
 #[derive(Deserialize)]

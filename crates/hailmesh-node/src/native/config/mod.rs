@@ -12,7 +12,9 @@ use figment::error::Kind;
 use figment::value::{Dict, Value};
 use figment::{Figment, Metadata, Provider as _};
 
-use crate::settings::{AddedSettings, ConfigError, ENV_PREFIX, KEYS, Settings, ValueError, clipped};
+use crate::settings::{
+    AddedSettings, ConfigError, ENV_PREFIX, KEYS, Settings, ValueError, WrittenPeriods, clipped,
+};
 use layers::{Flags, One};
 pub use paths::expand_home;
 
@@ -89,7 +91,9 @@ pub fn load_with(
     overrides: Dict,
 ) -> Result<Loaded, ConfigError> {
     let (mut figment, mut warnings) = (Figment::new(), Vec::new());
-    if let Some(mut file) = file::read(home, config_file)? {
+    let mut periods = WrittenPeriods::default();
+    if let Some((mut file, of_file)) = file::read(home, config_file)? {
+        periods = of_file;
         let retired = retired::remove(&mut file.table);
         if !retired.is_empty() {
             warnings.push(retired::warning(&retired, &file.metadata().name));
@@ -110,7 +114,7 @@ pub fn load_with(
     figment = figment.merge(Flags(overrides));
     let file_dir = config_file.and_then(Path::parent).unwrap_or(home);
     figment = with_whole_paths(figment, home, file_dir, &mut warnings);
-    with_defaults(figment, warnings)
+    with_defaults(figment, periods, warnings)
 }
 
 /// The settings with only these keys set, such as `driver.seats`. No file and no variable is read.
@@ -118,15 +122,20 @@ pub fn load_with(
 pub fn from_keys(keys: &BTreeMap<String, String>) -> Result<Loaded, ConfigError> {
     let layers =
         keys.clone().into_iter().map(|(path, value)| One { origin: "program".to_owned(), path, value });
-    with_defaults(layers.fold(Figment::new(), Figment::merge), Vec::new())
+    with_defaults(layers.fold(Figment::new(), Figment::merge), WrittenPeriods::default(), Vec::new())
 }
 
 /// Adds the defaults below the other layers, and checks keys and values.
-fn with_defaults(figment: Figment, warnings: Vec<String>) -> Result<Loaded, ConfigError> {
+fn with_defaults(
+    figment: Figment,
+    periods_of_file: WrittenPeriods,
+    warnings: Vec<String>,
+) -> Result<Loaded, ConfigError> {
     let currency = figment.extract_inner::<String>("driver.tariff.currency").ok();
     let figment = figment.join(layers::Defaults(currency.and_then(|text| text.parse().ok())));
     refuse_unknown(&figment)?;
-    let added = figment.extract().map_err(|error| explain(&figment, &error))?;
+    let mut added: AddedSettings = figment.extract().map_err(|error| explain(&figment, &error))?;
+    added.periods = periods(&figment, periods_of_file)?;
     let settings: Settings =
         without_added(&figment).deserialize().map_err(|error| explain(&figment, &error))?;
     settings.check().map_err(|ValueError { key, value, allowed }| ConfigError::Value {
@@ -136,6 +145,25 @@ fn with_defaults(figment: Figment, warnings: Vec<String>) -> Result<Loaded, Conf
         allowed,
     })?;
     Ok(Loaded { settings, added, figment, warnings })
+}
+
+/// The periods of the last layer that has any, with that layer's name.
+fn periods(
+    figment: &Figment,
+    of_file: WrittenPeriods,
+) -> Result<Option<(WrittenPeriods, String)>, ConfigError> {
+    const KEY: &str = "driver.periods";
+    let origin = origin(figment, KEY);
+    let periods = match figment.extract_inner::<String>(KEY) {
+        Ok(value) => file::inline_periods(&value).map_err(|allowed| ConfigError::Value {
+            key: KEY.to_owned(),
+            value: clipped(value),
+            allowed,
+            origin: origin.clone(),
+        })?,
+        Err(_) => of_file,
+    };
+    Ok((!periods.list.is_empty()).then_some((periods, origin)))
 }
 
 fn without_added(figment: &Figment) -> Value {
@@ -255,7 +283,7 @@ fn shown(value: &Value) -> String {
         Value::Array(_, items) => {
             format!("[{}]", items.iter().map(shown).collect::<Vec<_>>().join(", "))
         }
-        Value::Dict(..) => "a section".to_owned(),
+        Value::Dict(_, keys) => keys.get("name").map_or_else(|| "a section".to_owned(), shown),
         Value::Empty(..) => "-".to_owned(),
     }
 }

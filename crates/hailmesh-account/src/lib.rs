@@ -29,7 +29,7 @@ mod user;
 #[cfg(not(target_family = "wasm"))]
 mod native;
 #[cfg(not(target_family = "wasm"))]
-pub use native::{MapFiles, folder};
+pub use native::{MapFiles, folder, own_periods};
 
 pub use account::Account;
 pub use clock::now;

@@ -4,6 +4,7 @@ use std::fmt;
 use std::sync::{Arc, OnceLock};
 
 use hailmesh_node::config::Settings;
+use hailmesh_node::market::coop::OwnPeriods;
 use hailmesh_node::market::{DriverProfile, Role};
 
 use crate::coop::Coop;
@@ -22,6 +23,9 @@ pub struct AccountSetup {
     pub offer: Option<DriverProfile>,
     /// Where changes of the offer are saved.
     pub saved_offer: Option<SavedOffer>,
+    /// A driver's own periods, which its node has too.
+    #[doc(hidden)]
+    pub periods: Option<Arc<OwnPeriods>>,
     /// A driver's shift.
     pub shift: Shift,
     /// The co-op that the node has joined.
@@ -61,6 +65,7 @@ impl AccountSetup {
             storage: Some(storage),
             offer,
             saved_offer,
+            periods: None,
             shift,
             coop: coop.map(Arc::new),
             map,
@@ -75,6 +80,7 @@ impl Default for AccountSetup {
             storage: None,
             offer: None,
             saved_offer: None,
+            periods: None,
             shift: Shift::default(),
             coop: None,
             map: Arc::new(OnceLock::new()),

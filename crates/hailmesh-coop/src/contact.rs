@@ -3,6 +3,7 @@
 use hailmesh_wire::SigningKey;
 use serde::{Deserialize, Serialize};
 
+use crate::prices::{PeriodsField, PriceList};
 use crate::profile::check_number;
 use crate::text::{FieldError, required};
 use crate::{Profile, Sealed};
@@ -46,13 +47,27 @@ struct WholeProfile<'a> {
     profile: &'a Profile,
     #[serde(flatten)]
     contact: &'a OfficeContact,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    periods: Option<PeriodsField>,
 }
 
 impl Sealed<Profile> {
     /// Signs both as one document.
     #[must_use]
     pub fn with_contact(key: &SigningKey, profile: &Profile, contact: &OfficeContact) -> Self {
-        Self::of_extended(key, &WholeProfile { profile, contact })
+        Self::of_extended(key, &WholeProfile { profile, contact, periods: None })
+    }
+
+    /// [`Sealed::with_contact`] for a profile whose bands hold those of all periods of these prices.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_prices(
+        key: &SigningKey,
+        profile: &Profile,
+        contact: &OfficeContact,
+        prices: &PriceList,
+    ) -> Self {
+        Self::of_extended(key, &WholeProfile { profile, contact, periods: prices.to_field() })
     }
 
     /// The contact of a profile that was accepted. One out of bounds is empty, so that all releases accept the

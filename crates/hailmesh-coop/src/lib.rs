@@ -18,6 +18,7 @@ mod link;
 mod map_certificate;
 mod messages;
 mod pass;
+mod prices;
 mod profile;
 mod refusal;
 mod sealed;
@@ -42,6 +43,8 @@ pub use messages::{
     SignedComplaint,
 };
 pub use pass::{Pass, PassError, Vehicle};
+#[doc(hidden)]
+pub use prices::PriceList;
 pub use profile::{Fares, MapHashes, Profile, ProfileError};
 pub use refusal::{CodedRefusal, OfficeRefusal};
 pub use sealed::{Sealable, Sealed};

@@ -190,20 +190,13 @@ impl Fares {
     /// The default tariff, with the usual fees.
     #[must_use]
     pub fn tariff(&self, currency: Currency) -> Tariff {
-        self.at(currency, 100)
+        let Self { base, per_km, per_min, minimum, .. } = *self;
+        Tariff { currency, base, per_km, per_min, minimum, ..Tariff::usual_fees(base, per_min, minimum) }
     }
 
     /// The band.
     #[must_use]
     pub fn band(&self, currency: Currency) -> FareBand {
-        let (least, most) = (self.at(currency, self.low_percent), self.at(currency, self.high_percent));
-        FareBand { class: self.class, least, most }
-    }
-
-    fn at(&self, currency: Currency, percent: u16) -> Tariff {
-        let part = |price: u32| u32::try_from((u64::from(price) * u64::from(percent) + 50) / 100);
-        let [base, per_km, per_min, minimum] =
-            [self.base, self.per_km, self.per_min, self.minimum].map(|price| part(price).unwrap_or(u32::MAX));
-        Tariff { currency, base, per_km, per_min, minimum, ..Tariff::usual_fees(base, per_min, minimum) }
+        FareBand::around(self.class, &self.tariff(currency), [self.low_percent, self.high_percent])
     }
 }

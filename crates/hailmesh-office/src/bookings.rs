@@ -47,7 +47,8 @@ impl Office {
     #[doc(hidden)]
     pub async fn outpriced_bookings(&self) -> Result<Vec<String>> {
         let mut tx = self.begin_read().await?;
-        let found = short_ids(&all(&mut tx.sql).await?, |one| one.is_outpriced(&tx.profile));
+        let prices = tx.sealed.price_list(&tx.profile);
+        let found = short_ids(&all(&mut tx.sql).await?, |one| one.is_outpriced(&prices));
         tx.commit().await.map(|()| found)
     }
 }

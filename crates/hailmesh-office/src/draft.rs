@@ -6,14 +6,14 @@ use std::path::Path;
 
 use hailmesh_coop::{Fares, MapHashes, OfficeContact, Profile};
 use hailmesh_node::Multiaddr;
-use hailmesh_node::config::price;
+use hailmesh_node::config::{WrittenPeriod, WrittenPeriods, price};
 use hailmesh_node::home::{SMALL_FILE_LIMIT, read_within};
-use hailmesh_types::{Amount, Currency, Money, NetworkName, PublicKey, plain_text};
+use hailmesh_types::{Amount, Class, Currency, Money, NetworkName, Period, PublicKey, plain_text};
 use serde::Deserialize;
 use toml::Value;
 
 use crate::error::OfficeError;
-use crate::time_zone::read_time_zone;
+use crate::time_zone::{name_of, read_time_zone};
 
 /// Name of the draft in the home.
 pub const DRAFT_FILE: &str = "coop.toml";
@@ -71,6 +71,15 @@ struct FaresToml {
     minimum: Value,
     low_percent: u16,
     high_percent: u16,
+    #[serde(default)]
+    periods: Vec<WrittenPeriod>,
+}
+
+/// What `coop.toml` has beside its [`Draft`].
+pub(crate) struct DraftExtras {
+    pub(crate) contact: OfficeContact,
+    pub(crate) periods: Vec<(Class, Vec<Period>)>,
+    pub(crate) time_zone: Option<String>,
 }
 
 /// The WebSocket of the site at this origin.
@@ -99,17 +108,17 @@ fn host_and_port(url: &str) -> (String, Option<&str>) {
 }
 
 impl Draft {
-    pub(crate) fn read(path: &Path) -> Result<(Self, OfficeContact), OfficeError> {
+    pub(crate) fn read(path: &Path) -> Result<(Self, DraftExtras), OfficeError> {
         let bytes = read_within(path, SMALL_FILE_LIMIT).map_err(|error| error.to_string());
         let draft = bytes.and_then(|bytes| Self::from_toml(&plain_text(&bytes)));
         draft.map_err(|why| OfficeError::Draft { path: path.to_owned(), why })
     }
 
-    fn from_toml(text: &str) -> Result<(Self, OfficeContact), String> {
+    fn from_toml(text: &str) -> Result<(Self, DraftExtras), String> {
         let written: DraftToml =
             toml::from_str(text).map_err(|error| error.to_string().trim_end().to_owned())?;
         let currency = written.currency.parse().map_err(|error| format!("currency: {error}"))?;
-        written
+        let zone = written
             .time_zone
             .as_deref()
             .map(read_time_zone)
@@ -135,7 +144,21 @@ impl Draft {
             complaint_number: written.complaint_number,
             street_hails: written.street_hails,
         };
-        Ok((draft, contact.cleaned().map_err(|error| error.to_string())?))
+        let periods = written
+            .fares
+            .iter()
+            .zip(&draft.fares)
+            .map(|(written, fares)| written.periods(text, fares, currency));
+        let periods = periods.collect::<Result<_, _>>()?;
+        let time_zone = zone.map(|zone| name_of(&zone).to_owned());
+        Ok((
+            draft,
+            DraftExtras {
+                contact: contact.cleaned().map_err(|error| error.to_string())?,
+                periods,
+                time_zone,
+            },
+        ))
     }
 
     pub(crate) fn profile(
@@ -211,7 +234,8 @@ relays = [
 # The currency of every fare (ISO 4217).
 currency = \"{currency}\"
 
-# Rides are booked in this time zone. Without it, in that of this machine. A change counts at once, unsigned.
+# Rides are booked in this time zone. Without it, in that of this machine. A change counts for bookings at once, and for
+# periods once it is signed.
 time_zone = \"{time_zone}\"
 
 # Cash is rounded to this sum. Without it, to the usual coin of the currency.
@@ -245,11 +269,25 @@ street_hails = {street_hails}
                  low_percent = {low_percent}\nhigh_percent = {high_percent}\n"
             );
         }
-        text
+        text + "\n# Other prices at some times, for the class above. The first period that matches counts; `hailmesh prices`\n\
+            # shows the week. Without days or dates, a period holds every day.\n\
+            # [[fares.periods]]\n# name = \"night\"\n# days = [\"fri\", \"sat\"]\n# from = \"21:00\"\n# to = \"06:00\"\n\
+            # tariff = { per_km = \"1.44\" }\n"
     }
 }
 
 impl FaresToml {
+    fn periods(&self, text: &str, fares: &Fares, currency: Currency) -> Result<(Class, Vec<Period>), String> {
+        let written = WrittenPeriods { text: text.to_owned(), list: self.periods.clone() };
+        let periods = written.read(currency)?;
+        for (index, period) in periods.iter().enumerate() {
+            fares
+                .widened_for(&fares.prices(currency), period)
+                .map_err(|name| written.mistake(index, &too_dear(name)))?;
+        }
+        Ok((fares.class, periods))
+    }
+
     fn read(&self, currency: Currency) -> Result<Fares, String> {
         let class = self.class.parse().map_err(|error| format!("fares: {error}"))?;
         let read = |name: &str, value: &Value| {
@@ -266,6 +304,12 @@ impl FaresToml {
             high_percent: self.high_percent,
         })
     }
+}
+
+pub(crate) fn too_dear(price: &str) -> String {
+    format!(
+        "{price}: with high_percent this is over five times the usual price, which phones of earlier versions refuse"
+    )
 }
 
 /// A price with or without quotes. A number keeps its point: 5.0 is not the whole number 5.

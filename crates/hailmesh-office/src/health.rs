@@ -3,8 +3,10 @@
 use std::path::Path;
 use std::time::Duration;
 
-use hailmesh_coop::{OfficeContact, Profile, Sealed};
+use hailmesh_coop::{OfficeContact, PriceList, Profile, Sealed};
 use hailmesh_node::home::check_private;
+use hailmesh_node::market::coop::ClassPrices;
+use jiff::tz::TimeZone;
 use sqlx::sqlite::{SqliteConnectOptions, SqliteConnection, SqliteRow};
 use sqlx::{ConnectOptions as _, Connection as _, Row as _};
 
@@ -27,6 +29,7 @@ pub struct Inspection {
     /// When it was copied, if it is a backup that has had no new issuer since.
     pub copied_at: Option<jiff::Timestamp>,
     contact: OfficeContact,
+    prices: PriceList,
 }
 
 impl Inspection {
@@ -54,6 +57,7 @@ impl Inspection {
         let profile = sealed.accept(&sealed.signer, None).map_err(OfficeError::damaged)?;
         let copied_at = row.try_get::<Option<i64>, _>("copied_at").ok().flatten().map(shown);
         Ok(Self {
+            prices: sealed.price_list(&profile),
             profile,
             last_approval: shown(row.try_get("last_approval")?),
             copied_at,
@@ -68,10 +72,18 @@ impl Inspection {
     pub fn has_unsigned_changes(&self, dir: &Path) -> Result<bool> {
         let (path, signed) = (dir.join(DRAFT_FILE), &self.profile);
         let issuer = *signed.issuers.first().ok_or_else(|| OfficeError::damaged("it has no issuer"))?;
-        let (draft, contact) = Draft::read(&path)?;
+        let (draft, extras) = Draft::read(&path)?;
         let next = draft.profile(signed.number, signed.network.clone(), issuer, signed.map);
         let next = next.map_err(|why| OfficeError::Draft { path, why })?;
-        Ok(Profile { issuers: signed.issuers.clone(), ..next } != *signed || contact != self.contact)
+        let terms = |list: &PriceList| {
+            let of_class = |it: &ClassPrices| (it.class, it.usual, it.band_percent, it.periods.list.clone());
+            list.classes.iter().map(of_class).collect::<Vec<_>>()
+        };
+        let has_periods = extras.periods.iter().any(|(_, periods)| !periods.is_empty());
+        Ok(Profile { issuers: signed.issuers.clone(), fares: signed.fares.clone(), ..next } != *signed
+            || terms(&draft.price_list(&extras.periods, &TimeZone::UTC)) != terms(&self.prices)
+            || has_periods && extras.time_zone.is_some_and(|zone| Some(zone) != self.prices.time_zone)
+            || extras.contact != self.contact)
     }
 }
 

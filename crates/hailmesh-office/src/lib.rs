@@ -29,6 +29,7 @@ mod page;
 mod photo;
 mod plain;
 mod poster;
+mod prices;
 mod random;
 mod revocation;
 mod routes;

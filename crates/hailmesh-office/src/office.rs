@@ -4,7 +4,7 @@ use std::fmt;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 
-use hailmesh_coop::{Base64, Issuer, Link, MapHashes, News, OfficeContact, Profile, Sealed};
+use hailmesh_coop::{Base64, Issuer, Link, MapHashes, News, OfficeContact, PriceList, Profile, Sealed};
 use hailmesh_node::home::{Existing, Home, write_private};
 use hailmesh_node::market::coop::CoopCommand;
 use hailmesh_node::{NodeError, NodeHandle};
@@ -13,11 +13,11 @@ use hailmesh_wire::SigningKey;
 use jiff::tz::TimeZone;
 use sqlx::SqlitePool;
 
-use crate::draft::{DRAFT_FILE, Draft};
+use crate::draft::{DRAFT_FILE, Draft, DraftExtras};
 use crate::error::{OfficeError, Result};
 use crate::messages::{Action, AuditDetail};
 use crate::store::{self, OfficeTransaction, STORE_FILE};
-use crate::{random, time_zone};
+use crate::{prices, random, time_zone};
 
 /// The office of a co-op. Clones share the store.
 #[derive(Clone)]
@@ -25,7 +25,7 @@ pub struct Office {
     pub(crate) dir: PathBuf,
     pub(crate) pool: SqlitePool,
     root: PublicKey,
-    latest: Arc<Mutex<Profile>>,
+    latest: Arc<Mutex<(Profile, Sealed<Profile>)>>,
     actor: Arc<str>,
 }
 
@@ -68,8 +68,9 @@ impl Office {
         let contact = contact.cleaned().map_err(|error| OfficeError::Invalid(error.to_string()))?;
         let secret = random::bytes()?;
         let issuer = Issuer::new(SigningKey::from_bytes(&secret), &network).public();
-        let profile = draft.profile(1, network, issuer, map).map_err(OfficeError::Invalid)?;
-        let sealed = Sealed::with_contact(root, &profile, &contact);
+        let mut profile = draft.profile(1, network, issuer, map).map_err(OfficeError::Invalid)?;
+        let sealed = prices::seal(root, &mut profile, &contact, &draft.price_list(&[], &zone))
+            .map_err(OfficeError::Invalid)?;
         let (draft_path, store_path) = (home.dir().join(DRAFT_FILE), home.dir().join(STORE_FILE));
         if let Some(taken) = [&store_path, &draft_path].into_iter().find(|path| path.exists()) {
             return Err(OfficeError::Conflict(format!("this home has a co-op already: {}", taken.display())));
@@ -112,7 +113,8 @@ impl Office {
     async fn of(dir: &Path, pool: SqlitePool) -> Result<Self> {
         let actor = Arc::from("program");
         let tx = OfficeTransaction::of(pool.begin().await?, Arc::clone(&actor)).await?;
-        let (root, latest) = (tx.sealed.signer, Arc::new(Mutex::new(tx.profile.clone())));
+        let (root, latest) =
+            (tx.sealed.signer, Arc::new(Mutex::new((tx.profile.clone(), tx.sealed.clone()))));
         tx.commit().await?;
         Ok(Self { dir: dir.to_owned(), pool, root, latest, actor })
     }
@@ -126,7 +128,15 @@ impl Office {
     /// The profile, as of the last call that read the store.
     #[must_use]
     pub fn profile(&self) -> Profile {
-        self.latest.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.latest.lock().unwrap_or_else(PoisonError::into_inner).0.clone()
+    }
+
+    /// The prices of that profile.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn price_list(&self) -> PriceList {
+        let (profile, sealed) = &*self.latest.lock().unwrap_or_else(PoisonError::into_inner);
+        sealed.price_list(profile)
     }
 
     /// The link of the co-op.
@@ -144,7 +154,7 @@ impl Office {
     }
 
     /// Signs the next profile. With a new issuer, every member gets a new pass at its next question.
-    /// The [`OfficeContact`] is that of `coop.toml`; if that cannot be read, it stays as it is.
+    /// The [`OfficeContact`] and the periods are those of `coop.toml`; if that cannot be read, they stay as they are.
     ///
     /// # Errors
     /// When the key is not the root key, the draft is not allowed, or the number is not higher.
@@ -168,15 +178,22 @@ impl Office {
             void.execute(&mut *tx.sql).await?;
         }
         let profile = draft.profile(number, network, tx.issuer.public(), signing.map);
-        let profile = profile.map_err(|why| OfficeError::Draft { path: self.dir.join(DRAFT_FILE), why })?;
-        let written = Draft::read(&self.dir.join(DRAFT_FILE));
-        let contact = written.map_or_else(|_| tx.sealed.contact(), |(_, contact)| contact);
-        let sealed = store::json(&Sealed::with_contact(root, &profile, &contact))?;
-        sqlx::query("UPDATE office SET profile = ?").bind(sealed).execute(&mut *tx.sql).await?;
+        let refuse = |why| OfficeError::Draft { path: self.dir.join(DRAFT_FILE), why };
+        let mut profile = profile.map_err(refuse)?;
+        let extras =
+            Draft::read(&self.dir.join(DRAFT_FILE)).map_or_else(|_| signed_extras(&tx), |(_, extras)| extras);
+        let signed_zone = || time_zone::read_time_zone(extras.time_zone.as_deref()?).ok();
+        let zone = self.time_zone().ok().or_else(signed_zone).unwrap_or_else(time_zone::of_machine);
+        let prices = draft.price_list(&extras.periods, &zone);
+        let sealed = prices::seal(root, &mut profile, &extras.contact, &prices).map_err(refuse)?;
+        sqlx::query("UPDATE office SET profile = ?")
+            .bind(store::json(&sealed)?)
+            .execute(&mut *tx.sql)
+            .await?;
         let detail = AuditDetail::Profile { number, has_new_issuer: signing.new_issuer };
         tx.log(crate::now(), Action::SignedProfile, Some(detail)).await?;
         tx.commit().await?;
-        self.remember(&profile);
+        self.remember(&profile, &sealed);
         Ok(profile)
     }
 
@@ -187,6 +204,7 @@ impl Office {
     #[doc(hidden)]
     pub async fn inform(&self, node: &NodeHandle, news: &News) -> std::result::Result<(), NodeError> {
         let profile = self.profile();
+        node.execute(self.price_list().command()).await?;
         node.execute(CoopCommand::Rules(profile.rules())).await?;
         node.execute(CoopCommand::CashStep(profile.currency, profile.cash_step)).await?;
         for Base64(revocation) in &news.revocations {
@@ -207,13 +225,19 @@ impl Office {
 
     async fn begin_with(&self, begin: &'static str) -> Result<OfficeTransaction> {
         let tx = OfficeTransaction::of(self.pool.begin_with(begin).await?, Arc::clone(&self.actor)).await?;
-        self.remember(&tx.profile);
+        self.remember(&tx.profile, &tx.sealed);
         Ok(tx)
     }
 
-    fn remember(&self, profile: &Profile) {
-        self.latest.lock().unwrap_or_else(PoisonError::into_inner).clone_from(profile);
+    fn remember(&self, profile: &Profile, sealed: &Sealed<Profile>) {
+        *self.latest.lock().unwrap_or_else(PoisonError::into_inner) = (profile.clone(), sealed.clone());
     }
+}
+
+fn signed_extras(tx: &OfficeTransaction) -> DraftExtras {
+    let PriceList { classes, time_zone, .. } = tx.sealed.price_list(&tx.profile);
+    let periods = classes.into_iter().map(|prices| (prices.class, prices.periods.list)).collect();
+    DraftExtras { contact: tx.sealed.contact(), periods, time_zone }
 }
 
 impl fmt::Debug for Office {

@@ -1,4 +1,4 @@
-//! The town's time zone. It is in `coop.toml`, but no part of the signed profile.
+//! The town's time zone. The desk takes it from `coop.toml` at once, and periods when they are signed.
 
 use std::io::ErrorKind;
 use std::path::PathBuf;

@@ -4,7 +4,7 @@ import { ask } from "./api.js";
 import { money, t } from "./words.js";
 
 /** @typedef {{ lat: number, lon: number, label: string }} Place */
-/** @typedef {{ currency: string, usual_fare: number, max_fare: number, dist_m: number }} Quote */
+/** @typedef {{ currency: string, usual_fare: number, max_fare: number, dist_m: number, period?: string }} Quote */
 
 /**
  * @typedef {object} DeskSummary
@@ -81,11 +81,11 @@ export const isFirm = ({ state }) => ["firm", "arrived", "in_progress"].includes
 export const sumOf = ({ quote }, amount) => money({ amount, currency: quote.currency });
 
 /** @param {Quote} quote */
-export const estimate = ({ usual_fare: usual, max_fare: most, currency }) =>
+export const estimate = ({ usual_fare: usual, max_fare: most, currency, period }) =>
   t("About {usual}, at most {most}, plus waiting", {
     usual: money({ amount: usual, currency }),
     most: money({ amount: most, currency }),
-  });
+  }) + (period ? ` (${period})` : "");
 
 /** @param {Order} order */
 export const route = ({ from, via, to }) =>

@@ -78,6 +78,7 @@ TRY AND TEST
 MANAGE
   key          new, show, export, import
   config       init, show, check
+  prices       the week's prices of a driver or a co-op, by the hour
   export       write all rides as a table: hailmesh export --out rides.csv
   erase        erase other people's contact details: hailmesh erase --older-than 30d
   map          make the map of your town, for the app: hailmesh map import TOWN.osm.pbf

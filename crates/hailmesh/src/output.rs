@@ -334,6 +334,11 @@ pub fn no_match_hint(explain: &ExplainJson) -> String {
     fixed.to_owned()
 }
 
+/// A price with the name of its period, if it has one: `12.40 EUR (night)`.
+pub(crate) fn with_period(price: String, period: Option<&str>) -> String {
+    price + &period.map(|period| format!(" ({})", theirs(period))).unwrap_or_default()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

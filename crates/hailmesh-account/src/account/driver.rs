@@ -2,11 +2,11 @@
 
 use std::sync::PoisonError;
 
-use hailmesh_node::market::coop::Ineligibility;
+use hailmesh_node::market::coop::{ClassPrices, Ineligibility};
 use hailmesh_node::market::{Action, DriverProfile, NoteCommand, Role, SideState};
 use hailmesh_pay::PayeeError;
 use hailmesh_rt::time::{Duration, sleep};
-use hailmesh_types::{Features, GeoPoint};
+use hailmesh_types::{Features, GeoPoint, Periods};
 use serde::{Deserialize, Serialize};
 
 use super::Account;
@@ -38,6 +38,15 @@ impl Account {
     #[must_use]
     pub fn offer(&self) -> Option<DriverProfile> {
         self.0.offer.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    /// The periods that this driver follows with an offer: its own, or else those of its co-op.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn periods_of(&self, offer: &DriverProfile) -> Periods {
+        let prices = self.coop().map(crate::coop::Coop::price_list);
+        let of_coop = prices.as_ref().and_then(|prices| prices.of(offer.class));
+        ClassPrices::followed(of_coop, self.0.periods.as_deref(), &offer.tariff).into_owned()
     }
 
     /// Changes the offer, also for the next start. With `go_online`, a driver that is offline publishes it.

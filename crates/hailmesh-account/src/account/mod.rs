@@ -13,6 +13,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use hailmesh_coop::Profile;
 use hailmesh_node::NodeHandle;
+use hailmesh_node::market::coop::OwnPeriods;
 use hailmesh_node::market::{DriverProfile, Role};
 use hailmesh_rt::time::{Duration, sleep};
 use hailmesh_types::{CashStep, Class, Currency};
@@ -46,6 +47,7 @@ struct Shared {
     details: SavedDetails,
     offer: Mutex<Option<DriverProfile>>,
     saved_offer: Option<SavedOffer>,
+    periods: Option<Arc<OwnPeriods>>,
     shift: Shift,
     card: SavedCard,
     online_time: OnlineTime,
@@ -69,7 +71,7 @@ impl Account {
     /// Opens the documents and starts the background tasks, which run until `closing`.
     #[must_use]
     pub fn start(node: NodeHandle, setup: AccountSetup, closing: CancellationToken) -> Self {
-        let AccountSetup { storage, offer, saved_offer, shift, coop, map, transport } = setup;
+        let AccountSetup { storage, offer, saved_offer, periods, shift, coop, map, transport } = setup;
         if let (Some(saved), Some(offer)) = (&saved_offer, &offer)
             && let Err(error) = saved.renew(offer)
         {
@@ -98,6 +100,7 @@ impl Account {
             node,
             storage,
             saved_offer,
+            periods,
             shift,
             coop,
             desk,

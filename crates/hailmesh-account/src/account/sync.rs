@@ -191,13 +191,19 @@ impl Account {
         let news: News = coop.get(NEWS_PATH).await?;
         let is_new = coop.take_profile(news.profile);
         if is_new == Ok(true) {
-            self.node().execute(CoopCommand::Rules(coop.profile().rules())).await.map_err(Error::from)?;
+            self.apply_rules(coop).await?;
             for relay in coop.relays().iter().filter_map(|relay| relay.parse().ok()) {
                 self.node().add_peer(relay).await.map_err(Error::from)?;
             }
         }
         self.apply_revocations(&news.revocations).await?;
         is_new.map(drop).map_err(SyncError::Profile)
+    }
+
+    async fn apply_rules(&self, coop: &Coop) -> Result<(), Error> {
+        self.node().execute(coop.price_list().command()).await?;
+        self.node().execute(CoopCommand::Rules(coop.profile().rules())).await?;
+        Ok(())
     }
 
     async fn apply_revocations(&self, revocations: &[Base64]) -> Result<(), Error> {
@@ -209,7 +215,7 @@ impl Account {
 
     /// Gives the node the rules and a driver's credential, and makes the offer fit them.
     async fn apply_to_node(&self, coop: &Coop) -> Result<(), Error> {
-        self.node().execute(CoopCommand::Rules(coop.profile().rules())).await?;
+        self.apply_rules(coop).await?;
         self.node().execute(CoopCommand::CashStep(coop.profile().currency, coop.profile().cash_step)).await?;
         self.store_revocations().await?;
         let is_online = self.is_online().await?;

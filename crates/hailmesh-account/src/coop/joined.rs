@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use hailmesh_coop::{Profile, Sealed};
+use hailmesh_coop::{PriceList, Profile, Sealed};
 use hailmesh_node::config::Settings;
 use hailmesh_types::{Amount, Class, Message, Money, PublicKey};
 
@@ -79,7 +79,14 @@ impl Joined {
         &self.profile
     }
 
-    /// The same as it was signed; the signer is the root key.
+    /// The prices of its profile.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn price_list(&self) -> PriceList {
+        self.sealed.price_list(&self.profile)
+    }
+
+    /// Its profile as it was signed; the signer is the root key.
     #[must_use]
     pub const fn sealed(&self) -> &Sealed<Profile> {
         &self.sealed

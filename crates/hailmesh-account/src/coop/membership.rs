@@ -1,6 +1,6 @@
 //! A driver's application and pass, kept in `member.json`, and the offer that follows from them.
 
-use hailmesh_coop::{Application, MEMBER_PATH, MemberState, MemberStatus, Profile, Question, Sealed};
+use hailmesh_coop::{Application, MEMBER_PATH, MemberState, MemberStatus, PriceList, Question, Sealed};
 use hailmesh_node::market::DriverProfile;
 use hailmesh_node::market::coop::{Ineligibility, Membership};
 use hailmesh_node::wire::Ed25519;
@@ -144,7 +144,7 @@ impl Coop {
             Some(Ineligibility::OtherClass) => AccountRefusal::OtherClass.into(),
             Some(Ineligibility::OtherVehicle) => AccountRefusal::OtherVehicle.into(),
             Some(reason) => {
-                let band = outside_band(&self.profile(), offer).unwrap_or_default();
+                let band = outside_band(&self.price_list(), offer).unwrap_or_default();
                 AccountRefusal::OutsideBand.message().with_text(format!("{reason}: {band}"))
             }
         }))
@@ -160,7 +160,7 @@ impl Coop {
             Some(vehicle) if vehicle.card().is_ok_and(|card| card != offer.vehicle) => {
                 Some(Ineligibility::OtherVehicle)
             }
-            _ => outside_band(&self.profile(), offer).map(|_| Ineligibility::OutsideBand),
+            _ => outside_band(&self.price_list(), offer).map(|_| Ineligibility::OutsideBand),
         })
     }
 
@@ -190,9 +190,9 @@ impl Coop {
 }
 
 /// The band in words, if an offer is outside it.
-fn outside_band(profile: &Profile, offer: &DriverProfile) -> Option<String> {
-    let currency = profile.currency;
-    let band = profile.fares_of(offer.class)?.band(currency);
+fn outside_band(list: &PriceList, offer: &DriverProfile) -> Option<String> {
+    let currency = list.currency;
+    let band = list.of(offer.class)?.band_of(None);
     let sum =
         |minor: u32| Money { amount: Amount::from_minor(minor.into()).unwrap_or(Amount::MAX), currency };
     let limits = prices(&band.least).into_iter().zip(prices(&band.most));

@@ -11,7 +11,7 @@ pub(crate) mod office;
 
 use std::sync::{Arc, Mutex, PoisonError};
 
-use hailmesh_coop::{Profile, Sealed};
+use hailmesh_coop::{PriceList, Profile, Sealed};
 use hailmesh_node::config::Settings;
 use hailmesh_node::wire::SigningKey;
 use hailmesh_types::{Message, PublicKey};
@@ -61,7 +61,14 @@ impl Coop {
         self.joined.lock().unwrap_or_else(PoisonError::into_inner).profile().clone()
     }
 
-    /// The same as it was signed, and each later one.
+    /// The prices of the newest profile.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn price_list(&self) -> PriceList {
+        self.joined.lock().unwrap_or_else(PoisonError::into_inner).price_list()
+    }
+
+    /// The newest profile as it was signed, and each later one.
     #[must_use]
     pub fn watch(&self) -> watch::Receiver<Sealed<Profile>> {
         self.sealed.subscribe()

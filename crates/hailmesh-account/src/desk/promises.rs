@@ -57,11 +57,13 @@ impl DeskClient {
         self: &Arc<Self>,
         id: BookingId,
         car: &DriverProfile,
+        periods: &hailmesh_types::Periods,
         step: CashStep,
     ) -> Result<OwnPromise, Error> {
         let listed = self.state().listed.iter().find(|one| one.id == id).cloned();
         let booking = listed.map_or_else(|| self.own_promise(id).map(|own| own.booking), Ok)?;
-        self.decide(id, |schedule| schedule.promise(now(), &booking, car, step)).await
+        self.decide(id, |schedule| schedule.promise(now(), &booking, &booking.priced(car, periods), step))
+            .await
     }
 
     /// Takes a promise back, and waits a while for the desk.

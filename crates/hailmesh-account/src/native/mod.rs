@@ -2,6 +2,8 @@
 
 mod folder;
 mod map_files;
+mod periods;
 
 pub use folder::folder;
 pub use map_files::MapFiles;
+pub use periods::own_periods;

@@ -59,6 +59,7 @@ pub(crate) fn booking_json(desk: &DeskClient, own: &OwnBooking) -> BookingJson {
         phone: order.phone.clone(),
         for_passenger: own.is_for_passenger,
         note: order.note.clone(),
+        period: quote.and_then(|it| it.period.as_deref()).map(hailmesh_types::visible),
         usual_fare: sum(quote.map(|it| it.usual_fare)),
         max_fare: sum(quote.map(|it| it.max_fare)),
         fare: sum(status.and_then(|it| it.fare)),
@@ -98,6 +99,7 @@ pub(crate) fn open_booking_json(booking: &OpenBooking, fare: u64) -> OpenBooking
         ride_time_ms: booking.quote.figures.ride_time_ms,
         fare: Money { amount: fare, currency: booking.quote.currency.to_string() },
         obstacle: None,
+        period: booking.quote.period.as_deref().map(hailmesh_types::visible),
     }
 }
 

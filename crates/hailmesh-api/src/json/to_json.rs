@@ -47,7 +47,7 @@ fn count(n: usize) -> u64 {
     n as u64
 }
 
-fn tariff(tariff: &Tariff) -> TariffJson {
+pub(crate) fn tariff(tariff: &Tariff) -> TariffJson {
     TariffJson {
         currency: tariff.currency.to_string(),
         base: tariff.base,
@@ -270,6 +270,7 @@ pub(crate) fn quote_json(quote: &Quote) -> QuoteJson {
         eta_ms_min: None,
         eta_ms_max: None,
         finishing_another_ride: false,
+        period: None,
         accept: quote.accept_mode.name().to_owned(),
         dist_m: quote.dist_m,
         ride_time_ms: quote.ride_time.as_millis().into(),
@@ -344,6 +345,7 @@ impl RideJson {
                 .collect(),
             tariff: ride.tariff.as_ref().map(tariff),
             eta_ms: ride.eta.map(|eta| eta.as_millis().into()),
+            period: details.period.clone(),
             settle_ms: ride.settle_ms,
             asked: ride.asked,
             boarding_code: ride.boarding_code.as_ref().filter(|_| reveal).map(|code| code.expose().clone()),

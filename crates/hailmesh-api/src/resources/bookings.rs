@@ -129,7 +129,8 @@ async fn order(app: &App, body: BookingRequestJson) -> Result<Order, Problem> {
     order.ride_order().map_err(|error| Problem::with_message(Code::BadValue, error))?;
     if let Some(coop) = app.account.coop() {
         // What the desk would refuse at any length is not sent.
-        Quote::new(&coop.profile(), &order, (0, Duration::ZERO))
+        let at = order.pickup_at.and_then(|ms| hailmesh_types::Timestamp::from_millis(ms).ok());
+        Quote::new(&coop.price_list(), &order, at.unwrap_or_else(hailmesh_account::now), (0, Duration::ZERO))
             .map_err(|refusal| Problem::with_message(Code::BadValue, refusal))?;
     }
     Ok(order)

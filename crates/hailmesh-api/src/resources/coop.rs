@@ -46,11 +46,12 @@ pub(crate) async fn show(
         per_min: it.per_min,
         minimum: it.minimum,
     };
-    let fares = profile.fares.iter().map(|fares| {
-        let (usual, band) = (prices(fares.tariff(profile.currency)), fares.band(profile.currency));
+    let list = coop.price_list();
+    let fares = list.classes.iter().map(|class| {
+        let band = class.band_of(None);
         FaresJson {
-            class: fares.class.to_string(),
-            usual,
+            class: class.class.to_string(),
+            usual: prices(class.usual),
             least: prices(band.least),
             most: prices(band.most),
         }

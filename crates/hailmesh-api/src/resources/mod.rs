@@ -19,6 +19,7 @@ pub(crate) mod offer;
 pub(crate) mod offers;
 pub(crate) mod orders;
 pub(crate) mod payment;
+pub(crate) mod periods;
 pub(crate) mod places;
 pub(crate) mod plan;
 pub(crate) mod preferences;

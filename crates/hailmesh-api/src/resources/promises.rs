@@ -28,9 +28,13 @@ pub(crate) async fn open(
     let (desk, car) = drivers_desk(&app)?;
     let board = desk.open_bookings(query.skip.unwrap_or(0).into()).await?;
     let (schedule, step) = (desk.schedule()?, app.account.cash_step(car.tariff.currency));
-    let items = board.open.iter().map(|booking| OpenBookingJson {
-        obstacle: schedule.draft(now(), booking, &car, step).err().map(Into::into),
-        ..open_booking_json(booking, booking.quote.figures.fare(&car.tariff, step))
+    let periods = app.account.periods_of(&car);
+    let items = board.open.iter().map(|booking| {
+        let car = booking.priced(&car, &periods);
+        OpenBookingJson {
+            obstacle: schedule.draft(now(), booking, &car, step).err().map(Into::into),
+            ..open_booking_json(booking, booking.quote.figures.fare(&car.tariff, step))
+        }
     });
     Ok(Json(OpenBookingsJson {
         items: items.collect(),
@@ -70,7 +74,8 @@ pub(crate) async fn promise(
     BookingPath(id): BookingPath,
 ) -> Result<Json<PromiseJson>, Problem> {
     let (desk, car) = drivers_desk(&app)?;
-    Ok(Json(promise_json(&desk.promise(id, &car, app.account.cash_step(car.tariff.currency)).await?)))
+    let step = app.account.cash_step(car.tariff.currency);
+    Ok(Json(promise_json(&desk.promise(id, &car, &app.account.periods_of(&car), step).await?)))
 }
 
 /// Withdraws a promise. One that is kept is a ride, and is cancelled like any other.

@@ -142,19 +142,25 @@ async fn explain_etas(app: &App, quotes: &mut QuotesJson, order: &RideOrder) -> 
 
 async fn coop_fare(app: &App, order: &RideOrder) -> Result<Option<CoopFareJson>, Problem> {
     let class = order.request.class;
-    let (Some(profile), Some(points)) = (app.account.coop().map(|coop| coop.profile()), order.points())
-    else {
+    let list = app.account.coop().map(|coop| coop.price_list());
+    let Some((prices, points)) = list.as_ref().and_then(|list| list.of(class)).zip(order.points()) else {
         return Ok(None);
     };
-    let Some(fares) = profile.fares.iter().find(|fares| fares.class == class) else { return Ok(None) };
     let start = order.priced_at.unwrap_or(app.node.now().await?);
     let (dist_m, time) = app.node.estimate_ride_at(points, class, start).await?;
     let by = |tariff: Tariff| {
         let fare = tariff.fare(dist_m, time, hailmesh_types::Duration::ZERO).ok()?;
         Some(money(app.account.cash_step(tariff.currency).round(fare.total), tariff.currency))
     };
-    let prices = by(fares.tariff(profile.currency)).zip(by(fares.band(profile.currency).most));
-    Ok(prices.map(|(usual, most)| CoopFareJson { usual, most, dist_m, ride_time_ms: time.as_millis() }))
+    let period = prices.periods.at(start).map(|period| period.name().to_owned());
+    let fares = by(prices.periods.tariff_at(&prices.usual, start)).zip(by(prices.band_at([start]).most));
+    Ok(fares.map(|(usual, most)| CoopFareJson {
+        usual,
+        most,
+        dist_m,
+        ride_time_ms: time.as_millis(),
+        period,
+    }))
 }
 
 async fn quoted(app: &App, trip: RideOrder) -> Result<QuotesJson, Problem> {
@@ -165,7 +171,15 @@ async fn quoted(app: &App, trip: RideOrder) -> Result<QuotesJson, Problem> {
     }
     let answer = map.exactly(|| app.node.quote_order(trip.clone())).await?;
     let own = app.rider.hour_value().ok().flatten();
-    Ok(QuotesJson { fallback, ..quotes_json(&answer, own.map(|hour| hour.currency)) })
+    let mut quotes = QuotesJson { fallback, ..quotes_json(&answer, own.map(|hour| hour.currency)) };
+    let list = app.account.coop().map(|coop| coop.price_list());
+    if let Some(prices) = list.as_ref().and_then(|list| list.of(trip.request.class)) {
+        for (json, quote) in quotes.items.iter_mut().zip(&answer.items) {
+            let period = prices.periods.period_of(&quote.tariff, &prices.usual, answer.now);
+            json.period = period.map(|period| period.name().to_owned());
+        }
+    }
+    Ok(quotes)
 }
 
 /// Requests a ride. With `wait` the answer comes when the ride is firm or the search has ended; otherwise at once. A

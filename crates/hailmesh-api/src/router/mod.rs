@@ -137,6 +137,7 @@ operations! {
         offer::attended => Drive,
         offer::start => Read,
         offer::set_start => Drive,
+        periods::list => Read,
         preferences::read => Read,
         preferences::change => RideOrDrive,
         payment::payee => Read,

@@ -212,6 +212,9 @@ pub struct BookingJson {
     pub ride_id: Option<String>,
     /// Changes whenever that ride does. A booked ride causes no events.
     pub ride_revision: Option<u32>,
+    /// The name of the period at the time of the pickup, such as `night`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub period: Option<String>,
 }
 
 /// The bookings of this rider.
@@ -257,6 +260,9 @@ pub struct OpenBookingJson {
     /// Why this driver cannot promise the booking.
     #[schema(value_type = Option<MessageSchema>)]
     pub obstacle: Option<Message>,
+    /// The name of the period at the time of the pickup, such as `night`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub period: Option<String>,
 }
 
 /// Bookings that no member has promised.

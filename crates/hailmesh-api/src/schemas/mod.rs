@@ -52,7 +52,10 @@ pub use notes::{
     AttendedQuery, DriverCardJson, MessageJson, MessagesJson, OwnPayeeJson, PaidJson, PayeeJson, PaymentJson,
     PlaceLabelsJson, ReceivedJson, SayJson, TipJson,
 };
-pub use offer::{OfferQuery, OwnOfferJson, ProfileJson, TariffChangeJson, TariffJson, VehicleJson};
+pub use offer::{
+    OfferQuery, OwnOfferJson, ProfileJson, TariffChangeJson, TariffJson, TariffPeriodJson, TariffPeriodsJson,
+    VehicleJson,
+};
 pub use orders::*;
 pub use plan::{AllOffersJson, FinishingCarJson, PlanJson, PlannedRideJson};
 pub use problem::{Code, Problem};

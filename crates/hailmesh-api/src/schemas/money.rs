@@ -107,4 +107,7 @@ pub struct CoopFareJson {
     pub dist_m: u32,
     /// Estimated time of the ride.
     pub ride_time_ms: u32,
+    /// The name of the period at the start of the ride, such as `night`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub period: Option<String>,
 }

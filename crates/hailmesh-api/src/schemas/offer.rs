@@ -96,6 +96,34 @@ pub struct OwnOfferJson {
     pub profile: Option<ProfileJson>,
 }
 
+/// The times at which a driver asks other prices than those of its offer.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct TariffPeriodsJson {
+    /// The first period that matches counts.
+    pub items: Vec<TariffPeriodJson>,
+}
+
+/// A recurring time with prices of its own, on the town's clock.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct TariffPeriodJson {
+    /// Its name, such as `night`.
+    pub name: String,
+    /// The weekdays on which it starts, `mon` to `sun`. Without days and dates, it starts every day.
+    pub days: Vec<String>,
+    /// The dates on which it starts, such as `12-25` or `2027-03-26`.
+    pub dates: Vec<String>,
+    /// Its start, such as `21:00`.
+    pub from: String,
+    /// Its end. One that is not after the start lies on the next day.
+    pub to: String,
+    /// The driver's tariff in this period.
+    pub tariff: TariffJson,
+    /// Whether it holds now.
+    pub current: bool,
+}
+
 /// The profile of a driver. Missing fields stay unchanged.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields, default)]

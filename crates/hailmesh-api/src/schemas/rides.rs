@@ -105,6 +105,9 @@ pub struct QuoteJson {
     /// Whether the car first drops off another passenger. `eta_ms` includes that.
     #[serde(default)]
     pub finishing_another_ride: bool,
+    /// The name of the period of the co-op whose prices this car asks, such as `night`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub period: Option<String>,
 }
 
 /// A request for a ride.
@@ -332,6 +335,9 @@ pub struct RideJson {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = MessageSchema, required = false)]
     pub doubt_message: Option<Message>,
+    /// The name of the period whose prices the ride has, such as `night`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub period: Option<String>,
 }
 
 /// A change of a ride's state.

@@ -67,7 +67,8 @@ impl TestDesk {
         if self.condition == Condition::Full && self.desk.get(id).is_none() {
             return (429, json!(CodedRefusal::from(BookingRefusal::Full.message())));
         }
-        let quote = Quote::new(profile, &question.order, (5_000, Duration::from_secs(600))).unwrap();
+        let quote =
+            Quote::new(&profile.into(), &question.order, now(), (5_000, Duration::from_secs(600))).unwrap();
         if let Err(refusal) = self.desk.book(now(), question, quote, Source::Clerk) {
             return (422, json!(CodedRefusal::from(refusal)));
         }

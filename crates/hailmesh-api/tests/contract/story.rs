@@ -547,6 +547,7 @@ pub(crate) async fn rides<'d>(driver: &mut Party<'d>, rider: &mut Party<'d>) {
     driver.call("GET", "/v1/offer/start", "", None, 200).await;
     driver.call("PUT", "/v1/preferences", "", Some(json!({ "far_pickups": true })), 200).await;
     driver.call("GET", "/v1/preferences", "", None, 200).await;
+    driver.call("GET", "/v1/offer/periods", "", None, 200).await;
     driver.call("POST", "/v1/offer/attended", "", None, 200).await;
     driver.call("DELETE", "/v1/offer", "", None, 200).await;
 }

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use super::refusal::BookingRefusal;
 use super::times::{LEAD_TIME_MAX, LEAD_TIME_MIN, SEARCH_TIME};
-use crate::profile::Profile;
+use crate::prices::PriceList;
 use crate::text;
 
 /// Where a rider posts a [`BookingQuestion`](super::BookingQuestion).
@@ -217,39 +217,39 @@ pub struct Quote {
     pub max_fare: u64,
     /// The districts of pickup and destination; empty where the map names none.
     pub districts: [String; 2],
+    /// The name of the period at the time of the pickup.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub period: Option<String>,
 }
 
 impl Quote {
-    /// The prices of an order by a co-op's profile, without districts.
+    /// The prices of an order for a pickup at a time, without districts.
     ///
     /// # Errors
     /// When no member could drive it.
     pub fn new(
-        profile: &Profile,
+        prices: &PriceList,
         order: &Order,
+        pickup_at: Timestamp,
         (dist_m, time): (u32, Duration),
     ) -> Result<Self, BookingRefusal> {
-        let (figures, currency) = (RideFigures { dist_m, ride_time_ms: time.as_millis() }, profile.currency);
-        let fares = profile
-            .fares
-            .iter()
-            .find(|fares| fares.class == order.class)
-            .ok_or(BookingRefusal::ClassMissing)?;
-        let step = profile.cash_step.and_then(CashStep::from_minor).unwrap_or_else(|| CashStep::of(currency));
-        let band = fares.band(currency);
-        let [min_fare, usual, most] =
-            [band.least, fares.tariff(currency), band.most].map(|it| figures.fare(&it, step));
+        let figures = RideFigures { dist_m, ride_time_ms: time.as_millis() };
+        let class = prices.of(order.class).ok_or(BookingRefusal::ClassMissing)?;
+        let band = class.band_at([pickup_at]);
+        let tariffs = [band.least, class.periods.tariff_at(&class.usual, pickup_at), band.most];
+        let [min_fare, usual, most] = tariffs.map(|tariff| figures.fare(&tariff, prices.cash_step));
         let max_fare = order.max_fare.map_or(most, |limit| limit.min(most));
         if max_fare < min_fare {
             return Err(BookingRefusal::FareTooLow);
         }
         Ok(Self {
             figures,
-            currency,
+            currency: prices.currency,
             usual_fare: usual.min(max_fare),
             min_fare,
             max_fare,
             districts: Default::default(),
+            period: class.periods.at(pickup_at).map(|period| period.name().to_owned()),
         })
     }
 }

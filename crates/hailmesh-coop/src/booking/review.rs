@@ -13,12 +13,15 @@ use super::record::{AttemptPhase, Booking};
 use super::refusal::BookingRefusal;
 use super::status::{BookingNews, BookingState};
 use super::town_clock::TownClock;
+use crate::prices::PriceList;
 use crate::profile::Profile;
 
 /// What the office knows now, and a booking relies on.
 pub struct Conditions {
-    /// The prices.
+    /// The signed profile.
     pub profile: Profile,
+    /// Its prices.
+    pub prices: PriceList,
     /// The members that are not revoked, each with the end of its papers.
     pub members: BTreeMap<PublicKey, (Member, Timestamp)>,
     /// The former members whose personal details are erased.
@@ -37,7 +40,7 @@ impl Desk {
                     return;
                 }
                 booking.review_driver(now, conditions);
-                booking.review_prices(&conditions.profile);
+                booking.review_prices(&conditions.prices);
             });
         }
         conditions.clock.iter().for_each(|clock| self.review_time_zone(clock));
@@ -90,9 +93,14 @@ impl Desk {
     ///
     /// # Errors
     /// When the booking has no new quote within that sum.
-    pub fn requote(&mut self, id: BookingId, profile: &Profile, max_fare: u64) -> Result<(), BookingRefusal> {
+    pub fn requote(
+        &mut self,
+        id: BookingId,
+        prices: &PriceList,
+        max_fare: u64,
+    ) -> Result<(), BookingRefusal> {
         self.change(id, |booking| {
-            let quote = booking.new_quote(profile).filter(|quote| quote.max_fare <= max_fare);
+            let quote = booking.new_quote(prices).filter(|quote| quote.max_fare <= max_fare);
             booking.status.quote = quote.ok_or(BookingRefusal::NoNewQuote)?;
             booking.order.max_fare = None;
             booking.set_phase(AttemptPhase::Ending);
@@ -111,13 +119,13 @@ impl Booking {
             && self.driver.is_some_and(|key| conditions.erased.contains(&key))
     }
 
-    /// Whether the booking still needs a driver, and members at the profile's usual prices would not take it.
+    /// Whether the booking still needs a driver, and members at the usual prices would not take it.
     #[must_use]
-    pub fn is_outpriced(&self, profile: &Profile) -> bool {
+    pub fn is_outpriced(&self, prices: &PriceList) -> bool {
         let old = &self.status.quote;
         let was_below_usual = self.order.max_fare.is_some_and(|limit| limit <= old.usual_fare);
         matches!(self.status.state, BookingState::Noted | BookingState::Searching)
-            && self.quote_by(profile).is_none_or(|new| {
+            && self.quote_by(prices).is_none_or(|new| {
                 new.currency != old.currency
                     || old.max_fare < if was_below_usual { new.min_fare } else { new.usual_fare }
             })
@@ -125,23 +133,26 @@ impl Booking {
 
     /// The quote that a clerk can offer for a booking that [`is_outpriced`](Self::is_outpriced).
     #[must_use]
-    pub fn new_quote(&self, profile: &Profile) -> Option<Quote> {
-        self.quote_by(profile).filter(|_| self.is_outpriced(profile))
+    pub fn new_quote(&self, prices: &PriceList) -> Option<Quote> {
+        self.quote_by(prices).filter(|_| self.is_outpriced(prices))
     }
 
-    fn quote_by(&self, profile: &Profile) -> Option<Quote> {
+    fn quote_by(&self, prices: &PriceList) -> Option<Quote> {
         let Quote { figures, districts, .. } = self.status.quote.clone();
         let order = Order { max_fare: None, ..self.order.clone() };
-        Some(Quote { districts, ..Quote::new(profile, &order, (figures.dist_m, figures.ride_time())).ok()? })
+        Some(Quote {
+            districts,
+            ..Quote::new(prices, &order, self.status.pickup_at, (figures.dist_m, figures.ride_time())).ok()?
+        })
     }
 
-    fn review_prices(&mut self, profile: &Profile) {
-        let is_outpriced = self.is_outpriced(profile);
+    fn review_prices(&mut self, prices: &PriceList) {
+        let is_outpriced = self.is_outpriced(prices);
         if !std::mem::replace(&mut self.was_outpriced, is_outpriced) && is_outpriced {
             self.raise(BookingAlert::PricesRisen);
         }
         // After a fall in prices, members promise less than the old band allows.
-        if let Some(new) = self.quote_by(profile).filter(|new| new.currency == self.status.quote.currency) {
+        if let Some(new) = self.quote_by(prices).filter(|new| new.currency == self.status.quote.currency) {
             self.status.quote.min_fare = self.status.quote.min_fare.min(new.min_fare);
         }
     }

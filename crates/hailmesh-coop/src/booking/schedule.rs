@@ -61,6 +61,14 @@ impl OwnPromise {
     }
 }
 
+impl OpenBooking {
+    /// A member's offer with its tariff for the time of this pickup.
+    #[must_use]
+    pub fn priced(&self, car: &DriverProfile, periods: &hailmesh_types::Periods) -> DriverProfile {
+        DriverProfile { tariff: periods.tariff_at(&car.tariff, self.pickup_at), ..car.clone() }
+    }
+}
+
 impl Schedule {
     /// All that are listed, the oldest first.
     #[must_use]

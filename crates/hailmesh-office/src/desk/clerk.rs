@@ -63,7 +63,7 @@ impl DeskService {
                 self.change_as(act(AuditAction::EditedBooking), change).await?;
             }
             ClerkAction::Requote { max_fare } => {
-                let change = |desk: &mut Desk| Ok(desk.requote(id, &self.office.profile(), max_fare)?);
+                let change = |desk: &mut Desk| Ok(desk.requote(id, &self.office.price_list(), max_fare)?);
                 self.change_as(act(AuditAction::RequotedBooking), change).await?;
             }
             ClerkAction::Erase => self.erase(act(AuditAction::ErasedBooking)).await?,

@@ -123,7 +123,7 @@ impl DeskService {
             .estimate_ride_at(points.clone(), order.class, start)
             .await
             .map_err(OfficeError::node)?;
-        let mut quote = Quote::new(&self.office.profile(), order, estimate)?;
+        let mut quote = Quote::new(&self.office.price_list(), order, start, estimate)?;
         for (district, point) in quote.districts.iter_mut().zip([points.first(), points.last()]) {
             if let Some((map, point)) = map.as_ref().zip(point) {
                 *district = map.district(*point).await.ok().flatten().unwrap_or_default();

@@ -158,7 +158,8 @@ impl DeskService {
             }
         }
         // The time zone is read later, under the lock of the bookings: one may be made before these are used.
-        let conditions = Conditions { profile: tx.profile.clone(), members, erased, clock: None };
+        let prices = tx.sealed.price_list(&tx.profile);
+        let conditions = Conditions { profile: tx.profile.clone(), prices, members, erased, clock: None };
         tx.commit().await.map(|()| (SecretSeed(secret), conditions))
     }
 }

@@ -225,7 +225,7 @@ impl DeskService {
             alerts: alerts.map(Message::from).collect(),
             alert_count: booking.alerts.len(),
             is_unconfirmed: booking.is_unconfirmed(),
-            new_quote: booking.new_quote(&self.office.profile()),
+            new_quote: booking.new_quote(&self.office.price_list()),
             remarks: Vec::new(),
             is_call: booking.source == Source::Clerk,
             status: booking.status,

@@ -9,7 +9,7 @@ use std::time::Duration;
 use futures::future::BoxFuture;
 use hailmesh_account::{Account, AccountSetup, Coop, MapFiles, Storage, folder};
 use hailmesh_coop::Link;
-use hailmesh_node::config::{Loaded, Settings, from_keys};
+use hailmesh_node::config::{AddedSettings, Loaded, Settings, from_keys};
 use hailmesh_node::home::Home;
 use hailmesh_node::keys::IdentityKey;
 use hailmesh_node::{Node, NodeConfig, StartOptions};
@@ -40,6 +40,7 @@ pub(super) struct Options {
     map: Option<PathBuf>,
     timeout: Duration,
     pub(super) start: StartOptions,
+    added: AddedSettings,
 }
 
 impl<Side> Builder<Side> {
@@ -54,6 +55,7 @@ impl<Side> Builder<Side> {
             map: None,
             timeout: DEFAULT_TIMEOUT,
             start: StartOptions::default(),
+            added: AddedSettings::default(),
         };
         Self(options, PhantomData)
     }
@@ -125,9 +127,11 @@ impl Options {
     pub(super) async fn launch(
         mut self,
         config: NodeConfig,
-        setup: AccountSetup,
+        mut setup: AccountSetup,
         network: &Network,
     ) -> Result<(Arc<Running>, AbortHandle), Error> {
+        setup.read_periods(&self.added, &config.settings.driver).await.map_err(Error::invalid)?;
+        self.start.periods.clone_from(&setup.periods);
         self.start.is_offline |= setup.shift.is_ended();
         let settings = config.settings.clone();
         let is_local = matches!(network.0, Kind::Local(_));
@@ -157,6 +161,7 @@ impl Options {
         }
         let Loaded { mut settings, added, .. } = from_keys(&self.keys).map_err(Error::invalid)?;
         self.start.configure(&added);
+        self.added = added;
         network.configure(&mut settings.network).await?;
         Ok(settings)
     }

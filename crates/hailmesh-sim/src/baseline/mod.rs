@@ -187,8 +187,10 @@ pub(crate) fn dispatch(
         Rule::Rematch { seconds } => (BuiltIn::Rematch, Some(seconds)),
     };
     let by: &mut dyn Dispatcher = if let Some(own) = own { own } else { &mut built_in };
-    let too_dear =
-        (0..).take(scenario.requests.len()).map(|one| options.is_too_dear(scenario, seed, one)).collect();
+    let too_dear = (0..)
+        .take(scenario.requests.len())
+        .map(|one| options.is_too_dear((scenario, operations), seed, one))
+        .collect();
     let drivers = options.drivers.map(|drivers| (drivers, offer_to));
     let mut run = dispatcher::Dispatch::new(
         (scenario, operations),

@@ -4,7 +4,7 @@ use std::fmt;
 use std::ops::Range;
 
 use hailmesh_market::Input;
-use hailmesh_types::{GeoPoint, PeerKey};
+use hailmesh_types::{GeoPoint, PeerKey, Period, Tariff};
 
 use super::crowd::Crowd;
 use super::engine::WARM_UP_MS;
@@ -48,7 +48,19 @@ pub(super) struct Everyday {
     pub(super) stopping: f64,
     /// The share of the bills with a toll.
     pub(super) tolls: f64,
+    /// The minutes at which a period begins and ends, and its prices in percent of the usual ones.
+    pub(super) period: Option<([u32; 2], u32)>,
     pub(super) crowd: Option<Crowd>,
+}
+
+impl Everyday {
+    pub(super) fn period(&self, usual: &Tariff) -> Option<Period> {
+        let (minutes, percent) = self.period?;
+        let [from, to] = minutes.map(|minute| format!("{:02}:{:02}", minute / 60, minute % 60));
+        let period = Period::new("drawn").and_then(|period| period.starting(&from)?.ending(&to)).ok()?;
+        let mut prices = Period::PRICES.into_iter().zip(usual.period_prices());
+        prices.try_fold(period, |period, (name, price)| period.with_price(name, price * percent / 100)).ok()
+    }
 }
 
 impl fmt::Display for Everyday {
@@ -59,6 +71,9 @@ impl fmt::Display for Everyday {
         write!(f, "automatic {automatic}, cancelled {cancelled}, gaps {gaps}, vanishing {vanishing}")?;
         write!(f, ", outages {outages}, wrong passengers {wrong_passengers}")?;
         write!(f, ", stopping {stopping}, tolls {tolls}")?;
+        if let Some(([from, to], percent)) = self.period {
+            write!(f, ", prices at {percent} % from minute {from} to {to}")?;
+        }
         if let Some(Crowd { riders, kbit_s, .. }) = self.crowd {
             write!(f, ", a crowd of {riders} at {kbit_s} kbit/s")?;
         }

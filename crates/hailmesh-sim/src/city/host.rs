@@ -312,6 +312,7 @@ impl Host {
         match Marketplace::recover_with(config, keys, seed, self.journal.clone(), now, signatures) {
             Ok(mut market) => {
                 market.set_rules(shared.rules.rules(self.id).cloned().unwrap_or_default());
+                market.set_own_periods(shared.periods.clone());
                 market.set_path(shared.path(self.id));
                 let travel = shared.travel(self.id);
                 self.market = Some(market.with_travel_time(travel).with_offer_reader(decoded::read));

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use hailmesh_market::coop::OwnPeriods;
 use hailmesh_market::matching::TravelTime;
 use hailmesh_market::{Config, NetworkPath, Origin};
 use hailmesh_types::{Duration, GeoPoint, PeerKey};
@@ -38,6 +39,8 @@ pub(super) struct Shared {
     pub(super) drivers_decide: bool,
     pub(super) options: Options,
     pub(super) operations: Operations,
+    /// The periods of all cars, if they have any.
+    pub(super) periods: Option<Arc<OwnPeriods>>,
     pub(super) rules: Assigned,
     pub(super) patience_ms: u64,
     pub(super) boarding_ms: u64,
@@ -81,6 +84,12 @@ impl Shared {
             drivers_decide: options.drivers.is_some() || settings.acceptance < 1.0,
             options: *options,
             operations: operations.clone(),
+            periods: (!operations.periods.list.is_empty()).then(|| {
+                Arc::new(OwnPeriods {
+                    currency: options.tariff.currency,
+                    periods: operations.periods.clone(),
+                })
+            }),
             rules,
             patience_ms: scenario.patience_ms,
             boarding_ms: scenario.boarding_ms,

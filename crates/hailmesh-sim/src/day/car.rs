@@ -224,7 +224,12 @@ impl Car {
             let known: Vec<_> = self.schedule.promises().iter().map(|own| own.booking.id).collect();
             let mut new = board.open.iter().filter(|open| !known.contains(&open.id));
             if self.draws.chance(self.habits.promises) {
-                new.any(|open| self.schedule.promise(now, open, &self.offer, CashStep::ONE).is_ok());
+                let periods = office.conditions.prices.classes[0].periods_for(&self.offer.tariff);
+                new.any(|open| {
+                    self.schedule
+                        .promise(now, open, &open.priced(&self.offer, &periods), CashStep::ONE)
+                        .is_ok()
+                });
             }
         }
         cluster.tell_coop(self.host, CoopCommand::PromisedTimes(self.schedule.promised_times())).ok();

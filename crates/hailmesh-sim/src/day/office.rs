@@ -4,19 +4,22 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use ed25519_dalek::SigningKey;
-use hailmesh_coop::booking::{Booking, BookingId, BookingState, Conditions, Desk, Member, Write};
+use hailmesh_coop::booking::{
+    Booking, BookingId, BookingState, BookingStatus, Conditions, Desk, Member, Write,
+};
 use hailmesh_coop::watcher::RideReport;
-use hailmesh_coop::{Fares, Grant, Issuer, Profile, Vehicle};
-use hailmesh_market::coop::CoopCommand;
+use hailmesh_coop::{Fares, Grant, Issuer, PriceList, Profile, Vehicle};
+use hailmesh_market::coop::{ClassPrices, CoopCommand};
 use hailmesh_market::journal::SecretSeed;
 use hailmesh_market::matching::{DriverWant, Query};
 use hailmesh_market::{Config, DriverProfile, RideId, Role};
-use hailmesh_types::{Class, Currency, NetworkName, PublicKey, Tariff, Text, Timestamp};
+use hailmesh_types::{Class, Currency, Duration, NetworkName, PublicKey, Tariff, Text, Timestamp};
 use hailmesh_wire::MemberCard;
 
 use crate::cluster::{Cluster, Name};
 
 const ISSUER_SEED: [u8; 32] = [2; 32];
+const OFFER_LIFE_MAX: Duration = Duration::from_secs(180);
 
 /// The profile of the simulated co-op: the default tariff, in a band of 80 to 120 %.
 #[must_use]
@@ -73,6 +76,10 @@ pub(super) struct Office {
     pub(super) revoked_at: BTreeMap<Name, Timestamp>,
     /// Since when the desk has run without a stop.
     pub(super) up_since: Timestamp,
+    /// Since when the present prices have held.
+    pub(super) priced_since: Timestamp,
+    /// The bookings whose car was called in another period than that of their pickup.
+    pub(super) across_periods: BTreeSet<BookingId>,
 }
 
 impl Office {
@@ -88,6 +95,7 @@ impl Office {
             writes: 0,
             conditions: Conditions {
                 profile: profile(),
+                prices: PriceList::from(&profile()),
                 members: BTreeMap::new(),
                 erased: BTreeSet::new(),
                 clock: None,
@@ -97,12 +105,15 @@ impl Office {
             revoked_serials: BTreeSet::new(),
             revoked_at: BTreeMap::new(),
             up_since: cluster.clock(),
+            priced_since: Timestamp::MIN,
+            across_periods: BTreeSet::new(),
         }
     }
 
     /// Starts a node under the present rules and revocations.
     pub(super) fn join(&self, cluster: &mut Cluster, role: Role) -> Name {
         let host = join(cluster, Some(role), &self.conditions.profile);
+        cluster.tell_coop(host, self.conditions.prices.command()).ok();
         self.tell_revocations(cluster);
         host
     }
@@ -241,6 +252,26 @@ impl Office {
         });
         for action in actions.into_iter().flatten() {
             cluster.execute(host, action).ok();
+        }
+        self.check_tariffs(cluster);
+    }
+
+    /// Checks that each car which the desk has called under the present prices has the tariff of its pickup time.
+    fn check_tariffs(&mut self, cluster: &mut Cluster) {
+        let ClassPrices { usual, periods, .. } = &self.conditions.prices.classes[0];
+        for booking in self.desk.bookings().filter(|one| one.status.state == BookingState::Firm) {
+            let BookingStatus { id, pickup_at, .. } = booking.status;
+            let view = booking.ride().and_then(|ride| cluster.ride(self.host, ride));
+            let view = view.filter(|view| view.created > self.priced_since + OFFER_LIFE_MAX);
+            let Some((called_at, tariff)) = view.and_then(|view| Some((view.created, view.tariff?))) else {
+                continue;
+            };
+            let is_new = periods.at(called_at) != periods.at(pickup_at) && self.across_periods.insert(id);
+            if is_new && tariff.period_prices() != periods.tariff_at(usual, pickup_at).period_prices() {
+                cluster
+                    .checker
+                    .violation("P31.8", "a booking has another tariff than that of its pickup time");
+            }
         }
     }
 }

@@ -237,7 +237,7 @@ impl Passenger {
             }
             let booking = desk.get(id)?.clone();
             if booking.needs_clerk && !is_held {
-                desk.requote(id, &conditions.profile, u64::MAX).ok();
+                desk.requote(id, &conditions.prices, u64::MAX).ok();
                 desk.acknowledge(id, booking.status.news_count, usize::MAX).ok();
             }
             Some(booking)

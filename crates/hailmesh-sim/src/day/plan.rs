@@ -26,6 +26,9 @@ const RUN_OUT_MS: u64 = 240 * MINUTE_MS;
 const DESK_CRASH_INTERVAL: u32 = 5;
 /// New prices lie between these shares of the first ones, percent.
 const PRICE_PERCENT: (u32, u32) = (60, 180);
+/// The co-op's periods: name, hours, and prices in percent of the usual ones.
+const PERIODS: [(&str, [&str; 2], u32); 2] =
+    [("rush", ["09:00", "10:00"], 120), ("night", ["21:00", "06:00"], 150)];
 /// By how much the desk's clock may be ahead, and for how long at most.
 const CLOCK_ERRORS_MINUTES: [i32; 4] = [-60, 60, 24 * 60, 365 * 24 * 60];
 const WRONG_CLOCK_S_MAX: u32 = 240;
@@ -98,6 +101,9 @@ impl Day {
     pub fn run(&self) -> DayReport {
         let (mut town, mut draws) = (Town::new(self.seed), Draws::of(self.seed, 4, 0, 0));
         (town.cluster.network.loss, town.cluster.network.duplication) = (self.loss, self.loss);
+        for (name, hours, percent) in PERIODS {
+            town.add_period(name, hours, percent).ok();
+        }
         for _ in 0..self.cars {
             town.add_car(point(&mut draws), self.habits);
         }

@@ -33,6 +33,8 @@ pub struct DayReport {
     pub bookings: RideCounts,
     /// The bookings whose passenger was on board at most five minutes after the booked time.
     pub on_time: u32,
+    /// Bookings whose car was called in another period of the tariff than that of their pickup.
+    pub across_periods: usize,
     /// Bookings without a ride because the desk was off.
     pub missed_by_desk: u32,
     /// The longest time from a booked pickup until its rider was told that no car comes, seconds.
@@ -110,6 +112,7 @@ impl fmt::Display for DayReport {
                 100.0 * share
             )?;
         }
+        writeln!(f, "periods       {} cars called across a change of the tariff", self.across_periods)?;
         writeln!(f, "routes        {} with stops, {} changed on the way", self.with_stops, self.changed)?;
         writeln!(
             f,

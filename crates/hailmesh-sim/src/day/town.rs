@@ -37,6 +37,8 @@ pub struct Town {
     passengers: Vec<Passenger>,
     idle_riders: Vec<Name>,
     back_at_ms: BTreeMap<Name, u64>,
+    /// The co-op's periods, with each price in percent of the usual one.
+    pub(super) periods: Vec<hailmesh_types::Period>,
     ticks: u64,
     report: DayReport,
 }
@@ -61,6 +63,7 @@ impl Town {
             passengers: Vec::new(),
             idle_riders: Vec::new(),
             back_at_ms: BTreeMap::new(),
+            periods: Vec::new(),
             ticks: 0,
             report: DayReport::default(),
         }
@@ -135,8 +138,13 @@ impl Town {
             return Err(OfficeRefusal::Failed.into());
         };
         let points = order.ride_order()?.points().unwrap_or_default();
-        let quote =
-            Quote::new(&self.office.conditions.profile, order, market.estimate_ride(&points, order.class))?;
+        let pickup_at = order.pickup_time(now, &source)?;
+        let quote = Quote::new(
+            &self.office.conditions.prices,
+            order,
+            pickup_at,
+            market.estimate_ride(&points, order.class),
+        )?;
         self.office
             .with_desk(&mut self.cluster, |desk, _, _| desk.book(now, &question, quote, source))
             .transpose()?;
@@ -201,6 +209,7 @@ impl Town {
     pub fn report(&self) -> DayReport {
         DayReport {
             unsettled: self.passengers.len(),
+            across_periods: self.office.across_periods.len(),
             desk_writes: self.office.writes,
             violations: self.cluster.checker.violations.iter().map(ToString::to_string).collect(),
             ..self.report.clone()

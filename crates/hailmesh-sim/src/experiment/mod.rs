@@ -8,7 +8,7 @@ mod unserved;
 use std::sync::Arc;
 
 use hailmesh_market::rules::{DriverRule, RiderRule};
-use hailmesh_types::{Resolution, Tariff};
+use hailmesh_types::{Period, Resolution, Tariff};
 
 pub use self::prices::FareLimit;
 pub(crate) use self::prices::fare as route_fare;
@@ -51,6 +51,7 @@ pub struct City {
     /// The last setting of made-up demand, which a given scenario ignores.
     pub(crate) demand_setting: Option<&'static str>,
     options: Options,
+    periods: Vec<Period>,
     rules: Shares,
 }
 
@@ -77,6 +78,7 @@ impl City {
             hostile_share: 0.0,
             demand_setting: None,
             options: Options::default(),
+            periods: Vec::new(),
             rules: Shares::default(),
         }
     }
@@ -256,6 +258,13 @@ impl City {
         self
     }
 
+    /// Adds a period in which all cars charge other prices. The first one that matches counts. A run begins on a
+    /// Monday at 00:00.
+    pub fn period(mut self, period: Period) -> Self {
+        self.periods.push(period);
+        self
+    }
+
     /// The most that riders pay: a sum of `Money`, or a multiple of their trip's fare without surge, such as `1.5`
     /// or `1.2..=2.0`. Without a limit a rider's node refuses only fares far above the going rate.
     pub fn fare_limit(mut self, limit: impl Into<FareLimit>) -> Self {
@@ -354,7 +363,7 @@ impl City {
         let mut options = self.options;
         options.checks_service = true;
         city::run_ruled(
-            (&scenario, &Operations::default()),
+            (&scenario, &Operations::with_periods(&self.periods)),
             &settings,
             &options,
             &self.rules,
@@ -401,8 +410,9 @@ impl City {
         let mut options = self.options;
         options.drivers = (acceptance < 1.0).then(|| DriverModel::accepting(acceptance, 1.0));
         let policy = Policy::Dispatcher { rule: Rule::Batched { seconds: every_s }, moves: false };
+        let operations = Operations::with_periods(&self.periods);
         let ran = baseline::dispatch(
-            (&scenario, &Operations::default()),
+            (&scenario, &operations),
             fleet,
             seed,
             policy,
@@ -410,6 +420,6 @@ impl City {
             1,
             Some(&mut dispatcher),
         )?;
-        Ok(Report::of_dispatcher(name, &scenario, &options, ran))
+        Ok(Report::of_dispatcher(name, (&scenario, &operations), &options, ran))
     }
 }

@@ -6,6 +6,7 @@ use hailmesh_types::{Amount, Duration, Money, Tariff};
 
 use crate::Scenario;
 use crate::city::{Draws, Options, SettingsError};
+use crate::scenario::Operations;
 
 /// The most that a simulated rider pays.
 #[derive(Debug, Clone, Copy, PartialEq)]
@@ -75,9 +76,22 @@ impl Options {
     }
 
     /// Whether a dispatcher's fare is above the rider's limit.
-    pub(crate) fn is_too_dear(&self, scenario: &Scenario, seed: u64, request: u32) -> bool {
-        let limit = self.limit_of(scenario, seed, request);
-        limit.is_some_and(|limit| fare(&self.tariff, scenario, request) > Some(limit.amount))
+    pub(crate) fn is_too_dear(&self, firm: (&Scenario, &Operations), seed: u64, request: u32) -> bool {
+        self.limit_of(firm.0, seed, request)
+            .is_some_and(|limit| self.dispatched_fare(firm, request) > Some(limit.amount))
+    }
+
+    /// What a dispatcher charges for a request, by the tariff of its time.
+    pub(crate) fn dispatched_fare(
+        &self,
+        (scenario, operations): (&Scenario, &Operations),
+        request: u32,
+    ) -> Option<Amount> {
+        fare(
+            &operations.tariff_at(&self.tariff, scenario.requests.get(request as usize)?.t_ms),
+            scenario,
+            request,
+        )
     }
 }
 

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use hailmesh_types::{Amount, Currency, Money};
 
-use super::{Assigned, Reason, Refusals, Shares, prices, unserved};
+use super::{Assigned, Reason, Refusals, Shares, unserved};
 use crate::baseline::Dispatched;
 use crate::city::{self, Options, Progress, Run, RunError, Settings};
 use crate::quoted::inert;
@@ -101,18 +101,20 @@ impl Report {
             );
         }
         let ran = baseline::best_run((scenario, &operations), fleet, seed, policy, options, offer_to)?;
-        Ok(Self { operations, ..Self::of_dispatcher(policy.to_string(), scenario, options, ran) })
+        let report = Self::of_dispatcher(policy.to_string(), (scenario, &operations), options, ran);
+        Ok(Self { operations, ..report })
     }
 
     pub(super) fn of_dispatcher(
         name: String,
-        scenario: &Arc<Scenario>,
+        (scenario, operations): (&Arc<Scenario>, &Operations),
         options: &Options,
         Dispatched { outcome, asked, refusals, first_car_ms }: Dispatched,
     ) -> Self {
         let served = outcome.rides.iter().filter(|ride| ride.picked_up_ms.is_some());
-        let fare =
-            |ride: &RideOutcome| Some((ride.request, prices::fare(&options.tariff, scenario, ride.request)?));
+        let fare = |ride: &RideOutcome| {
+            Some((ride.request, options.dispatched_fare((scenario, operations), ride.request)?))
+        };
         let fares = served.filter_map(fare).collect();
         let (violations, tallies, fault_counts, settled) = Default::default();
         let run = Run { outcome, violations, agreements: 0, exposures: 0, tallies, fault_counts, settled };

@@ -63,6 +63,14 @@ pub struct Prices {
     /// The lowest fare.
     #[serde(deserialize_with = "sum")]
     pub minimum: Option<String>,
+    /// Whether there are `[[prices.periods]]`, which the program reads from the file's text.
+    #[doc(hidden)]
+    #[serde(rename = "periods", deserialize_with = "is_there")]
+    pub has_periods: bool,
+}
+
+fn is_there<'de, D: Deserializer<'de>>(from: D) -> Result<bool, D::Error> {
+    de::IgnoredAny::deserialize(from).map(|_| true)
 }
 
 /// A sum in TOML: a number or a text.

@@ -1,6 +1,9 @@
 //! How a firm runs its cars, alike under every policy: shifts, bookings, hires, and when idle cars return.
 
-use super::period::DAY_MS;
+use hailmesh_types::{Period, Periods, Tariff};
+
+use super::period::{DAY_MS, Instant};
+use super::reading::clock_of_run;
 use super::{Scenario, stands};
 use crate::roads::Junction;
 
@@ -28,6 +31,8 @@ pub struct Operations {
     /// Whether cars that return go to where they started instead.
     #[doc(hidden)]
     pub has_fixed_stands: bool,
+    /// The periods of the cars' tariff, on the clock of simulated nodes.
+    pub(crate) periods: Periods,
     /// The seed that chooses the first car of the fleet.
     pub(super) seed: u64,
     /// For each car.
@@ -39,6 +44,26 @@ pub struct Operations {
 }
 
 impl Operations {
+    /// Operations with these periods, in a run that begins at midnight before a Monday.
+    pub(crate) fn with_periods(periods: &[Period]) -> Self {
+        let mut operations = Self::default();
+        operations.set_periods(periods, Instant::default());
+        operations
+    }
+
+    /// Sets the periods of a run that begins at `start`. The first day of a run without dates is a Monday.
+    pub(super) fn set_periods(&mut self, periods: &[Period], start: Instant) {
+        const FIRST_MONDAY_MS: i64 = 4 * DAY_MS;
+        let is_dated = start.ms > super::period::SPAN_MAX_MS;
+        let start = Instant { ms: start.ms + if is_dated { 0 } else { FIRST_MONDAY_MS }, ..start };
+        self.periods = Periods { list: periods.to_vec(), utc_offsets: clock_of_run(start) };
+    }
+
+    /// The tariff at a time of the run.
+    pub(crate) fn tariff_at(&self, usual: &Tariff, t_ms: u64) -> Tariff {
+        self.periods.tariff_at(usual, crate::city::timestamp(t_ms))
+    }
+
     /// The operations with the shifts in the order of this seed's [`Scenario::fleet`].
     pub(crate) fn of_seed(&self, seed: u64) -> Self {
         let mut own = Self { seed, ..self.clone() };

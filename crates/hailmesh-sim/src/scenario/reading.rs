@@ -149,6 +149,12 @@ impl Reading {
         self.start.ms / 1_000
     }
 
+    /// Gives the cars' tariff periods, on the file's clock.
+    #[doc(hidden)]
+    pub fn set_periods(&mut self, periods: &[hailmesh_types::Period]) {
+        self.operations.set_periods(periods, self.start);
+    }
+
     /// The hour of the day at which the run starts, on the file's clock.
     #[must_use]
     pub const fn start_hour(&self) -> u64 {
@@ -194,6 +200,6 @@ impl Reading {
 }
 
 /// The offset that turns the time of simulated clocks into that of a file whose run begins at `start`.
-fn clock_of_run(start: Instant) -> Vec<(i64, i64)> {
+pub(super) fn clock_of_run(start: Instant) -> Vec<(i64, i64)> {
     vec![(0, (start.ms + start.offset_ms - crate::city::timestamp(0).as_millis().cast_signed()) / 1_000)]
 }

@@ -93,6 +93,8 @@ pub(crate) enum Command {
         #[command(flatten)]
         start: StartArgs,
     },
+    /// Print the prices of the next seven days: those of a co-op's coop.toml, or else the driver's. No node need run.
+    Prices,
     /// Show or set the payment code and the number that a driver gives each rider.
     Payee(notes::PayeeArgs),
     /// Show the driver's earnings by day.

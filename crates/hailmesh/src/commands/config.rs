@@ -13,7 +13,12 @@ use crate::exit::{Exit, Failure};
 use crate::homes::Homes;
 use crate::output::Output;
 
-pub(super) fn run(global: &Global, homes: &Homes, args: &ConfigArgs, out: Output) -> Result<Exit, Failure> {
+pub(super) async fn run(
+    global: &Global,
+    homes: &Homes,
+    args: &ConfigArgs,
+    out: Output,
+) -> Result<Exit, Failure> {
     let dir = homes.single(args.role)?;
     match args.action {
         ConfigAction::Init => {
@@ -50,7 +55,8 @@ pub(super) fn run(global: &Global, homes: &Homes, args: &ConfigArgs, out: Output
         ConfigAction::Check => {
             let loaded = settings::load(global, homes, &dir, settings::of_global(global))?;
             let (driver, _) = offer_in_force(&loaded, &dir)?;
-            let warnings = [loaded.warnings(), &driver.tariff.warnings()].concat();
+            let of_periods = super::prices::check_periods(&loaded, homes, &dir).await?;
+            let warnings = [loaded.warnings(), &driver.tariff.warnings(), &of_periods].concat();
             warnings.iter().for_each(|warning| out.remark(format!("warning: {warning}")));
             if out.json {
                 out.document(&json!({ "ok": true, "warnings": warnings }))?;

@@ -28,6 +28,7 @@ mod offers;
 mod order;
 mod passphrase;
 mod plan;
+mod prices;
 mod quote;
 mod receipt;
 mod request;
@@ -84,7 +85,8 @@ pub async fn execute(line: CommandLine) -> Result<Exit, Failure> {
         Command::Sim(command) => sim::run(command, out).await,
         Command::Verify { args, file } => verify::run(&args, file.change, out),
         Command::Key(args) => key::run(&global, &homes()?, &args, out),
-        Command::Config(args) => config::run(&global, &homes()?, &args, out),
+        Command::Config(args) => config::run(&global, &homes()?, &args, out).await,
+        Command::Prices => prices::run(&global, &homes()?, out).await,
         Command::Export(args) => history::export(&homes()?, &args, out).await,
         Command::Erase(args) => history::erase(&homes()?, &args, out).await,
         Command::Join(args) => join::run(&homes()?, &args, out).await,

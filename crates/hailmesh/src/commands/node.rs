@@ -197,6 +197,8 @@ impl NodeLaunch<'_> {
         if let Some(saved) = &setup.saved_offer {
             self.warn(&self.settings.driver.tariff.warnings());
             self.keeps_offer = !saved.changed().is_empty();
+            let warnings = setup.read_periods(&self.loaded.added, &self.settings.driver).await;
+            self.warn(&warnings.map_err(|error| Failure::new(Exit::BadConfig, error))?);
         }
         let desk = hosted.as_ref().zip(site.as_ref());
         let desk = desk.map(|(it, site)| DeskService::new(it.office.clone(), site.local())).transpose()?;
@@ -224,6 +226,7 @@ impl NodeLaunch<'_> {
         };
         let mut options = StartOptions::default();
         options.configure(&self.loaded.added);
+        options.periods.clone_from(&setup.periods);
         let allows_next_ride = options.allows_next_ride;
         // A driver in the app goes online with a button. A current ride goes on.
         options.is_offline = self.opens_app || setup.shift.is_ended();

@@ -1,6 +1,8 @@
 //! `hailmesh offer`.
 
-use hailmesh_api::schemas::{DoneJson, Money, OwnOfferJson, ProfileJson, TariffChangeJson};
+use hailmesh_api::schemas::{
+    DoneJson, Money, OwnOfferJson, ProfileJson, TariffChangeJson, TariffPeriodJson, TariffPeriodsJson,
+};
 use hailmesh_node::config;
 use hailmesh_types::MoneyError;
 use serde_json::{Map, Value, json};
@@ -60,6 +62,9 @@ pub(super) async fn run(
         out.document(&offered)?;
     } else {
         out.line(in_words(&offered))?;
+        // A node of an earlier release has no periods.
+        let periods: TariffPeriodsJson = node.get("/v1/offer/periods").await.unwrap_or_default();
+        periods.items.iter().try_for_each(|period| out.line(period_in_words(period)))?;
         if args.tariff.is_some() {
             out.remark(
                 "riders that have heard your earlier offer may still book at its prices for up to 3 min",
@@ -87,6 +92,19 @@ pub(super) fn in_words(offered: &ProfileJson) -> String {
         money(tariff.per_min),
         money(tariff.minimum),
         if offered.accept.as_deref() == Some("ask") { "you are asked each time" } else { "auto-accept" },
+    )
+}
+
+fn period_in_words(
+    TariffPeriodJson { name, days, dates, from, to, tariff, current, .. }: &TariffPeriodJson,
+) -> String {
+    let [base, per_km, per_min, minimum] = [tariff.base, tariff.per_km, tariff.per_min, tariff.minimum]
+        .map(|minor| output::money(&Money { amount: minor.into(), currency: tariff.currency.clone() }));
+    let days: String = days.iter().chain(dates).map(|day| format!("{day} ")).collect();
+    let now = if *current { ", now" } else { "" };
+    format!(
+        "{} ({days}{from} to {to}{now}): {base} + {per_km} per km + {per_min} per min, at least {minimum}",
+        output::theirs(name)
     )
 }
 

@@ -95,7 +95,7 @@ fn row(quote: &QuoteJson) -> Vec<String> {
     let in_minutes =
         |(least, most): (u32, u32)| format!("{} to {} min", least / 60_000, most.div_ceil(60_000));
     vec![
-        output::money(&quote.fare),
+        output::with_period(output::money(&quote.fare), quote.period.as_deref()),
         range.map_or_else(|| eta(quote.eta_ms), in_minutes)
             + if quote.finishing_another_ride { ", finishing another ride" } else { "" },
         if quote.accept == "ask" { "the driver" } else { "the node, at once" }.to_owned(),

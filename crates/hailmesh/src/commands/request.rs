@@ -351,6 +351,9 @@ async fn firm(node: &Client, ride: &RideJson, out: Output) -> Result<(), Failure
             "asked": ride.asked,
             "receipt": base64::engine::general_purpose::STANDARD.encode(receipt),
         });
+        if let Some(period) = &ride.period {
+            document["period"] = json!(period);
+        }
         if let Some(text) = text {
             document["passenger_text"] = json!(text);
         }
@@ -358,6 +361,7 @@ async fn firm(node: &Client, ride: &RideJson, out: Output) -> Result<(), Failure
     }
     let most = if ride.drop.is_none() { "by the meter, at most " } else { "" };
     let fare = summary.fare.as_ref().map_or_else(|| "metered".to_owned(), output::money);
+    let fare = output::with_period(fare, ride.period.as_deref());
     let eta = eta_ms.map_or_else(String::new, |ms| format!(", there in {}", eta(ms)));
     let settled = ride.settle_ms.map_or_else(String::new, |ms| format!(", settled in {ms} ms"));
     out.line(format!("ride {} is firm: {most}{fare}{eta}{settled}", called(summary)))?;

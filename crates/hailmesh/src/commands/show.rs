@@ -53,7 +53,10 @@ pub(super) async fn run(found: &SelectedRide, out: Output) -> Result<(), Failure
     let mut add = |name, value: Option<String>| lines.extend(value.map(|value| (name, value)));
     add("with", summary.counterparty.clone());
     add("agreement", summary.agreement.clone());
-    add("fare", summary.fare.as_ref().map(output::money));
+    add(
+        "fare",
+        summary.fare.as_ref().map(|fare| output::with_period(output::money(fare), ride.period.as_deref())),
+    );
     add("meter", details.metered_fare.as_ref().map(|sum| format!("{} so far", output::money(sum))));
     add("total", ride.total.as_ref().map(output::money).filter(|_| summary.is_open()));
     add("cost", Some(cost(summary)).filter(|_| !summary.is_open()));

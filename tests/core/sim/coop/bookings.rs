@@ -42,7 +42,7 @@ fn news(town: &mut Town, id: BookingId) -> Vec<BookingNews> {
 }
 
 #[track_caller]
-fn settle(town: &mut Town) -> DayReport {
+pub(super) fn settle(town: &mut Town) -> DayReport {
     for _ in 0..240 {
         town.run_minutes(u32::from(!town.is_settled()));
     }

@@ -28,7 +28,8 @@ fn book(desk: &mut Desk, number: u32, minutes: u32, source: Source) -> Result<()
     let mut order = trip().in_minutes(minutes).order(NOW);
     (order.name, order.from.label) = ("Passenger".to_owned(), "1 Main Street".to_owned());
     let quote =
-        Quote::new(&hailmesh_sim::day::profile(), &order, (8_000, Duration::from_secs(1_200))).unwrap();
+        Quote::new(&(&hailmesh_sim::day::profile()).into(), &order, NOW, (8_000, Duration::from_secs(1_200)))
+            .unwrap();
     desk.book(NOW, &BookingQuestion::new(secret(number), order), quote, source)
         .map_err(|refusal| refusal.code.to_string())
 }
@@ -91,7 +92,16 @@ fn neither_the_node_nor_the_desk_takes_promises_that_overlap() {
     let cheating = promise(&mut desk, Schedule::default(), 1).unwrap();
     assert_eq!(verdicts(&mut desk, 10, &question(10, &cheating)), [PromiseState::Refused]);
     let (members, erased, clock) = Default::default();
-    desk.review(NOW, &Conditions { profile: hailmesh_sim::day::profile(), members, erased, clock });
+    desk.review(
+        NOW,
+        &Conditions {
+            prices: (&hailmesh_sim::day::profile()).into(),
+            profile: hailmesh_sim::day::profile(),
+            members,
+            erased,
+            clock,
+        },
+    );
     assert_eq!(ask(&mut desk, 11, &question(11, &Schedule::default())).open.len(), 3);
 }
 

@@ -61,7 +61,9 @@ impl Engine {
             roads: shared.roads(),
             travel: &*travel,
             pickup_max: shared.config.pickup_max,
-            tariff: shared.options.tariff,
+            tariff: shared
+                .operations
+                .tariff_at(&shared.options.tariff, at_ms.saturating_sub(super::WARM_UP_MS)),
             round_trip_ms: shared.settings.latency_ms.0 + shared.settings.latency_ms.1,
         };
         if let Some(log) = self.service.as_mut() {

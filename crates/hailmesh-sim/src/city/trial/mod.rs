@@ -113,8 +113,9 @@ impl Trial {
     /// A setting or a parameter outside its bounds.
     pub fn run(&self) -> Result<Run, RunError> {
         let scenario = Arc::new(self.scenario()?);
+        let period = self.options.everyday.and_then(|everyday| everyday.period(&self.options.tariff));
         let report = run_ruled(
-            (&scenario, &crate::scenario::Operations::default()),
+            (&scenario, &crate::scenario::Operations::with_periods(period.as_slice())),
             &self.settings,
             &self.options,
             &Shares::default(),

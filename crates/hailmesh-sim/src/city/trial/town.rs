@@ -171,7 +171,11 @@ impl fmt::Display for Town {
 fn options(draws: &mut Draws, seed: u64, crowd: Option<Crowd>) -> Options {
     let relays = draws.between(0, 2);
     let trouble = &mut Draws::of(seed, 0x7011, 3, 0);
+    let prices = &mut Draws::of(seed, 0x9e21, 0, 0);
+    let from_minute = prices.between(1, 30);
+    let minutes = [from_minute, from_minute + prices.between(1, 60)];
     let everyday = Everyday {
+        period: pick(prices, &[None, None, Some(80), Some(150)]).map(|percent| (minutes, percent)),
         stopping: *pick(trouble, &[0.0, 0.15]),
         tolls: *pick(trouble, &[0.0, 0.5]),
         automatic: *pick(draws, &[0.0, 0.5, 1.0]),

@@ -133,7 +133,7 @@ pub(super) fn print_list(
                 area(&one.from),
                 area(&one.to),
                 length(one),
-                output::money(&one.fare),
+                output::with_period(output::money(&one.fare), one.period.as_deref()),
                 state,
             ]
         })
@@ -177,7 +177,7 @@ fn fields(one: &OpenBookingJson, state: String, clock: &TownClock) -> Vec<(&'sta
         ("ride", length(one)),
         ("seats", one.seats.to_string()),
         ("needs", one.features.join(", ")),
-        ("your fare", output::money(&one.fare)),
+        ("your fare", output::with_period(output::money(&one.fare), one.period.as_deref())),
     ]
 }
 

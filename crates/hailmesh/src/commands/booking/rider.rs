@@ -245,7 +245,9 @@ fn print(booking: &BookingJson, clock: &TownClock, out: Output) -> Result<(), Fa
     let range = booking.usual_fare.as_ref().zip(booking.max_fare.as_ref()).filter(|_| !booking.over);
     let range = range
         .map(|(usual, most)| format!("usually {}, at most {}", output::money(usual), output::money(most)));
-    add(if booking.over { "cost" } else { "fare" }, booking.fare.as_ref().map(output::money).or(range));
+    let fare = booking.fare.as_ref().map(output::money).or(range);
+    let period = booking.period.as_deref().filter(|_| !booking.over);
+    add(if booking.over { "cost" } else { "fare" }, fare.map(|fare| output::with_period(fare, period)));
     add("vehicle", booking.vehicle.as_ref().map(vehicle));
     add("driver", booking.driver_name.as_deref().map(output::theirs));
     add("seats", (booking.seats > 1).then(|| booking.seats.to_string()));

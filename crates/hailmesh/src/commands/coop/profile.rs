@@ -4,11 +4,12 @@ use std::io;
 use std::path::Path;
 
 use figment::value::Dict;
-use hailmesh_coop::{Fares, OfficeContact, Profile};
+use hailmesh_coop::{Fares, OfficeContact, PriceList};
 use hailmesh_node::home::{Existing, Home, write_private};
 use hailmesh_node::keys::IdentityKey;
+use hailmesh_node::market::coop::ClassPrices;
 use hailmesh_office::{DRAFT_FILE, Draft, Founding, Office, STORE_FILE, Signing, native_relays, site_relay};
-use hailmesh_types::{Amount, Money, Tariff};
+use hailmesh_types::{Amount, Money, Period, Tariff};
 use serde_json::json;
 
 use super::{Maps, serve};
@@ -140,6 +141,11 @@ pub(super) async fn sign(
     let profile = office.sign(root.signing_key(), &draft, signing).await?;
     let map = staged.map(|staged| maps.publish(staged)).transpose()?;
     print(office, &homes.of(RoleArg::Relay), map.as_deref(), out)?;
+    for warning in
+        office.price_list().classes.iter().flat_map(|class| class.periods.warnings(hailmesh_account::now()))
+    {
+        output::say(format!("warning: {warning}"));
+    }
     let outpriced = office.outpriced_bookings().await?.join(", ");
     if !outpriced.is_empty() {
         output::say(format!(
@@ -181,7 +187,7 @@ fn print(office: &Office, home: &Path, map: Option<&Path>, out: Output) -> Resul
         ("co-op", profile.name.clone()),
         ("link", link),
         ("profile", format!("{}, from {}", profile.number, draft.display())),
-        ("fares", in_words(&profile)),
+        ("fares", in_words(&office.price_list())),
         ("time zone", format!("{zone}, for bookings; time_zone in {DRAFT_FILE} sets it")),
         ("relays", profile.relays.join("\n")),
         ("map", map.map_or_else(|| no_map.to_owned(), |map| map.display().to_string())),
@@ -189,19 +195,21 @@ fn print(office: &Office, home: &Path, map: Option<&Path>, out: Output) -> Resul
     output::fields(out, fields)
 }
 
-fn in_words(profile: &Profile) -> String {
+fn in_words(list: &PriceList) -> String {
     let money = |minor: u32| Money {
         amount: Amount::from_minor(minor.into()).unwrap_or(Amount::MAX),
-        currency: profile.currency,
+        currency: list.currency,
     };
-    let line = |fares: &Fares| {
+    let line = |ClassPrices { class, usual, band_percent: [low, high], periods }: &ClassPrices| {
         let [base, per_km, per_min] =
-            [fares.base, fares.per_km, fares.per_min].map(|minor| money(minor).number());
-        let (Fares { class, low_percent, high_percent, .. }, minimum) = (fares, money(fares.minimum));
+            [usual.base, usual.per_km, usual.per_min].map(|minor| money(minor).number());
+        let names: Vec<&str> = periods.list.iter().map(Period::name).collect();
+        let periods =
+            if names.is_empty() { String::new() } else { format!("; periods: {}", names.join(", ")) };
         format!(
-            "{class}: {base} + {per_km} a km + {per_min} a minute, at least {minimum}; \
-             band {low_percent} to {high_percent} %"
+            "{class}: {base} + {per_km} a km + {per_min} a minute, at least {}; band {low} to {high} %{periods}",
+            money(usual.minimum)
         )
     };
-    profile.fares.iter().map(line).collect::<Vec<_>>().join("\n")
+    list.classes.iter().map(line).collect::<Vec<_>>().join("\n")
 }

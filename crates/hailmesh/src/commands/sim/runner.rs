@@ -63,7 +63,9 @@ impl<'a> Runner<'a> {
             seated_share: seated_share(setup),
             fleet: args.fleet.iter().max().map(|most| FLEET_MAX.min(*most)).or(setup.searches.then_some(1)),
         };
-        let reading = scenario::read(&args.scenario, &wanted, out)?;
+        let periods = scenario::periods(&args.scenario, setup.options.tariff.currency)?;
+        let mut reading = scenario::read(&args.scenario, &wanted, out)?;
+        reading.set_periods(&periods);
         let mut scenario = reading.scenario.clone();
         if let Some(patience_ms) = setup.patience_ms {
             scenario.patience_ms = patience_ms.into();

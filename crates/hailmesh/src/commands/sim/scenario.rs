@@ -3,13 +3,13 @@
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
 
-use hailmesh_node::config::expand_home;
+use hailmesh_node::config::{WrittenPeriods, expand_home};
 use hailmesh_node::home::read_within;
 use hailmesh_sim::scenario::{
     DESCRIPTION_LIMIT, Description, GridCity, LeftOut, Prices, Reading, ScenarioError, Source,
 };
 use hailmesh_sim::{Roads, Scenario};
-use hailmesh_types::{GeoPoint, plain_text};
+use hailmesh_types::{Currency, GeoPoint, Money, Period, plain_text};
 
 use super::trips;
 use crate::cli::sim_trips::{IdleCars, TripArgs};
@@ -181,6 +181,26 @@ pub(super) fn prices(name: &str) -> Result<Prices, Failure> {
         return Ok(Prices::default());
     }
     Ok(description(&path, name)?.prices().clone())
+}
+
+/// The `[[prices.periods]]` of a scenario's file, whose sums are in whole units.
+pub(super) fn periods(name: &str, currency: Currency) -> Result<Vec<Period>, Failure> {
+    if !prices(name)?.has_periods {
+        return Ok(Vec::new());
+    }
+    let refuse = |why: String| Failure::new(Exit::BadConfig, format!("{name}: {why}"));
+    let bytes = read_within(&expand_home(Path::new(name)), DESCRIPTION_LIMIT)
+        .map_err(|error| refuse(error.to_string()))?;
+    let price = |_: &str, text: &str| {
+        let sum = Money::read(text, Some(currency)).map_err(|error| error.to_string())?;
+        u32::try_from(sum.amount.minor())
+            .ok()
+            .filter(|_| sum.currency == currency)
+            .ok_or(format!("expected a price in {currency}"))
+    };
+    WrittenPeriods::of_scenario(&plain_text(&bytes))
+        .and_then(|written| written.read_with(price))
+        .map_err(refuse)
 }
 
 fn described(path: &Path, shown: &str, wanted: &Wanted<'_>) -> Result<Reading, Failure> {

@@ -60,6 +60,10 @@ pub(super) fn booking(one: &ClerkBooking, clock: &TownClock, out: Output) -> Res
             money(one, status.quote.max_fare)
         ),
     };
+    let fare = crate::output::with_period(
+        fare,
+        status.quote.period.as_deref().filter(|_| status.state <= BookingState::Completed),
+    );
     let mut fields = vec![("booking", id.clone()), ("state", state(one).to_owned())];
     let last_warning = status
         .news

@@ -1,0 +1,33 @@
+//! The periods that a driver follows.
+
+use axum::Json;
+use axum::extract::State;
+use hailmesh_types::Period;
+
+use crate::app::App;
+use crate::json::to_json::tariff;
+use crate::schemas::{Code, Problem, TariffPeriodJson, TariffPeriodsJson};
+
+/// The times at which this driver asks other prices: by its own settings, or else by its co-op's profile.
+#[utoipa::path(get, path = "/v1/offer/periods", tag = "offers", responses(
+    (status = 200, body = TariffPeriodsJson),
+    (status = 404, description = "This node offers nothing", body = Problem)
+))]
+pub(crate) async fn list(State(app): State<App>) -> Result<Json<TariffPeriodsJson>, Problem> {
+    let offer = app.account.offer().ok_or_else(|| Problem::new(Code::NoOffer, "this node offers nothing"))?;
+    let periods = app.account.periods_of(&offer);
+    let current = periods.at(app.node.now().await?);
+    let item = |period: &Period| {
+        let [from, to] = period.hours();
+        TariffPeriodJson {
+            name: period.name().to_owned(),
+            days: period.days().into_iter().map(str::to_owned).collect(),
+            dates: period.dates(),
+            from,
+            to,
+            tariff: tariff(&period.tariff(&offer.tariff)),
+            current: current.is_some_and(|current| std::ptr::eq(current, period)),
+        }
+    };
+    Ok(Json(TariffPeriodsJson { items: periods.list.iter().map(item).collect() }))
+}

@@ -1,0 +1,155 @@
+//! A co-op's prices with their periods: a later field of the signed profile (P28.3).
+//!
+//! Released nodes skip that field, and judge offers by the band in [`Fares`]. So the signed band holds the bands of
+//! all periods, and the field has the co-op's own.
+
+use hailmesh_market::coop::{ClassPrices, CoopCommand};
+use hailmesh_types::{CashStep, Class, Currency, Period, Periods};
+use serde::{Deserialize, Serialize};
+
+use crate::{Fares, Profile, Sealed, text};
+
+const VERSION: u32 = 1;
+/// The top of the widest band that a profile can have, percent.
+const HIGH_PERCENT_MAX: u64 = 500;
+
+/// The prices of all classes at all times.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct PriceList {
+    /// The currency of every fare.
+    pub currency: Currency,
+    /// The smallest sum that is paid in cash.
+    pub cash_step: CashStep,
+    /// The first class is the usual one.
+    pub classes: Vec<ClassPrices>,
+    /// The town's time zone when the profile was signed; none in a profile of a release without periods.
+    pub time_zone: Option<String>,
+}
+
+impl From<&Profile> for PriceList {
+    fn from(Profile { currency, cash_step, fares, .. }: &Profile) -> Self {
+        Self {
+            currency: *currency,
+            cash_step: cash_step.and_then(CashStep::from_minor).unwrap_or_else(|| CashStep::of(*currency)),
+            classes: fares.iter().map(|fares| fares.prices(*currency)).collect(),
+            time_zone: None,
+        }
+    }
+}
+
+impl PriceList {
+    /// The prices of a class; none if members do not drive it.
+    #[must_use]
+    pub fn of(&self, class: Class) -> Option<&ClassPrices> {
+        self.classes.iter().find(|prices| prices.class == class)
+    }
+
+    /// What gives a node these prices. The rules say all about the profile of a release without periods.
+    #[must_use]
+    pub fn command(&self) -> CoopCommand {
+        CoopCommand::Prices(self.time_zone.as_ref().map(|_| self.classes.clone()).unwrap_or_default())
+    }
+
+    pub(crate) fn to_field(&self) -> Option<PeriodsField> {
+        let with_periods = self.classes.iter().filter(|prices| !prices.periods.list.is_empty());
+        let class = |ClassPrices { class, band_percent, periods, .. }: &ClassPrices| ClassPeriods {
+            class: *class,
+            band_percent: *band_percent,
+            list: periods.list.clone(),
+        };
+        Some(PeriodsField {
+            version: VERSION,
+            time_zone: self.time_zone.clone()?,
+            utc_offsets: with_periods
+                .clone()
+                .next()
+                .map(|first| first.periods.utc_offsets.clone())
+                .unwrap_or_default(),
+            classes: with_periods.map(class).collect(),
+        })
+    }
+}
+
+#[derive(Serialize, Deserialize)]
+pub(crate) struct PeriodsField {
+    version: u32,
+    time_zone: String,
+    utc_offsets: Vec<(i64, i64)>,
+    classes: Vec<ClassPeriods>,
+}
+
+#[derive(Serialize, Deserialize)]
+struct ClassPeriods {
+    #[serde(with = "text")]
+    class: Class,
+    band_percent: [u16; 2],
+    list: Vec<Period>,
+}
+
+#[derive(Deserialize)]
+struct WithPeriods {
+    periods: PeriodsField,
+}
+
+impl Sealed<Profile> {
+    /// The prices of this profile, which was accepted. Periods out of bounds do not count, so that all releases accept
+    /// the same profiles.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn price_list(&self, profile: &Profile) -> PriceList {
+        let mut list = PriceList::from(profile);
+        let field = serde_json::from_str::<WithPeriods>(&self.text).ok().map(|read| read.periods);
+        let Some(PeriodsField { time_zone, utc_offsets, classes, .. }) =
+            field.filter(|it| it.version == VERSION)
+        else {
+            return list;
+        };
+        for ClassPeriods { class, band_percent, list: periods } in classes {
+            let periods = Periods { list: periods, utc_offsets: utc_offsets.clone() };
+            if let Some(prices) =
+                list.classes.iter_mut().find(|prices| prices.class == class && periods.is_valid())
+            {
+                prices.band_percent = band_percent;
+                prices.periods = periods;
+            }
+        }
+        PriceList { time_zone: Some(hailmesh_types::visible(&time_zone)), ..list }
+    }
+}
+
+impl Fares {
+    /// These prices, without periods.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn prices(&self, currency: Currency) -> ClassPrices {
+        let band_percent = [self.low_percent, self.high_percent];
+        ClassPrices {
+            class: self.class,
+            usual: self.tariff(currency),
+            band_percent,
+            periods: Periods::default(),
+        }
+    }
+
+    /// The same with a band that also holds that of a period of `own`.
+    ///
+    /// # Errors
+    /// The name of a price that no band can hold.
+    #[doc(hidden)]
+    pub fn widened_for(mut self, own: &ClassPrices, period: &Period) -> Result<Self, &'static str> {
+        let band = own.band_of(Some(period));
+        let [usual, least, most] =
+            [own.usual, band.least, band.most].map(|it| it.period_prices().map(u64::from));
+        for (index, name) in Period::PRICES.into_iter().enumerate().take(4) {
+            if most[index] * 100 > usual[index] * HIGH_PERCENT_MAX {
+                return Err(name);
+            }
+            if let Some(low) = (least[index] * 100).checked_div(usual[index]) {
+                self.low_percent = self.low_percent.min(low.try_into().unwrap_or(u16::MAX));
+                self.high_percent =
+                    self.high_percent.max((most[index] * 100).div_ceil(usual[index]).try_into().unwrap_or(0));
+            }
+        }
+        Ok(self)
+    }
+}

@@ -64,6 +64,7 @@ export type RideJson = RideSummary & {
   late_at?: string | null;
   next?: NextJson | null;
   no_match?: NoMatchJson | null;
+  period?: string | null;
   pickup?: Point | null;
   relayed?: boolean;
   seen?: string | null;
@@ -176,6 +177,7 @@ export interface Answers {
   "PUT /v1/offer": ProfileJson;
   "DELETE /v1/offer": DoneJson;
   "POST /v1/offer/attended": DoneJson;
+  "GET /v1/offer/periods": TariffPeriodsJson;
   "GET /v1/offer/start": ShiftStartJson;
   "PUT /v1/offer/start": ShiftStartJson;
   "GET /v1/offers": AllOffersJson;
@@ -279,6 +281,7 @@ export interface BookingJson {
   note: string;
   over: boolean;
   passenger_text?: PassengerTextJson | null;
+  period?: string | null;
   phone: string;
   pickup_at: string;
   pushes: boolean;
@@ -772,6 +775,18 @@ export interface TariffChangeJson {
   wait_free_ms?: number | null;
   wait_per_min?: number | null;
 }
+export interface TariffPeriodsJson {
+  items: TariffPeriodJson[];
+}
+export interface TariffPeriodJson {
+  current: boolean;
+  dates: string[];
+  days: string[];
+  from: string;
+  name: string;
+  tariff: TariffJson;
+  to: string;
+}
 export interface ShiftStartJson {
   hidden: boolean;
 }
@@ -814,6 +829,7 @@ export interface OpenBookingJson {
   features: string[];
   from: WaypointJson;
   obstacle?: Message | null;
+  period?: string | null;
   pickup_at: string;
   ride_time_ms: number;
   seats: number;
@@ -897,6 +913,7 @@ export interface QuotesJson {
   coop_fare?: {
     dist_m: number;
     most: Money;
+    period?: string | null;
     ride_time_ms: number;
     usual: Money;
   } | null;
@@ -919,6 +936,7 @@ export interface QuoteJson {
   eta_ms_min?: number | null;
   fare: Money;
   finishing_another_ride?: boolean;
+  period?: string | null;
   ride_time_ms: number;
   tariff: TariffJson;
 }

@@ -37,6 +37,7 @@ import { remembered } from "./settings.js";
  * @property {{ items: OfferJson[], explain: ExplainJson | null }} offers those of the other side nearby
  * @property {ProfileJson | null} profile what a driver offers
  * @property {import("./schema.js").PreferencesJson} preferences
+ * @property {import("./schema.js").TariffPeriodJson[]} periods the times at which this driver asks other prices
  * @property {import("./schema.js").PlannedRideJson[]} plan a driver's rides in their order
  * @property {RideJson | null} nextRide a driver's request or ride behind the one on board
  * @property {Pick<State, "messages" | "details"> | null} nextParts of that ride
@@ -75,6 +76,7 @@ export const state = {
   profile: null,
   hidesStart: true,
   preferences: {},
+  periods: [],
   plan: [],
   nextRide: null,
   nextParts: null,

@@ -44,12 +44,13 @@ function areaName(area) {
 }
 
 /** @param {OpenBookingJson} booking */
-export const bookingLines = ({ from, to, stops, seats, dist_m: dist, ride_time_ms: time }) => [
+export const bookingLines = ({ from, to, stops, seats, dist_m: dist, period, ride_time_ms: time }) => [
   t("From {from} to {to}", { from: areaName(from), to: areaName(to) }),
   [
     t("{way} · about {time}", { way: way(dist), time: span(time) }),
     stops > 0 && stopCount(stops),
     seats > 1 && t("{n, plural, one {# person} other {# people}}", { n: seats }),
+    period,
   ]
     .filter(Boolean)
     .join(" · "),

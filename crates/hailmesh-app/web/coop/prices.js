@@ -1,6 +1,7 @@
 // A member's prices, within the co-op's band. The vehicle is the one that a clerk has checked.
 import { act, openPage } from "../actions.js";
 import { changeOffer } from "../actions/driver.js";
+import { periodsCard } from "../driver/periods.js";
 import { LIMITS } from "../limits.js";
 import { editable, money, readMoney } from "../money.js";
 import { card, heading } from "../parts.js";
@@ -75,6 +76,7 @@ export function pricesScreen() {
         h("button", { class: "main", disabled: busy }, t("Save")),
         band && h("button", { type: "button", disabled: busy, onclick: reset }, t("Use the co-op's usual prices")),
       ),
+      periodsCard(),
     ],
   };
 }

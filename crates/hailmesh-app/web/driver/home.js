@@ -23,6 +23,7 @@ import { h } from "../view.js";
 import { demandSwitch } from "./demand.js";
 import { besides, earned, earnedBy } from "./earned.js";
 import { LOW_SHEET, around } from "./on-map.js";
+import { periodNote } from "./periods.js";
 import { complaints, fact } from "./pieces.js";
 import { absenceNote, shiftWarning, warnings } from "./warnings.js";
 
@@ -45,6 +46,7 @@ export function homeScreen() {
         { key: "home", class: "stack" },
         earlierMessage(),
         today(),
+        periodNote(),
         unpaidRow(),
         upcoming(),
         absenceNote(),

@@ -46,6 +46,7 @@ export function requestScreen(ride, { fare, pickup_ms: there, dist_m: dist, ride
           `asked ${ride.ride_id}`,
           h("span", { class: "big" }, dist ? money(fare) : t("By the meter")),
           !dist && h("small", { class: "drive-line" }, t("at most {price}", { price: money(fare) })),
+          ride.period && h("small", { class: "drive-line", dir: "auto" }, ride.period),
         ),
         perKm &&
           h(

@@ -8,6 +8,7 @@ import { t } from "../say.js";
 import { toStart } from "../shell/bar.js";
 import { redraw, state } from "../store.js";
 import { h } from "../view.js";
+import { periodsCard } from "./periods.js";
 
 /** @import { PriceName } from "../money.js" */
 /** @import { ProfileJson, TariffChangeJson } from "../schema.js" */
@@ -37,6 +38,7 @@ export function vehicleScreen() {
           h("section", { class: "card" }, h("h2", null, t("Your prices")), prices(profile.tariff)),
           h("button", { class: "main", disabled: busy }, t("Save")),
         ),
+      periodsCard(),
       h("section", { class: "card" }, h("ul", { class: "list" }, payee)),
     ],
   };

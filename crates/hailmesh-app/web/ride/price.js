@@ -7,7 +7,7 @@ import { state } from "../store.js";
 
 /** @param {PricedRide} ride */
 export function priceLine(ride) {
-  const price = money(ride.fare);
+  const price = ride.period ? `${money(ride.fare)} (${ride.period})` : money(ride.fare);
   const { metered, metered_fare: sum } = state.details ?? {};
   if (sum) return `${meterLine(sum)}, ${t("at most {price}", { price })}`;
   return metered ? t("By the meter, at most {price}", { price }) : t("Agreed price: {price}", { price });

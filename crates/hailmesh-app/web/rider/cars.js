@@ -97,6 +97,7 @@ function offer() {
     // An offer's place is rough, so it would put a car that stands in front of the rider minutes away.
     const eta = !hailed() && t("There in {time}", { time: timeToPickup(one.car) });
     const remarks = [
+      one.car.period,
       one.car.finishing_another_ride && t("finishing another ride"),
       one.car.accept === "ask" && t("the driver must agree"),
     ]

@@ -78,10 +78,10 @@ export const priceRow = (name, detail, price) =>
     h("span", { class: "price" }, price),
   );
 
-/** @param {{ usual: Money, most: Money }} price */
-export const coopPrice = ({ usual, most }) =>
+/** @param {{ usual: Money, most: Money, period?: string | null }} price */
+export const coopPrice = ({ usual, most, period }) =>
   priceRow(
-    t("The co-op's price"),
+    [t("The co-op's price"), period].filter(Boolean).join(" · "),
     most.amount > usual.amount ? t("A driver may ask up to {price}, plus waiting.", { price: money(most) }) : "",
     money(usual),
   );

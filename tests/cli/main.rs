@@ -33,6 +33,7 @@ mod package;
 mod partners;
 mod payment_codes;
 mod people;
+mod periods;
 mod phones;
 mod process;
 mod push;

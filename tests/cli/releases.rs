@@ -321,6 +321,12 @@ pub(crate) fn id(ride: &Value) -> String {
     ride["ride_id"].as_str().expect("an id").to_owned()
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "builds release 21a8b44; run it with --ignored"]
+async fn release_21a8b44_rides_at_night_and_verifies_all_receipts() {
+    crate::coop::periods::night_with_release(&release("21a8b44")).await;
+}
+
 /// The program of a released commit: the one that the environment names, or one built under `target/tmp`.
 pub(crate) fn release(commit: &str) -> PathBuf {
     let variable = format!("RELEASE_{}", commit.to_uppercase());

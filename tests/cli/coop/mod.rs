@@ -22,5 +22,6 @@ mod maps;
 pub(crate) mod office;
 mod outage;
 pub(crate) mod people;
+pub(crate) mod periods;
 mod refusals;
 mod statements;

@@ -2,6 +2,7 @@
 
 mod attackers;
 mod bookings;
+mod periods;
 mod promises;
 mod service;
 mod town;

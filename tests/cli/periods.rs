@@ -1,0 +1,96 @@
+//! The periods of an independent driver, and of a simulation.
+
+use std::fs;
+
+use serde_json::{Value, json};
+
+use crate::process::{FROM, Place, TO, texts};
+
+fn with_periods(periods: &str) -> Place {
+    let place = Place::new("periods");
+    let text = format!("[driver]\ntime_zone = 'Europe/Lisbon'\n\n[[driver.periods]]\n{periods}\n");
+    fs::write(place.path("driver.toml"), text).unwrap();
+    place
+}
+
+#[test]
+fn a_mistake_is_refused_with_its_line_and_cause() {
+    for (line, cause) in [
+        ("from = '25:00'", "from \"25:00\": expected a time of day"),
+        ("days = ['mon', 'funday']", "days \"funday\": expected days out of mon"),
+        ("dates = ['02-30']", "dates \"02-30\": expected a date such as"),
+        ("until = '06:00'", "unknown field `until`"),
+        ("tariff.flag = '1.00'", "tariff \"flag\": expected base, per_km"),
+        ("tariff.per_km = '1.50 EUR'", "the tariff is in USD"),
+    ] {
+        let place = with_periods(&format!("name = 'night'\n{line}\ntariff.base = '3.90'"));
+        for command in [&["config", "check", "--role", "driver"][..], &["prices"], &["driver", "--no-mdns"]] {
+            let said = place.refused(7, &[&["--config", "driver.toml"], command].concat());
+            assert!(said.contains("line 6: ") && said.contains(cause), "{said}");
+        }
+    }
+}
+
+#[test]
+fn the_week_shows_the_first_period_that_matches_and_warns_of_an_unused_one() {
+    let place = with_periods(
+        "name = 'Friday night'\ndays = ['Fri']\nfrom = 21:00:00\nto = '06:00'\ntariff = { base = 3.90 }\n\
+         [[driver.periods]]\nname = 'late'\ndays = 'sat'\nfrom = '01:00'\nto = '05:00'\ntariff.base = '9.00'",
+    );
+    let (json, said) = texts(&place.run(&["--config", "driver.toml", "prices", "--json"]));
+    assert!(said.contains("warning: the period \"late\" never applies"), "{said}");
+    let week: Value = serde_json::from_str(&json).unwrap();
+    let dearer = week["items"].as_array().unwrap().iter().filter(|row| row["base"] != 250);
+    let shown = |row: &Value| {
+        let day: jiff::civil::Date = row["date"].as_str().unwrap().parse().unwrap();
+        format!("{} {} {} {} {}", day.strftime("%a"), row["from"], row["to"], row["base"], row["per_km"])
+            .replace('"', "")
+    };
+    let mut rows: Vec<String> = dearer.map(shown).collect();
+    rows.sort();
+    assert_eq!(rows, ["Fri 21:00 24:00 390 120", "Sat 00:00 06:00 390 120"]);
+}
+
+#[test]
+fn a_driver_offers_the_prices_of_its_period_and_names_it() {
+    let place = with_periods("name = 'all day'\ntariff.per_km = '1.44'");
+    let _nodes = [place.driver(&["--config", "driver.toml"]), place.rider(&[])];
+    assert!(
+        texts(&place.run(&["offer"]))
+            .0
+            .contains("\"all day\" (00:00 to 24:00, now): 2.50 USD + 1.44 USD per km")
+    );
+    place.json(0, &["ride", "request", "--from", FROM, "--to", TO]);
+    let ride = place.json(0, &["--home", &crate::process::text(&place.home("rider")), "ride", "show"]);
+    assert_eq!((&ride["tariff"]["per_km"], &ride["tariff"]["base"]), (&json!(144), &json!(250)));
+    let home = crate::process::text(&place.home("driver"));
+    assert!(texts(&place.run(&["--home", &home, "ride", "show"])).0.contains(" USD (\"all day\")"));
+}
+
+#[test]
+fn a_simulation_follows_the_clock_of_its_trips_under_every_policy() {
+    let place = Place::new("periods");
+    let folder = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("cli/own_town");
+    let fares = |periods: &str| {
+        fs::write(
+            place.path("town.toml"),
+            format!("folder = {:?}\n{periods}", crate::process::text(&folder)),
+        )
+        .unwrap();
+        place.json(0, &["sim", "run", "town.toml", "--policy", "p2p,batched:5", "--out", "report"]);
+        let rides = fs::read_to_string(place.path("report/rides.csv")).unwrap();
+        let rows: Vec<Vec<&str>> = rides.lines().map(|row| row.split(',').collect()).collect();
+        let [time, fare] =
+            ["file_time", "fare"].map(|name| rows[0].iter().position(|head| *head == name).unwrap());
+        Vec::from_iter(
+            rows[1..].iter().map(|row| (row[time] >= "2026-03-18 16:24", row[fare].parse::<f64>().unwrap())),
+        )
+    };
+    let usual = fares("");
+    let rush = fares("[[prices.periods]]\nname = 'rush'\ndays = ['wed']\nfrom = '16:24'\ntariff.minimum = 9");
+    assert!(usual.iter().any(|(is_rush, _)| *is_rush) && usual.iter().all(|(_, fare)| *fare < 9.0));
+    assert_eq!(
+        rush,
+        Vec::from_iter(usual.into_iter().map(|(is_rush, fare)| (is_rush, if is_rush { 9.0 } else { fare })))
+    );
+}

@@ -142,6 +142,12 @@ impl TimeModel {
         (!self.utc_offsets.is_empty()).then_some(self.days_off)
     }
 
+    /// The town's offsets from UTC, each after the Unix time from which it holds, in seconds.
+    #[must_use]
+    pub fn utc_offsets(&self) -> &[(i64, i64)] {
+        &self.utc_offsets
+    }
+
     /// Replaces the weights.
     #[must_use]
     #[expect(clippy::cast_possible_truncation, reason = "the cast saturates")]

@@ -119,13 +119,11 @@ async fn one_day() -> Town {
     assert!(town.ahead_s < seconds_until(tomorrow(21, 0)), "the car is called before 21:00");
     town.driver.run(&["ride", "board", "--code", booking["boarding_code"].as_str().unwrap()]);
     town.driver.run(&["ride", "complete"]);
-    // The ride has ended before its time, so a clerk decides on its bill.
-    let billed = until(async || town.office.run(&["desk", "show", id]), |it| it["bill"].is_object()).await;
-    let total = billed["bill"]["total"].as_u64().unwrap();
-    assert_eq!(total, booking["usual_fare"]["amount"]);
-    town.office.run(&["desk", "accept", id, &format!("{}.{:02}", total / 100, total % 100)]);
+    let ended = until(async || town.office.run(&["desk", "show", id]), |it| it["state"] == "completed").await;
+    assert_eq!(ended["fare"], booking["usual_fare"]["amount"]);
     town.rider.until("/v1/bookings?refresh=true", |all| all["items"][0]["state"] == "completed").await;
-    town.rider.until("/v1/rides?booked=true", |page| page["items"][0]["cost"].is_object()).await;
+    let booked = town.rider.until("/v1/rides?booked=true", |page| page["items"][0]["cost"].is_object()).await;
+    assert_eq!(booked["items"][0]["cost"], booking["usual_fare"]);
     town.rider.run(&["booking", "receipt", "--out", "booked"]);
     town.receipts.push(text(&town.rider.place.path("booked")));
 

@@ -53,6 +53,13 @@ async fn offsets_of(map: &dyn MapSource) -> Option<Vec<(i64, i64)>> {
 }
 
 impl AccountSetup {
+    /// Gives a node that is about to start the periods of its first offer.
+    #[doc(hidden)]
+    pub fn give_periods(&self, options: &mut hailmesh_node::StartOptions) {
+        options.periods.clone_from(&self.periods);
+        options.coop_prices = self.coop.as_ref().map(|coop| coop.price_list().command());
+    }
+
     /// Reads a driver's own periods for this account and its node, and returns a warning for each that never applies.
     ///
     /// # Errors

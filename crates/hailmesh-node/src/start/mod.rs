@@ -86,6 +86,9 @@ pub struct StartOptions {
     /// A driver's own periods.
     #[doc(hidden)]
     pub periods: Option<Arc<hailmesh_market::coop::OwnPeriods>>,
+    /// The prices of a driver's co-op, which its first offer needs.
+    #[doc(hidden)]
+    pub coop_prices: Option<hailmesh_market::coop::CoopCommand>,
     /// The simulated city in which the node runs.
     pub simulation: Option<Simulation>,
 }
@@ -335,6 +338,7 @@ impl Opening<'_> {
             takes_next_ride,
             allows_next_ride,
             periods,
+            coop_prices,
             simulation,
         } = options;
         let random = |purpose| random(simulation.as_ref(), purpose);
@@ -389,6 +393,8 @@ impl Opening<'_> {
         preferences.next_ride = if role == Some(Role::Driver) { takes_next_ride } else { allows_next_ride };
         market.set_preferences(preferences);
         market.set_own_periods(periods);
+        // A marketplace takes any prices.
+        let _ = coop_prices.map(|prices| market.execute(now, prices));
         market.set_rules(rule_faults.guard(rules));
         simulation.iter().for_each(|city| market.set_travel_time(Arc::clone(&city.travel)));
         // Until the first ping has returned.

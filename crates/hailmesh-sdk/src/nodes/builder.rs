@@ -131,7 +131,7 @@ impl Options {
         network: &Network,
     ) -> Result<(Arc<Running>, AbortHandle), Error> {
         setup.read_periods(&self.added, &config.settings.driver).await.map_err(Error::invalid)?;
-        self.start.periods.clone_from(&setup.periods);
+        setup.give_periods(&mut self.start);
         self.start.is_offline |= setup.shift.is_ended();
         let settings = config.settings.clone();
         let is_local = matches!(network.0, Kind::Local(_));

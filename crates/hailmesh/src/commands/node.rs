@@ -226,7 +226,7 @@ impl NodeLaunch<'_> {
         };
         let mut options = StartOptions::default();
         options.configure(&self.loaded.added);
-        options.periods.clone_from(&setup.periods);
+        setup.give_periods(&mut options);
         let allows_next_ride = options.allows_next_ride;
         // A driver in the app goes online with a button. A current ride goes on.
         options.is_offline = self.opens_app || setup.shift.is_ended();

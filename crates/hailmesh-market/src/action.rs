@@ -102,6 +102,10 @@ pub enum Action {
     SeekNearerCar(RideId, Box<RideOrder>),
     /// Replace the user's preferences.
     Prefer(crate::Preferences),
+    /// Take only rides toward a goal, or without one all rides again (drivers; P32.6). The journal does not hold it.
+    Head(Option<crate::rules::Heading>),
+    /// The receiver has no fix: offer no rides until the next [`Action::Move`] (drivers).
+    LosePosition,
 }
 
 impl From<RideOrder> for Action {

@@ -252,7 +252,7 @@ impl Marketplace {
                 shared.located(point);
                 let place = *point.expose();
                 match side {
-                    Side::Driver(driver) => driver.on_move(shared, place),
+                    Side::Driver(driver) => driver.on_fix(shared, place),
                     Side::Rider(rider) => {
                         rider.here = Some(point);
                         rider.listen(shared);

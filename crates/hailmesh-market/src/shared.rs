@@ -154,6 +154,8 @@ pub(crate) struct Shared {
     pub(crate) travel: Arc<dyn TravelTime>,
     pub(crate) rules: NodeRules,
     pub(crate) own_periods: Option<Arc<crate::coop::OwnPeriods>>,
+    /// Where a driver is going.
+    pub(crate) heading: Option<crate::rules::Heading>,
     pub(crate) pace: Pace,
     pub(crate) town_pace: TownPace,
     /// The class of a driver's own vehicle.
@@ -238,6 +240,7 @@ impl Shared {
             read_offer: |bytes| Heard::new(bytes),
             rules: NodeRules::default(),
             own_periods: None,
+            heading: None,
             travel: Arc::new(StraightLine { speed_kmh: config.speed_kmh }),
             pace: Pace::default(),
             town_pace: TownPace::default(),

@@ -23,6 +23,7 @@ mod estimates;
 mod faults;
 mod ghosts;
 mod handshake;
+mod heading;
 mod history;
 mod lateness;
 mod mail;

@@ -354,3 +354,16 @@ fn a_car_whose_key_is_due_offers_no_next_ride_until_it_has_another() {
     taxi.board(next);
     assert!(taxi.view(next).counterparty != taxi.view(first).counterparty && taxi.offer().is_some());
 }
+
+#[test]
+fn a_heading_counts_a_next_ride_from_the_drop_off() {
+    use crate::heading::{GOAL, head_for};
+    let (mut taxi, first) = Taxi::with_passenger();
+    head_for(&mut taxi.world, taxi.driver, place(GOAL).0, false);
+    let rider = taxi.world.rider();
+    taxi.world.request(rider, BEYOND, "40.70,-73.9857");
+    taxi.world.run(20_000);
+    assert_eq!(taxi.world.times_sent(taxi.driver, hailmesh_wire::Kind::Reject), 1);
+    // This ride ends where the car is now.
+    assert_ne!(taxi.agree(BEYOND, NEAR, None).job, first.job);
+}

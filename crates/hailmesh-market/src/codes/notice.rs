@@ -9,6 +9,9 @@ messages! {
         // ---- for a driver ----
         AtHome = "at_home" =>
             "no offer goes out near the home that you have named (`driver.home`): drive on, and riders see you again",
+        HeadingReached = "heading_reached" => "you have reached the area of your goal, so your heading has ended",
+        HeadingExpired = "heading_expired" => "two hours have passed, so your heading has ended",
+        HeadingOffline = "heading_offline" => "you are offline now, as you chose with your heading",
         // No node sends this notice. Programs may still name it.
         DemandSuspect = "demand_suspect" =>
             "riders seem to wait around you, but none has taken your car: they may not exist, so wait where you \

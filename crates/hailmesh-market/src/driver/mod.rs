@@ -7,13 +7,14 @@
 //! * `ride`, `boarding`: the user's commands on the way; `misstated`: a ride that is not the requested one.
 //! * `next_ride`: what it offers with a passenger on board; `plan`: its rides in order.
 //! * `shift_key`: the key it signs with. `listening`: when it stops listening to offers.
-//! * `repositioning`: where a free car would be of more use; `rule`: asks a rule of the user's own.
+//! * `repositioning`: where a free car would be of more use; `rule`: asks a rule of the user's own; `heading`: a goal.
 //! * `abuse_limits`, `hold_budget`: rate limits, and riders that hold the car without riding.
 
 mod abuse_limits;
 mod boarding;
 mod drives;
 mod firm;
+mod heading;
 mod hold_budget;
 mod invite;
 mod listening;
@@ -78,6 +79,8 @@ pub(crate) struct Driver {
     /// When the user last went offline.
     offline_since: Option<Timestamp>,
     position: Option<PublishedPosition>,
+    /// Whether the receiver has lost its fix. The last position still serves the rides under way.
+    is_position_lost: bool,
     /// Since when the driver has waited for a ride.
     free_since: Timestamp,
     /// Since when no REQUEST has waited for the user.
@@ -152,6 +155,7 @@ impl Driver {
             is_background: false,
             offline_since: None,
             position: None,
+            is_position_lost: false,
             free_since: Timestamp::MIN,
             open_since: Timestamp::MIN,
             asking: None,
@@ -254,6 +258,15 @@ impl Driver {
             Action::GoOffline => {
                 self.denied_ride = None;
                 self.go_offline(shared);
+                Ok(Response::Done)
+            }
+            Action::Head(heading) => {
+                self.head(shared, heading);
+                Ok(Response::Done)
+            }
+            Action::LosePosition => {
+                self.is_position_lost = true;
+                self.withdraw(shared);
                 Ok(Response::Done)
             }
             Action::Accept(ride) => self.accept_request(shared, ride),

@@ -89,6 +89,8 @@ impl Driver {
         shared.class = profile.class;
         self.profile = Some(profile);
         if !self.online {
+            // A heading that has ended during a break does not end the new shift.
+            self.end_heading_if_due(shared);
             if self.offline_since.is_none_or(|since| shared.now >= since + BREAK_MAX) {
                 shared.begin_shift();
             }
@@ -132,6 +134,14 @@ impl Driver {
         shared.hides_start = hides;
         if let Some(point) = self.place() {
             self.on_move(shared, point);
+        }
+    }
+
+    /// The user or its receiver has given a position.
+    pub(crate) fn on_fix(&mut self, shared: &mut Shared, point: GeoPoint) {
+        self.on_move(shared, point);
+        if std::mem::take(&mut self.is_position_lost) {
+            self.offer_changed(shared);
         }
     }
 
@@ -247,10 +257,9 @@ impl Driver {
             shared.refresh_after()
         };
         self.follow_drop_off(shared);
-        let Some(cell) = self.cell().filter(|_| !self.is_taken() && self.online && shared.halted.is_none())
-        else {
-            return;
-        };
+        self.end_heading_if_due(shared);
+        let is_offered = !self.is_taken() && self.online && !self.is_position_lost && shared.halted.is_none();
+        let Some(cell) = self.cell().filter(|_| is_offered) else { return };
         if self.is_home(shared) {
             if !std::mem::replace(&mut self.offer.told_home, true) {
                 shared.tell(Notice::AtHome);
@@ -308,7 +317,7 @@ impl Driver {
     fn may_offer(&self, shared: &Shared) -> bool {
         // Peers would reject an offer that its own certificate does not cover (P27.1).
         let has_ended = !shared.config.issuers.is_empty() && shared.now > self.shift.until;
-        !has_ended && !self.is_home(shared)
+        !has_ended && !self.is_position_lost && !self.is_home(shared)
     }
 
     /// An offer with the prices of a time, if the author's rate limit allows.

@@ -97,7 +97,15 @@ impl Driver {
         if !is_allowed {
             return self.apply(shared, to, key, refused(Guard::Refuse(RejectReason::Rate)));
         }
-        if self.is_ruled_out(shared, request.body(), Money { amount: terms.fare, currency: terms.currency() })
+        let fare = Money { amount: terms.fare, currency: terms.currency() };
+        if self.refuse_if_off_course(shared, to, &request, fare) {
+            return;
+        }
+        if shared
+            .rules
+            .driver
+            .as_deref()
+            .is_some_and(|rule| self.is_refused_by(rule, shared, request.body(), fare))
         {
             return self.turn_down(shared, to, &request, RejectReason::Policy);
         }

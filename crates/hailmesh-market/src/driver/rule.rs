@@ -28,24 +28,30 @@ impl PublicMarket for Shared {
 }
 
 impl Driver {
-    fn rule<'a>(&self, shared: &'a Shared, now: Timestamp) -> Option<(&'a dyn DriverRule, Surroundings<'a>)> {
-        let rule = shared.rules.driver.as_deref()?;
+    fn surroundings<'a>(&self, shared: &'a Shared, now: Timestamp) -> Option<Surroundings<'a>> {
         let free_cars_min = if self.ignores_other_cars(shared) { shared.config.idle_crowd } else { 0 };
-        Some((
-            rule,
-            Surroundings {
-                market: shared,
-                now,
-                cell: self.cell()?,
-                free_since: self.free_since,
-                free_cars_min,
-            },
-        ))
+        Some(Surroundings {
+            market: shared,
+            now,
+            cell: self.cell()?,
+            free_since: self.free_since,
+            free_cars_min,
+        })
     }
 
-    /// Whether the rule refuses a REQUEST that has passed the guard.
-    pub(super) fn is_ruled_out(&self, shared: &Shared, body: &Request, fare: Money) -> bool {
-        let Some((rule, around)) = self.rule(shared, shared.now) else { return false };
+    fn rule<'a>(&self, shared: &'a Shared, now: Timestamp) -> Option<(&'a dyn DriverRule, Surroundings<'a>)> {
+        Some((shared.rules.driver.as_deref()?, self.surroundings(shared, now)?))
+    }
+
+    /// Whether a rule refuses a REQUEST that has passed the guard.
+    pub(super) fn is_refused_by(
+        &self,
+        rule: &dyn DriverRule,
+        shared: &Shared,
+        body: &Request,
+        fare: Money,
+    ) -> bool {
+        let Some(around) = self.surroundings(shared, shared.now) else { return false };
         let request = || rules::Request {
             pickup: body.pickup_cell.centre(),
             destination: body.drop_cell.map(Cell::centre),
@@ -78,7 +84,7 @@ impl Driver {
 
     /// Where this free car is to go, by its rule or else toward a shortage.
     pub(crate) fn repositioning(&self, shared: &Shared, now: Timestamp) -> Option<Repositioning> {
-        let usual = self.toward_shortage(shared, now);
+        let usual = self.toward_shortage(shared, now).filter(|_| shared.heading.is_none());
         let Some((rule, around)) = self.rule(shared, now).filter(|_| self.online && self.is_free()) else {
             return usual;
         };

@@ -117,7 +117,7 @@ impl Driver {
     /// Whether the car is on offer for this pickup.
     fn check_pickup(&self, shared: &Shared, body: &Request) -> Result<(), Guard> {
         // The refusals below depend on the car's place, which its driver does not show now.
-        if !self.online || self.is_home(shared) {
+        if !self.online || self.is_position_lost || self.is_home(shared) {
             return refuse(RejectReason::Busy);
         }
         let Some(here) = self.cell() else { return Ok(()) };

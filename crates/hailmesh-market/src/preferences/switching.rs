@@ -14,6 +14,12 @@ impl Marketplace {
         self.shared.preferences
     }
 
+    /// Where a driver is going, until that ends.
+    #[must_use]
+    pub const fn heading(&self) -> Option<crate::rules::Heading> {
+        self.shared.heading
+    }
+
     /// Replaces the user's choices. Agreed rides stay as they are.
     pub fn set_preferences(&mut self, preferences: Preferences) {
         self.shared.preferences = preferences;

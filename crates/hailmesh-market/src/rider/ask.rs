@@ -27,6 +27,8 @@ const ASK_INTERVAL_MIN: Duration = Duration::from_secs(1);
 const UNANSWERED_BACKOFF: Duration = Duration::from_secs(5);
 /// Longest pause that a driver can ask for: the life of an offer.
 const AWAY_MAX: Duration = Duration::from_secs(120);
+/// The longest time for which a driver's rule keeps a search away (P32.6).
+const POLICY_BACKOFF_MAX: Duration = Duration::from_secs(600);
 /// Longest pause that a driver with a full queue asks for: the longest life of a REQUEST (P5.9).
 const QUEUE_RETRY_MAX: Duration = Duration::from_secs(30);
 /// REQUESTs that the rider remembers after their search.
@@ -223,6 +225,7 @@ impl Rider {
             RejectReason::Busy if is_over => retry.min(AWAY_MAX),
             RejectReason::Busy | RejectReason::SlotAhead | RejectReason::Expired => BUSY_BACKOFF,
             RejectReason::Rate if retry > Duration::ZERO => retry.clamp(BUSY_BACKOFF, REFUSAL_BACKOFF),
+            RejectReason::Policy => retry.clamp(REFUSAL_BACKOFF, POLICY_BACKOFF_MAX),
             _ => REFUSAL_BACKOFF,
         };
         if reason == RejectReason::Rate {

@@ -208,7 +208,9 @@ impl Rider {
                 shared.share_position();
                 Ok(Response::Done)
             }
-            Action::GoOnline(_) | Action::GoOffline => Err(Refusal::RiderCannotDrive),
+            Action::GoOnline(_) | Action::Head(_) | Action::LosePosition | Action::GoOffline => {
+                Err(Refusal::RiderCannotDrive)
+            }
             Action::Counter(ride, _)
             | Action::EnRoute(ride, _)
             | Action::Arrive(ride)

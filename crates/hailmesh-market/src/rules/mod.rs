@@ -7,6 +7,7 @@
 //! unrepeatable. If a rule panics, its node refuses that request or car and raises a problem, as it does for a slow
 //! rule. A panic in a simulated node fails the test. [`SampleMarket`] tests a rule without any node.
 
+mod heading;
 mod samples;
 
 use std::collections::BTreeSet;
@@ -15,6 +16,7 @@ use std::time::Duration;
 
 use hailmesh_types::{Cell, GeoPoint, Money, PeerKey, PublicKey, Resolution, Role, Timestamp};
 
+pub use heading::Heading;
 pub use samples::SampleMarket;
 
 /// Which requests a driver takes, what it charges, and where it waits.

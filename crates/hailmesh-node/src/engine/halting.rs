@@ -193,6 +193,10 @@ impl Engine {
         market.set_rules(self.market.rules().clone());
         market.set_own_periods(self.market.own_periods());
         market.set_path(self.path);
+        if let Some(heading) = self.market.heading() {
+            // Only a driver has one, and a driver's marketplace takes it.
+            let _ = market.execute(self.clock.now(), Action::Head(Some(heading)));
+        }
         let coop = self.market.coop_commands();
         self.market = match self.last.travel.clone() {
             Some(travel) => market.with_travel_time(travel),
@@ -236,7 +240,8 @@ impl Engine {
         }
         let position = self.last.position.map(|point| Action::Move(Private(point)));
         let profile = self.last.profile.clone().map(Action::GoOnline);
-        for command in position.into_iter().chain(profile) {
+        let loss = self.last.lacks_fix.then_some(Action::LosePosition);
+        for command in position.into_iter().chain(loss).chain(profile) {
             if self.halt.is_some() {
                 return;
             }

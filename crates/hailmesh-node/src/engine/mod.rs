@@ -130,6 +130,8 @@ impl Identity {
 #[derive(Default)]
 pub(crate) struct LastSettings {
     pub(crate) position: Option<GeoPoint>,
+    /// Whether a receiver has had no fix since that position.
+    pub(crate) lacks_fix: bool,
     pub(crate) profile: Option<DriverProfile>,
     pub(crate) travel: Option<Arc<dyn TravelTime>>,
     /// The last [`NoteCommand::Card`] of a driver, or [`NoteCommand::Places`] of a rider.
@@ -550,7 +552,11 @@ impl Engine {
 
     fn remember_setting(&mut self, command: Action) {
         match command {
-            Action::Move(point) => self.last.position = Some(*point.expose()),
+            Action::Move(point) => {
+                self.last.position = Some(*point.expose());
+                self.last.lacks_fix = false;
+            }
+            Action::LosePosition => self.last.lacks_fix = true,
             Action::HideStart(hides) => self.last.hides_start = Some(hides),
             Action::GoOnline(profile) => self.last.profile = Some(profile),
             Action::GoOffline | Action::Shutdown => self.last.profile = None,

@@ -32,6 +32,7 @@ pub(crate) enum Lookup {
     DriveRanges(Vec<PublicKey>, Box<RideRequest>, Reply<Vec<Option<[Duration; 2]>>>),
     DropOffTimes(Vec<PublicKey>, Reply<Vec<Option<Timestamp>>>),
     Preferences(Reply<hailmesh_market::Preferences>),
+    Heading(Reply<Option<hailmesh_market::rules::Heading>>),
     Pace(Reply<f64>),
     Now(Reply<Timestamp>),
     NewRideId(Reply<RideId>),
@@ -60,6 +61,7 @@ pub(crate) struct EngineStatus {
     pub(crate) seen: Observations,
     pub(crate) skew: ClockSkew,
     pub(crate) positioned: bool,
+    pub(crate) lacks_fix: bool,
     pub(crate) topics: Vec<Topic>,
     pub(crate) flaw: Option<Ineligibility>,
 }
@@ -90,6 +92,7 @@ impl Engine {
             Lookup::DropOffTimes(drivers, reply) => {
                 drop(reply.send(Ok(self.market.drop_off_times(&drivers))))
             }
+            Lookup::Heading(reply) => drop(reply.send(Ok(self.market.heading()))),
             Lookup::Preferences(reply) => drop(reply.send(Ok(self.market.preferences()))),
             Lookup::Pace(reply) => drop(reply.send(Ok(self.market.pace()))),
             Lookup::Now(reply) => drop(reply.send(Ok(self.clock.now()))),
@@ -145,7 +148,8 @@ impl Engine {
             last_error: self.last_error.clone(),
             seen: self.seen.clone(),
             skew: self.skew.clone(),
-            positioned: self.last.position.is_some(),
+            positioned: self.last.position.is_some() && !self.last.lacks_fix,
+            lacks_fix: self.last.lacks_fix,
             topics: self.topics.iter().cloned().collect(),
             flaw: self.market.own_flaw(now),
         }

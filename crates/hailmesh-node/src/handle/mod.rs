@@ -203,6 +203,7 @@ impl NodeHandle {
             bootstrap: shared.bootstrap,
             mdns: shared.mdns,
             positioned: core.positioned,
+            lacks_fix: core.lacks_fix,
             flaw: core.flaw,
             now: core.now,
         });

@@ -104,6 +104,14 @@ impl NodeHandle {
         self.read(Lookup::Preferences).await
     }
 
+    /// Where a driver is going, until that ends.
+    ///
+    /// # Errors
+    /// When the node has stopped.
+    pub async fn heading(&self) -> Result<Option<hailmesh_market::rules::Heading>, NodeError> {
+        self.read(Lookup::Heading).await
+    }
+
     /// The ratio of the drive time that this node expects to the time by its map (P14.10).
     ///
     /// # Errors

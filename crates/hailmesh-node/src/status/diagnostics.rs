@@ -68,6 +68,7 @@ pub(crate) struct Facts<'a> {
     pub(crate) bootstrap: usize,
     pub(crate) mdns: bool,
     pub(crate) positioned: bool,
+    pub(crate) lacks_fix: bool,
     pub(crate) flaw: Option<Ineligibility>,
     pub(crate) now: Timestamp,
 }
@@ -330,6 +331,10 @@ fn refused(snapshot: &Snapshot) -> Option<Finding> {
 
 fn position(facts: &Facts<'_>) -> Option<Finding> {
     (facts.snapshot.role == Some(Role::Driver) && !facts.positioned).then(|| {
+        if facts.lacks_fix {
+            let hint = "check that gpsd runs, that the receiver sees the sky, and that this machine's clock is right";
+            return Finding::blocking("position", "the GPS receiver has no fix, so this node offers no rides", hint);
+        }
         let hint = "`hailmesh here LAT,LON` says where the car is";
         Finding::blocking("position", "this node has no position, so it offers no rides", hint)
     })
@@ -459,6 +464,7 @@ mod tests {
             bootstrap: 0,
             mdns: true,
             positioned: true,
+            lacks_fix: false,
             flaw: None,
             now: Timestamp::MIN,
         };

@@ -1,0 +1,61 @@
+//! A driver who is going somewhere: what it refuses, and when that ends (P32.6).
+
+use hailmesh_types::{Duration, Money};
+use hailmesh_wire::{RejectReason, Request, Verified};
+
+use super::Driver;
+use crate::codes::Notice;
+use crate::exchange::Responder;
+use crate::exchange::frames::Rejection;
+use crate::rules::Heading;
+use crate::shared::Shared;
+
+/// How long a refused rider should leave the car alone. It is fixed, so that it shows nothing of the heading.
+const HEADING_RETRY: Duration = Duration::from_secs(300);
+
+impl Driver {
+    /// Sets or ends the heading.
+    pub(super) fn head(&mut self, shared: &mut Shared, heading: Option<Heading>) {
+        shared.heading = heading;
+        self.end_heading_if_due(shared);
+    }
+
+    /// Refuses a REQUEST that leads elsewhere. Returns whether it has.
+    pub(super) fn refuse_if_off_course(
+        &mut self,
+        shared: &mut Shared,
+        to: &mut Responder,
+        request: &Verified<Request>,
+        fare: Money,
+    ) -> bool {
+        if !shared.heading.is_some_and(|heading| self.is_refused_by(&heading, shared, request.body(), fare)) {
+            return false;
+        }
+        self.note_invited(*request.signer(), request.body().attempt, shared.now);
+        let refusal = Rejection {
+            to: *request.signer(),
+            about: request.id(),
+            reason: RejectReason::Policy,
+            slot: Some(self.chain.lane.slot),
+            retry: HEADING_RETRY,
+        };
+        shared.reject(to, &self.shift.signer, &refusal);
+        true
+    }
+
+    /// Ends the heading of a car that has arrived without a passenger, or whose time is over.
+    pub(super) fn end_heading_if_due(&mut self, shared: &mut Shared) {
+        let Some(heading) = shared.heading else { return };
+        let has_arrived =
+            self.is_free() && self.cell().is_some_and(|cell| heading.is_reached_at(cell.centre()));
+        if !has_arrived && shared.now < heading.until {
+            return;
+        }
+        shared.heading = None;
+        shared.tell(if has_arrived { Notice::HeadingReached } else { Notice::HeadingExpired });
+        if heading.goes_offline && self.online {
+            self.go_offline(shared);
+            shared.tell(Notice::HeadingOffline);
+        }
+    }
+}

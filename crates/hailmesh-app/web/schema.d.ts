@@ -177,6 +177,9 @@ export interface Answers {
   "PUT /v1/offer": ProfileJson;
   "DELETE /v1/offer": DoneJson;
   "POST /v1/offer/attended": DoneJson;
+  "GET /v1/offer/heading": OwnHeadingJson;
+  "PUT /v1/offer/heading": OwnHeadingJson;
+  "DELETE /v1/offer/heading": OwnHeadingJson;
   "GET /v1/offer/periods": TariffPeriodsJson;
   "GET /v1/offer/start": ShiftStartJson;
   "PUT /v1/offer/start": ShiftStartJson;
@@ -775,6 +778,14 @@ export interface TariffChangeJson {
   wait_free_ms?: number | null;
   wait_per_min?: number | null;
 }
+export interface OwnHeadingJson {
+  heading?: HeadingJson | null;
+}
+export interface HeadingJson {
+  go_offline: boolean;
+  name: string;
+  until_ms: number;
+}
 export interface TariffPeriodsJson {
   items: TariffPeriodJson[];
 }
@@ -1239,6 +1250,11 @@ export interface LinkRequestJson {
 }
 export interface LiveSiteJson {
   site?: string | null;
+}
+export interface NewHeadingJson {
+  go_offline?: boolean | null;
+  name?: string | null;
+  to: Point;
 }
 export interface NewRouteJson {
   to?: WaypointJson | null;

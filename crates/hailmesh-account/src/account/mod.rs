@@ -1,9 +1,10 @@
 //! A running account: its documents, and the tasks that give them to the node.
 //!
-//! * `driver`: the offer, the card and the time online; `rider`: favourite and blocked drivers.
+//! * `driver`: the offer, the card and the time online; `heading`: its goal; `rider`: favourite and blocked drivers.
 //! * `sync`: the exchange with the co-op, and revocations.
 
 mod driver;
+mod heading;
 mod preferences;
 mod rider;
 mod sync;
@@ -49,6 +50,7 @@ struct Shared {
     saved_offer: Option<SavedOffer>,
     periods: Option<Arc<OwnPeriods>>,
     shift: Shift,
+    heading: heading::HeadingStore,
     card: SavedCard,
     online_time: OnlineTime,
     preferences: Saved<preferences::SavedPreferences>,
@@ -95,6 +97,7 @@ impl Account {
             sites,
             orders: Orders::open(node.clone(), storage.clone(), closing.clone()),
             offer: Mutex::new(offer),
+            heading: heading::HeadingStore::default(),
             offline_timer: Mutex::default(),
             desk_profile: Mutex::default(),
             node,
@@ -107,6 +110,7 @@ impl Account {
             closing,
         }));
         if account.offer().is_some() {
+            hailmesh_rt::spawn(account.clone().follow_heading());
             hailmesh_rt::spawn(account.clone().count_online_time());
             hailmesh_rt::spawn(account.clone().restore_card());
             hailmesh_rt::spawn(account.clone().restore_start());

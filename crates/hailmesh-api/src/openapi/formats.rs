@@ -94,6 +94,7 @@ const FORMATS: &[(&str, Format)] = &[
     ("device", Format::Longest(64)),
     ("label", Format::Longest(128)),
     ("MeJson.name", Format::Longest(32)),
+    ("NewHeadingJson.name", Format::Longest(128)),
     ("MeJson.seen", Format::Longest(128)),
     ("max_fare", Format::Amount),
     ("model", Format::Longest(32)),

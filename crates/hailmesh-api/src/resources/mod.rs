@@ -7,6 +7,7 @@ pub(crate) mod diagnostics;
 pub(crate) mod drivers;
 pub(crate) mod earnings;
 pub(crate) mod events;
+pub(crate) mod heading;
 pub(crate) mod health;
 pub(crate) mod history;
 pub(crate) mod itinerary;

@@ -547,6 +547,10 @@ pub(crate) async fn rides<'d>(driver: &mut Party<'d>, rider: &mut Party<'d>) {
     driver.call("GET", "/v1/offer/start", "", None, 200).await;
     driver.call("PUT", "/v1/preferences", "", Some(json!({ "far_pickups": true })), 200).await;
     driver.call("GET", "/v1/preferences", "", None, 200).await;
+    let goal = json!({ "to": { "lat": 40.85, "lon": -73.93 }, "name": "Home", "go_offline": true });
+    driver.call("PUT", "/v1/offer/heading", "", Some(goal), 200).await;
+    driver.call("GET", "/v1/offer/heading", "", None, 200).await;
+    driver.call("DELETE", "/v1/offer/heading", "", None, 200).await;
     driver.call("GET", "/v1/offer/periods", "", None, 200).await;
     driver.call("POST", "/v1/offer/attended", "", None, 200).await;
     driver.call("DELETE", "/v1/offer", "", None, 200).await;

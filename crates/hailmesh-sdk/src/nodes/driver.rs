@@ -11,7 +11,7 @@ use super::running::Running;
 use super::{Builder, Error, Job, Network};
 use crate::node::RideState::{Arrived, EnRoute, Firm, InProgress};
 use crate::node::{Action, DriverStep, NodeError, NodeHandle, RideId, RideView, UpdateStream, Wanted};
-use crate::rules::DriverRule;
+use crate::rules::{DriverRule, Heading};
 
 /// A car's node. While it is online it offers rides, and agrees to requests by itself or [by hand](Builder::by_hand).
 /// It runs until it is stopped or its clones and jobs are all dropped.
@@ -105,6 +105,35 @@ impl Driver {
     /// If the future is dropped, the car may still be offline. The call is idempotent.
     pub async fn go_offline(&self) -> Result<(), Error> {
         self.0.account.end_shift().await.map_err(Error::of_account)
+    }
+
+    /// Takes only rides that bring the car nearer to a place and that its rule takes, and promised bookings. That ends
+    /// on arrival in the place's cell of 5 km², or after two hours. A node with a home goes on after a restart.
+    ///
+    /// If the future is dropped, the heading may still be set.
+    pub async fn head_for(&self, place: GeoPoint) -> Result<(), Error> {
+        self.0.account.head_for(place, "", false).await.map_err(Error::of_account)
+    }
+
+    /// As [`head_for`](Self::head_for), and the car then goes offline.
+    ///
+    /// If the future is dropped, the heading may still be set.
+    pub async fn end_shift_at(&self, place: GeoPoint) -> Result<(), Error> {
+        self.0.account.head_for(place, "", true).await.map_err(Error::of_account)
+    }
+
+    /// Takes rides in all directions again.
+    ///
+    /// If the future is dropped, the heading may still be ended. The call is idempotent.
+    pub async fn end_heading(&self) -> Result<(), Error> {
+        self.0.account.end_heading().await.map_err(Error::of_account)
+    }
+
+    /// Returns where the car is going, until that ends.
+    ///
+    /// This method is cancel safe.
+    pub async fn heading(&self) -> Result<Option<Heading>, Error> {
+        Ok(self.0.account.heading().await.map_err(Error::of_account)?.map(|(heading, _)| heading))
     }
 
     /// Waits without a timeout until a rider asks a car that answers [by hand](Builder::by_hand). Each request is

@@ -8,6 +8,7 @@ mod feed;
 mod fleet;
 #[path = "../../examples/gateway.rs"]
 mod gateway;
+mod heading;
 #[path = "../../examples/hotel.rs"]
 mod hotel;
 mod next_ride;

@@ -8,6 +8,7 @@ mod crashes;
 mod drivers;
 mod experiments;
 mod faults;
+mod heading;
 mod next_ride;
 mod scenario;
 mod times;

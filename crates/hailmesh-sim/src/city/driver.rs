@@ -3,6 +3,7 @@
 
 mod bill;
 mod free_time;
+mod heading;
 mod leg;
 mod next_ride;
 mod private;
@@ -24,6 +25,7 @@ use super::host::{Host, OutgoingKind, Person};
 use super::people::{Arrival, REPEAT_DELAY_MS, Remark};
 use super::screen::Screen;
 use super::shared::{Shared, WARM_UP_MS};
+use crate::report::HeadingRides;
 use crate::roads::{Junction, Knowledge};
 
 /// How often a moving car tells its node where it is, milliseconds.
@@ -43,6 +45,8 @@ pub(super) struct DriverPerson {
     pub(super) wrong_passengers: BTreeSet<AgreementId>,
     /// The drives to pickups that the node could know, each divided by the time that it has promised.
     pub(super) pickup_ratios: Vec<f64>,
+    goal: Option<heading::Goal>,
+    pub(super) heading_rides: HeadingRides,
     /// Since when the car stands in the middle of a drive.
     pub(super) stopped_ms: Option<u64>,
     /// When the driver has billed the passenger.
@@ -113,6 +117,8 @@ impl DriverPerson {
             unrecorded: BTreeSet::new(),
             wrong_passengers: BTreeSet::new(),
             pickup_ratios: Vec::new(),
+            goal: None,
+            heading_rides: HeadingRides::default(),
             stopped_ms: None,
             billed_ms: None,
             overlap: None,
@@ -155,7 +161,12 @@ impl DriverPerson {
     /// The driver does nothing any more.
     pub(super) fn quit(&mut self, shared: &Shared, at_ms: u64) {
         let (at, _) = self.stop(shared, at_ms);
-        *self = Self { empty_m: self.empty_m, full_m: self.full_m, ..Self::new(at, self.seats) };
+        *self = Self {
+            empty_m: self.empty_m,
+            full_m: self.full_m,
+            heading_rides: self.heading_rides,
+            ..Self::new(at, self.seats)
+        };
     }
 
     /// Whether the driver wants a ride.
@@ -227,6 +238,7 @@ impl Host {
         let at = self.driver().at(shared, at_ms);
         self.update_screen(at_ms);
         self.move_to(shared, at_ms, shared.roads().point(at));
+        self.choose_goal(shared, at_ms, at);
         if let Task::Break { until_ms, .. } = self.driver().task {
             self.driver().next_ms = Some(until_ms.max(at_ms));
             return;
@@ -303,6 +315,7 @@ impl Host {
         let to = shared.roads().snap(*pickup.expose());
         let leg = Leg::new(shared, from, to, left_ms);
         self.note_promise(shared, view.eta, &leg);
+        self.note_way_to_goal(shared, from);
         let person = self.driver();
         person.next_ms = Some(leg.next_fix(at_ms));
         person.stops_passed = 0;
@@ -322,9 +335,11 @@ impl Host {
 
     fn become_idle(&mut self, shared: &Shared, at_ms: u64) {
         self.driver().idle_since_ms = at_ms;
+        self.driver().count_heading_ride(shared);
         let (at, _) = self.driver().stop(shared, at_ms);
         self.rest_or_wait(shared, at_ms);
         self.move_to(shared, at_ms, shared.roads().point(at));
+        self.choose_goal(shared, at_ms, at);
         self.return_online(shared, at_ms);
         if shared.options.has_next_rides
             && self.driver().ride().is_none()

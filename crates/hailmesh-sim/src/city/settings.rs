@@ -155,6 +155,8 @@ pub struct Options {
     pub has_traffic: bool,
     /// Whether a car with a passenger takes its next ride, under nodes and built-in dispatchers alike.
     pub has_next_rides: bool,
+    /// Share of the drivers' nodes that are heading somewhere, 0 to 1. Dispatchers ignore it.
+    pub heading: f64,
     /// How long a rider searches for a first car, milliseconds. Without a limit, until its patience ends.
     pub search_limit_ms: Option<u32>,
     /// Share of the hosts that freeze now and then while there are faults, 0 to 1.

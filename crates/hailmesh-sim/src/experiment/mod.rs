@@ -186,6 +186,12 @@ impl City {
         self
     }
 
+    /// Gives this share of the drivers' nodes a goal, from 0 to 1, and a new one on arrival. Dispatchers ignore it.
+    pub const fn heading(mut self, share: f64) -> Self {
+        self.options.heading = share;
+        self
+    }
+
     /// Riders who have found no car within this time give up.
     pub fn search_limit(mut self, limit: std::time::Duration) -> Self {
         self.options.search_limit_ms = limit.as_millis().try_into().ok();

@@ -31,6 +31,7 @@ pub struct Report {
     /// How long after each request its first car agreed, milliseconds.
     pub(crate) first_car_ms: BTreeMap<u32, u64>,
     pub(crate) search_times: report::SearchTimes,
+    pub(crate) heading_rides: report::HeadingRides,
     pub(crate) operations: Operations,
     pub(crate) rules: Assigned,
     /// The stories of an application's rides around the first violation.
@@ -130,6 +131,7 @@ impl Report {
             refusals,
             first_car_ms,
             search_times: report::SearchTimes::default(),
+            heading_rides: report::HeadingRides::default(),
             rules: Assigned::default(),
             stories: String::new(),
             operations: Operations::default(),
@@ -188,6 +190,12 @@ impl Report {
     #[must_use]
     pub fn first_car(&self) -> report::FirstCar {
         report::FirstCar::of(self.outcome(), &self.first_car_ms)
+    }
+
+    /// The rides of drivers who were [heading](crate::City::heading) somewhere.
+    #[must_use]
+    pub const fn heading_rides(&self) -> report::HeadingRides {
+        self.heading_rides
     }
 
     /// The riders' seconds of searching, by what they waited for.

@@ -23,6 +23,9 @@ pub(crate) struct SimDriverArgs {
     /// Let a car with a passenger take its next ride, under nodes and dispatchers alike.
     #[arg(long, env = "HAILMESH_SIM_NEXT_RIDE", action = ArgAction::SetTrue, value_parser = FalseyValueParser::new())]
     pub(crate) next_ride: bool,
+    /// Share of the cars that take only rides toward a goal of their own, 0 to 1. Dispatchers ignore it.
+    #[arg(long, value_name = "SHARE", env = "HAILMESH_SIM_HEADING", value_parser = share)]
+    pub(crate) heading: Option<f64>,
     /// How long riders search for a first car, 1s to 24h. Without it, until their patience ends.
     #[arg(long, value_name = "SPAN", env = "HAILMESH_SIM_SEARCH_LIMIT", value_parser = patience)]
     pub(crate) search_limit: Option<u32>,

@@ -2,6 +2,7 @@
 
 mod attackers;
 mod bookings;
+mod heading;
 mod periods;
 mod promises;
 mod service;

@@ -36,7 +36,8 @@ impl Host {
 
     /// A free driver waits until it wants a break, or looks where it is of more use.
     pub(super) fn rest_or_wait(&mut self, shared: &Shared, at_ms: u64) {
-        let may_move = shared.drivers.follow > 0.0 || shared.rules.rules(self.id).is_some();
+        let has_goal = self.driver().goal.is_some();
+        let may_move = shared.drivers.follow > 0.0 || shared.rules.rules(self.id).is_some() || has_goal;
         let (works, change_ms) = shared.shift_at(self.id, at_ms);
         let off_ms = if works { change_ms } else { at_ms };
         let driver = self.driver();
@@ -84,6 +85,7 @@ impl Host {
         if self.driver().break_ms <= at_ms || !shared.shift_at(self.id, at_ms).0 {
             return self.take_break(shared, at_ms);
         }
+        self.renew_goal(shared, at_ms);
         let advised = self.goal(shared, at_ms).map(|goal| shared.roads().snap(goal));
         let Some(to) = advised.or_else(|| self.stand(shared, at_ms)) else {
             return self.rest_or_wait(shared, at_ms);

@@ -7,7 +7,7 @@ use super::Engine;
 use crate::city::host::Person;
 use crate::city::shard::Shard;
 use crate::experiment::Refusals;
-use crate::report::SearchTimes;
+use crate::report::{HeadingRides, SearchTimes};
 use crate::{DriverCounts, Policy, Report, city};
 
 impl Engine {
@@ -17,9 +17,11 @@ impl Engine {
         let mut counts = DriverCounts::default();
         let mut refusals = Refusals::default();
         let mut pickup_ratios = Vec::new();
+        let mut heading_rides = HeadingRides::default();
         for host in shards.iter().flat_map(Shard::hosts) {
             if let Person::Driver(person) = &host.person {
                 pickup_ratios.extend(&person.pickup_ratios);
+                heading_rides.merge(person.heading_rides);
                 counts.shown += person.screen.counts.shown;
                 counts.yeses += person.screen.counts.yeses;
                 refusals
@@ -40,6 +42,7 @@ impl Engine {
             fares: shards.iter_mut().flat_map(|shard| std::mem::take(&mut shard.fares)).collect(),
             route_fares: shards.iter_mut().flat_map(|shard| std::mem::take(&mut shard.route_fares)).collect(),
             refusals,
+            heading_rides,
             first_car_ms: shards
                 .iter_mut()
                 .flat_map(|shard| std::mem::take(&mut shard.first_car_ms))

@@ -269,6 +269,7 @@ impl fmt::Display for Trial {
             (settings.node.hide_start, "hidden starts"),
             (self.options.has_traffic, "traffic"),
             (self.options.has_next_rides, "next rides"),
+            (self.options.heading > 0.0, "cars with goals"),
             (self.options.is_relayed, "relayed"),
             (self.options.has_second_relay, "two relays"),
         ] {

@@ -195,6 +195,7 @@ fn options(draws: &mut Draws, seed: u64, crowd: Option<Crowd>) -> Options {
         everyday: Some(everyday),
         has_traffic: draws.chance(0.5),
         has_next_rides: draws.chance(0.5),
+        heading: *pick(&mut Draws::of(seed, 0x60a0, 0, 0), &[0.0, 0.0, 0.3]),
         has_mail: true,
         checks_service: true,
         ..Options::default()

@@ -65,6 +65,7 @@ impl Setup {
         options.is_relayed = preset.is_some();
         options.has_traffic = flags.traffic;
         options.has_next_rides = flags.next_ride;
+        options.heading = flags.heading.unwrap_or_default();
         options.search_limit_ms = flags.search_limit;
         options.drivers = drivers(flags, &settings)?;
         if offer_to.is_some() && options.drivers.is_none() {
@@ -197,6 +198,10 @@ impl Setup {
             (PRESET_LABEL, preset),
             ("driving times", traffic),
             ("next rides", self.options.has_next_rides.then(|| "on".to_owned())),
+            (
+                "share of nodes with a goal",
+                (self.options.heading > 0.0).then(|| self.options.heading.to_string()),
+            ),
             ("longest search", self.options.search_limit_ms.map(|ms| format!("{} s", ms / 1_000))),
             (DRIVERS_LABEL, drivers),
             ("seed of the demand", demand),
@@ -232,6 +237,9 @@ impl Setup {
         }
         if self.options.has_next_rides {
             line += " --next-ride";
+        }
+        if self.options.heading > 0.0 {
+            let _ = write!(line, " --heading {}", self.options.heading);
         }
         if let Some(ms) = self.options.search_limit_ms {
             let _ = write!(line, " --search-limit {ms}ms");

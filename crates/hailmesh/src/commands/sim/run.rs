@@ -98,6 +98,9 @@ pub(super) fn run(setup: &Setup, out: Output) -> Result<(Exit, Vec<Figures>), Fa
         if let Some(first) = violations.into_iter().next() {
             broken.push((*case, first));
         }
+        if setup.options.heading > 0.0 && case.policy == Policy::PeerToPeer {
+            out.remark(format!("{} cars, seed {}: {}", case.fleet, case.seed, result.heading_rides()));
+        }
         runs.push(figures);
         asked.drivers.push(drivers);
         asked.first_car.push(result.first_car());

@@ -32,6 +32,7 @@ const NEEDS: &[(&str, &[Thing])] = &[
     ("decoder", &[Module("cbor2"), Module("cryptography"), Module("blake3")]),
     ("faketime", &[Program("faketime")]),
     ("firefox", &[Program("firefox-esr"), Module("cryptography"), Module("websockets")]),
+    ("gpsd", &[Program("gpsd"), Program("gpsfake")]),
     ("initdb", &[PostgresPrograms]),
     ("loopback-range", &[LoopbackRange]),
     ("mmdebstrap", &[Program("dpkg-deb"), Program("mmdebstrap"), Program("unshare"), Namespaces]),

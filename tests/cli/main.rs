@@ -14,6 +14,8 @@ mod exits;
 mod far_car;
 mod files;
 mod fleet_size;
+mod gpsd;
+mod heading;
 mod itinerary;
 mod live;
 mod logs;

@@ -146,7 +146,7 @@ pub(crate) mod in_cli {
 
     released! {
         enum Command = command::Command;
-        Driver(args: DriverArgs) + next_ride, Rider(0: RiderArgs), Relay + web, App(0: app::AppArgs), Here { place: place::Spot },
+        Driver(args: DriverArgs) + shift, Rider(0: RiderArgs), Relay + web, App(0: app::AppArgs), Here { place: place::Spot },
         Ride(0: RideArgs), Quote(args: trip::TripArgs) + quote, Offer(args: offer::OfferArgs) + start,
         Payee(0: notes::PayeeArgs), Earnings { days: u16 }, Offers(0: OffersArgs), Status, Peers(0: PeersArgs),
         Invite, Events(0: EventsArgs), Doctor, Demo(0: DemoArgs), Sim(0: sim::SimArgs),

@@ -7,6 +7,7 @@ use clap::{CommandFactory as _, Error, FromArgMatches as _, Parser, Subcommand};
 use clap_complete::Shell;
 
 use super::booking::BookingArgs;
+use super::driver::ShiftArgs;
 use super::itinerary::ChangeFileArg;
 use super::offer::StartArgs;
 use super::quote::QuoteArgs;
@@ -54,9 +55,8 @@ pub(crate) enum Command {
     Driver {
         #[command(flatten)]
         args: DriverArgs,
-        /// Take a next ride while a passenger is on board. `hailmesh offer --off` makes a ride your last.
-        #[arg(long, env = "HAILMESH_NEXT_RIDE", action = clap::ArgAction::SetTrue, value_parser = clap::builder::FalseyValueParser::new())]
-        next_ride: bool,
+        #[command(flatten)]
+        shift: ShiftArgs,
     },
     /// Run a rider node, for `hailmesh ride` and other programs.
     Rider(RiderArgs),

@@ -33,4 +33,6 @@ pub(crate) struct StartArgs {
     /// you start at a rank. It holds for later shifts, too.
     #[arg(long, value_name = "true|false", env = "HAILMESH_OFFER_HIDE_START", value_parser = clap::builder::BoolishValueParser::new(), hide_possible_values = true, conflicts_with = "off")]
     pub(crate) hide_start: Option<bool>,
+    #[command(flatten)]
+    pub(crate) heading: super::driver::HeadingArgs,
 }

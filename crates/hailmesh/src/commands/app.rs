@@ -10,6 +10,7 @@ use hailmesh_roads::{SPEEDS_LIMIT, Speeds};
 use super::locate::locate;
 use super::node;
 use crate::cli::app::{AppArgs, Kept, MapCommand};
+use crate::cli::driver::ShiftArgs;
 use crate::cli::place::Spot;
 use crate::cli::{DriverArgs, Global, RiderArgs, RoleArg};
 use crate::client::{self, Client, Pick};
@@ -29,7 +30,8 @@ pub(super) async fn run(
         Err(failure) if failure.exit != Exit::Unreachable || args.print || args.phone => return Err(failure),
         // No node runs yet, so this process runs one.
         Err(_) if args.drive => {
-            return node::driver(global, homes, &DriverArgs::default(), None, true, out).await;
+            return node::driver(global, homes, &DriverArgs::default(), ShiftArgs::default(), true, out)
+                .await;
         }
         Err(_) => return node::rider(global, homes, &RiderArgs::default(), true, out).await,
     };

@@ -11,6 +11,7 @@ mod drivers;
 mod earnings;
 mod events;
 mod generate;
+mod heading;
 mod health;
 mod here;
 mod history;
@@ -60,9 +61,7 @@ pub async fn execute(line: CommandLine) -> Result<Exit, Failure> {
     let homes = || Homes::new(&global);
     match command {
         Command::Booking(args) => booking::run(&homes()?, args.action, out).await,
-        Command::Driver { args, next_ride } => {
-            node::driver(&global, &homes()?, &args, next_ride.then_some(true), false, out).await
-        }
+        Command::Driver { args, shift } => node::driver(&global, &homes()?, &args, shift, false, out).await,
         Command::Rider(args) => node::rider(&global, &homes()?, &args, false, out).await,
         Command::Relay { web } => node::relay(&global, &homes()?, web, out).await,
         Command::App(args) => app::run(&global, &homes()?, &args, out).await,
@@ -72,7 +71,7 @@ pub async fn execute(line: CommandLine) -> Result<Exit, Failure> {
         Command::Order(command) => order::run(&homes()?, command, out).await,
         Command::Quote { args, quote } => quote::run(&homes()?, &args, &quote, out).await,
         Command::Payee(args) => notes::payee(&homes()?, args, out).await,
-        Command::Offer { args, start } => offer::run(&homes()?, &args, start.hide_start, out).await,
+        Command::Offer { args, start } => offer::run(&homes()?, &args, &start, out).await,
         Command::Earnings { days } => earnings::run(&homes()?, days, out).await,
         Command::Statement(args) => statement::run(&homes()?, &args, out).await,
         Command::Offers(args) => offers::run(&homes()?, &args, out).await,

@@ -1,6 +1,7 @@
 //! `hailmesh driver`, `rider` and `relay`: run a node until a signal comes.
 
 mod desk;
+mod gpsd;
 mod siblings;
 mod terminal;
 mod track;
@@ -14,7 +15,7 @@ use figment::value::Dict;
 use futures::future::OptionFuture;
 use hailmesh_account::{Account, AccountSetup, Coop, MapFiles, folder};
 use hailmesh_api::{ApiConfig, PublicAddress, ServeError, Server, Token, profile_json};
-use hailmesh_market::{Role, SideState};
+use hailmesh_market::{Action, Role, SideState};
 use hailmesh_node::config::{Loaded, Settings};
 use hailmesh_node::home::{
     Existing, Home, HomeLock, SMALL_FILE_LIMIT, check_private, read_within, write_private,
@@ -34,7 +35,8 @@ use self::desk::DeskLaunch;
 use super::health::{Monitor, Subjects};
 pub(super) use super::joined::Hosted;
 use super::ride::{called, state};
-use super::{app, joined, offer, passphrase, settings, site};
+use super::{app, heading, joined, offer, passphrase, settings, site};
+use crate::cli::driver::ShiftArgs;
 use crate::cli::web::WebArgs;
 use crate::cli::{DriverArgs, Global, RiderArgs, RoleArg};
 use crate::client::ApiFile;
@@ -54,7 +56,7 @@ pub(super) async fn driver(
     global: &Global,
     homes: &Homes,
     args: &DriverArgs,
-    next_ride: Option<bool>,
+    shift: ShiftArgs,
     opens_app: bool,
     out: Output,
 ) -> Result<Exit, Failure> {
@@ -68,7 +70,9 @@ pub(super) async fn driver(
         out.remark(format!("track      {remark}"));
     }
     let mut flags = settings::of_driver(settings::of_global(global), &args)?;
-    next_ride.into_iter().for_each(|is_on| settings::put(&mut flags, "driver", "next_ride", is_on));
+    if shift.next_ride {
+        settings::put(&mut flags, "driver", "next_ride", true);
+    }
     let home = homes.of(RoleArg::Driver);
     let loaded = settings::load(global, homes, &home, flags)?;
     let mut settings = loaded.settings.clone();
@@ -76,8 +80,11 @@ pub(super) async fn driver(
         // A user is at this machine.
         settings.driver.accept = "ask".to_owned();
     }
+    if shift.gpsd.is_some() {
+        settings.driver.at = None;
+    }
     let role = RoleArg::Driver;
-    NodeLaunch { global, homes, out, role, settings, loaded, keeps_offer: false, track, opens_app }
+    NodeLaunch { global, homes, out, role, settings, loaded, keeps_offer: false, track, shift, opens_app }
         .run(&home, WebArgs::default(), None)
         .await
 }
@@ -114,9 +121,21 @@ async fn plain(
     let home = homes.of(role);
     let loaded = settings::load(global, homes, &home, flags)?;
     let settings = loaded.settings.clone();
-    NodeLaunch { global, homes, out, role, settings, loaded, keeps_offer: false, track: None, opens_app }
-        .run(&home, web, None)
-        .await
+    let shift = ShiftArgs::default();
+    NodeLaunch {
+        global,
+        homes,
+        out,
+        role,
+        settings,
+        loaded,
+        keeps_offer: false,
+        track: None,
+        shift,
+        opens_app,
+    }
+    .run(&home, web, None)
+    .await
 }
 
 /// Runs a relay that serves the office of a co-op.
@@ -139,6 +158,7 @@ pub(super) async fn office(
         loaded,
         keeps_offer: false,
         track: None,
+        shift: ShiftArgs::default(),
         opens_app: false,
     }
     .run(&home, web, Some(hosted))
@@ -156,6 +176,7 @@ struct NodeLaunch<'a> {
     /// Whether a part of the offer is that of the last run.
     keeps_offer: bool,
     track: Option<Track>,
+    shift: ShiftArgs,
     /// Whether the node opens in a browser once it runs.
     opens_app: bool,
 }
@@ -229,17 +250,25 @@ impl NodeLaunch<'_> {
         setup.give_periods(&mut options);
         let allows_next_ride = options.allows_next_ride;
         // A driver in the app goes online with a button. A current ride goes on.
-        options.is_offline = self.opens_app || setup.shift.is_ended();
+        let is_on_shift = !self.opens_app && !setup.shift.is_ended();
+        // A car with a new heading takes no ride before its goal is found.
+        let has_new_heading = self.shift.heading.heading.is_some();
+        options.is_offline = !is_on_shift || has_new_heading;
         let starting = Node::start_with_options(config, options, |_| {});
         let (node, mut task) = starting.await.map_err(|error| self.refused(&error))?;
         let events = node.updates(Some(0));
         let account = Account::start(node.clone(), setup, CancellationToken::new());
         // The API must know the searches of the last run from its first answer on.
         account.orders().await;
-        let server = match self.serve(&account, &home, api_addr).await {
-            Ok(server) => server,
+        let preparing = async {
+            let server = self.serve(&account, &home, api_addr).await?;
+            let heading = self.begin_shift(&account, is_on_shift && has_new_heading).await;
+            Ok((server, heading.inspect_err(|_| remove_api_file(&home))?))
+        };
+        let (server, heading) = match preparing.await {
+            Ok(prepared) => prepared,
             Err(failure) => {
-                // The user has asked for the API, so the node must not run without it.
+                // The user has asked for the API or a heading, so the node must not run without it.
                 node.shutdown().await;
                 let _ = task.await;
                 return Err(failure);
@@ -254,7 +283,7 @@ impl NodeLaunch<'_> {
         if let Some(monitor) = &mut monitor {
             monitor.check(&node, server.as_ref()).await;
         }
-        self.banner(&node, server.as_ref(), &home, account.coop()).await;
+        self.banner(&node, server.as_ref(), &home, account.coop(), heading).await;
         let site = site.map(|site| {
             let maps = self.maps(&home);
             let site =
@@ -276,6 +305,7 @@ impl NodeLaunch<'_> {
         let url = server.as_ref().map(Server::url);
         let teller = tokio::spawn(terminal::tell(node.clone(), events, home.clone(), url, self.out));
         let drive = self.track.map(|track| tokio::spawn(track::drive(node.clone(), track)));
+        let gpsd = self.shift.gpsd.map(|address| tokio::spawn(gpsd::follow(node.clone(), address, self.out)));
         if self.settings.network.mdns {
             let network = self.settings.network.name.clone();
             tokio::spawn(siblings::connect(node.clone(), network, dir.to_owned(), self.homes.candidates()));
@@ -293,7 +323,7 @@ impl NodeLaunch<'_> {
             () = follow_token(&home, server.as_ref()) => None,
             Some(()) = OptionFuture::from(monitor.map(|monitor| monitor.run(&node, server.as_ref()))) => None,
         };
-        for task in drive.into_iter().chain(site) {
+        for task in drive.into_iter().chain(gpsd).chain(site) {
             task.abort();
         }
         let result = match ended {
@@ -322,6 +352,19 @@ impl NodeLaunch<'_> {
             Ok(Err(error)) => Err(Failure::failed(error)),
             Err(error) => Err(Failure::failed(format!("the node ended: {error}"))),
         }
+    }
+
+    /// Applies a driver's flags to its running node, and returns its heading in words.
+    async fn begin_shift(&self, account: &Account, goes_online: bool) -> Result<Option<String>, Failure> {
+        if self.shift.gpsd.is_some() {
+            account.node().execute(Action::LosePosition).await.map_err(Failure::failed)?;
+        }
+        let heading = heading::at_start(account, self.homes, &self.shift.heading, self.out).await?;
+        let is_over = heading.is_none() && self.shift.heading.then_offline;
+        if let Some(offer) = account.offer().filter(|_| goes_online && !is_over) {
+            account.node().execute(Action::GoOnline(offer)).await.map_err(Failure::failed)?;
+        }
+        Ok(heading)
     }
 
     fn warn(&self, warnings: &[String]) {
@@ -428,7 +471,14 @@ impl NodeLaunch<'_> {
         Ok(Some(server))
     }
 
-    async fn banner(&self, node: &NodeHandle, server: Option<&Server>, home: &Home, coop: Option<&Coop>) {
+    async fn banner(
+        &self,
+        node: &NodeHandle,
+        server: Option<&Server>,
+        home: &Home,
+        coop: Option<&Coop>,
+        heading: Option<String>,
+    ) {
         let Ok(status) = node.status().await else { return };
         let out = self.out;
         out.remark(format!(
@@ -469,6 +519,7 @@ impl NodeLaunch<'_> {
                 out.remark("           what you have not changed is as before the restart");
             }
         }
+        heading.into_iter().for_each(|heading| out.remark(format!("heading    {heading}")));
         // After a restart during a ride the user sees its state.
         let steps = terminal::open_rides(node).await;
         for (ride, next) in &steps {
@@ -493,6 +544,9 @@ impl NodeLaunch<'_> {
                 if node.status().await.is_ok_and(|it| it.snapshot.side_state() == SideState::Offline) =>
             {
                 out.remark("next       your shift has ended; to begin the next, run `hailmesh offer --accept auto` (or ask)");
+            }
+            RoleArg::Driver if self.shift.gpsd.is_some() => {
+                out.remark("next       wait for the receiver's fix")
             }
             RoleArg::Driver if self.settings.driver.at.is_none() => {
                 out.remark("next       hailmesh here LAT,LON, for example hailmesh here 40.7580,-73.9855");

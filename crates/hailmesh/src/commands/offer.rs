@@ -7,7 +7,7 @@ use hailmesh_node::config;
 use hailmesh_types::MoneyError;
 use serde_json::{Map, Value, json};
 
-use crate::cli::offer::OfferArgs;
+use crate::cli::offer::{OfferArgs, StartArgs};
 use crate::client::{self, Client, Pick};
 use crate::exit::{Exit, Failure};
 use crate::homes::Homes;
@@ -16,10 +16,13 @@ use crate::output::{self, Output};
 pub(super) async fn run(
     homes: &Homes,
     args: &OfferArgs,
-    hide_start: Option<bool>,
+    &StartArgs { hide_start, ref heading }: &StartArgs,
     out: Output,
 ) -> Result<Exit, Failure> {
     let node = client::find(homes, Pick::Driver, out).await?;
+    if !args.off || heading.heading.is_some() {
+        super::heading::change(&node, heading, out).await?;
+    }
     if args.off {
         let _: DoneJson = node.delete("/v1/offer").await?;
         out.remark("you offer no rides now; to offer again, run `hailmesh offer --accept auto` (or ask)");

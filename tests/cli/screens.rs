@@ -32,6 +32,8 @@ scenarios! {
     the_map_names_places_turns_vehicles_and_follows_a_car: "map_view.py" "labels_vehicles_and_following";
     going_online_asks_for_the_position_and_the_best_fix_wins: "driver.py" "position_on_android";
     a_driver_is_guided_through_noise_gaps_and_wrong_turns: "guidance.py" "a_guided_drive";
+    a_driver_heads_home_with_two_taps: "driver.py" "heading_home";
+    a_driver_sees_its_periods: "driver.py" "prices_by_the_hour";
     a_shift_outlasts_its_node: "driver.py" "shift_on_ios";
     a_slow_answer_does_not_take_the_screen_back: "driver.py" "slow_answers";
     a_driver_decides_on_one_request_at_a_time: "driver.py" "requests_on_android";
@@ -62,6 +64,7 @@ scenarios! {
     a_rider_who_is_not_in_the_car_owes_nothing: "orders.py" "a_wrong_passenger";
     the_manuals_pictures_can_be_taken: "tour.py" "a_tour";
     a_shift_in_a_browser: "driver.py" "shift_in_a_browser";
+    the_period_stands_beside_each_price: "periods.py" "named_everywhere";
     two_people_write_and_pay_with_nodes_in_their_browsers: "together.py" "in_browsers";
     a_clerk_approves_renews_and_revokes: "staff.py" "a_clerks_day";
 }

@@ -98,6 +98,48 @@ def position_on_android(town):
     phone.reads("finds no position")
 
 
+def prices_by_the_hour(town):
+    """An independent driver sees the period that holds, and all of its periods."""
+    night = "{name='night',days=['fri'],from='21:00',to='06:00',tariff={base='3.90'}}"
+    periods = f"[{{name='festival',tariff={{per_km='1.44'}}}},{night}]"
+    (town.root / "periods.toml").write_text(f"[driver]\nperiods = {periods}\n")
+    _, phone = offline_driver(town, "android", "--config", str(town.root / "periods.toml"))
+    phone.reads("Prices now: festival")
+    phone.look("driver-period")
+    phone.press("^My car")
+    phone.reads("Fri · 21:00–06:00")
+    phone.reads(r"\$2.50, \$1.44 a km")
+    phone.look("driver-periods")
+
+
+def heading_home(town):
+    """A driver saves its home, heads there, and goes offline on arrival."""
+    _, phone = offline_driver(town, "android")
+    phone.page.set_viewport_size({"width": 360, "height": 640})
+    go_online(phone)
+    phone.look("driver-heading-none")
+    phone.press("Going somewhere")
+    phone.press("Save as Home")
+    phone.find("searchbox", "Save as Home").fill(f"{LAT + 0.1}, {LON}")
+    phone.page.get_by_role("list", name="Places found").get_by_role("button").first.click()
+    phone.press("Then go offline", "switch")
+    phone.sees("button", "^Home")
+    phone.look("driver-heading-choice")
+    phone.fits_small(phone.find("button", "^Home"), phone.find("switch", "Then go offline"))
+    phone.press("^Home")
+    phone.reads("Only rides toward Home")
+    phone.look("driver-heading")
+    phone.fits_small(phone.find("button", "All rides"), phone.find("button", "Go offline"))
+    phone.press("All rides")
+    phone.press("Going somewhere")
+    phone.press("^Home")
+    phone.reads("Offline on arrival")
+    phone.ask("PUT", "/v1/position", {"lat": LAT + 0.1, "lon": LON})
+    phone.reads("reached your goal")
+    phone.sees("button", "Go online")
+    phone.look("driver-heading-reached")
+
+
 def shift_on_ios(town):
     """The page reports, outlasts its node, and gives way when the driver goes offline elsewhere."""
     node, phone = offline_driver(town, "ios")
@@ -442,5 +484,5 @@ def claims_on_android(town):
 
 
 if __name__ == "__main__":
-    shifts = [position_on_android, shift_on_ios, shift_in_a_browser]
+    shifts = [position_on_android, heading_home, prices_by_the_hour, shift_on_ios, shift_in_a_browser]
     main([*shifts, ride_on_ios, slow_answers, requests_on_android, claims_on_android], __doc__)

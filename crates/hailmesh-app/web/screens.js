@@ -8,6 +8,7 @@ import { membershipScreen } from "./coop/membership.js";
 import { pricesScreen } from "./coop/prices.js";
 import { directions } from "./driver/directions.js";
 import { earningsScreen } from "./driver/earnings.js";
+import { headingScreen } from "./driver/heading.js";
 import { driveScreen } from "./driver/index.js";
 import { nextRideScreen } from "./driver/next-ride.js";
 import { vehicleScreen } from "./driver/vehicle.js";
@@ -53,6 +54,7 @@ function pages() {
       isOffered: drives,
       menu: { icon: "car", label: t("My car") },
     },
+    heading: { screen: unlessDriving(headingScreen), isOffered: drives },
     payee: { screen: payeeScreen, isOffered: drives, menu: { icon: "wallet", label: t("Getting paid") } },
     member: {
       screen: membershipScreen,

@@ -7,7 +7,7 @@ import { remembered } from "./settings.js";
 
 /**
  * @typedef {Point & { name: string, isUnnamed?: boolean }} Place an unnamed one has a name of the app's, such as "here"
- * @typedef {"to" | "from" | "home" | "work" | "stop" | "destination"} PlacePurpose the last is that of a change
+ * @typedef {"to" | "from" | "home" | "work" | "goal" | "stop" | "destination"} PlacePurpose the last is that of a change
  * @typedef {{ name: string, phone: string }} Person
  * @typedef {{ ride: RideJson, payment: PaymentJson, details: RideDetailsJson, due: Money }} UnpaidRide
  *
@@ -37,6 +37,7 @@ import { remembered } from "./settings.js";
  * @property {{ items: OfferJson[], explain: ExplainJson | null }} offers those of the other side nearby
  * @property {ProfileJson | null} profile what a driver offers
  * @property {import("./schema.js").PreferencesJson} preferences
+ * @property {import("./schema.js").HeadingJson | null} heading where this driver is going
  * @property {import("./schema.js").TariffPeriodJson[]} periods the times at which this driver asks other prices
  * @property {import("./schema.js").PlannedRideJson[]} plan a driver's rides in their order
  * @property {RideJson | null} nextRide a driver's request or ride behind the one on board
@@ -76,6 +77,7 @@ export const state = {
   profile: null,
   hidesStart: true,
   preferences: {},
+  heading: null,
   periods: [],
   plan: [],
   nextRide: null,

@@ -49,6 +49,7 @@ function handle(event, asOf) {
   if (event.id <= asOf) return;
   if (COOP_EVENTS.includes(event.type)) rereadCoop();
   if (REFRESH_EVENTS.includes(event.type)) refreshSoon();
+  if (event.type === "notice" && event.code.startsWith("heading_")) refreshSoon();
   if (event.type === "peers" && state.node) assign({ node: { ...state.node, peers: event.peers } });
   // The last peer has gone, or the first is back.
   if (event.type === "peers" && event.peers <= 1) refreshSoon();

@@ -66,6 +66,9 @@ const OTHER_NOTICE_CAUSES = {
   promise_due: () => state.market?.state === "offline",
   riders_refused: forItsTime,
   at_home: () => state.market?.state === "free" && !state.market.offer,
+  heading_reached: () => !state.heading,
+  heading_expired: () => !state.heading,
+  heading_offline: () => state.market?.state === "offline",
   demand_suspect: never,
 };
 

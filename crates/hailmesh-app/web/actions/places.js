@@ -6,6 +6,7 @@ import { metres } from "../distance.js";
 import { t } from "../say.js";
 import { assign, isDriver, redraw, set, state, trip } from "../store.js";
 import { changeDraft, editChange } from "./change.js";
+import { headFor } from "./heading.js";
 import { fix, locate, mayLocate } from "./position.js";
 import { quote, requote } from "./quotes.js";
 import { waypoint } from "./stops.js";
@@ -51,6 +52,7 @@ export async function settle(what, { name, lat, lon, isUnnamed }) {
   Object.assign(trip, { seeks: "to", picking: "", query: "", found: [] });
   const place = { name, lat, lon, isUnnamed };
   if (what === "to") return goTo(place);
+  if (what === "goal") return headFor(place);
   if (what === "destination") return editChange({ to: waypoint(place) });
   if (what === "stop" && state.ride) return editChange({ via: [...changeDraft().via, waypoint(place)] });
   if (what === "stop") return addStop(place);

@@ -70,7 +70,11 @@ export async function refresh() {
     assign({ hours: (await askNode("GET /v1/hours")).items });
     const [{ profile }, start] = await Promise.all([askNode("GET /v1/offer"), askNode("GET /v1/offer/start")]);
     assign({ profile: profile ?? null, hidesStart: start.hidden });
-    assign({ periods: (await askNode("GET /v1/offer/periods")).items });
+    const [{ items }, { heading }] = await Promise.all([
+      askNode("GET /v1/offer/periods"),
+      askNode("GET /v1/offer/heading"),
+    ]);
+    assign({ periods: items, heading: heading ?? null });
   }
 }
 

@@ -22,6 +22,7 @@ import { state } from "../store.js";
 import { h } from "../view.js";
 import { demandSwitch } from "./demand.js";
 import { besides, earned, earnedBy } from "./earned.js";
+import { headingItem, headingNote } from "./heading.js";
 import { LOW_SHEET, around } from "./on-map.js";
 import { periodNote } from "./periods.js";
 import { complaints, fact } from "./pieces.js";
@@ -46,6 +47,7 @@ export function homeScreen() {
         { key: "home", class: "stack" },
         earlierMessage(),
         today(),
+        headingNote(),
         periodNote(),
         unpaidRow(),
         upcoming(),
@@ -134,6 +136,7 @@ function openMatters() {
     "ul",
     { class: "list" },
     boardItem(),
+    state.market?.state !== "offline" && headingItem(),
     !profile?.vehicle?.plate && item("car", t("My car"), why, () => openPage("car"), null),
     coop?.member?.application && membershipItem(),
   );

@@ -12,7 +12,12 @@ const WEEKDAYS = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"];
 
 export function periodsCard() {
   if (!state.periods.length) return null;
-  return h("section", { class: "card" }, h("h2", null, t("Prices at other times")), h("div", { class: "stack" }, state.periods.map(period)));
+  return h(
+    "section",
+    { class: "card" },
+    h("h2", null, t("Prices at other times")),
+    h("div", { class: "stack" }, state.periods.map(period)),
+  );
 }
 
 /** The period that holds now, for a driver between rides. */
@@ -42,7 +47,11 @@ const dayName = day => format(Date.UTC(2024, 0, 1 + WEEKDAYS.indexOf(day)), { we
 /** @param {string} date with or without its year */
 function dateName(date) {
   const hasYear = date.length > "12-25".length;
-  return format(Date.parse(hasYear ? date : `2024-${date}`), { day: "numeric", month: "short", year: hasYear ? "numeric" : undefined });
+  return format(Date.parse(hasYear ? date : `2024-${date}`), {
+    day: "numeric",
+    month: "short",
+    year: hasYear ? "numeric" : undefined,
+  });
 }
 
 /** @type {(at: number, parts: Intl.DateTimeFormatOptions) => string} */

@@ -26,7 +26,7 @@ export function carsAround() {
 
 /** @param {PlacePurpose} what */
 export function question(what) {
-  if (what === "to") return t("Where to?");
+  if (what === "to" || what === "goal") return t("Where to?");
   if (what === "stop") return t("Add a stop");
   if (what === "destination") return t("New destination");
   if (what === "from") return t("From: choose a place");

@@ -92,7 +92,10 @@ impl Document {
     #[must_use]
     pub fn read<T: DeserializeOwned>(&self) -> Option<T> {
         let bytes = self.bytes().inspect_err(|error| tracing::warn!(error, "a file of the home is not read"));
-        serde_json::from_str(&plain_text(&bytes.ok()??)).ok()
+        // The parser's error may quote a place, so it stays out of the log.
+        serde_json::from_str(&plain_text(&bytes.ok()??))
+            .inspect_err(|_| tracing::warn!(file = self.name, "a damaged file of the home is ignored"))
+            .ok()
     }
 
     /// The content; none if it is missing.

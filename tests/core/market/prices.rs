@@ -211,6 +211,37 @@ fn a_price_raised_after_the_quote_needs_the_users_limit() {
 }
 
 #[test]
+fn a_rate_from_before_the_half_hour_does_not_bar_the_night_price() {
+    // The day's offer is 10 s older than the half hour, and the rider sees it before or after.
+    for (age_ms, is_searching) in [(5_000, false), (5_000, true), (12_000, false), (12_000, true)] {
+        let mut world = World::of(336);
+        let day = Tariff { base: 1_000, ..Tariff::default() };
+        let driver = priced(&mut world, HERE, day);
+        let rider = world.rider();
+        world.execute(rider, Action::Move(place(NEAR))).unwrap();
+        world.run(1_800_000 - world.time(rider).as_millis() % 1_800_000 - 10_000);
+        let by_hand = hailmesh_wire::AcceptMode::Ask;
+        let unattended = hailmesh_market::DriverProfile { tariff: day, accept_mode: by_hand, ..profile() };
+        world.execute(driver, Action::GoOnline(unattended)).unwrap();
+        world.run(age_ms);
+        let request = RideRequest { patience: Duration::from_secs(120), ..ride_request(NEAR, THERE) };
+        let mut ride = world.ask(rider, request.clone());
+        world.run(1_000);
+        world.execute(driver, Action::GoOffline).unwrap();
+        if !is_searching {
+            world.execute(rider, Action::Cancel(ride)).unwrap();
+        }
+        world.run(10_000);
+        priced(&mut world, HERE, Tariff { surge: 1_600, ..day });
+        if !is_searching {
+            ride = world.ask(rider, request);
+        }
+        let is_firm = |world: &World| world.state(rider, ride) == Some(RideState::Firm);
+        assert!(world.run_until(60_000, is_firm), "{age_ms}, {is_searching}: {}", world.transcript());
+    }
+}
+
+#[test]
 fn drivers_who_let_the_phone_ring_do_not_hold_a_rider_up() {
     let mut world = World::of(337);
     for at in [DOOR, "40.7614,-73.9778", "40.7612,-73.9780", "40.7611,-73.9781"] {

@@ -66,9 +66,13 @@ impl Experience {
 
     fn rate(&self, now: Timestamp, ride_time: Duration) -> Option<GoingRate> {
         let (rate, of, at) = self.rate.filter(|(_, _, at)| now < *at + PRICE_TTL)?;
-        let may_have_risen = at.as_millis() / PERIOD_STEP_MS != now.as_millis() / PERIOD_STEP_MS;
-        Some(if may_have_risen { rate.raised() } else { rate }.scaled(of, ride_time))
+        Some(if may_have_risen(at, now) { rate.raised() } else { rate }.scaled(of, ride_time))
     }
+}
+
+/// Whether a period with higher prices may have begun between two times.
+const fn may_have_risen(since: Timestamp, now: Timestamp) -> bool {
+    since.as_millis() / PERIOD_STEP_MS < now.as_millis() / PERIOD_STEP_MS
 }
 
 /// A driver that could be asked.
@@ -132,6 +136,8 @@ pub(super) struct Survey {
     pub(super) ranked: Vec<Ranked>,
     pub(super) explain: Explain,
     pub(super) rate: Option<GoingRate>,
+    /// The rate to remember. It rests on no offer from before a period could last begin.
+    pub(super) current_rate: Option<GoingRate>,
     /// The length of the ride that the rate is for.
     pub(super) length: Duration,
     /// Why a search without a car has none to ask, if so.
@@ -170,7 +176,7 @@ pub(crate) fn quotes(
     let none = Experience::default();
     let survey = rank(shared, rider.as_ref().map_or(&none, |rider| &rider.experience), now, order, None);
     if let Some(rider) = &mut rider {
-        rider.experience.note_rate(now, survey.rate, survey.length);
+        rider.experience.note_rate(now, survey.current_rate, survey.length);
         rider.note_quote(shared, now, &order.request, &survey);
     }
     let told = rider.as_ref().and_then(|rider| rider.experience.quoted_drives(&order.request, now));
@@ -226,18 +232,22 @@ pub(super) fn rank(
 impl Look<'_> {
     /// The lowest going rate that the rider has seen before this look.
     pub(super) fn known_rate(&self) -> Option<GoingRate> {
-        self.search
-            .and_then(|search| search.rate)
-            .into_iter()
-            .chain(self.experience.rate(self.now, self.length))
-            .min()
+        self.rate_of_search().into_iter().chain(self.experience.rate(self.now, self.length)).min()
+    }
+
+    /// The lowest going rate of this search since a period could last begin.
+    fn rate_of_search(&self) -> Option<GoingRate> {
+        let search = self.search?;
+        search.rate.filter(|_| search.looked.is_some_and(|at| !may_have_risen(at, self.now)))
     }
 
     /// Finds the going rate, drops the cars that are too dear, and lets the user's rule price the others.
-    fn price(&self, Survey { ranked, explain, rate, .. }: &mut Survey) {
+    fn price(&self, Survey { ranked, explain, rate, current_rate, .. }: &mut Survey) {
         let seen =
             (!ranked.is_empty()).then(|| GoingRate::of(ranked.iter().map(|one| one.fare_ms).collect()));
-        *rate = seen.into_iter().chain(self.search.and_then(|search| search.rate)).min();
+        *rate = seen.into_iter().chain(self.rate_of_search()).min();
+        let has_old_offer = ranked.iter().any(|one| may_have_risen(one.booked.offer.body().issued, self.now));
+        *current_rate = if has_old_offer { self.rate_of_search() } else { *rate };
         // Under periods the band says what is usual, and the rate of a minute ago does not.
         let is_limited =
             self.order.request.max_fare.is_some() || self.shared.coop.has_periods(self.order.request.class);

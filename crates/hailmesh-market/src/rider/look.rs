@@ -97,8 +97,8 @@ impl Rider {
         search.note_catching_up(shared, &mut cars);
 
         search.looked = Some(now);
-        search.rate = cars.rate;
-        self.experience.note_rate(now, cars.rate, cars.length);
+        search.rate = cars.current_rate;
+        self.experience.note_rate(now, cars.current_rate, cars.length);
         search.warn_of_silence(shared);
         search.warn_if_declined(shared, cars.is_exhausted);
         Some(cars)

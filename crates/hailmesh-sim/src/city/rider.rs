@@ -1,13 +1,14 @@
 //! What a rider does: it asks for a ride, waits, boards, and leaves at the destination.
 
 mod bill;
+mod dearer_car;
 
 use hailmesh_market::codes::WaitsFor;
 use hailmesh_market::route::{NewRoute, RouteCommand};
 use hailmesh_market::{
     Action, Boarding, CarVerdict, Record, Response, RideId, RideOrder, RideRequest, Role, Waypoint,
 };
-use hailmesh_types::{AgreementId, Amount, Class, Duration, Features, Private, Seats, Text};
+use hailmesh_types::{AgreementId, Amount, Class, Duration, Features, Money, Private, Seats, Text};
 use hailmesh_wire::RideState;
 
 use super::host::{Host, OutgoingKind, Person};
@@ -37,12 +38,16 @@ pub(super) struct RiderPerson {
     has_had_car: bool,
     /// What the search waits for, and since when.
     waiting: Option<(WaitsFor, u64)>,
+    /// The fare of a dearer car, to which the rider has agreed.
+    raised_limit: Option<Money>,
     /// Whether the rider's node has passed over a car for its fare.
     pub(super) is_too_dear: bool,
     pub(super) mood: Phase,
     pub(super) ride: Option<RideId>,
     /// The agreement to which the rider's node was bound last.
     agreed: Option<AgreementId>,
+    /// The agreement of the car that the rider has entered.
+    boarded: Option<AgreementId>,
     /// The total of the last bill about which the node has asked.
     shown_total: Option<Amount>,
     /// Whether the rider's node is no longer needed.
@@ -80,10 +85,12 @@ impl RiderPerson {
             first_car_ms: None,
             waiting: None,
             has_had_car: false,
+            raised_limit: None,
             is_too_dear: false,
             mood: Phase::Early,
             ride: None,
             agreed: None,
+            boarded: None,
             shown_total: None,
             done: false,
         }
@@ -183,7 +190,9 @@ impl Host {
     /// In a town, a rider who is not in the car says so when its driver has begun the ride.
     pub(super) fn answer_drivers_word(&mut self, shared: &Shared, at_ms: u64, ride: RideId) {
         let Person::Rider(person) = &self.person else { return };
-        let is_aboard = person.ride == Some(ride) && person.outcome.picked_up_ms.is_some();
+        // The node may have replaced a silent car in which the rider sits.
+        let is_aboard = person.boarded.is_some()
+            && person.boarded == self.ride(at_ms, ride).and_then(|view| view.agreement);
         let market = self.market.as_ref().filter(|_| shared.options.everyday.is_some() && !is_aboard);
         let details = market.and_then(|market| market.details(ride, self.clock.reads(at_ms)));
         if details.is_some_and(|details| details.boarding == Boarding::DriversWord) {
@@ -288,7 +297,10 @@ impl Host {
                 }
             }
             Phase::Waiting => match self.rider().ride {
-                Some(ride) => _ = self.watch_car(shared, at_ms, ride),
+                Some(ride) => match self.dearer_fare(shared, at_ms) {
+                    Some(fare) => self.take_dearer_car(shared, at_ms, ride, fare),
+                    None => _ = self.watch_car(shared, at_ms, ride),
+                },
                 None => self.ask(shared, at_ms),
             },
             Phase::Riding if !shared.cancels(self.id, 0) => _ = self.change_destination(shared, at_ms),
@@ -326,7 +338,9 @@ impl Host {
     fn order_at(&mut self, shared: &Shared, at_ms: u64) -> Option<RideOrder> {
         let left_ms = self.latest_pickup_ms(shared).saturating_sub(at_ms);
         let patience = Duration::from_millis(u32::try_from(left_ms).unwrap_or(u32::MAX));
-        (left_ms >= 1_000).then(|| shared.order(self.rider().request, patience))
+        let mut order = (left_ms >= 1_000).then(|| shared.order(self.rider().request, patience))?;
+        order.request.max_fare = self.rider().raised_limit.or(order.request.max_fare);
+        Some(order)
     }
 
     fn change_destination(&mut self, shared: &Shared, at_ms: u64) -> Option<Response> {
@@ -424,6 +438,7 @@ impl Host {
         let change_ms = shared.new_destination(self.id).map(|(after_ms, _)| at_ms + after_ms);
         let person = self.rider();
         person.mood = Phase::Riding;
+        person.boarded = Some(agreement);
         person.shown_total = None;
         person.next_ms = regrets.then_some(regret_ms).or(change_ms);
         let outcome = &mut person.outcome;

@@ -229,7 +229,7 @@ impl Shard {
             };
             let mine = std::iter::from_fn(|| arrivals.next_if(|delivery| delivery.host == id));
             run_host(shared, window, &mut host, mine);
-            self.settle(window, host);
+            self.settle(shared, window, host);
         }
     }
 
@@ -262,11 +262,11 @@ impl Shard {
         host.back_ms = None;
         host.crash_ms = u64::MAX;
         host.driver().quit(shared, at_ms);
-        self.settle(Window { index: at_ms / self.length_ms, length_ms: self.length_ms }, host);
+        self.settle(shared, Window { index: at_ms / self.length_ms, length_ms: self.length_ms }, host);
     }
 
     /// Takes a host back after its turn.
-    fn settle(&mut self, window: Window, mut host: Box<Host>) {
+    fn settle(&mut self, shared: &Shared, window: Window, mut host: Box<Host>) {
         for (topic, joins) in std::mem::take(&mut host.joined) {
             self.listen(host.id, topic, joins);
         }
@@ -288,6 +288,7 @@ impl Shard {
         if let Some((waits_for, ms)) = host.take_ended_wait(window.until_ms()) {
             *self.search_ms.entry(waits_for.message().code).or_default() += ms;
         }
+        host.notice_dearer_car(shared, window.until_ms());
         let next = next_ms(&host);
         if matches!(&host.person, Person::Rider(person) if person.done) {
             host.stop(window.until_ms());

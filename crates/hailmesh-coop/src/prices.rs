@@ -131,7 +131,7 @@ impl Fares {
         }
     }
 
-    /// The same with a band that also holds that of a period of `own`.
+    /// These fares with a band that also holds that of a period of `own`.
     ///
     /// # Errors
     /// The name of a price that no band can hold.

@@ -86,7 +86,7 @@ impl Joined {
         self.sealed.price_list(&self.profile)
     }
 
-    /// Its profile as it was signed; the signer is the root key.
+    /// The co-op's profile as it was signed; the signer is the root key.
     #[must_use]
     pub const fn sealed(&self) -> &Sealed<Profile> {
         &self.sealed

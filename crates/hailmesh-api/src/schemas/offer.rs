@@ -108,15 +108,15 @@ pub struct TariffPeriodsJson {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct TariffPeriodJson {
-    /// Its name, such as `night`.
+    /// The period's name, such as `night`.
     pub name: String,
     /// The weekdays on which it starts, `mon` to `sun`. Without days and dates, it starts every day.
     pub days: Vec<String>,
     /// The dates on which it starts, such as `12-25` or `2027-03-26`.
     pub dates: Vec<String>,
-    /// Its start, such as `21:00`.
+    /// The period's start, such as `21:00`.
     pub from: String,
-    /// Its end. One that is not after the start lies on the next day.
+    /// The period's end. One that is not after the start lies on the next day.
     pub to: String,
     /// The driver's tariff in this period.
     pub tariff: TariffJson,

@@ -20,7 +20,7 @@ use crate::profile::Profile;
 pub struct Conditions {
     /// The signed profile.
     pub profile: Profile,
-    /// Its prices.
+    /// The profile's prices.
     pub prices: PriceList,
     /// The members that are not revoked, each with the end of its papers.
     pub members: BTreeMap<PublicKey, (Member, Timestamp)>,

@@ -7,7 +7,8 @@ use crate::{Outcome, board, get_car, place};
 
 #[tokio::test]
 async fn a_restarted_car_takes_only_rides_toward_its_goal() -> Outcome {
-    let (network, dir) = (Network::local().await?, tempfile::tempdir()?);
+    let network = Network::local().await?;
+    let dir = tempfile::tempdir()?;
     let start = || Driver::at(place(0.0)).home(dir.path()).start(&network);
     let car = start().await?;
     car.end_shift_at(place(0.1)).await?;

@@ -159,7 +159,7 @@ impl Period {
         tariff
     }
 
-    /// The same times with other prices, each made from its index in [`Period::PRICES`] and its value.
+    /// This period with other prices, each made from its index in [`Period::PRICES`] and its value.
     #[doc(hidden)]
     #[must_use]
     pub fn map_prices(&self, price: impl Fn(usize, u32) -> u32) -> Self {

@@ -6,11 +6,11 @@ use std::fmt;
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct HeadingRides {
-    /// All of them.
+    /// All completed rides toward a goal.
     pub rides: u64,
-    /// Those that ended at least a kilometre nearer to the goal than the car had set out.
+    /// The rides that ended at least a kilometre nearer to the goal than the car had set out.
     pub nearer: u64,
-    /// Those that ended farther from it.
+    /// The rides that ended farther from the goal.
     pub farther: u64,
 }
 

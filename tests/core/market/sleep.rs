@@ -1,8 +1,9 @@
 //! A phone's screen is locked at any moment of a ride (P8.17).
 
 use hailmesh_market::{Action, Completion, Event, RideId};
-use hailmesh_wire::{Kind, RideState};
+use hailmesh_wire::{EndReason, Kind, RideState, Void};
 
+use crate::ride::changed;
 use crate::scenarios::{HERE, NEAR, THERE, board, finish};
 use crate::world::*;
 
@@ -82,6 +83,66 @@ fn a_rider_that_sleeps_when_the_ride_is_firm_does_not_blame_its_driver() {
     let mut trip = Trip::at(RideState::Firm);
     trip.sleep(trip.rider, 6_000);
     trip.finish();
+}
+
+/// The pickup does not reach the driver, whose node gives up waiting for it. Meanwhile a farther car goes online.
+fn miss_the_pickup(go_away: fn(&mut World, Name), come_back: fn(&mut World, Name)) -> Trip {
+    let mut trip = Trip::at(RideState::Committed);
+    trip.world.network.drops = Some(|kind, _| kind == Kind::Confirm);
+    assert!(trip.world.run_until(1_000, |world| world.state(trip.rider, trip.ride) == Some(RideState::Firm)));
+    go_away(&mut trip.world, trip.rider);
+    trip.world.driver(THERE);
+    let has_given_up = |world: &World| world.last_state(trip.driver) == Some(RideState::Cancelled);
+    assert!(trip.world.run_until(15_000, has_given_up), "{}", trip.world.transcript());
+    trip.world.network.drops = None;
+    come_back(&mut trip.world, trip.rider);
+    trip.world.run(30_000);
+    trip
+}
+
+#[test]
+fn a_rider_that_slept_through_the_wait_for_its_pickup_gets_the_same_car_again() {
+    let trip = miss_the_pickup(World::freeze, |world, rider| {
+        world.thaw(rider);
+        world.reconnect(rider);
+    });
+    assert_eq!(trip.world.last_state(trip.driver), Some(RideState::EnRoute), "{}", trip.world.transcript());
+}
+
+#[test]
+fn a_restart_in_the_wait_for_the_pickup_is_not_held_against_the_driver() {
+    let stop = |world: &mut World, rider| {
+        world.down_ms = None;
+        world.crash(rider);
+    };
+    let Trip { mut world, driver, rider, ride } = miss_the_pickup(stop, World::start);
+    assert_eq!(world.state(rider, ride), Some(RideState::Cancelled), "{}", world.transcript());
+    world.request(rider, NEAR, THERE);
+    world.run(30_000);
+    assert_eq!(world.last_state(driver), Some(RideState::EnRoute), "{}", world.transcript());
+}
+
+#[test]
+fn a_driver_cannot_blame_a_rider_that_was_never_away() {
+    let Trip { mut world, driver, rider, ride } = Trip::at(RideState::EnRoute);
+    let far = world.driver(THERE);
+    world.network.drops = Some(|kind, _| kind == Kind::Void);
+    world.execute(driver, Action::Cancel(world.last_ride(driver).unwrap().ride)).unwrap();
+    let void = world.statements::<Void>(driver, Whose::Own).remove(0);
+    let key = world.secret(driver, void.signer());
+    let blaming = changed(&key, &void, |void| void.reason = EndReason::Unreachable);
+    world.say(world.peer(driver), rider, &blaming);
+    world.run(30_000);
+    assert_eq!(world.last_state(far), Some(RideState::EnRoute), "{}", world.transcript());
+
+    world.network.drops = None;
+    world.execute(far, Action::Cancel(world.last_ride(far).unwrap().ride)).unwrap();
+    world.run(5_000);
+    assert_eq!(
+        world.state(rider, ride),
+        Some(RideState::Cancelled),
+        "the second cancellation ends the search"
+    );
 }
 
 #[test]

@@ -2,7 +2,7 @@
 //! signs, stores and sends what it asks for.
 
 use hailmesh_types::{Duration, PublicKey, StatementId};
-use hailmesh_wire::{Cosign, EndReason, Extensions, Frame, Kind, Outcome, Release, RideState};
+use hailmesh_wire::{Cosign, EndReason, Extensions, Frame, Kind, Outcome, Release, RideState, Void};
 
 use super::Rider;
 use super::conduct::REFUSAL_BACKOFF;
@@ -210,11 +210,12 @@ impl Rider {
         let is_nearer_car = self.searches.get(&ride).is_some_and(|search| search.left_car.is_some());
         let is_cancellation =
             theirs == Some(Outcome::DriverCancelled) || is_nearer_car && one.is_rider_stranded(shared.now);
+        let was_away = is_ended_by_own_absence(shared, one);
         let was_left = was_firm
             && is_current
             && outcome == Outcome::CounterpartyVoid
             && is_cancellation
-            && self.note_cancellation(shared, ride, driver);
+            && (was_away || self.note_cancellation(shared, ride, driver));
         if let Some(search) = self.searches.get_mut(&ride).filter(|_| was_left || is_nearer_car) {
             search.deadline = shared.now + search.order.request.patience;
         }
@@ -242,7 +243,8 @@ impl Rider {
             _ => None,
         };
         let again = matches!(outcome, Outcome::NoAck | Outcome::CounterpartyVoid) && !was_firm;
-        let is_silence = outcome == Outcome::NoAck || was_alone || theirs == Some(Outcome::HoldLapsed);
+        let is_silence =
+            outcome == Outcome::NoAck || was_alone || was_away || theirs == Some(Outcome::HoldLapsed);
         if (again || was_alone || was_left || was_other)
             && self.search_again(shared, ride, driver, is_silence)
         {
@@ -261,4 +263,13 @@ impl Rider {
             shared.tell(Notice::CompletedEarly { ride: shared.name_of(ride), time_ms: span });
         }
     }
+}
+
+/// Whether the driver's node has given up waiting for the pickup (P8.15), and this node knows that it was itself
+/// stopped or cut off. Such a cancellation counts against no driver (P8.17).
+fn is_ended_by_own_absence(shared: &Shared, one: &Agreement) -> bool {
+    let has_been_away = shared.presence.online_since().is_none_or(|since| since > one.bound.at);
+    let blames_silence =
+        |void: &Void| void.outcome == Outcome::DriverCancelled && void.reason == EndReason::Unreachable;
+    has_been_away && one.void().is_some_and(|void| blames_silence(void.body()))
 }

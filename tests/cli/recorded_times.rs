@@ -4,6 +4,7 @@ use std::fmt::Write as _;
 use std::fs;
 
 use hailmesh::client::Client;
+use hailmesh_osm::{Tags, sample};
 use serde_json::{Value, json};
 
 use crate::process::Place;
@@ -77,6 +78,29 @@ async fn a_map_stays_plain_unless_the_trips_improve_it() {
 
     write_trips(&place, 31, plain);
     assert!(place.refused(0, &IMPORT).contains("the fit is no better"));
+}
+
+#[tokio::test]
+async fn an_upload_keeps_the_fit_of_its_town_and_says_when_it_drops_one() {
+    let place = Place::new("uploaded");
+    import_fitted(&place, &[]);
+    let _nodes = [place.driver(&[]), place.rider(&[])];
+    let (api, _) = Client::open(&place.home("rider")).await.unwrap();
+    let token = fs::read_to_string(place.home("rider").join("api-token")).unwrap();
+    let http = reqwest::Client::builder().no_proxy().build().unwrap();
+    let drops_fit = async |extract: Vec<u8>| {
+        let upload = http.put(format!("{}/v1/map", api.file().url)).bearer_auth(token.trim());
+        let upload = upload.header("content-type", "application/octet-stream").body(extract);
+        let map: Value = upload.send().await.unwrap().error_for_status().unwrap().json().await.unwrap();
+        map["is_fit_dropped"] == true
+    };
+    let corners = [(1, 411_500_000, -86_100_000), (2, 411_500_000, -86_000_000)];
+    let street: [(&[i64], Tags<'_>); 1] = [(&[1, 2], &[("highway", "primary"), ("name", "Elm Street")])];
+    let other_town = sample::extract(&corners, &street);
+
+    assert!(!drops_fit(fs::read(place.path("town.osm.pbf")).unwrap()).await);
+    assert!(drops_fit(other_town.clone()).await);
+    assert!(!drops_fit(other_town).await, "a plain map has no fit to lose");
 }
 
 #[test]

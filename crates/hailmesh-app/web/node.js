@@ -11,7 +11,7 @@ import { isDriver, redraw as show, state } from "./store.js";
 import { h } from "./view.js";
 
 /** What the page has read since it was opened. */
-const seen = { checks: null, invite: "", devices: [], making: false, pair: null, copied: false, at: 0 };
+const seen = { checks: null, invite: "", devices: [], making: false, isFitDropped: false, pair: null, copied: false, at: 0 };
 /** How often the checks run again while the page is open, ms. */
 const AGAIN = 5_000;
 
@@ -39,7 +39,9 @@ const makeMap = input =>
     seen.making = true;
     show();
     try {
-      useTown(await call("PUT", "/v1/map", extract));
+      const map = await call("PUT", "/v1/map", extract);
+      seen.isFitDropped = Boolean(map.is_fit_dropped);
+      useTown(map);
     } finally {
       seen.making = false;
       input.value = "";
@@ -52,6 +54,7 @@ const town = () =>
     { key: "town", class: "card" },
     h("h2", null, t("Map of your town")),
     h("p", { class: "soft", role: "status" }, seen.making ? t("Reading the file. A large town takes some minutes.") : state.town ? t("{n, plural, one {# place} other {# places}} can be found by name.", { n: state.town.places }) : t("With it you find streets by name. What you look for stays on this device.")),
+    seen.isFitDropped && h("p", { class: "alert", role: "alert" }, t("The driving times of your recorded trips do not suit the new map. `hailmesh map import --trips` fits them again.")),
     h("label", { class: "button" }, t("Choose a file"), h("input", { type: "file", accept: ".pbf", class: "hidden", disabled: state.busy, onchange: event => makeMap(event.target) })),
     h("small", null, t("An extract of OpenStreetMap, .osm.pbf: download.geofabrik.de and extract.bbbike.org have them.")),
   );

@@ -703,6 +703,7 @@ export interface MapJson {
   attribution: string;
   bounds: number[];
   centre?: Point | null;
+  is_fit_dropped?: boolean;
   places: number;
 }
 export interface MeJson {

@@ -41,7 +41,11 @@ pub(crate) async fn map(CurrentMap(open): CurrentMap) -> Response {
 fn map_json(region: &IndexedMap) -> MapJson {
     let About { attribution, bounds, places } = region.about().clone();
     let centre = region.centre().map(|at| Point { lat: at.lat(), lon: at.lon(), sure: false });
-    MapJson { attribution, bounds: bounds.into(), places, centre }
+    MapJson { attribution, bounds: bounds.into(), places, centre, is_fit_dropped: false }
+}
+
+fn is_fitted(map: &OpenMap) -> bool {
+    map.roads.as_ref().is_ok_and(|roads| roads.by_road().times().is_some())
 }
 
 /// Makes the map of a town from an extract of OpenStreetMap (.osm.pbf), in place of an earlier one. The
@@ -63,8 +67,10 @@ pub(crate) async fn set_map(State(app): State<App>, request: Request) -> Result<
         .importer
         .as_ref()
         .ok_or_else(|| Problem::new(Code::NoMap, "this node has no folder for a map"))?;
+    let was_fitted = is_fitted(&app.account.map().open().await);
     importer.replace(request.into_body().into_data_stream()).await?;
-    Ok(Json(map_json(indexed(&app.account.map().open().await)?)))
+    let new = app.account.map().open().await;
+    Ok(Json(MapJson { is_fit_dropped: was_fitted && !is_fitted(&new), ..map_json(indexed(&new)?) }))
 }
 
 /// What is drawn in a tile of the map. `level` is 11 or 14; x and y count as in other web maps.

@@ -134,6 +134,9 @@ pub struct MapJson {
     pub places: u64,
     /// Where the places of the map are densest; without places the middle of `bounds`.
     pub centre: Option<super::Point>,
+    /// In the answer to an import: the earlier map's fit to recorded trips does not suit this map, and is gone.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_fit_dropped: bool,
 }
 
 /// A search for a place.

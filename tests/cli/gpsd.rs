@@ -106,3 +106,16 @@ fn bad_reports_are_ignored_and_an_endless_line_ends_the_connection() {
     driver.wait_line("the receiver has a fix");
     assert_offers_here(&place);
 }
+
+#[test]
+#[cfg_attr(lacks = "time", ignore = "slow; set HAILMESH_TEST_ALL=1")]
+fn a_car_whose_receiver_falls_silent_withdraws_its_offer() {
+    let place = Place::new("silent-gpsd");
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let driver = place.node(&["driver", "--gpsd", &listener.local_addr().unwrap().to_string()]);
+    let mut daemon = watcher(&listener);
+    daemon.write_all(report(&json!({ "lat": HERE.0, "lon": HERE.1 })).as_bytes()).unwrap();
+    driver.wait_line("the receiver has a fix");
+    driver.wait_line("its receiver is silent");
+    assert_lacks_fix(&place);
+}

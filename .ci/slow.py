@@ -114,18 +114,33 @@ def unmet_needs(messages: Iterable[str]) -> list[str]:
     return [need.replace("-", " ") for need in ("namespaces", "rush-hour") if f'lacks="{need}"' in lacks]
 
 
+def stall_times_s() -> dict[str, float]:
+    """By resource, for how long some task has waited for it since the boot. Empty if the kernel does not say."""
+    try:
+        texts = {name: Path("/proc/pressure", name).read_text() for name in ("cpu", "io", "memory")}
+    except OSError:
+        return {}
+    return {name: int(re.findall(r"total=(\d+)", text)[0]) / 1e6 for name, text in texts.items()}
+
+
+def stalls_since(before: dict[str, float]) -> str:
+    """The lines that tell a busy machine from a test that hangs."""
+    return "".join(f"tasks waited {total - before[name]:.0f} s for {name}\n" for name, total in stall_times_s().items())
+
+
 def passes(test: SlowTest, why: str, deadline: float) -> bool:
     if why == "changed" and time.monotonic() > deadline:
         print(f"slow: NOT CHECKED for lack of time, left to share {test.share()}: {test.name} (changed)", flush=True)
         return True
     began = time.monotonic()
+    stalls = stall_times_s()
     environment = {**os.environ, "HAILMESH_TEST_ALL": "1"}
     if why.startswith("share") and test.name.startswith("cli screens::"):
         environment.setdefault("HAILMESH_TEST_DELAY_MS", str(ANSWER_DELAY_MAX_MS))
     command = ["timeout", str(TEST_TIMEOUT_S), *test.command]
     run = subprocess.run(command, check=False, cwd=test.folder, env=environment, capture_output=True, text=True)
     has_passed = run.returncode == 0 and "ok. 0 passed" not in run.stdout
-    result = "ok" if has_passed else f"FAILED\n{run.stdout}{run.stderr}"
+    result = "ok" if has_passed else f"FAILED\n{stalls_since(stalls)}{run.stdout}{run.stderr}"
     print(f"slow: {time.monotonic() - began:4.0f} s  {test.name} ({why}) {result}", flush=True)
     return has_passed
 

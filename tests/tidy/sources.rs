@@ -1,4 +1,4 @@
-//! Rules for the Rust files: unsafe code, length, unfinished work, paths.
+//! Rules for source files: unsafe code, length, unfinished work, browsers, paths.
 
 use crate::files::{Violations, root, rust_files, text_files};
 
@@ -54,6 +54,24 @@ fn nothing_is_left_unfinished() {
             for word in banned {
                 if line.contains(word) {
                     violations.add(&file.path, number, format!("{word} must not be committed"));
+                }
+            }
+        }
+    }
+    violations.assert_none();
+}
+
+/// A scenario that starts its own browser has Playwright's short deadlines, and fails on a busy machine.
+#[test]
+fn scenarios_get_their_browsers_from_one_module() {
+    const MODULE: &str = "tests/web/browsers.py";
+    let mut violations = Violations::default();
+    for file in text_files().iter().filter(|file| file.path.starts_with("tests/web/") && file.path != MODULE)
+    {
+        for (number, line) in file.lines() {
+            for call in ["executable_path=", ".new_context(", "browser.new_page(", ".set_default_timeout("] {
+                if line.contains(call) {
+                    violations.add(&file.path, number, format!("{call} belongs in {MODULE}"));
                 }
             }
         }

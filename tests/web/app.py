@@ -19,6 +19,7 @@ import subprocess
 import sys
 import tempfile
 
+from browsers import DEADLINE_S, launch, new_context
 from large_text import cut_off
 from platforms import imitate
 from playwright.sync_api import expect, sync_playwright
@@ -103,10 +104,10 @@ class Node:
 
     def stop(self):
         self.process.send_signal(signal.SIGTERM)
-        self.process.communicate(timeout=20)
+        self.process.communicate(timeout=DEADLINE_S)
 
     def run(self, *args):
-        done = subprocess.run([self.program, *args], env=self.env, capture_output=True, text=True, timeout=60)
+        done = subprocess.run([self.program, *args], env=self.env, capture_output=True, text=True, timeout=DEADLINE_S)
         assert done.returncode == 0, f"{args}: {done.stderr}"
         return done.stdout.strip()
 
@@ -119,7 +120,6 @@ class Person:
         own = self.link.split("#")[0]
         self.context = imitate(browser, "android", HERE, viewport=SIZES["phone"], reduced_motion="reduce", **context)
         self.page = self.context.new_page()
-        self.page.set_default_timeout(20_000)
         self.page.on("dialog", lambda question: question.accept())
         self.page.on("request", lambda r: r.url.startswith((own, "blob:")) or self.wrong.append(f"asks {r.url}"))
         self.page.on("pageerror", lambda error: self.wrong.append(str(error)))
@@ -208,7 +208,7 @@ def ride(browser, driver, rider, folder, town):
     r.page.reload()
     r.sees("button", "^From (Birch|Fourth)")
     r.look("where")
-    thief = browser.new_context().new_page()
+    thief = new_context(browser).new_page()
     thief.goto(r.link)
     expect(thief.get_by_role("heading", name="Open Hailmesh with its link")).to_be_visible()
 
@@ -360,7 +360,7 @@ def advised(d):
     """Advice takes a hundred riders, so it is put into the answers of the node."""
     advice = {"lat": 40.7715, "lon": -73.9855, "drive_ms": 360_000, "riders": 40}
     d.page.route("**/v1/state", lambda route: route.fulfill(json={**route.fetch().json(), "advice": advice}))
-    expect(d.page.get_by_text("Many riders wait for a car 6 min away")).to_be_visible(timeout=20_000)
+    expect(d.page.get_by_text("Many riders wait for a car 6 min away")).to_be_visible()
     d.look("advice")
     d.page.unroute_all(behavior="wait")
 
@@ -373,7 +373,7 @@ def no_car(r):
     r.look("pick")
     r.key("button", "Use this place")
     r.key("button", "^Elm Street")
-    expect(r.page.get_by_text("No car can take you now")).to_be_visible(timeout=20_000)
+    expect(r.page.get_by_text("No car can take you now")).to_be_visible()
     r.look("no-car")
     expect(r.page.get_by_role("textbox")).to_have_count(0)
     r.key("button", "Wait for a car")
@@ -408,7 +408,7 @@ def phone(browser, rider, folder):
 
 def forgetful(browser, rider, folder):
     """A browser that keeps nothing is signed in until it is closed."""
-    context = browser.new_context()
+    context = new_context(browser)
     context.add_init_script("Object.defineProperty(window, 'localStorage', { get() { throw new Error('no'); } })")
     page = context.new_page()
     page.goto(rider.run("app", "--print"))
@@ -418,7 +418,7 @@ def forgetful(browser, rider, folder):
 def stranger(browser, driver, rider):
     """The page of another port of this machine can neither read the API, nor act, nor frame the app."""
     theirs, ours = (node.run("app", "--print").split("/#")[0] for node in (driver, rider))
-    page = browser.new_context().new_page()
+    page = new_context(browser).new_page()
     page.goto(theirs)
     for request in ({}, {"method": "POST", "body": "{}"}, {"method": "DELETE"}):
         answer = page.evaluate(
@@ -445,7 +445,7 @@ def replay(browser, program, folder):
     subprocess.run([program, "--quiet", "sim", "run", "grid", "--fleet", "40", "--policy", "batched:5,first-come", "--out", str(out)], check=True, stdout=subprocess.DEVNULL)
     watch = subprocess.Popen([program, "sim", "watch", str(out), "--print"], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True)
     try:
-        page = browser.new_context(viewport=SIZES["phone"]).new_page()
+        page = new_context(browser, viewport=SIZES["phone"]).new_page()
         page.goto(watch.stdout.readline().strip())
         page.get_by_role("button", name="Pause").click()
         waiting = page.get_by_role("row", name=re.compile("^Riders waiting now"))
@@ -461,7 +461,7 @@ def replay(browser, program, folder):
             page.screenshot(path=str(folder / f"replay-{size}.png"))
     finally:
         watch.send_signal(signal.SIGTERM)
-        watch.wait(timeout=20)
+        watch.wait(timeout=DEADLINE_S)
 
 
 def main(program, town, folder):
@@ -480,8 +480,7 @@ def main(program, town, folder):
         }
         nodes.append(Node(program, root, "rider", "--bootstrap", nodes[0].run("invite"), **app))
         with sync_playwright() as play:
-            chromium = shutil.which("chromium") or shutil.which("google-chrome")
-            browser = play.chromium.launch(executable_path=chromium)
+            browser = launch(play.chromium)
             ride(browser, *nodes, folder, town)
             forgetful(browser, nodes[1], folder)
             stranger(browser, *nodes)

@@ -12,12 +12,13 @@ import sqlite3
 import time
 import zoneinfo
 
+from browsers import DEADLINE_S
 from coop import back
 from devices import DAY_MS, with_wrong_clocks
 from playwright.sync_api import expect
 from rider import look_for, sms
 from stops import SMALL, add_stop, amount, change_to, for_passenger, look, price, start_ride
-from town import DEADLINE_S, HERE, main
+from town import HERE, main
 
 ZONE = "America/New_York"
 AT_A_RANK = {**HERE, "latitude": HERE["latitude"] - 0.004}

@@ -21,6 +21,7 @@ import urllib.request
 import zoneinfo
 
 from app import HERE, SIZES, free_port
+from browsers import DEADLINE_S
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
@@ -28,7 +29,7 @@ from cryptography.hazmat.primitives.kdf.hkdf import HKDF
 from playwright.sync_api import expect
 from push_service import encode
 from staff import Joined, look
-from town import DEADLINE_S, main
+from town import main
 
 ZONE, CALLER, PLATE = "America/New_York", "<b>Caller</b> One", "AB 123 CD"
 # What the field for the time makes of a text.

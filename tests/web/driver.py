@@ -9,8 +9,9 @@ import re
 import time
 
 from app import HERE
+from browsers import DEADLINE_S
 from playwright.sync_api import expect
-from town import AT, DEADLINE_S, main
+from town import AT, main
 
 LAT, LON = HERE["latitude"], HERE["longitude"]
 # So near that the rider's node signs the fare of a ride that took seconds.

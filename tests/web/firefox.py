@@ -12,7 +12,7 @@ import tempfile
 import threading
 
 from app import HERE, SIZES
-from town import DEADLINE_S
+from browsers import DEADLINE_S
 from websockets.sync.client import connect
 
 UNTIL = """new Promise((resolve, reject) => {

@@ -11,10 +11,10 @@ import functools
 import json
 import pathlib
 import re
-import shutil
 import sys
 
 from app import HERE, Node, Person
+from browsers import launch
 from playwright.sync_api import expect, sync_playwright
 
 AT = f"{HERE['latitude']},{HERE['longitude']}"
@@ -166,7 +166,7 @@ def main(program, homes, folder, currencies):
         end_open_ride(nodes[1])
         nodes[1].run("peers", "add", nodes[0].run("invite"))
         with sync_playwright() as play:
-            browser = play.chromium.launch(executable_path=shutil.which("chromium") or shutil.which("google-chrome"))
+            browser = launch(play.chromium)
             ride_in_rupiah(browser, *nodes, folder)
             every_currency(browser, nodes[0], folder, currencies)
             browser.close()

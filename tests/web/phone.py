@@ -15,9 +15,10 @@ import time
 import urllib.parse
 
 from app import free_port
+from browsers import launch
 from playwright.sync_api import expect
 from slow_phone import Line, slow_line
-from town import AT, CHROMIUM, main
+from town import AT, main
 
 ASLEEP_S = int(os.environ.get("HAILMESH_TEST_ASLEEP_S", "7"))
 MAX_FILES = 30
@@ -229,7 +230,7 @@ def slow_lines(town, one_way_ms):
     port = urllib.parse.urlsplit(relay.link).port
     slow_line(front, port, line)
     flags = ["--ignore-certificate-errors", f"--host-resolver-rules=MAP localhost:{port} 127.0.0.1:{front}"]
-    town.browser = town.browser.browser_type.launch(executable_path=CHROMIUM, args=flags)
+    town.browser = launch(town.browser.browser_type, *flags)
     driver, rider = town.phone_driver(relay), town.phone(relay.link)
     rider.choose()
     line.bytes_per_s = 200_000 / 8

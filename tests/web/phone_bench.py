@@ -28,9 +28,10 @@ import time
 import urllib.request
 
 from app import free_port
+from browsers import launch
 from playwright.sync_api import sync_playwright
 from slow_phone import SLOWDOWN, SlowProcessor, slow_line
-from town import CHROMIUM, Town
+from town import Town
 
 RUNS, START_RUNS, CROWD, PAGES = 5, 3, 500, 4
 # The time that a person takes for a key, and to read the quote.
@@ -113,7 +114,7 @@ class Bench(Town):
     def launch(self, *args):
         # Chromium caches nothing of a site whose certificate it only ignores.
         args = [f"--ignore-certificate-errors-spki-list={self.key_hash}", *args]
-        self.browser = self.play.chromium.launch(executable_path=CHROMIUM, args=args)
+        self.browser = launch(self.play.chromium, *args)
 
     def start(self):
         self.site, line = self.relay(**self.work), free_port()

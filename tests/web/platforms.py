@@ -16,6 +16,8 @@ Nothing is granted beforehand. A page finds `window.device`, which lists what it
 import json
 import os
 
+from browsers import new_context
+
 AGENTS = {
     "android": "Mozilla/5.0 (Linux; Android 10; K) AppleWebKit/537.36 (KHTML, like Gecko) "
     "Chrome/131.0.0.0 Mobile Safari/537.36",
@@ -243,7 +245,7 @@ def imitate(browser, platform, at, allows=True, wrong_ms=0, is_metered=False, is
 
     Its clock is `wrong_ms` ahead. With `is_installed`, the page runs from an iPhone's home screen.
     """
-    made = browser.new_context(**{"user_agent": AGENTS[platform], "has_touch": True, **context})
+    made = new_context(browser, **{"user_agent": AGENTS[platform], "has_touch": True, **context})
     settings = {"isIos": platform == "ios", "allows": allows, "fix": at and {"accuracy": 5, **at}, "wrongMs": wrong_ms}
     made.add_init_script(f"({DEVICE})({json.dumps(settings | {'isInstalled': is_installed})})")
     if MAX_DELAY_MS:

@@ -10,11 +10,12 @@ import os
 import time
 
 from app import free_port
+from browsers import DEADLINE_S
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 from firefox import TAKE_NOTIFICATIONS, firefox
 from push_service import PushService, encode
-from town import ASK, AT, DEADLINE_S, main
+from town import ASK, AT, main
 
 
 def relay_for(town, service):

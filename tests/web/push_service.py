@@ -10,9 +10,9 @@ import time
 import urllib.parse
 import uuid
 
+from browsers import DEADLINE_S
 from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import ec, utils
-from town import DEADLINE_S
 from websockets.exceptions import ConnectionClosed
 from websockets.sync.server import serve
 

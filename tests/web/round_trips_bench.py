@@ -9,8 +9,9 @@ import time
 import urllib.parse
 
 from app import free_port
+from browsers import launch
 from slow_phone import Line, slow_line
-from town import CHROMIUM, main
+from town import main
 
 ONE_WAY_S = 0.5
 LOOK_S = 25
@@ -27,7 +28,7 @@ def round_trips(town):
     port = urllib.parse.urlsplit(relay.link).port
     slow_line(front, port, line)
     flags = ["--ignore-certificate-errors", f"--host-resolver-rules=MAP localhost:{port} 127.0.0.1:{front}"]
-    town.browser = town.browser.browser_type.launch(executable_path=CHROMIUM, args=flags)
+    town.browser = launch(town.browser.browser_type, *flags)
     driver, rider = town.phone_driver(relay), town.phone(relay.link)
     driver.ask("PUT", "/v1/offer", {"accept": "auto"})
     rider.locate()

@@ -18,16 +18,12 @@ import time
 import urllib.request
 
 from app import FAULTS, HERE, SIZES, Node, confirm_if_far, free_port
+from browsers import DEADLINE_S, launch, new_context
 from large_text import cut_off
 from platforms import imitate
 from playwright.sync_api import expect, sync_playwright
 
 AT = f"{HERE['latitude']},{HERE['longitude']}"
-LAUNCHER = pathlib.Path(__file__).with_name("chromium")
-# A checkout may lack executable bits. Chromium then starts a little slower.
-CHROMIUM = str(LAUNCHER) if os.access(LAUNCHER, os.X_OK) else shutil.which("chromium")
-DEADLINE_S = int(os.environ.get("HAILMESH_TEST_DEADLINE_S", "60"))
-expect.set_options(timeout=DEADLINE_S * 1000)
 
 ASK = """async ([method, path, body]) => {
     const headers = { 'content-type': 'application/json' };
@@ -139,7 +135,7 @@ class Coop(Program):
         """The path of a drawn portrait, as JPEG."""
         path = self.town.root / "portrait.jpg"
         if not path.exists():
-            with self.town.browser.new_context(viewport={"width": 480, "height": 640}) as context:
+            with new_context(self.town.browser, viewport={"width": 480, "height": 640}) as context:
                 page = context.new_page()
                 page.set_content(PORTRAIT)
                 page.screenshot(path=str(path), type="jpeg")
@@ -163,7 +159,6 @@ class Phone:
     def __init__(self, town, link, platform="android", allows=True, at=HERE, **context):
         self.town, self.link, self.errors, self.requests = town, link, [], []
         self.context = imitate(town.browser, platform, at, allows, **{"viewport": SIZES["phone"], **context})
-        self.context.set_default_timeout(DEADLINE_S * 1000)
         self.context.on("request", lambda request: self.requests.append(request))
         self.open()
 
@@ -411,7 +406,7 @@ def main(scenarios, usage):
     assert chosen, f"no scenario is called {named[0]}"
     with sync_playwright() as play:
         # The certificate is the test's own.
-        browser = play.chromium.launch(executable_path=CHROMIUM, args=["--ignore-certificate-errors"])
+        browser = launch(play.chromium, "--ignore-certificate-errors")
         for scenario in chosen:
             town = Town(browser, os.path.abspath(program), root, bundle, pictures)
             try:

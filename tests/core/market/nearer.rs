@@ -179,6 +179,26 @@ fn a_nearer_car_that_answers_and_never_comes_is_kept_only_until_the_first_agrees
     }
 }
 
+#[test]
+fn a_rider_who_goes_back_to_its_first_car_asks_no_other() {
+    let mut world = World::of(14);
+    let honest = world.driver(&north(1_500.0));
+    let rider = world.rider();
+    let nearer = change_to_false_car(&mut world, honest, rider);
+    // The first car is taken until the nearer one has stood for so long that any car would beat it.
+    let other = world.rider();
+    world.run(500);
+    let ride = world.request(other, &north(1_500.0), THERE);
+    world.run(600_000);
+    assert!(is_under_way(&world, nearer) && is_under_way(&world, other));
+    world.execute(other, Action::Cancel(ride)).unwrap();
+    world.run(500);
+    let accomplice = world.driver_with(&north(100.0), |_| {}, |car| car.tariff.base -= 50);
+    assert!(world.run_until(60_000, |world| !is_under_way(world, nearer)), "{}", world.transcript());
+    assert!(world.run_until(5_000, |world| is_under_way(world, honest)), "{}", world.transcript());
+    assert_eq!(world.last_state(accomplice), None);
+}
+
 /// The rider changes to a car that reports its arrival at once. Returns that car.
 fn change_to_arrived_car(world: &mut World, honest: Name, rider: Name) -> Name {
     let nearer = change_to_false_car(world, honest, rider);

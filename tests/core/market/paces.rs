@@ -98,6 +98,39 @@ fn a_near_car_that_has_not_learned_the_pace_rings_before_a_far_one_that_has() {
     assert_eq!([rings(&world, near), rings(&world, far) - earlier_rings], [1, 0], "{}", world.transcript());
 }
 
+/// A search whose only car is in time at the rider's pace, and has named too long a drive at its own.
+fn search_with_slow_car() -> (World, Name, Name) {
+    let (mut world, gone, rider) = after_fast_rides(4_000.0, 3);
+    world.crash(gone);
+    let car = starting(&mut world, &north(3_000.0));
+    give(&mut world, car, SLOW_GUESS);
+    world.run(180_000);
+    let patience = Duration::from_secs(540);
+    world.ask(
+        rider,
+        RideRequest { pickup_within: Some(patience), patience, ..ride_request(&north(0.0), THERE) },
+    );
+    world.run(10_000);
+    assert_eq!(rings(&world, car), 0);
+    (world, car, rider)
+}
+
+#[test]
+fn a_car_that_was_too_far_at_its_old_pace_rings_at_its_new_one() {
+    let (mut world, car, _) = search_with_slow_car();
+    give(&mut world, car, Map { speed_kmh: 80, is_guess: true });
+    assert!(world.run_until(60_000, |world| rings(world, car) == 1), "{}", world.transcript());
+}
+
+#[test]
+fn a_car_that_stays_too_far_at_its_pace_is_asked_once_a_minute() {
+    let (mut world, car, rider) = search_with_slow_car();
+    let asked = |world: &World| world.last_ride(rider).unwrap().asked;
+    let before = asked(&world);
+    world.run(140_000);
+    assert_eq!((asked(&world) - before, rings(&world, car)), (2, 0), "{}", world.transcript());
+}
+
 #[test]
 fn a_drive_at_over_twice_the_usual_speed_is_believed() {
     let mut world = World::of(363);

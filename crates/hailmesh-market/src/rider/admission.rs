@@ -159,7 +159,7 @@ impl Look<'_> {
     pub(super) fn is_too_far(&self, car: &BookedDriver, drives: [Duration; 2], estimates: &Drives) -> bool {
         let Self { shared, now, order, search, .. } = *self;
         let request = &order.request;
-        let [least, drive] = estimates.promised(car, now).map_or(drives, |wait| [wait; 2]);
+        let [least, drive] = estimates.wait_for_limit(car, drives[1], now).map_or(drives, |wait| [wait; 2]);
         let delay = Duration::from_millis(drive.as_millis() / BUSY_CAR_DELAY_DIVISOR);
         if !car.is_free() && drive.saturating_add(delay) > longest_drive(shared, now, request, search) {
             return true;

@@ -29,8 +29,8 @@ const PROBE_TIMEOUT: Duration = Duration::from_millis(1_250);
 const PROBE_MARGIN: Duration = Duration::from_millis(750);
 /// How long the first probes wait for the routes with which they describe the pickup.
 const ROUTE_TIMEOUT: Duration = Duration::from_millis(500);
-/// How long answers count for a quote: a hidden car moves without a new offer.
-const QUOTE_TTL: Duration = Duration::from_secs(60);
+/// How long an answer is recent. Without a new offer, a hidden car moves, and any car learns the town's pace.
+const ANSWER_TTL: Duration = Duration::from_secs(60);
 /// The multiple of a cell's shortest drive above which a drive is a detour, which the car may not have to make.
 const DOUBTED_FLOOR_FACTOR: u32 = 3;
 /// How much nearer than its cell a car may be, in margins of the cell, which are half an edge (P14.3).
@@ -68,6 +68,15 @@ struct Probe {
     cell: Cell,
     free_at: Option<Timestamp>,
     drive: Option<ToldDrive>,
+    /// When the car was probed, or has named its drive in another way.
+    at: Timestamp,
+}
+
+impl Probe {
+    /// Whether the drive rests on a pace that the car may have corrected since (P14.10).
+    fn has_old_pace(&self, now: Timestamp) -> bool {
+        self.drive.is_some_and(|drive| drive.pace.is_some()) && now >= self.at + ANSWER_TTL
+    }
 }
 
 /// A drive that a car has named, and the pace at which the car has estimated it (P14.10).
@@ -106,7 +115,7 @@ impl Drives {
 
     /// Whether the answers can serve a quote for this request.
     pub(super) fn is_current(&self, request: &RideRequest, now: Timestamp) -> bool {
-        (self.class, self.pickup) == (request.class, request.from) && now < self.since + QUOTE_TTL
+        (self.class, self.pickup) == (request.class, request.from) && now < self.since + ANSWER_TTL
     }
 
     /// The shortest drive that a car may yet name, and the expected one. They are equal if it will name none.
@@ -172,6 +181,18 @@ impl Drives {
         Some(told.time.saturating_add(busy_time(car.offer.body(), now)))
     }
 
+    /// The wait that is compared with the rider's limit, if a car has named one at a pace of its own. An old pace
+    /// keeps no car out that is in time by the `expected` wait.
+    pub(super) fn wait_for_limit(
+        &self,
+        car: &BookedDriver,
+        expected: Duration,
+        now: Timestamp,
+    ) -> Option<Duration> {
+        let promised = self.promised(car, now)?;
+        Some(if self.probe_of(car)?.has_old_pace(now) { promised.min(expected) } else { promised })
+    }
+
     pub(super) fn is_probed(&self, car: &BookedDriver) -> bool {
         self.probe_of(car).is_some()
     }
@@ -207,8 +228,9 @@ impl Drives {
 
     /// Notes a probe that has been sent.
     pub(super) fn note_probe(&mut self, car: &BookedDriver, request: StatementId, shared: &Shared) {
-        self.probes
-            .insert(*car.key(), Probe { open: Some(request), cell: car.cell(), free_at: None, drive: None });
+        let probe =
+            Probe { open: Some(request), cell: car.cell(), free_at: None, drive: None, at: shared.now };
+        self.probes.insert(*car.key(), probe);
         self.awaited_until = Some(self.answers_due(shared.now, shared.round_trips(1)));
     }
 
@@ -237,7 +259,8 @@ impl Drives {
         true
     }
 
-    /// Remembers a drive that a car has named in another way. Returns whether it is the first from its present cell.
+    /// Remembers a drive that a car has named in another way. Returns whether it is news: the first from the car's
+    /// present cell, or one that replaces an old pace.
     pub(super) fn note_told(
         &mut self,
         driver: PublicKey,
@@ -247,11 +270,15 @@ impl Drives {
     ) -> bool {
         let has_room = self.probes.len() < TOLD_MAX || self.probes.contains_key(&driver);
         let drive = ToldDrive { time: drive.time.saturating_sub(busy_time(offer, now)), ..drive };
-        let probe = Probe { open: None, cell: offer.cell, free_at: free_at(offer), drive: Some(drive) };
+        let probe =
+            Probe { open: None, cell: offer.cell, free_at: free_at(offer), drive: Some(drive), at: now };
         has_room
             && tells_drive(offer)
             && self.probes.insert(driver, probe).is_none_or(|before| {
-                before.drive.is_none() || before.cell != offer.cell || before.free_at != probe.free_at
+                before.drive.is_none()
+                    || before.has_old_pace(now)
+                    || before.cell != offer.cell
+                    || before.free_at != probe.free_at
             })
     }
 }

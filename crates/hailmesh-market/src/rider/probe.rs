@@ -86,8 +86,8 @@ impl Rider {
             || now < drives.answers_due(now, shared.round_trips(1)) && cars.any(|car| drives.awaits(car))
     }
 
-    /// Notes the drive that a REJECT names. Returns true if the REJECT is no refusal: it answers a probe, or is the
-    /// first to name its car's drive.
+    /// Notes the drive that a REJECT names. Returns true if the REJECT is no refusal: it answers a probe, or the
+    /// drive is news.
     pub(super) fn note_drive(&mut self, shared: &mut Shared, reject: &Verified<Reject>) -> bool {
         let (body, driver) = (reject.body(), *reject.signer());
         let time = TimeExtension::Drive.read(&body.ext).filter(|_| body.reason == RejectReason::TooFar);

@@ -4,6 +4,8 @@ use std::ops::Range;
 
 use hailmesh_types::{Duration, Timestamp};
 
+use super::position::STALL_TIMEOUT;
+
 /// A car has come nearer from this distance on, metres.
 const STEP_M: f64 = 50.0;
 /// A drive counts as shorter from this difference on.
@@ -61,7 +63,7 @@ impl Approach {
         drives.sort();
         let [shorter, longer] = drives;
         let least = *self.least_drive.get_or_insert(longer);
-        let is_sooner = longer.saturating_add(DRIVE_STEP) <= least;
+        let is_sooner = longer.saturating_add(DRIVE_STEP.saturating_mul(self.steps_for_progress())) <= least;
         let is_detour = shorter > least.saturating_add(DETOUR_MIN) && self.detours < DETOURS_MAX;
         self.detours += u8::from(is_detour);
         if is_sooner || is_detour {
@@ -71,11 +73,17 @@ impl Approach {
     }
 
     fn note_distance(&mut self, away_m: f64) -> bool {
-        let is_nearer = self.least_away_m.is_none_or(|least_m| away_m < least_m - STEP_M);
+        let gain_m = STEP_M * f64::from(self.steps_for_progress());
+        let is_nearer = self.least_away_m.is_none_or(|least_m| away_m < least_m - gain_m);
         if is_nearer {
             self.least_away_m = Some(away_m);
         }
         is_nearer
+    }
+
+    /// A car may have stopped just short of its next step, where the least drift of a fix would end its standstill.
+    fn steps_for_progress(&self) -> u32 {
+        if self.stood_since(Timestamp::MIN) < STALL_TIMEOUT { 1 } else { 2 }
     }
 
     /// When the car has last made progress.

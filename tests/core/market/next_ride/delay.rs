@@ -80,6 +80,21 @@ fn stray_fixes_of_a_stopped_car_are_no_progress() {
 }
 
 #[test]
+fn drift_ends_no_standstill_wherever_the_car_has_stopped_but_driving_on_does() {
+    for past_last_low_m in [0.0, 10.0, 20.0, 30.0, 40.0] {
+        let mut taxi = Taxi::new(None);
+        let party = taxi.agree(&off(-3_000.0, 0.0), HERE, None);
+        let beyond_stop = |metres: f64| off(-2_000.0 - past_last_low_m - metres, 0.0);
+        taxi.stand(&off(-2_000.0, 0.0), 1);
+        taxi.stand(&beyond_stop(0.0), 4);
+        taxi.stand(&beyond_stop(15.0), 1);
+        assert!(taxi.details(party).is_delayed, "{past_last_low_m} m");
+        taxi.stand(&beyond_stop(110.0), 1);
+        assert!(!taxi.details(party).is_delayed, "{past_last_low_m} m");
+    }
+}
+
+#[test]
 fn a_car_at_the_pickup_has_five_minutes_to_report_its_arrival() {
     let (mut taxi, party, rival) = car_with_rival();
     let pickup = off(-3_000.0, 0.0);

@@ -40,13 +40,15 @@ impl Host {
         person.next_ms = Some(at_ms + reading_ms);
     }
 
-    /// Agrees to the bill that the node has shown last.
+    /// Agrees to the bill that the node has shown last, if it is that of the car which the rider has entered.
     pub(super) fn answer_bill(&mut self, shared: &Shared, at_ms: u64, billed_ms: u64) -> Option<()> {
         let person = self.rider();
         person.mood = Phase::Leaving;
         person.next_ms = Some(at_ms + LINGER_MS - READING_MS);
         let (ride, total) = person.ride.zip(person.shown_total)?;
-        self.ride(at_ms, ride).filter(|view| !view.signed)?;
+        let boarded = person.boarded;
+        self.answer_drivers_word(shared, at_ms, ride);
+        self.ride(at_ms, ride).filter(|view| !view.signed && view.agreement == boarded)?;
         let refusal = self.execute(shared, at_ms, Action::AcceptFare(ride, total))?.err()?;
 
         let is_whole = self.host_faults.as_ref().is_none_or(|faults| faults.lost.is_empty());

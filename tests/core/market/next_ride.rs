@@ -10,8 +10,8 @@ use hailmesh_market::route::{NewRoute, RouteCommand};
 use hailmesh_market::{
     Action, Completion, Config, DriverProfile, Preferences, Quote, RideId, RideRequest, RideView,
 };
-use hailmesh_types::{Amount, Cell, Duration, Resolution};
-use hailmesh_wire::{Accept, DriverOffer, Frame, FrameContent, Outcome, RideState, Signed};
+use hailmesh_types::{Amount, Cell, Duration, Money, Resolution};
+use hailmesh_wire::{Accept, AcceptMode, DriverOffer, Frame, FrameContent, Outcome, RideState, Signed};
 
 use crate::matching::off;
 use crate::scenarios::{HERE, NEAR, THERE, board, complete, receipt};
@@ -282,6 +282,33 @@ fn a_busy_car_is_asked_once_a_delay_would_still_be_in_time() {
     taxi.world.run(30_000);
     assert_eq!(taxi.world.view(rider, ride).asked, 0);
     taxi.drive_to(THERE, 30);
+    assert_eq!(taxi.world.state(rider, ride), Some(RideState::EnRoute));
+}
+
+#[test]
+fn a_rise_of_all_prices_does_not_defer_a_busy_car() {
+    let (mut taxi, _) = Taxi::with_passenger();
+    let cheap = taxi.world.driver_with(
+        BEYOND,
+        |_| {},
+        |car| {
+            car.accept_mode = AcceptMode::Ask;
+            car.tariff.base /= 2;
+            car.tariff.per_km /= 2;
+            car.tariff.per_min /= 2;
+        },
+    );
+    let rider = taxi.world.rider();
+    let max_fare =
+        Some(Money { amount: Amount::from_minor(10_000).unwrap(), currency: profile().tariff.currency });
+    let patience = Duration::from_secs(1_800);
+    let ride = taxi
+        .world
+        .ask(rider, RideRequest { patience, max_fare, ..ride_request(BEYOND, &off(15_000.0, 0.0)) });
+    taxi.world.run(3_000);
+    assert_eq!(taxi.world.view(rider, ride).asked, 1, "the cheap car rings");
+    taxi.world.execute(cheap, Action::GoOffline).unwrap();
+    taxi.world.run(60_000);
     assert_eq!(taxi.world.state(rider, ride), Some(RideState::EnRoute));
 }
 

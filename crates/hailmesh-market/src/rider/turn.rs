@@ -6,7 +6,7 @@ use hailmesh_types::{Duration, Timestamp};
 use super::choice::{Survey, longest_drive};
 use super::search::Search;
 use crate::book::BookedDriver;
-use crate::matching::{DROP_OFF_STEP, busy_time, is_high, priority};
+use crate::matching::{DROP_OFF_STEP, GoingRate, busy_time, is_high, priority};
 use crate::shared::Shared;
 
 /// A car that is free within this time after a search starts was there before, and other riders have had their
@@ -21,8 +21,11 @@ fn empty_drive(shared: &Shared, car: &BookedDriver, wait: Duration) -> Duration 
 impl Search {
     /// Gives each ranked car its turn. A dearer car counts as farther.
     pub(super) fn set_turns(&self, shared: &Shared, survey: &mut Survey) {
+        // A car with a passenger is deferred for minutes (P34.5), which a price that no car asks any more is not worth.
+        let present_rate = GoingRate::of(survey.ranked.iter().map(|one| one.fare_ms).collect());
         for one in survey.ranked.iter_mut().filter(|one| !one.is_first) {
-            let surplus = survey.rate.map_or(Duration::ZERO, |rate| rate.surplus(one.fare_ms));
+            let rate = if one.booked.is_free() { survey.rate } else { Some(present_rate) };
+            let surplus = rate.map_or(Duration::ZERO, |rate| rate.surplus(one.fare_ms));
             one.due = self.turn_with(shared, &one.booked, one.drive.saturating_add(surplus));
             if self.order.request.max_fare.is_none() && is_high(one.fare_ms, survey.length) {
                 one.due = one.due.max(self.has_looked_around());

@@ -4,8 +4,8 @@ use std::ops::Range;
 
 use hailmesh_types::{Duration, Timestamp};
 
-use super::position::STALL_TIMEOUT;
-
+/// A car that has made no progress for so long is not coming, as far as its rider can tell (P9.5).
+pub(crate) const STALL_TIMEOUT: Duration = Duration::from_secs(180);
 /// A car has come nearer from this distance on, metres.
 const STEP_M: f64 = 50.0;
 /// A drive counts as shorter from this difference on.

@@ -7,7 +7,8 @@ use hailmesh_types::{Duration, Role, Timestamp};
 use hailmesh_wire::RideState;
 
 use super::agreement::Agreement;
-use super::position::{RELAYED_POSITION_INTERVAL, STALL_TIMEOUT};
+use super::approach::STALL_TIMEOUT;
+use super::position::RELAYED_POSITION_INTERVAL;
 use super::track::Seen;
 use crate::journal::SlotRef;
 use crate::matching::Spot;

@@ -11,7 +11,7 @@
 //! * `view`, `details`: what the user sees; `history`: the same from the store; `watch`: what a program judges a car by.
 
 pub(crate) mod agreement;
-mod approach;
+pub(crate) mod approach;
 pub(crate) mod boarding;
 mod boarding_code;
 mod claim;

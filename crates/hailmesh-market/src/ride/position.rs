@@ -5,7 +5,7 @@ use hailmesh_types::{Cell, Duration, GeoPoint, Private, Role, Timestamp};
 use hailmesh_wire::{Frame, FrameContent, PickupPlace, Position, RejectReason, RideState};
 
 use super::agreement::Agreement;
-use super::approach::Remainder;
+use super::approach::{Remainder, STALL_TIMEOUT};
 use super::track::{Seen, Track};
 use crate::exchange::{About, Responder};
 use crate::input::Origin;
@@ -28,8 +28,6 @@ const AWAY_M: f64 = 500.0;
 const FASTEST_M_MS: f64 = 0.02;
 /// Within this distance of the pickup the rider sees the car itself, metres.
 const IN_SIGHT_M: f64 = 200.0;
-/// A car that has made no progress for so long is not coming, as far as its rider can tell (P9.5).
-pub(crate) const STALL_TIMEOUT: Duration = Duration::from_secs(180);
 /// Places that stay hidden because a shift began there, the latest.
 const STARTS_MAX: usize = 4;
 /// Maximum number of corrections of a shift's first position that are hidden too. More would displace the first from the list.

@@ -18,8 +18,8 @@ use crate::coop::credential::credential_of;
 use crate::journal::{RideId, SlotRef};
 use crate::matching::desk_pickup_at;
 use crate::ride::Agreement;
+use crate::ride::approach::STALL_TIMEOUT;
 use crate::ride::boarding::{Boarding, DRIVERS_END_TIMEOUT};
-use crate::ride::position::STALL_TIMEOUT;
 use crate::shared::Shared;
 
 /// Longest drive of a car that is worth a change from one that is not failing.

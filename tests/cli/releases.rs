@@ -68,6 +68,12 @@ fn release_62d4a77_rides_with_this_program_in_both_roles() {
     rides_in_both_roles("62d4a77");
 }
 
+#[test]
+#[ignore = "builds release 09f21f6; run it with --ignored"]
+fn release_09f21f6_rides_with_this_program_in_both_roles() {
+    rides_in_both_roles("09f21f6");
+}
+
 /// Release 396fbe8 neither probes nor tells its drive (P5.20).
 #[test]
 #[ignore = "builds release 396fbe8; run it with --ignored"]

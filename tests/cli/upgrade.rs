@@ -74,7 +74,8 @@ fn opens_whole(release: &str) {
         let home = unpack(&place, release, role);
         let untouched = files(&home);
         let said = diagnosis(&place, &home);
-        let outlook = if release == "62d4a77" { "opens" } else { "the next start migrates it" };
+        let outlook =
+            if matches!(release, "62d4a77" | "09f21f6") { "opens" } else { "the next start migrates it" };
         assert!(said.starts_with("ok") && said.ends_with(outlook), "{said}");
         assert!(files(&home) == untouched, "doctor has changed the home");
 
@@ -146,6 +147,11 @@ fn homes_of_21a8b44_open_whole() {
 #[test]
 fn homes_of_62d4a77_open_whole() {
     opens_whole("62d4a77");
+}
+
+#[test]
+fn homes_of_09f21f6_open_whole() {
+    opens_whole("09f21f6");
 }
 
 #[test]

@@ -54,6 +54,12 @@ fn the_co_op_of_62d4a77_opens_whole() {
     opens_whole("62d4a77");
 }
 
+#[test]
+#[cfg_attr(any(lacks = "faketime", lacks = "namespaces"), ignore = "needs faketime, user namespaces and ip")]
+fn the_co_op_of_09f21f6_opens_whole() {
+    opens_whole("09f21f6");
+}
+
 fn opens_whole(release: &str) {
     let mut place = Place::new("unused");
     let mut tar = Command::new("tar");

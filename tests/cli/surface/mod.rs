@@ -17,8 +17,10 @@ use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
 /// Releases whose records must be there.
-const RELEASES: [&str; 9] =
-    ["3337542", "9cefeb8", "063f4c3", "396fbe8", "a60c066", "a8a16c0", "5c3be22", "21a8b44", "62d4a77"];
+const RELEASES: [&str; 10] = [
+    "3337542", "9cefeb8", "063f4c3", "396fbe8", "a60c066", "a8a16c0", "5c3be22", "21a8b44", "62d4a77",
+    "09f21f6",
+];
 
 /// Compares the current code with the file `name` of every release. `record` makes that file for a
 /// new release; `faults` takes its text and lists what no longer holds.

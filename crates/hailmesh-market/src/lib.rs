@@ -132,6 +132,7 @@ pub use ride::history::StoredRide;
 #[doc(hidden)]
 pub use ride::mail;
 pub use ride::position::CarArea;
+pub use ride::possible::PossibleAction;
 pub use ride::watch::{CarVerdict, WatchFacts};
 pub use ride::{notes, route, write_boarding_secret};
 pub use signing::Keys;

@@ -11,6 +11,7 @@ use crate::order::Waypoint;
 use crate::ride::agreement::Agreement;
 use crate::ride::details::RideDetails;
 use crate::ride::notes::RideNotes;
+use crate::ride::possible::PossibleAction;
 use crate::ride::route::{ChangeQuote, Itinerary, NewRoute};
 use crate::rider::Rider;
 
@@ -40,6 +41,10 @@ impl Marketplace {
             }
             details.is_by_taximeter = driver.is_asked_by_taximeter(&shared.context, &shared.coop, ride);
             details.drop_cell = request.drop_cell.map(Private);
+            if agreement.is_none() {
+                details.actions = vec![PossibleAction::Accept, PossibleAction::Decline];
+                details.actions.extend((!details.is_by_taximeter).then_some(PossibleAction::Counter));
+            }
             details.pickup_at = desk_pickup_at(request);
             details.period = driver.period_name_of(&shared.context, &shared.signing, &shared.coop, request);
         }

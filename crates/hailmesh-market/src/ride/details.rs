@@ -9,6 +9,7 @@ use super::agreement::{Agreement, decoded};
 use super::boarding::Boarding;
 use super::earlier_car::EarlierCar;
 use super::position::CarArea;
+use super::possible::PossibleAction;
 use super::view::disputes;
 use super::watch::WatchFacts;
 use crate::codes::{Objection, Reason, WaitsFor};
@@ -97,6 +98,8 @@ pub struct RideDetails {
     pub is_by_taximeter: bool,
     /// The estimate of a ride by the taximeter. Without a destination there is none before the bill.
     pub estimate: Option<Money>,
+    /// What the user can do in this ride now.
+    pub actions: Vec<PossibleAction>,
     /// What a rider's program judges the car by.
     #[doc(hidden)]
     pub watch: WatchFacts,
@@ -129,6 +132,12 @@ impl RidesView<'_> {
         let refusal = entry.refusal.filter(|refusal| now < refusal.until);
         details.is_refused = refusal.is_some();
         details.refused_until = refusal.filter(|refusal| refusal.is_told).map(|refusal| refusal.until);
+        let is_searching = entry.role == Role::Rider && entry.state == RideState::Requested;
+        details.actions = match agreement {
+            _ if is_searching => vec![PossibleAction::Cancel],
+            Some(agreement) => self.possible_actions(now, agreement),
+            None => Vec::new(),
+        };
         let Some(agreement) = agreement else { return Some(details) };
         (details.car_area, details.is_at_pickup) = (agreement.car_area(), self.is_at_pickup(agreement));
         details.is_finishing_another_ride = self.rides.is_finishing_another(agreement, self.context);

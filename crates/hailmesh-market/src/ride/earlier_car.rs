@@ -3,12 +3,13 @@
 use hailmesh_types::{Duration, Private, Role, Timestamp};
 use hailmesh_wire::VehicleCard;
 
-use super::Rides;
 use super::agreement::Agreement;
 use super::boarding::Boarding;
+use super::{Rides, RidesView};
 use crate::codes::Notice;
 use crate::context::Context;
 use crate::journal::SlotRef;
+use crate::matching::desk_pickup_at;
 
 /// Maximum time between the end of one car and the agreement with the car that replaces it.
 const REPLACEMENT_TIME_MAX: Duration = Duration::from_secs(3_600);
@@ -98,5 +99,13 @@ impl Rides {
         let ride = self.name_of(agreement.bound.ride);
         context.tell(Notice::CarChanged { ride, plate: agreement.plate(), earlier_plate: earlier.plate() });
         Some(())
+    }
+}
+
+impl RidesView<'_> {
+    /// Whether the user has to confirm the plate before it can sign for this car. A desk's clerk sees no plate.
+    pub(crate) fn needs_plate_check(&self, agreement: &Agreement) -> bool {
+        desk_pickup_at(agreement.request.body()).is_none()
+            && self.rides.is_car_in_doubt(agreement, self.context)
     }
 }

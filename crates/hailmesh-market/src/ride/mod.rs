@@ -11,6 +11,7 @@
 //! * `countdown`, `motion`, `stall`: when the car comes, whether it moves, and whether it has stalled.
 //! * `overlap`: a ride and the next one; `earlier_car`: the car that a passenger had before this one.
 //! * `view`, `details`: what the user sees; `history`: the same from the store; `watch`: what a program judges a car by.
+//! * `possible`: what the user can do now.
 //! * `outbox`, `sending`: how statements are repeated until they arrive; `mail`: what waits at a relay instead.
 //! * `notes`: what the two people tell each other; `route`: stops and changes; `vehicle`: the check of a member's car.
 //! * `restore`: the rides of the journal after a start; `learning`: which rides teach the pace.
@@ -36,6 +37,7 @@ pub(crate) mod openings;
 pub(crate) mod outbox;
 mod overlap;
 pub(crate) mod position;
+pub(crate) mod possible;
 mod progress;
 mod restore;
 pub mod route;

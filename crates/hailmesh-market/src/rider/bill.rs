@@ -42,6 +42,12 @@ impl Agreement {
         self.objections(from).first().copied()
     }
 
+    /// The objection to a bill that not even the user can sign (P9.4).
+    pub(crate) fn fatal_objection(&self) -> Option<Objection> {
+        self.objection(None)
+            .filter(|objection| matches!(objection, Objection::Sum | Objection::NotArrived { .. }))
+    }
+
     /// Each reason why the driver's bill needs the user's consent, the gravest first. None without a bill. `from`
     /// is where the driver's connection comes from.
     pub(crate) fn objections(&self, from: Option<Origin>) -> Vec<Objection> {
@@ -223,10 +229,7 @@ impl Rider {
         total: Option<Amount>,
     ) -> Result<Response, Refusal> {
         let billed = shared.rides.slot_of_ride(ride).ok().and_then(|slot| shared.rides.agreement(&slot));
-        // A clerk cannot compare a plate.
-        if !self.is_desk
-            && billed.is_some_and(|agreement| shared.rides.is_car_in_doubt(agreement, &shared.context))
-        {
+        if billed.is_some_and(|agreement| shared.view().needs_plate_check(agreement)) {
             return Err(Refusal::BillUnacceptable { objection: Objection::OtherCar });
         }
         let has_claim = |slot: &SlotRef| {
@@ -244,9 +247,7 @@ impl Rider {
         if total.is_some_and(|total| total != billed) {
             return Err(Refusal::OtherTotal);
         }
-        if let Some(objection @ (Objection::Sum | Objection::NotArrived { .. })) =
-            agreement.objection(shared.peers.origin(Some(agreement.peer())))
-        {
+        if let Some(objection) = agreement.fatal_objection() {
             return Err(Refusal::BillUnacceptable { objection });
         }
         let event = RiderEvent::Complete {

@@ -24,9 +24,7 @@ impl Rider {
     ) -> Result<Response, Refusal> {
         let slot = shared.rides.slot_of_ride(ride)?;
         let is_silent = |agreement: &Agreement| {
-            agreement.is_firm()
-                && (shared.view().is_out_of_reach(shared.context.now(), agreement)
-                    || !shared.peers.is_connected(&agreement.peer()))
+            agreement.is_firm() && shared.view().is_silent(shared.context.now(), agreement)
         };
         if shared
             .rides

@@ -129,6 +129,13 @@ impl RidesView<'_> {
         agreement.takes_notes(now) && self.signing.signer(&agreement.slot().key).is_some()
     }
 
+    /// Whether this side can sign a note of this type now.
+    pub(crate) fn may_send_note(&self, now: Timestamp, agreement: &Agreement, content: &NoteContent) -> bool {
+        content.may_come_from(agreement.role())
+            && self.may_sign_notes(agreement, now)
+            && hurdle(agreement, &agreement.notebook(), content).is_none()
+    }
+
     /// Signs a note into a notebook. Nothing has changed before [`Shared::keep_notes`].
     pub(crate) fn sign_note(
         &self,

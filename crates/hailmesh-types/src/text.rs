@@ -173,7 +173,8 @@ fn without_trunk_prefix(number: String) -> String {
 
 /// The ASCII digit for one that a keyboard for Arabic, Persian, Hindi, Bengali, Thai, Lao, Burmese, Khmer or
 /// Japanese types.
-pub(crate) fn ascii_digit(c: char) -> Option<char> {
+#[must_use]
+pub fn ascii_digit(c: char) -> Option<char> {
     let zeros = ['٠', '۰', '०', '০', '๐', '໐', '၀', '០', '０'];
     zeros.into_iter().find_map(|zero| char::from_digit(u32::from(c).checked_sub(zero.into())?, 10))
 }

@@ -36,6 +36,7 @@ mod change_proof;
 mod claim;
 mod codec;
 mod compat;
+mod correction;
 mod envelope;
 mod error;
 pub mod evidence;
@@ -67,6 +68,9 @@ pub use card::{CardFrame, MemberCard};
 pub use change_proof::{ChangeFacts, ChangeProof};
 pub use claim::SlotClaim;
 pub use compat::*;
+pub use correction::{CorrectionFacts, CorrectionProof, RideEnding};
+#[doc(hidden)]
+pub use correction::{CorrectionNote, CorrectionStep, PassengerState};
 pub use ed25519_dalek::SigningKey;
 pub use envelope::{Header, NetworkId, VERSION};
 pub use error::DecodeError;

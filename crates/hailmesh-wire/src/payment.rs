@@ -69,7 +69,7 @@ impl Payment {
     /// When a note is not the driver's about that ride, or the payee is not the one that the paid note names.
     pub fn verify(&self, receipt: &ReceiptFacts) -> Result<PaymentFacts, DecodeError> {
         let paid = drivers_note(&self.paid, receipt)?;
-        let Some(NoteContent::Paid { amount, method, payee: named }) = paid.body().read() else {
+        let Some((amount, method, named)) = paid.body().read().as_ref().and_then(NoteContent::payment) else {
             return Err(DecodeError::new(CLAUSE, "its first note is no paid note"));
         };
         let payee = match self.payee.as_ref().map(|bytes| drivers_note(bytes, receipt)).transpose()? {
@@ -98,7 +98,7 @@ pub fn agreed_claim(note: &[u8], receipt: &ReceiptFacts) -> Option<Amount> {
 }
 
 /// Whether a note is about the ride of a receipt, from the first key to the second.
-fn is_between(note: &Verified<Note>, receipt: &ReceiptFacts, keys: [PublicKey; 2]) -> bool {
+pub(crate) fn is_between(note: &Verified<Note>, receipt: &ReceiptFacts, keys: [PublicKey; 2]) -> bool {
     note.network() == NetworkId::of(&receipt.network)
         && note.body().agreement_id == receipt.agreement
         && [*note.signer(), note.body().to] == keys

@@ -7,6 +7,7 @@ use hailmesh_types::{AgreementId, Amount, PublicKey, Role, StatementId, Text, Ti
 use super::{Extensions, body};
 use crate::DecodeError;
 use crate::codec::{Bytes, U8, codes, record};
+use crate::correction::{CorrectionNote, PassengerState};
 use crate::limits::{NOTE_BYTES_MAX, NOTES_MAX};
 use crate::route::RouteNote;
 use crate::site::{LiveLink, SiteToken};
@@ -187,6 +188,22 @@ pub enum NoteContent {
     /// The driver drives on, and asks for no signature of these bills any more.
     #[doc(hidden)]
     BillsWithdrawn(Vec<StatementId>),
+    /// A step toward another ending of the ride.
+    #[doc(hidden)]
+    Correction(CorrectionNote),
+    /// The rider's word on whether its passenger has boarded. The last one counts.
+    #[doc(hidden)]
+    Passenger(PassengerState),
+    /// The driver's word on the payment, in place of an earlier one. An amount of zero says that the ride is not paid.
+    #[doc(hidden)]
+    PaymentCorrected {
+        /// The amount that the driver has received, tip included.
+        amount: Amount,
+        /// The payment method.
+        method: PaymentMethod,
+        /// The id of the driver's payee note, if one was sent.
+        payee: Option<StatementId>,
+    },
 }
 
 impl NoteContent {
@@ -207,6 +224,9 @@ impl NoteContent {
             Self::LiveLink(_) => 11,
             Self::Route(note) => note.content_type(),
             Self::BillsWithdrawn(_) => 17,
+            Self::Correction(_) => 18,
+            Self::Passenger(_) => 19,
+            Self::PaymentCorrected { .. } => 20,
         }
     }
 
@@ -216,19 +236,33 @@ impl NoteContent {
         matches!(self, Self::Phrase(_) | Self::Text(_))
     }
 
+    /// The amount, the method and the payee note of a driver's word on the payment.
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn payment(&self) -> Option<(Amount, PaymentMethod, Option<StatementId>)> {
+        match *self {
+            Self::Paid { amount, method, payee } | Self::PaymentCorrected { amount, method, payee } => {
+                Some((amount, method, payee))
+            }
+            _ => None,
+        }
+    }
+
     /// Whether `side` may send a note with this content.
     #[must_use]
     pub fn may_come_from(&self, side: Role) -> bool {
         match self {
-            Self::Phrase(_) | Self::Text(_) | Self::Phone(_) => true,
+            Self::Phrase(_) | Self::Text(_) | Self::Phone(_) | Self::Correction(_) => true,
             Self::Payee(_)
             | Self::Paid { .. }
+            | Self::PaymentCorrected { .. }
             | Self::BillsWithdrawn(_)
             | Self::Route(RouteNote::Answer(..) | RouteNote::Progress(_)) => side == Role::Driver,
             Self::Tip(_)
             | Self::PickupLabel(_)
             | Self::DropLabel(_)
             | Self::Agreed(_)
+            | Self::Passenger(_)
             | Self::PushToken(_)
             | Self::LiveLink(_)
             | Self::Route(_) => side == Role::Rider,
@@ -247,7 +281,7 @@ impl NoteContent {
             Self::Phrase(phrase) => vec![phrase.code()],
             Self::Text(text) => text.as_str().into(),
             Self::Payee(code) => code.as_str().into(),
-            Self::Paid { amount, method, payee } => {
+            Self::Paid { amount, method, payee } | Self::PaymentCorrected { amount, method, payee } => {
                 let payee = payee.as_ref().map_or(&[][..], |id| id.as_bytes());
                 [&amount.minor().to_be_bytes()[..], &[method.code()], payee].concat()
             }
@@ -256,6 +290,8 @@ impl NoteContent {
             Self::PickupLabel(label) | Self::DropLabel(label) => label.as_str().into(),
             Self::Route(note) => note.encode(),
             Self::BillsWithdrawn(bills) => bills.iter().flat_map(StatementId::as_bytes).copied().collect(),
+            Self::Correction(note) => note.encode(),
+            Self::Passenger(state) => vec![state.code()],
             Self::PushToken(token) => token.encode(),
             Self::LiveLink(link) => link.as_ref().map(LiveLink::encode).unwrap_or_default(),
         };
@@ -272,12 +308,16 @@ impl NoteContent {
             (1, [phrase]) => return Ok(Phrase::from_code(*phrase).map(Self::Phrase)),
             (2, _) => text(bytes).map(Self::Text),
             (3, _) => utf8.map(|code| Self::Payee(code.to_owned())),
-            (4, _) if matches!(bytes.len(), 9 | 41) => {
+            (4 | 20, _) if matches!(bytes.len(), 9 | 41) => {
                 let Some(method) = PaymentMethod::from_code(bytes[8]) else { return Ok(None) };
                 let payee = bytes[9..].try_into().ok().map(StatementId::from_bytes);
-                amount(&bytes[..8]).map(|amount| Self::Paid { amount, method, payee })
+                amount(&bytes[..8]).map(|amount| match content_type {
+                    4 => Self::Paid { amount, method, payee },
+                    _ => Self::PaymentCorrected { amount, method, payee },
+                })
             }
-            (1 | 4, _) => None,
+            (19, [state]) => return Ok(PassengerState::from_code(*state).map(Self::Passenger)),
+            (1 | 4 | 19 | 20, _) => None,
             (5, _) => amount(bytes).map(Self::Tip),
             (6, _) => utf8.and_then(PhoneNumber::exact).map(Self::Phone),
             (7, _) => text(bytes).map(Self::PickupLabel),
@@ -293,6 +333,7 @@ impl NoteContent {
                 }
                 _ => None,
             },
+            (18, _) => CorrectionNote::decode(bytes).map(Self::Correction),
             _ => return Ok(None),
         };
         let malformed = || DecodeError::new("P26.2", format!("a malformed note of type {content_type}"));

@@ -1,12 +1,13 @@
 //! The one way into a marketplace for its user. A new command is a variant of [`Action`].
 #![expect(deprecated, reason = "a released type holds it")]
 
-use hailmesh_types::{Amount, Duration, GeoPoint, Private, Text};
+use hailmesh_types::{AgreementId, Amount, Duration, GeoPoint, Private, Text};
 
 use crate::command::{Completion, DriverProfile, RideRequest, TaximeterReading};
 use crate::coop::CoopCommand;
 use crate::journal::RideId;
 use crate::order::RideOrder;
+use crate::ride::correction::Correction;
 use crate::ride::notes::NoteCommand;
 use crate::ride::route::RouteCommand;
 
@@ -91,8 +92,8 @@ pub enum Action {
     EndAsAgreed(RideId),
     /// As [`Action::Cancel`], unless that costs more than this fee (P9.5).
     CancelWithin(RideId, Amount),
-    /// Say whether the passenger is in the car of a driver who has begun the ride without the code (riders; P8.21). A no
-    /// ends the ride with nothing due, also after the driver has finished it.
+    /// Say whether the passenger is in a car whose driver has not had the code (riders; P8.21). A no to the driver's word
+    /// ends the ride with nothing due, also after the driver has finished it. Each answer takes the other one back.
     AnswerBoarding(RideId, bool),
     /// End a search, or leave a car if that is free, without knowing where the passenger is (riders; P8.22).
     #[doc(hidden)]
@@ -108,6 +109,12 @@ pub enum Action {
     LosePosition,
     /// A ride by the taximeter is over (drivers; P9.15). A later [`Action::Complete`] bills the same sum again.
     CompleteByTaximeter(RideId, TaximeterReading, Completion),
+    /// Say how an ended ride has really ended (P35). The other side answers by [`Action::AcceptFare`] or
+    /// [`Action::Decline`], which also withdraws one's own proposal.
+    Correct(RideId, Correction),
+    /// Take an action about one of a ride's [other cars](crate::RideDetails::other_cars): `Correct`, `AcceptFare`,
+    /// `Decline` or `AnswerBoarding` (riders).
+    ForCar(AgreementId, Box<Action>),
 }
 
 impl From<RideOrder> for Action {

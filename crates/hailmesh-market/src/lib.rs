@@ -126,11 +126,14 @@ pub use output::{Event, Output, Verdict};
 pub use peers::link::NetworkPath;
 pub use preferences::Preferences;
 pub use ride::boarding::{Boarding, DRIVERS_END_TIMEOUT};
+pub use ride::correction::{Correction, Corrections};
 pub use ride::details::{BillParts, RideDetails};
 pub use ride::earlier_car::EarlierCar;
+pub use ride::fare::{Fare, FareBasis};
 pub use ride::history::StoredRide;
 #[doc(hidden)]
 pub use ride::mail;
+pub use ride::other_cars::OtherCar;
 pub use ride::position::CarArea;
 pub use ride::possible::PossibleAction;
 pub use ride::watch::{CarVerdict, WatchFacts};

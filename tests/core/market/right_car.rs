@@ -126,7 +126,7 @@ fn a_change_of_car_is_announced_and_outlasts_a_restart() {
 }
 
 #[test]
-fn the_node_denies_a_second_car_with_a_wrong_code_also_if_it_hears_of_that_only_in_the_bill() {
+fn the_user_is_asked_about_a_second_car_with_a_wrong_code_also_if_it_hears_of_that_only_in_the_bill() {
     for is_asleep in [false, true] {
         let mut street = Street::with_second_car();
         if is_asleep {
@@ -140,9 +140,13 @@ fn the_node_denies_a_second_car_with_a_wrong_code_also_if_it_hears_of_that_only_
             street.world.reconnect(street.rider);
             street.world.run(30_000);
         }
-        assert!(street.details().watch.is_wrong_passenger, "{}", street.world.transcript());
-        assert!(street.world.execute(street.rider, Action::AnswerBoarding(street.ride, true)).is_err());
-        assert!(street.agree().is_err() && street.world.view(street.rider, street.ride).claimed.is_none());
+        assert_eq!(street.details().boarding, Boarding::DriversWord, "{}", street.world.transcript());
+        assert_eq!(street.agree(), Err(Refusal::BillUnacceptable { objection: Objection::OtherCar }));
+        street.world.execute(street.rider, Action::AnswerBoarding(street.ride, true)).unwrap();
+        if !is_asleep {
+            street.bill(street.second);
+        }
+        assert!(street.world.view(street.rider, street.ride).signed || street.agree().is_ok());
     }
 }
 

@@ -157,6 +157,32 @@ messages! {
         ),
         EstimateKept { ride: String, sum: Money } = "estimate_kept" =>
             format!("{ride}: the driver has declined the change; the fare stays about {sum}, by the taximeter"),
+        CorrectionAsked { ride: String, by: Role, sum: Money } = "correction_asked" => format!(
+            "{ride}: the {} says that the ride took place and costs {sum}: accept or decline this correction",
+            by.name()
+        ),
+        NoRideAsked { ride: String, by: Role, sum: Money } = "no_ride_asked" => format!(
+            "{ride}: the {} says that the ride did not take place, and that {sum} is owed: accept or decline this \
+             correction",
+            by.name()
+        ),
+        Corrected { ride: String, sum: Money } = "corrected" =>
+            format!("{ride}: both sides have signed a correction; the total is now {sum}"),
+        CorrectionDeclined { ride: String, by: Role, sum: Money } = "correction_declined" =>
+            format!("{ride}: the {} has declined your correction to {sum}", by.name()),
+        SumMissing { ride: String } = "sum_missing" => format!(
+            "{ride}: the ride has ended before your bill: state what it costs with `hailmesh ride correct {ride} --total SUM`"
+        ),
+        BoardingConfirmed { ride: String } = "boarding_confirmed" =>
+            format!("{ride}: the rider confirms that the passenger is in your car, so waiting has ended"),
+        BoardingTakenBack { ride: String } = "boarding_taken_back" =>
+            format!("{ride}: the rider has confirmed the boarding by mistake, and is not in your car"),
+        RideOverdue { ride: String } = "ride_overdue" =>
+            format!("{ride}: this ride should be over by now; if it is, finish it: `hailmesh ride show {ride}` says how"),
+        EarlierCode { ride: String, plate: String, earlier_plate: String } = "earlier_code" => format!(
+            "{ride}: the driver of {plate} has typed the code of your earlier car {earlier_plate}; if the passenger is in \
+             {plate}, say so with `hailmesh ride confirm-boarding`"
+        ),
     }
 }
 

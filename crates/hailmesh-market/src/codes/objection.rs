@@ -40,5 +40,7 @@ messages_as! {
         TaximeterHigh { sum: Money, estimate: Money } = "bill_taximeter_high" =>
             BillObjection::AboveLimit(*estimate) =>
             format!("{sum} is over one and a half times the estimate of {estimate}: check that the taximeter shows it"),
+        Correction { sum: Money } = "bill_correction" => BillObjection::Amended(*sum) =>
+            format!("the driver corrects the total to {sum}: check that this is right"),
     }
 }

@@ -127,6 +127,15 @@ messages_as! {
         TaximeterSumUnusual { sum: Money, estimate: Money } = "taximeter_sum_unusual" =>
             Bill.says(format!("{sum} is far from the estimate of {estimate}")),
         TaximeterFare = "taximeter_fare" => Bill.says("the taximeter decides the fare: accept or decline the request"),
+        CorrectionTooEarly = "correction_too_early" =>
+            Bill.says("only an agreed ride that has ended can be corrected: end or cancel it first"),
+        CorrectionExpired = "correction_expired" => Bill.says("a ride can be corrected for a day after its end"),
+        CorrectionNeedsTotal = "correction_needs_total" =>
+            Bill.says("the other side has proposed a correction: name the total that you accept"),
+        TooManyCorrections = "too_many_corrections" =>
+            Bill.says("you cannot correct this ride again; the other side may still propose a correction"),
+        ExtrasAboveTotal = "extras_above_total" => bad("extra", "above the total", "a part of the total"),
+        UnknownCar = "unknown_car" => bad("car", "unknown for this action", "the agreement of one of this ride's cars"),
     }
 }
 

@@ -1,11 +1,11 @@
 //! Boarding: the code that the rider says, and the secret that shows that the two met (P8.4, P8.6, P8.19).
 
-use hailmesh_types::{Duration, PeerKey, Timestamp};
+use hailmesh_types::{Duration, PeerKey, Timestamp, ascii_digit, visible};
 use hailmesh_wire::{Attachment, BoardAsk, Boarded, Extensions, Fault, Frame, Kind, RideState, board_hash};
 
 use super::Driver;
 use crate::action::Response;
-use crate::codes::{BoardingRefusal, Refusal};
+use crate::codes::{BoardingRefusal, Notice, Refusal};
 use crate::context::Context;
 use crate::handshake::DriverEvent;
 use crate::journal::{Record, RideId, SecretPurpose, SlotRef};
@@ -46,13 +46,15 @@ impl Driver {
         code: &str,
     ) -> Result<Response, Refusal> {
         let phases = [RideState::Firm, RideState::EnRoute, RideState::Arrived];
-        let text: String = code.chars().filter(|c| !c.is_whitespace() && *c != '-').collect();
+        let seen = visible(code);
+        let text: String =
+            seen.chars().filter(|c| !matches!(c, ' ' | '-')).map(|c| ascii_digit(c).unwrap_or(c)).collect();
         if self.has_boarded_late(shared.rides, ride, &text) {
             return Ok(Response::Ride(ride));
         }
         let begun = shared.rides.firm_slot(ride, &[RideState::InProgress]).ok();
         let unconfirmed =
-            begun.filter(|slot| shared.rides.agreement(slot).is_some_and(Agreement::runs_on_word));
+            begun.filter(|slot| shared.rides.agreement(slot).is_some_and(Agreement::drives_without_secret));
         let slot = unconfirmed.map_or_else(|| shared.rides.firm_slot(ride, &phases), Ok)?;
         self.end_ride_on_board(shared)?;
         if let Some(secret) = read_boarding_secret(&text) {
@@ -64,7 +66,7 @@ impl Driver {
         }
         let digits: Option<[u8; 6]> = text.as_bytes().try_into().ok();
         let Some(code) = digits.filter(|digits| digits.iter().all(u8::is_ascii_digit)) else {
-            return Err(Refusal::MalformedCode { length: text.len() });
+            return Err(Refusal::MalformedCode { length: text.chars().count() });
         };
         let agreement = shared.rides.agreement(&slot).ok_or(Refusal::UnknownRide { ride })?;
         let body = BoardAsk {
@@ -108,6 +110,39 @@ impl Driver {
         self.expect_end(shared.context, shared.offers, shared.rides, slot);
         shared.rides.set_ride(ride, RideState::InProgress, None, shared.context);
         Ok(Response::Ride(ride))
+    }
+
+    /// P35.7: the rider has confirmed the boarding, or has taken that back. A car that has not arrived waits for its
+    /// driver, because a trip would show the rider where a hidden car is.
+    pub(crate) fn follow_riders_word(&mut self, shared: &mut MarketMut<'_>, slot: SlotRef) {
+        let is_unproven =
+            |agreement: &&Agreement| agreement.is_firm() && agreement.boarding_secret().is_none();
+        let Some(agreement) = shared.rides.agreement(&slot).filter(is_unproven) else { return };
+        let ride = shared.rides.name_of(agreement.bound.ride);
+        if agreement.is_confirmed() {
+            shared.context.tell(Notice::BoardingConfirmed { ride });
+            return self.begin_on_riders_word(shared, slot);
+        }
+        shared.context.tell(Notice::BoardingTakenBack { ride });
+        if agreement.is_in_progress() && !agreement.was_billed() {
+            shared.rides.undo_boarding(slot, shared.context);
+            self.apply_deferred_release(shared);
+        }
+    }
+
+    /// Begins the trip of a car at the pickup, from the moment at which its rider has confirmed the boarding.
+    pub(super) fn begin_on_riders_word(&mut self, shared: &mut MarketMut<'_>, slot: SlotRef) {
+        let Some(agreement) =
+            shared.rides.agreement(&slot).filter(|agreement| agreement.phase == RideState::Arrived)
+        else {
+            return;
+        };
+        let Some(at) = agreement.confirmed_at() else { return };
+        let ride = agreement.bound.ride;
+        let progress = begin_trip(shared.rides, slot, at.min(shared.context.now()));
+        shared.context.persist(progress);
+        self.expect_end(shared.context, shared.offers, shared.rides, slot);
+        shared.rides.set_ride(ride, RideState::InProgress, None, shared.context);
     }
 
     /// The rider's node has confirmed the boarding, so the lane learns of it, and of the bills since.
@@ -218,7 +253,7 @@ impl Driver {
     pub(crate) fn take_secret(&mut self, shared: &mut MarketMut<'_>, status: &Responder) {
         let slot = self.slot_ref(self.chain.lane.slot);
         if let Some(secret) = secret_in(status)
-            && shared.rides.agreement(&slot).is_some_and(Agreement::runs_on_word)
+            && shared.rides.agreement(&slot).is_some_and(Agreement::drives_without_secret)
         {
             self.boarded(shared, slot, secret, shared.context.now());
         }

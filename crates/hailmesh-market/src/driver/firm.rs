@@ -208,7 +208,7 @@ impl Driver {
         if let Some((_, field)) = wrong.into_iter().find(|(is_wrong, _)| *is_wrong) {
             to.note_fault(Fault::new("P6.17", field));
         }
-        let was_on_word = agreement.is_some_and(Agreement::runs_on_word);
+        let was_on_word = agreement.is_some_and(Agreement::drives_without_secret);
         if ours.is_some() {
             let witnessed = shared.offers.witness().observe_cosign(shared.context.now(), cosign);
             shared.offers.accuse(witnessed, shared.context, shared.signing);

@@ -68,7 +68,7 @@ impl Driver {
         let mut event = DriverEvent::Cancel;
         if agreement.is_in_progress() {
             // After boarding only a bill leads to an end (P6.18). This bill's total is zero.
-            let all = agreement.owed(shared.context.now(), None);
+            let all = agreement.fare_so_far(shared.context.now(), None);
             let free = Completion { dist_m: Some(0), discount: Some(all), ..Completion::default() };
             // Billing fails if the driver has sent all its bills; then a bill exists already.
             let reading = agreement.is_by_taximeter().then_some(TaximeterReading::new(all).confirmed());

@@ -314,6 +314,8 @@ impl Driver {
             | Action::Background(_)
             | Action::CancelWithin(..)
             | Action::Coop(_)
+            | Action::Correct(..)
+            | Action::ForCar(..)
             | Action::Dispute(..)
             | Action::HideStart(_)
             | Action::Prefer(_)

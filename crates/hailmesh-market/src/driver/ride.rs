@@ -143,6 +143,7 @@ impl Driver {
         shared.rides_mut().sign_and_send(slot, body, progress);
         self.apply(shared, &mut Responder::none(), slot.key, DriverEvent::Arrived);
         shared.rides.set_ride(ride, RideState::Arrived, None, shared.context);
+        self.begin_on_riders_word(shared, slot);
         Ok(Response::Ride(ride))
     }
 
@@ -205,6 +206,16 @@ impl Driver {
                 .unwrap_or(under_way)
                 .min(RIDE_MAX),
             wait: agreement.billed_wait(),
+        };
+        // A driver who corrects the taximeter's sum still means the toll and the discount of the last bill.
+        let is_new_sum = reading.is_some_and(|reading| agreement.taximeter_sum() != Some(reading.sum));
+        let figures = match last.filter(|_| is_new_sum) {
+            Some(last) => Completion {
+                extra: figures.extra.or(Some(extra_of(last))),
+                discount: figures.discount.or(discount_given(agreement, last, extra_of(last))),
+                ..figures
+            },
+            None => figures,
         };
         let is_plain = figures.extra.is_none() && figures.discount.is_none();
         let shortfall =

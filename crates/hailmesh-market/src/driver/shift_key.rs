@@ -412,7 +412,7 @@ fn chain_of_agreements(rides: &Rides, key: &PublicKey) -> DriverChain {
                 .filter(|_| agreement.firm_at.is_some() || agreement.ended.is_some())
                 .map(|confirm| confirm.id()),
             arrived: agreement.arrived_at.is_some(),
-            boarded: agreement.is_in_progress() && !agreement.runs_on_word(),
+            boarded: agreement.is_in_progress() && !agreement.drives_without_secret(),
             completes: agreement.completes(),
             ended: agreement.ended.map(|ended| (ended.outcome, ended.proof)),
         }

@@ -1,7 +1,7 @@
 //! Changes the state of the driver's slots (P6): the table in `handshake` decides, and this module signs,
 //! stores and sends what it asks for.
 
-use hailmesh_types::{Duration, Money, PublicKey, StatementId, Timestamp};
+use hailmesh_types::{Amount, Duration, PublicKey, StatementId, Timestamp};
 use hailmesh_wire::{EndReason, Extensions, Fault, Kind, Outcome, RejectReason, Release, Void};
 
 use super::Driver;
@@ -50,7 +50,10 @@ impl Driver {
     ) {
         // P8.19: without the secret, a claim has the outcome that needs no proof of a meeting.
         let is_unconfirmed = || {
-            shared.rides.agreement(&self.slot_ref(self.chain.lane.slot)).is_some_and(Agreement::runs_on_word)
+            shared
+                .rides
+                .agreement(&self.slot_ref(self.chain.lane.slot))
+                .is_some_and(Agreement::drives_without_secret)
         };
         let event = if matches!(event, DriverEvent::EndAlone) && is_unconfirmed() {
             DriverEvent::NoShow
@@ -137,11 +140,11 @@ impl Driver {
         let Some(agreement) = shared.rides.agreement(&slot).cloned() else { return Vec::new() };
         let firm = agreement.firm_at.is_some();
         let release = agreement.last_statement(Kind::Release, false).map(|stored| stored.id);
-        let is_on_word =
-            agreement.runs_on_word() && matches!(outcome, Outcome::NoShowClaimed | Outcome::RiderReleased);
+        let is_on_word = (agreement.drives_without_secret() || firm && agreement.is_confirmed())
+            && matches!(outcome, Outcome::NoShowClaimed | Outcome::RiderReleased);
         let is_wrong_passenger = is_on_word && agreement.is_denied();
         let is_unconfirmed = is_on_word && !is_wrong_passenger;
-        let has_crossed = agreement.is_in_progress() && agreement.cancellation().is_some();
+        let has_crossed = (agreement.is_in_progress() || is_on_word) && agreement.cancellation().is_some();
         let alone = outcome == Outcome::CompletedUnilateral || is_unconfirmed;
         let is_misstated = terms.reason == EndReason::PlaceMismatch;
         let claims_fare = alone && !is_misstated;
@@ -218,6 +221,9 @@ impl Driver {
             }
         }
         records.push(shared.close(slot, outcome, proof));
+        if shared.rides.agreement(&slot).is_some_and(Agreement::lacks_sum) {
+            shared.context.tell(Notice::SumMissing { ride: shared.rides.name_of(agreement.bound.ride) });
+        }
         if is_wrong_passenger {
             self.hold_back_requests(&mut shared.offers_mut(), agreement.bound.ride);
             shared.context.tell(Notice::WrongPassenger { ride: shared.rides.name_of(agreement.bound.ride) });
@@ -253,15 +259,11 @@ impl Driver {
                 .map_or(shared.context.now(), |at| at + agreement.ride_time())
                 .min(shared.context.now() + wait),
         );
-        let fare = Money {
-            amount: agreement.owed(shared.context.now(), shared.whereabouts.here().as_ref()),
-            currency: agreement.bound.currency,
-        };
-        shared.context.tell(Notice::EndedUnsigned {
-            ride: shared.rides.name_of(agreement.bound.ride),
-            sum: fare,
-            time_ms: wait,
-        });
+        let sum = agreement.money(agreement.owed(shared.context.now(), shared.whereabouts.here().as_ref()));
+        if sum.amount > Amount::ZERO {
+            let ride = shared.rides.name_of(agreement.bound.ride);
+            shared.context.tell(Notice::EndedUnsigned { ride, sum, time_ms: wait });
+        }
     }
 }
 

@@ -2,7 +2,8 @@
 
 use hailmesh_types::PeerKey;
 use hailmesh_wire::{
-    AnyStatement, AnyVerified, Attachment, CardFrame, Fault, Frame, FrameContent, Kind, RejectReason,
+    AnyStatement, AnyVerified, Attachment, CardFrame, Fault, Frame, FrameContent, Kind, NoteContent,
+    RejectReason,
 };
 
 use super::{Marketplace, Side};
@@ -267,7 +268,12 @@ impl Marketplace {
             (_, AnyVerified::Rating(said)) => {
                 shared.rides_mut().on_opinion(to, &said.body().agreement_id, &said)
             }
-            (_, AnyVerified::Note(note)) => shared.rides_mut().on_note(to, note),
+            (_, AnyVerified::Note(note)) => {
+                let agreement = note.body().agreement_id;
+                if let Some(NoteContent::Passenger(_)) = shared.rides_mut().on_note(to, note) {
+                    self.follow_riders_word(&agreement);
+                }
+            }
             (Side::Driver(driver), statement) => match statement {
                 AnyVerified::Request(request) => driver.on_request(&mut shared.market_mut(), to, request),
                 AnyVerified::Confirm(confirm) => driver.on_confirm(&mut shared.offers_mut(), to, &confirm),

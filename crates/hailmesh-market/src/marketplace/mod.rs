@@ -12,6 +12,7 @@ mod queries;
 mod recover;
 mod rides;
 mod settings;
+mod settling;
 
 use std::sync::Arc;
 
@@ -259,7 +260,8 @@ impl Marketplace {
                 self.shared.view().check_cancel_fee(ride, fee_max)?;
                 self.on_side_action(Action::Cancel(ride))
             }
-            action => self.on_side_action(action),
+            Action::ForCar(car, action) => self.on_car_action(Some(car), *action),
+            action => self.on_car_action(None, action),
         }
     }
 
@@ -433,6 +435,14 @@ impl Marketplace {
                 .awaits_notes_after_restart(&shared.context)
                 .filter(|agreement| agreement.peer() == peer),
         );
+        // P26.3: a rider who may still sign a claim learns the transport identity of a driver's new key.
+        let has_new_key = |agreement: &&Agreement| {
+            matches!(&self.side, Side::Driver(driver) if driver.shift.key != agreement.slot().key)
+                && agreement.peer() == peer
+                && agreement.takes_notes(shared.context.now())
+                && agreement.open_claim().is_some()
+        };
+        let bound = bound.chain(shared.rides.agreements().filter(has_new_key));
         for slot in bound.map(Agreement::slot).collect::<Vec<_>>() {
             shared.rides_mut().send_status(slot);
         }

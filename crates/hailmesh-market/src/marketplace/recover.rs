@@ -109,6 +109,7 @@ impl JournalKeys {
         for (slot, draft) in drafts {
             shared.rides_mut().restore_slot(slot, draft)?;
         }
+        shared.rides.show_counted_cars();
         let unknown = |key: &PublicKey| !keys.held.contains_key(key) && !keys.erased.contains(key);
         if shared.rides.slots().any(|slot| unknown(&slot.key)) {
             return Err(RecoverError::Orphan);

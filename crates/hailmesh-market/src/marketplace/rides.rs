@@ -1,6 +1,6 @@
 //! What a marketplace shows of one ride beyond its view: details, notes and route.
 
-use hailmesh_types::{Class, Duration, GeoPoint, Private, Timestamp};
+use hailmesh_types::{Class, Duration, GeoPoint, Money, Private, Timestamp};
 use hailmesh_wire::{RideState, tariff_of};
 
 use super::{Marketplace, Side};
@@ -10,6 +10,7 @@ use crate::matching::{desk_pickup_at, desk_priced_at};
 use crate::order::Waypoint;
 use crate::ride::agreement::Agreement;
 use crate::ride::details::RideDetails;
+use crate::ride::fare::Fare;
 use crate::ride::notes::RideNotes;
 use crate::ride::possible::PossibleAction;
 use crate::ride::route::{ChangeQuote, Itinerary, NewRoute};
@@ -47,9 +48,14 @@ impl Marketplace {
             }
             details.pickup_at = desk_pickup_at(request);
             details.period = driver.period_name_of(&shared.context, &shared.signing, &shared.coop, request);
+            details.fare = driver.wanted(ride).map(|(_, wanted)| {
+                let sum = Money { amount: wanted.fare, currency: wanted.currency };
+                Fare::asked(sum, details.is_by_taximeter, wanted.trip.is_some(), details.period.clone())
+            });
         }
         let Some(agreement) = agreement else { return Some(details) };
         details.period = self.period_name(agreement);
+        details.fare.iter_mut().for_each(|fare| fare.period.clone_from(&details.period));
         if let Side::Rider(rider) = &self.side {
             details.watch =
                 shared.view().watch_facts(now, agreement, rider.verdict(shared.view(), now, agreement));

@@ -7,10 +7,11 @@ use hailmesh_types::{
 };
 use hailmesh_wire::{
     Accept, Address, Body, Complete, Confirm, ContactCard, Cosign, Counter, Dispute, DriverOffer, DropPlace,
-    EnRoute, Figures, Kind, MemberCard, Opening, Outcome, PickupPlace, Request, RideState, Signatures,
-    Signed, VehicleCard, Verified, final_fare, tariff_of,
+    EnRoute, Figures, Kind, MemberCard, Opening, Outcome, PassengerState, PickupPlace, Request, RideState,
+    Signatures, Signed, VehicleCard, Verified, final_fare, tariff_of,
 };
 
+use super::correction::CorrectionLedger;
 use super::departure::Departure;
 use super::motion::Motion;
 use super::route::Route;
@@ -128,6 +129,11 @@ pub(crate) struct Agreement {
     pub(crate) route: Route,
     /// The rider's user has been told that the driver is revoked (P27.6).
     pub(crate) has_warned_of_revocation: bool,
+    /// What follows from the notes: the corrections, and the rider's last word on its passenger with the time of that.
+    pub(crate) corrections: CorrectionLedger,
+    pub(crate) riders_word: Option<(PassengerState, Timestamp)>,
+    /// Whether the user has been asked if the ride is over; false after a restart.
+    pub(crate) has_asked_if_over: bool,
 }
 
 /// The fault in the stored statements of a slot.
@@ -193,6 +199,9 @@ impl Agreement {
             is_driver_vouched: false,
             route: Route::default(),
             has_warned_of_revocation: false,
+            corrections: CorrectionLedger::default(),
+            riders_word: None,
+            has_asked_if_over: false,
         }
     }
 
@@ -232,6 +241,10 @@ impl Agreement {
 
     pub(crate) fn role(&self) -> Role {
         self.bound.role
+    }
+
+    pub(crate) fn other_role(&self) -> Role {
+        if self.role() == Role::Driver { Role::Rider } else { Role::Driver }
     }
 
     pub(crate) fn counterparty(&self) -> PublicKey {
@@ -405,7 +418,9 @@ impl Agreement {
 
     /// The waiting time at the pickup, until the boarding.
     pub(crate) fn waited(&self) -> Duration {
-        match (self.waits_since(), self.unwitnessed_boarding().or(self.boarded_at)) {
+        let boarded =
+            self.unwitnessed_boarding().or(self.boarded_at).into_iter().chain(self.confirmed_at()).min();
+        match (self.waits_since(), boarded) {
             (Some(arrived), Some(boarded)) => {
                 Duration::between(arrived, boarded).min(Duration::from_secs(3_600))
             }
@@ -418,14 +433,24 @@ impl Agreement {
         if self.is_by_taximeter() { Duration::ZERO } else { self.waited() }
     }
 
-    /// What the driver claims for a ride that ends after boarding without the rider's signature: the
-    /// fare and the waiting as agreed, without what only the rider's signature can add (P9.5). Of a
-    /// ride by the meter without a bill the time counts, and how far the car has driven. Of a ride by the
-    /// taximeter it is the sum in the bill, or else the estimate.
+    /// What the driver claims for a ride that ends after boarding without the rider's signature (P9.5). That is the bill
+    /// without its extras, which only the rider's signature can add. A taximeter's ride without a bill has no claim.
     pub(crate) fn owed(&self, now: Timestamp, here: Option<&Seen>) -> Amount {
-        if let Some(sum) = self.taximeter_sum() {
-            return self.request.body().ext.cash_step().round(sum);
+        let step = self.request.body().ext.cash_step();
+        let billed = self.complete.as_ref().map(|bill| {
+            let total = bill.body().total;
+            let extra = self.parts(bill.body()).extra.amount;
+            if extra == Amount::ZERO { total } else { step.round(total.saturating_sub(extra)) }
+        });
+        if self.is_by_taximeter() {
+            return billed.unwrap_or_default();
         }
+        self.fare_so_far(now, here).min(billed.unwrap_or(Amount::MAX))
+    }
+
+    /// The fare and the waiting as agreed. Of a ride by the meter without a bill the time counts, and how far the car
+    /// has driven.
+    pub(crate) fn fare_so_far(&self, now: Timestamp, here: Option<&Seen>) -> Amount {
         let bill = self.complete.as_ref().map(|complete| complete.body());
         let on_board = || self.boarded_at.map_or(Duration::ZERO, |at| Duration::between(at, now));
         let figures = Figures {

@@ -2,7 +2,8 @@
 
 use hailmesh_types::{Duration, Role, Timestamp};
 use hailmesh_wire::{
-    AnyVerified, Complete, Dispute, EndReason, Kind, Outcome, Release, RideState, Signed, Void,
+    AnyVerified, Complete, Dispute, EndReason, Kind, Outcome, PassengerState, Release, RideState, Signed,
+    Void,
 };
 
 use super::Rides;
@@ -45,7 +46,9 @@ impl Boarding {
 
 impl Agreement {
     pub(crate) fn boarding(&self) -> Boarding {
-        if self.is_code_shown() || self.is_cosigned() {
+        if let Some(ending) = self.corrected_ending() {
+            if ending.took_place { Boarding::Proven } else { Boarding::No }
+        } else if self.is_code_shown() || self.is_cosigned() || self.is_confirmed() {
             Boarding::Proven
         } else if !self.has_drivers_word() {
             Boarding::No
@@ -59,7 +62,7 @@ impl Agreement {
     }
 
     /// Whether the driver has had the boarding code, as far as this side knows.
-    fn is_code_shown(&self) -> bool {
+    pub(crate) fn is_code_shown(&self) -> bool {
         let secret = self.boarding_secret();
         if self.role() == Role::Driver {
             return secret.is_some();
@@ -67,10 +70,15 @@ impl Agreement {
         let bill = || self.last_statement(Kind::Complete, false).and_then(decoded::<Complete>);
         let shown =
             || self.void().and_then(|void| void.body().board_secret).or_else(|| bill()?.body().board_secret);
-        self.is_in_progress() || self.count_heard(Kind::Boarded) > 0 || secret.is_some() && shown() == secret
+        // The rider's own confirmation begins a trip too.
+        let began_by_code = self.is_in_progress()
+            && self
+                .riders_word
+                .is_none_or(|(said, at)| said == PassengerState::NotAboard && self.boarded_at > Some(at));
+        began_by_code || self.count_heard(Kind::Boarded) > 0 || secret.is_some() && shown() == secret
     }
 
-    fn has_drivers_word(&self) -> bool {
+    pub(super) fn has_drivers_word(&self) -> bool {
         match (self.void(), self.role()) {
             (Some(void), _) => void.body().ends_unconfirmed_ride(),
             (None, Role::Driver) => self.is_in_progress(),
@@ -84,15 +92,17 @@ impl Agreement {
         let is_by_user = |release: Signed<Release>| {
             release.body().outcome == Outcome::NoShowClaimed || release.body().reason == EndReason::User
         };
-        self.is_wrong_passenger() || self.cancellation().is_some_and(is_by_user)
+        self.is_wrong_passenger() || self.cancellation().is_some_and(is_by_user) && !self.is_confirmed()
     }
 
-    /// Whether the rider has answered the driver's word with a no.
+    /// Whether the rider has answered the driver's word with a no, and has not taken that back.
     pub(crate) fn is_wrong_passenger(&self) -> bool {
-        self.cancellation().is_some_and(|release| release.body().reason == EndReason::WRONG_PASSENGER)
-            || self
-                .disputes(self.role() == Role::Rider)
-                .any(|it| it.body().text.as_str() == Dispute::NOT_ABOARD)
+        let has_denied =
+            self.cancellation().is_some_and(|release| release.body().reason == EndReason::WRONG_PASSENGER)
+                || self
+                    .disputes(self.role() == Role::Rider)
+                    .any(|said| said.body().text.as_str() == Dispute::NOT_ABOARD);
+        has_denied && !self.corrected_ending().map_or_else(|| self.is_confirmed(), |ending| ending.took_place)
     }
 
     /// The driver's VOID.
@@ -106,13 +116,24 @@ impl Agreement {
         matches!(release.body().outcome, Outcome::RiderCancelled | Outcome::NoShowClaimed).then_some(release)
     }
 
-    /// The state of a ride whose VOID says that it took place.
+    /// The state of an ended ride, where what the two sides say of the boarding decides it and not the slot's outcome.
     pub(crate) fn state_by_boarding(&self) -> Option<RideState> {
-        let void = self.void()?;
-        let is_on_word = void.body().ends_unconfirmed_ride();
+        let void = self.void();
+        let is_on_word = void.as_ref().is_some_and(|void| void.body().ends_unconfirmed_ride());
+        let has_secret = void.as_ref().is_some_and(|void| void.body().board_secret.is_some());
+        let has_spoken =
+            self.corrected_ending().is_some() || self.riders_word.is_some() || self.is_confirmed();
         match self.boarding() {
-            Boarding::No => is_on_word.then_some(RideState::Cancelled),
-            _ => (is_on_word || void.body().board_secret.is_some()).then_some(RideState::Completed),
+            Boarding::Proven if has_spoken => Some(RideState::Completed),
+            Boarding::Proven | Boarding::DriversWord if is_on_word || has_secret => {
+                Some(RideState::Completed)
+            }
+            _ if is_on_word => Some(RideState::Cancelled),
+            _ if !has_spoken => None,
+            _ if void.is_some_and(|void| void.body().outcome == Outcome::NoShowClaimed) => {
+                Some(RideState::NoShow)
+            }
+            _ => Some(RideState::Cancelled),
         }
     }
 
@@ -120,6 +141,16 @@ impl Agreement {
     pub(crate) fn correct_end(&mut self) -> Option<RideState> {
         let state = self.state_by_boarding()?;
         (std::mem::replace(&mut self.ended.as_mut()?.shown, state) != state).then_some(state)
+    }
+
+    /// Why an ended ride has entered another state.
+    fn reason_of(&self, state: RideState) -> Reason {
+        match state {
+            _ if self.corrected_ending().is_some() => Reason::Corrected,
+            RideState::Completed if self.is_confirmed() => Reason::RiderConfirmed,
+            RideState::Completed => Reason::DriverEndedAlone,
+            _ => Reason::NotAboard,
+        }
     }
 
     /// Until when a rider that has left a firm ride expects the driver's end. The car may have the passenger.
@@ -133,7 +164,13 @@ impl Agreement {
     pub(crate) fn state_after_crossing(&self, now: Timestamp) -> Option<RideState> {
         let until = self.awaits_void_until()?;
         let has_crossed = self.own_end().is_some() && self.boarding() != Boarding::No;
-        has_crossed.then_some(if now < until { RideState::InProgress } else { RideState::Completed })
+        let has_alighted = !self.corrections.is_empty()
+            || self.riders_word.is_some_and(|(said, _)| said != PassengerState::Aboard);
+        has_crossed.then_some(if now < until && !has_alighted {
+            RideState::InProgress
+        } else {
+            RideState::Completed
+        })
     }
 }
 
@@ -154,22 +191,30 @@ impl Rides {
         }
     }
 
-    /// A statement has come, or was signed, after the end of a slot. It may prove or deny the boarding.
+    /// A statement has come, or was signed, after the end of a slot. It may prove, deny or correct the boarding.
     pub(crate) fn correct_end(&mut self, slot: SlotRef, context: &mut Context) {
-        let Some(agreement) = self.agreements.get_mut(&slot) else { return };
-        let Some(state) = agreement.correct_end() else { return };
+        let Some(agreement) = self.agreements.get_mut(&slot).filter(|agreement| agreement.ended.is_some())
+        else {
+            return;
+        };
+        let changed = agreement.correct_end();
         let ride = agreement.bound.ride;
-        let is_denied = state == RideState::Cancelled;
-        if is_denied && agreement.role() == Role::Driver {
-            context.tell(Notice::WrongPassenger { ride: self.name_of(ride) });
-        }
-        if self.by_id.get(&ride).is_some_and(|entry| entry.slot == Some(slot) && entry.state.is_over()) {
-            self.set_ride(
-                ride,
-                state,
-                Some(if is_denied { Reason::NotAboard } else { Reason::DriverEndedAlone }),
-                context,
-            );
+        let reason = changed.map(|state| agreement.reason_of(state));
+        let notice = match agreement.role() {
+            Role::Driver if reason == Some(Reason::NotAboard) => {
+                Some(Notice::WrongPassenger { ride: self.name_of(ride) })
+            }
+            Role::Driver if changed.is_some() && agreement.lacks_sum() => {
+                Some(Notice::SumMissing { ride: self.name_of(ride) })
+            }
+            _ => None,
+        };
+        notice.into_iter().for_each(|notice| context.tell(notice));
+        let Some(entry) = self.by_id.get(&ride).filter(|entry| entry.state.is_over()) else { return };
+        match changed.filter(|_| entry.slot == Some(slot)) {
+            Some(state) => self.set_ride(ride, state, reason, context),
+            // Another of the ride's cars may count now.
+            None => self.set_ride(ride, entry.state, None, context),
         }
     }
 }

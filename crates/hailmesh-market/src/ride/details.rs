@@ -7,7 +7,10 @@ use hailmesh_wire::{Complete, FareKind, ItemCode, RideState, tariff_of};
 use super::RidesView;
 use super::agreement::{Agreement, decoded};
 use super::boarding::Boarding;
+use super::correction::Corrections;
 use super::earlier_car::EarlierCar;
+use super::fare::Fare;
+use super::other_cars::OtherCar;
 use super::position::CarArea;
 use super::possible::PossibleAction;
 use super::view::disputes;
@@ -100,6 +103,18 @@ pub struct RideDetails {
     pub estimate: Option<Money>,
     /// What the user can do in this ride now.
     pub actions: Vec<PossibleAction>,
+    /// What the ride costs, with the meaning of that sum. None for a search.
+    pub fare: Option<Fare>,
+    /// The corrections of the ride's ending (P35).
+    pub corrections: Corrections,
+    /// The cars that were firm for a rider's ride, beside the one that it shows.
+    pub other_cars: Vec<OtherCar>,
+    /// Whether the user should be asked if the ride has ended (P8.18).
+    pub is_overdue: bool,
+    /// Whether the boarding counts only because the rider has confirmed it, which the rider can take back (P35.7).
+    pub is_on_riders_word: bool,
+    /// Whether the ride is completed, and its driver has yet to state the sum by a correction.
+    pub lacks_sum: bool,
     /// What a rider's program judges the car by.
     #[doc(hidden)]
     pub watch: WatchFacts,
@@ -139,6 +154,9 @@ impl RidesView<'_> {
             None => Vec::new(),
         };
         let Some(agreement) = agreement else { return Some(details) };
+        details.other_cars = self.other_cars(now, agreement, is_searching);
+        details.fare = details.fare.filter(|_| !is_searching);
+        details.is_overdue = self.is_overdue(now, agreement);
         (details.car_area, details.is_at_pickup) = (agreement.car_area(), self.is_at_pickup(agreement));
         details.is_finishing_another_ride = self.rides.is_finishing_another(agreement, self.context);
         details.is_undelivered = self.rides.outbox.holds_row_of(agreement.bound.slot);
@@ -162,12 +180,19 @@ impl RidesView<'_> {
         let from = self.peers.origin(Some(agreement.peer()));
         details.objections = if agreement.ended.is_none() {
             agreement.objections(from)
+        } else if let Some((_, ending)) = agreement.claimed_proposal() {
+            agreement
+                .open_claim()
+                .map(|_| Objection::Correction { sum: agreement.money(ending.total) })
+                .into_iter()
+                .collect()
         } else {
             let void = agreement.open_claim().and(agreement.void());
             let billed_at = agreement.complete.as_ref().map(|bill| bill.body().issued);
             let ended_at = void.map(|void| billed_at.unwrap_or(void.body().issued));
             let is_unproven = ended_at.is_some() && details.boarding == Boarding::DriversWord;
-            let claimed_fare = agreement.open_claim().filter(|_| agreement.state() == RideState::Completed);
+            let is_read = agreement.state() == RideState::Completed && !agreement.claims_estimate();
+            let claimed_fare = agreement.open_claim().filter(|_| is_read);
             ended_at
                 .and_then(|at| agreement.ended_early(at, from))
                 .or(is_unproven.then_some(Objection::BoardingUnconfirmed))
@@ -183,14 +208,16 @@ impl RidesView<'_> {
     fn metered_fare(&self, now: Timestamp, agreement: &Agreement) -> Option<Money> {
         let is_running = agreement.is_firm() && agreement.is_in_progress() && agreement.complete.is_none();
         let car = if agreement.role() == Role::Driver { self.whereabouts.here() } else { agreement.seen };
-        (is_running && agreement.is_metered())
-            .then(|| Money { amount: agreement.owed(now, car.as_ref()), currency: agreement.bound.currency })
+        (is_running && agreement.is_metered()).then(|| Money {
+            amount: agreement.fare_so_far(now, car.as_ref()),
+            currency: agreement.bound.currency,
+        })
     }
 }
 
 impl Agreement {
     /// Whether the nodes measure the ride, and the agreed fare is its limit.
-    fn is_metered(&self) -> bool {
+    pub(super) fn is_metered(&self) -> bool {
         self.accept.body().fare_kind == FareKind::Metered && !self.is_by_taximeter()
     }
 
@@ -215,12 +242,24 @@ impl Agreement {
             is_by_taximeter: self.is_by_taximeter(),
             estimate: self.estimate(),
             has_boarded: boarding == Boarding::Proven || is_unconfirmed,
-            bill: bill.map(|bill| self.parts(bill.body())),
+            bill: match self.corrected_ending() {
+                Some(ending) => ending.took_place.then(|| BillParts {
+                    ride: money(ending.fare()),
+                    waiting: money(Amount::ZERO),
+                    extra: money(ending.extras),
+                    discount: money(Amount::ZERO),
+                }),
+                None => bill.map(|bill| self.parts(bill.body())),
+            },
+            fare: Some(self.fare_shown()),
+            corrections: self.corrections_shown(),
+            is_on_riders_word: self.rests_on_riders_word(),
+            lacks_sum: self.lacks_sum(),
             settled,
             unsigned_bill: self
                 .complete
                 .as_ref()
-                .filter(|_| bill.is_none())
+                .filter(|_| bill.is_none() && self.corrections.signed().or(self.claimed_proposal()).is_none())
                 .map(|bill| self.parts(bill.body())),
             is_unconfirmed,
             is_code_waiting: self.is_firm() && self.typed_code().is_some(),
@@ -236,7 +275,7 @@ impl Agreement {
     }
 
     /// Items 7 and 8 also bring the figures to the agreed fare (P9.3), so extra and discount are differences.
-    fn parts(&self, bill: &Complete) -> BillParts {
+    pub(super) fn parts(&self, bill: &Complete) -> BillParts {
         let money = |amount| Money { amount, currency: self.bound.currency };
         let sum = |codes: &[ItemCode]| {
             let items = bill.items.iter().filter(|item| codes.contains(&item.code));

@@ -74,7 +74,11 @@ impl Rides {
                 && (agreement.ended.is_some() || agreement.knows(&entry.own_last))
         });
         let is_first = agreement.firm_at.is_some() && agreement.count_heard(Kind::Status) == 0;
-        if !has_begun || !is_first || agreement.boarding() != Boarding::No {
+        let is_question = agreement.boarding() == Boarding::No;
+        if !has_begun
+            || !is_first
+            || !(is_question || agreement.is_firm() && agreement.rests_on_riders_word())
+        {
             return;
         }
         let ride = agreement.bound.ride;
@@ -82,7 +86,8 @@ impl Rides {
         let record = self.note_theirs(slot, status, context);
         context.persist(record);
         context.notify(Event::Seen { ride });
-        if is_open {
+        self.correct_end(slot, context);
+        if is_open && is_question {
             context.tell(Notice::BoardingUnconfirmed { ride: self.name_of(ride) });
         }
     }

@@ -1,6 +1,6 @@
 //! The car that a passenger had before the present one (P8.23). If it has fallen silent, the passenger may sit in it.
 
-use hailmesh_types::{Duration, Private, Role, Timestamp};
+use hailmesh_types::{AgreementId, Duration, Private, Role, Timestamp};
 use hailmesh_wire::VehicleCard;
 
 use super::agreement::Agreement;
@@ -8,7 +8,7 @@ use super::boarding::Boarding;
 use super::{Rides, RidesView};
 use crate::codes::Notice;
 use crate::context::Context;
-use crate::journal::SlotRef;
+use crate::journal::{RideId, SecretPurpose, SlotRef};
 use crate::matching::desk_pickup_at;
 
 /// Maximum time between the end of one car and the agreement with the car that replaces it.
@@ -22,8 +22,12 @@ pub struct EarlierCar {
     pub vehicle: Option<Private<VehicleCard>>,
     /// Whether the passenger may be in that car: its driver has not been heard since it was left, or says so.
     pub may_have_passenger: bool,
-    /// Whether the present car's driver has typed only wrong codes meanwhile. The node then denies its word by itself.
+    /// Always false: a wrong code leads to a question for the user, and rules out no car.
     pub rules_out_present_car: bool,
+    /// The ride of that car, which is the present ride unless an order has begun another.
+    pub ride: RideId,
+    /// The agreement with that car, for [`Action::ForCar`](crate::Action::ForCar).
+    pub agreement: AgreementId,
 }
 
 impl Agreement {
@@ -51,10 +55,6 @@ impl Agreement {
             || !self.is_denied() && self.awaits_void_until().is_some_and(|until| now < until)
     }
 
-    pub(crate) const fn has_only_wrong_codes(&self) -> bool {
-        self.wrong_codes > 0 && self.right_code.is_none()
-    }
-
     pub(crate) fn plate(&self) -> String {
         let plate = self.vehicle().map(|vehicle| vehicle.plate.to_string()).filter(|plate| !plate.is_empty());
         plate.unwrap_or_else(|| "(no plate)".to_owned())
@@ -74,11 +74,12 @@ impl Rides {
     pub(super) fn earlier_car(&self, now: Timestamp, agreement: &Agreement) -> Option<EarlierCar> {
         let earlier = (!agreement.is_fare_signed()).then(|| self.replaced_by(now, agreement))??;
         let may_have_passenger = earlier.may_have_passenger(now) && agreement.boarding() != Boarding::Proven;
-        let rules_out_present_car = may_have_passenger && agreement.has_only_wrong_codes();
         Some(EarlierCar {
             vehicle: earlier.vehicle().map(Private),
             may_have_passenger,
-            rules_out_present_car,
+            rules_out_present_car: false,
+            ride: earlier.bound.ride,
+            agreement: earlier.bound.agreement,
         })
     }
 
@@ -90,6 +91,25 @@ impl Rides {
             && self
                 .replaced_by(context.now(), agreement)
                 .is_some_and(|earlier| earlier.may_have_passenger(context.now()))
+    }
+
+    /// Tells the user if a wrong code in this car is the right one of the car before it.
+    pub(crate) fn name_earlier_code(
+        &self,
+        slot: SlotRef,
+        typed: [u8; 6],
+        context: &mut Context,
+    ) -> Option<()> {
+        let agreement = self.agreements.get(&slot)?;
+        let earlier = self.replaced_by(context.now(), agreement)?;
+        let ride = self.name_of(agreement.bound.ride);
+        (*earlier.secrets.get(&SecretPurpose::Code)?.expose() == typed).then(|| {
+            context.tell(Notice::EarlierCode {
+                ride,
+                plate: agreement.plate(),
+                earlier_plate: earlier.plate(),
+            });
+        })
     }
 
     /// Tells the user that the car of a slot that has just become firm is not the one that it knows.

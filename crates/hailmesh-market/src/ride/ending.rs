@@ -15,8 +15,6 @@ use crate::matching::{Spot, desk_pickup_at};
 use crate::timers::Timer;
 use crate::trust::certificates::Level;
 
-/// How long after its expected end a ride is overdue.
-const OVERDUE_MARGIN: Duration = Duration::from_secs(120);
 /// How long a rider that has given the secret for a code expects BOARDED, and does not cancel.
 const BOARDED_TIMEOUT: Duration = Duration::from_secs(30);
 /// How long before the booked time a driver plans to be at the pickup.
@@ -65,13 +63,6 @@ impl Agreement {
     pub(crate) fn no_show_fee(&self) -> Option<Amount> {
         let fee = Amount::from_minor(tariff_of(self.offer.body())?.no_show_fee.into()).ok()?;
         Some(fee.min(self.accept.body().fare))
-    }
-
-    /// From when a rider's firm ride should be over, also if its node has missed the boarding (P8.18).
-    pub(crate) fn overdue_at(&self) -> Option<Timestamp> {
-        let latest_start = || self.accept.body().pickup_by.max(self.waits_since().unwrap_or(Timestamp::MIN));
-        let start = self.boarded_at.unwrap_or_else(latest_start);
-        (self.role() == Role::Rider && self.is_firm()).then(|| start + self.ride_time() + OVERDUE_MARGIN)
     }
 }
 
@@ -127,7 +118,9 @@ impl Rides {
         }
         // A driver who has begun on its own word may have the wrong passenger.
         if !allowed.contains(&entry.state)
-            && !agreement.is_some_and(|agreement| agreement.runs_on_word() && !agreement.was_billed())
+            && !agreement.is_some_and(|agreement| {
+                (agreement.runs_on_word() || agreement.drives_without_secret()) && !agreement.was_billed()
+            })
         {
             return Err(self.wrong_state(ride, &allowed));
         }
@@ -164,6 +157,7 @@ impl RidesView<'_> {
         let is_gone =
             agreement.overdue_at().is_some_and(|at| now >= at) && !self.peers.is_connected(&agreement.peer());
         if is_gone
+            || agreement.is_abandoned(now)
             || agreement.runs_on_word()
             || self.rides.is_finishing_another(agreement, self.context)
             || self.departure_at(agreement).is_some_and(|at| now < at)

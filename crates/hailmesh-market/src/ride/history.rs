@@ -10,6 +10,7 @@ use hailmesh_wire::{RideState, Signatures};
 use super::agreement::{Agreement, CardState, Ending, Missing, StoredStatement};
 use super::details::RideDetails;
 use super::notes::{RideNotes, notes_of};
+use super::other_cars::{OtherCar, car_with_passenger};
 use super::route::Itinerary;
 use super::vehicle::vouched;
 use super::view::{receipt_of, view_of};
@@ -23,8 +24,9 @@ use crate::view::RideView;
 pub struct StoredRide {
     ride: RideId,
     entry: Ride,
-    /// The slot that counted last.
+    /// The car that the ride shows, and its others.
     agreement: Agreement,
+    other_cars: Vec<OtherCar>,
 }
 
 impl StoredRide {
@@ -43,19 +45,27 @@ impl StoredRide {
             }
             add_to_draft(&mut drafts, record);
         }
-        let mut found: Option<Self> = None;
+        let mut found: Option<(RideId, Ride)> = None;
+        let mut cars = Vec::new();
         for slot in order {
             let Some(draft) = drafts.remove(&slot) else { continue };
             let (agreement, steps) = restore_agreement(slot, draft, signatures)?;
             let (ride, role, at) = (agreement.bound.ride, agreement.role(), agreement.bound.at);
             let mut entry = match found {
-                Some(found) => found.entry,
+                Some((_, entry)) => entry,
                 None => Ride::begun(role, made(ride, at)),
             };
             entry.went_on(&agreement, &steps);
-            found = Some(Self { ride, entry, agreement });
+            found = Some((ride, entry));
+            cars.push(agreement);
         }
-        Ok(found)
+        let Some((ride, mut entry)) = found else { return Ok(None) };
+        let shown = if entry.state.is_over() { car_with_passenger(cars.iter()) } else { cars.last() };
+        let Some(agreement) = shown.cloned() else { return Ok(None) };
+        entry.show_car(&agreement);
+        let others = cars.iter().filter(|car| car.firm_at.is_some() && car.slot() != agreement.slot());
+        let other_cars = others.map(|car| car.as_other_car(Vec::new())).collect();
+        Ok(Some(Self { ride, entry, agreement, other_cars }))
     }
 
     /// The ride as its user sees it.
@@ -67,7 +77,7 @@ impl StoredRide {
     /// The parts of the ride's bill.
     #[must_use]
     pub fn details(&self) -> RideDetails {
-        self.agreement.details()
+        RideDetails { other_cars: self.other_cars.clone(), ..self.agreement.details() }
     }
 
     /// The ride's notes.
@@ -211,10 +221,10 @@ pub(crate) fn restore_agreement(
     }
     for (phase, when) in &draft.steps {
         agreement.phase = *phase;
-        match phase {
-            RideState::Arrived => agreement.arrived_at = Some(*when),
-            RideState::InProgress => agreement.boarded_at = Some(*when),
-            _ => {}
+        // A boarding that was taken back leads to an earlier phase again.
+        agreement.boarded_at = (*phase == RideState::InProgress).then_some(*when);
+        if *phase == RideState::Arrived {
+            agreement.arrived_at.get_or_insert(*when);
         }
     }
     agreement.restore_arrival();

@@ -68,7 +68,19 @@ impl Rides {
         reason: Option<Reason>,
         context: &mut Context,
     ) {
+        let counted = state.is_over().then(|| self.counted_car(ride)).flatten();
+        let counted = counted.map(|car| (car.slot(), car.bound.request, car.state()));
         let Some(entry) = self.by_id.get_mut(&ride) else { return };
+        // A ride that is over shows the car that had the passenger.
+        let (state, reason) = match counted {
+            Some((slot, request, state)) if entry.slot != Some(slot) => {
+                entry.slot = Some(slot);
+                entry.request = Some(request);
+                (state, Some(Reason::OtherCarCounts))
+            }
+            Some((.., RideState::Completed)) => (RideState::Completed, reason),
+            _ => (state, reason),
+        };
         // A trip begins when its code is typed, which may be long before the answer.
         let agreement = entry.slot.and_then(|slot| self.agreements.get(&slot));
         let is_boarding = state == RideState::InProgress && entry.state != state;

@@ -4,14 +4,15 @@
 //! * `memory`: the rides and agreements that the node remembers; `borrows`: the rides together with the other parts.
 //! * `progress`: how statements about it are signed, kept and sent.
 //! * `ending`: how a slot ends, and what cancelling costs (P9.5); `claim`: a sum that only the driver has signed.
-//! * `taximeter`: a fare that is only an estimate (P9.15).
-//! * `boarding`: whether the passenger has boarded (P8.21); `drivers_word`: what the driver alone says of that.
+//! * `correction`: how both sides replace an ending (P35); `overdue`: a ride that should be over.
+//! * `fare`: a sum with its meaning; `taximeter`: a fare that is only an estimate (P9.15).
+//! * `boarding`: whether the passenger has boarded (P8.21); `drivers_word`, `riders_word`: what one side alone says.
 //! * `status`: what each side knows and lacks (P8.8); `openings`: who is shown what, and when (P8.7).
 //! * `position`: where the parties to a firm ride are (P8.10); `track`: the way of the car with its passenger.
 //! * `countdown`, `motion`, `stall`: when the car comes, whether it moves, and whether it has stalled.
 //! * `overlap`: a ride and the next one; `earlier_car`: the car that a passenger had before this one.
 //! * `view`, `details`: what the user sees; `history`: the same from the store; `watch`: what a program judges a car by.
-//! * `possible`: what the user can do now.
+//! * `possible`: what the user can do now; `other_cars`: the cars of a ride beside the one that it shows.
 //! * `outbox`, `sending`: how statements are repeated until they arrive; `mail`: what waits at a relay instead.
 //! * `notes`: what the two people tell each other; `route`: stops and changes; `vehicle`: the check of a member's car.
 //! * `restore`: the rides of the journal after a start; `learning`: which rides teach the pace.
@@ -21,12 +22,14 @@ pub(crate) mod boarding;
 mod boarding_code;
 mod borrows;
 mod claim;
+pub(crate) mod correction;
 mod countdown;
 pub(crate) mod departure;
 pub(crate) mod details;
 mod drivers_word;
 pub(crate) mod earlier_car;
 pub(crate) mod ending;
+pub(crate) mod fare;
 pub(crate) mod history;
 mod learning;
 pub mod mail;
@@ -34,12 +37,15 @@ mod memory;
 pub(crate) mod motion;
 pub mod notes;
 pub(crate) mod openings;
+pub(crate) mod other_cars;
 pub(crate) mod outbox;
+mod overdue;
 mod overlap;
 pub(crate) mod position;
 pub(crate) mod possible;
 mod progress;
 mod restore;
+mod riders_word;
 pub mod route;
 mod sending;
 pub(crate) mod stall;

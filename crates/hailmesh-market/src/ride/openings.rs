@@ -133,9 +133,11 @@ impl RidesView<'_> {
         match agreement.role() {
             Role::Rider if to.peer != Some(agreement.counterparty().to_peer_key()) => Vec::new(),
             Role::Rider if agreement.is_in_progress() => {
-                // P8.21: a driver who has begun on its own word lacks the secret.
-                let secret =
-                    agreement.boarding_secret().filter(|_| agreement.count_heard(Kind::Boarded) == 0);
+                // P8.21: a driver who has begun on its own word lacks the secret. The rider's word alone gives none.
+                let is_due = !agreement.rests_on_riders_word() || agreement.has_drivers_word();
+                let secret = agreement
+                    .boarding_secret()
+                    .filter(|_| is_due && agreement.count_heard(Kind::Boarded) == 0);
                 agreement.shown(Stage::OnBoard).chain(secret.map(Attachment::BoardingSecret)).collect()
             }
             // The rider's phone may be locked when the car arrives, and an issuer knows who this driver is.

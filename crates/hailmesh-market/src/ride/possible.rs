@@ -1,11 +1,13 @@
 //! The actions that a user can take in a ride now. Screens and hints offer these, and decide none themselves.
 
 use hailmesh_types::{Amount, Role, Timestamp};
-use hailmesh_wire::{Kind, NoteContent, PaymentMethod, Phrase, RideState};
+use hailmesh_wire::{
+    CorrectionNote, CorrectionStep, Kind, NoteContent, PassengerState, PaymentMethod, Phrase, RideEnding,
+    RideState,
+};
 
 use super::RidesView;
 use super::agreement::Agreement;
-use super::boarding::Boarding;
 use super::route::ChangeState;
 
 macro_rules! possible_actions {
@@ -33,9 +35,9 @@ macro_rules! possible_actions {
 }
 
 possible_actions! {
-    /// Agree to a request, a bill or a claim.
+    /// Agree to a request, a bill, a claim or a correction.
     Accept = "accept",
-    /// Refuse a request or a bill.
+    /// Refuse a request, a bill or a correction, or withdraw one's own correction.
     Decline = "decline",
     /// Propose another fare for a request.
     Counter = "counter",
@@ -71,6 +73,10 @@ possible_actions! {
     NoShow = "no-show",
     /// Sign that the ride is paid.
     Paid = "paid",
+    /// Propose how an ended ride has really ended.
+    Correct = "correct",
+    /// Replace the record of the payment.
+    CorrectPayment = "correct-payment",
     /// Add a tip.
     Tip = "tip",
     /// Rate the other side.
@@ -103,11 +109,28 @@ impl RidesView<'_> {
         action: PossibleAction,
     ) -> Option<bool> {
         let may_send = |content: NoteContent| self.may_send_note(now, agreement, &content);
+        let may_correct = |step| {
+            let ending = RideEnding::new(false, Amount::ZERO, Amount::ZERO)?;
+            Some(may_send(NoteContent::Correction(CorrectionNote { step, number: 1, ending })))
+        };
+        let paid = NoteContent::Paid { amount: Amount::ZERO, method: PaymentMethod::Cash, payee: None };
+        let paid_again =
+            NoteContent::PaymentCorrected { amount: Amount::ZERO, method: PaymentMethod::Cash, payee: None };
         Some(match action {
             PossibleAction::Cancel => self.may_cancel(agreement),
-            PossibleAction::Paid => {
-                may_send(NoteContent::Paid { amount: Amount::ZERO, method: PaymentMethod::Cash, payee: None })
+            PossibleAction::Accept if let Some((_, ending)) = agreement.proposal_to_accept() => {
+                may_correct(CorrectionStep::Agrees)?
+                    && !(ending.took_place && self.needs_plate_check(agreement))
             }
+            PossibleAction::Decline if agreement.proposal_to_decline().is_some() => {
+                may_correct(CorrectionStep::Declines)?
+            }
+            PossibleAction::Correct => may_correct(CorrectionStep::Proposes)?,
+            PossibleAction::Paid => {
+                agreement.paid_amount().is_none()
+                    && (may_send(paid) || agreement.has_payment() && may_send(paid_again))
+            }
+            PossibleAction::CorrectPayment => agreement.paid_amount().is_some() && may_send(paid_again),
             PossibleAction::Tip => may_send(NoteContent::Tip(Amount::ZERO)),
             PossibleAction::Message => may_send(NoteContent::Phrase(Phrase::Okay)),
             PossibleAction::Rate => {
@@ -134,7 +157,9 @@ impl RidesView<'_> {
             is_driving && agreement.completes().len() < usize::from(self.context.config().limits.complete);
         match action {
             PossibleAction::Arrive => is_coming && can_meet(),
-            PossibleAction::Board => (is_coming || is_waiting || agreement.runs_on_word()) && can_meet(),
+            PossibleAction::Board => {
+                (is_coming || is_waiting || agreement.drives_without_secret()) && can_meet()
+            }
             PossibleAction::BoardUnconfirmed => (is_coming || is_waiting) && can_meet(),
             PossibleAction::NoShow => {
                 is_waiting
@@ -165,16 +190,17 @@ impl RidesView<'_> {
                     && !self.needs_plate_check(agreement)
             }
             PossibleAction::Decline => has_bill && !agreement.is_declined() && self.may_dispute(agreement),
-            PossibleAction::ConfirmBoarding => match agreement.boarding() {
-                Boarding::No => agreement.is_firm() && self.is_silent(now, agreement),
-                Boarding::DriversWord => agreement.boarded_at.is_none(),
-                Boarding::Proven => false,
-            },
-            PossibleAction::DenyBoarding => agreement.boarding() == Boarding::DriversWord,
+            PossibleAction::ConfirmBoarding => self.may_confirm_boarding(now, agreement),
+            PossibleAction::DenyBoarding => self.may_deny_boarding(now, agreement),
             PossibleAction::Change => self.itinerary(agreement.bound.ride, agreement, now).can_change,
-            PossibleAction::End | PossibleAction::EndAsAgreed => is_riding,
+            PossibleAction::End if agreement.state_after_crossing(now) == Some(RideState::InProgress) => {
+                self.may_send_note(now, agreement, &NoteContent::Passenger(PassengerState::Alighted))
+            }
+            PossibleAction::End => is_riding || self.may_confirm_by_ending(now, agreement, false),
+            PossibleAction::EndAsAgreed => is_riding || self.may_confirm_by_ending(now, agreement, true),
             PossibleAction::Leave => {
-                self.may_cancel(agreement) && self.fee_to_cancel(now, agreement) == Amount::ZERO
+                agreement.runs_on_word()
+                    || self.may_cancel(agreement) && self.fee_to_cancel(now, agreement) == Amount::ZERO
             }
             PossibleAction::NoShow => {
                 let late_at = agreement.accept.body().pickup_by + self.context.config().timers.no_show_late;
@@ -188,7 +214,7 @@ impl RidesView<'_> {
         self.rides.slot_to_cancel(agreement.bound.ride, self.context) == Ok(Some(agreement.slot()))
     }
 
-    fn may_dispute(&self, agreement: &Agreement) -> bool {
+    pub(super) fn may_dispute(&self, agreement: &Agreement) -> bool {
         agreement.disputes(true).count() < usize::from(self.context.config().limits.disputes)
     }
 

@@ -68,14 +68,30 @@ impl RidesMut<'_> {
     /// also after a restart (W12). If it moves more often than P20 allows, a later statement moves
     /// it.
     pub(crate) fn follow_peer(&mut self, slot: SlotRef, peer: Option<PeerKey>) {
-        let (Some(peer), Some(agreement)) = (peer, self.rides.agreements.get_mut(&slot)) else { return };
+        let (Some(peer), Some(agreement)) = (peer, self.rides.agreements.get(&slot)) else { return };
         // A statement of the rider's earlier run may come late, and must not lead away from the present run.
         let is_stale = !self.peers.is_connected(&peer) && self.peers.is_connected(&agreement.bound.peer);
         // A driver's transport identity is its key (P3.1): no other peer speaks for it.
-        if agreement.role() == Role::Driver
-            && agreement.bound.peer != peer
-            && !is_stale
-            && self.peers.allows_move(&agreement.bound.counterparty, self.context)
+        if agreement.role() == Role::Driver && !is_stale {
+            self.move_peer(slot, peer);
+        }
+    }
+
+    /// P26.3: after the end, a driver may have a new key, and so another transport identity. Only a statement that no
+    /// stranger can have seen proves that: a fresh STATUS, or a new note.
+    pub(crate) fn follow_new_key(&mut self, slot: SlotRef, peer: Option<PeerKey>) {
+        let (Some(peer), Some(agreement)) = (peer, self.rides.agreements.get(&slot)) else { return };
+        if agreement.role() == Role::Rider
+            && agreement.ended.is_some()
+            && !self.peers.is_connected(&agreement.peer())
+        {
+            self.move_peer(slot, peer);
+        }
+    }
+
+    fn move_peer(&mut self, slot: SlotRef, peer: PeerKey) {
+        let Some(agreement) = self.rides.agreements.get_mut(&slot) else { return };
+        if agreement.bound.peer != peer && self.peers.allows_move(&agreement.bound.counterparty, self.context)
         {
             agreement.bound.peer = peer;
             self.rides.outbox.redirect(&slot, peer, self.context.now());

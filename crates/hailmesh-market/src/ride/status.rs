@@ -32,7 +32,13 @@ impl Agreement {
     pub(crate) fn status_entry(&self) -> Option<StatusEntry> {
         let own_last = self.own_statements().next_back()?.id;
         let heard_last = self.last_heard().map(|stored| stored.id);
-        Some(StatusEntry { agreement_id: self.bound.agreement, state: self.state(), own_last, heard_last })
+        // A trip that has begun on the rider's word must not come back to the rider as the driver's word (P35.7).
+        let state = if self.drives_without_secret() && self.is_confirmed() {
+            RideState::Arrived
+        } else {
+            self.state()
+        };
+        Some(StatusEntry { agreement_id: self.bound.agreement, state, own_last, heard_last })
     }
 }
 
@@ -145,6 +151,7 @@ impl RidesMut<'_> {
             return self.send_status(slot);
         }
         let now = self.context.now();
+        self.rides.ask_if_forgotten(slot, self.context);
         let Some(agreement) = self.rides.agreements.get(&slot).filter(|agreement| agreement.ended.is_none())
         else {
             return;
@@ -246,6 +253,7 @@ impl RidesMut<'_> {
             };
             known = Some(slot);
             self.follow_peer(slot, to.peer);
+            self.follow_new_key(slot, to.peer);
             self.rides.take_status(slot, entry, status, &mut attached, self.context);
             self.rides.note_drivers_word(slot, status, self.context);
             self.rides.take_openings(slot, to, self.context);

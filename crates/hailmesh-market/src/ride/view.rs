@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use hailmesh_types::{Duration, NetworkName, Private, Role, Timestamp};
+use hailmesh_types::{Amount, Duration, NetworkName, Private, Role, Timestamp};
 use hailmesh_wire::{Dispute, Kind, Outcome, Purpose, Receipt, RideState, tariff_of};
 
 use super::agreement::{Agreement, StoredStatement};
@@ -51,7 +51,8 @@ impl RidesView<'_> {
         }
         if let Some(state) = agreement.and_then(|agreement| agreement.state_after_crossing(now)) {
             // The bill cannot be co-signed, so the user hears of it with the driver's end.
-            view = RideView { state, cancelled_by: None, total: None, ..view };
+            let total = view.total.filter(|_| view.signed);
+            view = RideView { state, cancelled_by: None, total, ..view };
         }
         Some(view)
     }
@@ -88,9 +89,7 @@ pub(super) fn view_of(ride: RideId, entry: &Ride, agreement: Option<&Agreement>)
     // A rider asks several drivers at a time: the ride has no name before one is taken.
     let had_car = entry.history.iter().any(|step| step.state == RideState::Firm);
     let is_open = entry.role == Role::Rider && entry.state == RideState::Requested && !had_car;
-    // A claim that the rider has agreed to is a signed fare, or a conceded fee.
-    let agreed = agreement.and_then(Agreement::agreed_claim);
-    let agreed_fare = agreed.filter(|_| entry.state == RideState::Completed);
+    let sums = agreement.map(|agreement| sums_of(agreement, entry.state)).unwrap_or_default();
     RideView {
         ride,
         name: entry.request.filter(|_| !is_open).map(|request| request.spoken()),
@@ -101,12 +100,13 @@ pub(super) fn view_of(ride: RideId, entry: &Ride, agreement: Option<&Agreement>)
         agreement: agreement.map(|agreement| agreement.bound.agreement),
         fare: agreement.map(|agreement| (agreement.fare(), agreement.bound.currency)),
         tariff: agreement.and_then(|agreement| tariff_of(agreement.offer.body()).copied()),
-        total: agreed_fare.or(agreement.and_then(Agreement::total)),
+        total: sums.total,
         doubt: None,
-        declined: agreement.is_some_and(Agreement::is_declined),
-        signed: agreed_fare.is_some() || agreement.is_some_and(Agreement::is_cosigned),
+        declined: agreement
+            .is_some_and(|agreement| agreement.is_declined() && agreement.corrected_ending().is_none()),
+        signed: sums.is_signed,
         claimed: agreement.and_then(Agreement::open_claim),
-        conceded: agreed.filter(|_| agreed_fare.is_none()).or(agreement.and_then(Agreement::conceded)),
+        conceded: sums.conceded,
         disputes: agreement
             .into_iter()
             .flat_map(disputes)
@@ -136,6 +136,35 @@ pub(super) fn view_of(ride: RideId, entry: &Ride, agreement: Option<&Agreement>)
     }
 }
 
+/// The sums of a [`RideView`], beside the claim.
+#[derive(Default)]
+struct Sums {
+    total: Option<Amount>,
+    is_signed: bool,
+    conceded: Option<Amount>,
+}
+
+/// A claim or a correction that the rider has agreed to is a signed fare, or for a ride that did not take place a
+/// conceded fee.
+fn sums_of(agreement: &Agreement, state: RideState) -> Sums {
+    let is_corrected = agreement.corrected_ending().is_some() || agreement.claimed_proposal().is_some();
+    if !is_corrected && agreement.agreed_claim().is_none() {
+        return Sums {
+            total: agreement.total(),
+            is_signed: agreement.is_cosigned(),
+            conceded: agreement.conceded(),
+        };
+    }
+    let signed = agreement.signed_cost();
+    if state == RideState::Completed {
+        let conceded = agreement.conceded().filter(|_| !is_corrected);
+        Sums { total: signed.or(agreement.open_claim()), is_signed: signed.is_some(), conceded }
+    } else {
+        let total = agreement.total().filter(|_| !is_corrected);
+        Sums { total, is_signed: false, conceded: signed.filter(|fee| *fee > Amount::ZERO) }
+    }
+}
+
 fn step(change: &StateChange) -> Step {
     Step { at: change.at, state: change.state, reason: change.reason.as_ref().map(Reason::to_string) }
 }
@@ -149,23 +178,32 @@ fn first_release_eta(agreement: &Agreement) -> Option<Duration> {
         .filter(|_| agreement.pickup().is_some_and(|place| *place.contact.as_bytes() == [0; 32]))
 }
 
-/// What each side disputes. A declined bill is settled once the rider has signed a fare (P8.14).
+/// What each side disputes. A declined bill is settled once the rider has signed a fare (P8.14), and a denial once the
+/// rider has taken it back or both have corrected the ending.
 pub(super) fn disputes(agreement: &Agreement) -> Vec<(Role, Dispute)> {
-    let other = if agreement.role() == Role::Driver { Role::Rider } else { Role::Driver };
+    let is_settled = |dispute: &Dispute| match dispute.text.as_str() {
+        Dispute::NOT_ABOARD => agreement.corrected_ending().is_some() || agreement.is_confirmed(),
+        _ => dispute.only_declines_bill() && agreement.is_fare_signed(),
+    };
     let of = |role, own| {
-        let unsettled = agreement.disputes(own).filter(move |dispute| {
-            !(role == Role::Rider && dispute.body().only_declines_bill() && agreement.is_fare_signed())
-        });
+        let unsettled = agreement
+            .disputes(own)
+            .filter(move |dispute| !(role == Role::Rider && is_settled(dispute.body())));
         unsettled.map(move |dispute| (role, dispute.body().clone()))
     };
-    of(agreement.role(), true).chain(of(other, false)).collect()
+    of(agreement.role(), true).chain(of(agreement.other_role(), false)).collect()
 }
 
 /// Whose user ended a cancelled ride: the slot's outcome says it. Without a slot only this side
 /// was in it.
 fn cancelled_by(own: Role, agreement: Option<&Agreement>) -> Role {
     match agreement.and_then(|agreement| agreement.ended).map(|ended| ended.outcome) {
-        _ if agreement.is_some_and(|agreement| agreement.state_by_boarding().is_some()) => Role::Rider,
+        _ if agreement.is_some_and(|agreement| {
+            agreement.state_by_boarding().is_some() && !agreement.has_ended_without_passenger()
+        }) =>
+        {
+            Role::Rider
+        }
         Some(Outcome::DriverCancelled | Outcome::CounterpartyVoid) => Role::Driver,
         Some(Outcome::RiderCancelled | Outcome::RiderReleased) => Role::Rider,
         _ => own,

@@ -18,7 +18,7 @@ pub enum CarVerdict {
     SeekNearer,
     /// The car is lost.
     Replace,
-    /// The trip must be over, and its driver is gone.
+    /// The trip must be over, and no person has ended the ride.
     Finish,
 }
 

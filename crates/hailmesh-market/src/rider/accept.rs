@@ -11,15 +11,14 @@ use super::bill::agree_to_crossed_bill;
 use super::choice::longest_drive;
 use super::search::Search;
 use super::{Asked, Rider};
-use crate::action::Response;
-use crate::codes::{Notice, Reason, Refusal};
+use crate::codes::{Notice, Reason};
 use crate::context::Context;
 use crate::handshake::{RiderEvent, RiderWrite};
 use crate::journal::{Bound, Record, RideId, SecretPurpose, SlotRef};
 use crate::matching::{DRIVE_MAX, ETA_STEP, next_ride_consent};
 use crate::peers::{About, Responder};
 use crate::ride::agreement::opening_bytes;
-use crate::ride::ending::{EndingTerms, NoShowTerms};
+use crate::ride::ending::EndingTerms;
 use crate::ride::{Agreement, MarketMut, OffersMut, Rides, RidesMut, RidesView};
 use crate::shared::Shared;
 use crate::timers::Timer;
@@ -519,64 +518,6 @@ impl Rider {
         let terms = EndingTerms { reason: EndReason::VehicleMismatch, ..EndingTerms::default() };
         self.apply(shared, &mut Responder::none(), slot, RiderEvent::Cancel, None, terms);
         shared.context.tell(Notice::LeftOtherVehicle { ride: name });
-    }
-
-    // ---- the user's own ends ----
-
-    /// P7.6, P7.12: ends a ride before boarding, or a search.
-    pub(super) fn cancel(&mut self, shared: &mut Shared, ride: RideId) -> Result<Response, Refusal> {
-        match shared.rides.slot_to_cancel(ride, &shared.context)? {
-            None => self.stop_search(shared, ride, RideState::Cancelled, None),
-            Some(slot) => {
-                let (now, agreement) = (shared.context.now(), shared.rides.agreement(&slot));
-                if let Some((agreement, search)) = agreement.zip(self.searches.get_mut(&ride))
-                    && shared.view().eta_left(now, agreement)
-                        > Some(longest_drive(&shared.context, now, &search.order.request, Some(search)))
-                {
-                    search.wait.note_late(agreement.offer.body().cell);
-                }
-                let fee = agreement.map(|agreement| shared.view().fee_to_cancel(now, agreement));
-                let terms = EndingTerms { fee: fee.unwrap_or_default(), ..EndingTerms::default() };
-                self.apply(shared, &mut Responder::none(), slot, RiderEvent::Cancel, None, terms);
-            }
-        }
-        Ok(Response::Ride(ride))
-    }
-
-    /// P7.18: the driver did not come.
-    pub(super) fn claim_no_show(&mut self, shared: &mut Shared, ride: RideId) -> Result<Response, Refusal> {
-        let wait = shared.context.config().timers.no_show_late;
-        let (slot, terms) = shared.rides_mut().claim_no_show(ride, |agreement: &Agreement| NoShowTerms {
-            since: (!agreement.is_car_there()).then_some(agreement.accept.body().pickup_by),
-            wait,
-            fee: hailmesh_types::Amount::ZERO,
-            allowed: &[RideState::Firm, RideState::EnRoute],
-        })?;
-        self.apply(shared, &mut Responder::none(), slot, RiderEvent::NoShow, None, terms);
-        Ok(Response::Ride(ride))
-    }
-
-    /// P7.17: ends a ride after boarding without the driver's signature. With `agrees`, the rider signs a fixed fare.
-    pub(super) fn end_alone(
-        &mut self,
-        shared: &mut Shared,
-        ride: RideId,
-        agrees: bool,
-    ) -> Result<Response, Refusal> {
-        let slot = shared.rides.slot_of_ride(ride)?;
-        let agreement = shared
-            .rides
-            .agreement(&slot)
-            .filter(|agreement| agreement.is_in_progress() && agreement.ended.is_none());
-        let Some(agreement) = agreement else {
-            return Err(shared.rides.wrong_state(ride, &[RideState::InProgress]));
-        };
-        let reason = if agrees { EndReason::Unreachable } else { EndReason::FareDispute };
-        let is_fixed = agreement.accept.body().fare_kind == FareKind::Fixed && !agreement.is_by_taximeter();
-        let fare = (agrees && is_fixed).then(|| agreement.fare());
-        let terms = EndingTerms { reason, fee: fare.unwrap_or_default(), ref_id: None };
-        self.apply(shared, &mut Responder::none(), slot, RiderEvent::EndAlone, None, terms);
-        Ok(Response::Ride(ride))
     }
 
     pub(super) fn on_ack_timeout(&mut self, shared: &mut Shared, slot: SlotRef) {

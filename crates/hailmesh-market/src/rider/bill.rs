@@ -124,7 +124,9 @@ impl Agreement {
         let (on_board, planned) = (self.on_board_until(at), self.ride_time());
         let early =
             if from == Some(Origin::Loopback) { LOOPBACK_EARLY_END_TOLERANCE } else { EARLY_END_TOLERANCE };
-        let is_early = self.is_early(on_board) && on_board.saturating_add(early) < planned;
+        // A rider who confirms the boarding after the end says nothing of its time.
+        let is_timed = self.boarded_at.is_some() || self.riders_word.is_none();
+        let is_early = is_timed && self.is_early(on_board) && on_board.saturating_add(early) < planned;
         (is_early && self.boarding() == Boarding::Proven && self.accept.body().fare_kind == FareKind::Fixed)
             .then(|| match self.unwitnessed_boarding() {
                 Some(_) => Objection::RideUnwitnessed { planned_ms: planned, on_board_ms: on_board },
@@ -220,8 +222,7 @@ impl Rider {
         }
     }
 
-    /// The user agrees to the bill that it has seen: the one with this total, or the only one. After the end
-    /// it agrees to the driver's claim.
+    /// The user agrees to the bill that it has seen: the one with this total,or the only one.
     pub(super) fn agree_to_fare(
         &mut self,
         shared: &mut Shared,
@@ -231,12 +232,6 @@ impl Rider {
         let billed = shared.rides.slot_of_ride(ride).ok().and_then(|slot| shared.rides.agreement(&slot));
         if billed.is_some_and(|agreement| shared.view().needs_plate_check(agreement)) {
             return Err(Refusal::BillUnacceptable { objection: Objection::OtherCar });
-        }
-        let has_claim = |slot: &SlotRef| {
-            shared.rides.agreement(slot).is_some_and(|agreement| agreement.claim().is_some())
-        };
-        if let Some(slot) = shared.rides.slot_of_ride(ride).ok().filter(has_claim) {
-            return shared.rides_mut().agree_to_claim(slot, total).map(|()| Response::Ride(ride));
         }
         let slot = billed_slot(&shared.rides, ride)?;
         let agreement = shared.rides.agreement(&slot).ok_or(Refusal::UnknownRide { ride })?;
@@ -310,7 +305,8 @@ pub(super) fn agree_to_crossed_bill(shared: &mut RidesMut<'_>, slot: SlotRef) {
     else {
         return;
     };
-    let claim = agreement.open_claim().filter(|claim| Some(*claim) == agreement.total());
+    let is_billed = |claim: &Amount| Some(*claim) == agreement.total() && agreement.corrections.is_empty();
+    let claim = agreement.open_claim().filter(is_billed);
     if claim.is_some() && agreement.objection(shared.peers.origin(Some(agreement.peer()))).is_none() {
         let _unless_too_late = shared.agree_to_claim(slot, claim);
     }

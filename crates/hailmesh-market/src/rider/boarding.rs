@@ -1,7 +1,7 @@
-//! Which car the passenger is in, where no code has shown that (P8.21, P8.23).
+//! Which car the passenger is in, where no code has shown that (P8.21, P8.23, P35.7).
 
-use hailmesh_types::Text;
-use hailmesh_wire::{Dispute, EndReason, RideState};
+use hailmesh_types::{Amount, Text};
+use hailmesh_wire::{Dispute, EndReason, NoteContent, PassengerState, RideState};
 
 use super::Rider;
 use crate::action::Response;
@@ -11,70 +11,112 @@ use crate::journal::{RideId, SlotRef};
 use crate::peers::Responder;
 use crate::ride::Agreement;
 use crate::ride::boarding::Boarding;
+use crate::ride::correction::Correction;
 use crate::ride::ending::EndingTerms;
 use crate::shared::Shared;
 
 impl Rider {
-    /// The passenger is in this car, whose driver has said so or is silent. After the end, only the agreement to the
-    /// claim is stored.
-    pub(super) fn confirm_boarding(
-        &mut self,
-        shared: &mut Shared,
-        ride: RideId,
-    ) -> Result<Response, Refusal> {
-        let slot = shared.rides.slot_of_ride(ride)?;
-        let is_silent = |agreement: &Agreement| {
-            agreement.is_firm() && shared.view().is_silent(shared.context.now(), agreement)
-        };
+    /// The passenger is, or was, in this car. The slot stays as it is, so that the user can take that back.
+    pub(crate) fn confirm_boarding(&mut self, shared: &mut Shared, slot: SlotRef) -> Result<(), Refusal> {
+        let agreement = shared.rides.agreement(&slot).ok_or(Refusal::NoBoardingToAnswer)?;
+        if agreement.boarding() == Boarding::Proven {
+            return Ok(());
+        }
+        if !shared.view().may_confirm_boarding(shared.context.now(), agreement) {
+            return Err(Refusal::NoBoardingToAnswer);
+        }
+        let is_open = agreement.is_firm();
+        shared.rides_mut().send_note(slot, NoteContent::Passenger(PassengerState::Aboard))?;
+        if is_open {
+            Self::begin_trip(&mut shared.rides_mut(), slot, None);
+        }
+        let is_other = |other: &&Agreement| other.slot() != slot && other.rests_on_riders_word();
+        let others: Vec<SlotRef> =
+            shared.rides.cars_beside(slot).filter(is_other).map(Agreement::slot).collect();
+        for other in others {
+            let _unless_too_late = self.deny_boarding(shared, other);
+        }
+        Ok(())
+    }
+
+    /// The passenger is not in this car, and never was. What the rider alone cannot undo, it proposes as a correction.
+    pub(crate) fn deny_boarding(&mut self, shared: &mut Shared, slot: SlotRef) -> Result<(), Refusal> {
+        let agreement = shared.rides.agreement(&slot).ok_or(Refusal::NoBoardingToAnswer)?;
+        let has_taken_back = agreement.riders_word.is_some_and(|(said, _)| said == PassengerState::NotAboard);
+        match agreement.boarding() {
+            Boarding::No if agreement.is_wrong_passenger() || has_taken_back => return Ok(()),
+            Boarding::DriversWord => return self.deny_word(shared, slot),
+            _ if !shared.view().may_deny_boarding(shared.context.now(), agreement) => {
+                return Err(Refusal::NoBoardingToAnswer);
+            }
+            _ => self.take_confirmation_back(shared, slot)?,
+        }
         if shared
             .rides
             .agreement(&slot)
-            .is_none_or(|agreement| agreement.boarding() == Boarding::No && !is_silent(agreement))
+            .is_some_and(|agreement| agreement.boarding() == Boarding::DriversWord)
         {
-            return Err(Refusal::NoBoardingToAnswer);
+            self.deny_word(shared, slot)?;
         }
-        self.enter_car(shared, &mut Responder::none(), slot, None);
-        self.deny_other_cars(shared, slot);
-        Ok(Response::Ride(ride))
+        let still_counts = |agreement: &Agreement| {
+            agreement.ended.is_some()
+                && (agreement.boarding() != Boarding::No || agreement.conceded_fare().is_some())
+        };
+        if shared.rides.agreement(&slot).is_some_and(still_counts) {
+            return shared.rides_mut().correct(slot, Correction::new(Amount::ZERO).took_place(false));
+        }
+        Ok(())
     }
 
-    /// The passenger is not in this car, or never was.
-    pub(super) fn deny_boarding(&mut self, shared: &mut Shared, ride: RideId) -> Result<Response, Refusal> {
-        let slot = shared.rides.slot_of_ride(ride)?;
-        let agreement = shared.rides.agreement(&slot).ok_or(Refusal::UnknownRide { ride })?;
-        match agreement.boarding() {
-            Boarding::DriversWord => {}
-            Boarding::No if agreement.is_wrong_passenger() => return Ok(Response::Ride(ride)),
-            _ => return Err(Refusal::NoBoardingToAnswer),
-        }
-        self.deny_word(shared, slot).map(|()| Response::Ride(ride))
-    }
-
-    /// P8.23: after news of a slot, denies each driver's word that the node knows to be false. A passenger is in one car,
-    /// and one who may be in an earlier car has not said a wrong code in this one.
-    pub(crate) fn deny_other_cars(&mut self, shared: &mut Shared, slot: SlotRef) {
-        let Some(agreement) =
-            shared.rides.agreement(&slot).filter(|agreement| agreement.boarding() != Boarding::No)
-        else {
-            return;
-        };
-        let of_ride = || (0..).map_while(|number| shared.rides.agreement(&SlotRef { slot: number, ..slot }));
-        let is_proven = of_ride().any(|agreement| agreement.boarding() == Boarding::Proven);
-        let is_false = |agreement: &&Agreement| {
-            agreement.boarding() == Boarding::DriversWord
-                && agreement.boarded_at.is_none()
-                && (is_proven
-                    || agreement.has_only_wrong_codes()
-                        && shared.rides.is_car_in_doubt(agreement, &shared.context))
-        };
-        let false_words: Vec<_> =
-            of_ride().filter(is_false).map(|agreement| (agreement.slot(), agreement.plate())).collect();
+    /// An open ride goes back to waiting for its car. If the driver has had the code meanwhile, the ride ends instead.
+    fn take_confirmation_back(&mut self, shared: &mut Shared, slot: SlotRef) -> Result<(), Refusal> {
+        let agreement = shared.rides.agreement(&slot).ok_or(Refusal::NoBoardingToAnswer)?;
         let ride = agreement.bound.ride;
+        let is_open = agreement.is_firm();
+        let is_reversible = agreement.rests_on_riders_word();
+        shared.rides_mut().send_note(slot, NoteContent::Passenger(PassengerState::NotAboard))?;
+        if is_open && is_reversible {
+            shared.rides.undo_boarding(slot, &mut shared.context);
+            shared.context.wake_search(ride, shared.context.now());
+        } else if is_open {
+            self.end_alone(shared, ride, false)?;
+        }
+        Ok(())
+    }
+
+    /// P8.23: a passenger is in one car. After news of a slot, a proven boarding denies the word of each other driver.
+    pub(crate) fn deny_other_cars(&mut self, shared: &mut Shared, slot: SlotRef) {
+        let Some(ride) = shared.rides.agreement(&slot).map(|agreement| agreement.bound.ride) else { return };
+        if !shared.rides.cars_beside(slot).any(|agreement| agreement.boarding() == Boarding::Proven) {
+            return;
+        }
+        let is_false = |agreement: &&Agreement| {
+            agreement.boarding() == Boarding::DriversWord && agreement.boarded_at.is_none()
+        };
+        let false_words: Vec<_> = shared
+            .rides
+            .cars_beside(slot)
+            .filter(is_false)
+            .map(|agreement| (agreement.slot(), agreement.plate()))
+            .collect();
         for (slot, plate) in false_words {
             if self.deny_word(shared, slot).is_ok() {
                 shared.context.tell(Notice::OtherCarDenied { ride: shared.rides.name_of(ride), plate });
             }
         }
+    }
+
+    /// The user has settled with a car. If that car has the passenger, the ride needs neither a search nor a later car.
+    /// A car that costs a fee to leave stays until the user cancels it.
+    pub(crate) fn leave_other_cars(&mut self, shared: &mut Shared, slot: SlotRef) -> Option<()> {
+        let agreement =
+            shared.rides.agreement(&slot).filter(|agreement| agreement.boarding() == Boarding::Proven)?;
+        let ride = agreement.bound.ride;
+        let has_ended = agreement.ended.is_some();
+        self.deny_other_cars(shared, slot);
+        (has_ended && !shared.rides.get(&ride)?.state.is_over())
+            .then(|| self.leave(shared, ride).ok())?
+            .map(drop)
     }
 
     fn deny_word(&mut self, shared: &mut Shared, slot: SlotRef) -> Result<(), Refusal> {
@@ -91,8 +133,15 @@ impl Rider {
 
     /// P8.22: a program gives up a search or a car. Unlike a cancellation, that denies no boarding.
     pub(super) fn leave(&mut self, shared: &mut Shared, ride: RideId) -> Result<Response, Refusal> {
-        shared.view().check_cancel_fee(ride, hailmesh_types::Amount::ZERO)?;
-        match shared.rides.slot_to_cancel(ride, &shared.context)? {
+        let on_word = shared.rides.agreement_of(ride).filter(|agreement| agreement.runs_on_word());
+        let slot = match on_word {
+            Some(agreement) => Some(agreement.slot()),
+            None => {
+                shared.view().check_cancel_fee(ride, Amount::ZERO)?;
+                shared.rides.slot_to_cancel(ride, &shared.context)?
+            }
+        };
+        match slot {
             None => self.stop_search(shared, ride, RideState::Expired, None),
             Some(slot) => {
                 let has_failed = |agreement: &&Agreement| {

@@ -18,7 +18,7 @@ use crate::coop::credential::credential_of;
 use crate::journal::{RideId, SlotRef};
 use crate::matching::{TimeExtension, ToldDrive, desk_pickup_at};
 use crate::ride::agreement::decoded;
-use crate::ride::boarding::{Boarding, DRIVERS_END_TIMEOUT};
+use crate::ride::boarding::Boarding;
 use crate::ride::motion::STALL_TIMEOUT;
 use crate::ride::stall::Stall;
 use crate::ride::watch::CarVerdict;
@@ -190,9 +190,11 @@ impl Rider {
         if !agreement.is_firm() || !is_informed || shared.has_unread_mail() {
             return CarVerdict::Keep;
         }
+        if agreement.is_abandoned(now) {
+            return CarVerdict::Finish;
+        }
         if agreement.boarding() != Boarding::No {
-            let is_abandoned = now > agreement.heard + agreement.ride_time() + DRIVERS_END_TIMEOUT;
-            return if is_abandoned { CarVerdict::Finish } else { CarVerdict::Keep };
+            return CarVerdict::Keep;
         }
         let progress = Progress::of(shared, now, agreement).filter(|_| may_leave(shared, now, agreement));
         if is_gone(shared, now, agreement)

@@ -5,7 +5,8 @@
 //! * `request`, `ask`: the REQUEST and its answers; `deciding`: which yes counts; `offer`: how drivers hear of a rider.
 //! * `drives`, `probe`: how far cars are; `conduct`, `standing`: how they have behaved, in a search and before it.
 //! * `search`, `asked`: the state of one search, and of one REQUEST; `certificates`: what a desk presents.
-//! * `accept`: from an ACCEPT to the end of the ride. `ride`: what the driver says on the way.
+//! * `accept`: from an ACCEPT to the end of the ride; `ending`: the user's own ends.
+//! * `ride`: what the driver says on the way.
 //! * `transition`: signs, stores and sends what the handshake's table asks for.
 //! * `leaving`: when it leaves its car; `change`: for which. `need`, `wide_search`: cars beyond the topics.
 //! * `boarding`: which car the passenger is in, where no code has shown that.
@@ -23,6 +24,7 @@ mod choice;
 mod conduct;
 mod deciding;
 mod drives;
+mod ending;
 mod keepalive;
 pub(crate) mod leaving;
 mod link;
@@ -67,6 +69,7 @@ use crate::tables::sorted::SortedMap;
 use crate::timers::{Owner, Timer, TimerKey};
 use crate::topics::{WIDE_RADIUS_M, Width};
 use crate::view::SideState;
+use hailmesh_wire::RideState;
 use search::Search;
 use wide_search::WideSearch;
 
@@ -203,8 +206,8 @@ impl Rider {
             Action::Cancel(ride) => self.cancel(shared, ride),
             Action::Leave(ride) => self.leave(shared, ride),
             Action::SeekNearerCar(ride, order) => self.seek_nearer_car(shared, ride, *order),
-            Action::AnswerBoarding(ride, true) => self.confirm_boarding(shared, ride),
-            Action::AnswerBoarding(ride, false) => self.deny_boarding(shared, ride),
+            // The marketplace answers about a ride that has a car.
+            Action::AnswerBoarding(ride, _) => Err(shared.rides.wrong_state(ride, &[RideState::Firm])),
             Action::EndAlone(ride) => self.end_alone(shared, ride, false),
             Action::EndAsAgreed(ride) => self.end_alone(shared, ride, true),
             Action::NoShow(ride) => self.claim_no_show(shared, ride),
@@ -242,6 +245,8 @@ impl Rider {
             | Action::Background(_)
             | Action::CancelWithin(..)
             | Action::Coop(_)
+            | Action::Correct(..)
+            | Action::ForCar(..)
             | Action::Dispute(..)
             | Action::HideStart(_)
             | Action::Prefer(_)

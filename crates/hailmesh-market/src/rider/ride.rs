@@ -60,7 +60,8 @@ pub(super) fn check_code(
     if bool::from(code.expose().as_slice().ct_eq(&typed)) {
         return Ok(secret);
     }
-    agreement.wrong_codes += u8::from(agreement.wrong_ask.replace(statement) != Some(statement));
+    let is_new = agreement.wrong_ask.replace(statement) != Some(statement);
+    agreement.wrong_codes += u8::from(is_new);
     let is_last = agreement.wrong_codes >= most;
     let ride = agreement.bound.ride;
     let record = Record::Progress {
@@ -70,6 +71,7 @@ pub(super) fn check_code(
         at: context.now(),
     };
     context.persist([record]);
+    is_new.then(|| rides.name_earlier_code(slot, typed, context));
     if is_last {
         context.tell(Notice::BoardingLocked { ride: rides.name_of(ride), count: most });
     }
@@ -228,7 +230,7 @@ impl Rider {
         self.enter_car(shared, to, slot, record);
     }
 
-    /// The rider has boarded, as the driver's BOARDED or COMPLETE shows, or the user says.
+    /// The rider has boarded, as a right code, the driver's BOARDED or its COMPLETE shows.
     pub(super) fn enter_car(
         &mut self,
         shared: &mut Shared,
@@ -238,21 +240,29 @@ impl Rider {
     ) {
         let now = shared.context.now();
         let Some(agreement) = shared.rides.agreement_mut(&slot) else { return };
+        let (ride, accept) = (agreement.bound.ride, agreement.bound.accept);
         if agreement.is_in_progress() {
             return shared.context.persist(record);
         }
-        agreement.boarded_at.get_or_insert(now);
         if agreement.ended.is_some() {
             // P8.22: the cancellation has crossed the boarding.
-            let ride = agreement.bound.ride;
+            agreement.boarded_at.get_or_insert(now);
             shared.context.persist(record);
+            shared.rides.correct_end(slot, &mut shared.context);
             return shared.context.notify(Event::Seen { ride });
         }
-        let (ride, accept) = (agreement.bound.ride, agreement.bound.accept);
-        let progress = shared.rides.enter(slot, RideState::InProgress, &shared.context);
-        shared.context.persist(record.into_iter().chain(progress));
+        Self::begin_trip(&mut shared.rides_mut(), slot, record);
         self.apply(shared, to, slot, RiderEvent::Boarded { accept }, None, EndingTerms::default());
-        shared.rides.set_ride(ride, RideState::InProgress, None, &mut shared.context);
-        shared.rides_mut().send_stops(slot);
+    }
+
+    /// The ride is in progress from now on. `record` is stored with that.
+    pub(super) fn begin_trip(shared: &mut RidesMut<'_>, slot: SlotRef, record: Option<Record>) {
+        let Some(agreement) = shared.rides.agreement_mut(&slot) else { return };
+        agreement.boarded_at.get_or_insert(shared.context.now());
+        let ride = agreement.bound.ride;
+        let progress = shared.rides.enter(slot, RideState::InProgress, shared.context);
+        shared.context.persist(record.into_iter().chain(progress));
+        shared.rides.set_ride(ride, RideState::InProgress, None, shared.context);
+        shared.send_stops(slot);
     }
 }

@@ -119,13 +119,11 @@ impl Rider {
         }
     }
 
-    /// P17.5: a ride key past its life is erased once its agreements have ended, no claim waits
-    /// for its signature, and nothing of it is on its way.
+    /// P17.5: a ride key past its life is erased once its agreements have ended, no notes pass
+    /// any more, and nothing of it is on its way.
     fn erase_old_keys(&mut self, context: &mut Context, signing: &mut Signing, rides: &Rides) {
-        let needs_key = |agreement: &Agreement| {
-            agreement.ended.is_none()
-                || agreement.takes_notes(context.now()) && agreement.open_claim().is_some()
-        };
+        let needs_key =
+            |agreement: &Agreement| agreement.ended.is_none() || agreement.takes_notes(context.now());
         let open = |key: &PublicKey| {
             rides.agreements().any(|agreement| agreement.slot().key == *key && needs_key(agreement))
                 || rides.outbox().has_key(key)
@@ -170,7 +168,7 @@ fn chain_of_agreements(rides: &Rides, key: &PublicKey) -> RiderChain {
             slot: agreement.slot().slot,
             binding: Binding { accept: agreement.bound.accept, driver: agreement.counterparty(), confirm },
             firm: agreement.firm_at.is_some(),
-            boarded: agreement.is_in_progress(),
+            boarded: agreement.is_in_progress() && !agreement.rests_on_riders_word(),
             ended: agreement.ended.map(|ended| ended.outcome),
         }
     }))

@@ -11,6 +11,7 @@ use crate::context::Context;
 use crate::handshake::{RiderEvent, RiderSend, RiderWrite};
 use crate::journal::{Record, RideId, SlotRef};
 use crate::peers::{About, Peers, Responder};
+use crate::ride::boarding::Boarding;
 use crate::ride::ending::EndingTerms;
 use crate::ride::outbox::outlives_end;
 use crate::ride::{Agreement, MarketMut, OffersMut, RidesMut};
@@ -54,6 +55,7 @@ impl Rider {
         }
         if let Some((slot, outcome)) = ended {
             self.after_end(shared, slot, outcome, was_firm, terms.reason);
+            shared.rides_mut().agree_to_lower_sum(slot);
         }
     }
 
@@ -229,7 +231,7 @@ impl Rider {
             || is_nearer_car && agreement.is_rider_stranded(shared.context.now());
         let was_away = is_ended_by_own_absence(&shared.peers, agreement);
         let was_left = was_firm
-            && !agreement.is_in_progress()
+            && agreement.boarding() != Boarding::Proven
             && is_current
             && outcome == Outcome::CounterpartyVoid
             && is_cancellation

@@ -1,11 +1,12 @@
 //! What the local user says by notes, and sees of them.
 
-use hailmesh_types::{Private, Timestamp};
-use hailmesh_wire::NoteContent;
+use hailmesh_types::{Amount, Private, Role, Timestamp};
+use hailmesh_wire::{NoteContent, PaymentMethod};
 
 use super::{NoteCommand, RideNotes, notes_of};
 use crate::codes::Refusal;
 use crate::journal::RideId;
+use crate::ride::correction::Correction;
 use crate::ride::{RidesMut, RidesView};
 
 impl RidesView<'_> {
@@ -34,7 +35,10 @@ impl RidesMut<'_> {
             NoteCommand::PushToken(ride, token) => (ride, NoteContent::PushToken(token)),
             NoteCommand::LiveLink(ride, link) => (ride, NoteContent::LiveLink(link)),
             NoteCommand::Paid(ride, amount, method) => {
-                (ride, NoteContent::Paid { amount, method, payee: None })
+                return self.record_payment(ride, amount, method, false);
+            }
+            NoteCommand::CorrectPayment(ride, amount, method) => {
+                return self.record_payment(ride, amount, method, true);
             }
             NoteCommand::Card(card) => {
                 self.rides.prepared.card = card;
@@ -42,7 +46,7 @@ impl RidesMut<'_> {
                 let last = self.rides.agreements.values().max_by_key(|agreement| agreement.bound.at);
                 let last = last.map(|agreement| self.rides.ride_before(agreement).unwrap_or(agreement));
                 if let Some(slot) = last
-                    .filter(|agreement| agreement.signed_cost().or(agreement.claim()).is_some())
+                    .filter(|agreement| agreement.signed_cost().or(agreement.open_claim()).is_some())
                     .map(|agreement| agreement.slot())
                 {
                     self.send_payee(slot);
@@ -62,5 +66,36 @@ impl RidesMut<'_> {
             }
         };
         self.send_note(self.rides.slot_of_ride(ride)?, content)
+    }
+
+    /// The driver says what it has received. Only a correction replaces a record that stands.
+    fn record_payment(
+        &mut self,
+        ride: RideId,
+        amount: Amount,
+        method: PaymentMethod,
+        is_correction: bool,
+    ) -> Result<(), Refusal> {
+        let slot = self.rides.slot_of_ride(ride)?;
+        let agreement = self.rides.agreements.get(&slot).ok_or(Refusal::MessagesClosed)?;
+        let book = agreement.notebook();
+        let lacks_sum = agreement.lacks_sum();
+        let recorded = book.paid().and_then(|entry| entry.content.payment());
+        let is_unchanged =
+            recorded.map_or(amount == Amount::ZERO, |(sum, way, _)| (sum, way) == (amount, method));
+        if is_correction && is_unchanged && agreement.role() == Role::Driver {
+            return Ok(());
+        }
+        let content = if book.has_payment() && (is_correction || recorded.is_none()) {
+            NoteContent::PaymentCorrected { amount, method, payee: None }
+        } else {
+            NoteContent::Paid { amount, method, payee: None }
+        };
+        self.send_note(slot, content)?;
+        if lacks_sum && amount > Amount::ZERO {
+            // P35.5: a payment is no tip for a ride without a sum, so it states that sum.
+            let _unless_out_of_notes = self.correct(slot, Correction::new(amount));
+        }
+        Ok(())
     }
 }

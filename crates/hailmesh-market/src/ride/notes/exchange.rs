@@ -6,7 +6,9 @@ use std::sync::Arc;
 use hailmesh_types::{PeerKey, Role, StatementId, Timestamp};
 use hailmesh_wire::limits::NOTES_MAX;
 use hailmesh_wire::route::{CHANGES_MAX, RouteNote};
-use hailmesh_wire::{Fault, Frame, Kind, Note, NoteContent, RejectReason, RideState, Verified};
+use hailmesh_wire::{
+    CorrectionStep, Fault, Frame, Kind, Note, NoteContent, PassengerState, RejectReason, RideState, Verified,
+};
 
 use super::notebook::Notebook;
 use crate::codes::{Notice, Refusal};
@@ -14,10 +16,15 @@ use crate::context::Context;
 use crate::journal::SlotRef;
 use crate::output::Event;
 use crate::peers::{About, Responder};
+use crate::ride::correction::PROPOSALS_MAX;
 use crate::ride::{Agreement, Rides, RidesMut, RidesView};
 
 /// Maximum number of phrases and texts of one side. The other notes of a ride must find room beside them.
 const MESSAGES_MAX: usize = 22;
+/// Maximum number of times that a driver corrects its record of the payment.
+const PAYMENT_CORRECTIONS_MAX: usize = 3;
+/// Maximum number of a rider's words on the boarding. The last one is kept for taking a yes back.
+const BOARDING_ANSWERS_MAX: usize = 6;
 
 /// How much of the room for messages a note takes. A live link takes that of its end, too, and places that of
 /// their change.
@@ -45,6 +52,20 @@ impl Notebook {
             }
             NoteContent::LiveLink(_) => matches!(self.live_link(), Some((_, false))).into(),
             NoteContent::Route(_) => left_of(CHANGES_MAX.into()),
+            NoteContent::Correction(note) => {
+                let is_proposal = |content: &&NoteContent| matches!(content, NoteContent::Correction(note) if note.step == CorrectionStep::Proposes);
+                let proposals_left = PROPOSALS_MAX.saturating_sub(own().filter(is_proposal).count());
+                // The last note is kept for the payment.
+                let notes_left = usize::from(NOTES_MAX.saturating_sub(self.sent + 1));
+                if note.step == CorrectionStep::Proposes {
+                    proposals_left.min(notes_left)
+                } else {
+                    notes_left
+                }
+            }
+            NoteContent::Passenger(PassengerState::NotAboard) => left_of(BOARDING_ANSWERS_MAX),
+            NoteContent::Passenger(_) => left_of(BOARDING_ANSWERS_MAX - 1),
+            NoteContent::PaymentCorrected { .. } => left_of(PAYMENT_CORRECTIONS_MAX),
             NoteContent::Tip(_) => left_of(3),
             NoteContent::Phone(_) => left_of(2),
             NoteContent::Payee(_) if self.has_payee => 0,
@@ -54,18 +75,12 @@ impl Notebook {
     }
 }
 
-const fn other_side(own: Role) -> Role {
-    match own {
-        Role::Driver => Role::Rider,
-        Role::Rider => Role::Driver,
-    }
-}
-
 /// Why this side cannot say this now, if so.
 fn hurdle(agreement: &Agreement, book: &Notebook, content: &NoteContent) -> Option<Refusal> {
     let is_payment = matches!(content, NoteContent::Tip(_) | NoteContent::Paid { .. });
     Some(match content {
-        NoteContent::Paid { .. } if agreement.ended.is_none() => Refusal::PaymentTooEarly,
+        _ if content.payment().is_some() && agreement.ended.is_none() => Refusal::PaymentTooEarly,
+        NoteContent::Correction(_) if agreement.ended.is_none() => Refusal::CorrectionTooEarly,
         NoteContent::Tip(_) if agreement.state() != RideState::Completed => Refusal::TipTooEarly,
         _ if is_payment && book.paid().is_some() => Refusal::AlreadyPaid,
         NoteContent::PushToken(_) | NoteContent::LiveLink(Some(_))
@@ -81,6 +96,9 @@ fn hurdle(agreement: &Agreement, book: &Notebook, content: &NoteContent) -> Opti
             if book.room_for(content) > 0 =>
         {
             return None;
+        }
+        NoteContent::Correction(_) | NoteContent::Passenger(_) | NoteContent::PaymentCorrected { .. } => {
+            return (book.room_for(content) == 0).then_some(Refusal::TooManyCorrections);
         }
         _ if book.is_refused => Refusal::MessagesUnsupported,
         NoteContent::Tip(_) if book.room_for(content) == 0 => Refusal::TooManyTips,
@@ -165,7 +183,7 @@ impl RidesView<'_> {
         if let Some(why) = hurdle(agreement, book, &content) {
             return Err(why);
         }
-        if let NoteContent::Paid { payee, .. } = &mut content {
+        if let NoteContent::Paid { payee, .. } | NoteContent::PaymentCorrected { payee, .. } = &mut content {
             *payee = book.payee().map(|entry| entry.note.id());
         }
         let body = Note::new(
@@ -273,6 +291,7 @@ impl RidesMut<'_> {
             self.rides.arm_outbox(self.context);
         }
         self.rides.queue_note(slot, self.context);
+        self.rides.correct_end(slot, self.context);
         self.context.notify(Event::Seen { ride });
     }
 
@@ -285,7 +304,7 @@ impl RidesMut<'_> {
             entry.is_own && entry.content.is_message() && entry.note.body().counter >= book.delivered
         };
         let loses_message = !is_taken && book.entries.iter().any(is_waiting);
-        let (ride, other) = (agreement.bound.ride, other_side(agreement.role()));
+        let (ride, other) = (agreement.bound.ride, agreement.other_role());
         book.delivered += u8::from(is_taken);
         book.is_refused = !is_taken;
         self.keep_notes(slot, &book);
@@ -307,8 +326,47 @@ impl RidesMut<'_> {
         }
     }
 
-    /// A note of the other side has come.
-    pub(crate) fn on_note(&mut self, to: &mut Responder, note: Verified<Note>) {
+    /// A note of the other side has come. Returns its content if that is new and counts.
+    pub(crate) fn on_note(&mut self, to: &mut Responder, note: Verified<Note>) -> Option<NoteContent> {
+        let slot = self.admit_note(to, &note)?;
+        let agreement = self.rides.agreements.get(&slot)?;
+        let mut book = agreement.notebook();
+        let peer = to.peer.filter(|_| !self.peers.is_connected(&agreement.peer()));
+        let ride = agreement.bound.ride;
+        let sender = agreement.other_role();
+        let corrected = agreement.corrected_ending();
+        // What does not count uses up its number all the same.
+        let content = note.body().read().filter(|content| counts(agreement, &book, content));
+        book.heard += 1;
+        match &content {
+            Some(NoteContent::Route(RouteNote::Progress(progress))) => book.progress = *progress,
+            Some(NoteContent::Route(RouteNote::Stops(_))) => {
+                self.rides.agreements.get_mut(&slot)?.has_new_place = true
+            }
+            _ => {}
+        }
+        if let Some(content) = &content {
+            book.add(note.into_signed(), content.clone(), false);
+        }
+        self.follow_peer(slot, peer);
+        self.follow_new_key(slot, peer);
+        self.keep_notes(slot, &book);
+        to.nothing();
+        match content.as_ref()? {
+            NoteContent::Route(RouteNote::Answer(_, is_accepted)) => {
+                self.rides.tell_answer(slot, *is_accepted, self.context)
+            }
+            NoteContent::Correction(note) => self.take_correction(slot, *note, corrected),
+            content if content.is_message() => {
+                self.context.tell(Notice::NewMessage { ride: self.rides.name_of(ride), from: sender });
+            }
+            _ => {}
+        }
+        content
+    }
+
+    /// The slot of a note that is the next one of the other side. Any other note is answered here (P26.4).
+    fn admit_note(&mut self, to: &mut Responder, note: &Verified<Note>) -> Option<SlotRef> {
         let body = note.body();
         let agreement = self
             .rides
@@ -317,60 +375,39 @@ impl RidesMut<'_> {
         let Some(agreement) = agreement.filter(|agreement| {
             agreement.counterparty() == *note.signer() && agreement.slot().key == body.to
         }) else {
-            return to.refuse(RejectReason::Unknown, Fault::new("P5.6", "agreement_id"));
+            to.refuse(RejectReason::Unknown, Fault::new("P5.6", "agreement_id"));
+            return None;
         };
-        let mut book = agreement.notebook();
-        // A note of an earlier run of the rider may come late, and must not lead away from the present one.
-        let peer = to.peer.filter(|_| !self.peers.is_connected(&agreement.peer()));
-        if body.counter < book.heard {
+        let heard = agreement.notebook().heard;
+        if body.counter < heard {
+            // A note of an earlier run of the rider may come late, and must not lead away from the present one.
+            let peer = to.peer.filter(|_| !self.peers.is_connected(&agreement.peer()));
             self.follow_peer(agreement.slot(), peer);
-            return to.nothing();
+            to.nothing();
+        } else if agreement.ended.is_some() && !agreement.takes_notes(self.context.now()) && to.peer.is_some()
+        {
+            // A note that comes by mail, and so from no peer, may have waited for days.
+            to.refuse(RejectReason::Expired, Fault::new("P26.3", "the ride is over"));
+        } else if agreement.firm_at.is_none() || body.counter > heard {
+            to.refuse(RejectReason::Busy, Fault::new("P26.4", "counter"));
+        } else {
+            return Some(agreement.slot());
         }
-        // A note that comes by mail, and so from no peer, may have waited for days.
-        if agreement.ended.is_some() && !agreement.takes_notes(self.context.now()) && to.peer.is_some() {
-            return to.refuse(RejectReason::Expired, Fault::new("P26.3", "the ride is over"));
-        }
-        if agreement.firm_at.is_none() || body.counter > book.heard {
-            return to.refuse(RejectReason::Busy, Fault::new("P26.4", "counter"));
-        }
-        let (slot, ride, role) = (agreement.slot(), agreement.bound.ride, agreement.role());
-        let sender = other_side(role);
-        // What does not count uses up its number all the same.
-        let content =
-            body.read().filter(|content| content.may_come_from(sender)).filter(|content| match content {
-                NoteContent::Payee(_) => !book.has_payee && book.paid().is_none(),
-                NoteContent::Paid { .. } | NoteContent::Tip(_) => book.paid().is_none(),
-                NoteContent::Agreed(sum) => agreement.open_claim() == Some(*sum),
-                NoteContent::PushToken(_) | NoteContent::LiveLink(_) => agreement.is_firm(),
-                NoteContent::Route(note) => agreement.takes_route_note(note),
-                _ => true,
-            });
-        let is_message = content.as_ref().is_some_and(NoteContent::is_message);
-        book.heard += 1;
-        let mut answer = None;
-        match &content {
-            Some(NoteContent::Route(RouteNote::Progress(progress))) => book.progress = *progress,
-            Some(NoteContent::Route(RouteNote::Answer(_, is_accepted))) => answer = Some(*is_accepted),
-            Some(NoteContent::Route(RouteNote::Stops(_))) => {
-                self.rides
-                    .agreements
-                    .get_mut(&slot)
-                    .into_iter()
-                    .for_each(|agreement| agreement.has_new_place = true);
-            }
-            _ => {}
-        }
-        if let Some(content) = content {
-            book.add(note.into_signed(), content, false);
-        }
-        self.follow_peer(slot, peer);
-        self.keep_notes(slot, &book);
-        to.nothing();
-        if let Some(is_accepted) = answer {
-            self.rides.tell_answer(slot, is_accepted, self.context);
-        }
-        if is_message {
-            self.context.tell(Notice::NewMessage { ride: self.rides.name_of(ride), from: sender });
-        }
+        None
     }
+}
+
+/// Whether a new note of the other side has a meaning at this point of the ride (P26.2).
+fn counts(agreement: &Agreement, book: &Notebook, content: &NoteContent) -> bool {
+    content.may_come_from(agreement.other_role())
+        && match content {
+            NoteContent::Payee(_) => !book.has_payee && book.paid().is_none(),
+            NoteContent::Paid { .. } => !book.has_payment(),
+            NoteContent::Tip(_) => book.paid().is_none(),
+            NoteContent::Agreed(sum) => agreement.open_claim_of_void() == Some(*sum),
+            NoteContent::Correction(note) => note.number <= agreement.corrections.next_number(),
+            NoteContent::PushToken(_) | NoteContent::LiveLink(_) => agreement.is_firm(),
+            NoteContent::Route(note) => agreement.takes_route_note(note),
+            _ => true,
+        }
 }

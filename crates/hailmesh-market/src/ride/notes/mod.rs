@@ -68,6 +68,8 @@ pub enum NoteCommand {
     /// A rider starts a live link, or stops it.
     #[doc(hidden)]
     LiveLink(RideId, Option<LiveLink>),
+    /// A driver has received another sum than it has said, or in another way. Zero says that the ride is not paid.
+    CorrectPayment(RideId, Amount, PaymentMethod),
 }
 
 /// What the node sends by itself, each at its moment of the ride.

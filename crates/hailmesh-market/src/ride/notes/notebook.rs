@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use hailmesh_types::{Amount, Duration, StatementId, Text, Timestamp};
 use hailmesh_wire::route::{Progress, RouteNote};
-use hailmesh_wire::{Note, NoteContent, Signed};
+use hailmesh_wire::{CorrectionStep, Note, NoteContent, RideEnding, Signed};
 
 use crate::journal::{Record, SecretPurpose};
 use crate::order::{RideOrder, Waypoint};
@@ -70,8 +70,32 @@ impl Notebook {
         self.entries.iter().find(|entry| matches!(entry.content, NoteContent::Payee(_)))
     }
 
+    /// The driver's last word on the payment, unless that says that the ride is not paid.
     pub(super) fn paid(&self) -> Option<&Entry> {
-        self.entries.iter().find(|entry| matches!(entry.content, NoteContent::Paid { .. }))
+        let last = self.entries.iter().rfind(|entry| entry.content.payment().is_some());
+        last.filter(|entry| {
+            !matches!(entry.content, NoteContent::PaymentCorrected { amount: Amount::ZERO, .. })
+        })
+    }
+
+    /// Whether the driver has ever said that the ride is paid.
+    pub(super) fn has_payment(&self) -> bool {
+        self.entries.iter().any(|entry| entry.content.payment().is_some())
+    }
+
+    /// The envelope by which a side has signed a proposal.
+    pub(super) fn signature_of(&self, (number, ending): (u8, RideEnding), is_own: bool) -> Option<&[u8]> {
+        let signs = |entry: &&Entry| match entry.content {
+            NoteContent::Correction(note) => {
+                note.step != CorrectionStep::Declines && (note.number, note.ending) == (number, ending)
+            }
+            _ => false,
+        };
+        self.entries
+            .iter()
+            .filter(signs)
+            .find(|entry| entry.is_own == is_own)
+            .map(|entry| &entry.note.bytes()[..])
     }
 
     pub(super) fn add(&mut self, note: Signed<Note>, content: NoteContent, is_own: bool) {
@@ -114,6 +138,9 @@ impl Notebook {
                 entry.content,
                 NoteContent::Tip(_)
                     | NoteContent::Paid { .. }
+                    | NoteContent::PaymentCorrected { .. }
+                    | NoteContent::Correction(_)
+                    | NoteContent::Passenger(_)
                     | NoteContent::Agreed(_)
                     | NoteContent::BillsWithdrawn(_)
                     | NoteContent::Route(RouteNote::Change(_) | RouteNote::Answer(..))
@@ -152,9 +179,12 @@ impl Agreement {
     /// What the driver has received, by its own word.
     pub(crate) fn paid_amount(&self) -> Option<Amount> {
         self.ended?;
-        self.notebook().first(|entry| {
-            if let NoteContent::Paid { amount, .. } = entry.content { Some(amount) } else { None }
-        })
+        self.notebook().paid()?.content.payment().map(|(amount, ..)| amount)
+    }
+
+    /// Whether the driver has ever said that the ride is paid.
+    pub(crate) fn has_payment(&self) -> bool {
+        self.notebook().has_payment()
     }
 
     /// The driver's claim, if the rider has agreed to it (P9.10).
@@ -189,7 +219,7 @@ impl Agreement {
         self.follow_notes(&self.notebook());
     }
 
-    /// Takes the route from the notes, and drops a bill that they withdraw.
+    /// Takes route, corrections and the rider's word from the notes, and drops a bill that they withdraw.
     fn follow_notes(&mut self, book: &Notebook) {
         if self.complete.as_ref().is_some_and(|bill| book.is_withdrawn(&bill.id())) && !self.is_cosigned() {
             self.complete = None;
@@ -199,6 +229,16 @@ impl Agreement {
             _ => None,
         });
         self.route.read(&book.stops, book.progress, notes);
+        let signer = |entry: &Entry| if entry.is_own { self.role() } else { self.other_role() };
+        let corrections = book.entries.iter().filter_map(|entry| match entry.content {
+            NoteContent::Correction(note) => Some((signer(entry), note)),
+            _ => None,
+        });
+        self.corrections = corrections.collect();
+        self.riders_word = book.last(|entry| match entry.content {
+            NoteContent::Passenger(state) => Some((state, entry.note.body().issued)),
+            _ => None,
+        });
     }
 
     pub(crate) fn notebook(&self) -> Notebook {

@@ -64,7 +64,14 @@ impl Notebook {
             .last(|entry| (entry.is_own && entry.content.is_message()).then_some(entry.note.body().counter))
             .filter(|counter| *counter >= self.delivered)
             .map(|counter| (PushReason::Message, counter.into()));
-        Some(PushView { token, unanswered: steps.chain(message).collect() })
+        // A correction is news of the bill.
+        let correction = self.last(|entry| match entry.content {
+            NoteContent::Correction(note) if entry.is_own && entry.note.body().counter >= self.delivered => {
+                Some((PushReason::Bill, bills + usize::from(note.number)))
+            }
+            _ => None,
+        });
+        Some(PushView { token, unanswered: steps.chain(message).chain(correction).collect() })
     }
 
     pub(super) fn live_view(

@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use hailmesh_types::{Amount, Money, Private, Role, StatementId, Timestamp};
-use hailmesh_wire::{NoteContent, Payment, PaymentMethod, PhoneNumber, Phrase};
+use hailmesh_wire::{CorrectionProof, NoteContent, Payment, PaymentMethod, PhoneNumber, Phrase};
 
-use super::notebook::Entry;
+use super::notebook::{Entry, Notebook};
 use super::site::{LiveView, PushView};
 use crate::ride::Agreement;
 
@@ -85,6 +85,8 @@ pub struct RideNotes {
     pub stars: Option<u8>,
     /// Whether the ride's fare came from a taximeter (P9.15).
     pub is_fare_by_taximeter: bool,
+    /// The proof of the correction in force, and of a proposal that stands as the driver's claim (P35.6).
+    pub correction: Option<CorrectionProof>,
     /// How a driver has its rider notified.
     #[doc(hidden)]
     pub push: Option<PushView>,
@@ -131,6 +133,7 @@ pub(crate) fn notes_of(
     let has_room = may_send && !book.is_refused;
     let drop = agreement.changed_destination().map(|to| to.label.0.clone()).or_else(|| book.drop_label());
     let claimed = agreement.open_claim().map(money);
+    let correction = correction_proof(agreement, &book);
     RideNotes {
         messages: book.entries.iter().filter_map(message).collect(),
         is_refused: book.is_refused,
@@ -142,7 +145,7 @@ pub(crate) fn notes_of(
         }),
         drop: drop.filter(|label| !label.is_empty()).map(|label| Private(label.to_string())),
         is_waiting_unwitnessed,
-        billed: agreement.stated_claim().and(agreement.total()).map(money),
+        billed: agreement.stated_claim().and(agreement.total()).filter(|_| correction.is_none()).map(money),
         waiting: said_since.or(waits_since).map(|since| (since, since + agreement.no_show_wait())),
         waiting_free_until: waits_since
             .filter(|_| !is_waiting_unwitnessed)
@@ -160,13 +163,26 @@ pub(crate) fn notes_of(
             NoteContent::Payee(code) => Some(Private(code.clone())),
             _ => None,
         }),
-        paid: book.first(|entry| {
-            let NoteContent::Paid { amount, method, .. } = entry.content else { return None };
+        paid: book.paid().and_then(|entry| {
+            let (amount, method, _) = entry.content.payment()?;
             let proof = Payment { paid: envelope(entry), payee: book.payee().map(envelope) };
             Some(Paid { amount: money(amount), method, at: entry.note.body().issued, proof })
         }),
-        is_fare_by_taximeter: agreement.taximeter_sum().is_some(),
+        is_fare_by_taximeter: match agreement.claimed_proposal().or(agreement.corrections.signed()) {
+            Some((_, ending)) => ending.took_place && agreement.is_by_taximeter(),
+            None => agreement.taximeter_sum().is_some(),
+        },
+        correction,
         push: None,
         live: None,
     }
+}
+
+/// None for a ride that has neither a correction nor a proposal as its claim.
+fn correction_proof(agreement: &Agreement, book: &Notebook) -> Option<CorrectionProof> {
+    let signature = |proposal, side: Role| book.signature_of(proposal, side == agreement.role());
+    let by_both = |proposal| Some([signature(proposal, Role::Driver)?, signature(proposal, Role::Rider)?]);
+    let signed = agreement.corrections.signed().and_then(by_both);
+    let claim = agreement.claimed_proposal().and_then(|proposal| signature(proposal, Role::Driver));
+    (signed.is_some() || claim.is_some()).then(|| CorrectionProof::new(signed, claim))
 }

@@ -52,7 +52,7 @@ impl Agreement {
         self.accept.body().ext.supports_routes()
     }
 
-    pub(super) fn money(&self, amount: Amount) -> Money {
+    pub(crate) fn money(&self, amount: Amount) -> Money {
         Money { amount, currency: self.bound.currency }
     }
 

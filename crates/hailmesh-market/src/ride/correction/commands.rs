@@ -1,0 +1,161 @@
+//! How a user proposes an ending and answers one, and when a rider's node agrees by itself (P35.3, P35.4).
+
+use hailmesh_types::{Amount, Role};
+use hailmesh_wire::{CorrectionNote, CorrectionStep, NoteContent, RideEnding, RideState};
+
+use super::Correction;
+use super::ledger::Proposal;
+use crate::codes::{Notice, Objection, Refusal};
+use crate::context::Context;
+use crate::journal::SlotRef;
+use crate::ride::{Agreement, Rides, RidesMut};
+
+impl Agreement {
+    /// The other side's proposal to which this user can agree: one that waits, or one that stands as the claim.
+    pub(crate) fn proposal_to_accept(&self) -> Option<Proposal> {
+        let as_claim = || self.claimed_proposal().filter(|_| self.role() == Role::Rider);
+        self.ended.and(self.corrections.open(self.other_role())).or_else(as_claim)
+    }
+
+    /// The proposal that a no refuses or withdraws.
+    pub(crate) fn proposal_to_decline(&self) -> Option<Proposal> {
+        self.ended.and(self.corrections.open(self.other_role()).or(self.corrections.open(self.role())))
+    }
+
+    /// Whether the rider has signed this ending already, and the driver claims no other.
+    fn is_settled_as(&self, ending: &RideEnding) -> bool {
+        let is_same = match self.corrected_ending() {
+            Some(corrected) => corrected == *ending,
+            None => {
+                let extras = self.details().bill.map_or(Amount::ZERO, |bill| bill.extra.amount);
+                let total = self.signed_sum().unwrap_or_default();
+                RideEnding::new(self.state() == RideState::Completed, total, extras) == Some(*ending)
+            }
+        };
+        is_same && self.open_claim_of_void().is_none() && !self.lacks_sum()
+    }
+}
+
+impl RidesMut<'_> {
+    /// The user says how a ride has ended. If the other side has said the same, that settles it.
+    pub(crate) fn correct(&mut self, slot: SlotRef, correction: Correction) -> Result<(), Refusal> {
+        let agreement = self.rides.agreements.get(&slot).ok_or(Refusal::CorrectionExpired)?;
+        if agreement.ended.is_none() || agreement.firm_at.is_none() {
+            return Err(Refusal::CorrectionTooEarly);
+        }
+        if let Some(proposal) = agreement.proposal_to_accept().filter(|(_, ending)| correction.fits(ending)) {
+            return self.send_correction(slot, CorrectionStep::Agrees, proposal);
+        }
+        let ending = agreement.ending_of(correction).ok_or(Refusal::ExtrasAboveTotal)?;
+        if agreement.corrections.open(agreement.role()).is_some_and(|(_, own)| own == ending) {
+            return Ok(());
+        }
+        if agreement.is_settled_as(&ending) {
+            return self.decline_correction(slot);
+        }
+        let is_claim = agreement.role() == Role::Rider
+            && agreement.corrections.is_empty()
+            && agreement.open_claim_of_void() == Some(ending.total)
+            && ending.took_place == (agreement.state() == RideState::Completed);
+        if is_claim {
+            // A driver of an earlier release understands this answer too.
+            return self.agree_to_claim(slot, Some(ending.total));
+        }
+        self.send_correction(slot, CorrectionStep::Proposes, (agreement.corrections.next_number(), ending))
+    }
+
+    /// The user agrees to the other side's proposal with this total.
+    pub(crate) fn accept_correction(&mut self, slot: SlotRef, total: Option<Amount>) -> Result<(), Refusal> {
+        let Some(agreement) = self.rides.agreements.get(&slot) else { return Ok(()) };
+        let Some((number, ending)) = agreement.proposal_to_accept() else { return Ok(()) };
+        if ending.took_place && self.view().needs_plate_check(agreement) {
+            return Err(Refusal::BillUnacceptable { objection: Objection::OtherCar });
+        }
+        if total.ok_or(Refusal::CorrectionNeedsTotal)? != ending.total {
+            return Err(Refusal::OtherTotal);
+        }
+        self.send_correction(slot, CorrectionStep::Agrees, (number, ending))
+    }
+
+    /// The user refuses the other side's proposal, or else withdraws its own.
+    pub(crate) fn decline_correction(&mut self, slot: SlotRef) -> Result<(), Refusal> {
+        let proposal = self.rides.agreements.get(&slot).and_then(Agreement::proposal_to_decline);
+        proposal.map_or(Ok(()), |proposal| self.send_correction(slot, CorrectionStep::Declines, proposal))
+    }
+
+    /// P35.4: a rider's node agrees to a proposal that only lowers a sum which the rider has signed.
+    pub(crate) fn agree_to_lower_sum(&mut self, slot: SlotRef) -> Option<()> {
+        let agreement =
+            self.rides.agreements.get(&slot).filter(|agreement| agreement.role() == Role::Rider)?;
+        let (number, ending) = agreement.ended.and(agreement.corrections.open(Role::Driver))?;
+        let is_lower = Some(ending.total) < agreement.signed_sum();
+        let is_same_ride = ending.took_place == (agreement.state() == RideState::Completed);
+        let wants_less =
+            agreement.corrections.standing(Role::Rider).is_some_and(|(_, own)| own.total < ending.total);
+        (is_lower && is_same_ride && !wants_less)
+            .then(|| self.send_correction(slot, CorrectionStep::Agrees, (number, ending)).ok())?
+    }
+
+    /// Tells the user what a correction of the other side has done. `before` is the correction that was in force.
+    pub(crate) fn take_correction(
+        &mut self,
+        slot: SlotRef,
+        note: CorrectionNote,
+        before: Option<RideEnding>,
+    ) {
+        if self.agree_to_lower_sum(slot).is_none() {
+            self.rides.tell_correction(slot, note, before, self.context);
+        }
+    }
+
+    fn send_correction(
+        &mut self,
+        slot: SlotRef,
+        step: CorrectionStep,
+        proposal: Proposal,
+    ) -> Result<(), Refusal> {
+        let agreement = self.rides.agreements.get(&slot).ok_or(Refusal::CorrectionExpired)?;
+        if !self.view().may_sign_notes(agreement, self.context.now()) {
+            return Err(Refusal::CorrectionExpired);
+        }
+        let before = agreement.corrected_ending();
+        let (number, ending) = proposal;
+        let note = CorrectionNote { step, number, ending };
+        self.send_note(slot, NoteContent::Correction(note))?;
+        if step == CorrectionStep::Agrees {
+            self.rides.tell_correction(slot, note, before, self.context);
+        }
+        Ok(())
+    }
+}
+
+impl Rides {
+    fn tell_correction(
+        &self,
+        slot: SlotRef,
+        note: CorrectionNote,
+        before: Option<RideEnding>,
+        context: &mut Context,
+    ) {
+        let Some(agreement) = self.agreements.get(&slot) else { return };
+        let ride = agreement.bound.request.spoken();
+        let by = agreement.other_role();
+        let proposal = Some((note.number, note.ending));
+        let sum = agreement.money(note.ending.total);
+        let notice =
+            if let Some(ending) = agreement.corrected_ending().filter(|ending| Some(*ending) != before) {
+                Notice::Corrected { ride, sum: agreement.money(ending.total) }
+            } else if agreement.corrections.open(by) == proposal && note.ending.took_place {
+                Notice::CorrectionAsked { ride, by, sum }
+            } else if agreement.corrections.open(by) == proposal {
+                Notice::NoRideAsked { ride, by, sum }
+            } else if note.step == CorrectionStep::Declines
+                && agreement.corrections.standing(agreement.role()) == proposal
+            {
+                Notice::CorrectionDeclined { ride, by, sum }
+            } else {
+                return;
+            };
+        context.tell(notice);
+    }
+}

@@ -29,6 +29,7 @@ mod history;
 mod lateness;
 mod mail;
 mod matching;
+mod mistakes;
 mod nearer;
 mod newcomers;
 mod next_ride;

@@ -1,16 +1,20 @@
-"""Notes, and the payment and change files, read without any code of Hailmesh, by P26 and P30 of docs/protocol.md."""
+"""Notes, and the files made of them, read without any code of Hailmesh, by P26, P30 and P35 of docs/protocol.md."""
 
 import re
 
-from routes import route_note
+from routes import fields, route_note
 from statements import AMOUNT, Refused, Statement, canonical, f, need, network_id, one_of, opt, record, text, upto
 
 PHRASES = "on-my-way i-am-here where-are-you two-minutes running-late cannot-find-you please-call ok thank-you"
 PHRASE_NAMES = dict(enumerate([*PHRASES.split(), "left-something"], 1))
 METHODS = {1: "cash", 2: "transfer"}
 TEXTS = {2: ("text", 600), 7: ("pickup", 200), 8: ("drop", 200)}
+STEPS = {1: "proposes", 2: "agrees", 3: "declines"}
+PASSENGER = {0: "not-aboard", 1: "aboard", 2: "alighted"}
 PAYMENT = record([f("version", one_of(1)), f("paid", upto(1_024)), opt("payee", upto(1_024))], "P26.7")
 CHANGE = record([f("format", one_of(2)), f("change", upto(1_024)), f("answer", upto(1_024))], "P30.10")
+CORRECTION_NOTES = {"drivers": ("driver", "rider"), "riders": ("rider", "driver"), "claim": ("driver", "rider")}
+CORRECTION = record([f("format", one_of(3)), *(opt(name, upto(1_024)) for name in CORRECTION_NOTES)], "P35.6")
 
 
 def amount(content):
@@ -22,6 +26,27 @@ def amount(content):
 def site(content):
     need(re.fullmatch(rb"[!-~]{1,270}", content), "P26.2", "not a site")
     return content.decode()
+
+
+def payment(content):
+    need(len(content) in (9, 41), "P26.2", "neither 9 nor 41 bytes")
+    method = METHODS.get(content[8])
+    return method and {"paid": amount(content[:8]), "method": method, "to": content[9:].hex() or None}
+
+
+def correcting_note(kind, content):
+    """What a note of type 18 to 20 says."""
+    if kind == 18:
+        step, number, took_place, total, extras = fields(">BBBQQ", content)
+        need(step in STEPS and number >= 1 and took_place <= 1 and extras <= total, "P26.2", "out of bounds")
+        AMOUNT(total, "P26.2")
+        ending = {"took_place": took_place == 1, "total": total, "extras": extras}
+        return {"correction": STEPS[step], "number": number, "ending": ending}
+    if kind == 19:
+        (state,) = fields(">B", content)
+        return {"passenger": PASSENGER[state]} if state in PASSENGER else None
+    paid = payment(content)
+    return paid and paid | {"corrected": True}
 
 
 def says(note):
@@ -41,9 +66,7 @@ def says(note):
         except UnicodeDecodeError as error:
             raise Refused("P26.2", "not UTF-8") from error
     if kind == 4:
-        need(len(content) in (9, 41), "P26.2", "neither 9 nor 41 bytes")
-        method = METHODS.get(content[8])
-        return method and {"paid": amount(content[:8]), "method": method, "to": content[9:].hex() or None}
+        return payment(content)
     if kind == 5:
         return {"tip": amount(content)}
     if kind == 6:
@@ -55,6 +78,8 @@ def says(note):
         return {"push": content[:16].hex(), "site": site(content[16:])}
     if 12 <= kind <= 16:
         return route_note(kind, content)
+    if 18 <= kind <= 20:
+        return correcting_note(kind, content)
     if kind == 11 and content:
         return {"live": content[16:32].hex(), "key": content[:16].hex(), "site": site(content[32:])}
     return {"live": None} if kind == 11 else None
@@ -88,19 +113,37 @@ def check_payment(encoded, receipt):
     return facts | {"at": note["issued"], "payee": code}
 
 
+def said(envelope, receipt, sides, clause):
+    """The id and the content of a note about the ride of a receipt, from the first side to the second."""
+    note, content = read_note(envelope)
+    about = [part.hex() for part in (note.network, note.signer, note["to"], note["agreement_id"])]
+    ride = [network_id(receipt["network"]).hex(), *(receipt[side] for side in sides), receipt["agreement"]]
+    need(about == ride, clause, f"not the {sides[0]}'s about this ride")
+    return note.id, content or {}
+
+
+def check_correction(encoded, receipt):
+    """P35.6, against the facts of a receipt; returns the facts."""
+    file = CORRECTION(canonical(encoded))
+
+    def signed(name):
+        if file[name] is None:
+            return 0, None
+        _, content = said(file[name], receipt, CORRECTION_NOTES[name], "P35.6")
+        need(content.get("correction") in ("proposes", "agrees"), "P35.6", "no ending is signed")
+        return content["number"], content["ending"]
+
+    (number, ending), riders, (claim_number, claim) = map(signed, CORRECTION_NOTES)
+    need((number, ending) == riders, "P35.6", "the two sides differ")
+    need(claim_number > number if claim else ending, "P35.6", "nothing, or a claim that is replaced")
+    return {"signed": ending, "claimed": claim}
+
+
 def check_change(encoded, receipt, statements):
     """P30.10, against the facts and the statements of a receipt; returns the facts."""
-
-    def said(envelope, by, to):
-        note, content = read_note(envelope)
-        about = [part.hex() for part in (note.network, note.signer, note["to"], note["agreement_id"])]
-        ride = [network_id(receipt["network"]).hex(), receipt[by], receipt[to], receipt["agreement"]]
-        need(about == ride, "P30.10", f"not the {by}'s about this ride")
-        return note.id, content or {}
-
     file = CHANGE(canonical(encoded))
-    asked, change = said(file["change"], "rider", "driver")
-    _, answer = said(file["answer"], "driver", "rider")
+    asked, change = said(file["change"], receipt, ("rider", "driver"), "P30.10")
+    _, answer = said(file["answer"], receipt, ("driver", "rider"), "P30.10")
     need("change" in change and answer == {"answer": asked.hex(), "accepted": True}, "P30.10", "no accepted change")
     for bill in (one for one in map(Statement, statements) if one.name == "COMPLETE"):
         need(dict(bill["ext"] or []).get(0x59, asked) == asked, "P30.10", "the bill names another change")

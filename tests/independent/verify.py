@@ -18,7 +18,7 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 sys.dont_write_bytecode = True
 from cards import card_case, who_case  # noqa: E402
 from mail import letter_case  # noqa: E402
-from notes import check_change, check_payment, read_note  # noqa: E402
+from notes import check_change, check_correction, check_payment, read_note  # noqa: E402
 from statements import (  # noqa: E402
     KINDS, PREV, REPLACES, TARIFF, Refused, Statement, canonical, cell, f, listed, need, network_id, one_of,
     opt, prefixed, raw, record, uint, upto,
@@ -647,6 +647,10 @@ def change_of(case):
     return check_change(bytes.fromhex(case["change"]), check_receipt(receipt, []), statements)
 
 
+def correction_of(case):
+    return check_correction(bytes.fromhex(case["correction"]), check_receipt(bytes.fromhex(case["receipt"]), []))
+
+
 FILES = [
     ("statements.json", "statements", statement_case),
     ("hashes.json", "hashes", hash_case),
@@ -669,6 +673,11 @@ FILES = [
     ("routes.json", "invalid", lambda case: refused(lambda: change_of(case), case["clause"], str)),
     ("payments.json", "valid", lambda case: expect(payment_of(case), case["facts"], "facts")),
     ("payments.json", "invalid", lambda case: refused(lambda: payment_of(case), case["clause"], str)),
+    ("corrections.json", "notes", note_case),
+    ("corrections.json", "refused", refused_note_case),
+    ("corrections.json", "valid", lambda case: expect(correction_of(case), case["facts"], "facts")),
+    ("corrections.json", "invalid", lambda case: refused(lambda: correction_of(case), case["clause"], str)),
+    ("corrections.json", "payments", lambda case: expect(payment_of(case), case["facts"], "facts")),
 ]
 
 

@@ -1,5 +1,5 @@
-//! What the other side of a ride can say in a NOTE (P26): its content, a payment code in it, the payment file
-//! and the change file.
+//! What the other side of a ride can say in a NOTE (P26): its content, a payment code in it, the payment file,
+//! the change file and the correction file.
 
 use ed25519_dalek::SigningKey;
 use hailmesh_pay::{CODE_BYTES_MAX, Payee};
@@ -7,8 +7,9 @@ use hailmesh_types::{Amount, Money, Private, Text};
 use hailmesh_wire::limits::{NOTE_BYTES_MAX, NOTES_MAX};
 use hailmesh_wire::route::RouteNote;
 use hailmesh_wire::{
-    Body as _, ChangeProof, DecodeError, Note, NoteContent, Payment, PaymentFacts, PaymentMethod, Receipt,
-    ReceiptFacts, Signed, Verified,
+    Body as _, ChangeProof, CorrectionFacts, CorrectionNote, CorrectionProof, CorrectionStep, DecodeError,
+    Note, NoteContent, Payment, PaymentFacts, PaymentMethod, Receipt, ReceiptFacts, RideEnding, Signed,
+    Verified,
 };
 
 use crate::statement::names_a_clause;
@@ -34,7 +35,7 @@ const CHANGE: &[u8] =
     b"\x02\x01\x01\0\0\x24\xb8\0\x16\xe3\x60\0\0\0\0\0\0\x0a\xbe0123456789abcdef0123456789abcdef";
 
 /// The content of each type, from 1 on.
-const CONTENTS: [&[u8]; 16] = [
+const CONTENTS: [&[u8]; 20] = [
     &[2],
     "Di depan pintu 東".as_bytes(),
     b"asha@okbank",
@@ -51,12 +52,20 @@ const CONTENTS: [&[u8]; 16] = [
     CHANGE,
     &[1; 33],
     &[1, 2],
+    &[7; 64],
+    &[1, 1, 1, 0, 0, 0, 0, 0, 0, 7, 38, 0, 0, 0, 0, 0, 0, 0, 250],
+    &[1],
+    &[0, 0, 0, 0, 0, 0, 1, 244, 1],
 ];
 
 /// Checks a payment file against the receipt of its ride.
 pub type Verifier<'a> = &'a dyn Fn(&Payment, &ReceiptFacts) -> Result<PaymentFacts, DecodeError>;
 
-/// Changed contents, changed payment codes, and payment files of notes that are really signed.
+/// Checks a correction file against the receipt of its ride.
+pub type CorrectionVerifier<'a> =
+    &'a dyn Fn(&CorrectionProof, &ReceiptFacts) -> Result<CorrectionFacts, DecodeError>;
+
+/// Changed contents, changed payment codes, and files of notes that are really signed.
 ///
 /// # Errors
 /// What did not hold.
@@ -69,8 +78,20 @@ pub fn run(bytes: &[u8]) -> Checked {
 /// # Errors
 /// What did not hold.
 pub fn run_with(bytes: &[u8], verify: Verifier<'_>) -> Checked {
+    check(bytes, verify, &CorrectionProof::verify)
+}
+
+/// As [`run`], with this verifier of correction files.
+///
+/// # Errors
+/// What did not hold.
+pub fn run_with_corrections(bytes: &[u8], verify: CorrectionVerifier<'_>) -> Checked {
+    check(bytes, &Payment::verify, verify)
+}
+
+fn check(bytes: &[u8], verify_payment: Verifier<'_>, verify_correction: CorrectionVerifier<'_>) -> Checked {
     let mut input = Input::new(bytes);
-    match input.below(5) {
+    match input.below(6) {
         0 => code(&String::from_utf8_lossy(input.rest()), 1_414),
         1 => {
             let minor = input.long();
@@ -78,8 +99,9 @@ pub fn run_with(bytes: &[u8], verify: Verifier<'_>) -> Checked {
             code(&String::from_utf8_lossy(&mutated(base.as_bytes(), donor.as_bytes(), &mut input)), minor)
         }
         2 => content(&mut input),
-        3 => payment(&mut input, verify),
-        _ => change(&mut input),
+        3 => payment(&mut input, verify_payment),
+        4 => change(&mut input),
+        _ => correction(&mut input, verify_correction),
     }
 }
 
@@ -126,6 +148,7 @@ fn content(input: &mut Input<'_>) -> Checked {
         NoteContent::Text(text) => is_plain(text.as_str()),
         NoteContent::PickupLabel(label) | NoteContent::DropLabel(label) => is_plain(label.as_str()),
         NoteContent::Phone(number) => number.as_str().bytes().all(|b| b == b'+' || b.is_ascii_digit()),
+        NoteContent::Correction(said) => said.number > 0 && said.ending.extras <= said.ending.total,
         NoteContent::Payee(text) => return code(text, 1_414),
         _ => true,
     };
@@ -147,7 +170,12 @@ fn payment(input: &mut Input<'_>, verify: Verifier<'_>) -> Checked {
     let payees = [0, 1].map(|at| signed(input, at, &NoteContent::Payee(CODES[usize::from(at)].to_owned())));
     let (named, shown) = (payees.get(input.below(3)), payees.get(input.below(3)));
     let amount = Amount::from_minor(input.short().into()).unwrap_or_default();
-    let paid = NoteContent::Paid { amount, method: PaymentMethod::Transfer, payee: named.map(|it| it.id()) };
+    let (method, payee) = (PaymentMethod::Transfer, named.map(|it| it.id()));
+    let paid = if input.chance(64) {
+        NoteContent::PaymentCorrected { amount, method, payee }
+    } else {
+        NoteContent::Paid { amount, method, payee }
+    };
     let paid = signed(input, 2, &paid).bytes().clone();
     let mut bytes = Payment { paid, payee: shown.map(|note| note.bytes().clone()) }.encode();
     if input.chance(128) {
@@ -166,7 +194,7 @@ fn payment(input: &mut Input<'_>, verify: Verifier<'_>) -> Checked {
         let note = Signed::<Note>::decode(bytes).ok().filter(is_of_ride);
         note.ok_or_else(|| Finding("a note counts that is not the driver's about this ride".to_owned()))
     };
-    let Some(NoteContent::Paid { amount, payee: named, .. }) = drivers(&file.paid)?.body().read() else {
+    let Some((amount, _, named)) = drivers(&file.paid)?.body().read().and_then(|said| said.payment()) else {
         return Err(Finding("paid without a paid note".to_owned()));
     };
     let payee = file.payee.as_deref().map(drivers).transpose()?.filter(|note| named == Some(note.id()));
@@ -194,11 +222,69 @@ fn change(input: &mut Input<'_>) -> Checked {
     facts.map(drop).or_else(|error| names_a_clause(&error))
 }
 
-/// Inputs to begin with: every code, every type of content, and the two files.
+/// A note of the driver (0) or the rider (1), and what it signs if it counts. Now and then one thing about it differs.
+fn correction_note(
+    input: &mut Input<'_>,
+    side: usize,
+    number: u8,
+) -> (Verified<Note>, Option<(u8, RideEnding)>) {
+    let [step, number, took_place, total, extras, signer, to, ride] = [0, number - 1, 0, 0, 0, 0, 0, 0]
+        .map(|usual| if input.chance(16) { input.byte() % 3 } else { usual });
+    let sum = |minor| Amount::from_minor(minor).unwrap_or_default();
+    let ending = RideEnding::new(took_place == 0, sum(1_830 + u64::from(total)), sum(extras.into()));
+    let ending = ending.expect("the extras are below the total");
+    let said = CorrectionNote { step: CorrectionStep::ALL[usize::from(step)], number: number + 1, ending };
+    let mut note = about_the_ride(0, &NoteContent::Correction(said));
+    note.to = if (side == 0) == (to == 0) { RIDE.rider } else { RIDE.driver };
+    if ride > 0 {
+        note.agreement_id = hailmesh_types::AgreementId::from_bytes([ride; 32]);
+    }
+    let key = SigningKey::from_bytes(&[SIGNERS[(side + usize::from(signer)) % SIGNERS.len()]; 32]);
+    let counts = [signer, to, ride] == [0; 3] && said.step != CorrectionStep::Declines;
+    (Verified::sign(&key, network(), note), counts.then_some((said.number, ending)))
+}
+
+/// A correction file proves only an ending that both sides have signed about this ride, and a later one of the driver.
+fn correction(input: &mut Input<'_>, verify: CorrectionVerifier<'_>) -> Checked {
+    let (is_signed, is_claimed) = (!input.chance(32), input.chance(128));
+    let [(drivers, by_driver), (riders, by_rider), (claim, claimed)] =
+        [(0, 2), (1, 2), (0, 3)].map(|(side, number)| correction_note(input, side, number));
+    let notes = is_signed.then_some([&drivers.bytes()[..], riders.bytes()]);
+    let file = CorrectionProof::new(notes, is_claimed.then_some(claim.bytes())).encode();
+    let bytes = if input.chance(64) { mutated(&file, claim.bytes(), input) } else { file.clone() };
+
+    let signed = by_driver.filter(|_| is_signed && by_driver == by_rider);
+    let claimed =
+        claimed.filter(|(number, _)| is_claimed && signed.is_none_or(|(before, _)| before < *number));
+    let is_true =
+        (is_signed || is_claimed) && (signed.is_some(), claimed.is_some()) == (is_signed, is_claimed);
+    let [signed, claimed] = [signed, claimed].map(|said| said.map(|(_, ending)| ending));
+    match CorrectionProof::decode(&bytes).and_then(|read| Ok((verify(&read, &RIDE)?, read))) {
+        // A changed file may have lost or gained a whole note, and still holds only notes that were signed.
+        Ok((facts, read)) if bytes != file => {
+            let is_signed =
+                |said: Option<RideEnding>| said.is_none() || by_rider.map(|(_, ending)| ending) == said;
+            ensure(read.encode() == bytes && is_signed(facts.signed), || {
+                format!("a changed file gives {facts:?}")
+            })
+        }
+        Ok((facts, _)) => ensure(is_true && (facts.signed, facts.claimed) == (signed, claimed), || {
+            format!("a correction file gives {facts:?}")
+        }),
+        Err(error) => {
+            ensure(!is_true || bytes != file, || format!("a true correction file is refused: {error}"))?;
+            names_a_clause(&error)
+        }
+    }
+}
+
+/// Inputs to begin with: every code, every type of content, and the three files.
 #[must_use]
 pub fn seeds() -> Vec<(String, Vec<u8>)> {
     let codes =
         CODES.iter().zip(0..).map(|(code, at)| (format!("code-{at}"), [&[0], code.as_bytes()].concat()));
     let contents = (0..CONTENTS.len() as u8).map(|at| (format!("content-{at}"), vec![2, at]));
-    codes.chain(contents).chain([("payment".to_owned(), vec![3]), ("change".to_owned(), vec![4])]).collect()
+    let files =
+        [("payment", 3), ("change", 4), ("correction", 5)].map(|(name, mode)| (name.to_owned(), vec![mode]));
+    codes.chain(contents).chain(files).collect()
 }

@@ -531,12 +531,24 @@ generate!(Rating, s, {
 
 impl Generate for Note {
     fn generate(s: &mut Source<'_>) -> Self {
-        let content = match s.byte() % 4 {
+        let content = match s.byte() % 7 {
             0 => NoteContent::Phrase(s.choice(Phrase::ALL)),
             1 => NoteContent::Tip(s.amount()),
             2 => {
                 let (amount, method) = (s.amount(), s.choice(PaymentMethod::ALL));
                 NoteContent::Paid { amount, method, payee: s.maybe(Source::id) }
+            }
+            3 => {
+                let sums = [s.amount(), s.amount()];
+                let (total, extras) = (sums[0].max(sums[1]), sums[0].min(sums[1]));
+                let ending = RideEnding::new(s.choice(&[false, true]), total, extras).unwrap();
+                let (step, number) = (s.choice(CorrectionStep::ALL), s.byte().max(1));
+                NoteContent::Correction(CorrectionNote { step, number, ending })
+            }
+            4 => NoteContent::Passenger(s.choice(PassengerState::ALL)),
+            5 => {
+                let (amount, method) = (s.amount(), s.choice(PaymentMethod::ALL));
+                NoteContent::PaymentCorrected { amount, method, payee: s.maybe(Source::id) }
             }
             _ => NoteContent::Text(Text::new(format!("a{}", s.text::<599>())).unwrap()),
         };

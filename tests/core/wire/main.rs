@@ -5,6 +5,7 @@ mod bounds;
 mod canonical;
 mod card;
 mod common;
+mod corrections;
 mod evidence;
 mod fare;
 mod frames;

@@ -179,6 +179,28 @@ fn ride() {
 }
 
 #[test]
+fn corrections() {
+    let ending = RideEnding::new(true, Amount::MAX, Amount::MAX).unwrap();
+    let correction = CorrectionNote { step: CorrectionStep::Proposes, number: u8::MAX, ending };
+    let paid = NoteContent::PaymentCorrected {
+        amount: Amount::MAX,
+        method: PaymentMethod::Transfer,
+        payee: Some(ID),
+    };
+    let longest = [
+        (NoteContent::Correction(correction), 19),
+        (NoteContent::Passenger(PassengerState::Alighted), 1),
+        (paid, 41),
+    ];
+    for (content, length) in longest {
+        let note = Note::new(public(2), now(), AGREEMENT, 29, &content);
+        assert_eq!(note.content.len(), length, "{content:?}");
+        let signed = Verified::sign(&key(1), network(), note);
+        assert!(signed.bytes().len() <= 200 + length, "{content:?}");
+    }
+}
+
+#[test]
 fn certificates() {
     let credential = Credential {
         serial: 1_000_000,

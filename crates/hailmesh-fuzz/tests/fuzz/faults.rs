@@ -100,6 +100,17 @@ fn a_payment_file_that_is_believed_too_soon() {
     });
 }
 
+#[test]
+fn a_correction_file_that_is_believed_too_soon() {
+    finds("a claim is taken for a correction", "note", &|bytes| {
+        note::run_with_corrections(bytes, &|file, ride| {
+            let mut facts = file.verify(ride)?;
+            facts.signed = facts.claimed.or(facts.signed);
+            Ok(facts)
+        })
+    });
+}
+
 /// Takes every signature for a good one.
 #[derive(Debug)]
 struct Blind;

@@ -20,6 +20,15 @@ SOUTH = (HERE["latitude"], HERE["longitude"])
 NORTH = (SOUTH[0] + 0.002, SOUTH[1])
 TOLL_CENTS = 200
 
+# The node calls a ride overdue only after minutes. corrections.py moves the clock of a native node instead.
+CALL_OVERDUE = """() => {
+    const send = hailmeshBackend.fetch.bind(hailmeshBackend);
+    hailmeshBackend.fetch = async (path, request) => {
+        const answer = await send(path, request);
+        return path.endsWith('/details') ? Response.json({ ...(await answer.json()), overdue: true }) : answer;
+    };
+}"""
+
 
 @dataclasses.dataclass
 class Ride:
@@ -253,7 +262,7 @@ def end_overdue(ride):
     """The driver's page is closed in mid-ride, and sends nothing more."""
     rider = ride.rider
     ride.driver.page.close()
-    rider.page.evaluate("() => { const { now } = hailmeshBackend; hailmeshBackend.now = () => now() + 300_000; }")
+    rider.page.evaluate(CALL_OVERDUE)
     rider.reads("Has your ride ended")
     rider.look("evening-overdue")
     rider.press("Yes, it has ended")

@@ -31,6 +31,14 @@ export const isOrderOpen = order => ["searching", ...UNDER_WAY_STATES].includes(
 export const hasFare = ride => Boolean(ride.fare);
 
 /**
+ * Whether the node lists an action as possible now.
+ * @param {{ actions?: string[] | null } | null | undefined} subject a ride's details, or one of its other cars
+ * @param {string} action the last part of its path
+ * @param {unknown} [otherwise] the answer without a list, as for a ride from a co-op of an earlier release
+ */
+export const isListed = (subject, action, otherwise = true) => subject?.actions?.includes(action) ?? Boolean(otherwise);
+
+/**
  * What the two people have written against a ride. What a node writes by itself against a bill has a `message`.
  * @param {RideJson | null} ride
  */

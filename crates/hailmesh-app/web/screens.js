@@ -14,9 +14,11 @@ import { nextRideScreen } from "./driver/next-ride.js";
 import { vehicleScreen } from "./driver/vehicle.js";
 import { nodeScreen } from "./node.js";
 import { isOpen } from "./ride-states.js";
+import { correctionScreen } from "./ride/correction-form.js";
 import { historyScreen } from "./ride/history.js";
 import { messagesScreen } from "./ride/messages.js";
 import { payeeScreen } from "./ride/payee.js";
+import { paymentScreen } from "./ride/payment-form.js";
 import { receiptScreen } from "./ride/receipt.js";
 import { rideScreen } from "./rider/index.js";
 import { emergencyScreen } from "./safety/emergency.js";
@@ -72,6 +74,8 @@ function pages() {
     next: { screen: () => ({ ...nextRideScreen(), overlay: directions().overlay }), isOffered: drives },
     booking: { screen: bookingPage(drives ? "promiseScreen" : "bookingScreen"), isOffered: hasCoop },
     receipt: { screen: receiptScreen },
+    correct: { screen: correctionScreen },
+    payment: { screen: paymentScreen, isOffered: drives },
     emergency: { screen: emergencyScreen },
     enrol: { screen: enrolScreen, isOffered: hasCoop && drives },
     complaint: { screen: complaintScreen, isOffered: hasCoop && !drives },

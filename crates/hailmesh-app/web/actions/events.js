@@ -11,6 +11,7 @@ import { awaitsDesk, readOwnBookings } from "./desk.js";
 import { hearNotice } from "./notices.js";
 import { refresh, refreshSoon } from "./refresh.js";
 import { findUnread } from "./unread.js";
+import { UNSETTLED_CODES, findUnsettled } from "./unsettled.js";
 
 /** @import { EventJson, LaggedJson } from "../schema.js" */
 
@@ -45,6 +46,7 @@ function handle(event, asOf) {
   if (event.type === "notice" && !isToldByRide(event)) hearNotice(event);
   if (event.type === "notice" && "booking" in event.args) readOwnBookings();
   if (event.type === "notice" && event.code === "new_message") findUnread();
+  if (event.type === "notice" && UNSETTLED_CODES.includes(event.code)) findUnsettled();
   if (event.type === "boarding_refused" && event.message) hearCodeRefusal(event.message);
   if (event.id <= asOf) return;
   if (COOP_EVENTS.includes(event.type)) rereadCoop();
@@ -71,6 +73,7 @@ export async function followEvents() {
       set({ gone: false });
       readOwnBookings();
       findUnread();
+      findUnsettled();
       let asOf = state.market?.as_of_event ?? 0;
       lastEventId ??= asOf;
       await events(lastEventId, stream.signal, event => {

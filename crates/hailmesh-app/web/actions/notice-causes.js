@@ -1,5 +1,5 @@
 // A notice of the node is shown only while its cause lasts.
-import { isBillDeclined, isOpen, isSearching, isUnderWay, objections } from "../ride-states.js";
+import { isBillDeclined, isListed, isOpen, isSearching, isUnderWay, objections } from "../ride-states.js";
 import { isDriver, state } from "../store.js";
 import { hasWrongPassenger } from "./plan.js";
 
@@ -8,6 +8,7 @@ import { hasWrongPassenger } from "./plan.js";
 /** @typedef {Record<string, ((ageMs: number, args: Message["args"]) => unknown) | undefined>} Causes by code */
 
 const CHANGE_NOTICE_DISPLAY_MS = 8_000;
+const ANSWER_NOTICE_DISPLAY_MS = 30_000;
 
 /** A notice may come so long before the page has read the state that it is about. */
 const READING_DELAY_MAX_MS = 5_000;
@@ -22,6 +23,19 @@ const afterChange = ageMs => isDriver() && duringRide() && ageMs < CHANGE_NOTICE
 const beforeBoarding = () => isOpen(state.ride) && state.ride?.state !== "in_progress";
 /** @type {(ageMs: number, args: Message["args"]) => boolean} */
 const forItsTime = (ageMs, args) => ageMs < Number(args.time_ms);
+
+/**
+ * Notices about an ended ride, which is often not the one on the screen.
+ * @type {Causes}
+ */
+const SETTLEMENT_NOTICE_CAUSES = {
+  // A row above the screens leads to these until they are answered.
+  correction_asked: never,
+  no_ride_asked: never,
+  sum_missing: never,
+
+  corrected: ageMs => ageMs < ANSWER_NOTICE_DISPLAY_MS,
+};
 
 /**
  * Notices about the ride on the screen, and their causes. Others that name it last as long as it is shown.
@@ -42,6 +56,7 @@ const RIDE_NOTICE_CAUSES = {
   change_runs_into_promise: never,
   driver_revoked: never,
   driver_revoked_on_board: never,
+  ride_overdue: never,
 
   change_accepted: afterChange,
   estimate_changed: afterChange,
@@ -51,6 +66,9 @@ const RIDE_NOTICE_CAUSES = {
   left_silent_driver_searching: duringSearch,
   fare_high: beforeBoarding,
   boarding_locked: beforeBoarding,
+  boarding_confirmed: () => duringRide() && state.details?.on_riders_word,
+  boarding_taken_back: () => duringRide() && !state.details?.on_riders_word,
+  earlier_code: () => duringRide() && isListed(state.details, "confirm-boarding"),
   arrived_elsewhere: () => state.ride?.state === "arrived" && !state.ride.cancel_fee?.amount,
   left_other_vehicle: () => !["in_progress", "completed"].includes(state.ride?.state ?? ""),
   ended_unsigned: forItsTime,
@@ -105,6 +123,7 @@ export const isAboutRide = ({ code, args }) =>
  */
 export function holds(notice, ageMs) {
   if (isBookingShown(notice)) return false;
-  const cause = (isAboutRide(notice) ? RIDE_NOTICE_CAUSES : OTHER_NOTICE_CAUSES)[notice.code];
+  const causes = isAboutRide(notice) ? RIDE_NOTICE_CAUSES : OTHER_NOTICE_CAUSES;
+  const cause = SETTLEMENT_NOTICE_CAUSES[notice.code] ?? causes[notice.code];
   return !cause || Boolean(cause(ageMs, notice.args));
 }

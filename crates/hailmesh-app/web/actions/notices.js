@@ -17,7 +17,8 @@ const MAX_NOTICES = 3;
 const LOSS_DISPLAY_MS = 30_000;
 
 /** The notices that alert the user with their own text. */
-const URGENT_CODES = /^(change_(accepted|declined)|estimate_(changed|kept)|car_(changed|standing))/;
+const URGENT_CODES =
+  /^(change_(accepted|declined)|estimate_(changed|kept)|car_(changed|standing)|correction_|no_ride_asked|sum_missing|boarding_taken_back|ride_overdue|earlier_code)/;
 
 /** @type {WeakMap<Message, number>} when each notice came */
 const heardAt = new WeakMap();
@@ -39,10 +40,11 @@ export function hearNotice(notice) {
 }
 
 /**
- * News of a booking replaces its earlier news.
+ * News of a booking replaces its earlier news, and so does that of a ride's correction.
  * @param {Message} notice
  */
-const identity = ({ code, args }) => args.booking ?? JSON.stringify([code, args]);
+const identity = ({ code, args }) =>
+  args.booking ?? (code.startsWith("correct") ? `correction ${args.ride}` : JSON.stringify([code, args]));
 
 export const shownNotices = () => state.notices.filter(notice => holds(notice, now() - (heardAt.get(notice) ?? now())));
 

@@ -3,7 +3,7 @@ import { act, saveFile } from "../actions.js";
 import { file } from "../api.js";
 
 /** @param {import("./record.js").RideRecord} record */
-export const saveProof = ({ ride, payment, itinerary }) =>
+export const saveProof = ({ ride, payment, details, itinerary }) =>
   act(async () => {
     /** @param {string} path */
     const part = async path => {
@@ -13,6 +13,7 @@ export const saveProof = ({ ride, payment, itinerary }) =>
     const proof = {
       receipt: await part("receipt"),
       change: itinerary.has_proof ? await part("change-proof") : undefined,
+      correction: details.correction?.signed ? await part("correction-proof") : undefined,
       payment: payment.paid ? await part("payment-proof") : undefined,
     };
     saveFile(new Blob([JSON.stringify(proof)], { type: "application/octet-stream" }), `${ride.name ?? "ride"}.proof`);

@@ -2,14 +2,14 @@
 import { openSubpage, problemOf } from "../actions.js";
 import { now } from "../backend.js";
 import { askNode } from "../client.js";
-import { isOpen } from "../ride-states.js";
+import { isListed, isOpen } from "../ride-states.js";
 import { assign, redraw, state } from "../store.js";
 import { bookedRevisions } from "./booked-ride.js";
 import { riderFollows } from "./desk.js";
 import { endUnsigned } from "./driver.js";
 import { refresh, refreshSoon } from "./refresh.js";
 import { positionText, readStreet } from "./town.js";
-import { notePaid } from "./unpaid.js";
+import { forgetPaid, notePaid } from "./unpaid.js";
 
 /** @import { ItineraryJson, MessagesJson, Money, PaymentJson, Point, ReceivedJson, RideDetailsJson, RideJson, SayJson } from "../schema.js" */
 
@@ -28,6 +28,8 @@ import { notePaid } from "./unpaid.js";
 const HISTORY_PAGE_SIZE = 20;
 /** A ride that began so long ago is not read again while its page is open. */
 const SETTLED_RIDE_AGE_MS = 48 * 3_600_000;
+/** No event tells that the other phone has got what was signed. */
+const DELIVERY_POLL_INTERVAL_MS = 3_000;
 
 /** The ride of the open page. It is read again after each event of the node. */
 export const opened = { id: "", asOf: "", turn: 0, record: /** @type {RideRecord | null} */ (null), problem: "" };
@@ -35,10 +37,11 @@ export const opened = { id: "", asOf: "", turn: 0, record: /** @type {RideRecord
 /**
  * @param {string} page
  * @param {string} rideId
+ * @param {string} [car] the agreement with one of the ride's other cars
  */
-export function openRidePage(page, rideId) {
+export function openRidePage(page, rideId, car) {
   opened.asOf = "";
-  openSubpage(page, { rideId });
+  openSubpage(page, { rideId, car });
 }
 
 /** Changes whenever any ride may have. */
@@ -47,7 +50,8 @@ export const ridesAsOf = () => `${state.market?.as_of_event} ${bookedRevisions()
 /** @returns {RideRecord | null} the ride of the open page; null until it is read */
 export function openRecord() {
   const id = history.state?.rideId ?? state.ride?.ride_id ?? "";
-  const asOf = `${id} ${ridesAsOf()}`;
+  const poll = opened.record?.details.undelivered ? Math.floor(now() / DELIVERY_POLL_INTERVAL_MS) : "";
+  const asOf = `${id} ${ridesAsOf()} ${poll}`;
   if (id !== opened.id) Object.assign(opened, { id, record: null, problem: "" });
   if (id && asOf !== opened.asOf) {
     opened.asOf = asOf;
@@ -145,21 +149,51 @@ export async function confirmPayment(ride, body) {
   showEverywhere(id, { payment });
 }
 
-/** @type {(ride: RideJson, claimed: Money) => Promise<void>} */
-export async function agreeToClaim({ ride_id: id }, { amount }) {
-  await askNode("POST /v1/rides/{id}/accept", { id, query: { total: amount } });
-  showEverywhere(id, {});
+/** @type {(ride: RideJson, body: ReceivedJson) => Promise<void>} an amount of zero says that the ride is not paid */
+export async function correctPayment({ ride_id: id }, body) {
+  const payment = await askNode("POST /v1/rides/{id}/correct-payment", { id, body });
+  forgetPaid(id);
+  showEverywhere(id, { payment });
 }
 
-/** @type {(ride: RideJson) => Promise<void>} */
-export async function confirmBoarding({ ride_id: id }) {
-  await askNode("POST /v1/rides/{id}/confirm-boarding", { id });
-  showEverywhere(id, {});
+/**
+ * @param {RideJson} ride
+ * @param {{ total: number, extra: number, took_place: boolean }} ending the sums are minor units
+ * @param {string} [car] the agreement with one of the ride's other cars
+ */
+export function proposeCorrection(ride, ending, car) {
+  assign({ notices: state.notices.filter(notice => notice.code !== "correction_declined") });
+  return settle(ride, "correct", { ...ending, car });
 }
 
-/** @type {(ride: RideJson) => Promise<void>} */
-export async function denyBoarding({ ride_id: id }) {
-  await askNode("POST /v1/rides/{id}/deny-boarding", { id });
+/** @type {(ride: RideJson, sum: Money, car?: string) => Promise<void>} to a claim or a correction */
+export const agreeToSum = (ride, { amount }, car) => settle(ride, "accept", { total: amount, car });
+
+/** @type {(ride: RideJson, car?: string) => Promise<void>} refuses the other side's, or else withdraws the user's own */
+export const declineCorrection = (ride, car) => settle(ride, "decline", { car });
+
+/** @type {(ride: Pick<RideJson, "ride_id">, car?: string) => Promise<void>} */
+export const confirmBoarding = (ride, car) => settle(ride, "confirm-boarding", { car });
+
+/** The passenger sits in the car that the present one has replaced. That car may belong to another ride of the order. */
+export async function confirmEarlierCar() {
+  const { ride_id: id, agreement } = state.details?.earlier_car ?? {};
+  if (!id || !agreement) return;
+  const details = await askNode("GET /v1/rides/{id}/details", { id });
+  const car = details.other_cars?.find(one => one.agreement === agreement) ?? details;
+  if (isListed(car, "confirm-boarding", false)) await confirmBoarding({ ride_id: id }, agreement);
+}
+
+/** @type {(ride: RideJson, car?: string) => Promise<void>} */
+export const denyBoarding = (ride, car) => settle(ride, "deny-boarding", { car });
+
+/**
+ * @param {Pick<RideJson, "ride_id">} ride
+ * @param {"correct" | "accept" | "decline" | "confirm-boarding" | "deny-boarding"} action
+ * @param {import("../client.js").Arguments["query"]} query
+ */
+async function settle({ ride_id: id }, action, query) {
+  await askNode(`POST /v1/rides/{id}/${action}`, { id, query });
   showEverywhere(id, {});
 }
 

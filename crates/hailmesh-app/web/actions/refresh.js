@@ -15,6 +15,7 @@ import { collectSignedToll, readPlan } from "./plan.js";
 import { isRequest, noteRequestGone } from "./requests.js";
 import { useTown } from "./town.js";
 import { beingCollected, collect, readUnpaid, unpaidRide } from "./unpaid.js";
+import { readUnsettled } from "./unsettled.js";
 
 /** @import { CoopJson, RideJson } from "../schema.js" */
 /** @import { State } from "../store.js" */
@@ -53,10 +54,11 @@ export async function refresh() {
   const former = before && isOpen(before) && id !== before.ride_id ? await readRide(before.ride_id) : null;
   const shown = ride && (isOpen(ride) || shownSince(ride) > now() - ENDED_RIDE_DISPLAY_MS) ? ride : null;
   const [parts, sums] = await Promise.all([readParts(shown), isDriver() ? readSums() : {}, readDriver(shown)]);
+  await readUnsettled([former, parts.details?.lacks_sum && shown].flatMap(one => (one ? one.ride_id : [])));
   // What was read may be older than a press of the user, and must not take the screen back.
   if (state.ride === before && state.order === orderBefore && state.itinerary === itinerary) {
     showOrder(order);
-    watchOrder(shown);
+    watchOrder(shown, parts);
     assign({ ...sums, plan, nextParts, waitingBill });
     collectSignedToll();
     // A rider who has just cancelled is not there to pay.
@@ -82,12 +84,14 @@ export async function refresh() {
 let orderTimer = 0;
 
 /**
- * What a search waits for changes without an event, and so does an order between two rides.
+ * What a search waits for changes without an event, and so do an order between two rides and a delivery.
  * @param {RideJson | null} ride
+ * @param {RideParts} parts
  */
-function watchOrder(ride) {
+function watchOrder(ride, { details }) {
   clearTimeout(orderTimer);
-  if (isOpen(ride) ? isSearching(ride) && !isDriver() : isOrderOpen(state.order))
+  const isDelivering = details?.undelivered && !isDriver();
+  if (isOpen(ride) ? isSearching(ride) && !isDriver() : isOrderOpen(state.order) || isDelivering)
     orderTimer = setTimeout(refreshSoon, ORDER_POLL_INTERVAL_MS);
 }
 

@@ -1,24 +1,24 @@
 // The fares and fees that a driver has yet to collect. They outlast their ride on the screen.
 import { now } from "../backend.js";
 import { askNode } from "../client.js";
-import { endOf, isOpen } from "../ride-states.js";
+import { isOpen } from "../ride-states.js";
 import { remember, remembered } from "../settings.js";
 import { redraw, state } from "../store.js";
 
-/** @import { EarningsJson, RideJson } from "../schema.js" */
+/** @import { EarningsJson } from "../schema.js" */
 /** @import { UnpaidRide } from "../store.js" */
 
 /** A node signs no payment for an older ride (P26.3). */
 const MAX_UNPAID_AGE_MS = 24 * 3_600_000;
 
-/** @param {RideJson} ride */
-export const takesPayment = ride => isOpen(ride) || endOf(ride) > now() - MAX_UNPAID_AGE_MS;
-
-/** @type {Set<string>} a payment is final, so these rides are not read again */
+/** @type {Set<string>} only this driver can correct a payment, so these rides are not read again */
 const paidIds = new Set();
 
 /** @param {string} rideId */
 export const notePaid = rideId => void paidIds.add(rideId);
+
+/** @param {string} rideId */
+export const forgetPaid = rideId => void paidIds.delete(rideId);
 
 /** Newest first. */
 export const unpaidRides = () => state.unpaid.filter(one => !paidIds.has(one.ride.ride_id));

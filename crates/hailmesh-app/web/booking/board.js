@@ -5,7 +5,7 @@ import { now } from "../backend.js";
 import { translate } from "../language.js";
 import { heading } from "../parts.js";
 import { stopCount } from "../ride/stops.js";
-import { shortFare } from "../ride/taximeter.js";
+import { priceFigure } from "../ride/price.js";
 import { fromNode, span, t, townTime, way } from "../say.js";
 import { toStart } from "../shell/bar.js";
 import { desk, redraw, state } from "../store.js";
@@ -65,14 +65,14 @@ const promiseRow = promise =>
     lines: bookingLines(promise).slice(0, 1),
     status: promiseStanding(promise)[0],
     isWarning: !["promised", "kept", "withdrawn"].includes(promise.state),
-    price: shortFare(promise.fare, promise.taximeter),
+    price: priceFigure(promise),
   });
 
 /** @param {OpenBookingJson} booking */
 const openRow = booking =>
   bookingRow(booking, {
     lines: [...bookingLines(booking), fromNode(booking.obstacle)],
-    price: shortFare(booking.fare, booking.taximeter),
+    price: priceFigure(booking),
   });
 
 const unsettled = () =>

@@ -16,7 +16,7 @@ import { coopPrice, priceRow } from "../rider/pieces.js";
 import { emergencyButton } from "../safety/emergency.js";
 import { dialled } from "../safety/number.js";
 import { looksOf, preview, sendButtons } from "../safety/share.js";
-import { shortFare } from "../ride/taximeter.js";
+import { priceOf, priceWords } from "../ride/price.js";
 import { fromNode, t } from "../say.js";
 import { leavePage } from "../shell/bar.js";
 import { erasureWarning } from "../shell/storage.js";
@@ -117,10 +117,11 @@ function overview(booking) {
 }
 
 /** @param {BookingJson} booking */
-function price({ state: stage, over, fare, usual_fare: usual, max_fare: most, taximeter }) {
-  if (fare && taximeter && !over) return priceRow(t("Fare"), t("by the taximeter"), shortFare(fare, true));
+function price(booking) {
+  const { state: stage, over, fare, usual_fare: usual, max_fare: most, taximeter } = booking;
+  const { figure, remark } = priceWords(priceOf({ ...booking, taximeter: taximeter && !over }));
   if (fare)
-    return priceRow(over && stage !== "completed" ? t("Fee") : t("Fare"), t("You pay the driver."), money(fare));
+    return priceRow(over && stage !== "completed" ? t("Fee") : t("Fare"), remark || t("You pay the driver."), figure);
   if (over) return stage === "cancelled" && h("p", null, t("It costs nothing."));
   return usual && most && coopPrice({ usual, most, taximeter });
 }

@@ -3,7 +3,7 @@ import { openPage } from "../actions.js";
 import { marksOf } from "../actions/desk.js";
 import { heading } from "../parts.js";
 import { waypointName } from "../ride/stops.js";
-import { shortFare } from "../ride/taximeter.js";
+import { priceFigure } from "../ride/price.js";
 import { fromNode, t } from "../say.js";
 import { toStart } from "../shell/bar.js";
 import { desk, state, trip } from "../store.js";
@@ -60,7 +60,7 @@ function row(booking) {
     ],
     status: bookingStanding(booking)[0],
     isWarning: isSilent || needsAttention(booking),
-    price: booking.fare && shortFare(booking.fare, booking.taximeter && !booking.over),
+    price: booking.fare && priceFigure({ ...booking, taximeter: booking.taximeter && !booking.over }),
   });
 }
 

@@ -7,7 +7,7 @@ import { callCoop } from "../coop/pieces.js";
 import { isOff } from "../driver/tap-guard.js";
 import { heading } from "../parts.js";
 import { priceRow } from "../rider/pieces.js";
-import { shortFare } from "../ride/taximeter.js";
+import { priceFigure } from "../ride/price.js";
 import { fromNode, t } from "../say.js";
 import { leavePage } from "../shell/bar.js";
 import { desk } from "../store.js";
@@ -37,7 +37,7 @@ export function promiseScreen() {
       h("span", { class: "lead" }, t("Booked for {time}", { time: pickupTime(booking.pickup_at) }), " "),
       title,
     ),
-    priceRow(districts, size, shortFare(booking.fare, booking.taximeter)),
+    priceRow(districts, size, priceFigure(booking)),
     h(
       "div",
       { class: "stack" },

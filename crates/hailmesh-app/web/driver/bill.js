@@ -9,8 +9,9 @@ import { refresh } from "../actions/refresh.js";
 import { collect } from "../actions/unpaid.js";
 import { money } from "../money.js";
 import { heading } from "../parts.js";
-import { isOpen, isUnderWay } from "../ride-states.js";
+import { isListed, isOpen, isUnderWay } from "../ride-states.js";
 import { collectPanel, tollInCash } from "../ride/collect.js";
+import { correctButton, correctionPanel } from "../ride/correction.js";
 import { contactRow, unread } from "../ride/messages.js";
 import { passengerName } from "../ride/parties.js";
 import { t } from "../say.js";
@@ -21,6 +22,7 @@ import { onTheWay } from "./on-map.js";
 import { driveOn, endAlone, place, topLine, troubles } from "./pieces.js";
 import { requestStrip } from "./request.js";
 import { isOff } from "./tap-guard.js";
+import { askForSum } from "./taximeter.js";
 
 /** @import { PricedRide } from "../ride-states.js" */
 /** @import { Money, PaymentJson, RideDetailsJson, RideJson } from "../schema.js" */
@@ -55,21 +57,33 @@ export function billScreen(ride, total) {
       isUnderWay(state.nextRide) &&
         h("button", { class: "main", disabled, onclick: () => act(() => goOn(ride)) }, t("Go to the next rider")),
       driveOn(ride),
-      ride.silent && tollInCash(ride, disabled),
+      retypeButton(ride, details, disabled),
+      ride.silent && isListed(details, "end") && tollInCash(ride, disabled),
       contactRow(ride),
       troubles(ride),
-      toll && [
-        h(
-          "small",
-          null,
-          isDesk
-            ? t("The desk has to agree to the toll of {price}. The passenger cannot.", { price: toll })
-            : t("The toll of {price} needs a tap on the rider’s phone.", { price: toll }),
-        ),
-        h("button", { disabled, onclick: again }, t("Send the bill without the toll")),
-      ],
+      toll &&
+        isListed(details, "complete") && [
+          h(
+            "small",
+            null,
+            isDesk
+              ? t("The desk has to agree to the toll of {price}. The passenger cannot.", { price: toll })
+              : t("The toll of {price} needs a tap on the rider’s phone.", { price: toll }),
+          ),
+          h("button", { disabled, onclick: again }, t("Send the bill without the toll")),
+        ],
     ),
   };
+}
+
+/**
+ * Replaces a taximeter's bill that the rider has not signed.
+ * @type {(ride: RideJson, details: RideDetailsJson | null, disabled: boolean) => unknown}
+ */
+function retypeButton(ride, details, disabled) {
+  const onclick = () => askForSum(ride, details?.bill?.extra.amount ?? 0, () => {});
+  const mayRetype = ride.taximeter && isListed(details, "complete", false);
+  return mayRetype && h("button", { disabled, onclick }, t("Correct the sum"));
 }
 
 /**
@@ -92,7 +106,7 @@ export function collectScreen(ride, payment, details) {
   const isFare = isOpen(ride) || ride.state === "completed";
   const next = isPresent ? state.nextRide : state.ride;
   const request = next?.state === "requested" ? next : null;
-  const disabled = isOff(`collect ${ride.ride_id} ${request?.ride_id}`);
+  const disabled = isOff(`collect ${ride.ride_id} ${request?.ride_id} ${details?.correction?.asked?.total.amount}`);
   const later = () =>
     act(async () => {
       if (isOpen(ride) && isUnderWay(next)) return goOn(ride);
@@ -115,7 +129,9 @@ export function collectScreen(ride, payment, details) {
       h("b", { dir: "auto" }, passengerName(ride)),
       hasUnread && contactRow(ride),
       driveOn(ride),
-      collectPanel(ride, payment, details?.bill, disabled),
+      correctionPanel(ride, details, disabled),
+      collectPanel(ride, payment, details, disabled),
+      retypeButton(ride, details, disabled) || correctButton(ride, details),
       isOpen(ride) && h("small", { role: "status" }, t("The rider has not agreed yet. You need not wait for that.")),
       isUnderWay(next) && h("p", { class: "drive-warning", role: "status" }, t("You have a new ride")),
       isEarly && place(ride.drop, isPresent ? state.messages?.drop : null),

@@ -3,6 +3,7 @@ import { stepRide } from "../actions.js";
 import { isCodeWaiting, sendCode } from "../actions/boarding.js";
 import { now } from "../backend.js";
 import { money } from "../money.js";
+import { isListed } from "../ride-states.js";
 import { countdown, t } from "../say.js";
 import { redraw, state } from "../store.js";
 import { h } from "../view.js";
@@ -32,7 +33,7 @@ function waiting(ride) {
     h("div", { class: "wide", role: "timer" }, since && clock(ride, now() - Date.parse(since))),
     h(
       "button",
-      { disabled: !claimAt || left > 0, onclick: () => askFirst(ride, "no-show") },
+      { disabled: !isListed(state.details, "no-show", claimAt && left <= 0), onclick: () => askFirst(ride, "no-show") },
       t("Rider did not come"),
       left > 0 && h("small", null, t("Possible in {time}", { time: countdown(left) })),
     ),
@@ -65,7 +66,8 @@ const darkPhone = () =>
     "div",
     { key: "dark", class: "row ends drive-wait drive-dark" },
     h("b", { class: "wide", role: "status" }, t("Ask the rider to open the app.")),
-    h("button", { disabled: state.busy, onclick: () => stepRide("board-unconfirmed") }, t("Drive without it")),
+    isListed(state.details, "board-unconfirmed") &&
+      h("button", { disabled: state.busy, onclick: () => stepRide("board-unconfirmed") }, t("Drive without it")),
   );
 
 /** @param {PricedRide} ride */
@@ -112,7 +114,7 @@ function codeForm(ride) {
       "form",
       { key: ride.ride_id, class: isLong ? "stack" : "pair drive-code", onsubmit: start },
       h("label", { class: isLong ? "field" : "field code-field" }, input),
-      h("button", { class: "main", disabled: state.busy }, t("Start the ride")),
+      h("button", { class: "main", disabled: state.busy || !isListed(state.details, "board") }, t("Start the ride")),
     ),
   );
   return [h("div", { class: "drive-slot" }, !isUrgent && choice), foot];

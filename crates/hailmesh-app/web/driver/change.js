@@ -4,8 +4,8 @@ import { guidance } from "../actions/guidance.js";
 import { translate } from "../language.js";
 import { money } from "../money.js";
 import { heading } from "../parts.js";
+import { priceFigure, soFarLine } from "../ride/price.js";
 import { routePins, stopList, waypointName } from "../ride/stops.js";
-import { shortFare, soFarLine } from "../ride/taximeter.js";
 import { span, t } from "../say.js";
 import { pendingChange } from "../store.js";
 import { h } from "../view.js";
@@ -46,7 +46,7 @@ export function changeRequestScreen(ride) {
         heading(
           `change ${number}`,
           h("span", { class: "lead" }, title, " "),
-          h("span", { class: "big" }, shortFare(total, ride.taximeter)),
+          h("span", { class: "big" }, priceFigure({ fare: total, taximeter: ride.taximeter })),
         ),
         h("small", null, soFarLine(ride, before)),
         h("small", { class: "below" }, t("The whole ride takes about {time}.", { time: span(change.ride_time_ms) })),

@@ -10,7 +10,7 @@ import { h } from "../view.js";
 import { arrival } from "./directions.js";
 import { lastRideSwitch, nextRequest, nextRideNote } from "./next-ride.js";
 import { onTheWay } from "./on-map.js";
-import { driveOn, troubles } from "./pieces.js";
+import { driveOn, overdueNote, troubles } from "./pieces.js";
 
 /** @import { RideJson } from "../schema.js" */
 /** @import { Screen } from "../screen.js" */
@@ -29,6 +29,7 @@ export function drivingScreen(ride) {
       "div",
       { key: "driving", class: "stack drive-ride" },
       h("div", { class: "row ends drive-top" }, h("b", null, arrival()), details),
+      !request && overdueNote(h("button", { onclick: showDetails }, t("Yes, it has ended"))),
       driveOn(ride),
       state.details?.metered_fare && h("small", null, meterLine(state.details.metered_fare)),
       request ?? [nextRideNote(), ride.state === "in_progress" && lastRideSwitch()],

@@ -46,6 +46,7 @@ export function earnedBy(rideId) {
     ride.tip.amount
       ? t("You earned {price} and a tip of {tip}.", { price, tip })
       : ride.total.amount && t("You earned {price}.", { price }),
+    ride.corrected && t("That sum was corrected."),
     ride.claimed.amount && t("You claim {price}, not agreed by the rider.", { price: money(ride.claimed) }),
   ];
   return sentences.filter(Boolean).join(" ");

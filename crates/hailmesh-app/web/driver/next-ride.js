@@ -7,7 +7,7 @@ import { goOnline, isLastRide, takeNoMoreRides } from "../actions/shift.js";
 import { streetAt } from "../actions/town.js";
 import { now } from "../backend.js";
 import { heading, toggle } from "../parts.js";
-import { isOpen, isUnderWay } from "../ride-states.js";
+import { isListed, isOpen, isUnderWay } from "../ride-states.js";
 import { contactRow, unread, unreadMark } from "../ride/messages.js";
 import { countdown, span, t, way } from "../say.js";
 import { leavePage } from "../shell/bar.js";
@@ -31,7 +31,7 @@ export function nextRequest() {
     h(
       "div",
       { role: "status" },
-      h("b", { class: "drive-line" }, [askedFare(ride, ride.wanted), dist && way(dist)].filter(Boolean).join(" · ")),
+      h("b", { class: "drive-line" }, [askedFare(ride), dist && way(dist)].filter(Boolean).join(" · ")),
       h("span", { class: "drive-line" }, pickupName(state.nextParts?.details?.pickup_area)),
       t("Pickup in about {time}, after this ride", { time: span(there) }),
     ),
@@ -90,7 +90,7 @@ export function nextRideScreen() {
       place(ride.pickup, messages?.pickup),
       contactRow(ride, messages),
       lastRideSwitch(),
-      cancellation(ride),
+      isListed(nextParts?.details, "cancel") && cancellation(ride),
     ],
   };
 }

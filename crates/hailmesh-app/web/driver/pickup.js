@@ -1,6 +1,7 @@
 // On the way to the rider.
 import { stepRide } from "../actions.js";
 import { depart, departureAhead } from "../actions/departure.js";
+import { isListed } from "../ride-states.js";
 import { t, townTime } from "../say.js";
 import { desk, state } from "../store.js";
 import { h } from "../view.js";
@@ -46,15 +47,16 @@ const underWay = ride => ({
           { class: "drive-warning", role: "status" },
           `${t("You are at the pickup.")} ${t("Tap “I am here”, so that your waiting counts.")}`,
         ),
-      h(
-        "button",
-        {
-          class: "main",
-          disabled: isOff(`pickup ${ride.ride_id}`),
-          onclick: () => askIfFar(ride, "arrive", () => stepRide("arrive")),
-        },
-        t("I am here"),
-      ),
+      isListed(state.details, "arrive") &&
+        h(
+          "button",
+          {
+            class: "main",
+            disabled: isOff(`pickup ${ride.ride_id}`),
+            onclick: () => askIfFar(ride, "arrive", () => stepRide("arrive")),
+          },
+          t("I am here"),
+        ),
     ),
   ],
 });

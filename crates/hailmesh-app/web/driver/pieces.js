@@ -10,7 +10,7 @@ import { streetAt } from "../actions/town.js";
 import { unpaidRides } from "../actions/unpaid.js";
 import { navigate } from "../navigate.js";
 import { heading } from "../parts.js";
-import { isBillDeclined, objections } from "../ride-states.js";
+import { isBillDeclined, isListed, objections } from "../ride-states.js";
 import { unpaidRow } from "../ride/collect.js";
 import { contactRow, markRead, unread } from "../ride/messages.js";
 import { passengerName } from "../ride/parties.js";
@@ -53,10 +53,12 @@ export function topLine(ride, end) {
 
 /** @param {RideJson} ride */
 export const cancelButton = ride =>
+  isListed(state.details, "cancel") &&
   h("button", { class: "stop", onclick: () => askFirst(ride, "cancel") }, t("Cancel ride"));
 
 /** @param {RideJson} ride */
 export const endAlone = ride =>
+  isListed(state.details, "end") &&
   h("button", { class: "stop", onclick: () => askFirst(ride, "end") }, t("End without agreement"));
 
 /**
@@ -140,8 +142,28 @@ export function troubles(ride) {
 export function driveOn(ride) {
   const isEarly = !ride.drop || metresShortOf(ride.drop) > 0 || stopsAhead().length > 0;
   if (ride.state !== "in_progress" || !ride.total || !isEarly || wasPutOff(ride.ride_id)) return null;
+  if (!isListed(state.details, "withdraw-bill")) return null;
   return h("button", { disabled: state.busy, onclick: () => stepRide("withdraw-bill") }, t("Drive on"));
 }
+
+/**
+ * Reminds a driver who may have forgotten to finish the ride.
+ * @param {unknown} [answer] where the button that finishes it is out of sight
+ */
+export const overdueNote = answer =>
+  state.details?.overdue &&
+  h(
+    "div",
+    { key: "overdue", class: "caution stack", role: "status" },
+    h(
+      "p",
+      null,
+      h("b", null, t("Has this ride ended?")),
+      " ",
+      t("Then finish it, so that you and your rider are free."),
+    ),
+    answer,
+  );
 
 export function bookedTimeAndStops() {
   const { pickup_at: at, stops } = state.itinerary ?? {};

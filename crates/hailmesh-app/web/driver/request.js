@@ -2,9 +2,9 @@
 import { answerRequest } from "../actions/requests.js";
 import { districtAt, districtOrStreetAt } from "../actions/town.js";
 import { now } from "../backend.js";
-import { money, roughly } from "../money.js";
+import { roughly } from "../money.js";
 import { heading } from "../parts.js";
-import { shortFare } from "../ride/taximeter.js";
+import { priceOf, priceWords } from "../ride/price.js";
 import { countdown, span, t, way } from "../say.js";
 import { desk, state } from "../store.js";
 import { h } from "../view.js";
@@ -33,6 +33,7 @@ export function requestScreen(ride, { fare, pickup_ms: there, dist_m: dist, ride
   const perKm = metres ? roughly({ ...fare, amount: (fare.amount * 1000) / metres }) : null;
   const [disabled, n] = [isOff(`request ${ride.ride_id}`), Math.ceil(left / 1000)];
   const hurry = t("{n, plural, one {# second} other {# seconds}} left. Not answering costs you nothing.", { n });
+  const { figure, remark } = priceWords(priceOf(ride));
   const districts = areaNames().map(name => Boolean(name) && h("b", { class: "drive-line" }, name));
   return {
     chip: t("Someone wants a ride"),
@@ -45,10 +46,8 @@ export function requestScreen(ride, { fare, pickup_ms: there, dist_m: dist, ride
         { class: "row ends" },
         heading(
           `asked ${ride.ride_id}`,
-          h("span", { class: "big" }, dist ? shortFare(fare, ride.taximeter) : t("By the meter")),
-          ride.taximeter
-            ? h("small", { class: "drive-line" }, t("by the taximeter"))
-            : !dist && h("small", { class: "drive-line" }, t("at most {price}", { price: money(fare) })),
+          h("span", { class: "big" }, figure),
+          Boolean(remark) && h("small", { class: "drive-line" }, remark),
           ride.period && h("small", { class: "drive-line", dir: "auto" }, ride.period),
         ),
         perKm &&
@@ -97,20 +96,19 @@ export function requestStrip(ride, wanted, disabled) {
       "div",
       { class: "wide" },
       h("small", { class: "drive-line", role: "status" }, t("Someone wants a ride")),
-      h("b", null, `${askedFare(ride, wanted)} · `, t("{time} away", { time: span(there) })),
+      h("b", null, `${askedFare(ride)} · `, t("{time} away", { time: span(there) })),
     ),
     h("button", { disabled, onclick: () => answerRequest(ride, "accept") }, t("Take"), h("small", null, left)),
   );
 }
 
 /**
- * The fare of a request. Without a destination, the sum is only the meter's limit.
+ * The fare of a request. A limit needs its whole line.
  * @param {RideJson} ride
- * @param {WantedJson} wanted
  */
-export function askedFare({ taximeter }, { fare, dist_m: dist }) {
-  if (dist) return shortFare(fare, taximeter);
-  return taximeter ? t("By the taximeter") : t("By the meter, at most {price}", { price: money(fare) });
+export function askedFare(ride) {
+  const price = priceOf(ride);
+  return priceWords(price)[price.basis === "limit" ? "line" : "figure"];
 }
 
 /** A request names no booking. But a node rings for no other ride at the time of a promise. */

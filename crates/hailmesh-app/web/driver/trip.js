@@ -6,6 +6,7 @@ import { shownNotices } from "../actions/notices.js";
 import { lacksStops, stopsAhead } from "../actions/stops.js";
 import { readMoney } from "../money.js";
 import { heading } from "../parts.js";
+import { isListed } from "../ride-states.js";
 import { unpaidRow } from "../ride/collect.js";
 import { contactRow } from "../ride/messages.js";
 import { t } from "../say.js";
@@ -21,6 +22,7 @@ import {
   endAlone,
   isOfDeclinedBill,
   markShownRead,
+  overdueNote,
   place,
   previousStop,
   topLine,
@@ -65,8 +67,9 @@ export function tripScreen(ride) {
       h(
         "div",
         { key: "trip", class: "stack drive-ride aboard" },
-        topLine(ride, isDeclined ? endAlone(ride) : state.details?.unconfirmed && cancelButton(ride)),
+        topLine(ride, isDeclined ? endAlone(ride) : cancelButton(ride)),
         heading("driving", isAboutSum && !shownNotices().some(isOfDeclinedBill) ? declinedBill() : task()),
+        overdueNote(),
         isAboutSum && h("p", null, t("Talk it over, and send another one.")),
         driveOn(ride),
         destination(ride),
@@ -78,24 +81,25 @@ export function tripScreen(ride) {
         !isDeclined && previousStop(),
         unpaidRow(),
       ),
-      h(
-        "form",
-        { key: ride.ride_id, class: "drive-foot", onsubmit: finish },
+      isListed(state.details, "complete") &&
         h(
-          "label",
-          { class: "drive-toll" },
-          t("Toll or extra"),
-          h("input", {
-            name: "extra",
-            inputmode: "decimal",
-            autocomplete: "off",
-            placeholder: ride.fare.currency,
-            value: draft.rideId === ride.ride_id ? draft.text : "",
-            oninput,
-          }),
+          "form",
+          { key: ride.ride_id, class: "drive-foot", onsubmit: finish },
+          h(
+            "label",
+            { class: "drive-toll" },
+            t("Toll or extra"),
+            h("input", {
+              name: "extra",
+              inputmode: "decimal",
+              autocomplete: "off",
+              placeholder: ride.fare.currency,
+              value: draft.rideId === ride.ride_id ? draft.text : "",
+              oninput,
+            }),
+          ),
+          h("button", { class: "main", disabled: isOff(`trip ${ride.ride_id}`) }, t("Finish the ride")),
         ),
-        h("button", { class: "main", disabled: isOff(`trip ${ride.ride_id}`) }, t("Finish the ride")),
-      ),
     ],
   };
 }

@@ -1,31 +1,37 @@
 // A sum that only the driver has signed, and the rider's agreement to it after the end of the ride.
 import { act } from "../actions.js";
-import { agreeToClaim, confirmBoarding, denyBoarding, endOrder } from "../actions/record.js";
+import { agreeToSum, confirmBoarding, denyBoarding, endOrder } from "../actions/record.js";
 import { endTrip } from "../actions/rider.js";
-import { isOff } from "../driver/tap-guard.js";
 import { money } from "../money.js";
+import { isListed } from "../ride-states.js";
 import { fromNode, t } from "../say.js";
 import { redraw, state } from "../store.js";
 import { h } from "../view.js";
 import { carChange, carLine, carName } from "./parties.js";
-import { estimateNote } from "./taximeter.js";
+import { estimateNote } from "./price.js";
 
 /** @import { PaymentJson, RideDetailsJson, RideJson } from "../schema.js" */
 
 /**
- * Whether a rider can still sign a claim. The node names a sum to pay once it is too late for that.
- * @type {(ride: RideJson, payment: PaymentJson | null) => boolean}
+ * Whether a rider can still sign a claim, perhaps after it has confirmed the car. A co-op of an earlier release names
+ * a sum to pay once it is too late for that.
+ * @type {(ride: RideJson, payment: PaymentJson | null, details: RideDetailsJson | null) => boolean}
  */
-export const mayAgree = (ride, payment) =>
-  Boolean(ride.role === "rider" && ride.claimed && payment && !payment.due && !payment.paid);
+export const mayAgree = (ride, payment, details) =>
+  Boolean(ride.role === "rider" && ride.claimed && payment && !payment.paid) &&
+  isListed(details, isCarInDoubt(details) ? "confirm-boarding" : "accept", !payment?.due);
+
+/** @param {RideDetailsJson | null} details */
+const isCarInDoubt = details => details?.objections.some(objection => objection.code === "bill_other_car");
 
 /**
  * What the driver claims and why, with Agree while that is possible.
  * @param {RideJson} ride
  * @param {PaymentJson | null} payment
  * @param {RideDetailsJson | null} details
+ * @param {boolean} disabled the second step comes where the first was, so a double tap must not take both
  */
-export function claimPanel(ride, payment, details) {
+export function claimPanel(ride, payment, details, disabled) {
   const { claimed, fare } = ride;
   if (!claimed || !fare || ride.role !== "rider" || payment?.paid) return null;
   const isNoShow = ride.state === "no_show";
@@ -37,15 +43,12 @@ export function claimPanel(ride, payment, details) {
   const sum = isAgreedFare
     ? t("Agreed price: {price}", { price: money(claimed) })
     : t("The driver claims {price}. You have not agreed to that.", { price: money(claimed) });
-  const isDriversWord = details?.boarding === "drivers_word";
-  const isCarInDoubt = details?.objections.some(objection => objection.code === "bill_other_car");
-  const onclick = () => act(() => (isCarInDoubt ? confirmBoarding(ride) : agreeToClaim(ride, claimed)));
-  const text = isCarInDoubt
+  const isInDoubt = isCarInDoubt(details);
+  const onclick = () => act(() => (isInDoubt ? confirmBoarding(ride) : agreeToSum(ride, claimed)));
+  const text = isInDoubt
     ? t("I was in {car}", { car: carName(ride.vehicle) })
     : t("Agree to {price}", { price: money(claimed) });
-  // The second step comes where the first was, so a double tap must not take both.
-  const disabled = isOff(`claim ${ride.ride_id} ${text}`);
-  const yes = mayAgree(ride, payment) && h("button", { class: !isDriversWord && "main", disabled, onclick }, text);
+  const yes = mayAgree(ride, payment, details) && h("button", { disabled, onclick }, text);
   return h(
     "div",
     { key: "claim", class: "stack" },
@@ -58,9 +61,9 @@ export function claimPanel(ride, payment, details) {
       ? h("p", null, estimateNote(ride))
       : claimed.amount > agreed &&
           h("p", { class: "caution" }, t("That is {more} more than the {price} that you agreed on.", more)),
-    !isCarInDoubt && details?.objections.map(objection => h("p", { class: "said caution" }, fromNode(objection))),
+    !isInDoubt && details?.objections.map(objection => h("p", { class: "said caution" }, fromNode(objection))),
     // The first button is the one that a hasty rider presses.
-    isCarInDoubt ? [denyButton(ride, details), yes] : [yes, denyButton(ride, details)],
+    isInDoubt ? [denyButton(ride, details), yes] : [yes, denyButton(ride, details)],
   );
 }
 
@@ -68,11 +71,11 @@ export function claimPanel(ride, payment, details) {
 let askedId = "";
 
 /**
- * The rider's no to a ride that only its driver says has taken place. It cannot be undone, so it takes two taps.
+ * The rider's no to an ended ride that rests on the word of one side. It costs the driver the fare, so it takes two taps.
  * @type {(ride: RideJson, details: RideDetailsJson | null) => unknown}
  */
 export function denyButton(ride, details) {
-  if (details?.boarding !== "drivers_word") return null;
+  if (!isListed(details, "deny-boarding", details?.boarding === "drivers_word")) return null;
   /** @param {string} rideId */
   const ask = rideId => {
     askedId = rideId;

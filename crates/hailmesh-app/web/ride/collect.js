@@ -4,6 +4,7 @@ import { confirmPayment } from "../actions/record.js";
 import { refresh } from "../actions/refresh.js";
 import { collect, unpaidRides } from "../actions/unpaid.js";
 import { money } from "../money.js";
+import { isListed, isOpen } from "../ride-states.js";
 import { t } from "../say.js";
 import { state } from "../store.js";
 import { h } from "../view.js";
@@ -73,9 +74,15 @@ function billParts({ taximeter }, bill) {
   return h("small", { class: "below" }, parts.join(" + "));
 }
 
-/** @type {(ride: RideJson, payment: PaymentJson, bill: RideDetailsJson["bill"], disabled?: boolean) => unknown} */
-export function collectPanel(ride, { total, tip, due, cash, payee, paid }, bill, disabled = state.busy) {
-  if (paid || !due?.amount) return null;
+/**
+ * An open ride ends with its payment.
+ * @type {(ride: RideJson, details: RideDetailsJson | null) => boolean}
+ */
+export const takesPayment = (ride, details) => isListed(details, isOpen(ride) ? "end" : "paid");
+
+/** @type {(ride: RideJson, payment: PaymentJson, details: RideDetailsJson | null, disabled?: boolean) => unknown} */
+export function collectPanel(ride, { total, tip, due, cash, payee, paid }, details, disabled = state.busy) {
+  if (paid || !due?.amount || !takesPayment(ride, details)) return null;
   const inCash = cash?.amount ? cash : due;
   /**
    * The amount is the one on the screen: a tip may arrive while the driver taps.
@@ -90,7 +97,7 @@ export function collectPanel(ride, { total, tip, due, cash, payee, paid }, bill,
         "div",
         { class: payee ? "drive-received" : "stack" },
         h("p", null, h("b", null, name), " ", h("span", { class: "big" }, money(sum))),
-        h("button", { class: method === "cash" && "main", disabled, onclick }, text),
+        h("button", { class: method === "cash" && !details?.correction?.asked && "main", disabled, onclick }, text),
       ),
       more,
     );
@@ -103,6 +110,7 @@ export function collectPanel(ride, { total, tip, due, cash, payee, paid }, bill,
   const rounded = inCash.amount < due.amount && h("small", null, t("Rounded down from {sum}.", { sum: money(due) }));
   // The line is there without a tip too, so that no button moves under the driver's finger.
   const fare = money(total ?? due);
+  const isSigned = total && !details?.correction?.proposed;
   const parts = tip?.amount ? t("{fare} and a tip of {tip}", { fare, tip: money(tip) }) : t("Fare: {fare}", { fare });
   return h(
     "div",
@@ -110,14 +118,17 @@ export function collectPanel(ride, { total, tip, due, cash, payee, paid }, bill,
     h(
       "p",
       { role: "status" },
-      h("b", null, total ? parts : t("You claim {price}, not agreed by the rider.", { price: money(due) })),
-      total && billParts(ride, bill),
+      h("b", null, isSigned ? parts : t("You claim {price}, not agreed by the rider.", { price: money(due) })),
+      isSigned &&
+        (details?.correction?.signed
+          ? h("small", { class: "below" }, t("That sum was corrected."))
+          : billParts(ride, details?.bill)),
     ),
     // The code comes first, so that a small screen shows all of it even below a message.
     code && way("transfer", due, t("By transfer"), t("Received by transfer"), code),
     way("cash", inCash, t("In cash"), t("Received in cash"), rounded),
     !total && (ride.total?.amount ?? 0) > due.amount && tollInCash(ride, disabled),
-    h("small", null, t("Confirm only once you have the money. You cannot undo it.")),
+    h("small", null, t("Confirm only once you have the money.")),
     payee && h("small", null, t("Look in your bank's app first: Hailmesh cannot see your account.")),
   );
 }

@@ -2,6 +2,7 @@
 import { openPage, problemOf } from "../actions.js";
 import { readHistory, ridesAsOf } from "../actions/record.js";
 import { readOlderStars, starsOf } from "../actions/stars.js";
+import { isCorrectionAsked } from "../actions/unsettled.js";
 import { money } from "../money.js";
 import { heading } from "../parts.js";
 import { isOpen } from "../ride-states.js";
@@ -10,6 +11,7 @@ import { toStart } from "../shell/bar.js";
 import { redraw, state } from "../store.js";
 import { h } from "../view.js";
 import { unread, unreadMark } from "./messages.js";
+import { priceOf, priceWords } from "./price.js";
 import { outcome, timeOf } from "./receipt.js";
 import { openReceipt } from "./record.js";
 
@@ -84,16 +86,18 @@ export function historyScreen({ title = t("My rides"), above, below } = {}) {
 
 /** @param {RideRecord} record */
 function row(record) {
-  const { ride, messages, payment, from, to } = record;
+  const { ride, messages, payment, details, from, to } = record;
   const onclick = () =>
     isOpen(ride) ? openPage(ride.ride_id === state.nextRide?.ride_id ? "next" : "") : openReceipt(ride.ride_id);
-  const isClaim = !payment.paid && !ride.cost?.amount && Boolean(ride.claimed?.amount);
-  const agreed = ride.state === "completed" && !ride.taximeter ? ride.fare : null;
-  const sum = isClaim ? ride.claimed : (payment.paid?.amount ?? payment.due ?? ride.cost ?? agreed);
+  const price = priceOf(ride);
+  const words = priceWords(price);
+  const isClaim = !payment.paid && price.basis === "claim" && Boolean(price.sum?.amount);
+  const sum = payment.paid?.amount ?? (isClaim || price.basis === "estimate" ? null : payment.due);
+  const figure = sum ? sum.amount > 0 && money(sum) : !isOpen(ride) && Boolean(price.sum?.amount) && words.figure;
   const isDriverSigned = ride.role === "driver" && Boolean(payment.paid) && !ride.cost;
   const isUnpaid = ride.role === "driver" && Boolean(payment.due?.amount);
   const paid = payment.paid && (payment.paid.method === "cash" ? t("Paid in cash") : t("Paid by transfer"));
-  const note = isClaim ? t("Claimed, not agreed") : paid || (isUnpaid && h("mark", null, t("Not paid")));
+  const note = isClaim ? words.remark : paid || (isUnpaid && h("mark", null, t("Not paid")));
   const reference = ride.name && t("Ref. {name}", { name: ride.name });
   return h(
     "li",
@@ -112,12 +116,16 @@ function row(record) {
         " ",
         isDriverSigned && h("small", null, t("Only you have signed this sum")),
         " ",
+        price.basis === "correction" && h("small", null, words.line),
+        " ",
+        isCorrectionAsked(details) && h("small", null, h("mark", null, t("A correction waits for your answer"))),
+        " ",
         starRow(starsOf(ride)),
         " ",
         unreadMark(unread(ride, messages)),
       ),
       " ",
-      h("span", { class: "amount" }, sum?.amount ? h("b", null, money(sum)) : null, " ", h("small", null, note)),
+      h("span", { class: "amount" }, figure && h("b", null, figure), " ", h("small", null, note)),
     ),
   );
 }

@@ -18,6 +18,13 @@ export const carName = vehicle =>
 export const passengerName = ride => ride.contact?.name || t("Ride of {time}", { time: hour(ride.created_ms) });
 
 /**
+ * Whom a sum is settled with.
+ * @type {(ride: RideJson, otherCar?: Pick<RideJson, "vehicle">) => string}
+ */
+export const partyName = (ride, otherCar) =>
+  ride.role === "driver" ? passengerName(ride) : carName((otherCar ?? ride).vehicle);
+
+/**
  * The car of a rider's sum.
  * @param {RideJson} ride
  */

@@ -2,8 +2,9 @@
 import { act } from "../actions.js";
 import { giveTip } from "../actions/record.js";
 import { money, readMoney } from "../money.js";
+import { isListed } from "../ride-states.js";
 import { t } from "../say.js";
-import { redraw, set, state } from "../store.js";
+import { redraw, set } from "../store.js";
 import { h } from "../view.js";
 import { payeeLines } from "./bank.js";
 
@@ -17,11 +18,12 @@ const panel = { typingFor: "", copied: "" };
 
 /**
  * @param {RideJson} ride
- * @param {PaymentJson | null} [payment] that of the present ride, unless given
+ * @param {Pick<import("../store.js").State, "payment" | "details">} parts of that ride
  * @param {Money} [shown] the sum that the screen names already
  */
-export function payPanel(ride, payment = state.payment, shown) {
-  const content = payment && (payment.paid ? confirmation(payment.paid) : ways(ride, payment, shown));
+export function payPanel(ride, { payment, details }, shown) {
+  const content =
+    payment && (payment.paid ? confirmation(payment.paid) : ways(ride, payment, isListed(details, "tip"), shown));
   return h("div", { key: "pay", class: "pay" }, content);
 }
 
@@ -36,14 +38,14 @@ function confirmation({ amount, method }) {
   return h("p", { class: "confirmed", role: "status" }, h("b", null, text), " ", whose);
 }
 
-/** @type {(ride: RideJson, payment: PaymentJson, shown?: Money) => unknown} */
-function ways(ride, payment, shown) {
+/** @type {(ride: RideJson, payment: PaymentJson, mayTip: boolean, shown?: Money) => unknown} */
+function ways(ride, payment, mayTip, shown) {
   const { total, due, cash, payee, supported } = payment;
   if (!due?.amount) return null;
   const inCash = cash?.amount ? cash : due;
   const isNamed = inCash.amount === shown?.amount;
   return [
-    h("div", null, total && supported && ride.state === "completed" && tips(ride, total, payment)),
+    h("div", null, total && supported && mayTip && ride.state === "completed" && tips(ride, total, payment)),
     !isNamed &&
       h(
         "div",

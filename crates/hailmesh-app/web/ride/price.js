@@ -1,19 +1,90 @@
-// The price of the present ride, as both sides read it under way.
+// The words for what a ride costs. A sum comes with its basis, so that no screen prints an estimate as a price.
 import { money } from "../money.js";
 import { t } from "../say.js";
 import { state } from "../store.js";
-import { estimateLine } from "./taximeter.js";
 
-/** @import { PricedRide } from "../ride-states.js" */
+/** @import { BookingJson, Money, PriceJson, RideJson } from "../schema.js" */
 
-/** @param {PricedRide} ride */
-export function priceLine(ride) {
-  if (ride.taximeter) return estimateLine(ride.estimate) + (ride.period ? ` (${ride.period})` : "");
-  const price = ride.period ? `${money(ride.fare)} (${ride.period})` : money(ride.fare);
-  const { metered, metered_fare: sum } = state.details ?? {};
-  if (sum) return `${meterLine(sum)}, ${t("at most {price}", { price })}`;
-  return metered ? t("By the meter, at most {price}", { price }) : t("Agreed price: {price}", { price });
+/** @typedef {PriceJson & { taximeter?: boolean }} Price a taximeter's sum is no agreed price */
+
+/**
+ * @typedef {object} PriceWords
+ * @property {string} figure for a narrow column, such as "about $5.00"
+ * @property {string} remark what stands beside the figure; empty for a fixed price
+ * @property {string} line both in one, with the period
+ */
+
+/**
+ * @param {Price} price
+ * @returns {PriceWords}
+ */
+export function priceWords({ basis, sum, period, taximeter }) {
+  /** @type {(figure: string, remark: string, line: string) => PriceWords} */
+  const words = (figure, remark, line) => ({ figure, remark, line: period ? `${line} (${period})` : line });
+  if (!sum) return words(t("By the taximeter"), "", t("By the taximeter"));
+  const price = money(sum);
+  switch (basis) {
+    case "agreed":
+      return taximeter
+        ? words(price, t("by the taximeter"), t("By the taximeter: {price}", { price }))
+        : words(price, "", t("Agreed price: {price}", { price }));
+    case "limit":
+      return words(t("at most {price}", { price }), t("By the meter"), t("By the meter, at most {price}", { price }));
+    case "claim":
+      return words(price, t("Claimed, not agreed"), t("Claimed, not agreed: {price}", { price }));
+    case "correction":
+      return words(price, t("Corrected"), t("Corrected: {price}", { price }));
+    default:
+      return words(
+        t("about {price}", { price }),
+        t("by the taximeter"),
+        t("About {price}, by the taximeter", { price }),
+      );
+  }
 }
 
-/** @param {import("../schema.js").Money} sum */
+/**
+ * The price of a ride, a quote or a booking. A change, and what a co-op of an earlier release tells, have only sums.
+ * @param {Partial<Pick<RideJson, "price" | "fare" | "cost" | "claimed" | "taximeter" | "period"> & Pick<BookingJson, "fare_basis">>} priced
+ * @returns {Price}
+ */
+export function priceOf({ price, fare, fare_basis: basis, cost, claimed, taximeter, period }) {
+  if (price) return { ...price, taximeter };
+  if (basis) return { basis, sum: fare, taximeter };
+  if (claimed?.amount) return { basis: "claim", sum: claimed };
+  return cost
+    ? { basis: "agreed", sum: cost, taximeter }
+    : { basis: taximeter ? "estimate" : "agreed", sum: fare, period };
+}
+
+/** @param {Parameters<typeof priceOf>[0]} priced */
+export const priceFigure = priced => priceWords(priceOf(priced)).figure;
+
+/**
+ * The price of the present ride, with what its meter shows.
+ * @param {RideJson} ride
+ */
+export function priceLine(ride) {
+  const { figure, line } = priceWords(priceOf(ride));
+  const sum = state.details?.metered_fare;
+  return sum ? `${meterLine(sum)}, ${figure}${ride.period ? ` (${ride.period})` : ""}` : line;
+}
+
+/** @param {Money} sum */
 export const meterLine = sum => t("By the meter: {price} so far", { price: money(sum) });
+
+/**
+ * The fare before a change of the route.
+ * @type {(ride: RideJson, fare: Money) => string}
+ */
+export const soFarLine = ({ taximeter }, fare) =>
+  taximeter
+    ? t("Estimate so far: {price}", { price: money(fare) })
+    : t("Agreed so far: {price}", { price: money(fare) });
+
+/**
+ * What stands beside a sum from the taximeter.
+ * @param {RideJson} ride
+ */
+export const estimateNote = ({ estimate }) =>
+  estimate ? t("By the taximeter. The estimate was {price}.", { price: money(estimate) }) : t("By the taximeter");

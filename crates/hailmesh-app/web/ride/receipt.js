@@ -2,7 +2,6 @@
 import { act, download } from "../actions.js";
 import { saveProof } from "../actions/proof.js";
 import { openRecord } from "../actions/record.js";
-import { takesPayment } from "../actions/unpaid.js";
 import { afterRide } from "../coop/choices.js";
 import { money } from "../money.js";
 import { heading } from "../parts.js";
@@ -12,11 +11,12 @@ import { date, fromNode, hour, span, t, way } from "../say.js";
 import { leavePage } from "../shell/bar.js";
 import { state } from "../store.js";
 import { h } from "../view.js";
-import { claimPanel, mayAgree } from "./claim.js";
-import { collectPanel } from "./collect.js";
+import { collectPanel, takesPayment } from "./collect.js";
+import { correctButton, correctPaymentButton, undeliveredNote } from "./correction.js";
 import { contactRow } from "./messages.js";
 import { payPanel } from "./pay.js";
 import { noRecord } from "./record.js";
+import { isSumAsked, settlement } from "./settlement.js";
 import { waypointName } from "./stops.js";
 
 /** @import { RideRecord } from "../actions/record.js" */
@@ -46,11 +46,13 @@ export function receiptScreen() {
   const title = heading("receipt", t("Receipt"));
   if (!record) return { bar: leavePage(), page: [title, noRecord()] };
   const { ride, messages, payment, details, itinerary } = record;
-  const isUnpaid = !payment.paid && Boolean(payment.due?.amount) && (ride.role === "rider" || takesPayment(ride));
-  const settle = ride.role === "driver" ? collectPanel(ride, payment, null) : payPanel(ride, payment);
+  const isUnpaid =
+    !payment.paid && Boolean(payment.due?.amount) && (ride.role === "rider" || takesPayment(ride, details));
+  const settle = ride.role === "driver" ? collectPanel(ride, payment, details) : payPanel(ride, record);
   const settling = ride.role === "driver" ? t("Collect the fare") : t("How to pay");
   const driver = !isOpen(ride) && afterRide(ride);
-  const hasNextStep = mayAgree(ride, payment) || (isUnpaid && ride.role === "driver");
+  const { own, others } = settlement(ride, payment, details, true);
+  const hasNextStep = isSumAsked(ride, payment, details) || (isUnpaid && ride.role === "driver");
   const saveChange = () => download(`/v1/rides/${ride.ride_id}/change-proof`, `${ride.name ?? "ride"}.receipt.change`);
   const mayTalk = messages.items.length > 0 || (messages.supported && messages.left > 0);
   return {
@@ -60,10 +62,13 @@ export function receiptScreen() {
       h(
         "div",
         { class: "stack unprinted" },
-        claimPanel(ride, payment, details),
+        own,
+        others,
+        undeliveredNote(details),
         mayTalk && contactRow(ride, messages),
         isUnpaid && h("details", { key: "settle", open: ride.role === "driver" }, h("summary", null, settling), settle),
       ),
+      h("div", { class: "buttons unprinted" }, correctButton(ride, details), correctPaymentButton(ride, details)),
       paper(record),
       driver && h("div", { key: "driver", class: "card unprinted" }, driver),
       h(
@@ -116,7 +121,7 @@ function paper(record) {
       line(t("Reference"), ride.name),
     ),
     h("dl", null, sums(ride, payment, details)),
-    h("p", { class: "soft" }, signers(ride, payment), " ", howPaid(payment)),
+    h("p", { class: "soft" }, signers(ride, payment, details), " ", howPaid(payment)),
     hasUnsignedParts(details) && h("p", { class: "soft" }, t("The parts of the bill are the driver's word.")),
     itinerary.has_proof && h("p", { class: "soft" }, t("Both agreed to a change of the route on the way.")),
     settled.length > 0 && h("p", { class: "soft" }, settled.join(" ")),
@@ -132,16 +137,21 @@ function paper(record) {
 
 /** @type {(ride: RideJson, payment: PaymentJson, details: RideDetailsJson) => unknown} */
 function sums({ state: stage, fare, cost, claimed, taximeter, estimate }, { tip, due, paid, payee }, details) {
-  const bill = details.bill ?? details.unsigned_bill;
+  const correction = details.correction?.signed;
+  // A correction replaces the bill and all its parts.
+  const bill = correction ? null : (details.bill ?? details.unsigned_bill);
+  const extras = correction?.extras ?? bill?.extra;
   const total = cost && (due ?? cost);
   return [
     line(t("Estimate"), estimate && money(estimate)),
     line(t("Taximeter"), taximeter && bill && money(bill.ride)),
     line(t("Agreed price"), !taximeter && fare && fare.amount !== cost?.amount && money(bill?.ride ?? fare)),
     line(t("Waiting"), bill?.waiting.amount && money(bill.waiting)),
-    line(t("Toll or extra"), bill?.extra.amount && money(bill.extra)),
+    line(t("Toll or extra"), extras?.amount && money(extras)),
     line(t("Discount"), bill?.discount.amount && `−${money(bill.discount)}`),
-    line(stage === "completed" ? t("Fare") : t("Fee"), cost?.amount && money(cost)),
+    correction
+      ? line(t("Corrected sum"), money(correction.total))
+      : line(stage === "completed" ? t("Fare") : t("Fee"), cost?.amount && money(cost)),
     line(t("Tip"), tip?.amount && money(tip)),
     line(t("Total"), total && money(total), "total"),
     line(t("Claimed, not agreed"), !paid && claimed?.amount && money(claimed)),
@@ -151,11 +161,12 @@ function sums({ state: stage, fare, cost, claimed, taximeter, estimate }, { tip,
 }
 
 /** @param {RideDetailsJson} details */
-const hasUnsignedParts = ({ unsigned_bill: bill }) =>
-  Boolean(bill && bill.waiting.amount + bill.extra.amount + bill.discount.amount);
+const hasUnsignedParts = ({ unsigned_bill: bill, correction }) =>
+  Boolean(bill && !correction?.signed && bill.waiting.amount + bill.extra.amount + bill.discount.amount);
 
-/** @type {(ride: RideJson, payment: PaymentJson) => string} */
-function signers({ state: stage, cost, claimed, taximeter }, { paid }) {
+/** @type {(ride: RideJson, payment: PaymentJson, details: RideDetailsJson) => string} */
+function signers({ state: stage, cost, claimed, taximeter }, { paid }, { correction }) {
+  if (correction?.signed) return t("Rider and driver have both signed a correction of this ride.");
   if (claimed?.amount && !paid) return t("Only the driver has signed the claim. The rider has not agreed to it.");
   if (taximeter && !cost?.amount) return t("Rider and driver signed the estimate, but no bill.");
   if (!cost && (paid || stage === "completed"))

@@ -1,8 +1,8 @@
 // The driver has started the ride without the right code, and only the rider knows who is in the car (P8.21).
 import { act, stepRide } from "../actions.js";
-import { denyBoarding } from "../actions/record.js";
+import { confirmEarlierCar, denyBoarding } from "../actions/record.js";
 import { heading } from "../parts.js";
-import { isOpen } from "../ride-states.js";
+import { isListed, isOpen } from "../ride-states.js";
 import { contactRow } from "../ride/messages.js";
 import { carChange, carName } from "../ride/parties.js";
 import { t } from "../say.js";
@@ -27,8 +27,11 @@ export function aboardScreen(ride) {
     if (!state.error) setTrip({ aboardIn: ride.agreement ?? "" });
   };
   /** @type {(text: string, onclick: () => unknown) => unknown} */
-  const answer = (text, onclick) => h("button", { disabled: state.busy, onclick }, text);
+  const answer = (text, onclick) =>
+    isListed(state.details, onclick === confirm ? "confirm-boarding" : "deny-boarding") &&
+    h("button", { disabled: state.busy, onclick }, text);
   const deny = () => act(() => denyBoarding(ride));
+  const denyForEarlier = () => act(() => confirmEarlierCar().then(() => denyBoarding(ride)));
   const question = state.itinerary?.for_passenger ? t("Is the passenger in this car?") : t("Are you in this car?");
   const earlier = state.details?.earlier_car;
   // With two cars in question each answer names its plate.
@@ -36,7 +39,7 @@ export function aboardScreen(ride) {
     ? h(
         "div",
         { class: "stack" },
-        answer(t("No, in {car}", { car: carName(earlier.vehicle) }), deny),
+        answer(t("No, in {car}", { car: carName(earlier.vehicle) }), denyForEarlier),
         answer(t("No, in neither car"), deny),
         answer(t("Yes, in {car}", { car: carName(ride.vehicle) }), confirm),
       )

@@ -5,11 +5,10 @@ import { stopSearch, widenSearch } from "../actions/rider.js";
 import { backend } from "../backend.js";
 import { callCoop } from "../coop/pieces.js";
 import { isOff } from "../driver/tap-guard.js";
-import { money } from "../money.js";
 import { heading } from "../parts.js";
 import { isOrderOpen, isSearching } from "../ride-states.js";
+import { priceFigure, priceWords } from "../ride/price.js";
 import { stopCount } from "../ride/stops.js";
-import { shortFare } from "../ride/taximeter.js";
 import { fromNode, hour, t } from "../say.js";
 import { state } from "../store.js";
 import { h } from "../view.js";
@@ -27,12 +26,12 @@ export function askingScreen(ride) {
   const { details } = state;
   const isAsking = !loss && isSearching(ride) && (ride?.state !== "requested" || (details?.asking ?? ride.asked > 0));
   const [title, note] = progress(ride, isAsking);
-  const limit = lastRequested()?.limit;
+  const { limit, trip: ordered } = lastRequested() ?? {};
   const drop = ride ? labelsOf(ride).drop : lastRequested()?.drop;
   const requested = [
     drop && t("To {name}", { name: drop }),
     state.itinerary?.stops && stopCount(state.itinerary.stops),
-    limit && t("at most {price}", { price: money(limit) }),
+    limit && priceWords({ basis: ordered?.allow_taximeter ? "estimate" : "limit", sum: limit }).figure,
   ];
   return {
     role: LOW_SHEET,
@@ -93,7 +92,7 @@ function otherCar(reason) {
   const taximeter = reason.code === "taximeter_car" || ordered.allow_taximeter;
   const farMs = reason.code === "car_too_far" ? Number(reason.args.time_ms) : undefined;
   const onclick = () => widenSearch({ fare, farMs, taximeter });
-  const text = t("Ask this car, for {price}", { price: shortFare(fare, taximeter) });
+  const text = t("Ask this car, for {price}", { price: priceFigure({ fare, taximeter }) });
   // A tap that was meant for one price must not agree to another.
   return h("button", { key: "other car", class: "main", disabled: isOff(text), onclick }, text);
 }

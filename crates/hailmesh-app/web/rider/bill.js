@@ -2,9 +2,10 @@
 import { stepRide } from "../actions.js";
 import { money } from "../money.js";
 import { heading } from "../parts.js";
+import { isListed } from "../ride-states.js";
 import { contactRow } from "../ride/messages.js";
 import { carChange, carLine } from "../ride/parties.js";
-import { estimateNote } from "../ride/taximeter.js";
+import { estimateNote, priceOf, priceWords } from "../ride/price.js";
 import { fromNode, t } from "../say.js";
 import { state } from "../store.js";
 import { h } from "../view.js";
@@ -30,9 +31,11 @@ export function billScreen(ride) {
     more.amount > 0
       ? t("That is {more} more than the {price} that you agreed on.", { more: money(more), price: agreed })
       : t("You agreed on {price}.", { price: agreed });
-  const byAgreement = state.details?.metered ? t("By the meter, at most {price}", { price: agreed }) : compared;
-  /** @type {(look: string, onclick: () => unknown, text: string) => unknown} */
-  const answer = (look, onclick, text) => h("button", { class: look, disabled: state.busy, onclick }, text);
+  const byAgreement = priceOf(ride).basis === "limit" ? priceWords(priceOf(ride)).line : compared;
+  /** @type {(action: "accept" | "decline", text: string, query?: { total: number }) => unknown} */
+  const answer = (action, text, query) =>
+    isListed(state.details, action) &&
+    h("button", { key: action, disabled: state.busy, onclick: () => stepRide(action, { query }) }, text);
   return {
     ...ridingScreen(ride),
     role: {},
@@ -51,8 +54,8 @@ export function billScreen(ride) {
       h(
         "div",
         { class: "pair" },
-        answer("", () => stepRide("decline"), t("Do not agree")),
-        answer("main", () => stepRide("accept", { query: { total: total.amount } }), t("Agree")),
+        answer("decline", t("Do not agree")),
+        answer("accept", t("Agree"), { total: total.amount }),
       ),
       !ride.silent && h("small", null, t("The driver sees your answer at once.")),
       h("div", { class: "stack" }, contactRow(ride)),

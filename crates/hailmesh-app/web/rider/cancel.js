@@ -4,6 +4,8 @@ import { cancelRide } from "../actions/rider.js";
 import { now } from "../backend.js";
 import { money } from "../money.js";
 import { heading } from "../parts.js";
+import { isListed } from "../ride-states.js";
+import { carLine } from "../ride/parties.js";
 import { countdown, hour, t } from "../say.js";
 import { state } from "../store.js";
 import { h } from "../view.js";
@@ -37,10 +39,16 @@ export function cancelScreen(ride) {
   return {
     sheet: [
       heading("cancel", t("Cancel this ride?")),
+      state.details?.earlier_car && carLine(ride),
       h("p", null, terms(ride)),
-      h("button", { class: "stop edged", disabled: state.busy, onclick: () => cancelRide(ride) }, yes),
+      isListed(state.details, "cancel") &&
+        h("button", { class: "stop edged", disabled: state.busy, onclick: () => cancelRide(ride) }, yes),
       // It lies where "Cancel ride" was, so that a double tap keeps the ride.
-      h("button", { class: "main", onclick: () => openAside(ride, "") }, t("Keep the ride")),
+      h(
+        "button",
+        { class: !state.details?.earlier_car?.may_have_passenger && "main", onclick: () => openAside(ride, "") },
+        t("Keep the ride"),
+      ),
     ],
   };
 }

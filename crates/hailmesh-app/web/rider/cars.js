@@ -12,8 +12,8 @@ import { hasFavourites } from "../coop/choices.js";
 import { hailNote, notFree } from "../coop/hail.js";
 import { money } from "../money.js";
 import { back, heading } from "../parts.js";
+import { priceFigure, priceOf, priceWords } from "../ride/price.js";
 import { routePins, stopList } from "../ride/stops.js";
-import { shortFare } from "../ride/taximeter.js";
 import { span, spanRange, t, way } from "../say.js";
 import { assign, set, setTrip, state, trip } from "../store.js";
 import { h } from "../view.js";
@@ -100,14 +100,14 @@ function offer() {
     // An offer's place is rough, so it would put a car that stands in front of the rider minutes away.
     const eta = !hailed() && t("There in {time}", { time: timeToPickup(one.car) });
     const remarks = [
-      one.car.taximeter && t("by the taximeter"),
+      priceWords(priceOf(one.car)).remark,
       one.car.period,
       one.car.finishing_another_ride && t("finishing another ride"),
       one.car.accept === "ask" && t("the driver must agree"),
     ]
       .filter(Boolean)
       .join(" · ");
-    if (all.length === 1) return priceRow(eta || one.name, remarks, shortFare(one.car.fare, one.car.taximeter));
+    if (all.length === 1) return priceRow(eta || one.name, remarks, priceFigure(one.car));
     return card(one.name, [eta, remarks].filter(Boolean).join(" · "), one.car, {
       checked: one === chosen,
       onchange: () => setTrip({ choice: one.key }),
@@ -130,12 +130,12 @@ function offer() {
 }
 
 /** @param {QuoteJson} car */
-const priceTerms = ({ fare, taximeter }) =>
+const priceTerms = car =>
   h(
     "small",
     null,
-    taximeter
-      ? t("About {price}, by the taximeter. You pay the driver what it shows.", { price: money(fare) })
+    priceOf(car).basis === "estimate"
+      ? `${priceWords({ ...priceOf(car), period: undefined }).line}. ${t("You pay the driver what it shows.")}`
       : t("Never more than the price shown, unless you agree. You pay the driver."),
   );
 
@@ -177,7 +177,7 @@ const card = (name, detail, car, input) =>
     h("input", { type: "radio", name: "car", ...input }),
     h("span", { class: "wide" }, h("b", null, name), " ", h("small", null, detail)),
     " ",
-    h("span", { class: "price" }, shortFare(car.fare, car.taximeter)),
+    h("span", { class: "price" }, priceFigure(car)),
   );
 
 /**
@@ -192,7 +192,7 @@ function expensive(fare, { excluded }) {
   const mark = h("span", { class: "dear" }, excluded.fare ? t("Expensive") : t("Check the price"));
   const take = t("Pay up to {price}", { price: money(fare) });
   return [
-    h("div", { class: "only-car" }, priceRow(mark, when, money(fare))),
+    h("div", { class: "only-car" }, priceRow(mark, when, priceFigure({ fare }))),
     nowOrLater(h("button", { class: "main", disabled: state.busy, onclick: () => ask({ fare }) }, take)),
     h("small", null, t("That is more than the app expects. You decide whether it is a fair price here.")),
   ];
@@ -209,7 +209,7 @@ function farCar(car) {
   const consent = car.accept === "ask" ? t("the driver must agree") : "";
   const onclick = () => ask({ fare: car.fare, farMs: car.eta_ms, taximeter: car.taximeter });
   return [
-    h("div", { class: "only-car" }, priceRow(farAway(car), consent, shortFare(car.fare, car.taximeter))),
+    h("div", { class: "only-car" }, priceRow(farAway(car), consent, priceFigure(car))),
     nowOrLater(h("button", { class: "main", disabled: state.busy, onclick }, t("Ask for this ride"))),
     priceTerms(car),
   ];

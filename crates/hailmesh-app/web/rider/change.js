@@ -6,8 +6,8 @@ import { route } from "../actions/route.js";
 import { MAX_STOPS } from "../actions/stops.js";
 import { isOff } from "../driver/tap-guard.js";
 import { back, heading } from "../parts.js";
+import { priceFigure, soFarLine } from "../ride/price.js";
 import { routePins, stopList, waypointName } from "../ride/stops.js";
-import { shortFare, soFarLine } from "../ride/taximeter.js";
 import { t } from "../say.js";
 import { state, trip } from "../store.js";
 import { h } from "../view.js";
@@ -64,7 +64,7 @@ export function changeScreen(ride) {
 
 /** @type {(ride: RideJson, quote: ChangeQuoteJson) => unknown} */
 function offer(ride, quote) {
-  const price = shortFare(quote.total, ride.taximeter);
+  const price = priceFigure({ fare: quote.total, taximeter: ride.taximeter });
   // The button appears where a found place has just been tapped.
   const send = { class: "main", disabled: isOff(`change ${price}`), onclick: () => sendChange(ride, quote) };
   const priced = priceRow(
@@ -99,11 +99,11 @@ export function changeNote({ fare, taximeter }) {
   if (!change) return null;
   const text = /** @type {Partial<Record<typeof change.state, string>>} */ ({
     pending: t("Waiting for the driver to accept your change for {price}…", {
-      price: shortFare(change.total, taximeter),
+      price: priceFigure({ fare: change.total, taximeter }),
     }),
     accepted: t("The driver has accepted your change."),
     declined: t("The driver has declined your change. The route and the price of {price} stay.", {
-      price: shortFare(fare, taximeter),
+      price: priceFigure({ fare, taximeter }),
     }),
   })[change.state];
   return text && h("p", { class: change.state === "accepted" ? "confirmed" : "caution", role: "status" }, text);

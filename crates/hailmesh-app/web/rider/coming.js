@@ -10,6 +10,7 @@ import { now } from "../backend.js";
 import { bookedAdvice, earlyTitle, isDeskSilent } from "../booking/ride-notes.js";
 import { money } from "../money.js";
 import { heading, toggle } from "../parts.js";
+import { isListed } from "../ride-states.js";
 import { contactRow } from "../ride/messages.js";
 import { carChange } from "../ride/parties.js";
 import { countdown, hour, span, t, way } from "../say.js";
@@ -40,6 +41,7 @@ export function comingScreen(ride) {
   const name = labelsOf(ride).pickup;
   const where = name ? t("Pickup: {name}", { name }) : !isForPassenger && t("It comes to where you are");
   const { car_area: area, at_pickup: isAtPickup } = state.details ?? {};
+  const overdue = overdueQuestion(ride);
   const course = route(isHere || isAtPickup || area ? null : car, pickup, { moving: true });
   return {
     role: LOW_SHEET,
@@ -55,14 +57,14 @@ export function comingScreen(ride) {
         // Until the driver is on its way it may lack the pickup, and a phone that sleeps now loses the ride (P8.17).
         ride.state === "firm" && h("p", { role: "status" }, t("Keep the screen on for a moment.")),
         nearerCar(ride) ?? carChange(state.details),
-        overdueQuestion(ride) ?? silentCarQuestion(ride) ?? positionNote(ride),
-        isHere && !earlyTitle(ride) && waiting(ride),
+        overdue ?? silentCarQuestion(ride) ?? positionNote(ride),
+        isHere && !overdue && !earlyTitle(ride) && waiting(ride),
       ),
       vehicleRow(ride),
       h(
         "div",
         { class: "stack" },
-        failingCarButtons(ride),
+        !overdue && failingCarButtons(ride),
         isForPassenger && passOnButton(requestedAs(ride)?.told, ride.agreement, () => startSharing(ride, "passenger")),
       ),
       boardingCode(ride.ride_id, ride, isHere || Boolean(ride.silent) || isDeskSilent(ride), contactRow(ride)),
@@ -81,12 +83,13 @@ export function comingScreen(ride) {
           !bookingOf(ride) &&
           toggle(t("Show the driver where I am"), ride.sharing, (/** @type {boolean} */ isOn) => showMe(ride, isOn)),
         h("div", { class: "row ends wrap" }, shareButton(ride), isHere && problemButton(ride)),
-        h(
-          "div",
-          { class: "row ends last" },
-          h("small", null, terms(ride)),
-          h("button", { class: "stop", onclick: () => openAside(ride, "cancel") }, t("Cancel ride")),
-        ),
+        isListed(state.details, "cancel") &&
+          h(
+            "div",
+            { class: "row ends last" },
+            h("small", null, terms(ride)),
+            h("button", { class: "stop", onclick: () => openAside(ride, "cancel") }, t("Cancel ride")),
+          ),
       ),
     ],
   };
@@ -182,7 +185,8 @@ export function boardingCode(id, { boarding_code: short, boarding_secret: long }
     ? t("The long code works without a connection.")
     : t("Wrong codes were typed. Now the driver needs this one.");
   const shown = (isLong ? long?.match(/.{1,4}/g) : short?.match(/.../g))?.join(" ") ?? "…";
-  const how = isLong ? whyLong : t("Say it when you get in");
+  const whyShort = state.details?.on_riders_word ? t("The driver may ask for it") : t("Say it when you get in");
+  const how = isLong ? whyLong : whyShort;
   const flip = () => setTrip({ longFor: isLong ? "" : id });
   return h(
     "div",

@@ -7,11 +7,13 @@ import { callCoop } from "../coop/pieces.js";
 import { money } from "../money.js";
 import { heading } from "../parts.js";
 import { isDenied } from "../ride-states.js";
-import { claimPanel, mayAgree } from "../ride/claim.js";
+import { correctButton, undeliveredNote } from "../ride/correction.js";
 import { contactRow } from "../ride/messages.js";
 import { carLine } from "../ride/parties.js";
 import { payPanel } from "../ride/pay.js";
+import { priceLine } from "../ride/price.js";
 import { openReceipt } from "../ride/record.js";
+import { isSumAsked, settlement } from "../ride/settlement.js";
 import { t } from "../say.js";
 import { state } from "../store.js";
 import { h } from "../view.js";
@@ -38,17 +40,28 @@ export function endedScreen(ride) {
   const isOpenMatter = owes || Boolean(ride.claimed?.amount);
   const driver = !ride.no_match && !isOpenMatter && state.coop && afterRide(ride);
   const mayAskAgain = to && (ride.no_match || (ride.cancelled_by && !isOpenMatter));
+  const { own, others } = settlement(ride, payment, details);
+  const isAsked = isSumAsked(ride, payment, details);
   const why = details?.refused ? refusal(details) : !isStopped(ride) && ride.no_match && whyNoCar(ride.no_match);
   return {
     mayBeAboard: ride.history.some(one => one.state === "in_progress"),
     things: carsAround(),
     sheet: [
       heading("ended", title(ride)),
-      claimPanel(ride, payment, details) ?? [isOpenMatter && carLine(ride), h("p", null, why || due(ride))],
-      h("div", { class: "stack" }, isOpenMatter && payPanel(ride), isOpenMatter && contactRow(ride), driver),
-      mayAskAgain && h("button", { class: "main", onclick: () => lookAgain(to) }, t("Look again")),
+      own ?? [isOpenMatter && carLine(ride), h("p", null, why || due(ride))],
+      others,
+      h(
+        "div",
+        { class: "stack" },
+        isOpenMatter && !details?.correction?.asked && payPanel(ride, state),
+        isOpenMatter && contactRow(ride),
+        driver,
+        isOpenMatter && undeliveredNote(details),
+      ),
+      mayAskAgain && h("button", { class: !isAsked && "main", onclick: () => lookAgain(to) }, t("Look again")),
       ride.no_match && !isStopped(ride) && callCoop(),
-      h("button", { class: !mayAskAgain && !mayAgree(ride, payment) && "main", onclick: endTrip }, t("Done")),
+      h("button", { class: !mayAskAgain && !isAsked && "main", onclick: endTrip }, t("Done")),
+      !isOpenMatter && correctButton(ride, details),
       isOpenMatter &&
         h(
           "div",
@@ -109,11 +122,13 @@ function title(ride) {
 }
 
 /** @param {RideJson} ride */
-function due({ state: stage, cost, claimed }) {
+function due(ride) {
+  const { state: stage, cost, claimed } = ride;
   const sum = cost?.amount ? cost : claimed;
-  if (!sum) return t("It costs nothing.");
+  if (!sum?.amount) return t("It costs nothing.");
   const price = money(sum);
   if (state.payment?.paid) return t("Paid");
+  if (state.details?.correction?.signed) return priceLine(ride);
   return stage === "no_show"
     ? t("You owe the driver {price} for not coming.", { price })
     : t("You owe the driver {price} for cancelling.", { price });

@@ -1,12 +1,14 @@
 // A car that is silent or delayed, or that has replaced one: what its rider can say or do about that.
-import { stepRide } from "../actions.js";
+import { act, stepRide } from "../actions.js";
 import { bookingOf } from "../actions/booked-ride.js";
 import { openAside } from "../actions/own-ride.js";
+import { confirmEarlierCar, denyBoarding } from "../actions/record.js";
 import { lookForAnother } from "../actions/rider.js";
+import { isOff } from "../driver/tap-guard.js";
 import { heading } from "../parts.js";
-import { isOrderOpen } from "../ride-states.js";
+import { isListed, isOrderOpen } from "../ride-states.js";
 import { carName } from "../ride/parties.js";
-import { shortFare } from "../ride/taximeter.js";
+import { priceFigure } from "../ride/price.js";
 import { span, t } from "../say.js";
 import { state, trip } from "../store.js";
 import { h } from "../view.js";
@@ -23,7 +25,8 @@ const isOwnRide = () => !state.itinerary?.for_passenger;
  * Only an order looks for another car.
  * @param {RideJson} ride
  */
-const mayLeave = ride => !ride.cancel_fee?.amount && isOrderOpen(state.order) && !bookingOf(ride);
+const mayLeave = ride =>
+  isListed(state.details, "leave", !ride.cancel_fee?.amount) && isOrderOpen(state.order) && !bookingOf(ride);
 
 /**
  * The node keeps a car that has fallen silent near the pickup until its rider answers this.
@@ -36,7 +39,8 @@ export function silentCarQuestion(ride) {
     "div",
     { key: "silent car", class: "caution stack", role: "status" },
     h("p", null, h("b", null, t("Are you in {car}?", { car })), " ", t("Its phone does not answer.")),
-    button(t("I am in {car}", { car }), () => stepRide("confirm-boarding")),
+    isListed(state.details, "confirm-boarding") &&
+      button(t("I am in {car}", { car }), () => stepRide("confirm-boarding")),
     mayLeave(ride) && button(t("No, find another car"), () => lookForAnother(ride)),
   );
 }
@@ -46,12 +50,30 @@ export function failingCarButtons(ride) {
   const { delayed, out_of_reach: isSilent, earlier_car: earlier } = state.details ?? {};
   if (silentCarQuestion(ride)) return null;
   /** @type {(vehicle: RideJson["vehicle"], onclick: () => unknown) => unknown} */
-  const sitIn = (vehicle, onclick) => isOwnRide() && button(t("I am in {car}", { car: carName(vehicle) }), onclick);
+  const sitIn = (vehicle, onclick) => {
+    const car = carName(vehicle);
+    return button(isOwnRide() ? t("I am in {car}", { car }) : t("The passenger is in {car}", { car }), onclick);
+  };
+  // The present car is then not needed, and its cancellation may cost a fee.
+  const sitInEarlier = () => act(() => confirmEarlierCar().then(() => openAside(ride, "cancel")));
   return [
     delayed && mayLeave(ride) && button(t("Find another car"), () => lookForAnother(ride)),
-    isSilent && sitIn(ride.vehicle, () => stepRide("confirm-boarding")),
-    earlier?.may_have_passenger && sitIn(earlier.vehicle, () => openAside(ride, "cancel")),
+    isListed(state.details, "confirm-boarding", isSilent) && sitIn(ride.vehicle, () => stepRide("confirm-boarding")),
+    earlier?.may_have_passenger && sitIn(earlier.vehicle, sitInEarlier),
   ];
+}
+
+/**
+ * Takes back a boarding that only the rider has confirmed.
+ * @param {RideJson} ride one that is in progress
+ */
+export function takeBackButton(ride) {
+  if (!isListed(state.details, "deny-boarding", false)) return null;
+  const car = carName(ride.vehicle);
+  const text = isOwnRide() ? t("I am not in {car}", { car }) : t("The passenger is not in {car}", { car });
+  // It may lie where "I am in" was.
+  const disabled = isOff(`take back ${ride.agreement}`);
+  return h("button", { key: "take back", disabled, onclick: () => act(() => denyBoarding(ride)) }, text);
 }
 
 /**
@@ -70,11 +92,11 @@ export function anotherCarScreen(ride) {
         other
           ? t("It is about {time} away, and asks {price}.", {
               time: span(other.eta_ms),
-              price: shortFare(other.fare, other.taximeter),
+              price: priceFigure(other),
             })
           : t("If you give your car up, the app goes on looking, and you may wait longer."),
       ),
-      button(t("Give my car up, at no cost"), () => stepRide("leave"), "stop edged"),
+      mayLeave(ride) && button(t("Give my car up, at no cost"), () => stepRide("leave"), "stop edged"),
       button(t("Keep the ride"), () => openAside(ride, ""), "main"),
     ],
   };

@@ -3,12 +3,15 @@ import { act } from "../actions.js";
 import { endTrip, rateRide } from "../actions/rider.js";
 import { money } from "../money.js";
 import { heading, icon } from "../parts.js";
+import { isListed } from "../ride-states.js";
 import { denyButton } from "../ride/claim.js";
+import { undeliveredNote } from "../ride/correction.js";
 import { contactRow, unread } from "../ride/messages.js";
 import { carName } from "../ride/parties.js";
 import { payPanel } from "../ride/pay.js";
+import { priceOf, priceWords } from "../ride/price.js";
 import { openReceipt } from "../ride/record.js";
-import { agreedLine } from "../ride/taximeter.js";
+import { isSumAsked, settlement } from "../ride/settlement.js";
 import { t } from "../say.js";
 import { setTrip, state, trip } from "../store.js";
 import { h } from "../view.js";
@@ -24,8 +27,10 @@ import { problemButton } from "./problem.js";
  */
 export function finishedScreen(ride) {
   const { pickup, drop } = ride;
-  const { busy, payment, messages } = state;
-  const shown = payment?.paid?.amount ?? payment?.due ?? ride.cost ?? ride.fare;
+  const { busy, payment, messages, details } = state;
+  const price = priceOf(ride);
+  const shown = payment?.paid?.amount ?? (price.basis === "estimate" ? undefined : (payment?.due ?? undefined));
+  const { own, others } = settlement(ride, payment, details);
   // A ride is rated once, so that the stars go out when the user has chosen.
   const done = () =>
     act(async () => {
@@ -47,32 +52,34 @@ export function finishedScreen(ride) {
         heading(
           "receipt",
           h("span", { class: "lead" }, lead(ride, payment), " "),
-          h("span", { class: "big" }, money(shown)),
+          h("span", { class: "big" }, shown ? money(shown) : priceWords(price).figure),
         ),
         h("small", null, h("bdi", null, carName(ride.vehicle)), " · ", signed(ride, payment, shown)),
       ),
-      h("div", { class: "stack" }, payPanel(ride, payment, shown)),
-      h(
-        "fieldset",
-        { class: "stars" },
+      h("div", { class: "stack" }, own, others, payPanel(ride, state, shown)),
+      isListed(details, "rate") &&
         h(
-          "legend",
-          null,
-          t("How was the ride?"),
-          h("small", { class: "below" }, t("The driver gets your stars when you press Done.")),
+          "fieldset",
+          { class: "stars" },
+          h(
+            "legend",
+            null,
+            t("How was the ride?"),
+            h("small", { class: "below" }, t("The driver gets your stars when you press Done.")),
+          ),
+          [1, 2, 3, 4, 5].map(star),
         ),
-        [1, 2, 3, 4, 5].map(star),
-      ),
       h(
         "div",
         { class: "stack" },
         messages && unread(ride, messages) > 0 && contactRow(ride),
-        denyButton(ride, state.details),
+        denyButton(ride, details),
+        undeliveredNote(details),
       ),
       h(
         "div",
         { class: "row wrap rider-foot" },
-        h("button", { class: "main", disabled: busy, onclick: done }, t("Done")),
+        h("button", { class: !isSumAsked(ride, payment, details) && "main", disabled: busy, onclick: done }, t("Done")),
         h("button", { class: "quiet", onclick: () => openReceipt(ride.ride_id) }, t("Receipt")),
         problemButton(ride),
       ),
@@ -84,24 +91,24 @@ export function finishedScreen(ride) {
  * A rider who has ended the ride alone may have paid already.
  * @type {(ride: PricedRide, payment: PaymentJson | null) => string}
  */
-function lead({ cost, taximeter }, payment) {
+function lead(ride, payment) {
   if (payment?.paid) return t("Paid");
-  if (cost) return t("You are there. Pay the driver");
-  return taximeter ? t("Estimate") : t("Agreed price");
+  if (ride.cost) return t("You are there. Pay the driver");
+  return priceOf(ride).basis === "agreed" ? t("Agreed price") : t("The ride has ended");
 }
 
 /**
  * @param {PricedRide} ride
  * @param {PaymentJson | null} payment
- * @param {Money} shown with a tip, or rounded for cash
+ * @param {Money | undefined} shown with a tip, or rounded for cash
  */
 function signed(ride, payment, shown) {
-  const { cost, fare } = ride;
-  if (!cost && payment?.paid) return agreedLine(ride, fare);
-  if (!cost) return t("If you have paid, nothing is left to do. The driver's receipt comes later.");
-  if (ride.taximeter) return t("By the taximeter: {price}", { price: money(cost) });
-  if (cost.amount === shown.amount) return t("Agreed by both of you");
-  return t("Agreed price: {price}", { price: money(cost) });
+  const price = priceOf(ride);
+  if (price.basis === "estimate" && !payment?.paid) return t("The driver has yet to send the taximeter's sum.");
+  if (!ride.cost && !payment?.paid)
+    return t("If you have paid, nothing is left to do. The driver's receipt comes later.");
+  const isPlain = ride.cost && price.basis === "agreed" && !ride.taximeter && price.sum?.amount === shown?.amount;
+  return isPlain ? t("Agreed by both of you") : priceWords(price).line;
 }
 
 /** @param {number} n */

@@ -54,6 +54,6 @@ function ofRide(ride) {
   if (!hasFare(ride)) return endedScreen(ride);
   if (ride.state === "in_progress") return ridingScreen(ride);
   if (isOpen(ride)) return compareScreen(ride) ?? comingScreen(ride);
-  const isSettled = !ride.claimed || Boolean(state.payment?.paid);
+  const isSettled = (!ride.claimed || Boolean(state.payment?.paid)) && !state.details?.correction?.asked;
   return ride.state === "completed" && isSettled ? finishedScreen(ride) : endedScreen(ride);
 }

@@ -2,33 +2,32 @@
 import { liveLink } from "../actions/live-link.js";
 import { keepRequested, labelsOf, openAside, requestedAs } from "../actions/own-ride.js";
 import { stopsAhead } from "../actions/stops.js";
-import { money } from "../money.js";
 import { heading } from "../parts.js";
+import { priceFigure } from "../ride/price.js";
 import { waypointName } from "../ride/stops.js";
 import { dialled } from "../safety/number.js";
 import { preview, sendButtons, vehicleLines } from "../safety/share.js";
-import { estimateLine } from "../ride/taximeter.js";
 import { t } from "../say.js";
 import { state } from "../store.js";
 import { h } from "../view.js";
 
-/** @import { Money, RideJson, VehicleJson } from "../schema.js" */
+/** @import { RideJson } from "../schema.js" */
 /** @import { Screen } from "../screen.js" */
 
 /**
- * @param {{ vehicle?: VehicleJson | null, fare?: Money | null, taximeter?: boolean, boarding_code?: string | null, boarding_secret?: string | null }} ride
+ * @param {Pick<RideJson, "vehicle" | "price" | "fare" | "taximeter" | "boarding_code" | "boarding_secret">} ride
  * @param {string[]} opening
  * @param {string | null | undefined} link
  */
 export const passengerText = (
-  { vehicle, fare, taximeter, boarding_code: short, boarding_secret: long },
+  { vehicle, price, fare, taximeter, boarding_code: short, boarding_secret: long },
   opening,
   link,
 ) =>
   [
     ...opening,
     ...vehicleLines(vehicle),
-    fare && (taximeter ? estimateLine(fare) : t("Fare: {price}", { price: money(fare) })),
+    fare && t("Fare: {price}", { price: priceFigure({ price, fare, taximeter }) }),
     short && t("Boarding code: {code}", { code: short }),
     // The six digits need the booker's node, which may sleep.
     long && t("Long code, if the driver asks: {code}", { code: long }),

@@ -4,7 +4,7 @@ import { hailed } from "../actions/sticker.js";
 import { refusal } from "../coop/welcome.js";
 import { LIMITS } from "../limits.js";
 import { money } from "../money.js";
-import { shortFare } from "../ride/taximeter.js";
+import { priceFigure } from "../ride/price.js";
 import { dialled } from "../safety/number.js";
 import { t, way } from "../say.js";
 import { set, state } from "../store.js";
@@ -86,7 +86,7 @@ export function coopPrice({ usual, most, period, taximeter }) {
   return priceRow(
     [t("The co-op's price"), period].filter(Boolean).join(" · "),
     taximeter ? t("by the taximeter") : limit || "",
-    shortFare(usual, taximeter),
+    priceFigure({ fare: usual, taximeter }),
   );
 }
 

@@ -1,10 +1,11 @@
-// Help with a ride: Emergency, a complaint to the co-op, a message, or an objection that the driver reads.
+// Help with a ride: Emergency, a correction, an ending, a complaint to the co-op, a message, or an objection.
 import { stepRide } from "../actions.js";
 import { followDriver } from "../actions/drivers.js";
 import { openAside } from "../actions/own-ride.js";
 import { complaintButton } from "../coop/complaint.js";
 import { heading } from "../parts.js";
-import { isOpen, objections } from "../ride-states.js";
+import { isListed, isOpen, objections } from "../ride-states.js";
+import { correctButton } from "../ride/correction.js";
 import { contactRow } from "../ride/messages.js";
 import { openEmergency } from "../safety/emergency.js";
 import { t } from "../say.js";
@@ -26,7 +27,9 @@ export const problemButton = ride => [
  * @returns {Screen}
  */
 export function problemScreen(ride) {
-  const { busy } = state;
+  const { busy, details } = state;
+  const mayEnd = ride.state === "in_progress" && isListed(details, "end", false);
+  const back = h("button", { type: "button", onclick: () => openAside(ride, "") }, t("Back"));
   /** @param {unknown} text */
   const dispute = async text => {
     await stepRide("dispute", { body: { text } });
@@ -49,26 +52,36 @@ export function problemScreen(ride) {
         h("p", null, t("Afraid or in danger? Use Emergency: the driver is not told.")),
         h("button", { class: "emergency", onclick: openEmergency }, t("Open Emergency")),
       ),
-      h("div", { class: "stack" }, driver && complaintButton(ride, driver), !isOpen(ride) && contactRow(ride)),
       h(
-        "form",
-        { class: "stack", onsubmit: send },
-        h("p", { id: "readers", class: "caution" }, t("The driver reads this at once, and the receipt keeps it.")),
-        ride.state === "arrived" &&
-          h("button", { type: "button", disabled: busy, onclick: () => dispute(noCar) }, noCar),
-        h(
-          "label",
-          null,
-          t("What happened?"),
-          h("textarea", { name: "text", dir: "auto", maxlength: "200", required: true, "aria-describedby": "readers" }),
-        ),
-        h(
-          "div",
-          { class: "pair second" },
-          h("button", { type: "button", onclick: () => openAside(ride, "") }, t("Back")),
-          h("button", { disabled: busy }, t("Send to the driver")),
-        ),
+        "div",
+        { class: "stack" },
+        correctButton(ride, details),
+        mayEnd && h("button", { disabled: busy, onclick: () => stepRide("end") }, t("End without the driver")),
+        driver && complaintButton(ride, driver),
+        !isOpen(ride) && contactRow(ride),
       ),
+      !isListed(details, "dispute")
+        ? back
+        : h(
+            "form",
+            { class: "stack", onsubmit: send },
+            h("p", { id: "readers", class: "caution" }, t("The driver reads this at once, and the receipt keeps it.")),
+            ride.state === "arrived" &&
+              h("button", { type: "button", disabled: busy, onclick: () => dispute(noCar) }, noCar),
+            h(
+              "label",
+              null,
+              t("What happened?"),
+              h("textarea", {
+                name: "text",
+                dir: "auto",
+                maxlength: "200",
+                required: true,
+                "aria-describedby": "readers",
+              }),
+            ),
+            h("div", { class: "pair second" }, back, h("button", { disabled: busy }, t("Send to the driver"))),
+          ),
     ],
   };
 }

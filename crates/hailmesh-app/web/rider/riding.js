@@ -6,6 +6,7 @@ import { route } from "../actions/route.js";
 import { INCLUDED_WAIT_MS, passStops, stopsAhead } from "../actions/stops.js";
 import { now } from "../backend.js";
 import { heading } from "../parts.js";
+import { isListed } from "../ride-states.js";
 import { contactRow } from "../ride/messages.js";
 import { routePins, stopList } from "../ride/stops.js";
 import { hour, span, t } from "../say.js";
@@ -13,6 +14,8 @@ import { state } from "../store.js";
 import { h } from "../view.js";
 import { carOnMap, positionNote, staleFor, vehicleRow } from "./car.js";
 import { changeNote } from "./change.js";
+import { boardingCode } from "./coming.js";
+import { takeBackButton } from "./failing-car.js";
 import { overdueQuestion } from "./overdue.js";
 import { LOW_SHEET } from "./pieces.js";
 import { problemButton } from "./problem.js";
@@ -65,7 +68,9 @@ export function ridingScreen(ride) {
         h("p", { class: "caution", role: "status" }, t("You did not agree. The driver can send another bill.")),
       isRefused &&
         !question &&
+        isListed(state.details, "end") &&
         h("button", { disabled: state.busy, onclick: () => stepRide("end") }, t("End without the driver")),
+      state.details?.on_riders_word && boardingCode(ride.ride_id, ride, Boolean(ride.silent), takeBackButton(ride)),
       vehicleRow(ride),
       h("div", { class: "stack" }, contactRow(ride)),
       h("div", { class: "row ends wrap" }, shareButton(ride), problemButton(ride)),

@@ -2,10 +2,12 @@
 import { isCutOff } from "../actions/connection.js";
 import { driverOf } from "../actions/drivers.js";
 import { lossBefore, shownNotices } from "../actions/notices.js";
+import { beingCollected } from "../actions/unpaid.js";
 import { declinedBill, isOfDeclinedBill } from "../driver/pieces.js";
 import { explained, fromNode } from "../from-node.js";
 import { isOpen, isUnderWay } from "../ride-states.js";
 import { passengerName } from "../ride/parties.js";
+import { unsettledRow } from "../ride/settlement.js";
 import { t } from "../say.js";
 import { isDriver, set, state } from "../store.js";
 import { h } from "../view.js";
@@ -54,6 +56,13 @@ function worded(notice) {
   return `${ride ? passengerName(ride) : t("An earlier ride")}: ${fromNode(notice)}`;
 }
 
+/** A driver is not called away from a ride or a request, and nobody from a page about one ride. */
+function unsettled() {
+  if (!["", "history"].includes(state.page) || (isDriver() && isOpen(state.ride))) return null;
+  const shown = isDriver() ? beingCollected()?.ride : state.ride;
+  return unsettledRow(state.page ? undefined : shown?.ride_id);
+}
+
 export const news = () =>
   h(
     "div",
@@ -70,5 +79,6 @@ export const news = () =>
         ),
         h("button", { class: "chip", onclick: () => set({ notices: [] }) }, t("Close")),
       ),
+    unsettled(),
     state.error && paragraph(explained(state.error), { class: "alert", role: "alert" }),
   );

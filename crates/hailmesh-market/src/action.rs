@@ -109,7 +109,7 @@ pub enum Action {
     LosePosition,
     /// A ride by the taximeter is over (drivers; P9.15). A later [`Action::Complete`] bills the same sum again.
     CompleteByTaximeter(RideId, TaximeterReading, Completion),
-    /// Say how an ended ride has really ended (P35). The other side answers by [`Action::AcceptFare`] or
+    /// Say how a ride has really ended (P35), which ends a billed one. The other side answers by [`Action::AcceptFare`] or
     /// [`Action::Decline`], which also withdraws one's own proposal.
     Correct(RideId, Correction),
     /// Take an action about one of a ride's [other cars](crate::RideDetails::other_cars): `Correct`, `AcceptFare`,

@@ -118,6 +118,7 @@ pub use hailmesh_types::Role;
 pub use input::{InboundId, Input, MessageRef, Origin, OutboundId, WorkOrder};
 pub use journal::{Record, RecoverError, RideId, SlotRef};
 pub use marketplace::Marketplace;
+pub use marketplace::quoted_car::QuotedCar;
 pub use notes::{NoteCommand, RideNotes};
 #[doc(hidden)]
 pub use order::DeskTerms;

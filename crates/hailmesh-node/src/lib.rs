@@ -70,7 +70,7 @@ pub use hailmesh_roads as roads;
 pub use hailmesh_store::orders;
 pub use hailmesh_wire as wire;
 pub use handle::NodeHandle;
-pub use handle::history::{RIDES_MAX, RidesPage};
+pub use handle::history::{PricedRidesPage, RIDES_MAX, RidesPage};
 pub use platform::home;
 pub use search::{QuoteAnswer, SearchAnswer, SearchItem, SearchRequest};
 #[doc(hidden)]

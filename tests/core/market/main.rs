@@ -15,6 +15,7 @@ mod compat;
 mod coop;
 mod coop_credentials;
 mod coop_rides;
+mod corrections;
 mod currencies;
 mod deciding;
 mod edges;

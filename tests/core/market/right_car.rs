@@ -185,3 +185,43 @@ fn a_proven_boarding_in_the_first_car_denies_the_word_of_the_second() {
     );
     assert_eq!(street.world.last_state(second), Some(RideState::Cancelled));
 }
+
+#[test]
+fn a_rider_who_sits_in_the_earlier_car_leaves_the_later_one_and_the_ride_shows_the_first() {
+    let mut street = Street::with_silent_car(false);
+    let second = street.second;
+    assert!(street.world.run_until(900_000, |world| world.last_state(second) == Some(RideState::EnRoute)));
+    let earlier = street.details().earlier_car.unwrap().agreement;
+    let confirm = Action::ForCar(earlier, Box::new(Action::AnswerBoarding(street.ride, true)));
+    street.world.execute(street.rider, confirm).unwrap();
+    street.restart_rider();
+    assert_eq!(street.plate(), "AA-11");
+    assert_eq!(street.world.last_state(second), Some(RideState::Cancelled));
+    assert_eq!(street.details().other_cars[0].vehicle.as_ref().unwrap().0.plate.as_str(), "BB-22");
+
+    street.world.thaw(street.first);
+    street.world.reconnect(street.first);
+    street.world.run(60_000);
+    assert_eq!(
+        street.world.last_state(street.first),
+        Some(RideState::Completed),
+        "{}",
+        street.world.transcript()
+    );
+}
+
+#[test]
+fn the_code_of_the_earlier_car_is_named_and_the_user_can_confirm_the_car() {
+    let mut street = Street::with_silent_car(false);
+    let code = street.world.view(street.rider, street.ride).boarding_code.unwrap().0;
+    street.world.execute(street.rider, Action::Leave(street.ride)).unwrap();
+    street.ride = street.world.request(street.rider, HERE, THERE);
+    let second = street.second;
+    assert!(street.world.run_until(60_000, |world| world.last_state(second) == Some(RideState::EnRoute)));
+    street.drive(second, Action::Arrive);
+    street.drive(second, |job| Action::Board(job, code.clone()));
+    assert_eq!(street.world.warned(street.rider, "the code of your earlier car AA-11"), 1);
+    street.world.execute(street.rider, Action::AnswerBoarding(street.ride, true)).unwrap();
+    street.world.run(2_000);
+    assert_eq!(street.world.last_state(second), Some(RideState::InProgress));
+}

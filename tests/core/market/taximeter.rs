@@ -303,3 +303,31 @@ fn a_nearer_taximeter_replaces_a_taximeter_and_no_fixed_fare() {
         assert_eq!(world.last_ride(nearer).is_none(), is_first_fixed);
     }
 }
+
+#[test]
+fn a_new_sum_keeps_the_toll_and_no_claim_is_above_its_bill() {
+    let mut pair = at_destination(|_| {});
+    let figures = Completion { extra: Some(minor(250)), discount: Some(minor(100)), ..Completion::default() };
+    pair.bill_sum(TaximeterReading::new(minor(830)), figures).unwrap();
+    pair.type_sum(630).unwrap();
+    assert_eq!(pair.world.view(pair.rider, pair.ride).total, Some(minor(630 + 250 - 100)));
+    pair.world.run(300_000);
+    assert_eq!(pair.world.view(pair.rider, pair.ride).claimed, Some(minor(630 - 100)));
+}
+
+#[test]
+fn a_ride_that_ends_before_its_bill_claims_no_estimate_and_its_payment_is_no_tip() {
+    let mut pair = at_destination(|_| {});
+    pair.ride(Action::EndAlone).unwrap();
+    pair.world.run(2_000);
+    assert!(pair.riders_details().lacks_sum && pair.world.view(pair.rider, pair.ride).claimed.is_none());
+    assert_eq!(pair.riders_details().fare.unwrap().basis, hailmesh_market::FareBasis::Estimate);
+    assert_eq!(pair.world.warned(pair.driver, "state what it costs"), 1);
+
+    let paid = |ride| {
+        hailmesh_market::NoteCommand::Paid(ride, minor(2_460), hailmesh_wire::PaymentMethod::Cash).into()
+    };
+    pair.drive(paid).unwrap();
+    pair.world.run(2_000);
+    assert_eq!(pair.world.view(pair.rider, pair.ride).claimed, Some(minor(2_460)));
+}

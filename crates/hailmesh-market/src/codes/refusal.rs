@@ -128,7 +128,7 @@ messages_as! {
             Bill.says(format!("{sum} is far from the estimate of {estimate}")),
         TaximeterFare = "taximeter_fare" => Bill.says("the taximeter decides the fare: accept or decline the request"),
         CorrectionTooEarly = "correction_too_early" =>
-            Bill.says("only an agreed ride that has ended can be corrected: end or cancel it first"),
+            Bill.says("a ride can be corrected once it is billed or has ended: complete, end or cancel it first"),
         CorrectionExpired = "correction_expired" => Bill.says("a ride can be corrected for a day after its end"),
         CorrectionNeedsTotal = "correction_needs_total" =>
             Bill.says("the other side has proposed a correction: name the total that you accept"),

@@ -9,6 +9,7 @@ mod exchanges;
 mod gossip;
 mod mail;
 mod queries;
+pub(crate) mod quoted_car;
 mod recover;
 mod rides;
 mod settings;

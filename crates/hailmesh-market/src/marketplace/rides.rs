@@ -33,6 +33,7 @@ impl Marketplace {
         details.is_asking = matches!(&self.side, Side::Rider(rider) if rider.is_asking(ride));
         details.is_declined = matches!(&self.side, Side::Rider(rider) if rider.is_declined(ride));
         details.waits_for = self.waits_for(ride).cloned();
+        details.fare = self.fare(ride);
         if let Side::Driver(driver) = &self.side
             && let Some(request) = driver.pending_request(ride)
         {
@@ -48,14 +49,9 @@ impl Marketplace {
             }
             details.pickup_at = desk_pickup_at(request);
             details.period = driver.period_name_of(&shared.context, &shared.signing, &shared.coop, request);
-            details.fare = driver.wanted(ride).map(|(_, wanted)| {
-                let sum = Money { amount: wanted.fare, currency: wanted.currency };
-                Fare::asked(sum, details.is_by_taximeter, wanted.trip.is_some(), details.period.clone())
-            });
         }
         let Some(agreement) = agreement else { return Some(details) };
         details.period = self.period_name(agreement);
-        details.fare.iter_mut().for_each(|fare| fare.period.clone_from(&details.period));
         if let Side::Rider(rider) = &self.side {
             details.watch =
                 shared.view().watch_facts(now, agreement, rider.verdict(shared.view(), now, agreement));
@@ -63,6 +59,27 @@ impl Marketplace {
             shared.view().add_rider_details(&mut details, agreement);
         }
         Some(details)
+    }
+
+    /// What a ride costs, with the meaning of that sum. None for a search.
+    #[must_use]
+    pub fn fare(&self, ride: RideId) -> Option<Fare> {
+        let shared = &self.shared;
+        if shared.rides.get(&ride)?.state != RideState::Requested {
+            let agreement = shared.rides.agreement_of(ride)?;
+            return Some(Fare { period: self.period_name(agreement), ..agreement.fare_shown() });
+        }
+        let Side::Driver(driver) = &self.side else { return None };
+        let (_, wanted) = driver.wanted(ride)?;
+        let period = driver.period_name_of(
+            &shared.context,
+            &shared.signing,
+            &shared.coop,
+            driver.pending_request(ride)?,
+        );
+        let is_by_taximeter = driver.is_asked_by_taximeter(&shared.context, &shared.coop, ride);
+        let sum = Money { amount: wanted.fare, currency: wanted.currency };
+        Some(Fare::asked(sum, is_by_taximeter, wanted.trip.is_some(), period))
     }
 
     fn period_name(&self, agreement: &Agreement) -> Option<String> {

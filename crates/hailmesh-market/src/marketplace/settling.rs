@@ -29,6 +29,14 @@ impl Marketplace {
             Err(refusal) if car.is_some() || matches!(action, Action::Correct(..)) => return Err(refusal),
             Err(_) => return self.on_side_action(action),
         };
+        if let Action::Correct(_, correction) = action
+            && self.shared.rides.agreement(&slot).is_some_and(Agreement::ends_by_correction)
+        {
+            if correction.extras > Some(correction.total) {
+                return Err(Refusal::ExtrasAboveTotal);
+            }
+            self.on_side_action(Action::EndAlone(ride))?;
+        }
         let Some(result) = self.settle(ride, slot, &action) else { return self.on_side_action(action) };
         if let (Ok(()), Side::Rider(rider)) = (&result, &mut self.side) {
             rider.leave_other_cars(&mut self.shared, slot);

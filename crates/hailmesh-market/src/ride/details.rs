@@ -155,7 +155,6 @@ impl RidesView<'_> {
         };
         let Some(agreement) = agreement else { return Some(details) };
         details.other_cars = self.other_cars(now, agreement, is_searching);
-        details.fare = details.fare.filter(|_| !is_searching);
         details.is_overdue = self.is_overdue(now, agreement);
         (details.car_area, details.is_at_pickup) = (agreement.car_area(), self.is_at_pickup(agreement));
         details.is_finishing_another_ride = self.rides.is_finishing_another(agreement, self.context);

@@ -69,7 +69,7 @@ impl Fare {
 
 impl Agreement {
     /// What the ride costs now. Only the marketplace knows the name of its period.
-    pub(super) fn fare_shown(&self) -> Fare {
+    pub(crate) fn fare_shown(&self) -> Fare {
         let (sum, basis) = match self.final_sum() {
             Some((sum, basis)) => (Some(self.money(sum)), basis),
             None if self.is_by_taximeter() => (self.estimate(), FareBasis::Estimate),

@@ -9,6 +9,7 @@ use hailmesh_wire::{RideState, Signatures};
 
 use super::agreement::{Agreement, CardState, Ending, Missing, StoredStatement};
 use super::details::RideDetails;
+use super::fare::Fare;
 use super::notes::{RideNotes, notes_of};
 use super::other_cars::{OtherCar, car_with_passenger};
 use super::route::Itinerary;
@@ -78,6 +79,12 @@ impl StoredRide {
     #[must_use]
     pub fn details(&self) -> RideDetails {
         RideDetails { other_cars: self.other_cars.clone(), ..self.agreement.details() }
+    }
+
+    /// What the ride has cost.
+    #[must_use]
+    pub fn fare(&self) -> Fare {
+        self.agreement.fare_shown()
     }
 
     /// The ride's notes.

@@ -1,6 +1,6 @@
 //! The cars of one ride. A rider's node may change its car, and the passenger may then turn out to sit in an earlier one.
 
-use hailmesh_types::{AgreementId, Money, Private, Role, Timestamp};
+use hailmesh_types::{AgreementId, Currency, Money, Private, Role, Timestamp};
 use hailmesh_wire::{RideState, VehicleCard};
 
 use super::agreement::Agreement;
@@ -27,6 +27,8 @@ pub struct OtherCar {
     pub state: RideState,
     /// Whether the passenger has boarded this car.
     pub boarding: Boarding,
+    /// The currency of this car's sums.
+    pub currency: Currency,
     /// What this car costs.
     pub fare: Fare,
     /// What the rider has signed to pay this car.
@@ -54,6 +56,7 @@ impl Agreement {
             vehicle: self.vehicle().map(Private),
             state: self.state(),
             boarding: self.boarding(),
+            currency: self.bound.currency,
             fare: self.fare_shown(),
             signed: self.signed_cost().map(|sum| self.money(sum)),
             claimed: self.open_claim().map(|sum| self.money(sum)),

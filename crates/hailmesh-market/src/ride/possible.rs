@@ -73,7 +73,7 @@ possible_actions! {
     NoShow = "no-show",
     /// Sign that the ride is paid.
     Paid = "paid",
-    /// Propose how an ended ride has really ended.
+    /// Propose how a billed or ended ride has really ended.
     Correct = "correct",
     /// Replace the record of the payment.
     CorrectPayment = "correct-payment",
@@ -125,7 +125,9 @@ impl RidesView<'_> {
             PossibleAction::Decline if agreement.proposal_to_decline().is_some() => {
                 may_correct(CorrectionStep::Declines)?
             }
-            PossibleAction::Correct => may_correct(CorrectionStep::Proposes)?,
+            PossibleAction::Correct => {
+                agreement.ends_by_correction() || may_correct(CorrectionStep::Proposes)?
+            }
             PossibleAction::Paid => {
                 agreement.paid_amount().is_none()
                     && (may_send(paid) || agreement.has_payment() && may_send(paid_again))

@@ -254,6 +254,7 @@ impl RidesMut<'_> {
             known = Some(slot);
             self.follow_peer(slot, to.peer);
             self.follow_new_key(slot, to.peer);
+            self.rides.ask_if_forgotten(slot, self.context);
             self.rides.take_status(slot, entry, status, &mut attached, self.context);
             self.rides.note_drivers_word(slot, status, self.context);
             self.rides.take_openings(slot, to, self.context);

@@ -156,7 +156,10 @@ fn sums_of(agreement: &Agreement, state: RideState) -> Sums {
         };
     }
     let signed = agreement.signed_cost();
-    if state == RideState::Completed {
+    if state == RideState::Completed && !agreement.is_fare_signed() {
+        // A proposal does not turn what the rider has conceded, such as a fee for cancelling, into a signed fare.
+        Sums { total: agreement.open_claim().or(signed), is_signed: false, conceded: signed }
+    } else if state == RideState::Completed {
         let conceded = agreement.conceded().filter(|_| !is_corrected);
         Sums { total: signed.or(agreement.open_claim()), is_signed: signed.is_some(), conceded }
     } else {

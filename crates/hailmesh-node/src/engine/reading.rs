@@ -1,12 +1,10 @@
 //! Queries to the marketplace, which change nothing.
 
 use hailmesh_market::Role;
-use hailmesh_market::codes::Refusal;
-use hailmesh_market::coop::{CoopView, Ineligibility, Vouched};
+use hailmesh_market::coop::Ineligibility;
 use hailmesh_market::matching::{Candidate, DRIVE_MAX, DriverWant, Query, RiderWant, free_at};
-use hailmesh_market::route::{ChangeQuote, Itinerary, NewRoute};
-use hailmesh_market::{DriverStep, RideId, RideOrder, RideRequest, RideView, Snapshot};
-use hailmesh_types::{Class, Duration, GeoPoint, PublicKey, SEATS_MAX, Seats, Timestamp};
+use hailmesh_market::{Marketplace, RideOrder, Snapshot};
+use hailmesh_types::{GeoPoint, PublicKey, SEATS_MAX, Seats, Timestamp};
 use hailmesh_wire::{DriverOffer, RiderOffer, Topic};
 use tokio::sync::oneshot;
 
@@ -19,35 +17,41 @@ use crate::status::{Observations, Problem};
 /// Maximum number of answers to a search.
 const ITEMS_MAX: usize = 500;
 
-type Reply<T> = oneshot::Sender<Result<T, NodeError>>;
+/// What is left of a query once it has looked: it gives its answer, or the failure of the store.
+type Answer = Box<dyn FnOnce(Option<NodeError>) + Send>;
+/// A query that looks at the marketplace, or gets the reason why the node has halted.
+type DurableQuery = Box<dyn FnOnce(Result<(&Marketplace, Timestamp), NodeError>) -> Option<Answer> + Send>;
 
-/// A query.
+/// A query, as a closure that the event loop runs. Its caller may be gone: then the answer is dropped.
 pub(crate) enum Lookup {
-    Core(oneshot::Sender<EngineStatus>),
-    Search(Box<SearchRequest>, Reply<SearchAnswer>),
-    FinishingCars(Box<SearchRequest>, Reply<Vec<(SearchItem, Timestamp)>>),
-    TaximeterCars(Box<SearchRequest>, Reply<Vec<PublicKey>>),
-    Quote(Box<RideOrder>, Reply<QuoteAnswer>),
-    ChangeQuote(RideId, Box<NewRoute>, Reply<Result<ChangeQuote, Refusal>>),
-    Itinerary(RideId, Reply<Option<Itinerary>>),
-    DriveRanges(Vec<PublicKey>, Box<RideRequest>, Reply<Vec<Option<[Duration; 2]>>>),
-    DropOffTimes(Vec<PublicKey>, Reply<Vec<Option<Timestamp>>>),
-    Taximeters(Vec<PublicKey>, Reply<Vec<bool>>),
-    Preferences(Reply<hailmesh_market::Preferences>),
-    Heading(Reply<Option<hailmesh_market::rules::Heading>>),
-    Pace(Reply<f64>),
-    Now(Reply<Timestamp>),
-    NewRideId(Reply<RideId>),
-    FarCar(Box<RideOrder>, Reply<Option<(hailmesh_market::Quote, bool)>>),
-    Estimate(Vec<GeoPoint>, Class, Timestamp, Reply<(u32, Duration)>),
-    Rides(Reply<Vec<RideView>>),
-    Plan(Reply<Vec<(DriverStep, RideView)>>),
-    Ride(RideId, Reply<Option<RideView>>),
-    Notes(RideId, Reply<Option<hailmesh_market::RideNotes>>),
-    Details(RideId, Reply<Option<hailmesh_market::RideDetails>>),
-    Receipt(RideId, Reply<Option<Vec<u8>>>),
-    Coop(Reply<CoopView>),
-    Vouched(RideId, Reply<Option<Vouched>>),
+    AtOnce(Box<dyn FnOnce(&mut Engine) + Send>),
+    /// Answered when the reported state is durable, so that a ride reported as firm stays firm.
+    WhenDurable(DurableQuery),
+}
+
+impl Lookup {
+    pub(crate) fn at_once<T: Send + 'static>(
+        reply: oneshot::Sender<T>,
+        look: impl FnOnce(&mut Engine) -> T + Send + 'static,
+    ) -> Self {
+        Self::AtOnce(Box::new(move |engine| drop(reply.send(look(engine)))))
+    }
+
+    pub(crate) fn when_durable<T: Send + 'static>(
+        reply: oneshot::Sender<Result<T, NodeError>>,
+        look: impl FnOnce(&Marketplace, Timestamp) -> T + Send + 'static,
+    ) -> Self {
+        Self::WhenDurable(Box::new(move |state| match state {
+            Ok((market, now)) => {
+                let seen = look(market, now);
+                Some(Box::new(move |failure| drop(reply.send(failure.map_or(Ok(seen), Err)))))
+            }
+            Err(error) => {
+                drop(reply.send(Err(error)));
+                None
+            }
+        }))
+    }
 }
 
 /// The part of a status that only the loop knows.
@@ -69,78 +73,26 @@ pub(crate) struct EngineStatus {
 }
 
 impl Engine {
-    pub(super) async fn read(&mut self, reading: Lookup) {
-        // The caller may be gone: then the answer is dropped.
-        match reading {
-            Lookup::Core(reply) => drop(reply.send(self.core())),
-            Lookup::Search(request, reply) => drop(reply.send(self.search(&request))),
-            Lookup::FinishingCars(request, reply) => drop(reply.send(self.finishing_cars(&request))),
-            Lookup::TaximeterCars(request, reply) => drop(reply.send(self.taximeter_cars(&request))),
-            Lookup::Quote(request, reply) => drop(reply.send(Ok(self.quote(&request)))),
-            Lookup::FarCar(order, reply) => {
-                drop(reply.send(Ok(self.market.far_car(self.clock.now(), *order))))
-            }
-            Lookup::Estimate(points, class, start, reply) => {
-                drop(reply.send(Ok(self.market.estimate_ride_at(&points, class, start))))
-            }
-            Lookup::ChangeQuote(ride, route, reply) => {
-                drop(reply.send(Ok(self.market.quote_change(self.clock.now(), ride, &route))))
-            }
-            Lookup::Itinerary(ride, reply) => {
-                self.when_durable(reply, |engine, now| engine.market.itinerary(ride, now)).await
-            }
-            Lookup::DriveRanges(drivers, request, reply) => {
-                drop(reply.send(Ok(self.market.drive_ranges(&drivers, &request))))
-            }
-            Lookup::DropOffTimes(drivers, reply) => {
-                drop(reply.send(Ok(self.market.drop_off_times(&drivers))))
-            }
-            Lookup::Taximeters(drivers, reply) => drop(reply.send(Ok(self.market.have_taximeters(&drivers)))),
-            Lookup::Heading(reply) => drop(reply.send(Ok(self.market.heading()))),
-            Lookup::Preferences(reply) => drop(reply.send(Ok(self.market.preferences()))),
-            Lookup::Pace(reply) => drop(reply.send(Ok(self.market.pace()))),
-            Lookup::Now(reply) => drop(reply.send(Ok(self.clock.now()))),
-            Lookup::NewRideId(reply) => drop(reply.send(Ok(self.market.new_ride_id(self.clock.now())))),
-            Lookup::Coop(reply) => drop(reply.send(Ok(self.market.coop_view(self.clock.now())))),
-            Lookup::Vouched(ride, reply) => {
-                self.when_durable(reply, |engine, _| engine.market.vouched(ride)).await
-            }
-            Lookup::Rides(reply) => self.when_durable(reply, |engine, now| engine.market.rides(now)).await,
-            Lookup::Plan(reply) => self.when_durable(reply, Self::plan).await,
-            Lookup::Ride(ride, reply) => {
-                self.when_durable(reply, |engine, now| engine.market.ride(ride, now)).await
-            }
-            Lookup::Notes(ride, reply) => {
-                self.when_durable(reply, |engine, now| engine.market.notes(ride, now)).await
-            }
-            Lookup::Details(ride, reply) => {
-                self.when_durable(reply, |engine, now| engine.market.details(ride, now)).await
-            }
-            Lookup::Receipt(ride, reply) => {
-                self.when_durable(reply, |engine, _| engine.market.receipt(ride)).await
+    pub(super) async fn read(&mut self, lookup: Lookup) {
+        match lookup {
+            Lookup::AtOnce(query) => query(self),
+            Lookup::WhenDurable(query) => {
+                let state =
+                    self.halt.as_ref().map_or(Ok((&self.market, self.clock.now())), |halt| Err(halt.error()));
+                if let Some(answer) = query(state) {
+                    self.queue.push(Queued::Reply(answer));
+                    self.flush().await;
+                }
             }
         }
     }
 
-    /// Answers when the reported state is durable, so that a ride reported as firm stays
-    /// firm.
-    async fn when_durable<T: Send + 'static>(
-        &mut self,
-        reply: Reply<T>,
-        look: impl FnOnce(&Self, Timestamp) -> T,
-    ) {
-        if let Some(halt) = &self.halt {
-            let _ = reply.send(Err(halt.error()));
-            return;
-        }
-        let seen = look(self, self.clock.now());
-        self.queue.push(Queued::Reply(Box::new(move |failure| {
-            let _ = reply.send(failure.map_or(Ok(seen), Err));
-        })));
-        self.flush().await;
+    /// The marketplace, and the time by the node's clock.
+    pub(crate) fn market_now(&mut self) -> (&mut Marketplace, Timestamp) {
+        (&mut self.market, self.clock.now())
     }
 
-    fn core(&self) -> EngineStatus {
+    pub(crate) fn core(&self) -> EngineStatus {
         let now = self.clock.now();
         EngineStatus {
             snapshot: self.snapshot(),
@@ -165,7 +117,7 @@ impl Engine {
         })
     }
 
-    fn search(&self, request: &SearchRequest) -> Result<SearchAnswer, NodeError> {
+    pub(crate) fn search(&self, request: &SearchRequest) -> Result<SearchAnswer, NodeError> {
         let near = self.place(request.near)?;
         if !(1..=ITEMS_MAX).contains(&request.limit) {
             return Err(NodeError::BadInput(format!("limit {}: expected 1 to {ITEMS_MAX}", request.limit)));
@@ -202,7 +154,10 @@ impl Engine {
         Ok(SearchAnswer { items, explain, peers: self.peers.len(), now, hint: None })
     }
 
-    fn finishing_cars(&self, request: &SearchRequest) -> Result<Vec<(SearchItem, Timestamp)>, NodeError> {
+    pub(crate) fn finishing_cars(
+        &self,
+        request: &SearchRequest,
+    ) -> Result<Vec<(SearchItem, Timestamp)>, NodeError> {
         let near = self.place(request.near)?;
         let now = self.clock.now();
         let report = self.market.search_finishing_drivers(now, cars_around(near, request));
@@ -210,7 +165,7 @@ impl Engine {
         Ok(report.candidates.iter().filter_map(with_time).collect())
     }
 
-    fn taximeter_cars(&self, request: &SearchRequest) -> Result<Vec<PublicKey>, NodeError> {
+    pub(crate) fn taximeter_cars(&self, request: &SearchRequest) -> Result<Vec<PublicKey>, NodeError> {
         let (near, now) = (self.place(request.near)?, self.clock.now());
         let free = self.market.search_drivers(now, cars_around(near, request));
         let finishing = self.market.search_finishing_drivers(now, cars_around(near, request));
@@ -218,12 +173,7 @@ impl Engine {
         Ok(offers.filter(|offer| offer.body().has_taximeter()).map(|offer| *offer.signer()).collect())
     }
 
-    fn plan(&self, now: Timestamp) -> Vec<(DriverStep, RideView)> {
-        let plan = self.market.plan(now).into_iter();
-        plan.filter_map(|planned| Some((planned.step, self.market.ride(planned.ride, now)?))).collect()
-    }
-
-    fn quote(&mut self, order: &RideOrder) -> QuoteAnswer {
+    pub(crate) fn quote(&mut self, order: &RideOrder) -> QuoteAnswer {
         let now = self.clock.now();
         let (items, explain) = self.market.quote_order(now, order);
         QuoteAnswer { items, explain, peers: self.peers.len(), now }

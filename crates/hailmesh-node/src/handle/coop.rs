@@ -6,7 +6,6 @@ use hailmesh_types::Message;
 
 use super::NodeHandle;
 use crate::clock::Clock;
-use crate::engine::Lookup;
 use crate::error::NodeError;
 use crate::events::{NodeEvent, RideTag};
 
@@ -24,7 +23,7 @@ impl NodeHandle {
     /// # Errors
     /// [`NodeError::Stopped`].
     pub async fn coop_view(&self) -> Result<CoopView, NodeError> {
-        self.read(Lookup::Coop).await
+        self.ask_market(|market, now| market.coop_view(now)).await
     }
 
     /// Who vouches for the driver of a ride; none for an unknown ride, and for a driver without a credential.
@@ -32,7 +31,7 @@ impl NodeHandle {
     /// # Errors
     /// [`NodeError::Store`] while the store does not work.
     pub async fn vouched(&self, ride: RideId) -> Result<Option<Vouched>, NodeError> {
-        if let Some(vouched) = self.read(|reply| Lookup::Vouched(ride, reply)).await? {
+        if let Some(vouched) = self.ask_durably(move |market, _| market.vouched(ride)).await? {
             return Ok(Some(vouched));
         }
         let stored = self.stored_ride(ride).await?.filter(|stored| stored.view().state.is_over());

@@ -20,12 +20,13 @@ use prometheus_client::registry::Registry;
 use tokio::sync::{mpsc, oneshot, watch};
 
 use crate::contacts::Retention;
-use crate::engine::{Current, EngineStatus, Lookup, Request};
+use crate::engine::{Current, Engine, EngineStatus, Lookup, Request};
 use crate::error::{ActionError, NodeError};
 use crate::events::{EventItem, EventLog, NodeEvent, UpdateStream};
 use crate::search::{SearchAnswer, SearchItem, SearchRequest};
 use crate::status::diagnostics::{Facts, findings};
 use crate::status::{self, NodeStatus};
+use hailmesh_market::Marketplace;
 use history::lacks_statements;
 
 /// How long a node may take to find a relay before its user hears that it has none, milliseconds.
@@ -77,7 +78,7 @@ impl NodeHandle {
     /// # Errors
     /// [`NodeError::BadInput`] when there is no place to search around.
     pub async fn search(&self, request: SearchRequest) -> Result<SearchAnswer, NodeError> {
-        let mut answer = self.read(|reply| Lookup::Search(Box::new(request), reply)).await?;
+        let mut answer = self.ask_engine(move |engine| engine.search(&request)).await??;
         if answer.items.is_empty() {
             answer.hint = self.status().await?.obstacle().map(ToString::to_string);
         }
@@ -93,7 +94,7 @@ impl NodeHandle {
         &self,
         request: SearchRequest,
     ) -> Result<Vec<(SearchItem, Timestamp)>, NodeError> {
-        self.read(|reply| Lookup::FinishingCars(Box::new(request), reply)).await
+        self.ask_engine(move |engine| engine.finishing_cars(&request)).await?
     }
 
     /// The cars of a search, free or finishing another ride, whose tariffs give only an estimate (P9.15).
@@ -101,7 +102,7 @@ impl NodeHandle {
     /// # Errors
     /// As [`NodeHandle::search`].
     pub async fn taximeter_cars(&self, request: SearchRequest) -> Result<Vec<PublicKey>, NodeError> {
-        self.read(|reply| Lookup::TaximeterCars(Box::new(request), reply)).await
+        self.ask_engine(move |engine| engine.taximeter_cars(&request)).await?
     }
 
     /// A driver's rides in the order in which it serves them, each with its next step. Empty for other nodes.
@@ -109,7 +110,11 @@ impl NodeHandle {
     /// # Errors
     /// [`NodeError::Store`] while the store does not work.
     pub async fn plan(&self) -> Result<Vec<(DriverStep, RideView)>, NodeError> {
-        self.read(Lookup::Plan).await
+        self.ask_durably(|market, now| {
+            let plan = market.plan(now).into_iter();
+            plan.filter_map(|planned| Some((planned.step, market.ride(planned.ride, now)?))).collect()
+        })
+        .await
     }
 
     /// Every ride that this node has in memory, newest first: all that are not over, and
@@ -118,7 +123,7 @@ impl NodeHandle {
     /// # Errors
     /// [`NodeError::Store`] while the store does not work.
     pub async fn rides(&self) -> Result<Vec<RideView>, NodeError> {
-        self.read(Lookup::Rides).await
+        self.ask_durably(Marketplace::rides).await
     }
 
     /// One ride; none when it is not known here.
@@ -126,7 +131,7 @@ impl NodeHandle {
     /// # Errors
     /// [`NodeError::Store`] while the store does not work.
     pub async fn ride(&self, ride: RideId) -> Result<Option<RideView>, NodeError> {
-        let view = self.read(|reply| Lookup::Ride(ride, reply)).await?;
+        let view = self.ask_durably(move |market, now| market.ride(ride, now)).await?;
         if view.as_ref().is_some_and(|view| !lacks_statements(view)) {
             return Ok(view);
         }
@@ -139,7 +144,7 @@ impl NodeHandle {
     /// # Errors
     /// [`NodeError::Store`] while the store does not work.
     pub async fn receipt(&self, ride: RideId) -> Result<Option<Vec<u8>>, NodeError> {
-        let receipt = self.read(|reply| Lookup::Receipt(ride, reply)).await?;
+        let receipt = self.ask_durably(move |market, _| market.receipt(ride)).await?;
         if receipt.is_some() {
             return Ok(receipt);
         }
@@ -180,7 +185,7 @@ impl NodeHandle {
     /// # Errors
     /// [`NodeError::Stopped`].
     pub async fn status(&self) -> Result<NodeStatus, NodeError> {
-        let core = self.ask(|reply| Request::Read(Lookup::Core(reply))).await?;
+        let core = self.ask_engine(|engine| engine.core()).await?;
         let peers = self.peers().await;
         let mesh_peers = peers.iter().filter(|peer| peer.mesh_topics > 0).count();
         Ok(self.complete(core, &peers, mesh_peers))
@@ -270,20 +275,20 @@ impl NodeHandle {
     /// Whether this node listens to the offers of cars at a place.
     #[doc(hidden)]
     pub async fn hears_cars_at(&self, place: GeoPoint) -> Result<bool, NodeError> {
-        let core = self.ask(|reply| Request::Read(Lookup::Core(reply))).await?;
+        let core = self.ask_engine(|engine| engine.core()).await?;
         Ok(core.topics.contains(&Topic::drivers(&self.shared.network, Cell::at(place, Resolution::TOPIC))))
     }
 
     /// The time by this node's clock.
     #[doc(hidden)]
     pub async fn now(&self) -> Result<Timestamp, NodeError> {
-        self.read(Lookup::Now).await
+        self.ask_market(|_, now| now).await
     }
 
     /// An id for a ride that is about to be ordered.
     #[doc(hidden)]
     pub async fn new_ride_id(&self) -> Result<RideId, NodeError> {
-        self.read(Lookup::NewRideId).await
+        self.ask_market(Marketplace::new_ride_id).await
     }
 
     /// The signature scheme of this node: Ed25519, except in a simulation.
@@ -360,11 +365,32 @@ impl NodeHandle {
         self.requests.send(request).await.map_err(|_| NodeError::Stopped)
     }
 
-    async fn read<T>(
+    /// Asks the event loop, which answers at once.
+    async fn ask_engine<T: Send + 'static>(
         &self,
-        reading: impl FnOnce(oneshot::Sender<Result<T, NodeError>>) -> Lookup,
+        look: impl FnOnce(&mut Engine) -> T + Send + 'static,
     ) -> Result<T, NodeError> {
-        self.ask(|reply| Request::Read(reading(reply))).await?
+        self.ask(|reply| Request::Read(Lookup::at_once(reply, look))).await
+    }
+
+    /// Asks the marketplace for something that the journal does not hold.
+    async fn ask_market<T: Send + 'static>(
+        &self,
+        look: impl FnOnce(&mut Marketplace, Timestamp) -> T + Send + 'static,
+    ) -> Result<T, NodeError> {
+        self.ask_engine(|engine| {
+            let (market, now) = engine.market_now();
+            look(market, now)
+        })
+        .await
+    }
+
+    /// Asks the marketplace about its rides, and waits until what it has said is durable.
+    async fn ask_durably<T: Send + 'static>(
+        &self,
+        look: impl FnOnce(&Marketplace, Timestamp) -> T + Send + 'static,
+    ) -> Result<T, NodeError> {
+        self.ask(|reply| Request::Read(Lookup::when_durable(reply, look))).await?
     }
 
     async fn ask<T>(&self, request: impl FnOnce(oneshot::Sender<T>) -> Request) -> Result<T, NodeError> {

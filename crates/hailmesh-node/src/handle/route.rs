@@ -5,7 +5,6 @@ use hailmesh_market::route::{ChangeQuote, Itinerary, NewRoute};
 use hailmesh_market::{RideId, RideOrder};
 
 use super::NodeHandle;
-use crate::engine::Lookup;
 use crate::error::{ActionError, NodeError};
 use crate::search::QuoteAnswer;
 
@@ -15,7 +14,7 @@ impl NodeHandle {
     /// # Errors
     /// [`NodeError::Stopped`].
     pub async fn quote_order(&self, order: RideOrder) -> Result<QuoteAnswer, NodeError> {
-        self.read(|reply| Lookup::Quote(Box::new(order), reply)).await
+        self.ask_engine(move |engine| engine.quote(&order)).await
     }
 
     /// What a ride would cost with another route from here on. The last quote can be signed for two minutes.
@@ -23,7 +22,7 @@ impl NodeHandle {
     /// # Errors
     /// Why the ride cannot be changed so.
     pub async fn quote_change(&self, ride: RideId, route: NewRoute) -> Result<ChangeQuote, ActionError> {
-        Ok(self.read(|reply| Lookup::ChangeQuote(ride, Box::new(route), reply)).await??)
+        Ok(self.ask_market(move |market, now| market.quote_change(now, ride, &route)).await??)
     }
 
     /// Where a ride goes, and its last change.
@@ -31,7 +30,7 @@ impl NodeHandle {
     /// # Errors
     /// As [`NodeHandle::notes`].
     pub async fn itinerary(&self, ride: RideId) -> Result<Itinerary, NodeError> {
-        if let Some(itinerary) = self.read(|reply| Lookup::Itinerary(ride, reply)).await? {
+        if let Some(itinerary) = self.ask_durably(move |market, now| market.itinerary(ride, now)).await? {
             return Ok(itinerary);
         }
         if let Some(stored) = self.stored_ride(ride).await? {

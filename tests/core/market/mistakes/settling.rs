@@ -61,7 +61,7 @@ impl Street<'_> {
                 (true, true) => &[],
                 (true, false) => &["cancel", "deny-boarding", "end"],
                 (false, true) if screen.bill == Some(sum) => &[],
-                (false, true) if screen.bill.is_some() => &["end"],
+                (false, true) if screen.bill.is_some() => &["correct", "end"],
                 (false, true) => &["complete", "board-unconfirmed"],
                 (false, false) => &["cancel"],
             }

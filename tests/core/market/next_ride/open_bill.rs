@@ -92,3 +92,15 @@ fn a_declined_toll_leaves_a_claim_that_its_rider_has_not_signed() {
     assert_eq!((view.state, view.claimed), (RideState::Completed, view.fare.map(|(fare, _)| fare)));
     assert_eq!(taxi.signed(first), [None; 2]);
 }
+
+#[test]
+fn a_toll_is_corrected_while_the_next_rider_is_on_board() {
+    let (mut taxi, first, next) = Taxi::after_a_toll();
+    let total = taxi.view(first).total.unwrap().saturating_sub(usd(100).amount);
+    let correction = hailmesh_market::Correction::new(total).with_extras(usd(150).amount);
+    taxi.act(Action::Correct(first.job, correction), 130);
+    taxi.world.execute(first.rider, Action::AcceptFare(first.ride, total)).unwrap();
+    taxi.world.run(5_000);
+    assert_eq!(taxi.signed(first), [Some(total); 2]);
+    assert_eq!(taxi.plan(), [(next.job, DriverStep::DriveToDestination)]);
+}

@@ -17,6 +17,11 @@ impl Agreement {
         self.ended.and(self.corrections.open(self.other_role())).or_else(as_claim)
     }
 
+    /// Whether a correction would first end the ride, which is over but for the signature of its bill.
+    pub(crate) fn ends_by_correction(&self) -> bool {
+        self.is_firm() && self.is_in_progress() && self.complete.is_some()
+    }
+
     /// The proposal that a no refuses or withdraws.
     pub(crate) fn proposal_to_decline(&self) -> Option<Proposal> {
         self.ended.and(self.corrections.open(self.other_role()).or(self.corrections.open(self.role())))

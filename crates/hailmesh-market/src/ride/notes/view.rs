@@ -85,6 +85,8 @@ pub struct RideNotes {
     pub stars: Option<u8>,
     /// Whether the ride's fare came from a taximeter (P9.15).
     pub is_fare_by_taximeter: bool,
+    /// Whether both sides have signed a correction of the ending (P35).
+    pub is_corrected: bool,
     /// The proof of the correction in force, and of a proposal that stands as the driver's claim (P35.6).
     pub correction: Option<CorrectionProof>,
     /// How a driver has its rider notified.
@@ -172,6 +174,7 @@ pub(crate) fn notes_of(
             Some((_, ending)) => ending.took_place && agreement.is_by_taximeter(),
             None => agreement.taximeter_sum().is_some(),
         },
+        is_corrected: agreement.corrected_ending().is_some(),
         correction,
         push: None,
         live: None,

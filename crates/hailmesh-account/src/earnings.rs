@@ -29,6 +29,8 @@ pub struct RideEarnings {
     pub is_driver_signed: bool,
     /// Whether the fare came from a taximeter.
     pub is_by_taximeter: bool,
+    /// Whether rider and driver have signed a correction of the ending.
+    pub is_corrected: bool,
     /// The rider's stars, 1 to 5.
     pub stars: Option<u8>,
 }
@@ -53,6 +55,8 @@ pub struct Totals {
     pub driver_signed: u64,
     /// The part of `total` that came from a taximeter.
     pub by_taximeter: u64,
+    /// The part of `total` that comes from signed corrections.
+    pub corrected: u64,
 }
 
 impl Account {
@@ -120,6 +124,7 @@ impl Account {
             claimed,
             is_driver_signed,
             is_by_taximeter: notes.is_fare_by_taximeter,
+            is_corrected: notes.is_corrected,
             stars: notes.stars,
         }))
     }
@@ -140,6 +145,7 @@ pub fn totals<'a>(rides: impl IntoIterator<Item = &'a RideEarnings>) -> Vec<Tota
                 claimed: 0,
                 driver_signed: 0,
                 by_taximeter: 0,
+                corrected: 0,
             });
             all.len() - 1
         });
@@ -150,6 +156,7 @@ pub fn totals<'a>(rides: impl IntoIterator<Item = &'a RideEarnings>) -> Vec<Tota
         sum.tips += earned.tip;
         sum.claimed += earned.claimed;
         sum.driver_signed += if earned.is_driver_signed { earned.total } else { 0 };
+        sum.corrected += if earned.is_corrected { earned.total } else { 0 };
         sum.by_taximeter += if earned.is_by_taximeter { earned.total } else { 0 };
     }
     all

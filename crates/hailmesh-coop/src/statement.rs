@@ -5,7 +5,10 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use hailmesh_types::{AgreementId, Amount, Currency, NetworkName, PublicKey, Role, Timestamp, csv_field};
-use hailmesh_wire::{DecodeError, Outcome, Payment, Receipt, ReceiptFacts, RideState, agreed_claim};
+use hailmesh_wire::{
+    CorrectionFacts, CorrectionProof, DecodeError, Outcome, Payment, Receipt, ReceiptFacts, RideState,
+    agreed_claim,
+};
 use jiff::tz::Offset;
 
 use crate::Base64;
@@ -16,6 +19,8 @@ pub const STATEMENT_FILE_BYTES_MAX: usize = 128 << 20;
 pub(crate) const HEADINGS: [&str; 7] = ["time", "ride", "kind", "disputed", "amount", "currency", "receipt"];
 /// The heading of a further column, which a statement has only with a fare from a taximeter. Earlier readers skip it.
 const TAXIMETER_HEADING: &str = "taximeter";
+/// The heading of the last column, which a statement has only with a corrected sum.
+const CORRECTED_HEADING: &str = "corrected";
 /// The first cell of a row that holds a total.
 pub(crate) const TOTAL_LABEL: &str = "total";
 
@@ -27,28 +32,59 @@ pub struct RideProof {
     pub receipt: Vec<u8>,
     /// The note that settles the driver's claim: the rider's agreement to it, or the driver's word that it is paid.
     pub note: Option<Vec<u8>>,
+    /// The correction file, if the ride's ending was corrected.
+    pub correction: Option<CorrectionProof>,
 }
 
 impl RideProof {
     /// A receipt, with the note that settles its claim.
     #[must_use]
     pub const fn new(receipt: Vec<u8>, note: Option<Vec<u8>>) -> Self {
-        Self { receipt, note }
+        Self { receipt, note, correction: None }
+    }
+
+    /// Adds the correction of the ride's ending.
+    #[must_use]
+    pub fn with_correction(self, correction: Option<CorrectionProof>) -> Self {
+        Self { correction, ..self }
     }
 
     /// The proof in a cell.
     pub(crate) fn of_cell(cell: &str) -> Option<Self> {
         let bytes =
             |text: &str| text.parse::<Base64>().ok().map(|part| part.0).filter(|part| !part.is_empty());
-        match cell.split_once(' ') {
-            Some((receipt, note)) => Some(Self::new(bytes(receipt)?, Some(bytes(note)?))),
-            None => Some(Self::new(bytes(cell)?, None)),
-        }
+        let mut parts = cell.split(' ').map(bytes).collect::<Option<Vec<_>>>()?;
+        let correction = parts.get(1..)?.last().and_then(|last| CorrectionProof::decode(last).ok());
+        parts.truncate(parts.len() - usize::from(correction.is_some()));
+        let mut parts = parts.into_iter();
+        let proof = Self { receipt: parts.next()?, note: parts.next(), correction };
+        parts.next().is_none().then_some(proof)
     }
 
     fn cell(&self) -> String {
-        let parts = [&self.receipt].into_iter().chain(&self.note);
+        let correction = self.correction.as_ref().map(CorrectionProof::encode);
+        let parts = [&self.receipt].into_iter().chain(&self.note).chain(&correction);
         parts.map(|part| Base64(part.clone()).to_string()).collect::<Vec<_>>().join(" ")
+    }
+
+    /// The sum of a ride with corrections, and whether only the driver has signed it. A proposal of the driver counts as
+    /// a claim does, and lowers what the rider has signed (P35.5).
+    fn corrected_sum(
+        &self,
+        facts: &ReceiptFacts,
+        corrections: CorrectionFacts,
+    ) -> Result<(Amount, bool), DecodeError> {
+        let agreed = self.note.as_deref().and_then(|note| agreed_claim(note, facts));
+        let signed =
+            corrections.signed.map(|ending| ending.total).or(facts.total).or(agreed).or(facts.fee_conceded);
+        let Some(claimed) = corrections.claimed else { return Ok((signed.unwrap_or_default(), false)) };
+        let signed = signed.filter(|sum| *sum <= claimed.total).unwrap_or_default();
+        let Some(note) = self.note.as_deref().filter(|_| agreed.is_none()) else {
+            return Ok((signed, false));
+        };
+        let collected =
+            Payment { paid: note.into(), payee: None }.verify(facts)?.amount.amount.min(claimed.total);
+        Ok((collected.max(signed), collected > signed))
     }
 
     /// The sum of the ride, and whether only the driver has signed it.
@@ -90,6 +126,8 @@ pub struct SignedRide {
     pub is_driver_signed: bool,
     /// Whether the fare came from a taximeter.
     pub is_by_taximeter: bool,
+    /// Whether the amount comes from a correction of the ride's ending.
+    pub is_corrected: bool,
     /// What the rider has signed, or the driver has collected; more than zero.
     pub amount: Amount,
     /// Its currency.
@@ -112,7 +150,13 @@ impl SignedRide {
     pub fn of_proof(proof: &RideProof) -> Result<Option<Self>, DecodeError> {
         let receipt = Receipt::decode(&proof.receipt)?;
         let facts = receipt.verify(&[])?;
-        let (amount, is_driver_signed) = proof.sum(&facts)?;
+        let corrections =
+            proof.correction.as_ref().map(|correction| correction.verify(&facts)).transpose()?;
+        let (amount, is_driver_signed) = match corrections {
+            Some(corrections) => proof.corrected_sum(&facts, corrections)?,
+            None => proof.sum(&facts)?,
+        };
+        let ending = corrections.and_then(|said| said.claimed.filter(|_| is_driver_signed).or(said.signed));
         // What is claimed or conceded after the boarding is a fare.
         let was_ridden = facts.boarded || facts.states.last() == Some(&RideState::Completed);
         let is_claimed_fare = proof.note.is_some() && was_ridden
@@ -123,9 +167,11 @@ impl SignedRide {
             driver: facts.driver_identity,
             at: facts.agreed_at,
             name: facts.request.spoken(),
-            is_fee: facts.total.is_none() && !is_claimed_fare,
+            is_fee: ending.map_or(facts.total.is_none() && !is_claimed_fare, |ending| !ending.took_place),
+            is_corrected: ending.is_some(),
             is_driver_signed,
-            is_by_taximeter: facts.completed && receipt.is_by_taximeter(),
+            is_by_taximeter: ending.map_or(facts.completed, |ending| ending.took_place)
+                && receipt.is_by_taximeter(),
             is_disputed: !facts.disputes.is_empty(),
             amount,
             currency: facts.fare.1,
@@ -211,27 +257,34 @@ pub fn write_statement_of(proofs: impl IntoIterator<Item = RideProof>, offset: O
         proofs.into_iter().map(|proof| (proof.cell(), SignedRide::of_proof(&proof))).collect();
     let rides = || proven.iter().filter_map(|(_, ride)| ride.as_ref().ok()?.as_ref());
     let has_taximeter = rides().any(|ride| ride.is_by_taximeter);
+    let has_correction = rides().any(|ride| ride.is_corrected);
     let mut text = String::new();
-    let mut row = |cells: [&str; 7], taximeter: &str| {
-        let cells = cells.into_iter().chain(has_taximeter.then_some(taximeter));
+    let mut row = |cells: [&str; 7], [taximeter, corrected]: [&str; 2]| {
+        let cells = cells
+            .into_iter()
+            .chain(has_taximeter.then_some(taximeter))
+            .chain(has_correction.then_some(corrected));
         text.push_str(&cells.map(csv_field).collect::<Vec<_>>().join(","));
         text.push('\n');
     };
-    row(HEADINGS, TAXIMETER_HEADING);
+    row(HEADINGS, [TAXIMETER_HEADING, CORRECTED_HEADING]);
     for (receipt, ride) in &proven {
         match ride {
             Ok(Some(ride)) => {
                 let [time, name, kind, disputed, amount, currency] = &ride.cells(offset);
-                row([time, name, kind, disputed, amount, currency, receipt], yes_or_no(ride.is_by_taximeter));
+                row(
+                    [time, name, kind, disputed, amount, currency, receipt],
+                    [ride.is_by_taximeter, ride.is_corrected].map(yes_or_no),
+                );
             }
             Ok(None) => {}
-            Err(_) => row(["", "", "invalid", "", "", "", receipt], ""),
+            Err(_) => row(["", "", "invalid", "", "", "", receipt], ["", ""]),
         }
     }
     for total in Total::of(rides()) {
         row(
             [TOTAL_LABEL, "", "", "", &number(total.amount, total.currency), total.currency.as_str(), ""],
-            "",
+            ["", ""],
         );
     }
     text

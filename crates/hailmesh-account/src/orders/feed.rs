@@ -73,6 +73,9 @@ pub struct FeedEntry {
     /// Whether the car charges by its taximeter, so that `fare` is only an estimate.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_by_taximeter: bool,
+    /// Whether rider and driver have signed a correction of the ending, so that `signed` replaces an earlier sum.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_corrected: bool,
 }
 
 /// Shows no key, plate or code, which a log must not get by accident.
@@ -124,6 +127,7 @@ impl FeedEntry {
             boarding: None,
             objections: Vec::new(),
             is_by_taximeter: false,
+            is_corrected: false,
         }
     }
 
@@ -138,7 +142,10 @@ impl FeedEntry {
         let money = |amount: Option<Amount>| Some(Money { amount: amount?, currency: view.fare?.1 });
         let [boarding_code, boarding_secret] = [&view.boarding_code, &view.boarding_secret].map(|code| {
             code.as_ref()
-                .filter(|_| matches!(view.state, Firm | EnRoute | Arrived))
+                .filter(|_| {
+                    matches!(view.state, Firm | EnRoute | Arrived)
+                        || view.state.is_open() && details.is_on_riders_word
+                })
                 .map(|code| code.0.clone())
         });
         Self {
@@ -153,6 +160,7 @@ impl FeedEntry {
             boarding: view.agreement.map(|_| details.boarding),
             objections: details.objections.iter().map(|objection| objection.message()).collect(),
             is_by_taximeter: details.is_by_taximeter,
+            is_corrected: details.corrections.signed.is_some(),
             ..Self::new(view.ride, view.state)
         }
     }
@@ -266,6 +274,7 @@ impl Feed {
                     entry.state,
                     entry.agreement,
                     entry.boarding_code.is_some(),
+                    entry.is_corrected,
                     [entry.fare, entry.bill, entry.signed, entry.claimed, entry.paid],
                 )
             };
@@ -273,7 +282,9 @@ impl Feed {
                 entry.boarding == Some(Boarding::DriversWord) && entry.state == RideState::Arrived;
             let is_boarding_new =
                 before.boarding != entry.boarding && (before.boarding.is_some() || is_question);
-            facts(before) != facts(entry) || is_boarding_new
+            // A sum that could not be signed, as while another car was in doubt, may be acceptable now.
+            let has_fewer_objections = entry.objections.len() < before.objections.len();
+            facts(before) != facts(entry) || is_boarding_new || has_fewer_objections
         })
     }
 

@@ -192,8 +192,7 @@ impl Orders {
     }
 
     async fn report(&self, ride: RideId) -> Result<Option<RideReport>, NodeError> {
-        let Some(view) = self.node.ride(ride).await? else { return Ok(None) };
-        let details = self.node.details(ride).await?;
+        let Some((view, details)) = self.node.ride_with_details(ride).await? else { return Ok(None) };
         // A node ends its searches as it stops. Their orders go on at the next start.
         if details.reasons.last() == Some(&Some(Reason::NodeStopped)) {
             return Err(NodeError::Stopped);

@@ -163,7 +163,10 @@ impl Order {
             Some(Some(Reason::DriverSilent)) => Some(OrderReason::CarLost),
             _ => self.reason,
         };
+        // A rider who takes its confirmation back may need another car.
+        let kept = self.trip.clone().filter(|_| details.is_on_riders_word);
         self.enter(state, reason.filter(|_| state == OrderState::Searching));
+        self.trip = self.trip.take().or(kept);
         if self.options.is_personal && state != OrderState::Searching {
             self.renew_deadline(now, report);
             self.trip.iter_mut().for_each(|trip| trip.allows_taximeter &= details.is_by_taximeter);
@@ -180,7 +183,7 @@ impl Order {
     }
 
     /// Ends a search that must not go on, and follows the node's verdict on a car.
-    fn watch(&self, now: Timestamp, report: &RideReport, is_held_up: bool) -> Option<Action> {
+    fn watch(&mut self, now: Timestamp, report: &RideReport, is_held_up: bool) -> Option<Action> {
         self.key.as_ref()?;
         if report.view.state == RideState::Requested {
             return (now > self.deadline || is_held_up || report.has_passenger()).then(|| report.ending());
@@ -189,6 +192,11 @@ impl Order {
             self.trip.as_ref().is_some_and(|trip| self.asks_about_silent_car(trip.is_for_passenger));
         match report.details.watch.verdict {
             CarVerdict::Keep => None,
+            CarVerdict::Finish if self.options.is_personal && !report.has_passenger() => {
+                // A person who has not answered for so long no longer waits for a car.
+                self.enter(OrderState::Failed, Some(OrderReason::CarLost));
+                Some(report.ending())
+            }
             _ if asks_user && report.details.is_silent_near_pickup => None,
             CarVerdict::SeekNearer => {
                 Some(Action::SeekNearerCar(self.ride, Box::new(self.search_beside_car(now)?)))
@@ -207,8 +215,9 @@ impl Order {
                 if details.boarding == Boarding::Proven { OrderState::InProgress } else { OrderState::Firm };
             self.enter(state, Some(OrderReason::JournalRestored));
         } else if view.state == RideState::Completed || report.has_passenger() {
-            // The rider may yet deny the driver's word, and then needs a car.
-            let trip = self.trip.take().filter(|_| details.boarding == Boarding::DriversWord);
+            // The rider may yet deny the driver's word or its own, and then needs a car.
+            let is_on_word = details.boarding == Boarding::DriversWord || details.is_on_riders_word;
+            let trip = self.trip.take().filter(|_| is_on_word);
             self.enter(OrderState::Completed, None);
             self.trip = trip.map(|trip| trip.with_contact(Default::default()));
         } else if details.watch.is_key_lost {
@@ -227,13 +236,10 @@ impl Order {
         }
     }
 
-    /// A person who may sit in an earlier car is asked before a further one comes. So is a guest whose car the node has
-    /// denied by itself: nobody has said that the guest still waits.
+    /// A person who may sit in an earlier car is asked before a further one comes.
     fn may_have_left_in_earlier_car(&self, report: &RideReport) -> bool {
-        let earlier = report.details.earlier_car.as_ref();
-        earlier.is_some_and(|car| {
-            car.rules_out_present_car || self.options.is_personal && car.may_have_passenger
-        })
+        self.options.is_personal
+            && report.details.earlier_car.as_ref().is_some_and(|car| car.may_have_passenger)
     }
 
     fn plan_next_search(&mut self, now: Timestamp, RideReport { view, details, .. }: &RideReport) {
@@ -257,5 +263,27 @@ impl Order {
         let factor = 2_u32.saturating_pow(self.setbacks) / 2;
         self.setbacks = self.setbacks.saturating_add(1);
         ATTEMPT_INTERVAL_MIN.saturating_mul(factor).min(SEARCH_TIME)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use hailmesh_node::market::{RideDetails, RideView};
+
+    use super::*;
+
+    #[test]
+    fn no_order_waits_for_ever_for_a_persons_answer() {
+        let ride = RideId::new(Timestamp::MIN, 1);
+        let mut order = Order { key: Some("a".to_owned()), ..Order::new(ride, None, None) };
+        order.options.is_personal = true;
+        let mut details = RideDetails::default();
+        details.is_silent_near_pickup = true;
+        details.watch.verdict = CarVerdict::Finish;
+        let report =
+            RideReport { view: RideView::of_ended_search(ride, RideState::Arrived), details, driver: None };
+        let step = order.advance(Timestamp::MIN, &Reports::from([(ride, report)]));
+        assert!(matches!(step, Some(Step::Execute(action)) if *action == Action::Leave(ride)));
+        assert_eq!((order.state, order.reason), (OrderState::Failed, Some(OrderReason::CarLost)));
     }
 }

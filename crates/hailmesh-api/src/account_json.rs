@@ -78,16 +78,18 @@ pub(crate) fn earned_ride_json(earned: &RideEarnings) -> EarnedRideJson {
         claimed,
         driver_signed: earned.is_driver_signed,
         taximeter: earned.is_by_taximeter,
+        corrected: earned.is_corrected,
         stars: earned.stars,
     }
 }
 
 pub(crate) fn earned_json(totals: &Totals) -> EarnedJson {
     let [total, tips, claimed] = sums(totals.currency, [totals.total, totals.tips, totals.claimed]);
-    let [driver_signed, by_taximeter] = [totals.driver_signed, totals.by_taximeter]
-        .map(|amount| (amount > 0).then(|| Money { amount, ..total.clone() }));
+    let [driver_signed, by_taximeter, corrected] =
+        [totals.driver_signed, totals.by_taximeter, totals.corrected]
+            .map(|amount| (amount > 0).then(|| Money { amount, ..total.clone() }));
     let Totals { rides, completed, .. } = *totals;
-    EarnedJson { rides, completed, total, tips, claimed, driver_signed, by_taximeter }
+    EarnedJson { rides, completed, total, tips, claimed, driver_signed, by_taximeter, corrected }
 }
 
 fn sums(currency: Currency, amounts: [u64; 3]) -> [Money; 3] {

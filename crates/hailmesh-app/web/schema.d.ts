@@ -52,6 +52,8 @@ export type RideJson = RideSummary & {
   boarding_secret?: string | null;
   cancel_fee?: Money | null;
   contact?: ContactJson | null;
+  corrected?: boolean;
+  correction_asked?: EndingJson | null;
   created: string;
   disputes?: DisputedJson[];
   doubt?: string | null;
@@ -67,6 +69,7 @@ export type RideJson = RideSummary & {
   no_match?: NoMatchJson | null;
   period?: string | null;
   pickup?: Point | null;
+  price?: PriceJson | null;
   relayed?: boolean;
   seen?: string | null;
   seen_at?: Point | null;
@@ -114,6 +117,9 @@ export type PromiseState =
   | "cancelled"
   | "unknown";
 export type Fallback = "no_map" | "old_map" | "no_roads" | "off_road" | "no_connection";
+export type ListedRideJson = RideSummary & {
+  price?: PriceJson | null;
+};
 export type ChangeState = "pending" | "accepted" | "declined" | "lapsed";
 export type NodeState = "free" | "held" | "firm" | "offline" | "idle" | "shopping" | "committed" | "relay";
 export type Code =
@@ -209,7 +215,7 @@ export interface Answers {
   "PUT /v1/promises/{booking_id}": PromiseJson;
   "DELETE /v1/promises/{booking_id}": PromiseJson;
   "POST /v1/quotes": QuotesJson;
-  "GET /v1/rides": RidesJson;
+  "GET /v1/rides": ListedRidesJson;
   "POST /v1/rides": RideJson;
   "GET /v1/rides/{id}": RideJson;
   "POST /v1/rides/{id}/accept": RideJson;
@@ -225,6 +231,8 @@ export interface Answers {
   "POST /v1/rides/{id}/complaint": VouchedJson;
   "POST /v1/rides/{id}/complete": RideJson;
   "POST /v1/rides/{id}/confirm-boarding": RideJson;
+  "POST /v1/rides/{id}/correct": RideJson;
+  "POST /v1/rides/{id}/correct-payment": PaymentJson;
   "POST /v1/rides/{id}/counter": RideJson;
   "POST /v1/rides/{id}/decline": RideJson;
   "POST /v1/rides/{id}/deny-boarding": RideJson;
@@ -271,6 +279,7 @@ export interface BookingJson {
   cancel_fee?: Money | null;
   cancelling: boolean;
   car_at?: Point | null;
+  claimed?: Money | null;
   class: string;
   desk_silent_since?: string | null;
   dist_m?: number | null;
@@ -278,6 +287,7 @@ export interface BookingJson {
   driver_phone?: string | null;
   eta_ms?: number | null;
   fare?: Money | null;
+  fare_basis?: string | null;
   for_passenger: boolean;
   from: WaypointJson;
   has_receipt: boolean;
@@ -291,6 +301,7 @@ export interface BookingJson {
   period?: string | null;
   phone: string;
   pickup_at: string;
+  proposed?: Money | null;
   pushes: boolean;
   refusal?: Message | null;
   ride_id?: string | null;
@@ -458,6 +469,7 @@ export interface EarnedJson {
   by_taximeter?: Money | null;
   claimed: Money;
   completed: number;
+  corrected?: Money | null;
   driver_signed?: Money | null;
   rides: number;
   tips: Money;
@@ -465,6 +477,7 @@ export interface EarnedJson {
 }
 export interface EarnedRideJson {
   claimed: Money;
+  corrected?: boolean;
   created_ms: number;
   driver_signed?: boolean;
   name?: string | null;
@@ -616,6 +629,11 @@ export interface ContactJson {
   note: string;
   phone: string;
 }
+export interface EndingJson {
+  extras: Money;
+  took_place: boolean;
+  total: Money;
+}
 export interface DisputedJson {
   by: "driver" | "rider";
   message?: Message;
@@ -641,6 +659,11 @@ export interface ExplainJson {
   nearest_m?: number | null;
   passed_over?: Money | null;
   peers: number;
+}
+export interface PriceJson {
+  basis: string;
+  period?: string | null;
+  sum?: Money | null;
 }
 export interface TariffJson {
   base: number;
@@ -680,6 +703,7 @@ export interface FeedEntryJson {
   boarding_code?: string | null;
   boarding_secret?: string | null;
   claimed?: Money | null;
+  corrected?: boolean;
   fare?: Money | null;
   number: number;
   objections?: Message[];
@@ -961,12 +985,13 @@ export interface QuoteJson {
   fare: Money;
   finishing_another_ride?: boolean;
   period?: string | null;
+  price?: PriceJson | null;
   ride_time_ms: number;
   tariff: TariffJson;
   taximeter?: boolean;
 }
-export interface RidesJson {
-  items: RideSummary[];
+export interface ListedRidesJson {
+  items: ListedRideJson[];
   next?: string | null;
 }
 export interface ItineraryJson {
@@ -1013,7 +1038,23 @@ export interface VouchedJson {
   photo?: string | null;
   revoked?: boolean;
 }
+export interface PaymentJson {
+  cash?: Money | null;
+  cash_step?: number | null;
+  due?: Money | null;
+  paid?: PaidJson | null;
+  payee?: PayeeJson | null;
+  supported: boolean;
+  tip?: Money | null;
+  total?: Money | null;
+}
+export interface PaidJson {
+  amount: Money;
+  at: string;
+  method: "cash" | "transfer";
+}
 export interface RideDetailsJson {
+  actions?: string[];
   asking: boolean;
   at_pickup: boolean;
   bill?: BillJson | null;
@@ -1021,6 +1062,7 @@ export interface RideDetailsJson {
   cancel_free_until?: string | null;
   car_area?: CarAreaJson | null;
   code_waiting?: boolean;
+  correction?: CorrectionJson;
   declined: boolean;
   delayed?: boolean;
   dist_m?: number | null;
@@ -1028,11 +1070,15 @@ export interface RideDetailsJson {
   duration_ms?: number | null;
   earlier_car?: EarlierCarJson | null;
   finishing_another_ride?: boolean;
+  lacks_sum?: boolean;
   metered?: boolean;
   metered_fare?: Money | null;
   no_show_fee?: Money | null;
   objections: Message[];
+  on_riders_word?: boolean;
+  other_cars?: OtherCarJson[];
   out_of_reach: boolean;
+  overdue?: boolean;
   overdue_at?: string | null;
   pickup_area?: AreaJson | null;
   refused: boolean;
@@ -1041,6 +1087,7 @@ export interface RideDetailsJson {
   silent_near_pickup?: boolean;
   standstill_ms?: number | null;
   unconfirmed?: boolean;
+  undelivered?: boolean;
   unsigned_bill?: BillJson | null;
   waits_for?: Message;
 }
@@ -1056,12 +1103,31 @@ export interface CarAreaJson {
   since: string;
   until: string;
 }
+export interface CorrectionJson {
+  asked?: EndingJson | null;
+  before?: Money | null;
+  proposed?: EndingJson | null;
+  signed?: EndingJson | null;
+}
 export interface AreaJson {
   centre: Point;
   outline: Point[];
 }
 export interface EarlierCarJson {
+  agreement?: string | null;
   may_have_passenger: boolean;
+  ride_id?: string | null;
+  vehicle?: VehicleJson | null;
+}
+export interface OtherCarJson {
+  actions: string[];
+  agreement: string;
+  boarding: string;
+  correction: CorrectionJson;
+  name: string;
+  paid?: Money | null;
+  price: PriceJson;
+  state: RideState;
   vehicle?: VehicleJson | null;
 }
 export interface LiveLinkJson {
@@ -1087,21 +1153,6 @@ export interface MessageJson {
   phrase?: string | null;
   posted?: boolean;
   text: string;
-}
-export interface PaymentJson {
-  cash?: Money | null;
-  cash_step?: number | null;
-  due?: Money | null;
-  paid?: PaidJson | null;
-  payee?: PayeeJson | null;
-  supported: boolean;
-  tip?: Money | null;
-  total?: Money | null;
-}
-export interface PaidJson {
-  amount: Money;
-  at: string;
-  method: "cash" | "transfer";
 }
 export interface ReceiptJson {
   bytes: number;

@@ -5,5 +5,6 @@ pub(crate) mod event;
 pub(crate) mod from_json;
 pub(crate) mod itinerary;
 pub(crate) mod next;
+pub(crate) mod price;
 pub(crate) mod to_json;
 pub(crate) mod trip;

@@ -2,8 +2,8 @@
 //! restarted node.
 
 use hailmesh_node::market::codes::Objection;
-use hailmesh_node::market::{Boarding, RideDetails, RideView, Role};
-use hailmesh_node::wire::RideState;
+use hailmesh_node::market::{Boarding, PossibleAction, RideDetails, RideView, Role};
+use hailmesh_node::wire::{RideEnding, RideState};
 use hailmesh_types::{Amount, GeoPoint, Money, Private};
 
 use crate::schemas::NextJson;
@@ -11,8 +11,60 @@ use crate::schemas::NextJson;
 /// The text shown as the destination when none was agreed. The driver then says how far the ride went.
 pub const NAMED_ON_THE_WAY: &str = "the destination that the rider names";
 
-/// The next step of a ride's user, if there is one. Without `reveal` the step has no code and no place.
+/// The next step of a ride's user, if there is one. It names only an action that the node lists. Without `reveal` the
+/// step has no code and no place.
 pub(crate) fn next_step(ride: &RideView, details: &RideDetails, reveal: bool) -> Option<NextJson> {
+    let step = settling_step(ride, details).or_else(|| usual_step(ride, details, reveal))?;
+    let action = PossibleAction::ALL.iter().find(|action| Some(action.name()) == step.action.as_deref());
+    // A caller without the ride's details has no list, and a next ride's hint says what comes first.
+    let has_list = details.fare.is_some() && details.comes_after.is_none();
+    let is_impossible = has_list && action.is_some_and(|action| !details.actions.contains(action));
+    Some(NextJson { action: step.action.filter(|_| !is_impossible), ..step })
+}
+
+/// The step of a ride whose ending is in question, or that should have ended.
+fn settling_step(ride: &RideView, details: &RideDetails) -> Option<NextJson> {
+    let is_listed = |action| details.actions.contains(&action);
+    let step = |action: Option<PossibleAction>, text: String| {
+        Some(NextJson { action: action.map(|action| action.name().to_owned()), text })
+    };
+    let currency = ride.fare?.1;
+    let other = if ride.role == Role::Driver { "rider" } else { "driver" };
+    let in_words = |ending: RideEnding| {
+        let total = Money { amount: ending.total, currency };
+        match ending.took_place {
+            true => format!("the ride took place and costs {total}"),
+            false if ending.total == Amount::ZERO => {
+                "the ride did not take place and costs nothing".to_owned()
+            }
+            false => format!("the ride did not take place, for a fee of {total}"),
+        }
+    };
+    let before = details.corrections.before.map(|sum| format!(" (before: {sum})")).unwrap_or_default();
+    if let Some(ending) = details.corrections.asked.filter(|_| is_listed(PossibleAction::Accept)) {
+        return step(
+            Some(PossibleAction::Accept),
+            format!("the {other} says that {}{before}", in_words(ending)),
+        );
+    }
+    if let Some(ending) = details.corrections.proposed {
+        let fate = if details.is_undelivered { "has not reached" } else { "waits for the answer of" };
+        return step(None, format!("you say that {}{before}, which {fate} the {other}", in_words(ending)));
+    }
+    if details.lacks_sum && ride.role == Role::Driver && is_listed(PossibleAction::Correct) {
+        return step(
+            Some(PossibleAction::Correct),
+            "the ride has ended before your bill: state what it costs".to_owned(),
+        );
+    }
+    let exits = [PossibleAction::Complete, PossibleAction::End];
+    let exit =
+        exits.into_iter().find(|exit| details.is_overdue && details.has_boarded && is_listed(*exit))?;
+    step(Some(exit), "this ride should be over by now: check that it is".to_owned())
+}
+
+/// The step of a ride that goes as rides usually do.
+fn usual_step(ride: &RideView, details: &RideDetails, reveal: bool) -> Option<NextJson> {
     let step =
         |action: Option<&str>, text: String| Some(NextJson { action: action.map(str::to_owned), text });
     let drive = |place: Option<Private<GeoPoint>>, called: &str| match place.filter(|_| reveal) {
@@ -36,6 +88,9 @@ pub(crate) fn next_step(ride: &RideView, details: &RideDetails, reveal: bool) ->
         }
         (Role::Driver, RideState::Requested) if ride.wanted.is_some() => {
             step(Some("accept"), "accept, decline or propose another fare".to_owned())
+        }
+        (Role::Driver, RideState::Firm | RideState::EnRoute) if details.is_on_riders_word && details.comes_after.is_none() => {
+            step(Some("board-unconfirmed"), "the rider says that the passenger is in your car: check that".to_owned())
         }
         (Role::Driver, RideState::Firm | RideState::EnRoute) => {
             let first = details.comes_after.as_ref().map(|name| format!("complete ride {name} first; after that, "));
@@ -90,6 +145,9 @@ pub(crate) fn next_step(ride: &RideView, details: &RideDetails, reveal: bool) ->
                 _ => "",
             };
             step(None, format!("tell the driver {code} when you board{otherwise}"))
+        }
+        (Role::Rider, RideState::InProgress) if details.is_on_riders_word => {
+            step(None, "you have confirmed this car; if that was a mistake, `deny-boarding` takes it back".to_owned())
         }
         _ if !ride.state.is_over() || !ride.has_receipt => None,
         (Role::Rider, _) if ride.claimed.is_some() => {

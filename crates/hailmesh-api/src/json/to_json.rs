@@ -6,12 +6,13 @@ use hailmesh_account::feature_names;
 use hailmesh_node::market::codes::{Objection, Reason};
 use hailmesh_node::market::matching::Explain;
 use hailmesh_node::market::{
-    BillParts, DriverProfile, Quote, Repositioning, RideDetails, RideView, Role, Snapshot, Wanted,
+    BillParts, DriverProfile, Quote, QuotedCar, Repositioning, RideDetails, RideView, Role, Snapshot, Wanted,
 };
 use hailmesh_node::wire::{RideState, VehicleCard};
 use hailmesh_node::{NodeStatus, PeerInfo, Problem, QuoteAnswer, SearchAnswer, SearchItem};
 use hailmesh_types::{Amount, Cell, Currency, GeoPoint, Place, Private, Tariff, Timestamp};
 
+use super::price::{action_names, correction_json, other_car_json, price_json, quoted_car_json};
 use super::trip::Trip;
 use crate::json::next::next_step;
 use crate::schemas::{
@@ -249,11 +250,11 @@ fn metres(metres: f64) -> u64 {
     metres.max(0.0).round() as u64
 }
 
-pub(crate) fn quotes_json(answer: &QuoteAnswer, own: Option<Currency>) -> QuotesJson {
+pub(crate) fn quotes_json(answer: &QuoteAnswer, cars: &[QuotedCar], own: Option<Currency>) -> QuotesJson {
     let mut currencies = answer.items.iter().map(|quote| quote.fare.currency);
     let first = currencies.next().filter(|first| currencies.all(|other| other == *first));
     QuotesJson {
-        items: answer.items.iter().map(quote_json).collect(),
+        items: cars.iter().map(quoted_car_json).collect(),
         currency: own.or(first).map(|currency| currency.to_string()),
         explain: explain(&answer.explain, count(answer.peers), answer.now),
         fallback: None,
@@ -274,6 +275,7 @@ pub(crate) fn quote_json(quote: &Quote) -> QuoteJson {
         finishing_another_ride: false,
         taximeter: false,
         period: None,
+        price: None,
         accept: quote.accept_mode.name().to_owned(),
         dist_m: quote.dist_m,
         ride_time_ms: quote.ride_time.as_millis().into(),
@@ -353,6 +355,9 @@ impl RideJson {
             eta_ms: ride.eta.map(|eta| eta.as_millis().into()),
             period: details.period.clone(),
             taximeter: details.is_by_taximeter,
+            price: details.fare.as_ref().map(price_json),
+            corrected: details.corrections.signed.is_some(),
+            correction_asked: correction_json(&details.corrections, currency).asked,
             estimate: details.estimate.map(|sum| money(sum.amount, sum.currency)),
             settle_ms: ride.settle_ms,
             asked: ride.asked,
@@ -391,7 +396,12 @@ impl RideJson {
 }
 
 /// Without `reveal` they have no places.
-pub(crate) fn details_json(details: &RideDetails, trip: Trip, reveal: bool) -> RideDetailsJson {
+pub(crate) fn details_json(
+    ride: &RideView,
+    details: &RideDetails,
+    trip: Trip,
+    reveal: bool,
+) -> RideDetailsJson {
     let area = |Private(cell): Private<Cell>| AreaJson {
         centre: point(cell.centre()),
         outline: cell.vertices().map(point).collect(),
@@ -433,12 +443,21 @@ pub(crate) fn details_json(details: &RideDetails, trip: Trip, reveal: bool) -> R
         earlier_car: details.earlier_car.as_ref().map(|car| EarlierCarJson {
             vehicle: car.vehicle.as_ref().filter(|_| reveal).map(|card| vehicle(card.expose())),
             may_have_passenger: car.may_have_passenger,
+            ride_id: Some(car.ride.to_string()),
+            agreement: Some(car.agreement.to_string()),
         }),
         silent_near_pickup: details.is_silent_near_pickup,
         standstill_ms: details.standstill.map(|time| time.as_millis().into()),
         waits_for: details.waits_for.clone().map(Into::into),
         metered_fare: details.metered_fare.map(sum),
         overdue_at: details.overdue_at.map(time),
+        actions: action_names(&details.actions),
+        correction: correction_json(&details.corrections, ride.fare.map(|(_, currency)| currency)),
+        other_cars: details.other_cars.iter().map(|car| other_car_json(car, reveal)).collect(),
+        overdue: details.is_overdue,
+        on_riders_word: details.is_on_riders_word,
+        lacks_sum: details.lacks_sum,
+        undelivered: details.is_undelivered,
         dist_m: trip.dist_m,
         duration_ms: trip.duration.map(|time| time.as_millis().into()),
     }

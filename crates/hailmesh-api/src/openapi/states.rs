@@ -28,7 +28,15 @@ pub(super) fn list(components: &mut Components) {
         (
             "RideState",
             ride_states,
-            &["EarnedRideJson", "FeedEntryJson", "Problem", "RideEvent", "RideSummary", "StepJson"],
+            &[
+                "EarnedRideJson",
+                "FeedEntryJson",
+                "OtherCarJson",
+                "Problem",
+                "RideEvent",
+                "RideSummary",
+                "StepJson",
+            ],
         ),
     ];
     for (name, values, owners) in kinds {

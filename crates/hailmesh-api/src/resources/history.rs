@@ -6,6 +6,7 @@ use axum::http::{HeaderMap, header};
 use axum::response::{IntoResponse, Response};
 use hailmesh_node::RIDES_MAX;
 use hailmesh_node::contacts::EndedRides;
+use hailmesh_node::market::RideNotes;
 use hailmesh_types::{Amount, Money, Timestamp, csv_field};
 
 use crate::app::App;
@@ -13,6 +14,7 @@ use crate::auth::Caller;
 use crate::auth::Scope;
 use crate::clock::now;
 use crate::http::extract::{Params, accepts_json};
+use crate::json::price::price_json;
 use crate::schemas::{self, Code, EraseQuery, ErasedJson, ExportJson, ExportQuery, Point, Problem, RideJson};
 
 /// The heading of a column, and its value for a ride.
@@ -42,9 +44,11 @@ const PERSONAL_COLUMNS: [Column; 8] = [
 ];
 
 const TAXIMETER_COLUMN: Column = ("taximeter", |ride| Some(ride.taximeter.to_string()));
+const CORRECTED_COLUMN: Column = ("corrected", |ride| Some(ride.corrected.to_string()));
 
 /// All rides of this node, newest first, however many: a table for spreadsheets, or JSON if `Accept` asks for
-/// it. Totals in the table are in whole units. If a fare came from a taximeter, the table ends with a column `taximeter`.
+/// it. Totals in the table are in whole units. If a fare came from a taximeter, the table has a further column `taximeter`,
+/// and if an ending was corrected, a column `corrected`.
 #[utoipa::path(get, path = "/v1/export", tag = "rides", params(ExportQuery), responses(
     (status = 200, description = "All rides", content((String = "text/csv"), (ExportJson = "application/json")))
 ))]
@@ -57,12 +61,21 @@ pub(crate) async fn export(
     let reveal = scope != Scope::Read && query.anonymous != Some(true);
     let (mut items, mut before) = (Vec::new(), None);
     loop {
-        let page = app.node.rides_page(before, RIDES_MAX).await?;
+        let page = app.node.priced_rides_page(before, RIDES_MAX).await?;
         // An old ride that is still open comes with the first page, and again on its own.
-        let own = page.items.iter().filter(|ride| page.next.is_none_or(|last| ride.ride >= last));
-        for ride in own {
-            let taximeter = ride.total.is_some() && app.node.notes(ride.ride).await?.is_fare_by_taximeter;
-            items.push(RideJson { taximeter, ..RideJson::new(ride, &Default::default(), reveal) });
+        let own = page.items.iter().filter(|(ride, _)| page.next.is_none_or(|last| ride.ride >= last));
+        for (ride, fare) in own {
+            let notes = if ride.agreement.is_some() {
+                app.node.notes(ride.ride).await?
+            } else {
+                RideNotes::default()
+            };
+            items.push(RideJson {
+                taximeter: ride.total.is_some() && notes.is_fare_by_taximeter,
+                corrected: notes.is_corrected,
+                price: fare.as_ref().map(price_json),
+                ..RideJson::new(ride, &Default::default(), reveal)
+            });
         }
         before = page.next;
         if before.is_none() {
@@ -116,7 +129,9 @@ pub(crate) async fn erase(
 
 fn table(rides: &[RideJson], reveal: bool) -> String {
     let taximeter = rides.iter().any(|ride| ride.taximeter).then_some(&TAXIMETER_COLUMN);
-    let columns = || COLUMNS.iter().chain(PERSONAL_COLUMNS.iter().filter(|_| reveal)).chain(taximeter);
+    let corrected = rides.iter().any(|ride| ride.corrected).then_some(&CORRECTED_COLUMN);
+    let columns =
+        || COLUMNS.iter().chain(PERSONAL_COLUMNS.iter().filter(|_| reveal)).chain(taximeter).chain(corrected);
     let line = |fields: Vec<String>| fields.join(",") + "\n";
     let field = |value: Option<String>| csv_field(&value.unwrap_or_default()).into_owned();
     let rows = rides.iter().map(|ride| line(columns().map(|(_, value)| field(value(ride))).collect()));

@@ -2,7 +2,9 @@
 
 pub(crate) mod booked_rides;
 pub(crate) mod bookings;
+mod car;
 pub(crate) mod coop;
+pub(crate) mod corrections;
 pub(crate) mod diagnostics;
 pub(crate) mod drivers;
 pub(crate) mod earnings;

@@ -172,5 +172,6 @@ fn entry_json(entry: FeedEntry) -> FeedEntryJson {
         boarding: entry.boarding.map(|boarding| boarding.name().to_owned()),
         objections: entry.objections,
         taximeter: entry.is_by_taximeter,
+        corrected: entry.is_corrected,
     }
 }

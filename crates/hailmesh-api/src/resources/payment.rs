@@ -4,7 +4,7 @@ use axum::Json;
 use axum::extract::State;
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
-use hailmesh_node::market::{NoteCommand, RideNotes};
+use hailmesh_node::market::{NoteCommand, RideId, RideNotes};
 use hailmesh_node::wire::PaymentMethod;
 use hailmesh_pay::{Payee, transfer};
 use hailmesh_types::{Amount, Money, Role};
@@ -21,9 +21,12 @@ use crate::schemas::{
     Code, DriverCardJson, OwnPayeeJson, PaidJson, PayeeJson, PaymentJson, Problem, ReceivedJson, TipJson,
 };
 
-/// The total and the tip. A claim counts for the driver, and for a rider who can no longer agree to it.
+/// The total and the tip. A claim counts for the driver, and for a rider who can no longer agree to it. A
+/// driver's correction does so also beside a signed sum.
 fn due(notes: &RideNotes) -> Option<Money> {
-    (notes.total.or(notes.claimed.filter(|_| !notes.may_agree)))
+    let claimed = notes.claimed.filter(|_| !notes.may_agree);
+    let proposed = claimed.filter(|_| notes.correction.is_some());
+    (proposed.or(notes.total).or(claimed))
         .map(|total| Money { amount: total.amount.checked_add(notes.tip).unwrap_or(total.amount), ..total })
 }
 
@@ -105,7 +108,7 @@ pub(crate) async fn tip(
     show(State(app), RidePath(ride)).await
 }
 
-/// Signs that an ended ride is paid, once. For drivers.
+/// Signs that an ended ride is paid. Only `correct-payment` replaces that record. For drivers.
 #[utoipa::path(post, path = "/v1/rides/{id}/paid", tag = "rides", params(("id" = String, Path, description = "Ride id")), request_body = ReceivedJson,
     responses((status = 200, body = PaymentJson), (status = 404, body = Problem, description = "No such ride"), (status = 409, body = Problem, description = "Not possible in this state")))]
 pub(crate) async fn paid(
@@ -113,6 +116,27 @@ pub(crate) async fn paid(
     RidePath(ride): RidePath,
     Body(body, _): Body<ReceivedJson>,
 ) -> Result<Json<PaymentJson>, Problem> {
+    let (amount, method) = received(&app, ride, &body).await?;
+    send(&app, NoteCommand::Paid(ride, amount, method)).await?;
+    show(State(app), RidePath(ride)).await
+}
+
+/// Replaces the record of a ride's payment, at most three times. An amount of zero says that the ride is not paid. For
+/// drivers.
+#[utoipa::path(post, path = "/v1/rides/{id}/correct-payment", tag = "rides", params(("id" = String, Path, description = "Ride id")), request_body = ReceivedJson,
+    responses((status = 200, body = PaymentJson), (status = 404, body = Problem, description = "No such ride"), (status = 409, body = Problem, description = "Not possible in this state")))]
+pub(crate) async fn correct(
+    State(app): State<App>,
+    RidePath(ride): RidePath,
+    Body(body, _): Body<ReceivedJson>,
+) -> Result<Json<PaymentJson>, Problem> {
+    let (amount, method) = received(&app, ride, &body).await?;
+    send(&app, NoteCommand::CorrectPayment(ride, amount, method)).await?;
+    show(State(app), RidePath(ride)).await
+}
+
+/// What a driver has received, and how. Without an amount, that is the sum which is due.
+async fn received(app: &App, ride: RideId, body: &ReceivedJson) -> Result<(Amount, PaymentMethod), Problem> {
     let method = *PaymentMethod::ALL
         .iter()
         .find(|method| method.name() == body.method)
@@ -122,11 +146,10 @@ pub(crate) async fn paid(
         None => {
             let unsigned = || Problem::with_message(Code::WrongState, ApiRefusal::AmountMissing);
             let due = due(&app.node.notes(ride).await?).ok_or_else(unsigned)?;
-            if method == PaymentMethod::Cash { cash(&app, due).amount } else { transfer(due).amount }
+            if method == PaymentMethod::Cash { cash(app, due).amount } else { transfer(due).amount }
         }
     };
-    send(&app, NoteCommand::Paid(ride, received, method)).await?;
-    show(State(app), RidePath(ride)).await
+    Ok((received, method))
 }
 
 /// The payment file, which can be checked offline together with the receipt.

@@ -11,6 +11,7 @@ use hailmesh_node::wire::RideState;
 use hailmesh_rt::time::timeout;
 use hailmesh_types::Duration;
 
+use super::car::{AnswerQuery, CarQuery};
 use crate::app::App;
 use crate::auth::Caller;
 use crate::auth::Scope;
@@ -18,11 +19,12 @@ use crate::http::extract::{Body, PageQuery, Params, RidePath, TaximeterQuery, ac
 use crate::json::from_json::{
     completion_from_json, dispute_text, fare, rating_text, reading_from_query, total_from_query,
 };
-use crate::json::to_json::{base64, details_json, summary_json};
+use crate::json::price::listed_ride_json;
+use crate::json::to_json::{base64, details_json};
 use crate::json::trip::Trip;
 use crate::schemas::{
-    AcceptQuery, BoardJson, CancelQuery, Code, CompleteJson, CounterJson, DisputeJson, EnRouteJson, Problem,
-    RateJson, ReceiptJson, RideDetailsJson, RideJson, RideSummary, RidesJson,
+    BoardJson, CancelQuery, Code, CompleteJson, CounterJson, DisputeJson, EnRouteJson, ListedRideJson,
+    ListedRidesJson, Problem, RateJson, ReceiptJson, RideDetailsJson, RideJson,
 };
 
 /// How long an action waits for an automatic answer of the other side's node.
@@ -35,18 +37,18 @@ pub(crate) type RideAnswer = Json<RideJson>;
 /// Rides of this node, newest first. The first page also holds every ride that has not
 /// ended; `next` leads to the following page.
 #[utoipa::path(get, path = "/v1/rides", tag = "rides", params(PageQuery), responses(
-    (status = 200, body = RidesJson),
+    (status = 200, body = ListedRidesJson),
     (status = 400, description = "Not a ride id, or not a limit", body = Problem)
 ))]
 pub(crate) async fn list(
     State(app): State<App>,
     Extension(Caller(scope)): Extension<Caller>,
     Params(query): Params<PageQuery>,
-) -> Result<Json<RidesJson>, Problem> {
+) -> Result<Json<ListedRidesJson>, Problem> {
     let (before, limit) = query.page()?;
-    let page = app.node.rides_page(before, limit).await?;
-    let items = page.items.iter().map(summary_json).collect();
-    let mut page = RidesJson { items, next: page.next.map(|ride| ride.to_string()) };
+    let page = app.node.priced_rides_page(before, limit).await?;
+    let items = page.items.iter().map(|(ride, fare)| listed_ride_json(ride, fare.as_ref())).collect();
+    let mut page = ListedRidesJson { items, next: page.next.map(|ride| ride.to_string()) };
     if query.booked == Some(true)
         && scope.allows(&[Scope::Ride])
         && let Ok(desk) = app.account.desk()
@@ -57,14 +59,16 @@ pub(crate) async fn list(
 }
 
 /// Adds the booked rides that began within the time of a page.
-fn add_booked(page: &mut RidesJson, desk: &DeskClient, before: Option<RideId>, limit: usize) {
+fn add_booked(page: &mut ListedRidesJson, desk: &DeskClient, before: Option<RideId>, limit: usize) {
     let before = before.map(|ride| ride.to_string());
-    let booked = desk.rides().into_iter().filter_map(|ride| serde_json::from_value::<RideSummary>(ride).ok());
-    page.items.extend(booked.filter(|ride| before.as_ref().is_none_or(|before| ride.ride_id < *before)));
-    page.items.sort_by(|ride, other| other.ride_id.cmp(&ride.ride_id));
+    let booked =
+        desk.rides().into_iter().filter_map(|ride| serde_json::from_value::<ListedRideJson>(ride).ok());
+    page.items
+        .extend(booked.filter(|ride| before.as_ref().is_none_or(|before| ride.summary.ride_id < *before)));
+    page.items.sort_by(|ride, other| other.summary.ride_id.cmp(&ride.summary.ride_id));
     if page.items.len() > limit {
         page.items.truncate(limit);
-        page.next = page.items.last().map(|last| last.ride_id.clone());
+        page.next = page.items.last().map(|last| last.summary.ride_id.clone());
     }
 }
 
@@ -79,7 +83,7 @@ pub(crate) async fn show(
     answer(&app, scope, ride).await
 }
 
-/// Returns the current warnings about a ride, and the line items of its bill.
+/// Returns the actions that are possible in a ride now, the current warnings about it, and the line items of its bill.
 #[utoipa::path(get, path = "/v1/rides/{id}/details", tag = "rides", params(("id" = String, Path, description = "Ride id")),
     responses((status = 200, body = RideDetailsJson), (status = 404, description = "No such ride", body = Problem)))]
 pub(crate) async fn details(
@@ -87,10 +91,10 @@ pub(crate) async fn details(
     Extension(Caller(scope)): Extension<Caller>,
     RidePath(ride): RidePath,
 ) -> Result<Json<RideDetailsJson>, Problem> {
-    let is_billed = app.node.ride(ride).await?.is_some_and(|view| view.total.is_some());
-    let receipt = if is_billed { app.node.receipt(ride).await? } else { None };
+    let (view, details) = app.node.ride_with_details(ride).await?.ok_or(Refusal::UnknownRide { ride })?;
+    let receipt = if view.total.is_some() { app.node.receipt(ride).await? } else { None };
     let trip = receipt.as_deref().map(Trip::of).unwrap_or_default();
-    Ok(Json(details_json(&app.node.details(ride).await?, trip, scope != Scope::Read)))
+    Ok(Json(details_json(&view, &details, trip, scope != Scope::Read)))
 }
 
 /// The receipt, a file that can be checked offline. The answer is JSON with the file in
@@ -132,20 +136,21 @@ pub(crate) async fn receipt(
     Ok(response)
 }
 
-/// Accepts a request (driver) or a final fare (rider). For a day after the end, a rider that names the `total` accepts
-/// the driver's claim.
-#[utoipa::path(post, path = "/v1/rides/{id}/accept", tag = "rides", params(("id" = String, Path, description = "Ride id"), AcceptQuery),
+/// Accepts a request (driver) or a final fare (rider). For a day after the end, a user who names the `total` accepts
+/// the driver's claim, or the other side's correction.
+#[utoipa::path(post, path = "/v1/rides/{id}/accept", tag = "rides", params(("id" = String, Path, description = "Ride id"), AnswerQuery),
     responses((status = 200, body = RideJson), (status = 404, body = Problem, description = "No such ride"), (status = 409, body = Problem, description = "Not possible in this state")))]
 pub(crate) async fn accept(
     State(app): State<App>,
     Extension(Caller(scope)): Extension<Caller>,
     RidePath(ride): RidePath,
-    Params(query): Params<AcceptQuery>,
+    Params(query): Params<AnswerQuery>,
 ) -> Result<RideAnswer, Problem> {
     let command = match query.total {
         Some(total) => Action::AcceptFare(ride, total_from_query(total)?),
         None => Action::Accept(ride),
     };
+    let command = CarQuery { car: query.car }.address(command)?;
     // The response includes the other side's answer, if that comes soon: whether it confirms, and where it waits.
     let undecided = [RideState::Requested, RideState::Held, RideState::Committed];
     let is_answered = |view: &RideView| {
@@ -154,15 +159,16 @@ pub(crate) async fn accept(
     act_until(&app, scope, ride, command, is_answered).await
 }
 
-/// Declines a request (driver) or a final fare (rider).
-#[utoipa::path(post, path = "/v1/rides/{id}/decline", tag = "rides", params(("id" = String, Path, description = "Ride id")),
+/// Declines a request (driver), a final fare (rider) or the other side's correction, or else withdraws one's own.
+#[utoipa::path(post, path = "/v1/rides/{id}/decline", tag = "rides", params(("id" = String, Path, description = "Ride id"), CarQuery),
     responses((status = 200, body = RideJson), (status = 404, body = Problem, description = "No such ride"), (status = 409, body = Problem, description = "Not possible in this state")))]
 pub(crate) async fn decline(
     State(app): State<App>,
     Extension(Caller(scope)): Extension<Caller>,
     RidePath(ride): RidePath,
+    Params(query): Params<CarQuery>,
 ) -> Result<RideAnswer, Problem> {
-    act(&app, scope, ride, Action::Decline(ride)).await
+    act(&app, scope, ride, query.address(Action::Decline(ride))?).await
 }
 
 /// Proposes another fare for a rider's request. For drivers.
@@ -307,29 +313,33 @@ pub(crate) async fn board_unconfirmed(
 }
 
 /// Confirms that the passenger is in the car of a driver who has started without the code, or whose node is silent. That ends the search for another car. For riders.
-#[utoipa::path(post, path = "/v1/rides/{id}/confirm-boarding", tag = "rides", params(("id" = String, Path, description = "Ride id")),
+#[utoipa::path(post, path = "/v1/rides/{id}/confirm-boarding", tag = "rides", params(("id" = String, Path, description = "Ride id"), CarQuery),
     responses((status = 200, body = RideJson), (status = 404, body = Problem, description = "No such ride"), (status = 409, body = Problem, description = "Not possible in this state")))]
 pub(crate) async fn confirm_boarding(
     State(app): State<App>,
     Extension(Caller(scope)): Extension<Caller>,
     RidePath(ride): RidePath,
+    Params(query): Params<CarQuery>,
 ) -> Result<RideAnswer, Problem> {
-    act(&app, scope, ride, Action::AnswerBoarding(ride, true)).await
+    act(&app, scope, ride, query.address(Action::AnswerBoarding(ride, true))?).await
 }
 
 /// Reports that the passenger is not in the car of a driver who has started without the code. The ride ends with
-/// nothing due, also after its driver has finished it, and its order looks for another car. For riders.
-#[utoipa::path(post, path = "/v1/rides/{id}/deny-boarding", tag = "rides", params(("id" = String, Path, description = "Ride id")),
+/// nothing due, also after its driver has finished it, and its order looks for another car. It also takes back
+/// `confirm-boarding`: an open ride then waits for its car again. For riders.
+#[utoipa::path(post, path = "/v1/rides/{id}/deny-boarding", tag = "rides", params(("id" = String, Path, description = "Ride id"), CarQuery),
     responses((status = 200, body = RideJson), (status = 404, body = Problem, description = "No such ride"), (status = 409, body = Problem, description = "Not possible in this state")))]
 pub(crate) async fn deny_boarding(
     State(app): State<App>,
     Extension(Caller(scope)): Extension<Caller>,
     RidePath(ride): RidePath,
+    Params(query): Params<CarQuery>,
 ) -> Result<RideAnswer, Problem> {
-    act(&app, scope, ride, Action::AnswerBoarding(ride, false)).await
+    act(&app, scope, ride, query.address(Action::AnswerBoarding(ride, false))?).await
 }
 
-/// Ends a ride whose driver does not answer, and signs its agreed fare unless that is metered or an estimate. For riders.
+/// Ends a ride whose driver does not answer, and signs its agreed fare unless that is metered or an estimate. It confirms
+/// the boarding of a silent car. For riders.
 #[utoipa::path(post, path = "/v1/rides/{id}/end-as-agreed", tag = "rides", params(("id" = String, Path, description = "Ride id")),
     responses((status = 200, body = RideJson), (status = 404, body = Problem, description = "No such ride"), (status = 409, body = Problem, description = "Not possible in this state")))]
 pub(crate) async fn end_as_agreed(
@@ -405,12 +415,15 @@ async fn act_until(
     answer(app, scope, ride).await
 }
 
-async fn answer(app: &App, scope: Scope, ride: RideId) -> Result<RideAnswer, Problem> {
-    let view = match app.node.ride(ride).await? {
-        Some(view) => view,
-        None => app.account.orders().await.lost_search(ride).await.ok_or(Refusal::UnknownRide { ride })?,
+pub(super) async fn answer(app: &App, scope: Scope, ride: RideId) -> Result<RideAnswer, Problem> {
+    let (view, details) = match app.node.ride_with_details(ride).await? {
+        Some(found) => found,
+        None => {
+            let lost = app.account.orders().await.lost_search(ride).await;
+            (lost.ok_or(Refusal::UnknownRide { ride })?, Default::default())
+        }
     };
-    Ok(ride_answer(app, scope, &view).await)
+    Ok(Json(RideJson::new(&view, &details, scope != Scope::Read)))
 }
 
 pub(super) async fn ride_answer(app: &App, scope: Scope, view: &RideView) -> RideAnswer {

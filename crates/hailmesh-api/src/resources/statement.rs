@@ -32,8 +32,8 @@ pub(crate) struct StatementQuery {
 /// A driver's statement: a table for spreadsheets with a row for each fare or fee in the earnings, oldest first,
 /// and a total for each currency. Amounts are in whole units. The kinds `driver-signed fare` and `driver-signed fee`
 /// are collected without the rider's signature. The column `receipt` holds the receipt in Base64, which proves the row;
-/// for a claim, the note that settles it follows behind a space. If a fare came from a taximeter, a column `taximeter`
-/// follows.
+/// for a claim, the note that settles it follows behind a space, and then the correction file of a corrected
+/// ride. If a fare came from a taximeter, a column `taximeter` follows, and if a sum was corrected, a column `corrected`.
 #[utoipa::path(get, path = "/v1/statement", tag = "rides", params(StatementQuery), responses(
     (status = 200, description = "The statement", content((String = "text/csv"))),
     (status = 409, description = "This node is no driver", body = Problem)
@@ -51,7 +51,8 @@ pub(crate) async fn statement(
         let paid_note = notes.paid.filter(|_| earned.is_driver_signed).map(|paid| paid.proof.paid);
         let settling_note = paid_note.or(notes.agreed_note).map(|note| note.to_vec());
         bytes += receipt.len() + settling_note.as_ref().map_or(0, Vec::len);
-        proofs.push(RideProof::new(receipt, settling_note));
+        bytes += notes.correction.as_ref().map_or(0, |correction| correction.encode().len());
+        proofs.push(RideProof::new(receipt, settling_note).with_correction(notes.correction));
         if bytes > RECEIPTS_BYTES_MAX {
             let detail = "from, to: too many rides for one statement; choose a shorter period";
             return Err(Problem::new(Code::BadParameter, detail));

@@ -19,10 +19,11 @@ use crate::auth::{Caller, Scope};
 use crate::http::extract::{Body, Params, QuoteQuery, WaitQuery};
 use crate::http::idempotency;
 use crate::json::from_json::{check_long, order_from_json, point, quoted_request};
-use crate::json::to_json::{money, over_or_firm, quote_json, quotes_json};
+use crate::json::price::quoted_car_json;
+use crate::json::to_json::{money, over_or_firm, quotes_json};
 use crate::schemas::{
-    Code, CoopFareJson, DoneJson, FarCarJson, Point, PositionJson, Problem, QuoteJson, QuoteRequestJson,
-    QuotesJson, RideJson, RideRequestJson,
+    Code, CoopFareJson, DoneJson, FarCarJson, Point, PositionJson, Problem, QuoteRequestJson, QuotesJson,
+    RideJson, RideRequestJson,
 };
 
 /// How often a quote looks for the answers to its probes, and how many times at most.
@@ -92,18 +93,13 @@ pub(crate) async fn quotes(
         probe(&app, scope, &trip).await?;
         quotes = quoted(&app, trip.clone()).await?;
     }
-    explain_etas(&app, &mut quotes, &trip).await?;
     if quotes.items.is_empty() {
         quotes.hint = obstacle(&app, &trip).await?;
         if quotes.hint.is_none() && !trip.allows_taximeter && quotes.explain.excluded.contains_key("fare") {
             quotes.hint = taximeter_hint(&app, &trip).await?;
         }
-        let far = app.account.map().exactly(|| app.node.far_car(trip.clone())).await?;
-        if let Some((quote, can_ask)) = far {
-            let taximeter = app.node.have_taximeters(vec![quote.driver]).await?.contains(&true);
-            quotes.far_car =
-                Some(FarCarJson { quote: QuoteJson { taximeter, ..quote_json(&quote) }, can_ask });
-        }
+        let far = app.account.map().exactly(|| app.node.far_quoted_car(trip.clone())).await?;
+        quotes.far_car = far.map(|(car, can_ask)| FarCarJson { quote: quoted_car_json(&car), can_ask });
     }
     Ok(Json(QuotesJson { coop_fare: coop_fare(&app, &trip).await?, ..quotes }))
 }
@@ -145,18 +141,6 @@ async fn probe(app: &App, scope: Scope, order: &RideOrder) -> Result<(), Problem
     Ok(())
 }
 
-async fn explain_etas(app: &App, quotes: &mut QuotesJson, order: &RideOrder) -> Result<(), Problem> {
-    let drivers: Vec<_> = quotes.items.iter().filter_map(|quote| quote.driver.parse().ok()).collect();
-    let ranges =
-        app.account.map().exactly(|| app.node.drive_ranges(drivers.clone(), order.request.clone())).await?;
-    let drop_offs = app.node.drop_off_times(drivers).await?;
-    for ((quote, range), drop_off) in quotes.items.iter_mut().zip(ranges).zip(drop_offs) {
-        quote.finishing_another_ride = drop_off.is_some();
-        [quote.eta_ms_min, quote.eta_ms_max] = [0, 1].map(|end| Some(range?[end].as_millis()));
-    }
-    Ok(())
-}
-
 async fn coop_fare(app: &App, order: &RideOrder) -> Result<Option<CoopFareJson>, Problem> {
     let class = order.request.class;
     let list = app.account.coop().map(|coop| coop.price_list());
@@ -187,20 +171,9 @@ async fn quoted(app: &App, trip: RideOrder) -> Result<QuotesJson, Problem> {
         fallback = fallback
             .or(or_fallback(map.estimate(Trip::ride(leg[0], leg[1], trip.request.class)).await).err());
     }
-    let answer = map.exactly(|| app.node.quote_order(trip.clone())).await?;
+    let (answer, cars) = map.exactly(|| app.node.quote_cars(trip.clone())).await?;
     let own = app.rider.hour_value().ok().flatten();
-    let mut quotes = QuotesJson { fallback, ..quotes_json(&answer, own.map(|hour| hour.currency)) };
-    let taximeters =
-        app.node.have_taximeters(answer.items.iter().map(|quote| quote.driver).collect()).await?;
-    quotes.items.iter_mut().zip(taximeters).for_each(|(json, has_taximeter)| json.taximeter = has_taximeter);
-    let list = app.account.coop().map(|coop| coop.price_list());
-    if let Some(prices) = list.as_ref().and_then(|list| list.of(trip.request.class)) {
-        for (json, quote) in quotes.items.iter_mut().zip(&answer.items) {
-            let period = prices.periods.period_of(&quote.tariff, &prices.usual, answer.now);
-            json.period = period.map(|period| period.name().to_owned());
-        }
-    }
-    Ok(quotes)
+    Ok(QuotesJson { fallback, ..quotes_json(&answer, &cars, own.map(|hour| hour.currency)) })
 }
 
 /// Requests a ride. With `wait` the answer comes when the ride is firm or the search has ended; otherwise at once. A

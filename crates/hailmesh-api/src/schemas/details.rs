@@ -4,7 +4,7 @@ use hailmesh_types::Message;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::{MessageSchema, Money, Point, VehicleJson};
+use super::{CorrectionJson, MessageSchema, Money, OtherCarJson, Point, VehicleJson};
 
 /// Returns the current warnings about a ride, and the line items of its bill.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, ToSchema)]
@@ -82,6 +82,28 @@ pub struct RideDetailsJson {
     /// For how long this driver's car has stood on its way to the pickup, once its rider may leave it for that.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub standstill_ms: Option<u64>,
+    /// What the user can do in this ride now. Each is the last part of a path below the ride, such as `accept`, `cancel` or
+    /// `correct`; `accept-change` and `decline-change` answer the waiting change. Later releases may add values.
+    #[serde(default)]
+    pub actions: Vec<String>,
+    /// The corrections of the ride's ending.
+    #[serde(default)]
+    pub correction: CorrectionJson,
+    /// The cars that were firm for a rider's ride, beside the one that it shows.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub other_cars: Vec<OtherCarJson>,
+    /// Whether the user should be asked if the ride has ended.
+    #[serde(default)]
+    pub overdue: bool,
+    /// Whether the boarding counts only because the rider has confirmed it. `deny-boarding` takes that back.
+    #[serde(default)]
+    pub on_riders_word: bool,
+    /// Whether the ride is completed, and its driver has yet to state the sum with `correct`.
+    #[serde(default)]
+    pub lacks_sum: bool,
+    /// Whether something that this node has signed about the ride has yet to reach the other side.
+    #[serde(default)]
+    pub undelivered: bool,
 }
 
 /// A car that another one has replaced.
@@ -93,6 +115,12 @@ pub struct EarlierCarJson {
     pub vehicle: Option<VehicleJson>,
     /// Whether the passenger may be in that car: its driver has not been heard since it was left, or says so.
     pub may_have_passenger: bool,
+    /// The ride of that car, which is this ride unless an order has begun another.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub ride_id: Option<String>,
+    /// The agreement with that car. An action about the car names it as `car`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub agreement: Option<String>,
 }
 
 /// A cell in which a place is.

@@ -19,6 +19,7 @@ mod notes;
 mod offer;
 mod orders;
 mod plan;
+mod price;
 mod problem;
 mod rides;
 mod routes;
@@ -61,6 +62,7 @@ pub use offer::{
 };
 pub use orders::*;
 pub use plan::{AllOffersJson, FinishingCarJson, PlanJson, PlannedRideJson};
+pub use price::{CorrectionJson, EndingJson, ListedRideJson, ListedRidesJson, OtherCarJson, PriceJson};
 pub use problem::{Code, Problem};
 pub use rides::*;
 pub(crate) use routes::DirectionsQuery;

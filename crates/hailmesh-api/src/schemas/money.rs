@@ -71,6 +71,9 @@ pub struct EarnedJson {
     /// The part of `total` that came from a taximeter.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub by_taximeter: Option<Money>,
+    /// The part of `total` that comes from corrections which rider and driver have signed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub corrected: Option<Money>,
 }
 
 /// What one ride has brought.
@@ -97,6 +100,9 @@ pub struct EarnedRideJson {
     /// Whether the fare came from a taximeter.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub taximeter: bool,
+    /// Whether rider and driver have signed a correction of the ending.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub corrected: bool,
     /// The rider's stars, 1 to 5.
     pub stars: Option<u8>,
 }

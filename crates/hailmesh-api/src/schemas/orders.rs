@@ -108,6 +108,9 @@ pub struct FeedEntryJson {
     #[serde(default)]
     #[schema(value_type = Vec<MessageSchema>)]
     pub objections: Vec<Message>,
+    /// Whether rider and driver have signed a correction of the ending, so that `signed` replaces an earlier sum.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub corrected: bool,
 }
 
 /// Entries of the feed.

@@ -7,8 +7,8 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::{
-    ContactJson, CoopFareJson, DisputedJson, ExplainJson, Fallback, MessageSchema, Money, NextJson, Point,
-    TariffJson, VehicleJson, WantedJson, WaypointJson,
+    ContactJson, CoopFareJson, DisputedJson, EndingJson, ExplainJson, Fallback, MessageSchema, Money,
+    NextJson, Point, PriceJson, TariffJson, VehicleJson, WantedJson, WaypointJson,
 };
 
 /// A ride whose fare is asked for.
@@ -115,6 +115,9 @@ pub struct QuoteJson {
     /// The name of the period of the co-op whose prices this car asks, such as `night`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub period: Option<String>,
+    /// The fare with its meaning.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub price: Option<PriceJson>,
 }
 
 /// A request for a ride.
@@ -356,6 +359,15 @@ pub struct RideJson {
     /// The estimate of a ride by the taximeter. Without a destination there is none before the bill.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub estimate: Option<Money>,
+    /// What the ride costs, with the meaning of that sum. A search has no price.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub price: Option<PriceJson>,
+    /// Whether rider and driver have signed a correction of the ending.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub corrected: bool,
+    /// The other side's correction, which waits for `accept` or `decline`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub correction_asked: Option<EndingJson>,
 }
 
 /// A change of a ride's state.

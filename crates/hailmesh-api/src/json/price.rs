@@ -1,0 +1,71 @@
+//! Converts fares and corrections to JSON.
+
+use hailmesh_node::market::{Corrections, Fare, FareBasis, OtherCar, PossibleAction, QuotedCar, RideView};
+use hailmesh_node::wire::RideEnding;
+use hailmesh_types::Currency;
+
+use super::to_json::{money, quote_json, summary_json, vehicle};
+use crate::schemas::{CorrectionJson, EndingJson, ListedRideJson, Money, OtherCarJson, PriceJson, QuoteJson};
+
+fn sum_json(sum: hailmesh_types::Money) -> Money {
+    money(sum.amount, sum.currency)
+}
+
+pub(crate) fn price_json(fare: &Fare) -> PriceJson {
+    PriceJson {
+        basis: fare.basis.name().to_owned(),
+        sum: fare.sum.map(sum_json),
+        period: fare.period.clone(),
+    }
+}
+
+pub(crate) fn listed_ride_json(ride: &RideView, fare: Option<&Fare>) -> ListedRideJson {
+    ListedRideJson { summary: summary_json(ride), price: fare.map(price_json) }
+}
+
+pub(crate) fn quoted_car_json(car: &QuotedCar) -> QuoteJson {
+    let [eta_ms_min, eta_ms_max] = [0, 1].map(|end| Some(car.drive_range?[end].as_millis()));
+    QuoteJson {
+        eta_ms_min,
+        eta_ms_max,
+        finishing_another_ride: car.drop_off_at.is_some(),
+        taximeter: car.fare.basis == FareBasis::Estimate,
+        period: car.fare.period.clone(),
+        price: Some(price_json(&car.fare)),
+        ..quote_json(&car.quote)
+    }
+}
+
+pub(crate) fn action_names(actions: &[PossibleAction]) -> Vec<String> {
+    actions.iter().map(|action| action.name().to_owned()).collect()
+}
+
+/// The corrections of a ride whose agreement has this currency.
+pub(crate) fn correction_json(corrections: &Corrections, currency: Option<Currency>) -> CorrectionJson {
+    let ending_json = |ending: Option<RideEnding>| {
+        let (ending, currency) = ending.zip(currency)?;
+        let [total, extras] = [ending.total, ending.extras].map(|amount| money(amount, currency));
+        Some(EndingJson { took_place: ending.took_place, total, extras })
+    };
+    CorrectionJson {
+        signed: ending_json(corrections.signed),
+        asked: ending_json(corrections.asked),
+        proposed: ending_json(corrections.proposed),
+        before: corrections.before.map(sum_json),
+    }
+}
+
+/// Without `reveal` the car has no plate.
+pub(crate) fn other_car_json(car: &OtherCar, reveal: bool) -> OtherCarJson {
+    OtherCarJson {
+        agreement: car.agreement.to_string(),
+        name: car.name.clone(),
+        vehicle: car.vehicle.as_ref().filter(|_| reveal).map(|card| vehicle(card.expose())),
+        state: car.state.name().to_owned(),
+        boarding: car.boarding.name().to_owned(),
+        price: price_json(&car.fare),
+        paid: car.paid.map(sum_json),
+        correction: correction_json(&car.corrections, Some(car.currency)),
+        actions: action_names(&car.actions),
+    }
+}

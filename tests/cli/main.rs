@@ -9,6 +9,7 @@ mod client;
 mod compat;
 mod containers;
 mod coop;
+mod corrections;
 mod database;
 mod demo;
 mod exits;

@@ -227,6 +227,25 @@ fn a_taximeter_refuses_a_rider_of_62d4a77_which_verifies_its_receipts() {
 }
 
 #[test]
+#[ignore = "builds release 09f21f6; run it with --ignored"]
+fn a_rider_of_09f21f6_ignores_a_correction_and_verifies_the_receipt() {
+    let (theirs, ours) = users(&release("09f21f6"));
+    let _nodes = [ours.driver(&[]), joins(&theirs, "rider", &ours)];
+    theirs.wait_offer(&theirs.home("rider"));
+    let fare = theirs.json(0, &["ride", "request", "--from", FROM, "--to", TO])["fare"].take();
+    ours.board(&theirs);
+    ours.json(0, &["ride", "complete"]);
+    ours.wait_shown(&ours.home("driver"), "completed");
+    assert_eq!(ours.json(0, &["ride", "correct", "--total", "99"])["claimed"]["amount"], 9_900);
+    ours.json(0, &["ride", "say", "after the correction"]);
+    theirs.wait_shown(&theirs.home("rider"), "after the correction");
+    assert_eq!(theirs.json(0, &["ride", "show"])["cost"], fare);
+    ours.says(&ours.home("driver"), &["ride", "receipt", "--out", "receipt"]);
+    assert_eq!(theirs.json(0, &["verify", &text(&ours.path("receipt"))])["total"], fare);
+    assert_eq!(ours.json(0, &["verify", "receipt"])["correction_claimed"]["total"]["amount"], 9_900);
+}
+
+#[test]
 #[ignore = "builds release 063f4c3; run it with --ignored"]
 fn a_driver_of_063f4c3_gets_stops_and_a_change_as_messages() {
     let (driver, rider) = users(&release("063f4c3"));

@@ -5,6 +5,7 @@ pub(crate) mod backup;
 pub(crate) mod booking;
 pub(crate) mod command;
 pub mod coop;
+pub(crate) mod correct;
 pub(crate) mod driver;
 pub mod history;
 pub(crate) mod itinerary;

@@ -160,8 +160,8 @@ pub(crate) mod in_cli {
         enum RideAction = RideCommand, struct RideArgs;
         Request(args: trip::RequestArgs) + order, Quote(args: trip::TripArgs) + quote, List(0: ListArgs),
         Show(0: RideIdArg), Watch(0: RideIdArg), Cancel { ride: RideIdArg, fee: Option<String> },
-        Receipt { ride: RideIdArg, out: Option<PathBuf> }, Accept { ride: RideIdArg, total: Option<String> },
-        Decline(0: RideIdArg), Counter { ride: RideIdArg, fare: String },
+        Receipt { ride: RideIdArg, out: Option<PathBuf> }, Accept { ride: RideIdArg, total: Option<String> } + car,
+        Decline(ride: RideIdArg) + car, Counter { ride: RideIdArg, fare: String },
         EnRoute { ride: RideIdArg, eta: Duration }, Arrive(0: RideIdArg),
         Share { ride: RideIdArg, at: Option<Place>, off: bool }, Board { ride: RideIdArg, code: Option<String> },
         Complete { ride: RideIdArg, distance: Option<u32>, duration: Option<Duration>,

@@ -12,6 +12,7 @@ use std::sync::Mutex;
 
 use comfy_table::{ColumnConstraint, ContentArrangement, Table, Width, presets};
 use hailmesh_api::schemas::{ExplainJson, Money, TariffJson};
+use hailmesh_market::FareBasis;
 use hailmesh_types::{Amount, Duration, Tariff};
 use serde::Serialize;
 
@@ -335,9 +336,30 @@ pub fn no_match_hint(explain: &ExplainJson) -> String {
     fixed.to_owned()
 }
 
+/// A sum with its meaning. Every price that the terminal prints goes through here.
+pub(crate) fn sum_by(basis: FareBasis, sum: Option<&Money>) -> String {
+    let Some(sum) = sum.map(money) else { return "by the taximeter".to_owned() };
+    match basis {
+        FareBasis::Agreed => sum,
+        FareBasis::Limit => format!("at most {sum}"),
+        FareBasis::Estimate => format!("about {sum}, by the taximeter"),
+        FareBasis::Claim => format!("{sum} claimed"),
+        FareBasis::Correction => format!("{sum}, corrected"),
+        _ => format!("{sum} ({})", basis.name()),
+    }
+}
+
+/// A price that a node has named. An unknown basis is printed beside its sum.
+pub(crate) fn price(price: &hailmesh_api::schemas::PriceJson) -> String {
+    match FareBasis::ALL.iter().find(|basis| basis.name() == price.basis) {
+        Some(basis) => sum_by(*basis, price.sum.as_ref()),
+        None => format!("{} ({})", price.sum.as_ref().map(money).unwrap_or_default(), price.basis),
+    }
+}
+
 /// A fare, which a taximeter makes an estimate: `about 14.00 EUR, by the taximeter`.
 pub(crate) fn fare(sum: &Money, is_by_taximeter: bool) -> String {
-    if is_by_taximeter { format!("about {}, by the taximeter", money(sum)) } else { money(sum) }
+    sum_by(if is_by_taximeter { FareBasis::Estimate } else { FareBasis::Agreed }, Some(sum))
 }
 
 /// The fare after a change of the route.
@@ -352,9 +374,10 @@ pub(crate) fn new_fare(after: impl Display, before: impl Display, is_by_taximete
 /// The fare of an agreed ride. One by the taximeter has no estimate without a destination.
 pub(crate) fn fare_of(ride: &hailmesh_api::schemas::RideJson) -> Option<String> {
     let agreed = ride.summary.fare.as_ref()?;
-    Some(match (&ride.estimate, ride.taximeter) {
-        (None, true) => "by the taximeter".to_owned(),
-        (estimate, is_by_taximeter) => fare(estimate.as_ref().unwrap_or(agreed), is_by_taximeter),
+    Some(match &ride.price {
+        Some(current) if ride.summary.is_open() => price(current),
+        _ if ride.taximeter => sum_by(FareBasis::Estimate, ride.estimate.as_ref()),
+        _ => money(agreed),
     })
 }
 

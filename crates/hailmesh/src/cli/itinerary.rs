@@ -103,12 +103,15 @@ pub(crate) struct PassengerTextArgs {
     pub(crate) ride: RideIdArg,
 }
 
-/// Further flag of `hailmesh verify`.
+/// Further flags of `hailmesh verify`.
 #[derive(Debug, Default, Args)]
 pub(crate) struct ChangeFileArg {
     /// The change file of the same ride [default: the receipt's name with .change added, if that exists].
     #[arg(long, value_name = "FILE", env = "HAILMESH_VERIFY_CHANGE")]
     pub(crate) change: Option<PathBuf>,
+    /// The correction file of the same ride [default: the receipt's name with .correction added, if that exists].
+    #[arg(long, value_name = "FILE", env = "HAILMESH_VERIFY_CORRECTION")]
+    pub(crate) correction: Option<PathBuf>,
 }
 
 fn phone_number(text: &str) -> Result<String, &'static str> {

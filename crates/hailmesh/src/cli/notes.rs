@@ -50,6 +50,9 @@ pub struct PaidArgs {
     /// What you have received, if not the sum that `hailmesh ride pay` shows.
     #[arg(long, value_name = "AMOUNT", env = "HAILMESH_PAID_AMOUNT")]
     pub amount: Option<String>,
+    /// The amount is right, although it is over twice the sum that is due or under half of it.
+    #[arg(long, env = "HAILMESH_PAID_SURE", action = ArgAction::SetTrue, value_parser = FalseyValueParser::new())]
+    pub sure: bool,
 }
 
 /// `hailmesh payee`.

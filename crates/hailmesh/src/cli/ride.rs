@@ -8,6 +8,7 @@ use clap::{ArgAction, Args, Subcommand};
 
 use hailmesh_types::Place;
 
+use super::correct::{CarArg, CorrectArgs};
 use super::itinerary::{ChangeArgs, ContinueArgs, OrderArgs, PassengerTextArgs, StopArgs};
 use super::quote::QuoteArgs;
 use super::{member, notes, position, radius, ride_id, trip};
@@ -53,17 +54,24 @@ pub(crate) enum RideCommand {
         #[arg(long, value_name = "FILE", env = "HAILMESH_RECEIPT_OUT")]
         out: Option<PathBuf>,
     },
-    /// Accept a request or a change (driver), or a final fare or the driver's claim (rider).
+    /// Accept a request or a change (driver), a final fare or the driver's claim (rider), or a correction.
     Accept {
         #[command(flatten)]
         ride: RideIdArg,
-        /// The total that you accept, as the ride shows it: 9.20USD. Needed for a claim, and after more
+        /// The total that you accept, as the ride shows it: 9.20USD. Needed for a claim or a correction, and after more
         /// than one bill or change.
         #[arg(long, value_name = "MONEY", env = "HAILMESH_TOTAL")]
         total: Option<String>,
+        #[command(flatten)]
+        car: CarArg,
     },
-    /// Decline a request or a change (driver), or a final fare (rider).
-    Decline(RideIdArg),
+    /// Decline a request or a change (driver), a final fare (rider) or a correction, or withdraw your own.
+    Decline {
+        #[command(flatten)]
+        ride: RideIdArg,
+        #[command(flatten)]
+        car: CarArg,
+    },
     /// Propose another fare for a request (driver).
     #[command(allow_missing_positional = true)]
     Counter {
@@ -106,9 +114,19 @@ pub(crate) enum RideCommand {
     /// Begin the ride on your own word, because the rider's phone is off. Try `board` with the rider's digits first.
     BoardUnconfirmed(RideIdArg),
     /// Say that the passenger is in this car, if its driver has started without the code or its node is silent.
-    ConfirmBoarding(RideIdArg),
-    /// Say that a driver who has started without the code has the wrong passenger. The ride then costs nothing.
-    DenyBoarding(RideIdArg),
+    ConfirmBoarding {
+        #[command(flatten)]
+        ride: RideIdArg,
+        #[command(flatten)]
+        car: CarArg,
+    },
+    /// Say that the passenger is not in this car, if its driver has started without the code or you have confirmed it.
+    DenyBoarding {
+        #[command(flatten)]
+        ride: RideIdArg,
+        #[command(flatten)]
+        car: CarArg,
+    },
     /// End the ride and send the bill. A fare that was agreed for a destination does not depend on the
     /// figures.
     #[command(alias = "finish")]
@@ -130,6 +148,12 @@ pub(crate) enum RideCommand {
         #[command(flatten)]
         reading: super::taximeter::ReadingArgs,
     },
+    /// Take your bill back, because the ride goes on (driver).
+    WithdrawBill(RideIdArg),
+    /// Say how a billed or ended ride has really ended, or what was really paid, for a day after its end.
+    ///
+    /// The correction counts once the other side has accepted it. A rider's node accepts a lower sum by itself.
+    Correct(CorrectArgs),
     /// End a ride after boarding without the other side's signature.
     End(RideIdArg),
     /// Claim that the other side did not come.

@@ -10,7 +10,8 @@ use serde_json::{Value, json};
 
 use super::itinerary::{self, ahead, change_in_words, pending, way};
 use super::locate::{near, waypoint, waypoints};
-use super::ride::{called, confirm, sum_for};
+use super::ride::{confirm, sum_for};
+use super::ride_words::called;
 use super::select_ride::{self, SelectedRide};
 use crate::cli::itinerary::ChangeArgs;
 use crate::exit::{Exit, Failure};

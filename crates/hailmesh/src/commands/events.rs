@@ -4,7 +4,7 @@ use hailmesh_api::schemas::{EventJson, WantedJson};
 use serde_json::Value;
 
 use super::booking;
-use super::ride::{state_in_words, wanted};
+use super::ride_words::{state_in_words, wanted};
 use crate::cli::EventsArgs;
 use crate::client::{self, Pick, StreamItem};
 use crate::exit::{Exit, Failure};
@@ -43,7 +43,9 @@ pub(super) fn in_words(event: &EventJson) -> String {
         }
         "asked" => {
             let fields = serde_json::to_value(&event.fields).unwrap_or_default();
-            let asked = serde_json::from_value::<WantedJson>(fields).map(|asked| wanted(&asked));
+            let price = serde_json::from_value(fields["price"].clone()).ok();
+            let asked =
+                serde_json::from_value::<WantedJson>(fields).map(|asked| wanted(&asked, price.as_ref()));
             format!(
                 "a rider requests ride {}: {}; answer within {}",
                 ride(),

@@ -5,6 +5,7 @@ mod booking;
 mod change;
 mod config;
 mod coop;
+mod correct;
 mod demo;
 mod doctor;
 mod drivers;
@@ -35,6 +36,7 @@ mod quote;
 mod receipt;
 mod request;
 mod ride;
+mod ride_words;
 mod select_ride;
 mod settings;
 mod show;
@@ -84,7 +86,7 @@ pub async fn execute(line: CommandLine) -> Result<Exit, Failure> {
         Command::Doctor => doctor::run(&global, &homes()?, out).await,
         Command::Demo(args) => demo::run(&global, &args, out).await,
         Command::Sim(command) => sim::run(command, out).await,
-        Command::Verify { args, file } => verify::run(&args, file.change, out),
+        Command::Verify { args, file } => verify::run(&args, file, out),
         Command::Inspect { input } => inspect::run(&input, global.network.as_deref(), out),
         Command::Key(args) => key::run(&global, &homes()?, &args, out),
         Command::Config(args) => config::run(&global, &homes()?, &args, out).await,

@@ -35,7 +35,7 @@ pub(super) use self::desk::DESK_FOLDER;
 use self::desk::DeskLaunch;
 use super::health::{Monitor, Subjects};
 pub(super) use super::joined::Hosted;
-use super::ride::{called, state};
+use super::ride_words::{called, state};
 use super::{app, heading, joined, offer, passphrase, settings, site};
 use crate::cli::driver::ShiftArgs;
 use crate::cli::web::WebArgs;

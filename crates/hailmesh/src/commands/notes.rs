@@ -1,19 +1,25 @@
 //! `hailmesh ride say`, `ride pay`, `ride paid` and `payee`.
 
+use std::io::{self, IsTerminal as _};
+
 use hailmesh_api::schemas::{
-    MessageJson, MessagesJson, OwnPayeeJson, PayeeJson, PaymentJson, ReceivedJson, SayJson, TipJson,
+    MessageJson, MessagesJson, Money, OwnPayeeJson, PayeeJson, PaymentJson, ReceivedJson, SayJson, TipJson,
 };
 use hailmesh_wire::{PaymentMethod, Phrase};
 use serde_json::{Map, Value};
 
 use super::app::drawn;
-use super::ride::sum_for;
+use super::ride::{confirm, sum_for};
+use super::ride_words::called;
 use super::select_ride::{self, SelectedRide};
 use crate::cli::notes::{PaidArgs, PayArgs, PayeeArgs, SayArgs};
 use crate::client::{self, Pick};
 use crate::exit::{Exit, Failure};
 use crate::homes::Homes;
 use crate::output::{self, Output};
+
+/// An amount that differs from the sum due by more than this factor is taken for a typing error.
+const UNUSUAL_FACTOR: u64 = 2;
 
 /// The messages and the payment of a ride; none from a node of an earlier release.
 pub(super) async fn of(found: &SelectedRide) -> Option<(MessagesJson, PaymentJson)> {
@@ -63,9 +69,33 @@ pub(super) async fn pay(homes: &Homes, args: &PayArgs, out: Output) -> Result<()
 pub(super) async fn paid(homes: &Homes, args: &PaidArgs, out: Output) -> Result<(), Failure> {
     let found = select_ride::find(homes, args.ride.ride.as_deref(), "paid").await?;
     let amount = args.amount.as_ref().map(|text| sum_for("--amount", text, &found.ride)).transpose()?;
+    if let Some(amount) = amount.filter(|_| !args.sure) {
+        check_amount(&found, amount, out).await?;
+    }
     let method = if args.transfer { PaymentMethod::Transfer } else { PaymentMethod::Cash };
     let received = ReceivedJson { method: method.name().to_owned(), amount };
     print(&found.node.post(&found.path("paid"), &received).await?, out)
+}
+
+/// Asks a driver at a terminal about an amount that looks like a typing error. A script gets a warning instead.
+async fn check_amount(found: &SelectedRide, amount: u64, out: Output) -> Result<(), Failure> {
+    let payment: PaymentJson = found.node.get(&found.path("payment")).await?;
+    let is_far = |due: &Money| {
+        amount > due.amount.saturating_mul(UNUSUAL_FACTOR)
+            || amount.saturating_mul(UNUSUAL_FACTOR) < due.amount
+    };
+    let Some(due) = payment.due.filter(|due| payment.paid.is_none() && is_far(due)) else { return Ok(()) };
+    let received = output::money(&Money { amount, currency: due.currency.clone() });
+    let doubt = format!("{received} is far from the {} that is due", output::money(&due));
+    if !io::stdin().is_terminal() {
+        let name = called(&found.ride);
+        out.remark(format!(
+            "warning: {doubt}; `hailmesh ride correct {name} --paid SUM` corrects the record"
+        ));
+    } else if !confirm(&format!("{doubt}; is it right?"))? {
+        return Err(Failure::failed("no payment is recorded").hint("correct --amount, or add --sure"));
+    }
+    Ok(())
 }
 
 /// The driver's word that a ride is paid, if it has given it.
@@ -82,7 +112,7 @@ fn payee_in_words(payee: &PayeeJson) -> String {
     parts.join(", ")
 }
 
-fn print(payment: &PaymentJson, out: Output) -> Result<(), Failure> {
+pub(super) fn print(payment: &PaymentJson, out: Output) -> Result<(), Failure> {
     if out.json {
         return out.document(payment);
     }

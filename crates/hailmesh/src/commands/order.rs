@@ -5,7 +5,7 @@ use hailmesh_types::Money;
 use serde_json::json;
 
 use super::request::{asked, find, name_passenger};
-use super::ride::{called, eta, vehicle};
+use super::ride_words::{called, eta, vehicle};
 use crate::cli::order::{OrderCommand, PlaceArgs};
 use crate::client::{self, Client, Pick};
 use crate::exit::{Exit, Failure};

@@ -3,7 +3,7 @@
 use hailmesh_api::schemas::{Fallback, FarCarJson, Money, QuoteJson, QuotesJson};
 
 use super::request::{asked, find, quotes};
-use super::ride::eta;
+use super::ride_words::eta;
 use crate::cli::quote::QuoteArgs;
 use crate::cli::trip::TripArgs;
 use crate::client::{self, Pick};
@@ -38,7 +38,7 @@ pub(super) async fn run(
         out.remark(format!("next: {hint}"));
         return Ok(exit);
     };
-    let rows = quotes.items.iter().map(|quote| row(quote, found.to.is_some()));
+    let rows = quotes.items.iter().map(row);
     out.table(&["FARE", "PICKUP IN", "WHO AGREES", "DRIVER"], rows.collect())?;
     let way = (output::distance(first.dist_m.into()), output::span(first.ride_time_ms));
     let is_fixed = |quote: &QuoteJson| !quote.taximeter;
@@ -102,15 +102,12 @@ const fn why(fallback: Fallback) -> &'static str {
     }
 }
 
-fn row(quote: &QuoteJson, has_destination: bool) -> Vec<String> {
+fn row(quote: &QuoteJson) -> Vec<String> {
     let range = quote.eta_ms_min.zip(quote.eta_ms_max);
     let in_minutes =
         |(least, most): (u32, u32)| format!("{} to {} min", least / 60_000, most.div_ceil(60_000));
-    let fare = if quote.taximeter && !has_destination {
-        "by the taximeter".to_owned()
-    } else {
-        output::fare(&quote.fare, quote.taximeter)
-    };
+    // A node of an earlier release names no price.
+    let fare = quote.price.as_ref().map_or_else(|| output::fare(&quote.fare, quote.taximeter), output::price);
     vec![
         output::with_period(fare, quote.period.as_deref()),
         range.map_or_else(|| eta(quote.eta_ms), in_minutes)

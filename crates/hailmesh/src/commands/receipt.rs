@@ -1,12 +1,11 @@
-//! `hailmesh ride receipt`: the receipt, and the change file beside it.
+//! `hailmesh ride receipt`: the receipt, and the files of a change and a correction beside it.
 
 use std::io::{self, IsTerminal as _};
 use std::path::Path;
 
-use hailmesh_wire::ChangeProof;
-
-use super::ride::called;
+use super::ride_words::called;
 use super::select_ride;
+use super::verify::Companion;
 use super::{itinerary, verify};
 use crate::cli::RideIdArg;
 use crate::client::{self, Client};
@@ -27,41 +26,49 @@ pub(super) async fn run(
     } else {
         None
     };
-    deliver(called(&found.ride), &bytes, change.as_deref(), file, out)
+    let said = super::ride::details(&found.node, &found.ride.ride_id).await.correction;
+    let correction = match fetch(&found.node, &found.path("correction-proof")).await {
+        Err(failure) if said.signed.is_some() => return Err(failure),
+        fetched => fetched.ok(),
+    };
+    deliver(called(&found.ride), &bytes, [change.as_deref(), correction.as_deref()], file, out)
 }
 
 pub(super) async fn fetch(node: &Client, path: &str) -> Result<Vec<u8>, Failure> {
     node.file_at(path, "application/octet-stream", client::REQUEST_TIMEOUT).await
 }
 
-/// Writes or prints the receipt of the ride with this name.
+/// Writes or prints the receipt of the ride with this name. `companions` are its change file and its correction file.
 pub(super) fn deliver(
     name: &str,
     bytes: &[u8],
-    change: Option<&[u8]>,
+    companions: [Option<&[u8]>; 2],
     file: Option<&Path>,
     out: Output,
 ) -> Result<(), Failure> {
     if let Some(path) = file {
         if let Some(aside) = file::write(path, bytes)? {
-            keep_change_with(&aside, &verify::change_path(path))?;
+            Companion::ALL.into_iter().try_for_each(|kind| move_aside(kind, path, &aside))?;
         }
         out.remark(format!(
             "wrote the receipt of {name} to {0}: `hailmesh verify {0}` checks it anywhere",
             path.display()
         ));
     }
-    match file.filter(|path| path.is_file()) {
-        Some(path) => replace_change(&verify::change_path(path), change, out)?,
-        None if change.is_some() && !out.json => {
-            out.remark("this ride was changed: --out FILE also writes the change file")
+    for (kind, bytes) in Companion::ALL.into_iter().zip(companions) {
+        match file.filter(|path| path.is_file()) {
+            Some(path) => replace(kind, &kind.path(path), bytes, out)?,
+            None if bytes.is_some() && !out.json => {
+                let what = if matches!(kind, Companion::Change) { "changed" } else { "corrected" };
+                out.remark(format!("this ride was {what}: --out FILE also writes the {} file", kind.name()));
+            }
+            None => {}
         }
-        None => {}
     }
     if out.json {
         // The node has checked the receipt; this checks it again.
         return out.document(
-            &verify::Checked::new(bytes, &[], None, change)
+            &verify::Checked::new(bytes, &[], None, companions)
                 .map_err(|refuted| verify::refusal(&refuted))?
                 .document(),
         );
@@ -75,28 +82,29 @@ pub(super) fn deliver(
     out.raw(bytes)
 }
 
-/// A change file belongs beside its receipt, also when that is saved aside.
-fn keep_change_with(receipt: &Path, change: &Path) -> Result<(), Failure> {
-    if let Some(bytes) = read_change(change) {
-        file::write(&verify::change_path(receipt), &bytes)?;
-        std::fs::remove_file(change).map_err(|error| file::unwritable(change, &error))?;
+/// A companion belongs beside its receipt, also when that is saved aside.
+fn move_aside(kind: Companion, receipt: &Path, aside: &Path) -> Result<(), Failure> {
+    let path = kind.path(receipt);
+    if let Some(bytes) = read(kind, &path) {
+        file::write(&kind.path(aside), &bytes)?;
+        std::fs::remove_file(&path).map_err(|error| file::unwritable(&path, &error))?;
     }
     Ok(())
 }
 
-fn replace_change(path: &Path, change: Option<&[u8]>, out: Output) -> Result<(), Failure> {
-    if let Some(bytes) = change {
+fn replace(kind: Companion, path: &Path, bytes: Option<&[u8]>, out: Output) -> Result<(), Failure> {
+    if let Some(bytes) = bytes {
         file::write(path, bytes)?;
-        out.remark(format!("wrote its change to {}: keep both files together", path.display()));
-    } else if read_change(path).is_some() {
-        // `verify` would take it for the change of this receipt.
+        out.remark(format!("wrote its {} to {}: keep both files together", kind.name(), path.display()));
+    } else if read(kind, path).is_some() {
+        // `verify` would take it for that of this receipt.
         file::save_aside(path)?;
         std::fs::remove_file(path).map_err(|error| file::unwritable(path, &error))?;
     }
     Ok(())
 }
 
-fn read_change(path: &Path) -> Option<Vec<u8>> {
+fn read(kind: Companion, path: &Path) -> Option<Vec<u8>> {
     let bytes = path.is_file().then(|| verify::read(path).ok())??;
-    ChangeProof::decode(&bytes).is_ok().then_some(bytes)
+    kind.is_format_of(&bytes).then_some(bytes)
 }

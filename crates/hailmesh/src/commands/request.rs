@@ -16,7 +16,8 @@ use serde_json::{Value, json};
 
 use super::itinerary;
 use super::locate::{near, waypoint, waypoints};
-use super::ride::{ask, called, confirm, details, eta, is_firm, next_step, refusal, vehicle};
+use super::ride::{ask, confirm, details, is_firm, refusal};
+use super::ride_words::{called, eta, next_step, vehicle};
 use super::select_ride::SelectedRide;
 use crate::cli::itinerary::{OrderArgs, PassengerArgs, StopArgs};
 use crate::cli::place;
@@ -334,7 +335,7 @@ async fn pickup_eta_ms(node: &Client, ride: &RideJson) -> Option<u64> {
 
 async fn firm(node: &Client, ride: &RideJson, out: Output) -> Result<(), Failure> {
     let (summary, eta_ms) = (&ride.summary, pickup_eta_ms(node, ride).await);
-    let found = SelectedRide { node: node.clone(), ride: summary.clone() };
+    let found = SelectedRide::new(node.clone(), summary.clone(), None);
     let route = itinerary::of(&found).await;
     // The ride is firm all the same if this fails.
     let text: Option<PassengerTextJson> = if route.for_passenger {

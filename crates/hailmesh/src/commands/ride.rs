@@ -2,10 +2,12 @@
 
 use std::collections::BTreeMap;
 use std::io::{self, IsTerminal as _};
+use std::time::Duration;
 
 use hailmesh_api::schemas::{
-    self, BoardJson, CompleteJson, CounterJson, DisputeJson, DoneJson, EnRouteJson, ItineraryJson, NextJson,
-    PaymentJson, RateJson, RideDetailsJson, RideJson, RideSummary, RidesJson, VehicleJson, WantedJson,
+    self, BoardJson, CompleteJson, CounterJson, DisputeJson, DoneJson, EnRouteJson, ItineraryJson,
+    ListedRideJson, ListedRidesJson, PaymentJson, PriceJson, RateJson, RideDetailsJson, RideJson,
+    RideSummary,
 };
 use hailmesh_types::{Money, Place, Role};
 use hailmesh_wire::RideState;
@@ -13,8 +15,9 @@ use serde::Serialize;
 use serde_json::json;
 
 use super::here::position;
+use super::ride_words::{bill_items, called, commands_for, cost, next_step, row_of, state};
 use super::select_ride::{self, SelectedRide};
-use super::{booking, change, itinerary, notes, quote, receipt, request, show, taximeter};
+use super::{booking, change, correct, itinerary, notes, quote, receipt, request, show, taximeter};
 use crate::cli::itinerary::OrderArgs;
 use crate::cli::{ListArgs, RideCommand, RideIdArg};
 use crate::client::{self, Client, CodedFailure};
@@ -24,6 +27,12 @@ use crate::output::{self, Output};
 
 /// What a rider is told of a car that has, or may still have, another passenger.
 pub(super) const FINISHING: &str = "the car is finishing another ride";
+/// What a user is told of an ended ride while the other side lacks something that the user has signed.
+pub(super) const UNDELIVERED: &str =
+    "what you have signed has not reached the other side yet; your node tries until a day after the ride";
+/// How often, and how many times, a command looks whether its note has arrived.
+const DELIVERY_POLL_INTERVAL: Duration = Duration::from_millis(250);
+const DELIVERY_POLLS_MAX: usize = 12;
 
 pub(super) async fn run(homes: &Homes, action: RideCommand, out: Output) -> Result<Exit, Failure> {
     let nothing = json!({});
@@ -54,14 +63,21 @@ pub(super) async fn run(homes: &Homes, action: RideCommand, out: Output) -> Resu
         }
         RideCommand::Receipt { ride, out: file } => receipt::run(homes, &ride, file.as_deref(), out).await?,
         RideCommand::Cancel { ride, fee } => cancel(homes, &ride, fee.as_deref(), out).await?,
-        RideCommand::Accept { ride, total } => accept(homes, &ride, total.as_deref(), out).await?,
-        RideCommand::Decline(ride) => {
+        RideCommand::Accept { ride, total, car } => {
+            let found = select_ride::find(homes, ride.ride.as_deref(), "accept").await?;
+            match correct::question(&found, &car).await? {
+                Some(question) => correct::accept(&found, &question, total.as_deref(), out).await?,
+                None => accept(homes, &found, total.as_deref(), out).await?,
+            }
+        }
+        RideCommand::Correct(args) => correct::run(homes, &args, out).await?,
+        RideCommand::Decline { ride, car } => {
             let found = select_ride::find(homes, ride.ride.as_deref(), "decline").await?;
             if let Some((found, change)) = change::waiting(homes, &found).await {
                 return change::answer(&found, &change, "decline", out).await.map(|()| Exit::Ok);
             }
-            act_on(&found, "decline", &nothing, out).await?;
-            if found.ride.role() == Some(Role::Rider) {
+            correct::answer(&found, "decline", &car, out).await?;
+            if found.ride.role() == Some(Role::Rider) && found.ride.is_open() && car.car.is_none() {
                 out.remark("the driver may send another bill; `hailmesh ride end` ends the ride without it");
             }
         }
@@ -85,8 +101,15 @@ pub(super) async fn run(homes: &Homes, action: RideCommand, out: Output) -> Resu
             act(homes, &ride, "board", &BoardJson { code }, out).await?;
         }
         RideCommand::BoardUnconfirmed(ride) => act(homes, &ride, "board-unconfirmed", &nothing, out).await?,
-        RideCommand::ConfirmBoarding(ride) => act(homes, &ride, "confirm-boarding", &nothing, out).await?,
-        RideCommand::DenyBoarding(ride) => act(homes, &ride, "deny-boarding", &nothing, out).await?,
+        RideCommand::ConfirmBoarding { ride, car } => {
+            let found = select_ride::find(homes, ride.ride.as_deref(), "confirm-boarding").await?;
+            correct::answer(&found, "confirm-boarding", &car, out).await?;
+        }
+        RideCommand::DenyBoarding { ride, car } => {
+            let found = select_ride::find(homes, ride.ride.as_deref(), "deny-boarding").await?;
+            correct::answer(&found, "deny-boarding", &car, out).await?;
+        }
+        RideCommand::WithdrawBill(ride) => act(homes, &ride, "withdraw-bill", &nothing, out).await?,
         RideCommand::Complete { ride, distance, duration, extra, discount, reading } => {
             let ride_time_ms = duration
                 .map(|span| u32::try_from(span.as_millis()))
@@ -122,22 +145,23 @@ async fn list(homes: &Homes, args: &ListArgs, out: Output) -> Result<(), Failure
     // A driver and a rider may run on one machine: this lists the rides of both with their
     // role.
     let mut found = BTreeMap::new();
-    let mut estimates = BTreeMap::new();
+    let mut costs = BTreeMap::new();
     let mut more = false;
     for (node, _) in client::running(homes).await? {
         let mut before = args.before.map(|ride| ride.to_string());
         loop {
             let mut query = vec![("limit", args.limit.to_string())];
             query.extend(before.take().map(|ride| ("before", ride)));
-            let page: RidesJson = node.query("/v1/rides", &query).await?;
+            let page: ListedRidesJson = node.query("/v1/rides", &query).await?;
             for ride in page.items {
-                let ride = if out.json { ride } else { without_paid_claim(&node, ride).await };
-                if !out.json && ride.cost.is_none() && ride.claimed.is_none() {
-                    estimates.extend(
-                        taximeter::estimate(&node, &ride).await.map(|fare| (ride.ride_id.clone(), fare)),
+                let id = ride.summary.ride_id.clone();
+                if !out.json {
+                    costs.insert(
+                        id.clone(),
+                        cost_after_payment(&node, &ride.summary, ride.price.as_ref()).await,
                     );
                 }
-                found.insert(ride.ride_id.clone(), ride);
+                found.insert(id, ride);
             }
             before = page.next;
             if !args.all || before.is_none() {
@@ -147,23 +171,26 @@ async fn list(homes: &Homes, args: &ListArgs, out: Output) -> Result<(), Failure
         }
     }
     // The id of a ride begins with its start time.
-    let mut items: Vec<RideSummary> = found.into_values().rev().collect();
-    let oldest = items.get(usize::from(args.limit) - 1).map(|ride| ride.ride_id.clone());
+    let mut items: Vec<ListedRideJson> = found.into_values().rev().collect();
+    let oldest = items.get(usize::from(args.limit) - 1).map(|ride| ride.summary.ride_id.clone());
     let mut next = oldest.filter(|_| more || items.len() > usize::from(args.limit));
     if args.all {
         next = None;
     } else if let Some(oldest) = &next {
-        items.retain(|ride| ride.ride_id >= *oldest || ride.is_open());
+        items.retain(|ride| ride.summary.ride_id >= *oldest || ride.summary.is_open());
     }
     if out.json {
-        return out.document(&RidesJson { items, next });
+        let mut page = ListedRidesJson::default();
+        page.items = items;
+        page.next = next;
+        return out.document(&page);
     }
     if items.is_empty() {
         out.remark("no rides yet");
         return Ok(());
     }
-    let row = |ride: &RideSummary| {
-        row_with(ride, estimates.get(&ride.ride_id).cloned().unwrap_or_else(|| cost(ride)))
+    let row = |ride: &ListedRideJson| {
+        row_of(&ride.summary, costs.remove(&ride.summary.ride_id).unwrap_or_default())
     };
     out.table(&["RIDE", "ROLE", "STATE", "COST", "SINCE"], items.iter().map(row).collect())?;
     if let Some(next) = next {
@@ -178,62 +205,19 @@ pub(super) fn is_firm(ride: &RideSummary) -> bool {
     matches!(ride.state(), Some(Firm | EnRoute | Arrived | InProgress | Completed))
 }
 
-/// The name of a ride, or its id before it has a name.
-pub(super) fn called(ride: &RideSummary) -> &str {
-    ride.name.as_deref().unwrap_or(&ride.ride_id)
-}
-
-/// The state of a ride as text.
-pub(super) fn state(ride: &RideSummary) -> String {
-    state_in_words(&ride.state, ride.cancelled_by.as_deref())
-}
-
-/// A state as text, with the side that cancelled.
-pub(super) fn state_in_words(state: &str, cancelled_by: Option<&str>) -> String {
-    let by = cancelled_by.map_or_else(String::new, |side| format!(" by the {side}"));
-    let state = if state == "arrived" { "at the pickup" } else { state };
-    format!("{}{by}", state.replace('_', " "))
-}
-
-/// A ride as a line of a table. The id stands in for a name only.
-pub(super) fn row_of(ride: &RideSummary) -> Vec<String> {
-    row_with(ride, cost(ride))
-}
-
-fn row_with(ride: &RideSummary, cost: String) -> Vec<String> {
-    vec![
-        ride.name.clone().unwrap_or_else(|| output::short(&ride.ride_id)),
-        ride.role.clone(),
-        state(ride),
-        cost,
-        output::moment(ride.created_ms),
-    ]
-}
-
-/// A ride as people should read it: a sum that is paid is its cost, and no claim.
-pub(super) async fn without_paid_claim(node: &Client, ride: RideSummary) -> RideSummary {
-    if ride.claimed.is_none() {
-        return ride;
+/// What a ride costs or has cost, as people should read it: a sum that is paid is its cost, and no claim.
+pub(super) async fn cost_after_payment(
+    node: &Client,
+    ride: &RideSummary,
+    price: Option<&PriceJson>,
+) -> String {
+    if ride.claimed.is_some()
+        && let Ok(PaymentJson { paid: Some(paid), .. }) =
+            node.get(&format!("/v1/rides/{}/payment", ride.ride_id)).await
+    {
+        return cost(&RideSummary { cost: Some(paid.amount), claimed: None, ..ride.clone() }, None);
     }
-    match node.get(&format!("/v1/rides/{}/payment", ride.ride_id)).await {
-        Ok(PaymentJson { paid: Some(paid), .. }) => {
-            RideSummary { cost: Some(paid.amount), claimed: None, ..ride }
-        }
-        _ => ride,
-    }
-}
-
-/// What a ride costs or has cost.
-pub(super) fn cost(ride: &RideSummary) -> String {
-    let cost = match (&ride.cost, &ride.claimed) {
-        (Some(cost), None) => output::money(cost),
-        (_, Some(claimed)) => format!("{} claimed", output::money(claimed)),
-        (None, None) => {
-            let none = if ride.is_open() { "" } else { "nothing" };
-            ride.fare.as_ref().map_or_else(|| none.to_owned(), output::money)
-        }
-    };
-    if ride.disputed { format!("{cost}, disputed") } else { cost }
+    cost(ride, price)
 }
 
 /// Does an action on a ride and prints the new state.
@@ -263,6 +247,9 @@ pub(super) async fn print_step(
     after: &RideJson,
     out: Output,
 ) -> Result<(), Failure> {
+    let is_answer = ["accept", "correct", "decline"].iter().any(|answer| action.starts_with(answer));
+    let delivered = if is_answer && !found.ride.is_open() { await_delivery(found, out).await } else { None };
+    let after = delivered.as_ref().unwrap_or(after);
     if out.json {
         out.document(after)?;
         return unanswered(action, &after.summary);
@@ -272,6 +259,15 @@ pub(super) async fn print_step(
     }
     out.line(format!("ride {} is {}", called(&after.summary), state(&after.summary)))?;
     unanswered(action, &after.summary)?;
+    if action == "complete"
+        && let Some(total) = &after.total
+    {
+        let items = details(&found.node, &found.ride.ride_id).await.bill.as_ref().and_then(bill_items);
+        let items = items.map(|items| format!(" ({items})")).unwrap_or_default();
+        out.remark(format!("your bill is {}{items}", output::money(total)));
+    } else if after.corrected && is_answer {
+        out.remark(format!("its cost is {}", cost(&after.summary, after.price.as_ref())));
+    }
     if let Some(next) = next_step_on(after, &itinerary::of(found).await) {
         out.remark(format!("next: {next}"));
     }
@@ -279,6 +275,23 @@ pub(super) async fn print_step(
         out.remark(format!("next: {next}"));
     }
     Ok(())
+}
+
+/// Gives a note about an ended ride a moment to arrive and to be answered. Returns the ride as it stands then, and
+/// tells the user if the other side does not have the note.
+async fn await_delivery(found: &SelectedRide, out: Output) -> Option<RideJson> {
+    let mut is_delivered = false;
+    for _ in 0..DELIVERY_POLLS_MAX {
+        is_delivered = !details(&found.node, &found.ride.ride_id).await.undelivered;
+        tokio::time::sleep(DELIVERY_POLL_INTERVAL).await;
+        if is_delivered {
+            break;
+        }
+    }
+    if !is_delivered {
+        out.remark(format!("warning: {UNDELIVERED}"));
+    }
+    found.node.get(&format!("/v1/rides/{}", found.ride.ride_id)).await.ok()
 }
 
 /// The failure of an action that the node has accepted, but that the other side has not
@@ -303,9 +316,13 @@ fn unanswered(action: &str, after: &RideSummary) -> Result<(), Failure> {
 
 /// Accepts a request, a change, a final fare or a claim. For a claim, and after more than one bill, the rider names the
 /// amount that it has seen.
-async fn accept(homes: &Homes, ride: &RideIdArg, total: Option<&str>, out: Output) -> Result<(), Failure> {
-    let found = select_ride::find(homes, ride.ride.as_deref(), "accept").await?;
-    if let Some((found, change)) = change::waiting(homes, &found).await {
+async fn accept(
+    homes: &Homes,
+    found: &SelectedRide,
+    total: Option<&str>,
+    out: Output,
+) -> Result<(), Failure> {
+    if let Some((found, change)) = change::waiting(homes, found).await {
         return change::accept(&found, &change, total, out).await;
     }
     let before: RideJson = found.node.get(&format!("/v1/rides/{}", found.ride.ride_id)).await?;
@@ -329,7 +346,7 @@ async fn accept(homes: &Homes, ride: &RideIdArg, total: Option<&str>, out: Outpu
                 }
                 action = format!("accept?total={}", bill.amount);
             }
-            return act_on(&found, &action, &json!({}), out).await;
+            return act_on(found, &action, &json!({}), out).await;
         };
         let total = Money::read(total, bill.currency.parse().ok())
             .map_err(|error| Failure::usage(error.to_string()))?;
@@ -349,7 +366,7 @@ async fn accept(homes: &Homes, ride: &RideIdArg, total: Option<&str>, out: Outpu
             None => failure,
         });
     }
-    act_on(&found, &action, &json!({}), out).await
+    act_on(found, &action, &json!({}), out).await
 }
 
 /// The details of a ride. A node of an earlier release has none.
@@ -409,7 +426,7 @@ pub(super) async fn post(
     action: &str,
     body: &impl Serialize,
 ) -> Result<RideJson, Failure> {
-    let SelectedRide { node, ride } = found;
+    let SelectedRide { node, ride, .. } = found;
     let path = format!("/v1/rides/{}", ride.ride_id);
     let request = node.request(reqwest::Method::POST, &format!("{path}/{action}")).json(body);
     let (refused, code) = match node.coded_answer(request).await {
@@ -443,8 +460,12 @@ pub(super) async fn post(
     if action == "board" && select_ride::fits("board", &now.summary) {
         return Err(refused.hint("ask the rider for the code again"));
     }
+    let possible = commands_for(&details(node, &ride.ride_id).await.actions);
     Err(match next_step(&now) {
         Some(next) => refused.hint(next),
+        None if !possible.is_empty() && now.summary.state() != Some(RideState::InProgress) => {
+            refused.hint(format!("possible now: {possible}"))
+        }
         None if now.summary.state() == Some(RideState::InProgress) => {
             refused.hint("the driver ends the ride; `hailmesh ride end` ends it without the driver")
         }
@@ -485,11 +506,13 @@ pub(super) fn agree_to_fee(fee: Option<&schemas::Money>, agreed: Option<&str>) -
 async fn cancel(homes: &Homes, ride: &RideIdArg, agreed: Option<&str>, out: Output) -> Result<(), Failure> {
     let found = select_ride::find(homes, ride.ride.as_deref(), "cancel").await?;
     let before: RideJson = found.node.get(&format!("/v1/rides/{}", found.ride.ride_id)).await?;
-    if before.summary.state() == Some(RideState::InProgress) {
+    let may_cancel =
+        details(&found.node, &found.ride.ride_id).await.actions.iter().any(|action| action == "cancel");
+    if before.summary.state() == Some(RideState::InProgress) && !may_cancel {
         let text = format!("ride {} is in progress: it can no longer be cancelled", called(&before.summary));
         return Err(Failure::failed(text).hint(
             "the driver can complete it with a discount; `hailmesh ride end` ends it without the other side, \
-             and the driver still claims the fare",
+             and the driver still claims the fare; `hailmesh ride deny-boarding` takes a wrong `confirm-boarding` back",
         ));
     }
     let fee = agree_to_fee(before.cancel_fee.as_ref(), agreed).map_err(|failure| {
@@ -518,7 +541,7 @@ async fn cancel(homes: &Homes, ride: &RideIdArg, agreed: Option<&str>, out: Outp
 
 /// Shows the rider's position to the driver, or stops doing so without a position.
 async fn share(homes: &Homes, ride: &RideIdArg, at: Option<Place>, out: Output) -> Result<(), Failure> {
-    let SelectedRide { node, ride } = select_ride::find(homes, ride.ride.as_deref(), "share").await?;
+    let SelectedRide { node, ride, .. } = select_ride::find(homes, ride.ride.as_deref(), "share").await?;
     let _: DoneJson = match at {
         Some(at) => node.put("/v1/position", &position(at, Some(true))).await?,
         None => node.delete("/v1/position").await?,
@@ -538,108 +561,10 @@ async fn share(homes: &Homes, ride: &RideIdArg, at: Option<Place>, out: Output) 
     ))
 }
 
-/// The description of a car, in the words of its driver.
-pub(super) fn vehicle(VehicleJson { colour, model, plate }: &VehicleJson) -> String {
-    output::theirs(&format!("{colour} {model} {plate}"))
-}
-
-/// The time until the car is at the pickup.
-pub(super) fn eta(ms: u64) -> String {
-    if ms == 0 { "a moment".to_owned() } else { output::span(ms) }
-}
-
-/// A request as text, for the driver who decides.
-pub(super) fn wanted(wanted: &WantedJson) -> String {
-    let fare = output::money(&wanted.fare);
-    let mut words = if wanted.fare.amount < wanted.tariff_fare.amount {
-        format!("offers {fare}, your tariff says {}", output::money(&wanted.tariff_fare))
-    } else {
-        format!("{fare} by your tariff")
-    };
-    match (wanted.dist_m, wanted.ride_time_ms) {
-        (Some(dist), Some(time)) => {
-            words.push_str(&format!(", {} in {}", output::distance(dist.into()), output::span(time)));
-        }
-        _ => words.push_str(" at most: by the meter, without a destination"),
-    }
-    match (&wanted.towards, wanted.away_m) {
-        (Some(towards), Some(away)) => {
-            words.push_str(&format!(", to {} {towards}", output::distance(away.into())));
-        }
-        (None, Some(_)) => words.push_str(", to a place nearby"),
-        _ => {}
-    }
-    let seats = if wanted.seats == 1 { "1 seat".to_owned() } else { format!("{} seats", wanted.seats) };
-    format!("{words}, {seats}, pickup in {}", eta(wanted.pickup_ms))
-}
-
-/// The next step of the user, with its command.
-pub(super) fn next_step(ride: &RideJson) -> Option<String> {
-    next_step_of(ride, ride.drop.is_some())
-}
-
 /// The user's next step in a ride with stops and changes.
 pub(super) fn next_step_on(ride: &RideJson, route: &ItineraryJson) -> Option<String> {
     let is_driving = ride.total.is_none() && ride.next.as_ref()?.action.as_deref() == Some("complete");
     itinerary::drivers_step(route, called(&ride.summary)).filter(|_| is_driving).or_else(|| next_step(ride))
-}
-
-/// The user's next step in a ride whose places may be hidden.
-pub(super) fn next_step_of(ride: &RideJson, has_destination: bool) -> Option<String> {
-    let NextJson { action, text } = ride.next.as_ref()?;
-    let text = other_party(ride).map_or_else(|| text.clone(), |party| format!("{party}: {text}"));
-    let name = called(&ride.summary);
-    let bill = ride.total.as_ref().map(|total| output::money(total).replace(' ', ""));
-    if let Some(claim) = ride.summary.claimed.as_ref().filter(|_| action.as_deref() == Some("accept")) {
-        let sum = output::money(claim).replace(' ', "");
-        return Some(format!(
-            "{text}: `hailmesh ride accept {name} --total {sum}` or `hailmesh ride dispute`"
-        ));
-    }
-    Some(match (action.as_deref(), bill) {
-        (None, _) if ride.summary.role() == Some(Role::Rider) && ride.boarding_code.is_none() => {
-            format!("{text}; `hailmesh ride show` has it")
-        }
-        (None, _) => text,
-        (Some("accept"), Some(sum)) => {
-            format!("{text}: `hailmesh ride accept --total {sum}` or `hailmesh ride decline`")
-        }
-        // The command names the ride, because another rider may ask at the same moment.
-        (Some("complete"), Some(_)) if ride.taximeter => {
-            format!("{text}: `hailmesh ride complete` with another `--meter SUM`, or with `--discount MONEY`")
-        }
-        (Some("complete"), Some(_)) => {
-            format!("{text}: `hailmesh ride complete` without extras, or with `--discount MONEY`")
-        }
-        (Some("complete"), None) if ride.taximeter => {
-            format!("{text}, then `hailmesh ride complete --meter SUM` with the sum of your taximeter")
-        }
-        (Some("accept"), None) if ride.taximeter => {
-            format!("{text}: `hailmesh ride accept {name}` or `decline {name}`")
-        }
-        // Only the driver knows how far a ride without a destination went.
-        (Some("complete"), None) if !has_destination => {
-            format!("{text}, then `hailmesh ride complete --distance DISTANCE`, such as 2.4km")
-        }
-        (Some("accept"), None) => {
-            format!("{text}: `hailmesh ride accept {name}`, `decline {name}` or `counter {name} FARE`")
-        }
-        (Some("board"), _) => format!("{text}, then `hailmesh ride board --code CODE`"),
-        (Some("cancel"), _) => format!("{text}; `hailmesh ride cancel` stops it"),
-        (Some("request"), _) => format!("{text}: `hailmesh ride request`"),
-        (Some("receipt"), _) => format!("{text}: `hailmesh ride receipt {name} --out FILE`"),
-        (Some(action), _) => format!("{text}, then `hailmesh ride {action}`"),
-    })
-}
-
-/// The car that a rider's sum is for, or the passenger that a driver's sum is from, once the ride has a sum.
-fn other_party(ride: &RideJson) -> Option<String> {
-    let has_sum = ride.total.is_some() || ride.summary.claimed.is_some() || ride.summary.cost.is_some();
-    let (kind, name) = match ride.summary.role()? {
-        Role::Rider => ("car", &ride.vehicle.as_ref()?.plate),
-        Role::Driver => ("passenger", &ride.contact.as_ref()?.name),
-    };
-    (has_sum && !name.is_empty()).then(|| format!("{kind} {}", output::theirs(name)))
 }
 
 fn ask_code() -> Result<String, Failure> {

@@ -5,19 +5,22 @@
 //! If both sides of a ride run on one machine, the command uses the rider's, unless only
 //! the driver can do it. Between a driver's two rides, its plan decides.
 
-use hailmesh_api::schemas::{PlannedRideJson, RideSummary, RidesJson};
+use hailmesh_api::schemas::{ListedRidesJson, PlannedRideJson, PriceJson, RideDetailsJson, RideSummary};
 use hailmesh_market::RideId;
 use hailmesh_types::Role;
 use hailmesh_wire::RideState;
 
 use super::plan;
-use super::ride::{called, row_of};
+use super::ride_words::{called, cost, row_of};
 use crate::client::{self, Client};
 use crate::exit::Failure;
 use crate::homes::Homes;
 
 /// The actions that fit either of a driver's two rides for its user, and cannot be undone.
 const IRREVERSIBLE_ACTIONS: [&str; 4] = ["cancel", "dispute", "end", "say"];
+/// The actions for which the node's own list chooses the ride, and the maximum number of rides whose lists are read.
+const LISTED_ACTIONS: [&str; 5] = ["accept", "decline", "deny-boarding", "correct", "correct-payment"];
+const ASKED_RIDES_MAX: usize = 10;
 /// Rides on a page, the most that a node gives.
 const PAGE_SIZE: &str = "500";
 
@@ -26,6 +29,15 @@ const PAGE_SIZE: &str = "500";
 pub(super) struct SelectedRide<N = Client> {
     pub(super) node: N,
     pub(super) ride: RideSummary,
+    price: Option<PriceJson>,
+    /// Whether the node lists the action for which the ride is sought.
+    lists_action: bool,
+}
+
+impl<N> SelectedRide<N> {
+    pub(super) const fn new(node: N, ride: RideSummary, price: Option<PriceJson>) -> Self {
+        Self { node, ride, price, lists_action: false }
+    }
 }
 
 impl SelectedRide {
@@ -49,7 +61,7 @@ pub(super) async fn find(homes: &Homes, given: Option<&str>, action: &str) -> Re
     if let Some(id) = given.and_then(|given| given.parse::<RideId>().ok()) {
         for (node, _) in nodes {
             if let Some(ride) = node.find_ride(id).await? {
-                return Ok(SelectedRide { node, ride: ride.summary });
+                return Ok(SelectedRide::new(node, ride.summary, ride.price));
             }
         }
         return Err(unknown(&id.to_string()));
@@ -64,8 +76,10 @@ pub(super) async fn find(homes: &Homes, given: Option<&str>, action: &str) -> Re
         loop {
             let mut query = vec![("limit", PAGE_SIZE.to_owned())];
             query.extend(before.take().map(|ride| ("before", ride)));
-            let page: RidesJson = node.query("/v1/rides", &query).await?;
-            rides.extend(page.items.into_iter().map(|ride| SelectedRide { node: node.clone(), ride }));
+            let page: ListedRidesJson = node.query("/v1/rides", &query).await?;
+            rides.extend(
+                page.items.into_iter().map(|ride| SelectedRide::new(node.clone(), ride.summary, ride.price)),
+            );
             before = page.next;
             // Without a name the command is for one of the latest rides, which are on the
             // first page.
@@ -74,11 +88,28 @@ pub(super) async fn find(homes: &Homes, given: Option<&str>, action: &str) -> Re
             }
         }
     }
+    mark_listed(&mut rides, given, action).await;
     let found = choose(rides, &plan, given, action)?;
     let is_in_doubt = IRREVERSIBLE_ACTIONS.contains(&action) && found.ride.role() == Some(Role::Driver);
     match is_in_doubt.then(|| plan::ask_which(&plan, &found.ride, action)).transpose()?.flatten() {
         Some(name) => Box::pin(find(homes, Some(&name), action)).await,
         None => Ok(found),
+    }
+}
+
+/// Asks the nodes in which of their latest rides the action is possible, if a ride's state alone does not tell that.
+async fn mark_listed(rides: &mut [SelectedRide], given: Option<&str>, action: &str) {
+    // A driver who declines without a name means a request, and never the correction of an earlier ride.
+    let is_candidate = |found: &&mut SelectedRide| match given {
+        Some(given) => is_meant(&found.ride, given),
+        None => action != "decline" || found.ride.is_open() || found.ride.role() == Some(Role::Rider),
+    };
+    let mut candidates: Vec<&mut SelectedRide> =
+        rides.iter_mut().filter(|_| LISTED_ACTIONS.contains(&action)).filter(is_candidate).collect();
+    candidates.sort_by_key(|found| std::cmp::Reverse(found.ride.created_ms));
+    for found in candidates.into_iter().take(ASKED_RIDES_MAX) {
+        let details: RideDetailsJson = found.node.get(&found.path("details")).await.unwrap_or_default();
+        found.lists_action = details.actions.iter().any(|listed| listed == action);
     }
 }
 
@@ -101,7 +132,10 @@ fn choose<N>(
         rides.retain(|found| found.ride.role() == Some(side));
     }
     let open = |found: &SelectedRide<N>| found.ride.is_open();
-    let fits = |found: &SelectedRide<N>| fits(action, &found.ride);
+    let is_listed = rides.iter().any(|found| found.lists_action);
+    let fits = |found: &SelectedRide<N>| {
+        found.lists_action || (!is_listed || found.ride.is_open()) && fits(action, &found.ride)
+    };
     let mut chosen = take(&mut rides, |found| open(found) && fits(found));
     if chosen.is_empty() {
         chosen = one_side(take(&mut rides, fits));
@@ -132,7 +166,10 @@ fn choose<N>(
         chosen.retain(|found| found.ride.ride_id == on_board.ride_id);
     }
     if chosen.len() > 1 {
-        let list: Vec<String> = chosen.iter().map(|found| row_of(&found.ride).join("  ")).collect();
+        let list: Vec<String> = chosen
+            .iter()
+            .map(|found| row_of(&found.ride, cost(&found.ride, found.price.as_ref())).join("  "))
+            .collect();
         let what =
             given.map_or_else(|| "which ride?".to_owned(), |given| format!("{given} matches several rides:"));
         let text = format!("{what} Give more of the name or id:\n  {}", list.join("\n  "));
@@ -172,7 +209,7 @@ fn is_meant(ride: &RideSummary, given: &str) -> bool {
 fn side(action: &str) -> Option<Role> {
     match action {
         "counter" | "en-route" | "arrive" | "board" | "board-unconfirmed" | "continue" | "complete"
-        | "paid" => Some(Role::Driver),
+        | "paid" | "correct-payment" | "withdraw-bill" => Some(Role::Driver),
         "change" | "confirm-boarding" | "deny-boarding" | "share" | "tip" => Some(Role::Rider),
         _ => None,
     }
@@ -190,14 +227,14 @@ pub(super) fn fits(action: &str, ride: &RideSummary) -> bool {
         "counter" => is(RideState::Requested),
         "en-route" | "arrive" => coming,
         "board" => coming || is(RideState::Arrived),
-        "change" | "continue" | "complete" | "end" => is(RideState::InProgress),
+        "change" | "continue" | "complete" | "withdraw-bill" | "end" => is(RideState::InProgress),
         "cancel" => ride.is_open() && !is(RideState::InProgress),
         "share" => ride.is_open(),
         "no-show" if driver => is(RideState::Arrived),
         "no-show" => coming,
         "rate" => is(RideState::Completed),
         "receipt" | "dispute" | "say" | "complain" => ride.agreement.is_some(),
-        "pay" | "paid" | "tip" => ride.agreement.is_some() && !ride.is_open(),
+        "pay" | "paid" | "tip" | "correct" | "correct-payment" => ride.agreement.is_some() && !ride.is_open(),
         _ => true,
     }
 }
@@ -215,6 +252,8 @@ mod tests {
     /// A ride of a node: its name, side and state. The newest come last.
     fn rides(of: &[(&'static str, Role, RideState)]) -> Vec<SelectedRide<&'static str>> {
         let found = of.iter().enumerate().map(|(place, (name, role, state))| SelectedRide {
+            price: None,
+            lists_action: false,
             node: *name,
             ride: RideSummary {
                 ride_id: format!("01M8223K7D{place:016}"),

@@ -2,13 +2,14 @@
 
 use std::time::Duration;
 
-use hailmesh_api::schemas::{BillJson, ContactJson, RideJson, StateJson};
+use hailmesh_api::schemas::{ContactJson, RideJson, StateJson};
 use hailmesh_types::Role;
 use hailmesh_wire::RideState;
 
-use super::ride::{
-    FINISHING, called, cost, details, eta, next_step, next_step_on, objections, refusal, state,
-    state_in_words, vehicle, wanted, without_paid_claim,
+use super::ride::{FINISHING, UNDELIVERED, cost_after_payment, details, next_step_on, objections, refusal};
+use super::ride_words::{
+    bill_items, called, commands_for, corrections, eta, next_step, other_car, state, state_in_words, vehicle,
+    wanted,
 };
 use super::select_ride::SelectedRide;
 use super::{drivers, itinerary, notes};
@@ -41,7 +42,8 @@ pub(super) async fn run(found: &SelectedRide, out: Output) -> Result<(), Failure
         }
         return out.document(&document);
     }
-    let summary = &without_paid_claim(&found.node, ride.summary.clone()).await;
+    let summary = &ride.summary;
+    let cost = cost_after_payment(&found.node, summary, ride.price.as_ref()).await;
     let details = details(&found.node, &summary.ride_id).await;
     let warning = warning(found, ride).await;
     let mut lines = vec![
@@ -56,8 +58,11 @@ pub(super) async fn run(found: &SelectedRide, out: Output) -> Result<(), Failure
     add("fare", output::fare_of(ride).map(|fare| output::with_period(fare, ride.period.as_deref())));
     add("meter", details.metered_fare.as_ref().map(|sum| format!("{} so far", output::money(sum))));
     add("total", ride.total.as_ref().map(output::money).filter(|_| summary.is_open()));
-    add("cost", Some(cost(summary)).filter(|_| !summary.is_open()));
-    add("items", details.bill.as_ref().and_then(items));
+    add("cost", Some(cost).filter(|_| !summary.is_open()));
+    add("items", details.bill.as_ref().and_then(bill_items));
+    for correction in corrections(&details.correction) {
+        add("correction", Some(correction));
+    }
     for objection in objections(ride, &details) {
         add("question", Some(objection));
     }
@@ -69,13 +74,14 @@ pub(super) async fn run(found: &SelectedRide, out: Output) -> Result<(), Failure
     }
     add("refused", refusal(&details));
     add("warning", warning.map(str::to_owned));
+    add("warning", (details.undelivered && !summary.is_open()).then(|| UNDELIVERED.to_owned()));
     for dispute in &ride.disputes {
         add("disputed", Some(format!("by the {}: {}", dispute.by, output::theirs(&dispute.text))));
     }
     add("eta", arrival(ride).filter(|_| summary.is_open()));
     let relayed = ride.relayed.then_some("over a relay, which cannot read it");
     add("connection", silence(ride).or(relayed).map(str::to_owned));
-    add("asked for", ride.wanted.as_ref().map(wanted));
+    add("asked for", ride.wanted.as_ref().map(|asked| wanted(asked, ride.price.as_ref())));
     add(
         "boarding code",
         ride.boarding_code
@@ -89,6 +95,9 @@ pub(super) async fn run(found: &SelectedRide, out: Output) -> Result<(), Failure
     add("complaint", driver.and_then(|driver| driver.complaint));
     add("vehicle", ride.vehicle.as_ref().map(vehicle));
     add("earlier car", details.earlier_car.as_ref().and_then(|car| car.vehicle.as_ref()).map(vehicle));
+    for car in &details.other_cars {
+        add("other car", Some(other_car(car, called(summary))));
+    }
     let contact = |part: fn(&ContactJson) -> &String| ride.contact.as_ref().map(|c| output::theirs(part(c)));
     add("rider", contact(|contact| &contact.name));
     add("phone", contact(|contact| &contact.phone));
@@ -125,6 +134,7 @@ pub(super) async fn run(found: &SelectedRide, out: Output) -> Result<(), Failure
             }
         }),
     );
+    add("possible now", Some(commands_for(&details.actions)));
     output::fields(out, lines)?;
     for step in &ride.history {
         let reason = step.reason.as_ref().map_or_else(String::new, |reason| format!(" ({reason})"));
@@ -141,14 +151,6 @@ pub(super) async fn run(found: &SelectedRide, out: Output) -> Result<(), Failure
         out.remark(format!("next: {next}"));
     }
     Ok(())
-}
-
-/// What a bill is made of, if that is more than the ride.
-fn items(bill: &BillJson) -> Option<String> {
-    let others = [("waiting", &bill.waiting), ("extra", &bill.extra), ("discount", &bill.discount)];
-    let others = others.into_iter().filter(|(_, sum)| sum.amount > 0);
-    let others: Vec<String> = others.map(|(name, sum)| format!("{name} {}", output::money(sum))).collect();
-    (!others.is_empty()).then(|| format!("ride {}, {}", output::money(&bill.ride), others.join(", ")))
 }
 
 /// A warning that the driver of a rider's ride is revoked, or that this node is cut off.

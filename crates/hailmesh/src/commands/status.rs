@@ -4,7 +4,7 @@ use hailmesh_api::schemas::{NodeJson, PlannedRideJson, RideJson, RideSummary, St
 use hailmesh_types::{Cell, GeoPoint};
 use serde_json::{Value, json};
 
-use super::ride::{called, next_step, state};
+use super::ride_words::{called, next_step, state};
 use super::{heading, offer};
 use crate::client::{self, Client, Pick};
 use crate::exit::{Exit, Failure};
@@ -114,7 +114,8 @@ pub(super) fn position(state: &StateJson) -> Option<GeoPoint> {
 }
 
 async fn ride_line(node: &Client, ride: &RideSummary) -> String {
-    let fare = super::taximeter::estimate(node, ride).await.or_else(|| ride.fare.as_ref().map(output::money));
+    let whole: Option<RideJson> = node.get(&format!("/v1/rides/{}", ride.ride_id)).await.ok();
+    let fare = whole.as_ref().and_then(output::fare_of);
     let fare = fare.map_or_else(String::new, |fare| format!(", {fare}"));
     format!("{} is {}{fare}", called(ride), state(ride))
 }

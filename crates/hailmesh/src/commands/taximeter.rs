@@ -1,22 +1,15 @@
-//! Rides by the taximeter: their estimate, and `hailmesh ride complete --meter`.
+//! `hailmesh ride complete --meter`.
 
 use std::io::{self, IsTerminal as _};
 
-use hailmesh_api::schemas::{CompleteJson, RideJson, RideSummary};
+use hailmesh_api::schemas::CompleteJson;
 use reqwest::Method;
 
 use super::ride::{confirm, post, print_step};
 use super::select_ride::SelectedRide;
-use crate::client::{Client, CodedFailure};
+use crate::client::CodedFailure;
 use crate::exit::Failure;
-use crate::output::{self, Output};
-
-/// The fare of an agreed ride in words, if it goes by the taximeter.
-pub(super) async fn estimate(node: &Client, ride: &RideSummary) -> Option<String> {
-    ride.fare.as_ref()?;
-    let ride: RideJson = node.get(&format!("/v1/rides/{}", ride.ride_id)).await.ok()?;
-    output::fare_of(&ride).filter(|_| ride.taximeter)
-}
+use crate::output::Output;
 
 /// Sends the bill for a taximeter's sum in minor units. The driver is asked again about one that the node doubts.
 pub(super) async fn complete(

@@ -7,11 +7,15 @@ use base64::prelude::{BASE64_STANDARD, Engine as _};
 use hailmesh_node::home::read_within;
 use hailmesh_pay::Payee;
 use hailmesh_types::{FileLimit, Money, PublicKey, plain_text, visible};
-use hailmesh_wire::{ChangeFacts, ChangeProof, DecodeError, Payment, PaymentFacts, Receipt};
+use hailmesh_wire::{
+    ChangeFacts, ChangeProof, CorrectionFacts, CorrectionProof, DecodeError, Payment, PaymentFacts, Receipt,
+    RideEnding,
+};
 use serde::{Deserialize, Deserializer};
 use serde_json::{Value, json};
 
 use crate::cli::VerifyArgs;
+use crate::cli::itinerary::ChangeFileArg;
 use crate::exit::{Exit, Failure};
 use crate::output::{self, Output};
 use crate::receipt_report::{self, Proof, Refuted};
@@ -36,6 +40,7 @@ struct ProofFile {
     receipt: Part,
     payment: Option<Part>,
     change: Option<Part>,
+    correction: Option<Part>,
 }
 
 /// One file in a proof, in base64.
@@ -52,7 +57,7 @@ impl ProofFile {
     fn new(bytes: Vec<u8>) -> Result<Self, Refuted> {
         let text = plain_text(&bytes);
         if !text.trim_start().starts_with('{') {
-            return Ok(Self { receipt: Part(bytes), payment: None, change: None });
+            return Ok(Self { receipt: Part(bytes), payment: None, change: None, correction: None });
         }
         serde_json::from_str(&text).map_err(|error| {
             // The parser's own message would quote a stranger's text.
@@ -77,9 +82,56 @@ fn check_change(bytes: &[u8], receipt: &[u8]) -> Result<ChangeFacts, Refuted> {
     checked.map_err(|error| Refuted { kind: "change file", error })
 }
 
-/// Where the change file of a receipt is.
-pub(super) fn change_path(receipt: &Path) -> PathBuf {
-    receipt.with_added_extension("change")
+/// Checks a correction file against the receipt of its ride.
+fn check_correction(bytes: &[u8], proof: &Proof) -> Result<CorrectionFacts, Refuted> {
+    let checked = match proof {
+        Proof::Receipt(receipt) => {
+            CorrectionProof::decode(bytes).and_then(|correction| correction.verify(receipt))
+        }
+        Proof::Evidence(_) => Err(DecodeError::new("P35.6", "it belongs with a receipt, not with evidence")),
+    };
+    checked.map_err(|error| Refuted { kind: "correction file", error })
+}
+
+/// A file that lies beside a receipt, and proves nothing without it.
+#[derive(Clone, Copy)]
+pub(super) enum Companion {
+    Change,
+    Correction,
+}
+
+impl Companion {
+    pub(super) const ALL: [Self; 2] = [Self::Change, Self::Correction];
+
+    /// The file's extension, which is also its flag.
+    pub(super) const fn name(self) -> &'static str {
+        match self {
+            Self::Change => "change",
+            Self::Correction => "correction",
+        }
+    }
+
+    pub(super) fn path(self, receipt: &Path) -> PathBuf {
+        receipt.with_added_extension(self.name())
+    }
+
+    pub(super) fn is_format_of(self, bytes: &[u8]) -> bool {
+        match self {
+            Self::Change => ChangeProof::decode(bytes).is_ok(),
+            Self::Correction => CorrectionProof::decode(bytes).is_ok(),
+        }
+    }
+
+    /// Reads the file that a flag names, or else the one beside the receipt, or else the part of a proof file.
+    fn read(
+        self,
+        named: Option<PathBuf>,
+        receipt: &Path,
+        part: Option<Part>,
+    ) -> Result<Option<Vec<u8>>, Failure> {
+        let path = named.or_else(|| Some(self.path(receipt)).filter(|path| path.is_file()));
+        Ok(path.as_deref().map(read).transpose()?.or(part.map(|part| part.0)))
+    }
 }
 
 /// What a file and those that go with it prove.
@@ -88,6 +140,7 @@ pub(super) struct Checked {
     is_by_taximeter: bool,
     payment: Option<PaymentFacts>,
     change: Option<ChangeFacts>,
+    correction: CorrectionFacts,
 }
 
 impl Checked {
@@ -95,12 +148,16 @@ impl Checked {
         bytes: &[u8],
         issuers: &[PublicKey],
         payment: Option<&[u8]>,
-        change: Option<&[u8]>,
+        [change, correction]: [Option<&[u8]>; 2],
     ) -> Result<Self, Refuted> {
         let proof = receipt_report::check(bytes, issuers)?;
         Ok(Self {
             payment: payment.map(|bytes| check_payment(bytes, &proof)).transpose()?,
             change: change.map(|change| check_change(change, bytes)).transpose()?,
+            correction: correction
+                .map(|bytes| check_correction(bytes, &proof))
+                .transpose()?
+                .unwrap_or_default(),
             is_by_taximeter: Receipt::decode(bytes).is_ok_and(|receipt| receipt.is_by_taximeter()),
             proof,
         })
@@ -134,7 +191,24 @@ impl Checked {
                 "ride_time_ms": change.ride_time.as_millis(),
             });
         }
+        for (key, ending, [total, extras]) in self.endings() {
+            document[key] =
+                json!({ "took_place": ending.took_place, "total": money(&total), "extras": money(&extras) });
+        }
         document
+    }
+
+    /// The endings of the correction file, each with its key in JSON, its total and its extras.
+    fn endings(&self) -> Vec<(&'static str, RideEnding, [Money; 2])> {
+        let Proof::Receipt(receipt) = &self.proof else { return Vec::new() };
+        let with_sums = |(key, ending): (&'static str, Option<RideEnding>)| {
+            let sums =
+                [ending?.total, ending?.extras].map(|amount| Money { amount, currency: receipt.fare.1 });
+            Some((key, ending?, sums))
+        };
+        let endings =
+            [("corrected", self.correction.signed), ("correction_claimed", self.correction.claimed)];
+        endings.into_iter().filter_map(with_sums).collect()
     }
 
     fn print(&self, out: Output) -> Result<(), Failure> {
@@ -145,6 +219,18 @@ impl Checked {
             let length = output::distance((*dist_m).into());
             let fare = output::new_fare(total, before, self.is_by_taximeter);
             format!("Both have signed a change on the way: {length} for {fare}.")
+        });
+        let corrected = self.endings().into_iter().map(|(key, ending, [total, extras])| {
+            let who = if key == "corrected" {
+                "Both have corrected that ending"
+            } else {
+                "The driver alone proposes to correct that ending"
+            };
+            match (ending.took_place, extras.amount.minor()) {
+                (true, 0) => format!("{who}: the ride took place, for {total}."),
+                (true, _) => format!("{who}: the ride took place, for {total} with extras of {extras}."),
+                (false, _) => format!("{who}: the ride did not take place, and {total} is owed."),
+            }
         });
         let paid = self.payment.as_ref().map(|paid| {
             format!("The driver has signed that it has received {} by {}.", paid.amount, paid.method)
@@ -157,13 +243,14 @@ impl Checked {
         receipt_report::lines_of(&self.proof, self.is_by_taximeter)
             .into_iter()
             .chain(changed)
+            .chain(corrected)
             .chain(paid)
             .chain(payee)
             .try_for_each(|line| out.line(line))
     }
 }
 
-pub(super) fn run(args: &VerifyArgs, change: Option<PathBuf>, out: Output) -> Result<Exit, Failure> {
+pub(super) fn run(args: &VerifyArgs, named: ChangeFileArg, out: Output) -> Result<Exit, Failure> {
     let refuse = |refuted: Refuted| {
         if out.json {
             out.document(&receipt_report::refutation(&refuted))?;
@@ -176,16 +263,15 @@ pub(super) fn run(args: &VerifyArgs, change: Option<PathBuf>, out: Output) -> Re
     };
     let Part(bytes) = file.receipt;
     let payment = args.payment.as_deref().map(read).transpose()?.or(file.payment.map(|part| part.0));
-    if ChangeProof::decode(&bytes).is_ok() {
-        return Err(Failure::new(
-            Exit::VerifyFailed,
-            "this is a change file, which proves nothing without its receipt",
-        )
-        .hint("`hailmesh verify RECEIPT --change FILE` checks both"));
+    if let Some(name) = Companion::ALL.into_iter().find(|kind| kind.is_format_of(&bytes)).map(Companion::name)
+    {
+        let text = format!("this is a {name} file, which proves nothing without its receipt");
+        return Err(Failure::new(Exit::VerifyFailed, text)
+            .hint(format!("`hailmesh verify RECEIPT --{name} FILE` checks both")));
     }
-    let change = change.or_else(|| Some(change_path(&args.file)).filter(|path| path.is_file()));
-    let change = change.as_deref().map(read).transpose()?.or(file.change.map(|part| part.0));
-    match Checked::new(&bytes, &args.issuer, payment.as_deref(), change.as_deref()) {
+    let change = Companion::Change.read(named.change, &args.file, file.change)?;
+    let correction = Companion::Correction.read(named.correction, &args.file, file.correction)?;
+    match Checked::new(&bytes, &args.issuer, payment.as_deref(), [change.as_deref(), correction.as_deref()]) {
         Ok(checked) => checked.print(out).map(|()| Exit::Ok),
         Err(refuted) => refuse(refuted),
     }
@@ -203,6 +289,9 @@ pub(super) fn refusal(refuted: &Refuted) -> Failure {
         }
         "change file" => {
             "only the FILE.change that `hailmesh ride receipt --out FILE` wrote for the same ride is valid"
+        }
+        "correction file" => {
+            "only the FILE.correction that `hailmesh ride receipt --out FILE` wrote for the same ride is valid"
         }
         "proof file" => "save the receipt in the app again",
         _ => "only an unchanged file of `hailmesh ride receipt --out FILE` is valid",

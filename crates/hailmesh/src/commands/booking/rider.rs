@@ -17,7 +17,8 @@ use crate::client::{self, Client, CodedFailure, Pick};
 use crate::commands::itinerary::{place, place_name};
 use crate::commands::receipt;
 use crate::commands::request::{asked, find, idempotency_key};
-use crate::commands::ride::{agree_to_fee, eta, vehicle};
+use crate::commands::ride::agree_to_fee;
+use crate::commands::ride_words::{eta, vehicle};
 use crate::exit::{Exit, Failure};
 use crate::homes::Homes;
 use crate::output::{self, Output};
@@ -184,10 +185,15 @@ pub(super) async fn receipt(
     out: Output,
 ) -> Result<(), Failure> {
     let all = bookings(node).await?;
-    let id =
-        &select(&all.items, |booking| &booking.booking_id, given, |booking| booking.has_receipt)?.booking_id;
+    let booking = select(&all.items, |booking| &booking.booking_id, given, |booking| booking.has_receipt)?;
+    let id = &booking.booking_id;
     let bytes = receipt::fetch(node, &format!("/v1/bookings/{id}/receipt")).await?;
-    receipt::deliver(&format!("booking {}", short(id)), &bytes, None, file, out)
+    let ride = booking.ride_id.as_deref().unwrap_or_default();
+    let correction = match receipt::fetch(node, &format!("/v1/rides/{ride}/correction-proof")).await {
+        Err(failure) if booking.fare_basis.as_deref() == Some("correction") => return Err(failure),
+        fetched => fetched.ok(),
+    };
+    receipt::deliver(&format!("booking {}", short(id)), &bytes, [None, correction.as_deref()], file, out)
 }
 
 pub(super) fn print_list(all: &BookingsJson, out: Output) -> Result<(), Failure> {
@@ -199,7 +205,7 @@ pub(super) fn print_list(all: &BookingsJson, out: Output) -> Result<(), Failure>
     let row = |booking: &BookingJson| {
         let limit = booking.max_fare.as_ref().filter(|_| !booking.over);
         let limit = limit.map(|most| format!("at most {}", output::money(most)));
-        let fare = estimate(booking).or_else(|| booking.fare.as_ref().map(output::money)).or(limit);
+        let fare = fare(booking).or(limit);
         let fare = fare.unwrap_or_default();
         vec![
             short(&booking.booking_id),
@@ -219,10 +225,18 @@ pub(super) fn print_list(all: &BookingsJson, out: Output) -> Result<(), Failure>
     Ok(())
 }
 
-/// The fare of an open booking by the taximeter.
-fn estimate(booking: &BookingJson) -> Option<String> {
-    let sum = booking.fare.as_ref().or(booking.usual_fare.as_ref())?;
-    (booking.taximeter && !booking.over).then(|| output::fare(sum, true))
+/// The fare with its meaning, so that neither an estimate nor a claim is read as a price.
+fn fare(booking: &BookingJson) -> Option<String> {
+    if booking.taximeter && !booking.over {
+        return Some(output::fare(booking.fare.as_ref().or(booking.usual_fare.as_ref())?, true));
+    }
+    let sum = booking.fare.as_ref().map(output::money);
+    Some(match booking.fare_basis.as_deref() {
+        None | Some("agreed") => sum?,
+        Some("correction") => format!("{}, corrected", sum.as_deref().unwrap_or("nothing")),
+        Some("estimate") => format!("about {}, an estimate, unsigned", sum?),
+        Some(_) => format!("{}, unsigned", sum?),
+    })
 }
 
 fn state(booking: &BookingJson) -> String {
@@ -256,9 +270,12 @@ fn print(booking: &BookingJson, clock: &TownClock, out: Output) -> Result<(), Fa
     let range = booking.usual_fare.as_ref().zip(booking.max_fare.as_ref()).filter(|_| !booking.over);
     let range = range
         .map(|(usual, most)| format!("usually {}, at most {}", output::money(usual), output::money(most)));
-    let fare = estimate(booking).or_else(|| booking.fare.as_ref().map(output::money)).or(range);
+    let fare = fare(booking).or(range);
     let period = booking.period.as_deref().filter(|_| !booking.over);
     add(if booking.over { "cost" } else { "fare" }, fare.map(|fare| output::with_period(fare, period)));
+    let unanswered = |sum, side| format!("{}; {side} has not agreed to it", output::money(sum));
+    add("driver asks", booking.claimed.as_ref().map(|sum| unanswered(sum, "the desk")));
+    add("proposed", booking.proposed.as_ref().map(|sum| unanswered(sum, "the driver")));
     add("vehicle", booking.vehicle.as_ref().map(vehicle));
     add("driver", booking.driver_name.as_deref().map(output::theirs));
     add("seats", (booking.seats > 1).then(|| booking.seats.to_string()));

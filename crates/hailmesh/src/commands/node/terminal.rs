@@ -10,7 +10,7 @@ use hailmesh_node::{EventItem, NodeHandle, NodeUpdate};
 use hailmesh_wire::RideState;
 
 use super::write_api_file;
-use crate::commands::ride::{called, next_step_of};
+use crate::commands::ride_words::{called, next_step_of};
 use crate::commands::{events, itinerary};
 use crate::output::Output;
 
@@ -50,7 +50,7 @@ pub(super) async fn tell(
                     | "evidence"
             )
         {
-            out.remark(events::in_words(&event));
+            out.remark(events::in_words(&with_price(&node, event.clone()).await));
             if let Some(more) = itinerary::of_event(&node, &event).await {
                 out.remark(format!("         {more}"));
             }
@@ -59,6 +59,22 @@ pub(super) async fn tell(
             }
         }
     }
+}
+
+/// Adds to the event of a request what its fare means.
+async fn with_price(
+    node: &NodeHandle,
+    mut event: hailmesh_api::schemas::EventJson,
+) -> hailmesh_api::schemas::EventJson {
+    if event.kind == "asked"
+        && let Some(ride) = event.fields.get("ride_id").and_then(|ride| ride.as_str()?.parse().ok())
+        && let Ok(Some((view, details))) = node.ride_with_details(ride).await
+    {
+        event
+            .fields
+            .insert("price".to_owned(), serde_json::json!(RideJson::new(&view, &details, false).price));
+    }
+    event
 }
 
 /// The next step for the user of this node after a change of a ride.

@@ -30,7 +30,8 @@ impl BookingCounts {
         let mut counts = Self::default();
         for booking in bookings {
             let (state, is_open) = (booking.status.state, !booking.status.state.is_over());
-            counts.waiting += u32::from(booking.needs_clerk || is_open && booking.is_restored);
+            counts.waiting +=
+                u32::from(booking.needs_clerk || booking.awaits_answer() || is_open && booking.is_restored);
             counts.unconfirmed += u32::from(booking.is_unconfirmed() || is_open && booking.is_restored);
             counts.failed +=
                 u32::from(state == BookingState::Failed && now < booking.updated_at + FAILURE_SPAN);

@@ -18,6 +18,8 @@ const DESK_CODES: &[(&str, &[&str])] = &[
     ("ride_too_long", &[]),
     ("text_too_long", &[]),
     ("change_total_differs", &["sum"]),
+    ("correction_expired", &[]),
+    ("too_many_corrections", &[]),
 ];
 
 /// Every code that the staff page, the poster and the sticker translate, with the names of its arguments.
@@ -174,6 +176,7 @@ messages! {
         ErasedBooking = "erased_booking" => "Erased booking",
         AcceptedBill = "accepted_bill" => "Accepted bill",
         DeclinedBill = "declined_bill" => "Declined bill",
+        ProposedCorrection = "proposed_correction" => "Proposed correction",
         WroteToDriver = "wrote_to_driver" => "Wrote to driver",
         ChangedDestination = "changed_destination" => "Changed destination",
         SignedProfile = "signed_profile" => "Signed profile",

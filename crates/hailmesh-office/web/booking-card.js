@@ -1,6 +1,14 @@
 // One booking: what a clerk reads out, and what a clerk can do with it.
 
-import { cancelDialog, changeDialog, editDialog, eraseDialog, messageDialog, textDialog } from "./booking-dialogs.js";
+import {
+  cancelDialog,
+  changeDialog,
+  correctionDialog,
+  editDialog,
+  eraseDialog,
+  messageDialog,
+  textDialog,
+} from "./booking-dialogs.js";
 import {
   act,
   estimate,
@@ -10,6 +18,7 @@ import {
   lastWarning,
   route,
   stateName,
+  sumMark,
   sumOf,
   waitsForClerk,
   wording,
@@ -41,6 +50,10 @@ export function bookingCard(booking, shell, summary) {
       button(t("Edit booking"), "", () => editDialog(booking, summary, shell)),
       () => !isOver(booking) && !isFirm(booking),
     ],
+    [
+      button(t("Correct the ride"), "", () => correctionDialog(booking, shell)),
+      () => booking.settlement?.can_correct ?? booking.bill,
+    ],
     [button(t("Erase the caller"), "stop", () => eraseDialog(booking, shell)), () => isOver(booking)],
     [button(t("Save receipt"), "", () => saveReceipt(booking)), () => booking.ride.receipt],
     [
@@ -60,14 +73,23 @@ export function bookingCard(booking, shell, summary) {
   /** @param {Booking} newest */
   function show(newest) {
     booking = newest;
-    const { state, ride, messages, bill, car, fare } = booking;
+    const { state, ride, messages, bill, car, fare, settlement } = booking;
     draw(heading, stateName(booking), () => [stateName(booking)]);
     draw(
       warning,
-      [waitsForClerk(booking), booking.news_count, booking.alerts, booking.remarks, booking.new_quote, bill, messages],
+      [
+        waitsForClerk(booking),
+        booking.news_count,
+        booking.alerts,
+        booking.remarks,
+        booking.new_quote,
+        bill,
+        messages,
+        settlement,
+      ],
       () => attention(booking, deciding),
     );
-    draw(large, [state, car, fare, booking.quote], () => [readOut(booking)]);
+    draw(large, [state, car, fare, booking.quote, settlement?.basis], () => [readOut(booking)]);
     draw(
       details,
       [state, car, booking.order, booking.change, waitsForClerk(booking), ride.driver_name, ride.driver_phone],
@@ -102,6 +124,7 @@ export function bookingCard(booking, shell, summary) {
 function attention(booking, deciding) {
   const { bill, messages, news_count, alert_count: alerts, new_quote: newQuote } = booking;
   const [warning, last] = [lastWarning(booking), messages.at(-1)];
+  const { asked, proposed } = booking.settlement ?? {};
   const sum = sumOf(booking, bill?.total ?? 0);
   const lines = [
     waitsForClerk(booking) && warning && `${warning} ${t("Tell the passenger how the booking stands now.")}`,
@@ -110,15 +133,22 @@ function attention(booking, deciding) {
     waitsForClerk(booking) && last?.own === false && `${t("Driver")}: ${wording(last)}`,
     bill && t("The driver asks for {sum}. Ask the passenger before you agree.", { sum }),
     ...(bill?.objections.map(fromOffice) ?? []),
+    asked &&
+      (asked.took_place
+        ? t("The driver says that the ride took place.")
+        : t("The driver says that there was no ride.")),
+    asked?.is_of_earlier_car && t("This is the driver of a car that the desk had given up."),
+    proposed && t("The driver has not answered the correction to {sum} yet.", { sum: sumOf(booking, proposed.total) }),
   ];
-  const isWaiting = bill && !isOver(booking);
+  const isWaiting = bill && (!isOver(booking) || booking.settlement?.is_waiting);
   return [
     ...lines.map(line => line && el("p", {}, line)),
-    (waitsForClerk(booking) || bill || newQuote) &&
+    (waitsForClerk(booking) || bill || newQuote || proposed) &&
       box(
         "row",
         newQuote && deciding(t("The passenger agrees"), "requote", { max_fare: newQuote.max_fare }),
         bill && deciding(t("Agree to {sum}", { sum }), "accept_bill", { total: bill.total }),
+        proposed && !isWaiting && deciding(t("Withdraw the correction"), "decline_bill"),
         isWaiting
           ? deciding(t("Decline the bill"), "decline_bill")
           : waitsForClerk(booking) &&
@@ -135,11 +165,17 @@ function attention(booking, deciding) {
 function readOut(booking) {
   const { car, fare, quote, state, boarding_code: code } = booking;
   const open = isOver(booking) ? t("Nothing to pay") : estimate(quote);
+  const mark = sumMark(booking);
   return knownFacts([
     [t("Plate"), car && plate(car)],
     [
       isOver(booking) && state !== "completed" && fare ? t("Fee") : t("Fare"),
-      fare === null ? el("small", {}, open) : fareOf(booking, fare),
+      el(
+        "span",
+        {},
+        fare === null ? el("small", {}, open) : fareOf(booking, fare),
+        mark && el("small", {}, ` ${mark}`),
+      ),
     ],
     [t("Boarding code"), !isOver(booking) && state !== "in_progress" && `${code.slice(0, 3)} ${code.slice(3)}`],
   ]);
@@ -181,8 +217,8 @@ const joined = (...texts) => texts.some(Boolean) && typed(texts.filter(Boolean).
 
 /** @param {Booking} booking */
 function saveReceipt({ id, ride }) {
-  save(
-    `booking-${id.slice(0, 8)}.receipt`,
-    new Blob([Uint8Array.from(atob(ride.receipt ?? ""), one => one.charCodeAt(0))]),
-  );
+  for (const [ending, file] of Object.entries({ receipt: ride.receipt, "receipt.correction": ride.correction })) {
+    if (!file) continue;
+    save(`booking-${id.slice(0, 8)}.${ending}`, new Blob([Uint8Array.from(atob(file), one => one.charCodeAt(0))]));
+  }
 }

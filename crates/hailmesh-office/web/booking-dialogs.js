@@ -6,7 +6,7 @@ import { act, estimate, fareOf, route, stateName, sumOf } from "./desk-api.js";
 import { button, dialog, el, field, form, sentence, typed } from "./parts.js";
 import { placeField } from "./place-field.js";
 import { townTime } from "./town-time.js";
-import { t } from "./words.js";
+import { minorUnits, t } from "./words.js";
 
 /** @import { Booking, DeskSummary } from "./desk-api.js" */
 /** @import { Child, Shell } from "./parts.js" */
@@ -102,6 +102,33 @@ export function changeDialog(booking, shell) {
   }
   to.input.addEventListener("keydown", event => event.key === "Enter" && total === undefined && event.preventDefault());
   formDialog(shell, { title: t("Change destination"), label: t("Ask the driver"), work }, to.element, quoted);
+}
+
+/** @param {Booking} booking @param {Shell} shell */
+export function correctionDialog(booking, shell) {
+  const { currency } = booking.quote;
+  const total = el("input", { required: "", inputmode: "decimal", autocomplete: "off" });
+  const extras = el("input", { inputmode: "decimal", autocomplete: "off" });
+  const outcome = el(
+    "select",
+    {},
+    el("option", { value: "ride" }, t("The ride took place")),
+    el("option", { value: "fee" }, t("There was no ride")),
+  );
+  outcome.value = ["in_progress", "completed"].includes(booking.state) ? "ride" : "fee";
+  const work = async () =>
+    act(booking, "correct", {
+      total: minorUnits(total.value, currency),
+      extras: extras.value.trim() ? minorUnits(extras.value, currency) : null,
+      took_place: outcome.value === "ride",
+    });
+  formDialog(
+    shell,
+    { title: t("Correct the ride"), label: t("Ask the driver"), work },
+    field(t("Total in {currency}", { currency }), total),
+    field(t("Tolls and other extras in that total, if they change"), extras),
+    field(t("What happened"), outcome),
+  );
 }
 
 /** @param {Booking} booking @param {DeskSummary} summary @param {Shell} shell */

@@ -40,6 +40,19 @@ import { money, t } from "./words.js";
  * @property {number | null} cancel_fee
  * @property {string | null} live_link
  * @property {string | null} receipt Base64.
+ * @property {string} [correction] The correction file that belongs beside the receipt, in Base64.
+ */
+
+/** @typedef {{ total: number, extras: number, took_place: boolean, is_of_earlier_car: boolean }} ProposedEnding */
+
+/**
+ * How an ended booking stands with its driver.
+ * @typedef {object} Settlement
+ * @property {"agreed" | "correction" | "estimate" | "claim"} basis What the booking's fare means.
+ * @property {ProposedEnding | null} asked The driver's claim or correction.
+ * @property {boolean} is_waiting Whether nobody has answered that yet.
+ * @property {ProposedEnding | null} proposed The desk's correction.
+ * @property {boolean} can_correct
  */
 
 /**
@@ -51,6 +64,7 @@ import { money, t } from "./words.js";
  * @property {string} boarding_code
  * @property {{ plate: string, model: string, colour: string } | null} car
  * @property {number | null} fare
+ * @property {Settlement} [settlement]
  * @property {string[]} news
  * @property {number} news_count
  * @property {boolean} is_cancelling
@@ -93,9 +107,15 @@ export function estimate({ usual_fare: amount, max_fare: most, currency, period,
 
 /** The fare of a booking that has a car or has ended. @param {Booking} booking @param {number} fare */
 export const fareOf = (booking, fare) =>
-  booking.quote.is_by_taximeter && !isOver(booking)
-    ? t("About {usual}, by the taximeter", { usual: sumOf(booking, fare) })
-    : sumOf(booking, fare);
+  booking.settlement?.basis === "estimate"
+    ? t("About {sum}", { sum: sumOf(booking, fare) })
+    : booking.quote.is_by_taximeter && !isOver(booking)
+      ? t("About {usual}, by the taximeter", { usual: sumOf(booking, fare) })
+      : sumOf(booking, fare);
+
+/** The word for a sum that is not simply agreed. @param {Booking} booking */
+export const sumMark = ({ settlement }) =>
+  settlement && settlement.basis !== "agreed" && (settlement.basis === "correction" ? t("Corrected") : t("Unsigned"));
 
 /** @param {Order} order */
 export const route = ({ from, via, to }) =>
@@ -134,7 +154,7 @@ export function lastWarning({ news }) {
     contact_lost: t("Contact with the car is lost. Ask the driver what happened."),
   };
   return news
-    .slice(news.lastIndexOf("noted") + 1)
+    .slice(Math.max(news.lastIndexOf("noted"), news.lastIndexOf("completed")) + 1)
     .map(one => warnings[one])
     .filter(Boolean)
     .at(-1);

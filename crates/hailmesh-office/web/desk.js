@@ -3,7 +3,7 @@
 import { Refusal, reader } from "./api.js";
 import { bookingCard } from "./booking-card.js";
 import { callForm } from "./call-form.js";
-import { isOver, route, stateName, waitsForClerk } from "./desk-api.js";
+import { isOver, route, stateName, sumMark, waitsForClerk } from "./desk-api.js";
 import { deskMap } from "./desk-map.js";
 import { box, button, draw, el, field, pager, plate, typed } from "./parts.js";
 import { townTime } from "./town-time.js";
@@ -144,6 +144,7 @@ function bookingList(shell, open) {
 function row(booking, isChosen, open) {
   const { order, car, state } = booking;
   const style = state === "failed" ? "bad" : isOver(booking) || !car ? "over" : "";
+  const mark = sumMark(booking);
   const item = button("", "item", () => open(booking));
   item.id = booking.id;
   item.setAttribute("aria-current", String(isChosen));
@@ -156,6 +157,7 @@ function row(booking, isChosen, open) {
         "row",
         waitsForClerk(booking) && el("span", { class: "tag soon" }, t("Needs a clerk")),
         el("span", { class: `tag ${style}` }, stateName(booking)),
+        mark && el("span", { class: "tag over" }, mark),
         car && plate(car),
       ),
     ),

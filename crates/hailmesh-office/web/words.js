@@ -73,3 +73,14 @@ export function money({ amount, currency }) {
     maximumFractionDigits: decimals,
   });
 }
+
+/**
+ * A typed sum in minor units. Digits are not grouped, so that neither separator can be misread.
+ * @param {string} text @param {string} currency
+ */
+export function minorUnits(text, currency) {
+  const digits = CURRENCIES[currency] ?? 2;
+  const [, units, decimals = ""] = /^(\d{1,12})(?:[.,](\d+))?$/.exec(text.trim()) ?? [];
+  if (units === undefined || decimals.length > digits) throw new Error(t("Type a sum without grouping its digits."));
+  return Number(units + decimals.padEnd(digits, "0"));
+}

@@ -170,7 +170,7 @@ impl DeskClient {
                 return Vec::new();
             };
             match answer {
-                Ok(answer) if answer.status.id == id && !own.is_settled() => own.take_answer(now(), answer),
+                Ok(answer) if own.takes(&answer) => own.take_answer(now(), answer),
                 _ if own.is_over() => Vec::new(),
                 Err(SyncError::Refused(refusal)) if is_final(&refusal, own) => {
                     vec![own.take_refusal(refusal).into()]

@@ -1,8 +1,8 @@
 //! One booking, as its rider's node keeps it (P31.2).
 
 use hailmesh_coop::booking::{
-    BookingAlert, BookingAnswer, BookingId, BookingQuestion, BookingState, LATE_MAX, Place,
-    REMINDER_LEAD_TIME,
+    BookedRide, BookingAlert, BookingAnswer, BookingId, BookingQuestion, BookingState, LATE_MAX, Place,
+    REMINDER_LEAD_TIME, Settlement,
 };
 use hailmesh_node::market::RideId;
 use hailmesh_types::{Duration, Message, Timestamp};
@@ -12,6 +12,8 @@ use super::notice::BookingNotice;
 
 /// So long after its time, a booking whose end is not known is asked about only seldom.
 const OVERDUE_TIME: Duration = Duration::from_secs(3 * 3_600);
+/// So long after its time at most, an ended booking is asked about because it can still be corrected.
+const SETTLING_TIME_MAX: Duration = Duration::from_secs(7 * 24 * 3_600);
 /// A shorter silence of the desk is no reason for a warning.
 const SILENCE_MIN: Duration = Duration::from_secs(30);
 
@@ -38,6 +40,9 @@ pub struct OwnBooking {
     /// The ids of the rides that the desk has named.
     #[serde(default)]
     rides: Vec<String>,
+    /// Whether its contact details are erased, so that no later answer brings them back.
+    #[serde(default)]
+    is_erased: bool,
     /// What is not stored.
     #[serde(skip)]
     pub live: LiveState,
@@ -67,6 +72,7 @@ impl OwnBooking {
             answer: None,
             refusal: None,
             rides: Vec::new(),
+            is_erased: false,
             live: LiveState::default(),
         }
     }
@@ -142,14 +148,24 @@ impl OwnBooking {
     }
 
     /// Whether the node still asks. Until the pickup has passed, a restored desk must hear of an end, and one whose
-    /// clock was wrong may take a failure back.
+    /// clock was wrong may take a failure back. Afterwards a correction may still change the ending.
     pub(super) fn is_followed(&self, now: Timestamp) -> bool {
-        !self.is_over() || self.refusal.is_none() && now < self.pickup_at() + LATE_MAX
+        let is_open = self.settlement().is_some_and(|settlement| settlement.is_open);
+        let until = self.pickup_at() + if is_open { SETTLING_TIME_MAX } else { LATE_MAX };
+        !self.is_over() || self.refusal.is_none() && now < until
     }
 
-    /// Whether the booking has ended for good, whatever the desk says later.
-    pub(super) fn is_settled(&self) -> bool {
-        matches!(self.state(), Some(BookingState::Cancelled | BookingState::Completed))
+    /// Whether an answer counts. Only a later ending replaces a cancellation or a completed ride, whatever a restored
+    /// desk says.
+    pub(super) fn takes(&self, answer: &BookingAnswer) -> bool {
+        let revision = |settlement: Option<Settlement>| settlement.map_or(0, |it| it.revision);
+        let is_settled = matches!(self.state(), Some(BookingState::Cancelled | BookingState::Completed));
+        let is_later = revision(answer.status.settlement) > revision(self.settlement());
+        answer.status.id == self.id() && (!is_settled || is_later)
+    }
+
+    fn settlement(&self) -> Option<Settlement> {
+        self.answer.as_ref()?.status.settlement
     }
 
     pub(super) fn next_question(&self) -> BookingQuestion {
@@ -178,6 +194,8 @@ impl OwnBooking {
                 // The passenger still needs the plate and the long code.
                 (answer.status.state, answer.status.car) = (before.status.state, before.status.car);
                 answer.ride = before.ride;
+            } else if before.status.state.is_over() && answer.status.state.is_over() {
+                answer.ride = with_kept(answer.ride, before.ride, answer.status.car == before.status.car);
             }
             // A desk that has gone back to a backup counts anew.
             news_count =
@@ -199,6 +217,10 @@ impl OwnBooking {
         let ride = answer.ride.id.map(|id| id.to_string());
         self.rides.extend(ride.filter(|id| !self.rides.contains(id) && self.rides.len() < RIDES_MAX));
         self.answer = Some(answer);
+        self.is_erased &= state.is_over();
+        if self.is_erased {
+            self.erase_contacts();
+        }
         let mut notices = self.news_after(news_count, alerts);
         notices.extend((self.live.is_overdue && !was_overdue).then(|| self.overdue()));
         if matches!(state, BookingState::InProgress | BookingState::Completed)
@@ -235,10 +257,25 @@ impl OwnBooking {
     }
 
     pub(super) fn erase_contacts(&mut self) {
+        self.is_erased = true;
         let order = &mut self.question.order;
         (order.name, order.phone, order.note) = Default::default();
         if let Some(answer) = &mut self.answer {
             (answer.status.car, answer.ride.driver_name, answer.ride.driver_phone) = (None, None, None);
         }
+    }
+}
+
+/// An ended ride, with what the desk's node has forgotten of it since, in a restart or a restore.
+fn with_kept(ride: BookedRide, before: BookedRide, is_same_car: bool) -> BookedRide {
+    if ride.id.is_some() && ride.id != before.id {
+        return ride;
+    }
+    BookedRide {
+        id: before.id,
+        driver_name: ride.driver_name.or(before.driver_name.filter(|_| is_same_car)),
+        driver_phone: ride.driver_phone.or(before.driver_phone.filter(|_| is_same_car)),
+        receipt: ride.receipt.or(before.receipt),
+        ..ride
     }
 }

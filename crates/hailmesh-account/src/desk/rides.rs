@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use hailmesh_coop::booking::{
-    BookingRefusal, RIDE_PARTS, RIDE_PATH, RideAction, RideAnswer, RideQuestion, RideReply,
+    BookingRefusal, CORRECTION_PART, RIDE_PARTS, RIDE_PATH, RideAction, RideAnswer, RideQuestion, RideReply,
 };
 use hailmesh_coop::{Base64, COMPLAINTS_PATH, Complaint, SignedComplaint};
 use hailmesh_node::market::RideId;
@@ -20,7 +20,7 @@ use crate::coop::office::SyncError;
 use crate::error::Error;
 use crate::storage::Document;
 
-/// Messages, a payment and a late signature can follow for so long after the end of a ride.
+/// Messages, a payment, a late signature and a correction can follow for so long after the end of a ride.
 const FOLLOW_UP_MS: u64 = 24 * 3_600_000;
 /// So many of the latest rides keep the driver's photograph, which is half of a copy.
 const PHOTOS_MAX: usize = 8;
@@ -37,6 +37,9 @@ pub struct RideCopy {
     pub ended_ms: Option<u64>,
     /// Whether the desk is asked no more.
     is_final: bool,
+    /// Whether its contact details are erased, so that no later answer brings them back.
+    #[serde(default)]
+    is_erased: bool,
 }
 
 impl RideCopy {
@@ -56,6 +59,26 @@ impl RideCopy {
         if let Some(field) = self.parts.get_mut(path).and_then(|part| part.body.get_mut(name)) {
             *field = value;
         }
+    }
+
+    /// Returns whether that has changed the copy.
+    fn erase_contacts(&mut self) -> bool {
+        let had_vehicle = self.parts.get_mut("").and_then(|ride| ride.body.remove("vehicle")).is_some();
+        for (path, name) in [
+            ("/driver", "name"),
+            ("/driver", "photo"),
+            ("/messages", "phone"),
+            ("/payment", "payee"),
+            ("/details", "earlier_car"),
+        ] {
+            self.replace(path, name, Value::Null);
+        }
+        self.replace("/messages", "items", json!([]));
+        let cars = self.parts.get_mut("/details").and_then(|details| details.body.get_mut("other_cars"));
+        for car in cars.and_then(Value::as_array_mut).into_iter().flatten() {
+            car.get_mut("vehicle").map(Value::take);
+        }
+        !std::mem::replace(&mut self.is_erased, true) || had_vehicle
     }
 
     /// The desk's node forgets a driver's card when it restarts, so the copy keeps what it has of that driver.
@@ -79,12 +102,15 @@ impl RideCopy {
     fn take(&mut self, mut answer: RideAnswer) -> bool {
         let stage = |copy: &Self| (copy.field("", "state").cloned(), copy.ended_ms, copy.is_final);
         let (before, now) = (stage(self), now().as_millis());
-        answer.parts.retain(|path, _| RIDE_PARTS.contains(&path.as_str()));
+        answer.parts.retain(|path, _| RIDE_PARTS.contains(&path.as_str()) || path == CORRECTION_PART);
         self.keep_card(&mut answer);
         let has_news =
             answer.parts.keys().any(|path| answer.is_over || !["", "/details"].contains(&path.as_str()));
         self.revision = self.revision.wrapping_add((!answer.parts.is_empty()).into());
         self.parts.append(&mut answer.parts);
+        if self.is_erased {
+            self.erase_contacts();
+        }
         self.ended_ms = answer.is_over.then(|| self.ended_ms.unwrap_or(now));
         self.is_final = self.ended_ms.is_some_and(|end| now.saturating_sub(end) > FOLLOW_UP_MS);
         has_news || before != stage(self)
@@ -186,15 +212,7 @@ impl DeskClient {
         for (id, copy) in self.rides.all().iter_mut() {
             let is_old = copy.field("", "created_ms").and_then(Value::as_u64) < Some(before.as_millis());
             if is_old && copy.ended_ms.is_some() && only.is_none_or(|ride| ride.to_string() == *id) {
-                has_erased |= copy.parts.get_mut("").and_then(|ride| ride.body.remove("vehicle")).is_some();
-                for (path, name) in
-                    [("/driver", "name"), ("/driver", "photo"), ("/messages", "phone"), ("/payment", "payee")]
-                {
-                    copy.replace(path, name, Value::Null);
-                }
-                copy.replace("/details", "earlier_car", Value::Null);
-                copy.replace("/messages", "items", json!([]));
-                has_erased |= !std::mem::replace(&mut copy.is_final, true);
+                has_erased |= copy.erase_contacts();
             }
         }
         if has_erased { self.rides.store(&self.ride_secrets()).map_err(Error::Storage) } else { Ok(()) }

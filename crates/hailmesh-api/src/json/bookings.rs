@@ -25,6 +25,7 @@ pub(crate) fn booking_json(desk: &DeskClient, own: &OwnBooking) -> BookingJson {
     let (quote, waiting) =
         (status.map(|it| &it.quote), status.filter(|it| it.state < BookingState::InProgress));
     let sum = |amount: Option<u64>| Some(Money { amount: amount?, currency: quote?.currency.to_string() });
+    let settlement = status.and_then(|it| it.settlement);
     let car = status.and_then(|it| it.car.clone());
     let vehicle = car.map(|BookedCar { plate, model, colour }| VehicleJson { plate, model, colour });
     let passenger_text = waiting.filter(|_| !own.is_cancelling()).map(|status| {
@@ -64,6 +65,9 @@ pub(crate) fn booking_json(desk: &DeskClient, own: &OwnBooking) -> BookingJson {
         usual_fare: sum(quote.map(|it| it.usual_fare)),
         max_fare: sum(quote.map(|it| it.max_fare)),
         fare: sum(status.and_then(|it| it.fare)),
+        fare_basis: settlement.map(|it| name(it.basis)),
+        claimed: sum(settlement.and_then(|it| Some(it.asked?.total))),
+        proposed: sum(settlement.and_then(|it| Some(it.proposed?.total))),
         taximeter: quote.is_some_and(|it| it.is_by_taximeter),
         dist_m: quote.map(|it| it.figures.dist_m),
         ride_time_ms: quote.map(|it| it.figures.ride_time_ms),

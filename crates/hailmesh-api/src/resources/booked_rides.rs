@@ -8,7 +8,7 @@ use axum::http::{HeaderValue, StatusCode, header};
 use axum::middleware::Next;
 use axum::response::{IntoResponse as _, Response};
 use hailmesh_account::{AccountRefusal, DeskClient, OwnBooking};
-use hailmesh_coop::booking::{BookingRefusal, RideAction, RideReply};
+use hailmesh_coop::booking::{BookingRefusal, CORRECTION_PART, RideAction, RideReply};
 use hailmesh_node::market::RideId;
 use hailmesh_rt::time::{Duration, sleep, timeout};
 use serde_json::{Value, json};
@@ -90,9 +90,13 @@ impl BookedRide<'_> {
     fn read(&self, path: &str, wants_json: bool) -> Result<Response, Problem> {
         let found = self.desk.ride(self.ride, |copy| (copy.file(path), copy.parts.get(path).cloned()));
         let (file, part) = found.unwrap_or_default();
+        if part.is_none() && path == CORRECTION_PART {
+            return Err(Problem::new(Code::NoReceipt, "the desk has shown no correction of this ride"));
+        }
         let Some(file) = file else { return self.respond(part) };
         let ending = match path {
             "/payment-proof" => "payment",
+            CORRECTION_PART => "correction",
             "/change-proof" => "receipt.change",
             _ if wants_json => {
                 let (ride_id, bytes) = (self.ride.to_string(), file.0.len() as u64);

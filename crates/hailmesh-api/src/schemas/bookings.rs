@@ -145,7 +145,7 @@ pub struct BookingJson {
     /// `unsent` (the desk has not confirmed it; the node keeps trying), `refused`, `noted` (no driver yet),
     /// `promised`, `searching`, `firm`, `arrived`, `in_progress`, `completed`, `cancelled` or `failed`.
     pub state: String,
-    /// Whether nothing follows.
+    /// Whether the booking has ended. For a day, a correction can still change its `state` and its `fare`.
     pub over: bool,
     /// Whether a cancellation is not confirmed yet. A car may still come.
     pub cancelling: bool,
@@ -175,6 +175,17 @@ pub struct BookingJson {
     pub max_fare: Option<Money>,
     /// The fare of the promised or firm car; at the end what is owed, which may be a fee.
     pub fare: Option<Money>,
+    /// What `fare` means once the booking has ended: `agreed`, `correction` (both sides have signed it in place of an
+    /// earlier ending), `claim` (it is unsigned) or `estimate` (the driver has stated no sum). It is absent if the
+    /// booking had no car, and with an office of an earlier release.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub fare_basis: Option<String>,
+    /// The driver's claim or correction, while you or a clerk can agree to it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub claimed: Option<Money>,
+    /// Your correction or a clerk's, while the driver has not answered it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub proposed: Option<Money>,
     /// Whether a taximeter may decide the fare, so that these sums are estimates until the end.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub taximeter: bool,

@@ -100,4 +100,7 @@ pub struct BookedRide {
     pub live_link: Option<String>,
     /// The receipt, once the ride is over.
     pub receipt: Option<Base64>,
+    /// For a clerk, the file of the correction that is in force. A rider reads it as a part of the ride.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub correction: Option<Base64>,
 }

@@ -1,6 +1,7 @@
 //! All bookings of a co-op. They are indexed, so a step costs no more for those that are not due.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Bound;
 
 use hailmesh_market::journal::SecretSeed;
 use hailmesh_market::{Action, RideId};
@@ -46,6 +47,8 @@ pub struct Desk {
     unwritten: BTreeSet<BookingId>,
     time: Option<DeskTime>,
     cars: usize,
+    /// The ended booking after which the next turn begins.
+    pub(super) last_followed: Option<BookingId>,
 }
 
 /// A change for the store.
@@ -76,6 +79,10 @@ impl Desk {
     /// All bookings.
     pub fn bookings(&self) -> impl Iterator<Item = &Booking> {
         self.bookings.values()
+    }
+
+    pub(super) fn bookings_from(&self, start: Bound<BookingId>) -> impl Iterator<Item = &Booking> {
+        self.bookings.range((start, Bound::Unbounded)).map(|(_, booking)| booking)
     }
 
     pub(super) fn ids(&self, is_wanted: impl Fn(&Booking) -> bool) -> Vec<BookingId> {

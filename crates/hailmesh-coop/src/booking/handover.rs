@@ -10,6 +10,7 @@ use hailmesh_types::{Amount, Duration, Money, Private, Resolution, Timestamp};
 use hailmesh_wire::{RejectReason, RideState};
 
 use super::alert::BookingAlert;
+use super::ending::owed;
 use super::promise::PromiseState;
 use super::record::{Attempt, AttemptPhase, Booking};
 use super::recovery::DeskTime;
@@ -121,6 +122,7 @@ impl Booking {
             self.set_phase(AttemptPhase::Over);
         }
         if self.status.state.is_over() {
+            self.take_ending(now, report.map(std::slice::from_ref).unwrap_or_default());
             return None;
         }
         let is_missed = time.running_since >= self.deadline.min(self.status.pickup_at + LATE_MAX);
@@ -237,8 +239,8 @@ impl Booking {
                     Box::new(self.search(now, view.ride, issuer)?),
                 ));
             }
-            CarVerdict::Replace => self.lose_driver(now, BookingNews::DriverSilent),
-            CarVerdict::Finish => return Some(report.ending()),
+            CarVerdict::Finish if report.has_passenger() => return Some(report.ending()),
+            CarVerdict::Replace | CarVerdict::Finish => self.lose_driver(now, BookingNews::DriverSilent),
         }
         let [pickup, drop] = (!was_labelled).then(|| self.order.labels())??;
         Some(NoteCommand::Places(view.ride, PlaceLabels { pickup, drop }).into())
@@ -298,10 +300,11 @@ impl Booking {
     }
 
     /// The ride is over.
-    fn conclude(&mut self, time: DeskTime, attempt: Attempt, RideReport { view, details, .. }: &RideReport) {
+    fn conclude(&mut self, time: DeskTime, attempt: Attempt, report: &RideReport) {
+        let RideReport { view, details, .. } = report;
         let now = time.now;
-        let owed = view.total.filter(|_| view.signed).or(view.claimed).or(view.conceded);
-        let owed = owed.map(Amount::minor).filter(|sum| *sum > 0);
+        let (owed, _) = owed(report);
+        self.note_ended_ride(report);
         let has_left = view.cancelled_by == Some(Role::Rider);
         let has_declined = view
             .no_match
@@ -310,11 +313,7 @@ impl Booking {
         match (view.state, self.status.state) {
             (RideState::Completed, _) => {
                 self.status.car = car_of(view);
-                self.end(
-                    now,
-                    BookingNews::Completed,
-                    owed.or(view.total.map(Amount::minor)).or(self.status.fare),
-                );
+                self.end(now, BookingNews::Completed, owed);
             }
             _ if self.status.is_cancelling => self.end(now, BookingNews::Cancelled, owed),
             _ if attempt.phase == AttemptPhase::Ending => {
@@ -343,7 +342,7 @@ fn give_up(report: &RideReport) -> Action {
     if is_free { report.ending() } else { Action::Cancel(report.view.ride) }
 }
 
-fn car_of(view: &RideView) -> Option<BookedCar> {
+pub(super) fn car_of(view: &RideView) -> Option<BookedCar> {
     let Private(card) = view.vehicle.as_ref()?;
     Some(BookedCar {
         plate: card.plate.to_string(),

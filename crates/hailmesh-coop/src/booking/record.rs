@@ -52,6 +52,12 @@ pub struct Booking {
     /// The last firm ride that the desk has cancelled. The passenger may have boarded just before.
     #[serde(default, with = "text::option")]
     pub(super) replaced_ride: Option<RideId>,
+    /// The rides that had a firm car and are over, the oldest first.
+    #[serde(default, with = "text::list", skip_serializing_if = "Vec::is_empty")]
+    pub(super) firm_rides: Vec<RideId>,
+    /// The driver's sum that a clerk has refused last, minor units.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) declined_sum: Option<u64>,
     /// The shift keys of the drivers who have cancelled or did not come. The desk does not call them again.
     #[serde(default, with = "text::list", skip_serializing_if = "Vec::is_empty")]
     pub(super) lost_drivers: Vec<PublicKey>,
@@ -136,6 +142,7 @@ impl Booking {
             news: vec![BookingNews::Noted],
             news_count: 1,
             is_cancelling: false,
+            settlement: None,
         };
         let mut booking = Self {
             order,
@@ -153,6 +160,8 @@ impl Booking {
             driver: None,
             earlier_rides: Vec::new(),
             replaced_ride: None,
+            firm_rides: Vec::new(),
+            declined_sum: None,
             lost_drivers: Vec::new(),
             utc_offset_s: None,
             was_outpriced: false,
@@ -173,6 +182,7 @@ impl Booking {
         let (is_ahead, status) = (self.order.pickup_at.is_some(), &mut self.status);
         status.state = if is_ahead { BookingState::Noted } else { BookingState::Searching };
         (status.car, status.fare, self.replacements, self.updated_at) = (None, None, 0, now);
+        status.settlement = None;
         self.deadline = if is_ahead { status.pickup_at + LATE_MAX } else { now + SEARCH_TIME };
         self.lost_drivers.clear();
         self.is_reminded = now + REMINDER_LEAD_TIME >= status.pickup_at;

@@ -5,6 +5,7 @@ use hailmesh_types::{Duration, Timestamp};
 use super::alert::BookingAlert;
 use super::promise::PromiseState;
 use super::record::{AttemptPhase, Booking};
+use super::settlement::{Settlement, SumBasis};
 use super::status::{BookingNews, BookingState};
 use super::times::{LATE_MAX, LEAD_TIME_MAX, REMINDER_LEAD_TIME, minutes};
 
@@ -144,7 +145,11 @@ impl Booking {
     pub(super) fn recall(&mut self, now: Timestamp, known: BookingState) {
         match (self.hold.filter(|_| !self.status.state.is_over()), known) {
             (None, _) | (_, BookingState::Cancelled | BookingState::Failed) => {}
-            (_, BookingState::Completed) => self.end(now, BookingNews::Completed, self.status.fare),
+            (_, BookingState::Completed) => {
+                self.end(now, BookingNews::Completed, self.status.fare);
+                let estimated = Settlement { basis: SumBasis::Estimate, ..Settlement::default() };
+                self.status.settlement = self.status.quote.is_by_taximeter.then_some(estimated);
+            }
             (_, state) if state >= BookingState::Firm => self.hold_for(BookingAlert::HasCar),
             (Some(BookingAlert::Restored), _) => self.confirm(),
             _ => {}

@@ -26,10 +26,14 @@ pub const RIDE_PARTS: [&str; 10] = [
     "/payment-proof",
 ];
 
+/// One more resource, for a rider that [reads corrections](RideQuestion::reads_corrections).
+pub const CORRECTION_PART: &str = "/correction-proof";
+
 /// What a rider may do below `/v1/rides/{id}`. Cancelling goes through the booking, or the desk would send another car.
-const RIDE_ACTIONS: [(&str, &str); 16] = [
+const RIDE_ACTIONS: [(&str, &str); 17] = [
     ("POST", "/accept"),
     ("POST", "/confirm-boarding"),
+    ("POST", "/correct"),
     ("POST", "/deny-boarding"),
     ("POST", "/decline"),
     ("POST", "/dispute"),
@@ -63,13 +67,16 @@ pub struct RideQuestion {
     pub action: Option<RideAction>,
     /// A complaint for the desk to sign and file. The desk adds the receipt.
     pub complaint: Option<Complaint>,
+    /// Whether the rider keeps [`CORRECTION_PART`]. An earlier rider would be sent it again with every answer.
+    #[serde(default)]
+    pub reads_corrections: bool,
 }
 
 impl RideQuestion {
     /// Asks for every part of a ride, and does nothing.
     #[must_use]
     pub fn new(secret: Hash, ride: RideId) -> Self {
-        Self { secret, ride, known: BTreeMap::new(), action: None, complaint: None }
+        Self { secret, ride, known: BTreeMap::new(), action: None, complaint: None, reads_corrections: true }
     }
 }
 

@@ -4,6 +4,7 @@ use hailmesh_types::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::order::{BookingId, Quote};
+use super::settlement::Settlement;
 use super::times;
 
 /// How far a booking is.
@@ -31,7 +32,7 @@ pub enum BookingState {
 }
 
 impl BookingState {
-    /// Whether nothing follows.
+    /// Whether the booking has ended. A correction can still change which end it has.
     #[must_use]
     pub fn is_over(self) -> bool {
         self >= Self::Completed
@@ -110,7 +111,7 @@ pub struct BookingStatus {
     pub boarding_code: String,
     /// The promised car, or the one that comes.
     pub car: Option<BookedCar>,
-    /// Its fare; at the end what is owed, which may be a fee.
+    /// Its fare; at the end what is owed, which may be a fee. `settlement` says whether that is signed.
     pub fare: Option<u64>,
     /// The last news, the oldest first.
     pub news: Vec<BookingNews>,
@@ -118,4 +119,7 @@ pub struct BookingStatus {
     pub news_count: u32,
     /// Whether a cancellation is on its way to the desk's node.
     pub is_cancelling: bool,
+    /// How an ended booking that had a car stands with its driver. An earlier office gives none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub settlement: Option<Settlement>,
 }

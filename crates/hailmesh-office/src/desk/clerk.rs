@@ -4,7 +4,7 @@ use hailmesh_coop::booking::{BookingId, BookingRefusal, Desk, Order, Place};
 use hailmesh_node::ActionError;
 use hailmesh_node::contacts::EndedRides;
 use hailmesh_node::market::route::{NewRoute, RouteCommand};
-use hailmesh_node::market::{Action, NoteCommand, RideId};
+use hailmesh_node::market::{Action, Correction, NoteCommand, RideId};
 use hailmesh_types::{Amount, Private, Text, visible};
 use serde::{Deserialize, Serialize};
 
@@ -29,6 +29,7 @@ pub enum ClerkAction {
     Erase,
     AcceptBill { total: u64 },
     DeclineBill,
+    Correct { total: u64, extras: Option<u64>, took_place: Option<bool> },
     Say { text: String },
     Change { to: Place, total: u64 },
 }
@@ -68,12 +69,13 @@ impl DeskService {
             }
             ClerkAction::Erase => self.erase(act(AuditAction::ErasedBooking)).await?,
             ClerkAction::AcceptBill { total } => {
-                let accept = Action::AcceptFare(self.ride_of(id).await?, amount(total)?);
-                self.execute(act(AuditAction::AcceptedBill), accept).await?;
+                self.accept(act(AuditAction::AcceptedBill), amount(total)?).await?;
             }
-            ClerkAction::DeclineBill => {
-                self.execute(act(AuditAction::DeclinedBill), Action::Decline(self.ride_of(id).await?))
-                    .await?;
+            ClerkAction::DeclineBill => self.decline(act(AuditAction::DeclinedBill)).await?,
+            ClerkAction::Correct { total, extras, took_place } => {
+                let mut correction = Correction::new(amount(total)?);
+                (correction.extras, correction.took_place) = (extras.map(amount).transpose()?, took_place);
+                self.correct(act(AuditAction::ProposedCorrection), correction).await?;
             }
             ClerkAction::Say { text } => {
                 let text = Text::new(visible(&text)).map_err(CodedError::invalid)?;
@@ -119,18 +121,18 @@ impl DeskService {
         Ok((ride, NewRoute::new(route.via.into_iter().skip(route.passed).collect(), Some(to))))
     }
 
-    async fn ride_of(&self, id: BookingId) -> CodedResult<RideId> {
+    pub(super) async fn ride_of(&self, id: BookingId) -> CodedResult<RideId> {
         let why = || BookingRefusal::Unknown.message().with_text("this booking has no ride");
         self.booking(id).await?.ride().ok_or_else(|| CodedError::new(OfficeError::Conflict, why()))
     }
 
-    async fn execute(&self, act: ClerkAct, action: impl Into<Action>) -> CodedResult<()> {
+    pub(super) async fn execute(&self, act: ClerkAct, action: impl Into<Action>) -> CodedResult<()> {
         self.account()?.node().execute(action).await.map_err(refused)?;
         self.change_as(act, |_| Ok(())).await
     }
 }
 
-fn refused(error: ActionError) -> CodedError {
+pub(super) fn refused(error: ActionError) -> CodedError {
     match error {
         ActionError::Refused(why) => CodedError::new(OfficeError::Conflict, why),
         error => OfficeError::node(error).into(),

@@ -2,11 +2,13 @@
 //!
 //! * `changes`: makes each change durable; `questions`: books and takes promises; `clerk`: all else that clerks do.
 //! * `rides`: drives the node; `pushes`: notifies riders and members; `views`: what people see.
+//! * `endings`: follows the rides of ended bookings, and settles them with their drivers.
 //! * `ride_access`: lets the rider of a booking take part in its ride; `times`: expected and recorded drives.
 //! * `pickup_time`, `phone`: read what clerks type; `remarks`: what they should know before they hang up.
 
 mod changes;
 mod clerk;
+mod endings;
 mod phone;
 mod pickup_time;
 mod pushes;
@@ -46,6 +48,8 @@ pub struct DeskService {
     problem: watch::Sender<Option<String>>,
     /// How many messages of each ride a clerk has read.
     messages_read: Mutex<BTreeMap<BookingId, usize>>,
+    /// Held while an ended booking is compared with its rides, so that no older report replaces a newer one.
+    following: Mutex<()>,
     /// Makes the pseudonyms of addresses. It is not stored, so the store gives no address away.
     salt: [u8; 32],
     step_due: Notify,
@@ -67,6 +71,7 @@ impl DeskService {
             api: watch::Sender::default(),
             problem: watch::Sender::default(),
             messages_read: Mutex::default(),
+            following: Mutex::default(),
             salt: random::bytes()?,
             step_due: Notify::new(),
             push_due: Arc::default(),

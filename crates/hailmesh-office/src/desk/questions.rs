@@ -33,6 +33,7 @@ impl DeskService {
         self.book(&question, Source::Rider(sender.to_string()), None).await?;
         self.with_desk(|desk| desk.hear_rider(now(), &question)).await?;
         let pushes = self.subscribe_rider(id, question.push.as_ref(), pseudonym).await?;
+        let _as_stored_without_a_node = self.follow_ending(id).await;
         let booking = self.booking(id).await?;
         // A desk that cannot fetch a car or a receipt does not answer. The rider's node then warns, and asks again.
         let is_near =

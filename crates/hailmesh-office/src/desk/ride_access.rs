@@ -9,7 +9,8 @@ use axum::http::{Request, header};
 use hailmesh_account::Account;
 use hailmesh_api::{Embedded, Token};
 use hailmesh_coop::booking::{
-    Booking, BookingId, BookingRefusal, RIDE_PARTS, RideAction, RideAnswer, RideQuestion, RideReply,
+    Booking, BookingId, BookingRefusal, CORRECTION_PART, RIDE_PARTS, RideAction, RideAnswer, RideQuestion,
+    RideReply,
 };
 use hailmesh_coop::{ANSWER_BYTES_MAX, Base64, Complaint, SignedComplaint};
 use hailmesh_node::config::RiderSettings;
@@ -72,7 +73,7 @@ impl NodeApi {
 
 impl DeskService {
     pub(crate) async fn answer_ride(&self, from: IpAddr, question: RideQuestion) -> CodedResult<RideAnswer> {
-        let RideQuestion { secret, ride, known, action, complaint, .. } = question;
+        let RideQuestion { secret, ride, known, action, complaint, reads_corrections, .. } = question;
         let booking = self.booking(BookingId::of(&secret)).await?;
         if !booking.rides().any(|own| own == ride) {
             return Err(BookingRefusal::Unknown.into());
@@ -94,7 +95,8 @@ impl DeskService {
             self.complain(from, ride, &words).await?;
         }
         let mut length = ENVELOPE_BYTES + json!(answer.reply).to_string().len();
-        for path in RIDE_PARTS.map(str::to_owned) {
+        let paths = RIDE_PARTS.into_iter().chain(reads_corrections.then_some(CORRECTION_PART));
+        for path in paths.map(str::to_owned).collect::<Vec<_>>() {
             let part = api.call(ride, RideAction::new("GET", &path)).await?;
             if known.get(&path) == Some(&part.tag) {
                 continue;

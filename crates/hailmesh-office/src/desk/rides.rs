@@ -111,6 +111,9 @@ impl DeskService {
                 self.push_from_driver(booking, progress.pushed.entry(booking.status.id).or_default()).await?;
             }
         }
+        for id in self.with_desk(|desk| desk.ended_in_turn(now())).await? {
+            self.follow_ending(id).await?;
+        }
         let waiting = self.waiting().await?;
         if !waiting.is_subset(&progress.waiting) {
             self.notify_clerks().await?;
@@ -177,11 +180,18 @@ async fn reports(
 ) -> std::result::Result<BTreeMap<RideId, RideReport>, NodeError> {
     let mut reports = BTreeMap::new();
     for ride in rides {
-        if let Some(view) = node.ride(ride).await? {
-            let details = node.details(ride).await?;
-            let driver = node.vouched(ride).await?.map(|vouched| vouched.identity);
-            reports.insert(ride, RideReport { view, details, driver });
-        }
+        reports.extend(report(node, ride).await?.map(|report| (ride, report)));
     }
     Ok(reports)
+}
+
+/// None if the node does not know the ride.
+pub(super) async fn report(
+    node: &NodeHandle,
+    ride: RideId,
+) -> std::result::Result<Option<RideReport>, NodeError> {
+    let Some(view) = node.ride(ride).await? else { return Ok(None) };
+    let details = node.details(ride).await?;
+    let driver = node.vouched(ride).await?.map(|vouched| vouched.identity);
+    Ok(Some(RideReport { view, details, driver }))
 }

@@ -32,8 +32,8 @@ pub struct ClerkBooking {
     pub order: Order,
     /// Whether a clerk has booked it, so that its passenger learns news only by telephone.
     pub is_call: bool,
-    /// Whether it has a warning, a message or a bill that waits for a clerk. A restore alone sets
-    /// only `is_unconfirmed`.
+    /// Whether it has a warning, a message, a bill, a claim or a correction that waits for a clerk. A restore
+    /// alone sets only `is_unconfirmed`.
     pub needs_clerk: bool,
     /// The alerts that no clerk has acknowledged.
     pub alerts: Vec<Message>,
@@ -69,7 +69,7 @@ pub struct DriverExchange {
     pub can_change: bool,
     /// The state of the last change.
     pub change: Option<String>,
-    /// A bill that the node does not sign by itself.
+    /// A bill, a claim or a correction that the node does not sign by itself.
     pub bill: Option<WaitingBill>,
     /// Those of driver and desk, the oldest first.
     pub messages: Vec<RideMessage>,
@@ -128,6 +128,7 @@ impl DeskService {
     }
 
     pub(crate) async fn show(&self, id: BookingId) -> CodedResult<ClerkBooking> {
+        let _as_stored_without_a_node = self.follow_ending(id).await;
         let (booking, mut remarks) = (self.booking(id).await?, Vec::new());
         let status = &booking.status;
         if status.state <= BookingState::Firm {
@@ -141,7 +142,12 @@ impl DeskService {
         {
             remarks.push(DeskRemark::DriverUntold.into());
         }
-        Ok(ClerkBooking { remarks, ..self.for_clerk(booking, true).await })
+        let correction = async { self.account().ok()?.node().notes(ride?).await.ok()?.correction };
+        let mut shown = ClerkBooking { remarks, ..self.for_clerk(booking, true).await };
+        if shown.ride.receipt.is_some() {
+            shown.ride.correction = correction.await.map(|proof| Base64(proof.encode()));
+        }
+        Ok(shown)
     }
 
     /// What an operator has to know of the bookings. None while the store cannot be read.
@@ -206,13 +212,18 @@ impl DeskService {
     pub(crate) async fn waiting(&self) -> Result<BTreeSet<BookingId>> {
         let candidates: Vec<Booking> = self
             .with_desk(|desk| {
-                desk.bookings().filter(|booking| booking.needs_clerk || booking.has_car()).cloned().collect()
+                let may_wait =
+                    |booking: &&Booking| booking.needs_clerk || booking.awaits_answer() || booking.has_car();
+                desk.bookings().filter(may_wait).cloned().collect()
             })
             .await?;
         let mut waiting = BTreeSet::new();
         for booking in candidates {
             let id = booking.status.id;
-            if booking.needs_clerk || self.for_clerk(booking, true).await.needs_clerk {
+            if booking.needs_clerk
+                || booking.awaits_answer()
+                || self.for_clerk(booking, true).await.needs_clerk
+            {
                 waiting.insert(id);
             }
         }
@@ -225,7 +236,11 @@ impl DeskService {
         } else {
             (None, None)
         };
-        let exchange = from_driver.unwrap_or_default();
+        let mut exchange = from_driver.unwrap_or_default();
+        if let Some(asked) = booking.status.settlement.and_then(|settlement| settlement.asked) {
+            let of_ride = exchange.bill.take().filter(|bill| bill.total == asked.total);
+            exchange.bill = of_ride.or(Some(WaitingBill { total: asked.total, objections: Vec::new() }));
+        }
         let DriverExchange { bill, messages, .. } = &exchange;
         let read = self.messages_read.lock().await.get(&booking.status.id).copied();
         let is_unread = booking.has_car()
@@ -238,7 +253,10 @@ impl DeskService {
             && !booking.status.news.iter().any(|news| news.is_warning());
         let has_warning = booking.needs_clerk && !is_only_restored;
         ClerkBooking {
-            needs_clerk: has_warning || bill.is_some() && booking.has_car() || is_unread,
+            needs_clerk: has_warning
+                || booking.awaits_answer()
+                || bill.is_some() && booking.has_car()
+                || is_unread,
             alerts: alerts.map(Message::from).collect(),
             alert_count: booking.alerts.len(),
             is_unconfirmed: booking.is_unconfirmed(),

@@ -239,21 +239,25 @@ impl Office {
         let actions = self.with_desk(cluster, |desk, conditions, cluster| {
             desk.review(now, conditions);
             estimate_nearest_cars(desk, cluster);
-            desk.advance(now, &SecretSeed(ISSUER_SEED), |ride| {
-                let market = cluster.hosts[host].market.as_ref()?;
-                let (details, driver) =
-                    (market.details(ride, now), market.vouched(ride).map(|it| it.identity));
-                Some(RideReport {
-                    view: cluster.ride(host, ride)?,
-                    details: details.unwrap_or_default(),
-                    driver,
-                })
-            })
+            desk.advance(now, &SecretSeed(ISSUER_SEED), |ride| report(cluster, host, ride))
         });
         for action in actions.into_iter().flatten() {
             cluster.execute(host, action).ok();
         }
         self.check_tariffs(cluster);
+    }
+
+    /// Compares the ended bookings whose turn it is with their rides.
+    pub(super) fn follow_endings(&mut self, cluster: &mut Cluster) {
+        let (host, now) = (self.host, cluster.time(self.host));
+        self.with_desk(cluster, |desk, _, cluster| {
+            for id in desk.ended_in_turn(now) {
+                let rides = desk.get(id).map(Booking::settling_rides).unwrap_or_default();
+                let reports: Vec<_> =
+                    rides.into_iter().filter_map(|ride| report(cluster, host, ride)).collect();
+                desk.follow_ending(now, id, &reports);
+            }
+        });
     }
 
     /// Checks that each car which the desk has called under the present prices has the tariff of its pickup time.
@@ -274,6 +278,13 @@ impl Office {
             }
         }
     }
+}
+
+fn report(cluster: &Cluster, host: Name, ride: RideId) -> Option<RideReport> {
+    let market = cluster.hosts[host].market.as_ref()?;
+    let details = market.details(ride, cluster.time(host)).unwrap_or_default();
+    let driver = market.vouched(ride).map(|it| it.identity);
+    Some(RideReport { view: cluster.ride(host, ride)?, details, driver })
 }
 
 /// Tells the desk what its relay knows of the free cars near each pickup that no member has promised.

@@ -169,6 +169,9 @@ impl Town {
         self.restart_hosts();
         let Self { cluster, office, .. } = self;
         office.advance(cluster);
+        if self.ticks.is_multiple_of(MINUTE_MS / TICK_MS) {
+            office.follow_endings(cluster);
+        }
         self.cars.iter_mut().for_each(|car| car.act(cluster, office, &mut self.passengers));
         if self.ticks.is_multiple_of(PASSENGER_TICKS) {
             self.passengers.iter_mut().for_each(|passenger| passenger.act(cluster, office, &mut self.draws));

@@ -2,7 +2,7 @@
 
 use hailmesh_market::coop::CoopCommand;
 use hailmesh_market::journal::SecretSeed;
-use hailmesh_market::{Action, DeskTerms, RideId, RideOrder, Role};
+use hailmesh_market::{Action, DeskTerms, PossibleAction, RideId, RideOrder, Role};
 use hailmesh_sim::cluster::people::{HERE, NEAR, THERE, place, profile, ride_request};
 use hailmesh_sim::cluster::{Name, StoreFault};
 use hailmesh_sim::day::BookingNews::{
@@ -357,7 +357,7 @@ fn a_passenger_who_has_boarded_unknown_to_the_desk_gets_no_second_car() {
 }
 
 #[test]
-fn the_desk_denies_a_second_car_with_a_wrong_code_while_the_promised_one_is_unheard() {
+fn a_second_car_with_a_wrong_code_is_denied_only_by_a_person() {
     let (mut town, car, _) = promised(|_| {});
     town.run_minutes(85);
     town.switch_off(car, 600);
@@ -369,8 +369,19 @@ fn the_desk_denies_a_second_car_with_a_wrong_code_while_the_promised_one_is_unhe
     let job = job.expect("a second car");
     for action in [Action::Board(job, "000000".to_owned()), Action::BoardUnconfirmed(job)] {
         town.cluster.execute(other, action).unwrap();
-        (0..3).for_each(|_| town.tick());
+        town.cluster.run(3_000);
     }
+    let desk = town.desk();
+    let ride = town.cluster.rides(desk).iter().map(|view| view.ride).max().unwrap();
+    let is_asked = (0..120).any(|_| {
+        town.cluster.run(1_000);
+        let details =
+            town.cluster.hosts[desk].market.as_ref().unwrap().details(ride, town.cluster.time(desk));
+        details.unwrap().actions.contains(&PossibleAction::DenyBoarding)
+    });
+    assert!(is_asked);
+    town.cluster.execute(desk, Action::AnswerBoarding(ride, false)).unwrap();
+    town.cluster.run(3_000);
     town.run_minutes(1);
     let view = town.cluster.rides(other).into_iter().find(|view| view.ride == job).unwrap();
     assert_eq!((view.state, view.claimed), (RideState::Cancelled, None));

@@ -2,6 +2,7 @@
 
 mod attackers;
 mod bookings;
+mod endings;
 mod heading;
 mod periods;
 mod promises;

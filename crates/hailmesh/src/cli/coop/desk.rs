@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use clap::builder::FalseyValueParser;
+use clap::builder::{BoolishValueParser, FalseyValueParser};
 use clap::{ArgAction, Args, Subcommand};
 use hailmesh_types::Class;
 
@@ -50,7 +50,7 @@ pub(crate) enum DeskAction {
         #[arg(long, value_name = "MONEY", env = "HAILMESH_FEE")]
         fee: Option<String>,
     },
-    /// Correct a booking. Another time, place or number of seats gives it a new quote, and ends its promise.
+    /// Change an open booking. Another time, place or number of seats gives it a new quote, and ends its promise.
     Edit(Box<EditArgs>),
     /// Give a booking today's prices, after they have risen above its quote.
     Requote {
@@ -70,18 +70,36 @@ pub(crate) enum DeskAction {
         /// Its id in the list.
         booking: String,
     },
-    /// Agree to a bill that the desk does not sign by itself.
+    /// Agree to a bill, a claim or a correction that the desk does not sign by itself.
     Accept {
         /// Its id in the list.
         booking: String,
         /// The total that the passenger agrees to.
         total: String,
     },
-    /// Decline such a bill.
+    /// Decline such a bill, claim or correction, or withdraw the desk's own correction.
     Decline {
         /// Its id in the list.
         booking: String,
     },
+    /// Propose how a booking's ride has really ended, within a day. It counts once the driver agrees.
+    Correct(CorrectArgs),
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct CorrectArgs {
+    /// The booking's id in the list.
+    pub(crate) booking: String,
+    /// All that the passenger owes, with the extras and without a tip.
+    #[arg(long, value_name = "SUM", env = "HAILMESH_COOP_CORRECT_TOTAL")]
+    pub(crate) total: String,
+    /// The part of the total that is for tolls and other additions [default: as billed].
+    #[arg(long, value_name = "SUM", env = "HAILMESH_COOP_CORRECT_EXTRA")]
+    pub(crate) extra: Option<String>,
+    /// Whether the passenger rode in the car; otherwise the total is a fee [default: yes after a proven boarding, or
+    /// for a total above the fee that stands].
+    #[arg(long, value_name = "YES_OR_NO", env = "HAILMESH_COOP_CORRECT_TOOK_PLACE", value_parser = BoolishValueParser::new(), hide_possible_values = true)]
+    pub(crate) took_place: Option<bool>,
 }
 
 #[derive(Debug, Args)]

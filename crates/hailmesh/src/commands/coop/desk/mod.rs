@@ -98,6 +98,15 @@ pub(super) async fn run(
         DeskAction::Decline { booking } => {
             desk.act(&desk.find(&booking).await?, ClerkAction::DeclineBill).await?
         }
+        DeskAction::Correct(args) => {
+            let booking = desk.find(&args.booking).await?;
+            let total = minor(&booking, &args.total)?;
+            let extras = args.extra.map(|extra| minor(&booking, &extra)).transpose()?;
+            let correct = ClerkAction::Correct { total, extras, took_place: args.took_place };
+            // A correction of a waiting bill ends the ride.
+            let proposed = desk.act(&booking, correct).await?;
+            desk.wait(proposed, EFFECT_TIMEOUT, |booking| booking.status.state.is_over()).await?
+        }
     };
     print::booking(&booking, &clock, out).map(|()| exit)
 }
@@ -306,8 +315,16 @@ fn minor(booking: &ClerkBooking, text: &str) -> Result<u64, Failure> {
 fn save_receipt(booking: &ClerkBooking, file: &Path, out: Output) -> Result<(), Failure> {
     let receipt =
         booking.ride.receipt.as_ref().ok_or_else(|| Failure::failed("this booking has no receipt"))?;
-    write_private(file, &receipt.0, Existing::Keep)
-        .map_err(|error| Failure::failed(format!("{}: {error}", file.display())))?;
+    let save = |file: &Path, bytes: &[u8]| {
+        write_private(file, bytes, Existing::Keep)
+            .map_err(|error| Failure::failed(format!("{}: {error}", file.display())))
+    };
+    save(file, &receipt.0)?;
     out.remark(format!("wrote {}; `hailmesh verify` checks it", file.display()));
+    if let Some(correction) = &booking.ride.correction {
+        let beside = file.with_added_extension("correction");
+        save(&beside, &correction.0)?;
+        out.remark(format!("wrote {}; keep it beside the receipt, whose sum it corrects", beside.display()));
+    }
     Ok(())
 }

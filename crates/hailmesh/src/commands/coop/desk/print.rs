@@ -1,6 +1,6 @@
 //! Bookings as a clerk reads them in a terminal.
 
-use hailmesh_coop::booking::{BookingNews, BookingState, Place, TownClock};
+use hailmesh_coop::booking::{BookingNews, BookingState, Place, ProposedEnding, SumBasis, TownClock};
 use hailmesh_office::{ClerkBooking, Page};
 use hailmesh_types::{Amount, Money};
 
@@ -32,7 +32,7 @@ pub(super) fn list(page: &Page<ClerkBooking>, clock: &TownClock, out: Output) ->
         vec![
             id(booking),
             clock.wall(pickup(booking)).strftime("%a %d %b %H:%M").to_string(),
-            format!("{}{}", state(booking), if booking.waits_for_clerk() { "; NEEDS A CLERK" } else { "" }),
+            state_in_list(booking),
             quoted([&booking.order.name]),
             place(&booking.order.from),
             quoted(booking.status.car.iter().map(|car| &car.plate)),
@@ -55,8 +55,8 @@ pub(super) fn booking(booking: &ClerkBooking, clock: &TownClock, out: Output) ->
         fare if status.quote.is_by_taximeter && !status.state.is_over() => {
             format!("about {}, by the taximeter", money(booking, fare.unwrap_or(status.quote.usual_fare)))
         }
+        _ if status.state.is_over() => final_sum(booking),
         Some(fare) => money(booking, fare).to_string(),
-        None if status.state.is_over() => "nothing to pay".to_owned(),
         None => format!(
             "about {}, at most {}, plus waiting",
             money(booking, status.quote.usual_fare),
@@ -72,7 +72,7 @@ pub(super) fn booking(booking: &ClerkBooking, clock: &TownClock, out: Output) ->
         .news
         .iter()
         .rev()
-        .take_while(|news| **news != BookingNews::Noted)
+        .take_while(|news| !matches!(news, BookingNews::Noted | BookingNews::Completed))
         .find_map(|news| warning(*news));
     fields.extend(
         last_warning
@@ -113,17 +113,22 @@ pub(super) fn booking(booking: &ClerkBooking, clock: &TownClock, out: Output) ->
             "the driver's app is too old to show stops: the passenger must name them".to_owned(),
         ));
     }
+    let settlement = status.settlement.unwrap_or_default();
+    let unanswered = |it| format!("{}; the driver has not answered yet", proposal(booking, it));
+    fields.extend(settlement.proposed.map(|proposed| ("proposed", unanswered(proposed))));
     if let Some(bill) = &exchange.bill {
         let total = money(booking, bill.total);
-        fields.push(("bill", total.to_string()));
+        fields.push(("bill", settlement.asked.map_or_else(|| total.to_string(), |it| proposal(booking, it))));
         fields.extend(bill.objections.iter().map(|why| ("objection", why.to_string())));
-        fields.push((
-            "next",
-            format!(
-                "ask the passenger; then hailmesh coop desk accept {id} {}, or decline {id}",
-                total.number()
-            ),
-        ));
+        let accept = format!("hailmesh coop desk accept {id} {}", total.number());
+        let next = match settlement.asked {
+            Some(_) if !settlement.is_waiting && booking.needs_clerk => {
+                format!("tell the passenger; then hailmesh coop desk acknowledge {id}")
+            }
+            Some(_) if !settlement.is_waiting => format!("if the passenger agrees after all: {accept}"),
+            _ => format!("ask the passenger; then {accept}, or decline {id}, or correct {id} --total SUM"),
+        };
+        fields.push(("next", next));
     } else if let Some(quote) = &booking.new_quote {
         let [usual, most] = [quote.usual_fare, quote.max_fare]
             .map(|sum| Money { currency: quote.currency, ..money(booking, sum) });
@@ -142,6 +147,35 @@ pub(super) fn booking(booking: &ClerkBooking, clock: &TownClock, out: Output) ->
     }
     fields.retain(|(_, value)| !value.is_empty());
     output::fields(out, fields)
+}
+
+fn state_in_list(booking: &ClerkBooking) -> String {
+    let is_marked = booking.status.settlement.is_some_and(|settlement| settlement.basis != SumBasis::Agreed);
+    let sum = is_marked.then(|| final_sum(booking));
+    let call = booking.waits_for_clerk().then(|| "NEEDS A CLERK".to_owned());
+    [Some(state(booking).to_owned()), sum, call].into_iter().flatten().collect::<Vec<_>>().join("; ")
+}
+
+/// What an ended booking costs, and whether that is signed.
+fn final_sum(booking: &ClerkBooking) -> String {
+    let sum = booking.status.fare.map(|fare| money(booking, fare).to_string());
+    match (booking.status.settlement.unwrap_or_default().basis, sum) {
+        (SumBasis::Agreed, sum) => sum.unwrap_or_else(|| "nothing to pay".to_owned()),
+        (SumBasis::Correction, sum) => format!("{}, corrected", sum.as_deref().unwrap_or("nothing to pay")),
+        (SumBasis::Estimate, Some(sum)) => format!("about {sum}, an estimate, unsigned"),
+        (_, Some(sum)) => format!("{sum}, unsigned"),
+        (_, None) => "no sum, unsigned".to_owned(),
+    }
+}
+
+fn proposal(booking: &ClerkBooking, ending: ProposedEnding) -> String {
+    let parts = [
+        Some(money(booking, ending.total).to_string()),
+        (ending.extras > 0).then(|| format!("with extras of {}", money(booking, ending.extras))),
+        Some(if ending.took_place { "for a ride that took place" } else { "without a ride" }.to_owned()),
+        ending.is_of_earlier_car.then(|| "of a car that the desk had given up".to_owned()),
+    ];
+    parts.into_iter().flatten().collect::<Vec<_>>().join(", ")
 }
 
 fn pickup(booking: &ClerkBooking) -> jiff::Timestamp {

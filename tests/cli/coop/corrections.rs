@@ -1,0 +1,136 @@
+//! A booked ride is settled after its end: by a clerk, and by its rider's node.
+
+use serde_json::{Value, json};
+
+use super::office::Office;
+use super::people::{Person, path_of, until};
+use crate::process::{DEADLINE, FROM, Node, TO, texts};
+
+const TRIP: [&str; 5] = ["--from", FROM, "--to", TO, "--allow-taximeter"];
+
+/// A serving office whose cars charge by the taximeter, and its one member.
+fn taximeter_coop(network: &str) -> (Office, Node, Person) {
+    let office = Office::init(network);
+    let draft = office.place.home("relay").join("coop.toml");
+    let written = std::fs::read_to_string(&draft).unwrap();
+    std::fs::write(draft, written.replace("# taximeter = true", "taximeter = true")).unwrap();
+    office.place.refused(0, &["coop", "sign", "--root-key", "root.key"]);
+    let serving = office.serve();
+    let driver = Person::joined(&office.link, "driver");
+    driver.enrol(&office);
+    (office, serving, driver)
+}
+
+async fn shown(office: &Office, id: &str, wanted: impl Fn(&Value) -> bool) -> Value {
+    until(async || office.run(&["desk", "show", id]), wanted).await
+}
+
+fn printed(office: &Office, args: &[&str]) -> String {
+    texts(&office.place.run(&[&["coop", "desk"], args].concat())).0
+}
+
+/// The driver takes the passenger, and types 8.30. Returns the path of the driver's ride.
+async fn bill(office: &Office, driver: &Person, id: &str) -> String {
+    let firm = shown(office, id, |it| it["state"] == "firm" || it["state"] == "arrived").await;
+    let early = office.place.refused(1, &["coop", "desk", "correct", id, "--total", "5.30"]);
+    assert!(early.contains("can be corrected"), "{early}");
+    let job = path_of(&driver.place.newest(&driver.place.home("driver")));
+    driver.until(&job, |ride| ride["state"] == "en_route").await;
+    driver.run(&["ride", "board", "--code", firm["boarding_code"].as_str().unwrap()]);
+    post(driver, &job, "complete?meter=830").await;
+    shown(office, id, |it| it["bill"]["total"] == 830).await;
+    job
+}
+
+async fn post(person: &Person, ride: &str, action: &str) {
+    person.api().await.post::<Value>(&format!("{ride}/{action}"), &json!({})).await.expect(action);
+}
+
+async fn accept_when_asked(driver: &Person, job: &str, total: u64) {
+    driver.until(&format!("{job}/details"), |it| it["correction"]["asked"]["total"]["amount"] == total).await;
+    post(driver, job, &format!("accept?total={total}")).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_claim_waits_for_a_clerk_who_corrects_the_mistyped_sum() {
+    let (office, _serving, driver) = taximeter_coop("clerk-corrects");
+    let call = office.run(&[&["desk", "book", "--no-wait"], &TRIP[..]].concat());
+    let id = &call["id"].as_str().unwrap()[..8];
+    let job = bill(&office, &driver, id).await;
+
+    post(&driver, &job, "end").await;
+    let claimed = shown(&office, id, |it| it["state"] == "completed").await;
+    assert_eq!((&claimed["fare"], &claimed["settlement"]["basis"]), (&json!(830), &json!("claim")));
+    assert_eq!(office.run(&["desk", "acknowledge", id])["needs_clerk"], true);
+    assert!(printed(&office, &["list"]).contains("8.30 USD, unsigned; NEEDS A CLERK"));
+    assert_eq!(office.run(&["desk", "decline", id])["needs_clerk"], false);
+    assert!(printed(&office, &["show", id]).contains("8.30 USD, unsigned"));
+
+    office.place.refused(1, &["coop", "desk", "correct", id, "--total", "1.00", "--extra", "2.00"]);
+    let proposed = office.run(&["desk", "correct", id, "--total", "5.30", "--extra", "2.00"]);
+    assert_eq!(proposed["settlement"]["proposed"]["extras"], 200);
+    accept_when_asked(&driver, &job, 530).await;
+    // A list shows what the desk has stored, so the desk has followed the ride by itself.
+    let listed = async || json!(printed(&office, &["list"]));
+    until(listed, |list| list.as_str().unwrap().contains("completed; 5.30 USD, corrected")).await;
+    office.run(&["desk", "show", id, "--receipt", "ride.receipt"]);
+    assert!(texts(&office.place.run(&["verify", "ride.receipt"])).0.contains("5.30"));
+
+    for (total, answer) in [(630, &["decline", id][..]), (730, &["accept", id, "7.30"])] {
+        post(&driver, &job, &format!("correct?total={total}")).await;
+        let asked = shown(&office, id, |it| it["bill"]["total"] == total && it["needs_clerk"] == true).await;
+        assert_eq!(asked["fare"], 530);
+        assert_eq!(office.run(&[&["desk"], answer].concat())["needs_clerk"], false);
+    }
+    assert!(printed(&office, &["show", id]).contains("7.30 USD, corrected"));
+    assert_eq!(office.run(&["audit"]).to_string().matches("proposed_correction").count(), 1);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_clerk_answers_a_waiting_bill_with_another_sum() {
+    let (office, _serving, driver) = taximeter_coop("clerk-answers");
+    let call = office.run(&[&["desk", "book", "--no-wait"], &TRIP[..]].concat());
+    let id = &call["id"].as_str().unwrap()[..8];
+    let job = bill(&office, &driver, id).await;
+    let ended = office.run(&["desk", "correct", id, "--total", "5.30"]);
+    assert_eq!((&ended["state"], &ended["settlement"]["basis"]), (&json!("completed"), &json!("claim")));
+    assert_eq!(
+        (&ended["needs_clerk"], &ended["settlement"]["proposed"]["total"]),
+        (&json!(false), &json!(530))
+    );
+    accept_when_asked(&driver, &job, 530).await;
+    shown(&office, id, |it| it["fare"] == 530 && it["settlement"]["basis"] == "correction").await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_rider_corrects_a_booked_ride_through_its_own_node() {
+    let (office, _serving, driver) = taximeter_coop("rider-corrects");
+    let rider = Person::joined(&office.link, "rider");
+    let booked = rider.run(&[&["ride", "request", "--pickup-at", "+31m"], &TRIP[..]].concat());
+    let id = &booked["booking_id"].as_str().unwrap()[..8];
+    let booking = format!("/v1/bookings/{}?refresh=true", booked["booking_id"].as_str().unwrap());
+    office.run(&["desk", "edit", id, "--pickup-at", "+6m"]);
+    let job = bill(&office, &driver, id).await;
+    office.run(&["desk", "accept", id, "8.30"]);
+    let ended = rider.until(&booking, |it| it["state"] == "completed" && it["ride_id"].is_string()).await;
+    assert_eq!(ended["fare_basis"], "agreed");
+
+    let ride = path_of(&ended);
+    post(&rider, &ride, "correct?total=530").await;
+    assert_eq!(rider.until(&booking, |it| it["proposed"]["amount"] == 530).await["fare"]["amount"], 830);
+    accept_when_asked(&driver, &job, 530).await;
+    rider.until(&booking, |it| it["fare_basis"] == "correction" && it["fare"]["amount"] == 530).await;
+    assert!(texts(&rider.place.run(&["booking", "list"])).0.contains("5.30 USD, corrected"));
+    rider.run(&["booking", "receipt", id, "--out", "ride.receipt"]);
+    assert!(texts(&rider.place.run(&["verify", "ride.receipt"])).0.contains("5.30"));
+
+    // Erased contact details stay erased, and booking and copy still follow the ride.
+    rider.api().await.delete::<Value>("/v1/contacts").await.expect("erased");
+    office.run(&["desk", "correct", id, "--total", "0", "--took-place", "no"]);
+    accept_when_asked(&driver, &job, 0).await;
+    rider.until(&booking, |it| it["state"] == "cancelled" && it["fare"].is_null()).await;
+    assert!(rider.until(&ride, |it| it["state"] == "cancelled").await["vehicle"].is_null());
+    let (api, path) = (rider.api().await, format!("{ride}/correction-proof"));
+    let proof = api.file_at(&path, "application/octet-stream", DEADLINE).await.expect("a file");
+    assert!(hailmesh_wire::CorrectionProof::decode(&proof).is_ok());
+}

@@ -64,7 +64,7 @@ impl OpenRun {
                 log.order = Some(RideOrder::clone(order));
                 log.entered.push((RideState::Requested, self.now_ms));
             }
-            (Action::Complete(ride, _), Ok(_)) => {
+            (Action::Complete(ride, _) | Action::CompleteByTaximeter(ride, ..), Ok(_)) => {
                 if let Some(agreement) = self.rides.get(&(id, *ride)).and_then(RideLog::agreement) {
                     self.say(
                         id,

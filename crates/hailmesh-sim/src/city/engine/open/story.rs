@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 use std::fmt::Write as _;
 
 use hailmesh_market::codes::Refusal;
-use hailmesh_market::{Action, Event, Response, RideId, RideView};
+use hailmesh_market::{Action, Event, NoteCommand, Response, RideId, RideView};
 use hailmesh_types::{Money, visible};
 use hailmesh_wire::RideState;
 
@@ -65,7 +65,12 @@ impl OpenRun {
             (Action::Cancel(ride) | Action::CancelWithin(ride, _), _) => (ride, "cancels"),
             (Action::Arrive(ride), _) => (ride, "reports the arrival"),
             (Action::Board(ride, _), _) => (ride, "enters a code"),
-            (Action::Complete(ride, _), _) => (ride, "sends a bill"),
+            (Action::Complete(ride, _) | Action::CompleteByTaximeter(ride, ..), _) => (ride, "sends a bill"),
+            (Action::AnswerBoarding(ride, true), _) => (ride, "confirms the boarding"),
+            (Action::AnswerBoarding(ride, false), _) => (ride, "denies the boarding"),
+            (Action::Correct(ride, _), _) => (ride, "proposes a correction"),
+            (Action::Note(NoteCommand::CorrectPayment(ride, ..)), _) => (ride, "corrects the payment"),
+            (Action::ForCar(_, action), _) => return self.tell_of_action(id, action, result),
             // The SDK asks early to learn how long it has to wait.
             (Action::NoShow(_), Err(Refusal::TooEarly { .. })) => return,
             (Action::NoShow(ride), _) => (ride, "claims a no-show"),

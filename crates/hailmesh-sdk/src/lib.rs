@@ -60,8 +60,9 @@ pub use nodes::{OnNode, OpenCity, SimulatedPassenger};
 pub mod node {
     #[doc(inline)]
     pub use hailmesh_market::{
-        Action, Boarding, Completion, DriverProfile, DriverStep, Event, NoMatch, NoteCommand, Quote,
-        Response, RideId, RideOrder, RideRequest, RideView, TaximeterReading, Update, Wanted, Waypoint,
+        Action, Boarding, Completion, Correction, Corrections, DriverProfile, DriverStep, Event, Fare,
+        FareBasis, NoMatch, NoteCommand, PossibleAction, Quote, Response, RideDetails, RideId, RideOrder,
+        RideRequest, RideView, TaximeterReading, Update, Wanted, Waypoint,
         codes::{BoardingRefusal, Refusal},
         notes::Message,
         route::{ChangeState, ChangeView, Itinerary},
@@ -70,7 +71,7 @@ pub mod node {
     pub use hailmesh_node::{
         ActionError, EventItem, NodeError, NodeEvent, NodeHandle, NodeStatus, NodeUpdate, Numbered, Problem,
         QuoteAnswer, SearchAnswer, SearchRequest, StartError, UpdateStream, config,
-        wire::{ReceiptFacts, RideState},
+        wire::{PaymentMethod, ReceiptFacts, RideEnding, RideState},
     };
     #[doc(no_inline)]
     pub use hailmesh_node::{market, wire};

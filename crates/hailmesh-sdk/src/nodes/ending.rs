@@ -11,7 +11,7 @@ use crate::node::{NodeError, ReceiptFacts, RideId, RideState, RideView};
 #[derive(Debug, Clone)]
 #[non_exhaustive]
 pub struct Receipt {
-    /// The driver's final fare. Charge it only if it [`is_signed`](Self::is_signed).
+    /// The driver's final fare, or the sum that corrects it. Charge it only if it [`is_signed`](Self::is_signed).
     pub total: Money,
     /// Whether the rider has signed the total too: as the bill (`facts.cosigned`), or afterwards as the driver's claim.
     pub is_signed: bool,
@@ -21,6 +21,10 @@ pub struct Receipt {
     pub facts: ReceiptFacts,
     /// The receipt as a file, which `hailmesh verify` reads.
     pub bytes: Vec<u8>,
+    /// Whether both sides have signed a [correction](crate::Ride::correct). `facts` and `bytes` keep the earlier sum.
+    pub is_corrected: bool,
+    /// The file that proves that correction, or a proposal that stands as the driver's claim (P35.6).
+    pub correction: Option<Vec<u8>>,
 }
 
 /// The outcome of a ride or a search.
@@ -34,10 +38,12 @@ pub struct Ending {
     pub cancelled_by: Option<Role>,
     /// What the rider has signed to pay: the fare, or the fee for cancelling.
     pub signed: Option<Money>,
-    /// What only the driver has signed: the fee for a no-show, or a bill that the rider has not answered.
+    /// What only the driver has signed: the fee for a no-show, or a bill or a proposal that the rider has not answered.
     pub claimed: Option<Money>,
     /// The receipt, if the ride is completed.
     pub receipt: Option<Receipt>,
+    /// Whether both sides have signed a [correction](crate::Ride::correct), which the state and the sums then show.
+    pub is_corrected: bool,
 }
 
 /// What the rider has signed to pay: a bill, a claim or a fee.
@@ -56,6 +62,7 @@ impl Running {
             signed: signed_sum(&view).and_then(money),
             claimed: view.claimed.and_then(money),
             receipt,
+            is_corrected: self.is_corrected(ride).await?,
         })
     }
 
@@ -65,7 +72,7 @@ impl Running {
         self.receipt_of(&self.view(ride).await?).await?.ok_or(Error::Ended(RideState::Completed))
     }
 
-    /// None without a bill.
+    /// None without a bill or a correction.
     pub(super) async fn receipt_of(&self, view: &RideView) -> Result<Option<Receipt>, Error> {
         let Some(bytes) = self.node().receipt(view.ride).await? else { return Ok(None) };
         let issuers = self.node().coop_view().await?.issuers;
@@ -74,9 +81,24 @@ impl Running {
         };
         let verified = wire::Receipt::decode(&bytes).and_then(verify);
         let (facts, is_by_taximeter) = verified.map_err(|error| NodeError::History(error.to_string()))?;
-        let signed = facts.total.or(signed_sum(view));
-        let Some(amount) = signed.or(facts.asked) else { return Ok(None) };
-        let total = Money { amount, currency: facts.fare.1 };
-        Ok(Some(Receipt { total, is_signed: signed.is_some(), is_by_taximeter, facts, bytes }))
+        let correction = self.node().notes(view.ride).await?.correction.map(|proof| proof.encode());
+        let (signed, asked) = match correction {
+            Some(_) => (signed_sum(view), view.claimed),
+            None => (facts.total.or(signed_sum(view)), facts.asked),
+        };
+        let Some(amount) = signed.or(asked) else { return Ok(None) };
+        Ok(Some(Receipt {
+            total: Money { amount, currency: facts.fare.1 },
+            is_signed: signed.is_some(),
+            is_by_taximeter,
+            facts,
+            bytes,
+            is_corrected: self.is_corrected(view.ride).await?,
+            correction,
+        }))
+    }
+
+    async fn is_corrected(&self, ride: RideId) -> Result<bool, Error> {
+        Ok(self.details(ride).await?.corrections.signed.is_some())
     }
 }

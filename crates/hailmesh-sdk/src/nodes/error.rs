@@ -25,7 +25,8 @@ pub enum Error {
     /// The rider's node did not take the boarding code. The ride stays open.
     #[error("{0}")]
     Boarding(BoardingRefusal),
-    /// The bill has this total, above the agreed fare. [`Ride::accept_bill`](crate::Ride::accept_bill) consents.
+    /// The bill has this total, above the agreed fare, or a driver's proposal with this total needs consent.
+    /// [`Ride::accept_bill`](crate::Ride::accept_bill) consents.
     #[error("the bill of {0} is above the agreed fare")]
     Bill(hailmesh_types::Money),
     /// The ride has ended in this state, such as `Cancelled`, before the awaited step.

@@ -1,13 +1,14 @@
 //! Real nodes. `network` and `builder` start them, and `running` is what both sides share.
 //!
 //! * `driver`, `job`: a car and its side of a ride; `rider`, `ride`, `trip`: the other side.
-//! * `placed_order`: a durable order; `ending`: how a ride has ended.
+//! * `placed_order`: a durable order; `ending`: how a ride has ended; `correction`: how both sides amend that.
 //! * `city`: the same nodes in a simulated city.
 
 mod builder;
 #[cfg(feature = "sim")]
 mod city;
 mod compat;
+mod correction;
 mod driver;
 mod ending;
 mod error;

@@ -8,7 +8,7 @@ use super::ending::signed_sum;
 use super::running::{Running, ended};
 use super::{Ending, Error, Receipt};
 use crate::node::RideState::{Arrived, Completed, EnRoute, Firm, InProgress};
-use crate::node::{Action, Itinerary, Message, RideId, RideView};
+use crate::node::{Action, Corrections, Itinerary, Message, RideId, RideView};
 
 /// A rider's side of a ride: [`agreed`](Self::agreed), [`arrived`](Self::arrived), [`billed`](Self::billed),
 /// [`pay`](Self::pay). The first three wait without a timeout, and fail if the ride ends before their step.
@@ -104,7 +104,7 @@ impl Ride {
 
     /// Confirms or denies that the passenger is in the car, when the [feed](crate::FeedEntry::boarding) shows only the
     /// driver's word for it. A denial ends the ride with nothing due, and its order looks for another car.
-    /// A confirmation also counts for a car whose node is silent, and ends the search for another.
+    /// A confirmation also counts for a car whose node is silent, and ends the search for another. A denial takes it back.
     ///
     /// If the future is dropped, the answer may still be given. The call is idempotent.
     pub async fn answer_boarding(&self, is_aboard: bool) -> Result<(), Error> {
@@ -125,13 +125,26 @@ impl Ride {
     /// [`Error::Bill`]. A driver who
     /// gets no answer for two minutes ends the ride with a claim, which this signs in the same way for a day.
     ///
+    /// A driver's [proposal](Self::correction_asked) that raises a claim is [`Error::Bill`] too. Once a total is signed,
+    /// this returns its receipt, and signs no proposal.
+    ///
     /// If the future is dropped, the bill may still be signed.
     pub async fn pay(&self) -> Result<Receipt, Error> {
         let view = self.rider.node().wait_ride(self.id, is_billed, self.rider.timeout).await?;
         let view = view.filter(is_billed).ok_or(Error::Timeout("the bill"))?;
-        let limit = view.fare.filter(|_| !view.signed).map_or(Amount::MAX, |(agreed, _)| agreed);
+        if view.signed && view.state == Completed {
+            return self.signed_receipt(&view).await;
+        }
+        let Corrections { asked, before, .. } = self.details().await?.corrections;
+        let agreed = view.fare.map_or(Amount::MAX, |(agreed, _)| agreed);
         let bill = bill_of(view)?;
-        if bill.amount > limit { Err(Error::Bill(bill)) } else { self.accept_bill(bill.amount).await }
+        let needs_consent = asked.is_some_and(|ending| {
+            !ending.took_place || before.is_some_and(|before| ending.total > before.amount)
+        });
+        if needs_consent || bill.amount > agreed {
+            return Err(Error::Bill(bill));
+        }
+        self.accept_bill(bill.amount).await
     }
 
     /// Signs a bill or a claim if it has this total, as after [`Error::Bill`]. The call is idempotent.
@@ -144,8 +157,11 @@ impl Ride {
                 return Err(error);
             }
         }
-        let view = self.view().await?;
-        let receipt = self.rider.receipt_of(&view).await?.ok_or(Error::Ended(view.state))?;
+        self.signed_receipt(&self.view().await?).await
+    }
+
+    async fn signed_receipt(&self, view: &RideView) -> Result<Receipt, Error> {
+        let receipt = self.rider.receipt_of(view).await?.ok_or(Error::Ended(view.state))?;
         if receipt.is_signed { Ok(receipt) } else { Err(Error::Bill(receipt.total)) }
     }
 
@@ -171,7 +187,8 @@ impl Ride {
         self.rider.orders.cancel_ride(self.id, Amount::MAX).await.map_err(Error::of_account)
     }
 
-    /// Ends a ride after boarding whose driver has vanished. It signs no sum, and the driver can still claim the fare.
+    /// Ends a ride after boarding whose driver has vanished. It signs no sum. The driver can still claim a fixed fare,
+    /// and states a taximeter's sum by a [correction](Self::correction_asked).
     ///
     /// If the future is dropped, the ride may still be ended.
     pub async fn end_alone(&self) -> Result<(), Error> {

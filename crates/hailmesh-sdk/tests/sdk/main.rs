@@ -1,6 +1,7 @@
 //! The crate as a program uses it. The test of a co-op's link is in `tests/cli/coop`, which has an office.
 
 mod compat;
+mod corrections;
 #[path = "../../examples/dispatcher.rs"]
 mod dispatcher;
 mod feed;

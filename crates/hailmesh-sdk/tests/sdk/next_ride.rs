@@ -2,7 +2,10 @@
 
 use std::time::Duration;
 
+use hailmesh_sdk::node::wire::DecodeError;
 use hailmesh_sdk::prelude::*;
+use hailmesh_sdk::sim::checker::Receipts;
+use hailmesh_sdk::types::Role;
 use hailmesh_sdk::{Error, OrderReason};
 
 use crate::{Outcome, board, get_car, place};
@@ -31,6 +34,39 @@ async fn the_next_job_is_agreed_on_board_and_comes_after_the_bill() -> Outcome {
     board(&next_job, &next).await?;
     next_job.complete().await?;
     assert!(first.pay().await?.facts.cosigned && next.pay().await?.facts.cosigned);
+
+    let files = [job.receipt().await?.bytes, next_job.receipt().await?.bytes];
+    assert_eq!(double_bookings(Role::Driver, &files)?, 0, "an honest next ride");
+    assert_eq!(double_bookings(Role::Rider, &files)?, 1, "a rider has one ride at a time");
+    Ok(())
+}
+
+/// What an audit finds if one person holds these receipts.
+fn double_bookings(role: Role, files: &[Vec<u8>]) -> Result<usize, DecodeError> {
+    let mut receipts = Receipts::default();
+    for file in files {
+        receipts.add(0, role, file)?;
+    }
+    Ok(receipts.double_bookings(|_| true).len())
+}
+
+async fn ordinary_ride(network: &Network) -> Result<(Job, Ride), Error> {
+    let car = Driver::at(place(0.0)).start(network).await?;
+    let ride = get_car(&Rider::at(place(0.0)).start(network).await?, "a", first_trip()).await?;
+    Ok((car.next_job().await?, ride))
+}
+
+#[tokio::test]
+async fn an_audit_finds_a_driver_with_two_rides_of_which_none_is_a_next_ride() -> Outcome {
+    let (here, there) = (Network::local().await?, Network::local().await?);
+    let (job, ride) = ordinary_ride(&here).await?;
+    board(&job, &ride).await?;
+    let (other_job, other_ride) = ordinary_ride(&there).await?;
+    job.complete().await?;
+    let ended = ride.pay().await?.bytes;
+    board(&other_job, &other_ride).await?;
+    other_job.complete().await?;
+    assert_eq!(double_bookings(Role::Driver, &[ended, other_ride.pay().await?.bytes])?, 1);
     Ok(())
 }
 

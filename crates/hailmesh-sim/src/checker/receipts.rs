@@ -5,6 +5,7 @@ use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use hailmesh_market::Role;
+use hailmesh_market::matching::free_at;
 use hailmesh_types::{AgreementId, PublicKey};
 use hailmesh_wire::{AnyStatement, DecodeError, Receipt, ReceiptFacts};
 
@@ -42,6 +43,15 @@ struct Span {
     until: u64,
 }
 
+/// The stages of one agreement. A driver may have one rider in each stage (P34.1).
+#[derive(Debug, Clone, Copy)]
+struct Stages {
+    /// Until the boarding.
+    waiting: Span,
+    /// All of the agreement, but of a driver's next ride only what follows the boarding.
+    served: Option<Span>,
+}
+
 /// The hosts that hold a receipt of an agreement, and whether it shows the ride completed.
 #[derive(Debug, Default)]
 struct Copies {
@@ -58,7 +68,7 @@ pub struct Receipts {
     /// Agreements by the rider's slot that they use.
     rider_slots: BTreeMap<(PublicKey, u64), BTreeSet<AgreementId>>,
     /// When the person at each host was bound, over all keys of that host.
-    spans: BTreeMap<usize, BTreeMap<AgreementId, Span>>,
+    spans: BTreeMap<usize, BTreeMap<AgreementId, Stages>>,
     copies: BTreeMap<AgreementId, Copies>,
 }
 
@@ -68,10 +78,25 @@ impl Receipts {
     /// # Errors
     /// The first clause that fails.
     pub fn add(&mut self, host: usize, role: Role, file: &[u8]) -> Result<ReceiptFacts, DecodeError> {
+        self.add_of_side(host, Some(role), file)
+    }
+
+    /// As [`add`](Self::add). A host whose side is unknown counts as bound while both sides were.
+    ///
+    /// # Errors
+    /// The first clause that fails.
+    #[doc(hidden)]
+    pub fn add_of_side(
+        &mut self,
+        host: usize,
+        role: Option<Role>,
+        file: &[u8],
+    ) -> Result<ReceiptFacts, DecodeError> {
         let receipt = Receipt::decode(file)?;
         let facts = receipt.verify(&[])?;
         let (mut accept, mut confirm) = (None, None);
         let (mut void, mut release, mut cosign) = (None, None, None);
+        let (mut boarded, mut is_next_ride) = (None, false);
         for bytes in &receipt.statements {
             let statement = AnyStatement::decode(bytes.clone())?;
             let issued = statement.issued().map(|at| at.as_millis());
@@ -80,6 +105,8 @@ impl Receipts {
                     accept = Some((statement.body().lane, statement.body().slot, issued));
                 }
                 AnyStatement::Confirm(statement) => confirm = Some((statement.body().slot, issued)),
+                AnyStatement::DriverOffer(offer) => is_next_ride = free_at(offer.body()).is_some(),
+                AnyStatement::Boarded(_) => boarded = issued,
                 AnyStatement::Void(_) => void = issued,
                 AnyStatement::Release(_) => release = issued,
                 AnyStatement::Cosign(_) => cosign = issued,
@@ -93,24 +120,31 @@ impl Receipts {
         // A person is bound from their own signature until their own end. The other side's end
         // counts only where the receipt lacks it.
         let (from, end, other) = match role {
-            Role::Driver => {
+            Some(Role::Driver) => {
                 copies.drivers.insert(host, facts.cosigned);
                 (accept.2, void, release)
             }
-            Role::Rider => {
+            Some(Role::Rider) => {
                 copies.riders.insert(host, facts.cosigned);
                 (confirm.1, release, void)
             }
+            None => (confirm.1, void.into_iter().chain(release).min(), None),
         };
         let until = end.into_iter().chain(cosign).min().or(other).unwrap_or(u64::MAX);
-        let span = Span { from: from.unwrap_or(u64::MAX), until };
+        let from = from.unwrap_or(u64::MAX);
+        let served_from = if is_next_ride && role != Some(Role::Rider) { boarded } else { Some(from) };
+        let stages = Stages {
+            waiting: Span { from, until: boarded.unwrap_or(until).min(until) },
+            served: served_from.map(|from| Span { from, until }),
+        };
         self.driver_slots.entry((facts.driver, accept.0, accept.1)).or_default().insert(agreement);
         self.rider_slots.entry((facts.rider, confirm.0)).or_default().insert(agreement);
-        self.spans.entry(host).or_default().insert(agreement, span);
+        self.spans.entry(host).or_default().insert(agreement, stages);
         Ok(facts)
     }
 
-    /// Honest keys with a slot that two agreements use, and people who were bound twice at a time.
+    /// Honest keys with a slot that two agreements use, and people who were bound twice at a time. A driver's
+    /// next ride is no double booking (P34.1).
     #[must_use]
     pub fn double_bookings(&self, honest: impl Fn(&PublicKey) -> bool) -> Vec<String> {
         let mut found = Vec::new();
@@ -130,14 +164,10 @@ impl Receipts {
             }
         }
         for (host, spans) in &self.spans {
-            let mut by_start: Vec<(Span, AgreementId)> =
-                spans.iter().map(|(id, span)| (*span, *id)).collect();
-            by_start.sort_unstable_by_key(|(span, _)| *span);
-            for pair in by_start.windows(2) {
-                if pair[1].0.from < pair[0].0.until {
-                    found.push(format!("host {host} is bound twice at a time: {pair:?}"));
-                }
-            }
+            let mut pairs = overlaps(spans.iter().map(|(id, stages)| (stages.waiting, *id)));
+            pairs.extend(overlaps(spans.iter().filter_map(|(id, stages)| Some((stages.served?, *id)))));
+            found
+                .extend(pairs.values().map(|pair| format!("host {host} is bound twice at a time: {pair:?}")));
         }
         found
     }
@@ -173,4 +203,14 @@ impl Receipts {
     pub fn is_empty(&self) -> bool {
         self.spans.is_empty()
     }
+}
+
+/// Each agreement that begins before an earlier one has ended, with the spans of both.
+fn overlaps(
+    spans: impl Iterator<Item = (Span, AgreementId)>,
+) -> BTreeMap<AgreementId, [(Span, AgreementId); 2]> {
+    let mut by_start: Vec<_> = spans.collect();
+    by_start.sort_unstable();
+    let overlapping = by_start.windows(2).filter(|pair| pair[1].0.from < pair[0].0.until);
+    overlapping.map(|pair| (pair[1].1, [pair[0], pair[1]])).collect()
 }

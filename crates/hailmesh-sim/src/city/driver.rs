@@ -7,6 +7,7 @@ mod heading;
 mod leg;
 mod next_ride;
 mod private;
+mod slips;
 mod stopping;
 mod taximeter;
 mod true_ending;
@@ -44,6 +45,10 @@ pub(super) struct DriverPerson {
     pub(super) unrecorded: BTreeSet<(u64, RideId)>,
     /// The agreements under which the driver has carried another person than the rider.
     pub(super) wrong_passengers: BTreeSet<AgreementId>,
+    /// The agreements whose rider has said the right code, which the driver has mistyped.
+    pub(super) mistyped_codes: BTreeSet<AgreementId>,
+    /// The times at which the driver looks at a wrong sum again.
+    noticing_ms: BTreeSet<u64>,
     /// The drives to pickups that the node could know, each divided by the time that it has promised.
     pub(super) pickup_ratios: Vec<f64>,
     goal: Option<heading::Goal>,
@@ -118,6 +123,8 @@ impl DriverPerson {
             screen: Screen::default(),
             unrecorded: BTreeSet::new(),
             wrong_passengers: BTreeSet::new(),
+            mistyped_codes: BTreeSet::new(),
+            noticing_ms: BTreeSet::new(),
             pickup_ratios: Vec::new(),
             goal: None,
             heading_rides: HeadingRides::default(),
@@ -141,7 +148,8 @@ impl DriverPerson {
 
     /// When it next does something by itself.
     pub(super) fn acts_ms(&self) -> Option<u64> {
-        [self.next_ms, self.screen.answer_ms(), self.unrecorded.first().map(|(due_ms, _)| *due_ms)]
+        let recording_ms = self.unrecorded.first().map(|(due_ms, _)| *due_ms);
+        [self.next_ms, self.screen.answer_ms(), recording_ms, self.noticing_ms.first().copied()]
             .into_iter()
             .flatten()
             .min()
@@ -295,9 +303,10 @@ impl Host {
             RideState::EnRoute if self.driver().ride().is_none() => self.set_out(shared, at_ms, ride),
             state if !is_under_way(state) && self.driver().ride() == Some(ride) => {
                 self.check_true_ending(shared, at_ms, ride);
+                self.state_missing_sum(shared, at_ms, ride);
                 self.become_idle(shared, at_ms);
-                // After an unsigned bill or a wrong passenger, the node waits for the driver's word that the car is empty.
-                let is_unsigned = self.ride(at_ms, ride).is_some_and(|view| view.claimed.is_some());
+                // After an unsigned ending or a wrong passenger, the node waits for the driver's word that the car is empty.
+                let is_unsigned = self.ride(at_ms, ride).is_some_and(|view| !view.signed);
                 let must_let_out =
                     self.first_step(at_ms).is_some_and(|first| first.step == DriverStep::LetOut);
                 if (state == RideState::Completed && is_unsigned || must_let_out) && self.driver().online {
@@ -387,13 +396,14 @@ impl Host {
                     self.driver().next_ms = Some(booked_ms.max(at_ms));
                 }
             }
-            Remark::Here(_) | Remark::There { .. } => {}
+            Remark::Here(_) | Remark::There { .. } | Remark::Sum(_) => {}
         }
     }
 
     /// Takes the driver's next step, which is due.
     pub(super) fn driver_acts(&mut self, shared: &Shared, at_ms: u64) {
         self.record_cash(shared, at_ms);
+        self.notice_sums(shared, at_ms);
         let is_due = self.driver().next_ms.is_some_and(|next| next <= at_ms);
         if !self.answer(shared, at_ms) && is_due {
             self.proceed(shared, at_ms);
@@ -563,6 +573,7 @@ impl Host {
             return;
         };
         self.driver().next_ms = Some(at_ms + REPEAT_DELAY_MS);
+        let code = self.type_code(shared, code);
         let answer = self.execute(shared, at_ms, Action::Board(ride, code));
         let boarded = self.ride(at_ms, ride).is_some_and(|view| view.state == RideState::InProgress);
         if !boarded

@@ -52,6 +52,8 @@ pub(super) struct Everyday {
     pub(super) tolls: f64,
     /// The share of the cars that charge by their taximeter.
     pub(super) taximeters: f64,
+    /// The share of the spoken codes, taximeters' sums and tolls that a driver gets wrong.
+    pub(super) slips: f64,
     /// The minutes at which a period begins and ends, and its prices in percent of the usual ones.
     pub(super) period: Option<([u32; 2], u32)>,
     pub(super) crowd: Option<Crowd>,
@@ -77,6 +79,9 @@ impl fmt::Display for Everyday {
         write!(f, ", stopping {stopping}, tolls {tolls}")?;
         if self.taximeters > 0.0 {
             write!(f, ", taximeters {}", self.taximeters)?;
+        }
+        if self.slips > 0.0 {
+            write!(f, ", slips {}", self.slips)?;
         }
         if let Some(([from, to], percent)) = self.period {
             write!(f, ", prices at {percent} % from minute {from} to {to}")?;

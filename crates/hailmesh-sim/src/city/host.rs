@@ -1,6 +1,7 @@
 //! One node of the city: a production marketplace with its journal, its clock and the
 //! person it belongs to.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use ed25519_dalek::SigningKey;
@@ -23,6 +24,7 @@ use super::link::Draws;
 use super::people::Remark;
 use super::rider::RiderPerson;
 use super::shared::Shared;
+use super::wrong_sum::TrueSum;
 use crate::checker::GRACE_MS;
 use crate::effect_hash;
 
@@ -185,6 +187,7 @@ pub(super) struct Host {
     pub(super) topics: Vec<Topic>,
     pub(super) out: Vec<Outgoing>,
     pub(super) person: Person,
+    pub(super) true_sums: BTreeMap<RideId, TrueSum>,
     /// When it next fails by itself.
     pub(super) crash_ms: u64,
     /// When it is back, while it is down.
@@ -232,6 +235,7 @@ impl Host {
             topics: Vec::new(),
             out: Vec::new(),
             person,
+            true_sums: BTreeMap::new(),
             crash_ms: u64::MAX,
             back_ms: Some(at_ms),
             wake_ms: u64::MAX,
@@ -615,6 +619,7 @@ impl Host {
     }
 
     fn on_event(&mut self, shared: &Shared, at_ms: u64, event: Event) {
+        let changed = event.ride();
         match event {
             Event::Ride { ride, role, state, .. } => {
                 self.note_binding(shared, at_ms, ride, role, state);
@@ -641,6 +646,7 @@ impl Host {
             Event::Seen { ride } => self.answer_drivers_word(shared, at_ms, ride),
             _ => {}
         }
+        changed.and_then(|ride| self.settle_sum(shared, at_ms, ride));
     }
 
     /// Tells the checker which agreement this host is bound to.

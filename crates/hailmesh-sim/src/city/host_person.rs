@@ -11,6 +11,7 @@ impl Host {
             Person::Rider(_) => self.rider_starts(shared, at_ms),
             Person::Hostile(_) => self.hostile_starts(shared, at_ms),
         }
+        self.settle_sums(shared, at_ms);
     }
 
     pub(super) fn hear(&mut self, shared: &Shared, at_ms: u64, from: u32, remark: Remark) {

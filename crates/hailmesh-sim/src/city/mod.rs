@@ -12,7 +12,7 @@
 //! * [`settings`]: the settings of a run; `report`: what came of it.
 //! * `link`, `overlay`: how long messages take, which are lost, how gossip spreads.
 //! * `host`: one marketplace with its journal and its failures; `clock`: its clock.
-//! * `driver`, `screen`, `rider`: what people do; `hostile`: what attackers do.
+//! * `driver`, `screen`, `rider`: what people do; `wrong_sum`: how they correct a sum; `hostile`: what attackers do.
 //! * `shard`, `engine`: windows, threads, order; `shared`, `decoded`: what all hosts share.
 //! * `engine::open`: a run that an application's nodes join; `unusual`: the rarer requests of its riders.
 //! * `travel`: the driving times that nodes expect.
@@ -43,6 +43,7 @@ mod shared;
 mod travel;
 mod trial;
 mod unusual;
+mod wrong_sum;
 
 pub use crate::checker::{AttackTally, Settled, Violation};
 pub use crate::cluster::SeededBug;

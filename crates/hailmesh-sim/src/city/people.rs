@@ -2,6 +2,7 @@
 
 use hailmesh_types::AgreementId;
 
+use super::wrong_sum::TrueSum;
 use crate::roads::Junction;
 
 /// Something one person tells or shows another.
@@ -38,6 +39,8 @@ pub(super) enum Remark {
         /// When the driver has sent the bill, milliseconds.
         billed_ms: u64,
     },
+    /// The driver to the rider: this is what the ride costs, whatever the phones say.
+    Sum(TrueSum),
 }
 
 /// A car at a pickup.

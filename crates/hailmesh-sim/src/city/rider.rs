@@ -52,7 +52,7 @@ pub(super) struct RiderPerson {
     boarded: Option<AgreementId>,
     /// The total of the last bill about which the node has asked.
     shown_total: Option<Amount>,
-    /// The agreement and the sum to which a careless rider has last said yes.
+    /// The agreement and the sum to which the rider has last said yes, carelessly or in a correction.
     answered: Option<(AgreementId, Option<Amount>)>,
     /// Whether the rider's node is no longer needed.
     pub(super) done: bool,
@@ -408,6 +408,7 @@ impl Host {
                     self.get_out(shared, at_ms, billed_ms);
                 }
             }
+            Remark::Sum(truth) => self.hear_true_sum(truth),
             Remark::Code { .. } | Remark::Gone { .. } | Remark::Later { .. } => {}
         }
     }

@@ -1,6 +1,7 @@
 //! Shows the checks *settled* and *true ending* both sides of each ride, at the end of a town's day.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 
 use hailmesh_market::Role;
 use hailmesh_types::AgreementId;
@@ -10,8 +11,14 @@ use super::Engine;
 use super::fault_log::journal_of;
 use crate::checker::Parties;
 use crate::checker::settlement::{SETTLING_MS, Settlement};
+use crate::city::driver::DriverPerson;
 use crate::city::host::{Host, Person};
 use crate::city::shard::Shard;
+use crate::city::wrong_sum::TrueSum;
+
+/// The ages at which a true sum must be signed, milliseconds. An unanswered bill keeps its ride open for minutes, and
+/// notes pass only for a day (P26.3).
+const CORRECTED_AGE_MS: Range<u64> = 2 * SETTLING_MS..23 * 3_600_000;
 
 impl Engine {
     pub(super) fn check_settled(&mut self, shards: &[Shard]) {
@@ -22,7 +29,16 @@ impl Engine {
             let hosts = shards.iter().flat_map(Shard::hosts).filter(|host| host.role() == role);
             hosts.flat_map(|host| self.settlements(host)).collect::<BTreeMap<_, _>>()
         });
-        let wrong_passengers = wrong_passengers(shards);
+        let wrong_passengers = agreements_of(shards, |driver| &driver.wrong_passengers);
+        let mistyped_codes = agreements_of(shards, |driver| &driver.mistyped_codes);
+        let true_sums = self.correctable_sums(shards);
+        for (agreement, (host, shown)) in drivers.iter().chain(&riders) {
+            let is_wronged = mistyped_codes.contains(agreement) && shown.is_denied();
+            if let Some(log) = self.service.as_mut().filter(|_| is_wronged) {
+                let what = format!("shows a denial after a mistyped code: {shown:?}");
+                log.checks.fail(self.end_ms, "true ending", *host, &what);
+            }
+        }
         for (agreement, (rider, of_rider)) in riders {
             let is_wronged = wrong_passengers.contains(&agreement) && of_rider.charges_rider();
             if let Some(log) = self.service.as_mut().filter(|_| is_wronged) {
@@ -30,12 +46,25 @@ impl Engine {
                 log.checks.fail(self.end_ms, "true ending", rider, &what);
             }
             let Some((car, of_driver)) = drivers.get(&agreement) else { continue };
-            let is_unsettled = of_rider != *of_driver && self.can_meet(shards, agreement, *car, rider);
+            let missed_sum = true_sums.get(&agreement).filter(|truth| !of_rider.costs(truth.total));
+            let is_unsettled = (of_rider != *of_driver || missed_sum.is_some())
+                && self.can_meet(shards, agreement, *car, rider);
             if let Some(log) = self.service.as_mut().filter(|_| is_unsettled) {
-                let what = format!("shows {of_rider:?}, and car {car} {of_driver:?}");
+                let truth = missed_sum.map(|truth| format!(", against {truth:?}")).unwrap_or_default();
+                let what = format!("shows {of_rider:?}, and car {car} {of_driver:?}{truth}");
                 log.checks.fail(self.end_ms, "settled", rider, &what);
             }
         }
+    }
+
+    /// The true sums that riders have heard in the car, and have had the chance to sign.
+    fn correctable_sums(&self, shards: &[Shard]) -> BTreeMap<AgreementId, TrueSum> {
+        let riders = shards.iter().flat_map(Shard::hosts).filter(|host| host.role() == Role::Rider);
+        let heard = riders.flat_map(|host| host.true_sums.values());
+        heard
+            .filter(|truth| CORRECTED_AGE_MS.contains(&self.end_ms.saturating_sub(truth.said_ms)))
+            .map(|truth| (truth.agreement, *truth))
+            .collect()
     }
 
     /// Without mail, two nodes may never meet again (P24.11). L1 has the same measure of that.
@@ -67,10 +96,13 @@ impl Engine {
     }
 }
 
-/// The agreements under which a driver has carried another person than the rider.
-fn wrong_passengers(shards: &[Shard]) -> BTreeSet<AgreementId> {
+/// The agreements of one kind that the drivers remember.
+fn agreements_of(
+    shards: &[Shard],
+    kind: fn(&DriverPerson) -> &BTreeSet<AgreementId>,
+) -> BTreeSet<AgreementId> {
     let of_drivers = shards.iter().flat_map(Shard::hosts).filter_map(|host| match &host.person {
-        Person::Driver(driver) => Some(&driver.wrong_passengers),
+        Person::Driver(driver) => Some(kind(driver)),
         _ => None,
     });
     of_drivers.flatten().copied().collect()

@@ -8,6 +8,7 @@ use super::{LINGER_MS, Phase};
 use crate::city::host::{Host, OutgoingKind, Person};
 use crate::city::link::Draws;
 use crate::city::shared::Shared;
+use crate::city::wrong_sum::TrueSum;
 
 /// How long a rider at its destination takes to answer a bill, milliseconds.
 const READING_MS: u64 = 5_000;
@@ -22,6 +23,23 @@ impl Host {
     pub(in crate::city) fn note_bill(&mut self, total: Amount) {
         if let Person::Rider(person) = &mut self.person {
             person.shown_total = Some(total);
+        }
+    }
+
+    /// The driver names the true sum to whoever sits in the car.
+    pub(super) fn hear_true_sum(&mut self, truth: TrueSum) {
+        let person = self.rider();
+        let is_aboard = person.boarded == Some(truth.agreement)
+            && matches!(person.mood, Phase::Riding | Phase::Paying { .. });
+        if let Some(ride) = person.ride.filter(|_| is_aboard) {
+            self.true_sums.insert(ride, truth);
+        }
+    }
+
+    /// The user has read a sum, and answers for it.
+    pub(in crate::city) fn note_answer(&mut self, truth: TrueSum) {
+        if let Person::Rider(person) = &mut self.person {
+            person.answered = Some((truth.agreement, Some(truth.total)));
         }
     }
 
@@ -40,13 +58,18 @@ impl Host {
         person.next_ms = Some(at_ms + reading_ms);
     }
 
-    /// Agrees to the bill that the node has shown last, if it is that of the car which the rider has entered.
+    /// Agrees to the bill that the node has shown last, if it is that of the car which the rider has entered. If
+    /// the driver sends none, the rider ends the ride.
     pub(super) fn answer_bill(&mut self, shared: &Shared, at_ms: u64, billed_ms: u64) -> Option<()> {
         let person = self.rider();
         person.mood = Phase::Leaving;
         person.next_ms = Some(at_ms + LINGER_MS - READING_MS);
-        let (ride, total) = person.ride.zip(person.shown_total)?;
-        let boarded = person.boarded;
+        let (ride, shown_total, boarded) = (person.ride?, person.shown_total, person.boarded);
+        let Some(total) = shown_total else {
+            self.true_sums.get(&ride).filter(|truth| truth.is_unbilled)?;
+            self.ride(at_ms, ride).filter(|view| view.agreement == boarded)?;
+            return self.execute(shared, at_ms, Action::EndAlone(ride)).map(drop);
+        };
         self.answer_drivers_word(shared, at_ms, ride);
         self.ride(at_ms, ride).filter(|view| !view.signed && view.agreement == boarded)?;
         let refusal = self.execute(shared, at_ms, Action::AcceptFare(ride, total))?.err()?;

@@ -44,7 +44,8 @@ impl Trial {
     /// faults of [`Trial::of`]. All day, phones may sleep or lose their signal, and drivers may cancel, stop for
     /// good, bill a toll or take the wrong passenger. In a fifth of the towns, a crowd orders at once over one narrow line. Half have traffic
     /// and noisy positions, and a map without speeds may be too slow or too fast for its town. Half have next rides.
-    /// In a third, some or all cars charge by their taximeter.
+    /// In a third, some or all cars charge by their taximeter. In half, drivers mistype codes and sums, which the
+    /// two people then correct.
     #[must_use]
     pub fn in_town(seed: u64) -> Self {
         let draws = &mut Draws::of(seed, 0x7011, 0, 0);
@@ -191,6 +192,7 @@ fn options(draws: &mut Draws, seed: u64, crowd: Option<Crowd>) -> Options {
         stopping: *pick(trouble, &[0.0, 0.15]),
         tolls: *pick(trouble, &[0.0, 0.5]),
         taximeters: *pick(&mut Draws::of(seed, 0x7a80, 0, 0), &[0.0, 0.0, 0.0, 0.0, 0.5, 1.0]),
+        slips: *pick(&mut Draws::of(seed, 0x5118, 0, 0), &[0.0, 0.4]),
         automatic: *pick(draws, &[0.0, 0.5, 1.0]),
         cancelled: *pick(draws, &[0.0, 0.2]),
         gaps: *pick(draws, &[0.0, 0.2, 1.0]),

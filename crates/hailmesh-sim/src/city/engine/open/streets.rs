@@ -139,7 +139,7 @@ impl OpenRun {
                     );
                 }
             }
-            Remark::Gone { .. } | Remark::Later { .. } | Remark::There { .. } => {}
+            Remark::Gone { .. } | Remark::Later { .. } | Remark::There { .. } | Remark::Sum(_) => {}
         }
     }
 }

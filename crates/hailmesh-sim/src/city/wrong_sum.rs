@@ -1,0 +1,92 @@
+//! Two people of a town put a wrong or missing sum right (P35). They know the true one from the street.
+
+use hailmesh_market::{Action, Correction, Corrections, NoteCommand, PossibleAction, RideId, Role};
+use hailmesh_types::{AgreementId, Amount};
+use hailmesh_wire::{PaymentMethod, RideState};
+
+use super::host::Host;
+use super::shared::Shared;
+
+/// What a ride has really cost, where the driver's node was told another sum or none.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct TrueSum {
+    pub(super) agreement: AgreementId,
+    /// The sum with its toll.
+    pub(super) total: Amount,
+    pub(super) toll: Amount,
+    /// When the driver has named it, milliseconds.
+    pub(super) said_ms: u64,
+    /// Whether the driver has sent no bill by then.
+    pub(super) is_unbilled: bool,
+    /// Who proposes the correction, and from when, milliseconds.
+    pub(super) corrector: Role,
+    pub(super) noticed_ms: u64,
+}
+
+/// What a person's screen shows of one car of a ride.
+struct Shown {
+    state: RideState,
+    corrections: Corrections,
+    actions: Vec<PossibleAction>,
+    paid: Option<Amount>,
+}
+
+impl Host {
+    /// The person looks at each ride of which it knows the true sum.
+    pub(super) fn settle_sums(&mut self, shared: &Shared, at_ms: u64) {
+        for ride in self.true_sums.keys().copied().collect::<Vec<_>>() {
+            self.settle_sum(shared, at_ms, ride);
+        }
+    }
+
+    /// Answers the other side's proposal, or else proposes the true sum, or else mends the record of the payment.
+    /// Each step changes the ride, so the person looks again.
+    pub(super) fn settle_sum(&mut self, shared: &Shared, at_ms: u64, ride: RideId) -> Option<()> {
+        let truth = *self.true_sums.get(&ride)?;
+        let Shown { state, corrections, actions, paid } = self.shown(at_ms, ride, truth.agreement)?;
+        let is_stated = corrections.signed.or(corrections.proposed).is_some();
+        let has_noticed = truth.corrector == self.role() && at_ms >= truth.noticed_ms;
+        let of_car = |action| Action::ForCar(truth.agreement, Box::new(action));
+        let action = match corrections.asked {
+            Some(asked) if asked.total != truth.total => of_car(Action::Decline(ride)),
+            Some(_) if actions.contains(&PossibleAction::Accept) => {
+                of_car(Action::AcceptFare(ride, truth.total))
+            }
+            // The app first asks whether the passenger was in this car.
+            Some(_) if actions.contains(&PossibleAction::ConfirmBoarding) => {
+                of_car(Action::AnswerBoarding(ride, true))
+            }
+            None if !is_stated && has_noticed && state == RideState::Completed => {
+                of_car(Action::Correct(ride, Correction::new(truth.total).with_extras(truth.toll)))
+            }
+            None if is_stated
+                && self.role() == Role::Driver
+                && paid.is_some_and(|paid| paid != truth.total) =>
+            {
+                NoteCommand::CorrectPayment(ride, truth.total, PaymentMethod::Cash).into()
+            }
+            _ => return None,
+        };
+        self.note_answer(truth);
+        self.execute(shared, at_ms, action).map(drop)
+    }
+
+    fn shown(&self, at_ms: u64, ride: RideId, agreement: AgreementId) -> Option<Shown> {
+        let view = self.ride(at_ms, ride)?;
+        let details = self.market.as_ref()?.details(ride, self.clock.reads(at_ms))?;
+        match details.other_cars.into_iter().find(|car| car.agreement == agreement) {
+            Some(car) => Some(Shown {
+                state: car.state,
+                corrections: car.corrections,
+                actions: car.actions,
+                paid: None,
+            }),
+            None => (view.agreement == Some(agreement)).then_some(Shown {
+                state: view.state,
+                corrections: details.corrections,
+                actions: details.actions,
+                paid: details.paid.map(|paid| paid.amount),
+            }),
+        }
+    }
+}

@@ -55,7 +55,7 @@ fn a_vanished_car_is_replaced_for_nothing_also_after_a_restart() {
 }
 
 #[test]
-fn a_wrong_code_beside_a_vanished_car_ends_the_order_and_fetches_no_third_car() {
+fn a_wrong_code_beside_a_vanished_car_is_a_question_for_the_desk_and_fetches_no_third_car() {
     alone_in_a_city(async |city| {
         let desk = start_desk(&city).await?;
         let first = start_car(&city).await?;
@@ -72,11 +72,52 @@ fn a_wrong_code_beside_a_vanished_car_ends_the_order_and_fetches_no_third_car() 
         sleep(minutes(1)).await;
         assert!(job.board("000000").await.is_err());
         job.board_unconfirmed().await?;
-        assert_eq!(job.ended().await?.claimed, None);
         sleep(minutes(5)).await;
-        let status = order(&desk, "a").await?.status().await?;
-        assert_eq!((status.state, status.reason), (OrderState::Failed, Some(OrderReason::WrongPassenger)));
+        let placed = order(&desk, "a").await?;
+        let ride = desk.ride(placed.status().await?.ride).await?.ok_or("no ride")?;
+        assert_eq!(ride.details().await?.boarding, Boarding::DriversWord);
+        ride.answer_boarding(true).await?;
+        job.complete().await?;
+        ride.accept_bill(ride.billed().await?.amount).await?;
+        assert!(job.receipt().await?.is_signed);
+        assert_eq!(placed.ended().await?.state, OrderState::Completed);
         assert!(third.jobs().await?.is_empty());
+        Ok(())
+    });
+}
+
+#[test]
+fn the_feed_repeats_a_claim_once_the_earlier_car_is_no_longer_in_doubt() {
+    alone_in_a_city(async |city| {
+        let desk = start_desk(&city).await?;
+        let first = start_car(&city).await?;
+        let earlier = order(&desk, "a").await?.agreed().await?;
+        let first_job = first.next_job().await?;
+        first_job.arrive().await?;
+        earlier.arrived().await?;
+        city.cut(&first);
+        first_job.board_unconfirmed().await?;
+        first_job.complete().await?;
+        let job = start_car(&city).await?.next_job().await?;
+        job.arrive().await?;
+        job.board_unconfirmed().await?;
+        job.complete().await?;
+        let claim = job.ended().await?.claimed.ok_or("no claim")?;
+        city.heal(&first);
+        sleep(minutes(5)).await;
+        let told = desk.feed(0).await?.entries;
+        let asked = told.iter().rfind(|entry| entry.claimed.is_some() && entry.ride != earlier.id());
+        let later = desk.ride(asked.ok_or("no entry")?.ride).await?.ok_or("no ride")?;
+        assert!(later.accept_bill(claim.amount).await.is_err(), "the passenger may be in the first car");
+
+        earlier.answer_boarding(false).await?;
+        sleep(minutes(1)).await;
+        let news = desk.feed(told.last().ok_or("no entry")?.number).await?.entries;
+        assert!(
+            news.iter().any(|entry| entry.ride == later.id() && entry.claimed == Some(claim)),
+            "{news:?}"
+        );
+        assert!(later.accept_bill(claim.amount).await?.is_signed);
         Ok(())
     });
 }

@@ -5,7 +5,6 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 
 use futures::future::try_join_all;
-use hailmesh_sdk::OrderReason;
 use hailmesh_sdk::node::NoteCommand;
 use hailmesh_sdk::node::wire::PaymentMethod;
 use hailmesh_sdk::prelude::*;
@@ -29,9 +28,6 @@ struct TrueTrip {
     job: Job,
     car: usize,
     agreement: AgreementId,
-    /// Whether the driver has typed a wrong code while an earlier car of the guest had no link, or had lately none. The
-    /// node may then deny the trip (P8.23).
-    is_deniable: bool,
     /// Since when the desk could know of the trip, through the car or its mail.
     known_since: Option<Instant>,
 }
@@ -42,7 +38,6 @@ struct Truth {
     entries: BTreeMap<AgreementId, FeedEntry>,
     codes: BTreeMap<AgreementId, [String; 3]>,
     cursor: u64,
-    cars: BTreeMap<AgreementId, usize>,
     trips: BTreeMap<String, TrueTrip>,
     wrong_passengers: BTreeMap<AgreementId, Job>,
     cut_until: BTreeMap<usize, Instant>,
@@ -71,8 +66,6 @@ impl Hotel {
     async fn work(&self, number: usize, car: &Driver) -> Outcome {
         loop {
             let job = car.next_job().await?;
-            let agreement = job.view().await?.agreement;
-            self.truth.borrow_mut().cars.extend(agreement.map(|agreement| (agreement, number)));
             tokio::select! {
                 biased;
                 _ = job.ended() => continue,
@@ -105,14 +98,12 @@ impl Hotel {
         let waiting = told.filter(|[guest, ..]| !self.truth.borrow().trips.contains_key(guest));
         let Some([guest, digits, long_code]) = waiting else { return Ok(job.cancel().await?) };
         let is_wrong = self.chance(0.2);
-        let mut is_deniable = false;
         let code = if is_wrong {
             self.truth.borrow_mut().wrong_passengers.insert(agreement, job.clone());
             None
         } else {
             let code = [Some(long_code), Some(digits), None][self.rng.borrow_mut().random_range(0..3)].take();
-            is_deniable = code.is_none() && self.has_unheard_car(&guest, agreement);
-            let trip = TrueTrip { job: job.clone(), car, agreement, is_deniable, known_since: None };
+            let trip = TrueTrip { job: job.clone(), car, agreement, known_since: None };
             self.truth.borrow_mut().trips.insert(guest, trip);
             code
         };
@@ -121,10 +112,7 @@ impl Hotel {
         }
         self.city.drive(job, place(0.02)).await;
         let is_running = job.view().await?.state == RideState::InProgress;
-        assert!(
-            is_running || is_wrong || is_deniable,
-            "true ending: a ride has ended while its passenger was aboard"
-        );
+        assert!(is_running || is_wrong, "true ending: a ride has ended while its passenger was aboard");
         if is_running {
             job.complete().await?;
         }
@@ -133,13 +121,6 @@ impl Hotel {
             node.execute(NoteCommand::Paid(job.id(), sum.amount, PaymentMethod::Cash)).await?;
         }
         Ok(())
-    }
-
-    fn has_unheard_car(&self, guest: &str, present: AgreementId) -> bool {
-        let Truth { codes, cars, cut_until, .. } = &*self.truth.borrow();
-        let earlier = codes.iter().filter(|(agreement, [own, ..])| own == guest && **agreement != present);
-        let mut outages = earlier.filter_map(|(agreement, _)| cut_until.get(cars.get(agreement)?));
-        outages.any(|until| until.elapsed() < NEWS_DELAY_MAX)
     }
 
     /// Runs the desk's program on a connected node, for a while.
@@ -242,15 +223,11 @@ impl Hotel {
         }
         for guest in GUESTS {
             let status = order(desk, guest).await?.status().await?;
-            let Some(TrueTrip { job, agreement, is_deniable, .. }) = trips.get(guest) else {
+            let Some(TrueTrip { job, agreement, .. }) = trips.get(guest) else {
                 assert_eq!(status.state, OrderState::Failed, "true ending: guest {guest} has had no ride");
                 continue;
             };
             let entry = &entries[agreement];
-            if *is_deniable && status.reason == Some(OrderReason::WrongPassenger) {
-                assert_eq!((status.state, entry.signed), (OrderState::Failed, None), "true ending: {guest}");
-                continue;
-            }
             assert_eq!(
                 (status.state, status.ride),
                 (OrderState::Completed, entry.ride),

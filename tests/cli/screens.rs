@@ -46,6 +46,18 @@ scenarios! {
     a_ride_in_indonesian: "language_ride.py" "a_ride_in_indonesian";
     the_language_can_be_chosen_and_may_run_right_to_left: "language_ride.py" "a_choice_of_language";
     a_notification_that_throws_leaks_no_stream: "language_ride.py" "a_throw_leaks_no_stream";
+    a_driver_corrects_a_bill_a_signed_sum_and_a_payment: "corrections.py" "a_mistyped_sum";
+    a_riders_correction_waits_for_the_driver: "corrections.py" "a_riders_correction";
+    a_rider_answers_another_car_of_its_ride: "corrections.py" "another_cars_correction";
+    a_rider_takes_a_boarding_back: "corrections.py" "a_boarding_taken_back";
+    a_rider_says_that_it_sits_in_the_earlier_car: "corrections.py" "in_the_earlier_car";
+}
+
+scenarios! {
+    any(lacks = "time", lacks = "browser", lacks = "faketime"),
+    "slow; set HAILMESH_TEST_ALL=1; needs chromium, playwright and faketime";
+    a_ride_in_a_silent_car_is_completed_and_gets_its_sum: "corrections.py" "a_dead_phone_at_the_pickup";
+    both_people_are_asked_about_a_forgotten_ride: "corrections.py" "a_forgotten_ride";
 }
 
 scenarios! {

@@ -175,13 +175,19 @@ export const declineCorrection = (ride, car) => settle(ride, "decline", { car })
 /** @type {(ride: Pick<RideJson, "ride_id">, car?: string) => Promise<void>} */
 export const confirmBoarding = (ride, car) => settle(ride, "confirm-boarding", { car });
 
-/** The passenger sits in the car that the present one has replaced. That car may belong to another ride of the order. */
+/**
+ * The passenger sits in the car that the present one has replaced, perhaps in another ride of the order. The node then
+ * gives the present car up.
+ * @returns {Promise<boolean>} false if the node lists no such answer
+ */
 export async function confirmEarlierCar() {
   const { ride_id: id, agreement } = state.details?.earlier_car ?? {};
-  if (!id || !agreement) return;
+  if (!id || !agreement) return false;
   const details = await askNode("GET /v1/rides/{id}/details", { id });
   const car = details.other_cars?.find(one => one.agreement === agreement) ?? details;
-  if (isListed(car, "confirm-boarding", false)) await confirmBoarding({ ride_id: id }, agreement);
+  if (!isListed(car, "confirm-boarding", false)) return false;
+  await confirmBoarding({ ride_id: id }, agreement);
+  return true;
 }
 
 /** @type {(ride: RideJson, car?: string) => Promise<void>} */

@@ -33,7 +33,10 @@ export function requestScreen(ride, { fare, pickup_ms: there, dist_m: dist, ride
   const perKm = metres ? roughly({ ...fare, amount: (fare.amount * 1000) / metres }) : null;
   const [disabled, n] = [isOff(`request ${ride.ride_id}`), Math.ceil(left / 1000)];
   const hurry = t("{n, plural, one {# second} other {# seconds}} left. Not answering costs you nothing.", { n });
-  const { figure, remark } = priceWords(priceOf(ride));
+  const price = priceOf(ride);
+  const { figure, remark } = priceWords(price);
+  // A limit in large type would read as the fare.
+  const [large, small] = price.basis === "limit" ? [remark, figure] : [figure, remark];
   const districts = areaNames().map(name => Boolean(name) && h("b", { class: "drive-line" }, name));
   return {
     chip: t("Someone wants a ride"),
@@ -46,8 +49,8 @@ export function requestScreen(ride, { fare, pickup_ms: there, dist_m: dist, ride
         { class: "row ends" },
         heading(
           `asked ${ride.ride_id}`,
-          h("span", { class: "big" }, figure),
-          Boolean(remark) && h("small", { class: "drive-line" }, remark),
+          h("span", { class: "big" }, large),
+          Boolean(small) && h("small", { class: "drive-line" }, small),
           ride.period && h("small", { class: "drive-line", dir: "auto" }, ride.period),
         ),
         perKm &&

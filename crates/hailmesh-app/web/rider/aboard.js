@@ -31,7 +31,7 @@ export function aboardScreen(ride) {
     isListed(state.details, onclick === confirm ? "confirm-boarding" : "deny-boarding") &&
     h("button", { disabled: state.busy, onclick }, text);
   const deny = () => act(() => denyBoarding(ride));
-  const denyForEarlier = () => act(() => confirmEarlierCar().then(() => denyBoarding(ride)));
+  const denyForEarlier = () => act(async () => (await confirmEarlierCar()) || denyBoarding(ride));
   const question = state.itinerary?.for_passenger ? t("Is the passenger in this car?") : t("Are you in this car?");
   const earlier = state.details?.earlier_car;
   // With two cars in question each answer names its plate.

@@ -60,11 +60,11 @@ export function comingScreen(ride) {
         overdue ?? silentCarQuestion(ride) ?? positionNote(ride),
         isHere && !overdue && !earlyTitle(ride) && waiting(ride),
       ),
+      h("div", { class: "buttons" }, !overdue && failingCarButtons(ride)),
       vehicleRow(ride),
       h(
         "div",
         { class: "stack" },
-        !overdue && failingCarButtons(ride),
         isForPassenger && passOnButton(requestedAs(ride)?.told, ride.agreement, () => startSharing(ride, "passenger")),
       ),
       boardingCode(ride.ride_id, ride, isHere || Boolean(ride.silent) || isDeskSilent(ride), contactRow(ride)),

@@ -5,6 +5,7 @@ import { openAside } from "../actions/own-ride.js";
 import { confirmEarlierCar, denyBoarding } from "../actions/record.js";
 import { lookForAnother } from "../actions/rider.js";
 import { isOff } from "../driver/tap-guard.js";
+import { money } from "../money.js";
 import { heading } from "../parts.js";
 import { isListed, isOrderOpen } from "../ride-states.js";
 import { carName } from "../ride/parties.js";
@@ -54,12 +55,16 @@ export function failingCarButtons(ride) {
     const car = carName(vehicle);
     return button(isOwnRide() ? t("I am in {car}", { car }) : t("The passenger is in {car}", { car }), onclick);
   };
-  // The present car is then not needed, and its cancellation may cost a fee.
-  const sitInEarlier = () => act(() => confirmEarlierCar().then(() => openAside(ride, "cancel")));
+  const sitInEarlier = () => act(async () => (await confirmEarlierCar()) || openAside(ride, "cancel"));
+  const fee = ride.cancel_fee?.amount ? money(ride.cancel_fee) : "";
   return [
     delayed && mayLeave(ride) && button(t("Find another car"), () => lookForAnother(ride)),
     isListed(state.details, "confirm-boarding", isSilent) && sitIn(ride.vehicle, () => stepRide("confirm-boarding")),
-    earlier?.may_have_passenger && sitIn(earlier.vehicle, sitInEarlier),
+    earlier?.may_have_passenger && [
+      sitIn(earlier.vehicle, sitInEarlier),
+      Boolean(fee) &&
+        h("small", null, t("That cancels {car}, which costs {price}.", { car: carName(ride.vehicle), price: fee })),
+    ],
   ];
 }
 

@@ -3,17 +3,16 @@
 
 use std::ops::Bound;
 
-use hailmesh_market::{Action, Correction, Corrections, FareBasis, PossibleAction, RideId};
-use hailmesh_types::{AgreementId, Amount, Duration, Timestamp};
+use hailmesh_market::{Action, Correction, Corrections, FareBasis, PossibleAction, RideId, RideView};
+use hailmesh_types::{AgreementId, Amount, Duration, Private, Timestamp};
 use hailmesh_wire::{RideEnding, RideState};
 
 use super::desk::Desk;
-use super::handover::car_of;
 use super::order::BookingId;
 use super::record::{Attempt, Booking};
 use super::refusal::BookingRefusal;
 use super::settlement::{ProposedEnding, SumBasis};
-use super::status::{BookingNews, BookingState};
+use super::status::{BookedCar, BookingNews, BookingState};
 use super::times::minutes;
 use crate::watcher::RideReport;
 
@@ -258,6 +257,15 @@ pub(super) fn owed(RideReport { view, details, .. }: &RideReport) -> (Option<u64
         (None, None, fee) => (fee, signed),
     };
     (sum.map(Amount::minor).filter(|sum| is_completed || *sum > 0), basis)
+}
+
+pub(super) fn car_of(view: &RideView) -> Option<BookedCar> {
+    let Private(card) = view.vehicle.as_ref()?;
+    Some(BookedCar {
+        plate: card.plate.to_string(),
+        model: card.model.to_string(),
+        colour: card.colour.to_string(),
+    })
 }
 
 fn had_car(RideReport { view, .. }: &RideReport) -> bool {

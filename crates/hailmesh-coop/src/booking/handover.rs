@@ -10,11 +10,11 @@ use hailmesh_types::{Amount, Duration, Money, Private, Resolution, Timestamp};
 use hailmesh_wire::{RejectReason, RideState};
 
 use super::alert::BookingAlert;
-use super::ending::owed;
+use super::ending::{car_of, owed};
 use super::promise::PromiseState;
 use super::record::{Attempt, AttemptPhase, Booking};
 use super::recovery::DeskTime;
-use super::status::{BookedCar, BookingNews, BookingState};
+use super::status::{BookingNews, BookingState};
 use super::times::{
     ATTEMPT_INTERVAL_MIN, HAIL_LEAD_TIME, LATE_HAIL_LEAD_TIME, LATE_MAX, LATE_SEARCH_LEAD_TIME,
     ON_TIME_TOLERANCE, REMINDER_LEAD_TIME, RETENTION_TIME, SEARCH_LEAD_TIME, SEARCH_TIME, drive_between,
@@ -340,13 +340,4 @@ impl Booking {
 fn give_up(report: &RideReport) -> Action {
     let is_free = report.view.cancel_fee.is_none_or(|fee| fee == Amount::ZERO);
     if is_free { report.ending() } else { Action::Cancel(report.view.ride) }
-}
-
-pub(super) fn car_of(view: &RideView) -> Option<BookedCar> {
-    let Private(card) = view.vehicle.as_ref()?;
-    Some(BookedCar {
-        plate: card.plate.to_string(),
-        model: card.model.to_string(),
-        colour: card.colour.to_string(),
-    })
 }

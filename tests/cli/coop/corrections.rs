@@ -1,5 +1,8 @@
 //! A booked ride is settled after its end: by a clerk, and by its rider's node.
 
+use std::path::Path;
+use std::process::Command;
+
 use serde_json::{Value, json};
 
 use super::office::Office;
@@ -40,6 +43,15 @@ async fn bill(office: &Office, driver: &Person, id: &str) -> String {
     post(driver, &job, "complete?meter=830").await;
     shown(office, id, |it| it["bill"]["total"] == 830).await;
     job
+}
+
+/// Gives the rider's copy of its one ride a car that the desk's node has left.
+fn add_other_car(rider: &Person) {
+    let file = rider.place.home("rider").join("booked-rides.json");
+    let mut copies: Value = serde_json::from_slice(&std::fs::read(&file).unwrap()).unwrap();
+    let copy = copies.as_object_mut().unwrap().values_mut().next().unwrap();
+    copy["parts"]["/details"]["body"]["other_cars"] = json!([{ "vehicle": { "plate": "HM 2" } }]);
+    std::fs::write(file, copies.to_string()).unwrap();
 }
 
 async fn post(person: &Person, ride: &str, action: &str) {
@@ -103,9 +115,25 @@ async fn a_clerk_answers_a_waiting_bill_with_another_sum() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[cfg_attr(lacks = "browser", ignore = "needs chromium, playwright")]
+async fn a_clerk_corrects_and_agrees_on_the_staff_page() {
+    let (office, _serving, driver) = taximeter_coop("page-corrects");
+    let call = office.run(&[&["desk", "book", "--no-wait"], &TRIP[..]].concat());
+    let job = bill(&office, &driver, &call["id"].as_str().unwrap()[..8]).await;
+    post(&driver, &job, "end").await;
+    let (link, _) = texts(&office.place.run(&["coop", "clerk", "link", "One"]));
+    let mut python = Command::new(env!("PYTHON"));
+    python.arg("-B").arg(Path::new(env!("CARGO_MANIFEST_DIR")).join("web/desk_corrections.py"));
+    let mut clerk = python.arg(link.trim()).spawn().expect("Python is installed");
+    accept_when_asked(&driver, &job, 530).await;
+    post(&driver, &job, "correct?total=730").await;
+    assert!(clerk.wait().unwrap().success());
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_rider_corrects_a_booked_ride_through_its_own_node() {
     let (office, _serving, driver) = taximeter_coop("rider-corrects");
-    let rider = Person::joined(&office.link, "rider");
+    let mut rider = Person::joined(&office.link, "rider");
     let booked = rider.run(&[&["ride", "request", "--pickup-at", "+31m"], &TRIP[..]].concat());
     let id = &booked["booking_id"].as_str().unwrap()[..8];
     let booking = format!("/v1/bookings/{}?refresh=true", booked["booking_id"].as_str().unwrap());
@@ -125,7 +153,13 @@ async fn a_rider_corrects_a_booked_ride_through_its_own_node() {
     assert!(texts(&rider.place.run(&["verify", "ride.receipt"])).0.contains("5.30"));
 
     // Erased contact details stay erased, and booking and copy still follow the ride.
+    rider.node.kill();
+    add_other_car(&rider);
+    rider.resume();
+    let other_car = async || rider.until(&format!("{ride}/details"), |_| true).await["other_cars"][0].take();
+    assert_eq!(other_car().await["vehicle"]["plate"], "HM 2");
     rider.api().await.delete::<Value>("/v1/contacts").await.expect("erased");
+    assert_eq!(other_car().await, json!({ "vehicle": null }));
     office.run(&["desk", "correct", id, "--total", "0", "--took-place", "no"]);
     accept_when_asked(&driver, &job, 0).await;
     rider.until(&booking, |it| it["state"] == "cancelled" && it["fare"].is_null()).await;

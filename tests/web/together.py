@@ -269,7 +269,7 @@ def answers_of_other_rides(rider):
         expect(rider.page.get_by_role("link")).to_have_count(0)
     rider.look("messages-closed")
 
-    claim = {"cost": None, "claimed": ride["cost"], "state": "no_show"}
+    claim = {"cost": None, "claimed": ride["cost"], "price": {**ride["price"], "basis": "claim"}, "state": "no_show"}
     rides = [{**ride, **claim, "ride_id": f"OLD{n}", "created_ms": 1_700_000_000_000 - n * 10**7} for n in range(25)]
 
     def page(route, request):

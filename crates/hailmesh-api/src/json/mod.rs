@@ -8,3 +8,4 @@ pub(crate) mod next;
 pub(crate) mod price;
 pub(crate) mod to_json;
 pub(crate) mod trip;
+pub(crate) mod values;

@@ -1,11 +1,11 @@
 //! Converts fares and corrections to JSON.
 
-use hailmesh_node::market::{Corrections, Fare, FareBasis, OtherCar, PossibleAction, QuotedCar, RideView};
+use hailmesh_node::market::{Corrections, Fare, OtherCar, PossibleAction};
 use hailmesh_node::wire::RideEnding;
 use hailmesh_types::Currency;
 
-use super::to_json::{money, quote_json, summary_json, vehicle};
-use crate::schemas::{CorrectionJson, EndingJson, ListedRideJson, Money, OtherCarJson, PriceJson, QuoteJson};
+use super::values::{money, vehicle};
+use crate::schemas::{CorrectionJson, EndingJson, Money, OtherCarJson, PriceJson};
 
 fn sum_json(sum: hailmesh_types::Money) -> Money {
     money(sum.amount, sum.currency)
@@ -16,23 +16,6 @@ pub(crate) fn price_json(fare: &Fare) -> PriceJson {
         basis: fare.basis.name().to_owned(),
         sum: fare.sum.map(sum_json),
         period: fare.period.clone(),
-    }
-}
-
-pub(crate) fn listed_ride_json(ride: &RideView, fare: Option<&Fare>) -> ListedRideJson {
-    ListedRideJson { summary: summary_json(ride), price: fare.map(price_json) }
-}
-
-pub(crate) fn quoted_car_json(car: &QuotedCar) -> QuoteJson {
-    let [eta_ms_min, eta_ms_max] = [0, 1].map(|end| Some(car.drive_range?[end].as_millis()));
-    QuoteJson {
-        eta_ms_min,
-        eta_ms_max,
-        finishing_another_ride: car.drop_off_at.is_some(),
-        taximeter: car.fare.basis == FareBasis::Estimate,
-        period: car.fare.period.clone(),
-        price: Some(price_json(&car.fare)),
-        ..quote_json(&car.quote)
     }
 }
 

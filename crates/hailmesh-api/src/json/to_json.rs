@@ -6,20 +6,22 @@ use hailmesh_account::feature_names;
 use hailmesh_node::market::codes::{Objection, Reason};
 use hailmesh_node::market::matching::Explain;
 use hailmesh_node::market::{
-    BillParts, DriverProfile, Quote, QuotedCar, Repositioning, RideDetails, RideView, Role, Snapshot, Wanted,
+    BillParts, DriverProfile, Fare, FareBasis, Quote, QuotedCar, Repositioning, RideDetails, RideView, Role,
+    Snapshot, Wanted,
 };
-use hailmesh_node::wire::{RideState, VehicleCard};
+use hailmesh_node::wire::RideState;
 use hailmesh_node::{NodeStatus, PeerInfo, Problem, QuoteAnswer, SearchAnswer, SearchItem};
 use hailmesh_types::{Amount, Cell, Currency, GeoPoint, Place, Private, Tariff, Timestamp};
 
-use super::price::{action_names, correction_json, other_car_json, price_json, quoted_car_json};
+use super::price::{action_names, correction_json, other_car_json, price_json};
 use super::trip::Trip;
+pub(crate) use super::values::{money, vehicle};
 use crate::json::next::next_step;
 use crate::schemas::{
     AdviceJson, AreaJson, BillJson, CarAreaJson, ContactJson, DisputedJson, EarlierCarJson, ErrorJson,
-    ExplainJson, Money, NoMatchJson, NodeJson, OfferJson, OffersJson, OwnOfferJson, PeerJson, Point,
+    ExplainJson, ListedRideJson, NoMatchJson, NodeJson, OfferJson, OffersJson, OwnOfferJson, PeerJson, Point,
     ProfileJson, QuoteJson, QuotesJson, RideDetailsJson, RideJson, RideSummary, StateJson, StepJson,
-    TariffChangeJson, TariffJson, VehicleJson, WantedJson,
+    TariffChangeJson, TariffJson, WantedJson,
 };
 
 /// RFC 3339 UTC with milliseconds.
@@ -34,10 +36,6 @@ pub(crate) fn time(at: Timestamp) -> String {
 
 pub(crate) fn base64(bytes: &[u8]) -> String {
     base64::engine::general_purpose::STANDARD.encode(bytes)
-}
-
-pub(crate) fn money(amount: Amount, currency: Currency) -> Money {
-    Money { amount: amount.minor(), currency: currency.to_string() }
 }
 
 fn point(point: GeoPoint) -> Point {
@@ -80,14 +78,6 @@ pub fn whole_tariff(tariff: TariffJson) -> TariffChangeJson {
         cancel_free_ms: Some(tariff.cancel_free_ms),
         no_show_fee: Some(tariff.no_show_fee),
         surge: Some(tariff.surge),
-    }
-}
-
-pub(crate) fn vehicle(card: &VehicleCard) -> VehicleJson {
-    VehicleJson {
-        plate: card.plate.to_string(),
-        model: card.model.to_string(),
-        colour: card.colour.to_string(),
     }
 }
 
@@ -279,6 +269,23 @@ pub(crate) fn quote_json(quote: &Quote) -> QuoteJson {
         accept: quote.accept_mode.name().to_owned(),
         dist_m: quote.dist_m,
         ride_time_ms: quote.ride_time.as_millis().into(),
+    }
+}
+
+pub(crate) fn listed_ride_json(ride: &RideView, fare: Option<&Fare>) -> ListedRideJson {
+    ListedRideJson { summary: summary_json(ride), price: fare.map(price_json) }
+}
+
+pub(crate) fn quoted_car_json(car: &QuotedCar) -> QuoteJson {
+    let [eta_ms_min, eta_ms_max] = [0, 1].map(|end| Some(car.drive_range?[end].as_millis()));
+    QuoteJson {
+        eta_ms_min,
+        eta_ms_max,
+        finishing_another_ride: car.drop_off_at.is_some(),
+        taximeter: car.fare.basis == FareBasis::Estimate,
+        period: car.fare.period.clone(),
+        price: Some(price_json(&car.fare)),
+        ..quote_json(&car.quote)
     }
 }
 

@@ -19,8 +19,7 @@ use crate::http::extract::{Body, PageQuery, Params, RidePath, TaximeterQuery, ac
 use crate::json::from_json::{
     completion_from_json, dispute_text, fare, rating_text, reading_from_query, total_from_query,
 };
-use crate::json::price::listed_ride_json;
-use crate::json::to_json::{base64, details_json};
+use crate::json::to_json::{base64, details_json, listed_ride_json};
 use crate::json::trip::Trip;
 use crate::schemas::{
     BoardJson, CancelQuery, Code, CompleteJson, CounterJson, DisputeJson, EnRouteJson, ListedRideJson,

@@ -19,8 +19,7 @@ use crate::auth::{Caller, Scope};
 use crate::http::extract::{Body, Params, QuoteQuery, WaitQuery};
 use crate::http::idempotency;
 use crate::json::from_json::{check_long, order_from_json, point, quoted_request};
-use crate::json::price::quoted_car_json;
-use crate::json::to_json::{money, over_or_firm, quotes_json};
+use crate::json::to_json::{money, over_or_firm, quoted_car_json, quotes_json};
 use crate::schemas::{
     Code, CoopFareJson, DoneJson, FarCarJson, Point, PositionJson, Problem, QuoteRequestJson, QuotesJson,
     RideJson, RideRequestJson,

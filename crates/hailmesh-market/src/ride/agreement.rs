@@ -438,9 +438,14 @@ impl Agreement {
     pub(crate) fn owed(&self, now: Timestamp, here: Option<&Seen>) -> Amount {
         let step = self.request.body().ext.cash_step();
         let billed = self.complete.as_ref().map(|bill| {
-            let total = bill.body().total;
-            let extra = self.parts(bill.body()).extra.amount;
-            if extra == Amount::ZERO { total } else { step.round(total.saturating_sub(extra)) }
+            let (total, parts) = (bill.body().total, self.parts(bill.body()));
+            if parts.extra.amount == Amount::ZERO {
+                return total;
+            }
+            // What rounding has taken off a total with extras is no discount on the fare.
+            let before_discount = total.checked_add(parts.discount.amount).unwrap_or(total);
+            let discount = step.round(before_discount).saturating_sub(total);
+            step.round(before_discount.saturating_sub(parts.extra.amount).saturating_sub(discount))
         });
         if self.is_by_taximeter() {
             return billed.unwrap_or_default();

@@ -130,6 +130,16 @@ fn no_node_agrees_for_a_driver_nor_to_a_sum_below_a_mere_claim() {
 }
 
 #[test]
+fn a_withdrawn_proposal_is_no_claim_and_the_other_side_is_told() {
+    let (mut pair, total) = Pair::signed_with_toll();
+    pair.drive(to(total + 100)).unwrap();
+    pair.assert_fare(FareBasis::Claim, total + 100);
+    pair.drive(Action::Decline).unwrap();
+    pair.assert_fare(FareBasis::Agreed, total);
+    assert_eq!(pair.world.warned(pair.rider, "has withdrawn the correction"), 1);
+}
+
+#[test]
 fn proposals_and_agreements_that_cross_leave_both_sides_with_the_lower_sum() {
     let (mut pair, total) = Pair::signed_with_toll();
     pair.drive(to(total + 300)).unwrap();

@@ -35,6 +35,7 @@ const SETTLEMENT_NOTICE_CAUSES = {
   sum_missing: never,
 
   corrected: ageMs => ageMs < ANSWER_NOTICE_DISPLAY_MS,
+  correction_withdrawn: ageMs => ageMs < ANSWER_NOTICE_DISPLAY_MS,
 };
 
 /**

@@ -14,7 +14,7 @@ const MAX_RIDES = 60;
 const MAX_RIDE_AGE_MS = 48 * 3_600_000;
 
 /** The notices after which a ride may wait for its user. */
-export const UNSETTLED_CODES = ["correction_asked", "no_ride_asked", "sum_missing"];
+export const UNSETTLED_CODES = ["correction_asked", "correction_withdrawn", "no_ride_asked", "sum_missing"];
 
 /** @type {Map<string, UnsettledRide>} by the ride's id */
 const found = new Map();

@@ -170,6 +170,8 @@ messages! {
             format!("{ride}: both sides have signed a correction; the total is now {sum}"),
         CorrectionDeclined { ride: String, by: Role, sum: Money } = "correction_declined" =>
             format!("{ride}: the {} has declined your correction to {sum}", by.name()),
+        CorrectionWithdrawn { ride: String, by: Role, sum: Money } = "correction_withdrawn" =>
+            format!("{ride}: the {} has withdrawn the correction to {sum}", by.name()),
         SumMissing { ride: String } = "sum_missing" => format!(
             "{ride}: the ride has ended before your bill: state what it costs with `hailmesh ride correct {ride} --total SUM`"
         ),

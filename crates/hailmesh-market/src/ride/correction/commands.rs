@@ -158,6 +158,8 @@ impl Rides {
                 && agreement.corrections.standing(agreement.role()) == proposal
             {
                 Notice::CorrectionDeclined { ride, by, sum }
+            } else if note.step == CorrectionStep::Declines && agreement.corrections.last(by) == proposal {
+                Notice::CorrectionWithdrawn { ride, by, sum }
             } else {
                 return;
             };

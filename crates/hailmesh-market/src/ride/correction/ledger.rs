@@ -41,9 +41,14 @@ impl CorrectionLedger {
         by_both.max_by_key(|(number, ending)| (*number, Reverse(*ending)))
     }
 
-    /// A side's last proposal, unless that side has withdrawn it or a correction has replaced it.
+    /// A side's last proposal.
+    pub(crate) fn last(&self, side: Role) -> Option<Proposal> {
+        self.of(side, CorrectionStep::Proposes).last()
+    }
+
+    /// That proposal, unless that side has withdrawn it or a correction has replaced it.
     pub(crate) fn standing(&self, side: Role) -> Option<Proposal> {
-        let proposal = self.of(side, CorrectionStep::Proposes).last()?;
+        let proposal = self.last(side)?;
         let is_withdrawn = self.of(side, CorrectionStep::Declines).any(|declined| declined == proposal);
         (!is_withdrawn && self.signed().is_none_or(|(number, _)| number < proposal.0)).then_some(proposal)
     }

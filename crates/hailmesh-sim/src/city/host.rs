@@ -21,10 +21,9 @@ use super::freeze::Freeze;
 use super::host_faults::HostFaults;
 use super::hostile::{AdmissionResults, Hostile};
 use super::link::Draws;
-use super::people::Remark;
+use super::people::{Remark, TrueSum};
 use super::rider::RiderPerson;
 use super::shared::Shared;
-use super::wrong_sum::TrueSum;
 use crate::checker::GRACE_MS;
 use crate::effect_hash;
 

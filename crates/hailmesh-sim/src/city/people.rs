@@ -1,8 +1,7 @@
 //! What people tell each other face to face, beside the car and without a network.
 
-use hailmesh_types::AgreementId;
+use hailmesh_types::{AgreementId, Amount, Role};
 
-use super::wrong_sum::TrueSum;
 use crate::roads::Junction;
 
 /// Something one person tells or shows another.
@@ -62,3 +61,19 @@ pub(super) struct Arrival {
 
 /// How long a person waits for an answer before it says the same again, milliseconds.
 pub(super) const REPEAT_DELAY_MS: u64 = 2_000;
+
+/// What a ride has really cost, where the driver's node was told another sum or none.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct TrueSum {
+    pub(super) agreement: AgreementId,
+    /// The sum with its toll.
+    pub(super) total: Amount,
+    pub(super) toll: Amount,
+    /// When the driver has named it, milliseconds.
+    pub(super) said_ms: u64,
+    /// Whether the driver has sent no bill by then.
+    pub(super) is_unbilled: bool,
+    /// Who proposes the correction, and from when, milliseconds.
+    pub(super) corrector: Role,
+    pub(super) noticed_ms: u64,
+}

@@ -7,22 +7,6 @@ use hailmesh_wire::{PaymentMethod, RideState};
 use super::host::Host;
 use super::shared::Shared;
 
-/// What a ride has really cost, where the driver's node was told another sum or none.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct TrueSum {
-    pub(super) agreement: AgreementId,
-    /// The sum with its toll.
-    pub(super) total: Amount,
-    pub(super) toll: Amount,
-    /// When the driver has named it, milliseconds.
-    pub(super) said_ms: u64,
-    /// Whether the driver has sent no bill by then.
-    pub(super) is_unbilled: bool,
-    /// Who proposes the correction, and from when, milliseconds.
-    pub(super) corrector: Role,
-    pub(super) noticed_ms: u64,
-}
-
 /// What a person's screen shows of one car of a ride.
 struct Shown {
     state: RideState,

@@ -13,8 +13,8 @@ use crate::checker::Parties;
 use crate::checker::settlement::{SETTLING_MS, Settlement};
 use crate::city::driver::DriverPerson;
 use crate::city::host::{Host, Person};
+use crate::city::people::TrueSum;
 use crate::city::shard::Shard;
-use crate::city::wrong_sum::TrueSum;
 
 /// The ages at which a true sum must be signed, milliseconds. An unanswered bill keeps its ride open for minutes, and
 /// notes pass only for a day (P26.3).

@@ -132,3 +132,20 @@ fn a_guest_who_is_not_in_the_car_owes_nothing_and_gets_another() {
         Ok(())
     });
 }
+
+#[test]
+fn an_order_whose_car_was_confirmed_by_mistake_gets_another_when_the_driver_cancels() {
+    at_the_pickup(async |city, Pickup { desk, placed, ride, job, .. }| {
+        city.cut(&desk);
+        sleep(minutes(2)).await;
+        ride.answer_boarding(true).await?;
+        city.heal(&desk);
+        sleep(minutes(1)).await;
+        assert_eq!(placed.status().await?.state, OrderState::InProgress);
+        job.cancel().await?;
+        start_car(&city).await?.next_job().await?;
+        sleep(minutes(1)).await;
+        assert_eq!(placed.status().await?.state, OrderState::Firm);
+        Ok(())
+    });
+}

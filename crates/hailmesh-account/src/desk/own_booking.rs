@@ -12,7 +12,7 @@ use super::notice::BookingNotice;
 
 /// So long after its time, a booking whose end is not known is asked about only seldom.
 const OVERDUE_TIME: Duration = Duration::from_secs(3 * 3_600);
-/// So long after its time at most, an ended booking is asked about because it can still be corrected.
+/// Maximum time after its pickup for which a rider asks about an ended booking that can still be corrected.
 const SETTLING_TIME_MAX: Duration = Duration::from_secs(7 * 24 * 3_600);
 /// A shorter silence of the desk is no reason for a warning.
 const SILENCE_MIN: Duration = Duration::from_secs(30);

@@ -8,7 +8,7 @@ import { redraw } from "../store.js";
 
 /** @typedef {{ ride: RideJson, details: RideDetailsJson }} UnsettledRide */
 
-/** So many of the latest rides are read. */
+/** Maximum number of recent rides that are read. */
 const MAX_RIDES = 60;
 /** A ride can be corrected for a day after its end, and may have begun the day before. */
 const MAX_RIDE_AGE_MS = 48 * 3_600_000;

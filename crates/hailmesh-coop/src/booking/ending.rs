@@ -16,7 +16,7 @@ use super::status::{BookedCar, BookingNews, BookingState};
 use super::times::minutes;
 use crate::watcher::RideReport;
 
-/// So long after its last news, an ended booking follows its rides. Notes pass for a day.
+/// How long an ended booking follows its rides after its last news. Notes pass for a day.
 const FOLLOW_UP_TIME: Duration = minutes(25 * 60);
 /// Maximum number of ended bookings that one step of the desk looks at.
 const ENDED_PER_STEP: usize = 10;

@@ -111,7 +111,7 @@ pub struct BookingStatus {
     pub boarding_code: String,
     /// The promised car, or the one that comes.
     pub car: Option<BookedCar>,
-    /// Its fare; at the end what is owed, which may be a fee. `settlement` says whether that is signed.
+    /// The ride's fare, and at the end what is owed, which may be a fee. `settlement` says whether that is signed.
     pub fare: Option<u64>,
     /// The last news, the oldest first.
     pub news: Vec<BookingNews>,

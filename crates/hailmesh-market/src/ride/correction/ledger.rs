@@ -46,14 +46,14 @@ impl CorrectionLedger {
         self.of(side, CorrectionStep::Proposes).last()
     }
 
-    /// That proposal, unless that side has withdrawn it or a correction has replaced it.
+    /// A side's last proposal, unless that side has withdrawn it or a correction has replaced it.
     pub(crate) fn standing(&self, side: Role) -> Option<Proposal> {
         let proposal = self.last(side)?;
         let is_withdrawn = self.of(side, CorrectionStep::Declines).any(|declined| declined == proposal);
         (!is_withdrawn && self.signed().is_none_or(|(number, _)| number < proposal.0)).then_some(proposal)
     }
 
-    /// That proposal, while the other side has neither declined it nor made a later one.
+    /// A side's standing proposal, while the other side has neither declined it nor made a later one.
     pub(crate) fn open(&self, side: Role) -> Option<Proposal> {
         let (number, ending) = self.standing(side)?;
         let answers = |note: &CorrectionNote| {

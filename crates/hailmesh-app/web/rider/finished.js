@@ -107,6 +107,10 @@ function signed(ride, payment, shown) {
   if (price.basis === "estimate" && !payment?.paid) return t("The driver has yet to send the taximeter's sum.");
   if (!ride.cost && !payment?.paid)
     return t("If you have paid, nothing is left to do. The driver's receipt comes later.");
+  // A paid claim of just the agreed fare leaves nothing in dispute.
+  const isPaidFare =
+    payment?.paid && price.basis === "claim" && !ride.taximeter && price.sum?.amount === ride.fare.amount;
+  if (isPaidFare) return priceWords({ ...price, basis: "agreed" }).line;
   const isPlain = ride.cost && price.basis === "agreed" && !ride.taximeter && price.sum?.amount === shown?.amount;
   return isPlain ? t("Agreed by both of you") : priceWords(price).line;
 }

@@ -66,14 +66,12 @@ fn drawn(seed: u64, count: usize, mistakes: usize) -> Vec<Story> {
     (0..count).map(draw).collect()
 }
 
-fn every_mistake(carrier: Option<Person>) -> impl Iterator<Item = Story> {
-    Story::all_without_mistakes().into_iter().filter(move |story| story.carrier == carrier).flat_map(
-        |story| {
-            let mistaken: Vec<Story> =
-                choices(&story).into_iter().map(|mistake| story.clone().with(mistake)).collect();
-            mistaken.into_iter().chain([story])
-        },
-    )
+fn every_mistake(is_chosen: fn(&Story) -> bool) -> impl Iterator<Item = Story> {
+    Story::all_without_mistakes().into_iter().filter(is_chosen).flat_map(|story| {
+        let mistaken: Vec<Story> =
+            choices(&story).into_iter().map(|mistake| story.clone().with(mistake)).collect();
+        mistaken.into_iter().chain([story])
+    })
 }
 
 #[test]
@@ -89,19 +87,25 @@ fn a_share_of_pairs_of_mistakes_is_settled() {
 #[test]
 #[ignore = "slow; run it with --ignored"]
 fn every_mistake_with_every_silence_is_settled_in_the_first_car() {
-    assert_all_settle(every_mistake(Some(FirstDriver)));
+    assert_all_settle(every_mistake(|story| story.carrier == Some(FirstDriver)));
 }
 
 #[test]
 #[ignore = "slow; run it with --ignored"]
-fn every_mistake_with_every_silence_is_settled_in_the_second_car() {
-    assert_all_settle(every_mistake(Some(SecondDriver)));
+fn every_mistake_with_every_silence_is_settled_in_the_second_car_at_a_fixed_fare() {
+    assert_all_settle(every_mistake(|story| story.carrier == Some(SecondDriver) && !story.is_by_taximeter));
+}
+
+#[test]
+#[ignore = "slow; run it with --ignored"]
+fn every_mistake_with_every_silence_is_settled_in_the_second_car_by_the_taximeter() {
+    assert_all_settle(every_mistake(|story| story.carrier == Some(SecondDriver) && story.is_by_taximeter));
 }
 
 #[test]
 #[ignore = "slow; run it with --ignored"]
 fn every_mistake_with_every_silence_is_settled_without_a_ride() {
-    assert_all_settle(every_mistake(None));
+    assert_all_settle(every_mistake(|story| story.carrier.is_none()));
 }
 
 #[test]

@@ -99,7 +99,7 @@ async function unseenRideId() {
   const [newest] = (await askNode("GET /v1/rides", { query: { limit: 1, booked: bookedRevisions() ? true : null } }))
     .items;
   const isRecent = newest?.agreement && newest.created_ms > now() - RECENT_RIDE_AGE_MS;
-  if (!isRecent || state.me.seen === newest.ride_id) return null;
+  if (!isRecent || [state.me.seen, remembered("seen")].includes(newest.ride_id)) return null;
   // An order may have ended with a later search, which a node forgets as it stops. Ids sort by time.
   const isReplaced = newest.state === "cancelled" && newest.ride_id < state.me.seen;
   return isReplaced ? null : newest.ride_id;

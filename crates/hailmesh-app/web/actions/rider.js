@@ -3,6 +3,7 @@ import { act, saveMe } from "../actions.js";
 import { backend } from "../backend.js";
 import { askNode, isRefusal } from "../client.js";
 import { isOrderOpen } from "../ride-states.js";
+import { remember } from "../settings.js";
 import { assign, isDriver, set, state, subscribe, trip, updateRide } from "../store.js";
 import { laterNotices } from "./notices.js";
 import { keepRequested, lastRequested, openAside, sendLabels, showOrder } from "./own-ride.js";
@@ -195,7 +196,11 @@ export function closeRide() {
   if (state.ride?.state === "completed") assign({ from: null });
   keepRequested(null);
   Object.assign(trip, { seeks: "to", picking: "", query: "", found: [] });
-  if (state.ride) saveMe({ seen: state.ride.ride_id }).catch(() => {});
+  if (state.ride) {
+    // The page may close before the node has stored this.
+    remember("seen", state.ride.ride_id);
+    saveMe({ seen: state.ride.ride_id }).catch(() => {});
+  }
   set({ notices: laterNotices(), order: null, ride: null, ...NO_RIDE_PARTS, to: null, error: "" });
   renewPickup();
 }

@@ -13,7 +13,7 @@ use reqwest::redirect::Policy;
 use reqwest::{Client, StatusCode};
 use serde_json::{Value, json};
 
-use crate::process::{Node, Place, text};
+use crate::process::{Node, Place, text, texts};
 use crate::site::speaks_libp2p_over_websocket;
 
 /// A running demo, and what it has printed.
@@ -141,6 +141,31 @@ async fn cars_stay_on_the_streets_and_ctrl_c_ends_their_rides_quietly() {
     let _rider = place.node(&["rider"]);
     let refused = place.refused_by_any(&["quote", "--from", &demo.entrance, "--to", "Airport"]);
     assert!(refused.contains("hailmesh map import"), "a real node has the demo's map: {refused}");
+}
+
+#[test]
+fn the_towns_fares_differ() {
+    let place = Place::new("fares");
+    let demo = Demo::start(&place, &["--drivers", "8", "--riders", "7"]);
+    let fare = |_| {
+        let line = demo.process.wait_stdout(|line| line.contains("agreed in"));
+        line.split_once(" USD").unwrap().0.rsplit(' ').next().unwrap().to_owned()
+    };
+    let fares: Vec<String> = (0..6).map(fare).collect();
+    assert!(BTreeSet::from_iter(&fares).len() >= 5, "{fares:?}");
+}
+
+#[test]
+fn the_link_stays_among_the_last_lines_and_out_of_stdout() {
+    const TERMINAL_ROWS: usize = 24;
+    // Beside JSON the events are on stderr too, so their order with the links shows.
+    let output =
+        Place::new("link").run(&["demo", "--drivers", "6", "--riders", "3", "--rides", "13", "--json"]);
+    let (out, err) = texts(&output);
+    assert_eq!(serde_json::from_str::<Value>(&out).expect(&err)["rides_completed"], 13);
+    let lines: Vec<&str> = err.lines().skip_while(|line| !line.starts_with("watch the city: ")).collect();
+    assert!(lines.len() > TERMINAL_ROWS, "{err}");
+    assert!(lines.windows(TERMINAL_ROWS).all(|screen| screen.contains(&lines[0])), "{err}");
 }
 
 #[test]

@@ -10,6 +10,9 @@ use crate::output::{self, Output};
 use crate::signals::Signals;
 use crate::telemetry;
 
+/// The link to the page is repeated after this many events, so that a terminal of 24 rows always shows it.
+const EVENTS_PER_LINK: u32 = 15;
+
 pub(super) async fn run(global: &Global, args: &DemoArgs, out: Output) -> Result<Exit, Failure> {
     let level = match (global.quiet, global.verbose) {
         (true, _) => "error",
@@ -45,7 +48,12 @@ pub(super) async fn run(global: &Global, args: &DemoArgs, out: Output) -> Result
     if config.rides.is_none() {
         out.remark("press Ctrl-C to end it");
     }
-    let report = demo::run_with_news(streets, config.clone(), stop.clone(), |news| show(&news, out)).await?;
+    let mut link = LinkReminder::default();
+    let tell = |news| {
+        show(&news, out);
+        link.follow(&news, out);
+    };
+    let report = demo::run_with_news(streets, config.clone(), stop.clone(), tell).await?;
     if out.json {
         out.document(&report)?;
     } else {
@@ -96,10 +104,34 @@ fn show(news: &News, out: Output) {
     }
 }
 
+/// Keeps the link to the page in view. It writes to stderr, so a program that reads stdout gets only the events.
+#[derive(Default)]
+struct LinkReminder {
+    url: Option<String>,
+    events: u32,
+}
+
+impl LinkReminder {
+    fn follow(&mut self, news: &News, out: Output) {
+        if let News::Scene(Scene::Open { watch, .. }) = news {
+            self.url.clone_from(watch);
+        } else if let Some(url) = &self.url {
+            self.events = (self.events + 1) % EVENTS_PER_LINK;
+            if self.events == 0 {
+                out.remark(link_line(url));
+            }
+        }
+    }
+}
+
+fn link_line(url: &str) -> String {
+    format!("watch the city: {url}")
+}
+
 fn in_words(scene: &Scene) -> String {
     match scene {
         Scene::Open { nodes, took, watch } => {
-            let watch = watch.as_ref().map_or_else(String::new, |url| format!("\nwatch the city: {url}"));
+            let watch = watch.as_ref().map_or_else(String::new, |url| format!("\n{}", link_line(url)));
             format!("{nodes} nodes are connected after {:.1} s{watch}", took.as_secs_f64())
         }
         Scene::Firm { ride, rider, driver, fare, settle, asked } => format!(

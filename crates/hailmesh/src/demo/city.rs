@@ -34,6 +34,10 @@ const FIRST_LINK_STREAM: u64 = 1 << 32;
 /// How long riders may take to see drivers.
 const DISCOVERY_TIMEOUT: Duration = Duration::from_secs(30);
 
+/// The least fare on a map, in dollars. Trips are short so that they end within a minute, and nearly all would cost the
+/// default minimum. The other prices are the default ones, so a rider from outside accepts every fare.
+const MINIMUM_FARE: &str = "3.00";
+
 /// The colours of the cars, in turn.
 const CAR_COLOURS: [&str; 5] = ["white", "silver", "blue", "red", "black"];
 
@@ -145,7 +149,7 @@ impl City {
         statuses.into_iter().filter_map(|status| status.ok()?.key).collect()
     }
 
-    /// The settings of a node that joins through the relay, and knows the town's speed.
+    /// The settings of a node that joins through the relay, and knows the town's speed and prices.
     pub(super) fn settings_of_newcomer(&self) -> Settings {
         self.settings_on_streets(self.relay.as_ref().map(|relay| relay.address.clone()).as_slice())
     }
@@ -175,6 +179,7 @@ impl City {
         let mut settings = settings(bootstrap);
         if self.streets.region().is_some() {
             settings.policy.speed_kmh = SPEED_KMH.into();
+            settings.driver.tariff.minimum = MINIMUM_FARE.to_owned();
         }
         settings
     }

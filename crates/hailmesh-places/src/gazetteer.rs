@@ -8,9 +8,10 @@ use hailmesh_types::GeoPoint;
 
 use crate::corner::{Divisions, StreetPair};
 use crate::house::{estimated, leading, named_at};
-use crate::index::{EntryRef, Group, PlaceIndex, Word, forms_of, street_of};
+use crate::index::{EntryRef, Group, PlaceIndex, Word, street_of};
 use crate::kinds::{Naming, Prominence, WORSHIP};
 use crate::matching::{Grade, Query, Setting, Verdict, WORDS_MAX};
+use crate::names::{Judgement, Names};
 use crate::ranking::{Match, sort};
 use crate::vocabulary::Vocabulary;
 use crate::words::{is_number, words};
@@ -19,6 +20,9 @@ use crate::{Entry, Fit, Found};
 /// Maximum number of ways to read a search as a corner, and of streets for each of its two parts.
 const STREET_PAIRS_MAX: usize = 3;
 const STREETS_MAX: usize = 200;
+/// A long street has several entries. A house has the other names of the nearest one, and of those that are at most so
+/// much farther away, metres.
+const SAME_STREET_M: f64 = 1_500.0;
 
 /// The places of a town.
 #[derive(Debug)]
@@ -130,7 +134,7 @@ impl Gazetteer {
 fn matches_of<'g>(queries: &[Query<'g>]) -> Vec<Match<'g>> {
     let mut search = Search::default();
     queries.iter().for_each(|query| search.index(query));
-    std::mem::take(&mut search.streets).values().for_each(|houses| search.houses(houses));
+    std::mem::take(&mut search.streets).values().for_each(|street| search.houses(street));
     search.matches
 }
 
@@ -183,7 +187,18 @@ fn listed(matches: &[Match<'_>], limit: usize) -> Vec<Found> {
             kept.push(candidate);
         }
     }
-    kept.iter().enumerate().map(|(rank, candidate)| found(candidate, is_sure && rank == 0)).collect()
+    kept.iter().enumerate().map(|(rank, candidate)| explained(candidate, is_sure && rank == 0)).collect()
+}
+
+/// A result whose detail begins with the other name that it matches by.
+fn explained(candidate: &Match<'_>, is_sure: bool) -> Found {
+    let mut found = found(candidate, is_sure);
+    if let Some(name) = candidate.other_name {
+        let detail = &mut found.entry.detail;
+        *detail =
+            if detail.is_empty() { format!("“{name}”") } else { format!("“{name}” · {detail}") };
+    }
+    found
 }
 
 fn found(candidate: &Match<'_>, is_sure: bool) -> Found {
@@ -221,23 +236,53 @@ impl<'g> Candidate<'g, '_> {
         }
     }
 
-    fn judge(self, setting: Setting<'_>) -> Verdict {
-        let verdicts = self.group.names().map(|name| self.query.judge(name, setting));
-        verdicts.min().unwrap_or(Verdict::of(Grade::Lacks(usize::MAX)))
+    fn names(self) -> Names<'g> {
+        Names::new(self.query, self.entry, self.entry.other_names())
     }
 
-    /// Whether its own name matches so well, and not only another such as an earlier one.
-    fn has_own_name_of(self, grade: Grade, setting: Setting<'_>) -> bool {
-        let own: Vec<Vec<String>> = forms_of(self.entry.name()).collect();
-        let text = |word: &Word| self.query.index.words.get(*word);
-        let mut names =
-            self.group.names().filter(|name| own.iter().any(|form| name.iter().map(text).eq(form)));
-        names.any(|name| self.query.judge(name, setting).grade <= grade)
+    /// How a name matches as that of its street. `number` are the typed words that are its number, as bits.
+    fn judge_street(self, name: &[Word], number: u32) -> Verdict {
+        self.query.judge(name, Setting { number, ..self.setting() })
     }
 
-    /// `number` are the typed words that are its number, as bits.
-    fn judge_house(self, number: u32) -> Verdict {
-        self.judge(Setting { number, ..self.setting() })
+    /// How it matches at best: by the names of all streets that are called as its own.
+    fn judge_namesakes(self, number: u32) -> Verdict {
+        self.group.names().map(|name| self.judge_street(name, number)).min().unwrap_or(Verdict::NO_MATCH)
+    }
+}
+
+/// The streets of one name, and their houses.
+#[derive(Default)]
+struct Street<'g, 'q> {
+    entries: Vec<EntryRef<'g>>,
+    houses: Vec<Candidate<'g, 'q>>,
+}
+
+impl<'g, 'q> Street<'g, 'q> {
+    /// How a house matches by the names of the street that it stands in. None if no word of them was typed.
+    fn judge(&self, house: Candidate<'g, 'q>, number: u32) -> Option<Judgement<'g>> {
+        let away_m = |street: &EntryRef<'_>| street.at().distance_m(house.entry.at());
+        let Some(nearest_m) = self.entries.iter().map(away_m).reduce(f64::min) else {
+            // Its street is in a part of the map that is not searched.
+            return Some(Judgement::of(house.judge_namesakes(number)));
+        };
+        let near = self.entries.iter().filter(|street| away_m(street) <= nearest_m + SAME_STREET_M);
+        let others = near.chain([&house.entry]).flat_map(|entry| entry.other_names());
+        let names = Names::new(house.query, house.entry, others);
+        let is_touched = names.forms().any(|name| house.query.touches(name));
+        is_touched.then(|| names.best(house.query, true, |name| house.judge_street(name, number)))
+    }
+
+    /// The houses whose street matches with this grade or a better one, each with the other name that it matches by.
+    fn houses_matching(&self, grade: Grade, number: u32) -> Vec<(Candidate<'g, 'q>, Option<&'g str>)> {
+        let first = self.houses.first().filter(|first| first.judge_namesakes(number).grade <= grade);
+        let Some(first) = first else { return Vec::new() };
+        if first.names().forms().any(|name| first.judge_street(name, number).grade <= grade) {
+            return self.houses.iter().map(|house| (*house, None)).collect();
+        }
+        let judged = self.houses.iter().filter_map(|house| Some((*house, self.judge(*house, number)?)));
+        let matching = judged.filter(|(_, judgement)| judgement.verdict.grade <= grade);
+        matching.map(|(house, judgement)| (house, judgement.other_name)).collect()
     }
 }
 
@@ -245,8 +290,8 @@ impl<'g> Candidate<'g, '_> {
 #[derive(Default)]
 struct Search<'g, 'q> {
     kinds: BTreeMap<&'g str, (Naming, Prominence)>,
-    /// The houses of the streets that were typed. A street may run through several indexes.
-    streets: BTreeMap<&'g str, Vec<Candidate<'g, 'q>>>,
+    /// The streets that may have been typed. A street may run through several indexes.
+    streets: BTreeMap<&'g str, Street<'g, 'q>>,
     matches: Vec<Match<'g>>,
 }
 
@@ -260,10 +305,13 @@ impl<'g, 'q> Search<'g, 'q> {
             let is_touched = group.names().any(|name| query.touches(name));
             for entry in group.places() {
                 self.place(Candidate { query, group, entry }, kinds[entry.kind_number()], is_touched);
+                if is_touched && entry.kind() == "street" {
+                    self.streets.entry(entry.name()).or_default().entries.push(entry);
+                }
             }
             if let Some(first) = group.houses().next().filter(|_| is_touched) {
                 let street = self.streets.entry(street_of(first.name(), first.number())).or_default();
-                street.extend(group.houses().map(|entry| Candidate { query, group, entry }));
+                street.houses.extend(group.houses().map(|entry| Candidate { query, group, entry }));
             }
         }
     }
@@ -272,73 +320,99 @@ impl<'g, 'q> Search<'g, 'q> {
         &mut self,
         place: Candidate<'g, 'q>,
         (naming, prominence): (Naming, Prominence),
-        is_touched: bool,
+        is_group_touched: bool,
     ) {
         let Candidate { query, group, entry } = place;
-        let is_abbreviated = prominence <= Prominence::Landmark
-            && group.names().any(|name| query.abbreviates(name, naming.words));
-        let verdict = if naming.is_all && (is_touched || entry.kind() != WORSHIP) {
-            Verdict { is_kind_only: true, ..Verdict::of(Grade::Exact) }
-        } else if is_touched || naming.is_named || is_abbreviated {
+        let abbreviates =
+            |name: &[Word]| prominence <= Prominence::Landmark && query.abbreviates(name, naming.words);
+        if !(is_group_touched || naming.is_all || naming.is_named || group.names().any(abbreviates)) {
+            return;
+        }
+        let names = place.names();
+        let is_touched = names.forms().any(|name| query.touches(name));
+        let Judgement { verdict, other_name } = if naming.is_all && (is_touched || entry.kind() != WORSHIP) {
+            Judgement::of(Verdict { is_kind_only: true, ..Verdict::of(Grade::Exact) })
+        } else if is_touched || naming.is_named || names.forms().any(abbreviates) {
             let (is_street, borrows_name) = (entry.kind() == "street", prominence.borrows_name());
             // The code of an airport is typed together with words of its other names.
-            let names = group.names().filter(|_| entry.kind() == "aerodrome");
-            let kind = names.fold(naming.words, |bits, name| bits | query.shared_with(name));
+            let of_airport = names.forms().filter(|_| entry.kind() == "aerodrome");
+            let kind = of_airport.fold(naming.words, |bits, name| bits | query.shared_with(name));
             let setting = Setting { kind, is_street, borrows_name, ..place.setting() };
-            let mut verdict = place.judge(setting);
-            verdict.is_other_name =
-                is_street && verdict.grade <= Grade::Begun && !place.has_own_name_of(verdict.grade, setting);
-            if is_abbreviated { verdict.min(Verdict::of(Grade::Begun)) } else { verdict }
+            names.best(query, is_street, |name| {
+                let verdict = query.judge(name, setting);
+                if abbreviates(name) { verdict.min(Verdict::of(Grade::Begun)) } else { verdict }
+            })
         } else {
             return;
         };
         if is_touched || verdict.grade < Grade::InStreet {
-            self.matches.push(Match { entry, prominence, verdict, is_respaced: false, estimate: None });
+            self.matches.push(Match {
+                entry,
+                prominence,
+                verdict,
+                other_name,
+                is_respaced: false,
+                estimate: None,
+            });
         }
     }
 
-    fn houses(&mut self, houses: &[Candidate<'g, 'q>]) {
-        let words: Vec<&str> = houses[0].query.words.iter().map(String::as_str).collect();
+    fn houses(&mut self, street: &Street<'g, 'q>) {
+        let Some(first) = street.houses.first() else { return };
+        let words: Vec<&str> = first.query.words.iter().map(String::as_str).collect();
         if !words.iter().any(|word| is_number(word)) {
-            if houses[0].judge_house(0).grade < Grade::InStreet {
-                houses.iter().for_each(|house| self.add(Verdict::of(Grade::InStreet), *house, None));
+            for (house, other_name) in street.houses_matching(Grade::Begun, 0) {
+                self.add(Judgement { verdict: Verdict::of(Grade::InStreet), other_name }, house, None);
             }
             return;
         }
         let mut is_found = false;
-        for &house in houses {
+        for &house in &street.houses {
             let number = house.entry.number();
             let bits = named_at(number, &words).into_iter().map(|at| (1 << at.end) - (1 << at.start));
-            let verdict = bits.map(|bits| house.judge_house(bits)).min();
+            let same =
+                bits.filter_map(|bits| street.judge(house, bits)).min_by_key(|judgement| judgement.verdict);
             // 12 for 12a, or the other way round.
-            let begins =
-                || words.iter().position(|word| leading(number).is_some_and(|own| word.parse() == Ok(own)));
-            let similar = || begins().map(|at| house.judge_house(1 << at).max(Verdict::of(Grade::Mistyped)));
-            is_found |= verdict.is_some_and(|verdict| verdict.grade <= Grade::Words);
-            if let Some(verdict) = verdict.or_else(similar) {
-                self.add(verdict, house, None);
+            let similar = || {
+                let at = words
+                    .iter()
+                    .position(|word| leading(number).is_some_and(|own| word.parse() == Ok(own)))?;
+                let judgement = street.judge(house, 1 << at)?;
+                Some(Judgement { verdict: judgement.verdict.max(Verdict::of(Grade::Mistyped)), ..judgement })
+            };
+            is_found |= same.is_some_and(|judgement| judgement.verdict.grade <= Grade::Words);
+            if let Some(judgement) = same.or_else(similar) {
+                self.add(judgement, house, None);
             }
         }
         if !is_found {
-            self.estimate(houses, &words);
+            self.estimate(street, &words);
         }
     }
 
     /// Adds a house that the map lacks, if its street was typed.
-    fn estimate(&mut self, houses: &[Candidate<'g, 'q>], words: &[&str]) -> Option<()> {
-        let mut numbers = (0..).zip(words).filter_map(|(at, word)| Some((at, word.parse::<u32>().ok()?)));
-        let (_, wanted) = numbers.find(|(at, _)| houses[0].judge_house(1 << at).grade <= Grade::Short)?;
-        let numbered =
-            houses.iter().filter_map(|house| Some((house.entry.number().parse().ok()?, house.entry.at())));
+    fn estimate(&mut self, street: &Street<'g, 'q>, words: &[&str]) -> Option<()> {
+        let numbers = (0..).zip(words).filter_map(|(at, word)| Some((at, word.parse::<u32>().ok()?)));
+        let mut readings =
+            numbers.map(|(at, wanted)| (wanted, street.houses_matching(Grade::Short, 1 << at)));
+        let (wanted, houses) = readings.find(|(_, houses)| !houses.is_empty())?;
+        let numbered = houses
+            .iter()
+            .filter_map(|(house, _)| Some((house.entry.number().parse().ok()?, house.entry.at())));
         let at = estimated(wanted, numbered)?;
-        let nearest = houses.iter().min_by_key(|house| whole_m(house.entry.at(), at))?;
-        self.add(Verdict::of(Grade::Estimated), *nearest, Some((wanted, at)));
+        let &(nearest, other_name) = houses.iter().min_by_key(|(house, _)| whole_m(house.entry.at(), at))?;
+        self.add(
+            Judgement { verdict: Verdict::of(Grade::Estimated), other_name },
+            nearest,
+            Some((wanted, at)),
+        );
         Some(())
     }
 
-    fn add(&mut self, verdict: Verdict, house: Candidate<'g, 'q>, estimate: Option<(u32, GeoPoint)>) {
+    fn add(&mut self, judgement: Judgement<'g>, house: Candidate<'g, 'q>, estimate: Option<(u32, GeoPoint)>) {
+        let Judgement { verdict, other_name } = judgement;
         let (entry, prominence) = (house.entry, Prominence::Ordinary);
-        self.matches.push(Match { entry, prominence, verdict, is_respaced: false, estimate });
+        self.matches.push(Match { entry, prominence, verdict, other_name, is_respaced: false, estimate });
     }
 }
 

@@ -13,6 +13,7 @@ mod kinds;
 mod lexicon;
 mod link;
 mod matching;
+mod names;
 mod ranking;
 mod vocabulary;
 mod words;
@@ -79,7 +80,7 @@ pub enum Fit {
 /// A result of a search.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Found {
-    /// The place.
+    /// The place. If it matches by another name than its own, its `detail` begins with that name in quotes.
     pub entry: Entry,
     /// How well it fits.
     pub fit: Fit,

@@ -93,7 +93,7 @@ pub(crate) struct Verdict {
     pub(crate) is_named_after: bool,
     /// Whether its name says that it is a side street, and the typed words do not.
     pub(crate) is_side_street: bool,
-    /// Whether it is a street that matches only by another name than its own.
+    /// Whether it is a street, or a house in one, that matches only by another name than the street's own.
     pub(crate) is_other_name: bool,
     /// Whether nothing but its kind was typed.
     pub(crate) is_kind_only: bool,
@@ -102,6 +102,8 @@ pub(crate) struct Verdict {
 }
 
 impl Verdict {
+    pub(crate) const NO_MATCH: Self = Self::of(Grade::Lacks(usize::MAX));
+
     pub(crate) const fn of(grade: Grade) -> Self {
         Self {
             grade,

@@ -23,6 +23,8 @@ pub(crate) struct Match<'g> {
     pub(crate) entry: EntryRef<'g>,
     pub(crate) prominence: Prominence,
     pub(crate) verdict: Verdict,
+    /// The name that matches, if its own does not show why it does.
+    pub(crate) other_name: Option<&'g str>,
     /// Whether typed words were joined or split for it.
     pub(crate) is_respaced: bool,
     /// The number and position of a house that is estimated beside the entry.

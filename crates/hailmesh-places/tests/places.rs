@@ -327,3 +327,60 @@ fn a_town_after_a_comma_is_no_crossing_street() {
         assert!(!town.search_with_streets(corner, at(0.0), 3).1.is_empty(), "{corner}");
     }
 }
+
+/// Two streets of one name in two towns, of which only the farther has an old name, and a street that has it now.
+fn namesakes() -> Gazetteer {
+    let place =
+        |name, kind, row, town: &str| Entry { detail: town.to_owned(), ..Entry::new(name, kind, at(row), 2) };
+    let house = |street: &str, number: u8, row, town: &str| Entry {
+        number: number.to_string(),
+        detail: town.to_owned(),
+        ..Entry::new(&format!("{street} {number}"), "address", at(row), 3)
+    };
+    let named = |name: &str, entry| Entry { other_names: vec![name.to_owned()], ..entry };
+    Gazetteer::new(vec![
+        place("Flower Street", "street", 0.0, "Nearby"),
+        place("Flower Street", "bus_stop", 3.0, "Nearby"),
+        house("Flower Street", 2, 0.0, "Nearby"),
+        house("Flower Street", 4, 0.5, "Nearby"),
+        named("Goldsmith Street", place("Flower Street", "street", 20.0, "Oldtown")),
+        house("Flower Street", 2, 20.0, "Oldtown"),
+        house("Flower Street", 6, 21.0, "Oldtown"),
+        place("Goldsmith Street", "street", 40.0, "Faraway"),
+        house("Goldsmith Street", 2, 40.0, "Faraway"),
+        named("Town Palace", place("Stadtschloss", "museum", 9.0, "")),
+        named("Tower", place("Clock Tower", "museum", 12.0, "Nearby")),
+    ])
+}
+
+fn lines(town: &Gazetteer, text: &str) -> Vec<String> {
+    let found = town.search(text, at(0.0), 20).into_iter();
+    found.map(|found| format!("{}: {}", found.entry.name, found.entry.detail)).collect()
+}
+
+#[test]
+fn another_name_finds_only_the_street_that_has_it_and_its_houses() {
+    let town = namesakes();
+    let renamed = |number: &str| format!("Flower Street{number}: “Goldsmith Street” · Oldtown");
+    let present = |number: &str| format!("Goldsmith Street{number}: Faraway");
+    assert_eq!(
+        lines(&town, "goldsmith"),
+        [present(""), renamed(""), renamed(" 2"), renamed(" 6"), present(" 2")]
+    );
+    assert_eq!(lines(&town, "goldsmith street 2"), [present(" 2"), renamed(" 2")]);
+    assert_eq!(lines(&town, "goldsmith street 4"), [renamed(" 4")]);
+    for text in ["goldsmiht", "goldsmith lane", "goldsmith lane 4"] {
+        let found = lines(&town, text);
+        assert!(!found.is_empty() && !found.concat().contains("Nearby"), "{text}: {found:?}");
+    }
+}
+
+#[test]
+fn a_result_names_what_it_matches_unless_its_own_name_shows_that() {
+    let town = namesakes();
+    assert_eq!(lines(&town, "town palace"), ["Stadtschloss: “Town Palace”"]);
+    for text in ["stadtschloss", "clock tower", "tower", "museum", "flower street", "flower street 2"] {
+        let found = lines(&town, text);
+        assert!(!found.is_empty() && !found.concat().contains('“'), "{text}: {found:?}");
+    }
+}

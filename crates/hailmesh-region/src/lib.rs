@@ -111,7 +111,8 @@ pub struct Place {
     pub name: String,
     /// `street`, `station`, `address`, `corner`, or the tag value of OpenStreetMap, such as `cafe`.
     pub kind: String,
-    /// The street or the part of the town, and the town.
+    /// The street or the part of the town, and the town. If the place matches by another name, that name comes
+    /// first, in quotes.
     pub detail: String,
     /// Where it is.
     pub at: GeoPoint,

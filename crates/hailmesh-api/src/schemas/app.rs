@@ -181,7 +181,7 @@ pub struct PlaceJson {
     /// `street`, `station`, `address`, `position`, `estimate` for a house between two known ones, or
     /// the tag value of OpenStreetMap.
     pub kind: String,
-    /// The street or the part of the town.
+    /// The street or the part of the town. If the place matches by another name, that name comes first, in quotes.
     pub detail: String,
     /// Latitude.
     pub lat: f64,

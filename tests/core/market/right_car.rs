@@ -20,13 +20,17 @@ struct Street {
 
 impl Street {
     fn with_silent_car(asks_about_silent_car: bool) -> Self {
+        Self::with_silent_car_at(300.0, asks_about_silent_car)
+    }
+
+    fn with_silent_car_at(away_m: f64, asks_about_silent_car: bool) -> Self {
         let mut world = World::of(114);
         world.join(None, Config::default());
         let car = |world: &mut World, at: &str, plate: &'static str| {
             world.driver_with(at, |_| {}, |profile| profile.vehicle.plate = Text::new(plate).unwrap())
         };
-        let first = car(&mut world, &off(300.0, 0.0), "AA-11");
-        let second = car(&mut world, &off(0.0, 700.0), "BB-22");
+        let first = car(&mut world, &off(away_m, 0.0), "AA-11");
+        let second = car(&mut world, &off(0.0, away_m + 400.0), "BB-22");
         let rider = world.rider();
         world.execute(rider, Action::Move(place(HERE))).unwrap();
         world.run(30_000);
@@ -114,6 +118,14 @@ fn a_node_whose_user_is_asked_keeps_a_car_that_is_silent_near_the_pickup() {
     let mut street = Street::with_silent_car(true);
     street.world.run(1_200_000);
     assert_eq!((street.plate().as_str(), street.world.last_ride(street.second)), ("AA-11", None));
+}
+
+#[test]
+fn a_car_that_falls_silent_minutes_from_the_pickup_may_come_anyway_so_its_user_is_asked() {
+    let mut street = Street::with_silent_car_at(1_200.0, true);
+    street.world.run(1_200_000);
+    assert_eq!((street.plate().as_str(), street.world.last_ride(street.second)), ("AA-11", None));
+    assert!(street.details().is_silent_near_pickup);
 }
 
 #[test]

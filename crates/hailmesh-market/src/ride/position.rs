@@ -27,7 +27,7 @@ pub(super) const RELAYED_POSITION_INTERVAL: Duration = Duration::from_secs(15);
 const FIRST_POSITION_DELAY: Duration = Duration::from_secs(1);
 /// A car that was farther away than this, metres, and than it can have driven since, is not there.
 const AWAY_M: f64 = 500.0;
-/// A car without a position is near the pickup within this drive.
+/// A silent car is near the pickup from so long before it is expected.
 const NEAR_DRIVE_MAX: Duration = Duration::from_secs(120);
 /// Within this distance of the pickup the rider sees the car itself, metres.
 const IN_SIGHT_M: f64 = 200.0;
@@ -206,11 +206,13 @@ impl RidesView<'_> {
 
     /// Whether a rider's car has fallen silent so near the pickup that its passenger may sit in it by now.
     pub(crate) fn is_silent_near_pickup(&self, now: Timestamp, agreement: &Agreement) -> bool {
-        let is_near =
-            || match agreement.seen.filter(|_| agreement.hidden_since.is_none()).zip(agreement.pickup()) {
-                Some((car, pickup)) => car.point.0.distance_m(pickup.point) <= AWAY_M,
-                None => self.eta_left(agreement.heard, agreement) <= Some(NEAR_DRIVE_MAX),
-            };
+        let was_near = agreement
+            .seen
+            .filter(|_| agreement.hidden_since.is_none())
+            .zip(agreement.pickup())
+            .is_some_and(|(car, pickup)| car.point.0.distance_m(pickup.point) <= AWAY_M);
+        // A car drives on while its phone is off.
+        let is_near = || was_near || self.eta_left(now, agreement) <= Some(NEAR_DRIVE_MAX);
         let is_awaited =
             agreement.role() == Role::Rider && agreement.is_firm() && agreement.boarding() == Boarding::No;
         let is_due = desk_pickup_at(agreement.request.body()).is_none_or(|at| at <= now);

@@ -948,6 +948,7 @@ export interface PlanJson {
 export interface PreferencesJson {
   far_pickups?: boolean | null;
   next_ride?: boolean | null;
+  taximeter?: boolean | null;
 }
 export interface PromisesJson {
   desk_silent_since?: string | null;
@@ -1064,6 +1065,7 @@ export interface RideDetailsJson {
   code_waiting?: boolean;
   correction?: CorrectionJson;
   declined: boolean;
+  declined_bills?: Money[];
   delayed?: boolean;
   dist_m?: number | null;
   drop_area?: AreaJson | null;

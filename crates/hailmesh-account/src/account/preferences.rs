@@ -15,6 +15,7 @@ pub(super) struct SavedPreferences {
     version: u32,
     far_pickups: bool,
     next_ride: Option<bool>,
+    taximeter: bool,
 }
 
 impl Account {
@@ -33,11 +34,28 @@ impl Account {
         preferences.next_ride = next_ride.or(preferences.next_ride);
         self.0.preferences.change(|saved| {
             let next_ride = next_ride.or(saved.next_ride);
-            *saved = SavedPreferences { version: VERSION, far_pickups: preferences.far_pickups, next_ride };
+            let far_pickups = preferences.far_pickups;
+            *saved = SavedPreferences { version: VERSION, far_pickups, next_ride, ..*saved };
             Ok(())
         })?;
         self.node().execute(Action::Prefer(preferences)).await?;
         Ok(preferences)
+    }
+
+    /// Chooses between a fixed price and the taximeter for a driver's later rides, also for the next start of the node.
+    ///
+    /// # Errors
+    /// When the choice is not stored.
+    #[doc(hidden)]
+    pub async fn use_taximeter(&self, taximeter: bool) -> Result<(), Error> {
+        let mut preferences = self.node().preferences().await?;
+        preferences.taximeter = taximeter;
+        self.0.preferences.change(|saved| {
+            *saved = SavedPreferences { version: VERSION, taximeter, ..*saved };
+            Ok(())
+        })?;
+        self.node().execute(Action::Prefer(preferences)).await?;
+        Ok(())
     }
 
     /// Gives the node the saved preferences that its settings leave open. A damaged file may have held a refusal.
@@ -49,6 +67,7 @@ impl Account {
         {
             preferences.far_pickups = saved.far_pickups;
             preferences.next_ride = preferences.next_ride.or(saved.next_ride);
+            preferences.taximeter |= saved.taximeter;
             let _stopped = self.node().execute(Action::Prefer(preferences)).await;
         }
     }

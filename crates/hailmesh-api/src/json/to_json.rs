@@ -434,6 +434,7 @@ pub(crate) fn details_json(
         metered: details.is_metered,
         code_waiting: details.is_code_waiting,
         settled: details.settled.iter().copied().map(sum).collect(),
+        declined_bills: details.declined_bills.iter().copied().map(sum).collect(),
         no_show_fee: details.no_show_fee.map(sum),
         cancel_free_until: details.cancel_free_until.map(time),
         pickup_area: details.pickup_cell.filter(|_| reveal).map(area),

@@ -8,7 +8,7 @@ use axum::http::{HeaderMap, HeaderName, HeaderValue, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
 use axum::{Json, Router};
-use hailmesh_types::Currency;
+use hailmesh_types::{CashStep, Currency};
 use serde_json::{Value, json};
 
 use crate::app::App;
@@ -19,14 +19,20 @@ const PAGE_SECURITY_POLICY: &str = "default-src 'none'; script-src 'self'; style
                       connect-src 'self'; manifest-src 'self'; form-action 'none'; base-uri 'none'; \
                       frame-ancestors 'none'";
 
-/// [`other_digits`], and as `whole_units` the currencies that have minor units but are counted without them.
+/// Where the smallest coin is worth so many whole units, a keypad has a key for three zeros.
+const LARGE_COIN_UNITS: u64 = 50;
+
+/// [`other_digits`], and two lists: `whole_units` has the currencies that are counted without their minor units, and
+/// `large_coins` those whose smallest coin is worth at least [`LARGE_COIN_UNITS`].
 static CURRENCY_DIGITS: LazyLock<Value> = LazyLock::new(|| {
     let letters = || b'A'..=b'Z';
     let codes = letters().flat_map(|a| letters().flat_map(move |b| letters().map(move |c| [a, b, c])));
-    let whole =
-        codes.flat_map(Currency::from_bytes).filter(|it| it.digits() > 0 && it.counts_in_whole_units());
+    let currencies = codes.flat_map(Currency::from_bytes);
+    let whole = currencies.clone().filter(|it| it.digits() > 0 && it.counts_in_whole_units());
+    let large = currencies.filter(|it| u64::from(CashStep::of(*it).minor()) >= LARGE_COIN_UNITS * it.unit());
     let mut all = json!(other_digits());
     all["whole_units"] = whole.map(|currency| currency.to_string()).collect();
+    all["large_coins"] = large.map(|currency| currency.to_string()).collect();
     all
 });
 

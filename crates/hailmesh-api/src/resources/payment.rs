@@ -70,13 +70,14 @@ pub(crate) async fn show(
     let due = due(&notes).map(transfer);
     // A driver shows the code while the bill still waits for its signature.
     let own = app.node.ride(ride).await?.filter(|view| view.role == Role::Driver && !view.state.is_over());
+    let currency = due.map(|due| due.currency).or_else(|| Some(own.as_ref()?.fare?.1));
     let billed = own.and_then(|view| Some(transfer(Money { amount: view.total?, currency: view.fare?.1 })));
     Ok(Json(PaymentJson {
         total: notes.total.map(json),
         tip: notes.total.filter(|_| notes.tip > Amount::ZERO).map(|total| money(notes.tip, total.currency)),
         due: due.map(json),
         cash: due.map(|due| cash(&app, due)).map(json),
-        cash_step: due.map(|due| app.account.cash_step(due.currency).minor()),
+        cash_step: currency.map(|currency| app.account.cash_step(currency).minor()),
         payee: notes.payee.and_then(|code| payee_json(code.expose(), due.or(billed))),
         paid: notes.paid.map(|paid| PaidJson {
             amount: json(paid.amount),

@@ -17,11 +17,14 @@ pub(crate) struct PreferencesJson {
     /// Whether a driver takes a next ride with a passenger on board, so that two rides can be open. For a rider,
     /// whether the drivers of later agreements may. While it is null, a driver takes none and a rider allows it.
     next_ride: Option<bool>,
+    /// Whether a driver charges by its taximeter, so that its tariff gives only an estimate. The setting
+    /// `driver.taximeter` switches that on at each start, and a co-op can prescribe it.
+    taximeter: Option<bool>,
 }
 
 impl From<Preferences> for PreferencesJson {
-    fn from(Preferences { far_pickups, next_ride, .. }: Preferences) -> Self {
-        Self { far_pickups: Some(far_pickups), next_ride }
+    fn from(Preferences { far_pickups, next_ride, taximeter, .. }: Preferences) -> Self {
+        Self { far_pickups: Some(far_pickups), next_ride, taximeter: Some(taximeter) }
     }
 }
 
@@ -34,14 +37,17 @@ pub(crate) async fn read(State(app): State<App>) -> Result<Json<PreferencesJson>
 /// Changes the user's preferences.
 #[utoipa::path(put, path = "/v1/preferences", tag = "offers", request_body = PreferencesJson, responses(
     (status = 200, body = PreferencesJson),
-    (status = 409, description = "`far_pickups` is for drivers", body = Problem)
+    (status = 409, description = "`far_pickups` and `taximeter` are for drivers", body = Problem)
 ))]
 pub(crate) async fn change(
     State(app): State<App>,
     Body(change, _): Body<PreferencesJson>,
 ) -> Result<Json<PreferencesJson>, Problem> {
-    if change.far_pickups == Some(true) {
+    if change.far_pickups == Some(true) || change.taximeter == Some(true) {
         app.account.require_driver()?;
+    }
+    if let Some(taximeter) = change.taximeter {
+        app.account.use_taximeter(taximeter).await?;
     }
     Ok(Json(app.account.prefer(change.far_pickups, change.next_ride).await?.into()))
 }

@@ -27,6 +27,9 @@ pub struct RideDetailsJson {
     pub bill: Option<BillJson>,
     /// The bills that the rider declined before it signed a fare.
     pub settled: Vec<Money>,
+    /// All bills that the rider has declined, also if it has signed no fare since.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub declined_bills: Vec<Money>,
     /// What the driver may claim if the rider does not come.
     pub no_show_fee: Option<Money>,
     /// Until when cancelling is free by the tariff.
@@ -75,7 +78,7 @@ pub struct RideDetailsJson {
     /// The car that a rider's present one has replaced, until the fare is signed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub earlier_car: Option<EarlierCarJson>,
-    /// Whether a rider's car has fallen silent so near the pickup that the passenger may sit in it. A `personal` order
+    /// Whether a rider's car is silent and can have reached the pickup, so that the passenger may sit in it. A `personal` order
     /// then keeps the car until `confirm-boarding` or `leave`.
     #[serde(default)]
     pub silent_near_pickup: bool,

@@ -90,7 +90,7 @@ pub struct PaymentJson {
     pub due: Option<Money>,
     /// The sum to pay, rounded down to notes and coins. It differs only in a ride with an earlier release.
     pub cash: Option<Money>,
-    /// The smallest coin or note, minor units.
+    /// The smallest coin or note, minor units. It is known while something is due, and to the driver of an open ride.
     pub cash_step: Option<u32>,
     /// The driver's code for a transfer of `due`.
     pub payee: Option<PayeeJson>,

@@ -43,6 +43,8 @@ pub struct RideDetails {
     pub bill: Option<BillParts>,
     /// The bills that the rider declined before it signed a fare (P8.14).
     pub settled: Vec<Money>,
+    /// All bills that the rider has declined, also if it has signed no fare since.
+    pub declined_bills: Vec<Money>,
     /// The reason of each step in the ride's [`history`](crate::RideView::history). The journal keeps none.
     pub reasons: Vec<Option<Reason>>,
     /// The reason of each of the ride's [`disputes`](crate::RideView::disputes); none for a person's own words.
@@ -92,7 +94,7 @@ pub struct RideDetails {
     pub period: Option<String>,
     /// The car that this one has replaced, until the rider has signed the fare (P8.23).
     pub earlier_car: Option<EarlierCar>,
-    /// Whether a rider's car has fallen silent so near the pickup that the passenger may sit in it. The user says so
+    /// Whether a rider's silent car can have reached the pickup, so that the passenger may sit in it. The user says so
     /// by [`Action::AnswerBoarding`](crate::Action::AnswerBoarding).
     pub is_silent_near_pickup: bool,
     /// For how long this driver's car has stood on its way to the pickup, once its rider may leave it for that (P7.26).
@@ -230,7 +232,8 @@ impl Agreement {
                 .find(|stored| stored.id == dispute.body().about)
                 .and_then(decoded::<Complete>)
         });
-        let settled = bills.filter(|_| self.is_fare_signed()).map(|bill| money(bill.body().total)).collect();
+        let declined_bills: Vec<Money> = bills.map(|bill| money(bill.body().total)).collect();
+        let settled = if self.is_fare_signed() { declined_bills.clone() } else { Vec::new() };
         let bill = self.complete.as_ref().filter(|_| self.ended.is_none() || self.is_cosigned());
         let tariff = tariff_of(self.offer.body());
         let boarding = self.boarding();
@@ -255,6 +258,7 @@ impl Agreement {
             is_on_riders_word: self.rests_on_riders_word(),
             lacks_sum: self.lacks_sum(),
             settled,
+            declined_bills,
             unsigned_bill: self
                 .complete
                 .as_ref()

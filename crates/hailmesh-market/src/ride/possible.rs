@@ -77,7 +77,7 @@ possible_actions! {
     Correct = "correct",
     /// Replace the record of the payment.
     CorrectPayment = "correct-payment",
-    /// Add a tip.
+    /// Add a tip to the sum that the rider has signed.
     Tip = "tip",
     /// Rate the other side.
     Rate = "rate",
@@ -133,7 +133,9 @@ impl RidesView<'_> {
                     && (may_send(paid) || agreement.has_payment() && may_send(paid_again))
             }
             PossibleAction::CorrectPayment => agreement.paid_amount().is_some() && may_send(paid_again),
-            PossibleAction::Tip => may_send(NoteContent::Tip(Amount::ZERO)),
+            PossibleAction::Tip => {
+                agreement.signed_cost().is_some() && may_send(NoteContent::Tip(Amount::ZERO))
+            }
             PossibleAction::Message => may_send(NoteContent::Phrase(Phrase::Okay)),
             PossibleAction::Rate => {
                 agreement.state() == RideState::Completed

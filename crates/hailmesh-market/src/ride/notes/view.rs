@@ -85,6 +85,8 @@ pub struct RideNotes {
     pub stars: Option<u8>,
     /// Whether the ride's fare came from a taximeter (P9.15).
     pub is_fare_by_taximeter: bool,
+    /// The part of that fare that the taximeter has shown, which is all but tolls and extras.
+    pub taximeter_sum: Option<Amount>,
     /// Whether both sides have signed a correction of the ending (P35).
     pub is_corrected: bool,
     /// The proof of the correction in force, and of a proposal that stands as the driver's claim (P35.6).
@@ -133,6 +135,10 @@ pub(crate) fn notes_of(
     let waits_since = agreement.waits_since().filter(|_| is_waiting);
     let is_waiting_unwitnessed = said_since.is_some() && said_since < waits_since;
     let has_room = may_send && !book.is_refused;
+    let taximeter_sum = match agreement.claimed_proposal().or(agreement.corrections.signed()) {
+        Some((_, ending)) => (ending.took_place && agreement.is_by_taximeter()).then(|| ending.fare()),
+        None => agreement.taximeter_sum(),
+    };
     let drop = agreement.changed_destination().map(|to| to.label.0.clone()).or_else(|| book.drop_label());
     let claimed = agreement.open_claim().map(money);
     let correction = correction_proof(agreement, &book);
@@ -170,10 +176,8 @@ pub(crate) fn notes_of(
             let proof = Payment { paid: envelope(entry), payee: book.payee().map(envelope) };
             Some(Paid { amount: money(amount), method, at: entry.note.body().issued, proof })
         }),
-        is_fare_by_taximeter: match agreement.claimed_proposal().or(agreement.corrections.signed()) {
-            Some((_, ending)) => ending.took_place && agreement.is_by_taximeter(),
-            None => agreement.taximeter_sum().is_some(),
-        },
+        is_fare_by_taximeter: taximeter_sum.is_some(),
+        taximeter_sum,
         is_corrected: agreement.corrected_ending().is_some(),
         correction,
         push: None,

@@ -11,9 +11,8 @@ import { assign, set, state, updateRide } from "./store.js";
 /** A browser may read a file that it saves some time after the tap. */
 const DOWNLOAD_LIFETIME_MS = 60_000;
 
-/** Only a person who has started a node knows that word. */
 export const noAnswer = () =>
-  backend.isInBrowser ? t("The app does not answer. Load this page again.") : t("Your node does not answer");
+  backend.isInBrowser ? t("The app does not answer. Load this page again.") : t("Hailmesh does not answer");
 
 /** @type {Element | null} the form, button or field that the user has used last */
 let lastControl = null;
@@ -60,7 +59,7 @@ export function openPage(page, error = "") {
 /**
  * Opens a page about one ride or booking. The browser's history keeps which one, for Back and for a reload.
  * @param {string} page
- * @param {{ rideId?: string, car?: string, bookingId?: string, step?: string }} subject
+ * @param {{ rideId?: string, car?: string, tookPlace?: boolean, depth?: number, bookingId?: string, step?: string }} subject
  */
 export function openSubpage(page, subject) {
   history.pushState(subject, "", `#${page}`);

@@ -101,7 +101,7 @@ function general(code) {
       return t("Nothing can be saved right now, so no ride can be agreed. Check that there is free space.");
     case "timeout":
     case "shutting_down":
-      return t("Your node does not answer");
+      return t("Hailmesh does not answer");
     default:
       return t("Something went wrong. Try again.");
   }

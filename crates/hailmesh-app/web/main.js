@@ -14,6 +14,7 @@ import { beginShift } from "./actions/shift.js";
 import { OFFER_POLL_INTERVAL_MS, awaitTown, placeAt, readOffers, startAt } from "./actions/town.js";
 import { Refused, signIn } from "./api.js";
 import { backend } from "./backend.js";
+import { withCommands } from "./marks.js";
 import { heading } from "./parts.js";
 import { isOpen, isUnderWay } from "./ride-states.js";
 import { whereScreen } from "./rider/where.js";
@@ -26,6 +27,7 @@ import { menuButton } from "./shell/bar.js";
 import { troubleSheet } from "./shell/device.js";
 import { menu } from "./shell/menu.js";
 import { news } from "./shell/news.js";
+import { placeHandle, sheetOf } from "./shell/sheet.js";
 import { map, useTownMap } from "./shell/town-map.js";
 import { isDriver, set, state, subscribe, trip } from "./store.js";
 import { draw, h } from "./view.js";
@@ -64,6 +66,7 @@ function show() {
   const banner = screen.querySelector(".directions")?.getBoundingClientRect();
   if (banner) screen.style.setProperty("--directions-bottom", `${banner.bottom}px`);
   const box = screen.querySelector(".sheet")?.getBoundingClientRect();
+  placeHandle(screen.querySelector(".sheet"));
   const isWide = box?.width < innerWidth - 1;
   const isOverSheet = isWide && banner?.left < box.right && banner.right > box.left;
   const top = banner && !isOverSheet ? banner.bottom : 64;
@@ -94,7 +97,7 @@ async function showStreetsLater() {
 
 function content() {
   if (!state.signedIn) {
-    const text = state.error ? fromNode(state.error) : t("Run `hailmesh app` on the machine of your node. It opens this page and signs this browser in.");
+    const text = state.error ? fromNode(state.error) : withCommands(t("Run `hailmesh app` on the machine where Hailmesh runs. It opens this page and signs this browser in."));
     return { sheet: h("main", { class: "sheet" }, heading("sign-in", t("Open Hailmesh with its link")), h("p", null, text)) };
   }
   // The emergency page needs no node.
@@ -111,7 +114,7 @@ function content() {
       ),
       rest.overlay ?? h("section", { key: "directions", hidden: true }),
       page && h("main", { key: state.page, class: "page", "data-page": state.page }, h("div", null, news(), page)),
-      sheet && h("main", { class: "sheet", ...rest.role }, news(), sheet),
+      sheet && sheetOf({ ...rest, sheet }, news()),
       state.town && !page && h("span", { key: "credit", class: "credit" }, h("bdi", null, state.town.attribution)),
       state.menu && menu(),
     ],

@@ -4,7 +4,7 @@ import { language } from "./language.js";
 
 /** @import { Money, PricesJson } from "./schema.js" */
 
-/** @type {Record<string, number | undefined> & { whole_units?: string[] }} */
+/** @type {Record<string, number | undefined> & { whole_units?: string[], large_coins?: string[] }} */
 const CURRENCIES = await (await fetch("/app/currency-digits.json")).json();
 
 /** The currencies whose minor unit no coin has. */
@@ -49,9 +49,27 @@ export function money(sum) {
  * @returns {string}
  */
 export function roughly({ amount, currency }) {
-  const unit = WHOLE_UNIT_CURRENCIES.includes(currency) ? 10 ** digitsOf(currency) : 1;
+  const unit = typedUnit(currency);
   return money({ amount: Math.round(amount / unit) * unit, currency });
 }
+
+/**
+ * An amount without its currency, as a keypad shows it.
+ * @param {Money} sum
+ */
+export const figure = sum => written(sum, !WHOLE_UNIT_CURRENCIES.includes(sum.currency), { numberingSystem: "latn" });
+
+/**
+ * What the last digit on a keypad is worth, minor units.
+ * @param {string} currency
+ */
+export const typedUnit = currency => (WHOLE_UNIT_CURRENCIES.includes(currency) ? 10 ** digitsOf(currency) : 1);
+
+/**
+ * Whether sums in this currency mostly end in zeros.
+ * @param {string} currency
+ */
+export const hasLargeCoins = currency => Boolean(CURRENCIES.large_coins?.includes(currency));
 
 /**
  * An amount for a field of a form, which {@link readMoney} reads back.

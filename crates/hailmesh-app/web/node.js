@@ -26,7 +26,7 @@ async function read() {
 
 /** After its own end, a browser needs a new link. */
 const signOut = ({ id, own }) =>
-  (!own || confirm(t("Sign this browser out? Only a new link of `hailmesh app` signs it in again."))) && act(async () => {
+  (!own || confirm(t("Sign this browser out? Only a new link of “hailmesh app” signs it in again."))) && act(async () => {
     await call("DELETE", `/v1/sessions/${id}`);
     await read();
   });
@@ -79,7 +79,7 @@ export function nodeScreen() {
         checkList(seen.checks ?? [], state.node.peers),
         h("div", { class: "pair" }, h("button", { onclick: invite, "aria-expanded": String(Boolean(seen.invite)) }, t("Invite others")), h("button", { onclick: pair, "aria-expanded": String(Boolean(seen.pair)) }, t("Pair a phone"))),
         seen.invite && [h("p", null, t("On the other machine, start Hailmesh with this line:")), h("p", { class: "line" }, `hailmesh rider --bootstrap ${seen.invite}`), h("button", { onclick: copy }, seen.copied ? t("Copied") : t("Copy"))],
-        seen.pair && (seen.pair.url ? [h("p", { key: "scan", tabindex: "-1", focus: true }, t("Point the camera of your phone at this. The link works once, within 10 minutes.")), code(seen.pair), h("p", { class: "line" }, seen.pair.url)] : h("p", { key: "how", role: "status", tabindex: "-1", focus: true }, t("This page is served to this machine only, so that no one in your Wi-Fi can read along. Install Hailmesh on the phone, and start it with the line of Invite others. Or give this node an address with a certificate: app.url in its configuration."))),
+        seen.pair && (seen.pair.url ? [h("p", { key: "scan", tabindex: "-1", focus: true }, t("Point the camera of your phone at this. The link works once, within 10 minutes.")), code(seen.pair), h("p", { class: "line" }, seen.pair.url)] : h("p", { key: "how", role: "status", tabindex: "-1", focus: true }, t("This page is served to this machine only, so that no one in your Wi-Fi can read along. Install Hailmesh on the phone, and start it with the line of Invite others. Or give this machine an address with a certificate: app.url in its configuration."))),
       ),
       h(
         "section",

@@ -5,6 +5,12 @@ import { h } from "./view.js";
 const LINES = {
   menu: "M5 7h14M5 12h14M5 17h14",
   back: "M15 5l-7 7 7 7",
+  up: "M3 15l9-5 9 5",
+  message: "M4 5h16v11H10l-4 4v-4H4z",
+  phone: "M5 4h4l2 5-3 2a12 12 0 0 0 5 5l2-3 5 2v4c-9 2-17-6-15-15",
+  share: "M12 15V4M8 8l4-4 4 4M5 13v7h14v-7",
+  help: "M12 3a9 9 0 1 0 0 18 9 9 0 0 0 0-18M9.500 9.500a2.500 2.500 0 1 1 2.500 2.500v1.500M12 17v.1",
+  edit: "M4 20l1-4L16 5l3 3L8 19z",
   search: "M11 4a7 7 0 1 0 0 14 7 7 0 0 0 0-14M20 20l-4-4",
   home: "M4 11l8-7 8 7M6 10v10h12V10",
   work: "M4 8h16v11H4zM9 8V5h6v3",

@@ -19,6 +19,7 @@ import { historyScreen } from "./ride/history.js";
 import { messagesScreen } from "./ride/messages.js";
 import { payeeScreen } from "./ride/payee.js";
 import { paymentScreen } from "./ride/payment-form.js";
+import { problemScreen } from "./ride/problem.js";
 import { receiptScreen } from "./ride/receipt.js";
 import { rideScreen } from "./rider/index.js";
 import { emergencyScreen } from "./safety/emergency.js";
@@ -74,6 +75,7 @@ function pages() {
     next: { screen: () => ({ ...nextRideScreen(), overlay: directions().overlay }), isOffered: drives },
     booking: { screen: bookingPage(drives ? "promiseScreen" : "bookingScreen"), isOffered: hasCoop },
     receipt: { screen: receiptScreen },
+    problem: { screen: problemScreen },
     correct: { screen: correctionScreen },
     payment: { screen: paymentScreen, isOffered: drives },
     emergency: { screen: emergencyScreen },

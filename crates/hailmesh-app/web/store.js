@@ -9,7 +9,8 @@ import { remembered } from "./settings.js";
  * @typedef {Point & { name: string, isUnnamed?: boolean }} Place an unnamed one has a name of the app's, such as "here"
  * @typedef {"to" | "from" | "home" | "work" | "goal" | "stop" | "destination"} PlacePurpose the last is that of a change
  * @typedef {{ name: string, phone: string }} Person
- * @typedef {{ ride: RideJson, payment: PaymentJson, details: RideDetailsJson, due: Money }} UnpaidRide
+ * @typedef {{ ride: RideJson, payment: PaymentJson, details: RideDetailsJson }} BilledRide
+ * @typedef {BilledRide & { due: Money }} UnpaidRide
  *
  * @typedef {object} State
  * @property {boolean} signedIn
@@ -39,6 +40,7 @@ import { remembered } from "./settings.js";
  * @property {import("./schema.js").PreferencesJson} preferences
  * @property {import("./schema.js").HeadingJson | null} heading where this driver is going
  * @property {import("./schema.js").TariffPeriodJson[]} periods the times at which this driver asks other prices
+ * @property {boolean} hasTaximeter whether a driver charges by the taximeter, by its own choice or its co-op's
  * @property {import("./schema.js").PlannedRideJson[]} plan a driver's rides in their order
  * @property {RideJson | null} nextRide a driver's request or ride behind the one on board
  * @property {Pick<State, "messages" | "details"> | null} nextParts of that ride
@@ -46,6 +48,7 @@ import { remembered } from "./settings.js";
  * @property {boolean} hidesStart whether a driver shows only a coarse cell where the shift begins
  * @property {EarningsJson | null} earnings a driver's, of the last seven days
  * @property {UnpaidRide[]} unpaid what a driver had yet to collect at the last reading
+ * @property {BilledRide | null} till the ended ride that a driver's till shows
  * @property {OnlineJson[]} hours when a driver was online
  */
 
@@ -79,12 +82,14 @@ export const state = {
   preferences: {},
   heading: null,
   periods: [],
+  hasTaximeter: false,
   plan: [],
   nextRide: null,
   nextParts: null,
   waitingBill: null,
   earnings: null,
   unpaid: [],
+  till: null,
   hours: [],
 };
 
@@ -121,15 +126,13 @@ export const trip = {
   stars: 0,
   /** What covers the screen of a ride, and in which ride and state it was opened. */
   aside: {
-    name: /** @type {"" | "cancel" | "share" | "problem" | "change" | "passenger" | "another"} */ (""),
+    name: /** @type {"" | "cancel" | "share" | "change" | "passenger" | "another"} */ (""),
     during: "",
   },
   /** The car that the rider could have in place of its failing one. */
   otherCar: /** @type {import("./schema.js").QuoteJson | null} */ (null),
   /** The ride whose long boarding code is shown. */
   longFor: "",
-  /** The agreement in whose car the rider has said that it sits. */
-  aboardIn: "",
 };
 
 /** What this node has at the desk of its co-op. */

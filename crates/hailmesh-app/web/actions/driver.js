@@ -37,7 +37,6 @@ export async function setHidesStart(hidden) {
 export async function sendBill({ ride_id: id }, extra, reading) {
   remember("collecting", id);
   remember("put-off", null);
-  remember("toll", extra ? { id, extra } : null);
   const billed = () => [state.ride, state.waitingBill].find(one => one?.ride_id === id) ?? null;
   const openBill = () => (isBillDeclined(billed()) ? undefined : billed()?.total?.amount);
   const before = openBill();
@@ -47,7 +46,6 @@ export async function sendBill({ ride_id: id }, extra, reading) {
     isSent = Boolean(await Promise.race([answer, pause(BILL_POLL_INTERVAL_MS)]));
     await refresh();
   }
-  remember("toll", extra ? { id, extra, total: openBill() } : null);
 }
 
 /**

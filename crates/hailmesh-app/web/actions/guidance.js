@@ -5,6 +5,7 @@ import { Guide, MIN_MOVING_M_PER_S } from "../guidance/guide.js";
 import { goalPassed, sentence } from "../guidance/instructions.js";
 import { ownVoice, speak, stopSpeaking, unlockVoice } from "../guidance/voice.js";
 import { isBillDeclined } from "../ride-states.js";
+import { span, t } from "../say.js";
 import { isDriver, redraw, state, subscribe } from "../store.js";
 import { departureAhead } from "./departure.js";
 import { fix } from "./position.js";
@@ -176,5 +177,19 @@ export function showDetails() {
   redraw();
 }
 
+let wasStanding = false;
+
+/** A driver who looks at the road hears that the rider may take another car. */
+function warnOfStandstill() {
+  const ms = isDriver() && state.details?.standstill_ms;
+  if (ms && !wasStanding) speak(standstillWarning(ms), false);
+  wasStanding = Boolean(ms);
+}
+
+/** @param {number} ms */
+export const standstillWarning = ms =>
+  t("You have stood for {time}. Your rider may take another car.", { time: span(ms) });
+
 subscribe(update);
+subscribe(warnOfStandstill);
 addEventListener("click", () => isDriver() && unlockVoice());

@@ -1,5 +1,5 @@
 // A notice of the node is shown only while its cause lasts.
-import { isBillDeclined, isListed, isOpen, isSearching, isUnderWay, objections } from "../ride-states.js";
+import { isListed, isOpen, isSearching, isUnderWay, objections } from "../ride-states.js";
 import { isDriver, state } from "../store.js";
 import { hasWrongPassenger } from "./plan.js";
 
@@ -34,7 +34,6 @@ const SETTLEMENT_NOTICE_CAUSES = {
   no_ride_asked: never,
   sum_missing: never,
 
-  corrected: ageMs => ageMs < ANSWER_NOTICE_DISPLAY_MS,
   correction_withdrawn: ageMs => ageMs < ANSWER_NOTICE_DISPLAY_MS,
 };
 
@@ -80,8 +79,8 @@ const RIDE_NOTICE_CAUSES = {
   distance_unknown: duringRide,
   misstated_billed: duringRide,
   underpriced: duringRide,
-  // A declined bill matters while another can be sent.
-  disputed: () => isBillDeclined(state.ride) || objections(state.ride).length,
+  // The till says that a bill was declined.
+  disputed: () => objections(state.ride).length,
 };
 
 /** @type {Causes} */
@@ -102,6 +101,11 @@ const OTHER_NOTICE_CAUSES = {
   heading_offline: () => state.market?.state === "offline",
   demand_suspect: never,
 };
+
+const GOOD_NEWS_CODES = /^(booking_(promised|firm|arrived|completed|confirmed)|corrected|boarding_confirmed)$/;
+
+/** @param {Message} notice one that asks nothing of its user, and so goes away by itself */
+export const isGoodNews = ({ code }) => GOOD_NEWS_CODES.test(code);
 
 /** @param {Message} notice */
 export const isDeskNews = ({ code, args }) => "booking" in args && OTHER_NOTICE_CAUSES[code] !== never;
@@ -126,5 +130,6 @@ export function holds(notice, ageMs) {
   if (isBookingShown(notice)) return false;
   const causes = isAboutRide(notice) ? RIDE_NOTICE_CAUSES : OTHER_NOTICE_CAUSES;
   const cause = SETTLEMENT_NOTICE_CAUSES[notice.code] ?? causes[notice.code];
+  if (isGoodNews(notice) && ageMs >= ANSWER_NOTICE_DISPLAY_MS) return false;
   return !cause || Boolean(cause(ageMs, notice.args));
 }

@@ -7,6 +7,7 @@ import { alertUser } from "./alerts.js";
 import { bookedTimeAhead } from "./departure.js";
 import { driverOf } from "./drivers.js";
 import { holds, isAboutRide, isBookingShown, isDeskNews } from "./notice-causes.js";
+import { unansweredDoubt } from "./which-car.js";
 
 /** @import { Message, RideJson } from "../schema.js" */
 
@@ -103,9 +104,9 @@ function riderEnding({ total, state: stage, history, cancelled_by: by }) {
 function attention(ride) {
   const isAtPickup = isUnderWay(ride) && state.details?.at_pickup && !bookedTimeAhead();
   if (isUnderWay(ride) && driverOf(ride)?.revoked) return ["revoked", t("Your driver is no longer a member.")];
-  if (!isDriver() && isOpen(ride) && state.details?.boarding === "drivers_word")
-    return ["aboard", t("Are you in this car?")];
-  if (state.details?.silent_near_pickup) return [`silent ${ride.agreement}`, t("Are you in this car?")];
+  const doubt = unansweredDoubt(ride);
+  // A change of car has a notice of its own.
+  if (doubt && doubt !== "changed") return [`${doubt} ${ride.agreement}`, t("Which car are you in?")];
   if (!isDriver() && ride.state === "arrived" && !bookedTimeAhead()) return ["arrived", t("Your car is here")];
   if (!isDriver()) return isAtPickup ? ["pickup", t("Your car is at the pickup")] : riderEnding(ride);
   if (ride.state === "requested" && ride.wanted) return ["called", t("Someone wants a ride")];

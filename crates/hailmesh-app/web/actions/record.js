@@ -2,7 +2,7 @@
 import { openSubpage, problemOf } from "../actions.js";
 import { now } from "../backend.js";
 import { askNode } from "../client.js";
-import { isListed, isOpen } from "../ride-states.js";
+import { isOpen } from "../ride-states.js";
 import { assign, redraw, state } from "../store.js";
 import { bookedRevisions } from "./booked-ride.js";
 import { riderFollows } from "./desk.js";
@@ -34,15 +34,27 @@ const DELIVERY_POLL_INTERVAL_MS = 3_000;
 /** The ride of the open page. It is read again after each event of the node. */
 export const opened = { id: "", asOf: "", turn: 0, record: /** @type {RideRecord | null} */ (null), problem: "" };
 
+/** @type {(page: string, rideId: string) => void} */
+export function openRidePage(page, rideId) {
+  opened.asOf = "";
+  openSubpage(page, { rideId, depth: stepsBack() });
+}
+
 /**
- * @param {string} page
  * @param {string} rideId
+ * @param {boolean} tookPlace what the correction says of the ride
  * @param {string} [car] the agreement with one of the ride's other cars
  */
-export function openRidePage(page, rideId, car) {
+export function openCorrection(rideId, tookPlace, car) {
   opened.asOf = "";
-  openSubpage(page, { rideId, car });
+  openSubpage("correct", { rideId, tookPlace, car, depth: stepsBack() });
 }
+
+/** A form that is opened from the list of problems returns past that list. */
+const stepsBack = () => (state.page === "problem" ? 2 : 1);
+
+/** Returns from a form that has been sent to where its user had found something wrong. */
+export const leaveRidePages = () => history.go(-(history.state?.depth ?? 1));
 
 /** Changes whenever any ride may have. */
 export const ridesAsOf = () => `${state.market?.as_of_event} ${bookedRevisions()}`;
@@ -175,31 +187,27 @@ export const declineCorrection = (ride, car) => settle(ride, "decline", { car })
 /** @type {(ride: Pick<RideJson, "ride_id">, car?: string) => Promise<void>} */
 export const confirmBoarding = (ride, car) => settle(ride, "confirm-boarding", { car });
 
-/**
- * The passenger sits in the car that the present one has replaced, perhaps in another ride of the order. The node then
- * gives the present car up.
- * @returns {Promise<boolean>} false if the node lists no such answer
- */
-export async function confirmEarlierCar() {
-  const { ride_id: id, agreement } = state.details?.earlier_car ?? {};
-  if (!id || !agreement) return false;
-  const details = await askNode("GET /v1/rides/{id}/details", { id });
-  const car = details.other_cars?.find(one => one.agreement === agreement) ?? details;
-  if (!isListed(car, "confirm-boarding", false)) return false;
-  await confirmBoarding({ ride_id: id }, agreement);
-  return true;
-}
-
 /** @type {(ride: RideJson, car?: string) => Promise<void>} */
 export const denyBoarding = (ride, car) => settle(ride, "deny-boarding", { car });
 
+/** @type {(ride: RideJson, how: "end" | "end-as-agreed") => Promise<void>} */
+export const endRide = (ride, how) => settle(ride, how, {});
+
+/** @type {(ride: RideJson, text: string) => Promise<void>} */
+export const disputeRide = (ride, text) => settle(ride, "dispute", {}, { text });
+
+/** @type {(ride: RideJson, stars: number) => Promise<void>} */
+export const rateRide = (ride, stars) => settle(ride, "rate", {}, { stars });
+
 /**
  * @param {Pick<RideJson, "ride_id">} ride
- * @param {"correct" | "accept" | "decline" | "confirm-boarding" | "deny-boarding"} action
+ * @param {"correct" | "accept" | "decline" | "confirm-boarding" | "deny-boarding" | "end" | "end-as-agreed"
+ *   | "dispute" | "rate"} action
  * @param {import("../client.js").Arguments["query"]} query
+ * @param {import("../client.js").Arguments["body"]} [body]
  */
-async function settle({ ride_id: id }, action, query) {
-  await askNode(`POST /v1/rides/{id}/${action}`, { id, query });
+async function settle({ ride_id: id }, action, query, body) {
+  await askNode(`POST /v1/rides/{id}/${action}`, { id, query, body });
   showEverywhere(id, {});
 }
 
@@ -214,6 +222,7 @@ export async function endOrder({ order_key: id }) {
  */
 function showEverywhere(id, change) {
   if (state.ride?.ride_id === id) assign(change);
+  if (state.till?.ride.ride_id === id && change.payment) assign({ till: { ...state.till, payment: change.payment } });
   if (opened.id === id && opened.record) Object.assign(opened.record, change);
   // A reading that is under way may be older than this answer.
   opened.asOf = "";

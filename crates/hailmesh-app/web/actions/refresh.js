@@ -11,10 +11,11 @@ import { readDriver } from "./drivers.js";
 import { showNextRide } from "./next-ride.js";
 import { announce, laterNotices } from "./notices.js";
 import { readOrder, showOrder } from "./own-ride.js";
-import { collectSignedToll, readPlan } from "./plan.js";
+import { readPlan } from "./plan.js";
 import { isRequest, noteRequestGone } from "./requests.js";
+import { readTill, tillRide } from "./till.js";
 import { useTown } from "./town.js";
-import { beingCollected, collect, readUnpaid, unpaidRide } from "./unpaid.js";
+import { readUnpaid } from "./unpaid.js";
 import { readUnsettled } from "./unsettled.js";
 
 /** @import { CoopJson, RideJson } from "../schema.js" */
@@ -54,15 +55,16 @@ export async function refresh() {
   const former = before && isOpen(before) && id !== before.ride_id ? await readRide(before.ride_id) : null;
   const shown = ride && (isOpen(ride) || shownSince(ride) > now() - ENDED_RIDE_DISPLAY_MS) ? ride : null;
   const [parts, sums] = await Promise.all([readParts(shown), isDriver() ? readSums() : {}, readDriver(shown)]);
+  const useTill = isDriver() ? await readTill() : null;
   await readUnsettled([former, parts.details?.lacks_sum && shown].flatMap(one => (one ? one.ride_id : [])));
   // What was read may be older than a press of the user, and must not take the screen back.
   if (state.ride === before && state.order === orderBefore && state.itinerary === itinerary) {
     showOrder(order);
     watchOrder(shown, parts);
     assign({ ...sums, plan, nextParts, waitingBill });
-    collectSignedToll();
+    useTill?.();
     // A rider who has just cancelled is not there to pay.
-    const due = beingCollected()?.ride;
+    const due = tillRide()?.ride;
     if (due?.cancelled_by && due.ride_id === before?.ride_id && isOpen(before)) remember("collecting", null);
     announce(former, wasKnown);
     showNextRide(next, wasKnown);
@@ -73,11 +75,11 @@ export async function refresh() {
     assign({ hours: (await askNode("GET /v1/hours")).items });
     const [{ profile }, start] = await Promise.all([askNode("GET /v1/offer"), askNode("GET /v1/offer/start")]);
     assign({ profile: profile ?? null, hidesStart: start.hidden });
-    const [{ items }, { heading }] = await Promise.all([
+    const [{ items, taximeter }, { heading }] = await Promise.all([
       askNode("GET /v1/offer/periods"),
       askNode("GET /v1/offer/heading"),
     ]);
-    assign({ periods: items, heading: heading ?? null });
+    assign({ periods: items, hasTaximeter: Boolean(taximeter), heading: heading ?? null });
   }
 }
 
@@ -161,12 +163,12 @@ function showRide(ride, parts, isNews) {
   announceBooked(before);
   // However this ride ends, its fare comes before the next request.
   const hasMet = ride?.state === "arrived" || ride?.state === "in_progress";
-  if (isDriver() && hasMet && !beingCollected()) remember("collecting", ride.ride_id);
+  const isTillFree = !tillRide() || Boolean(tillRide()?.payment.paid);
+  if (isDriver() && hasMet && isTillFree) remember("collecting", ride.ride_id);
   const isNewChange = (pendingChange()?.number ?? asked) !== asked;
   announce(ride, isNews);
   // A driver must not miss a ride or a change behind another page.
   if (isNews && isDriver() && isOpen(ride) && (isAnother || isNewChange) && state.page !== "emergency") {
-    if (state.page === "receipt" && unpaidRide(history.state?.rideId)) collect(history.state.rideId);
     openPage("", state.error);
   } else if (wasRequest) redraw();
 }

@@ -35,15 +35,16 @@ export function noteRequestGone() {
 
 /**
  * @param {RideJson} request the one that the driver sees, which the store may have replaced already
- * @param {"accept" | "decline"} answer
+ * @param {"accept" | "decline" | "counter"} answer
+ * @param {{ fare: number }} [body]
  */
-export const answerRequest = ({ ride_id: id }, answer) =>
+export const answerRequest = ({ ride_id: id }, answer, body) =>
   act(async () => {
     try {
-      updateRide(await askNode(`POST /v1/rides/{id}/${answer}`, { id }));
+      updateRide(await askNode(`POST /v1/rides/{id}/${answer}`, { id, body }));
     } catch (error) {
       if (!isRefusal(error, "wrong_state")) throw error;
-      if (answer === "accept") noteLateYes(id);
+      if (answer !== "decline") noteLateYes(id);
     }
   });
 

@@ -2,9 +2,10 @@
 import { act, saveMe } from "../actions.js";
 import { backend } from "../backend.js";
 import { askNode, isRefusal } from "../client.js";
-import { isOrderOpen } from "../ride-states.js";
+import { isListed, isOrderOpen } from "../ride-states.js";
 import { remember } from "../settings.js";
 import { assign, isDriver, set, state, subscribe, trip, updateRide } from "../store.js";
+import { bookingOf } from "./booked-ride.js";
 import { laterNotices } from "./notices.js";
 import { keepRequested, lastRequested, openAside, sendLabels, showOrder } from "./own-ride.js";
 import { renewPickup } from "./places.js";
@@ -14,7 +15,7 @@ import { endHail, hailed } from "./sticker.js";
 import { plannedRoute, waypoint } from "./stops.js";
 import { savedPlace } from "./town.js";
 
-/** @import { Money, OrderJson, Point, RideJson, RideRequestJson } from "../schema.js" */
+/** @import { Money, OrderJson, Point, QuoteJson, RideJson, RideRequestJson } from "../schema.js" */
 /** @import { Place } from "../store.js" */
 
 /** How long an order searches, at first and after each car that it loses. */
@@ -77,33 +78,53 @@ const pickupLimit = farMs => Math.min(farMs + SEARCH_MS, MAX_PICKUP_MS);
  * Replaces the searching order by one that takes a dearer or a farther car, or one with a taximeter.
  * @param {WantedCar & { fare: Money }} car
  */
-export const widenSearch = ({ fare, farMs, taximeter }) =>
+export const widenSearch = car => act(() => reorder(car));
+
+/**
+ * Gives the agreed car up, and orders the one that the rider has seen.
+ * @type {(ride: RideJson, car: QuoteJson) => Promise<void>}
+ */
+export const takeOtherCar = ({ ride_id: id }, car) =>
   act(async () => {
-    const requested = lastRequested();
-    if (!requested?.trip) return;
-    const before = requested.limit;
-    const limit = before?.currency === fare.currency && before.amount > fare.amount ? before : fare;
-    const body = { ...requested.trip, max_fare: limit.amount, currency: limit.currency, allow_taximeter: taximeter };
-    if (farMs) body.pickup_within_ms = pickupLimit(farMs);
-    // The first order may have named a car that the rider has left since.
-    body.driver = (await carsFor(body)).find(car => car.fare.amount === fare.amount)?.driver;
-    await askNode("POST /v1/orders/{order_key}/cancel", { id: requested.orderKey });
-    const order = await placeOrder(crypto.randomUUID(), body);
-    keepRequested({ ...requested, id: order.ride?.ride_id ?? "", orderKey: order.order_key, trip: body, limit });
-    showOrder(order);
-    assign({ ride: order.ride ?? null });
-    if (order.ride) await sendLabels(order.ride);
-    refreshSoon();
+    await askNode("POST /v1/rides/{id}/leave", { id });
+    await reorder(car);
   });
+
+/** @param {WantedCar & { fare: Money }} car */
+async function reorder({ fare, driver, farMs, taximeter }) {
+  const requested = lastRequested();
+  if (!requested?.trip) return;
+  const before = requested.limit;
+  const limit = before?.currency === fare.currency && before.amount > fare.amount ? before : fare;
+  const body = { ...requested.trip, max_fare: limit.amount, currency: limit.currency, allow_taximeter: taximeter };
+  if (farMs) body.pickup_within_ms = pickupLimit(farMs);
+  // The first order may have named a car that the rider has left since.
+  body.driver = driver ?? (await carsFor(body)).find(car => car.fare.amount === fare.amount)?.driver;
+  await askNode("POST /v1/orders/{order_key}/cancel", { id: requested.orderKey });
+  const order = await placeOrder(crypto.randomUUID(), body);
+  keepRequested({ ...requested, id: order.ride?.ride_id ?? "", orderKey: order.order_key, trip: body, limit });
+  showOrder(order);
+  assign({ ride: order.ride ?? null });
+  if (order.ride) await sendLabels(order.ride);
+  refreshSoon();
+}
 
 /**
  * The cars that an order would ask, the best first.
  * @param {RideRequestJson} trip
+ * @param {boolean} [probe] whether the node asks hidden cars how far they are
  */
-async function carsFor({ from, to, via, class: kind, seats, features, pickup_within_ms, allow_taximeter }) {
+async function carsFor({ from, to, via, class: kind, seats, features, pickup_within_ms, allow_taximeter }, probe) {
   const body = { from, to, via, class: kind, seats, features, pickup_within_ms, allow_taximeter };
-  return (await askNode("POST /v1/quotes", { body })).items;
+  return (await askNode("POST /v1/quotes", { query: { probe }, body })).items;
 }
+
+/**
+ * Only an order looks for another car.
+ * @param {RideJson} ride
+ */
+export const mayLeave = ride =>
+  isListed(state.details, "leave", !ride.cancel_fee?.amount) && isOrderOpen(state.order) && !bookingOf(ride);
 
 /**
  * Finds out which car the rider could have in place of the agreed one, and shows that.
@@ -113,7 +134,7 @@ export const lookForAnother = ride =>
   act(async () => {
     const ordered =
       lastRequested()?.trip ?? (ride.pickup && { from: sure(ride.pickup), to: ride.drop && sure(ride.drop) });
-    const cars = ordered ? await carsFor(ordered) : [];
+    const cars = ordered ? await carsFor(ordered, true) : [];
     trip.otherCar = cars.find(car => car.driver !== ride.counterparty) ?? null;
     openAside(ride, "another");
   });
@@ -183,9 +204,6 @@ export const sharePosition = at =>
 export async function rereadRide({ ride_id: id }) {
   updateRide(await askNode("GET /v1/rides/{id}", { id }));
 }
-
-/** @type {(ride: RideJson, stars: number) => Promise<unknown>} */
-export const rateRide = ({ ride_id: id }, stars) => askNode("POST /v1/rides/{id}/rate", { id, body: { stars } });
 
 /** Whether the screen has shown an agreed ride that its rider has not closed. */
 let isRideShown = false;

@@ -2,7 +2,7 @@
 import { now } from "../backend.js";
 import { askNode } from "../client.js";
 import { isOpen } from "../ride-states.js";
-import { remember, remembered } from "../settings.js";
+import { remember } from "../settings.js";
 import { redraw, state } from "../store.js";
 
 /** @import { EarningsJson } from "../schema.js" */
@@ -20,16 +20,16 @@ export const notePaid = rideId => void paidIds.add(rideId);
 /** @param {string} rideId */
 export const forgetPaid = rideId => void paidIds.delete(rideId);
 
+/** @param {string} rideId */
+export const isKnownPaid = rideId => paidIds.has(rideId);
+
 /** Newest first. */
 export const unpaidRides = () => state.unpaid.filter(one => !paidIds.has(one.ride.ride_id));
 
 /** @param {string | null | undefined} rideId */
 export const unpaidRide = rideId => unpaidRides().find(one => one.ride.ride_id === rideId);
 
-/** The fare on the driver's screen, which no request replaces. */
-export const beingCollected = () => unpaidRide(remembered("collecting"));
-
-/** @param {string | null} rideId null to collect later */
+/** @param {string | null} rideId the ride for the till; null closes the till */
 export function collect(rideId) {
   remember("collecting", rideId);
   redraw();
@@ -56,7 +56,7 @@ export async function readUnpaid(earnings) {
 async function readIfUnpaid(id) {
   const known = unpaidRide(id);
   // During a ride the store is read every few seconds.
-  if (known && isOpen(state.ride) && known !== beingCollected()) return known;
+  if (known && isOpen(state.ride)) return known;
   const payment = await askNode("GET /v1/rides/{id}/payment", { id });
   if (payment.paid) return notePaid(id);
   const { due } = payment;

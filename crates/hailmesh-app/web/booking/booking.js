@@ -10,7 +10,7 @@ import { isUnderWay } from "../ride-states.js";
 import { callLink } from "../ride/phone.js";
 import { openReceipt } from "../ride/record.js";
 import { routePins, stopList, waypointName } from "../ride/stops.js";
-import { boardingCode } from "../rider/coming.js";
+import { boardingCode, longCodeButton } from "../rider/boarding-code.js";
 import { passOnButton, passOnSheet, passengerText } from "../rider/passenger.js";
 import { coopPrice, priceRow } from "../rider/pieces.js";
 import { emergencyButton } from "../safety/emergency.js";
@@ -92,7 +92,13 @@ function overview(booking) {
       vehicle &&
         h("div", { class: "vehicle" }, h("b", null, h("bdi", null, driver || t("Plate"))), plateOf(vehicle.plate)),
       price(booking),
-      hasCode && boardingCode(id, booking, stage === "arrived" || isSilent),
+      hasCode &&
+        h(
+          "div",
+          { class: "lines" },
+          boardingCode(id, booking),
+          (stage === "arrived" || isSilent) && longCodeButton(id, booking),
+        ),
       erasure && [erasure, h("button", { onclick: () => openStep("save") }, t("Save the code"))],
       hasCode && booking.for_passenger && passOnButton(marks.told, detailsOf(booking), () => openStep("passenger")),
     ),

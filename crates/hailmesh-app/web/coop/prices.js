@@ -1,6 +1,7 @@
 // A member's prices, within the co-op's band. The vehicle is the one that a clerk has checked.
 import { act, openPage } from "../actions.js";
 import { changeOffer } from "../actions/driver.js";
+import { fareKindCard } from "../driver/fare-kind.js";
 import { periodsCard } from "../driver/periods.js";
 import { LIMITS } from "../limits.js";
 import { editable, money, readMoney } from "../money.js";
@@ -54,6 +55,7 @@ export function pricesScreen() {
     bar: toStart(),
     page: [
       heading("car", t("Your car and price")),
+      fareKindCard(),
       h(
         "form",
         { key: "prices", class: "stack", onsubmit: (/** @type {SubmitEvent} */ event) => save(event, band, currency) },

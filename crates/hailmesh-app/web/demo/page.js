@@ -1,5 +1,6 @@
 // The demo's page: a town of real nodes as it happens, and two buttons that open the app in it.
 import { TownMap } from "../map.js";
+import { withCommands } from "../marks.js";
 import { t } from "../say.js";
 import { draw, h } from "../view.js";
 import { visitCard } from "./visits.js";
@@ -120,7 +121,7 @@ async function follow(town) {
   /** @type {City | null} */
   const city = await read("/city.json");
   if (!town || !city) {
-    const next = h("p", null, t("Run `hailmesh app` for a node of your own."));
+    const next = h("p", null, withCommands(t("Run `hailmesh app` for a node of your own.")));
     return draw(screen, h("main", { class: "sheet" }, h("h1", null, t("The demo has ended")), next));
   }
   Object.assign(map, { things: things(city) });

@@ -1,43 +1,92 @@
 // At the pickup: waiting, and the rider's code.
 import { stepRide } from "../actions.js";
-import { isCodeWaiting, sendCode } from "../actions/boarding.js";
+import { isCodeWaiting } from "../actions/boarding.js";
 import { now } from "../backend.js";
 import { money } from "../money.js";
+import { heading } from "../parts.js";
 import { isListed } from "../ride-states.js";
+import { contactRow } from "../ride/messages.js";
+import { problemButton } from "../ride/problem.js";
 import { countdown, t } from "../say.js";
-import { redraw, state } from "../store.js";
+import { state } from "../store.js";
 import { h } from "../view.js";
+import { codeForm, isLongCode, otherCodeButton } from "./code-form.js";
 import { onTheWay } from "./on-map.js";
-import { markShownRead, passenger } from "./pieces.js";
+import {
+  bookedTimeAndStops,
+  cancelButton,
+  pickupTitle,
+  place,
+  riderNote,
+  startWithoutCode,
+  topLine,
+  troubles,
+} from "./pieces.js";
 import { askFirst } from "./question.js";
 
 /** @import { PricedRide } from "../ride-states.js" */
 /** @import { Screen } from "../screen.js" */
 
-/** The ride whose rider gives the long code, which has letters. */
-let longFor = "";
-
 /**
  * @param {PricedRide} ride
  * @returns {Screen}
  */
-export const boardingScreen = ride => ({ ...onTheWay(ride), sheet: [passenger(ride), codeForm(ride)] });
-
-/** @param {PricedRide} ride */
-function waiting(ride) {
+export function boardingScreen(ride) {
   const { waiting_since: since, no_show_at: claimAt } = state.messages ?? {};
   const left = claimAt ? Date.parse(claimAt) - now() : 0;
-  return h(
-    "div",
-    { class: "row ends drive-wait" },
-    h("div", { class: "wide", role: "timer" }, since && clock(ride, now() - Date.parse(since))),
-    h(
-      "button",
-      { disabled: !isListed(state.details, "no-show", claimAt && left <= 0), onclick: () => askFirst(ride, "no-show") },
-      t("Rider did not come"),
-      left > 0 && h("small", null, t("Possible in {time}", { time: countdown(left) })),
-    ),
+  const mayClaim = isListed(state.details, "no-show", claimAt && left <= 0);
+  const noShow = h(
+    "button",
+    { key: "no show", disabled: !mayClaim, onclick: () => askFirst(ride, "no-show") },
+    t("Rider did not come"),
+    left > 0 && h("small", null, t("Possible in {time}", { time: countdown(left) })),
   );
+  const isDark = isCodeWaiting(ride) && !isLongCode(ride);
+  // After a failure the other code must be in sight.
+  const offersOtherCode = isCodeWaiting(ride) || Boolean(state.error) || isLongCode(ride);
+  const waited = h("div", { class: "wide", role: "timer" }, since && clock(ride, now() - Date.parse(since)));
+  return {
+    ...onTheWay(ride),
+    sheet: [
+      h(
+        "div",
+        { key: "board", class: "stack drive-ride" },
+        h("div", { class: "stack" }, troubles(ride)),
+        heading("board", pickupTitle(ride)),
+        bookedTimeAndStops(),
+        riderNote(ride),
+        contactRow(ride),
+      ),
+      h(
+        "div",
+        { class: "drive-foot" },
+        h("div", { class: "drive-slot" }, offersOtherCode && otherCodeButton(ride)),
+        isDark
+          ? darkPhone()
+          : h("div", { class: since ? "row ends drive-wait" : "row ends" }, waited, mayClaim && noShow),
+        h(
+          "small",
+          null,
+          isLongCode(ride)
+            ? t("The long code works without a connection.")
+            : !isDark && t("Ask the rider for the six digits."),
+        ),
+        codeForm(ride, t("Start the ride"), "main"),
+      ),
+    ],
+    more: [
+      topLine(ride, cancelButton(ride)),
+      place(ride.pickup, state.messages?.pickup),
+      h(
+        "div",
+        { class: "buttons" },
+        !offersOtherCode && otherCodeButton(ride),
+        (!mayClaim || isDark) && noShow,
+        !isDark && startWithoutCode(ride),
+        problemButton(ride),
+      ),
+    ],
+  };
 }
 
 /**
@@ -69,53 +118,3 @@ const darkPhone = () =>
     isListed(state.details, "board-unconfirmed") &&
       h("button", { disabled: state.busy, onclick: () => stepRide("board-unconfirmed") }, t("Drive without it")),
   );
-
-/** @param {PricedRide} ride */
-function codeForm(ride) {
-  const isLong = longFor === ride.ride_id;
-  /** @param {SubmitEvent & { target: HTMLFormElement }} event */
-  const start = event => {
-    event.preventDefault();
-    markShownRead(ride);
-    sendCode(ride, String(new FormData(event.target).get("code")).replaceAll(" ", ""));
-  };
-  const change = () => {
-    longFor = isLong ? "" : ride.ride_id;
-    redraw();
-  };
-  const input = h("input", {
-    name: "code",
-    dir: "ltr",
-    inputmode: isLong ? "text" : "numeric",
-    autocapitalize: "characters",
-    autocomplete: "off",
-    maxlength: "40",
-    required: true,
-    "aria-label": t("Boarding code"),
-    placeholder: isLong ? "" : "000 000",
-  });
-  const digits = isCodeWaiting(ride) ? "" : t("Ask the rider for the six digits.");
-  const how = isLong ? t("The long code works without a connection.") : digits;
-  const other = isLong ? t("Use the six digits") : t("Use the long code");
-  const choice = h(
-    "div",
-    { class: "row ends drive-how" },
-    h("small", null, how),
-    h("button", { class: "quiet", onclick: change }, other),
-  );
-  // After a failure the other code must stay in sight. Until then the rider's messages get that room.
-  const isUrgent = isCodeWaiting(ride) || Boolean(state.error);
-  const foot = h(
-    "div",
-    { class: "drive-foot" },
-    h("div", { class: "drive-slot" }, isUrgent && choice),
-    isCodeWaiting(ride) && !isLong ? darkPhone() : waiting(ride),
-    h(
-      "form",
-      { key: ride.ride_id, class: isLong ? "stack" : "pair drive-code", onsubmit: start },
-      h("label", { class: isLong ? "field" : "field code-field" }, input),
-      h("button", { class: "main", disabled: state.busy || !isListed(state.details, "board") }, t("Start the ride")),
-    ),
-  );
-  return [h("div", { class: "drive-slot" }, !isUrgent && choice), foot];
-}

@@ -12,12 +12,13 @@ import { h } from "../view.js";
 import { directions } from "./directions.js";
 import { onTheWay, ownCar } from "./on-map.js";
 import { isOff } from "./tap-guard.js";
+import { tripSteps } from "./trip.js";
 
-/** @import { RideJson } from "../schema.js" */
+/** @import { PricedRide } from "../ride-states.js" */
 /** @import { Screen } from "../screen.js" */
 
 /**
- * @param {RideJson} ride
+ * @param {PricedRide} ride
  * @returns {Screen | null} null unless a change waits
  */
 export function changeRequestScreen(ride) {
@@ -38,6 +39,7 @@ export function changeRequestScreen(ride) {
   };
   return {
     ...(guidance()?.isDriving ? onTheWay(ride) : overview),
+    more: tripSteps(ride),
     role: { role: "alertdialog", "aria-label": title },
     sheet: [
       h(

@@ -16,6 +16,8 @@ import { heading, item, toggle } from "../parts.js";
 import { preferenceSwitch } from "../ride/preference-switch.js";
 import { unpaidRow } from "../ride/collect.js";
 import { contactRow, unread } from "../ride/messages.js";
+import { problemButton } from "../ride/problem.js";
+import { openReceipt } from "../ride/record.js";
 import { hour, span, t, weekday } from "../say.js";
 import { missingMapItem } from "../shell/map-page.js";
 import { inAppWarning } from "../shell/storage.js";
@@ -46,15 +48,19 @@ export function homeScreen() {
       h(
         "div",
         { key: "home", class: "stack" },
+        h(
+          "div",
+          { class: "stack" },
+          absenceNote(),
+          memberWarnings(),
+          isOn ? [shiftWarning(), warnings()] : inAppWarning(),
+        ),
         earlierMessage(),
         upcoming(),
         today(),
         headingNote(),
         periodNote(),
         unpaidRow(),
-        absenceNote(),
-        memberWarnings(),
-        isOn ? [shiftWarning(), warnings()] : inAppWarning(),
         ride && lastRide(ride),
         ride && state.messages && unread(ride, state.messages) > 0 && contactRow(ride),
         market?.advice && advice(market.advice),
@@ -168,7 +174,17 @@ function lastRide(ride) {
   const sentences = [whyLost(ride) || ending(ride), earnedBy(ride.ride_id)].filter(Boolean);
   // A driver who is on the way must not miss it.
   const look = { role: "status", class: Boolean(whyLost(ride)) && "drive-warning" };
-  return [sentences.length > 0 && h("p", look, sentences.join(" ")), complaints(ride)];
+  return [
+    sentences.length > 0 && h("p", look, sentences.join(" ")),
+    complaints(ride),
+    ride.history.some(one => one.state === "firm") &&
+      h(
+        "div",
+        { class: "row ends wrap tight" },
+        h("button", { class: "quiet", onclick: () => openReceipt(ride.ride_id) }, t("Receipt")),
+        problemButton(ride, "quiet"),
+      ),
+  ];
 }
 
 /** @param {RideJson} ride */

@@ -1,14 +1,14 @@
 // The driver's side: which screen belongs to which moment.
 import { hasWrongPassenger } from "../actions/plan.js";
-import { beingCollected } from "../actions/unpaid.js";
+import { tillRide } from "../actions/till.js";
 import { standingScreen } from "../coop/standing.js";
 import { heading } from "../parts.js";
 import { hasFare, isBillDeclined, isOpen, isUnderWay } from "../ride-states.js";
 import { t } from "../say.js";
 import { state } from "../store.js";
-import { billScreen, collectScreen } from "./bill.js";
 import { boardingScreen } from "./boarding.js";
 import { changeRequestScreen } from "./change.js";
+import { counterScreen } from "./counter.js";
 import { drivingScreen } from "./driving.js";
 import { homeScreen } from "./home.js";
 import { around } from "./on-map.js";
@@ -16,7 +16,8 @@ import { pickupScreen } from "./pickup.js";
 import { questionScreen } from "./question.js";
 import { requestScreen } from "./request.js";
 import { stopScreen } from "./stop.js";
-import { taximeterScreen } from "./taximeter.js";
+import { isTyping } from "./till-entry.js";
+import { tillScreen } from "./till.js";
 import { tripScreen } from "./trip.js";
 import { wrongPassengerScreen } from "./wrong-passenger.js";
 
@@ -28,9 +29,9 @@ import { wrongPassengerScreen } from "./wrong-passenger.js";
 export function driveScreen() {
   const { ride } = state;
   if (hasWrongPassenger()) return wrongPassengerScreen();
-  const unpaid = beingCollected();
-  if (unpaid) return collectScreen(unpaid.ride, unpaid.payment, unpaid.details);
-  if (ride && isOpen(ride)) return screenOf(ride);
+  const ended = tillRide();
+  if (ended) return tillScreen(ended);
+  if (ride && isOpen(ride)) return counterScreen() ?? screenOf(ride);
   return standingScreen() || homeScreen();
 }
 
@@ -43,12 +44,11 @@ function screenOf(ride) {
   if (!isUnderWay(ride) || !hasFare(ride)) {
     return { things: around(), sheet: heading("held", t("Waiting for the rider to confirm…")) };
   }
+  const record = { ride, payment: state.payment, details: state.details };
+  const isBilling = ride.state === "in_progress" && !isBillDeclined(ride) && (ride.total || isTyping(record));
+  const change = !isTyping(record) || isBillDeclined(ride) ? changeRequestScreen(ride) : null;
   return (
-    questionScreen(ride) ??
-    taximeterScreen(ride) ??
-    changeRequestScreen(ride) ??
-    drivingScreen(ride) ??
-    agreedScreen(ride)
+    questionScreen(ride) ?? change ?? (isBilling ? tillScreen(record) : (drivingScreen(ride) ?? agreedScreen(ride)))
   );
 }
 
@@ -56,5 +56,6 @@ function screenOf(ride) {
 function agreedScreen(ride) {
   if (ride.state === "arrived") return boardingScreen(ride);
   if (ride.state !== "in_progress") return pickupScreen(ride);
-  return ride.total && !isBillDeclined(ride) ? billScreen(ride, ride.total) : (stopScreen(ride) ?? tripScreen(ride));
+  const { payment, details } = state;
+  return stopScreen(ride) ?? (ride.total ? tillScreen({ ride, payment, details }) : tripScreen(ride));
 }

@@ -1,13 +1,27 @@
 // On the way to the rider.
 import { stepRide } from "../actions.js";
 import { depart, departureAhead } from "../actions/departure.js";
+import { heading } from "../parts.js";
 import { isListed } from "../ride-states.js";
+import { unpaidRow } from "../ride/collect.js";
+import { contactRow, unread } from "../ride/messages.js";
+import { problemButton } from "../ride/problem.js";
 import { t, townTime } from "../say.js";
 import { desk, state } from "../store.js";
 import { h } from "../view.js";
+import { lateCodeForm } from "./code-form.js";
 import { arrival } from "./directions.js";
 import { onTheWay } from "./on-map.js";
-import { passenger } from "./pieces.js";
+import {
+  bookedTimeAndStops,
+  cancelButton,
+  pickupTitle,
+  place,
+  riderNote,
+  startWithoutCode,
+  topLine,
+  troubles,
+} from "./pieces.js";
 import { askIfFar } from "./question.js";
 import { isOff } from "./tap-guard.js";
 
@@ -20,6 +34,7 @@ export const pickupScreen = ride => (departureAhead() ? beforeDeparture(ride) : 
 /** @type {(ride: PricedRide) => Screen} */
 const beforeDeparture = ride => ({
   ...onTheWay(ride),
+  more: rareSteps(ride),
   sheet: [
     passenger(ride, "", t("Leave at {time}", { time: townTime(departureAhead(), desk.timeZone) })),
     h(
@@ -36,8 +51,9 @@ const beforeDeparture = ride => ({
  */
 const underWay = ride => ({
   ...onTheWay(ride),
+  more: rareSteps(ride),
   sheet: [
-    passenger(ride, arrival()),
+    passenger(ride, arrival(), pickupTitle(ride)),
     h(
       "div",
       { class: "drive-foot" },
@@ -60,3 +76,32 @@ const underWay = ride => ({
     ),
   ],
 });
+
+/** @param {PricedRide} ride */
+const rareSteps = ride => [
+  lateCodeForm(ride),
+  h("div", { class: "buttons" }, startWithoutCode(ride), problemButton(ride)),
+];
+
+/**
+ * The rider, as far as the driver may know. Warnings and an earlier fare come first.
+ * @param {PricedRide} ride
+ * @param {string | undefined} when the time to the pickup
+ * @param {string} title
+ */
+function passenger(ride, when, title) {
+  const where = place(ride.pickup, state.messages?.pickup, when);
+  const isPlaceFirst = !(state.messages && unread(ride, state.messages) > 0);
+  return h(
+    "div",
+    { key: "pickup", class: "stack drive-ride" },
+    h("div", { class: "stack" }, troubles(ride), unpaidRow()),
+    topLine(ride, cancelButton(ride)),
+    heading("pickup", title),
+    bookedTimeAndStops(),
+    isPlaceFirst && where,
+    riderNote(ride),
+    contactRow(ride),
+    !isPlaceFirst && where,
+  );
+}

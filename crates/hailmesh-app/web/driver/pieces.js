@@ -1,29 +1,26 @@
 // Pieces that several of a driver's screens share.
 import { act, stepRide } from "../actions.js";
 import { isCutOff } from "../actions/connection.js";
-import { metresShortOf } from "../actions/guidance.js";
-import { isAboutRide } from "../actions/notice-causes.js";
+import { metresShortOf, standstillWarning } from "../actions/guidance.js";
 import { wasPutOff } from "../actions/plan.js";
 import { isDeskRide } from "../actions/record.js";
 import { passStops, stopsAhead } from "../actions/stops.js";
 import { streetAt } from "../actions/town.js";
 import { unpaidRides } from "../actions/unpaid.js";
 import { navigate } from "../navigate.js";
-import { heading } from "../parts.js";
-import { isBillDeclined, isListed, objections } from "../ride-states.js";
-import { unpaidRow } from "../ride/collect.js";
-import { contactRow, markRead, unread } from "../ride/messages.js";
+import { isListed, objections } from "../ride-states.js";
+import { markRead } from "../ride/messages.js";
 import { passengerName } from "../ride/parties.js";
 import { priceLine } from "../ride/price.js";
 import { stopCount } from "../ride/stops.js";
-import { span, t, townTime } from "../say.js";
+import { t, townTime } from "../say.js";
 import { desk, state } from "../store.js";
 import { h } from "../view.js";
 import { askFirst } from "./question.js";
 import { warnings } from "./warnings.js";
 
 /** @import { PricedRide } from "../ride-states.js" */
-/** @import { Message, Point, RideJson } from "../schema.js" */
+/** @import { Point, RideJson } from "../schema.js" */
 
 /**
  * @param {string | number} figure
@@ -88,30 +85,20 @@ export function place(point, label, when) {
 }
 
 /**
- * The rider, as far as the driver may know. It is one element, so that a form below it keeps what was typed.
+ * The heading on the way to the pickup and at it.
  * @param {PricedRide} ride
- * @param {string} [when] the time to the pickup
- * @param {string} [title] another heading
  */
-export function passenger(ride, when, title) {
-  const { name, note } = ride.contact ?? {};
-  const key = ride.state === "arrived" ? "board" : "pickup";
-  const where = place(ride.pickup, state.messages?.pickup, when);
-  const isPlaceFirst = key === "pickup" && !(state.messages && unread(ride, state.messages) > 0);
-  return h(
-    "div",
-    { key, class: "stack drive-ride" },
-    topLine(ride, cancelButton(ride)),
-    heading(key, title ?? (name ? t("Pick up {name}", { name }) : t("Pick up your rider"))),
-    bookedTimeAndStops(),
-    isPlaceFirst && where,
-    note && h("p", { class: "drive-note", dir: "auto" }, note),
-    contactRow(ride),
-    !isPlaceFirst && where,
-    key === "pickup" && unpaidRow(),
-    troubles(ride),
-  );
+export function pickupTitle({ contact }) {
+  return contact?.name ? t("Pick up {name}", { name: contact.name }) : t("Pick up your rider");
 }
+
+/** @param {RideJson} ride */
+export const riderNote = ({ contact }) => contact?.note && h("p", { class: "drive-note", dir: "auto" }, contact.note);
+
+/** @param {RideJson} ride */
+export const startWithoutCode = ride =>
+  isListed(state.details, "board-unconfirmed", false) &&
+  h("button", { onclick: () => askFirst(ride, "board-unconfirmed") }, t("Start without a code"));
 
 /** @param {RideJson} ride */
 const silence = ride =>
@@ -121,16 +108,21 @@ const silence = ride =>
  * A passenger's phone may sleep until a bill needs it.
  * @param {RideJson} ride
  */
-export function troubles(ride) {
+export function riderTroubles(ride) {
   const isPhoneNeeded = ride.state !== "in_progress" || Boolean(ride.total);
   const isSilent = ride.silent && isPhoneNeeded && !isCutOff();
+  return [complaints(ride), isSilent && h("p", { role: "status" }, silence(ride))];
+}
+
+/**
+ * What stands first on the screens of a drive.
+ * @param {RideJson} ride
+ */
+export function troubles(ride) {
   const standstill = state.details?.standstill_ms;
-  const standing =
-    standstill && t("You have stood for {time}. Your rider may take another car.", { time: span(standstill) });
   return [
-    complaints(ride),
-    standing && h("p", { class: "caution", role: "status" }, standing),
-    isSilent && h("p", { role: "status" }, silence(ride)),
+    standstill && h("p", { class: "drive-warning", role: "status" }, standstillWarning(standstill)),
+    riderTroubles(ride),
     warnings(),
   ];
 }
@@ -181,15 +173,9 @@ export function previousStop() {
   return n > 0 && h("button", { class: "quiet", disabled: state.busy, onclick }, t("Back to stop {n}", { n }));
 }
 
-export const declinedBill = () =>
-  isDeskRide(state.ride) ? t("The desk did not agree to your bill") : t("The rider did not agree to your bill");
-
-/**
- * The node calls a declined bill a dispute.
- * @param {Message} notice
- */
-export const isOfDeclinedBill = notice =>
-  notice.code === "disputed" && isAboutRide(notice) && isBillDeclined(state.ride);
+/** @param {RideJson} ride */
+export const declinedBill = ride =>
+  isDeskRide(ride) ? t("The desk did not agree to your bill") : t("The rider did not agree to your bill");
 
 /**
  * A message is no news once the driver has taken the ride's next step on a sheet that shows it.

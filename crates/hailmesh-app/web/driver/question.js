@@ -12,7 +12,7 @@ import { isOff } from "./tap-guard.js";
 /** @import { RideJson } from "../schema.js" */
 /** @import { Screen } from "../screen.js" */
 
-/** @typedef {"cancel" | "no-show" | "end" | "arrive" | "finish"} Step */
+/** @typedef {"cancel" | "no-show" | "end" | "board-unconfirmed" | "arrive" | "finish"} Step */
 
 /** @type {{ moment: string, step: Step, take: () => Promise<void>, awayM: number } | null} */
 let open = null;
@@ -25,7 +25,7 @@ const momentOf = ride => `${ride.ride_id} ${ride.next?.action}`;
 
 /**
  * @param {RideJson} ride
- * @param {"cancel" | "no-show" | "end"} ending
+ * @param {"cancel" | "no-show" | "end" | "board-unconfirmed"} ending
  */
 export function askFirst(ride, ending) {
   open = { moment: momentOf(ride), step: ending, take: () => stepRide(ending), awayM: 0 };
@@ -86,6 +86,10 @@ function wordsOf(step, distance, isByTaximeter) {
   if (step === "finish") {
     const fact = t("The destination is still {distance} away.", { distance });
     return [t("Finish the ride here?"), fact, t("Yes, send the bill"), t("Drive on")];
+  }
+  if (step === "board-unconfirmed") {
+    const outcome = t("If somebody else is in your car, the rider owes you nothing.");
+    return [t("Start without a code?"), outcome, t("Yes, start the ride"), t("Back")];
   }
   if (step === "cancel") {
     const outcome = t("The rider has to find another car, and you earn nothing.");

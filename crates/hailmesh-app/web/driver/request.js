@@ -8,6 +8,7 @@ import { priceOf, priceWords } from "../ride/price.js";
 import { countdown, span, t, way } from "../say.js";
 import { desk, state } from "../store.js";
 import { h } from "../view.js";
+import { counterButton } from "./counter.js";
 import { requestedAreas } from "./on-map.js";
 import { bookedTimeAndStops, fact } from "./pieces.js";
 import { isOff } from "./tap-guard.js";
@@ -41,6 +42,7 @@ export function requestScreen(ride, { fare, pickup_ms: there, dist_m: dist, ride
   return {
     chip: t("Someone wants a ride"),
     ...requestedAreas(ride),
+    more: counterButton(ride, state.details),
     role: { role: "alertdialog", "data-request": true, "aria-label": t("Ride request") },
     sheet: [
       h("div", { class: "left" }, h("i", { style: { "--part": `${part * 100}%` } })),

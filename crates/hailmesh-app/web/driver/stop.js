@@ -4,14 +4,17 @@ import { guidance } from "../actions/guidance.js";
 import { passStops, stopTimeLeft, stopsAhead } from "../actions/stops.js";
 import { back, heading } from "../parts.js";
 import { contactRow } from "../ride/messages.js";
+import { problemButton } from "../ride/problem.js";
 import { waypointName } from "../ride/stops.js";
 import { countdown, t } from "../say.js";
 import { redraw, state } from "../store.js";
 import { h } from "../view.js";
+import { lateCodeForm } from "./code-form.js";
 import { arrival } from "./directions.js";
 import { onTheWay } from "./on-map.js";
-import { place, previousStop, topLine, troubles } from "./pieces.js";
+import { cancelButton, declinedBill, driveOn, endAlone, place, previousStop, topLine, troubles } from "./pieces.js";
 import { isOff } from "./tap-guard.js";
+import { tillScreen } from "./till.js";
 import { tripScreen } from "./trip.js";
 
 /** @import { PricedRide } from "../ride-states.js" */
@@ -41,7 +44,8 @@ export function stopScreen(ride) {
   if (!stop || !itinerary) return null;
   if (endsEarly === attemptOf(ride)) {
     const onback = () => setEndsEarly("");
-    return { ...tripScreen(ride), bar: back(onback), onback };
+    const { payment, details } = state;
+    return { ...(ride.total ? tillScreen({ ride, payment, details }) : tripScreen(ride)), bar: back(onback), onback };
   }
   const which = { n: itinerary.passed + 1, all: itinerary.via.length };
   const isThere = itinerary.at_stop || guidance()?.hasArrived;
@@ -57,6 +61,12 @@ export function stopScreen(ride) {
       h(
         "div",
         { key: "stop", class: "stack drive-ride aboard" },
+        h(
+          "div",
+          { class: "stack" },
+          troubles(ride),
+          ride.total && [h("p", { class: "caution" }, declinedBill(ride)), driveOn(ride)],
+        ),
         topLine(ride, h("button", { class: "stop", onclick: () => setEndsEarly(attemptOf(ride)) }, t("Finish early"))),
         heading(
           `stop ${which.n}`,
@@ -65,7 +75,6 @@ export function stopScreen(ride) {
         place(stop, stop.label, arrival()),
         then && h("small", null, t("Then: {name}", { name: waypointName(then) })),
         contactRow(ride),
-        troubles(ride),
         previousStop(),
       ),
       h(
@@ -75,6 +84,7 @@ export function stopScreen(ride) {
         h("button", go, isThere ? t("Continue") : t("Skip this stop")),
       ),
     ],
+    more: [lateCodeForm(ride), h("div", { class: "buttons" }, endAlone(ride), cancelButton(ride), problemButton(ride))],
   };
 }
 

@@ -5,7 +5,10 @@ import { redraw, state } from "../store.js";
 /** How long the main button of a new screen ignores taps. */
 const TAP_GUARD_MS = 500;
 
-let shown = { moment: "", isSteady: false };
+/** @type {Map<string, { isSteady: boolean }>} the moments of the last drawing that had any */
+let shown = new Map();
+/** @type {typeof shown} those of the drawing under way */
+let drawing = new Map();
 
 /**
  * Whether a screen's main button is off. It lies where the last one was: a double tap on "Start the ride" must not
@@ -13,13 +16,17 @@ let shown = { moment: "", isSteady: false };
  * @param {string} moment names the screen and its ride
  */
 export function isOff(moment) {
-  if (moment !== shown.moment) {
-    const fresh = { moment, isSteady: false };
-    shown = fresh;
-    setTimeout(() => {
-      fresh.isSteady = true;
-      redraw();
-    }, TAP_GUARD_MS);
-  }
-  return state.busy || !shown.isSteady || mayBeLateTap();
+  if (!drawing.size) queueMicrotask(() => ([shown, drawing] = [drawing, new Map()]));
+  const guard = drawing.get(moment) ?? shown.get(moment) ?? newGuard();
+  drawing.set(moment, guard);
+  return state.busy || !guard.isSteady || mayBeLateTap();
+}
+
+function newGuard() {
+  const guard = { isSteady: false };
+  setTimeout(() => {
+    guard.isSteady = true;
+    redraw();
+  }, TAP_GUARD_MS);
+  return guard;
 }

@@ -1,26 +1,24 @@
-// With the rider on board, and again after a bill that the rider has declined.
+// With the rider on board.
 import { act } from "../actions.js";
 import { sendBill } from "../actions/driver.js";
-import { guidance, metresShortOf } from "../actions/guidance.js";
-import { shownNotices } from "../actions/notices.js";
+import { guidance } from "../actions/guidance.js";
 import { lacksStops, stopsAhead } from "../actions/stops.js";
-import { readMoney } from "../money.js";
+import { money } from "../money.js";
 import { heading } from "../parts.js";
 import { isListed } from "../ride-states.js";
 import { unpaidRow } from "../ride/collect.js";
 import { contactRow } from "../ride/messages.js";
+import { problemButton } from "../ride/problem.js";
 import { t } from "../say.js";
 import { state } from "../store.js";
 import { h } from "../view.js";
+import { lateCodeForm } from "./code-form.js";
 import { arrival } from "./directions.js";
 import { lastRideSwitch, nextRideNote } from "./next-ride.js";
 import { onTheWay } from "./on-map.js";
 import {
   cancelButton,
-  declinedBill,
-  driveOn,
   endAlone,
-  isOfDeclinedBill,
   markShownRead,
   overdueNote,
   place,
@@ -30,78 +28,81 @@ import {
 } from "./pieces.js";
 import { askIfFar } from "./question.js";
 import { isOff } from "./tap-guard.js";
-import { askForSum } from "./taximeter.js";
+import { openKeypad, typedToll } from "./till-entry.js";
 
 /** @import { PricedRide } from "../ride-states.js" */
 /** @import { Screen } from "../screen.js" */
-
-/** A toll that is typed at the booth outlasts the rest of the drive. */
-let draft = { rideId: "", text: "" };
-const forgetToll = () => void (draft = { rideId: "", text: "" });
 
 /**
  * @param {PricedRide} ride
  * @returns {Screen}
  */
-export function tripScreen(ride) {
-  const isDeclined = Boolean(ride.total);
-  const isAboutSum = isDeclined && !metresShortOf(ride.drop) && !stopsAhead().length;
-  /** @param {Event & { target: HTMLInputElement }} event */
-  const oninput = event => (draft = { rideId: ride.ride_id, text: event.target.value });
-  /** @param {SubmitEvent & { target: HTMLFormElement }} event */
-  const finish = event => {
-    event.preventDefault();
-    const typed = String(new FormData(event.target).get("extra")).trim();
-    const send = async () => {
-      markShownRead(ride);
-      const extra = typed ? await readMoney(typed, ride.fare.currency) : 0;
-      if (ride.taximeter) return askForSum(ride, extra, forgetToll);
-      await sendBill(ride, extra);
-      forgetToll();
-    };
-    askIfFar(ride, "finish", () => act(send));
+export const tripScreen = ride => ({
+  ...onTheWay(ride),
+  sheet: [
+    h(
+      "div",
+      { key: "trip", class: "stack drive-ride aboard" },
+      h("div", { class: "stack" }, troubles(ride), overdueNote(), unpaidRow()),
+      topLine(ride, cancelButton(ride)),
+      heading("driving", task()),
+      destination(ride),
+      nextRideNote(),
+      lastRideSwitch(),
+      state.details?.unconfirmed && h("small", null, t("Only you have signed the start of this ride.")),
+      contactRow(ride),
+      previousStop(),
+    ),
+    isListed(state.details, "complete") && foot(ride, "main"),
+  ],
+  more: [lateCodeForm(ride), problemButton(ride)],
+});
+
+/**
+ * The steps of a trip, for behind the handle of a screen that shows another matter.
+ * @param {PricedRide} ride
+ */
+export const tripSteps = ride => [
+  contactRow(ride, state.messages, false),
+  isListed(state.details, "complete") && foot(ride),
+  lateCodeForm(ride),
+  h("div", { class: "buttons" }, endAlone(ride), cancelButton(ride), problemButton(ride)),
+];
+
+/**
+ * A fixed fare is billed with one tap. A taximeter's sum and a toll are typed at the till.
+ * @param {PricedRide} ride
+ * @param {string} [look] of the button that finishes the ride
+ */
+function foot(ride, look) {
+  const record = { ride, payment: state.payment, details: state.details };
+  const toll = typedToll(record);
+  const finish = async () => {
+    markShownRead(ride);
+    if (ride.taximeter) openKeypad(record, "sum");
+    else await sendBill(ride, toll);
   };
-  return {
-    ...onTheWay(ride),
-    sheet: [
+  const disabled = isOff(`trip ${ride.ride_id}`);
+  return h(
+    "div",
+    { key: "foot", class: "drive-foot" },
+    h(
+      "div",
+      { class: "pair second" },
       h(
-        "div",
-        { key: "trip", class: "stack drive-ride aboard" },
-        topLine(ride, isDeclined ? endAlone(ride) : cancelButton(ride)),
-        heading("driving", isAboutSum && !shownNotices().some(isOfDeclinedBill) ? declinedBill() : task()),
-        overdueNote(),
-        isAboutSum && h("p", null, t("Talk it over, and send another one.")),
-        driveOn(ride),
-        destination(ride),
-        nextRideNote(),
-        lastRideSwitch(),
-        state.details?.unconfirmed && h("small", null, t("Only you have signed the start of this ride.")),
-        contactRow(ride),
-        troubles(ride),
-        !isDeclined && previousStop(),
-        unpaidRow(),
+        "button",
+        { class: "drive-toll", onclick: () => openKeypad(record, "toll") },
+        t("Toll or extra"),
+        " ",
+        toll > 0 && h("b", null, money({ ...ride.fare, amount: toll })),
       ),
-      isListed(state.details, "complete") &&
-        h(
-          "form",
-          { key: ride.ride_id, class: "drive-foot", onsubmit: finish },
-          h(
-            "label",
-            { class: "drive-toll" },
-            t("Toll or extra"),
-            h("input", {
-              name: "extra",
-              inputmode: "decimal",
-              autocomplete: "off",
-              placeholder: ride.fare.currency,
-              value: draft.rideId === ride.ride_id ? draft.text : "",
-              oninput,
-            }),
-          ),
-          h("button", { class: "main", disabled: isOff(`trip ${ride.ride_id}`) }, t("Finish the ride")),
-        ),
-    ],
-  };
+      h(
+        "button",
+        { class: look, disabled, onclick: () => askIfFar(ride, "finish", () => act(finish)) },
+        t("Finish the ride"),
+      ),
+    ),
+  );
 }
 
 /** @param {PricedRide} ride */

@@ -8,6 +8,7 @@ import { t } from "../say.js";
 import { toStart } from "../shell/bar.js";
 import { redraw, state } from "../store.js";
 import { h } from "../view.js";
+import { fareKindCard } from "./fare-kind.js";
 import { periodsCard } from "./periods.js";
 
 /** @import { PriceName } from "../money.js" */
@@ -30,6 +31,7 @@ export function vehicleScreen() {
     bar: toStart(),
     page: [
       heading("car", t("Your car and price")),
+      fareKindCard(),
       profile &&
         h(
           "form",

@@ -7,7 +7,7 @@ import { isListed } from "../ride-states.js";
 import { fromNode, t } from "../say.js";
 import { redraw, state } from "../store.js";
 import { h } from "../view.js";
-import { carChange, carLine, carName } from "./parties.js";
+import { aboutCar, carChange, carLine, carName } from "./parties.js";
 import { estimateNote } from "./price.js";
 
 /** @import { PaymentJson, RideDetailsJson, RideJson } from "../schema.js" */
@@ -48,7 +48,7 @@ export function claimPanel(ride, payment, details, disabled) {
   const text = isInDoubt
     ? t("I was in {car}", { car: carName(ride.vehicle) })
     : t("Agree to {price}", { price: money(claimed) });
-  const yes = mayAgree(ride, payment, details) && h("button", { disabled, onclick }, text);
+  const yes = mayAgree(ride, payment, details) && h("button", { disabled, onclick }, aboutCar(text, ride));
   return h(
     "div",
     { key: "claim", class: "stack" },

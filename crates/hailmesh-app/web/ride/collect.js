@@ -58,23 +58,6 @@ export function tollInCash(ride, disabled) {
 }
 
 /**
- * Why a fare is not the agreed price.
- * @param {RideJson} ride
- * @param {RideDetailsJson["bill"]} bill
- */
-function billParts({ taximeter }, bill) {
-  if (!bill || bill.waiting.amount + bill.extra.amount === 0) return null;
-  /** @type {(name: string, sum: Money) => string[]} */
-  const part = (name, sum) => (sum.amount ? [`${name} ${money(sum)}`] : []);
-  const parts = [
-    ...part(taximeter ? t("Taximeter") : t("Agreed price"), bill.ride),
-    ...part(t("Waiting"), bill.waiting),
-    ...part(t("Toll or extra"), bill.extra),
-  ];
-  return h("small", { class: "below" }, parts.join(" + "));
-}
-
-/**
  * An open ride ends with its payment.
  * @type {(ride: RideJson, details: RideDetailsJson | null) => boolean}
  */
@@ -111,7 +94,10 @@ export function collectPanel(ride, { total, tip, due, cash, payee, paid }, detai
   // The line is there without a tip too, so that no button moves under the driver's finger.
   const fare = money(total ?? due);
   const isSigned = total && !details?.correction?.proposed;
-  const parts = tip?.amount ? t("{fare} and a tip of {tip}", { fare, tip: money(tip) }) : t("Fare: {fare}", { fare });
+  const parts = tip?.amount ? t("{fare} and a tip of {tip}", { fare, tip: money(tip) }) : t("Total: {fare}", { fare });
+  const waiting =
+    details?.bill?.waiting.amount && t("Of that, {price} is for waiting.", { price: money(details.bill.waiting) });
+  const remark = details?.correction?.signed ? t("That sum was corrected.") : waiting || null;
   return h(
     "div",
     { class: "collect" },
@@ -119,14 +105,10 @@ export function collectPanel(ride, { total, tip, due, cash, payee, paid }, detai
       "p",
       { role: "status" },
       h("b", null, isSigned ? parts : t("You claim {price}, not agreed by the rider.", { price: money(due) })),
-      isSigned &&
-        (details?.correction?.signed
-          ? h("small", { class: "below" }, t("That sum was corrected."))
-          : billParts(ride, details?.bill)),
+      isSigned && remark && h("small", null, " ", remark),
     ),
-    // The code comes first, so that a small screen shows all of it even below a message.
-    code && way("transfer", due, t("By transfer"), t("Received by transfer"), code),
     way("cash", inCash, t("In cash"), t("Received in cash"), rounded),
+    code && way("transfer", due, t("By transfer"), t("Received by transfer"), code),
     !total && (ride.total?.amount ?? 0) > due.amount && tollInCash(ride, disabled),
     h("small", null, t("Confirm only once you have the money.")),
     payee && h("small", null, t("Look in your bank's app first: Hailmesh cannot see your account.")),

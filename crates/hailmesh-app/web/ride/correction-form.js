@@ -1,91 +1,86 @@
-// The page on which either side says how a ride has really ended.
+// The page on which either side types the sum with which a ride has really ended.
 import { act } from "../actions.js";
-import { openRecord, proposeCorrection } from "../actions/record.js";
-import { collect } from "../actions/unpaid.js";
-import { owesSum } from "../actions/unsettled.js";
-import { editable, readMoney } from "../money.js";
-import { heading, toggle } from "../parts.js";
-import { isListed, isOpen } from "../ride-states.js";
+import { leaveRidePages, openRecord, proposeCorrection } from "../actions/record.js";
+import { money } from "../money.js";
+import { heading } from "../parts.js";
+import { isListed } from "../ride-states.js";
 import { t } from "../say.js";
 import { leavePage } from "../shell/bar.js";
-import { redraw, state } from "../store.js";
+import { state } from "../store.js";
 import { h } from "../view.js";
+import { costsUser, presentEnding } from "./correction.js";
+import { keypad, newEntry, onSubmit, sumField } from "./keypad.js";
 import { partyName } from "./parties.js";
-import { priceOf, priceWords } from "./price.js";
-import { noRecord, sumField } from "./record.js";
+import { noRecord } from "./record.js";
 
 /** @import { RideRecord } from "../actions/record.js" */
 /** @import { OtherCarJson } from "../schema.js" */
 /** @import { Screen } from "../screen.js" */
 
-/** Whether the ride took place, as the user has said on this visit of the page. */
-let said = { visit: /** @type {unknown} */ (null), tookPlace: false };
+/** What is typed, and on which visit of the page. */
+let draft = { visit: /** @type {unknown} */ (null), entry: newEntry("", {}, "") };
 
 /** @returns {Screen} */
 export function correctionScreen() {
   const record = openRecord();
-  const title = heading("correct", record && owesSum(record) ? t("What does this ride cost?") : t("Correct this ride"));
-  if (!record) return { bar: leavePage(), page: [title, noRecord()] };
+  if (!record) return { bar: leavePage(), page: [heading("correct", t("Something is wrong")), noRecord()] };
   const car = record.details.other_cars?.find(one => one.agreement === history.state?.car);
-  const price = car?.price ?? priceOf(record.ride);
+  const tookPlace = history.state?.tookPlace ?? (car ?? record.ride).state === "completed";
+  const before = presentEnding(record, car);
+  const old = money({ amount: before.sum + before.toll, currency: before.currency });
   return {
     bar: leavePage(),
     page: [
-      title,
       h(
-        "p",
-        null,
-        h("b", { class: "below", dir: "auto" }, partyName(record.ride, car)),
-        " ",
-        price.sum?.amount === 0 ? t("It costs nothing.") : priceWords(price).line,
+        "div",
+        { class: "titled" },
+        heading("correct", tookPlace ? t("What does this ride cost?") : t("Which fee is owed?")),
+        h("p", null, h("bdi", null, partyName(record.ride, car)), ` · ${t("Old sum")} ${old}`),
       ),
       isListed(car ?? record.details, "correct", false)
-        ? form(record, car)
+        ? form(record, car, tookPlace)
         : h("p", { role: "status" }, t("You cannot correct this ride now.")),
     ],
   };
 }
 
-/** @type {(record: RideRecord, car: OtherCarJson | undefined) => unknown} */
-function form({ ride, details }, car) {
-  const currency = ride.fare?.currency ?? "";
-  const tookPlace = said.visit === history.state ? said.tookPlace : (car ?? ride).state === "completed";
-  const extras = (car ?? details).correction?.signed?.extras ?? (car ? null : details.bill?.extra);
-  /** @param {boolean} isOn */
-  const say = isOn => {
-    said = { visit: history.state, tookPlace: isOn };
-    redraw();
-  };
-  /** @param {SubmitEvent & { target: HTMLFormElement }} event */
-  const onsubmit = event => {
-    event.preventDefault();
-    const fields = new FormData(event.target);
-    /** @param {string} name */
-    const read = name => {
-      const typed = String(fields.get(name) ?? "").trim();
-      return typed ? readMoney(typed, currency) : 0;
-    };
+/** @type {(record: RideRecord, car: OtherCarJson | undefined, tookPlace: boolean) => unknown} */
+function form(record, car, tookPlace) {
+  const { ride } = record;
+  const before = presentEnding(record, car);
+  if (draft.visit !== history.state) {
+    const isSameKind = tookPlace === before.tookPlace;
+    const agreed = tookPlace && !car && !ride.taximeter ? (ride.fare?.amount ?? 0) : 0;
+    const amounts = isSameKind ? { sum: before.sum, toll: before.toll } : { sum: agreed, toll: 0 };
+    draft = { visit: history.state, entry: newEntry(before.currency, amounts, "sum") };
+  }
+  const { entry } = draft;
+  const { sum, toll } = entry.amounts;
+  const total = sum + toll;
+  const send = () =>
     act(async () => {
-      const ending = { total: await read("total"), extra: await read("extra"), took_place: tookPlace };
-      await proposeCorrection(ride, ending, car?.agreement);
-      if (owesSum({ ride, details }) && !isOpen(state.ride)) collect(ride.ride_id);
-      history.back();
+      await proposeCorrection(ride, { total, extra: toll, took_place: tookPlace }, car?.agreement);
+      leaveRidePages();
     });
-  };
+  const isSame = tookPlace === before.tookPlace && sum === before.sum && toll === before.toll;
   return h(
     "form",
-    { key: `correct ${ride.ride_id} ${car?.agreement}`, class: "stack", onsubmit },
-    toggle(t("The ride took place"), tookPlace, say),
-    sumField("total", tookPlace ? t("Total, without a tip") : t("Fee, if one is owed"), currency, {
-      required: tookPlace,
-    }),
+    { key: `correct ${ride.ride_id} ${car?.agreement}`, class: "stack till", onsubmit: onSubmit(send) },
     h(
       "div",
-      null,
-      tookPlace &&
-        sumField("extra", t("Of that, toll or extra"), currency, { value: extras?.amount ? editable(extras) : "" }),
+      { class: "sum-tiles" },
+      sumField(entry, "sum", tookPlace ? t("Fare") : t("Fee")),
+      tookPlace && sumField(entry, "toll", t("Toll or extra")),
     ),
-    h("button", { class: "main", disabled: state.busy }, t("Send the sum")),
+    keypad(entry),
+    h(
+      "button",
+      {
+        class: costsUser(ride, before.sum + before.toll, total) ? "large" : "main",
+        disabled: state.busy || isSame || (tookPlace && !total),
+      },
+      t("Propose {price}", { price: money({ amount: total, currency: entry.currency }) }),
+    ),
     h(
       "small",
       null,

@@ -1,10 +1,11 @@
 // A correction of a ride's ending that waits for an answer, and the ways to propose one (P35).
 import { act } from "../actions.js";
-import { agreeToSum, declineCorrection, openRidePage } from "../actions/record.js";
+import { agreeToSum, declineCorrection } from "../actions/record.js";
 import { money } from "../money.js";
-import { isListed } from "../ride-states.js";
+import { isListed, isOpen } from "../ride-states.js";
 import { t } from "../say.js";
 import { h } from "../view.js";
+import { priceOf } from "./price.js";
 
 /** @import { EndingJson, Money, OtherCarJson, RideDetailsJson, RideJson } from "../schema.js" */
 
@@ -58,19 +59,32 @@ function change({ took_place: tookPlace, total, extras }, before, wasCompleted) 
 }
 
 /**
- * Leads to the form for a proposal.
- * @type {(ride: RideJson, subject: RideDetailsJson | OtherCarJson | null) => unknown}
+ * How a ride stands before a correction. The user's own proposal counts, so that it can be amended.
+ * @param {{ ride: RideJson, details: RideDetailsJson | null }} record
+ * @param {OtherCarJson} [car]
+ * @returns {{ tookPlace: boolean, sum: number, toll: number, currency: string }} the sums are minor units
  */
-export function correctButton(ride, subject) {
-  if (!subject || !isListed(subject, "correct", false)) return null;
-  const car = "agreement" in subject ? subject.agreement : undefined;
-  return h("button", { onclick: () => openRidePage("correct", ride.ride_id, car) }, t("Correct this ride"));
+export function presentEnding({ ride, details }, car) {
+  const price = car?.price ?? priceOf(ride);
+  const currency = price.sum?.currency ?? ride.fare?.currency ?? "";
+  const { proposed, signed } = (car ?? details)?.correction ?? {};
+  const ending = proposed ?? signed;
+  if (ending) {
+    const toll = ending.extras.amount;
+    return { tookPlace: ending.took_place, sum: ending.total.amount - toll, toll, currency };
+  }
+  const tookPlace = ["completed", "in_progress"].includes((car ?? ride).state);
+  const priced = price.basis === "estimate" ? undefined : price.sum;
+  const total = car ? priced : isOpen(ride) ? ride.total : (ride.cost ?? ride.claimed ?? (tookPlace ? priced : null));
+  const toll = (!car && total && details?.bill?.extra.amount) || 0;
+  return { tookPlace, sum: (total?.amount ?? 0) - toll, toll, currency };
 }
 
-/** @type {(ride: RideJson, details: RideDetailsJson) => unknown} */
-export const correctPaymentButton = (ride, details) =>
-  isListed(details, "correct-payment", false) &&
-  h("button", { onclick: () => openRidePage("payment", ride.ride_id) }, t("Correct the payment"));
+/**
+ * Whether the user loses money by a new sum. No button for that is the prominent one.
+ * @type {(ride: RideJson, before: number, after: number) => boolean}
+ */
+export const costsUser = ({ role }, before, after) => (role === "rider" ? after > before : after < before);
 
 /** @param {RideDetailsJson | null} details */
 export const undeliveredNote = details =>

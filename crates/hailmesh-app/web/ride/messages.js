@@ -57,23 +57,39 @@ export const unreadMark = n =>
  * The buttons Message and Call, and the latest message.
  * @param {RideJson} ride
  * @param {MessagesJson | null} [messages] those of the present ride, unless given
+ * @param {boolean} [showsLatest] false where the screen has the latest message elsewhere
  */
-export function contactRow(ride, messages = state.messages) {
-  const latest = messages?.items.at(-1);
+export function contactRow(ride, messages = state.messages, showsLatest = true) {
   const fresh = messages ? unread(ride, messages) : 0;
   const onclick = () => openRidePage("messages", ride.ride_id);
   return h(
     "div",
     { key: "contact", class: "contact" },
     h("div", { class: "buttons" }, h("button", { onclick }, t("Message"), " ", unreadMark(fresh)), callLink(messages)),
-    latest &&
-      h(
-        "p",
-        { class: fresh ? "latest fresh" : "latest", role: "status" },
-        h("small", null, author(ride, latest), latest.own && !latest.delivered && ` · ${undelivered(latest)}`),
-        " ",
-        h("span", { dir: "auto" }, wording(latest)),
-      ),
+    showsLatest && messages && preview(ride, messages),
+  );
+}
+
+/**
+ * The latest message of the present ride, while it is unread or has not arrived.
+ * @param {RideJson} ride
+ */
+export function latestMessage(ride) {
+  const { messages } = state;
+  const latest = messages?.items.at(-1);
+  return messages && (unread(ride, messages) > 0 || (latest?.own && !latest.delivered)) && preview(ride, messages);
+}
+
+/** @type {(ride: RideJson, messages: MessagesJson) => unknown} */
+function preview(ride, messages) {
+  const latest = messages.items.at(-1);
+  if (!latest) return null;
+  return h(
+    "p",
+    { key: "latest", class: unread(ride, messages) ? "latest fresh" : "latest", role: "status" },
+    h("small", null, author(ride, latest), latest.own && !latest.delivered && ` · ${undelivered(latest)}`),
+    " ",
+    h("span", { dir: "auto" }, wording(latest)),
   );
 }
 

@@ -1,4 +1,5 @@
 // Which car or passenger a sum belongs to, and the car that a rider had before the present one (P8.23).
+import { withPlates } from "../marks.js";
 import { hour, t } from "../say.js";
 import { h } from "../view.js";
 
@@ -10,6 +11,12 @@ import { h } from "../view.js";
  */
 export const carName = vehicle =>
   vehicle?.plate || [vehicle?.colour, vehicle?.model].filter(Boolean).join(" ") || t("a car without a plate");
+
+/**
+ * Keeps the plate in a sentence from breaking across lines.
+ * @type {(text: string, car: Pick<RideJson, "vehicle">) => unknown}
+ */
+export const aboutCar = (text, { vehicle }) => withPlates(text, vehicle?.plate);
 
 /**
  * A driver's passenger, or else the time at which the ride was asked for.
@@ -28,7 +35,8 @@ export const partyName = (ride, otherCar) =>
  * The car of a rider's sum.
  * @param {RideJson} ride
  */
-export const carLine = ({ vehicle }) => h("p", null, t("Car:"), " ", h("b", { dir: "auto" }, carName(vehicle)));
+export const carLine = ({ vehicle }) =>
+  h("p", null, t("Car:"), " ", h("b", { class: "unbroken", dir: "auto" }, carName(vehicle)));
 
 /**
  * That the car is not the one that the rider knew.
@@ -37,6 +45,6 @@ export const carLine = ({ vehicle }) => h("p", null, t("Car:"), " ", h("b", { di
 export function carChange(details) {
   const earlier = details?.earlier_car;
   if (!earlier) return null;
-  const text = t("Your car has changed. Before, it was {car}.", { car: carName(earlier.vehicle) });
+  const text = aboutCar(t("Your car has changed. Before, it was {car}.", { car: carName(earlier.vehicle) }), earlier);
   return h("p", { class: "caution", role: "status" }, text);
 }

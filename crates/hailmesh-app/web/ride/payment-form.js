@@ -1,49 +1,55 @@
-// The page on which a driver corrects the record of a payment.
+// The page on which a driver corrects the record of a payment, or records another sum than the one that is due.
 import { act } from "../actions.js";
-import { correctPayment, openRecord } from "../actions/record.js";
+import { confirmPayment, correctPayment, leaveRidePages, openRecord } from "../actions/record.js";
 import { isOff } from "../driver/tap-guard.js";
-import { money, readMoney } from "../money.js";
+import { money } from "../money.js";
 import { heading } from "../parts.js";
 import { isListed } from "../ride-states.js";
 import { t } from "../say.js";
 import { leavePage } from "../shell/bar.js";
 import { redraw, state } from "../store.js";
 import { h } from "../view.js";
+import { keypad, newEntry, onSubmit, sumField } from "./keypad.js";
 import { passengerName } from "./parties.js";
-import { priceOf, priceWords } from "./price.js";
-import { noRecord, sumField } from "./record.js";
+import { priceOf } from "./price.js";
+import { noRecord } from "./record.js";
 
-/** @import { Money, PaidJson, ReceivedJson, RideJson } from "../schema.js" */
+/** @import { Money, PaidJson, PaymentJson, ReceivedJson, RideJson } from "../schema.js" */
 /** @import { Screen } from "../screen.js" */
 
 /** A payment of more than so many times the ride's cost, or of so many times less, may be a typing error. */
 const UNUSUAL_FACTOR = 2;
 
-/** @type {{ visit: unknown, method: PaidJson["method"], sum: Money, cost: Money } | null} what is asked about again */
-let doubt = null;
+/** What is typed on this visit of the page, and the payment about which the driver is asked again. */
+let draft = {
+  visit: /** @type {unknown} */ (null),
+  entry: newEntry("", {}, ""),
+  doubt: /** @type {{ method: PaidJson["method"], sum: Money, cost: Money } | null} */ (null),
+};
 
 /** @returns {Screen} */
 export function paymentScreen() {
   const record = openRecord();
-  const title = heading("payment", t("Correct the payment"));
+  const title = heading("payment", record?.payment.paid ? t("Correct the payment") : t("Record a payment"));
   if (!record) return { bar: leavePage(), page: [title, noRecord()] };
   const { ride, details, payment } = record;
   const { paid } = payment;
   return {
     bar: leavePage(),
     page: [
-      title,
       h(
-        "p",
-        null,
-        h("b", { class: "below", dir: "auto" }, passengerName(ride)),
-        " ",
-        priceWords(priceOf(ride)).line,
-        " ",
-        paid && h("span", { class: "below" }, t("You have confirmed {sum}.", { sum: money(paid.amount) })),
+        "div",
+        { class: "titled" },
+        title,
+        h(
+          "p",
+          null,
+          h("bdi", null, passengerName(ride)),
+          paid && ` · ${t("You have confirmed {sum}.", { sum: money(paid.amount) })}`,
+        ),
       ),
-      paid && isListed(details, "correct-payment", false)
-        ? form(ride, paid)
+      isListed(details, paid ? "correct-payment" : "paid", false)
+        ? form(ride, payment)
         : h("p", { role: "status" }, t("You cannot correct this ride now.")),
     ],
   };
@@ -51,48 +57,58 @@ export function paymentScreen() {
 
 /** @type {(ride: RideJson, body: ReceivedJson) => Promise<void>} */
 async function send(ride, body) {
-  await correctPayment(ride, body);
-  history.back();
+  await (openRecord()?.payment.paid ? correctPayment : confirmPayment)(ride, body);
+  leaveRidePages();
 }
 
 /** @type {(ride: RideJson, method: PaidJson["method"], sum: Money) => Promise<void>} */
 async function sendIfUsual(ride, method, sum) {
   const [{ sum: cost }, { amount }] = [priceOf(ride), sum];
-  const isUnusual = cost && amount && Math.max(amount / cost.amount, cost.amount / amount) > UNUSUAL_FACTOR;
-  if (isUnusual) doubt = { visit: history.state, method, sum, cost };
+  const isUnusual = cost?.amount && amount && Math.max(amount / cost.amount, cost.amount / amount) > UNUSUAL_FACTOR;
+  if (isUnusual) draft.doubt = { method, sum, cost };
   else await send(ride, { method, amount });
 }
 
-/** @type {(ride: RideJson, paid: PaidJson) => unknown} */
-function form(ride, { amount: { currency }, method: before }) {
-  /** @param {SubmitEvent & { target: HTMLFormElement }} event */
-  const onsubmit = event => {
-    event.preventDefault();
-    const typed = String(new FormData(event.target).get("amount"));
-    const method = event.submitter?.getAttribute("value") === "transfer" ? "transfer" : "cash";
-    act(async () => sendIfUsual(ride, method, { amount: await readMoney(typed, currency), currency }));
-  };
-  const unpaid = () => act(() => send(ride, { method: before, amount: 0 }));
+/** @type {(ride: RideJson, payment: PaymentJson) => unknown} */
+function form(ride, { paid, due }) {
+  const { amount, currency } = paid?.amount ?? due ?? { amount: 0, currency: ride.fare?.currency ?? "" };
+  if (draft.visit !== history.state)
+    draft = { visit: history.state, entry: newEntry(currency, { amount }, "amount"), doubt: null };
+  const { entry } = draft;
+  const sum = { amount: entry.amounts.amount, currency };
+  if (draft.doubt?.sum.amount !== sum.amount) draft.doubt = null;
+  const onsubmit = onSubmit(button =>
+    act(() => sendIfUsual(ride, button?.getAttribute("value") === "transfer" ? "transfer" : "cash", sum)),
+  );
+  const unpaid = () => act(() => send(ride, { method: paid?.method ?? "cash", amount: 0 }));
+  const disabled = state.busy || !sum.amount;
   return h(
     "form",
-    { key: `payment ${ride.ride_id}`, class: "stack", onsubmit, oninput: retype },
-    sumField("amount", t("Received, with any tip"), currency, { required: true }),
+    { key: `payment ${ride.ride_id}`, class: "stack till", onsubmit },
+    h("div", { class: "sum-tiles" }, sumField(entry, "amount", t("Received, with any tip"))),
     question(ride) ?? [
-      h("button", { value: "cash", disabled: state.busy }, t("Received in cash")),
-      h("button", { value: "transfer", disabled: state.busy }, t("Received by transfer")),
-      h("button", { type: "button", disabled: state.busy, onclick: unpaid }, t("I have not been paid")),
+      keypad(entry),
+      h(
+        "div",
+        { class: "pair" },
+        h("button", { value: "cash", disabled }, t("Received in cash")),
+        h("button", { value: "transfer", disabled }, t("Received by transfer")),
+      ),
+      paid && h("button", { type: "button", disabled: state.busy, onclick: unpaid }, t("I have not been paid")),
     ],
   );
 }
 
 function retype() {
-  doubt = null;
+  draft.doubt = null;
+  draft.entry.isUntouched = true;
   redraw();
 }
 
 /** @param {RideJson} ride */
 function question(ride) {
-  if (!doubt || doubt.visit !== history.state) return null;
+  const { doubt } = draft;
+  if (!doubt) return null;
   const { method, sum, cost } = doubt;
   const title = t("Is this sum right?");
   const onclick = () => act(() => send(ride, { method, amount: sum.amount }));

@@ -12,12 +12,16 @@ import { h } from "../view.js";
 const own = { rideId: "", typed: /** @type {string | null} */ (null), given: "" };
 
 /**
- * Other signs than `+` and digits would make codes that change a phone's settings.
+ * The other side's number, or else empty. Other signs than `+` and digits would make codes that change a phone's
+ * settings.
  * @param {Pick<MessagesJson, "phone"> | null} messages
  */
+export const phoneOf = messages => messages?.phone?.match(/^\+?\d+$/)?.[0] ?? "";
+
+/** @param {Pick<MessagesJson, "phone"> | null} messages */
 export function callLink(messages) {
-  const phone = messages?.phone ?? "";
-  if (!/^\+?\d+$/.test(phone)) return null;
+  const phone = phoneOf(messages);
+  if (!phone) return null;
   return h("a", { class: "button", href: `tel:${phone}` }, t("Call"), " ", h("span", { dir: "ltr" }, phone));
 }
 

@@ -2,8 +2,9 @@
 import { money } from "../money.js";
 import { t } from "../say.js";
 import { state } from "../store.js";
+import { h } from "../view.js";
 
-/** @import { BookingJson, Money, PriceJson, RideJson } from "../schema.js" */
+/** @import { BookingJson, Money, PriceJson, RideDetailsJson, RideJson } from "../schema.js" */
 
 /** @typedef {PriceJson & { taximeter?: boolean }} Price a taximeter's sum is no agreed price */
 
@@ -88,3 +89,23 @@ export const soFarLine = ({ taximeter }, fare) =>
  */
 export const estimateNote = ({ estimate }) =>
   estimate ? t("By the taximeter. The estimate was {price}.", { price: money(estimate) }) : t("By the taximeter");
+
+/**
+ * The parts of a bill or a correction that has more than one, each in a line of its own.
+ * @type {(ride: RideJson, details: RideDetailsJson | null) => unknown}
+ */
+export function billLines({ taximeter }, details) {
+  const bill = details?.bill;
+  if (!bill || bill.waiting.amount + bill.extra.amount === 0) return null;
+  /** @type {(name: string, sum: Money, sign?: string) => unknown} */
+  const line = (name, sum, sign = "") =>
+    sum.amount > 0 && h("p", { class: "row ends" }, name, " ", h("b", null, sign + money(sum)));
+  return h(
+    "div",
+    { key: "bill" },
+    line(taximeter ? t("Taximeter") : t("Fare"), bill.ride),
+    line(t("Waiting"), bill.waiting),
+    line(t("Toll or extra"), bill.extra),
+    line(t("Discount"), bill.discount, "−"),
+  );
+}

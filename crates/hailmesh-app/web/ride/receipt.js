@@ -2,6 +2,7 @@
 import { act, download } from "../actions.js";
 import { saveProof } from "../actions/proof.js";
 import { openRecord } from "../actions/record.js";
+import { showInTill } from "../actions/till.js";
 import { afterRide } from "../coop/choices.js";
 import { money } from "../money.js";
 import { heading } from "../parts.js";
@@ -11,12 +12,14 @@ import { date, fromNode, hour, span, t, way } from "../say.js";
 import { leavePage } from "../shell/bar.js";
 import { state } from "../store.js";
 import { h } from "../view.js";
-import { collectPanel, takesPayment } from "./collect.js";
-import { correctButton, correctPaymentButton, undeliveredNote } from "./correction.js";
+import { takesPayment } from "./collect.js";
+import { undeliveredNote } from "./correction.js";
 import { contactRow } from "./messages.js";
 import { payPanel } from "./pay.js";
+import { problemButton } from "./problem.js";
 import { noRecord } from "./record.js";
 import { isSumAsked, settlement } from "./settlement.js";
+import { ratingForm } from "./stars.js";
 import { waypointName } from "./stops.js";
 
 /** @import { RideRecord } from "../actions/record.js" */
@@ -46,13 +49,11 @@ export function receiptScreen() {
   const title = heading("receipt", t("Receipt"));
   if (!record) return { bar: leavePage(), page: [title, noRecord()] };
   const { ride, messages, payment, details, itinerary } = record;
-  const isUnpaid =
-    !payment.paid && Boolean(payment.due?.amount) && (ride.role === "rider" || takesPayment(ride, details));
-  const settle = ride.role === "driver" ? collectPanel(ride, payment, details) : payPanel(ride, record);
-  const settling = ride.role === "driver" ? t("Collect the fare") : t("How to pay");
+  const isUnpaid = !payment.paid && Boolean(payment.due?.amount);
+  const mayCollect = ride.role === "driver" && isUnpaid && takesPayment(ride, details);
   const driver = !isOpen(ride) && afterRide(ride);
   const { own, others } = settlement(ride, payment, details, true);
-  const hasNextStep = isSumAsked(ride, payment, details) || (isUnpaid && ride.role === "driver");
+  const hasNextStep = isSumAsked(ride, payment, details) || mayCollect;
   const saveChange = () => download(`/v1/rides/${ride.ride_id}/change-proof`, `${ride.name ?? "ride"}.receipt.change`);
   const mayTalk = messages.items.length > 0 || (messages.supported && messages.left > 0);
   return {
@@ -66,10 +67,14 @@ export function receiptScreen() {
         others,
         undeliveredNote(details),
         mayTalk && contactRow(ride, messages),
-        isUnpaid && h("details", { key: "settle", open: ride.role === "driver" }, h("summary", null, settling), settle),
+        mayCollect && h("button", { key: "collect", onclick: () => showInTill(record) }, t("Collect the fare")),
+        isUnpaid &&
+          ride.role === "rider" &&
+          h("details", { key: "pay" }, h("summary", null, t("How to pay")), payPanel(ride, record)),
+        !isOpen(ride) && problemButton(ride),
       ),
-      h("div", { class: "buttons unprinted" }, correctButton(ride, details), correctPaymentButton(ride, details)),
       paper(record),
+      h("div", { class: "stack unprinted" }, ratingForm(ride, details)),
       driver && h("div", { key: "driver", class: "card unprinted" }, driver),
       h(
         "div",
@@ -94,14 +99,16 @@ const line = (name, value, kind) =>
 function paper(record) {
   const { ride, payment, details, itinerary, from, to } = record;
   const { vehicle } = ride;
+  const declined = details.declined_bills ?? details.settled;
   const objections = (ride.disputes ?? [])
-    .filter(one => one.text)
+    .filter(one => one.text && !(declined.length && one.message?.code === "bill_declined"))
     .map(one =>
       line(one.by === "rider" ? t("The rider says") : t("The driver says"), fromNode(one.message ?? one.text)),
     );
-  const settled = details.settled.map(bill =>
-    t("A bill of {price} was declined. That is settled.", { price: money(bill) }),
-  );
+  const refusals = [
+    ...declined.map(bill => t("A bill of {price} was declined.", { price: money(bill) })),
+    ...(details.settled.length ? [t("That is settled.")] : []),
+  ];
   return h(
     "article",
     { class: "card paper", "aria-label": t("Receipt") },
@@ -124,7 +131,7 @@ function paper(record) {
     h("p", { class: "soft" }, signers(ride, payment, details), " ", howPaid(payment)),
     hasUnsignedParts(details) && h("p", { class: "soft" }, t("The parts of the bill are the driver's word.")),
     itinerary.has_proof && h("p", { class: "soft" }, t("Both agreed to a change of the route on the way.")),
-    settled.length > 0 && h("p", { class: "soft" }, settled.join(" ")),
+    refusals.length > 0 && h("p", { class: "soft" }, refusals.join(" ")),
     objections.length > 0 && h("dl", null, objections),
     h(
       "dl",

@@ -1,6 +1,7 @@
 // All that is open between the people of an ended ride: corrections and claims, of its own car and of the others.
 import { act } from "../actions.js";
-import { agreeToSum, confirmBoarding, denyBoarding, openRidePage } from "../actions/record.js";
+import { agreeToSum, confirmBoarding, denyBoarding } from "../actions/record.js";
+import { showInTill } from "../actions/till.js";
 import { isCorrectionAsked, owesSum, unsettledRides } from "../actions/unsettled.js";
 import { isOff } from "../driver/tap-guard.js";
 import { money } from "../money.js";
@@ -8,8 +9,8 @@ import { isListed, isOpen } from "../ride-states.js";
 import { hour, t } from "../say.js";
 import { h } from "../view.js";
 import { claimPanel, mayAgree } from "./claim.js";
-import { correctButton, correctionPanel } from "./correction.js";
-import { carLine, carName, passengerName } from "./parties.js";
+import { correctionPanel } from "./correction.js";
+import { aboutCar, carLine, carName, passengerName } from "./parties.js";
 import { priceWords } from "./price.js";
 import { openReceipt } from "./record.js";
 
@@ -63,7 +64,7 @@ const wasInButton = (ride, car, disabled) =>
   h(
     "button",
     { disabled, onclick: () => act(() => confirmBoarding(ride, car?.agreement)) },
-    t("I was in {car}", { car: carName((car ?? ride).vehicle) }),
+    aboutCar(t("I was in {car}", { car: carName((car ?? ride).vehicle) }), car ?? ride),
   );
 
 /** @type {(ride: RideJson, car: OtherCarJson, disabled: boolean) => unknown} */
@@ -73,11 +74,11 @@ function otherCarPanel(ride, car, disabled) {
   const correction = correctionPanel(ride, car, disabled);
   /** @type {(action: string, text: string, work: () => Promise<void>) => unknown} */
   const answer = (action, text, work) =>
-    isListed(car, action) && h("button", { key: action, disabled, onclick: () => act(work) }, text);
+    isListed(car, action) && h("button", { key: action, disabled, onclick: () => act(work) }, aboutCar(text, car));
   return h(
     "section",
     { key: car.agreement, class: "way", "aria-label": title },
-    h("b", null, title),
+    h("b", null, aboutCar(title, car)),
     correction ?? h("p", null, sum?.amount === 0 ? t("It costs nothing.") : priceWords(car.price).line),
     car.paid && h("small", null, t("Paid")),
     h(
@@ -88,7 +89,6 @@ function otherCarPanel(ride, car, disabled) {
       !correction &&
         sum &&
         answer("accept", t("Agree to {price}", { price: money(sum) }), () => agreeToSum(ride, sum, car.agreement)),
-      correctButton(ride, car),
     ),
   );
 }
@@ -104,7 +104,7 @@ export function unsettledRow(shownId) {
   const time = hour(ride.created_ms);
   const [text, onclick] =
     owesSum(waiting) && !isCorrectionAsked(details)
-      ? [t("State the sum of the ride of {time}", { time }), () => openRidePage("correct", ride.ride_id)]
+      ? [t("State the sum of the ride of {time}", { time }), () => showInTill(waiting)]
       : [t("Answer a correction of the ride of {time}", { time }), () => openReceipt(ride.ride_id)];
   return h("button", { key: "unsettled", class: "unpaid", onclick }, text);
 }

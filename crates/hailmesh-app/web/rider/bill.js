@@ -5,7 +5,8 @@ import { heading } from "../parts.js";
 import { isListed } from "../ride-states.js";
 import { contactRow } from "../ride/messages.js";
 import { carChange, carLine } from "../ride/parties.js";
-import { estimateNote, priceOf, priceWords } from "../ride/price.js";
+import { billLines, estimateNote, priceOf, priceWords } from "../ride/price.js";
+import { problemButton } from "../ride/problem.js";
 import { fromNode, t } from "../say.js";
 import { state } from "../store.js";
 import { h } from "../view.js";
@@ -38,11 +39,12 @@ export function billScreen(ride) {
     h("button", { key: action, disabled: state.busy, onclick: () => stepRide(action, { query }) }, text);
   return {
     ...ridingScreen(ride),
-    role: {},
+    role: { class: "sheet tall" },
     sheet: [
       heading("bill", t("The driver asks {price}", { price: money(total) })),
       carLine(ride),
       carChange(state.details),
+      billLines(ride, state.details),
       h("p", null, ride.taximeter ? estimateNote(ride) : byAgreement),
       (all.length ? all : [ride.doubt_message]).map(objection =>
         h(
@@ -60,5 +62,6 @@ export function billScreen(ride) {
       !ride.silent && h("small", null, t("The driver sees your answer at once.")),
       h("div", { class: "stack" }, contactRow(ride)),
     ],
+    more: problemButton(ride),
   };
 }

@@ -1,6 +1,8 @@
 // The question before a ride is cancelled, with what that costs.
+import { stepRide } from "../actions.js";
 import { openAside } from "../actions/own-ride.js";
 import { cancelRide } from "../actions/rider.js";
+import { doubtOf } from "../actions/which-car.js";
 import { now } from "../backend.js";
 import { money } from "../money.js";
 import { heading } from "../parts.js";
@@ -29,6 +31,11 @@ export function terms(ride) {
   return free > 0 ? t("Free to cancel for {time}", { time: countdown(free) }) : t("Cancelling is free now");
 }
 
+/** @param {RideJson} ride */
+export const cancelButton = ride =>
+  isListed(state.details, "cancel") &&
+  h("button", { key: "cancel", class: "stop", onclick: () => openAside(ride, "cancel") }, t("Cancel ride"));
+
 /**
  * @param {RideJson} ride
  * @returns {Screen}
@@ -39,16 +46,14 @@ export function cancelScreen(ride) {
   return {
     sheet: [
       heading("cancel", t("Cancel this ride?")),
-      state.details?.earlier_car && carLine(ride),
+      carLine(ride),
       h("p", null, terms(ride)),
       isListed(state.details, "cancel") &&
         h("button", { class: "stop edged", disabled: state.busy, onclick: () => cancelRide(ride) }, yes),
+      isListed(state.details, "no-show", false) &&
+        h("button", { disabled: state.busy, onclick: () => stepRide("no-show") }, t("The car did not come")),
       // It lies where "Cancel ride" was, so that a double tap keeps the ride.
-      h(
-        "button",
-        { class: !state.details?.earlier_car?.may_have_passenger && "main", onclick: () => openAside(ride, "") },
-        t("Keep the ride"),
-      ),
+      h("button", { class: doubtOf(ride) ? "large" : "main", onclick: () => openAside(ride, "") }, t("Keep the ride")),
     ],
   };
 }

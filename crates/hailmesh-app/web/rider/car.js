@@ -6,7 +6,6 @@ import { now } from "../backend.js";
 import { deskSilence, isDeskSilent } from "../booking/ride-notes.js";
 import { driverCard } from "../coop/driver.js";
 import { icon } from "../parts.js";
-import { priceLine } from "../ride/price.js";
 import { looksOf } from "../safety/share.js";
 import { span, t } from "../say.js";
 import { state } from "../store.js";
@@ -37,19 +36,13 @@ export function staleFor({ seen }) {
 }
 
 /**
- * Says that the car's position is old or rough, or that its phone does not answer.
+ * Says that the car's position is old, or that its phone does not answer.
  * @param {RideJson} ride
  */
 export function positionNote(ride) {
   if (isDeskSilent(ride)) return deskSilence(ride);
   if (state.details?.finishing_another_ride && !ride.silent && !isCutOff())
-    return h(
-      "p",
-      { role: "status" },
-      t("Your driver is finishing another ride first."),
-      " ",
-      t("It ends in the circle."),
-    );
+    return h("p", { role: "status" }, t("Your driver is finishing another ride first."));
   if (bookedTimeAhead() && !ride.silent) return null;
   // A car that waits at the pickup has no news.
   const isMoving = ride.state !== "arrived";
@@ -63,21 +56,30 @@ export function positionNote(ride) {
     return h("p", { class: "caution", role: "status" }, seen, why);
   }
   const area = state.details?.car_area;
-  if (!area || ride.state === "firm") return null;
-  if (isRough()) return h("p", { class: "soft", role: "status" }, t("The circle shows roughly where it is."));
+  if (!area || ride.state === "firm" || isRough()) return null;
   const time = span(now() - Date.parse(area.since));
   return h("p", { class: "caution", role: "status" }, t("No exact position has come for {time}.", { time }));
 }
 
+/** What the circle on the map means. */
+export function circleNote() {
+  const { car_area: area, finishing_another_ride: isFinishing } = state.details ?? {};
+  if (!area || !(isFinishing || isRough())) return null;
+  return h(
+    "small",
+    null,
+    isFinishing ? t("That ride ends in the circle.") : t("The circle shows roughly where it is."),
+  );
+}
+
 /**
- * The vehicle, its plate and the agreed price.
+ * The vehicle and its plate.
  * @param {PricedRide} ride
  */
 export function vehicleRow(ride) {
   const { vehicle } = ride;
-  const price = h("small", null, priceLine(ride));
-  if (state.coop) return h("div", { class: "lines" }, driverCard(ride), price);
-  const looks = looksOf(vehicle) || (vehicle?.plate ? "" : t("The driver has not said which car it is"));
+  if (state.coop) return driverCard(ride);
+  const looks = looksOf(vehicle) || (vehicle?.plate ? "" : t("Plate not given"));
   const bike = h(
     "svg",
     { class: "icon", viewBox: "0 0 24 24", "aria-hidden": "true" },
@@ -89,7 +91,6 @@ export function vehicleRow(ride) {
     h("span", { class: "badge" }, isBike(ride) ? bike : icon("car")),
     h("b", null, h("bdi", null, looks)),
     vehicle?.plate && h("span", { class: "plate", dir: "auto" }, vehicle.plate),
-    price,
   );
 }
 

@@ -14,12 +14,12 @@ import { money } from "../money.js";
 import { back, heading } from "../parts.js";
 import { priceFigure, priceOf, priceWords } from "../ride/price.js";
 import { routePins, stopList } from "../ride/stops.js";
-import { span, spanRange, t, way } from "../say.js";
+import { span, t, way } from "../say.js";
 import { assign, set, setTrip, state, trip } from "../store.js";
 import { h } from "../view.js";
 import { introduction, saveIntroduction } from "./introduction.js";
 import { options } from "./options.js";
-import { carsAround, checkNumber, coopPrice, priceRow, reason, roughWarning } from "./pieces.js";
+import { carsAround, checkNumber, coopPrice, priceRow, reason, roughWarning, timeToPickup } from "./pieces.js";
 import { carsNear } from "./where.js";
 
 /** @import { WantedCar } from "../actions/rider.js" */
@@ -98,7 +98,7 @@ function offer() {
   /** @param {CarChoice} one */
   const line = one => {
     // An offer's place is rough, so it would put a car that stands in front of the rider minutes away.
-    const eta = !hailed() && t("There in {time}", { time: timeToPickup(one.car) });
+    const eta = !hailed() && t("Pickup in {time}", { time: timeToPickup(one.car) });
     const remarks = [
       priceWords(priceOf(one.car)).remark,
       one.car.period,
@@ -138,12 +138,6 @@ const priceTerms = car =>
       ? `${priceWords({ ...priceOf(car), period: undefined }).line}. ${t("You pay the driver what it shows.")}`
       : t("Never more than the price shown, unless you agree. You pay the driver."),
   );
-
-/**
- * A car that shows only a coarse cell has a range of times.
- * @param {QuoteJson} car
- */
-const timeToPickup = ({ eta_ms: mean, eta_ms_min: least, eta_ms_max: most }) => spanRange(least ?? mean, most ?? mean);
 
 /**
  * @param {QuoteJson[]} cars at least one
@@ -188,7 +182,7 @@ const card = (name, detail, car, input) =>
 function expensive(fare, { excluded }) {
   const [only, another] = state.offers.items.filter(one => one.class === trip.kind);
   const eta = another ? null : only?.eta_ms;
-  const when = eta ? t("There in {time}", { time: span(eta) }) : t("The cheapest near you");
+  const when = eta ? t("Pickup in {time}", { time: span(eta) }) : t("The cheapest near you");
   const mark = h("span", { class: "dear" }, excluded.fare ? t("Expensive") : t("Check the price"));
   const take = t("Pay up to {price}", { price: money(fare) });
   return [

@@ -1,30 +1,31 @@
 // The car is on its way, or waits at the pickup.
-import { act } from "../actions.js";
+import { act, stepRide } from "../actions.js";
 import { bookingOf } from "../actions/booked-ride.js";
 import { startSharing } from "../actions/live-link.js";
 import { isBike, labelsOf, openAside, requestedAs } from "../actions/own-ride.js";
 import { fix, locate } from "../actions/position.js";
 import { rereadRide, sharePosition } from "../actions/rider.js";
 import { route } from "../actions/route.js";
+import { askAgain, doubtOf } from "../actions/which-car.js";
 import { now } from "../backend.js";
 import { bookedAdvice, earlyTitle, isDeskSilent } from "../booking/ride-notes.js";
 import { money } from "../money.js";
 import { heading, toggle } from "../parts.js";
 import { isListed } from "../ride-states.js";
-import { contactRow } from "../ride/messages.js";
-import { carChange } from "../ride/parties.js";
+import { latestMessage } from "../ride/messages.js";
+import { aboutCar, carChange, carName } from "../ride/parties.js";
+import { priceLine } from "../ride/price.js";
+import { disputeNote, problemButton } from "../ride/problem.js";
 import { countdown, hour, span, t, way } from "../say.js";
-import { set, setTrip, state, trip } from "../store.js";
+import { set, state } from "../store.js";
 import { h } from "../view.js";
+import { actionRow, rowButton } from "./action-row.js";
+import { anotherCarButton } from "./another-car.js";
+import { boardingCode, longCodeButton } from "./boarding-code.js";
 import { terms } from "./cancel.js";
-import { METRES_PER_DEGREE, carOnMap, isRough, positionNote, staleFor, vehicleRow } from "./car.js";
-import { failingCarButtons, silentCarQuestion } from "./failing-car.js";
-import { lockNote } from "./lock-note.js";
-import { overdueQuestion } from "./overdue.js";
+import { METRES_PER_DEGREE, carOnMap, circleNote, isRough, positionNote, staleFor, vehicleRow } from "./car.js";
+import { lockNote, needsScreenOn } from "./lock-note.js";
 import { passOnButton } from "./passenger.js";
-import { LOW_SHEET } from "./pieces.js";
-import { problemButton } from "./problem.js";
-import { shareButton } from "./sharing.js";
 
 /** @import { PricedRide } from "../ride-states.js" */
 /** @import { CarAreaJson, RideJson } from "../schema.js" */
@@ -37,14 +38,13 @@ import { shareButton } from "./sharing.js";
 export function comingScreen(ride) {
   const isHere = ride.state === "arrived";
   const { seen_at: car, pickup } = ride;
-  const isForPassenger = state.itinerary?.for_passenger;
-  const name = labelsOf(ride).pickup;
-  const where = name ? t("Pickup: {name}", { name }) : !isForPassenger && t("It comes to where you are");
-  const { car_area: area, at_pickup: isAtPickup } = state.details ?? {};
-  const overdue = overdueQuestion(ride);
+  const { car_area: area, at_pickup: isAtPickup, delayed } = state.details ?? {};
   const course = route(isHere || isAtPickup || area ? null : car, pickup, { moving: true });
+  const wait = isHere && !earlyTitle(ride) ? waiting(ride) : null;
+  const needsLongCode = Boolean(ride.silent) || isDeskSilent(ride);
+  const isFailing = delayed || doubtOf(ride) === "silent";
   return {
-    role: LOW_SHEET,
+    role: { class: "sheet low waiting" },
     things: { ...carOnMap(ride), pins: pickup ? [pickup] : [], ...course },
     scene: `coming ${area ? "area" : "car"}`,
     points: [area ? extent(area) : (car ?? []), pickup ?? []].flat(),
@@ -53,46 +53,93 @@ export function comingScreen(ride) {
         "div",
         { class: "lines" },
         heading(`coming ${isHere}`, earlyTitle(ride) || title(ride)),
-        h("p", { class: "soft" }, where),
-        // Until the driver is on its way it may lack the pickup, and a phone that sleeps now loses the ride (P8.17).
-        ride.state === "firm" && h("p", { role: "status" }, t("Keep the screen on for a moment.")),
         nearerCar(ride) ?? carChange(state.details),
-        overdue ?? silentCarQuestion(ride) ?? positionNote(ride),
-        isHere && !overdue && !earlyTitle(ride) && waiting(ride),
+        positionNote(ride),
+        screenAdvice(ride),
+        wait?.clock,
+        disputeNote(ride),
+        isFailing && anotherCarButton(ride),
+        state.itinerary?.for_passenger &&
+          passOnButton(requestedAs(ride)?.told, ride.agreement, () => startSharing(ride, "passenger")),
       ),
-      h("div", { class: "buttons" }, !overdue && failingCarButtons(ride)),
       vehicleRow(ride),
       h(
         "div",
-        { class: "stack" },
-        isForPassenger && passOnButton(requestedAs(ride)?.told, ride.agreement, () => startSharing(ride, "passenger")),
+        { class: "lines" },
+        boardingCode(ride.ride_id, ride),
+        needsLongCode && longCodeButton(ride.ride_id, ride),
+        latestMessage(ride),
       ),
-      boardingCode(ride.ride_id, ride, isHere || Boolean(ride.silent) || isDeskSilent(ride), contactRow(ride)),
+      actionRow(ride, cancelButton(ride)),
+    ],
+    more: [
+      explanations(ride, wait?.terms),
       h(
         "div",
-        { class: "rest" },
-        bookedAdvice(ride) ??
-          (isForPassenger
-            ? h(
-                "small",
-                null,
-                t("Keep this page open during the ride: it sends the destination and agrees to the bill."),
-              )
-            : ride.state === "en_route" && lockNote()),
-        !isForPassenger &&
-          !bookingOf(ride) &&
-          toggle(t("Show the driver where I am"), ride.sharing, (/** @type {boolean} */ isOn) => showMe(ride, isOn)),
-        h("div", { class: "row ends wrap" }, shareButton(ride), isHere && problemButton(ride)),
-        isListed(state.details, "cancel") &&
-          h(
-            "div",
-            { class: "row ends last" },
-            h("small", null, terms(ride)),
-            h("button", { class: "stop", onclick: () => openAside(ride, "cancel") }, t("Cancel ride")),
-          ),
+        { class: "buttons" },
+        !needsLongCode && longCodeButton(ride.ride_id, ride),
+        boardingButtons(ride),
+        !isFailing && anotherCarButton(ride),
+        problemButton(ride),
       ),
     ],
   };
+}
+
+/** @param {RideJson} ride */
+function screenAdvice(ride) {
+  // Until the driver is on its way it may lack the pickup, and a phone that sleeps now loses the ride (P8.17).
+  if (ride.state === "firm") return h("p", { role: "status" }, t("Keep the screen on for a moment."));
+  if (bookingOf(ride)) return null;
+  if (state.itinerary?.for_passenger) return h("p", { class: "soft" }, t("Keep this page open."));
+  return ride.state === "en_route" && needsScreenOn() && h("p", { class: "soft" }, t("Keep the screen on."));
+}
+
+/** @param {RideJson} ride */
+function cancelButton(ride) {
+  if (!isListed(state.details, "cancel")) return null;
+  const fee = ride.cancel_fee?.amount ? money(ride.cancel_fee) : "";
+  return rowButton("close", [t("Cancel"), fee && ` ${fee}`], {
+    "aria-label": `${t("Cancel ride")} ${fee}`.trim(),
+    onclick: () => openAside(ride, "cancel"),
+  });
+}
+
+/** @type {(ride: RideJson, waitingTerms: unknown) => unknown} */
+function explanations(ride, waitingTerms) {
+  const isForPassenger = state.itinerary?.for_passenger;
+  const name = labelsOf(ride).pickup;
+  const where = name ? t("Pickup: {name}", { name }) : !isForPassenger && t("It comes to where you are");
+  const keepOpen = t("Keep this page open during the ride: it sends the destination and agrees to the bill.");
+  return h(
+    "div",
+    { class: "lines" },
+    h("p", null, where),
+    h("p", null, priceLine(ride)),
+    waitingTerms,
+    isListed(state.details, "cancel") && h("small", null, terms(ride)),
+    circleNote(),
+    h("small", null, t("Tell the driver your code when you get in.")),
+    bookedAdvice(ride) ?? (isForPassenger ? h("small", null, keepOpen) : ride.state === "en_route" && lockNote()),
+    !isForPassenger &&
+      !bookingOf(ride) &&
+      toggle(t("Show the driver where I am"), ride.sharing, (/** @type {boolean} */ isOn) => showMe(ride, isOn)),
+  );
+}
+
+/**
+ * For a rider who has answered the question about the car and has boarded since, or who is not asked at all.
+ * @param {RideJson} ride
+ */
+function boardingButtons(ride) {
+  const { details, busy } = state;
+  if (doubtOf(ride)) return h("button", { key: "ask", onclick: () => askAgain(ride) }, t("I am in a car"));
+  const car = carName(ride.vehicle);
+  const isIn = state.itinerary?.for_passenger ? t("The passenger is in {car}", { car }) : t("I am in {car}", { car });
+  return (
+    isListed(details, "confirm-boarding", details?.out_of_reach) &&
+    h("button", { key: "in", disabled: busy, onclick: () => stepRide("confirm-boarding") }, aboutCar(isIn, ride))
+  );
 }
 
 /**
@@ -141,7 +188,7 @@ function delay(ride) {
 }
 
 /**
- * How long the driver has waited, and what that costs.
+ * How long the driver has waited, in a few words, and what that costs.
  * @param {PricedRide} ride
  */
 function waiting({ history, tariff, fare, taximeter }) {
@@ -161,47 +208,18 @@ function waiting({ history, tariff, fare, taximeter }) {
       : t("Waiting costs {price} a minute.", { price });
   const leaves = messages.no_show_at && hour(Date.parse(messages.no_show_at));
   const fee = details?.no_show_fee?.amount && money(details.no_show_fee);
-  return h(
-    "p",
-    { class: free > 0 ? "" : "caution", role: "timer" },
-    h("b", null, waited),
-    taximeter ? [" ", t("Waiting counts on the taximeter.")] : tariff.wait_per_min > 0 && [" ", costs],
-    leaves &&
-      free <= 0 &&
-      Boolean(fee) && [" ", t("From {time} the driver may leave and claim {fee}.", { time: leaves, fee })],
-  );
-}
-
-/**
- * @param {string} id of a ride or a booking
- * @param {Pick<RideJson, "boarding_code" | "boarding_secret">} codes
- * @param {boolean} offersLong
- * @param {unknown} [contact] what comes before the button for the long code, which few need
- */
-export function boardingCode(id, { boarding_code: short, boarding_secret: long }, offersLong, contact) {
-  // After wrong codes only the long one counts.
-  const isLong = Boolean(long) && (!short || trip.longFor === id);
-  const whyLong = short
-    ? t("The long code works without a connection.")
-    : t("Wrong codes were typed. Now the driver needs this one.");
-  const shown = (isLong ? long?.match(/.{1,4}/g) : short?.match(/.../g))?.join(" ") ?? "…";
-  const whyShort = state.details?.on_riders_word ? t("The driver may ask for it") : t("Say it when you get in");
-  const how = isLong ? whyLong : whyShort;
-  const flip = () => setTrip({ longFor: isLong ? "" : id });
-  return h(
-    "div",
-    { class: "lines" },
-    h(
-      "div",
-      { class: isLong ? "code long" : "code" },
-      h("span", null, h("b", null, t("Boarding code")), h("small", null, how)),
-      h("output", { "aria-label": t("Boarding code"), dir: "ltr" }, shown),
-    ),
-    contact,
-    Boolean(short && long) &&
-      (offersLong || isLong) &&
-      h("button", { class: "quiet", onclick: flip }, isLong ? t("Use the six digits") : t("Use the long code")),
-  );
+  const isPaid = !taximeter && tariff.wait_per_min > 0;
+  const warning =
+    leaves && free <= 0 && fee && t("From {time} the driver may leave and claim {fee}.", { time: leaves, fee });
+  const pressing = [
+    isPaid && t("Waiting: {price} a minute.", { price }),
+    warning && t("Come by {time}.", { time: leaves }),
+  ];
+  const brief = free > 0 ? t("Free waiting: {time}", { time: countdown(free) }) : pressing.filter(Boolean).join(" ");
+  return {
+    clock: h("p", { class: free > 0 ? "" : "caution", role: "timer" }, (!isDriversWord && brief) || waited),
+    terms: h("p", null, waited, " ", taximeter ? t("Waiting counts on the taximeter.") : isPaid && costs, " ", warning),
+  };
 }
 
 /** @type {(ride: RideJson, isOn: boolean) => unknown} */

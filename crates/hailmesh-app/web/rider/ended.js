@@ -2,16 +2,18 @@
 import { lastRequested, requestedAs } from "../actions/own-ride.js";
 import { goTo } from "../actions/places.js";
 import { closeRide, endTrip } from "../actions/rider.js";
+import { doubtOf } from "../actions/which-car.js";
 import { afterRide } from "../coop/choices.js";
 import { callCoop } from "../coop/pieces.js";
 import { money } from "../money.js";
 import { heading } from "../parts.js";
 import { isDenied } from "../ride-states.js";
-import { correctButton, undeliveredNote } from "../ride/correction.js";
+import { undeliveredNote } from "../ride/correction.js";
 import { contactRow } from "../ride/messages.js";
 import { carLine } from "../ride/parties.js";
 import { payPanel } from "../ride/pay.js";
 import { priceLine } from "../ride/price.js";
+import { problemButton } from "../ride/problem.js";
 import { openReceipt } from "../ride/record.js";
 import { isSumAsked, settlement } from "../ride/settlement.js";
 import { t } from "../say.js";
@@ -19,7 +21,6 @@ import { state } from "../store.js";
 import { h } from "../view.js";
 import { refusal } from "./asking.js";
 import { carsAround, reason } from "./pieces.js";
-import { problemButton } from "./problem.js";
 
 /** @import { RideJson } from "../schema.js" */
 /** @import { Screen } from "../screen.js" */
@@ -41,10 +42,11 @@ export function endedScreen(ride) {
   const driver = !ride.no_match && !isOpenMatter && state.coop && afterRide(ride);
   const mayAskAgain = to && (ride.no_match || (ride.cancelled_by && !isOpenMatter));
   const { own, others } = settlement(ride, payment, details);
-  const isAsked = isSumAsked(ride, payment, details);
+  const isAsked = isSumAsked(ride, payment, details) || Boolean(doubtOf(ride));
   const why = details?.refused ? refusal(details) : !isStopped(ride) && ride.no_match && whyNoCar(ride.no_match);
   return {
     mayBeAboard: ride.history.some(one => one.state === "in_progress"),
+    role: { class: "sheet tall" },
     things: carsAround(),
     sheet: [
       heading("ended", title(ride)),
@@ -61,13 +63,12 @@ export function endedScreen(ride) {
       mayAskAgain && h("button", { class: !isAsked && "main", onclick: () => lookAgain(to) }, t("Look again")),
       ride.no_match && !isStopped(ride) && callCoop(),
       h("button", { class: !mayAskAgain && !isAsked && "main", onclick: endTrip }, t("Done")),
-      !isOpenMatter && correctButton(ride, details),
-      isOpenMatter &&
+      !ride.no_match &&
         h(
           "div",
           { class: "row ends wrap tight" },
-          h("button", { class: "quiet", onclick: () => openReceipt(ride.ride_id) }, t("Receipt")),
-          problemButton(ride),
+          isOpenMatter && h("button", { class: "quiet", onclick: () => openReceipt(ride.ride_id) }, t("Receipt")),
+          problemButton(ride, "quiet"),
         ),
     ],
   };
@@ -94,6 +95,7 @@ export function lapsedScreen() {
       h("p", null, t("No car is coming, and the search has stopped."), " ", t("It costs nothing.")),
       h("button", { class: "main", onclick: () => lookAgain(to) }, t("Look again")),
       h("button", { onclick: endTrip }, t("Done")),
+      state.ride && problemButton(state.ride, "quiet"),
     ],
   };
 }

@@ -1,21 +1,23 @@
 // The rider is there: paying, the stars, the receipt.
 import { act } from "../actions.js";
-import { endTrip, rateRide } from "../actions/rider.js";
+import { rateRide } from "../actions/record.js";
+import { endTrip } from "../actions/rider.js";
 import { money } from "../money.js";
-import { heading, icon } from "../parts.js";
+import { heading } from "../parts.js";
 import { isListed } from "../ride-states.js";
 import { denyButton } from "../ride/claim.js";
 import { undeliveredNote } from "../ride/correction.js";
 import { contactRow, unread } from "../ride/messages.js";
 import { carName } from "../ride/parties.js";
 import { payPanel } from "../ride/pay.js";
-import { priceOf, priceWords } from "../ride/price.js";
+import { billLines, priceOf, priceWords } from "../ride/price.js";
+import { disputeNote, problemButton } from "../ride/problem.js";
 import { openReceipt } from "../ride/record.js";
 import { isSumAsked, settlement } from "../ride/settlement.js";
+import { starField } from "../ride/stars.js";
 import { t } from "../say.js";
 import { setTrip, state, trip } from "../store.js";
 import { h } from "../view.js";
-import { problemButton } from "./problem.js";
 
 /** @import { PricedRide } from "../ride-states.js" */
 /** @import { Money, PaymentJson } from "../schema.js" */
@@ -54,34 +56,26 @@ export function finishedScreen(ride) {
           h("span", { class: "lead" }, lead(ride, payment), " "),
           h("span", { class: "big" }, shown ? money(shown) : priceWords(price).figure),
         ),
-        h("small", null, h("bdi", null, carName(ride.vehicle)), " · ", signed(ride, payment, shown)),
+        h("small", null, h("bdi", { class: "unbroken" }, carName(ride.vehicle)), " · ", signed(ride, payment, shown)),
+        billLines(ride, details),
       ),
       h("div", { class: "stack" }, own, others, payPanel(ride, state, shown)),
       isListed(details, "rate") &&
-        h(
-          "fieldset",
-          { class: "stars" },
-          h(
-            "legend",
-            null,
-            t("How was the ride?"),
-            h("small", { class: "below" }, t("The driver gets your stars when you press Done.")),
-          ),
-          [1, 2, 3, 4, 5].map(star),
-        ),
+        starField(trip.stars, stars => setTrip({ stars }), t("The driver gets your stars when you press Done.")),
       h(
         "div",
         { class: "stack" },
         messages && unread(ride, messages) > 0 && contactRow(ride),
         denyButton(ride, details),
         undeliveredNote(details),
+        disputeNote(ride),
       ),
       h(
         "div",
         { class: "row wrap rider-foot" },
         h("button", { class: !isSumAsked(ride, payment, details) && "main", disabled: busy, onclick: done }, t("Done")),
         h("button", { class: "quiet", onclick: () => openReceipt(ride.ride_id) }, t("Receipt")),
-        problemButton(ride),
+        problemButton(ride, "quiet"),
       ),
     ],
   };
@@ -111,21 +105,7 @@ function signed(ride, payment, shown) {
   const isPaidFare =
     payment?.paid && price.basis === "claim" && !ride.taximeter && price.sum?.amount === ride.fare.amount;
   if (isPaidFare) return priceWords({ ...price, basis: "agreed" }).line;
-  const isPlain = ride.cost && price.basis === "agreed" && !ride.taximeter && price.sum?.amount === shown?.amount;
-  return isPlain ? t("Agreed by both of you") : priceWords(price).line;
+  const isPlain = !ride.taximeter && price.sum?.amount === shown?.amount;
+  const isExplained = isPlain || billLines(ride, state.details);
+  return ride.cost && price.basis === "agreed" && isExplained ? t("Agreed by both of you") : priceWords(price).line;
 }
-
-/** @param {number} n */
-const star = n =>
-  h(
-    "label",
-    { class: n <= trip.stars ? "on" : "" },
-    h("input", {
-      type: "radio",
-      name: "stars",
-      "aria-label": t("{n, plural, one {# star} other {# stars}}", { n }),
-      checked: n === trip.stars,
-      onchange: () => setTrip({ stars: n }),
-    }),
-    icon("star"),
-  );

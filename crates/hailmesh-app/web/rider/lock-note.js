@@ -25,3 +25,6 @@ export function lockNote() {
     : t("Keep the screen on: a locked phone would not alert you.");
   return h("small", null, advice, " ", cause());
 }
+
+/** Whether the rider has to see to the screen, because the app can neither notify nor keep it on. */
+export const needsScreenOn = () => !mayLockPhone() && !isScreenKeptOn();

@@ -6,11 +6,11 @@ import { LIMITS } from "../limits.js";
 import { money } from "../money.js";
 import { priceFigure } from "../ride/price.js";
 import { dialled } from "../safety/number.js";
-import { t, way } from "../say.js";
+import { spanRange, t, way } from "../say.js";
 import { set, state } from "../store.js";
 import { h } from "../view.js";
 
-/** @import { ExplainJson, Money, NoMatchJson } from "../schema.js" */
+/** @import { ExplainJson, Money, NoMatchJson, QuoteJson } from "../schema.js" */
 /** @import { Person, PlacePurpose } from "../store.js" */
 
 /** The attributes of a sheet that leaves the map more than a third of a phone's height. */
@@ -68,6 +68,13 @@ export function reason(
   if (excluded.class) return t("Only other kinds of vehicle are near.");
   return t("Cars are near, but none of them takes such a ride now.");
 }
+
+/**
+ * A car that shows only a coarse cell has a range of times.
+ * @param {QuoteJson} car
+ */
+export const timeToPickup = ({ eta_ms: mean, eta_ms_min: least, eta_ms_max: most }) =>
+  spanRange(least ?? mean, most ?? mean);
 
 /** @type {(name: unknown, detail: string, price: string) => unknown} */
 export const priceRow = (name, detail, price) =>

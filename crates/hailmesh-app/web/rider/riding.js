@@ -2,24 +2,28 @@
 import { act, stepRide } from "../actions.js";
 import { beginChange } from "../actions/change.js";
 import { labelsOf } from "../actions/own-ride.js";
+import { denyBoarding } from "../actions/record.js";
 import { route } from "../actions/route.js";
 import { INCLUDED_WAIT_MS, passStops, stopsAhead } from "../actions/stops.js";
+import { isOverdue } from "../actions/which-car.js";
 import { now } from "../backend.js";
+import { isOff } from "../driver/tap-guard.js";
+import { money } from "../money.js";
 import { heading } from "../parts.js";
 import { isListed } from "../ride-states.js";
-import { contactRow } from "../ride/messages.js";
+import { latestMessage } from "../ride/messages.js";
+import { aboutCar, carName } from "../ride/parties.js";
+import { priceLine } from "../ride/price.js";
+import { disputeNote, openProblem } from "../ride/problem.js";
 import { routePins, stopList } from "../ride/stops.js";
 import { hour, span, t } from "../say.js";
 import { state } from "../store.js";
 import { h } from "../view.js";
+import { actionRow, rowButton } from "./action-row.js";
+import { boardingCode, longCodeButton } from "./boarding-code.js";
 import { carOnMap, positionNote, staleFor, vehicleRow } from "./car.js";
 import { changeNote } from "./change.js";
-import { boardingCode } from "./coming.js";
-import { takeBackButton } from "./failing-car.js";
-import { overdueQuestion } from "./overdue.js";
 import { LOW_SHEET } from "./pieces.js";
-import { problemButton } from "./problem.js";
-import { shareButton } from "./sharing.js";
 
 /** @import { PricedRide } from "../ride-states.js" */
 /** @import { Screen } from "../screen.js" */
@@ -36,6 +40,7 @@ export function ridingScreen(ride) {
   const name = labelsOf(ride).drop;
   const isRefused = Boolean(ride.total && ride.doubt);
   const question = overdueQuestion(ride);
+  const isOnRidersWord = state.details?.on_riders_word;
   return {
     role: LOW_SHEET,
     things: { ...carOnMap(ride), pins: routePins(via, drop, passed), ...course },
@@ -70,12 +75,63 @@ export function ridingScreen(ride) {
         !question &&
         isListed(state.details, "end") &&
         h("button", { disabled: state.busy, onclick: () => stepRide("end") }, t("End without the driver")),
-      state.details?.on_riders_word && boardingCode(ride.ride_id, ride, Boolean(ride.silent), takeBackButton(ride)),
-      vehicleRow(ride),
-      h("div", { class: "stack" }, contactRow(ride)),
-      h("div", { class: "row ends wrap" }, shareButton(ride), problemButton(ride)),
+      h(
+        "div",
+        { class: "lines" },
+        isOnRidersWord && boardingCode(ride.ride_id, ride),
+        takeBackButton(ride),
+        latestMessage(ride),
+        disputeNote(ride),
+      ),
+      h("div", { class: "lines" }, vehicleRow(ride), !question && !isRefused && h("small", null, priceLine(ride))),
+      actionRow(ride, rowButton("help", t("Help"), { onclick: () => openProblem(ride) })),
     ],
+    more: [isOnRidersWord && longCodeButton(ride.ride_id, ride), isRefused && lateAgreement(ride)],
   };
+}
+
+/**
+ * Takes back the refusal of a bill.
+ * @param {PricedRide} ride
+ */
+function lateAgreement({ total }) {
+  if (!total || !isListed(state.details, "accept", false)) return null;
+  const onclick = () => stepRide("accept", { query: { total: total.amount } });
+  return h("button", { disabled: state.busy, onclick }, t("Agree to {price}", { price: money(total) }));
+}
+
+/**
+ * Takes back a boarding that only the rider has confirmed.
+ * @param {PricedRide} ride
+ */
+function takeBackButton(ride) {
+  if (!isListed(state.details, "deny-boarding", false)) return null;
+  const car = carName(ride.vehicle);
+  const text = state.itinerary?.for_passenger
+    ? t("The passenger is not in {car}", { car })
+    : t("I am not in {car}", { car });
+  // It may lie where "I am in" was.
+  const disabled = isOff(`take back ${ride.agreement}`);
+  return h(
+    "button",
+    { key: "take back", disabled, onclick: () => act(() => denyBoarding(ride)) },
+    aboutCar(text, ride),
+  );
+}
+
+/**
+ * Asks whether a ride that should be over has ended (P8.18). A yes signs the fare, so it is not prominent.
+ * @param {PricedRide} ride
+ */
+function overdueQuestion(ride) {
+  const yes = /** @type {const} */ (["end-as-agreed", "end"]).find(action => isListed(state.details, action));
+  if (!yes || !isOverdue(ride)) return null;
+  return h(
+    "div",
+    { key: "overdue", class: "caution stack", role: "status" },
+    h("p", null, h("b", { class: "below" }, t("Has your ride ended?")), " ", priceLine(ride)),
+    h("button", { disabled: state.busy, onclick: () => stepRide(yes) }, t("Yes, it has ended")),
+  );
 }
 
 /**

@@ -1,6 +1,5 @@
 // Tells a friend about the ride, in a text with a live link.
-import { bookingOf } from "../actions/booked-ride.js";
-import { liveLink, startSharing, stopSharing } from "../actions/live-link.js";
+import { liveLink, stopSharing } from "../actions/live-link.js";
 import { labelsOf, openAside } from "../actions/own-ride.js";
 import { driverLines } from "../coop/driver.js";
 import { heading } from "../parts.js";
@@ -13,17 +12,6 @@ import { h } from "../view.js";
 
 /** @import { RideJson } from "../schema.js" */
 /** @import { Screen } from "../screen.js" */
-
-/**
- * The desk makes a link for every booked ride, whether or not its rider passes it on.
- * @param {RideJson} ride
- */
-export const shareButton = ride =>
-  h(
-    "button",
-    { class: "quiet", disabled: state.busy, onclick: () => startSharing(ride) },
-    liveLink(ride) && !bookingOf(ride) ? t("Shared live") : t("Share my ride"),
-  );
 
 /**
  * @param {RideJson} ride

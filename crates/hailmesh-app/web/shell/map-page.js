@@ -2,6 +2,7 @@
 import { act, openPage } from "../actions.js";
 import { importMap } from "../actions/town.js";
 import { backend } from "../backend.js";
+import { withCommands } from "../marks.js";
 import { heading, item } from "../parts.js";
 import { t } from "../say.js";
 import { redraw, state } from "../store.js";
@@ -57,8 +58,10 @@ export function mapScreen() {
           h(
             "p",
             { class: "alert", role: "alert" },
-            t(
-              "The driving times of your recorded trips do not suit the new map. `hailmesh map import --trips` fits them again.",
+            withCommands(
+              t(
+                "The driving times of your recorded trips do not suit the new map. `hailmesh map import --trips` fits them again.",
+              ),
             ),
           ),
       ),
@@ -78,7 +81,7 @@ export function mapScreen() {
           h("input", { type: "file", accept: ".pbf,.osm", class: "hidden", disabled: state.busy, onchange }),
         ),
       ),
-      !state.town && h("p", { class: "soft" }, t("To try Hailmesh without a map, run `hailmesh demo`.")),
+      !state.town && h("p", { class: "soft" }, withCommands(t("To try Hailmesh without a map, run `hailmesh demo`."))),
     ],
   };
 }

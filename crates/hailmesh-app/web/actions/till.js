@@ -1,0 +1,88 @@
+// Which ride a driver's till shows. The till stays until the driver leaves it, or the car moves.
+import { act, openPage } from "../actions.js";
+import { now } from "../backend.js";
+import { askNode } from "../client.js";
+import { metres } from "../distance.js";
+import { isOpen, isUnderWay } from "../ride-states.js";
+import { remember, remembered } from "../settings.js";
+import { assign, isDriver, state, subscribe } from "../store.js";
+import { putOffBill } from "./plan.js";
+import { isRequest } from "./requests.js";
+import { isKnownPaid, unpaidRide } from "./unpaid.js";
+import { owesSum } from "./unsettled.js";
+
+/** @import { Point, RideJson } from "../schema.js" */
+/** @import { BilledRide } from "../store.js" */
+
+/** A car that is so far from where its till opened has moved. The app takes no fix that may err by more. */
+const DEPARTURE_RADIUS_M = 100;
+/** How long the till of a car that stands shows a paid ride. */
+const PAID_DISPLAY_MS = 600_000;
+
+/** @returns {BilledRide | undefined} the ended ride in the till */
+export function tillRide() {
+  const id = remembered("collecting");
+  return state.till && state.till.ride.ride_id === id ? state.till : unpaidRide(id);
+}
+
+/**
+ * @param {string} id
+ * @returns {Promise<BilledRide | null>} null for an open ride, and for one that has nothing to settle
+ */
+async function readBilled(id) {
+  const ride = await askNode("GET /v1/rides/{id}", { id });
+  if (isOpen(ride) || !ride.agreement) return null;
+  const [payment, details] = await Promise.all([
+    askNode("GET /v1/rides/{id}/payment", { id }),
+    askNode("GET /v1/rides/{id}/details", { id }),
+  ]);
+  const isUnsettled = payment.due?.amount || owesSum({ ride, details });
+  const isShown = payment.paid ? now() - Date.parse(payment.paid.at) < PAID_DISPLAY_MS : isUnsettled;
+  return isShown ? { ride, payment, details } : null;
+}
+
+/** @returns {Promise<() => void>} puts what was read into the store, unless the driver has acted since */
+export async function readTill() {
+  const id = remembered("collecting");
+  const till = id ? await readBilled(id).catch(() => state.till) : null;
+  return () => {
+    const isOlderThanPayment = till && !till.payment.paid && isKnownPaid(id);
+    if (id === remembered("collecting") && !isOlderThanPayment) assign({ till });
+  };
+}
+
+/** @param {{ ride: RideJson }} subject an ended ride */
+export const showInTill = ({ ride: { ride_id: id } }) =>
+  act(async () => {
+    assign({ till: await readBilled(id) });
+    remember("collecting", id);
+    openPage("");
+  });
+
+/** The ride in the till, and where the car stood when the till began to show it. */
+let opening = { id: "", at: /** @type {Point | null} */ (null) };
+
+/**
+ * A car that is billed early and drives on to the destination has not left its passenger.
+ * @type {(ride: RideJson, isPaid: boolean) => boolean}
+ */
+function hasMoved({ ride_id: id, drop }, isPaid) {
+  const { from } = state;
+  if (opening.id !== id || !opening.at) opening = { id, at: from };
+  if (!from || !opening.at || metres(opening.at, from) < DEPARTURE_RADIUS_M) return false;
+  if (!isPaid && drop && metres(from, drop) < metres(opening.at, drop)) opening.at = from;
+  return opening.at !== from;
+}
+
+function closeWhenLeft() {
+  const { ride, nextRide } = state;
+  const ended = tillRide();
+  if (ended) {
+    const isPaid = Boolean(ended.payment.paid);
+    if (hasMoved(ended.ride, isPaid) || (isPaid && isRequest(ride))) remember("collecting", null);
+  } else if (ride?.state === "in_progress" && ride.total) {
+    if (hasMoved(ride, false) && isUnderWay(nextRide)) putOffBill(ride.ride_id);
+  } else opening = { id: "", at: null };
+}
+
+subscribe(() => isDriver() && closeWhenLeft());

@@ -1,0 +1,180 @@
+// The till: a ride's sum, toll and total, their correction and the payment, on one screen.
+import { act, openPage } from "../actions.js";
+import { isCutOff } from "../actions/connection.js";
+import { endUnsigned, sendBill } from "../actions/driver.js";
+import { metresShortOf } from "../actions/guidance.js";
+import { putOffBill } from "../actions/plan.js";
+import { isDeskRide, openRidePage } from "../actions/record.js";
+import { refresh } from "../actions/refresh.js";
+import { collect } from "../actions/unpaid.js";
+import { money } from "../money.js";
+import { heading } from "../parts.js";
+import { isBillDeclined, isListed, isOpen, isUnderWay } from "../ride-states.js";
+import { collectPanel, tollInCash } from "../ride/collect.js";
+import { correctionPanel, presentEnding } from "../ride/correction.js";
+import { contactRow, unread } from "../ride/messages.js";
+import { passengerName } from "../ride/parties.js";
+import { problemButton } from "../ride/problem.js";
+import { ratingForm } from "../ride/stars.js";
+import { t } from "../say.js";
+import { state } from "../store.js";
+import { h } from "../view.js";
+import { lateCodeForm } from "./code-form.js";
+import { ownCar } from "./on-map.js";
+import { cancelButton, declinedBill, driveOn, endAlone, place, riderTroubles } from "./pieces.js";
+import { requestStrip } from "./request.js";
+import { isOff } from "./tap-guard.js";
+import { closeKeypad, entryForm, isTyping, mayLeaveKeypad, sumButtons } from "./till-entry.js";
+
+/** @import { RideJson } from "../schema.js" */
+/** @import { Screen } from "../screen.js" */
+/** @import { TillRide } from "./till-entry.js" */
+
+/**
+ * @param {TillRide} record
+ * @returns {Screen}
+ */
+export function tillScreen(record) {
+  const { ride, payment, details } = record;
+  const isPresent = state.ride?.ride_id === ride.ride_id;
+  const next = isPresent ? state.nextRide : state.ride;
+  const request = next?.state === "requested" ? next : null;
+  const typing = isTyping(record);
+  const moment = [typing, ride.total, request?.ride_id, details?.correction?.asked, Boolean(payment?.paid)];
+  const disabled = isOff(`till ${ride.ride_id} ${JSON.stringify(moment)}`);
+  const hasUnread = isPresent && state.messages && unread(ride, state.messages) > 0;
+  const title = titleOf(record);
+  return {
+    mayBeAboard: true,
+    things: { cars: ownCar() },
+    onback: typing && mayLeaveKeypad(record) ? closeKeypad : undefined,
+    role: { class: "sheet till" },
+    sheet: [
+      h("div", { class: "stack" }, isOpen(ride) && riderTroubles(ride)),
+      h(
+        "div",
+        { class: "row ends titled" },
+        h("div", { class: "wide" }, heading(title, title), h("small", { dir: "auto" }, passengerName(ride))),
+        wayOut(record, next, disabled),
+      ),
+      typing
+        ? entryForm(record, disabled)
+        : h(
+            "div",
+            { key: "billed", class: "stack" },
+            correctionPanel(ride, details, disabled),
+            hasUnread && contactRow(ride),
+            sumButtons(record, disabled),
+            payment?.paid ? paidPart(record, next, disabled) : unpaidPart(record, next, disabled),
+            !isOpen(ride) && problemButton(ride, "quiet"),
+          ),
+      request?.wanted && requestStrip(request, request.wanted, disabled),
+    ],
+    more: [
+      isPresent && !hasUnread && contactRow(ride),
+      !payment?.paid && ratingForm(ride, details),
+      isOpen(ride) && [lateCodeForm(ride), h("div", { class: "buttons" }, endAlone(ride), cancelButton(ride))],
+      isOpen(ride) && problemButton(ride),
+      !payment?.payee &&
+        h("button", { class: "quiet", onclick: () => openPage("payee") }, t("Add your bank's code for later rides")),
+    ],
+  };
+}
+
+/**
+ * The agreed fare is owed without a further signature; a toll is not.
+ * @param {TillRide} record
+ */
+const awaitsSignature = record => isOpen(record.ride) && (!record.payment || presentEnding(record).toll > 0);
+
+/** @param {TillRide} record */
+function titleOf(record) {
+  const { ride, payment } = record;
+  if (isBillDeclined(ride)) return declinedBill(ride);
+  if (isTyping(record)) {
+    if (ride.total || ride.cost || ride.claimed) return t("Correct the sum");
+    return ride.taximeter ? t("What does the taximeter show?") : t("What does this ride cost?");
+  }
+  if (payment?.paid) return t("Paid");
+  if (ride.total && awaitsSignature(record)) return t("You asked for {price}", { price: money(ride.total) });
+  return isOpen(ride) || ride.state === "completed" ? t("Collect the fare") : t("Collect the fee");
+}
+
+/** @type {(record: TillRide, next: RideJson | null, disabled: boolean) => unknown} */
+function wayOut(record, next, disabled) {
+  const { ride, payment } = record;
+  if (isBillDeclined(ride)) return driveOn(ride);
+  if (isTyping(record) && mayLeaveKeypad(record)) return h("button", { key: "back", onclick: closeKeypad }, t("Back"));
+  if (payment?.paid || awaitsSignature(record)) return null;
+  return h("button", { key: "later", disabled, onclick: () => act(() => leave(ride, next)) }, t("Later"));
+}
+
+/**
+ * An open bill waits in the background if there is a next rider. Otherwise its ride ends, so that the car is free.
+ * @type {(ride: RideJson, next: RideJson | null) => Promise<void>}
+ */
+async function leave(ride, next) {
+  if (!isOpen(ride)) return collect(null);
+  if (isUnderWay(next)) putOffBill(ride.ride_id);
+  else await endUnsigned(ride);
+  await refresh();
+  collect(null);
+}
+
+/** @type {(record: TillRide, next: RideJson | null, disabled: boolean) => unknown} */
+function unpaidPart(record, next, disabled) {
+  const { ride, payment, details } = record;
+  if (!payment || awaitsSignature(record)) return tollPart(record, next, disabled);
+  const billed = isOpen(ride) ? { ...payment, total: ride.total, due: ride.total } : payment;
+  // The node ends a ride some minutes after an unsigned bill, even if the rider is still on board.
+  const isEarly = (isOpen(ride) || ride.state === "completed") && !ride.cost && metresShortOf(ride.drop) > 0;
+  return [
+    collectPanel(ride, billed, details, disabled),
+    isOpen(ride) && h("small", { role: "status" }, t("The rider has not agreed yet. You need not wait for that.")),
+    isUnderWay(next) && h("p", { class: "confirmed", role: "status" }, t("You have a new ride")),
+    driveOn(ride),
+    isEarly && place(ride.drop, state.ride?.ride_id === ride.ride_id ? state.messages?.drop : null),
+  ];
+}
+
+/** @type {(record: TillRide, next: RideJson | null, disabled: boolean) => unknown} */
+function tollPart(record, next, disabled) {
+  const { ride, details } = record;
+  const { toll, currency } = presentEnding(record);
+  const [isDesk, price] = [isDeskRide(ride), money({ amount: toll, currency })];
+  const waiting = isDesk ? t("Waiting for the co-op's desk to agree…") : t("Waiting for the rider to agree…");
+  const why = isDesk
+    ? t("The desk has to agree to the toll of {price}. The passenger cannot.", { price })
+    : t("The toll of {price} needs a tap on the rider’s phone.", { price });
+  return [
+    h("p", { role: "status" }, h("b", { class: "below" }, isCutOff() ? t("Waiting for a connection…") : waiting)),
+    toll > 0 && h("small", null, why),
+    ride.silent && isListed(details, "end") && tollInCash(ride, disabled),
+    toll > 0 &&
+      isListed(details, "complete") &&
+      h("button", { disabled, onclick: () => act(() => sendBill(ride, 0)) }, t("Send the bill without the toll")),
+    driveOn(ride),
+    isUnderWay(next) &&
+      h("button", { disabled, onclick: () => act(() => leave(ride, next)) }, t("Go to the next rider")),
+  ];
+}
+
+/** @type {(record: TillRide, next: RideJson | null, disabled: boolean) => unknown} */
+function paidPart({ ride, payment, details }, next, disabled) {
+  if (!payment?.paid) return null;
+  const { amount, method } = payment.paid;
+  const done = { class: details?.correction?.asked ? "large" : "main", disabled, onclick: () => collect(null) };
+  return [
+    h(
+      "p",
+      { class: "confirmed", role: "status" },
+      method === "cash" ? t("Paid in cash") : t("Paid by transfer"),
+      " ",
+      h("span", { class: "big" }, money(amount)),
+    ),
+    isListed(details, "correct-payment", false) &&
+      h("button", { disabled, onclick: () => openRidePage("payment", ride.ride_id) }, t("Correct the payment")),
+    ratingForm(ride, details),
+    h("button", done, isUnderWay(next) ? t("Go to the next rider") : t("Done")),
+  ];
+}

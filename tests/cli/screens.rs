@@ -51,6 +51,10 @@ scenarios! {
     a_rider_answers_another_car_of_its_ride: "corrections.py" "another_cars_correction";
     a_rider_takes_a_boarding_back: "corrections.py" "a_boarding_taken_back";
     a_rider_says_that_it_sits_in_the_earlier_car: "corrections.py" "in_the_earlier_car";
+    the_answer_about_an_earlier_car_names_the_fee_and_restores_its_ride: "corrections.py" "a_second_car_that_costs_a_fee";
+    every_listed_action_of_an_ordinary_ride_has_a_button: "buttons.py" "an_ordinary_ride";
+    every_listed_action_of_a_ride_with_setbacks_has_a_button: "buttons.py" "setbacks";
+    a_taximeter_is_chosen_and_billed_in_rupiah: "till.py" "in_rupiah";
 }
 
 scenarios! {
@@ -58,6 +62,7 @@ scenarios! {
     "slow; set HAILMESH_TEST_ALL=1; needs chromium, playwright and faketime";
     a_ride_in_a_silent_car_is_completed_and_gets_its_sum: "corrections.py" "a_dead_phone_at_the_pickup";
     both_people_are_asked_about_a_forgotten_ride: "corrections.py" "a_forgotten_ride";
+    every_listed_action_of_a_late_ride_has_a_button: "buttons.py" "an_hour_too_late";
 }
 
 scenarios! {

@@ -110,7 +110,7 @@ def ride(rider, driver, coop):
     rider.press("^Agree")
     driver.sees("heading", "Collect the fare")
     speak_plainly(rider, driver)
-    driver.press("Received in cash")
+    driver.take_payment()
     rider.sees("heading", "^Paid")
     speak_plainly(rider, driver)
     rider.press("^Receipt")
@@ -127,7 +127,7 @@ def afterwards(rider, driver, coop):
     rider.reads("A favourite is asked first")
     rider.press("Back")
     rider.look("coop-finished")
-    rider.press("^Help")
+    rider.press("^Something is wrong")
     rider.look("coop-help")
     rider.press("Complain to the co-op")
     rider.find("textbox", "What happened").fill(COMPLAINT)
@@ -136,7 +136,7 @@ def afterwards(rider, driver, coop):
     (filed,) = coop.json("coop", "complaints")["complaints"]
     assert (filed["text"], filed["signed"]) == (COMPLAINT, True), filed
     rider.press("Back")
-    rider.sees("heading", "^Help")
+    rider.sees("heading", "^Something is wrong")
     rider.press("Back")
     rider.press("^Done")
     rider.sees("heading", "^Where to")

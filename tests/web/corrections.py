@@ -8,20 +8,20 @@ FOLDER holds town.map. Exits with 1 at the first thing that is wrong.
 import re
 import subprocess
 
-from app import free_port
+from app import HERE, free_port
+from browsers import DEADLINE_S
 from driver import TARIFF
-from evening import tap
 from playwright.sync_api import expect
 from stops import start_ride
-from taximeter import SMALL, type_sum
+from taximeter import SMALL
 from town import AT, main
 
 
-def car(town, plate, *args):
+def car(town, plate, *args, tariff=TARIFF):
     """A driver's node that comes back at the same port."""
     listen = f"/ip4/127.0.0.1/tcp/{free_port()}"
     settings = {"HAILMESH_DRIVER__VEHICLE__PLATE": plate, "HAILMESH_NETWORK__LISTEN": listen}
-    return town.node("driver", "--at", AT, "--tariff", TARIFF, *args, **settings)
+    return town.node("driver", "--at", AT, "--tariff", tariff, *args, **settings)
 
 
 def booked(town, *args):
@@ -46,14 +46,35 @@ def has_no_main_button(phone):
     expect(phone.page.locator("#screen button.main")).to_have_count(0)
 
 
-def send_sum(phone, total, picture=None):
-    phone.find("textbox", "^Total").fill(total)
+def is_asked_which_car(phone, *answers):
+    phone.sees("heading", "^Which car are you in")
+    buttons = [phone.find("button", f"^In {answer}") for answer in answers]
+    for button in buttons:
+        expect(button).to_be_enabled()
+    phone.fits_small(*buttons)
+    has_no_main_button(phone)
+
+
+def propose(phone, what, keys="", picture=None):
+    """Three taps and a sum."""
+    phone.press("^Something is wrong")
+    phone.press(what)
+    phone.type_sum(keys)
     if picture:
         phone.look(picture)
-    phone.press("^Send the sum")
+    phone.press("^Propose")
 
 
-def sees_correction(phone, old, new):
+def correct_at_the_till(driver, keys, button, picture=None):
+    driver.press("^Correct the sum")
+    driver.type_sum(keys)
+    if picture:
+        driver.look(picture)
+    driver.press(button)
+
+
+def sees_correction(phone, party, old, new):
+    phone.reads(party)
     sums = re.compile(rf"Old sum \${old}\s*New sum \${new}")
     expect(phone.find("region", "corrects this ride")).to_contain_text(sums)
     expect(phone.find("button", rf"^Agree to \${new}")).to_be_enabled()
@@ -66,38 +87,39 @@ def a_mistyped_sum(town):
     """The taximeter shows 18.30. The driver mistypes it before and after the signature, and then the payment."""
     node, _, rider = booked(town, "--taximeter")
     driver = town.app(node, **SMALL)
+    driver.press("Use my position")
     driver.press("I am here")
     start_ride(driver, rider.boarding_code())
     driver.press("Finish the ride")
-    type_sum(driver, "9.30")
-    tap(driver, "^Send the bill")
+    driver.type_sum("930")
+    driver.press(r"^Send the bill: \$9.30")
     rider.sees("heading", r"asks \$9.30")
     has_no_main_button(rider)
-    driver.press("^Correct the sum")
-    type_sum(driver, "13.80")
-    tap(driver, "^Send the bill")
+    correct_at_the_till(driver, "1380", r"^Send the bill: \$13.80")
     rider.sees("heading", r"asks \$13.80")
     rider.press("^Agree")
 
-    driver.sees("button", "^Correct this ride")
+    driver.sees("button", "^Something is wrong")
     driver.look("correct-collect")
-    driver.press("^Correct this ride")
-    send_sum(driver, "81.30", "correct-form")
-    sees_correction(rider, "13.80", "81.30")
+    correct_at_the_till(driver, "8130", r"^Propose \$81.30", "correct-till")
+    sees_correction(rider, "AA-11", "13.80", "81.30")
     rider.look("correct-asked")
     driver.reads("Your correction waits")
     driver.look("correct-proposed")
     rider.press("^Do not agree")
     driver.reads(r"has declined your correction to \$81.30")
-    driver.press("^Correct this ride")
-    send_sum(driver, "18.30")
-    sees_correction(rider, "13.80", "18.30")
+    propose(driver, "^The sum is wrong", "1830", "correct-form")
+    sees_correction(rider, "AA-11", "13.80", "18.30")
     rider.press("^Agree to")
     rider.sees("heading", r"Pay the driver \$18.30")
     rider.reads(r"Corrected: \$18.30")
     rider.look("correct-pay")
     driver.reads("That sum was corrected")
     driver.press("Received in cash")
+    rider.sees("heading", r"^Paid \$18.30")
+    driver.sees("button", "^Correct the payment")
+    driver.look("correct-paid")
+    driver.move(HERE["latitude"] + 0.002, HERE["longitude"])
     expect(driver.find("heading", "^Today")).to_contain_text("$18.30")
     driver.reads("That sum was corrected")
     verified = rider.saved_receipt(node)
@@ -113,19 +135,25 @@ def a_mistyped_sum(town):
 
 
 def correct_payment(driver, rider):
-    driver.press("^Correct the payment")
-    driver.find("textbox", "^Received").fill("2000")
+    driver.press("^Something is wrong")
+    driver.look("correct-problem-driver")
+    driver.press("^The payment is wrong")
+    driver.type_sum(["2", "00", "00", "0"])
     driver.press("^Received in cash")
     driver.sees("alertdialog", "Is this sum right")
     driver.look("correct-payment-unusual")
     rider.reads(r"has confirmed \$18.30 in cash")
-    driver.find("textbox", "^Received").fill("20")
+    driver.press("^Correct it")
+    driver.type_sum("2000")
     driver.look("correct-payment")
     driver.press("^Received by transfer")
     rider.reads(r"has confirmed \$20.00 by transfer")
-    driver.press("^Correct the payment")
+    driver.sees("heading", "^Receipt")
+    driver.press("^Something is wrong")
+    driver.press("^The payment is wrong")
     driver.press("^I have not been paid")
     rider.sees("heading", r"Pay the driver \$18.30")
+    driver.press("^Collect the fare")
     driver.press("^Received in cash")
     rider.reads(r"has confirmed \$18.30 in cash")
 
@@ -140,22 +168,18 @@ def a_riders_correction(town):
     rider.sees("heading", "Pay the driver")
     fare = f"{node.json('ride', 'show')['fare']['amount'] / 100:.2f}"
     rider.press("^Receipt")
-    rider.press("^Correct this ride")
-    rider.press("The ride took place", "switch")
-    rider.sees("textbox", "^Fee")
-    rider.press("^Send the sum")
+    propose(rider, "^The ride did not take place")
     rider.reads("The ride did not take place")
     rider.press("^Withdraw the correction")
     expect(rider.page.get_by_text("Your correction waits")).to_be_hidden()
-    rider.press("^Correct this ride")
-    send_sum(rider, "6")
+    propose(rider, "^The sum is wrong", "600", "correct-form-rider")
     rider.reads("Your correction waits")
 
     driver = town.app(node, **SMALL)
     driver.sees("button", "^Answer a correction")
     driver.look("correct-row")
     driver.press("^Answer a correction")
-    sees_correction(driver, fare, "6.00")
+    sees_correction(driver, "Ride of", fare, "6.00")
     driver.look("correct-asked-of-driver")
     driver.press("^Agree to")
     rider.reads("both signed a correction")
@@ -167,6 +191,7 @@ def a_riders_correction(town):
 def a_boarding_taken_back(town):
     node, _, rider = booked(town)
     code = rider.boarding_code()
+    rider.expand()
     expect(rider.find("button", "^I am in")).to_be_hidden()
     node.stop()
     rider.press("^I am in AA-11")
@@ -189,11 +214,9 @@ def a_dead_phone_at_the_pickup(town):
     node.stop()
     own.stop()
     rider = an_hour_later(town, own)
-    rider.reads("Did you ride in AA-11")
-    rider.fits_small(rider.find("button", "^No$"), rider.find("button", "^Yes, and it has ended"))
-    has_no_main_button(rider)
+    is_asked_which_car(rider, "AA-11", "no car")
     rider.look("correct-did-you-ride")
-    rider.press("^Yes, and it has ended")
+    rider.press("^I rode in AA-11")
     rider.sees("heading", r"has ended about \$")
     rider.reads("has not reached the other phone")
     rider.look("correct-without-sum")
@@ -202,11 +225,13 @@ def a_dead_phone_at_the_pickup(town):
     driver.sees("button", "^State the sum")
     driver.look("correct-sum-missing")
     driver.press("^State the sum")
-    driver.sees("heading", "What does this ride cost")
-    send_sum(driver, "24.60", "correct-state-sum")
+    driver.sees("heading", "What does the taximeter show")
+    driver.type_sum("2460")
+    driver.look("correct-state-sum")
+    driver.press(r"^Propose \$24.60")
     rider.press(r"^Agree to \$24.60")
     rider.sees("heading", r"Pay the driver \$24.60")
-    driver.press("^Received in cash")
+    driver.take_payment()
     expect(driver.find("heading", "^Today")).to_contain_text("$24.60")
 
 
@@ -244,18 +269,14 @@ def another_cars_correction(town):
     driver = town.app(first, **SMALL)
     driver.press("^Earnings")
     driver.press("Cancelled by the driver")
-    driver.press("^Correct this ride")
-    driver.press("The ride took place", "switch")
-    send_sum(driver, "20")
+    propose(driver, "^The ride took place", "2000")
     other = rider.find("region", "Another car of this ride: AA-11")
     expect(other).to_contain_text("The ride took place, in this car")
     has_no_main_button(rider)
     rider.look("correct-other-car")
     rider.press("^Do not agree")
     driver.reads("has declined your correction")
-    driver.press("^Correct this ride")
-    driver.find("textbox", "^Fee").fill("2")
-    driver.press("^Send the sum")
+    propose(driver, "^The fee is wrong", "200")
     rider.press(r"^Agree to \$2.00")
     expect(other).to_contain_text("Corrected: $2.00")
     driver.reads("both signed a correction")
@@ -267,22 +288,58 @@ def in_the_earlier_car(town):
     earlier_code = rider.boarding_code()
     second = car(town, "BB-22", "--bootstrap", own.run("invite"))
     first.stop()
-    rider.sees("button", "^I am in AA-11")
-    rider.ask("POST", f"/v1/rides/{own.json('ride', 'show')['ride_id']}/leave")
-    rider.reads("Before, it was AA-11")
-    rider.boarding_code()
+    leave_silent_car(own, rider)
+    rider.look("correct-changed-car")
     second.begin("ride", "board", "--code", earlier_code)
     rider.reads("BB-22 has typed the code of AA-11")
-    rider.fits_small(rider.find("button", "^I am in BB-22"), rider.find("button", "^I am in AA-11"))
-    has_no_main_button(rider)
+    is_asked_which_car(rider, "AA-11", "BB-22", "neither car")
     rider.look("correct-earlier-code")
     second.run("ride", "board-unconfirmed")
-    rider.press("^No, in AA-11")
+    rider.reads("BB-22 has started the ride")
+    rider.press("^In AA-11")
     rider.sees("heading", "On the way")
     rider.sees("button", "^I am not in AA-11")
     second.watch(lambda event: event.get("state") == "cancelled", "events", "--after", "0")
 
 
+def leave_silent_car(own, rider):
+    """As the node does with a car that has stalled, without asking its user."""
+    rider.reads("phone does not answer")
+    rider.ask("POST", f"/v1/rides/{own.json('ride', 'show')['ride_id']}/leave")
+    rider.reads("changed from AA-11 to BB-22")
+    rider.boarding_code()
+    is_asked_which_car(rider, "AA-11", "BB-22", "neither car")
+    rider.fits_small(rider.find("status", "Boarding code"))
+
+
+def a_second_car_that_costs_a_fee(town):
+    """The rider sits in the silent first car, and says so only when leaving the second is no longer free."""
+    first, own, rider = booked(town)
+    strict = f"{TARIFF},cancel_fee=2.40,cancel_free_ms=30000"
+    second = car(town, "BB-22", "--bootstrap", own.run("invite"), tariff=strict)
+    first.stop()
+    leave_silent_car(own, rider)
+    second.run("ride", "arrive")
+    with_fee = rider.find("button", r"^In AA-11 That cancels BB-22 ?, which costs \$2.40")
+    expect(with_fee).to_be_visible(timeout=(DEADLINE_S + 30) * 1000)
+    rider.look("correct-fee-of-second-car")
+    rider.press("^In AA-11")
+    second.watch(lambda event: event.get("state") == "cancelled", "events", "--after", "0")
+    assert second.json("ride", "show")["cost"]["amount"] == 240
+    rider.sees("button", "^I am not in AA-11")
+    rider.look("correct-restored")
+
+    first.start()
+    driver = town.app(first, **SMALL)
+    driver.press("^State the sum")
+    driver.press("^Propose")
+    rider.press("^Agree to")
+    rider.sees("heading", "Pay the driver")
+    driver.sees("button", "Received in cash")
+    rider.look("correct-restored-pay")
+
+
 if __name__ == "__main__":
     sums = [a_mistyped_sum, a_riders_correction, another_cars_correction]
-    main([*sums, a_boarding_taken_back, in_the_earlier_car, a_dead_phone_at_the_pickup, a_forgotten_ride], __doc__)
+    cars = [a_boarding_taken_back, in_the_earlier_car, a_second_car_that_costs_a_fee]
+    main([*sums, *cars, a_dead_phone_at_the_pickup, a_forgotten_ride], __doc__)

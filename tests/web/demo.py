@@ -79,7 +79,7 @@ def a_ride_to_the_airport(town):
     rider.look("demo-where")
     rider.page.get_by_role("searchbox").fill("Airport")
     rider.press("^Airport")
-    rider.reads("There in 1 min")
+    rider.reads("Pickup in 1 min")
     price = rider.page.locator(".sheet .price").first
     rider.fits_small(price, rider.find("button", "Ask for this ride"), map_share=2 / 5)
     expect(rider.find("textbox", "Your name")).to_be_hidden()
@@ -122,7 +122,7 @@ def a_drive_with_a_toll(town):
     driver.look("demo-guidance")
     driver.arrives("button", "Finish the ride")
     driver.look("demo-arrived")
-    driver.find("textbox", "Toll or extra").fill("2")
+    driver.add_toll("200")
     driver.press("Finish the ride")
     driver.press("Received in cash")
     print(f"the ride took {time.monotonic() - began:.0f} s")

@@ -47,6 +47,7 @@ def wrong_clocks(town):
     set_clock(driver, -DAY_MS)
     rider.book(driver)
     set_clock(rider, HOUR_MS)
+    rider.expand()
     rider.reads(r"Free to cancel for [01]:\d\d")
 
     # What the last visit has kept is wrong now, and only the second relay knows the time.
@@ -56,13 +57,13 @@ def wrong_clocks(town):
     rider.page.reload()
     driver.press("I am here")
     expect(driver.page.get_by_role("timer")).to_contain_text(re.compile(r"\b0:\d\d"))
-    expect(rider.page.get_by_role("timer")).to_contain_text(re.compile(r"waited 0:\d\d"))
+    expect(rider.page.get_by_role("timer")).to_contain_text(re.compile(r"Free waiting: (3:00|2:\d\d)"))
     driver.find("textbox", "^Boarding code").fill(rider.boarding_code())
     driver.press("Start the ride")
     driver.press("Finish the ride")
     rider.press("^Agree")
     assert "valid receipt" in rider.saved_receipt(second)
-    driver.press("Received in cash")
+    driver.take_payment()
     rider.press("^Done")
     driver.reads("You are online")
 

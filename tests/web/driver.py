@@ -159,7 +159,7 @@ def shift_on_ios(town):
     phone.until("device.isAwake")
 
     node.stop()
-    phone.sees("heading", "Your node does not answer")
+    phone.sees("heading", "Hailmesh does not answer")
     node.start()
     phone.reads("You are online")
     assert phone.ask("GET", "/v1/state")["cell"], "the new node has the position"
@@ -216,8 +216,8 @@ def rings_while_hidden(phone, rider):
 def until_cars(rider, count):
     """Offers make no event."""
     deadline = time.monotonic() + DEADLINE_S
-    while len(rider.json("offers")["items"]) != count:
-        assert time.monotonic() < deadline, f"the rider does not see {count} cars"
+    while len(offers := rider.json("offers")["items"]) != count:
+        assert time.monotonic() < deadline, f"the rider does not see {count} cars: {offers}"
 
 
 def stops(town, relay, phone):
@@ -291,10 +291,13 @@ def ride_on_ios(town):
     phone.look("driver-pickup")
 
     phone.press("I am here")
+    phone.sees("button", "Start the ride")
+    phone.expand()
     no_show = phone.find("button", "Rider did not come")
     expect(no_show).to_contain_text(re.compile(r"Possible in \d:\d\d"))
     expect(no_show).not_to_have_text(no_show.text_content())
     expect(no_show).to_be_disabled()
+    phone.press("^More$")
     # The rider's node tells it only to a car that is there, and not in the first 10 s.
     phone.reads("Red coat, <b>side</b> door")
     rider.run("ride", "say", "Two minutes, please")
@@ -309,7 +312,7 @@ def ride_on_ios(town):
     phone.look("driver-trip")
 
     fare = rider.json("ride", "show")["fare"]["amount"]
-    phone.find("textbox", "Toll or extra").fill("3")
+    phone.add_toll("300")
     phone.press("Finish the ride")
     phone.sees("heading", rf"^You asked for \${(fare + 300) / 100:.2f}")
     phone.look("driver-bill")
@@ -448,15 +451,16 @@ def claims_on_android(town):
     phone.press("I am here")
     board(phone, rider)
     phone.reads("Elm Street 5")
-    phone.find("textbox", "Toll or extra").fill("3")
+    phone.add_toll("300")
     phone.press("Finish the ride")
     rider.watch(lambda event: event["type"] == "fare_disputed", *EVENTS)
     rider.run("ride", "decline")
     phone.move(DROP["lat"], DROP["lon"])
-    phone.reads("Talk it over")
-    phone.sees("status", "^Hailmesh has news")
+    phone.sees("heading", "did not agree to your bill")
+    expect(phone.find("textbox", "Toll or extra")).to_have_value("3.00")
     expect(phone.page.get_by_text("did not agree to your bill")).to_have_count(1)
     phone.look("driver-declined")
+    phone.expand()
     phone.press("End without agreement")
     phone.press("Yes, end the ride")
     phone.sees("heading", "Collect the fare")

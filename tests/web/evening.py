@@ -100,17 +100,16 @@ def arrive_too_early(driver):
 
 def finish_too_early(ride):
     driver = ride.driver
-    driver.find("textbox", "Toll or extra").fill("2")
+    driver.add_toll("200")
     tap(driver, "Finish the ride")
     driver.reads(r"destination is still 2\d0 m away")
     driver.look("evening-finish-far")
     driver.press("Yes, send the bill")
     ride.rider.press("Do not agree")
     driver.reads("did not agree to your bill")
-    driver.sees("button", "End without agreement")
-    expect(driver.page.locator(".directions")).to_be_visible()
     driver.look("evening-declined")
     tap(driver, "Drive on")
+    expect(driver.page.locator(".directions")).to_be_visible()
     driver.sees("heading", "Drive to the destination")
     ride.rider.sees("button", "Change the route")
     expect(ride.rider.page.get_by_text("You did not agree")).to_be_hidden()
@@ -119,7 +118,7 @@ def finish_too_early(ride):
 def finish(ride, has_toll=False):
     ride.driver.move(*ride.goal)
     if has_toll:
-        ride.driver.find("textbox", "Toll or extra").fill(str(TOLL_CENTS // 100))
+        ride.driver.add_toll(str(TOLL_CENTS))
         ride.cents += TOLL_CENTS
     tap(ride.driver, "Finish the ride")
     if has_toll:
@@ -200,7 +199,7 @@ def ride_in_the_dark(driver, ride):
     ride.cents = driver.ask("GET", "/v1/rides")["items"][0]["fare"]["amount"]
     driver.move(*ride.goal)
     tap(driver, "Finish the ride")
-    driver.press("^Received.* in cash")
+    driver.take_payment("^Received.* in cash")
     check_earnings(driver, [ride])
     driver.reads("Only you have signed this sum")
     driver.page.close()
@@ -221,12 +220,12 @@ def return_after_the_driver(ride):
     driver, rider = ride.driver, ride.rider
     rider.page.close()
     driver.move(*ride.goal)
-    driver.find("textbox", "Toll or extra").fill(str(TOLL_CENTS // 100))
+    driver.add_toll(str(TOLL_CENTS))
     ride.cents += TOLL_CENTS
     tap(driver, "Finish the ride")
     driver.sees("button", "with the toll")
     driver.look("evening-toll-in-cash")
-    driver.press(f"^Received {dollars(ride.cents)} in cash")
+    driver.take_payment(f"^Received {dollars(ride.cents)} in cash")
     check_earnings(driver, [ride])
     driver.reads("Only you have signed this sum")
     driver.page.close()
@@ -292,7 +291,9 @@ def a_busy_evening(town):
     red.page.reload()
     red.press(f"^{dollars(rides[0].cents)} to collect")
     red.look("evening-collect")
-    collect(rides[0], while_asked=False)
+    expect(red.find("region", "In cash")).to_contain_text(re.compile(dollars(rides[0].cents)))
+    red.press("Received in cash")
+    red.sees("heading", "Drive to the destination")
 
     rides.append(ask(*leave(rides[0])))
     finish_asleep(rides[1])
@@ -328,6 +329,7 @@ def a_busy_evening(town):
     for ride in rides[6:]:
         finish(ride)
         collect(ride, while_asked=False)
+        ride.driver.press("^Done")
         leave(ride)
     for driver in drivers:
         check_earnings(driver, [one for one in rides if one.driver is driver])

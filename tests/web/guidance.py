@@ -129,10 +129,10 @@ def a_guided_drive(town):
     phone.press("I am here")
     board(phone, rider)
     expect(banner).to_be_visible()
-    phone.find("textbox", "Toll or extra").fill("3")
+    phone.add_toll("300")
     drive(BLOCK_M, east=295, heading=270)
     phone.press("^Details")
-    expect(phone.find("textbox", "Toll or extra")).to_have_value("3")
+    phone.sees("button", r"^Toll or extra \$3.00")
     assert len(phone.noticed("spoken")) == len(said)
     assert all(one.url.startswith(phone.page.evaluate("location.origin")) for one in phone.requests)
     drives(phone, AT, 10)
@@ -263,7 +263,7 @@ def a_shift(town, at):
             car.drive()
             assert math.hypot(*offset(car.at, drop)) < 20
             phone.press("Finish the ride")
-            phone.press("Received in cash")
+            phone.take_payment()
             earned += rider.json("ride", "show")["cost"]["amount"]
             expect(phone.find("heading", "^Today")).to_contain_text(f"{earned / 100:.2f}")
         phone.look(f"shift-{number}-end")

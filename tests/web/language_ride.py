@@ -109,18 +109,19 @@ def a_ride_in_indonesian(town):
     look_both_ways(driver, "error")
     driver.page.get_by_label("Kode naik").fill(code)
     driver.press("Mulai perjalanan")
-    driver.page.get_by_label("Tol atau biaya tambahan").fill("13.500")
-    driver.press("Selesaikan perjalanan")
+    driver.press("^Tol atau biaya tambahan")
+    driver.type_sum(["1", "3", "5", "0", "0"])
+    driver.press("^Kirim tagihan")
     rider.reads(r"Rp\s13\.500")
     look_both_ways(rider, "bill")
     rider.press("Tidak setuju")
-    expect(driver.find("status", "^Ada pemberitahuan")).to_contain_text("Penumpang tidak menyetujui")
+    driver.sees("heading", "^Penumpang tidak menyetujui")
     look_both_ways(driver, "notice")
 
     # A code of a later release.
     problem = {"code": "store_unavailable", "detail": NODE_ENGLISH, "message": message("disk_on_fire")}
     driver.page.route("**/complete*", lambda route: route.fulfill(status=503, json=problem))
-    driver.press("Selesaikan perjalanan")
+    driver.press("^Kirim tagihan")
     expect(driver.page.get_by_role("alert")).to_contain_text("data tidak bisa disimpan")
     expect(driver.page.get_by_role("alert").locator("small[lang=en]")).to_have_text(problem["detail"])
 

@@ -62,9 +62,16 @@ def texts(web=WEB):
                 found[json.loads(call[1])] = json.loads(call[1])
             else:
                 faults.append(f"{path.relative_to(CRATES)}: t() without one double-quoted literal")
-    codes = json.loads((web / "words/en.json").read_text())
+    catalogue = web / "words/en.json"
+    codes = json.loads(catalogue.read_text()) if catalogue.exists() else {}
     faults += [f"both a text and a code: {code}" for code in codes if code in found]
     return found | codes, faults
+
+
+def riders_texts_with_node():
+    """Only drivers, and visitors of the demo's own page, start a node and know that word."""
+    others = texts(WEB / "driver")[0] | texts(WEB / "demo")[0]
+    return [key for key, text in texts()[0].items() if re.search(r"\bnodes?\b", text) and key not in others]
 
 
 def catalogue_faults(english, catalogue):
@@ -99,6 +106,8 @@ def main():
     count, faults = 0, []
     for web in (WEB, STAFF):
         english, hidden = texts(web)
+        if web == WEB:
+            faults += [f"a rider may read the word node: {key}" for key in riders_texts_with_node()]
         count, faults = count + len(english), faults + hidden
         for path in (web / "words" / name for name in names):
             found = catalogue_faults(english, json.loads(path.read_text())) if path.exists() else ["there is none"]

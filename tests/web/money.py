@@ -76,8 +76,9 @@ def ride_in_rupiah(browser, driver, rider, folder):
     d.press("Saya sudah sampai")
     d.page.get_by_label("Kode naik").fill(json.loads(rider.run("ride", "show", "--json"))["boarding_code"])
     d.press("Mulai perjalanan")
+    d.press("^Tol atau biaya tambahan")
     d.page.get_by_label("Tol atau biaya tambahan").fill("2.500")
-    d.press("Selesaikan perjalanan")
+    d.press("^Kirim tagihan")
 
     total = fare // 100 + 2500
     r.sees("heading", "^Driver menagih")

@@ -97,10 +97,13 @@ def a_toll_in_the_background(town):
     driver.press("^Back")
 
     driver.move(drop["lat"], drop["lon"])
-    driver.find("textbox", "Toll or extra").fill("2.50")
+    driver.add_toll("250")
     driver.press("Finish the ride")
+    driver.sees("heading", "^You asked for")
+    driver.move(drop["lat"] + 0.001, drop["lon"])
     driver.sees("heading", "^Pick up")
-    driver.sees("button", "^Your bill of .* waits for an answer")
+    driver.fits_small(driver.find("button", "^Your bill of .* waits for an answer"))
+    driver.move(drop["lat"], drop["lon"])
     driver.look("toll-background")
     driver.press("I am here")
     driver.find("textbox", "^Boarding code").fill(third.json("order", "show", "guest")["ride"]["boarding_code"])
@@ -125,12 +128,12 @@ def a_toll_at_the_door(town):
     driver.press("^Take next ride")
     third.watch(lambda entry: entry["state"] == "en_route", "order", "feed")
     driver.move(drop["lat"], drop["lon"])
-    driver.find("textbox", "Toll or extra").fill("2.50")
+    driver.add_toll("250")
     driver.press("Finish the ride")
-    driver.sees("button", "^Your bill of .* waits for an answer")
+    driver.sees("heading", "^You asked for")
     third.run("ride", "say", "Blue door")
-    driver.fits_small(driver.page.get_by_text("Blue door"), driver.find("button", "I am here"))
-    driver.look("door-message")
+    driver.fits_small(driver.find("button", r"^Correct the toll.*\$2.50"), driver.find("button", "next rider"))
+    driver.look("door-bill-open")
 
     passenger.sees("button", "^Agree")
     passenger.look("door-bill")
@@ -139,8 +142,10 @@ def a_toll_at_the_door(town):
     first = driver.ask("GET", "/v1/rides")["items"][-1]
     driver.reads(f"{(first['fare']['amount'] + 250) / 100:.2f}")
     driver.look("door-collect")
-    driver.press("Received in cash")
+    driver.take_payment()
     driver.sees("heading", "^Pick up")
+    driver.fits_small(driver.page.get_by_text("Blue door"), driver.find("button", "I am here"))
+    driver.look("door-message")
 
 
 def a_delayed_car(town):
@@ -187,7 +192,7 @@ def by_the_meter(town):
     rider.look("meter-bill")
     rider.press("^Agree")
     rider.press("^Done")
-    driver.press("Received in cash")
+    driver.take_payment()
 
     rider.book(driver)
     driver.sees("heading", "^Pick up")

@@ -6,6 +6,7 @@ FOLDER holds town.map, and cert.pem with key.pem. Exits with 1 at the first thin
 """
 
 from browsers import DEADLINE_S
+from corrections import is_asked_which_car
 from evening import SOUTH, ask, order_with_a_number, tap
 from playwright.sync_api import expect
 from stops import SMALL
@@ -73,10 +74,9 @@ def a_wrong_passenger(town):
     driver.fits_small(driver.find("button", "Cancel ride"))
     driver.look("orders-on-his-word")
     rider.open()
-    rider.sees("heading", "Are you in this car")
-    rider.fits_small(rider.find("button", "^No$"), rider.find("button", "^Yes$"))
+    is_asked_which_car(rider, "AB 123 CD", "no car")
     rider.look("orders-aboard")
-    rider.press("^No$")
+    rider.press("^In no car")
     driver.reads("You have the wrong passenger")
     expect(driver.find("button", "Finish the ride")).to_be_hidden()
     driver.look("orders-wrong-passenger")
@@ -120,40 +120,42 @@ def with_silent_car(town):
     rider.book()
     rider.boarding_code()
     first.stop()
-    expect(rider.page.get_by_text("Are you in AA-11?")).to_be_visible(timeout=(DEADLINE_S + 60) * 1000)
-    rider.fits_small(rider.find("button", "^I am in AA-11"), rider.find("button", "^No, find another car"))
+    expect(rider.find("heading", "^Which car are you in")).to_be_visible(timeout=(DEADLINE_S + 60) * 1000)
+    is_asked_which_car(rider, "AA-11", "no car")
+    rider.fits_small(rider.find("status", "Boarding code"))
     rider.look("orders-silent-car")
     return relay, rider
 
 
 def in_a_silent_car(town):
     _, rider = with_silent_car(town)
-    rider.press("^I am in AA-11")
+    rider.press("^In AA-11")
     rider.sees("heading", "On the way")
     assert [order["order_state"] for order in open_orders(rider)] == ["in_progress"]
 
 
 def a_second_car(town):
-    """The car that replaces a silent one starts without the code, and claims its fare."""
+    """The dearer car that the rider takes for a silent one starts without the code, and claims its fare."""
     relay, rider = with_silent_car(town)
-    second = town.driver(relay, HAILMESH_DRIVER__VEHICLE__PLATE="BB-22")
-    rider.press("^No, find another car")
-    rider.sees("button", "^Give my car up")
+    dearer = ("--tariff", "base=3.50,km=1.40,min=0.30,minimum=6.50,currency=USD")
+    second = town.driver(relay, *dearer, HAILMESH_DRIVER__VEHICLE__PLATE="BB-22")
+    rider.press("^In no car")
+    rider.sees("button", "^Take this car")
     rider.look("orders-another-car")
-    rider.press("^Give my car up")
+    rider.press("^Take this car")
     rider.reads("Your car has changed. Before, it was AA-11")
     rider.boarding_code()
     rider.look("orders-car-changed")
     second.run("ride", "board-unconfirmed")
-    answers = [rider.find("button", name) for name in ("^No, in AA-11", "^No, in neither", "^Yes, in BB-22")]
-    rider.fits_small(*answers)
+    is_asked_which_car(rider, "AA-11", "BB-22", "neither car")
     rider.look("orders-which-car")
     second.run("ride", "complete")
     second.run("ride", "end")
-    rider.sees("button", "^I was in BB-22")
+    rider.reads("BB-22 claims")
+    is_asked_which_car(rider, "AA-11", "BB-22", "neither car")
     expect(rider.find("button", "^Agree to")).to_be_hidden()
     rider.look("orders-claim-in-doubt")
-    rider.press("^I was in BB-22")
+    rider.press("^In BB-22")
     rider.press("^Agree to")
     rider.sees("heading", "Pay the driver")
     rider.reads("BB-22")

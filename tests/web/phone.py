@@ -173,6 +173,7 @@ def one_ride_through_everything(town):
     driver.run("ride", "arrive")
     rider.sees("heading", "^Your car is here")
 
+    rider.expand()
     rider.press("Use the long code")
     long_code = rider.boarding_code()
     with town.asleep(rider):
@@ -206,6 +207,7 @@ def two_browsers(town):
     for _ in range(2):
         rude.book(driver)
         # Only a hold of more than a second counts.
+        rude.expand()
         rude.reads("Free to cancel for 1:(5[0-7]|[0-4])")
         rude.press("Cancel ride")
         rude.press("Yes, cancel")
@@ -224,7 +226,7 @@ def two_browsers(town):
     driver.press("Finish the ride")
     rider.press("^Agree")
     assert "valid receipt" in rider.saved_receipt(second)
-    driver.press("Received in cash")
+    driver.take_payment()
     driver.sees("heading", "^Today")
     driver.press("Menu")
     driver.press("This phone", "link")

@@ -32,6 +32,10 @@ def book(browser, button="Ask for this ride"):
     browser.press(button)
 
 
+def may_lock(browser):
+    browser.until("document.querySelector('.more')?.textContent.includes('You can lock your phone')")
+
+
 def rider(town):
     """One ride with a native driver, and one that a driver on a phone cancels."""
     service = PushService()
@@ -40,7 +44,7 @@ def rider(town):
     with firefox(town, service) as browser:
         browser.open(relay.link)
         book(browser)
-        browser.reads("You can lock your phone")
+        may_lock(browser)
         browser.look("push-rider")
         code = browser.until("import('/app/store.js').then(({ state }) => state.ride.boarding_secret)")
         car.run("ride", "say", "An open page needs no push")
@@ -64,7 +68,7 @@ def rider(town):
         phone = town.phone_driver(relay)
         book(browser)
         phone.press("Take this ride")
-        browser.reads("You can lock your phone")
+        may_lock(browser)
         browser.close()
         ride = phone.ask("GET", "/v1/state")["rides"][0]["ride_id"]
         phone.ask("POST", f"/v1/rides/{ride}/cancel")

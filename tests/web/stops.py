@@ -245,6 +245,8 @@ def for_someone_else(town):
     assert (me["name"], me["phone"]) == ("Booker", "5550100")
     rider.page.close()
     driver.press("I am here")
+    driver.sees("button", "Start the ride")
+    driver.expand()
     driver.press("Use the long code")
     start_ride(driver, re.search("asks: (.*)", text)[1])
     driver.sees("button", "Finish the ride")

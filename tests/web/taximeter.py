@@ -8,10 +8,9 @@ FOLDER holds town.map, and cert.pem with key.pem.
 import re
 
 from desk import choose
-from evening import tap
 from playwright.sync_api import expect
 from stops import start_ride
-from town import main
+from town import WAITING_MAP_SHARE, main
 
 SMALL = {"viewport": {"width": 360, "height": 640}}
 ABOUT = re.compile(r"About \$\d+\.\d\d, by the taximeter")
@@ -25,11 +24,6 @@ def coop_with_taximeters(town):
     coop.run("coop", "sign", "--root-key", str(coop.root_key))
     coop.start()
     return coop
-
-
-def type_sum(driver, keys):
-    for key in keys:
-        tap(driver, f"^{re.escape(key)}$")
 
 
 def reads_no_agreed_price(phone):
@@ -49,10 +43,18 @@ def about_and_the_sum(town):
     rider.look("taximeter-quote")
     rider.press("Ask for this ride")
     driver.sees("button", "Take this ride")
+    rider.reads(r"· about \$")
     driver.reads("by the taximeter")
     driver.look("taximeter-request")
     driver.press("Take this ride")
+    rider.boarding_code()
+    rider.reads("Member of")
+    expect(rider.page.locator("img.coop-photo")).to_be_visible()
+    rider.is_brief(WAITING_MAP_SHARE)
+    rider.look("taximeter-waiting")
     driver.press("I am here")
+    rider.sees("heading", "^Your car is here")
+    rider.is_brief(WAITING_MAP_SHARE)
     start_ride(driver, rider.boarding_code())
     rider.sees("heading", "On the way")
     expect(rider.page.get_by_text(ABOUT)).to_be_visible()
@@ -60,18 +62,16 @@ def about_and_the_sum(town):
 
     driver.press("Finish the ride")
     driver.sees("heading", "What does the taximeter show")
-    type_sum(driver, "1730")
-    tap(driver, "^Send the bill")
-    driver.sees("heading", "Is this sum right")
+    driver.type_sum("173000")
+    driver.press("^Send the bill")
+    driver.sees("alertdialog", "Is this sum right")
     driver.look("taximeter-unusual")
-    tap(driver, "Correct it")
-    for _ in "30":
-        tap(driver, "Delete the last digit")
-    type_sum(driver, ".30")
-    for part in (driver.find("textbox", "Sum on the taximeter"), driver.find("button", "^Send the bill")):
-        expect(part).to_be_in_viewport(ratio=1)
+    driver.press("Correct it")
+    for _ in "00":
+        driver.press("Delete the last digit")
+    driver.fits_small(driver.find("textbox", "^Taximeter"), driver.find("button", r"^Send the bill: \$17.30"))
     driver.look("taximeter-keypad")
-    tap(driver, "^Send the bill")
+    driver.press("^Send the bill")
 
     rider.reads("The estimate was")
     rider.reads("AB 123 CD")

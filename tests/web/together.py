@@ -136,7 +136,7 @@ def pay(rider, driver, way):
     total = call(driver, "GET", f"{ride_of(driver)}/payment")["total"]["amount"]
     assert total % 100 == 0, "a tariff with paise must give a fare in whole rupees"
     rider.reads("asha@okbank")
-    rider.reads("not where you wanted to go, press Help")
+    rider.reads("not where you wanted to go, press “Something is wrong”")
     rider.press("^Close")
     rider.look("pay")
     rider.fits_small(rider.page.locator(".way"), rider.find("button", "^Done"))
@@ -165,7 +165,7 @@ def pay(rider, driver, way):
     driver.look("collect-dark")
     driver.page.emulate_media(color_scheme="light")
 
-    driver.press(f"Received {way}")
+    driver.take_payment(f"Received {way}")
     rider.reads(f"The driver has confirmed {paid} {way}")
     expect(rider.page.get_by_text("not the bank's")).to_have_count(int(way == "by transfer"))
     rider.look("paid")

@@ -24,6 +24,8 @@ from platforms import imitate
 from playwright.sync_api import expect, sync_playwright
 
 AT = f"{HERE['latitude']},{HERE['longitude']}"
+MAX_WORDS = 35
+WAITING_MAP_SHARE = 0.45
 
 ASK = """async ([method, path, body]) => {
     const headers = { 'content-type': 'application/json' };
@@ -188,6 +190,29 @@ class Phone:
         self.find(role, name).click()
         confirm_if_far(self.page, name)
 
+    def expand(self):
+        """Opens the sheet by its handle, unless it is open."""
+        handle = self.page.locator(".sheet > .handle")
+        expect(handle).to_be_visible()
+        if handle.get_attribute("aria-expanded") == "false":
+            handle.click()
+
+    def type_sum(self, keys):
+        for key in keys:
+            self.press(f"^{key}$")
+
+    def add_toll(self, keys):
+        """Types a toll at the till, and returns to the drive."""
+        self.press("^Toll or extra")
+        self.type_sum(keys)
+        self.press("^Back$")
+
+    def take_payment(self, button="Received in cash"):
+        """Confirms the payment, and leaves the till."""
+        self.press(button)
+        self.sees("heading", "^Paid")
+        self.press("^Done|^Go to the next rider")
+
     def ask(self, method, path, body=None):
         """Calls the API of the node in this page."""
         return self.page.evaluate(ASK, [method, path, body])
@@ -255,6 +280,13 @@ class Phone:
         for part in parts:
             assert part.evaluate(UNCOVERED), part
         self.page.set_viewport_size(size)
+
+    def is_brief(self, map_share=0):
+        """For the screens that people read while they wait and board."""
+        words = [word for word in self.page.locator("#screen").inner_text().split() if re.search(r"\w", word)]
+        print(f"{len(words)} words, and the sheet begins at {self.page.locator('.sheet').bounding_box()['y']:.0f} px")
+        assert len(words) <= MAX_WORDS, words
+        self.fits_small(map_share=map_share)
 
     def locate(self):
         """A rider lets the app find the pickup, unless it has."""

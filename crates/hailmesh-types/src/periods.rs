@@ -33,10 +33,7 @@ impl Periods {
     #[must_use]
     pub fn in_zone(list: Vec<Period>, zone: &TimeZone, now: jiff::Timestamp) -> Self {
         let since = now - SignedDuration::from_hours(31 * 24);
-        let changes = zone
-            .following(since)
-            .map(|change| change.timestamp())
-            .take_while(|at| (since..now + CLOCK_HORIZON).contains(at));
+        let changes = zones::changes(zone, since).take_while(|at| *at < now + CLOCK_HORIZON);
         let offset = |at: jiff::Timestamp| (at.as_second(), zone.to_offset(at).seconds().into());
         Self {
             list,
@@ -77,7 +74,7 @@ impl Periods {
         let year = now..now + 2 * zones::HALF_YEAR;
         let own =
             self.utc_offsets.iter().filter_map(|(from_s, _)| jiff::Timestamp::from_second(*from_s).ok());
-        let of_zone = zone.following(now).map(|change| change.timestamp()).take_while(|at| year.contains(at));
+        let of_zone = zones::changes(zone, now).take_while(|at| year.contains(at));
         let mut changes = own.filter(|at| year.contains(at)).chain(of_zone).chain([now]);
         changes.all(|at| self.offset(at) == zone.to_offset(at))
     }

@@ -1,4 +1,4 @@
-//! Whether a clock can be that of a town.
+//! Whether a clock can be that of a town, and when it changes.
 
 use std::ops::RangeInclusive;
 
@@ -34,4 +34,12 @@ pub(crate) fn winter_offset_fits(winter: Offset, town: GeoPoint) -> bool {
 #[must_use]
 pub fn name(zone: &TimeZone, at: Timestamp) -> String {
     zone.iana_name().map_or_else(|| format!("UTC{}", zone.to_offset(at)), str::to_owned)
+}
+
+/// The times after `since` at which a zone's clocks change, the earliest first.
+///
+/// `TimeZone::following` of jiff 0.2 repeats the last change for ever if the zone's file has no rule for later years.
+pub fn changes(zone: &TimeZone, since: Timestamp) -> impl Iterator<Item = Timestamp> {
+    let times = zone.following(since).map(|change| change.timestamp());
+    times.scan(since, |last, at| (std::mem::replace(last, at) < at).then_some(at))
 }

@@ -1,5 +1,6 @@
 //! The town's time zone by the rules that the desk has (P31.1). Other machines may have older or newer ones.
 
+use hailmesh_types::zones;
 use jiff::civil::DateTime;
 use jiff::tz::{Offset, TimeZone};
 use jiff::{SignedDuration, Timestamp};
@@ -30,10 +31,8 @@ impl TownClock {
     #[must_use]
     pub fn of(zone: &TimeZone, now: Timestamp) -> Self {
         let start = Timestamp::from_millisecond(start_ms(now.as_millisecond())).unwrap_or_default();
-        let changes = zone.following(start).map(|change| change.timestamp());
-        let instants = [start]
-            .into_iter()
-            .chain(changes.take_while(|at| *at > start && at.duration_since(start) < SPAN));
+        let changes = zones::changes(zone, start).take_while(|at| at.duration_since(start) < SPAN);
+        let instants = [start].into_iter().chain(changes);
         let offset = |at: Timestamp| {
             let info = zone.to_offset_info(at);
             let name = info.abbreviation().to_owned();

@@ -135,8 +135,7 @@ fn time_of_year(zone: &TimeZone, at: jiff::Timestamp) -> Timestamp {
 }
 
 fn utc_offsets(zone: &TimeZone, since: jiff::Timestamp, until: jiff::Timestamp) -> Vec<(i64, i64)> {
-    let changes =
-        zone.following(since).map(|change| change.timestamp()).take_while(|at| (since..until).contains(at));
+    let changes = hailmesh_types::zones::changes(zone, since).take_while(|at| *at < until);
     let offsets = changes.map(|at| (at.as_second(), zone.to_offset(at).seconds().into()));
     [(0, zone.to_offset(since).seconds().into())].into_iter().chain(offsets).collect()
 }

@@ -87,7 +87,8 @@ fn guessed_zone(town: Option<GeoPoint>, out: Output) -> TimeZone {
     let zone = elsewhere.map_or(own, |town| zones::solar_offset(town).to_time_zone());
     let guess = format!("the town's time zone is taken to be {}", zones::name(&zone, now));
     // Servers run in UTC wherever they are.
-    if zone.following(now).next().is_none() && (elsewhere.is_some() || zone.to_offset(now).is_zero()) {
+    let has_changes = hailmesh_types::zones::changes(&zone, now).next().is_some();
+    if !has_changes && (elsewhere.is_some() || zone.to_offset(now).is_zero()) {
         say(format!("warning: {guess}, without summer time; --time-zone names the right one"));
     } else {
         out.remark(format!("{guess}; --time-zone names another"));

@@ -144,6 +144,83 @@ fn a_wrong_clock_is_named_by_every_command() {
     drop((driver, rider));
 }
 
+/// A driver who decides, and a rider whose request waits for that. The test can set the wall clock of one of them.
+struct Deciding {
+    place: Place,
+    stepped: Node,
+    _other: Node,
+    request: Node,
+    /// The driver's id of the ride.
+    ride: String,
+}
+
+impl Deciding {
+    fn start(stepped_role: &str) -> Self {
+        let mut place = Place::new("clock-step");
+        fs::write(place.path("clock"), "+0").expect("written");
+        let preload = format!("LD_PRELOAD={}", faketime());
+        let source = format!("FAKETIME_TIMESTAMP_FILE={}", text(&place.path("clock")));
+        let faked = ["env", &preload, "FAKETIME_DONT_FAKE_MONOTONIC=1", "FAKETIME_NO_CACHE=1", &source];
+        let clock_of = |role| if role == stepped_role { &faked[..] } else { &[] };
+        place.go_through(clock_of("driver"));
+        let driver = place.driver(&["--accept", "ask"]);
+        place.go_through(clock_of("rider"));
+        let rider = place.rider(&[]);
+        place.go_through(&[]);
+        place.wait_offer(&place.home("rider"));
+        let request =
+            Node::spawn(place.command(&["ride", "request", "--from", FROM, "--to", TO, "--wait", "2m"]));
+        let home = text(&place.home("driver"));
+        let events = Node::spawn(place.command(&["--home", &home, "events", "--after", "0", "--json"]));
+        let asked = events.wait_stdout(|line| line.contains("\"type\":\"asked\""));
+        let asked: Value = serde_json::from_str(&asked).expect("JSON");
+        let ride = asked["ride_id"].as_str().expect("an id").to_owned();
+        let (stepped, other) = if stepped_role == "driver" { (driver, rider) } else { (rider, driver) };
+        Self { place, stepped, _other: other, request, ride }
+    }
+
+    fn step(&self, offset: &str) {
+        let next = self.place.path("clock.next");
+        fs::write(&next, offset).and_then(|()| fs::rename(next, self.place.path("clock"))).expect("written");
+        self.stepped.wait_line("has moved by");
+    }
+
+    fn as_driver(&self, args: &[&str]) -> Value {
+        self.place.json(0, &[&["--home", &text(&self.place.home("driver"))], args].concat())
+    }
+}
+
+#[test]
+#[cfg_attr(lacks = "faketime", ignore = "needs faketime")]
+fn a_clock_step_within_the_tolerance_drops_no_search_and_no_request() {
+    for (role, offset) in [("rider", "-3"), ("rider", "+28"), ("driver", "-28"), ("driver", "+28")] {
+        let deciding = Deciding::start(role);
+        deciding.step(offset);
+        deciding.as_driver(&["ride", "accept", &deciding.ride]);
+        deciding.request.wait_stdout(|line| line.contains("is firm"));
+        let ride = deciding.place.wait_state(&deciding.place.home("driver"), &deciding.ride, "en_route");
+        assert!(ride["agreement"].is_string(), "{role} {offset}: {ride}");
+        assert_eq!(deciding.place.newest(&deciding.place.home("rider"))["agreement"], ride["agreement"]);
+    }
+}
+
+#[test]
+#[cfg_attr(lacks = "faketime", ignore = "needs faketime")]
+fn a_larger_clock_step_is_named_as_the_end_of_a_search_and_of_a_request() {
+    for offset in ["-1h", "+1h"] {
+        let deciding = Deciding::start("rider");
+        deciding.step(offset);
+        deciding.request.wait_line("the search has ended, because the clock of this machine has jumped");
+        assert_eq!(deciding.request.ended(), Some(4), "{offset}");
+
+        let deciding = Deciding::start("driver");
+        deciding.step(offset);
+        let ride = deciding.as_driver(&["ride", "show", &deciding.ride]);
+        let end = ride["history"].as_array().and_then(|steps| steps.last()).expect("a step");
+        assert_eq!([&end["state"], &end["message"]["code"]], ["expired", "clock_jumped"], "{offset}");
+    }
+}
+
 /// The library that gives processes another time, as the program `faketime` names it.
 ///
 /// The program is read, not run: it fails when it gets the process id of a killed node, whose semaphore is still

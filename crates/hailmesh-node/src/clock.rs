@@ -3,7 +3,7 @@
 //! Time runs on the monotonic clock, anchored to the wall clock at the start, so that a
 //! step of the wall clock moves no timer. The node compares the two regularly. If they
 //! differ by more than two seconds (the machine slept, or its clock was set), the clock
-//! gets a new anchor, and [`Clock::check`] returns the difference.
+//! makes up the difference gradually, or [`Clock::check`] gives it a new anchor.
 #![expect(clippy::disallowed_methods, reason = "this is the place that the ban points to")]
 
 use std::time::Duration;
@@ -13,6 +13,8 @@ use hailmesh_types::Timestamp;
 
 /// Differences up to this are drift, not a jump, milliseconds.
 const JUMP_MS_MIN: i64 = 2_000;
+/// A clock that makes up a step gains or loses one millisecond in so many.
+const SLEW_PERIOD_MS: i64 = 10;
 
 /// The clock of a node.
 #[derive(Debug)]
@@ -20,6 +22,8 @@ pub struct Clock {
     started: Instant,
     anchor: Instant,
     anchor_ms: i64,
+    /// What this clock gradually adds from the anchor on, milliseconds; negative if it is ahead.
+    slew_ms: i64,
     /// How far this clock is ahead of the machine's, milliseconds.
     offset_ms: i64,
     /// Whether the time is that of a simulation, which ignores the wall clock.
@@ -44,6 +48,7 @@ impl Clock {
             started: now,
             anchor: now,
             anchor_ms: wall_ms(),
+            slew_ms: 0,
             offset_ms: 0,
             is_simulated: false,
             #[cfg(test)]
@@ -93,13 +98,33 @@ impl Clock {
 
     /// Compares the clock with the wall clock, and follows it after a jump.
     pub fn check(&mut self) -> Option<Jump> {
+        self.follow(of_timers(), self.wall_ms()?)
+    }
+
+    /// Compares the clock with the wall clock, and begins to make up a new step of that. Returns the step.
+    pub(crate) fn slew(&mut self) -> Option<Jump> {
+        self.slew_towards(of_timers(), self.wall_ms()?)
+    }
+
+    /// How much this clock has still to make up, milliseconds; negative if it is ahead.
+    pub(crate) fn lag_ms(&self) -> i64 {
+        self.slew_ms - self.slewed_ms(of_timers())
+    }
+
+    /// Whether the clock lags or leads by more than a tolerance, beside its drift.
+    pub(crate) fn is_off_by_more_than(&self, tolerance: hailmesh_types::Duration) -> bool {
+        self.lag_ms().abs() > i64::from(tolerance.as_millis()) + JUMP_MS_MIN
+    }
+
+    /// The time that this clock should show; none in a simulation.
+    fn wall_ms(&self) -> Option<i64> {
         if self.is_simulated {
             return None;
         }
         let wall_ms = wall_ms().saturating_add(self.offset_ms);
         #[cfg(test)]
         let wall_ms = wall_ms + self.faults.clock_ms.load(std::sync::atomic::Ordering::SeqCst);
-        self.follow(of_timers(), wall_ms)
+        Some(wall_ms)
     }
 
     fn follow(&mut self, now: Instant, wall_ms: i64) -> Option<Jump> {
@@ -107,14 +132,31 @@ impl Clock {
         if by_ms.abs() <= JUMP_MS_MIN {
             return None;
         }
-        self.anchor = now;
-        self.anchor_ms = wall_ms;
+        (self.anchor, self.anchor_ms, self.slew_ms) = (now, wall_ms, 0);
+        Some(Jump { by_ms })
+    }
+
+    fn slew_towards(&mut self, now: Instant, wall_ms: i64) -> Option<Jump> {
+        let own_ms = self.anchored_ms(now);
+        let by_ms = wall_ms - own_ms - (self.slew_ms - self.slewed_ms(now));
+        if by_ms.abs() <= JUMP_MS_MIN {
+            return None;
+        }
+        (self.anchor, self.anchor_ms, self.slew_ms) = (now, own_ms, wall_ms - own_ms);
         Some(Jump { by_ms })
     }
 
     fn anchored_ms(&self, now: Instant) -> i64 {
-        let passed = now.saturating_duration_since(self.anchor).as_millis();
-        self.anchor_ms.saturating_add(i64::try_from(passed).unwrap_or(i64::MAX))
+        self.anchor_ms.saturating_add(self.passed_ms(now)).saturating_add(self.slewed_ms(now))
+    }
+
+    fn slewed_ms(&self, now: Instant) -> i64 {
+        let most = self.passed_ms(now) / SLEW_PERIOD_MS;
+        self.slew_ms.clamp(-most, most)
+    }
+
+    fn passed_ms(&self, now: Instant) -> i64 {
+        i64::try_from(now.saturating_duration_since(self.anchor).as_millis()).unwrap_or(i64::MAX)
     }
 }
 
@@ -169,6 +211,23 @@ mod tests {
         assert_eq!(clock.follow(later, expected + 3_600_000), Some(Jump { by_ms: 3_600_000 }));
         assert_eq!(clock.anchored_ms(later), expected + 3_600_000);
         assert_eq!(clock.follow(later, expected), Some(Jump { by_ms: -3_600_000 }));
+    }
+
+    #[test]
+    fn a_step_is_reported_once_and_made_up_without_going_back() {
+        for step_ms in [-30_000, -3_000, 3_000, 30_000] {
+            let mut clock = Clock::start();
+            let (start, start_ms) = (clock.anchor, clock.anchor_ms);
+            assert_eq!(clock.slew_towards(start, start_ms + step_ms), Some(Jump { by_ms: step_ms }));
+            let mut shown_ms = start_ms;
+            for second in 1..=310_u32 {
+                let now = start + Duration::from_secs(second.into());
+                assert_eq!(clock.slew_towards(now, start_ms + step_ms + 1_000 * i64::from(second)), None);
+                assert!((900..=1_100).contains(&(clock.anchored_ms(now) - shown_ms)));
+                shown_ms = clock.anchored_ms(now);
+            }
+            assert_eq!(shown_ms, start_ms + step_ms + 310_000);
+        }
     }
 
     #[test]

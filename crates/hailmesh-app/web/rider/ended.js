@@ -16,7 +16,7 @@ import { priceLine } from "../ride/price.js";
 import { problemButton } from "../ride/problem.js";
 import { openReceipt } from "../ride/record.js";
 import { isSumAsked, settlement } from "../ride/settlement.js";
-import { t } from "../say.js";
+import { fromNode, t } from "../say.js";
 import { state } from "../store.js";
 import { h } from "../view.js";
 import { refusal } from "./asking.js";
@@ -43,7 +43,7 @@ export function endedScreen(ride) {
   const mayAskAgain = to && (ride.no_match || (ride.cancelled_by && !isOpenMatter));
   const { own, others } = settlement(ride, payment, details);
   const isAsked = isSumAsked(ride, payment, details) || Boolean(doubtOf(ride));
-  const why = details?.refused ? refusal(details) : !isStopped(ride) && ride.no_match && whyNoCar(ride.no_match);
+  const why = details?.refused ? refusal(details) : !isStopped(ride) && ride.no_match && whyNoCar(ride, ride.no_match);
   return {
     mayBeAboard: ride.history.some(one => one.state === "in_progress"),
     role: { class: "sheet tall" },
@@ -106,8 +106,15 @@ function lookAgain(to) {
   if (to) goTo(to);
 }
 
-/** @param {Parameters<typeof reason>[0]} noMatch */
-const whyNoCar = noMatch => reason(noMatch, t("No free driver was near. The search has stopped."));
+/**
+ * @param {RideJson} ride
+ * @param {Parameters<typeof reason>[0]} noMatch
+ */
+function whyNoCar({ history }, noMatch) {
+  const last = history.at(-1)?.message;
+  if (last?.code === "clock_jumped") return fromNode(last);
+  return reason(noMatch, t("No free driver was near. The search has stopped."));
+}
 
 /**
  * After a driver has cancelled, `cancelled_by` goes on naming that driver.

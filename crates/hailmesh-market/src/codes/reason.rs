@@ -42,6 +42,7 @@ messages! {
         Corrected = "ending_corrected" => "rider and driver have corrected the ending",
         RiderConfirmed = "rider_confirmed" => "the rider says that the passenger was in this car",
         OtherCarCounts = "other_car_counts" => "the ride now shows another of its cars",
+        ClockJumped = "clock_jumped" => "the clock of this machine has jumped (after sleep, or it was set)",
     }
 }
 

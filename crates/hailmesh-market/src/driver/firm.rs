@@ -6,7 +6,7 @@ use hailmesh_wire::{
 };
 
 use super::Driver;
-use crate::codes::Notice;
+use crate::codes::{Notice, Reason};
 use crate::handshake::{DriverEvent, DriverWrite};
 use crate::journal::{Record, SlotRef};
 use crate::output::Event;
@@ -76,7 +76,7 @@ impl Driver {
         }
         self.carry_out(&mut shared.rides_mut(), to, key, &step.sends);
         if self.is_taken() {
-            self.refuse_pending(&mut shared.rides_mut());
+            self.refuse_pending(&mut shared.rides_mut(), &Reason::NoLongerFree);
         }
     }
 

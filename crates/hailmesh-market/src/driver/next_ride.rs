@@ -7,7 +7,7 @@ use hailmesh_types::{Cell, Duration, Timestamp};
 use hailmesh_wire::{DriverOffer, EndReason, NoteContent, Phrase};
 
 use super::Driver;
-use crate::codes::Refusal;
+use crate::codes::{Reason, Refusal};
 use crate::context::Context;
 use crate::coop::Coop;
 use crate::estimator::Estimator;
@@ -69,7 +69,7 @@ impl Driver {
         match (before, self.offered_drop_off()) {
             (Some(_), None) => {
                 self.withdraw(shared);
-                self.refuse_pending(&mut shared.rides_mut());
+                self.refuse_pending(&mut shared.rides_mut(), &Reason::NoLongerFree);
             }
             _ if self.is_taken() => {}
             (None, Some(_)) => self.reopen(shared),

@@ -6,7 +6,7 @@ use hailmesh_wire::{AnyStatement, DriverOffer, DriverTerms, Extensions, Verified
 use super::Driver;
 use super::own_offers::OwnOffers;
 use crate::action::Response;
-use crate::codes::{Notice, Refusal};
+use crate::codes::{Notice, Reason, Refusal};
 use crate::command::DriverProfile;
 use crate::config::DEFAULT_PICKUP_MAX;
 use crate::context::Context;
@@ -117,7 +117,7 @@ impl Driver {
             self.offline_since = Some(shared.context.now());
         }
         self.withdraw(shared);
-        self.refuse_pending(&mut shared.rides_mut());
+        self.refuse_pending(&mut shared.rides_mut(), &Reason::NoLongerFree);
         shared.context.clear_timer(Timer::Invite);
     }
 

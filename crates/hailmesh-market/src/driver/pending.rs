@@ -103,8 +103,13 @@ impl Driver {
         }
     }
 
-    /// P5.9: the driver has a ride or is offline, so the riders who wait for its user can ask others.
-    pub(super) fn refuse_pending(&mut self, shared: &mut RidesMut<'_>) {
+    /// Whether a REQUEST waits for the user's decision, or for its turn.
+    pub(crate) fn has_pending(&self) -> bool {
+        !self.requests.pending.is_empty() || !self.requests.queue.is_empty()
+    }
+
+    /// P5.9: the driver's user will not answer, so the riders who wait for it can ask others.
+    pub(crate) fn refuse_pending(&mut self, shared: &mut RidesMut<'_>, reason: &Reason) {
         for queued in std::mem::take(&mut self.requests.queue) {
             self.refuse(
                 shared.context,
@@ -125,7 +130,7 @@ impl Driver {
                 request.id(),
                 RejectReason::Busy,
             );
-            shared.rides.set_ride(ride, RideState::Expired, Some(Reason::NoLongerFree), shared.context);
+            shared.rides.set_ride(ride, RideState::Expired, Some(reason.clone()), shared.context);
         }
     }
 

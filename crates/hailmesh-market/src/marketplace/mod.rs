@@ -4,6 +4,7 @@
 //! every input, in order, and make what is to be persisted durable before what follows it.
 
 mod catch_up;
+mod clock;
 mod coop;
 mod exchanges;
 mod gossip;

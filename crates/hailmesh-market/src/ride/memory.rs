@@ -109,11 +109,29 @@ impl Rides {
     }
 
     pub(crate) fn add_ride(&mut self, ride: RideId, role: Role, at: Timestamp) {
-        self.by_id.insert(ride, Ride::begun(role, at));
+        self.keep_ride(ride, Ride::begun(role, at));
+    }
+
+    fn keep_ride(&mut self, ride: RideId, entry: Ride) {
+        self.by_id.insert(ride, entry);
         if self.by_id.len() > RIDES_MAX {
             let over = self.by_id.iter().find(|(_, ride)| ride.state.is_over()).map(|(id, _)| *id);
             if let Some(id) = over {
                 self.by_id.remove(&id);
+            }
+        }
+    }
+
+    /// Copies the rides that have ended without an agreement, or in a further search after one.
+    pub(crate) fn take_over_ended_searches(&mut self, earlier: &Self) {
+        for (id, ride) in earlier.iter().filter(|(_, ride)| ride.state.is_over()) {
+            // The journal decides on every agreement.
+            let stored = self.get(id);
+            let is_unbound = ride.slot.is_none() && stored.is_none();
+            let has_searched_on = ride.no_match.is_some()
+                && stored.is_some_and(|stored| stored.state.is_over() && stored.slot == ride.slot);
+            if is_unbound || has_searched_on {
+                self.keep_ride(*id, ride.clone());
             }
         }
     }

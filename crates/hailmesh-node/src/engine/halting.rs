@@ -106,9 +106,16 @@ impl Engine {
         }
     }
 
-    /// Rebuilds the marketplace from the store although the store works. No commit may be
-    /// in progress, because its records would be missing.
-    pub(super) fn rebuild_from_store(&mut self) {
+    /// Whether the marketplace is being rebuilt although the store works, or is about to be.
+    pub(super) fn is_rebuilding(&self) -> bool {
+        self.rebuild_due || self.halt.as_ref().is_some_and(|halt| halt.why == RESTARTING_TEXT)
+    }
+
+    /// Begins a rebuild that is due, unless a commit is in progress, whose records would be missing.
+    pub(super) fn rebuild_when_due(&mut self) {
+        if !self.rebuild_due || self.queue.is_committing() {
+            return;
+        }
         self.stop_deciding(
             RESTARTING_TEXT,
             "the marketplace is being rebuilt after a jump of the clock".to_owned(),
@@ -158,8 +165,9 @@ impl Engine {
             Ok(records) => records,
             Err(error) => {
                 tracing::debug!(%error, "the store still fails");
-                let (_, again, _) = Self::hint_for(&error);
+                let (why, again, _) = Self::hint_for(&error);
                 if let Some(halt) = &mut self.halt {
+                    halt.why = why;
                     halt.error = error.to_string();
                     halt.attempt = None;
                 }
@@ -189,6 +197,7 @@ impl Engine {
 
     /// Gives a new marketplace the settings that the journal does not hold, and resumes.
     async fn go_on(&mut self, mut market: Marketplace) {
+        market.take_over_ended_searches(&self.market);
         market.set_preferences(self.market.preferences());
         market.set_rules(self.market.rules().clone());
         market.set_own_periods(self.market.own_periods());

@@ -5,6 +5,7 @@
 //! the [`Queue`], which holds back everything behind a batch of records until the batch is
 //! durable. Only verdicts on gossip may overtake, because they promise nothing.
 
+mod clock_steps;
 mod erasing;
 pub(crate) mod fail_point;
 mod guarded_rules;
@@ -205,6 +206,8 @@ impl Engine {
             }
             let timeout = self.next_timeout().unwrap_or_else(|| Instant::now() + self.tick);
             let remember_at = self.remember_at;
+            // Callers wait for a rebuild, which would refuse them although the store works.
+            let takes_requests = !handles_gone && !self.is_rebuilding();
             tokio::select! {
                 biased;
                 Some(event) = self.written.recv() => self.on_written(event).await,
@@ -213,7 +216,7 @@ impl Engine {
                     self.forget_erased();
                 }
                 Some(Ok(erased)) = self.erasing.running.join_next() => self.on_erased(erased),
-                request = self.requests.recv(), if !handles_gone => {
+                request = self.requests.recv(), if takes_requests => {
                     handles_gone = request.is_none();
                     match request {
                         Some(Request::Shutdown) | None if ending.is_none() => {
@@ -331,9 +334,6 @@ impl Engine {
     /// Carries out the effects that are free, and starts a commit for the others.
     pub(super) async fn flush(&mut self) {
         self.release().await;
-        if self.rebuild_due {
-            return;
-        }
         if let Some(commit) = self.queue.begin_commit() {
             // There is only one commit at a time, so the channel has room. If the writer
             // has ended, the store is gone.
@@ -383,9 +383,7 @@ impl Engine {
             Ok(()) => {
                 self.queue.committed();
                 self.after_commit().await;
-                if self.rebuild_due {
-                    self.rebuild_from_store();
-                }
+                self.rebuild_when_due();
             }
             Err(error) => {
                 self.halt_for(&error);
@@ -566,23 +564,7 @@ impl Engine {
     }
 
     async fn on_tick(&mut self) {
-        if let Some(jump) = self.clock.check() {
-            self.metrics.clock_jump();
-            self.skew.forget();
-            let seconds = jump.by_ms / 1_000;
-            self.problem(
-                &format!("the clock of this machine has moved by {seconds} s (after sleep, or it was set)"),
-                "do nothing if the time is right now; NTP keeps it right",
-            );
-            // After a step back every timer would be late by that much (P12), so the node
-            // sets them again from the store.
-            if jump.by_ms < 0 && self.halt.is_none() {
-                self.rebuild_due = true;
-                if !self.queue.is_committing() {
-                    self.rebuild_from_store();
-                }
-            }
-        }
+        self.follow_clock().await;
         self.erase_when_due();
         self.mail.iter().for_each(|mail| mail.expire(self.clock.now()));
         if self.link.city().is_none() && hailmesh_rt::fd_limit::none_left() {

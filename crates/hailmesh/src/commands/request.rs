@@ -9,6 +9,7 @@ use hailmesh_api::schemas::{
     CheckJson, DoneJson, ExplainJson, NoMatchJson, PassengerTextJson, QuoteRequestJson, QuotesJson, RideJson,
     RideRequestJson, RideSummary, StateJson, WaypointJson,
 };
+use hailmesh_market::codes::Reason;
 use hailmesh_market::{NoMatch, STOPS_MAX};
 use hailmesh_types::{Money, MoneyError, PublicKey, Role};
 use hailmesh_wire::RideState;
@@ -115,6 +116,11 @@ pub(super) async fn run(
             ));
         }
         return Ok(Exit::Ok);
+    }
+    if has_clock_jumped(&settled) && !out.json {
+        out.remark(format!("the search has ended, because {}", Reason::ClockJumped));
+        out.remark("next: if the time is right now, the same command searches again");
+        return Ok(Exit::NoMatch);
     }
     if hail.is_some() && !out.json && !settled.no_match.as_ref().is_some_and(needs_taximeter) {
         out.line("that car has not taken the ride: its driver may be offline, busy, blocked or no member")?;
@@ -403,6 +409,11 @@ async fn firm(node: &Client, ride: &RideJson, out: Output) -> Result<(), Failure
     Ok(())
 }
 
+fn has_clock_jumped(ride: &RideJson) -> bool {
+    let reason = ride.history.last().and_then(|step| step.message.as_ref());
+    reason.is_some_and(|reason| reason.code == Reason::ClockJumped.message().code)
+}
+
 fn needs_taximeter(no_match: &NoMatchJson) -> bool {
     no_match.answers.contains_key(NoMatch::TAXIMETER)
 }
@@ -512,6 +523,7 @@ fn document(
             "answers": no_match.answers,
             "countered": no_match.countered,
             "obstacles": obstacles,
+            "clock_jumped": has_clock_jumped(ride),
         },
     })
 }

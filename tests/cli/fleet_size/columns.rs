@@ -88,6 +88,29 @@ fn hints_in_names_and_odd_times_give_the_same_drive() {
 }
 
 #[test]
+fn a_clock_may_be_named_by_a_part_of_a_word() {
+    let (local, utc) = ((0, "Z"), (-7_200, ""));
+    let unlabelled = [(-7_200, "Z"), (0, "")];
+    for (name, (lead_s, suffix)) in [
+        ("created_at_localized", local),
+        ("pickupTimeLocalised", local),
+        ("pickup_time_localtz", local),
+        ("PICKUP_TIME_NYLOCAL", local),
+        ("pickup_time_locale", local),
+        ("pickup_time_inutc", utc),
+        ("pickup_time_UTCZone", utc),
+        ("pickup_time_gmtz", utc),
+        ("localidad_pickup_time", unlabelled[0]),
+        ("outcall_pickup_time", unlabelled[1]),
+        ("mgmt_pickup_time", unlabelled[1]),
+    ] {
+        let firm = day(&format!("{name},duration"), |_, at, s| format!("{}{suffix},{s}", after(at, lead_s)));
+        let said = firm.fit("--time-zone Africa/Cairo").1;
+        assert!(said.contains("07:23:55"), "{name}: {said}");
+    }
+}
+
+#[test]
 fn the_twin_of_a_named_column_is_no_pickup() {
     let firm = day("pickup_time_local,pickup_time_utc,duration_s", |_, at, s| {
         format!("{at}Z,{}Z,{s}", after(at, -7_200))

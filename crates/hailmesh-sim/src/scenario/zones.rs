@@ -12,10 +12,21 @@ pub(super) enum ZoneLabel {
     Utc,
 }
 
+/// Parts of words that hold the letters of a label by chance, as "locality", "outcome" and "mgmt" do.
+const LOOK_ALIKES: [&str; 9] =
+    ["localit", "localidad", "localizac", "localisat", "geolocal", "outc", "dutch", "mgmt", "sgmt"];
+
 impl ZoneLabel {
-    /// The label in a name, which has these words in small letters.
+    /// The label in a name, which has these words in small letters. It may be part of a word, as in "localized".
     pub(super) fn of(name: &str, words: &[String]) -> Option<Self> {
-        let has = |wanted: &str| words.iter().any(|word| word == wanted);
+        let holds = |word: &str, label: &str| {
+            let is_by_chance = LOOK_ALIKES.iter().any(|other| other.contains(label) && word.contains(other));
+            word.contains(label) && !is_by_chance
+        };
+        // No look-alike ends in "utc", but "inicioutc" does.
+        let has = |label: &str| {
+            words.iter().any(|word| holds(word, label) || label == "utc" && word.ends_with(label))
+        };
         let has_offset = name.contains('+') || name.contains("utc-") || name.contains("gmt-");
         has("local")
             .then_some(Self::Local)

@@ -5,10 +5,12 @@ mod days_off;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use hailmesh_roads::times::{DayKind, FACTOR_MAX, RoutedDrive, Term, TimeModel};
+use hailmesh_roads::times::{DayKind, DaysOff, FACTOR_MAX, RoutedDrive, Term, TimeModel};
 use hailmesh_types::Duration;
 use nalgebra::{DMatrix, DVector};
 use serde::Serialize;
+
+use days_off::Comparison;
 
 /// A map tells nothing of a place, or of a town, with fewer trips.
 pub const TRIPS_MIN: usize = 10;
@@ -86,32 +88,54 @@ pub struct Fit {
 impl Fit {
     /// Fits the weights of a model that has its town and clock. It needs [`TRIPS_MIN`] likely trips.
     #[must_use]
-    pub fn of(town: &TimeModel, mut samples: Vec<Sample>) -> Option<Self> {
+    pub fn of(town: &TimeModel, samples: Vec<Sample>) -> Option<Self> {
+        Self::with_days_off(town, samples, None)
+    }
+
+    /// The same with the days off that a user has stated. Without them, the trips decide.
+    pub(crate) fn with_days_off(
+        town: &TimeModel,
+        mut samples: Vec<Sample>,
+        stated: Option<DaysOff>,
+    ) -> Option<Self> {
+        let fitted = |samples: &[Sample]| match stated {
+            Some(days) => regress(&town.clone().with_days_off(days), samples, REWEIGHTING_ROUNDS),
+            None => fitted(town, samples),
+        };
         samples.retain(Sample::is_likely);
         if samples.len() < TRIPS_MIN {
             return None;
         }
         let without = |fold: usize| {
             let others = samples.iter().enumerate().filter(|(index, _)| index % FOLDS != fold);
-            fitted(town, &others.map(|(_, sample)| *sample).collect::<Vec<_>>())
+            fitted(&others.map(|(_, sample)| *sample).collect::<Vec<_>>())
         };
         let models: Vec<TimeModel> = (0..FOLDS).map(without).collect();
         let held_out =
             models.iter().cycle().zip(&samples).map(|(model, sample)| model.estimate(sample.drive));
         let before = Accuracy::of(&samples, samples.iter().map(|sample| sample.drive.time));
         let after = Accuracy::of(&samples, held_out);
-        let model =
-            (after.mean_error_s.round() < before.mean_error_s.round()).then(|| fitted(town, &samples));
+        let model = (after.mean_error_s.round() < before.mean_error_s.round()).then(|| fitted(&samples));
         Some(Self { trips: samples.len(), before, after, model })
     }
 }
 
 /// The model of these likely trips.
 pub(crate) fn fitted(town: &TimeModel, samples: &[Sample]) -> TimeModel {
+    let days = compare_days_off(town, DaysOff::default(), samples).map(|days| days.choice());
+    regress(&town.clone().with_days_off(days.unwrap_or_default()), samples, REWEIGHTING_ROUNDS)
+}
+
+/// The days off that these likely trips suggest, if they contradict those of a model.
+pub(crate) fn other_days_off(model: &TimeModel, samples: &[Sample]) -> Option<DaysOff> {
+    compare_days_off(model, model.days_off()?, samples)?.contradiction()
+}
+
+fn compare_days_off(town: &TimeModel, assumed: DaysOff, samples: &[Sample]) -> Option<Comparison> {
     let hourless = regress(&town.clone().with_utc_offsets(Vec::new()), samples, 0);
     let residuals =
         samples.iter().map(|sample| (sample.drive.start, sample.log_ratio(hourless.estimate(sample.drive))));
-    regress(&town.clone().with_days_off(days_off::choose(town, residuals)), samples, REWEIGHTING_ROUNDS)
+    Comparison::of(town, assumed, residuals)
 }
 
 /// Iteratively reweighted least squares.

@@ -105,6 +105,37 @@ async fn the_days_off_are_learnt_from_the_trips() {
     assert_quotes(&firm.0, &[(FRIDAY, 8, 11), (SUNDAY, 8, 27)]).await;
 }
 
+/// Four weeks in which drives take twice as long from 07:00 to 09:00 and from 15:00 to 19:00, except on Friday afternoons.
+fn quiet_friday_afternoons() -> String {
+    let trip = |number: i64| {
+        let at = jiff::civil::date(2026, 11, 2).at(0, 0, 0, 0) + jiff::SignedDuration::from_mins(36 * number);
+        let is_friday = at.weekday() == jiff::civil::Weekday::Friday;
+        let is_slow = matches!(at.hour(), 7 | 8) || matches!(at.hour(), 15..19) && !is_friday;
+        let seconds = (600 + number * 37 % 121) * if is_slow { 2 } else { 1 };
+        format!("{at},30.046,31.227,30.07,31.255,{seconds}\n")
+    };
+    format!(
+        "start_time,from_lat,from_lon,to_lat,to_lon,duration_s\n{}",
+        (0..28 * 40).map(trip).collect::<String>()
+    )
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_flag_states_the_days_off_and_is_named_when_the_trips_contradict_the_week() {
+    let firm = Firm::near_cairo(&quiet_friday_afternoons());
+    let (fit, said) = firm.fit(CAIRO);
+    assert_eq!(fit["days_off"], json!(["Saturday", "Sunday"]));
+    assert!(said.contains("if the town has Friday off, add --days-off friday"), "{said}");
+    let said = firm.fit(&format!("{CAIRO} --days-off Sun,monday")).1;
+    assert!(said.contains("contradict a week with Monday and Sunday off"), "{said}");
+
+    let (fit, said) = firm.fit(&format!("{CAIRO} --days-off fri"));
+    assert!(fit["days_off"] == json!(["Friday"]) && !said.contains("warning"), "{fit}: {said}");
+    assert_quotes(&firm.0, &[(FRIDAY, 16, 11), (SUNDAY, 16, 22)]).await;
+    let said = firm.command(2, "map import town.osm --trips made.csv --days-off fri,s").1;
+    assert!(said.contains("expected days out of mon"), "{said}");
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_import_keeps_the_fit_of_the_same_town_and_saves_that_of_another() {
     let firm = Firm::near_cairo(&sample("rush.csv"));
@@ -141,7 +172,9 @@ fn a_few_days_of_bad_weather_are_no_days_off() {
         )
     };
     let firm = Firm::near_cairo(&sample("rush.csv").lines().map(slowed).collect::<String>());
-    assert_eq!(firm.fit(CAIRO).0["days_off"], json!(["Saturday", "Sunday"]));
+    let (fit, said) = firm.fit(CAIRO);
+    assert_eq!(fit["days_off"], json!(["Saturday", "Sunday"]));
+    assert!(!said.contains("--days-off"), "{said}");
 }
 
 #[test]

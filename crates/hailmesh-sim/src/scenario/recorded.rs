@@ -1,6 +1,6 @@
 //! A trip file as the source of a map's times.
 
-use hailmesh_roads::times::{MODEL_SPEED_KMH, RoutedDrive, TimeModel};
+use hailmesh_roads::times::{DaysOff, MODEL_SPEED_KMH, RoutedDrive, TimeModel};
 use hailmesh_roads::{Network, Vehicle};
 use hailmesh_types::{Duration, Timestamp};
 use jiff::SignedDuration;
@@ -10,7 +10,7 @@ use super::tables::TableFile;
 use super::trips::{self, Trip, TripFormat, Trips};
 use super::untimed::{Untimed, UntimedTrips};
 use super::{Geocoder, LeftOut, RoadReading, ScenarioError};
-use crate::fit::{Fit, Sample};
+use crate::fit::{Fit, Sample, other_days_off};
 
 /// More trips do not improve a fit.
 pub(super) const TRIPS_MAX: usize = 5_000;
@@ -29,6 +29,8 @@ pub struct RecordedTrips {
 pub struct FittedTrips {
     /// None if too few trips have a likely time.
     pub fit: Option<Fit>,
+    /// The days off that the trips suggest, if they contradict those of the fit.
+    pub other_days_off: Option<DaysOff>,
     /// How the file was read.
     pub remarks: Vec<String>,
     /// The rows that are no trips.
@@ -62,14 +64,18 @@ impl RecordedTrips {
     }
 
     /// Fits the map to the trips. Times without an offset are in the town's zone, and without dates all hours are alike.
+    /// The trips decide on the days off, unless those are given.
     #[must_use]
-    pub fn fit(mut self, zone: &TimeZone, now: jiff::Timestamp) -> FittedTrips {
+    pub fn fit(mut self, zone: &TimeZone, days_off: Option<DaysOff>, now: jiff::Timestamp) -> FittedTrips {
         let (samples, untimed) = self.samples(zone);
+        let mut suggested = None;
         let fit = self.read.trips.first().and_then(|first| {
             let since =
                 self.start_of(first, zone).filter(|_| self.read.clock.is_absolute(first.timing.wanted));
             let local_clock = since.map(|_| vec![(0, 0)]).unwrap_or_default();
-            let fit = Fit::of(&TimeModel::around(first.request.from).with_utc_offsets(local_clock), samples)?;
+            let town = TimeModel::around(first.request.from).with_utc_offsets(local_clock);
+            let fit = Fit::with_days_off(&town, samples.clone(), days_off)?;
+            suggested = fit.model.as_ref().and_then(|model| other_days_off(model, &samples));
             let offsets =
                 since.map(|since| utc_offsets(zone, since, now + CLOCK_HORIZON)).unwrap_or_default();
             Some(Fit { model: fit.model.map(|model| model.with_utc_offsets(offsets)), ..fit })
@@ -79,7 +85,7 @@ impl RecordedTrips {
         remarks.extend(left_out.iter().map(ToString::to_string));
         let warning = if untimed.has_fault() { "warning: " } else { "" };
         remarks.extend((!untimed.is_empty()).then(|| format!("{warning}the fit leaves out {untimed}")));
-        FittedTrips { fit, remarks, left_out, untimed }
+        FittedTrips { fit, other_days_off: suggested, remarks, left_out, untimed }
     }
 
     /// The routed drives of up to [`TRIPS_MAX`] trips with a likely time, and the other trips.

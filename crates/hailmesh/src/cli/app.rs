@@ -1,10 +1,12 @@
 //! `hailmesh app` and `hailmesh map`.
 
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use clap::builder::FalseyValueParser;
 use clap::{ArgAction, Args, Subcommand, ValueEnum};
 use hailmesh_roads::Rights;
+use hailmesh_roads::times::DaysOff;
 use jiff::tz::TimeZone;
 
 use super::place::{Spot, spot};
@@ -109,6 +111,9 @@ pub(crate) struct TimesArgs {
     /// The town's time zone, such as Europe/Lisbon. Without it, that of this machine if it fits the town.
     #[arg(long, value_name = "ZONE", env = "HAILMESH_MAP_TIME_ZONE", value_parser = super::sim_trips::time_zone, requires = "trips")]
     pub(crate) time_zone: Option<TimeZone>,
+    /// The town's days off, such as fri or fri,sat. Without it, Saturday and Sunday unless the trips clearly show others.
+    #[arg(long, value_name = "DAYS", env = "HAILMESH_MAP_DAYS_OFF", value_parser = days_off, requires = "trips")]
+    pub(crate) days_off: Option<DaysOff>,
     /// Read this sheet of a workbook. Repeat it for others. Without it, all visible sheets with trips.
     #[arg(long, value_name = "NAME", env = "HAILMESH_MAP_SHEET", requires = "trips")]
     pub(crate) sheet: Vec<String>,
@@ -121,4 +126,21 @@ pub(crate) struct TimesArgs {
     /// What plain numbers in the column of times count. Without it the numbers decide.
     #[arg(long, value_name = "UNIT", env = "HAILMESH_MAP_TIME_UNIT", value_enum, requires = "trips")]
     pub(crate) time_unit: Option<Unit>,
+}
+
+/// The days of the week, in the order of [`DaysOff`].
+pub(crate) const WEEKDAYS: [&str; 7] =
+    ["Monday", "Tuesday", "Wednesday", "Thursday", "Friday", "Saturday", "Sunday"];
+
+/// Reads weekdays, of which three letters suffice.
+fn days_off(text: &str) -> Result<DaysOff, &'static str> {
+    let weekday = |letters: &str| {
+        let begins = |name: &&str| letters.len() >= 3 && name.to_lowercase().starts_with(letters);
+        WEEKDAYS.iter().position(begins)
+    };
+    let text = text.to_lowercase();
+    let days: Option<BTreeSet<usize>> =
+        text.split([',', ' ']).filter(|day| !day.is_empty()).map(weekday).collect();
+    days.and_then(|days| DaysOff::all().find(|off| off.weekdays().map(usize::from).eq(days.iter().copied())))
+        .ok_or("expected days out of mon, tue, wed, thu, fri, sat and sun, such as fri,sat")
 }

@@ -3,19 +3,17 @@
 use std::path::Path;
 
 use hailmesh_region::{Draft, EarlierFit, Region};
-use hailmesh_roads::times::{TimeModel, ZoneOrigin};
+use hailmesh_roads::times::{DaysOff, TimeModel, ZoneOrigin};
 use hailmesh_sim::fit::{Accuracy, Fit, TRIPS_MIN};
 use hailmesh_sim::scenario::{FittedTrips, zones};
 use hailmesh_types::GeoPoint;
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
 
-use crate::cli::app::TimesArgs;
+use crate::cli::app::{TimesArgs, WEEKDAYS};
 use crate::cli::sim_trips::TripArgs;
 use crate::exit::{Exit, Failure};
 use crate::output::{Output, file, one_line, say};
-
-const WEEKDAYS: [&str; 7] = ["Monday", "Tuesday", "Wednesday", "Thursday", "Friday", "Saturday", "Sunday"];
 
 /// The town's times for a new map: a fit to the trips of the flags, or else that of the map at `target`.
 pub(crate) async fn times_for(
@@ -51,7 +49,7 @@ pub(crate) async fn times_for(
 
 /// The model of a file's trips, if it improves the plain map.
 fn fit(plain: Region, file: &Path, args: TimesArgs, out: Output) -> Result<Option<TimeModel>, Failure> {
-    let TimesArgs { time_zone, sheet, column, date_order, time_unit, .. } = args;
+    let TimesArgs { time_zone, days_off, sheet, column, date_order, time_unit, .. } = args;
     let named = |zone: &TimeZone| ZoneOrigin::Named(zones::name(zone, Timestamp::now()));
     let zone_origin = time_zone.as_ref().map_or(ZoneOrigin::Guessed, named);
     let zone = time_zone.unwrap_or_else(|| guessed_zone(plain.about().middle(), out));
@@ -65,7 +63,7 @@ fn fit(plain: Region, file: &Path, args: TimesArgs, out: Output) -> Result<Optio
     };
     let trips = super::trips::recorded(file, plain, &flags)?;
     let is_untimed = trips.is_empty();
-    let fitted = trips.fit(&zone, Timestamp::now());
+    let fitted = trips.fit(&zone, days_off, Timestamp::now());
     fitted.remarks.iter().for_each(|remark| super::scenario::tell(one_line(remark).into_owned(), out));
     if is_untimed {
         let what = format!("{}: no trip has a duration or an arrival time that can be read", file.display());
@@ -76,6 +74,19 @@ fn fit(plain: Region, file: &Path, args: TimesArgs, out: Output) -> Result<Optio
         return Ok(None);
     };
     report(fit, &fitted, out)?;
+    match (fit.model.as_ref().map(TimeModel::days_off), fitted.other_days_off) {
+        (Some(Some(used)), Some(other)) => say(format!(
+            "warning: the trips contradict a week with {} off, so quotes on some days may be far off; if the town has \
+             {} off, add --days-off {}",
+            names(used).join(" and "),
+            names(other).join(" and "),
+            names(other).join(",").to_lowercase()
+        )),
+        (Some(None), _) if days_off.is_some() => {
+            say("warning: --days-off has no effect: the trips have no dates")
+        }
+        _ => {}
+    }
     Ok(fitted.fit.and_then(|fit| fit.model).map(|model| model.with_zone_origin(zone_origin)))
 }
 
@@ -96,6 +107,10 @@ fn guessed_zone(town: Option<GeoPoint>, out: Output) -> TimeZone {
     zone
 }
 
+fn names(days: DaysOff) -> Vec<&'static str> {
+    days.weekdays().map(|day| WEEKDAYS[usize::from(day)]).collect()
+}
+
 fn report(
     fit: &Fit,
     FittedTrips { left_out, untimed, .. }: &FittedTrips,
@@ -105,9 +120,7 @@ fn report(
         let good = format!("{:.0} %", 100.0 * good_share);
         vec![name.to_owned(), format!("{median_error_s:.0} s"), format!("{mean_error_s:.0} s"), good]
     };
-    let days_off = fit.model.as_ref().and_then(TimeModel::days_off);
-    let days_off: Vec<&str> =
-        days_off.iter().flat_map(|days| days.weekdays()).map(|day| WEEKDAYS[usize::from(day)]).collect();
+    let days_off = fit.model.as_ref().and_then(TimeModel::days_off).map(names).unwrap_or_default();
     if out.json {
         out.document(&serde_json::json!({
             "trips": fit.trips, "before": fit.before, "after": fit.after, "fitted": fit.model.is_some(),

@@ -1,5 +1,8 @@
 //! A rider books and a member promises on the terminal, with the real office of a co-op.
 
+use std::time::Duration;
+
+use hailmesh_coop::Base64;
 use hailmesh_coop::booking::RIDE_PATH;
 use reqwest::Method;
 use serde_json::{Value, json};
@@ -169,6 +172,102 @@ async fn a_booked_ride_has_the_routes_of_any_ride_and_outlasts_the_desk() {
     let _serving = office.serve();
     office.run(&["desk", "show", short_id(&booking), "--receipt", "receipt"]);
     assert_eq!(office.place.json(0, &["verify", "receipt"])["total"], total);
+}
+
+/// The texts of a document, with its files decoded.
+fn readable(document: &Value) -> String {
+    match document {
+        Value::Object(fields) => fields.values().map(readable).collect(),
+        Value::Array(items) => items.iter().map(readable).collect(),
+        Value::String(text) => {
+            let file =
+                serde_json::from_value(document.clone()).map(|Base64(bytes)| bytes).unwrap_or_default();
+            format!("{text}\n{}\n", String::from_utf8_lossy(&file))
+        }
+        _ => String::new(),
+    }
+}
+
+/// Each personal text of the ride below.
+const MARKS: &str = "MARKname MARKnote MARKfrom MARKstop MARKto MARKnewstop MARKnewto MARKasked MARKanswered MARKdriver \
+    MARK1 MARKmodel MARKcolour MARKpayee MARKphoto MARKearlier MARKother 55501771 55501772";
+
+#[tokio::test(flavor = "multi_thread")]
+async fn erasing_a_booked_ride_leaves_none_of_its_personal_texts() {
+    let office = Office::init("marked-ride");
+    let serving = office.serve();
+    let [driver, mut rider] = ["driver", "rider"].map(|role| Person::joined(&office.link, role));
+    let enrol = "enrol --name MARKdriver --licence L1 --plate MARK1 --model MARKmodel --colour MARKcolour";
+    let asked = driver.run(&Vec::from_iter(enrol.split(' ')));
+    office.approve(asked["member"]["application"]["code"].as_str().expect("a code"));
+    driver.run(&["member", "--refresh"]);
+    driver.run(&["payee", "--code", "MARKpayee@examplebank", "--phone", "55501771"]);
+
+    let (api, drivers_api) = (rider.api().await, driver.api().await);
+    let place = |lat: f64, label: &str| json!({ "lat": lat, "lon": -73.9845, "label": label });
+    let order = json!({
+        "pickup_at": (jiff::Timestamp::now() + jiff::SignedDuration::from_mins(31)).to_string(),
+        "from": place(40.759, "MARKfrom"), "via": [place(40.755, "MARKstop")], "to": place(40.748, "MARKto"),
+        "name": "MARKname", "phone": "55501772", "note": "MARKnote",
+    });
+    let booking: Value =
+        api.post_once("/v1/bookings", &order, "marked", Duration::ZERO).await.expect("booked");
+    rider.until("/v1/bookings", |all| all["items"][0]["state"] == "noted").await;
+    office.run(&["desk", "edit", short_id(&booking), "--pickup-at", "+6m"]);
+    let firm =
+        rider.until("/v1/bookings", |all| all["items"][0]["ride_id"].is_string()).await["items"][0].take();
+    let (ride, own) = (path_of(&firm), path_of(&driver.place.newest(&driver.place.home("driver"))));
+    let post = async |path: &str, body| api.post::<Value>(&format!("{ride}{path}"), &body).await.expect(path);
+    let drive =
+        async |path: &str, body| drivers_api.post::<Value>(&format!("{own}{path}"), &body).await.expect(path);
+    let code = rider.until(&ride, |it| it["state"] == "en_route").await["boarding_code"].take();
+    post("/messages", json!({ "text": "MARKasked" })).await;
+    drive("/messages", json!({ "text": "MARKanswered" })).await;
+    drive("/board", json!({ "code": code })).await;
+    rider.until(&format!("{ride}/itinerary"), |it| it["can_change"] == true).await;
+    let mut change = json!({ "via": [place(40.754, "MARKnewstop")], "to": place(40.745, "MARKnewto") });
+    change["total"] = post("/change-quote", change.clone()).await["total"]["amount"].take();
+    post("/change", change).await;
+    rider.until(&format!("{ride}/itinerary"), |it| it["change"]["state"] == "accepted").await;
+    drive("/complete", json!({ "extra": 200 })).await;
+    let total = rider.until(&ride, |it| it["doubt"].is_string()).await["total"].take();
+    post(&format!("/accept?total={}", total["amount"]), json!({})).await;
+    driver.until(&own, |it| it["state"] == "completed").await;
+    driver.run(&["ride", "paid", "--transfer"]);
+    rider.until(&format!("{ride}/payment"), |it| it["paid"].is_object()).await;
+    rider.until("/v1/bookings", |all| all["items"][0]["state"] == "completed").await;
+    serving.kill();
+    rider.node.kill();
+
+    // A photograph and other cars would take further people, so they go into the stored copy.
+    let home = rider.place.home("rider");
+    let read = |file: &str| -> Value {
+        serde_json::from_slice(&std::fs::read(home.join(file)).expect("read")).expect("JSON")
+    };
+    let (id, mut copies) = (firm["ride_id"].as_str().expect("an id"), read("booked-rides.json"));
+    let parts = &mut copies[id]["parts"];
+    parts["/driver"]["body"]["photo"] = json!("data:MARKphoto");
+    parts["/details"]["body"]["earlier_car"] = json!({ "vehicle": { "plate": "MARKearlier" } });
+    parts["/details"]["body"]["other_cars"] = json!([{ "vehicle": { "plate": "MARKother" } }]);
+    std::fs::write(home.join("booked-rides.json"), copies.to_string()).expect("written");
+    let found = || {
+        let stored = readable(&json!([read("booked-rides.json"), read("bookings.json")])).to_lowercase();
+        MARKS.split_whitespace().filter(|mark| stored.contains(&mark.to_lowercase())).collect::<Vec<_>>()
+    };
+    assert_eq!(found(), Vec::from_iter(MARKS.split_whitespace()));
+
+    rider.resume();
+    let api = rider.api().await;
+    api.delete::<Value>(&format!("/v1/contacts?ride_id={id}")).await.expect("erased");
+    assert_eq!(found(), [""; 0]);
+    rider.run(&["booking", "show", short_id(&booking)]);
+    rider.run(&["booking", "receipt", "--out", "receipt"]);
+    let proof = serde_json::from_value(
+        read("booked-rides.json")[id]["parts"]["/payment-proof"]["body"]["file"].take(),
+    );
+    std::fs::write(rider.place.path("payment"), proof.map(|Base64(bytes)| bytes).expect("a file"))
+        .expect("written");
+    assert_eq!(rider.run(&["verify", "receipt", "--payment", "payment"])["payment"]["amount"], total);
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -8,6 +8,7 @@ use hailmesh_coop::booking::{
     Source,
 };
 use hailmesh_node::contacts::Retention;
+use hailmesh_node::market::RideId;
 use hailmesh_rt::time::{Duration, sleep};
 use hailmesh_types::{Hash, Message, Timestamp};
 
@@ -121,7 +122,21 @@ impl DeskClient {
     /// When that is not stored.
     pub async fn erase_contacts(&self, before: Timestamp) -> Result<(), Error> {
         self.erase_ride_contacts(None, before)?;
-        let is_due = |booking: &OwnBooking| booking.is_over() && booking.pickup_at() < before;
+        self.erase_bookings(|booking| booking.pickup_at() < before).await
+    }
+
+    /// Erases the same of one ended ride, and of its booking if that has ended too.
+    ///
+    /// # Errors
+    /// When that is not stored.
+    #[doc(hidden)]
+    pub async fn erase_contacts_of(&self, ride: RideId) -> Result<(), Error> {
+        self.erase_ride_contacts(Some(ride), Timestamp::MAX)?;
+        self.erase_bookings(|booking| booking.ride() == Some(ride)).await
+    }
+
+    async fn erase_bookings(&self, is_meant: impl Fn(&OwnBooking) -> bool + Sync) -> Result<(), Error> {
+        let is_due = |booking: &OwnBooking| booking.is_over() && is_meant(booking);
         if !self.records.read(|records| records.bookings.iter().any(is_due))? {
             return Ok(());
         }

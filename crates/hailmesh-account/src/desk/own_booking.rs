@@ -260,6 +260,7 @@ impl OwnBooking {
         self.is_erased = true;
         let order = &mut self.question.order;
         (order.name, order.phone, order.note) = Default::default();
+        (order.from.label, order.via, order.to.label) = Default::default();
         if let Some(answer) = &mut self.answer {
             (answer.status.car, answer.ride.driver_name, answer.ride.driver_phone) = (None, None, None);
         }

@@ -8,6 +8,7 @@ use hailmesh_coop::booking::{
 };
 use hailmesh_coop::{Base64, COMPLAINTS_PATH, Complaint, SignedComplaint};
 use hailmesh_node::market::RideId;
+use hailmesh_node::wire::Payment;
 use hailmesh_types::{Hash, Timestamp};
 use serde::de::IgnoredAny;
 use serde::{Deserialize, Serialize};
@@ -55,30 +56,47 @@ impl RideCopy {
         serde_json::from_value(self.field(path, "file")?.clone()).ok()
     }
 
+    /// Replaces a field of a part, if it has that. A `/` in the name leads into an object.
     fn replace(&mut self, path: &str, name: &str, value: Value) {
-        if let Some(field) = self.parts.get_mut(path).and_then(|part| part.body.get_mut(name)) {
+        let (name, inner) = name.split_at(name.find('/').unwrap_or(name.len()));
+        if let Some(field) =
+            self.parts.get_mut(path).and_then(|part| part.body.get_mut(name)?.pointer_mut(inner))
+        {
             *field = value;
         }
     }
 
-    /// Returns whether that has changed the copy.
+    /// Erases what a node erases of a ride of its own. Returns whether that has changed the copy.
     fn erase_contacts(&mut self) -> bool {
-        let had_vehicle = self.parts.get_mut("").and_then(|ride| ride.body.remove("vehicle")).is_some();
+        let before = json!(self);
+        self.is_erased = true;
+        if let Some(ride) = self.parts.get_mut("") {
+            ride.body.retain(|name, _| !["vehicle", "contact"].contains(&name.as_str()));
+        }
         for (path, name) in [
             ("/driver", "name"),
             ("/driver", "photo"),
             ("/messages", "phone"),
+            ("/messages", "pickup"),
+            ("/messages", "drop"),
             ("/payment", "payee"),
             ("/details", "earlier_car"),
+            ("/itinerary", "change/to"),
         ] {
             self.replace(path, name, Value::Null);
         }
-        self.replace("/messages", "items", json!([]));
+        for (path, name) in [("/messages", "items"), ("/itinerary", "via"), ("/itinerary", "change/via")] {
+            self.replace(path, name, json!([]));
+        }
+        self.replace("/itinerary", "to/label", json!(""));
         let cars = self.parts.get_mut("/details").and_then(|details| details.body.get_mut("other_cars"));
         for car in cars.and_then(Value::as_array_mut).into_iter().flatten() {
             car.get_mut("vehicle").map(Value::take);
         }
-        !std::mem::replace(&mut self.is_erased, true) || had_vehicle
+        if let Some(proof) = self.file("/payment-proof").and_then(|file| Payment::decode(&file.0).ok()) {
+            self.replace("/payment-proof", "file", json!(Base64(Payment { payee: None, ..proof }.encode())));
+        }
+        before != json!(self)
     }
 
     /// The desk's node forgets a driver's card when it restarts, so the copy keeps what it has of that driver.
@@ -203,7 +221,7 @@ impl DeskClient {
         followed.collect()
     }
 
-    /// Erases what the copy of one ended ride, or of all that began before a time, says of its driver.
+    /// Erases the contact details in the copy of one ended ride, or of all that began before a time.
     ///
     /// # Errors
     /// When that is not stored.

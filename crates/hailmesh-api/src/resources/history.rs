@@ -117,7 +117,7 @@ pub(crate) async fn erase(
     };
     let rides = match (rides, app.account.desk()) {
         (EndedRides::One(ride), Ok(desk)) if desk.ride(ride, |copy| copy.ended_ms).flatten().is_some() => {
-            desk.erase_ride_contacts(Some(ride), Timestamp::MAX).map(|()| 1)?
+            desk.erase_contacts_of(ride).await.map(|()| 1)?
         }
         (rides, _) => app.node.erase_contacts(rides).await? as u64,
     };

@@ -8,6 +8,9 @@ pub const FEED_ENTRIES_KEPT: u64 = 16_384;
 /// The SHA-256 of an order's idempotency key.
 pub type OrderKey = [u8; 32];
 
+/// The random id of one run of a node.
+pub type RunId = [u8; 32];
+
 /// One change, which is safe to repeat.
 #[derive(Clone, PartialEq, Eq)]
 pub enum OrderWrite {
@@ -21,6 +24,8 @@ pub enum OrderWrite {
     Ended(OrderKey, String),
     /// Inserts or replaces the feed's entry with this number, from 1.
     Entry(u64, String),
+    /// Sets the runs whose orders and feed this journal continues, the oldest first.
+    Runs(Vec<RunId>),
 }
 
 /// Shows no document, since one may hold places and names.
@@ -40,6 +45,8 @@ pub struct StoredOrders {
     pub open: Vec<String>,
     /// The feed, by its numbers.
     pub feed: Vec<String>,
+    /// The orders whose newest state is in a store that is gone. Their rows in this one, if any, are outdated.
+    pub missing: Vec<OrderKey>,
 }
 
 /// All orders and the feed of a journal, as they move to another one.
@@ -54,4 +61,16 @@ pub struct OrderRows {
     pub ended: Vec<(OrderKey, String)>,
     /// The feed, by its numbers.
     pub feed: Vec<(u64, String)>,
+    /// As [`OrderWrite::Runs`].
+    pub runs: Vec<RunId>,
+}
+
+/// Keeps the keys of a journal's orders in another place, so that their loss is noticed.
+pub trait KeyRecord: Send + Sync {
+    /// As [`StoredOrders::missing`].
+    fn missing(&self) -> &[OrderKey];
+    /// These changes are about to be committed.
+    fn before(&self, writes: &[OrderWrite]);
+    /// These changes are durable.
+    fn after(&self, writes: &[OrderWrite]);
 }

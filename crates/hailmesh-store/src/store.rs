@@ -12,7 +12,7 @@ use hailmesh_wire::SigningKey;
 use crate::journal::Journal;
 use crate::key_value::{KeyValue, Rows};
 use crate::memory::Memory;
-use crate::orders::{OrderKey, OrderRows, OrderWrite, StoredOrders};
+use crate::orders::{KeyRecord, OrderKey, OrderRows, OrderWrite, StoredOrders};
 use crate::{EndedRides, Error, StoreUrl, platform};
 
 /// The options for opening a store.
@@ -43,6 +43,7 @@ pub struct Store {
     journal: Arc<dyn Journal>,
     /// The journal that has the orders and the feed, if `journal` is in memory and they must outlast it.
     order_journal: Option<Arc<dyn Journal>>,
+    key_record: Option<Arc<dyn KeyRecord>>,
     kind: &'static str,
 }
 
@@ -62,7 +63,7 @@ impl Store {
                 (platform::open_postgres(address.expose(), url, identity, &options).await?, "postgres")
             }
         };
-        Ok(Self { journal, order_journal: None, kind })
+        Ok(Self { journal, order_journal: None, key_record: None, kind })
     }
 
     /// Opens the journal of `identity` in a key-value store, and creates it if the store is empty. Like one in
@@ -74,6 +75,7 @@ impl Store {
         Ok(Self {
             journal: Arc::new(Rows::open(values, identity).await?),
             order_journal: None,
+            key_record: None,
             kind: "browser",
         })
     }
@@ -84,6 +86,7 @@ impl Store {
         Self {
             journal: Arc::new(tokio::sync::Mutex::new(Memory::default())),
             order_journal: None,
+            key_record: None,
             kind: "memory",
         }
     }
@@ -98,6 +101,13 @@ impl Store {
         let any_identity = SigningKey::from_bytes(&[0; 32]).verifying_key().into();
         let order_journal = platform::open_sqlite(path, &any_identity, &options).await?;
         Ok(Self { order_journal: Some(order_journal), ..Self::memory() })
+    }
+
+    /// Tells a record of every order that this store gets or loses from now on.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_key_record(self, record: Arc<dyn KeyRecord>) -> Self {
+        Self { key_record: Some(record), ..self }
     }
 
     /// Whether orders and the feed outlast the process.
@@ -163,19 +173,25 @@ impl Store {
         if orders.is_empty() && batches.iter().all(|batch| batch.is_empty()) {
             return Ok(());
         }
-        let Some(order_journal) = &self.order_journal else {
-            return self.journal.append(batches, orders).await;
-        };
-        if !orders.is_empty() {
-            order_journal.append(&[], orders).await?;
+        self.key_record.iter().for_each(|record| record.before(orders));
+        match &self.order_journal {
+            None => self.journal.append(batches, orders).await?,
+            Some(order_journal) => {
+                if !orders.is_empty() {
+                    order_journal.append(&[], orders).await?;
+                }
+                self.journal.append(batches, &[]).await?;
+            }
         }
-        self.journal.append(batches, &[]).await
+        self.key_record.iter().for_each(|record| record.after(orders));
+        Ok(())
     }
 
     /// The open orders and the feed.
     #[doc(hidden)]
     pub async fn orders(&self) -> Result<StoredOrders, Error> {
-        self.journal_of_orders().orders().await
+        let missing = self.key_record.as_ref().map(|record| record.missing().to_vec()).unwrap_or_default();
+        Ok(StoredOrders { missing, ..self.journal_of_orders().orders().await? })
     }
 
     /// All orders and the feed of a database, to move them to another one.
@@ -299,6 +315,17 @@ impl Store {
     /// [`Store::room`] would soon fail.
     pub async fn check(&self) -> Result<(), Error> {
         self.journal.check().await
+    }
+
+    /// Connects to a server again if that has ended the session, and so takes the journal's lock again. Call it every
+    /// few seconds. A failure is left to the next read or write.
+    #[doc(hidden)]
+    pub async fn keep_alive(&self) {
+        if self.kind == "postgres"
+            && let Err(error) = self.journal.start_mark().await
+        {
+            tracing::debug!(%error, "the idle store does not answer");
+        }
     }
 
     /// `memory`, `sqlite`, `postgres` or `browser`.

@@ -12,6 +12,9 @@ use super::fail_point::{FailPoint, FailPoints};
 use crate::clock::Stopwatch;
 use crate::home_types::Mark;
 
+/// How often the connection to a database server is checked. Without one, the node holds no lock.
+const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(5);
+
 /// The store as the loop uses it. Tests of this crate can make it fail.
 #[derive(Debug, Clone)]
 pub(crate) struct Journal {
@@ -103,6 +106,7 @@ pub(crate) fn spawn_writer(
     hailmesh_rt::spawn(async move {
         let mut looks = hailmesh_rt::time::interval(look);
         looks.set_missed_tick_behavior(hailmesh_rt::time::MissedTickBehavior::Delay);
+        let mut checked_at = hailmesh_rt::time::Instant::now();
         loop {
             let event = tokio::select! {
                 biased;
@@ -113,7 +117,12 @@ pub(crate) fn spawn_writer(
                     WriterEvent::Commit(result, watch.elapsed())
                 }
                 _ = looks.tick() => match journal.store.room() {
-                    Ok(()) => continue,
+                    Ok(()) if checked_at.elapsed() < KEEPALIVE_INTERVAL => continue,
+                    Ok(()) => {
+                        journal.store.keep_alive().await;
+                        checked_at = hailmesh_rt::time::Instant::now();
+                        continue;
+                    }
                     Err(error) => WriterEvent::Full(error),
                 },
             };

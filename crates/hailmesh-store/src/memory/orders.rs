@@ -48,6 +48,8 @@ impl OrderTables {
         let between = |first, last| self.rows.range(first..=last).map(|(row, _)| *row);
         match write {
             OrderWrite::Header(body) => (Some((Header, body)), Vec::new()),
+            // Only a database is ever left for another store.
+            OrderWrite::Runs(_) => (None, Vec::new()),
             OrderWrite::Open(key, body) => (Some((Open(*key), body)), Vec::new()),
             OrderWrite::Close(key) => (None, vec![Open(*key)]),
             OrderWrite::Ended(key, body) => {
@@ -86,6 +88,7 @@ impl OrderTables {
             header: self.body(OrderRow::Header),
             open: between(OrderRow::Open([0; 32]), OrderRow::Open([0xff; 32])),
             feed: between(OrderRow::Entry(0), OrderRow::Entry(u64::MAX)),
+            missing: Vec::new(),
         }
     }
 }

@@ -183,6 +183,23 @@ struct Session<C> {
     closed: bool,
 }
 
+/// Runs statements that are safe to repeat, once more on a new connection if the first has failed. A client learns only
+/// at its next statement that a server has restarted, or has ended an idle session.
+macro_rules! retried {
+    ($database:expr, |$connection:ident| $statements:expr) => {{
+        let mut is_retry = false;
+        loop {
+            let mut session = $database.ready().await?;
+            let $connection = session.connection()?;
+            let result = $statements.await;
+            match $database.settle(session, result).await {
+                Err(Error::Unavailable { .. }) if !is_retry => is_retry = true,
+                result => break result,
+            }
+        }
+    }};
+}
+
 impl<B: Backend> Database<B> {
     pub(crate) async fn open(backend: B, identity: [u8; 32]) -> Result<Self, Error> {
         let mut connection = backend.connect(true, &identity).await?;
@@ -221,21 +238,15 @@ impl<B: Backend> Database<B> {
     }
 
     pub(crate) async fn load(&self) -> Result<Vec<Record>, Error> {
-        let mut session = self.ready().await?;
-        let result = read::load(session.connection()?, self.backend.what()).await;
-        self.settle(session, result).await
+        retried!(self, |connection| read::load(connection, self.backend.what()))
     }
 
     pub(crate) async fn orders(&self) -> Result<StoredOrders, Error> {
-        let mut session = self.ready().await?;
-        let result = orders::load(session.connection()?, self.backend.what()).await;
-        self.settle(session, result).await
+        retried!(self, |connection| orders::load(connection, self.backend.what()))
     }
 
     pub(crate) async fn order_rows(&self) -> Result<OrderRows, Error> {
-        let mut session = self.ready().await?;
-        let result = orders::rows(session.connection()?, self.backend.what()).await;
-        self.settle(session, result).await
+        retried!(self, |connection| orders::rows(connection, self.backend.what()))
     }
 
     pub(crate) async fn clear_orders(&self) -> Result<(), Error> {
@@ -246,9 +257,7 @@ impl<B: Backend> Database<B> {
     }
 
     pub(crate) async fn ended_order(&self, key: OrderKey) -> Result<Option<String>, Error> {
-        let mut session = self.ready().await?;
-        let result = orders::ended(session.connection()?, self.backend.what(), key).await;
-        self.settle(session, result).await
+        retried!(self, |connection| orders::ended(connection, self.backend.what(), key))
     }
 
     pub(crate) async fn ended(
@@ -256,15 +265,11 @@ impl<B: Backend> Database<B> {
         before: Option<RideId>,
         limit: usize,
     ) -> Result<Vec<Vec<Record>>, Error> {
-        let mut session = self.ready().await?;
-        let result = read::ended(session.connection()?, self.backend.what(), before, limit).await;
-        self.settle(session, result).await
+        retried!(self, |connection| read::ended(connection, self.backend.what(), before, limit))
     }
 
     pub(crate) async fn ride(&self, ride: RideId) -> Result<Vec<Record>, Error> {
-        let mut session = self.ready().await?;
-        let result = read::ride(session.connection()?, self.backend.what(), ride).await;
-        self.settle(session, result).await
+        retried!(self, |connection| read::ride(connection, self.backend.what(), ride))
     }
 
     pub(crate) async fn erase_contacts(
@@ -291,15 +296,11 @@ impl<B: Backend> Database<B> {
     }
 
     pub(crate) async fn contacts_kept(&self) -> Result<Option<Duration>, Error> {
-        let mut session = self.ready().await?;
-        let result = read::contacts_kept(session.connection()?, self.backend.what()).await;
-        self.settle(session, result).await
+        retried!(self, |connection| read::contacts_kept(connection, self.backend.what()))
     }
 
     pub(crate) async fn peers(&self) -> Result<Vec<(PeerKey, String)>, Error> {
-        let mut session = self.ready().await?;
-        let result = read::peers(session.connection()?, self.backend.what()).await;
-        self.settle(session, result).await
+        retried!(self, |connection| read::peers(connection, self.backend.what()))
     }
 
     pub(crate) async fn remember_peers(&self, peers: &[(PeerKey, String)]) -> Result<(), Error> {
@@ -309,15 +310,11 @@ impl<B: Backend> Database<B> {
     }
 
     pub(crate) async fn start_mark(&self) -> Result<Option<[u8; 32]>, Error> {
-        let mut session = self.ready().await?;
-        let result = read::start_mark(session.connection()?, self.backend.what()).await;
-        self.settle(session, result).await
+        retried!(self, |connection| read::start_mark(connection, self.backend.what()))
     }
 
     pub(crate) async fn set_start_mark(&self, mark: [u8; 32]) -> Result<(), Error> {
-        let mut session = self.ready().await?;
-        let result = write::set_meta(session.connection()?, "start_mark", &mark).await;
-        self.settle(session, result).await
+        retried!(self, |connection| write::set_meta(connection, "start_mark", &mark))
     }
 
     pub(crate) fn room(&self) -> Result<(), Error> {

@@ -8,10 +8,12 @@ use crate::orders::{ENDED_ORDERS_KEPT, FEED_ENTRIES_KEPT, OrderKey, OrderRows, O
 use crate::rows::int;
 
 const HEADER_NAME: &str = "orders_header";
+const RUNS_NAME: &str = "orders_runs";
 
 pub(super) async fn apply<C: Execute>(c: &mut C, write: &OrderWrite) -> Result<(), Error> {
     match write {
         OrderWrite::Header(body) => set_meta(c, HEADER_NAME, body.as_bytes()).await?,
+        OrderWrite::Runs(runs) => set_meta(c, RUNS_NAME, runs.as_flattened()).await?,
         OrderWrite::Open(key, body) => {
             let put = "INSERT INTO open_orders (key, body) VALUES ($1, $2) \
                        ON CONFLICT (key) DO UPDATE SET body = excluded.body";
@@ -44,6 +46,7 @@ pub(super) async fn load<C: Connection>(c: &mut C, what: &str) -> Result<StoredO
         header: header(c).await?,
         open: bodies(c, what, "SELECT body FROM open_orders ORDER BY key", &[]).await?,
         feed: bodies(c, what, "SELECT body FROM feed ORDER BY number", &[]).await?,
+        missing: Vec::new(),
     })
 }
 
@@ -64,6 +67,7 @@ pub(super) async fn rows<C: Connection>(c: &mut C, what: &str) -> Result<OrderRo
         open: open.into_iter().map(order).collect::<Result<_, _>>()?,
         ended: ended.into_iter().map(order).collect::<Result<_, _>>()?,
         feed: feed.into_iter().map(entry).collect::<Result<_, _>>()?,
+        runs: meta(c, RUNS_NAME).await?.unwrap_or_default().as_chunks().0.to_vec(),
     })
 }
 
@@ -71,7 +75,9 @@ pub(super) async fn clear<C: Execute>(c: &mut C) -> Result<(), Error> {
     for delete in ["DELETE FROM open_orders", "DELETE FROM ended_orders", "DELETE FROM feed"] {
         c.execute(delete, &[]).await?;
     }
-    c.execute("DELETE FROM meta WHERE name = $1", &[HEADER_NAME.into()]).await.map(drop)
+    c.execute("DELETE FROM meta WHERE name IN ($1, $2)", &[HEADER_NAME.into(), RUNS_NAME.into()])
+        .await
+        .map(drop)
 }
 
 async fn header<C: Connection>(c: &mut C) -> Result<Option<String>, Error> {

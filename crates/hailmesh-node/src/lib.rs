@@ -71,6 +71,9 @@ pub use hailmesh_store::orders;
 pub use hailmesh_wire as wire;
 pub use handle::NodeHandle;
 pub use handle::history::{PricedRidesPage, RIDES_MAX, RidesPage};
+#[cfg(not(target_family = "wasm"))]
+#[doc(hidden)]
+pub use native::order_stores::{ClearedStore, EarlierStores};
 pub use platform::home;
 pub use search::{QuoteAnswer, SearchAnswer, SearchItem, SearchRequest};
 #[doc(hidden)]

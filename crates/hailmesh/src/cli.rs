@@ -27,6 +27,7 @@ pub(crate) mod sim_serve;
 pub(crate) mod sim_town;
 pub(crate) mod sim_trips;
 pub mod statement;
+pub(crate) mod store;
 pub(crate) mod taximeter;
 pub mod trip;
 pub(crate) mod web;
@@ -83,6 +84,7 @@ TRY AND TEST
 MANAGE
   key          new, show, export, import
   config       init, show, check
+  store        after a change of --store: clear, forget
   prices       the week's prices of a driver or a co-op, by the hour
   export       write all rides as a table: hailmesh export --out rides.csv
   erase        erase other people's contact details: hailmesh erase --older-than 30d

@@ -35,6 +35,8 @@ pub(super) struct OrderStore {
     damage: Option<String>,
     /// As [`OrderFiles::damaged`].
     damaged_files: BTreeMap<String, String>,
+    /// The orders whose newest state is in a store that is gone. Any of them may have a car.
+    missing: BTreeSet<OrderKey>,
     pub(super) feed: Feed,
 }
 
@@ -66,6 +68,7 @@ impl OrderStore {
             unwritten: Vec::new(),
             damage,
             damaged_files: BTreeMap::new(),
+            missing: BTreeSet::new(),
             feed: Feed::default(),
         }
     }
@@ -92,9 +95,12 @@ impl OrderStore {
         }
         self.unwritten.extend(stored.header.is_none().then(|| OrderWrite::Header(encode(&header))));
         self.feed.id = header.feed_id;
+        self.missing = stored.missing.iter().copied().collect();
         for body in &stored.open {
             let order: Order = decode(body)?;
-            self.orders.insert(order.id, order);
+            if !self.missing.contains(&order.row_key()) {
+                self.orders.insert(order.id, order);
+            }
         }
         for body in &stored.feed {
             self.feed.push(decode(body)?);
@@ -140,6 +146,10 @@ impl OrderStore {
     /// The latest order with this key.
     pub(super) async fn find(&self, key: &str) -> Result<Option<Order>, Error> {
         let wanted = digest(key);
+        if self.missing.contains(wanted.as_bytes()) {
+            let why = "the order with this key is in an earlier store that is gone: `hailmesh doctor` names it";
+            return Err(Error::Storage(why.to_owned()));
+        }
         let digits = wanted.to_string();
         let has_key = |order: &&Order| order.digests.as_ref().is_some_and(|[key, _]| *key == digits);
         if let Some(order) = self.orders.values().rfind(has_key) {

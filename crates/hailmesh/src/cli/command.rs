@@ -141,6 +141,8 @@ pub(crate) enum Command {
     Key(KeyArgs),
     /// Manage the configuration.
     Config(ConfigArgs),
+    /// Deal with the stores that a home has used before its present one.
+    Store(super::store::StoreArgs),
     /// Write all rides as a table (CSV), or with --json all that the node knows of them.
     Export(history::ExportArgs),
     /// Erase other people's contact details from rides that have ended; rides and receipts stay.

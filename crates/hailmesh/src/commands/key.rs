@@ -82,11 +82,11 @@ fn open(dir: &Path) -> Result<Home, Failure> {
 }
 
 /// The home, which must exist: a command that only reads must not make one.
-fn existing(dir: &Path) -> Result<Home, Failure> {
+pub(super) fn existing(dir: &Path) -> Result<Home, Failure> {
     if dir.is_dir() { open(dir) } else { Err(Failure::failed(format!("{} does not exist", dir.display()))) }
 }
 
-fn load(global: &Global, home: &Home) -> Result<IdentityKey, Failure> {
+pub(super) fn load(global: &Global, home: &Home) -> Result<IdentityKey, Failure> {
     IdentityKey::load(home, passphrase::needed(global, home)?).map_err(refused)
 }
 
@@ -116,7 +116,7 @@ fn refused(error: KeyFileError) -> Failure {
     }
 }
 
-fn refused_home(error: HomeError) -> Failure {
+pub(super) fn refused_home(error: HomeError) -> Failure {
     match error {
         HomeError::AlreadyRunning { .. } => Failure::new(Exit::AlreadyRunning, error),
         HomeError::Loose { .. } | HomeError::Nowhere => Failure::new(Exit::BadConfig, error),

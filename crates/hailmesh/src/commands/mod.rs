@@ -44,6 +44,7 @@ mod sim;
 mod site;
 mod statement;
 mod status;
+mod store;
 mod taximeter;
 mod verify;
 
@@ -88,6 +89,7 @@ pub async fn execute(line: CommandLine) -> Result<Exit, Failure> {
         Command::Sim(command) => sim::run(command, out).await,
         Command::Verify { args, file } => verify::run(&args, file, out),
         Command::Inspect { input } => inspect::run(&input, global.network.as_deref(), out),
+        Command::Store(args) => store::run(&global, &homes()?, &args, out).await,
         Command::Key(args) => key::run(&global, &homes()?, &args, out),
         Command::Config(args) => config::run(&global, &homes()?, &args, out).await,
         Command::Prices => prices::run(&global, &homes()?, out).await,

@@ -4,6 +4,7 @@ use std::path::Path;
 
 use hailmesh_api::schemas::CheckJson;
 use hailmesh_market::StoredRide;
+use hailmesh_node::EarlierStores;
 use hailmesh_node::config::Settings;
 use hailmesh_node::home::{Home, ORDERS_FILE};
 use hailmesh_node::keys::IdentityKey;
@@ -46,6 +47,29 @@ pub(super) async fn examine(
     if in_use.is_none() {
         checks.extend(orders_file(dir, settings).await);
     }
+    checks.extend(earlier_stores(dir));
+}
+
+/// Opening a home that has no key yet would set its permissions.
+fn home_with_key(dir: &Path) -> Option<Home> {
+    dir.join("identity.key").exists().then(|| Home::open(dir).ok()).flatten()
+}
+
+fn earlier_stores(dir: &Path) -> Vec<CheckJson> {
+    const NAME: &str = "earlier store";
+    match home_with_key(dir).map(|home| home.earlier_stores()) {
+        None => Vec::new(),
+        Some(Err(error)) => {
+            let hint = "restore that file, or move it away: without it, the node cannot tell that orders are missing";
+            vec![bad(NAME, error.to_string(), hint)]
+        }
+        Some(Ok(EarlierStores { missing, copied, .. })) => {
+            let clear = "it may hold names of passengers: stop the node, and run `hailmesh store clear`";
+            let missing =
+                missing.into_iter().map(|detail| warning(NAME, detail, EarlierStores::MISSING_HINT));
+            missing.chain(copied.into_iter().map(|detail| warning(NAME, detail, clear))).collect()
+        }
+    }
 }
 
 /// The failed check of a file of orders that would stop the next start.
@@ -58,8 +82,7 @@ async fn orders_file(dir: &Path, settings: &Settings) -> Option<CheckJson> {
 }
 
 async fn journal(global: &Global, dir: &Path, url: &StoreUrl, settings: &Settings) -> CheckJson {
-    // Opening a home that has no key yet would set its permissions.
-    let home = dir.join("identity.key").exists().then(|| Home::open(dir).ok()).flatten();
+    let home = home_with_key(dir);
     let key = home.as_ref().and_then(|home| IdentityKey::load(home, passphrase::given(global).ok()?).ok());
     let identity = key.map(|key| key.public());
     let inspection = Store::inspect(url, identity.as_ref(), settings.store.options()).await;

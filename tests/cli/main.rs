@@ -56,6 +56,8 @@ mod settings;
 mod shift_start;
 mod sim;
 mod site;
+mod store_histories;
+mod store_moves;
 mod strangers;
 mod surface;
 mod taximeter;

@@ -161,49 +161,6 @@ fn a_journal_in_memory_takes_over_the_files_of_5c3be22_once() {
     }
 }
 
-/// Restarts a rider with each of these stores, which all must have its orders, its feed, and no erased name.
-async fn assert_orders_follow(place: &Place, stores: &[&str]) {
-    let home = place.home("rider");
-    let mut feed_ids = Vec::new();
-    for (run, store) in stores.iter().enumerate() {
-        let rider = place.node(&["rider", "--store", store]);
-        if run == 0 {
-            order(place, "cancelled");
-            place.json(0, &["order", "cancel", "cancelled"]);
-            order(place, "searching");
-        }
-        assert_eq!(order(place, "cancelled")["order_state"], "cancelled", "{store}");
-        assert_eq!(place.json(0, &["order", "show", "searching"])["order_state"], "searching", "{store}");
-        feed_ids.push(read(&home, "/v1/feed").await["feed_id"].take());
-        if run + 1 == stores.len() {
-            place.json(0, &["order", "cancel", "searching"]);
-            place.json(0, &["erase", "--all"]);
-        }
-        rider.kill();
-    }
-    assert!(feed_ids.iter().all(|id| *id == feed_ids[0]), "{feed_ids:?}");
-    let found = Command::new("grep").args(["-rla", "Guest of"]).arg(place.path("")).output().unwrap();
-    assert_eq!(texts(&found).0, "");
-}
-
-#[tokio::test]
-async fn orders_follow_each_change_of_the_store_and_leave_no_name_behind() {
-    let place = Place::new("moving");
-    let journal = format!("sqlite:{}", text(&place.home("rider").join("hailmesh.db")));
-    let same_file = "sqlite:data/../other.db";
-    assert_orders_follow(&place, &["memory", &journal, "memory", "sqlite:other.db", same_file, &journal])
-        .await;
-    assert!(!place.home("rider").join("orders.db").exists());
-}
-
-#[tokio::test]
-#[cfg_attr(lacks = "initdb", ignore = "needs initdb and postgres")]
-async fn orders_move_into_postgres_and_out_of_it() {
-    let server = Server::private().await;
-    let same_database = format!("{}&application_name=other", server.url);
-    assert_orders_follow(&Place::new("moving"), &["memory", &server.url, &same_database, "memory"]).await;
-}
-
 #[tokio::test]
 async fn the_orders_of_5c3be22_outlast_one_run_in_memory() {
     let place = Place::new("fixture");

@@ -101,9 +101,9 @@ async fn a_role_that_may_end_no_session_opens_its_journal_and_learns_who_holds_i
     let mut server = Server::private().await;
     let mut admin = raw(&server, &place(&server, 0)).await;
     let rights = "REVOKE EXECUTE ON FUNCTION pg_terminate_backend FROM PUBLIC; \
-                  CREATE ROLE plain LOGIN; GRANT CREATE ON DATABASE postgres TO plain";
+                  CREATE ROLE plain LOGIN PASSWORD 'plain'; GRANT CREATE ON DATABASE postgres TO plain";
     sqlx::raw_sql(rights).execute(&mut admin).await.expect("granted");
-    server.url.push_str("&user=plain");
+    server.url.push_str("&user=plain&password=plain");
     let place = place(&server, 1);
     let _store = place.open().await;
     let error = place.try_open().await.expect_err("in use").to_string();

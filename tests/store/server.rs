@@ -14,6 +14,9 @@ use tempfile::TempDir;
 /// Address of a server to use instead of a private one.
 const URL: &str = "HAILMESH_TEST_POSTGRES_URL";
 
+/// A private server asks every client for this password.
+pub(crate) const PASSWORD: &str = "open-sesame";
+
 /// A server that is stopped, and its files removed, when this is dropped.
 pub(crate) struct Server {
     pub(crate) url: String,
@@ -68,7 +71,11 @@ impl Server {
         let (private, program) = self.private.as_ref().zip(program).expect("a private server, and pgbouncer");
         let (folder, round_robin) = (private.folder.path(), u16::from(round_robin));
         let (place, port) = (folder.display(), 6_432 + round_robin);
-        let pool = |mode| format!("{mode} = host={place} dbname=postgres user=hailmesh pool_mode={mode}\n");
+        let pool = |mode| {
+            format!(
+                "{mode} = host={place} dbname=postgres user=hailmesh password={PASSWORD} pool_mode={mode}\n"
+            )
+        };
         let settings = format!(
             "[databases]\n{}[pgbouncer]\nunix_socket_dir = {place}\nlisten_port = {port}\nauth_type = any\n\
              server_round_robin = {round_robin}\n",
@@ -131,10 +138,12 @@ impl Private {
             std::os::unix::fs::chown(private.folder.path(), Some(user), Some(group))
                 .map_err(|e| e.to_string())?;
         }
+        fs::write(private.folder.path().join("password"), PASSWORD).map_err(|e| e.to_string())?;
         let made = private
             .command("initdb")
             .args([
-                "--auth=trust",
+                "--auth=scram-sha-256",
+                "--pwfile=password",
                 "--username=hailmesh",
                 "--encoding=UTF8",
                 "--no-locale",
@@ -153,7 +162,7 @@ impl Private {
     }
 
     fn url(&self) -> String {
-        format!("postgres://hailmesh@localhost/postgres?host={}", self.folder.path().display())
+        format!("postgres://hailmesh:{PASSWORD}@localhost/postgres?host={}", self.folder.path().display())
     }
 
     fn log(&self) -> String {

@@ -171,6 +171,7 @@ class Person:
                 self.page.screenshot(path=str(self.folder / f"{screen}-{size}-{theme}.png"))
         self.page.set_viewport_size(SIZES["phone"])
         self.page.emulate_media(color_scheme="light")
+        faults += ["raw backticks"] * ("`" in self.page.locator("#screen").inner_text())
         for code in ("es", "id", "pt"):
             self.page.evaluate(SPEAK, code)
             faults += [f"{code}: {fault}" for fault in self.page.evaluate(FAULTS)]

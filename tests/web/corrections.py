@@ -16,6 +16,12 @@ from stops import start_ride
 from taximeter import SMALL
 from town import AT, main
 
+LINES_OF_PLATES = """() => [...document.querySelectorAll('.unbroken')].map(plate => {
+    const range = document.createRange();
+    range.selectNodeContents(plate);
+    return range.getClientRects().length;
+})"""
+
 
 def car(town, plate, *args, tariff=TARIFF):
     """A driver's node that comes back at the same port."""
@@ -52,6 +58,7 @@ def is_asked_which_car(phone, *answers):
     for button in buttons:
         expect(button).to_be_enabled()
     phone.fits_small(*buttons)
+    assert set(phone.page.evaluate(LINES_OF_PLATES)) == {1}
     has_no_main_button(phone)
 
 
@@ -115,6 +122,7 @@ def a_mistyped_sum(town):
     rider.reads(r"Corrected: \$18.30")
     rider.look("correct-pay")
     driver.reads("That sum was corrected")
+    expect(driver.page.locator(".notices.good")).to_contain_text("The ride is corrected")
     driver.press("Received in cash")
     rider.sees("heading", r"^Paid \$18.30")
     driver.sees("button", "^Correct the payment")

@@ -14,7 +14,7 @@ use reqwest::{Client, StatusCode};
 use serde_json::{Value, json};
 
 use crate::process::{Node, Place, text, texts};
-use crate::site::speaks_libp2p_over_websocket;
+use crate::site::{bridges_to_no_other_server, speaks_libp2p_over_websocket, takes_only_local_pages};
 
 /// A running demo, and what it has printed.
 struct Demo {
@@ -46,6 +46,11 @@ impl Demo {
         let node = Node::spawn(command);
         node.wait_ready();
         node
+    }
+
+    fn socket_port(&self) -> u16 {
+        let rest = self.socket_address.strip_prefix("/ip4/127.0.0.1/tcp/").expect("an address on loopback");
+        rest.split_once("/ws/p2p/").expect("a WebSocket").0.parse().unwrap()
     }
 
     async fn read(&self, path: &str) -> Value {
@@ -224,12 +229,20 @@ async fn a_visitors_node_needs_its_token_and_finds_the_towns_places() {
 }
 
 #[tokio::test]
+async fn a_foreign_page_reaches_neither_the_town_nor_a_local_port() {
+    let place = Place::new("demo");
+    let demo = Demo::start(&place, &["--drivers", "2", "--riders", "1"]);
+    bridges_to_no_other_server(&demo.join[1], demo.socket_port(), &demo.join[3]).await;
+    takes_only_local_pages(demo.socket_port()).await;
+    let rebound = client().get(format!("{}/city.json", demo.page)).header("host", "example.org");
+    assert_eq!(rebound.send().await.unwrap().status(), StatusCode::FORBIDDEN);
+}
+
+#[tokio::test]
 async fn the_relay_has_a_websocket_and_circuits_to_the_towns_cars() {
     let place = Place::new("demo");
     let demo = Demo::start(&place, &["--drivers", "2", "--riders", "1"]);
-    let port =
-        demo.socket_address.strip_prefix("/ip4/127.0.0.1/tcp/").and_then(|rest| rest.split_once("/ws/p2p/"));
-    speaks_libp2p_over_websocket(port.expect("an address on loopback").0.parse().unwrap()).await;
+    speaks_libp2p_over_websocket(demo.socket_port()).await;
 
     let _rider = demo.joined_by(&place, "rider");
     place.wait_offer(&place.home("rider"));

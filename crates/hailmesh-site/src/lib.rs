@@ -15,6 +15,7 @@ mod limiter;
 mod link;
 mod live;
 mod local;
+mod local_names;
 mod loopback;
 mod map;
 mod push;
@@ -46,6 +47,8 @@ pub use compat::*;
 pub use link::Link;
 #[doc(hidden)]
 pub use local::LocalSite;
+#[doc(hidden)]
+pub use local_names::require_local_host;
 #[doc(hidden)]
 pub use loopback::LoopbackSocket;
 #[doc(hidden)]
@@ -208,7 +211,11 @@ impl Site {
         let office = self.office.merge(health::routes(self.is_ready)).merge(routes::for_any_origin(of_rides));
         let pushing = OptionFuture::from(self.push.map(|push| push.run(node.clone())));
         let router = routes::router(&self.link, self.bundle, town, node, office);
-        let router = if self.link.is_tls { redirect::require_tls(router) } else { router };
+        let router = if self.link.is_tls {
+            redirect::require_tls(router)
+        } else {
+            local_names::require_local_origin(router)
+        };
         tokio::join!(
             server::serve(self.listener, self.tls.acceptor, router),
             redirect::answer(self.redirect, &self.link),

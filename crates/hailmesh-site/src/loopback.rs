@@ -12,7 +12,7 @@ use tokio::net::TcpListener;
 use crate::limiter::ConnectionLimiter;
 use crate::server::{self, Visitor};
 use crate::socket::{self, BRIDGES_MAX};
-use crate::{Link, SiteError};
+use crate::{Link, SiteError, local_names};
 
 /// A WebSocket on a free port of 127.0.0.1. It needs no bundle and no certificate.
 #[derive(Debug)]
@@ -48,6 +48,7 @@ impl LoopbackSocket {
                     None => StatusCode::NOT_FOUND.into_response(),
                 }
             };
-        server::serve(self.listener, None, Router::new().fallback(answer)).await;
+        server::serve(self.listener, None, local_names::require_local_origin(Router::new().fallback(answer)))
+            .await;
     }
 }

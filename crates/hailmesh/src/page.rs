@@ -5,6 +5,7 @@ use axum::extract::Path;
 use axum::response::Response;
 use axum::routing::get;
 use hailmesh_api::app_file;
+use hailmesh_site::require_local_host;
 use tokio::net::TcpListener;
 
 /// Serves a file of the app and what it asks for, on this machine only. Returns the address.
@@ -14,6 +15,6 @@ pub(crate) async fn serve(file: &'static str, data: Router) -> std::io::Result<S
     let routes = data
         .route("/", get(async move || app_file(file)))
         .route("/app/{*path}", get(async |Path(path): Path<String>| -> Response { app_file(&path) }));
-    tokio::spawn(async move { axum::serve(listener, routes).await });
+    tokio::spawn(async move { axum::serve(listener, require_local_host(routes)).await });
     Ok(url)
 }

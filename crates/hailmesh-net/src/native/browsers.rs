@@ -29,12 +29,17 @@ use crate::service::{Handle, Order};
 const WAITING_MAX: usize = 256;
 /// Time to find the other end of a bridge; less than a browser waits.
 const BRIDGE_DIAL_TIMEOUT: Duration = Duration::from_secs(8);
+/// What both ends of a connection of libp2p send first.
+const MULTISTREAM_HEADER: &[u8] = b"\x13/multistream/1.0.0\n";
 
 trait Pipe: AsyncRead + AsyncWrite + Send + Unpin {}
 
 impl<T: AsyncRead + AsyncWrite + Send + Unpin> Pipe for T {}
 
 type Stream = Box<dyn Pipe>;
+
+/// A stream to a node, and the first bytes that this relay has already exchanged with it in the browser's place.
+type Way = (Stream, &'static [u8]);
 
 type Connection = (PeerId, StreamMuxerBox);
 
@@ -125,12 +130,16 @@ impl Handle {
     /// # Errors
     /// When the node is not found.
     pub async fn bridge(&self, browser: impl AsyncRead + AsyncWrite, target: BridgeTarget) -> io::Result<()> {
-        let node = timeout(BRIDGE_DIAL_TIMEOUT, self.find(target)).await??;
-        let ((from_browser, mut to_browser), (from_node, mut to_node)) = (browser.split(), node.split());
+        let (node, greeting) = timeout(BRIDGE_DIAL_TIMEOUT, self.find(target)).await??;
+        let ((mut from_browser, mut to_browser), (from_node, mut to_node)) = (browser.split(), node.split());
+        let after_greeting = async {
+            from_browser.read_exact(&mut vec![0; greeting.len()]).await?;
+            pass(from_browser, &mut to_node).await
+        };
         let passing = async {
             tokio::select! {
-                _ = pass(from_browser, &mut to_node) => {}
-                _ = pass(from_node, &mut to_browser) => {}
+                _ = after_greeting => {}
+                _ = pass(greeting.chain(from_node), &mut to_browser) => {}
             }
         };
         let _too_long = timeout(CIRCUIT_DURATION_MAX, passing).await;
@@ -138,19 +147,17 @@ impl Handle {
     }
 
     /// A stream to the node by the first way that works.
-    async fn find(&self, target: BridgeTarget) -> io::Result<Stream> {
+    async fn find(&self, target: BridgeTarget) -> io::Result<Way> {
         let (peer, (tcp, found)) = (target.peer, oneshot::channel());
         let circuits = self.ask(|circuits| Order::Locate { target, circuits, tcp }).await.unwrap_or_default();
-        let direct = async {
-            let stream = tokio::net::TcpStream::connect(found.await.map_err(io::Error::other)?).await?;
-            stream.set_nodelay(true)?;
-            Ok(Box::new(tcp::tokio::TcpStream(stream)) as Stream)
-        };
-        let mut ways: Vec<BoxFuture<'_, io::Result<Stream>>> = vec![direct.boxed()];
+        let direct = async { greet(found.await.map_err(io::Error::other)?).await };
+        let mut ways: Vec<BoxFuture<'_, io::Result<Way>>> = vec![direct.boxed()];
         for addr in circuits {
             let opts = DialOpts { role: Endpoint::Dialer, port_use: PortUse::Reuse };
             if let Ok(dial) = self.browsers()?.circuits.clone().dial(addr.with(Protocol::P2p(peer)), opts) {
-                ways.push(async { Ok(Box::new(dial.await.map_err(io::Error::other)?) as Stream) }.boxed());
+                let circuit =
+                    async { Ok((Box::new(dial.await.map_err(io::Error::other)?) as Stream, &[][..])) };
+                ways.push(circuit.boxed());
             }
         }
         Ok(select_ok(ways).await?.0)
@@ -173,6 +180,20 @@ impl Handle {
         const SITES_MAX: usize = 8;
         self.web_relays(SITES_MAX).await.iter().filter_map(crate::address::web::origin).collect()
     }
+}
+
+/// Connects to a port that a peer has announced, if libp2p answers there. The address that a peer connects from may
+/// be that of another relay's bridge, and the port that of a database beside it.
+async fn greet(at: SocketAddr) -> io::Result<Way> {
+    let stream = tokio::net::TcpStream::connect(at).await?;
+    stream.set_nodelay(true)?;
+    let (mut stream, mut answer) = (tcp::tokio::TcpStream(stream), [0; MULTISTREAM_HEADER.len()]);
+    stream.write_all(MULTISTREAM_HEADER).await?;
+    stream.read_exact(&mut answer).await?;
+    if answer != MULTISTREAM_HEADER {
+        return Err(io::ErrorKind::InvalidData.into());
+    }
+    Ok((Box::new(stream), MULTISTREAM_HEADER))
 }
 
 /// Copies one direction. Each piece goes out at once: a handshake waits for it.

@@ -24,7 +24,7 @@ pub(crate) struct AnnouncedAddresses {
     /// Where other nodes dial it. A browser's offers name its relay by this.
     pub(crate) native: Option<Multiaddr>,
     /// Where it listens on TCP. Only the machine that it connects from counts, so no bridge leads to a third
-    /// party.
+    /// party. A peer that came by WebSocket has none, because a web page does not own the machine that it runs on.
     tcp: Option<SocketAddr>,
 }
 
@@ -39,11 +39,16 @@ impl AnnouncedAddresses {
             .max_by_key(|addr| {
                 (address::scope(addr), !address::ip(addr).is_some_and(|ip| ip.is_ipv6()), is_tcp(addr))
             });
-        let tcp = link.filter(|link| !address::is_relayed(link)).and_then(address::ip).and_then(|at| {
-            let addr = dialable().find(|addr| is_tcp(addr) && address::ip(addr).is_none_or(|ip| ip == at))?;
-            let Some(Protocol::Tcp(port)) = addr.iter().nth(1) else { return None };
-            Some(SocketAddr::new(at, port))
-        });
+        let is_web = |link: &Multiaddr| link.iter().any(|part| matches!(part, Protocol::Ws(_)));
+        let tcp = link
+            .filter(|link| !address::is_relayed(link) && !is_web(link))
+            .and_then(address::ip)
+            .and_then(|at| {
+                let addr =
+                    dialable().find(|addr| is_tcp(addr) && address::ip(addr).is_none_or(|ip| ip == at))?;
+                let Some(Protocol::Tcp(port)) = addr.iter().nth(1) else { return None };
+                Some(SocketAddr::new(at, port))
+            });
         let socket = said.iter().find(|addr| web::is_socket(addr)).map(|addr| address::split_peer(addr).0);
         Self { socket, native, tcp }
     }
@@ -141,6 +146,7 @@ mod tests {
         let others = ["/ip4/127.0.0.1/tcp/22", "/ip4/192.0.2.2/tcp/25"];
         assert_eq!(tcp(&others, link), None);
         assert_eq!(tcp(&[others[0], "/ip4/192.0.2.1/tcp/7"], link).as_deref(), Some("192.0.2.1:7"));
+        assert_eq!(tcp(&["/ip4/192.0.2.1/tcp/7"], "/ip4/192.0.2.1/tcp/1/ws"), None);
         assert_eq!(tcp(&["/dns/a.example/tcp/8"], link).as_deref(), Some("192.0.2.1:8"));
         assert_eq!(
             tcp(&["/ip4/192.0.2.1/tcp/7"], &format!("{link}/p2p/{}/p2p-circuit", PeerId::random())),

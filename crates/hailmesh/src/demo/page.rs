@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use axum::extract::{Path, State};
-use axum::http::{HeaderMap, StatusCode, header};
+use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse as _, Redirect, Response};
 use axum::routing::get;
 use axum::{Json, Router};
@@ -40,8 +40,8 @@ impl Page {
             .route("/city.json", get(city))
             .route("/town.json", get(town))
             .route("/v1/map/squares/{level}/{x}/{y}", get(tile))
-            .route("/visit/rider", get(async |page, headers| visit(page, headers, Role::Rider).await))
-            .route("/visit/driver", get(async |page, headers| visit(page, headers, Role::Driver).await));
+            .route("/visit/rider", get(async |page| visit(page, Role::Rider).await))
+            .route("/visit/driver", get(async |page| visit(page, Role::Driver).await));
         crate::page::serve("demo/index.html", routes.with_state(self)).await
     }
 
@@ -75,12 +75,7 @@ impl Page {
 }
 
 /// Starts the visitor's node if it does not run yet, and sends the browser to its app.
-async fn visit(State(page): PageState, headers: HeaderMap, role: Role) -> Response {
-    // A foreign page that rebinds its name to 127.0.0.1 could read the link.
-    let host = headers.get(header::HOST).and_then(|host| host.to_str().ok()?.rsplit_once(':'));
-    if !matches!(host, Some(("127.0.0.1" | "localhost", _))) {
-        return (StatusCode::FORBIDDEN, "open the demo with the link that it has printed").into_response();
-    }
+async fn visit(State(page): PageState, role: Role) -> Response {
     page.stage.watch.note_visitor();
     let visitor = page.visitor(role).get_or_try_init(|| Visitor::start(role, &page.stage)).await;
     match async { visitor?.sign_in_link().await }.await {

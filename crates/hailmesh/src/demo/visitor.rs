@@ -16,6 +16,7 @@ use axum::{Json, Router};
 use hailmesh_api::{Embedded, Setup, Token, app_file};
 use hailmesh_market::{RideView, Role};
 use hailmesh_node::{Node, NodeConfig, NodeHandle, StartOptions};
+use hailmesh_site::require_local_host;
 use hailmesh_wire::RideState;
 use serde_json::{Value, json};
 use tokio::net::TcpListener;
@@ -91,11 +92,11 @@ impl Visitor {
 
     fn routes(&self) -> Router {
         let car = Arc::clone(&self.car);
-        Router::new()
+        let pages = Router::new()
             .route("/", get(page_with_gps))
             .route("/app/{*path}", get(async |Path(path): Path<String>| app_file(&path)))
-            .route("/demo/position", get(async move || position(&car)))
-            .fallback_service(self.api.clone())
+            .route("/demo/position", get(async move || position(&car)));
+        require_local_host(pages).fallback_service(self.api.clone())
     }
 
     /// Calls the node's API as its administrator.

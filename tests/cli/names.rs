@@ -11,8 +11,9 @@ use crate::process::{AT, DEADLINE, Place, finish, texts};
 
 /// Set for the copy of this test that runs in the namespaces.
 const IN_NAMESPACE_VARIABLE: &str = "NAMES_TEST_INSIDE";
-/// A cache daemon would ask the name servers of the real machine.
+/// The machine has no IPv6. A cache daemon would ask the name servers of the real machine.
 const SETUP_SCRIPT: &str = "ip link set lo up && ip addr add 10.9.0.1/16 dev lo \
+                            && { ip -6 addr flush dev lo || true; } \
                             && { [ ! -d /run/nscd ] || mount -t tmpfs tmpfs /run/nscd; } \
                             && mount -t tmpfs tmpfs /etc && exec \"$0\" \"$@\"";
 const DRIVER_ADDRESS: &str = "/ip4/127.0.0.1/tcp/4001";
@@ -26,7 +27,8 @@ fn a_node_that_starts_before_the_network_resolves_names_later() {
     let name = "names::a_node_that_starts_before_the_network_resolves_names_later";
     let mut inside = Command::new("unshare");
     inside.args(["-rmn", "sh", "-c", SETUP_SCRIPT]).arg(std::env::current_exe().expect("this test"));
-    inside.args(["--exact", name]).env(IN_NAMESPACE_VARIABLE, "1");
+    // Otherwise only the first line of a name in `/etc/hosts` counts.
+    inside.args(["--exact", name]).env(IN_NAMESPACE_VARIABLE, "1").env("RESOLV_MULTI", "on");
     let output = finish(inside);
     let (out, err) = texts(&output);
     assert!(output.status.success() && out.contains("1 passed"), "{out}\n{err}");
@@ -57,7 +59,9 @@ fn on_a_bare_machine() {
         assert_eq!(early[1].dial("/dns/van.example/tcp/4001").await, Ok(()));
 
         fs::write("/etc/nsswitch.conf", "hosts: files dns\n").expect("written");
-        fs::write("/etc/hosts", "127.0.0.1 bus.example\n").expect("written");
+        fs::write("/etc/hosts", "127.0.0.1 bus.example\n::1 bus.example\n").expect("written");
+        let closed = early[2].dial("/dns/bus.example/tcp/4002").await.expect_err("nothing listens there");
+        assert!(closed.contains("refused"), "the address without a route hides the reason: {closed}");
         assert_eq!(early[2].dial("/dns4/bus.example/tcp/4001").await, Ok(()));
 
         // The same name in an offer does not lead a node with another address to its loopback (P20.3).

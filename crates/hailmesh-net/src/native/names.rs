@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeSet, VecDeque};
 use std::io;
-use std::net::{IpAddr, ToSocketAddrs};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, ToSocketAddrs, UdpSocket};
 use std::pin::Pin;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Poll};
@@ -195,15 +195,23 @@ fn is_allowed(addr: &Multiaddr, listeners: &[Multiaddr]) -> bool {
         }
 }
 
-/// Dials one address after the other. The error is that of the last one.
+/// Whether this machine has a route to an address. Connecting a UDP socket sends nothing, so any port will do.
+fn has_route(ip: IpAddr) -> bool {
+    let any = if ip.is_ipv4() { IpAddr::from(Ipv4Addr::UNSPECIFIED) } else { Ipv6Addr::UNSPECIFIED.into() };
+    UdpSocket::bind((any, 0)).and_then(|socket| socket.connect((ip, 1))).is_ok()
+}
+
+/// Dials one address after the other. The error is that of the last one with a route, if any has one: resolvers put
+/// a family that the machine lacks last (RFC 6724), and its error says nothing about the peer.
 async fn dial_in_turn(
     mut numeric: Shared<IpTransport>,
     addrs: Vec<Multiaddr>,
     opts: DialOpts,
 ) -> io::Result<Connection> {
-    let mut last = io::Error::other("the name has no address that this node dials");
+    let mut last = None;
     let mut addrs = addrs.into_iter().peekable();
     while let Some(addr) = addrs.next() {
+        let ip = address::ip(&addr);
         let dialled = match numeric.dial(addr, opts) {
             Err(error) => Err(io::Error::other(error)),
             Ok(dial) if addrs.peek().is_none() => dial.await,
@@ -213,10 +221,11 @@ async fn dial_in_turn(
         };
         match dialled {
             Ok(connection) => return Ok(connection),
-            Err(error) => last = error,
+            Err(error) if last.is_none() || ip.is_some_and(has_route) => last = Some(error),
+            Err(_) => {}
         }
     }
-    Err(last)
+    Err(last.unwrap_or_else(|| io::Error::other("the name has no address that this node dials")))
 }
 
 /// Dials `/dnsaddr`. The system's resolver does not give its text records, so libp2p asks for them,

@@ -1,6 +1,11 @@
 //! The zone in which a driver's periods count. Each driver has a night from 22:00 to 05:00.
 
 use std::fs;
+use std::os::unix::fs::symlink;
+
+use hailmesh_types::Periods;
+use jiff::Timestamp;
+use jiff::tz::TimeZone;
 
 use crate::fleet_size::first_week::sample;
 use crate::process::{Place, text, texts};
@@ -96,4 +101,42 @@ fn missing_zone_data_is_named() {
     assert_zone(&place, "UTC (from this machine)", Some("install the package tzdata"));
     fs::write(place.path("driver.toml"), "[driver]\ntime_zone = 'Europe/Lisbon'").unwrap();
     assert!(place.refused(7, &["prices"]).contains("tzdata"));
+}
+
+/// What `coop init` says on a machine whose zone is in the file `localtime`.
+fn founded_with_zone_file(place: &mut Place) -> String {
+    place.go_through(&["env", &format!("TZ=:{}", text(&place.path("localtime")))]);
+    let init = "coop init --name Cabs --url http://localhost:8080 --currency INR --root-key root.key";
+    let output = place.run(&init.split(' ').collect::<Vec<_>>());
+    let (out, said) = texts(&output);
+    assert!(output.status.success(), "{said}");
+    out + &said
+}
+
+#[test]
+fn a_zone_is_named_through_a_chain_of_links_and_a_copy_gets_a_warning() {
+    const KOLKATA: &str = "/usr/share/zoneinfo/Asia/Kolkata";
+    let mut linked = Place::new("zones");
+    symlink(KOLKATA, linked.path("of-host")).unwrap();
+    symlink("of-host", linked.path("localtime")).unwrap();
+    let said = founded_with_zone_file(&mut linked);
+    assert!(said.contains("Asia/Kolkata, for bookings") && !said.contains("has no name"), "{said}");
+
+    let mut copied = Place::new("zones");
+    fs::copy(KOLKATA, copied.path("localtime")).unwrap();
+    let said = founded_with_zone_file(&mut copied);
+    assert!(said.contains("UTC, for bookings") && said.contains("time zone has no name"), "{said}");
+}
+
+#[test]
+fn the_changes_of_a_zone_without_a_rule_for_later_years_end() {
+    const CHANGE_S: i32 = 1_800_000_000;
+    let counts = [0_u32, 0, 0, 1, 2, 4].map(u32::to_be_bytes).concat();
+    let offsets = [&[0; 6][..], &3_600_i32.to_be_bytes(), &[0; 2]].concat();
+    let file = [b"TZif", &[0; 16][..], &counts, &CHANGE_S.to_be_bytes(), &[1], &offsets, b"MUT\0"].concat();
+    let zone = TimeZone::tzif("Made/Up", &file).unwrap();
+    let before = Timestamp::from_second(i64::from(CHANGE_S) - 1).unwrap();
+    let periods = Periods::in_zone(Vec::new(), &zone, before);
+    assert_eq!(periods.utc_offsets[1..], [(i64::from(CHANGE_S), 3_600)]);
+    assert!(periods.follows(&zone, before));
 }

@@ -3,6 +3,7 @@
 use std::io::ErrorKind;
 use std::path::PathBuf;
 
+use hailmesh_account::machine_zone;
 use hailmesh_coop::booking::{Desk, TownClock};
 use hailmesh_node::home::{SMALL_FILE_LIMIT, read_within};
 use hailmesh_types::plain_text;
@@ -31,7 +32,7 @@ pub fn read_time_zone(name: &str) -> std::result::Result<TimeZone, String> {
 
 /// Phones need a name, so a zone without one counts as UTC.
 pub(crate) fn of_machine() -> TimeZone {
-    TimeZone::try_system().ok().filter(|zone| zone.iana_name().is_some()).unwrap_or(TimeZone::UTC)
+    machine_zone().filter(|zone| zone.iana_name().is_some()).unwrap_or(TimeZone::UTC)
 }
 
 pub(crate) fn name_of(zone: &TimeZone) -> &str {

@@ -4,6 +4,7 @@ use std::io;
 use std::path::Path;
 
 use figment::value::Dict;
+use hailmesh_account::machine_zone;
 use hailmesh_coop::{Fares, OfficeContact, PriceList};
 use hailmesh_node::home::{Existing, Home, write_private};
 use hailmesh_node::keys::IdentityKey;
@@ -69,6 +70,7 @@ pub(super) async fn init(global: &Global, homes: &Homes, args: InitArgs, out: Ou
     let exported = root.export(passphrase::given(global)?).map_err(Failure::failed)?;
     write_key(&key_file, &exported)
         .map_err(|error| Failure::failed(format!("--root-key {}: {error}", key_file.display())))?;
+    let lacks_zone = args.time_zone.is_none() && machine_zone().is_none_or(|zone| zone.iana_name().is_none());
     let mut founding = Founding::default();
     (founding.contact, founding.map, founding.zone) = (contact, map, args.time_zone);
     founding.wait_per_min = wait_per_min;
@@ -78,6 +80,12 @@ pub(super) async fn init(global: &Global, homes: &Homes, args: InitArgs, out: Ou
     })?;
     let map = staged.map(|staged| maps.publish(staged)).transpose()?;
     print(&office, home.dir(), map.as_deref(), out)?;
+    if lacks_zone {
+        output::say(format!(
+            "warning: this machine's time zone has no name, so bookings and periods are in UTC; \
+             set time_zone in {DRAFT_FILE} and run `hailmesh coop sign`"
+        ));
+    }
     if draft.emergency_number.is_none() {
         out.remark(format!(
             "warning: without --emergency, each phone guesses the emergency number by its time zone; \

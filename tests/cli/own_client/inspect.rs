@@ -32,6 +32,24 @@ fn a_frame_is_read_from_hex_or_a_file_with_or_without_padding() {
 }
 
 #[test]
+fn colons_are_read_and_a_typing_error_breaks_no_clause() {
+    let (place, frame) = (Place::new("inspect"), request_frame());
+    let colons = frame.iter().map(|byte| hex(&[*byte])).collect::<Vec<_>>().join(":");
+    let digits = hex(&frame);
+    for (input, wanted) in [
+        (colons, "kind: REQUEST"),
+        (digits[1..].to_owned(), "each byte needs two"),
+        (digits.replacen('0', "O", 1), "not hexadecimal: 'O' is no digit"),
+    ] {
+        std::fs::write(place.path("digits"), format!("{input}\n")).unwrap();
+        for argument in [input.as_str(), "digits"] {
+            let (shown, said) = texts(&place.run(&["inspect", argument]));
+            assert!(format!("{shown}{said}").contains(wanted), "{wanted}: {shown}{said}");
+        }
+    }
+}
+
+#[test]
 fn the_first_clause_that_is_broken_is_named() {
     let (place, frame) = (Place::new("inspect"), request_frame());
     let mut forged = frame.clone();

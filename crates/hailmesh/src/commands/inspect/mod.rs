@@ -6,7 +6,7 @@ mod message;
 use std::path::Path;
 
 use hailmesh_node::home::read_within;
-use hailmesh_types::{FileLimit, NetworkName, plain_text};
+use hailmesh_types::{FileLimit, NetworkName, is_utf16, plain_text};
 use hailmesh_wire::{NetworkId, Receipt};
 use serde_json::{Value, json};
 
@@ -51,21 +51,38 @@ pub(super) fn run(input: &str, network: Option<&str>, out: Output) -> Result<Exi
 
 /// The bytes of a file, which may hold hexadecimal digits, or else of such digits themselves.
 fn read(input: &str) -> Result<Vec<u8>, Failure> {
+    let start: String = input.chars().take(64).collect();
+    let start = one_line(&start);
     let path = Path::new(input);
-    if let Some(bytes) = from_hex(input).filter(|_| !path.exists()) {
-        return Ok(bytes);
+    if !path.exists() {
+        return from_hex(input).map_err(|why| {
+            Failure::failed(format!("{start}: no such file is found, and this is not hexadecimal: {why}"))
+        });
     }
-    let bytes = read_within(path, FILE_LIMIT).map_err(|error| {
-        let start: String = input.chars().take(64).collect();
-        Failure::failed(format!("{}: {error}", one_line(&start)))
-            .hint("name a file, or give an even number of hexadecimal digits")
-    })?;
-    Ok(from_hex(&plain_text(&bytes)).unwrap_or(bytes))
+    let bytes =
+        read_within(path, FILE_LIMIT).map_err(|error| Failure::failed(format!("{start}: {error}")))?;
+    let text = plain_text(&bytes);
+    let is_text = (is_utf16(&bytes) || std::str::from_utf8(&bytes).is_ok())
+        && !text.contains(|c: char| c.is_control() && !c.is_whitespace());
+    match from_hex(&text) {
+        Err(why) if is_text && !bytes.is_empty() => {
+            Err(Failure::new(Exit::VerifyFailed, format!("{start}: the text is not hexadecimal: {why}")))
+        }
+        decoded => Ok(decoded.unwrap_or(bytes)),
+    }
 }
 
-fn from_hex(text: &str) -> Option<Vec<u8>> {
-    let digits: String = text.trim().trim_start_matches("0x").split_whitespace().collect();
-    data_encoding::HEXLOWER_PERMISSIVE.decode(digits.as_bytes()).ok().filter(|bytes| !bytes.is_empty())
+/// Reads digits between which there may be spaces and colons.
+fn from_hex(text: &str) -> Result<Vec<u8>, String> {
+    let is_separator = |c: char| c.is_whitespace() || c == ':';
+    let digits: String = text.trim().trim_start_matches("0x").split(is_separator).collect();
+    if let Some(other) = digits.chars().find(|c| !c.is_ascii_hexdigit()) {
+        return Err(format!("{other:?} is no digit"));
+    }
+    let bytes = data_encoding::HEXLOWER_PERMISSIVE.decode(digits.as_bytes()).ok();
+    bytes
+        .filter(|bytes| !bytes.is_empty())
+        .ok_or_else(|| format!("it has {} digits, and each byte needs two", digits.len()))
 }
 
 fn hex(bytes: &[u8]) -> String {

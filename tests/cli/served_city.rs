@@ -199,3 +199,21 @@ async fn the_key_of_a_request_ends_a_day_after_its_ride() {
     assert_eq!(rides[0], rides[1]);
     assert_ne!(rides[1], rides[2]);
 }
+
+#[tokio::test]
+async fn a_place_outside_the_town_is_told_one_inside() {
+    let place = Place::new("served");
+    let (_server, city) = serve(&place, &["town", "--fleet=0", "--no-riders"]);
+    let node = |at: Value| json!({ "name": "desk", "role": "rider", "at": at });
+    let (_, refusal) = city.answer("POST nodes", node(door())).await;
+    let (_, inside) = word(&refusal["detail"]).split_once("such as ").expect("a place");
+    city.send("POST nodes", node(serde_json::from_str(inside).unwrap())).await;
+}
+
+#[tokio::test]
+async fn a_statement_without_real_signatures_names_the_flag() {
+    let place = Place::new("served");
+    let (server, city) = serve(&place, &["--fleet=0", "--no-riders"]);
+    city.add("driver").await.request("GET statement").send().await.unwrap();
+    server.wait_line("--signatures real");
+}

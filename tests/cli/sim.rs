@@ -496,3 +496,31 @@ fn a_sweep_over_prices_writes_the_ids_fares_and_places_of_own_trips() {
         assert!(rows[2].contains(",\"'=b,2\","), "{rides}");
     }
 }
+
+#[tokio::test]
+async fn a_replay_is_served_only_under_a_name_of_this_machine() {
+    let place = Place::new("sim-watch");
+    std::fs::write(place.path("replay.json"), r#"{"points": [], "runs": []}"#).unwrap();
+    let watch = place.start(&["sim", "watch", "replay.json", "--print"]);
+    let url = format!("{}/replay.json", watch.wait_stdout(|line| line.starts_with("http")).trim());
+    let client = reqwest::Client::builder().no_proxy().build().unwrap();
+    for (host, status) in [("127.0.0.1:80", 200), ("localhost", 200), ("example.org:80", 403)] {
+        assert_eq!(client.get(&url).header("host", host).send().await.unwrap().status(), status, "{host}");
+    }
+}
+
+#[test]
+fn a_report_named_town_does_not_hide_the_built_in_town() {
+    let place = Place::new("sim-town");
+    let run = ["sim", "run", "town", "--policy", "first-come", "--out", "town"];
+    let requests = place.json(0, &run)["requests"].take();
+    assert_eq!(place.json(0, &run)["requests"], requests);
+    folder(&place, "town");
+    assert_eq!(place.json(0, &run)["requests"], 2);
+}
+
+#[test]
+fn too_large_a_fleet_is_told_the_true_limit() {
+    let message = Place::new("sim-fleet").refused(7, &["sim", "run", "town", "--fleet", "1000001"]);
+    assert!(message.contains("expected 1 to 1000000"), "{message}");
+}

@@ -10,6 +10,7 @@ use super::sim_experiment::ExperimentArgs;
 const HELP: &str = "\
 Prints the address and the token of the control API, with --json as one line, and runs until Ctrl-C. That API adds
 nodes, advances the clock, plays people, injects faults and reports. Each added node has the ordinary HTTP API.
+Its receipts and statements are valid only with --signatures real.
 
 Examples:
   hailmesh sim serve grid --fleet 20 --json

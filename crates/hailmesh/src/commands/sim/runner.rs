@@ -14,7 +14,7 @@ use indicatif::ProgressBar;
 use super::preset::Setup;
 use super::wanted::{Wanted, bad};
 use super::{progress, scenario};
-use crate::exit::Failure;
+use crate::exit::{Exit, Failure};
 use crate::output::Output;
 
 /// One run: its policy, fleet and seed.
@@ -85,7 +85,13 @@ impl<'a> Runner<'a> {
         // A synthetic city has as many cars as you want: further ones start where the others do.
         // Whole copies of the list keep the cars of smaller fleets the same.
         let most = args.fleet.iter().copied().max().unwrap_or_default();
-        if scenario::is_synthetic(&args.scenario) && (all..=FLEET_MAX).contains(&most) {
+        if scenario::is_synthetic(&args.scenario) && most >= all {
+            if most > FLEET_MAX {
+                return Err(Failure::new(
+                    Exit::BadConfig,
+                    format!("a fleet of {most}: expected 1 to {FLEET_MAX}"),
+                ));
+            }
             scenario.vehicles = scenario.vehicles.repeat(most.div_ceil(all) as usize);
         }
         for fleet in if args.fleet.is_empty() { std::slice::from_ref(&all) } else { &args.fleet } {

@@ -4,8 +4,11 @@ use std::path::{Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
 
 use hailmesh_node::config::{WrittenPeriods, expand_home};
-use hailmesh_node::home::read_within;
-use hailmesh_sim::scenario::{DESCRIPTION_LIMIT, Description, GridCity, LeftOut, Prices, Reading, Source};
+use hailmesh_node::home::{MAP_FILE, read_within};
+use hailmesh_sim::scenario::{
+    DESCRIPTION_LIMIT, Description, EDGES, GridCity, LeftOut, NODES, Prices, REQUESTS, Reading, Source,
+    VEHICLES,
+};
 use hailmesh_sim::{Roads, Scenario, built_in_town};
 use hailmesh_types::{Currency, GeoPoint, Money, Period, plain_text};
 
@@ -73,7 +76,13 @@ fn find(name: &str, wanted: &Wanted<'_>) -> Result<Reading, Failure> {
         return grid(&city, wanted.uniform_speed_kmh).map(Reading::from);
     }
     if is_built_in_town(name) {
-        return town(wanted).map(Reading::from);
+        let mut reading = Reading::from(town(wanted)?);
+        if path.is_dir() {
+            reading
+                .remarks
+                .push(format!("the folder {name} holds no {REQUESTS}, so this is the built-in town"));
+        }
+        return Ok(reading);
     }
     if path.is_dir() || trips::is_trip_file(name, wanted.trips) {
         refuse_demand_seed(name, wanted.demand_seed)?;
@@ -117,9 +126,12 @@ pub(super) fn is_synthetic(name: &str) -> bool {
         || !path.is_dir() && path.extension().is_some_and(|end| end.eq_ignore_ascii_case("map"))
 }
 
-/// A file or a folder that is called `town` comes before the built-in town.
+/// A file or a scenario folder that is called `town` comes before the built-in town. The folder of a report does not.
 fn is_built_in_town(name: &str) -> bool {
-    name == built_in_town::SCENARIO_NAME && !Path::new(name).exists()
+    let path = Path::new(name);
+    let holds_scenario =
+        || [NODES, EDGES, REQUESTS, VEHICLES, MAP_FILE].iter().any(|file| path.join(file).exists());
+    name == built_in_town::SCENARIO_NAME && if path.is_dir() { !holds_scenario() } else { !path.exists() }
 }
 
 fn grid(city: &GridCity, uniform_speed_kmh: Option<f64>) -> Result<Scenario, Failure> {

@@ -15,6 +15,7 @@ use tokio::task::AbortHandle;
 
 use super::schemas::{NewNode, NodeRole};
 use crate::exit::Failure;
+use crate::output::say;
 
 const NODES_MAX: usize = 1_000;
 const NAME_BYTES_MAX: usize = 64;
@@ -29,13 +30,20 @@ type Call = Box<dyn FnOnce(&mut ServedCity) + Send>;
 pub(super) struct CityHandle(mpsc::Sender<Call>);
 
 impl CityHandle {
-    pub(super) async fn start(city: City, speed: Option<u32>) -> Result<Self, Failure> {
+    pub(super) async fn start(
+        city: City,
+        middle: GeoPoint,
+        lacks_signatures: bool,
+        speed: Option<u32>,
+    ) -> Result<Self, Failure> {
         let (calls, inbox) = mpsc::channel();
         let (refuse, refused) = oneshot::channel();
         std::thread::spawn(move || match SteppedCity::open(&city) {
             Ok(city) => {
                 drop(refuse);
-                ServedCity { city, nodes: BTreeMap::new() }.take_calls(&inbox, speed);
+                let nodes = BTreeMap::new();
+                ServedCity { city, middle, owes_signature_warning: lacks_signatures, nodes }
+                    .take_calls(&inbox, speed);
             }
             Err(error) => drop(refuse.send(error)),
         });
@@ -57,6 +65,10 @@ impl CityHandle {
 
 pub(super) struct ServedCity {
     pub(super) city: SteppedCity,
+    /// A place on the roads, for a caller who names one elsewhere.
+    middle: GeoPoint,
+    /// Whether signatures are stand-ins, and the user has not been told what follows from that.
+    owes_signature_warning: bool,
     nodes: BTreeMap<String, ServedNode>,
 }
 
@@ -117,11 +129,25 @@ impl ServedCity {
         let place =
             GeoPoint::from_degrees(point.lat, point.lon).ok().filter(|place| self.city.contains(*place));
         place.ok_or_else(|| {
+            let example = format!(r#"{{"lat": {:.4}, "lon": {:.4}}}"#, self.middle.lat(), self.middle.lon());
             Problem::new(
                 Code::BadValue,
-                "the place is outside the city: expected one within 5 km of its roads",
+                format!(
+                    "the place is outside the city: expected one within 5 km of its roads, such as {example}"
+                ),
             )
         })
+    }
+
+    /// Warns at the first request for something that only real signatures make valid.
+    pub(super) fn warn_of_signatures(&mut self, path: &str) {
+        let needs_them = matches!(path.rsplit('/').next(), Some("statement" | "receipt" | "payment-proof"));
+        if needs_them && std::mem::take(&mut self.owes_signature_warning) {
+            say(
+                "warning: receipts and the rows of statements are invalid, because this city's signatures are \
+                 stand-ins; start it with --signatures real",
+            );
+        }
     }
 
     pub(super) fn advance(&self, time: Duration) {

@@ -18,12 +18,13 @@ use std::sync::Arc;
 use hailmesh_api::Token;
 use hailmesh_sim::city::Settings;
 use hailmesh_sim::{City, Policy};
+use hailmesh_types::GeoPoint;
 use tokio::net::TcpListener;
 
 use self::city::CityHandle;
 use super::preset::Setup;
 use super::runner::Runner;
-use crate::cli::sim::SimRunArgs;
+use crate::cli::sim::{Signatures, SimRunArgs};
 use crate::cli::sim_serve::SimServeArgs;
 use crate::exit::{Exit, Failure};
 use crate::output::{self, Output};
@@ -41,8 +42,9 @@ pub(super) async fn run(args: &SimServeArgs, out: Output) -> Result<Exit, Failur
         .map_err(|error| Failure::failed(format!("port {port}: {error}")))?;
     let url = format!("http://{}", listener.local_addr().map_err(Failure::failed)?);
     let token = Token::random().map_err(Failure::failed)?;
-    let city = tokio::task::block_in_place(|| described_city(args, out))?;
-    let city = CityHandle::start(city, args.speed).await?;
+    let (city, middle) = tokio::task::block_in_place(|| described_city(args, out))?;
+    let lacks_signatures = args.conditions.signatures != Signatures::Real;
+    let city = CityHandle::start(city, middle, lacks_signatures, args.speed).await?;
     let mut signals = Signals::new()?;
     if out.json {
         out.document(&serde_json::json!({ "url": url, "token": token.expose() }))?;
@@ -57,8 +59,8 @@ pub(super) async fn run(args: &SimServeArgs, out: Output) -> Result<Exit, Failur
     Ok(Exit::Ok)
 }
 
-/// The city that `hailmesh sim run` would run with these flags.
-fn described_city(args: &SimServeArgs, out: Output) -> Result<City, Failure> {
+/// The city that `hailmesh sim run` would run with these flags, and a place in its middle.
+fn described_city(args: &SimServeArgs, out: Output) -> Result<(City, GeoPoint), Failure> {
     if !args.demand.sweep.is_empty() {
         return Err(Failure::usage(
             "--sweep is for `hailmesh sim run`: a served city has one value of each flag",
@@ -85,10 +87,11 @@ fn described_city(args: &SimServeArgs, out: Output) -> Result<City, Failure> {
     if args.no_riders {
         Arc::make_mut(&mut scenario).requests.clear();
     }
+    let middle = scenario.roads.downtown();
     let city = City::from_scenario(scenario)
         .mail(true)
         .seed(args.seed)
         .with_options(setup.options)
         .with(|settings| *settings = Settings { verify_receipts: true, ..setup.settings });
-    Ok(args.fleet.into_iter().fold(city, City::drivers))
+    Ok((args.fleet.into_iter().fold(city, City::drivers), middle))
 }

@@ -75,6 +75,7 @@ impl NodeProxy {
         let (mut reply, answer) = oneshot::channel();
         let moves_clock = !head.method.is_safe();
         let called = self.city.call(move |served| {
+            served.warn_of_signatures(head.uri.path());
             let responding =
                 served.node(&self.name)?.api()?.oneshot(Request::from_parts(head, Body::from(body)));
             let answering = async move {

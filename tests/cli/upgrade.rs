@@ -6,12 +6,12 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use serde_json::Value;
+use serde_json::{Value, json};
 use sqlx::sqlite::SqliteConnectOptions;
 use sqlx::{ConnectOptions, Connection};
 
 use crate::phones;
-use crate::process::{Place, text};
+use crate::process::{Place, text, texts};
 
 pub(crate) fn fixture(release: &str, name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("released").join(release).join(name)
@@ -219,5 +219,42 @@ async fn doctor_refuses_what_the_node_refuses_and_neither_changes_the_home() {
         assert_eq!(node.ended(), Some(1));
         // A node counts its opening before it reads the rides.
         assert!(reason == "is missing" || files(&home) == before, "the node has changed the home: {reason}");
+    }
+}
+
+#[tokio::test]
+async fn an_old_ride_has_its_date_and_id_and_is_too_old_for_actions() {
+    const OLD_RIDE: &str = "01MAR0YN15G2MNAW4QYZ8MCB2P";
+    /// So many rides are in a node's memory. Its store has the earlier ones.
+    const REMEMBERED_RIDES: usize = 1_024;
+    let place = Place::new("fixture");
+    let home = unpack(&place, "9cefeb8", "rider");
+    let _node = place.node(&["rider", "--home", &home]);
+    let ride = |args: &[&'static str]| [&["--home", home.as_str(), "ride"], args].concat();
+    let old = place.json(0, &ride(&["show", OLD_RIDE]));
+    let created = jiff::Timestamp::from_millisecond(old["created_ms"].as_i64().unwrap()).unwrap();
+    let day = created.to_zoned(jiff::tz::TimeZone::system()).date().to_string();
+    let (shown, _) = texts(&place.run(&ride(&["show", OLD_RIDE])));
+    assert!(shown.contains(&day), "{shown}");
+    let several = place.refused(2, &ride(&["receipt", &OLD_RIDE[..8], "--out", "receipt"]));
+    assert!(several.contains("matches several rides") && several.contains(OLD_RIDE), "{several}");
+
+    let read = |name: &str| fs::read_to_string(Path::new(&home).join(name)).unwrap();
+    let api: Value = serde_json::from_str(&read("api.json")).unwrap();
+    let (client, token) = (reqwest::Client::builder().no_proxy().build().unwrap(), read("api-token"));
+    let post = |path: &str| {
+        client.post(format!("{}/v1/rides{path}", api["url"].as_str().unwrap())).bearer_auth(token.trim())
+    };
+    let mut newest = place.newest(Path::new(&home));
+    for key in 0..REMEMBERED_RIDES {
+        let cancel = post(&format!("/{}/cancel", newest["ride_id"].as_str().expect("a ride")));
+        cancel.json(&json!({})).send().await.unwrap().error_for_status().unwrap();
+        let request =
+            post("").header("idempotency-key", key).json(&json!({ "from": { "lat": 40.7, "lon": -74 } }));
+        newest = request.send().await.unwrap().json().await.unwrap();
+    }
+    for action in [&["say", OLD_RIDE, "Hello"][..], &["dispute", OLD_RIDE, "--text", "A detour"]] {
+        let said = place.refused(1, &ride(action));
+        assert!(said.contains("too late") && said.contains(&day), "{said}");
     }
 }

@@ -251,11 +251,25 @@ impl Client {
     ) -> Result<T, CodedFailure> {
         let response = self.send(request).await?;
         if !response.status().is_success() {
-            return Err(refusal(response).await);
+            let mut refused = refusal(response).await;
+            if refused.code == "unknown_ride" {
+                refused.failure = self.too_late(&refused.failure.message).await.unwrap_or(refused.failure);
+            }
+            return Err(refused);
         }
         let bytes = response.bytes().await.map_err(|error| self.gone(&error.without_url().to_string()))?;
         Ok(serde_json::from_slice(&bytes)
             .map_err(|error| Failure::failed(format!("answer of the node: {error}")))?)
+    }
+
+    /// The true reason why a node does not know the ride of an action, if it still has the record of that ride.
+    async fn too_late(&self, refusal: &str) -> Option<Failure> {
+        let id = refusal.split(' ').find_map(|word| word.parse::<RideId>().ok())?;
+        let ride = self.find_ride(id).await.ok()??.summary;
+        let (name, day) =
+            (ride.name.as_ref().unwrap_or(&ride.ride_id), crate::output::moment(ride.created_ms));
+        let text = format!("too late: ride {name} of {day} is over, and the node keeps only its record");
+        (!ride.is_open()).then(|| Failure::failed(text).hint("`hailmesh ride show` prints that record"))
     }
 
     /// GET.

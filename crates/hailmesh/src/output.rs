@@ -280,6 +280,15 @@ pub fn clock(rfc3339: &str) -> String {
     }
 }
 
+/// As [`clock`], after the date unless that is today's.
+pub(crate) fn dated_clock(rfc3339: &str) -> String {
+    let now = jiff::Zoned::now();
+    match rfc3339.parse::<jiff::Timestamp>().map(|at| at.to_zoned(now.time_zone().clone()).date()) {
+        Ok(date) if date != now.date() => format!("{date} {}", clock(rfc3339)),
+        _ => clock(rfc3339),
+    }
+}
+
 /// Why a search skipped offers, and what to do, as text.
 #[must_use]
 pub fn explain(explain: &ExplainJson) -> Vec<String> {

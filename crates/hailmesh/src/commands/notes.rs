@@ -29,7 +29,7 @@ pub(super) async fn of(found: &SelectedRide) -> Option<(MessagesJson, PaymentJso
 
 pub(super) fn message_line(message: &MessageJson) -> String {
     let fate = if message.delivered { "" } else { " (not delivered)" };
-    format!("{} {}{fate}: {}", output::clock(&message.at), message.by, output::theirs(&message.text))
+    format!("{} {}{fate}: {}", output::dated_clock(&message.at), message.by, output::theirs(&message.text))
 }
 
 pub(super) async fn say(homes: &Homes, args: SayArgs, out: Output) -> Result<(), Failure> {

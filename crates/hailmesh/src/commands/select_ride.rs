@@ -166,10 +166,10 @@ fn choose<N>(
         chosen.retain(|found| found.ride.ride_id == on_board.ride_id);
     }
     if chosen.len() > 1 {
-        let list: Vec<String> = chosen
-            .iter()
-            .map(|found| row_of(&found.ride, cost(&found.ride, found.price.as_ref())).join("  "))
-            .collect();
+        let entry = |SelectedRide { ride, price, .. }: &SelectedRide<N>| {
+            format!("{}\n    id {}", row_of(ride, cost(ride, price.as_ref())).join("  "), ride.ride_id)
+        };
+        let list: Vec<String> = chosen.iter().map(entry).collect();
         let what =
             given.map_or_else(|| "which ride?".to_owned(), |given| format!("{given} matches several rides:"));
         let text = format!("{what} Give more of the name or id:\n  {}", list.join("\n  "));

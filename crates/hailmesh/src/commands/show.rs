@@ -139,7 +139,7 @@ pub(super) async fn run(found: &SelectedRide, out: Output) -> Result<(), Failure
     for step in &ride.history {
         let reason = step.reason.as_ref().map_or_else(String::new, |reason| format!(" ({reason})"));
         let state = state_in_words(&step.state, None);
-        out.line(format!("  {} {state}{reason}", output::clock(&step.at)))?;
+        out.line(format!("  {} {state}{reason}", output::dated_clock(&step.at)))?;
     }
     if let Some(no_match) = &ride.no_match {
         for line in output::explain(&no_match.explain) {
@@ -171,7 +171,7 @@ async fn warning(found: &SelectedRide, ride: &RideJson) -> Option<&'static str> 
 
 fn seen_at(ride: &RideJson) -> Option<String> {
     let (point, at) = ride.seen_at.zip(ride.seen.as_ref())?;
-    Some(format!("{},{} at {}", point.lat, point.lon, output::clock(at)))
+    Some(format!("{},{} at {}", point.lat, point.lon, output::dated_clock(at)))
 }
 
 /// When the car is at the pickup, as far as its driver has said.

@@ -147,7 +147,8 @@ impl OrderStore {
     pub(super) async fn find(&self, key: &str) -> Result<Option<Order>, Error> {
         let wanted = digest(key);
         if self.missing.contains(wanted.as_bytes()) {
-            let why = "the order with this key is in an earlier store that is gone: `hailmesh doctor` names it";
+            let why =
+                "the order with this key is in an earlier store that is gone: `hailmesh doctor` names it";
             return Err(Error::Storage(why.to_owned()));
         }
         let digits = wanted.to_string();

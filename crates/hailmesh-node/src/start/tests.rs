@@ -198,7 +198,7 @@ async fn a_ride_survives_a_clock_that_is_set_back() {
     let rider = run(Role::Rider, "test-clock", vec![driver.node.invite().await.unwrap()]).await;
     let ride = rider.request().await;
     let firm = rider.until(ride, RideState::Firm).await;
-    driver.journal.faults.clock_ms.store(-20_000, Ordering::SeqCst);
+    driver.journal.faults.clock_ms.store(-60_000, Ordering::SeqCst);
     let problem = driver.next_problem(&mut 0).await;
     assert!(problem.what.contains("moved by -"), "{problem:?}");
     driver.healthy().await;

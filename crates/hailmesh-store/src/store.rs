@@ -321,10 +321,8 @@ impl Store {
     /// few seconds. A failure is left to the next read or write.
     #[doc(hidden)]
     pub async fn keep_alive(&self) {
-        if self.kind == "postgres"
-            && let Err(error) = self.journal.start_mark().await
-        {
-            tracing::debug!(%error, "the idle store does not answer");
+        if self.kind == "postgres" {
+            let _left_to_the_next_call = self.journal.start_mark().await;
         }
     }
 

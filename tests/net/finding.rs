@@ -77,6 +77,38 @@ async fn a_car_is_heard_through(members: Vec<Spec>) {
     .await;
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_new_rider_in_a_mesh_knows_its_nearest_cars() {
+    const NEAREST_CARS: usize = 5;
+    // Twenty cars stand a kilometre apart around the rider. Everybody joins through the first, at a corner.
+    let (mut cars, mut keys) = (Vec::<Person>::new(), Vec::new());
+    for number in 0..20_u8 {
+        let (row, column) = (f64::from(number / 5), f64::from(number % 5));
+        let place = format!("{:.4},{:.4}", 40.744 + 0.009 * row, -74.010 + 0.012 * column);
+        let mut spec = Spec::driver_at(&place);
+        if let Some(first) = cars.first() {
+            spec = spec.knows(first).await;
+        }
+        let car = spec.start().await;
+        eventually("an offer", async || car.status().await.snapshot.offer.map(drop)).await;
+        let distance_m = point(&place).0.distance_m(point(NEAR).0);
+        keys.push((distance_m, car.status().await.snapshot.key.expect("a car with an offer has a key")));
+        cars.push(car);
+    }
+    keys.sort_by(|left, right| left.0.total_cmp(&right.0));
+
+    // The rider orders nothing, because a node with a ride stops listening (P13.2).
+    let rider = Spec::rider().knows(&cars[0]).await.start().await;
+    eventually("the nearest cars", async || {
+        let book = rider.search().await.items;
+        keys[..NEAREST_CARS]
+            .iter()
+            .all(|(_, key)| book.iter().any(|offer| offer.author == *key))
+            .then_some(())
+    })
+    .await;
+}
+
 fn rider_without_position() -> Spec {
     Spec::rider().with(|settings| settings.rider.at = None)
 }

@@ -3,6 +3,7 @@
 
 use std::path::Path;
 
+use crate::coop::people::until;
 use crate::process::{AT, FROM, Place, TO, text};
 
 /// A home that has been used: with key and journal.
@@ -138,13 +139,15 @@ fn an_address_that_does_not_answer_is_explained() {
     assert!(doctor["checks"].to_string().contains(&address), "{doctor}");
 }
 
-#[test]
-fn nodes_of_different_networks_never_match_and_both_report_it() {
+#[tokio::test]
+async fn nodes_of_different_networks_never_match_and_both_report_it() {
     let place = Place::new("here");
     let _driver = place.driver(&[]);
     let invite = place.json(0, &["invite"])["invite"].as_str().expect("a line").to_owned();
     let other = Place::new("elsewhere");
     let _rider = other.node(&["rider", "--at", AT, "--bootstrap", &invite]);
+    let hints = async || other.json(0, &["status"])["hints"].clone();
+    until(hints, |hints| hints.to_string().contains("other networks")).await;
     let answer = other.json(4, &["ride", "request", "--from", FROM, "--to", TO, "--wait", "3s"]);
     assert_eq!((answer["state"].as_str(), answer["reasons"]["heard"].as_u64()), (Some("no_match"), Some(0)));
     let hints = other.json(0, &["status"])["hints"].to_string();

@@ -4,10 +4,10 @@ use crate::process::{FROM, Place, text, texts};
 
 const GOAL: &str = "40.866,-73.9855";
 
-fn ride_to(place: &Place, to: &str) -> bool {
+fn ride_to(place: &Place, to: &str, wait: &str) -> bool {
     let rider = text(&place.home("rider"));
     place
-        .run(&["--home", &rider, "ride", "request", "--from", FROM, "--to", to, "--wait", "4s"])
+        .run(&["--home", &rider, "ride", "request", "--from", FROM, "--to", to, "--wait", wait])
         .status
         .success()
 }
@@ -22,9 +22,9 @@ fn a_heading_outlasts_a_restart_and_stores_no_exact_place() {
     let _nodes = [place.driver(&[]), place.rider(&[])];
     place.wait_offer(&place.home("rider"));
     assert!(texts(&place.run(&["offer"])).1.contains("until you arrive or for 120 min"));
-    assert!(!ride_to(&place, "40.71,-73.9855"));
+    assert!(!ride_to(&place, "40.71,-73.9855", "4s"));
     assert!(texts(&place.run(&["offer", "--heading", "off"])).1.contains("in all directions"));
-    assert!(ride_to(&place, "40.71,-73.9855"));
+    assert!(ride_to(&place, "40.71,-73.9855", "60s"));
 }
 
 #[test]

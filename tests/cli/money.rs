@@ -110,9 +110,11 @@ fn a_rider_is_asked_about_a_dear_car_that_has_no_other_to_compare() {
     let _rider = place.rider(&[]);
     place.wait_offer(&place.home("rider"));
     let home = text(&place.home("rider"));
-    let request =
-        format!("{} --home {home} ride request --from {FROM} --to {TO} --wait 3s", text(&program()));
-    for (answer, result) in [("n", "add --max-fare 900.00USD"), ("y", "is firm: 900.00 USD")] {
+    for (answer, wait, result) in
+        [("n", "3s", "add --max-fare 900.00USD"), ("y", "60s", "is firm: 900.00 USD")]
+    {
+        let request =
+            format!("{} --home {home} ride request --from {FROM} --to {TO} --wait {wait}", text(&program()));
         let mut command = Command::new("sh");
         command
             .args(["-c", "echo $0 | script -qec \"$1\" /dev/null", answer, &request])

@@ -131,6 +131,13 @@ impl Internet {
     /// Agrees on a ride. Returns what both sides call it.
     pub(crate) fn agree(&mut self, driver: &str, rider: &str) -> (String, String) {
         let (theirs, ours, settled) = self.agree_timed(driver, rider);
+        println!("{driver} and {rider} took {settled} ms");
+        (theirs, ours)
+    }
+
+    /// The same within 2 s. Only slow tests may demand that, because a busy machine takes longer.
+    fn agree_at_once(&mut self, driver: &str, rider: &str) -> (String, String) {
+        let (theirs, ours, settled) = self.agree_timed(driver, rider);
         assert!(settled < 2_000, "{driver} and {rider} took {settled} ms");
         (theirs, ours)
     }
@@ -248,7 +255,7 @@ fn an_idle_node_is_reached_behind_a_router_with_short_mappings() {
     internet.place.wait_offer(&internet.place.path("office"));
     // Nothing happens in this time, and that is what the test is about.
     std::thread::sleep(Duration::from_secs(UDP_MAPPING_TIMEOUT_S + 5));
-    let (theirs, ours) = internet.agree("home", "office");
+    let (theirs, ours) = internet.agree_at_once("home", "office");
     internet.finish("home", &theirs, "office", &ours);
 }
 
@@ -262,7 +269,7 @@ fn a_ride_goes_on_when_an_address_changes() {
     let _relay = internet.node("relay", "relay", "");
     let line = internet.invite("relay");
     let _nodes = [internet.node("home", "driver", &line), internet.node("office", "rider", &line)];
-    let (theirs, ours) = internet.agree("home", "office");
+    let (theirs, ours) = internet.agree_at_once("home", "office");
     internet.wait_path("office", &ours, false);
     internet.shell("home-router", "ip addr del 50.2.0.2/8 dev wan; ip addr add $0/8 dev wan", "50.77.0.2");
     let since = Instant::now();

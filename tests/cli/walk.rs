@@ -109,7 +109,8 @@ fn a_driver_who_decides_can_agree_and_decline() {
         (request, asked["ride_id"].as_str().expect("an id").to_owned())
     };
 
-    let (request, ride) = ask("2s");
+    // The search must outlast the start of the next command on a busy machine.
+    let (request, ride) = ask("6s");
     assert_eq!(place.json(0, &["ride", "decline"])["ride_id"], ride.as_str(), "there is only one");
     let answer: Value = serde_json::from_str(&request.wait_stdout(|_| true)).expect("a document");
     assert_eq!(request.ended(), Some(4));

@@ -1,7 +1,6 @@
 //! The content of the offer book, and when offers leave it.
 
 use std::collections::BTreeSet;
-use std::time::Duration;
 
 use ed25519_dalek::SigningKey;
 use hailmesh_net::{Command as Net, Event, Handle, Service};
@@ -32,13 +31,19 @@ async fn the_offer_of_a_driver_that_is_gone_expires() {
     rider.listens().await;
     let driver = Spec::driver().knows(&relay).await.with(short).start().await;
     rider.sees_drivers(1).await;
-    let killed = Instant::now();
     driver.kill().await;
     // There is no withdrawal, and the rider was not connected with the driver.
     assert_eq!(rider.status().await.snapshot.drivers, 1);
+    eventually("the end of the offer", async || {
+        let offers = rider.search().await.items;
+        for offer in &offers {
+            let life_ms = offer.age_ms + offer.expires_ms;
+            assert!(life_ms < 12_000, "an offer of 10 s is kept for {life_ms} ms");
+        }
+        offers.is_empty().then_some(())
+    })
+    .await;
     rider.sees_drivers(0).await;
-    let after = killed.elapsed();
-    assert!(after < Duration::from_secs(12), "an offer of 10 s was kept for {after:?}");
     let mut brief = ride_request();
     brief.patience = hailmesh_types::Duration::from_secs(1);
     let ride = rider.request_as(brief).await;

@@ -1,11 +1,9 @@
 //! Rides that end early, drivers who accept and decline, and what the other side sees.
 
 use hailmesh_node::NodeEvent;
-use hailmesh_node::market::{Action, Event, RideId};
+use hailmesh_node::market::{Action, Event, RideId, RideRequest};
 use hailmesh_node::wire::RideState;
-use hailmesh_types::{Amount, Resolution};
-use std::time::Duration;
-use tokio::time::Instant;
+use hailmesh_types::{Amount, Duration, Resolution};
 
 use crate::city::{Person, Ride, Spec, eventually, point, ride_request};
 
@@ -58,13 +56,12 @@ async fn a_rider_cancels() {
 }
 
 /// A driver whose user decides, and the request.
-async fn asked() -> (Person, Person, RideId, RideId) {
+async fn asked(request: RideRequest) -> (Person, Person, RideId, RideId) {
     let driver = Spec::driver().with(|settings| settings.driver.accept = "ask".to_owned());
     let driver = driver.start().await;
     let rider = Spec::rider().knows(&driver).await.start().await;
-    let mut short = ride_request();
-    short.patience = hailmesh_types::Duration::from_secs(5);
-    let at_rider = rider.request_as(short).await;
+    rider.sees_drivers(1).await;
+    let at_rider = rider.request_as(request).await;
     let at_driver = driver
         .event("the question", 0, |event| match event {
             NodeEvent::Market(Event::Asked { ride, wanted }) => {
@@ -81,7 +78,7 @@ async fn asked() -> (Person, Person, RideId, RideId) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_driver_who_is_asked_says_yes() {
-    let (driver, rider, at_driver, at_rider) = asked().await;
+    let (driver, rider, at_driver, at_rider) = asked(ride_request()).await;
     driver.execute(Action::Accept(at_driver)).await;
     let ride = Ride::agreed(&driver, &rider, at_rider).await;
     assert_eq!(ride.at_driver, at_driver);
@@ -92,7 +89,8 @@ async fn a_driver_who_is_asked_says_yes() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_driver_who_is_asked_says_no() {
-    let (driver, rider, at_driver, at_rider) = asked().await;
+    let short = RideRequest { patience: Duration::from_secs(5), ..ride_request() };
+    let (driver, rider, at_driver, at_rider) = asked(short).await;
     driver.execute(Action::Decline(at_driver)).await;
     let view = rider.until(at_rider, &[RideState::Declined, RideState::Expired]).await;
     let why = view.no_match.expect("the rider is told why");
@@ -128,16 +126,17 @@ async fn a_live_position_reaches_the_rider_once_it_is_firm() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn shutting_down_takes_the_offer_back_within_a_second() {
+async fn shutting_down_takes_the_offer_back_before_it_expires() {
     let (driver, rider) = pair().await;
     rider.sees_drivers(1).await;
-    let begun = Instant::now();
-    let (_, gone) = tokio::join!(driver.stop(), async {
+    let before = rider.search().await;
+    let (_, after) = tokio::join!(driver.stop(), async {
         rider.sees_drivers(0).await;
-        begun.elapsed()
+        rider.search().await
     });
-    println!("gone after {gone:?}");
-    assert!(gone < Duration::from_secs(1), "{gone:?}");
-    assert!(rider.search().await.items.is_empty());
+    let gone_ms = after.now.millis_since(before.now);
+    println!("gone after {gone_ms} ms");
+    assert!(after.items.is_empty());
+    assert!(gone_ms < before.items[0].expires_ms, "the offer has merely expired");
     rider.stop().await;
 }

@@ -1,5 +1,5 @@
 //! Starts, signals and ends child processes. Nothing sleeps: a wait blocks until the process exits or
-//! [`DEADLINE`] passes.
+//! a deadline passes.
 
 use std::fs;
 use std::io::{self, Read, Write as _};
@@ -11,6 +11,8 @@ use std::time::Duration;
 
 /// Timeout of every wait for a process or for a line of its output.
 pub const DEADLINE: Duration = Duration::from_secs(60);
+/// Timeout of a whole command. Some compute or run a town for half a minute, and a busy machine takes far longer.
+pub const COMMAND_DEADLINE: Duration = Duration::from_secs(180);
 
 /// The libraries of the workspace that the program does not use.
 const UNLINKED_CRATES: [&str; 4] = ["hailmesh_fuzz", "hailmesh_model", "hailmesh_tests", "hailmesh_web"];
@@ -165,14 +167,18 @@ impl Process {
     /// # Errors
     /// When it still runs after [`DEADLINE`]; it is then killed.
     pub fn wait(&mut self) -> io::Result<ExitStatus> {
+        self.wait_within(DEADLINE)
+    }
+
+    fn wait_within(&mut self, deadline: Duration) -> io::Result<ExitStatus> {
         let id = self.id();
         let (done, exited) = channel();
         // `Child::wait` has no timeout, so another thread calls it.
         std::thread::scope(|scope| {
             scope.spawn(|| done.send(self.0.wait()).ok());
-            exited.recv_timeout(DEADLINE).unwrap_or_else(|_| {
+            exited.recv_timeout(deadline).unwrap_or_else(|_| {
                 Signal::Kill.send(id)?;
-                let text = format!("the process has not exited within {} s", DEADLINE.as_secs());
+                let text = format!("the process has not exited within {} s", deadline.as_secs());
                 Err(io::Error::new(io::ErrorKind::TimedOut, text))
             })
         })
@@ -195,13 +201,13 @@ impl Drop for Process {
     }
 }
 
-/// Runs a command until it exits, at most for [`DEADLINE`], and returns its output.
+/// Runs a command until it exits, at most for [`COMMAND_DEADLINE`], and returns its output.
 #[must_use]
 pub fn finish(mut command: Command) -> Output {
     command.stdout(Stdio::piped()).stderr(Stdio::piped());
     let mut process = Process::spawn(&mut command).expect("the program starts");
     let (stdout, stderr) = (drain(process.stdout()), drain(process.stderr()));
-    let status = process.wait().unwrap_or_else(|error| panic!("{command:?}: {error}"));
+    let status = process.wait_within(COMMAND_DEADLINE).unwrap_or_else(|error| panic!("{command:?}: {error}"));
     let all = |bytes: Receiver<Vec<u8>>| bytes.recv_timeout(DEADLINE).unwrap_or_default();
     Output { status, stdout: all(stdout), stderr: all(stderr) }
 }

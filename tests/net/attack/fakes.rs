@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::AtomicUsize;
 use std::sync::atomic::Ordering::Relaxed;
-use std::time::Duration;
 
 use futures::future::join_all;
 use hailmesh_net::{Command as Net, Multiaddr};
@@ -25,8 +24,6 @@ const HONEST: [&str; 5] =
     ["40.7680,-73.9820", "40.7690,-73.9850", "40.7500,-73.9920", "40.7490,-73.9900", "40.7660,-73.9950"];
 /// Maximum number of bytes that come to a third party at whose address all of them are said to be.
 const THIRD_PARTY_BYTES_MAX: usize = 20_000;
-/// Twice what it may take, for a crowded machine.
-const MATCH_TIMEOUT: Duration = Duration::from_secs(6);
 
 /// Somebody who has nothing to do with the network, at whose address the cars are said to be.
 #[derive(Default)]
@@ -66,6 +63,7 @@ impl ThirdParty {
     }
 }
 
+/// The market's tests in `strangers.rs` bound the time of this search, on a simulated clock.
 pub(super) async fn silent_cars_hide_no_honest_one() {
     let seed: u64 = rand::rng().random();
     println!("seed of the fakes: {seed}");
@@ -102,7 +100,7 @@ pub(super) async fn silent_cars_hide_no_honest_one() {
     let (connections, bytes) = third.harm();
     println!("firm after {took:?}, {} cars asked", view.asked);
     println!("{connections} connections and {bytes} bytes came to a third party");
-    assert!(view.asked > 1 && took < MATCH_TIMEOUT, "{took:?}, {} asked", view.asked);
+    assert!(view.asked > 1, "{} asked", view.asked);
     assert!(connections > 0 && bytes <= THIRD_PARTY_BYTES_MAX, "{bytes} bytes in {connections} connections");
     silent.iter().for_each(tokio::task::JoinHandle::abort);
     rider.stop().await;

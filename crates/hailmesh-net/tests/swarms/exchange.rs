@@ -92,7 +92,8 @@ async fn concurrent_requests_are_queued() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn each_failure_reports_its_reason() {
     let mut here_config = config(TCP);
-    here_config.limits.exchange = Duration::from_millis(500);
+    // The limit includes the dial, and stays below the 2 s after which a silent peer is dialled again.
+    here_config.limits.exchange = Duration::from_millis(1_500);
     let mut here = Node::start("here", here_config).await;
     // There is no such peer.
     let unknown = hailmesh_types::PeerKey::from_bytes([3; 32]);

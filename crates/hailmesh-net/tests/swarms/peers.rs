@@ -266,7 +266,8 @@ async fn strangers_cannot_aim_a_node_at_a_third_party() {
         let (addrs, frame) = (vec![addr.to_vec()], vec![1; 300]);
         node.send(Command::Send { ask, peer, addrs, frame }).await;
     }
-    let mut connections = Vec::new();
+    let first = timeout(crate::support::DEADLINE, victim.accept()).await.expect("the node dials");
+    let mut connections = vec![first.unwrap()];
     while let Ok(connection) = timeout(Duration::from_secs(1), victim.accept()).await {
         connections.push(connection.unwrap());
     }

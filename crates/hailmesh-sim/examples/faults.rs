@@ -1,5 +1,6 @@
 //! Tiny cities with random faults, as many as there is time for. With `--towns`, whole towns with the checks of service.
-//! The program prints each failing seed, and the rate of failures. With `--hashes` it prints the trace hash and the
+//! The program prints each failing seed, and the rate of failures. For towns it adds the minutes that riders lose, for
+//! each town and for all, and for a single seed their stories. With `--hashes` it prints the trace hash and the
 //! hash of all effects for each town, and the latter for `sim day`. An edit keeps them if it changes no behaviour.
 //!
 //! ```text
@@ -9,7 +10,7 @@
 use std::ops::Range;
 use std::process::ExitCode;
 
-use hailmesh_sim::city::{Tally, Trial, town_trials, trials};
+use hailmesh_sim::city::{Tally, Trial, measure_towns, trials};
 use hailmesh_sim::day::Day;
 use hailmesh_sim::effect_hash;
 
@@ -27,7 +28,8 @@ enum Mode {
 fn main() -> ExitCode {
     match arguments() {
         Some((seeds, _, Mode::Hashes)) => print_hashes(seeds),
-        Some((seeds, threads, mode)) => check(seeds, threads, mode == Mode::Towns),
+        Some((seeds, threads, Mode::Towns)) => measure(seeds, threads),
+        Some((seeds, threads, Mode::TinyCities)) => check(seeds, threads),
         None => {
             eprintln!("{USAGE}");
             ExitCode::from(2)
@@ -51,14 +53,31 @@ fn print_hashes(seeds: Range<u64>) -> ExitCode {
     ExitCode::SUCCESS
 }
 
-fn check(seeds: Range<u64>, threads: usize, in_towns: bool) -> ExitCode {
+fn measure(seeds: Range<u64>, threads: usize) -> ExitCode {
+    let all = match measure_towns(seeds, threads) {
+        Ok(all) => all,
+        Err(error) => {
+            eprintln!("{error}");
+            return ExitCode::FAILURE;
+        }
+    };
+    for (seed, town) in &all.by_seed {
+        println!(
+            "town {seed}: {} orders, {} lose, {} avoidably",
+            town.orders, town.in_hindsight, town.avoidable
+        );
+        town.stories.iter().filter(|_| all.by_seed.len() == 1).for_each(|story| println!("{story}"));
+    }
+    println!("{all}");
+    replay_hint(&all.tally, "random_towns")
+}
+
+fn check(seeds: Range<u64>, threads: usize) -> ExitCode {
     let mut all = Tally::default();
     let mut from = seeds.start;
     while from < seeds.end {
         let until = (from + SEEDS_PER_REPORT).min(seeds.end);
-        let tally =
-            if in_towns { town_trials(from..until, threads) } else { trials(from..until, threads, None) };
-        match tally {
+        match trials(from..until, threads, None) {
             Ok(tally) => {
                 for failure in &tally.failures {
                     println!("seed {} fails", failure.trial.seed);
@@ -74,10 +93,13 @@ fn check(seeds: Range<u64>, threads: usize, in_towns: bool) -> ExitCode {
         println!("up to seed {from}: {:.0} node-hours, {} violations", all.node_hours(), all.violations);
     }
     println!("{all}");
+    replay_hint(&all, "faults::")
+}
+
+fn replay_hint(all: &Tally, test: &str) -> ExitCode {
     match all.failures.first() {
         None => ExitCode::SUCCESS,
         Some(first) => {
-            let test = if in_towns { "random_towns" } else { "faults::" };
             println!(
                 "replay: HAILMESH_FAULT_SEED={} cargo test --test sim {test} -- --nocapture",
                 first.trial.seed

@@ -61,6 +61,10 @@ impl Bookings {
         self.live.get(&host).is_some_and(|open| !open.is_empty())
     }
 
+    pub(crate) fn holds(&self, host: u32, agreement: AgreementId) -> bool {
+        self.live.get(&host).is_some_and(|open| open.contains(&agreement))
+    }
+
     /// How often a host was bound to a second agreement.
     #[must_use]
     pub const fn double_bookings(&self) -> u64 {

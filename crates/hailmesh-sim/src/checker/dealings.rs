@@ -13,6 +13,8 @@ const YES_WAIT_MAX_MS: u64 = 11_000;
 #[derive(Clone, Copy, PartialEq)]
 pub(crate) enum Message {
     Statement(Kind),
+    /// An ACCEPT, with the longest time to the pickup that it promises, milliseconds.
+    Accept(u64),
     Wait,
     Refusal(RejectReason),
     Void(Outcome),
@@ -25,7 +27,6 @@ impl Message {
             Some(
                 kind @ (Kind::Request
                 | Kind::Invite
-                | Kind::Accept
                 | Kind::Confirm
                 | Kind::Ack
                 | Kind::EnRoute
@@ -33,13 +34,16 @@ impl Message {
             ) => {
                 return Some(Self::Statement(kind));
             }
-            Some(Kind::Reject | Kind::Void) | None => {}
+            Some(Kind::Accept | Kind::Reject | Kind::Void) | None => {}
             Some(_) => return None,
         }
         match Frame::decode(frame).ok()?.content {
             FrameContent::Wait { .. } => Some(Self::Wait),
             FrameContent::Refused(reason) => Some(Self::Refusal(reason)),
             FrameContent::Statement(bytes) => match AnyStatement::decode(bytes).ok()? {
+                AnyStatement::Accept(accept) => {
+                    Some(Self::Accept(accept.body().pickup_by.millis_since(accept.body().issued)))
+                }
                 AnyStatement::Reject(reject) => Some(Self::Refusal(reject.body().reason)),
                 AnyStatement::Void(void) => Some(Self::Void(void.body().outcome)),
                 _ => None,
@@ -51,6 +55,7 @@ impl Message {
     pub(super) fn in_words(self) -> String {
         match self {
             Self::Statement(kind) => format!("{kind:?}").to_uppercase(),
+            Self::Accept(_) => "ACCEPT".to_owned(),
             Self::Wait => "WAIT".to_owned(),
             Self::Refusal(reason) => format!("refusal ({reason})"),
             Self::Void(outcome) => format!("VOID ({outcome})"),
@@ -86,6 +91,8 @@ struct Pair {
     shown_ms: u64,
     /// The driver has declined or cancelled.
     declined_ms: u64,
+    /// The latest time of pickup that the car's last ACCEPT has promised.
+    due_ms: Option<u64>,
     is_firm: bool,
     /// Firm rides that the rider has cancelled or missed.
     left_rides: u32,
@@ -120,7 +127,10 @@ impl Dealings {
                 let pair = self.pairs.entry((to, from)).or_default();
                 pair.left_rides += u32::from(std::mem::take(&mut pair.is_firm));
             }
-            Message::Statement(Kind::Accept) if fate == Fate::Delivered => _ = self.yes_ms.insert(to, at_ms),
+            Message::Accept(promised_ms) if fate == Fate::Delivered => {
+                self.yes_ms.insert(to, at_ms);
+                self.pairs.entry((to, from)).or_default().due_ms = Some(at_ms + promised_ms);
+            }
             Message::Statement(Kind::Release) => _ = self.yes_ms.remove(&from),
             Message::Wait => self.pairs.entry((to, from)).or_default().shown_ms = at_ms,
             Message::Refusal(RejectReason::Policy) | Message::Void(Outcome::DriverCancelled) => {
@@ -128,7 +138,7 @@ impl Dealings {
             }
             _ => {}
         }
-        if let Message::Wait | Message::Statement(Kind::Accept) = message {
+        if let Message::Wait | Message::Accept(_) = message {
             self.wanted.insert(from, (to, at_ms));
         }
         self.stories.note_step(step);
@@ -158,9 +168,13 @@ impl Dealings {
         self.pair(rider, car).declined_ms >= placed_ms
     }
 
-    /// A car stands on its way to a rider, who must not order it again. That counts as its driver's no.
+    /// A car stands for good on its way to a rider, who need not order it again. That counts as its driver's no.
     pub(super) fn note_stopped(&mut self, at_ms: u64, rider: u32, car: u32) {
         self.pairs.entry((rider, car)).or_default().declined_ms = at_ms;
+    }
+
+    pub(super) fn due_ms(&self, rider: u32, car: u32) -> Option<u64> {
+        self.pair(rider, car).due_ms
     }
 
     /// Whether this rider has left the car after an agreement.

@@ -46,7 +46,10 @@ pub use endings::{Parties, Settled, settled};
 pub use journal::{Journal, Slot, by_accept, sides};
 pub use points::{Clause, Point, clause_of, clauses_of, clears, queued};
 pub use receipts::Receipts;
-pub(crate) use service::{Awaited, Car, Finishing, GRACE_MS, LOOK_INTERVAL_MS, Order, Service, Town};
+pub use service::Losses;
+pub(crate) use service::{
+    Awaited, Car, Finishing, GRACE_MS, LOOK_INTERVAL_MS, Order, RestOfDrive, Service, Town,
+};
 use statements::Statements;
 
 /// Violations that a run keeps; one is a failure already.

@@ -3,19 +3,20 @@
 //! | check | fails when |
 //! |---|---|
 //! | served | a fitting free car could come well in time, and the rider has neither a car nor that driver's answer |
-//! | near | the agreed car is over three minutes farther than such a car |
+//! | near | a newly agreed car is over three minutes farther than such a car, and still is a minute later |
 //! | nearer | a rider keeps its first car for 30 s of the free time, while such a car is beside it |
 //! | comes | a rider keeps a car that has stopped or is far too late, while such a car would come far sooner |
 //! | used | a free car stays free for 150 s while reachable riders want it, whatever their competition and their line |
-//! | punctual | the drives to pickups take over 1.5 times as long or as short as promised, beyond chance |
+//! | punctual | the drives to pickups take over 1.5 times as long or as short as promised, beyond chance and two minutes |
 //! | private | a next rider or an offer has more of a ride on board than the cell and minute of its drop-off |
 //! | told | a next rider whose car is late has no message, or would pay for leaving a car that has a passenger |
 //! | unharmed | in a town without attackers, a defence refuses or blames a node, or a limit drops its offer |
 //! | settled | the two sides of a ride keep different endings or sums, its rider cannot sign the bill, or its driver cannot record a payment |
 //!
-//! docs/guarantees.md names every case that these checks excuse.
+//! `losses` measures the harm: the minutes that riders lose. docs/guarantees.md names every case that these checks excuse.
 
 mod comes;
+mod losses;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -26,6 +27,8 @@ use hailmesh_types::{Cell, Duration, Money, Resolution, Tariff};
 use hailmesh_wire::{AcceptMode, DriverTerms};
 
 pub(crate) use self::comes::Awaited;
+use self::losses::Alternatives;
+pub use self::losses::Losses;
 use super::dealings::Dealings;
 use super::{VIOLATIONS_MAX, Violation};
 use crate::roads::{Junction, Roads};
@@ -39,6 +42,8 @@ pub(crate) const GRACE_MS: u64 = 30_000;
 const UNUSED_MAX_MS: u64 = 150_000;
 /// How much farther than another free car the agreed one may be, milliseconds.
 const FARTHER_MAX_MS: u64 = 180_000;
+/// How long a rider may take to correct a poor choice, milliseconds.
+const CORRECTION_MS: u64 = 60_000;
 /// A car within this drive is beside a rider, milliseconds.
 const BESIDE_MAX_MS: u64 = 180_000;
 /// A drive or a fare is well within a limit if it takes at most this share of it.
@@ -48,6 +53,8 @@ const CELL_DRIVE_MS: u64 = 60_000;
 /// The maximum bias of promised times, and the standard errors that chance may add to it.
 const PROMISE_BIAS_MAX: f64 = 1.5;
 const STANDARD_ERRORS_MAX: f64 = 3.0;
+/// A drive that differs by less from its promised time is punctual, milliseconds.
+const PUNCTUAL_WITHIN_MS: u64 = 120_000;
 
 /// From this round trip on, a rider does not probe automatic cars (P12.2), milliseconds.
 const SLOW_ROUND_TRIP_MS: u32 = 750;
@@ -64,14 +71,29 @@ pub(crate) struct Car {
     pub(crate) is_idle: bool,
     /// With this, `at` is the drop-off.
     pub(crate) finishing: Option<Finishing>,
-    /// Where the car's present drive ends, and how long the streets to there take, milliseconds.
-    pub(crate) rest_of_drive: (Junction, u64),
-    /// Since when the car stands in the middle of a drive.
-    pub(crate) stopped_ms: Option<u64>,
+    pub(crate) rest_of_drive: RestOfDrive,
     /// Whether the car is held or firm.
     pub(crate) is_bound: bool,
     /// Since when its node runs and has a signal; in the future while it does not.
     pub(crate) reachable_ms: u64,
+}
+
+/// What is left of the drive that a car is on. Times are in milliseconds.
+#[derive(Clone, Copy)]
+pub(crate) struct RestOfDrive {
+    pub(crate) end: Junction,
+    /// How long the streets to the end take, and how much longer stops and slowdowns will make that.
+    pub(crate) ahead_ms: u64,
+    pub(crate) held_up_ms: u64,
+    pub(crate) standing_since_ms: Option<u64>,
+    pub(crate) is_stopped_for_good: bool,
+}
+
+impl RestOfDrive {
+    /// That of a car which is on no drive.
+    pub(crate) const fn none(at: Junction) -> Self {
+        Self { end: at, ahead_ms: 0, held_up_ms: 0, standing_since_ms: None, is_stopped_for_good: false }
+    }
 }
 
 /// The rest of a ride after which a car has offered a next one.
@@ -120,6 +142,9 @@ type OrderKey = (u32, u64, Junction);
 pub(crate) struct Service {
     pub(crate) violations: Vec<Violation>,
     pub(crate) dealings: Dealings,
+    /// The losses of the orders that are over, and what each of the others could have had.
+    pub(crate) losses: Losses,
+    alternatives: BTreeMap<OrderKey, Alternatives>,
     /// Since when each free car has been free, to the next look.
     free_ms: BTreeMap<u32, u64>,
     /// When each car with a passenger has offered to be free.
@@ -130,6 +155,8 @@ pub(crate) struct Service {
     waiting_ms: BTreeMap<OrderKey, Option<u64>>,
     /// The first car of each order, and when the order had it.
     first_cars: BTreeMap<OrderKey, (u32, u64)>,
+    /// The present car of each order, and since when it is a poor choice that *near* has yet to judge.
+    choices: BTreeMap<OrderKey, (u32, Option<u64>)>,
     /// Since when each order has kept a failing car although it could have a better one.
     failing_ms: BTreeMap<OrderKey, u64>,
     /// The checks that have failed for a host. Each is reported once.
@@ -137,12 +164,13 @@ pub(crate) struct Service {
 }
 
 impl Service {
-    /// Checks *served* and *used* for the orders that wait, *near* for those that have just got a car, and *nearer* and
-    /// *comes* later.
+    /// Checks *served* and *used* for the orders that wait, and *near*, *nearer* and *comes* for those that have a car.
     pub(crate) fn look(&mut self, now_ms: u64, town: &Town<'_>, cars: &BTreeMap<u32, Car>, orders: &[Order]) {
         self.note_free_cars(now_ms, cars);
         let before = std::mem::take(&mut self.waiting_ms);
         let failing_before = std::mem::take(&mut self.failing_ms);
+        let choices_before = std::mem::take(&mut self.choices);
+        let mut ended = std::mem::take(&mut self.alternatives);
         let mut wanted = BTreeSet::new();
         for order in orders {
             let pickup = town.roads.snap(order.request.from.0);
@@ -150,19 +178,21 @@ impl Service {
             let waiting_ms = before.get(&key).copied().unwrap_or(Some(now_ms));
             let first_car = order.car.map(|car| *self.first_cars.entry(key).or_insert((car, now_ms)));
             if let Some(car) =
-                order.car.filter(|car| cars.get(car).is_some_and(|car| car.stopped_ms.is_some()))
+                order.car.filter(|car| cars.get(car).is_some_and(|car| car.rest_of_drive.is_stopped_for_good))
             {
                 self.dealings.note_stopped(now_ms, order.host, car);
             }
             let case = Case { service: self, town, cars, order, pickup, now_ms };
             wanted.extend(case.wanted_cars());
+            let mut alternatives = ended.remove(&key).unwrap_or_default();
+            alternatives.look(&case);
+            let (choice, far_car) = case.judge_choice(choices_before.get(&key).copied());
             let fault = match (waiting_ms, order.car) {
                 _ if order.is_congested => None,
                 (Some(since_ms), None) => case.unserved(since_ms).map(|what| ("served", what)),
-                (Some(_), Some(car)) => case.passed_over(car, 0, u64::MAX).map(|what| ("near", what)),
-                (None, _) => {
-                    first_car.and_then(|first| case.kept_far_car(first)).map(|what| ("nearer", what))
-                }
+                _ => far_car
+                    .map(|what| ("near", what))
+                    .or_else(|| Some(("nearer", case.kept_far_car(first_car?)?))),
             };
             let sighting = case.sighting();
             if let Some(what) = case.kept_failing_car().filter(|_| !order.is_congested) {
@@ -179,6 +209,13 @@ impl Service {
                 self.fail(now_ms, check, order.host, &what);
             }
             self.waiting_ms.insert(key, order.car.is_none().then(|| waiting_ms.unwrap_or(now_ms)));
+            self.choices.extend(choice.map(|choice| (key, choice)));
+            self.alternatives.insert(key, alternatives);
+        }
+        for ((host, ..), alternatives) in ended {
+            if let Some((car, lost_ms)) = alternatives.end(now_ms, &mut self.losses) {
+                self.note_loss(now_ms, host, car, lost_ms);
+            }
         }
         self.first_cars.retain(|key, _| self.waiting_ms.contains_key(key));
         self.check_used(now_ms, &wanted);
@@ -209,14 +246,24 @@ impl Service {
         }
     }
 
-    /// Checks *punctual* for the drives to pickups, each divided by its promised time.
-    pub(crate) fn check_punctual(&mut self, at_ms: u64, ratios: &[f64]) {
-        let count = ratios.len() as f64;
-        let bias = ratios.iter().map(|ratio| ratio.ln()).sum::<f64>() / count;
+    /// Checks *punctual* for the drives to pickups, each with its promised time.
+    pub(crate) fn check_punctual(&mut self, at_ms: u64, times_ms: &[[u64; 2]]) {
+        let count = times_ms.len() as f64;
+        let wrong = times_ms.iter().filter(|[took, promised]| took.abs_diff(*promised) >= PUNCTUAL_WITHIN_MS);
+        let bias = wrong.map(|[took, promised]| (*took as f64 / *promised as f64).ln()).sum::<f64>() / count;
         let (_, deviation) = LOG_DEVIATIONS[0];
         if bias.abs() > PROMISE_BIAS_MAX.ln() + STANDARD_ERRORS_MAX * deviation / count.sqrt() {
             let what = format!("{count} pickups took {:.2} times as long as promised", bias.exp());
             self.violations.push(Violation { property: "punctual", at_ms, what });
+        }
+    }
+
+    fn note_loss(&mut self, at_ms: u64, host: u32, car: u32, lost_ms: u64) {
+        if self.losses.stories.len() < VIOLATIONS_MAX {
+            let (lost_s, story) = (lost_ms / 1_000, self.dealings.stories.of(host));
+            self.losses
+                .stories
+                .push(format!("at {at_ms} ms, host {host} has lost {lost_s} s against car {car}{story}"));
         }
     }
 
@@ -260,6 +307,21 @@ impl Case<'_> {
             "has had no car for {waited_s} s, while car {host} is free {drive_s} s away{}",
             reason.unwrap_or_default()
         ))
+    }
+
+    /// Follows the order's car for *near*. Returns what to remember of it, and the fault of a choice that has lasted.
+    fn judge_choice(
+        &self,
+        before: Option<(u32, Option<u64>)>,
+    ) -> (Option<(u32, Option<u64>)>, Option<String>) {
+        let Some(car) = self.order.car else { return (None, None) };
+        match before.filter(|(known, _)| *known == car) {
+            None => (Some((car, self.passed_over(car, 0, u64::MAX).map(|_| self.now_ms))), None),
+            Some((_, Some(since_ms))) if since_ms + CORRECTION_MS <= self.now_ms => {
+                (Some((car, None)), self.passed_over(car, self.now_ms - since_ms, u64::MAX))
+            }
+            waiting => (waiting, None),
+        }
     }
 
     fn kept_far_car(&self, (first_host, agreed_ms): (u32, u64)) -> Option<String> {
@@ -429,8 +491,7 @@ mod tests {
             has_taximeter: false,
             is_idle,
             finishing: None,
-            rest_of_drive: (at, 0),
-            stopped_ms: None,
+            rest_of_drive: RestOfDrive::none(at),
             is_bound: !is_idle,
             reachable_ms: 0,
         };

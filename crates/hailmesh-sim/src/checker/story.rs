@@ -16,6 +16,7 @@ pub(super) struct Sighting {
     pub(super) car: u32,
     /// The car's true drive to the pickup.
     pub(super) left_ms: u64,
+    pub(super) due_ms: u64,
     pub(super) is_stopped: bool,
     pub(super) awaited: Awaited,
 }
@@ -69,16 +70,16 @@ impl Step {
 
 impl Sighting {
     fn in_words(&self) -> String {
-        let Awaited { due_ms, shown_ms, seen_m, standstill_ms, overdue_ms } = self.awaited;
+        let Awaited { shown_ms, seen_m, standstill_ms, overdue_ms, .. } = self.awaited;
         let [left_s, shown_s, standstill_s, overdue_s] =
-            [self.left_ms, shown_ms, standstill_ms, overdue_ms].map(|ms| ms / 1_000);
+            [self.left_ms, shown_ms.unwrap_or(0), standstill_ms, overdue_ms].map(|ms| ms / 1_000);
         let motion = if self.is_stopped { "stands" } else { "is" };
         let position =
             seen_m.map_or_else(|| "no position".to_owned(), |away_m| format!("it {away_m:.0} m away"));
         format!(
-            "car {} {motion} {left_s} s away, due at {due_ms}; the rider sees {position}, a countdown of {shown_s} s, \
+            "car {} {motion} {left_s} s away, due at {}; the rider sees {position}, a countdown of {shown_s} s, \
              {standstill_s} s of standstill and {overdue_s} s overdue",
-            self.car
+            self.car, self.due_ms
         )
     }
 }

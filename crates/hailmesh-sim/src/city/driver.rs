@@ -5,6 +5,7 @@ mod bill;
 mod free_time;
 mod heading;
 mod leg;
+mod mishap;
 mod next_ride;
 mod private;
 mod slips;
@@ -27,6 +28,7 @@ use super::host::{Host, OutgoingKind, Person};
 use super::people::{Arrival, REPEAT_DELAY_MS, Remark};
 use super::screen::Screen;
 use super::shared::{Shared, WARM_UP_MS};
+use crate::checker::RestOfDrive;
 use crate::report::HeadingRides;
 use crate::roads::{Junction, Knowledge};
 
@@ -49,12 +51,15 @@ pub(super) struct DriverPerson {
     pub(super) mistyped_codes: BTreeSet<AgreementId>,
     /// The times at which the driver looks at a wrong sum again.
     noticing_ms: BTreeSet<u64>,
-    /// The drives to pickups that the node could know, each divided by the time that it has promised.
-    pub(super) pickup_ratios: Vec<f64>,
+    /// The drives to pickups that the node could know, each with the time that it has promised.
+    pub(super) pickup_times_ms: Vec<[u64; 2]>,
     goal: Option<heading::Goal>,
     pub(super) heading_rides: HeadingRides,
-    /// Since when the car stands in the middle of a drive.
+    /// Since when the car stands for good in the middle of a drive.
     pub(super) stopped_ms: Option<u64>,
+    mishap: mishap::MishapState,
+    /// When a car whose ride has ended during a slowdown gets out of that.
+    pub(super) slowed_until_ms: u64,
     /// When the driver has billed the passenger.
     billed_ms: Option<u64>,
     taximeter: taximeter::Taximeter,
@@ -125,10 +130,12 @@ impl DriverPerson {
             wrong_passengers: BTreeSet::new(),
             mistyped_codes: BTreeSet::new(),
             noticing_ms: BTreeSet::new(),
-            pickup_ratios: Vec::new(),
+            pickup_times_ms: Vec::new(),
             goal: None,
             heading_rides: HeadingRides::default(),
             stopped_ms: None,
+            mishap: mishap::MishapState::default(),
+            slowed_until_ms: 0,
             billed_ms: None,
             taximeter: taximeter::Taximeter::default(),
             overlap: None,
@@ -162,9 +169,13 @@ impl DriverPerson {
         if let Task::Roaming(leg) | Task::ToPickup(Trip { leg, .. }) = &self.task {
             (at, self.turn_ms) = leg.next_turn(shared, at_ms);
             self.empty_m += leg.driven_m(self.turn_ms);
+            if leg.is_slowed(at_ms) {
+                self.slowed_until_ms = self.turn_ms;
+            }
         }
         self.task = Task::Idle { at };
         self.stopped_ms = None;
+        self.mishap = mishap::MishapState::default();
         self.billed_ms = None;
         (at, self.turn_ms.max(at_ms))
     }
@@ -193,11 +204,25 @@ impl DriverPerson {
         }
     }
 
-    /// Where the car's present drive ends, and how long the streets to there take, milliseconds.
-    pub(super) fn rest_of_drive(&self, shared: &Shared, at_ms: u64) -> (Junction, u64) {
-        match &self.task {
-            Task::ToPickup(trip) | Task::ToDrop(trip) => (trip.leg.to, trip.leg.ahead_ms(shared, at_ms)),
-            _ => (self.at(shared, at_ms), 0),
+    /// What is left of the car's present drive.
+    pub(super) fn rest_of_drive(&self, shared: &Shared, at_ms: u64) -> RestOfDrive {
+        let (Task::ToPickup(Trip { leg, .. }) | Task::ToDrop(Trip { leg, .. })) = &self.task else {
+            return RestOfDrive::none(self.at(shared, at_ms));
+        };
+        // A detour holds the car up, as a stop does.
+        let (end, ahead_ms, due_ms) = match self.mishap.after_detour {
+            Some(pickup) => {
+                let drive_ms = |from| u64::from(shared.roads().drive(from, pickup).ms);
+                (pickup, drive_ms(leg.at(shared, at_ms)), leg.due_ms + drive_ms(leg.to))
+            }
+            None => (leg.to, leg.ahead_ms(shared, at_ms), leg.due_ms),
+        };
+        RestOfDrive {
+            end,
+            ahead_ms,
+            held_up_ms: due_ms.saturating_sub(at_ms + ahead_ms),
+            standing_since_ms: leg.standing_since(at_ms),
+            is_stopped_for_good: self.stopped_ms.is_some(),
         }
     }
 
@@ -336,6 +361,7 @@ impl Host {
         let leg = Leg::new(shared, from, to, left_ms);
         self.note_promise(shared, view.eta, &leg);
         self.note_way_to_goal(shared, from);
+        let leg = self.draw_mishap(shared, leg);
         let person = self.driver();
         person.next_ms = Some(leg.next_fix(at_ms));
         person.stops_passed = 0;
@@ -349,7 +375,7 @@ impl Host {
             && leg.from != leg.to
             && (shared.roads().knowledge() == Knowledge::MapWithSpeeds || has_learned())
         {
-            self.driver().pickup_ratios.push((leg.due_ms - leg.left_ms) as f64 / f64::from(eta.as_millis()));
+            self.driver().pickup_times_ms.push([leg.due_ms - leg.left_ms, eta.as_millis().into()]);
         }
     }
 
@@ -411,6 +437,7 @@ impl Host {
     }
 
     fn proceed(&mut self, shared: &Shared, at_ms: u64) {
+        self.end_detour_if_due(shared, at_ms);
         let here = self.driver().at(shared, at_ms);
         let place = shared.roads().point(here);
         if let Task::ToPickup(trip) = self.driver().task
@@ -438,8 +465,7 @@ impl Host {
             }
             Task::ToPickup(trip) | Task::ToDrop(trip) if at_ms < trip.leg.due_ms => {
                 let leg = trip.leg;
-                self.driver().next_ms = Some(leg.next_fix(at_ms));
-                self.move_to(shared, at_ms, leg.fix(shared, self.id, at_ms));
+                self.report_fix(shared, at_ms, leg);
                 if let Task::ToDrop(trip) = self.driver().task {
                     self.choose_next_rides(shared, at_ms);
                     self.bill_if_hurried(shared, at_ms, trip);

@@ -48,6 +48,8 @@ pub(super) struct Everyday {
     pub(super) wrong_passengers: f64,
     /// The share of the drives to a pickup on which the car stops for good. With a passenger, a third as many do.
     pub(super) stopping: f64,
+    /// The share of the drives to a pickup with a passing mishap, such as a fuel stop, a ferry or a detour.
+    pub(super) mishaps: f64,
     /// The share of the bills with a toll.
     pub(super) tolls: f64,
     /// The share of the cars that charge by their taximeter.
@@ -77,6 +79,9 @@ impl fmt::Display for Everyday {
         write!(f, "automatic {automatic}, cancelled {cancelled}, gaps {gaps}, vanishing {vanishing}")?;
         write!(f, ", outages {outages}, wrong passengers {wrong_passengers}")?;
         write!(f, ", stopping {stopping}, tolls {tolls}")?;
+        if self.mishaps > 0.0 {
+            write!(f, ", mishaps {}", self.mishaps)?;
+        }
         if self.taximeters > 0.0 {
             write!(f, ", taximeters {}", self.taximeters)?;
         }

@@ -35,6 +35,10 @@ impl Freeze {
         let from_ms = at_ms + u64::from(awake_factor * draws.between(AWAKE_MS.0, AWAKE_MS.1));
         let until_ms =
             calm_ms.min(from_ms + u64::from(frozen_factor * draws.between(FROZEN_MS.0, FROZEN_MS.1)));
+        Self::between(from_ms, until_ms)
+    }
+
+    pub(super) fn between(from_ms: u64, until_ms: u64) -> Option<Box<Self>> {
         (from_ms < until_ms).then(|| Box::new(Self { from_ms, until_ms, waiting: None }))
     }
 }

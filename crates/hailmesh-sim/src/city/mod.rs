@@ -45,7 +45,7 @@ mod trial;
 mod unusual;
 mod wrong_sum;
 
-pub use crate::checker::{AttackTally, Settled, Violation};
+pub use crate::checker::{AttackTally, Losses, Settled, Violation};
 pub use crate::cluster::SeededBug;
 pub(crate) use clock::timestamp;
 #[doc(hidden)]
@@ -58,6 +58,6 @@ pub use overlay::Overlay;
 pub use report::Report;
 pub use settings::{Options, Partition, RunError, Settings, SettingsError, Signing};
 pub use travel::RoadTimes;
-pub use trial::{Failure, Tally, Trial, town_trials, trials};
+pub use trial::{Failure, Tally, TownTally, Trial, measure_towns, town_trials, trials};
 
 pub use crate::compat::in_city::*;

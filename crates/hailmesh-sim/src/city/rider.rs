@@ -10,7 +10,9 @@ use hailmesh_market::route::{NewRoute, RouteCommand};
 use hailmesh_market::{
     Action, Boarding, CarVerdict, Record, Response, RideId, RideOrder, RideRequest, Role, Waypoint,
 };
-use hailmesh_types::{AgreementId, Amount, Class, Duration, Features, Money, Private, Seats, Text};
+use hailmesh_types::{
+    AgreementId, Amount, Class, Duration, Features, Money, Private, PublicKey, Seats, Text,
+};
 use hailmesh_wire::RideState;
 
 use super::host::{Host, OutgoingKind, Person};
@@ -42,6 +44,8 @@ pub(super) struct RiderPerson {
     waiting: Option<(WaitsFor, u64)>,
     /// The fare of a dearer car, to which the rider has agreed.
     raised_limit: Option<Money>,
+    /// The drivers whom a town's rider does not ask again, as an order does not.
+    lost_drivers: Vec<PublicKey>,
     /// Whether the rider's node has passed over a car for its fare.
     pub(super) is_too_dear: bool,
     pub(super) mood: Phase,
@@ -90,6 +94,7 @@ impl RiderPerson {
             waiting: None,
             has_had_car: false,
             raised_limit: None,
+            lost_drivers: Vec::new(),
             is_too_dear: false,
             mood: Phase::Early,
             ride: None,
@@ -265,7 +270,12 @@ impl Host {
                 }
             }
             state if !state.is_open() => {
+                let market = self.market.as_ref().filter(|_| shared.options.everyday.is_some());
+                let details = market.and_then(|market| market.details(ride, self.clock.reads(at_ms)));
                 let person = self.rider();
+                person
+                    .lost_drivers
+                    .extend(details.into_iter().flat_map(|details| details.watch.lost_drivers));
                 person.ride = None;
                 person.outcome.matched_ms = None;
                 person.next_ms = Some((at_ms + RETRY_DELAY_MS).min(deadline));
@@ -334,13 +344,16 @@ impl Host {
         }
     }
 
-    /// Does what an order does for a failing car whose search a restart has ended (P7.26).
+    /// Follows the node's verdict on the car, as an order does (P7.26).
     fn watch_car(&mut self, shared: &Shared, at_ms: u64, ride: RideId) -> Option<Response> {
         self.rider().next_ms = Some(self.next_watch_ms(shared, at_ms));
         let details = self.market.as_ref()?.details(ride, self.clock.reads(at_ms))?;
-        let order =
-            self.order_at(shared, at_ms).filter(|_| details.watch.verdict == CarVerdict::SeekNearer)?;
-        self.execute(shared, at_ms, Action::SeekNearerCar(ride, Box::new(order)))?.ok()
+        let action = match details.watch.verdict {
+            CarVerdict::SeekNearer => Action::SeekNearerCar(ride, Box::new(self.order_at(shared, at_ms)?)),
+            CarVerdict::Replace => Action::Leave(ride),
+            CarVerdict::Keep | CarVerdict::Finish => return None,
+        };
+        self.execute(shared, at_ms, action)?.ok()
     }
 
     fn next_watch_ms(&mut self, shared: &Shared, at_ms: u64) -> u64 {
@@ -355,6 +368,7 @@ impl Host {
         let mut order = (left_ms >= 1_000).then(|| shared.order(self.rider().request, patience))?;
         let limit = order.request.max_fare.map(|limit| shared.limit_at(self.rider().request, limit, at_ms));
         order.request.max_fare = self.rider().raised_limit.or(limit);
+        order.excluded_drivers.clone_from(&self.rider().lost_drivers);
         Some(order)
     }
 

@@ -38,6 +38,7 @@ pub struct Report {
     pub(crate) stories: String,
     /// What the checks of service have found; none for a run without them.
     pub(crate) service_faults: Option<Vec<city::Violation>>,
+    pub(crate) losses: city::Losses,
     /// What drivers were asked, if they decided by hand.
     pub asked: Option<DriverCounts>,
 }
@@ -136,6 +137,7 @@ impl Report {
             stories: String::new(),
             operations: Operations::default(),
             service_faults: None,
+            losses: city::Losses::default(),
             asked,
         }
     }

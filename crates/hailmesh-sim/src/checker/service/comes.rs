@@ -12,9 +12,11 @@ const DELAY_MAX_MS: u64 = 420_000;
 /// The car that a rider waits for. Times are in milliseconds.
 #[derive(Clone, Copy)]
 pub(crate) struct Awaited {
-    /// The latest promised time. The other fields are the rider's view, and serve only the story of a failure.
-    pub(crate) due_ms: u64,
-    pub(crate) shown_ms: u64,
+    /// Whether the car no longer holds the agreement, as after a restart from a backup. Its rider has not heard that.
+    pub(crate) is_abandoned: bool,
+    /// Whether the driver has reported its arrival. The further fields serve only the story of a failure.
+    pub(crate) has_arrived: bool,
+    pub(crate) shown_ms: Option<u64>,
     /// The distance of the car's last position from the pickup, metres.
     pub(crate) seen_m: Option<f64>,
     pub(crate) standstill_ms: u64,
@@ -29,28 +31,42 @@ impl Case<'_> {
         Some(Sighting {
             car: host,
             left_ms: self.left_ms(car),
-            is_stopped: car.stopped_ms.is_some(),
+            due_ms: self.due_ms(host)?,
+            is_stopped: car.rest_of_drive.standing_since_ms.is_some(),
             awaited,
         })
     }
 
     /// The car's true drive to the pickup, after the one that it is on.
-    fn left_ms(&self, car: &Car) -> u64 {
-        let (end, rest_ms) = car.rest_of_drive;
-        rest_ms + u64::from(self.town.roads.drive_at(end, self.pickup, self.now_ms).ms)
+    pub(super) fn left_ms(&self, car: &Car) -> u64 {
+        let rest = car.rest_of_drive;
+        rest.ahead_ms + u64::from(self.town.roads.drive_at(rest.end, self.pickup, self.now_ms).ms)
+    }
+
+    /// The latest time that a car has promised to this rider.
+    pub(super) fn due_ms(&self, car: u32) -> Option<u64> {
+        self.service.dealings.due_ms(self.order.host, car)
     }
 
     /// Names a free car that would come far sooner than an agreed one that is failing.
     pub(super) fn kept_failing_car(&self) -> Option<String> {
         let order = self.order;
-        let (agreed_host, Awaited { due_ms, .. }) = order.car.zip(order.awaited)?;
-        let agreed = self.cars.get(&agreed_host)?;
-        let left_ms = self.left_ms(agreed);
-        let delay_ms = (self.now_ms + left_ms).saturating_sub(due_ms);
+        let (agreed_host, awaited) =
+            order.car.zip(order.awaited).filter(|(_, awaited)| !awaited.has_arrived)?;
+        let (agreed, due_ms) = self.cars.get(&agreed_host).zip(self.due_ms(agreed_host))?;
         let dealings = &self.service.dealings;
-        let watched_ms = order.reachable_ms.max(agreed.reachable_ms).max(dealings.firm_ms(order.host));
-        let stood_ms = agreed.stopped_ms.map_or(0, |at_ms| self.now_ms.saturating_sub(at_ms.max(watched_ms)));
-        let is_failing = stood_ms > STANDING_MAX_MS || delay_ms > DELAY_MAX_MS;
+        let heard_ms = if awaited.is_abandoned { 0 } else { agreed.reachable_ms };
+        let watched_ms = order.reachable_ms.max(heard_ms).max(dealings.firm_ms(order.host));
+        let standing_since_ms = agreed.rest_of_drive.standing_since_ms;
+        let stood_ms = standing_since_ms.map_or(0, |at_ms| self.now_ms.saturating_sub(at_ms.max(watched_ms)));
+        // A rider cannot tell a car that has abandoned it from a silent one, which is lost only once it is due.
+        let (left_ms, is_failing) = if awaited.is_abandoned {
+            (u32::MAX.into(), due_ms.max(watched_ms) + NOTICE_MS < self.now_ms)
+        } else {
+            let left_ms = self.left_ms(agreed);
+            let is_far_too_late = due_ms + DELAY_MAX_MS < self.now_ms + left_ms;
+            (left_ms, stood_ms > STANDING_MAX_MS || is_far_too_late)
+        };
         if !is_failing || !order.request.change_car || !self.has_lasted(watched_ms) {
             return None;
         }
@@ -64,9 +80,11 @@ impl Case<'_> {
         };
         let (host, car) = self.able_cars().find(|(host, car)| is_far_better(*host, car))?;
         let [stood_s, left_s, nearer_s] = [stood_ms, left_ms, self.drive_ms(car)].map(|ms| ms / 1_000);
-        Some(format!(
-            "keeps car {agreed_host}, which has stood for {stood_s} s and is {left_s} s away, while car {host} is free \
-             {nearer_s} s away"
-        ))
+        let trouble = if awaited.is_abandoned {
+            "no longer comes".to_owned()
+        } else {
+            format!("has stood for {stood_s} s and is {left_s} s away")
+        };
+        Some(format!("keeps car {agreed_host}, which {trouble}, while car {host} is free {nearer_s} s away"))
     }
 }

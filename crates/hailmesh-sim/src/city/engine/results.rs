@@ -16,11 +16,11 @@ impl Engine {
         let shared = Arc::clone(&self.shared);
         let mut counts = DriverCounts::default();
         let mut refusals = Refusals::default();
-        let mut pickup_ratios = Vec::new();
+        let mut pickup_times_ms = Vec::new();
         let mut heading_rides = HeadingRides::default();
         for host in shards.iter().flat_map(Shard::hosts) {
             if let Person::Driver(person) = &host.person {
-                pickup_ratios.extend(&person.pickup_ratios);
+                pickup_times_ms.extend(&person.pickup_times_ms);
                 heading_rides.merge(person.heading_rides);
                 counts.shown += person.screen.counts.shown;
                 counts.yeses += person.screen.counts.yeses;
@@ -30,7 +30,7 @@ impl Engine {
             }
         }
         if let Some(log) = self.service.as_mut().filter(|_| shared.options.everyday.is_some()) {
-            log.checks.check_punctual(self.end_ms, &pickup_ratios);
+            log.checks.check_punctual(self.end_ms, &pickup_times_ms);
         }
         refusals.too_dear.extend(shards.iter().flat_map(|shard| &shard.too_dear));
         let mut search_ms = BTreeMap::new();
@@ -47,6 +47,7 @@ impl Engine {
                 .iter_mut()
                 .flat_map(|shard| std::mem::take(&mut shard.first_car_ms))
                 .collect(),
+            losses: self.service.as_ref().map(|log| log.checks.losses.clone()).unwrap_or_default(),
             service_faults: self.service.take().map(|log| log.checks.violations),
             base: city::Report { seed: shared.seed, run: self.finish(shards) },
             name: Policy::PeerToPeer.to_string(),

@@ -85,11 +85,11 @@ impl Engine {
             at: drop_off.map_or_else(|| driver.set_out_from(&self.shared, at_ms), |((_, place, _), _)| place),
             finishing,
             rest_of_drive: driver.rest_of_drive(&self.shared, at_ms),
-            stopped_ms: driver.stopped_ms,
             terms,
             has_taximeter,
             cell,
-            is_idle: driver.is_free() || finishing.is_some() && self.has_live_offer(host.id),
+            is_idle: driver.is_free() && driver.slowed_until_ms <= at_ms
+                || finishing.is_some() && self.has_live_offer(host.id),
             is_bound: self.checker.bookings.is_bound(host.id),
             reachable_ms: self.reachable_ms(host, at_ms),
         })
@@ -105,7 +105,11 @@ impl Engine {
             .filter(|_| rider.mood == Phase::Waiting && shared.rules.rules(host.id).is_none())?;
         let patience = Duration::from_millis(u32::try_from(shared.patience_ms).unwrap_or(u32::MAX));
         let ride = rider.ride.and_then(|ride| host.ride(at_ms, ride));
-        let awaited = ride.as_ref().and_then(|ride| awaited_by(host, ride, at_ms));
+        let is_abandoned = |agreement| {
+            log.cars.get(&agreement).is_some_and(|car| !self.checker.bookings.holds(*car, agreement))
+        };
+        let awaited =
+            ride.as_ref().and_then(|ride| awaited_by(host, ride, is_abandoned(ride.agreement?), at_ms));
         let signed_tariff = ride.as_ref().and_then(|ride| ride.tariff);
         let agreement = ride
             .filter(|ride| ride.state.is_open() && ride.state != RideState::Requested)
@@ -175,16 +179,16 @@ impl Engine {
     }
 }
 
-/// What a rider was promised of a car that has yet to come, and what its node makes of that car.
-fn awaited_by(host: &Host, ride: &RideView, at_ms: u64) -> Option<Awaited> {
+/// What a rider's node makes of a car that has yet to come.
+fn awaited_by(host: &Host, ride: &RideView, is_abandoned: bool, at_ms: u64) -> Option<Awaited> {
     let ms = |time: Duration| u64::from(time.as_millis());
     let now = host.clock.reads(at_ms);
-    let shown_ms = ms(ride.eta?);
     let watch = host.market.as_ref()?.details(ride.ride, now)?.watch;
     let seen_m = ride.seen_at.zip(ride.pickup).map(|((car, _), pickup)| car.0.distance_m(pickup.0));
     Some(Awaited {
-        due_ms: host.clock.when(ride.late_at?),
-        shown_ms,
+        is_abandoned,
+        has_arrived: ride.state == RideState::Arrived,
+        shown_ms: ride.eta.map(ms),
         seen_m,
         standstill_ms: ms(watch.standstill),
         overdue_ms: ms(watch.overdue),

@@ -17,12 +17,13 @@ use std::sync::{Arc, Mutex};
 use hailmesh_market::Config;
 use hailmesh_types::Duration;
 
-pub use self::tally::{Failure, Tally};
+pub use self::tally::{Failure, Tally, TownTally};
 use self::town::Town;
 use super::engine::{Run, WARM_UP_MS, run_ruled};
 use super::fault::{Faults, Slow, Spike};
 use super::link::Draws;
 use super::settings::{Options, Partition, RunError, Settings};
+use crate::checker::Losses;
 use crate::cluster::SeededBug;
 use crate::experiment::Shares;
 use crate::scenario::{GridCity, Scenario};
@@ -112,6 +113,10 @@ impl Trial {
     /// # Errors
     /// A setting or a parameter outside its bounds.
     pub fn run(&self) -> Result<Run, RunError> {
+        self.run_with_losses().map(|(run, _)| run)
+    }
+
+    fn run_with_losses(&self) -> Result<(Run, Losses), RunError> {
         let scenario = Arc::new(self.scenario()?);
         let period = self.options.everyday.and_then(|everyday| everyday.period(&self.options.tariff));
         let report = run_ruled(
@@ -125,7 +130,7 @@ impl Trial {
         )?;
         let mut run = report.base.run;
         run.violations.extend(report.service_faults.into_iter().flatten());
-        Ok(run)
+        Ok((run, report.losses))
     }
 
     fn scenario(&self) -> Result<Scenario, RunError> {
@@ -330,6 +335,7 @@ impl fmt::Display for Trial {
 /// A setting or a parameter outside its bounds, which no seed draws.
 pub fn trials(seeds: Range<u64>, threads: usize, bug: Option<SeededBug>) -> Result<Tally, RunError> {
     run_all(seeds, threads, &|seed| bug.into_iter().fold(Trial::of(seed), Trial::with_bug))
+        .map(|all| all.tally)
 }
 
 /// Runs the trials of these seeds [in towns](Trial::in_town), on `threads` threads.
@@ -337,6 +343,14 @@ pub fn trials(seeds: Range<u64>, threads: usize, bug: Option<SeededBug>) -> Resu
 /// # Errors
 /// A setting or a parameter outside its bounds, which no seed draws.
 pub fn town_trials(seeds: Range<u64>, threads: usize) -> Result<Tally, RunError> {
+    measure_towns(seeds, threads).map(|all| all.tally)
+}
+
+/// As [`town_trials`], and also measures the minutes that riders lose.
+///
+/// # Errors
+/// A setting or a parameter outside its bounds, which no seed draws.
+pub fn measure_towns(seeds: Range<u64>, threads: usize) -> Result<TownTally, RunError> {
     run_all(seeds, threads, &Trial::in_town)
 }
 
@@ -344,9 +358,9 @@ fn run_all(
     seeds: Range<u64>,
     threads: usize,
     draw: &(dyn Fn(u64) -> Trial + Sync),
-) -> Result<Tally, RunError> {
+) -> Result<TownTally, RunError> {
     let next = AtomicU64::new(seeds.start);
-    let all = Mutex::new(Ok(Tally::default()));
+    let all = Mutex::new(Ok(TownTally::default()));
     std::thread::scope(|scope| {
         for _ in 0..threads.max(1) {
             scope.spawn(|| {
@@ -361,18 +375,19 @@ fn run_all(
             });
         }
     });
-    all.into_inner().unwrap_or_else(|_| Ok(Tally::default()))
+    all.into_inner().unwrap_or_else(|_| Ok(TownTally::default()))
 }
 
-fn work(next: &AtomicU64, end: u64, draw: &dyn Fn(u64) -> Trial) -> Result<Tally, RunError> {
-    let mut tally = Tally::default();
+fn work(next: &AtomicU64, end: u64, draw: &dyn Fn(u64) -> Trial) -> Result<TownTally, RunError> {
+    let mut tally = TownTally::default();
     loop {
         let seed = next.fetch_add(1, Ordering::Relaxed);
         if seed >= end {
             return Ok(tally);
         }
         let trial = draw(seed);
-        let run = trial.run()?;
-        tally.count(trial, run);
+        let (run, losses) = trial.run_with_losses()?;
+        tally.by_seed.insert(seed, losses);
+        tally.tally.count(trial, run);
     }
 }

@@ -1,10 +1,10 @@
-//! Sums over trials, and the rate at which towns fail a check of service.
+//! Sums over trials, the rate at which towns fail a check of service, and what their riders lose.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use super::Trial;
-use crate::checker::{Settled, Violation};
+use crate::checker::{Losses, Settled, Violation};
 use crate::city::engine::Run;
 use crate::city::fault::FaultCounts;
 
@@ -164,5 +164,37 @@ impl fmt::Display for Tally {
             write!(f, "\n{failure}")?;
         }
         write!(f, "\n{}", self.failure_rate())
+    }
+}
+
+/// Sums over towns, with the minutes that their riders have lost.
+#[derive(Debug, Clone, Default)]
+#[non_exhaustive]
+pub struct TownTally {
+    /// The sums that all trials have.
+    pub tally: Tally,
+    /// The losses of each town.
+    pub by_seed: BTreeMap<u64, Losses>,
+}
+
+impl TownTally {
+    /// Adds other towns.
+    pub fn add(&mut self, other: Self) {
+        self.tally.add(other.tally);
+        self.by_seed.extend(other.by_seed);
+    }
+
+    /// The losses of all towns together.
+    #[must_use]
+    pub fn losses(&self) -> Losses {
+        let mut all = Losses::default();
+        self.by_seed.values().for_each(|losses| all.add(losses));
+        all
+    }
+}
+
+impl fmt::Display for TownTally {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}\n{}", self.tally, self.losses())
     }
 }

@@ -45,7 +45,7 @@ impl Trial {
     /// good, bill a toll or take the wrong passenger. In a fifth of the towns, a crowd orders at once over one narrow line. Half have traffic
     /// and noisy positions, and a map without speeds may be too slow or too fast for its town. Half have next rides.
     /// In a third, some or all cars charge by their taximeter. In half, drivers mistype codes and sums, which the
-    /// two people then correct.
+    /// two people then correct. In half, cars on their way refuel, crawl, wait for a ferry, take a detour or lose their fix.
     #[must_use]
     pub fn in_town(seed: u64) -> Self {
         let draws = &mut Draws::of(seed, 0x7011, 0, 0);
@@ -190,6 +190,7 @@ fn options(draws: &mut Draws, seed: u64, crowd: Option<Crowd>) -> Options {
     let everyday = Everyday {
         period: pick(prices, &[None, None, Some(80), Some(150)]).map(|percent| (minutes, percent)),
         stopping: *pick(trouble, &[0.0, 0.15]),
+        mishaps: *pick(&mut Draws::of(seed, 0x3155, 0, 0), &[0.0, 0.3]),
         tolls: *pick(trouble, &[0.0, 0.5]),
         taximeters: *pick(&mut Draws::of(seed, 0x7a80, 0, 0), &[0.0, 0.0, 0.0, 0.0, 0.5, 1.0]),
         slips: *pick(&mut Draws::of(seed, 0x5118, 0, 0), &[0.0, 0.4]),

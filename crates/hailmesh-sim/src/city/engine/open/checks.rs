@@ -6,7 +6,7 @@ use hailmesh_wire::RideState;
 
 use super::rides::RideLog;
 use super::{ExternalId, OpenRun};
-use crate::checker::{Car, Order, Violation};
+use crate::checker::{Car, Order, RestOfDrive, Violation};
 use crate::city::engine::WARM_UP_MS;
 
 /// A car that is down and late by so much no longer counts as the car of an order, which should replace it.
@@ -50,8 +50,7 @@ impl OpenRun {
                 cell,
                 is_idle: engine.has_live_offer(node.host) && !node.odometer.has_passenger,
                 finishing: None,
-                rest_of_drive: (node.odometer.at, 0),
-                stopped_ms: None,
+                rest_of_drive: RestOfDrive::none(node.odometer.at),
                 is_bound: engine.checker.bookings.is_bound(node.host),
                 reachable_ms: node.link.reachable_ms(),
             };

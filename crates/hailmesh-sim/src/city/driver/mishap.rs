@@ -1,0 +1,182 @@
+//! What happens to a town's car on its way to a pickup, and what its receiver makes of it. Its node is told none of it.
+
+use hailmesh_types::GeoPoint;
+
+use super::leg::Leg;
+use super::{POSITION_INTERVAL_MS, Task, Trip};
+use crate::city::freeze::Freeze;
+use crate::city::host::Host;
+use crate::city::link::Draws;
+use crate::city::shared::Shared;
+use crate::roads::{Junction, METRES_PER_DEGREE};
+
+const MINUTE_MS: u32 = 60_000;
+const REFUELLING_MS: u64 = 240_000;
+/// How far from the pickup a car waits for a rider who walks, metres.
+const WALK_M: u32 = 120;
+const CRAWL_M_PER_MS: f64 = 4.0 / 3_600.0;
+/// How much longer than the fastest route a detour is, milliseconds, and how many places are tried for it.
+const DETOUR_MS: std::ops::Range<u32> = 2 * MINUTE_MS..18 * MINUTE_MS;
+const DETOUR_TRIES: usize = 16;
+/// A fix that strays lies so far off for the first part of each period, metres and milliseconds.
+const STRAY_M: f64 = 130.0;
+const STRAY_MS: u64 = 20_000;
+const STRAY_PERIOD_MS: u64 = 120_000;
+/// How far off a single false fix lies, metres.
+const JUMP_M: f64 = 1_000.0;
+
+#[derive(Clone, Copy)]
+enum Mishap {
+    Refuels,
+    /// The car waits near the pickup for a rider who walks, and its driver reports no arrival yet.
+    WaitsNearby,
+    Crawls,
+    WaitsForFerry,
+    Detour,
+    /// The node does not run until the car is at the pickup, as behind another app.
+    Silence,
+    BadFixes(FixFault),
+}
+
+#[derive(Clone, Copy)]
+enum FixFault {
+    Tunnel,
+    Frozen,
+    Jump,
+}
+
+const MISHAPS: [Mishap; 9] = [
+    Mishap::Refuels,
+    Mishap::WaitsNearby,
+    Mishap::Crawls,
+    Mishap::WaitsForFerry,
+    Mishap::Detour,
+    Mishap::Silence,
+    Mishap::BadFixes(FixFault::Tunnel),
+    Mishap::BadFixes(FixFault::Frozen),
+    Mishap::BadFixes(FixFault::Jump),
+];
+
+/// What a driver has to remember of the mishap of its drive.
+#[derive(Clone, Copy, Default)]
+pub(super) struct MishapState {
+    /// The pickup, while the car drives to the far end of a detour.
+    pub(super) after_detour: Option<Junction>,
+    /// A fault of the receiver, with its beginning and its end.
+    bad_fixes: Option<(FixFault, u64, u64)>,
+}
+
+/// What the receiver of a car reports while the car stands.
+#[derive(Clone, Copy, PartialEq)]
+enum Receiver {
+    Steady,
+    ReportsOnlyMoves,
+    Strays,
+}
+
+impl Shared {
+    fn mishap_share(&self) -> f64 {
+        self.options.everyday.map_or(0.0, |everyday| everyday.mishaps)
+    }
+
+    fn receiver(&self, host: u32) -> Receiver {
+        let kinds = [Receiver::Steady, Receiver::ReportsOnlyMoves, Receiver::Strays];
+        let last = if self.mishap_share() > 0.0 { 2 } else { 0 };
+        kinds[Draws::of(self.seed, 0x3ece, host.into(), 0).between(0, last) as usize]
+    }
+
+    /// The far end of a detour, if the town has room for one.
+    fn detour_end(&self, leg: &Leg, draws: &mut Draws) -> Option<Junction> {
+        let roads = self.roads();
+        let added_ms = |via| {
+            (roads.drive(leg.from, via).ms + roads.drive(via, leg.to).ms)
+                .saturating_sub(roads.drive(leg.from, leg.to).ms)
+        };
+        std::iter::repeat_with(|| Junction(draws.between(0, roads.len() as u32 - 1)))
+            .take(DETOUR_TRIES)
+            .find(|via| DETOUR_MS.contains(&added_ms(*via)))
+    }
+}
+
+impl Host {
+    /// Draws the mishap of a drive to a pickup, and returns the leg that the car really begins.
+    pub(super) fn draw_mishap(&mut self, shared: &Shared, mut leg: Leg) -> Leg {
+        let draws = &mut Draws::of(shared.seed, 0x3154, self.id.into(), leg.left_ms);
+        if !draws.chance(shared.mishap_share()) || leg.drive_m <= WALK_M {
+            return leg;
+        }
+        let drive_ms = leg.due_ms - leg.left_ms;
+        let from_ms = leg.left_ms + draws.next() % drive_ms.max(1);
+        let minutes =
+            |draws: &mut Draws, least, most| u64::from(draws.between(least * MINUTE_MS, most * MINUTE_MS));
+        match MISHAPS[draws.between(0, MISHAPS.len() as u32 - 1) as usize] {
+            Mishap::Refuels => leg.slow_down(from_ms, REFUELLING_MS, 0.0),
+            Mishap::WaitsNearby => {
+                let near_ms = leg.due_ms - drive_ms * u64::from(WALK_M) / u64::from(leg.drive_m);
+                leg.slow_down(near_ms, minutes(draws, 1, 5), 0.0);
+            }
+            Mishap::Crawls => {
+                let speed_share = CRAWL_M_PER_MS * drive_ms as f64 / f64::from(leg.drive_m);
+                leg.slow_down(from_ms, minutes(draws, 5, 30), speed_share.min(1.0));
+            }
+            Mishap::WaitsForFerry => leg.slow_down(from_ms, minutes(draws, 10, 20), 0.0),
+            Mishap::Detour => {
+                if let Some(via) = shared.detour_end(&leg, draws) {
+                    self.driver().mishap.after_detour = Some(leg.to);
+                    leg = Leg::new(shared, leg.from, via, leg.left_ms);
+                }
+            }
+            Mishap::Silence => self.freeze = Freeze::between(from_ms, leg.due_ms.min(shared.evening_ms())),
+            Mishap::BadFixes(fault) => {
+                let time_ms = match fault {
+                    FixFault::Jump => POSITION_INTERVAL_MS,
+                    FixFault::Tunnel | FixFault::Frozen => draws.between(30_000, 150_000).into(),
+                };
+                self.driver().mishap.bad_fixes = Some((fault, from_ms, from_ms + time_ms));
+            }
+        }
+        leg
+    }
+
+    /// At the far end of a detour, the car turns towards the pickup.
+    pub(super) fn end_detour_if_due(&mut self, shared: &Shared, at_ms: u64) {
+        let driver = self.driver();
+        if let Task::ToPickup(Trip { leg, .. }) = &mut driver.task
+            && let Some(pickup) = driver.mishap.after_detour.take_if(|_| leg.due_ms <= at_ms)
+        {
+            driver.empty_m += u64::from(leg.drive_m);
+            *leg = Leg::new(shared, leg.to, pickup, leg.due_ms);
+        }
+    }
+
+    /// Tells the node what the receiver reports on a leg, and sets the time of the next fix.
+    pub(super) fn report_fix(&mut self, shared: &Shared, at_ms: u64, leg: Leg) {
+        let host = self.id;
+        let fix = leg.fix(shared, host, at_ms);
+        let standing_since = leg.standing_since(at_ms);
+        let receiver = standing_since.map_or(Receiver::Steady, |_| shared.receiver(host));
+        let stood_ms = at_ms - standing_since.unwrap_or(at_ms);
+        let bad_fixes = self.driver().mishap.bad_fixes;
+        let fix = match (
+            bad_fixes.filter(|(_, from_ms, until_ms)| (*from_ms..*until_ms).contains(&at_ms)),
+            receiver,
+        ) {
+            (Some((FixFault::Tunnel, ..)), _) => None,
+            (Some((FixFault::Frozen, from_ms, _)), _) => Some(leg.fix(shared, host, from_ms)),
+            (Some((FixFault::Jump, ..)), _) => north_of(fix, JUMP_M),
+            (None, Receiver::ReportsOnlyMoves) if stood_ms >= POSITION_INTERVAL_MS => None,
+            (None, Receiver::Strays) if stood_ms % STRAY_PERIOD_MS < STRAY_MS => north_of(fix, STRAY_M),
+            (None, _) => Some(fix),
+        };
+        // A stray of some seconds shows only in frequent fixes.
+        let sooner_ms = if receiver == Receiver::Strays { at_ms + STRAY_MS / 4 } else { u64::MAX };
+        self.driver().next_ms = Some(leg.next_fix(at_ms).min(sooner_ms));
+        if let Some(fix) = fix {
+            self.move_to(shared, at_ms, fix);
+        }
+    }
+}
+
+fn north_of(place: GeoPoint, metres: f64) -> Option<GeoPoint> {
+    GeoPoint::from_degrees(place.lat() + metres / METRES_PER_DEGREE, place.lon()).ok()
+}

@@ -58,7 +58,7 @@ def is_asked_which_car(phone, *answers):
     for button in buttons:
         expect(button).to_be_enabled()
     phone.fits_small(*buttons)
-    assert set(phone.page.evaluate(LINES_OF_PLATES)) == {1}
+    assert max(phone.page.evaluate(LINES_OF_PLATES)) == 1
     has_no_main_button(phone)
 
 

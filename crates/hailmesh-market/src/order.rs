@@ -41,12 +41,15 @@ pub struct RideOrder {
     /// The terms of a desk. With them, the ride runs beside the node's other rides.
     #[doc(hidden)]
     pub desk: Option<Box<DeskTerms>>,
-    /// Drivers who have cancelled on this passenger or did not come, and are not asked again (P7.26, P8.16).
+    /// Drivers who have cancelled on this passenger, and are not asked again (P8.16).
     #[doc(hidden)]
     pub excluded_drivers: Vec<PublicKey>,
     /// Whether the user is asked before a car that has fallen silent near the pickup is replaced (P7.26).
     #[doc(hidden)]
     pub asks_about_silent_car: bool,
+    /// Whether a dearer car may replace one that has cancelled or is lost, although the user has set no limit (P14.7).
+    #[doc(hidden)]
+    pub takes_dearer_replacement: bool,
 }
 
 impl From<RideRequest> for RideOrder {
@@ -64,6 +67,7 @@ impl From<RideRequest> for RideOrder {
             desk: None,
             excluded_drivers: Vec::new(),
             asks_about_silent_car: false,
+            takes_dearer_replacement: false,
         }
     }
 }

@@ -87,6 +87,26 @@ fn a_key_made_while_the_clock_was_a_day_ahead_signs_nothing_later() {
 }
 
 #[test]
+fn a_key_from_the_future_is_replaced_as_soon_as_its_ride_is_over() {
+    let mut world = World::of(93);
+    let driver = world.driver(HERE);
+    world.hosts[driver].skew_ms += DAY_MS;
+    world.run(120_000);
+    let early = world.rider();
+    world.hosts[early].skew_ms += DAY_MS;
+    let ride = world.request(early, NEAR, THERE);
+    assert!(world.run_until(60_000, |world| world.state(early, ride) == Some(RideState::EnRoute)));
+    world.hosts[driver].skew_ms -= DAY_MS;
+    world.crash(driver);
+    restart(&mut world, driver, false);
+    world.run(5_000);
+    let keys = certs(&world, driver).len();
+    world.execute(driver, Action::Cancel(world.last_ride(driver).unwrap().ride)).unwrap();
+    world.run(2_000);
+    assert_eq!(certs(&world, driver).len(), keys + 1);
+}
+
+#[test]
 fn a_clock_that_jumps_by_a_day_does_not_silence_the_outbox() {
     let mut world = World::of(92);
     let (driver, rider, ride) = firm_pair(&mut world);

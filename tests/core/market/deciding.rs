@@ -39,6 +39,17 @@ impl Street {
         Self { world, drivers, rider, ride }
     }
 
+    /// Two phones ring, since the nearest car has come online just after the other one was asked.
+    fn with_two_ringing() -> Self {
+        let mut street = Self::new(0);
+        for at in [PLACES[1], PLACES[0]] {
+            let driver = person(&mut street.world, at);
+            assert!(street.world.run_until(7_000, |world| shown(world, driver).is_some()));
+            street.drivers.insert(0, driver);
+        }
+        street
+    }
+
     fn ringing(&self) -> Vec<bool> {
         self.drivers.iter().map(|driver| shown(&self.world, *driver).is_some()).collect()
     }
@@ -163,14 +174,14 @@ fn three_who_do_not_look_delay_the_fourth_by_seconds_and_then_stop_ringing() {
 fn a_yes_waits_briefly_for_a_better_car() {
     for (nearest, winner) in [(Some(Action::Accept as fn(_) -> _), 0), (Some(Action::Decline), 1), (None, 1)]
     {
-        let mut street = Street::new(2);
+        let mut street = Street::with_two_ringing();
         street.answer(1, 0, Action::Accept);
         street.world.run(400);
         assert_eq!(street.coming(), [0_usize; 0]);
         if let Some(answer) = nearest {
             street.answer(0, 0, answer);
         }
-        street.world.run(if nearest.is_some() { 1_000 } else { 3_500 });
+        street.world.run(if nearest.is_some() { 1_000 } else { 8_000 });
         assert_eq!(street.coming(), [winner], "{}", street.world.transcript());
         // A better driver who has not answered yet can still be the nearer car.
         assert_eq!(street.ringing(), [nearest.is_none(), false]);
@@ -180,7 +191,7 @@ fn a_yes_waits_briefly_for_a_better_car() {
 
 #[test]
 fn a_rider_that_gives_up_clears_the_screens_and_releases_a_waiting_yes() {
-    let mut street = Street::new(2);
+    let mut street = Street::with_two_ringing();
     street.answer(1, 0, Action::Accept);
     street.world.run(300);
     street.world.execute(street.rider, Action::Cancel(street.ride)).unwrap();

@@ -65,10 +65,10 @@ fn false_cars_that_are_cheap_for_short_trips_do_not_raise_the_limit_for_a_long_o
 }
 
 #[test]
-fn a_stalled_car_is_left_for_a_dearer_one_within_the_limit_but_a_moving_one_is_not() {
+fn a_stalled_car_is_left_for_a_dearer_one_within_the_users_limit_but_a_moving_one_is_not() {
     for (is_stalled, base, limit, changes) in [
         (true, 350, Some(5_000), true),
-        (true, 350, None, true),
+        (true, 350, None, false),
         (true, 3_000, None, false),
         (true, 3_000, Some(5_000), true),
         (false, 350, Some(5_000), false),

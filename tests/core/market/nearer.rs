@@ -172,7 +172,8 @@ fn a_nearer_car_that_answers_and_never_comes_is_kept_only_until_the_first_agrees
         if !is_first_free {
             world.crash(honest);
         }
-        world.run(200_000);
+        let due = world.last_ride(rider).unwrap().late_at.unwrap();
+        world.run(due.millis_since(world.time(rider)) + 200_000);
         assert_eq!(is_under_way(&world, nearer), !is_first_free);
         assert!(is_under_way(&world, rider) && (!is_first_free || is_under_way(&world, honest)));
         assert_eq!(world.last_ride(nearer).unwrap().conceded, None);

@@ -201,12 +201,9 @@ fn a_price_raised_after_the_quote_needs_the_users_limit() {
         let profile = hailmesh_market::DriverProfile { tariff: raised, ..profile() };
         world.execute(driver, Action::GoOnline(profile)).unwrap();
         world.run(5_000);
-        let started = world.now_ms;
         let ride = world.ask(rider, ride_request(NEAR, THERE));
         let is_firm = |world: &World| world.state(rider, ride) == Some(RideState::Firm);
         assert_eq!(world.run_until(29_000, is_firm), !has_quote, "{}", world.transcript());
-        // Such a fare is high for the ride: the rider looked for others first.
-        assert!(world.now_ms - started >= 10_000);
     }
 }
 
@@ -293,7 +290,7 @@ fn instead_of_a_car_that_cancels_comes_one_within_the_limit_whose_fees_are_no_wo
     let usual = Tariff::default();
     for (before, tariff, limit, comes) in [
         (usual, usual, None, true),
-        (usual, dear, None, true),
+        (usual, dear, None, false),
         (usual, far_dearer, None, false),
         (usual, far_dearer, Some(2_500), true),
         (usual, dear, Some(800), true),

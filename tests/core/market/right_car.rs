@@ -1,9 +1,11 @@
 //! Nobody signs for a car that they were not in (P8.23).
 
 use hailmesh_market::codes::{Objection, Refusal};
-use hailmesh_market::{Action, Boarding, Completion, Config, RideDetails, RideId, RideOrder, RideRequest};
+use hailmesh_market::{
+    Action, Boarding, Completion, Config, NoteCommand, RideDetails, RideId, RideOrder, RideRequest,
+};
 use hailmesh_types::{Duration, Text};
-use hailmesh_wire::RideState;
+use hailmesh_wire::{PaymentMethod, RideState};
 
 use crate::matching::off;
 use crate::scenarios::{HERE, THERE};
@@ -236,4 +238,27 @@ fn the_code_of_the_earlier_car_is_named_and_the_user_can_confirm_the_car() {
     street.world.execute(street.rider, Action::AnswerBoarding(street.ride, true)).unwrap();
     street.world.run(2_000);
     assert_eq!(street.world.last_state(second), Some(RideState::InProgress));
+}
+
+#[test]
+fn a_rider_who_has_closed_the_app_hears_of_a_payment_in_the_car_that_its_node_had_left() {
+    let mut street = Street::with_second_car();
+    let (first, rider) = (street.first, street.rider);
+    let job = street.world.last_ride(first).unwrap();
+    street.drive(street.second, Action::Cancel);
+    street.world.execute(rider, Action::Cancel(street.ride)).unwrap();
+    street.world.thaw(first);
+    street.drive(first, Action::Arrive);
+    street.drive(first, Action::BoardUnconfirmed);
+    street.bill(first);
+    street.drive(first, Action::EndAlone);
+    street.world.reconnect(first);
+    street.world.run(300_000);
+    street.world.crash(rider);
+    let fare = job.fare.unwrap().0;
+    street.drive(first, |_| NoteCommand::Paid(job.ride, fare, PaymentMethod::Cash).into());
+    street.world.start(rider);
+    street.world.run(120_000);
+    let paid = street.world.notes(rider, street.ride).unwrap().paid;
+    assert_eq!(paid.map(|paid| paid.amount.amount), Some(fare));
 }

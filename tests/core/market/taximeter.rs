@@ -12,6 +12,7 @@ use hailmesh_wire::{Accept, AnyStatement, Complete, Extensions, RejectReason, Ri
 use crate::cash_steps::rupiah;
 use crate::common::key;
 use crate::coop::Cooperative;
+use crate::matching::off;
 use crate::prices::priced;
 use crate::ride::{Pair, changed};
 use crate::scenarios::{HERE, NEAR, THERE, receipt};
@@ -330,4 +331,34 @@ fn a_ride_that_ends_before_its_bill_claims_no_estimate_and_its_payment_is_no_tip
     pair.drive(paid).unwrap();
     pair.world.run(2_000);
     assert_eq!(pair.world.view(pair.rider, pair.ride).claimed, Some(minor(2_460)));
+}
+
+#[test]
+fn an_estimate_sets_no_limit_for_fixed_prices() {
+    let fixed = Tariff { base: 400, per_km: 260, ..Tariff::default() };
+    for has_agreed in [false, true] {
+        let mut world = World::of(1_245);
+        let cab = taxi(&mut world, HERE, Tariff::default());
+        let rider = world.rider();
+        world.execute(rider, Action::Move(place(NEAR))).unwrap();
+        world.run(20_000);
+        let mut order = consenting();
+        order.request = RideRequest { max_fare: None, ..ride_request(NEAR, &off(-9_000.0, 0.0)) };
+        let now = world.time(rider);
+        assert_eq!(world.hosts[rider].market.as_mut().unwrap().quote_order(now, &order).0.len(), 1);
+        if has_agreed {
+            world.execute(rider, order.clone()).unwrap();
+            world.run(10_000);
+        }
+        world.execute(cab, Action::GoOffline).unwrap();
+        (0..3).for_each(|_| _ = priced(&mut world, HERE, fixed));
+        world.run(5_000);
+        match world.last_ride(cab) {
+            Some(job) => world.execute(cab, Action::Cancel(job.ride)).unwrap(),
+            None => world.execute(rider, order).unwrap(),
+        };
+        world.run(20_000);
+        let view = world.last_ride(rider).unwrap();
+        assert_eq!((view.state, view.tariff), (RideState::EnRoute, Some(fixed)), "{has_agreed}");
+    }
 }

@@ -10,7 +10,9 @@
 use std::io::Write as _;
 
 use hailmesh_market::seeded_bug::ServiceBug;
-use hailmesh_sim::city::{Failure, SeededBug, Tally, Trial, Violation, town_trials, trials};
+use hailmesh_sim::city::{
+    Failure, Losses, SeededBug, Tally, TownTally, Trial, Violation, measure_towns, trials,
+};
 
 /// Seeds of a full run.
 const SEEDS: u64 = 2_800;
@@ -56,49 +58,56 @@ fn random_faults_break_no_promise_and_all_agree_a_minute_later() {
     assert!(settled.apart + settled.young < settled.agreed / 100, "{tally}");
 }
 
-/// About one town in hundreds fails a check of service, and each change of the code draws other towns. So a few may fail.
-const fn failing_towns_max(towns: u64) -> u64 {
-    1 + towns / 100
+/// Of each 10,000 orders, how many may lose over three minutes, and how many avoidably. Each change of the code draws the
+/// towns anew, so these are rates that chance seldom exceeds (`tests/benches/loss_limits.py`).
+const fn losses_max(towns: u64) -> [u64; 2] {
+    if towns < TOWN_SEEDS { [1_750, 700] } else { [990, 280] }
 }
 
-fn passes_the_gate(tally: &Tally) -> bool {
-    !tally.failures.iter().any(Failure::breaks_promise)
-        && tally.failures.len() as u64 <= failing_towns_max(tally.seeds)
+fn passes_the_gate(towns: &TownTally) -> bool {
+    let losses = towns.losses();
+    let [in_hindsight_max, avoidable_max] = losses_max(towns.tally.seeds);
+    !towns.tally.failures.iter().any(Failure::breaks_promise)
+        && losses.rate(losses.in_hindsight) <= in_hindsight_max
+        && losses.rate(losses.avoidable) <= avoidable_max
 }
 
 #[test]
-fn random_towns_keep_every_promise_and_nearly_all_serve_well() {
+fn random_towns_keep_every_promise_and_few_riders_lose_minutes() {
     if let Some(seed) = only() {
-        return assert_sound(&town_trials(seed..seed + 1, 1).expect("sound settings"), "random_towns");
+        let town = measure_towns(seed..seed + 1, 1).expect("sound settings");
+        town.by_seed[&seed].stories.iter().for_each(|story| println!("{story}"));
+        return assert_sound(&town.tally, "random_towns");
     }
     let count = if crate::is_full_run() { TOWN_SEEDS } else { TOWN_SEEDS / 6 };
-    let tally = town_trials(0..count, THREADS).expect("sound settings");
+    let towns = measure_towns(0..count, THREADS).expect("sound settings");
     // The test runner hides `println!` in a test that passes.
-    for failure in &tally.failures {
+    for failure in &towns.tally.failures {
         let seed = failure.trial.seed;
         let replay = format!("HAILMESH_FAULT_SEED={seed} cargo test --test sim random_towns");
         writeln!(std::io::stderr(), "failing town: {failure}\nreplay: {replay}").expect("stderr is open");
     }
-    assert!(passes_the_gate(&tally), "{}; the budget is {}", tally.failure_rate(), failing_towns_max(count));
-    assert!(tally.rides > 5 * count, "{tally}");
+    let (losses, limits) = (towns.losses(), losses_max(count));
+    assert!(passes_the_gate(&towns), "{}; {losses}; the limits are {limits:?}", towns.tally.failure_rate());
+    assert!(towns.tally.rides > 5 * count && losses.orders >= towns.tally.rides, "{towns}");
 }
 
 #[test]
-fn the_gate_has_a_budget_for_service_alone() {
-    let passes = |checks: &[&'static str]| {
-        let failure = |property: &&'static str| Failure {
-            trial: Trial::of(0),
-            violations: vec![Violation { property, at_ms: 0, what: String::new() }],
-        };
-        passes_the_gate(&Tally {
-            seeds: TOWN_SEEDS,
-            failures: checks.iter().map(failure).collect(),
-            ..Tally::default()
-        })
+fn the_gate_has_a_budget_for_lost_minutes_alone() {
+    let passes = |[in_hindsight, avoidable]: [u64; 2], property| {
+        let mut towns = TownTally::default();
+        towns.tally.seeds = TOWN_SEEDS;
+        let violations = vec![Violation { property, at_ms: 0, what: String::new() }];
+        towns.tally.failures.push(Failure { trial: Trial::of(0), violations });
+        let losses: &mut Losses = towns.by_seed.entry(0).or_default();
+        (losses.orders, losses.in_hindsight, losses.avoidable) = (10_000, in_hindsight, avoidable);
+        passes_the_gate(&towns)
     };
-    assert!(passes(&["served", "used"]) && !passes(&["served", "used", "near"]));
+    let [in_hindsight, avoidable] = losses_max(TOWN_SEEDS);
+    assert!(passes([in_hindsight, avoidable], "served"));
+    assert!(!passes([in_hindsight + 1, 0], "served") && !passes([in_hindsight, avoidable + 1], "served"));
     for promise in ["S1", "L1", "private", "told", "settled", "true ending"] {
-        assert!(!passes(&[promise]), "{promise}");
+        assert!(!passes([0, 0], promise), "{promise}");
     }
 }
 

@@ -230,7 +230,9 @@ impl Booking {
         if time.may_end() {
             self.warn_if_late(now, view);
         }
-        match report.details.watch.verdict {
+        // The search for a promised ride asks no other car, so it can only begin once that car is given up.
+        let deadline = if self.member().is_some() { now } else { self.deadline };
+        match report.details.watch.verdict_at(now, deadline) {
             _ if !time.may_end() => {}
             CarVerdict::Keep => {}
             CarVerdict::SeekNearer => {

@@ -307,6 +307,7 @@ impl Driver {
             | Action::EndAsAgreed(_)
             | Action::AnswerBoarding(..)
             | Action::Leave(_)
+            | Action::AllowFare(..)
             | Action::SeekNearerCar(..) => Err(Refusal::RidersOnly),
             // The marketplace carries these out itself, for both sides alike.
             #[expect(deprecated, reason = "it is flattened before")]

@@ -151,13 +151,19 @@ impl Driver {
     /// The node has moved.
     pub(crate) fn on_move(&mut self, shared: &mut OffersMut<'_>, point: GeoPoint) {
         let precision = self.profile.as_ref().map_or(Resolution::DRIVER, |profile| profile.precision);
-        let block = self.is_free().then(|| shared.estimator.block_if_cut_off(point)).flatten();
+        let is_free = self.is_free();
+        let block = is_free.then(|| shared.estimator.block_if_cut_off(point)).flatten();
         let position = self.position.get_or_insert_with(|| PublishedPosition::new(precision));
         position.hide_in(shared.whereabouts.hidden_cells());
         position
             .set_block(block.filter(|block| {
                 !shared.whereabouts.hidden_cells().contains(&block.parent(START_RESOLUTION))
             }));
+        if is_free
+            && position.lingering_cell(point).is_some_and(|cell| shared.estimator.is_cut_off(point, cell))
+        {
+            position.leave_cell();
+        }
         let changed = position.update(shared.context.now(), point).is_some();
         shared.context.set_or_clear_timer(Timer::Position, position.next_deadline());
         self.follow_drop_off(shared);
@@ -225,7 +231,7 @@ impl Driver {
     /// so it says so soon, and invites at once.
     pub(super) fn slot_opened(&mut self, shared: &mut OffersMut<'_>, after_ride: bool) {
         if self.shift.lacks_credential(shared.context, shared.coop)
-            || shared.context.now() >= self.shift.until
+            || !self.shift.is_valid(shared.context.now())
         {
             shared.context.set_timer_by(Timer::Rotate, shared.context.now());
         }

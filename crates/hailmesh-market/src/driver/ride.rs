@@ -28,7 +28,7 @@ use crate::whereabouts::Whereabouts;
 const EN_ROUTE_EVERY_MS: u64 = 30_000;
 /// How long after the agreement the first EN_ROUTE waits for a route that is still being searched.
 const ROUTE_TIMEOUT: Duration = Duration::from_secs(2);
-/// How often a hidden car compares its drive with what its rider counts down, and how far the two may differ.
+/// How often a car on its way looks at its last fix, and how far its drive may differ from its rider's countdown.
 const ETA_CHECK_INTERVAL: Duration = Duration::from_secs(10);
 const ETA_ERROR_MAX_MS: u32 = 20_000;
 /// A moving car has a new fix within this time.
@@ -101,20 +101,17 @@ impl Driver {
         }
         eta.into_iter().for_each(|eta| say_en_route(shared, slot, eta));
         self.repeat_old_fix(shared, slot);
-        if is_next_ride || !shared.whereabouts.hidden_cells().is_empty() {
-            shared.context.set_timer(Timer::EnRoute(slot), now + ETA_CHECK_INTERVAL);
-        }
+        shared.context.set_timer(Timer::EnRoute(slot), now + ETA_CHECK_INTERVAL);
     }
 
-    /// Some receivers report only moves. A hidden car goes on telling its drive from the last fix, so it stands there.
+    /// Some receivers report only moves, so a car without a new fix stands at the last one.
     fn repeat_old_fix(&self, shared: &mut RidesMut<'_>, slot: SlotRef) -> Option<()> {
         let agreement = shared.rides.agreement(&slot)?;
         let here = shared.whereabouts.here()?;
         let now = shared.context.now();
         let has_receiver = Some(here.at) > agreement.firm_at && !self.is_position_lost && !self.is_background;
         let is_old = now >= here.at + FIX_INTERVAL_MAX && shared.peers.presence().can_judge(now);
-        (has_receiver && is_old && !shared.view().is_shown(agreement, here.point.0))
-            .then(|| shared.note_motion(slot, here.point.0))?
+        (has_receiver && is_old).then(|| shared.note_motion(slot, here.point.0))?
     }
 
     /// P8.3: at the pickup.

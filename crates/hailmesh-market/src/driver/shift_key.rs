@@ -199,7 +199,12 @@ impl Shift {
     /// begun. If the clock was ahead at the start, no peer takes the certificate yet, and it covers
     /// nothing that is signed now (P8.9).
     pub(super) fn is_usable(&self, now: Timestamp) -> bool {
-        now < self.rotate_at() && self.from <= now + CLOCK_SKEW_MAX
+        now < self.rotate_at() && self.is_valid(now)
+    }
+
+    /// Whether peers take what the key signs now.
+    pub(super) fn is_valid(&self, now: Timestamp) -> bool {
+        now < self.until && self.from <= now + CLOCK_SKEW_MAX
     }
 
     fn record(&self, now: Timestamp) -> KeyRecord {

@@ -147,9 +147,12 @@ impl Estimator {
 
     /// The block of this node's car, if its own cell would put it minutes away (P14.2).
     pub(crate) fn block_if_cut_off(&self, place: GeoPoint) -> Option<Cell> {
-        let own =
-            self.unless_guessed(|| self.round_trip(self.class, place, Cell::at(place, Resolution::DRIVER)))?;
-        (own > OWN_CELL_ROUND_TRIP_MAX).then(|| self.block_of(self.class, place))
+        self.is_cut_off(place, Cell::at(place, Resolution::DRIVER)).then(|| self.block_of(self.class, place))
+    }
+
+    /// Whether a fine cell would put this node's car minutes away from its place.
+    pub(crate) fn is_cut_off(&self, place: GeoPoint, cell: Cell) -> bool {
+        self.unless_guessed(|| self.round_trip(self.class, place, cell)) > Some(OWN_CELL_ROUND_TRIP_MAX)
     }
 
     fn round_trip(&self, class: Class, place: GeoPoint, cell: Cell) -> Duration {

@@ -17,7 +17,7 @@ use crate::ride::route::{ChangeQuote, Itinerary, NewRoute};
 use crate::rider::Rider;
 
 impl Marketplace {
-    /// What a rider's search waits for, while it has no car. No event tells of a change.
+    /// What a rider's search [waits for](RideDetails::waits_for). No event tells of a change.
     #[must_use]
     pub fn waits_for(&self, ride: RideId) -> Option<&WaitsFor> {
         let Side::Rider(rider) = &self.side else { return None };
@@ -54,8 +54,9 @@ impl Marketplace {
         details.period = self.period_name(agreement);
         if let Side::Rider(rider) = &self.side {
             details.watch =
-                shared.view().watch_facts(now, agreement, rider.verdict(shared.view(), now, agreement));
-            details.is_delayed = Rider::is_delayed(shared.view(), now, agreement);
+                shared.view().watch_facts(now, agreement, rider.verdicts(shared.view(), now, agreement));
+            details.delay = Rider::delay(shared.view(), now, agreement);
+            details.is_delayed = details.delay.is_some();
             shared.view().add_rider_details(&mut details, agreement);
         }
         Some(details)

@@ -24,9 +24,7 @@ pub(crate) use extensions::{
     FinePickup, TimeExtension, allows_next_ride, answers_probes, busy_time, desk_pickup_at, desk_priced_at,
     is_probe, next_ride_consent, tells_drive, with_drive_mark,
 };
-pub(crate) use price::{
-    COMPARED_CARS_MIN, GoingRate, inflated, is_high, ride_length, usual_ms, with_headroom,
-};
+pub(crate) use price::{COMPARED_CARS_MIN, GoingRate, inflated, ride_length, usual_ms, with_headroom};
 pub use price::{fare_as_time, hour_value};
 pub(crate) use told_drive::ToldDrive;
 pub(crate) use travel::{DETOUR_FACTOR, least_ride_time};

@@ -118,11 +118,6 @@ pub(crate) fn dearest_ms(ride_time: Duration) -> u64 {
     HIGH_FARE_FACTOR * usual_ms(ride_time)
 }
 
-/// Whether a fare is so high that a rider first looks for other cars for a while.
-pub(crate) fn is_high(fare_ms: u64, ride_time: Duration) -> bool {
-    2 * fare_ms > dearest_ms(ride_time)
-}
-
 /// The median fare of the cars nearby, as time. Each fare is compared with it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct GoingRate(u64);
@@ -211,7 +206,6 @@ mod tests {
         assert!(higher.is_dear(3_000_001, ride_time) && !higher.is_dear(3_000_000, ride_time));
         // Alone, or among equally absurd fares, it is compared with the time of the ride.
         assert_eq!(dearest_ms(ride_time), 6_300_000);
-        assert!(is_high(3_150_001, ride_time) && !is_high(3_150_000, ride_time));
         assert!(rate.is_exceeded_tenfold(9_000_010) && !rate.is_exceeded_tenfold(9_000_009));
         assert!(rate.is_undercut_tenfold(89_999) && !rate.is_undercut_tenfold(90_000));
         assert_eq!(rate.surplus(1_000_000), Duration::from_millis(100_000));

@@ -1,10 +1,11 @@
 //! The time until the car is at the pickup, and whether it is late (P9.5). Screens and rules share this estimate.
 //!
 //! One fix beside the road, or on the other carriageway, has a far longer route than the fixes around it. So the
-//! estimate rises no faster than the clock.
+//! estimate rises no faster than the clock. A late car that is slower than its streets is expected to stay so.
 
 use hailmesh_types::{Duration, Role, Timestamp};
 use hailmesh_wire::RideState;
+use itertools::Itertools as _;
 
 use super::agreement::Agreement;
 use super::motion::STALL_TIMEOUT;
@@ -12,7 +13,7 @@ use super::position::RELAYED_POSITION_INTERVAL;
 use super::stall::Stall;
 use super::{RidesMut, RidesView};
 use crate::journal::SlotRef;
-use crate::matching::Spot;
+use crate::matching::{DRIVE_MAX, Spot};
 use crate::whereabouts::Seen;
 
 impl Agreement {
@@ -41,9 +42,30 @@ impl RidesView<'_> {
         let said = agreement.eta.filter(|_| agreement.is_car_coming())?;
         let said_at = agreement.en_route_at.unwrap_or(agreement.bound.at);
         let fix = self.last_fix(agreement).filter(|car| car.at > said_at);
-        let (drive, at) =
-            fix.and_then(|car| Some((self.drive_from_fix(agreement)?, car.at))).unwrap_or((said, said_at));
+        let (drive, at) = fix
+            .and_then(|car| Some((self.drive_at_own_pace(agreement, car.at)?, car.at)))
+            .unwrap_or((said, said_at));
+        // A car that says that it stands comes no nearer, however old its last position is.
+        let now = if agreement.motion.told > Duration::ZERO { at } else { now };
         Some((drive, Duration::from_secs(Duration::between(at, now).as_millis() / 1_000)))
+    }
+
+    /// The drive from a position of this time, scaled by the car's own progress once it is late.
+    fn drive_at_own_pace(&self, agreement: &Agreement, at: Timestamp) -> Option<Duration> {
+        let drive = self.drive_from_fix(agreement)?;
+        if at + drive <= agreement.due() {
+            return Some(drive);
+        }
+        let class = agreement.request.body().class;
+        let scaled_ms = agreement.motion.recent_moves().map(|(from, to, took)| {
+            let expected = self.estimator.drive_by(class, Spot::Point(from), Spot::Point(to), self.context);
+            u64::from(drive.as_millis()) * u64::from(took.as_millis())
+                / u64::from(expected.as_millis().max(1))
+        });
+        // The quickest move counts, so that one stop does not slow all the rest of the drive.
+        let scaled_ms = scaled_ms.k_smallest(2).collect_array().map_or(0, |[least_ms, _]| least_ms);
+        let scaled = Duration::from_millis(scaled_ms.try_into().unwrap_or(u32::MAX));
+        Some(drive.max(scaled.min(DRIVE_MAX)))
     }
 
     /// The last position of the car that says something about this ride.

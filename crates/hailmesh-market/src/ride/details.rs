@@ -88,7 +88,8 @@ pub struct RideDetails {
     pub is_delayed: bool,
     /// What a ride by the meter has cost so far, by this node's count, until it has a bill.
     pub metered_fare: Option<Money>,
-    /// What a rider's search waits for, while it has no car.
+    /// What a rider's search waits for, while it has no car. Beside a failing car, it names a sooner one that only its
+    /// fare keeps away, which [`Action::AllowFare`](crate::Action::AllowFare) lets the search ask.
     pub waits_for: Option<WaitsFor>,
     /// The name of the period whose prices the ride has, such as `night`, if this node knows it (P9.14).
     pub period: Option<String>,
@@ -117,6 +118,8 @@ pub struct RideDetails {
     pub is_on_riders_word: bool,
     /// Whether the ride is completed, and its driver has yet to state the sum by a correction.
     pub lacks_sum: bool,
+    /// How much later than promised a [delayed](Self::is_delayed) car is expected, if it drives on now.
+    pub delay: Option<Duration>,
     /// What a rider's program judges the car by.
     #[doc(hidden)]
     pub watch: WatchFacts,

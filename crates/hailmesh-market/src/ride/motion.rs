@@ -1,6 +1,8 @@
 //! Whether a car moves on its way to a pickup (P7.26). Only metres and the clock count, because an estimate of the drive
 //! also falls while a car stands.
 
+use std::collections::VecDeque;
+
 use hailmesh_types::{Duration, GeoPoint, Private, Timestamp};
 
 use crate::whereabouts::Seen;
@@ -10,12 +12,16 @@ pub(crate) const STALL_TIMEOUT: Duration = Duration::from_secs(180);
 /// A car has moved when so many fixes in a row are farther than this from its anchor, metres. Single fixes stray as far.
 const MOVE_FIXES: usize = 3;
 const MOVE_M: f64 = 100.0;
+/// The number of moves by which a car's own pace is judged.
+const RECENT_MOVES_MAX: usize = 3;
 const MINUTE_MS: u64 = 60_000;
 
 /// Where a car stands or has last stood, and when it has last come nearer. Both sides of a ride keep one.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Motion {
     anchor: Option<Anchor>,
+    /// The anchors before it, the latest first.
+    earlier: VecDeque<Anchor>,
     /// The latest fixes in a row that lie beyond the anchor.
     beyond: Vec<Seen>,
     /// The distance from the pickup of the nearest anchor, metres, and when the car got there.
@@ -43,7 +49,7 @@ impl Motion {
             _ => {
                 let points: Vec<_> = self.beyond.drain(..).chain([fix]).map(|fix| fix.point.0).collect();
                 let point = median(&points).unwrap_or(fix.point.0);
-                self.anchor = Some(Anchor { point: Private(point), since: fix.at, until: fix.at });
+                self.move_anchor(point, fix.at);
                 if self.is_nearest(point, pickup) {
                     self.nearest = Some((point.distance_m(pickup), fix.at));
                 }
@@ -51,9 +57,29 @@ impl Motion {
         }
     }
 
+    /// A car that is back at its previous anchor has never left it: its fixes have strayed together.
+    fn move_anchor(&mut self, point: GeoPoint, at: Timestamp) {
+        let resumed =
+            self.earlier.pop_front_if(|previous| previous.point.0.distance_m(point) <= MOVE_M / 2.0);
+        let anchor = resumed.unwrap_or(Anchor { point: Private(point), since: at, until: at });
+        if let Some(left) = self.anchor.replace(Anchor { until: at, ..anchor }).filter(|_| resumed.is_none())
+        {
+            self.earlier.push_front(left);
+            self.earlier.truncate(RECENT_MOVES_MAX);
+        }
+    }
+
+    /// The car's latest moves: from where, to where, and in what time.
+    pub(super) fn recent_moves(&self) -> impl Iterator<Item = (GeoPoint, GeoPoint, Duration)> {
+        let ends = self.anchor.iter().chain(&self.earlier);
+        let moves = self.earlier.iter().zip(ends);
+        moves.map(|(from, to)| (from.point.0, to.point.0, Duration::between(from.since, to.since)))
+    }
+
     /// The car has moved to a place that its rider does not learn.
     pub(super) fn note_hidden(&mut self) {
         self.anchor = None;
+        self.earlier.clear();
         self.beyond.clear();
     }
 

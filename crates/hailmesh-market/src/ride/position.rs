@@ -194,7 +194,7 @@ impl RidesView<'_> {
     }
 
     /// Whether the car of a ride keeps its place from its rider, and is known to be under way all the same.
-    pub(crate) fn is_car_hidden(&self, now: Timestamp, agreement: &Agreement) -> bool {
+    pub(super) fn is_car_hidden(&self, now: Timestamp, agreement: &Agreement) -> bool {
         match agreement.role() {
             Role::Driver => self
                 .whereabouts
@@ -220,6 +220,13 @@ impl RidesView<'_> {
             && is_due
             && self.is_out_of_reach(now, agreement)
             && (agreement.is_car_there() || is_near())
+    }
+
+    /// Whether the car was last seen where its rider can see it, and walk to it.
+    pub(super) fn is_in_sight(&self, agreement: &Agreement) -> bool {
+        let car = self.last_fix(agreement).filter(|_| agreement.hidden_since.is_none());
+        car.zip(agreement.pickup())
+            .is_some_and(|(car, pickup)| pickup.point.distance_m(car.point.0) < IN_SIGHT_M)
     }
 
     /// Whether the car is at the pickup, and its driver has not said so yet.

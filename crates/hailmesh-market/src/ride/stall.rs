@@ -11,16 +11,14 @@ use crate::journal::SlotRef;
 use crate::matching::desk_pickup_at;
 use crate::whereabouts::Seen;
 
-/// How long a car may stand at the pickup before its driver says so: its passenger may be on the way to it.
+/// How long a car may stand in sight of the pickup before its driver says so: its passenger may be on the way to it.
 const PICKUP_STOP_MAX: Duration = Duration::from_secs(300);
 
 /// How far a car that has yet to come has stalled. Searches, orders, desks and the cancellation fee all go by this.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Stall {
-    /// The car's latest promised time, or a later booked one.
+    /// As [`Agreement::due`].
     pub(crate) due: Timestamp,
-    /// Since when the car has come no nearer.
-    pub(crate) neared_at: Timestamp,
     /// For how long it has stood, by its own word or by its positions.
     pub(crate) standstill: Duration,
     /// For how long it has come no nearer since it was due. That also catches cars that circle, lie, hide or are silent.
@@ -42,6 +40,11 @@ impl Stall {
 }
 
 impl Agreement {
+    /// The car's latest promised time, or a later booked one.
+    pub(super) fn due(&self) -> Timestamp {
+        self.accept.body().pickup_by.max(desk_pickup_at(self.request.body()).unwrap_or(Timestamp::MIN))
+    }
+
     pub(super) fn awaits_car(&self) -> bool {
         self.is_firm() && !self.is_car_there() && self.boarding() == Boarding::No
     }
@@ -51,11 +54,7 @@ impl RidesView<'_> {
     /// None without a firm car that has yet to come.
     pub(crate) fn stall_of(&self, now: Timestamp, agreement: &Agreement) -> Option<Stall> {
         let firm_at = agreement.firm_at.filter(|_| agreement.awaits_car())?;
-        let due = agreement
-            .accept
-            .body()
-            .pickup_by
-            .max(desk_pickup_at(agreement.request.body()).unwrap_or(firm_at));
+        let due = agreement.due();
         // A booked car may stand until it has to leave.
         let set_out = self.departure_at(agreement).map_or(firm_at, |at| at.max(firm_at));
         let neared_at =
@@ -63,14 +62,14 @@ impl RidesView<'_> {
         let stood =
             agreement.motion.standstill().max(agreement.motion.told).min(Duration::between(set_out, now));
         let standstill =
-            if stood < PICKUP_STOP_MAX && self.is_at_pickup(agreement) { Duration::ZERO } else { stood };
+            if stood < PICKUP_STOP_MAX && self.is_in_sight(agreement) { Duration::ZERO } else { stood };
         let overdue = if self.peers.presence().can_judge(now) {
             Duration::between(neared_at.max(due), now)
         } else {
             Duration::ZERO
         };
         let moved_at = agreement.motion.moved_at().map_or(now, |at| at.max(neared_at));
-        Some(Stall { due, neared_at, standstill, overdue, unmoved: Duration::between(moved_at, now) })
+        Some(Stall { due, standstill, overdue, unmoved: Duration::between(moved_at, now) })
     }
 
     /// For how long a driver's car has stood while its rider waits, once the rider may leave it for that.

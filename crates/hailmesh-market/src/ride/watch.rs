@@ -31,8 +31,10 @@ pub struct WatchFacts {
     pub online_since: Option<Timestamp>,
     /// Whether a connected relay may hold mail that came while the node was away.
     pub has_unread_mail: bool,
-    /// What the order or the booking has to do about the car.
+    /// What the order or the booking has to do about the car, before its deadline and after it.
     pub verdict: CarVerdict,
+    /// See `verdict`.
+    pub verdict_after_deadline: CarVerdict,
     /// For how long the awaited car has stood, and has come no nearer since it was due (P7.26).
     pub standstill: Duration,
     /// See `standstill`.
@@ -43,8 +45,16 @@ pub struct WatchFacts {
     pub is_key_lost: bool,
     /// Whether the rider has said that the passenger is not in this car.
     pub is_wrong_passenger: bool,
-    /// The drivers who have cancelled this ride, or whom the rider has left because they did not come.
+    /// The drivers who have cancelled this ride.
     pub lost_drivers: Vec<PublicKey>,
+}
+
+impl WatchFacts {
+    /// The verdict that holds now for an order or a booking with this deadline.
+    #[must_use]
+    pub fn verdict_at(&self, now: Timestamp, deadline: Timestamp) -> CarVerdict {
+        if now < deadline { self.verdict } else { self.verdict_after_deadline }
+    }
 }
 
 impl RidesView<'_> {
@@ -57,26 +67,26 @@ impl RidesView<'_> {
         &self,
         now: Timestamp,
         agreement: &Agreement,
-        verdict: CarVerdict,
+        [verdict, verdict_after_deadline]: [CarVerdict; 2],
     ) -> WatchFacts {
         let slots = (0..=agreement.slot().slot)
             .filter_map(|slot| self.rides.agreements.get(&SlotRef { slot, ..agreement.slot() }));
-        let is_lost = |agreement: &&Agreement| {
+        let has_cancelled = |agreement: &&Agreement| {
             let void = agreement.void().filter(|void| void.body().outcome == Outcome::DriverCancelled);
             void.is_some_and(|void| void.body().reason == EndReason::User)
-                || agreement.cancellation().is_some_and(|release| release.body().reason == EndReason::Late)
         };
         let stall = self.stall_of(now, agreement);
         WatchFacts {
             online_since: self.peers.presence().online_since(),
             has_unread_mail: self.has_unread_mail(),
             verdict,
+            verdict_after_deadline,
             standstill: stall.map_or(Duration::ZERO, |stall| stall.standstill),
             overdue: stall.map_or(Duration::ZERO, |stall| stall.overdue),
             awaits_driver: agreement.awaits_void_until().is_some_and(|until| now < until),
             is_key_lost: agreement.awaits_void_until().is_some() && agreement.own_end().is_none(),
             is_wrong_passenger: agreement.is_wrong_passenger(),
-            lost_drivers: slots.filter(is_lost).map(Agreement::counterparty).collect(),
+            lost_drivers: slots.filter(has_cancelled).map(Agreement::counterparty).collect(),
         }
     }
 }

@@ -9,7 +9,7 @@ use hailmesh_wire::{
 
 use super::bill::agree_to_crossed_bill;
 use super::choice::longest_drive;
-use super::search::Search;
+use super::search::{KnownTerms, Search};
 use super::{Asked, Rider};
 use crate::codes::{Notice, Reason};
 use crate::context::Context;
@@ -40,8 +40,8 @@ impl Search {
         context: &Context,
         rides: &mut Rides,
         ride: RideId,
-        terms: Option<(Money, Tariff)>,
-    ) -> Option<(Money, Tariff)> {
+        terms: Option<KnownTerms>,
+    ) -> Option<KnownTerms> {
         if let (Some(since), Some(entry)) = (self.first_request, rides.get_mut(&ride)) {
             entry.settle_ms = Some(context.now().millis_since(since));
         }
@@ -177,9 +177,10 @@ impl Rider {
         }
         // P7.23: while another ACCEPT is taken, the rider does not even draft a CONFIRM.
         let draft = open
-            .filter(|(search, _)| {
+            .filter(|(search, asked)| {
                 misfit.is_none()
-                    && (self.is_shopping(search.ride) || self.is_better(shared.view(), search.ride, accept))
+                    && (self.is_shopping(search.ride)
+                        || self.is_better(shared.view(), search.ride, asked, accept))
             })
             .and_then(|(search, asked)| self.draft_confirm(&mut shared.rides_mut(), search, asked, accept));
         let Some(chain) = self.chains.get_mut(&key) else {
@@ -292,10 +293,11 @@ impl Rider {
     ) {
         let Some(search) = self.searches.values_mut().find(|search| search.key == slot.key) else { return };
         let (ride, now) = (search.ride, shared.context.now());
-        let is_dearer = search.agreed.is_some_and(|(before, _)| accept.body().fare > before.amount);
+        let is_dearer = search.agreed.is_some_and(|before| accept.body().fare > before.fare.amount);
         let why = (!records.is_empty() && !is_dearer).then_some(Reason::NearerCar);
         search.stage.agree();
-        search.need = None;
+        (search.need, search.dearer_car) = (None, None);
+        search.left_cars.retain(|left| left != accept.signer());
         let ack_timeout = search.ack_timeout(shared.context, shared.peers);
         let driver = *accept.signer();
         let currency = asked.offer.offer.body().live.as_ref().map(|terms| terms.tariff.currency);
@@ -407,9 +409,12 @@ impl Rider {
         let agreed = Money { amount: agreement.bound.fare, currency: agreement.bound.currency };
         // Another car need not match the longer free time of a marked offer.
         let free_max = if agreement.is_next_ride() { Tariff::default().cancel_free } else { DRIVE_MAX };
-        let known = tariff_of(agreement.offer.body())
-            .map(|tariff| (agreed, Tariff { cancel_free: tariff.cancel_free.min(free_max), ..*tariff }));
         let is_by_taximeter = agreement.is_by_taximeter();
+        let known = tariff_of(agreement.offer.body()).map(|tariff| KnownTerms {
+            fare: agreed,
+            tariff: Tariff { cancel_free: tariff.cancel_free.min(free_max), ..*tariff },
+            is_estimate: is_by_taximeter,
+        });
         records.extend(agreement.note(ack, false));
         let promised = agreement.accept.body().vehicle_commit;
         let opened = vehicle.filter(|opening| commit(Purpose::Vehicle, opening) == promised);

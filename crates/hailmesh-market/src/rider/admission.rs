@@ -76,9 +76,8 @@ impl Look<'_> {
             rule_ms: 0,
             due: self.now,
             is_first: false,
-            is_high: false,
         });
-        Survey { ranked: ranked.collect(), explain, length: self.length, ..Survey::default() }
+        Survey { ranked: ranked.collect(), explain, ..Survey::default() }
     }
 
     fn want(&self) -> DriverWant {

@@ -145,7 +145,7 @@ impl Rider {
             None => self.stop_search(shared, ride, RideState::Expired, None),
             Some(slot) => {
                 let has_failed = |agreement: &&Agreement| {
-                    Self::is_delayed(shared.view(), shared.context.now(), agreement)
+                    Self::delay(shared.view(), shared.context.now(), agreement).is_some()
                         || shared.view().is_out_of_reach(shared.context.now(), agreement)
                 };
                 if let Some(agreement) = shared.rides.agreement(&slot).filter(has_failed) {

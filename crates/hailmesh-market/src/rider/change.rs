@@ -1,24 +1,26 @@
 //! Another car while the first one is on its way (P7.24, P7.25): whom the rider asks once `leaving` allows a change.
 //!
 //! Cars that become free are often nearer than the one that is coming. The car that is left is free again and nearer
-//! to another rider, which is why the whole city waits less. Only a failing car is left for a dearer one.
+//! to another rider, which is why the whole city waits less. Only a failing car is left for a dearer one, and only with
+//! consent (`choice::fare_limit`).
 //!
-//! The nearer car may be false. If it does not come, or the user disputes it, the rider changes back in the same way.
+//! The nearer car may be false. If it does not come, or the user disputes it, the rider changes back in the same way,
+//! to the nearest of the cars that it has left.
 
 use hailmesh_types::{Amount, Duration, Money, PublicKey};
-use hailmesh_wire::{Accept, EndReason, Outcome, RideState, Verified};
+use hailmesh_wire::{Accept, EndReason, Outcome, RideState, Verified, tariff_of};
 
-use super::Rider;
 use super::certificates::Certificates;
 use super::choice::{Ranked, Survey};
 use super::leaving::{GAIN_MIN, Progress, ReplaceableCar, told_drive};
 use super::planner::ANSWER_TIME;
 use super::rule::added_cost_ms;
-use super::search::Search;
+use super::search::{CHANGES_MAX, Search};
 use super::wait::Wait;
+use super::{Asked, Rider};
 use crate::action::Response;
 use crate::book::BookedDriver;
-use crate::codes::Refusal;
+use crate::codes::{Refusal, WaitsFor};
 use crate::context::Context;
 use crate::estimator::Estimator;
 use crate::journal::{Record, RideId, SlotRef};
@@ -35,7 +37,7 @@ const NEAR_TOPICS_DRIVE_MAX: Duration = Duration::from_secs(180);
 impl ReplaceableCar {
     /// Whether the cars that could replace this one are beside the rider.
     pub(super) fn is_near(&self) -> bool {
-        self.fallback.is_none() && self.within <= Some(NEAR_TOPICS_DRIVE_MAX)
+        !self.seems_false && self.within <= Some(NEAR_TOPICS_DRIVE_MAX)
     }
 }
 
@@ -76,7 +78,7 @@ impl Rider {
             return;
         };
         if !is_failing {
-            search.need = None;
+            (search.need, search.dearer_car) = (None, None);
             return;
         }
         let survey = search.rank_drivers(shared.view(), &self.experience);
@@ -121,6 +123,21 @@ impl Rider {
         Ok(Response::Ride(ride))
     }
 
+    /// The user consents to a dearer car.
+    pub(super) fn allow_fare(
+        &mut self,
+        shared: &mut Shared,
+        ride: RideId,
+        fare: Money,
+    ) -> Result<Response, Refusal> {
+        let Some(search) = self.searches.get_mut(&ride) else {
+            return Err(shared.rides.wrong_state(ride, &[RideState::Requested]));
+        };
+        search.allowed_fare = Some(fare);
+        self.continue_search(shared, ride);
+        Ok(Response::Ride(ride))
+    }
+
     /// A driver's offer came in while another car is on its way.
     pub(super) fn on_nearer_heard(
         &self,
@@ -137,6 +154,7 @@ impl Rider {
     }
 
     /// The cars for which the rider would leave the agreed one, each with its turn. None while it would not leave.
+    /// Its `shortage` names a car that the rider would take with its user's consent.
     pub(super) fn better_cars(&self, shared: RidesView<'_>, ride: RideId) -> Option<Survey> {
         let now = shared.context.now();
         let car = self.leavable(shared, ride)?;
@@ -155,52 +173,69 @@ impl Rider {
             let added = added_cost_ms(rule, &agreed.offer, left, (fare, fare_ms))?;
             Some(fare_ms.saturating_add(left.as_millis().into()).saturating_add_signed(added))
         };
-        let is_free =
-            |first: &PublicKey| survey.cars().any(|other| other.key() == first && other.free_at().is_none());
-        let fallback = car.fallback.filter(is_free);
-        let is_better = |candidate: &Ranked| {
-            if let Some(fallback) = fallback {
-                return *candidate.booked.key() == fallback;
-            }
-            // A taximeter may show more than any fixed fare.
-            let is_no_dearer = (agreed.is_by_taximeter() || !candidate.booked.offer.body().has_taximeter())
-                && candidate.fare.is_some_and(|fare| {
-                    fare.currency == agreed.bound.currency && fare.amount <= agreed.bound.fare
-                });
-            let key = candidate.booked.key();
-            let is_other = *key != agreed.counterparty() && (has_time || !candidate.is_human());
+        let is_left =
+            |other: &Ranked| search.left_cars.contains(other.booked.key()) && other.booked.is_free();
+        let goes_back = car.seems_false && survey.ranked.iter().any(is_left);
+        let is_sooner = |other: &Ranked| {
+            let key = other.booked.key();
+            let is_other = *key != agreed.counterparty() && (has_time || !other.is_human());
             // A sure car is not left for one that may not come.
-            let is_trusted = candidate.booked.level >= level && !self.experience.standings.is_poor(now, key);
-            car.is_beaten_by(candidate.drive)
-                && (is_no_dearer || car.is_failing())
+            let is_trusted = other.booked.level >= level && !self.experience.standings.is_poor(now, key);
+            car.is_beaten_by(other.drive)
                 && is_other
                 && is_trusted
-                && cost_of_agreed(candidate).is_none_or(|most| candidate.cost() <= most)
+                && cost_of_agreed(other).is_none_or(|most| other.cost() <= most)
                 && (car.is_failing()
-                    || !search.is_farther_by_map(shared.context, shared.estimator, &candidate.booked, agreed))
+                    || !search.is_farther_by_map(shared.context, shared.estimator, &other.booked, agreed))
         };
-        survey.ranked.retain(is_better);
+        let is_affordable = |other: &Ranked| {
+            // A taximeter may show more than any fixed fare.
+            let is_open_ended = other.booked.offer.body().has_taximeter() && !agreed.is_by_taximeter();
+            (car.is_failing() || !is_open_ended)
+                && other.fare.is_some_and(|fare| search.pays(&car, agreed, fare))
+        };
+        let sooner =
+            survey.ranked.extract_if(.., |other| if goes_back { is_left(other) } else { is_sooner(other) });
+        let (better, mut dearer): (Vec<_>, Vec<_>) =
+            sooner.partition(|other| goes_back || is_affordable(other));
+        dearer.extend(survey.above_own_limit.drain(..).filter(is_sooner));
+        let asks_user = better.is_empty() && car.is_failing() && search.order.request.max_fare.is_none();
+        survey.shortage =
+            dearer.iter().filter(|_| asks_user).min_by_key(|other| other.cost()).and_then(|other| {
+                Some(WaitsFor::CarTooDear { sum: other.fare?, time_ms: WaitsFor::rounded(other.drive) })
+            });
+        survey.ranked = better;
         for car in &mut survey.ranked {
             car.due = search.turn_with(shared.context, &car.booked, car.drive);
         }
         survey.change_limit =
-            Some(car.within.filter(|_| fallback.is_none()).unwrap_or(shared.context.config().pickup_max));
+            Some(car.within.filter(|_| !goes_back).unwrap_or(shared.context.config().pickup_max));
         Some(survey)
     }
 
     /// Whether this ACCEPT is of a car that is worth the change.
-    pub(super) fn is_better(&self, shared: RidesView<'_>, ride: RideId, accept: &Verified<Accept>) -> bool {
+    pub(super) fn is_better(
+        &self,
+        shared: RidesView<'_>,
+        ride: RideId,
+        asked: &Asked,
+        accept: &Verified<Accept>,
+    ) -> bool {
+        let Some(currency) = tariff_of(asked.offer.offer.body()).map(|tariff| tariff.currency) else {
+            return false;
+        };
         let Some(car) = self.leavable(shared, ride) else { return false };
         // The car's cell can be false. Times are rounded up on the wire, so the least possible time counts.
         let eta = accept.body().eta.saturating_sub(ETA_STEP);
         let eta = ToldDrive::new(eta, &accept.body().ext)
             .at_own_pace(shared.estimator.applied_pace(shared.context));
-        let is_sooner = car.within.and(car.progress).is_some_and(|progress| eta < progress.wait());
-        let is_no_dearer = shared
-            .rides
-            .agreement(&car.slot)
-            .is_some_and(|agreement| accept.body().fare <= agreement.bound.fare);
-        car.fallback == Some(*accept.signer()) || is_sooner && (is_no_dearer || car.is_failing())
+        let is_sooner =
+            car.within.zip(car.progress).is_some_and(|(within, progress)| eta < progress.wait().max(within));
+        let Some((search, agreed)) = self.searches.get(&ride).zip(shared.rides.agreement(&car.slot)) else {
+            return false;
+        };
+        car.seems_false && search.left_cars.contains(accept.signer())
+            || is_sooner && search.pays(&car, agreed, Money { amount: accept.body().fare, currency })
     }
 
     /// Ends the agreement with the car that is left. The records become durable with the CONFIRM to
@@ -217,24 +252,22 @@ impl Rider {
         });
         let Some(left) = left else { return Vec::new() };
         let (slot, driver) = (left.slot(), left.counterparty());
-        let is_not_coming =
-            Progress::of(shared.view(), now, left).is_some_and(|progress| progress.is_not_coming(now));
+        let is_failing = Progress::of(shared.view(), now, left).is_some_and(Progress::is_failing);
         if let Some(search) = self.searches.get_mut(&ride) {
             if let Some(drive) = shared.view().eta_left(now, left) {
                 search.drives.note_told(driver, left.offer.body(), told_drive(drive, left), now);
             }
             search.changes += 1;
             search.attempt = search.attempt.saturating_add(1);
-            if is_not_coming {
+            if is_failing {
                 self.experience.standings.stalled(now, driver);
-            } else {
-                // If the nearer car fails, the rider asks the first one again before any other.
-                search.order.request.first.get_or_insert(driver);
+            } else if search.left_cars.len() < CHANGES_MAX as usize && !search.left_cars.contains(&driver) {
+                search.left_cars.push(driver);
             }
-            search.stage.change_car((!is_not_coming).then_some(driver), nearer);
+            search.stage.change_car((!is_failing).then_some(driver), nearer);
             search.deadline = now + search.order.request.patience;
         }
-        let reason = if is_not_coming { EndReason::Late } else { EndReason::NearerCar };
+        let reason = if is_failing { EndReason::Late } else { EndReason::NearerCar };
         let terms = EndingTerms { reason, ..EndingTerms::default() };
         self.end_slot(shared, slot, Outcome::RiderCancelled, false, terms)
     }

@@ -4,11 +4,12 @@
 //! |---|---|
 //! | is on its way | for a near one that is a little sooner, twice at most, if the user allows changes |
 //! | is *failing*: it has stalled, or will be far too late | for any that is a little sooner; the time that it has stood counts |
-//! | is *lost*: it is silent and late, or long overdue | at once, if an order or a booking looks for the next |
+//! | is *lost*, since it is long overdue | in the same way, or for any other if it stands; without another car only at the deadline of an order or a booking |
+//! | is *lost*, since it is silent and late | at once, if an order or a booking looks for the next |
 //!
 //! Leaving never costs a fee.
 
-use hailmesh_types::{Amount, Duration, PublicKey, Timestamp};
+use hailmesh_types::{Amount, Duration, Timestamp};
 use hailmesh_wire::{EnRoute, Kind, RideState};
 
 use super::Rider;
@@ -66,9 +67,8 @@ impl Progress {
         self.is_stalled() || self.delay > DELAY_MAX
     }
 
-    /// Whether the car is failing, and not seen to come nearer. One that stands may send no fixes, and so no standstill.
-    pub(super) fn is_not_coming(self, now: Timestamp) -> bool {
-        self.is_stalled() || self.is_failing() && now >= self.stall.neared_at + STALL_TIMEOUT
+    fn is_long_overdue(self) -> bool {
+        self.stall.overdue >= OVERDUE_MAX
     }
 
     /// The wait that another car has to beat. A car that has stood for a time may well stand as long again.
@@ -103,13 +103,14 @@ pub(super) struct ReplaceableCar {
     pub(super) progress: Option<Progress>,
     /// The longest wait for a car that may replace this one.
     pub(super) within: Option<Duration>,
-    /// The car that was left for this one, if this one has not come nearer or is disputed. It may have any wait.
-    pub(super) fallback: Option<PublicKey>,
+    /// Whether this car has replaced others, and is overdue or disputed. Those may then have any wait.
+    pub(super) seems_false: bool,
+    pub(super) is_lost: bool,
 }
 
 impl ReplaceableCar {
     pub(super) fn is_failing(&self) -> bool {
-        self.fallback.is_some() || self.progress.is_some_and(Progress::is_failing)
+        self.seems_false || self.progress.is_some_and(Progress::is_failing)
     }
 
     pub(super) fn is_beaten_by(&self, wait: Duration) -> bool {
@@ -166,52 +167,61 @@ impl Rider {
                 !(search.order.asks_about_silent_car && shared.is_silent_near_pickup(now, agreement))
             })?;
         let progress = Progress::of(shared, now, agreement);
-        let within =
-            progress.and_then(|progress| search.wait_worth_a_change(shared.coop, agreement, progress));
+        let within = progress.and_then(|progress| {
+            // A car that still stands so long after it was due may never come, so any other is better.
+            let is_broken_down = progress.is_long_overdue() && progress.stall.standstill >= OVERDUE_MAX;
+            let any_wait = is_broken_down.then(|| shared.context.config().pickup_max);
+            search.wait_worth_a_change(shared.coop, agreement, progress).max(any_wait)
+        });
         // Only the user can tell that a car which has reported its arrival is not there.
-        let is_coming = |progress: Progress| {
-            !progress.is_stalled()
-                && (now < progress.stall.neared_at + STALL_TIMEOUT || shared.is_car_hidden(now, agreement))
-        };
-        let has_failed = || !progress.is_none_or(is_coming) || agreement.has_own_dispute();
-        let fallback = search.stage.left_car().filter(|_| has_failed());
-        (within.is_some() || fallback.is_some()).then(|| ReplaceableCar {
+        let is_overdue = progress.is_some_and(|progress| progress.stall.overdue >= STALL_TIMEOUT);
+        let seems_false = search.stage.left_car().is_some() && (is_overdue || agreement.has_own_dispute());
+        (within.is_some() || seems_false).then(|| ReplaceableCar {
             slot: agreement.slot(),
             progress,
             within,
-            fallback,
+            seems_false,
+            is_lost: is_gone(shared, now, agreement) || progress.is_some_and(Progress::is_long_overdue),
         })
     }
 
-    /// Judges a car for its order or booking, once the node has been connected for a while and has read its mail.
-    pub(crate) fn verdict(&self, shared: RidesView<'_>, now: Timestamp, agreement: &Agreement) -> CarVerdict {
+    /// Judges a car for its order or booking, before the deadline of that and after it.
+    pub(crate) fn verdicts(
+        &self,
+        shared: RidesView<'_>,
+        now: Timestamp,
+        agreement: &Agreement,
+    ) -> [CarVerdict; 2] {
         let is_informed =
             shared.peers.presence().online_since().is_some_and(|since| now >= since + JUDGING_DELAY);
         if !agreement.is_firm() || !is_informed || shared.has_unread_mail() {
-            return CarVerdict::Keep;
+            return [CarVerdict::Keep; 2];
         }
         if agreement.is_abandoned(now) {
-            return CarVerdict::Finish;
+            return [CarVerdict::Finish; 2];
         }
         if agreement.boarding() != Boarding::No {
-            return CarVerdict::Keep;
+            return [CarVerdict::Keep; 2];
+        }
+        if is_gone(shared, now, agreement) {
+            return [CarVerdict::Replace; 2];
         }
         let progress = Progress::of(shared, now, agreement).filter(|_| may_leave(shared, now, agreement));
-        if is_gone(shared, now, agreement)
-            || progress.is_some_and(|progress| progress.stall.overdue >= OVERDUE_MAX)
-        {
-            return CarVerdict::Replace;
-        }
         let is_searching = self.searches.get(&agreement.bound.ride).is_some_and(|search| search.may_change());
-        if !is_searching && progress.is_some_and(Progress::is_failing) {
+        let verdict = if !is_searching && progress.is_some_and(Progress::is_failing) {
             CarVerdict::SeekNearer
         } else {
             CarVerdict::Keep
-        }
+        };
+        [verdict, if progress.is_some_and(Progress::is_long_overdue) { CarVerdict::Replace } else { verdict }]
     }
 
-    /// Whether a rider's car has stalled, or is expected after its latest promised time.
-    pub(crate) fn is_delayed(shared: RidesView<'_>, now: Timestamp, agreement: &Agreement) -> bool {
-        Progress::of(shared, now, agreement).is_some_and(|it| it.is_stalled() || it.delay > Duration::ZERO)
+    /// How much later than promised a rider's car is expected, if it has stalled or will come after it is due.
+    pub(crate) fn delay(shared: RidesView<'_>, now: Timestamp, agreement: &Agreement) -> Option<Duration> {
+        let progress =
+            Progress::of(shared, now, agreement).filter(|it| it.is_stalled() || it.delay > Duration::ZERO)?;
+        let promised = agreement.bound.at + agreement.accept.body().eta;
+        let booked = desk_pickup_at(agreement.request.body());
+        Some(Duration::between(promised.max(booked.unwrap_or(promised)), now + progress.left))
     }
 }

@@ -68,7 +68,12 @@ impl Rider {
         let mut cars = match (self.is_shopping(ride), search.stage.yes()) {
             (true, None) => return self.survey_market(shared, ride),
             (true, Some(_)) => search.rank_drivers(shared.view(), &self.experience),
-            (false, _) => self.better_cars(shared.view(), ride)?,
+            (false, _) => {
+                let cars = self.better_cars(shared.view(), ride);
+                self.searches.get_mut(&ride)?.dearer_car =
+                    cars.as_ref().and_then(|cars| cars.shortage.clone());
+                cars?
+            }
         };
         let ringing = self.ringing_for_others(ride);
         cars.ranked.retain(|car| !ringing.contains(car.booked.key()));
@@ -207,13 +212,17 @@ impl Search {
         if asked.is_none() && best.is_none() {
             return true;
         }
-        // Gossip can bring a first car before the node has a peer to ask.
+        // Gossip can bring a first car before the node has a peer to ask, or before it asks again after a gap.
         let since = asked.max(self.need.map(|need| need.since)).unwrap_or(self.started);
+        let is_question_due = peers.presence().is_catch_up_due;
+        let since = since.max(peers.presence().online_since().filter(|_| is_question_due).unwrap_or(since));
         let has_far_car = best.is_some_and(|best| best.drive > FAR_BETTER_BY_MIN);
         let trips = if path.has_relay && !has_far_car { 1 } else { CATCH_UP_TRIPS_MAX };
         let awaits_peers = !path.has_relay && best.is_none_or(|best| drive_of(best) > CLOSE_DRIVE_MAX);
         context.now() < since + CATCH_UP_MARGIN + peers.round_trips(trips, context)
-            && (awaits_peers || asked.is_none() && has_far_car || peers.exchanges().awaits_cars())
+            && (awaits_peers
+                || (asked.is_none() || is_question_due) && has_far_car
+                || peers.exchanges().awaits_cars())
     }
 
     /// Tells the user, once, that the chosen car costs far more than the others.

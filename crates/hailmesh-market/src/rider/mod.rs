@@ -206,6 +206,7 @@ impl Rider {
             Action::Cancel(ride) => self.cancel(shared, ride),
             Action::Leave(ride) => self.leave(shared, ride),
             Action::SeekNearerCar(ride, order) => self.seek_nearer_car(shared, ride, *order),
+            Action::AllowFare(ride, fare) => self.allow_fare(shared, ride, fare),
             // The marketplace answers about a ride that has a car.
             Action::AnswerBoarding(ride, _) => Err(shared.rides.wrong_state(ride, &[RideState::Firm])),
             Action::EndAlone(ride) => self.end_alone(shared, ride, false),

@@ -33,9 +33,6 @@ const RETRY_ACK_TIMEOUT: Duration = Duration::from_secs(2);
 const SILENT_DRIVERS_THRESHOLD: u32 = 5;
 /// The highest escalation. Each one halves the pause between REQUESTs (P5.14).
 const ESCALATION_MAX: u32 = 4;
-/// How long a rider looks for other cars before it takes one with a high fare: a node that has just
-/// started has not heard of all.
-const HIGH_FARE_DELAY: Duration = Duration::from_secs(10);
 
 /// One search of a rider.
 pub(super) struct Search {
@@ -99,8 +96,23 @@ pub(super) struct Search {
     pub(super) changes: u32,
     /// Whether a driver has cancelled this ride.
     pub(super) was_left: bool,
-    /// Fare and tariff of the car that the user knows of.
-    pub(super) agreed: Option<(Money, Tariff)>,
+    /// The cars that the rider has left while they were coming. If a nearer car fails, they come before any other.
+    pub(super) left_cars: Vec<PublicKey>,
+    /// Whether a nearer car has failed already.
+    pub(super) has_gone_back: bool,
+    pub(super) agreed: Option<KnownTerms>,
+    /// The car that would replace a failing one for more money, and the fare to which the user has consented.
+    pub(super) dearer_car: Option<WaitsFor>,
+    pub(super) allowed_fare: Option<Money>,
+}
+
+/// The terms of the car that the user knows of.
+#[derive(Clone, Copy)]
+pub(super) struct KnownTerms {
+    pub(super) fare: Money,
+    pub(super) tariff: Tariff,
+    /// Whether the fare is only a taximeter's estimate.
+    pub(super) is_estimate: bool,
 }
 
 /// The warnings that the user has had. A search gives each one once.
@@ -173,7 +185,11 @@ impl Search {
             is_watched: false,
             changes: 0,
             was_left: false,
+            left_cars: Vec::new(),
+            has_gone_back: false,
             agreed: None,
+            dearer_car: None,
+            allowed_fare: None,
         }
     }
 
@@ -196,12 +212,7 @@ impl Search {
 
     /// P8.16: whether waiting or cancelling costs more than usual, and more than with the car that the user knows of.
     pub(super) fn has_worse_fees(&self, tariff: &Tariff) -> bool {
-        self.agreed.is_some_and(|(_, known)| !tariff.has_known_fees(&known))
-    }
-
-    /// From when on the rider knows the cars around it: after [`HIGH_FARE_DELAY`], or half its patience.
-    pub(super) fn knows_cars_from(&self) -> Timestamp {
-        self.started + self.order.request.patience.half().min(HIGH_FARE_DELAY)
+        self.agreed.is_some_and(|known| !tariff.has_known_fees(&known.tariff))
     }
 
     /// Whether the rider does not ask a car for now.

@@ -121,9 +121,10 @@ impl Rider {
         self.searches.get(&ride).is_some_and(|search| !search.asks.is_empty() || search.stage.yes().is_some())
     }
 
-    /// What the search for this ride waits for, while it has no car.
+    /// What the search for this ride waits for. Beside a car, that is only its user's consent to a dearer one.
     pub(crate) fn waits_for(&self, ride: RideId) -> Option<&WaitsFor> {
-        self.searches.get(&ride).filter(|_| self.is_shopping(ride)).map(|search| &search.waits_for)
+        let search = self.searches.get(&ride)?;
+        if self.is_shopping(ride) { Some(&search.waits_for) } else { search.dearer_car.as_ref() }
     }
 
     /// What the user has asked for, while the search lasts.
@@ -226,8 +227,8 @@ impl Rider {
         search.asks.clear();
         search.note_fell_through(now, failed, is_silence);
         if search.changes > 0 {
-            // The nearer car has failed, and cars that do so may be many.
-            search.changes = CHANGES_MAX;
+            // The nearer car has failed. Cars that do so may be many, so the rider keeps one change, and only once.
+            search.changes = CHANGES_MAX - u32::from(!std::mem::replace(&mut search.has_gone_back, true));
         }
         shared.context.set_timer(Timer::Patience.of(ride), search.deadline);
         shared.context.set_timer(Timer::OpenAfter.of(ride), opens_at(shared.context, shared.peers));

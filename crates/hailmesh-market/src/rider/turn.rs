@@ -7,7 +7,7 @@ use super::choice::{Survey, longest_drive};
 use super::search::Search;
 use crate::book::BookedDriver;
 use crate::context::Context;
-use crate::matching::{GoingRate, busy_time, is_high, priority};
+use crate::matching::{GoingRate, busy_time, priority};
 use crate::ride::RidesView;
 
 /// A car that is free within this time after a search starts was there before, and other riders have had their
@@ -28,10 +28,6 @@ impl Search {
             let rate = if car.booked.is_free() { survey.rate } else { Some(present_rate) };
             let surplus = rate.map_or(Duration::ZERO, |rate| rate.surplus(car.fare_ms));
             car.due = self.turn_with(context, &car.booked, car.drive.saturating_add(surplus));
-            if self.order.request.max_fare.is_none() && is_high(car.fare_ms, survey.length) {
-                car.due = car.due.max(self.knows_cars_from());
-                car.is_high = true;
-            }
         }
         // Turns follow the drive, so a near car would otherwise overtake the one that a rule prefers.
         if let Some((best, others)) = survey.ranked.split_first_mut() {

@@ -76,6 +76,19 @@ impl PublishedPosition {
         self.block = block;
     }
 
+    /// The published fine cell, if only the hysteresis would keep it at this point.
+    pub(crate) fn lingering_cell(&self, point: GeoPoint) -> Option<Cell> {
+        let wanted = self.block.unwrap_or_else(|| self.shown(point));
+        self.cell.filter(|cell| {
+            cell.resolution() == Resolution::DRIVER && *cell != wanted && is_within_margin(*cell, point)
+        })
+    }
+
+    /// The next position publishes its cell at once.
+    pub(crate) const fn leave_cell(&mut self) {
+        (self.cell, self.outside_since) = (None, None);
+    }
+
     /// From the next position on, cells have this resolution.
     pub fn set_resolution(&mut self, resolution: Resolution) {
         if self.resolution != resolution {

@@ -369,6 +369,7 @@ impl Host {
         let limit = order.request.max_fare.map(|limit| shared.limit_at(self.rider().request, limit, at_ms));
         order.request.max_fare = self.rider().raised_limit.or(limit);
         order.excluded_drivers.clone_from(&self.rider().lost_drivers);
+        order.takes_dearer_replacement = true;
         Some(order)
     }
 
@@ -442,6 +443,13 @@ impl Host {
         // A node that is down cannot show its code: the driver asks again.
         let Some(view) = ride.and_then(|ride| self.ride(at_ms, ride)) else { return };
         if view.agreement != Some(agreement) {
+            // A rider whose node has just changed to another car gets out of this one, and waits at the kerb again.
+            let person = self.rider();
+            if person.boarded.take_if(|boarded| *boarded == agreement).is_some() {
+                person.mood = Phase::Waiting;
+                person.outcome.picked_up_ms = None;
+                person.next_ms = Some(at_ms);
+            }
             return self.say(at_ms, OutgoingKind::Remark { to: from, remark: Remark::Gone { agreement } });
         }
         let booked_ms = self.rider().outcome.requested_ms;

@@ -43,6 +43,8 @@ pub struct DayReport {
     pub refused: u32,
     /// Calls and callers' bookings that were taken after the backup from which the desk was restored.
     pub lost_by_restore: u32,
+    /// Bookings without a ride whose car the desk could no longer follow, as after a restore.
+    pub contact_lost: u32,
     /// Served rides with stops.
     pub with_stops: u32,
     /// Served rides with an accepted change.
@@ -90,6 +92,7 @@ impl DayReport {
             self.lost_by_restore += u32::from(passenger.is_lost);
             if let Some((status, told_at)) = passenger.told.as_ref().filter(|_| is_ahead) {
                 self.missed_by_desk += u32::from(status.news.last() == Some(&BookingNews::DeskOff));
+                self.contact_lost += u32::from(status.news.last() == Some(&BookingNews::ContactLost));
                 self.longest_untold_s =
                     self.longest_untold_s.max(told_at.millis_since(passenger.ready_at()) / 1_000);
             }

@@ -44,12 +44,13 @@ fn a_stopped_car_is_free_to_leave_at_all_times_and_lost_ten_minutes_after_its_la
     let (mut taxi, _, next) = Taxi::with_two_rides();
     let lost_at = taxi.view(next).late_at.unwrap() + Duration::from_secs(600);
     while taxi.world.time(next.rider) < lost_at {
-        assert_eq!(taxi.details(next).watch.verdict, CarVerdict::Keep);
+        assert_eq!(taxi.details(next).watch.verdict_after_deadline, CarVerdict::Keep);
         assert_eq!(taxi.view(next).cancel_fee, Some(Amount::ZERO));
         taxi.stand(NEAR, 1);
     }
     let details = taxi.details(next);
-    assert!(details.is_delayed && details.watch.verdict == CarVerdict::Replace);
+    assert!(details.is_delayed && details.watch.verdict_after_deadline == CarVerdict::Replace);
+    assert_eq!(details.watch.verdict, CarVerdict::Keep);
 }
 
 #[test]

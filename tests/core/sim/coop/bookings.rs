@@ -435,8 +435,8 @@ fn in_a_day_with_faults_nobody_is_bound_twice_or_dropped_untold() {
     println!("{report}");
     assert!(report.violations.is_empty() && report.unsettled == 0);
     assert!(report.with_stops > 0 && report.changed > 0 && report.restarts > 10 && report.missed_by_desk > 0);
-    let reachable =
-        report.bookings.served + report.bookings.unserved - report.missed_by_desk - report.lost_by_restore;
+    let out_of_reach = report.missed_by_desk + report.lost_by_restore + report.contact_lost;
+    let reachable = report.bookings.served + report.bookings.unserved - out_of_reach;
     assert!(report.on_time * 10 >= reachable * 8);
 }
 

@@ -17,6 +17,7 @@ use crate::journal::SlotRef;
 use crate::output::Event;
 use crate::peers::{About, Responder};
 use crate::ride::correction::PROPOSALS_MAX;
+use crate::ride::other_cars::car_with_passenger;
 use crate::ride::{Agreement, Rides, RidesMut, RidesView};
 
 /// Maximum number of phrases and texts of one side. The other notes of a ride must find room beside them.
@@ -124,10 +125,12 @@ impl Rides {
         }
     }
 
-    /// The last ride of a rider, if it has ended before this start and notes may still come. Its driver does not
+    /// The car of a rider's last ride, if that has ended before this start and notes may still come. Its driver does not
     /// know this run's transport identity yet (P26.3).
     pub(crate) fn awaits_notes_after_restart(&self, context: &Context) -> Option<&Agreement> {
         let last = self.agreements.values().max_by_key(|agreement| agreement.bound.at)?;
+        let last =
+            car_with_passenger(self.agreements.values().filter(|car| car.bound.ride == last.bound.ride))?;
         let is_of_earlier_run = last.ended.is_some_and(|ended| ended.at <= context.started());
         (last.role() == Role::Rider && is_of_earlier_run && last.takes_notes(context.now())).then_some(last)
     }

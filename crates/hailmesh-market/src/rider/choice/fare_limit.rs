@@ -1,11 +1,17 @@
 //! What an order may cost (P14.7). One rule holds for its first car and for each that replaces a failed one: the user's
 //! limit if there is one, and otherwise the node's own, which follows from the tariffs that were usual.
+//!
+//! Without a limit, a replacement that is dearer than the agreed car needs the user's consent. An order has that in
+//! advance for the case that its car cancels or is lost.
 
 use hailmesh_types::{Class, Duration, Money, Tariff, Timestamp};
 use itertools::Itertools as _;
 
 use super::{Look, Ranked};
 use crate::matching::{GoingRate, fare_as_time};
+use crate::ride::Agreement;
+use crate::rider::leaving::ReplaceableCar;
+use crate::rider::search::Search;
 
 /// How long a rider remembers what cars asked.
 const TARIFF_TTL: Duration = Duration::from_secs(3_600);
@@ -65,9 +71,10 @@ impl Look<'_> {
         Some(if may_have_risen(sample.at, self.now) { rate.raised() } else { rate })
     }
 
-    /// The tariffs of these cars, if they are cheaper for this trip than the `known` ones.
+    /// The fixed tariffs of these cars, if they are cheaper for this trip than the `known` ones.
     pub(super) fn cheaper_sample(&self, cars: &[Ranked], known: Option<GoingRate>) -> Option<TariffSample> {
-        let tariffs = cars.iter().filter_map(|car| Some(car.booked.offer.body().live.as_ref()?.tariff));
+        let fixed = cars.iter().filter(|car| !car.has_taximeter());
+        let tariffs = fixed.filter_map(|car| Some(car.booked.offer.body().live.as_ref()?.tariff));
         let sample = TariffSample {
             tariffs: tariffs.dedup_with_count().collect(),
             class: self.order.request.class,
@@ -77,18 +84,45 @@ impl Look<'_> {
         known.is_none_or(|known| rate < known).then_some(sample)
     }
 
-    /// Whether the order may not cost this car's fare. Admission has applied the user's limit, and the bound on any fare.
-    pub(super) fn is_too_dear(&self, car: &Ranked, usual: Option<GoingRate>) -> bool {
+    /// Whether the node's own limit rules this car out. Admission has applied the user's limit, and the bound on any fare.
+    pub(super) fn is_above_own_limit(&self, car: &Ranked, usual: Option<GoingRate>) -> bool {
         // Under periods the band says what is usual, and the rate of a minute ago does not.
         let has_limit =
             self.order.request.max_fare.is_some() || self.shared.coop.has_periods(self.order.request.class);
-        let is_above_own_limit =
-            !has_limit && usual.is_some_and(|rate| rate.is_dear(car.fare_ms, self.length));
-        let Some(search) = self.search else { return is_above_own_limit };
+        let is_allowed =
+            self.search.zip(car.fare).is_some_and(|(search, fare)| is_within(fare, search.allowed_fare));
+        !has_limit && !is_allowed && usual.is_some_and(|rate| rate.is_dear(car.fare_ms, self.length))
+    }
+
+    /// Whether this car costs more than the terms that the passenger knows of allow.
+    pub(super) fn breaks_known_terms(&self, car: &Ranked) -> bool {
+        let Some(search) = self.search else { return false };
         let desk = self.order.desk.as_ref().filter(|_| !self.is_priced_apart());
         let terms = car.booked.offer.body().live.as_ref();
-        is_above_own_limit
-            || desk.zip(car.fare).is_some_and(|(desk, fare)| fare.amount > desk.fare_max)
+        let has_lost_fixed_fare =
+            !search.stage.is_agreed() && search.agreed.is_some_and(|known| !known.is_estimate);
+        desk.zip(car.fare).is_some_and(|(desk, fare)| fare.amount > desk.fare_max)
             || terms.is_some_and(|terms| search.has_worse_fees(&terms.tariff))
+            || has_lost_fixed_fare && !car.fare.is_some_and(|fare| search.has_consent_to(fare, true))
     }
+}
+
+impl Search {
+    /// Whether the rider changes from its car to a sooner one with this fare.
+    pub(in crate::rider) fn pays(&self, car: &ReplaceableCar, agreed: &Agreement, fare: Money) -> bool {
+        let present = Money { amount: agreed.bound.fare, currency: agreed.bound.currency };
+        is_within(fare, Some(present)) || car.is_failing() && self.has_consent_to(fare, car.is_lost)
+    }
+
+    /// Whether the user has consented to this fare for the replacement of a failing car, or of a lost one.
+    fn has_consent_to(&self, fare: Money, is_car_lost: bool) -> bool {
+        self.order.request.max_fare.is_some()
+            || is_car_lost && self.order.takes_dearer_replacement
+            || is_within(fare, self.allowed_fare)
+            || is_within(fare, self.agreed.map(|known| known.fare))
+    }
+}
+
+fn is_within(fare: Money, limit: Option<Money>) -> bool {
+    limit.is_some_and(|limit| fare.currency == limit.currency && fare.amount <= limit.amount)
 }

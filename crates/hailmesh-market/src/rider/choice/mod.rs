@@ -70,10 +70,8 @@ pub(super) struct Ranked {
     pub(super) rule_ms: i64,
     /// From when on the driver is asked.
     pub(super) due: Timestamp,
-    /// The user has named this driver, or likes it.
+    /// The user has named this driver or likes it, or the rider has left it for a car that has failed.
     pub(super) is_first: bool,
-    /// Whether the car's fare is so high that the rider first looks around.
-    pub(super) is_high: bool,
     pub(super) is_connected: bool,
 }
 
@@ -92,6 +90,10 @@ impl Ranked {
 
     pub(super) fn is_human(&self) -> bool {
         self.booked.decides()
+    }
+
+    fn has_taximeter(&self) -> bool {
+        self.booked.offer.body().has_taximeter()
     }
 }
 
@@ -112,14 +114,14 @@ impl BookedDriver {
 pub(super) struct Survey {
     /// The drivers, in the order in which the rider asks them.
     pub(super) ranked: Vec<Ranked>,
+    /// The cars that only the node's own limit rules out.
+    pub(super) above_own_limit: Vec<Ranked>,
     pub(super) explain: Explain,
     pub(super) rate: Option<GoingRate>,
     /// The tariffs to remember.
     pub(super) sample: Option<TariffSample>,
     /// The rate that the search keeps. It rests on no offer from before a period could last begin.
     pub(super) current_rate: Option<GoingRate>,
-    /// The length of the ride that the rate is for.
-    pub(super) length: Duration,
     /// Why a search without a car has none to ask, or none but a car that is too dear.
     pub(super) shortage: Option<WaitsFor>,
     /// The longest drive for which the rider would leave its agreed car, if it has one.
@@ -219,17 +221,28 @@ impl Look<'_> {
     }
 
     /// Finds the going rate, drops the cars that are too dear, and lets the user's rule price the others.
-    fn price(&self, Survey { ranked, explain, rate, current_rate, sample, .. }: &mut Survey) {
-        let seen =
-            (!ranked.is_empty()).then(|| GoingRate::of(ranked.iter().map(|car| car.fare_ms).collect()));
+    ///
+    /// A taximeter's estimate binds nobody, so it is compared with all fares, and sets no limit for fixed ones.
+    fn price(
+        &self,
+        Survey { ranked, above_own_limit, explain, rate, current_rate, sample, .. }: &mut Survey,
+    ) {
+        let rate_of = |fares_ms: Vec<u64>| (!fares_ms.is_empty()).then(|| GoingRate::of(fares_ms));
+        let seen = rate_of(ranked.iter().filter(|car| !car.has_taximeter()).map(|car| car.fare_ms).collect());
+        let with_estimates = rate_of(ranked.iter().map(|car| car.fare_ms).collect());
         *rate = seen.into_iter().chain(self.rate_of_search()).min();
         let has_old_offer = ranked.iter().any(|car| may_have_risen(car.booked.offer.body().issued, self.now));
         *current_rate = if has_old_offer { self.rate_of_search() } else { *rate };
         let known = self.known_rate();
         *sample = (!has_old_offer).then(|| self.cheaper_sample(ranked, known)).flatten();
         let usual = (*rate).into_iter().chain(known).min();
-        let is_dear = |car: &mut Ranked| self.is_too_dear(car, usual);
-        for dear in ranked.extract_if(.., is_dear) {
+        let usual_for =
+            |car: &Ranked| usual.into_iter().chain(with_estimates.filter(|_| car.has_taximeter())).min();
+        for dear in ranked.extract_if(.., |car| self.breaks_known_terms(car)) {
+            explain.pass_over(Exclusion::Fare, dear.fare);
+        }
+        above_own_limit.extend(ranked.extract_if(.., |car| self.is_above_own_limit(car, usual_for(car))));
+        for dear in above_own_limit {
             explain.pass_over(Exclusion::Fare, dear.fare);
         }
         let Some(rule) = self.shared.context.rules().rider.as_deref() else { return };
@@ -245,7 +258,7 @@ impl Look<'_> {
         });
     }
 
-    /// Puts the named car first, then favourites, then the cheapest. Cars of poor standing stay only if all are.
+    /// Puts the named car first, then favourites and the cars that were left, then the cheapest. Cars of poor standing stay only if all are.
     fn sort(&self, ranked: &mut Vec<Ranked>) {
         let coop = &self.shared.coop;
         let is_poor = |car: &Ranked| self.experience.standings.is_poor(self.now, car.booked.key());
@@ -257,7 +270,10 @@ impl Look<'_> {
             |car: &Ranked| is_hailed || self.order.request.first.as_ref() == Some(car.booked.key());
         let dearest = ranked.iter().map(Ranked::cost).min().unwrap_or(0).saturating_add(FAVOURITE_MS);
         for car in &mut *ranked {
-            car.is_first = is_named(car) || coop.is_favourite(car.booked.identity()) && car.cost() <= dearest;
+            let was_left = self.search.is_some_and(|search| search.left_cars.contains(car.booked.key()));
+            car.is_first = is_named(car)
+                || was_left
+                || coop.is_favourite(car.booked.identity()) && car.cost() <= dearest;
         }
         // Each search has its own order of equal cars, or all riders at a rank would ask the same one.
         let salt = self.search.map_or(0, |search| search.key.as_bytes()[0]);

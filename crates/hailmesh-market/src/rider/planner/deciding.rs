@@ -13,8 +13,6 @@ use crate::rider::search::Search;
 
 /// The time in which a driver who looks at the phone answers. After it the rider asks [`DECIDING_MAX`] drivers.
 pub(in crate::rider) const ANSWER_TIME: Duration = Duration::from_secs(8);
-/// How long the first driver has the rider alone. Then a second one is asked.
-const EXCLUSIVE_TIME: Duration = Duration::from_secs(7);
 /// How long after [`ANSWER_TIME`] the rider still waits for a better car. Then it takes the next yes.
 const WIDENED_CHOICE_TIME: Duration = Duration::from_secs(3);
 /// The maximum number of drivers who decide at once, until several have declined.
@@ -81,12 +79,12 @@ impl Search {
         self.asks.len() - self.deciding(now).count() - queued.min(QUEUED_MAX)
     }
 
-    /// When the rider asks a second driver, and when all.
-    pub(super) fn widens_at(&self, now: Timestamp) -> Option<[Timestamp; 2]> {
+    /// When the rider asks further drivers.
+    pub(super) fn widens_at(&self, now: Timestamp) -> Option<Timestamp> {
         let first = self.deciding(now).map(|asked| asked.request.body().issued).min()?;
         // The answers of a gap in the signal are lost, so its time counts against no driver.
         let first = first.max(self.informed).max(self.online_since.unwrap_or(first));
-        Some([first + EXCLUSIVE_TIME, first + ANSWER_TIME])
+        Some(first + ANSWER_TIME)
     }
 
     /// Whether a node is about to answer. That takes a moment, so no phone rings meanwhile.
@@ -96,23 +94,24 @@ impl Search {
 
     /// Whether the drivers who are deciding leave room for this one.
     pub(super) fn has_room_for(&self, car: &Ranked, now: Timestamp) -> bool {
-        let Some([second, all]) = self.widens_at(now) else { return true };
+        let Some(widened) = self.widens_at(now) else { return true };
         let count = self.deciding(now).count();
         // A decline restarts the time of the first driver. So from the first one on, two more phones ring for each
         // further decline, and for each answer time that the rider has waited.
         let waited = now.millis_since(self.started) / u64::from(ANSWER_TIME.as_millis());
         let steps = self.decline_count.saturating_add(waited as usize).min(DECIDING_MAX);
-        if car.is_human() && self.decline_count > 0 && count + 1 < 2 * steps {
+        if self.decline_count > 0 && count + 1 < 2 * steps {
             return true;
         }
-        if now >= all || self.deciding(now).all(|asked| is_clearly_better(car.preference(), asked.preference))
+        if now >= widened
+            || self.deciding(now).all(|asked| is_clearly_better(car.preference(), asked.preference))
         {
             return count < DECIDING_MAX || !car.is_human();
         }
         // Two equal cars ring together: whichever driver is quicker, the rider loses nothing.
         let is_equal =
             |asked: &Asked| car.is_human() && !is_clearly_better(asked.preference, car.preference());
-        (now >= second || self.deciding(now).all(is_equal)) && count < 2
+        self.deciding(now).all(is_equal) && count < 2
     }
 
     /// Until when a better car than this one may still say yes.
@@ -136,9 +135,9 @@ impl Search {
         let awaited = self.asks.values().filter(|asked| !asked.is_queued && is_worth_waiting(asked));
         let better = awaited.filter(|asked| is_clearly_better(asked.preference, than.preference));
         let answered = better.filter_map(answer_due).max()?;
-        let latest = self.widens_at(now).map_or(answered, |[_, widened]| {
-            if than.human { widened + WIDENED_CHOICE_TIME } else { widened }
-        });
+        let latest = self
+            .widens_at(now)
+            .map_or(answered, |widened| if than.human { widened + WIDENED_CHOICE_TIME } else { widened });
         Some(answered.min(latest)).filter(|until| now < *until)
     }
 }

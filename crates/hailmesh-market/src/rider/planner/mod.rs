@@ -114,7 +114,7 @@ impl<'a> Planner<'_, 'a> {
     /// The pause until an open REQUEST counts as silent, or lets a further phone ring.
     fn pause_for_answers(&self) -> Pause {
         let silent = self.search.asks.values().filter_map(|asked| asked.silent_at());
-        let changes = silent.chain(self.search.widens_at(self.now).into_iter().flatten());
+        let changes = silent.chain(self.search.widens_at(self.now));
         Pause { until: changes.filter(|at| *at > self.now).min() }
     }
 }

@@ -43,8 +43,8 @@ impl<'a> Planner<'_, 'a> {
     /// waits for no turn.
     fn first_due(&self, mut cars: impl Iterator<Item = &'a Ranked>) -> Option<&'a Ranked> {
         let Self { search, now, .. } = *self;
-        let skips_turn = search.other_riders == 0 && search.widens_at(now).is_some_and(|[_, all]| now >= all);
-        cars.find(|car| car.due <= now || skips_turn && !car.is_high)
+        let skips_turn = search.other_riders == 0 && search.widens_at(now).is_some_and(|at| now >= at);
+        cars.find(|car| car.due <= now || skips_turn)
     }
 
     /// The cheapest cars may all be fakes. With each escalation the rider looks farther, and at last leaves it to chance.

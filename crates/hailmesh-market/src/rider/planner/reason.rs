@@ -41,9 +41,7 @@ impl Planner<'_, '_> {
             return Some(WaitsFor::RivalsTurn);
         }
         let next = self.cars.ranked.iter().min_by_key(|car| car.due).filter(|next| self.now < next.due)?;
-        Some(if next.is_high {
-            WaitsFor::LookingAround
-        } else if next.booked.is_free() {
+        Some(if next.booked.is_free() {
             WaitsFor::RivalsTurn
         } else {
             WaitsFor::CarFreeSoon {

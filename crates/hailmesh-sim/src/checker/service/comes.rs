@@ -61,7 +61,7 @@ impl Case<'_> {
         let stood_ms = standing_since_ms.map_or(0, |at_ms| self.now_ms.saturating_sub(at_ms.max(watched_ms)));
         // A rider cannot tell a car that has abandoned it from a silent one, which is lost only once it is due.
         let (left_ms, is_failing) = if awaited.is_abandoned {
-            (u32::MAX.into(), due_ms.max(watched_ms) + NOTICE_MS < self.now_ms)
+            (u32::MAX.into(), due_ms.max(watched_ms).saturating_add(NOTICE_MS) < self.now_ms)
         } else {
             let left_ms = self.left_ms(agreed);
             let is_far_too_late = due_ms + DELAY_MAX_MS < self.now_ms + left_ms;

@@ -40,7 +40,12 @@ impl Engine {
             }
         }
         for (agreement, (rider, of_rider)) in riders {
-            let is_wronged = wrong_passengers.contains(&agreement) && of_rider.charges_rider();
+            // Only the car in which a rider has sat can show that the rider has confirmed a wrong plate.
+            let host = shards.iter().flat_map(Shard::hosts).find(|host| host.id == rider);
+            let true_ride = host.and_then(|host| host.careless_ride(&self.shared));
+            let is_irrefutable = true_ride.is_some_and(|ride| !drivers.contains_key(&ride));
+            let is_wronged =
+                wrong_passengers.contains(&agreement) && of_rider.charges_rider() && !is_irrefutable;
             if let Some(log) = self.service.as_mut().filter(|_| is_wronged) {
                 let what = format!("was never in the car, and shows {of_rider:?}");
                 log.checks.fail(self.end_ms, "true ending", rider, &what);

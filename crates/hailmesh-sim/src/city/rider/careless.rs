@@ -1,7 +1,7 @@
 //! Riders of a town who do not read: one agrees to whatever the app asks, and one has looked at another trip's price.
 
 use hailmesh_market::{Action, Boarding, RideId, RideOrder, RideRequest};
-use hailmesh_types::{GeoPoint, Private};
+use hailmesh_types::{AgreementId, GeoPoint, Private};
 
 use crate::city::host::{Host, Person};
 use crate::city::link::Draws;
@@ -18,6 +18,12 @@ impl Host {
         matches!(&self.person, Person::Rider(person) if person.boarded.is_some())
             && shared.options.everyday.is_some()
             && Draws::of(shared.seed, 0xca4e, self.id.into(), 0).chance(CARELESS_SHARE)
+    }
+
+    /// The agreement of the car in which such a rider has sat.
+    pub(in crate::city) fn careless_ride(&self, shared: &Shared) -> Option<AgreementId> {
+        let Person::Rider(person) = &self.person else { return None };
+        person.boarded.filter(|_| self.agrees_to_anything(shared))
     }
 
     /// Says yes once to each question about a ride: whether the rider is in its car, and whether it agrees to its sum.

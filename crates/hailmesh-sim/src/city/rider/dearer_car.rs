@@ -3,6 +3,7 @@
 use hailmesh_market::codes::WaitsFor;
 use hailmesh_market::{Action, RideId};
 use hailmesh_types::Money;
+use hailmesh_wire::RideState;
 
 use crate::city::host::{Host, Person};
 use crate::city::shared::{Shared, WARM_UP_MS};
@@ -33,10 +34,15 @@ impl Host {
         }
     }
 
-    /// As the app does, the rider replaces the order by one with that fare as its limit.
+    /// As the app does, the rider replaces the order by one with that fare as its limit. Beside a car, it only consents.
     pub(super) fn take_dearer_car(&mut self, shared: &Shared, at_ms: u64, ride: RideId, fare: Money) {
-        self.rider().raised_limit = Some(fare);
         self.rider().next_ms = Some(self.next_watch_ms(shared, at_ms));
-        self.execute(shared, at_ms, Action::Cancel(ride));
+        let action = if self.ride(at_ms, ride).is_some_and(|view| view.state == RideState::Requested) {
+            self.rider().raised_limit = Some(fare);
+            Action::Cancel(ride)
+        } else {
+            Action::AllowFare(ride, fare)
+        };
+        self.execute(shared, at_ms, action);
     }
 }

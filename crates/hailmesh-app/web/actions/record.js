@@ -36,6 +36,8 @@ export const opened = { id: "", asOf: "", turn: 0, record: /** @type {RideRecord
 
 /** @type {(page: string, rideId: string) => void} */
 export function openRidePage(page, rideId) {
+  // What was read at an earlier visit may offer buttons that no longer fit the ride.
+  if (!opened.asOf.startsWith(`${rideId} ${ridesAsOf()} `)) opened.record = null;
   opened.asOf = "";
   openSubpage(page, { rideId, depth: stepsBack() });
 }

@@ -119,8 +119,9 @@ fn the_command_line_and_a_test_get_the_same_town() {
     assert!(run["served"].as_u64() > Some(scenario.requests.len() as u64 * 9 / 10), "{run}");
     assert!(scenario.vehicles.iter().all(|car| car.point.distance_m(built_in_town::centre()) < 2_000.0));
 
-    // Releases read a folder of this name.
+    // Releases read a scenario in a folder of this name.
     std::fs::create_dir(place.path("town")).unwrap();
+    std::fs::write(place.path("town/vehicles.csv"), "").unwrap();
     assert!(place.refused(7, &["sim", "run", "town"]).contains("a scenario folder holds"));
 }
 

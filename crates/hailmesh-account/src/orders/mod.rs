@@ -178,13 +178,13 @@ impl Orders {
         Ok(explained)
     }
 
-    /// Adds what the order's search waits for. The node does not know a search that has yet to begin.
+    /// Adds what the order's search waits for, and its car's delay. The node does not know a search that has yet to begin.
     async fn explained(&self, status: OrderStatus) -> OrderStatus {
-        if status.state != OrderState::Searching {
+        if !matches!(status.state, OrderState::Searching | OrderState::Firm) {
             return status;
         }
-        let details = self.node.details(status.ride).await.ok();
-        OrderStatus { waits_for: details.and_then(|details| details.waits_for), ..status }
+        let details = self.node.details(status.ride).await.unwrap_or_default();
+        OrderStatus { waits_for: details.waits_for, delay: details.delay, ..status }
     }
 
     /// An app reads its order after each event of the ride, and must find the two in step.

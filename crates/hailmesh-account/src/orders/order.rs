@@ -58,7 +58,7 @@ pub(super) struct Order {
     /// The order's other rides that have had a car, which may turn out to have the passenger.
     #[serde(default, with = "stored")]
     pub(super) former_rides: Vec<RideId>,
-    /// The drivers who have cancelled or did not come. The order does not ask them again.
+    /// The drivers who have cancelled. The order does not ask them again.
     #[serde(default, with = "stored", rename = "cancelling_drivers")]
     pub(super) lost_drivers: Vec<PublicKey>,
     /// As [`SavedTrip::field_digests`], of the first call.
@@ -129,6 +129,7 @@ impl Order {
             state,
             reason,
             waits_for: None,
+            delay: None,
             ride,
             deadline,
             is_personal,
@@ -185,6 +186,7 @@ impl Order {
         search.excluded_drivers.clone_from(&self.lost_drivers);
         search.asks_about_silent_car = self.asks_about_silent_car(search.is_for_passenger);
         search.asks_about_taximeter = self.options.is_personal;
+        search.takes_dearer_replacement = self.key.is_some();
         if self.key.is_some() {
             search.request.patience = search.request.patience.min(SEARCH_TIME);
         }

@@ -114,8 +114,11 @@ pub struct OrderStatus {
     pub state: OrderState,
     /// Why the order is searching again, or has failed.
     pub reason: Option<OrderReason>,
-    /// What the order's search waits for, while it has no car. The feed does not tell of a change.
+    /// What the order's search waits for, while it has no car. Beside a late car, it names a sooner one that needs
+    /// consent to its higher fare. The feed does not tell of a change.
     pub waits_for: Option<WaitsFor>,
+    /// How much later than promised a delayed car is expected. The feed does not tell of a change.
+    pub delay: Option<hailmesh_types::Duration>,
     /// The latest ride or search. Another car may come with another ride.
     pub ride: RideId,
     /// Until when the node looks for cars.

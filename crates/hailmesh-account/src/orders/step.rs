@@ -190,7 +190,7 @@ impl Order {
         }
         let asks_user =
             self.trip.as_ref().is_some_and(|trip| self.asks_about_silent_car(trip.is_for_passenger));
-        match report.details.watch.verdict {
+        match report.details.watch.verdict_at(now, self.deadline) {
             CarVerdict::Keep => None,
             CarVerdict::Finish if self.options.is_personal && !report.has_passenger() => {
                 // A person who has not answered for so long no longer waits for a car.
@@ -279,7 +279,7 @@ mod tests {
         order.options.is_personal = true;
         let mut details = RideDetails::default();
         details.is_silent_near_pickup = true;
-        details.watch.verdict = CarVerdict::Finish;
+        details.watch.verdict_after_deadline = CarVerdict::Finish;
         let report =
             RideReport { view: RideView::of_ended_search(ride, RideState::Arrived), details, driver: None };
         let step = order.advance(Timestamp::MIN, &Reports::from([(ride, report)]));

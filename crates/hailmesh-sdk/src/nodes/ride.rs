@@ -111,6 +111,15 @@ impl Ride {
         self.rider.execute(Action::AnswerBoarding(self.id, is_aboard)).await
     }
 
+    /// Lets a dearer car, up to this fare, replace one that is late. [`OrderStatus::waits_for`](crate::OrderStatus::waits_for)
+    /// names such a car. The present car stays until the other has agreed. Until then a lower fare takes the consent back,
+    /// and so does a restart of the node. A trip with a limit keeps that limit.
+    ///
+    /// If the future is dropped, the consent may still be given. The call is idempotent.
+    pub async fn allow_fare(&self, fare: Money) -> Result<(), Error> {
+        self.rider.execute(Action::AllowFare(self.id, fare)).await
+    }
+
     /// Waits for the driver's bill, and returns its total. The node signs a plausible bill by itself (P9.4).
     ///
     /// This method is cancel safe.

@@ -12,6 +12,7 @@ mod gateway;
 mod heading;
 #[path = "../../examples/hotel.rs"]
 mod hotel;
+mod late_cars;
 mod next_ride;
 mod nodes;
 mod open_city;

@@ -1,4 +1,5 @@
-//! The check *comes*: an order gives up a car that has stopped, and changes from one that has become far too late.
+//! The check *comes*: an order changes from a car that has stopped or has become far too late. Without another car, it
+//! keeps that one until its deadline.
 
 use hailmesh_sdk::node::market::Waypoint;
 use hailmesh_sdk::node::market::route::{NewRoute, RouteCommand};
@@ -70,7 +71,7 @@ impl Case {
         timeout(self.driven, city.drive(&car, drop_off)).await.ok();
         let job_count = car.jobs().await?.len();
 
-        let other_car = match self.other_car {
+        let mut other_car = match self.other_car {
             Some(at) => Some(Driver::at(at).start(&city.network()).await?),
             None => None,
         };
@@ -91,6 +92,17 @@ impl Case {
             timeout(minutes(4), city.drive(&car, far)).await.ok();
         } else {
             self.stand(city, &car, promised + LOST_AFTER).await?;
+        }
+        if other_car.is_none() && self.deadline > minutes(2) {
+            let status = desk.placed_order("a").await?.ok_or("no order")?.status().await?;
+            assert_eq!(
+                (status.state, status.ride),
+                (OrderState::Firm, first.ride),
+                "comes: given up for nothing"
+            );
+            assert!(status.delay.map(Duration::from) > Some(LOST_AFTER), "comes: {:?} late", status.delay);
+            other_car = Some(Driver::at(place(0.003)).start(&city.network()).await?);
+            self.stand(city, &car, minutes(2)).await?;
         }
 
         let ending = timeout(Duration::from_secs(1), car.jobs().await?[0].ended()).await;

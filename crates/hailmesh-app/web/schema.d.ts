@@ -219,6 +219,7 @@ export interface Answers {
   "POST /v1/rides": RideJson;
   "GET /v1/rides/{id}": RideJson;
   "POST /v1/rides/{id}/accept": RideJson;
+  "POST /v1/rides/{id}/allow-fare": RideJson;
   "POST /v1/rides/{id}/arrive": RideJson;
   "POST /v1/rides/{id}/board": RideJson;
   "POST /v1/rides/{id}/board-unconfirmed": RideJson;
@@ -888,6 +889,7 @@ export interface OrdersJson {
 }
 export interface OrderJson {
   deadline: string;
+  delay_ms?: number | null;
   detail?: string | null;
   ignored_fields?: string[];
   order_key: string;
@@ -1066,6 +1068,7 @@ export interface RideDetailsJson {
   correction?: CorrectionJson;
   declined: boolean;
   declined_bills?: Money[];
+  delay_ms?: number | null;
   delayed?: boolean;
   dist_m?: number | null;
   drop_area?: AreaJson | null;
@@ -1243,6 +1246,10 @@ export interface TokensJson {
 }
 export interface AddPeerJson {
   address: string;
+}
+export interface AllowFareJson {
+  amount: number;
+  currency: string;
 }
 export interface BoardJson {
   code: string;

@@ -448,6 +448,7 @@ pub(crate) fn details_json(
         at_pickup: details.is_at_pickup,
         finishing_another_ride: details.is_finishing_another_ride,
         delayed: details.is_delayed,
+        delay_ms: details.delay.map(|time| time.as_millis().into()),
         earlier_car: details.earlier_car.as_ref().map(|car| EarlierCarJson {
             vehicle: car.vehicle.as_ref().filter(|_| reveal).map(|card| vehicle(card.expose())),
             may_have_passenger: car.may_have_passenger,

@@ -40,6 +40,7 @@ const FORMATS: &[(&str, Format)] = &[
     // The limit of a body also limits a multiaddress.
     ("address", Format::Longest(4_096)),
     ("agreement", KEY_FORMAT),
+    ("AllowFareJson.amount", Format::Amount),
     ("car", KEY_FORMAT),
     ("at", Format::Time),
     ("author", KEY_FORMAT),

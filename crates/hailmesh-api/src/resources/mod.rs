@@ -5,6 +5,7 @@ pub(crate) mod bookings;
 mod car;
 pub(crate) mod coop;
 pub(crate) mod corrections;
+pub(crate) mod dearer_car;
 pub(crate) mod diagnostics;
 pub(crate) mod drivers;
 pub(crate) mod earnings;

@@ -142,6 +142,7 @@ async fn order_json(app: &App, status: OrderStatus) -> Result<OrderJson, Problem
         order_state: status.state.name().to_owned(),
         order_reason: status.reason.map(|reason| reason.name().to_owned()),
         detail: status.reason.map(|reason| reason.to_string()),
+        delay_ms: status.delay.map(|time| time.as_millis().into()),
         waits_for: status.waits_for.map(Into::into),
         deadline: time(status.deadline),
         ride,

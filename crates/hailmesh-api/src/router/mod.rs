@@ -161,6 +161,7 @@ operations! {
         rides::counter => Drive,
         rides::cancel => RideOrDrive,
         rides::leave => Ride,
+        dearer_car::allow_fare => Ride,
         rides::end => RideOrDrive,
         rides::confirm_boarding => Ride,
         rides::deny_boarding => Ride,

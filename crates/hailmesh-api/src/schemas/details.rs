@@ -71,7 +71,11 @@ pub struct RideDetailsJson {
     /// Whether a rider's car has stalled, or is expected after `late_at`.
     #[serde(default)]
     pub delayed: bool,
-    /// What the search waits for, while it has no car. No event tells of a change, so ask again after some seconds.
+    /// How much later than promised a delayed car is expected, if it drives on now.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub delay_ms: Option<u64>,
+    /// What the search waits for, while it has no car. Beside a late car, `car_too_dear` names a sooner one, which the
+    /// ride's `allow-fare` takes. No event tells of a change, so ask again after some seconds.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = MessageSchema, required = false)]
     pub waits_for: Option<Message>,

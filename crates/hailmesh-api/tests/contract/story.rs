@@ -465,6 +465,14 @@ pub(crate) async fn rides<'d>(driver: &mut Party<'d>, rider: &mut Party<'d>) {
         party.call("GET", "/v1/export", "", None, 200).await;
         party.call("DELETE", "/v1/contacts", "", None, 200).await;
     }
+    // The rider's node agrees to a lower sum by itself.
+    driver.call("GET", "/v1/rides/{id}/correction-proof", &theirs, None, 404).await;
+    driver.call_with("POST", "/v1/rides/{id}/correct", &theirs, "?total=100", &[], None, 200).await;
+    let is_corrected = |details: &Value| details["correction"]["signed"].is_object();
+    driver.until("/v1/rides/{id}/details", &theirs, "the correction is signed", is_corrected).await;
+    driver.call("GET", "/v1/rides/{id}/correction-proof", &theirs, None, 200).await;
+    let received = json!({ "method": "cash", "amount": 100 });
+    driver.call("POST", "/v1/rides/{id}/correct-payment", &theirs, Some(received), 200).await;
     let notice = driver.notice("disputed").await;
     assert_eq!(notice["args"], json!({ "ride": bill["name"], "by": "rider" }));
     driver.call_with("GET", "/v1/statement", "", "?from=2020-01-01T00:00:00Z", &[], None, 200).await;
@@ -539,7 +547,11 @@ pub(crate) async fn rides<'d>(driver: &mut Party<'d>, rider: &mut Party<'d>) {
     let asked = driver.ride_in(&["requested"]).await;
     driver.call("POST", "/v1/rides/{id}/decline", &asked, None, 200).await;
     let open = rider.ride_in(&["requested"]).await;
+    let fare = |currency| Some(json!({ "amount": 2_000, "currency": currency }));
+    rider.call("POST", "/v1/rides/{id}/allow-fare", &open, fare("dollars"), 422).await;
+    rider.call("POST", "/v1/rides/{id}/allow-fare", &open, fare("USD"), 200).await;
     rider.call("POST", "/v1/rides/{id}/cancel", &open, None, 200).await;
+    rider.call("POST", "/v1/rides/{id}/allow-fare", &open, fare("USD"), 409).await;
     rider.request_ride("story-5", LONG_WAIT_MS, "").await;
     let asked = driver.ride_in(&["requested"]).await;
     driver.call("POST", "/v1/rides/{id}/accept", &asked, None, 200).await;

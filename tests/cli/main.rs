@@ -19,6 +19,7 @@ mod fleet_size;
 mod gpsd;
 mod heading;
 mod itinerary;
+mod late_car;
 mod live;
 mod logs;
 mod machine;

@@ -162,7 +162,7 @@ def a_delayed_car(town):
     total = passenger.ask("POST", f"/v1/rides/{ride}/change-quote", route)["total"]["amount"]
     passenger.ask("POST", f"/v1/rides/{ride}/change", {**route, "total": total})
     driver.press("^Accept")
-    rider.sees("heading", "^Your car is delayed")
+    rider.sees("heading", r"^Your car is about \d+ min late")
     rider.look("next-delayed")
     rider.press("Find another car")
     rider.sees("heading", "^No other car is free now")
@@ -170,7 +170,7 @@ def a_delayed_car(town):
     rider.press("^Give .* up")
     rider.reads("The app looks for another")
     town.driver(relay)
-    rider.sees("heading", "^Your car is(?! delayed)")
+    rider.sees("heading", "^Your car is(?!.* late)")
 
 
 def by_the_meter(town):

@@ -3,7 +3,7 @@ import { act, saveMe } from "../actions.js";
 import { backend } from "../backend.js";
 import { askNode, isRefusal } from "../client.js";
 import { isListed, isOrderOpen } from "../ride-states.js";
-import { remember } from "../settings.js";
+import { remember, remembered } from "../settings.js";
 import { assign, isDriver, set, state, subscribe, trip, updateRide } from "../store.js";
 import { bookingOf } from "./booked-ride.js";
 import { laterNotices } from "./notices.js";
@@ -89,6 +89,29 @@ export const takeOtherCar = ({ ride_id: id }, car) =>
     await askNode("POST /v1/rides/{id}/leave", { id });
     await reorder(car);
   });
+
+/**
+ * Lets a dearer car replace the agreed one, which stays until the other has agreed. An amount of 0 takes that back.
+ * @type {(ride: RideJson, fare: Money) => Promise<void>}
+ */
+export const allowFare = ({ ride_id: id, agreement }, fare) =>
+  act(async () => {
+    const ride = await askNode("POST /v1/rides/{id}/allow-fare", { id, body: fare });
+    remember("allowedFare", { agreement, fare });
+    const details = await askNode("GET /v1/rides/{id}/details", { id });
+    if (state.ride?.ride_id === id) assign({ details });
+    updateRide(ride);
+  });
+
+/**
+ * What this browser has allowed for a car in place of the agreed one.
+ * @param {RideJson} ride
+ * @returns {Money | null}
+ */
+export function allowedFare({ agreement }) {
+  const allowed = remembered("allowedFare");
+  return allowed && allowed.agreement === agreement ? allowed.fare : null;
+}
 
 /** @param {WantedCar & { fare: Money }} car */
 async function reorder({ fare, driver, farMs, taximeter }) {

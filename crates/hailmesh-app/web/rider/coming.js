@@ -24,6 +24,7 @@ import { anotherCarButton } from "./another-car.js";
 import { boardingCode, longCodeButton } from "./boarding-code.js";
 import { terms } from "./cancel.js";
 import { METRES_PER_DEGREE, carOnMap, circleNote, isRough, positionNote, staleFor, vehicleRow } from "./car.js";
+import { dearerCar } from "./dearer-car.js";
 import { lockNote, needsScreenOn } from "./lock-note.js";
 import { passOnButton } from "./passenger.js";
 
@@ -42,7 +43,8 @@ export function comingScreen(ride) {
   const course = route(isHere || isAtPickup || area ? null : car, pickup, { moving: true });
   const wait = isHere && !earlyTitle(ride) ? waiting(ride) : null;
   const needsLongCode = Boolean(ride.silent) || isDeskSilent(ride);
-  const isFailing = delayed || doubtOf(ride) === "silent";
+  const question = dearerCar(ride);
+  const offersSearch = !question && (delayed || doubtOf(ride) === "silent");
   return {
     role: { class: "sheet low waiting" },
     things: { ...carOnMap(ride), pins: pickup ? [pickup] : [], ...course },
@@ -58,7 +60,8 @@ export function comingScreen(ride) {
         screenAdvice(ride),
         wait?.clock,
         disputeNote(ride),
-        isFailing && anotherCarButton(ride),
+        question,
+        offersSearch && anotherCarButton(ride),
         state.itinerary?.for_passenger &&
           passOnButton(requestedAs(ride)?.told, ride.agreement, () => startSharing(ride, "passenger")),
       ),
@@ -79,7 +82,7 @@ export function comingScreen(ride) {
         { class: "buttons" },
         !needsLongCode && longCodeButton(ride.ride_id, ride),
         boardingButtons(ride),
-        !isFailing && anotherCarButton(ride),
+        !offersSearch && anotherCarButton(ride),
         problemButton(ride),
       ),
     ],
@@ -181,10 +184,20 @@ function title(ride) {
 
 /** @param {PricedRide} ride */
 function delay(ride) {
-  const late = isBike(ride) ? t("Your motorbike is delayed") : t("Your car is delayed");
+  const late = lateness(isBike(ride), state.details?.delay_ms);
   return ride.eta_ms
     ? [late, h("small", { class: "below" }, t("At least {time} more", { time: span(ride.eta_ms) }))]
     : late;
+}
+
+/**
+ * A co-op's desk of an earlier release does not say how late its car is.
+ * @type {(bike: boolean, delayMs?: number | null) => string}
+ */
+function lateness(bike, delayMs) {
+  if (!delayMs) return bike ? t("Your motorbike is delayed") : t("Your car is delayed");
+  const time = span(delayMs);
+  return bike ? t("Your motorbike is about {time} late", { time }) : t("Your car is about {time} late", { time });
 }
 
 /**

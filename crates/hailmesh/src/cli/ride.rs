@@ -46,6 +46,18 @@ pub(crate) enum RideCommand {
         #[arg(long, value_name = "MONEY", env = "HAILMESH_FEE")]
         fee: Option<String>,
     },
+    /// Let a dearer car replace one that is late or has cancelled (rider).
+    ///
+    /// `ride show` names such a car. The present car stays until the other has agreed. A ride with --max-fare keeps that
+    /// limit.
+    #[command(allow_missing_positional = true)]
+    AllowFare {
+        #[command(flatten)]
+        ride: RideIdArg,
+        /// The highest fare that you allow: 24.50USD. 0 takes your consent back.
+        #[arg(value_name = "MONEY")]
+        fare: String,
+    },
     /// Get the receipt, a file that can be checked offline.
     Receipt {
         #[command(flatten)]

@@ -21,6 +21,7 @@ mod itinerary;
 mod join;
 mod joined;
 mod key;
+mod late_car;
 mod locate;
 mod member;
 mod network;

@@ -4,6 +4,7 @@ use hailmesh_api::schemas::{FeedEntryJson, FeedJson, OrderJson, OrderRequestJson
 use hailmesh_types::Money;
 use serde_json::json;
 
+use super::late_car;
 use super::request::{asked, find, name_passenger};
 use super::ride_words::{called, eta, vehicle};
 use crate::cli::order::{OrderCommand, PlaceArgs};
@@ -74,14 +75,17 @@ fn show(order: &OrderJson, out: Output) -> Result<(), Failure> {
     }
     let is_searching = order.order_state == "searching";
     let ride = order.ride.as_ref().filter(|ride| !is_searching && ride.summary.agreement.is_some());
+    let dearer_car = ride.and_then(|ride| late_car::dearer_car(&ride.summary, order.waits_for.as_ref()));
     let fields = [
         ("order", Some(order.order_key.clone())),
         ("state", Some(state(order))),
-        ("waits", order.waits_for.as_ref().map(ToString::to_string)),
+        ("waits", order.waits_for.as_ref().filter(|_| dearer_car.is_none()).map(ToString::to_string)),
         ("until", is_searching.then(|| output::clock(&order.deadline))),
         ("ride", ride.map(|ride| called(&ride.summary).to_string())),
         ("vehicle", ride.and_then(|ride| ride.vehicle.as_ref()).map(vehicle)),
         ("there in", coming(order).and_then(|ride| ride.eta_ms).map(eta)),
+        ("delay", late_car::delay(order.delay_ms)),
+        ("dearer car", dearer_car),
         (
             "note",
             coming(order)

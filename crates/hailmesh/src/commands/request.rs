@@ -15,11 +15,11 @@ use hailmesh_types::{Money, MoneyError, PublicKey, Role};
 use hailmesh_wire::RideState;
 use serde_json::{Value, json};
 
-use super::itinerary;
 use super::locate::{near, waypoint, waypoints};
 use super::ride::{ask, confirm, details, is_firm, refusal};
 use super::ride_words::{called, eta, next_step, vehicle};
 use super::select_ride::SelectedRide;
+use super::{itinerary, late_car};
 use crate::cli::itinerary::{OrderArgs, PassengerArgs, StopArgs};
 use crate::cli::place;
 use crate::cli::trip::{RequestArgs, TripArgs};
@@ -74,7 +74,7 @@ pub(super) async fn run(
         Ok(begun) => begun,
         Err(failure) => return Err(node.named(failure).await),
     };
-    let ride = begun.summary.ride_id;
+    let ride = begun.summary.ride_id.clone();
     let answered = async {
         let mut left = args.wait + SEARCH_MARGIN;
         loop {
@@ -87,7 +87,7 @@ pub(super) async fn run(
     };
     let settled = tokio::select! {
         settled = answered => settled?,
-        never = report_progress(&node, &ride, out) => match never {},
+        never = report_progress(&node, &begun.summary, limit.is_some(), out) => match never {},
         () = stop.next() => {
             let now = call_off(&node, &ride).await?;
             if is_firm(&now.summary) {
@@ -132,12 +132,14 @@ pub(super) async fn run(
 }
 
 /// Says what the search waits for, whenever that has changed.
-async fn report_progress(node: &Client, ride: &str, out: Output) -> Infallible {
+async fn report_progress(node: &Client, ride: &RideSummary, has_limit: bool, out: Output) -> Infallible {
     let mut said = None;
     loop {
         tokio::time::sleep(PROGRESS_INTERVAL).await;
-        let details = details(node, ride).await;
-        let why = refusal(&details).or_else(|| details.waits_for.map(|waits_for| waits_for.text));
+        let details = details(node, &ride.ride_id).await;
+        let dearer_car = late_car::dearer_car(ride, details.waits_for.as_ref()).filter(|_| !has_limit);
+        let why =
+            refusal(&details).or(dearer_car).or_else(|| details.waits_for.map(|waits_for| waits_for.text));
         if let Some(why) = why.filter(|why| said.as_ref() != Some(why)) {
             let hint = if said.is_none() { "; Ctrl-C stops the search" } else { "" };
             out.remark(format!("still looking: {why}{hint}"));
@@ -381,6 +383,11 @@ async fn firm(node: &Client, ride: &RideJson, out: Output) -> Result<(), Failure
     out.line(format!("ride {} is firm: {most}{fare}{eta}{settled}", called(summary)))?;
     if ride.finishing_another_ride {
         out.line(super::ride::FINISHING)?;
+    }
+    let details = details(node, &summary.ride_id).await;
+    let dearer_car = late_car::dearer_car(summary, details.waits_for.as_ref());
+    for line in late_car::delay(details.delay_ms).into_iter().chain(dearer_car) {
+        out.line(line)?;
     }
     if let Some(driver) = &summary.counterparty {
         out.line(format!("driver {driver}"))?;

@@ -17,7 +17,7 @@ use serde_json::json;
 use super::here::position;
 use super::ride_words::{bill_items, called, commands_for, cost, next_step, row_of, state};
 use super::select_ride::{self, SelectedRide};
-use super::{booking, change, correct, itinerary, notes, quote, receipt, request, show, taximeter};
+use super::{booking, change, correct, itinerary, late_car, notes, quote, receipt, request, show, taximeter};
 use crate::cli::itinerary::OrderArgs;
 use crate::cli::{ListArgs, RideCommand, RideIdArg};
 use crate::client::{self, Client, CodedFailure};
@@ -63,6 +63,7 @@ pub(super) async fn run(homes: &Homes, action: RideCommand, out: Output) -> Resu
         }
         RideCommand::Receipt { ride, out: file } => receipt::run(homes, &ride, file.as_deref(), out).await?,
         RideCommand::Cancel { ride, fee } => cancel(homes, &ride, fee.as_deref(), out).await?,
+        RideCommand::AllowFare { ride, fare } => late_car::allow_fare(homes, &ride, &fare, out).await?,
         RideCommand::Accept { ride, total, car } => {
             let found = select_ride::find(homes, ride.ride.as_deref(), "accept").await?;
             match correct::question(&found, &car).await? {

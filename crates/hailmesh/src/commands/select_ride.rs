@@ -210,7 +210,7 @@ fn side(action: &str) -> Option<Role> {
     match action {
         "counter" | "en-route" | "arrive" | "board" | "board-unconfirmed" | "continue" | "complete"
         | "paid" | "correct-payment" | "withdraw-bill" => Some(Role::Driver),
-        "change" | "confirm-boarding" | "deny-boarding" | "share" | "tip" => Some(Role::Rider),
+        "allow-fare" | "change" | "confirm-boarding" | "deny-boarding" | "share" | "tip" => Some(Role::Rider),
         _ => None,
     }
 }
@@ -224,6 +224,7 @@ pub(super) fn fits(action: &str, ride: &RideSummary) -> bool {
         "accept" if !driver && ride.claimed.is_some() => true,
         "accept" | "decline" => is(if driver { RideState::Requested } else { RideState::InProgress }),
         "confirm-boarding" | "deny-boarding" => ride.agreement.is_some() && ride.cost.is_none(),
+        "allow-fare" => coming || is(RideState::Requested),
         "counter" => is(RideState::Requested),
         "en-route" | "arrive" => coming,
         "board" => coming || is(RideState::Arrived),

@@ -12,7 +12,7 @@ use super::ride_words::{
     wanted,
 };
 use super::select_ride::SelectedRide;
-use super::{drivers, itinerary, notes};
+use super::{drivers, itinerary, late_car, notes};
 use crate::exit::{Exit, Failure};
 use crate::output::{self, Output};
 use crate::signals::Signals;
@@ -29,8 +29,15 @@ pub(super) async fn run(found: &SelectedRide, out: Output) -> Result<(), Failure
         _ => None,
     };
     let route = itinerary::of(found).await;
+    let details = details(&found.node, &ride.summary.ride_id).await;
     if out.json {
         let mut document = serde_json::json!(ride);
+        if let Some(delay_ms) = details.delay_ms {
+            document["delay_ms"] = serde_json::json!(delay_ms);
+        }
+        if let Some(waits_for) = &details.waits_for {
+            document["waits_for"] = serde_json::json!(waits_for);
+        }
         if !itinerary::fields(&route).is_empty() {
             document["itinerary"] = serde_json::json!(route);
         }
@@ -44,7 +51,6 @@ pub(super) async fn run(found: &SelectedRide, out: Output) -> Result<(), Failure
     }
     let summary = &ride.summary;
     let cost = cost_after_payment(&found.node, summary, ride.price.as_ref()).await;
-    let details = details(&found.node, &summary.ride_id).await;
     let warning = warning(found, ride).await;
     let mut lines = vec![
         ("ride", summary.name.clone().unwrap_or_default()),
@@ -79,6 +85,8 @@ pub(super) async fn run(found: &SelectedRide, out: Output) -> Result<(), Failure
         add("disputed", Some(format!("by the {}: {}", dispute.by, output::theirs(&dispute.text))));
     }
     add("eta", arrival(ride).filter(|_| summary.is_open()));
+    add("delay", late_car::delay(details.delay_ms));
+    add("dearer car", late_car::dearer_car(summary, details.waits_for.as_ref()));
     let relayed = ride.relayed.then_some("over a relay, which cannot read it");
     add("connection", silence(ride).or(relayed).map(str::to_owned));
     add("asked for", ride.wanted.as_ref().map(|asked| wanted(asked, ride.price.as_ref())));
@@ -232,6 +240,8 @@ pub(super) async fn watch(found: &SelectedRide, out: Output) -> Result<Exit, Fai
                 .iter()
                 .map(ToString::to_string)
                 .chain(refusal(&details))
+                .chain(late_car::delay(details.delay_ms))
+                .chain(late_car::dearer_car(&ride.summary, details.waits_for.as_ref()))
                 .map(|text| format!("\n{text}")),
         );
         line.extend(warning(found, &ride).await.map(|warning| format!("\n{warning}")));

@@ -28,14 +28,14 @@ fn listening(world: &mut World) -> Name {
 
 #[test]
 fn a_rider_whose_question_for_cars_was_lost_does_not_take_the_first_that_gossip_brings() {
-    for gap_ms in [3_000, 5_000, 8_000, 12_000] {
+    for gap_ms in (1_000..5_000).step_by(250).chain([8_000, 12_000]) {
         let mut world = World::of(1_241);
         world.join(None, Config::default());
         let near = world.driver(&off(200.0, 0.0));
         let far = world.driver(&off(2_500.0, 0.0));
         world.run(30_000);
         let rider = world.rider();
-        set_latency(&mut world, 300);
+        set_latency(&mut world, 600);
         world.run(1_000);
         cut_off(&mut world, rider);
         world.ask(rider, patient());

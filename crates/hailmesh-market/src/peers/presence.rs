@@ -21,7 +21,7 @@ pub(crate) struct Presence {
     /// When the node began to check its link, if no message has come since.
     pub(super) checked_at: Option<Timestamp>,
     /// Whether a gap may have hidden offers that the node has not asked for yet.
-    pub(crate) is_catch_up_due: bool,
+    pub(super) is_catch_up_due: bool,
 }
 
 impl Presence {

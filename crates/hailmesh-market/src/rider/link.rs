@@ -16,8 +16,26 @@ impl Rider {
                 shared.offers.catch_up_after_gap(&mut shared.context, &mut shared.peers);
                 self.on_reconnected(shared);
             }
-            Some(_) => self.wake_searches(&mut shared.context),
+            Some(_) => {
+                self.repeat_lost_question(shared);
+                self.wake_searches(&mut shared.context);
+            }
             None => {}
+        }
+    }
+
+    /// A gap that is too short to notice may have swallowed the question for cars (P15.4). A search that has asked no car
+    /// yet repeats it once, and waits for the answer anew.
+    fn repeat_lost_question(&mut self, shared: &mut Shared) {
+        if !shared.peers.exchanges().awaits_cars() || shared.peers.link().is_congested(shared.context.now()) {
+            return;
+        }
+        let mut is_due = false;
+        for search in self.searches.values_mut().filter(|search| search.first_request.is_none()) {
+            is_due |= !std::mem::replace(&mut search.has_repeated_question, true);
+        }
+        if is_due {
+            shared.offers.catch_up_again(&mut shared.context, &mut shared.peers);
         }
     }
 

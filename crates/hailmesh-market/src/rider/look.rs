@@ -212,16 +212,14 @@ impl Search {
         if asked.is_none() && best.is_none() {
             return true;
         }
-        // Gossip can bring a first car before the node has a peer to ask, or before it asks again after a gap.
+        // Gossip can bring a first car before the node has a peer to ask.
         let since = asked.max(self.need.map(|need| need.since)).unwrap_or(self.started);
-        let is_question_due = peers.presence().is_catch_up_due;
-        let since = since.max(peers.presence().online_since().filter(|_| is_question_due).unwrap_or(since));
         let has_far_car = best.is_some_and(|best| best.drive > FAR_BETTER_BY_MIN);
         let trips = if path.has_relay && !has_far_car { 1 } else { CATCH_UP_TRIPS_MAX };
         let awaits_peers = !path.has_relay && best.is_none_or(|best| drive_of(best) > CLOSE_DRIVE_MAX);
         context.now() < since + CATCH_UP_MARGIN + peers.round_trips(trips, context)
             && (awaits_peers
-                || (asked.is_none() || is_question_due) && has_far_car
+                || asked.is_none() && has_far_car
                 || peers.exchanges().awaits_cars())
     }
 

@@ -62,6 +62,8 @@ pub(super) struct Search {
     pub(super) has_met_busy_car: bool,
     /// Whether a REQUEST has failed without counting against its car.
     pub(super) has_resent: bool,
+    /// Whether the search has repeated a question for cars that may have been lost.
+    pub(super) has_repeated_question: bool,
     /// How many other riders this rider heard at its last look.
     pub(super) other_riders: usize,
     pub(super) drives: Drives,
@@ -168,6 +170,7 @@ impl Search {
             decline_count: 0,
             has_met_busy_car: false,
             has_resent: false,
+            has_repeated_question: false,
             other_riders: 0,
             need: None,
             waits_for: WaitsFor::LookingAround,

@@ -23,6 +23,7 @@ mod changes;
 mod dealings;
 mod endings;
 mod journal;
+mod losses;
 mod points;
 mod receipts;
 mod service;
@@ -44,9 +45,9 @@ pub(crate) use dealings::{Fate, Message, Step};
 pub(crate) use endings::agree;
 pub use endings::{Parties, Settled, settled};
 pub use journal::{Journal, Slot, by_accept, sides};
+pub use losses::Losses;
 pub use points::{Clause, Point, clause_of, clauses_of, clears, queued};
 pub use receipts::Receipts;
-pub use service::Losses;
 pub(crate) use service::{
     Awaited, Car, Finishing, GRACE_MS, LOOK_INTERVAL_MS, Order, RestOfDrive, Service, Town,
 };

@@ -16,7 +16,6 @@
 //! `losses` measures the harm: the minutes that riders lose. docs/guarantees.md names every case that these checks excuse.
 
 mod comes;
-mod losses;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -27,9 +26,8 @@ use hailmesh_types::{Cell, Duration, Money, Resolution, Tariff};
 use hailmesh_wire::{AcceptMode, DriverTerms};
 
 pub(crate) use self::comes::Awaited;
-use self::losses::Alternatives;
-pub use self::losses::Losses;
 use super::dealings::Dealings;
+use super::losses::{Alternatives, Losses};
 use super::{VIOLATIONS_MAX, Violation};
 use crate::roads::{Junction, Roads};
 use crate::traffic::LOG_DEVIATIONS;
@@ -185,7 +183,7 @@ impl Service {
             let case = Case { service: self, town, cars, order, pickup, now_ms };
             wanted.extend(case.wanted_cars());
             let mut alternatives = ended.remove(&key).unwrap_or_default();
-            alternatives.look(&case);
+            case.compare_with(&mut alternatives);
             let (choice, far_car) = case.judge_choice(choices_before.get(&key).copied());
             let fault = match (waiting_ms, order.car) {
                 _ if order.is_congested => None,

@@ -9,7 +9,6 @@ mod mishap;
 mod next_ride;
 mod private;
 mod slips;
-mod stopping;
 mod taximeter;
 mod true_ending;
 
@@ -57,7 +56,6 @@ pub(super) struct DriverPerson {
     pub(super) heading_rides: HeadingRides,
     /// Since when the car stands for good in the middle of a drive.
     pub(super) stopped_ms: Option<u64>,
-    mishap: mishap::MishapState,
     /// When a car whose ride has ended during a slowdown gets out of that.
     pub(super) slowed_until_ms: u64,
     /// When the driver has billed the passenger.
@@ -134,7 +132,6 @@ impl DriverPerson {
             goal: None,
             heading_rides: HeadingRides::default(),
             stopped_ms: None,
-            mishap: mishap::MishapState::default(),
             slowed_until_ms: 0,
             billed_ms: None,
             taximeter: taximeter::Taximeter::default(),
@@ -175,7 +172,6 @@ impl DriverPerson {
         }
         self.task = Task::Idle { at };
         self.stopped_ms = None;
-        self.mishap = mishap::MishapState::default();
         self.billed_ms = None;
         (at, self.turn_ms.max(at_ms))
     }
@@ -210,7 +206,7 @@ impl DriverPerson {
             return RestOfDrive::none(self.at(shared, at_ms));
         };
         // A detour holds the car up, as a stop does.
-        let (end, ahead_ms, due_ms) = match self.mishap.after_detour {
+        let (end, ahead_ms, due_ms) = match leg.after_detour {
             Some(pickup) => {
                 let drive_ms = |from| u64::from(shared.roads().drive(from, pickup).ms);
                 (pickup, drive_ms(leg.at(shared, at_ms)), leg.due_ms + drive_ms(leg.to))

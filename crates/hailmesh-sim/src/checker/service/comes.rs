@@ -1,6 +1,8 @@
 //! The check *comes*: a rider does not keep a car that has stopped, or is far too late, while a better one is free.
+//! The measure of lost minutes gets the same truth about the car.
 
-use super::{CELL_DRIVE_MS, Car, Case, FARTHER_MAX_MS};
+use super::{CELL_DRIVE_MS, Car, Case, FARTHER_MAX_MS, ms};
+use crate::checker::losses::{Alternatives, ComingCar, Situation};
 use crate::checker::story::Sighting;
 
 /// How long a car may stand before its rider must prefer another, and how much of that it may need to notice.
@@ -37,14 +39,45 @@ impl Case<'_> {
         })
     }
 
+    /// Shows the measure of lost minutes this order's car, and those that it could have.
+    pub(super) fn compare_with(&self, alternatives: &mut Alternatives) {
+        let Self { order, now_ms, .. } = *self;
+        let coming = |host| {
+            let car = self.cars.get(&host)?;
+            Some(ComingCar {
+                host,
+                drive_ms: self.drive_ms(car),
+                left_ms: self.left_ms(car),
+                held_up_ms: car.rest_of_drive.held_up_ms,
+                standstill_ms: car
+                    .rest_of_drive
+                    .standing_since_ms
+                    .map_or(0, |at_ms| now_ms.saturating_sub(at_ms)),
+                due_ms: self.due_ms(host),
+                is_silent: car.reachable_ms > now_ms,
+                is_abandoned: order.awaited.is_some_and(|awaited| awaited.is_abandoned),
+            })
+        };
+        let tariff = order.signed_tariff.as_ref().unwrap_or(&self.town.tariff);
+        let others = self.able_cars().filter(|(host, _)| order.car != Some(*host));
+        alternatives.look(&Situation {
+            now_ms,
+            is_reachable: order.reachable_ms <= now_ms,
+            car: order.car.and_then(coming),
+            free_time_ms: if order.request.change_car { ms(tariff.cancel_free) } else { 0 },
+            free_cars: others.map(|(host, car)| (host, self.drive_ms(car))).collect(),
+            has_declined: &|car| self.service.dealings.has_declined(order.host, car, order.placed_ms),
+        });
+    }
+
     /// The car's true drive to the pickup, after the one that it is on.
-    pub(super) fn left_ms(&self, car: &Car) -> u64 {
+    fn left_ms(&self, car: &Car) -> u64 {
         let rest = car.rest_of_drive;
         rest.ahead_ms + u64::from(self.town.roads.drive_at(rest.end, self.pickup, self.now_ms).ms)
     }
 
     /// The latest time that a car has promised to this rider.
-    pub(super) fn due_ms(&self, car: u32) -> Option<u64> {
+    fn due_ms(&self, car: u32) -> Option<u64> {
         self.service.dealings.due_ms(self.order.host, car)
     }
 

@@ -19,6 +19,17 @@ pub(in crate::city) struct Leg {
     /// When the car has stopped for good, if it has.
     stopped_ms: Option<u64>,
     slowdown: Slowdown,
+    /// The pickup, if this leg leads to the far end of a detour.
+    pub(super) after_detour: Option<Junction>,
+    /// A fault of the receiver, with its beginning and its end.
+    pub(super) bad_fixes: Option<(FixFault, u64, u64)>,
+}
+
+#[derive(Clone, Copy)]
+pub(super) enum FixFault {
+    Tunnel,
+    Frozen,
+    Jump,
 }
 
 /// A time in which a car has only a share of its speed, or none.
@@ -56,6 +67,8 @@ impl Leg {
             stretch,
             stopped_ms: None,
             slowdown: Slowdown::default(),
+            after_detour: None,
+            bad_fixes: None,
         }
     }
 

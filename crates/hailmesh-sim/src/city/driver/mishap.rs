@@ -1,8 +1,8 @@
-//! What happens to a town's car on its way to a pickup, and what its receiver makes of it. Its node is told none of it.
+//! What happens to a town's car on its way, and what its receiver makes of it. Its node is told none of it.
 
 use hailmesh_types::GeoPoint;
 
-use super::leg::Leg;
+use super::leg::{FixFault, Leg};
 use super::{POSITION_INTERVAL_MS, Task, Trip};
 use crate::city::freeze::Freeze;
 use crate::city::host::Host;
@@ -38,13 +38,6 @@ enum Mishap {
     BadFixes(FixFault),
 }
 
-#[derive(Clone, Copy)]
-enum FixFault {
-    Tunnel,
-    Frozen,
-    Jump,
-}
-
 const MISHAPS: [Mishap; 9] = [
     Mishap::Refuels,
     Mishap::WaitsNearby,
@@ -56,15 +49,6 @@ const MISHAPS: [Mishap; 9] = [
     Mishap::BadFixes(FixFault::Frozen),
     Mishap::BadFixes(FixFault::Jump),
 ];
-
-/// What a driver has to remember of the mishap of its drive.
-#[derive(Clone, Copy, Default)]
-pub(super) struct MishapState {
-    /// The pickup, while the car drives to the far end of a detour.
-    pub(super) after_detour: Option<Junction>,
-    /// A fault of the receiver, with its beginning and its end.
-    bad_fixes: Option<(FixFault, u64, u64)>,
-}
 
 /// What the receiver of a car reports while the car stands.
 #[derive(Clone, Copy, PartialEq)]
@@ -122,8 +106,9 @@ impl Host {
             Mishap::WaitsForFerry => leg.slow_down(from_ms, minutes(draws, 10, 20), 0.0),
             Mishap::Detour => {
                 if let Some(via) = shared.detour_end(&leg, draws) {
-                    self.driver().mishap.after_detour = Some(leg.to);
+                    let pickup = leg.to;
                     leg = Leg::new(shared, leg.from, via, leg.left_ms);
+                    leg.after_detour = Some(pickup);
                 }
             }
             Mishap::Silence => self.freeze = Freeze::between(from_ms, leg.due_ms.min(shared.evening_ms())),
@@ -132,17 +117,36 @@ impl Host {
                     FixFault::Jump => POSITION_INTERVAL_MS,
                     FixFault::Tunnel | FixFault::Frozen => draws.between(30_000, 150_000).into(),
                 };
-                self.driver().mishap.bad_fixes = Some((fault, from_ms, from_ms + time_ms));
+                leg.bad_fixes = Some((fault, from_ms, from_ms + time_ms));
             }
         }
         leg
+    }
+
+    /// Stops the car for good if its time for that has come. Its node stays online, and it drives again once its ride has ended.
+    pub(super) fn stop_if_due(&mut self, shared: &Shared, at_ms: u64) -> Option<()> {
+        let share = shared.options.everyday?.stopping;
+        let host = self.id;
+        let driver = self.driver();
+        let (leg, share) = match &mut driver.task {
+            Task::ToPickup(trip) => (&mut trip.leg, share),
+            Task::ToDrop(trip) => (&mut trip.leg, share / 3.0),
+            _ => return None,
+        };
+        let mut draws = Draws::of(shared.seed, 0x570b, host.into(), leg.left_ms);
+        let stop_ms = leg.left_ms + draws.next() % (leg.due_ms - leg.left_ms).max(1);
+        let is_due = draws.chance(share) && (stop_ms..leg.due_ms).contains(&at_ms);
+        (is_due && driver.stopped_ms.is_none()).then(|| {
+            leg.stop(at_ms);
+            driver.stopped_ms = Some(at_ms);
+        })
     }
 
     /// At the far end of a detour, the car turns towards the pickup.
     pub(super) fn end_detour_if_due(&mut self, shared: &Shared, at_ms: u64) {
         let driver = self.driver();
         if let Task::ToPickup(Trip { leg, .. }) = &mut driver.task
-            && let Some(pickup) = driver.mishap.after_detour.take_if(|_| leg.due_ms <= at_ms)
+            && let Some(pickup) = leg.after_detour.filter(|_| leg.due_ms <= at_ms)
         {
             driver.empty_m += u64::from(leg.drive_m);
             *leg = Leg::new(shared, leg.to, pickup, leg.due_ms);
@@ -156,11 +160,8 @@ impl Host {
         let standing_since = leg.standing_since(at_ms);
         let receiver = standing_since.map_or(Receiver::Steady, |_| shared.receiver(host));
         let stood_ms = at_ms - standing_since.unwrap_or(at_ms);
-        let bad_fixes = self.driver().mishap.bad_fixes;
-        let fix = match (
-            bad_fixes.filter(|(_, from_ms, until_ms)| (*from_ms..*until_ms).contains(&at_ms)),
-            receiver,
-        ) {
+        let bad_fixes = leg.bad_fixes.filter(|(_, from_ms, until_ms)| (*from_ms..*until_ms).contains(&at_ms));
+        let fix = match (bad_fixes, receiver) {
             (Some((FixFault::Tunnel, ..)), _) => None,
             (Some((FixFault::Frozen, from_ms, _)), _) => Some(leg.fix(shared, host, from_ms)),
             (Some((FixFault::Jump, ..)), _) => north_of(fix, JUMP_M),

@@ -10,14 +10,14 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use super::{Case, LOOK_INTERVAL_MS, ms};
-
 /// An order that loses more than this counts, milliseconds.
 const LOSS_MAX_MS: u64 = 180_000;
 /// A standstill of this length shows that a car is in trouble, milliseconds.
 const STANDSTILL_MAX_MS: u64 = 180_000;
 /// A car counts once it has stayed free for so long, milliseconds. Otherwise two riders could both have had it.
-const UNCONTESTED_MS: u64 = 3 * LOOK_INTERVAL_MS;
+const UNCONTESTED_MS: u64 = 15_000;
+/// A car with so short a drive is at the pickup, milliseconds.
+const AT_PICKUP_MS: u64 = 5_000;
 
 /// How many orders have lost over three minutes against the best car that they could have had.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -88,6 +88,34 @@ impl BestPickups {
     }
 }
 
+/// The truth about a waiting order at one moment. Times are in milliseconds.
+pub(super) struct Situation<'a> {
+    pub(super) now_ms: u64,
+    pub(super) is_reachable: bool,
+    pub(super) car: Option<ComingCar>,
+    /// For how long after an agreement the rider would change its car, and could without a fee.
+    pub(super) free_time_ms: u64,
+    /// The other cars that could serve the order, each with its drive.
+    pub(super) free_cars: Vec<(u32, u64)>,
+    pub(super) has_declined: &'a dyn Fn(u32) -> bool,
+}
+
+/// The truth about an order's car. Times are in milliseconds.
+#[derive(Clone, Copy, Default)]
+pub(super) struct ComingCar {
+    pub(super) host: u32,
+    /// The whole drive without traffic, what is left of it with traffic, and what stops and detours will add.
+    pub(super) drive_ms: u64,
+    pub(super) left_ms: u64,
+    pub(super) held_up_ms: u64,
+    pub(super) standstill_ms: u64,
+    /// The car's latest promised time.
+    pub(super) due_ms: Option<u64>,
+    pub(super) is_silent: bool,
+    /// Whether the car no longer holds the agreement.
+    pub(super) is_abandoned: bool,
+}
+
 /// An order's car at the last look. Times are in milliseconds.
 #[derive(Clone, Copy)]
 struct Agreed {
@@ -104,6 +132,22 @@ struct Agreed {
 }
 
 impl Agreed {
+    fn of(car: ComingCar, now_ms: u64, before: Option<Self>) -> Self {
+        let expected_ms = now_ms + car.left_ms;
+        let known_ms = if car.is_silent || car.is_abandoned { now_ms } else { expected_ms };
+        Self {
+            car: car.host,
+            since_ms: before.map_or(now_ms, |before| before.since_ms),
+            planned_ms: before.map_or(now_ms + car.drive_ms, |before| before.planned_ms),
+            true_ms: expected_ms + car.held_up_ms,
+            expected_ms,
+            is_in_trouble: car.due_ms.is_some_and(|due_ms| due_ms < known_ms)
+                || car.standstill_ms >= STANDSTILL_MAX_MS,
+            is_abandoned: car.is_abandoned,
+            is_at_pickup: car.left_ms + car.held_up_ms <= AT_PICKUP_MS,
+        }
+    }
+
     /// The delay that the car has had so far, unless it has shown.
     const fn unseen_delay_ms(self) -> u64 {
         if self.is_in_trouble { 0 } else { self.expected_ms.saturating_sub(self.planned_ms) }
@@ -121,15 +165,14 @@ pub(super) struct Alternatives {
 }
 
 impl Alternatives {
-    pub(super) fn look(&mut self, case: &Case<'_>) {
-        let before = self.agreed.take();
-        self.agreed = case.agreed(before);
-        let has_declined =
-            |car: u32| case.service.dealings.has_declined(case.order.host, car, case.order.placed_ms);
-        let kept = before.filter(|before| case.order.car == Some(before.car) && !before.is_abandoned);
+    pub(super) fn look(&mut self, now: &Situation<'_>) {
+        let (before, has_declined) = (self.agreed, now.has_declined);
+        let present = now.car.map(|car| car.host);
+        let kept = before.filter(|before| present == Some(before.car) && !before.is_abandoned);
+        self.agreed = now.car.map(|car| Agreed::of(car, now.now_ms, kept));
         let is_gone = |before: &Agreed| {
             has_declined(before.car)
-                || case.order.car != Some(before.car) && before.is_at_pickup
+                || present != Some(before.car) && before.is_at_pickup
                 || before.is_abandoned
         };
         if let Some(gone) = before.filter(is_gone) {
@@ -139,30 +182,31 @@ impl Alternatives {
         if let Some(agreed) = self.agreed.filter(|agreed| !agreed.is_abandoned) {
             self.follow_car(kept, agreed);
         }
-        if case.order.reachable_ms > case.now_ms {
+        if now.is_reachable {
+            self.note_free_cars(now);
+        } else {
             self.since_trouble.0.clear();
             self.candidates.clear();
-        } else {
-            self.note_free_cars(case);
         }
         for pickups in [&mut self.in_hindsight, &mut self.since_trouble] {
             pickups.0.retain(|car, _| !has_declined(*car));
         }
     }
 
-    fn note_free_cars(&mut self, case: &Case<'_>) {
-        let may_change =
-            self.agreed.is_none_or(|agreed| agreed.is_in_trouble || case.is_free_to_leave(agreed));
+    fn note_free_cars(&mut self, now: &Situation<'_>) {
+        let may_change = self
+            .agreed
+            .is_none_or(|agreed| agreed.is_in_trouble || now.now_ms < agreed.since_ms + now.free_time_ms);
         let before = std::mem::take(&mut self.candidates);
-        for (host, car) in case.able_cars().filter(|(host, _)| case.order.car != Some(*host)) {
+        for &(host, drive_ms) in &now.free_cars {
             let mut candidate = before.get(&host).copied();
             if let Some((_, pickup_ms)) =
-                candidate.take_if(|(since_ms, _)| *since_ms + UNCONTESTED_MS <= case.now_ms)
+                candidate.take_if(|(since_ms, _)| *since_ms + UNCONTESTED_MS <= now.now_ms)
             {
                 self.in_hindsight.note(host, pickup_ms);
                 self.since_trouble.note(host, pickup_ms + self.agreed.map_or(0, Agreed::unseen_delay_ms));
             }
-            let fresh = may_change.then(|| (case.now_ms, case.now_ms + case.drive_ms(car)));
+            let fresh = may_change.then(|| (now.now_ms, now.now_ms + drive_ms));
             self.candidates.extend(candidate.or(fresh).map(|candidate| (host, candidate)));
         }
     }
@@ -194,36 +238,54 @@ impl Alternatives {
     }
 }
 
-impl Case<'_> {
-    fn agreed(&self, before: Option<Agreed>) -> Option<Agreed> {
-        let host = self.order.car?;
-        let car = self.cars.get(&host)?;
-        let is_abandoned = self.order.awaited.is_some_and(|awaited| awaited.is_abandoned);
-        let expected_ms = self.now_ms + self.left_ms(car);
-        let is_late = self.due_ms(host).is_some_and(|due_ms| {
-            let is_silent = is_abandoned || car.reachable_ms > self.now_ms;
-            due_ms < if is_silent { self.now_ms } else { expected_ms }
-        });
-        let before = before.filter(|before| before.car == host && !before.is_abandoned);
-        Some(Agreed {
-            car: host,
-            since_ms: before.map_or(self.now_ms, |it| it.since_ms),
-            planned_ms: before.map_or(self.now_ms + self.drive_ms(car), |it| it.planned_ms),
-            true_ms: expected_ms + car.rest_of_drive.held_up_ms,
-            is_abandoned,
-            is_at_pickup: self.left_ms(car) + car.rest_of_drive.held_up_ms <= LOOK_INTERVAL_MS,
-            expected_ms,
-            is_in_trouble: is_late
-                || car
-                    .rest_of_drive
-                    .standing_since_ms
-                    .is_some_and(|at_ms| at_ms + STANDSTILL_MAX_MS <= self.now_ms),
-        })
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const MINUTE_MS: u64 = 60_000;
+
+    /// Whether an order that waits for so many minutes loses in hindsight, and avoidably. Car 2 is free, two minutes away.
+    fn loses(minutes: u64, car_at: impl Fn(u64) -> Option<ComingCar>) -> [bool; 2] {
+        let mut alternatives = Alternatives::default();
+        for now_ms in (0..minutes * MINUTE_MS).step_by(5_000) {
+            let car = car_at(now_ms);
+            let free_cars = Vec::from_iter(car.is_none_or(|car| car.host != 2).then_some((2, 2 * MINUTE_MS)));
+            let has_declined = &|_| false;
+            alternatives.look(&Situation {
+                now_ms,
+                is_reachable: true,
+                car,
+                free_time_ms: 0,
+                free_cars,
+                has_declined,
+            });
+        }
+        let mut losses = Losses::default();
+        alternatives.end(minutes * MINUTE_MS, &mut losses);
+        [losses.in_hindsight == 1, losses.avoidable == 1]
     }
 
-    /// Whether the rider allows a change, and the tariff's free time still lasts.
-    fn is_free_to_leave(&self, agreed: Agreed) -> bool {
-        let tariff = self.order.signed_tariff.as_ref().unwrap_or(&self.town.tariff);
-        self.order.request.change_car && self.now_ms < agreed.since_ms + ms(tariff.cancel_free)
+    #[test]
+    fn a_rider_without_a_car_loses_what_exceeds_the_drive_of_a_free_one() {
+        assert_eq!(loses(5, |_| None), [false; 2]);
+        assert_eq!(loses(6, |_| None), [true; 2]);
+    }
+
+    #[test]
+    fn a_breakdown_is_an_avoidable_loss_only_if_the_rider_stays_long_after_it_has_shown() {
+        let changing_at = |minute: u64| {
+            loses(minute + 2, |now_ms| {
+                let drive = ComingCar { drive_ms: 2 * MINUTE_MS, ..ComingCar::default() };
+                let standing = ComingCar {
+                    left_ms: MINUTE_MS,
+                    held_up_ms: 99 * MINUTE_MS,
+                    standstill_ms: now_ms,
+                    ..drive
+                };
+                let second = ComingCar { host: 2, left_ms: (minute + 2) * MINUTE_MS - now_ms, ..drive };
+                (now_ms > 20_000).then_some(if now_ms < minute * MINUTE_MS { standing } else { second })
+            })
+        };
+        assert_eq!([changing_at(4), changing_at(10)], [[true, false], [true, true]]);
     }
 }

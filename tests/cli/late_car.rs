@@ -70,7 +70,7 @@ fn a_request_without_a_limit_takes_a_dearer_car_only_by_the_command_that_it_name
 
     wait.place.says(&wait.place.home("driver"), &["ride", "cancel"]);
     let watch = Node::spawn(wait.place.command(&["--home", &home, "ride", "watch"]));
-    watch.wait_stdout(|line| line.contains("unless you have set a limit"));
+    watch.wait_stdout(|line| line.contains("a car is") && line.contains("allow-fare"));
     wait.consent();
 }
 

@@ -115,8 +115,8 @@ pub enum Action {
     /// Take an action about one of a ride's [other cars](crate::RideDetails::other_cars): `Correct`, `AcceptFare`,
     /// `Decline` or `AnswerBoarding` (riders).
     ForCar(AgreementId, Box<Action>),
-    /// Let a search without a limit replace its car by a dearer one, up to this fare (riders; P14.7). The present car
-    /// stays until the other has agreed. A lower fare takes the consent back, and so does a restart.
+    /// Let a search replace its car by a dearer one, up to this fare, also above the order's limit (riders; P14.7). The
+    /// present car stays until the other has agreed. A lower fare takes the consent back, and so does a restart.
     AllowFare(RideId, hailmesh_types::Money),
 }
 

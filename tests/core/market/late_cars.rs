@@ -3,7 +3,7 @@
 use hailmesh_market::codes::WaitsFor;
 use hailmesh_market::{Action, CarVerdict, Response, RideDetails, RideId, RideOrder, RideRequest};
 use hailmesh_types::{Duration, Money, Tariff};
-use hailmesh_wire::RideState;
+use hailmesh_wire::{Kind, RideState};
 
 use crate::matching::off;
 use crate::prices::priced;
@@ -117,7 +117,7 @@ fn a_car_that_was_left_for_being_late_is_no_lost_driver() {
 
 #[test]
 fn a_standing_car_is_replaced_although_its_receiver_reports_only_moves() {
-    let mut wait = Wait::new(3_000.0, |order| order.request.change_car = true);
+    let mut wait = Wait::new(3_000.0, |_| {});
     wait.drive(130, |at_s| (3_000.0 - 8.0 * at_s, 0.0));
     let other = wait.world.driver(&off(-2_000.0, 0.0));
     wait.world.run(330_000);
@@ -162,8 +162,10 @@ fn the_countdown_of_a_late_car_follows_its_crawl_but_not_one_stop() {
 
 #[test]
 fn a_dearer_car_replaces_one_that_refuels_only_after_the_user_has_agreed() {
-    for is_order in [false, true] {
-        let mut wait = Wait::new(3_000.0, |order| order.takes_dearer_replacement = is_order);
+    for (is_order, limit) in [(false, None), (true, None), (true, Some(usd(2_000)))] {
+        let mut wait = Wait::new(3_000.0, |order| {
+            (order.takes_dearer_replacement, order.request.max_fare) = (is_order, limit);
+        });
         let dearer = wait.dearer_car();
         wait.drive(120, |_| (3_000.0, 0.0));
         assert_eq!(wait.details().waits_for, None);
@@ -177,6 +179,20 @@ fn a_dearer_car_replaces_one_that_refuels_only_after_the_user_has_agreed() {
         wait.allow(fare);
         wait.world.run(10_000);
         assert!(wait.is_coming(dearer) && wait.details().waits_for.is_none());
+    }
+}
+
+#[test]
+fn a_consent_that_is_taken_back_before_the_other_car_has_answered_keeps_the_first_car() {
+    for limit in [None, Some(usd(2_000))] {
+        let mut wait = Wait::new(3_000.0, |order| order.request.max_fare = limit);
+        let dearer = wait.dearer_car();
+        wait.drive(240, |_| (3_000.0, 0.0));
+        wait.allow(wait.named_fare());
+        assert!(wait.world.run_until(20_000, |world| world.times_sent(dearer, Kind::Accept) > 0));
+        wait.allow(usd(0));
+        wait.world.run(10_000);
+        assert!(wait.is_coming(wait.car), "{limit:?}");
     }
 }
 
@@ -218,13 +234,16 @@ fn only_an_order_takes_a_dearer_car_unasked_once_its_car_has_cancelled_or_is_los
 
 #[test]
 fn a_nearer_car_whose_way_first_leads_away_is_kept_while_it_is_punctual() {
-    let mut wait = Wait::new(5_000.0, |_| {});
+    let mut wait = Wait::new(2_200.0, |_| {});
     let first = wait.car;
-    wait.car = wait.world.driver(&off(2_500.0, 0.0));
+    wait.car = wait.world.driver(&off(1_200.0, 0.0));
     wait.world.run(20_000);
     assert!(wait.is_coming(wait.car));
-    wait.drive(240, |at_s| (2_500.0, 3.0 * at_s));
-    assert!(wait.is_coming(wait.car) && !wait.is_coming(first));
+    let (job, released) =
+        (wait.world.last_ride(wait.car).unwrap().ride, wait.world.last_ride(first).unwrap().ride);
+    wait.drive(240, |at_s| (1_200.0, 3.0 * at_s));
+    assert_eq!(wait.world.state(wait.car, job), Some(RideState::EnRoute));
+    assert_eq!(wait.world.last_ride(first).unwrap().ride, released);
 }
 
 #[test]

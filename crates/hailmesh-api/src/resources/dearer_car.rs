@@ -24,8 +24,8 @@ pub(crate) struct AllowFareJson {
 }
 
 /// Lets the node take a dearer car, up to this fare, in place of one that is late or has cancelled. A present car stays
-/// until the other has agreed. Until then a lower fare takes the consent back, and so does a restart of the node. A ride
-/// with a `max_fare` keeps that limit. For riders.
+/// until the other has agreed. Until then a lower fare takes the consent back, and so does a restart of the node. The
+/// consent also holds above the ride's `max_fare`. For riders.
 #[utoipa::path(post, path = "/v1/rides/{id}/allow-fare", tag = "rides", params(("id" = String, Path, description = "Ride id")), request_body = AllowFareJson,
     responses((status = 200, body = RideJson), (status = 404, body = Problem, description = "No such ride"), (status = 409, body = Problem, description = "The ride looks for no other car")))]
 pub(crate) async fn allow_fare(

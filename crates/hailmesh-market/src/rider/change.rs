@@ -11,7 +11,7 @@ use hailmesh_types::{Amount, Duration, Money, PublicKey};
 use hailmesh_wire::{Accept, EndReason, Outcome, RideState, Verified, tariff_of};
 
 use super::certificates::Certificates;
-use super::choice::{Ranked, Survey};
+use super::choice::{Experience, Ranked, Survey, rank};
 use super::leaving::{GAIN_MIN, Progress, ReplaceableCar, told_drive};
 use super::planner::ANSWER_TIME;
 use super::rule::added_cost_ms;
@@ -66,6 +66,66 @@ impl Search {
             .seen
             .map_or_else(|| range(agreed.offer.body().cell), |seen| drive(Spot::Point(seen.point.0)));
         least > most.saturating_add(GAIN_MIN).saturating_add(busy_time(agreed.offer.body(), context.now()))
+    }
+}
+
+/// Compares other cars with the agreed one.
+struct Change<'a> {
+    shared: RidesView<'a>,
+    experience: &'a Experience,
+    search: &'a Search,
+    car: &'a ReplaceableCar,
+    agreed: &'a Agreement,
+}
+
+impl Change<'_> {
+    /// Whether a car would be worth the change, if its fare were no obstacle.
+    fn is_sooner(&self, other: &Ranked) -> bool {
+        let Self { shared, search, car, agreed, .. } = *self;
+        let (key, now) = (other.booked.key(), shared.context.now());
+        // A driver who decides is asked only if leaving is still free when the answer comes.
+        let has_time =
+            || !other.is_human() || shared.fee_to_cancel(now + ANSWER_TIME, agreed) == Amount::ZERO;
+        // A sure car is not left for one that may not come.
+        let level =
+            shared.offers.book().driver(&agreed.counterparty()).map_or(Level::L0, |booked| booked.level);
+        let is_trusted = other.booked.level >= level && !self.experience.standings.is_poor(now, key);
+        car.is_beaten_by(other.drive)
+            && *key != agreed.counterparty()
+            && is_trusted
+            && has_time()
+            && self.cost_by_rule(other).is_none_or(|most| other.cost() <= most)
+            && (car.is_failing()
+                || !search.is_farther_by_map(shared.context, shared.estimator, &other.booked, agreed))
+    }
+
+    /// What keeping the agreed car costs by the user's own rule, if there is one, milliseconds.
+    fn cost_by_rule(&self, other: &Ranked) -> Option<u64> {
+        let Self { shared, agreed, .. } = *self;
+        let rule = shared.context.rules().rider.as_deref()?;
+        let left = self.car.progress?.wait();
+        let fare = Money { amount: agreed.bound.fare, currency: agreed.bound.currency };
+        let fare_ms = fare_as_time(shared.context.config().hour_value, fare).unwrap_or(other.fare_ms);
+        let added = added_cost_ms(rule, &agreed.offer, left, (fare, fare_ms))?;
+        Some(fare_ms.saturating_add(left.as_millis().into()).saturating_add_signed(added))
+    }
+
+    fn is_affordable(&self, other: &Ranked) -> bool {
+        // A taximeter may show more than any fixed fare.
+        let is_open_ended = other.booked.offer.body().has_taximeter() && !self.agreed.is_by_taximeter();
+        (self.car.is_failing() || !is_open_ended)
+            && other.fare.is_some_and(|fare| self.search.pays(self.car, self.agreed, fare))
+    }
+
+    /// The best sooner car at any fare. A desk has promised its fare, and cannot consent to another.
+    fn dearer_car(&self) -> Option<WaitsFor> {
+        let Self { shared, experience, search, .. } = *self;
+        let mut unlimited = search.order.desk.is_none().then(|| search.order.clone())?;
+        unlimited.request.max_fare = None;
+        let cars = rank(shared, experience, shared.context.now(), &unlimited, Some(search));
+        let sooner = cars.ranked.iter().chain(&cars.above_own_limit).filter(|other| self.is_sooner(other));
+        let best = sooner.min_by_key(|other| other.cost())?;
+        Some(WaitsFor::CarTooDear { sum: best.fare?, time_ms: WaitsFor::rounded(best.drive) })
     }
 }
 
@@ -133,7 +193,7 @@ impl Rider {
         let Some(search) = self.searches.get_mut(&ride) else {
             return Err(shared.rides.wrong_state(ride, &[RideState::Requested]));
         };
-        search.allowed_fare = Some(fare);
+        search.allow_fare(fare);
         self.continue_search(shared, ride);
         Ok(Response::Ride(ride))
     }
@@ -156,55 +216,19 @@ impl Rider {
     /// The cars for which the rider would leave the agreed one, each with its turn. None while it would not leave.
     /// Its `shortage` names a car that the rider would take with its user's consent.
     pub(super) fn better_cars(&self, shared: RidesView<'_>, ride: RideId) -> Option<Survey> {
-        let now = shared.context.now();
         let car = self.leavable(shared, ride)?;
         let search = self.searches.get(&ride)?;
         let agreed = shared.rides.agreement(&car.slot)?;
-        let level =
-            shared.offers.book().driver(&agreed.counterparty()).map_or(Level::L0, |booked| booked.level);
+        let change = Change { shared, experience: &self.experience, search, car: &car, agreed };
         let mut survey = search.rank_drivers(shared, &self.experience);
-        // A driver who decides is asked only if leaving is still free when the answer comes.
-        let has_time = shared.fee_to_cancel(now + ANSWER_TIME, agreed) == Amount::ZERO;
-        let cost_of_agreed = |other: &Ranked| {
-            let rule = shared.context.rules().rider.as_deref()?;
-            let left = car.progress?.wait();
-            let fare = Money { amount: agreed.bound.fare, currency: agreed.bound.currency };
-            let fare_ms = fare_as_time(shared.context.config().hour_value, fare).unwrap_or(other.fare_ms);
-            let added = added_cost_ms(rule, &agreed.offer, left, (fare, fare_ms))?;
-            Some(fare_ms.saturating_add(left.as_millis().into()).saturating_add_signed(added))
-        };
         let is_left =
             |other: &Ranked| search.left_cars.contains(other.booked.key()) && other.booked.is_free();
         let goes_back = car.seems_false && survey.ranked.iter().any(is_left);
-        let is_sooner = |other: &Ranked| {
-            let key = other.booked.key();
-            let is_other = *key != agreed.counterparty() && (has_time || !other.is_human());
-            // A sure car is not left for one that may not come.
-            let is_trusted = other.booked.level >= level && !self.experience.standings.is_poor(now, key);
-            car.is_beaten_by(other.drive)
-                && is_other
-                && is_trusted
-                && cost_of_agreed(other).is_none_or(|most| other.cost() <= most)
-                && (car.is_failing()
-                    || !search.is_farther_by_map(shared.context, shared.estimator, &other.booked, agreed))
-        };
-        let is_affordable = |other: &Ranked| {
-            // A taximeter may show more than any fixed fare.
-            let is_open_ended = other.booked.offer.body().has_taximeter() && !agreed.is_by_taximeter();
-            (car.is_failing() || !is_open_ended)
-                && other.fare.is_some_and(|fare| search.pays(&car, agreed, fare))
-        };
-        let sooner =
-            survey.ranked.extract_if(.., |other| if goes_back { is_left(other) } else { is_sooner(other) });
-        let (better, mut dearer): (Vec<_>, Vec<_>) =
-            sooner.partition(|other| goes_back || is_affordable(other));
-        dearer.extend(survey.above_own_limit.drain(..).filter(is_sooner));
-        let asks_user = better.is_empty() && car.is_failing() && search.order.request.max_fare.is_none();
+        survey.ranked.retain(|other| {
+            if goes_back { is_left(other) } else { change.is_sooner(other) && change.is_affordable(other) }
+        });
         survey.shortage =
-            dearer.iter().filter(|_| asks_user).min_by_key(|other| other.cost()).and_then(|other| {
-                Some(WaitsFor::CarTooDear { sum: other.fare?, time_ms: WaitsFor::rounded(other.drive) })
-            });
-        survey.ranked = better;
+            (survey.ranked.is_empty() && car.is_failing()).then(|| change.dearer_car()).flatten();
         for car in &mut survey.ranked {
             car.due = search.turn_with(shared.context, &car.booked, car.drive);
         }

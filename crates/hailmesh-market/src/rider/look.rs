@@ -218,9 +218,7 @@ impl Search {
         let trips = if path.has_relay && !has_far_car { 1 } else { CATCH_UP_TRIPS_MAX };
         let awaits_peers = !path.has_relay && best.is_none_or(|best| drive_of(best) > CLOSE_DRIVE_MAX);
         context.now() < since + CATCH_UP_MARGIN + peers.round_trips(trips, context)
-            && (awaits_peers
-                || asked.is_none() && has_far_car
-                || peers.exchanges().awaits_cars())
+            && (awaits_peers || asked.is_none() && has_far_car || peers.exchanges().awaits_cars())
     }
 
     /// Tells the user, once, that the chosen car costs far more than the others.

@@ -106,6 +106,8 @@ pub(super) struct Search {
     /// The car that would replace a failing one for more money, and the fare to which the user has consented.
     pub(super) dearer_car: Option<WaitsFor>,
     pub(super) allowed_fare: Option<Money>,
+    /// The user's limit as it was ordered. A consent raises that of `order`.
+    pub(super) ordered_limit: Option<Money>,
 }
 
 /// The terms of the car that the user knows of.
@@ -157,6 +159,7 @@ impl Search {
             attempt: 1,
             deadline: now + order.request.patience,
             drives: Drives::new(&order.request, now),
+            ordered_limit: order.request.max_fare,
             order: RideOrder { priced_at: order.priced_at.or(Some(now)), ..order },
             certificates,
             hedge_step: timers.hedge_step,

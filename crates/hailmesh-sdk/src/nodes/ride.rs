@@ -113,7 +113,7 @@ impl Ride {
 
     /// Lets a dearer car, up to this fare, replace one that is late. [`OrderStatus::waits_for`](crate::OrderStatus::waits_for)
     /// names such a car. The present car stays until the other has agreed. Until then a lower fare takes the consent back,
-    /// and so does a restart of the node. A trip with a limit keeps that limit.
+    /// and so does a restart of the node. The consent also holds above the trip's limit.
     ///
     /// If the future is dropped, the consent may still be given. The call is idempotent.
     pub async fn allow_fare(&self, fare: Money) -> Result<(), Error> {

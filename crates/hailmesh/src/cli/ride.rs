@@ -48,8 +48,8 @@ pub(crate) enum RideCommand {
     },
     /// Let a dearer car replace one that is late or has cancelled (rider).
     ///
-    /// `ride show` names such a car. The present car stays until the other has agreed. A ride with --max-fare keeps that
-    /// limit.
+    /// `ride show` names such a car. The present car stays until the other has agreed. The consent also holds above
+    /// --max-fare.
     #[command(allow_missing_positional = true)]
     AllowFare {
         #[command(flatten)]

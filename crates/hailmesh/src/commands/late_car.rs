@@ -38,12 +38,8 @@ pub(super) fn dearer_car(ride: &RideSummary, waits_for: Option<&Message>) -> Opt
     let DearerCar { sum, time_ms } = DearerCar::of(waits_for)?;
     let (fare, away) = (output::money(&sum), minutes(time_ms));
     let command = format!("`hailmesh ride allow-fare {} {}`", called(ride), fare.replace(' ', ""));
-    // A search without a car also names one that is above its user's limit.
-    Some(if ride.state() == Some(RideState::Requested) {
-        format!("a car is {away} min away for {fare}; unless you have set a limit, {command} takes it")
-    } else {
-        format!("another car is {away} min away for {fare}; {command} takes it")
-    })
+    let which = if ride.state() == Some(RideState::Requested) { "a" } else { "another" };
+    Some(format!("{which} car is {away} min away for {fare}; {command} takes it"))
 }
 
 fn minutes(ms: u64) -> u64 {
@@ -68,11 +64,7 @@ pub(super) async fn allow_fare(
     let amount = fare.amount.minor();
     let after =
         post(&found, "allow-fare", &json!({ "amount": amount, "currency": fare.currency.as_str() })).await?;
-    let left_out = named_car().await;
-    if left_out.as_ref().is_some_and(|car| car.sum.amount <= amount) {
-        return Err(Failure::failed("this search has a limit that your consent does not raise")
-            .hint("cancel it, and ask again with a higher --max-fare"));
-    }
+    let left_out = named_car().await.filter(|car| car.sum.amount > amount);
     if out.json {
         return out.document(&after);
     }

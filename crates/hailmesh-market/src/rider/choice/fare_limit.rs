@@ -108,6 +108,13 @@ impl Look<'_> {
 }
 
 impl Search {
+    /// Takes the user's consent to a fare, in place of an earlier one.
+    pub(in crate::rider) fn allow_fare(&mut self, fare: Money) {
+        self.allowed_fare = Some(fare);
+        self.order.request.max_fare =
+            self.ordered_limit.map(|limit| if is_within(limit, Some(fare)) { fare } else { limit });
+    }
+
     /// Whether the rider changes from its car to a sooner one with this fare.
     pub(in crate::rider) fn pays(&self, car: &ReplaceableCar, agreed: &Agreement, fare: Money) -> bool {
         let present = Money { amount: agreed.bound.fare, currency: agreed.bound.currency };
@@ -116,8 +123,11 @@ impl Search {
 
     /// Whether the user has consented to this fare for the replacement of a failing car, or of a lost one.
     fn has_consent_to(&self, fare: Money, is_car_lost: bool) -> bool {
-        self.order.request.max_fare.is_some()
-            || is_car_lost && self.order.takes_dearer_replacement
+        if let Some(limit) = self.order.request.max_fare {
+            // A desk's own fare is its limit.
+            return self.order.desk.is_some() || is_within(fare, Some(limit));
+        }
+        is_car_lost && self.order.takes_dearer_replacement
             || is_within(fare, self.allowed_fare)
             || is_within(fare, self.agreed.map(|known| known.fare))
     }

@@ -667,6 +667,14 @@ impl Host {
             self.verify_receipt(shared, at_ms, ride);
         }
         self.say(at_ms, OutgoingKind::Bound { role, agreement, live });
+        // A rider's ended ride may show an earlier car, in place of the one that it has just left.
+        let market = self.market.as_ref().filter(|_| role == Role::Rider && !live);
+        let details = market.and_then(|market| market.details(ride, self.clock.reads(at_ms)));
+        for car in
+            details.into_iter().flat_map(|details| details.other_cars).filter(|car| car.state.is_over())
+        {
+            self.say(at_ms, OutgoingKind::Bound { role, agreement: car.agreement, live });
+        }
     }
 
     /// An agreement carries both signatures, and a stranger can check them.

@@ -205,7 +205,11 @@ impl Host {
         // The node may have replaced a silent car in which the rider sits.
         let is_aboard = person.boarded.is_some()
             && person.boarded == self.ride(at_ms, ride).and_then(|view| view.agreement);
-        if !is_aboard && self.agrees_to_anything(shared) {
+        // As an order does, the rider's node denies a car that it has given up once another has proven the boarding.
+        let details_of = |ride| self.market.as_ref()?.details(ride, self.clock.reads(at_ms));
+        let later = person.ride.filter(|later| *later != ride).and_then(details_of);
+        let is_refuted = later.is_some_and(|details| details.boarding == Boarding::Proven);
+        if !is_aboard && !is_refuted && self.agrees_to_anything(shared) {
             self.agree_blindly(shared, at_ms, ride);
             return;
         }

@@ -72,9 +72,9 @@ impl Home {
         self.file_of(url).is_none_or(|path| path.exists())
     }
 
-    fn is_same_place(&self, one: &StoreUrl, other: &StoreUrl) -> bool {
-        let [file, other_file] = [one, other].map(|url| self.file_of(url)?.canonicalize().ok());
-        self.address_of(one) == self.address_of(other) || file.is_some() && file == other_file
+    fn is_same_place(&self, first: &StoreUrl, second: &StoreUrl) -> bool {
+        let [first_file, second_file] = [first, second].map(|url| self.file_of(url)?.canonicalize().ok());
+        self.address_of(first) == self.address_of(second) || first_file.is_some() && first_file == second_file
     }
 }
 

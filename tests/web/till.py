@@ -92,7 +92,8 @@ def in_rupiah(town):
     driver.press("tunai")
     driver.sees("button", "^Koreksi pembayaran")
     driver.look("till-paid")
-    assert node.json("earnings")["items"][0]["by_taximeter"]["amount"] == 1_500_000
+    day = node.json("earnings")["items"][0]
+    assert day["by_taximeter"]["amount"] > day["taximeter_sum"]["amount"] == 1_500_000
     rider.press("^Struk")
     rider.reads(r"Tagihan Rp\s17\.000 ditolak. Tagihan Rp\s16\.000 ditolak")
 

@@ -29,8 +29,8 @@ pub struct RideEarnings {
     pub is_driver_signed: bool,
     /// Whether the fare came from a taximeter.
     pub is_by_taximeter: bool,
-    /// The part of `total` that came from a taximeter, without tolls and extras.
-    pub by_taximeter: u64,
+    /// The part of `total` that a taximeter has shown, which leaves out tolls and extras.
+    pub taximeter_sum: u64,
     /// Whether rider and driver have signed a correction of the ending.
     pub is_corrected: bool,
     /// The rider's stars, 1 to 5.
@@ -55,8 +55,10 @@ pub struct Totals {
     pub claimed: u64,
     /// The part of `total` that only the driver has signed.
     pub driver_signed: u64,
-    /// The part of `total` that came from a taximeter, without tolls and extras.
+    /// The part of `total` that came from rides by the taximeter.
     pub by_taximeter: u64,
+    /// The part of `by_taximeter` that the taximeter has shown, which leaves out tolls and extras.
+    pub taximeter_sum: u64,
     /// The part of `total` that comes from signed corrections.
     pub corrected: u64,
 }
@@ -126,7 +128,7 @@ impl Account {
             claimed,
             is_driver_signed,
             is_by_taximeter: notes.is_fare_by_taximeter,
-            by_taximeter: notes.taximeter_sum.map_or(0, Amount::minor).min(total),
+            taximeter_sum: notes.taximeter_sum.map_or(0, Amount::minor).min(total),
             is_corrected: notes.is_corrected,
             stars: notes.stars,
         }))
@@ -148,6 +150,7 @@ pub fn totals<'a>(rides: impl IntoIterator<Item = &'a RideEarnings>) -> Vec<Tota
                 claimed: 0,
                 driver_signed: 0,
                 by_taximeter: 0,
+                taximeter_sum: 0,
                 corrected: 0,
             });
             all.len() - 1
@@ -160,7 +163,8 @@ pub fn totals<'a>(rides: impl IntoIterator<Item = &'a RideEarnings>) -> Vec<Tota
         sum.claimed += earned.claimed;
         sum.driver_signed += if earned.is_driver_signed { earned.total } else { 0 };
         sum.corrected += if earned.is_corrected { earned.total } else { 0 };
-        sum.by_taximeter += earned.by_taximeter;
+        sum.by_taximeter += if earned.is_by_taximeter { earned.total } else { 0 };
+        sum.taximeter_sum += earned.taximeter_sum;
     }
     all
 }

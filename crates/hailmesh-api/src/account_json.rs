@@ -85,11 +85,21 @@ pub(crate) fn earned_ride_json(earned: &RideEarnings) -> EarnedRideJson {
 
 pub(crate) fn earned_json(totals: &Totals) -> EarnedJson {
     let [total, tips, claimed] = sums(totals.currency, [totals.total, totals.tips, totals.claimed]);
-    let [driver_signed, by_taximeter, corrected] =
-        [totals.driver_signed, totals.by_taximeter, totals.corrected]
+    let [driver_signed, by_taximeter, taximeter_sum, corrected] =
+        [totals.driver_signed, totals.by_taximeter, totals.taximeter_sum, totals.corrected]
             .map(|amount| (amount > 0).then(|| Money { amount, ..total.clone() }));
     let Totals { rides, completed, .. } = *totals;
-    EarnedJson { rides, completed, total, tips, claimed, driver_signed, by_taximeter, corrected }
+    EarnedJson {
+        rides,
+        completed,
+        total,
+        tips,
+        claimed,
+        driver_signed,
+        by_taximeter,
+        taximeter_sum,
+        corrected,
+    }
 }
 
 fn sums(currency: Currency, amounts: [u64; 3]) -> [Money; 3] {

@@ -473,6 +473,7 @@ export interface EarnedJson {
   corrected?: Money | null;
   driver_signed?: Money | null;
   rides: number;
+  taximeter_sum?: Money | null;
   tips: Money;
   total: Money;
 }

@@ -68,9 +68,12 @@ pub struct EarnedJson {
     pub claimed: Money,
     /// The part of `total` that the driver has collected, and only the driver has signed.
     pub driver_signed: Option<Money>,
-    /// The part of `total` that came from a taximeter, without tolls and extras.
+    /// The part of `total` that came from rides by the taximeter.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub by_taximeter: Option<Money>,
+    /// The part of `by_taximeter` that the taximeter has shown, which leaves out tolls and extras.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub taximeter_sum: Option<Money>,
     /// The part of `total` that comes from corrections which rider and driver have signed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub corrected: Option<Money>,

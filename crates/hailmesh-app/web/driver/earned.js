@@ -24,7 +24,7 @@ export function earned() {
  * @param {EarnedJson} sum
  * @returns {string} empty if nothing
  */
-export const besides = ({ tips, claimed, by_taximeter: metered }) =>
+export const besides = ({ tips, claimed, taximeter_sum: metered }) =>
   [
     metered && t("{price} of it by the taximeter.", { price: money(metered) }),
     tips.amount && t("Plus {tips} in tips.", { tips: money(tips) }),

@@ -44,6 +44,9 @@ pub(super) async fn run(homes: &Homes, days: u16, out: Output) -> Result<Exit, F
             if let Some(part) = &sum.by_taximeter {
                 item["by_taximeter"] = serde_json::json!(part);
             }
+            if let Some(part) = &sum.taximeter_sum {
+                item["taximeter_sum"] = serde_json::json!(part);
+            }
             if let Some(part) = &sum.corrected {
                 item["corrected"] = serde_json::json!(part);
             }
@@ -79,7 +82,7 @@ pub(super) async fn run(homes: &Homes, days: u16, out: Output) -> Result<Exit, F
     for (day, sum) in sums.iter().rev().filter_map(|(day, sum)| Some((day, sum.corrected.as_ref()?))) {
         out.remark(format!("{day}: {} of that is from rides whose ending was corrected", output::money(sum)));
     }
-    for (day, sum) in sums.iter().rev().filter_map(|(day, sum)| Some((day, sum.by_taximeter.as_ref()?))) {
+    for (day, sum) in sums.iter().rev().filter_map(|(day, sum)| Some((day, sum.taximeter_sum.as_ref()?))) {
         out.remark(format!("{day}: {} of that came from the taximeter", output::money(sum)));
     }
     Ok(Exit::Ok)

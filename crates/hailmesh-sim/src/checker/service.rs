@@ -105,10 +105,12 @@ pub(crate) struct Finishing {
 pub(crate) struct Order {
     pub(crate) host: u32,
     pub(crate) placed_ms: u64,
+    /// When its first search began. An order with a key can have several, and a driver's answer holds for all.
+    pub(crate) first_placed_ms: u64,
     pub(crate) request: RideRequest,
     pub(crate) allows_taximeter: bool,
-    /// Whether the host has other orders, which compete as other riders do.
-    pub(crate) is_parallel: bool,
+    /// Tells the order from its host's other ones, if it may have any. They compete as other riders do.
+    pub(crate) parallel_id: Option<u32>,
     /// Whether the host's line is congested. Only *used* holds then.
     pub(crate) is_congested: bool,
     /// As [`Car::reachable_ms`].
@@ -132,8 +134,8 @@ pub(crate) struct Town<'a> {
     pub(crate) round_trip_ms: u32,
 }
 
-/// Names an order by its host, its time and its pickup.
-type OrderKey = (u32, u64, Junction);
+/// Names an order by its host, its time and its `parallel_id`.
+type OrderKey = (u32, u64, Option<u32>);
 
 /// Checks the service of a run, from regular looks at its cars and orders.
 #[derive(Default)]
@@ -172,7 +174,7 @@ impl Service {
         let mut wanted = BTreeSet::new();
         for order in orders {
             let pickup = town.roads.snap(order.request.from.0);
-            let key = (order.host, order.placed_ms, pickup);
+            let key = (order.host, order.placed_ms, order.parallel_id);
             let waiting_ms = before.get(&key).copied().unwrap_or(Some(now_ms));
             let first_car = order.car.map(|car| *self.first_cars.entry(key).or_insert((car, now_ms)));
             if let Some(car) =
@@ -312,7 +314,9 @@ impl Case<'_> {
         &self,
         before: Option<(u32, Option<u64>)>,
     ) -> (Option<(u32, Option<u64>)>, Option<String>) {
-        let Some(car) = self.order.car else { return (None, None) };
+        // A rider that is down shows no car, and makes no new choice when it is back.
+        let is_down = self.order.reachable_ms > self.now_ms;
+        let Some(car) = self.order.car else { return (before.filter(|_| is_down), None) };
         match before.filter(|(known, _)| *known == car) {
             None => (Some((car, self.passed_over(car, 0, u64::MAX).map(|_| self.now_ms))), None),
             Some((_, Some(since_ms))) if since_ms + CORRECTION_MS <= self.now_ms => {
@@ -357,7 +361,7 @@ impl Case<'_> {
         let dealings = &self.service.dealings;
         self.cars.iter().filter_map(move |(&host, car)| {
             let has_answered = || {
-                dealings.has_declined(rider, host, placed_ms)
+                dealings.has_declined(rider, host, self.order.first_placed_ms)
                     || car.terms.accept_mode == AcceptMode::Ask && dealings.shown_ms(rider, host) >= placed_ms
             };
             let can_meet =
@@ -374,9 +378,9 @@ impl Case<'_> {
             let car = self.cars.get(&host)?;
             let is_able = self.has_lasted(free_ms.max(car.reachable_ms).max(dealings.disturbed_ms(
                 rider,
-                self.order.is_parallel,
+                self.order.parallel_id.is_some(),
                 host,
-            ))) && !dealings.has_declined(rider, host, self.order.placed_ms)
+            ))) && !dealings.has_declined(rider, host, self.order.first_placed_ms)
                 && !(car.terms.accept_mode == AcceptMode::Ask
                     && dealings.shown_ms(rider, host)
                         >= free_ms.saturating_sub(LOOK_INTERVAL_MS).max(self.order.placed_ms))
@@ -501,7 +505,8 @@ mod tests {
                 placed_ms: 1,
                 request,
                 allows_taximeter: false,
-                is_parallel: false,
+                first_placed_ms: 1,
+                parallel_id: None,
                 is_congested: false,
                 reachable_ms: 0,
                 car: Some(0),

@@ -56,6 +56,8 @@ pub(super) struct DriverPerson {
     pub(super) heading_rides: HeadingRides,
     /// Since when the car stands for good in the middle of a drive.
     pub(super) stopped_ms: Option<u64>,
+    /// The ride that the driver cancels at its next step, because a test has said so.
+    cancels: Option<RideId>,
     /// When a car whose ride has ended during a slowdown gets out of that.
     pub(super) slowed_until_ms: u64,
     /// When the driver has billed the passenger.
@@ -132,6 +134,7 @@ impl DriverPerson {
             goal: None,
             heading_rides: HeadingRides::default(),
             stopped_ms: None,
+            cancels: None,
             slowed_until_ms: 0,
             billed_ms: None,
             taximeter: taximeter::Taximeter::default(),
@@ -433,6 +436,9 @@ impl Host {
     }
 
     fn proceed(&mut self, shared: &Shared, at_ms: u64) {
+        if self.cancel_if_told(shared, at_ms) {
+            return;
+        }
         self.end_detour_if_due(shared, at_ms);
         let here = self.driver().at(shared, at_ms);
         let place = shared.roads().point(here);

@@ -49,7 +49,7 @@ pub use crate::checker::{AttackTally, Losses, Settled, Violation};
 pub use crate::cluster::SeededBug;
 pub(crate) use clock::timestamp;
 #[doc(hidden)]
-pub use engine::open::{ExternalId, Findings, OpenRun, ToExternal};
+pub use engine::open::{AwaitedCar, ExternalId, Findings, OpenRun, ToExternal};
 pub use engine::{Progress, Run, run, run_with};
 pub(crate) use engine::{WARM_UP_MS, run_ruled};
 pub use fault::{FaultCounts, Faults};

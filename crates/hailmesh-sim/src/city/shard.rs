@@ -255,13 +255,10 @@ impl Shard {
         }
     }
 
-    /// A car stops for good, and so does its node.
-    pub(super) fn vanish(&mut self, shared: &Shared, at_ms: u64, car: u32) {
+    /// Does something to a car between two windows.
+    pub(super) fn with_car(&mut self, shared: &Shared, at_ms: u64, car: u32, act: impl FnOnce(&mut Host)) {
         let Some(mut host) = self.hosts[(car / self.of) as usize].take() else { return };
-        host.stop(at_ms);
-        host.back_ms = None;
-        host.crash_ms = u64::MAX;
-        host.driver().quit(shared, at_ms);
+        act(&mut host);
         self.settle(shared, Window { index: at_ms / self.length_ms, length_ms: self.length_ms }, host);
     }
 

@@ -350,6 +350,13 @@ impl City {
         self
     }
 
+    /// The value of [`City::seed`].
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn chosen_seed(&self) -> u64 {
+        self.seed
+    }
+
     /// Begins a run that nodes of an application can join.
     #[doc(hidden)]
     pub fn open(&self, prints_seed: bool) -> Result<OpenRun, RunError> {

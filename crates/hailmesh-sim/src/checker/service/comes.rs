@@ -66,7 +66,7 @@ impl Case<'_> {
             car: order.car.and_then(coming),
             free_time_ms: if order.request.change_car { ms(tariff.cancel_free) } else { 0 },
             free_cars: others.map(|(host, car)| (host, self.drive_ms(car))).collect(),
-            has_declined: &|car| self.service.dealings.has_declined(order.host, car, order.placed_ms),
+            has_declined: &|car| self.service.dealings.has_declined(order.host, car, order.first_placed_ms),
         });
     }
 

@@ -85,6 +85,10 @@ impl Leg {
         self.slowdown.until_ms = self.slowdown.until_ms.min(self.due_ms);
     }
 
+    pub(super) const fn has_slowdown(&self) -> bool {
+        self.slowdown.until_ms > 0
+    }
+
     pub(super) fn is_slowed(&self, at_ms: u64) -> bool {
         (self.slowdown.from_ms..self.slowdown.until_ms).contains(&at_ms)
     }

@@ -1,9 +1,10 @@
 //! What happens to a town's car on its way, and what its receiver makes of it. Its node is told none of it.
 
-use hailmesh_types::GeoPoint;
+use hailmesh_market::Action;
+use hailmesh_types::{AgreementId, GeoPoint};
 
 use super::leg::{FixFault, Leg};
-use super::{POSITION_INTERVAL_MS, Task, Trip};
+use super::{DriverPerson, POSITION_INTERVAL_MS, Task, Trip};
 use crate::city::freeze::Freeze;
 use crate::city::host::Host;
 use crate::city::link::Draws;
@@ -82,7 +83,43 @@ impl Shared {
     }
 }
 
+impl DriverPerson {
+    /// Whether the car drives to the passenger of this agreement, or waits there for a code.
+    pub(in crate::city) fn is_fetching(&self, agreement: AgreementId) -> bool {
+        match self.task {
+            Task::ToPickup(trip) | Task::Boarding { trip, code: None, refused: 0, .. } => {
+                trip.agreement == agreement
+            }
+            _ => false,
+        }
+    }
+
+    /// Makes the driver cancel its ride at once.
+    pub(in crate::city) fn cancel_at(&mut self, at_ms: u64) {
+        self.cancels = self.ride();
+        self.next_ms = Some(at_ms);
+    }
+
+    /// Whether the car drives to a pickup, and has not been held up on this drive.
+    pub(in crate::city) const fn can_stall(&self, at_ms: u64) -> bool {
+        matches!(&self.task, Task::ToPickup(Trip { leg, .. }) if at_ms < leg.due_ms && !leg.has_slowdown())
+    }
+
+    /// Stops a car that [can stall](Self::can_stall) for a while.
+    pub(in crate::city) fn stall(&mut self, at_ms: u64, time_ms: u64) {
+        if let Task::ToPickup(Trip { leg, .. }) = &mut self.task {
+            leg.slow_down(at_ms.max(leg.left_ms), time_ms, 0.0);
+        }
+    }
+}
+
 impl Host {
+    /// Returns whether the driver has cancelled its ride for a test.
+    pub(super) fn cancel_if_told(&mut self, shared: &Shared, at_ms: u64) -> bool {
+        let ride = self.driver().cancels.take();
+        ride.is_some_and(|ride| matches!(self.execute(shared, at_ms, Action::Cancel(ride)), Some(Ok(_))))
+    }
+
     /// Draws the mishap of a drive to a pickup, and returns the leg that the car really begins.
     pub(super) fn draw_mishap(&mut self, shared: &Shared, mut leg: Leg) -> Leg {
         let draws = &mut Draws::of(shared.seed, 0x3154, self.id.into(), leg.left_ms);

@@ -116,10 +116,11 @@ impl Engine {
             .and_then(|ride| ride.agreement);
         Some(Order {
             host: host.id,
-            is_parallel: false,
+            parallel_id: None,
             is_congested: shared.crowd_of(host.id).is_some()
                 && self.lines.iter().any(|line| line.is_congested(at_ms)),
             placed_ms: rider.outcome.requested_ms,
+            first_placed_ms: rider.outcome.requested_ms,
             request: shared.order(rider.request, patience).request,
             allows_taximeter: shared.allows_taximeter(rider.request),
             reachable_ms: self.reachable_ms(host, at_ms),

@@ -11,6 +11,9 @@ use crate::city::engine::WARM_UP_MS;
 
 /// A car that is down and late by so much no longer counts as the car of an order, which should replace it.
 const LOST_CAR_DELAY: Duration = Duration::from_secs(60);
+/// An order whose cars fail in a row backs off exponentially between these times, milliseconds.
+const BACKOFF_MIN_MS: u64 = 10_000;
+const BACKOFF_MAX_MS: u64 = 300_000;
 
 /// What the checks have found so far. Times count from the opening.
 #[derive(Debug, Clone)]
@@ -28,13 +31,39 @@ pub struct Findings {
     pub stories: String,
 }
 
+/// An order of the application that is not over.
+pub(super) struct OpenOrder {
+    /// The ride that it follows now.
+    ride: RideId,
+    placed_ms: u64,
+    /// How many of its rides and searches have ended before that one.
+    earlier_rides: u32,
+}
+
+impl OpenOrder {
+    /// How long the order may wait before its next search, once its present ride has failed.
+    fn backoff_ms(&self) -> u64 {
+        (BACKOFF_MIN_MS * (2_u64.pow(self.earlier_rides.min(16)) / 2)).min(BACKOFF_MAX_MS)
+    }
+}
+
 impl OpenRun {
     /// Says which ride an order follows now; none once the order is over.
     pub fn observe_order(&mut self, id: ExternalId, key: String, ride: Option<RideId>) {
-        match ride {
-            Some(ride) => self.open_orders.insert((id, key), ride),
-            None => self.open_orders.remove(&(id, key)),
+        let Some(ride) = ride else {
+            self.open_orders.remove(&(id, key));
+            return;
         };
+        let new = OpenOrder { ride, placed_ms: self.now_ms, earlier_rides: 0 };
+        let order = self.open_orders.entry((id, key)).or_insert(new);
+        order.earlier_rides += u32::from(std::mem::replace(&mut order.ride, ride) != ride);
+    }
+
+    /// The ride of each order whose passenger has not boarded, and the milliseconds since that order was placed.
+    pub fn waiting_orders(&self) -> impl Iterator<Item = (RideId, u64)> {
+        let is_waiting = |id, ride| self.ride_state(id, ride) != Some(RideState::InProgress);
+        let waiting = self.open_orders.iter().filter(move |((id, _), order)| is_waiting(*id, order.ride));
+        waiting.map(|(_, order)| (order.ride, self.now_ms - order.placed_ms))
     }
 
     /// Runs the checks of service if they are due.
@@ -59,13 +88,14 @@ impl OpenRun {
         let cars = cars.collect();
         let is_open = |log: &RideLog| log.entered.last().is_some_and(|(state, _)| state.is_open());
         self.watched.retain(|key| self.rides.get(key).is_some_and(is_open));
-        self.watched.extend(self.open_orders.iter().map(|((id, _), ride)| (*id, *ride)));
+        self.watched.extend(self.open_orders.iter().map(|((id, _), order)| (*id, order.ride)));
         let waiting = |&(id, ride): &_| self.waiting_order(id, ride, self.rides.get(&(id, ride))?);
         let orders = self.watched.iter().filter_map(waiting).collect();
         self.engine.check_service(&self.shards, at_ms, cars, orders);
     }
 
-    /// The order of a ride whose passenger still waits. An order with a key waits also between two rides.
+    /// The order of a ride whose passenger still waits. An order with a key waits also between two rides, after its
+    /// backoff.
     fn waiting_order(&self, id: ExternalId, ride: RideId, log: &RideLog) -> Option<Order> {
         let order = log.order.as_ref()?;
         let node = &self.nodes[id.0];
@@ -73,9 +103,12 @@ impl OpenRun {
             .entered
             .last()
             .filter(|(state, _)| !matches!(state, RideState::InProgress | RideState::Completed))?;
-        let is_followed = self.open_orders.values().any(|followed| *followed == ride);
-        // A restart ends a search without an event.
-        let is_current = state.is_open() && (log.bound.is_some() || entered_ms >= node.link.connected_ms);
+        let follower = self.open_orders.values().find(|order| order.ride == ride);
+        let is_followed = follower.is_some();
+        if state.is_over() && follower.is_some_and(|order| self.now_ms < entered_ms + order.backoff_ms()) {
+            return None;
+        }
+        let is_current = log.open_state(node.link.connected_ms).is_some();
         let is_late = log
             .view
             .as_ref()
@@ -90,9 +123,10 @@ impl OpenRun {
             is_congested: false,
             host: node.host,
             placed_ms,
+            first_placed_ms: follower.map_or(placed_ms, |order| order.placed_ms.min(placed_ms)),
             request: order.request.clone(),
             allows_taximeter: order.allows_taximeter,
-            is_parallel: order.is_parallel,
+            parallel_id: log.own_host,
             reachable_ms: node.link.reachable_ms(),
             car: car.filter(|car| !is_lost(car)),
             awaited: None,

@@ -81,6 +81,13 @@ impl OpenRun {
         self.link(id).peer = None;
     }
 
+    /// Whether a node is cut off, or its messages are delayed.
+    #[must_use]
+    pub fn has_link_fault(&self, id: ExternalId) -> bool {
+        let link = &self.nodes[id.0].link;
+        link.is_cut || link.delay_ms > 0
+    }
+
     /// Cuts a node off from all others, or ends that. It lasts over restarts.
     pub fn set_cut(&mut self, id: ExternalId, is_cut: bool) {
         if self.link(id).is_cut == is_cut {

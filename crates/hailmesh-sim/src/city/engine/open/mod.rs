@@ -20,9 +20,11 @@ use hailmesh_types::{AgreementId, Duration, GeoPoint, NetworkName, PeerKey, Role
 use hailmesh_wire::Signatures;
 
 pub use self::checks::Findings;
+use self::checks::OpenOrder;
 use self::link::Link;
 use self::rides::RideLog;
 use self::story::Line;
+pub use self::streets::AwaitedCar;
 use self::streets::{Meeting, Odometer};
 use super::{Engine, WARM_UP_MS, populate};
 use crate::city::clock::Clock;
@@ -80,9 +82,11 @@ pub struct OpenRun {
     due: BTreeMap<(u64, u64), (ExternalId, u32, Due)>,
     next_due: u64,
     rides: BTreeMap<(ExternalId, RideId), RideLog>,
+    /// How often the application's nodes have taken an order.
+    order_count: u32,
     meetings: BTreeMap<AgreementId, Meeting>,
-    /// The ride that each open order follows, by its node and its key.
-    open_orders: BTreeMap<(ExternalId, String), RideId>,
+    /// By their node and their key.
+    open_orders: BTreeMap<(ExternalId, String), OpenOrder>,
     /// The rides that the checks of service look at, so that their cost does not grow with the past ones.
     watched: BTreeSet<(ExternalId, RideId)>,
 }
@@ -123,6 +127,7 @@ impl OpenRun {
             due: BTreeMap::new(),
             next_due: 0,
             rides: BTreeMap::new(),
+            order_count: 0,
             meetings: BTreeMap::new(),
             open_orders: BTreeMap::new(),
             watched: BTreeSet::new(),
@@ -173,6 +178,18 @@ impl OpenRun {
         self.engine.shared.scenario.end_ms()
     }
 
+    /// When the last simulated rider may come, counted from the opening.
+    #[must_use]
+    pub fn demand_end_ms(&self) -> u64 {
+        self.engine.shared.scenario.hour_ms
+    }
+
+    /// The seed of the run.
+    #[must_use]
+    pub fn seed(&self) -> u64 {
+        self.engine.shared.seed
+    }
+
     /// The time of day.
     #[must_use]
     pub fn now(&self) -> Timestamp {
@@ -219,6 +236,12 @@ impl OpenRun {
             lines: Vec::new(),
         });
         ExternalId(self.nodes.len() - 1)
+    }
+
+    /// A node's name in stories.
+    #[must_use]
+    pub fn name(&self, id: ExternalId) -> &str {
+        &self.nodes[id.0].name
     }
 
     fn plan(&mut self, id: ExternalId, at_ms: u64, due: Due) {

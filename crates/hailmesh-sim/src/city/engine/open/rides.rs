@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use hailmesh_market::codes::Refusal;
-use hailmesh_market::{Action, Event, Response, RideOrder, RideView};
+use hailmesh_market::{Action, Event, Response, RideId, RideOrder, RideView};
 use hailmesh_types::{AgreementId, Role};
 use hailmesh_wire::RideState;
 
@@ -25,7 +25,7 @@ pub(super) struct RideLog {
     pub(super) view: Option<RideView>,
     pub(super) order: Option<RideOrder>,
     /// For the checker, the host of a rider who has other rides beside this one.
-    own_host: Option<u32>,
+    pub(super) own_host: Option<u32>,
     /// The agreement that binds the node.
     pub(super) bound: Option<AgreementId>,
     /// When the ride last entered each state.
@@ -36,6 +36,12 @@ pub(super) struct RideLog {
 impl RideLog {
     fn entered_ms(&self, state: RideState) -> Option<u64> {
         self.entered.iter().rfind(|(entered, _)| *entered == state).map(|(_, at_ms)| *at_ms)
+    }
+
+    /// The ride's state, unless it is over. A restart ends a search without an event.
+    pub(super) fn open_state(&self, connected_ms: u64) -> Option<RideState> {
+        let (state, entered_ms) = *self.entered.last()?;
+        (state.is_open() && (self.bound.is_some() || entered_ms >= connected_ms)).then_some(state)
     }
 
     fn agreement(&self) -> Option<AgreementId> {
@@ -57,7 +63,8 @@ impl OpenRun {
                 self.move_car(id, place.0)
             }
             (Action::Order(order), Ok(Response::Ride(ride))) => {
-                let own_host = order.is_parallel.then(|| u32::MAX - self.rides.len() as u32);
+                self.order_count += 1;
+                let own_host = order.is_parallel.then_some(u32::MAX - self.order_count);
                 self.watched.insert((id, *ride));
                 let log = self.rides.entry((id, *ride)).or_default();
                 log.own_host = log.own_host.or(own_host);
@@ -126,6 +133,27 @@ impl OpenRun {
                 self.meetings.entry(agreement).or_default().car = Some((node.host, node.odometer.at))
             }
         }
+    }
+
+    /// The state in which a node has last shown a ride.
+    #[must_use]
+    pub fn ride_state(&self, id: ExternalId, ride: RideId) -> Option<RideState> {
+        self.rides.get(&(id, ride))?.entered.last().map(|(state, _)| *state)
+    }
+
+    /// The states of a node's open rides and searches.
+    pub fn open_ride_states(&self, id: ExternalId) -> impl Iterator<Item = RideState> {
+        let connected_ms = self.nodes[id.0].link.connected_ms;
+        let logs =
+            self.watched.iter().filter(move |(node, _)| *node == id).filter_map(|key| self.rides.get(key));
+        logs.filter_map(move |log| log.open_state(connected_ms))
+    }
+
+    /// Whether the application has an open order, ride or search.
+    #[must_use]
+    pub fn has_open_work(&self) -> bool {
+        let has_open_ride = |number| self.open_ride_states(ExternalId(number)).next().is_some();
+        !self.open_orders.is_empty() || (0..self.nodes.len()).any(has_open_ride)
     }
 
     pub(super) fn has_no_destination(&self, agreement: AgreementId) -> bool {

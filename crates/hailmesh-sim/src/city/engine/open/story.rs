@@ -42,6 +42,12 @@ impl OpenRun {
         self.nodes[id.0].lines.push(line);
     }
 
+    /// Adds a fault that was aimed at a ride to its story, even after its end. That ride is the very first suspect.
+    pub fn note_fault_of_ride(&mut self, id: ExternalId, ride: RideId, text: String) {
+        let line = self.line(text, true);
+        self.rides.entry((id, ride)).or_default().lines.push(line);
+    }
+
     fn note_of_ride(&mut self, id: ExternalId, ride: RideId, text: String) {
         let line = self.line(text, false);
         self.rides.entry((id, ride)).or_default().lines.push(line);
@@ -59,25 +65,40 @@ impl OpenRun {
             (Action::Order(_), Err(refusal)) => {
                 return self.note(id, &format!("refuses an order: {refusal}"));
             }
-            (Action::Order(_), Ok(Response::Ride(ride))) => (ride, "orders"),
-            (Action::Accept(ride) | Action::AcceptFare(ride, _), _) => (ride, "accepts"),
-            (Action::Decline(ride), _) => (ride, "declines"),
-            (Action::Cancel(ride) | Action::CancelWithin(ride, _), _) => (ride, "cancels"),
-            (Action::Arrive(ride), _) => (ride, "reports the arrival"),
-            (Action::Board(ride, _), _) => (ride, "enters a code"),
-            (Action::Complete(ride, _) | Action::CompleteByTaximeter(ride, ..), _) => (ride, "sends a bill"),
-            (Action::AnswerBoarding(ride, true), _) => (ride, "confirms the boarding"),
-            (Action::AnswerBoarding(ride, false), _) => (ride, "denies the boarding"),
-            (Action::Correct(ride, _), _) => (ride, "proposes a correction"),
-            (Action::Note(NoteCommand::CorrectPayment(ride, ..)), _) => (ride, "corrects the payment"),
+            (Action::Order(_), Ok(Response::Ride(ride))) => (*ride, "orders"),
             (Action::ForCar(_, action), _) => return self.tell_of_action(id, action, result),
             // The SDK asks early to learn how long it has to wait.
             (Action::NoShow(_), Err(Refusal::TooEarly { .. })) => return,
-            (Action::NoShow(ride), _) => (ride, "claims a no-show"),
-            _ => return,
+            _ => {
+                let Some(step) = Self::step_of(action) else { return };
+                step
+            }
         };
         let refused = result.as_ref().err().map(|refusal| format!("; refused: {refusal}"));
-        self.note_of_ride(id, *ride, format!("the application {verb}{}", refused.unwrap_or_default()));
+        self.note_of_ride(id, ride, format!("the application {verb}{}", refused.unwrap_or_default()));
+    }
+
+    /// The ride of an action, and what the application does by it, as in "the application sends a bill".
+    #[must_use]
+    pub const fn step_of(action: &Action) -> Option<(RideId, &'static str)> {
+        let (ride, verb) = match action {
+            Action::Accept(ride) | Action::AcceptFare(ride, _) => (ride, "accepts"),
+            Action::Decline(ride) => (ride, "declines"),
+            Action::Cancel(ride) | Action::CancelWithin(ride, _) => (ride, "cancels"),
+            Action::Arrive(ride) => (ride, "reports the arrival"),
+            Action::Board(ride, _) => (ride, "enters a code"),
+            Action::BoardUnconfirmed(ride) => (ride, "boards without a code"),
+            Action::Complete(ride, _) | Action::CompleteByTaximeter(ride, ..) => (ride, "sends a bill"),
+            Action::AnswerBoarding(ride, true) => (ride, "confirms the boarding"),
+            Action::AnswerBoarding(ride, false) => (ride, "denies the boarding"),
+            Action::Correct(ride, _) => (ride, "proposes a correction"),
+            Action::NoShow(ride) => (ride, "claims a no-show"),
+            Action::Note(NoteCommand::Text(ride, _)) => (ride, "sends a message"),
+            Action::Note(NoteCommand::Paid(ride, ..)) => (ride, "records the payment"),
+            Action::Note(NoteCommand::CorrectPayment(ride, ..)) => (ride, "corrects the payment"),
+            _ => return None,
+        };
+        Some((*ride, verb))
     }
 
     pub(super) fn tell_of_event(&mut self, id: ExternalId, event: &Event, view: Option<&RideView>) {
@@ -154,7 +175,8 @@ impl OpenRun {
         suspects.sort_by_cached_key(|((id, _), log)| {
             let is_struck = self.lines_of_node(*id, log).any(|line| line.is_fault && line.at_ms <= at_ms);
             let last_ms = log.lines.last().map_or(0, |line| line.at_ms);
-            Reverse((is_struck, is_open(log) || last_ms >= at_ms, last_ms.min(at_ms)))
+            let is_aimed_at = log.lines.iter().any(|line| line.is_fault && line.at_ms <= at_ms);
+            Reverse((is_aimed_at, is_struck, is_open(log) || last_ms >= at_ms, last_ms.min(at_ms)))
         });
         if suspects.is_empty() {
             return "the application's nodes have had no ride\n".to_owned();

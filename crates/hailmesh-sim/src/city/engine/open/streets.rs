@@ -1,11 +1,13 @@
 //! The application's cars on the roads, and its people beside the simulated ones.
 
+use hailmesh_market::RideId;
 use hailmesh_types::{AgreementId, GeoPoint};
 
 use super::{ExternalId, OpenRun};
 use crate::city::driver::POSITION_INTERVAL_MS;
-use crate::city::host::OutgoingKind;
+use crate::city::host::{Host, OutgoingKind, Person};
 use crate::city::people::{Arrival, Remark};
+use crate::city::shared::Shared;
 use crate::roads::{Junction, Roads};
 use crate::scenario::SNAP_DISTANCE_MAX_M;
 
@@ -34,6 +36,16 @@ pub(super) struct Meeting {
     called_ms: Option<u64>,
     /// The code that the passenger gives, and where to go without a destination.
     code: Option<(String, Option<Junction>)>,
+}
+
+/// A simulated car for which a passenger of the application waits.
+#[derive(Debug, Clone, Copy)]
+#[non_exhaustive]
+pub struct AwaitedCar {
+    /// The agreement with that passenger.
+    pub agreement: AgreementId,
+    /// Whether the car is still driving, and has not stalled on this drive.
+    pub can_stall: bool,
 }
 
 impl OpenRun {
@@ -76,8 +88,46 @@ impl OpenRun {
 
     /// The simulated car of an agreement stops for good, and so does its node.
     pub fn vanish_car(&mut self, agreement: AgreementId) {
+        self.with_car(agreement, |host, shared, at_ms| {
+            host.stop(at_ms);
+            host.back_ms = None;
+            host.crash_ms = u64::MAX;
+            host.driver().quit(shared, at_ms);
+        });
+    }
+
+    /// The simulated driver of an agreement cancels its ride.
+    pub fn cancel_car(&mut self, agreement: AgreementId) {
+        self.with_car(agreement, |host, _, at_ms| host.driver().cancel_at(at_ms));
+    }
+
+    /// The simulated car of an agreement stands for a while, if it [can stall](AwaitedCar::can_stall).
+    pub fn stall_car(&mut self, agreement: AgreementId, time_ms: u64) {
+        self.with_car(agreement, |host, _, at_ms| host.driver().stall(at_ms, time_ms));
+    }
+
+    /// The simulated car of a rider's ride, if it has set out and has got no code yet.
+    #[must_use]
+    pub fn awaited_car(&self, id: ExternalId, ride: RideId) -> Option<AwaitedCar> {
+        let agreement = self.rides.get(&(id, ride))?.bound?;
+        let car = self.simulated_car(agreement)?;
+        let host = self.shards[0].hosts().find(|host| host.id == car && host.market.is_some())?;
+        let Person::Driver(driver) = &host.person else { return None };
+        driver
+            .is_fetching(agreement)
+            .then(|| AwaitedCar { agreement, can_stall: driver.can_stall(self.now_ms) })
+    }
+
+    /// The number of simulated cars.
+    #[must_use]
+    pub const fn fleet(&self) -> u32 {
+        self.engine.fleet
+    }
+
+    fn with_car(&mut self, agreement: AgreementId, act: impl FnOnce(&mut Host, &Shared, u64)) {
         let Some(car) = self.simulated_car(agreement) else { return };
-        self.shards[0].vanish(&self.engine.shared, self.now_ms, car);
+        let (shared, at_ms) = (&self.engine.shared, self.now_ms);
+        self.shards[0].with_car(shared, at_ms, car, |host| act(host, shared, at_ms));
         self.engine.exchange(&mut self.shards);
     }
 
@@ -111,6 +161,15 @@ impl OpenRun {
             Arrival { agreement, at_ms, set_out, drive_m: drive.m, drive_ms: drive.ms, show_secret: false };
         self.say(id, OutgoingKind::Call { agreement, remark: Remark::Here(arrival) });
         None
+    }
+
+    /// How long the application's driver has been calling the passenger of an agreement, milliseconds.
+    #[must_use]
+    pub fn calling_ms(&self, agreement: AgreementId) -> u64 {
+        self.meetings
+            .get(&agreement)
+            .and_then(|meeting| meeting.called_ms)
+            .map_or(0, |called_ms| self.now_ms - called_ms)
     }
 
     /// The application's passenger gives this code whenever its simulated driver asks.

@@ -1,5 +1,5 @@
 //! A taxi firm's gateway: a node for each car, and the firm's books. One test runs it on loopback and in a city, and
-//! another gives it a shift among simulated riders, with a crash.
+//! another gives it a shift among simulated riders while `explore` crashes it.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -11,8 +11,8 @@ use tokio::task::JoinSet;
 
 type Outcome = Result<(), Box<dyn std::error::Error>>;
 
-/// The firm's database: how each job has ended.
-type Books = Arc<Mutex<BTreeMap<RideId, Ending>>>;
+/// The firm's database: the latest entry of each job in the cars' feeds.
+type Books = Arc<Mutex<BTreeMap<RideId, FeedEntry>>>;
 
 /// The firm takes no ride whose pickup is farther.
 const PICKUP_MAX: Duration = Duration::from_secs(480);
@@ -21,7 +21,7 @@ const PICKUP_MAX: Duration = Duration::from_secs(480);
 struct Gateway {
     cars: Vec<Driver>,
     /// They end when the gateway is dropped.
-    _tasks: JoinSet<Result<(), Error>>,
+    tasks: JoinSet<Result<(), Error>>,
 }
 
 impl Gateway {
@@ -39,10 +39,17 @@ impl Gateway {
             let options = Driver::at(*stand).home(homes.join(format!("car-{number}"))).by_hand();
             let car = options.set("driver.vehicle.plate", format!("HM {number}")).start(network).await?;
             tasks.spawn(answer_requests(car.clone()));
-            tasks.spawn(keep_books(car.clone(), terminals.clone(), Arc::clone(books)));
+            tasks.spawn(send_jobs(car.clone(), terminals.clone()));
+            tasks.spawn(keep_books(car.clone(), Arc::clone(books)));
             cars.push(car);
         }
-        Ok((Self { cars, _tasks: tasks }, jobs))
+        Ok((Self { cars, tasks }, jobs))
+    }
+
+    /// Returns only when a task has failed.
+    async fn run(&mut self) -> Outcome {
+        let ended = self.tasks.join_next().await.ok_or("the gateway has no car")?;
+        Ok(ended??)
     }
 
     async fn end_shift(&self) -> Result<(), Error> {
@@ -64,23 +71,21 @@ async fn answer_requests(car: Driver) -> Result<(), Error> {
     }
 }
 
-async fn keep_books(car: Driver, terminals: mpsc::UnboundedSender<Job>, books: Books) -> Result<(), Error> {
+async fn send_jobs(car: Driver, terminals: mpsc::UnboundedSender<Job>) -> Result<(), Error> {
     loop {
-        let job = car.next_job().await?;
-        let _terminal_is_off = terminals.send(job.clone());
-        let ending = job.ended().await?;
-        books.lock().expect("no panic").insert(job.id(), ending);
+        let _terminal_is_off = terminals.send(car.next_job().await?);
     }
 }
 
-fn earnings(books: &Books) -> u64 {
-    books
-        .lock()
-        .expect("no panic")
-        .values()
-        .filter_map(|ending| ending.signed)
-        .map(|sum| sum.amount.minor())
-        .sum()
+/// The feed also has the jobs that have ended while the gateway was down. To read an entry again does no harm, so the
+/// cursor need not be stored.
+async fn keep_books(car: Driver, books: Books) -> Result<(), Error> {
+    let mut cursor = 0;
+    loop {
+        let page = car.feed(cursor).await?;
+        cursor = page.next;
+        books.lock().expect("no panic").extend(page.entries.into_iter().map(|entry| (entry.ride, entry)));
+    }
 }
 
 /// A customer rides over a toll bridge, and finds no car after the shift. This passes on any network.
@@ -126,17 +131,26 @@ async fn drive(city: OpenCity, job: Job) -> Result<(), Error> {
     let mut route = Vec::new();
     let mut dist_m = None;
     let view = job.view().await?;
+    if view.total.is_some() {
+        return Ok(());
+    }
     if view.state == RideState::Arrived {
         let passenger = city.passenger(&job).await?;
         // The driver types the code again when a message is lost.
         while let Err(error) = job.board(&passenger.code).await {
-            if !matches!(error, Error::Boarding(BoardingRefusal::RiderUnreachable)) {
+            if !matches!(error, Error::Boarding(BoardingRefusal::RiderUnreachable) | Error::Timeout(_)) {
                 return Err(error);
             }
         }
         route.extend(passenger.direction);
     }
-    route.extend(job.route().await?);
+    // The places come from the rider's node, which may be out of reach for a while.
+    route.extend(loop {
+        match job.route().await {
+            Err(Error::Timeout(_)) => {}
+            places => break places?,
+        }
+    });
     if job.view().await?.drop.is_none() {
         let pickup = job.pickup().await?;
         dist_m = Some(route.last().map_or(0.0, |end| end.distance_m(pickup)) as u32);
@@ -147,41 +161,42 @@ async fn drive(city: OpenCity, job: Job) -> Result<(), Error> {
     job.complete_with(Completion { dist_m, ..Completion::default() }).await
 }
 
-/// Lets the firm's people drive its jobs for a while.
-async fn work(city: &OpenCity, jobs: &mut mpsc::UnboundedReceiver<Job>, time: Duration) {
+/// Lets the firm's people drive its jobs. A job fails when its rider cancels.
+async fn work(city: OpenCity, mut jobs: mpsc::UnboundedReceiver<Job>) -> Outcome {
     let mut drivers = JoinSet::new();
-    let _over = tokio::time::timeout(time, async {
-        while let Some(job) = jobs.recv().await {
-            drivers.spawn(drive(city.clone(), job));
-        }
-    })
-    .await;
+    while let Some(job) = jobs.recv().await {
+        drivers.spawn(drive(city.clone(), job));
+    }
+    Ok(())
 }
 
-/// Three cars work among ten simulated ones, and the gateway crashes after eight minutes.
-pub(crate) fn a_shift_with_a_crash(seed: u64) -> Report {
-    let books = Books::default();
-    let city = City::grid().drivers(10).riders_per_hour(120.0).minutes(20).seed(seed);
-    let report = OpenCity::run(&city, async |city| {
-        let network = city.network();
-        let stands = ["40.012,-73.980".parse()?, "40.018,-73.965".parse()?, "40.024,-73.950".parse()?];
-        let (gateway, mut jobs) = Gateway::start(&network, Path::new("homes"), &stands, &books).await?;
-        work(&city, &mut jobs, Duration::from_secs(8 * 60)).await;
-        for car in city.drivers() {
-            city.crash(&car).await;
-        }
-        drop(gateway);
+pub(crate) fn shift_city() -> City {
+    City::grid().drivers(10).riders_per_hour(120.0).minutes(20)
+}
 
-        let (gateway, mut jobs) = Gateway::start(&network, Path::new("homes"), &stands, &books).await?;
-        work(&city, &mut jobs, Duration::from_secs(45 * 60)).await;
-        Ok(gateway.end_shift().await?)
+/// Three cars work among ten simulated ones.
+pub(crate) async fn a_shift(city: OpenCity) -> Outcome {
+    let books = Books::default();
+    let stands = ["40.012,-73.980".parse()?, "40.018,-73.965".parse()?, "40.024,-73.950".parse()?];
+    let (kept, people) = (Arc::clone(&books), city.clone());
+    city.program(move |network| {
+        let (books, people) = (Arc::clone(&kept), people.clone());
+        async move {
+            let (mut gateway, jobs) = Gateway::start(&network, Path::new("homes"), &stands, &books).await?;
+            tokio::try_join!(biased; gateway.run(), work(people, jobs))
+        }
     });
-    report.assert_sound();
-    let completed =
-        books.lock().expect("no panic").values().filter(|ending| ending.receipt.is_some()).count();
-    assert_eq!(completed, report.by_rule()["application"].rides, "the books have every ride");
-    assert!(earnings(&books) > 0);
-    report
+    city.until_end().await;
+    // The last passengers are still on board.
+    tokio::time::sleep(Duration::from_secs(1_200)).await;
+
+    let books = books.lock().expect("no panic");
+    assert!(books.values().any(|entry| entry.signed.is_some()), "the firm has earned nothing");
+    let completed = books.values().filter(|entry| entry.state == RideState::Completed).count();
+    city.check_report(move |report| {
+        assert_eq!(completed, report.by_rule()["application"].rides, "the books have every ride");
+    });
+    Ok(())
 }
 
 pub(crate) fn main() -> Outcome {
@@ -193,6 +208,6 @@ pub(crate) fn main() -> Outcome {
     OpenCity::run(&empty, async |city| a_ride_with_a_toll(&city.network(), homes.path()).await)
         .assert_sound();
 
-    println!("{}", a_shift_with_a_crash(1));
+    println!("{}", OpenCity::explore(&shift_city(), a_shift));
     Ok(())
 }

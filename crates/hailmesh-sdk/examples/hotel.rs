@@ -1,5 +1,5 @@
 //! A hotel's desk: one node orders for all guests, and charges their rooms. One test runs it on loopback and in a
-//! city, and another lets simulated cars fetch the guests, with a crash.
+//! city, and another lets simulated cars fetch the guests while `explore` crashes it.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -7,146 +7,157 @@ use std::sync::{Arc, Mutex};
 
 use futures::future::try_join_all;
 use hailmesh_sdk::{Error, OrderReason, prelude::*};
-use tokio::task::JoinSet;
+use tokio::sync::mpsc::{UnboundedSender, unbounded_channel};
 
 type Outcome = Result<(), Box<dyn std::error::Error>>;
 
-/// A guest's wish, and what the room is charged for it.
-struct Row {
-    trip: Trip,
-    charge: Option<Money>,
+/// The hotel's database.
+#[derive(Default)]
+struct Tables {
+    /// The rooms whose guests want a car to the station.
+    wishes: Vec<u32>,
+    cursor: u64,
+    charges: BTreeMap<u32, Money>,
+    failures: BTreeMap<u32, OrderReason>,
 }
 
-/// The hotel's database, by room.
-type Register = Arc<Mutex<BTreeMap<u32, Row>>>;
+type Register = Arc<Mutex<Tables>>;
+
+/// A text message to a guest.
+struct Text {
+    room: u32,
+    ride: Ride,
+    code: String,
+}
 
 /// The application. It knows nothing of cities.
 struct Desk {
     node: Rider,
     register: Register,
-    /// They end when the desk is dropped.
-    tasks: JoinSet<Result<(), Error>>,
 }
 
 impl Desk {
-    /// Starts the node, and repeats each order that is not settled. No guest gets a second car from that.
     async fn start(
         network: &Network,
         home: &Path,
-        door: GeoPoint,
-        register: &Register,
-    ) -> Result<Self, Error> {
-        let node = Rider::at(door).home(home).known_customer().start(network).await?;
-        let mut desk = Self { node, register: Arc::clone(register), tasks: JoinSet::new() };
-        let unsettled = |(room, row): (&u32, &Row)| row.charge.is_none().then_some((*room, row.trip));
-        let open: Vec<_> = register.lock().expect("no panic").iter().filter_map(unsettled).collect();
-        for (room, trip) in open {
-            desk.order(room, trip).await?;
-        }
-        Ok(desk)
+        register: Register,
+    ) -> Result<Self, Box<dyn std::error::Error>> {
+        Ok(Self { node: Rider::at(door()?).home(home).known_customer().start(network).await?, register })
     }
 
-    async fn order(&mut self, room: u32, trip: Trip) -> Result<(), Error> {
-        self.register.lock().expect("no panic").insert(room, Row { trip, charge: None });
-        let guest = Passenger::new(format!("Room {room}"), "+1 212 555 0100").note("at the main door");
-        let order = self.node.place_order(&key(room), &guest, trip).await?;
-        self.tasks.spawn(charge_room(order, room, Arc::clone(&self.register)));
+    /// Orders for each wish, and runs until each has ended. After a restart it repeats the orders, and no guest gets a
+    /// second car from that.
+    async fn run(&self, phones: &UnboundedSender<Text>) -> Outcome {
+        let trip = Trip::new(door()?, "40.030,-73.950".parse()?);
+        let wishes = self.tables().wishes.clone();
+        for room in &wishes {
+            let guest = Passenger::new(format!("Room {room}"), "+1 212 555 0100").note("at the main door");
+            self.node.place_order(&format!("room-{room}"), &guest, trip).await?;
+        }
+        loop {
+            let cursor = match &*self.tables() {
+                Tables { charges, failures, .. } if charges.len() + failures.len() == wishes.len() => {
+                    return Ok(());
+                }
+                Tables { cursor, .. } => *cursor,
+            };
+            for entry in self.node.feed(cursor).await?.entries {
+                self.handle(entry, phones).await?;
+            }
+        }
+    }
+
+    /// Does what may be repeated first, and then stores the result together with the cursor.
+    async fn handle(&self, entry: FeedEntry, phones: &UnboundedSender<Text>) -> Outcome {
+        let room = entry.order_key.as_deref().unwrap_or_default().trim_start_matches("room-").parse()?;
+        if let Some(ride) = self.node.ride(entry.ride).await? {
+            if let Some(bill) = entry.bill.or(entry.claimed.filter(|_| entry.state == RideState::Completed)) {
+                match ride.accept_bill(bill.amount).await {
+                    // The entry is out of date, and a later one follows.
+                    Ok(_) | Err(Error::Refused(_)) => {}
+                    Err(error) => return Err(error.into()),
+                }
+            }
+            if let Some(code) = entry.boarding_secret {
+                phones.send(Text { room, ride, code })?;
+            }
+        }
+        let failure = entry.order_reason.filter(|_| entry.order_state == Some(OrderState::Failed));
+        let mut tables = self.tables();
+        tables.charges.extend(entry.signed.map(|sum| (room, sum)));
+        tables.failures.extend(failure.map(|reason| (room, reason)));
+        tables.cursor = entry.number;
         Ok(())
     }
 
-    /// The code to tell a guest whose car has come.
-    async fn code_of(&self, room: u32) -> Result<(Ride, String), Box<dyn std::error::Error>> {
-        let ride = self.node.placed_order(&key(room)).await?.ok_or("no such order")?.arrived().await?;
-        let code = ride.boarding_code().await?;
-        Ok((ride, code))
-    }
-
-    /// Waits until all rides are over, and returns what each room is charged.
-    async fn settle(self) -> Result<Vec<Option<Money>>, Error> {
-        self.tasks.join_all().await.into_iter().collect::<Result<(), _>>()?;
-        Ok(self.register.lock().expect("no panic").values().map(|row| row.charge).collect())
+    fn tables(&self) -> std::sync::MutexGuard<'_, Tables> {
+        self.register.lock().expect("no panic")
     }
 }
 
-fn key(room: u32) -> String {
-    format!("room-{room}")
+fn door() -> Result<GeoPoint, Box<dyn std::error::Error>> {
+    Ok("40.018,-73.965".parse()?)
 }
 
-/// Pays a ride, and charges the room with what is signed.
-async fn charge_room(order: PlacedOrder, room: u32, register: Register) -> Result<(), Error> {
-    let ride = match order.boarded().await {
-        Err(Error::OrderEnded(_)) => return Ok(()),
-        boarded => boarded?,
-    };
-    if let Ok(bill) = ride.billed().await {
-        ride.accept_bill(bill.amount).await?;
-    }
-    let charge = ride.ended().await?.signed;
-    register.lock().expect("no panic").entry(room).and_modify(|row| row.charge = charge);
-    Ok(())
-}
-
-fn places() -> Result<(GeoPoint, Trip), Box<dyn std::error::Error>> {
-    let door = "40.018,-73.965".parse()?;
-    Ok((door, Trip::new(door, "40.030,-73.950".parse()?)))
+fn register_of(rooms: impl IntoIterator<Item = u32>) -> Register {
+    Arc::new(Mutex::new(Tables { wishes: rooms.into_iter().collect(), ..Tables::default() }))
 }
 
 /// Three guests order at once, and each driver finds its own. This passes on any network.
 async fn three_guests_at_once(network: &Network, home: &Path) -> Outcome {
-    let (door, trip) = places()?;
-    let mut desk = Desk::start(network, home, door, &Register::default()).await?;
-    let start_car = |_| Driver::at(door).customer(desk.node.customer_key()).start(network);
+    let desk = Desk::start(network, home, register_of([11, 12, 13])).await?;
+    let stand = door()?;
+    let start_car = |_| Driver::at(stand).customer(desk.node.customer_key()).start(network);
     let cars = try_join_all((0..3).map(start_car)).await?;
-    for room in [11, 12, 13] {
-        desk.order(room, trip).await?;
-    }
+    let (phones, mut texts) = unbounded_channel::<Text>();
 
-    let mut fares = Vec::new();
-    for car in &cars {
-        let job = car.next_job().await?;
-        job.arrive().await?;
-        let guest = job.passenger().await?.ok_or("the driver knows no name")?;
-        let (_, code) = desk.code_of(guest.name.trim_start_matches("Room ").parse()?).await?;
-        job.board(code).await?;
-        job.complete().await?;
-        fares.push(job.ended().await?.signed);
-        car.go_offline().await?;
-    }
-    assert!(fares.iter().all(Option::is_some));
-    assert_eq!(desk.settle().await?, fares);
+    let driving = async {
+        let (mut codes, mut fares) = (BTreeMap::new(), BTreeMap::new());
+        for car in &cars {
+            let job = car.next_job().await?;
+            job.arrive().await?;
+            let guest = job.passenger().await?.ok_or("the driver knows no name")?;
+            let room: u32 = guest.name.trim_start_matches("Room ").parse()?;
+            while !codes.contains_key(&room) {
+                codes.extend(texts.recv().await.map(|text| (text.room, text.code)));
+            }
+            job.board(&codes[&room]).await?;
+            job.complete().await?;
+            fares.insert(room, job.ended().await?.signed.ok_or("the fare is not signed")?);
+            car.go_offline().await?;
+        }
+        Ok(fares)
+    };
+    let ((), fares) = tokio::try_join!(biased; desk.run(&phones), driving)?;
+    assert_eq!(desk.tables().charges, fares);
     Ok(())
 }
 
-/// Simulated cars fetch eight guests. The desk crashes while it orders, and the last guest stays in bed.
-pub(crate) fn a_morning_with_a_crash(seed: u64) -> Report {
-    let city = City::grid().drivers(40).riders_per_hour(60.0).minutes(10).seed(seed);
-    let report = OpenCity::run(&city, async |city| {
-        let (door, trip) = places()?;
-        let network = city.network();
-        let register = Register::default();
-        let mut desk = Desk::start(&network, Path::new("desk"), door, &register).await?;
-        for room in 1..=8 {
-            desk.order(room, trip).await?;
-            tokio::time::sleep(Duration::from_millis(700)).await;
-        }
-        city.crash(&desk.node).await;
-        drop(desk);
+pub(crate) fn morning_city() -> City {
+    City::grid().drivers(40).riders_per_hour(60.0).minutes(20)
+}
 
-        let desk = Desk::start(&network, Path::new("desk"), door, &register).await?;
-        let board = async |room| -> Outcome {
-            let (ride, code) = desk.code_of(room).await?;
-            Ok(city.board(&ride, code).await?)
-        };
-        try_join_all((1..=7).map(&board)).await?;
-        let asleep = desk.node.placed_order(&key(8)).await?.ok_or("no such order")?;
-        assert_eq!(asleep.ended().await?.reason, Some(OrderReason::NoShow));
-        let charges = desk.settle().await?;
-        assert!(charges[..7].iter().all(Option::is_some) && charges[7].is_none(), "{charges:?}");
-        Ok(())
+/// Simulated cars fetch eight guests, and the last guest stays in bed.
+pub(crate) async fn a_morning(city: OpenCity) -> Outcome {
+    let register = register_of(1..=8);
+    let (phones, mut texts) = unbounded_channel::<Text>();
+    let kept = Arc::clone(&register);
+    city.program(move |network| {
+        let (register, phones) = (Arc::clone(&kept), phones.clone());
+        async move { Desk::start(&network, Path::new("desk"), register).await?.run(&phones).await }
     });
-    report.assert_sound();
-    assert_eq!(report.by_rider_rule()["application"].rides, 7);
-    report
+    // The channel closes when the desk has finished.
+    while let Some(Text { room, ride, code }) = texts.recv().await {
+        if room != 8 {
+            // The car may have cancelled since.
+            city.give_code(&ride, code).await.ok();
+        }
+    }
+    let Tables { charges, failures, .. } = &*register.lock().expect("no panic");
+    assert!(charges.keys().copied().eq(1..=7), "{charges:?}");
+    assert_eq!(*failures, [(8, OrderReason::NoShow)].into());
+    city.check_report(|report| assert_eq!(report.by_rider_rule()["application"].rides, 7));
+    Ok(())
 }
 
 pub(crate) fn main() -> Outcome {
@@ -158,6 +169,6 @@ pub(crate) fn main() -> Outcome {
     let empty = City::grid().drivers(0).riders_per_hour(0.0).loss(0.0);
     OpenCity::run(&empty, async |city| three_guests_at_once(&city.network(), &home).await).assert_sound();
 
-    println!("{}", a_morning_with_a_crash(1));
+    println!("{}", OpenCity::explore(&morning_city(), a_morning));
     Ok(())
 }

@@ -5,7 +5,7 @@
 //! |---|---|---|
 //! | `node` (default) | real nodes, on tokio | `Network`, `Driver`, `Rider` |
 //! | `sim` (default) | the simulator; no network stack, database or runtime | `City`, `Dispatcher` |
-//! | both | your own nodes in a simulated city | `OpenCity` |
+//! | both | your own nodes in a simulated city | `OpenCity::run`, `OpenCity::explore` |
 //! | `postgres` | journals in Postgres | `Builder::store` |
 //!
 //! # A ride
@@ -53,7 +53,7 @@ pub use nodes::{
     Ask, Builder, Driver, Ending, Error, Job, Network, Passenger, PlacedOrder, Receipt, Ride, Rider, Trip,
 };
 #[cfg(all(feature = "node", feature = "sim"))]
-pub use nodes::{OnNode, OpenCity, SimulatedPassenger};
+pub use nodes::{Coverage, Exploration, FaultKind, OnNode, OpenCity, SimulatedPassenger};
 
 /// What a node reports, and its full interface, which adds ratings, disputes and changes of a route.
 #[cfg(feature = "node")]

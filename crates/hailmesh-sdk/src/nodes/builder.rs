@@ -41,6 +41,8 @@ pub(super) struct Options {
     timeout: Duration,
     pub(super) start: StartOptions,
     added: AddedSettings,
+    #[cfg(feature = "sim")]
+    pub(super) observer: Option<super::city::CallObserver>,
 }
 
 impl<Side> Builder<Side> {
@@ -56,6 +58,8 @@ impl<Side> Builder<Side> {
             timeout: DEFAULT_TIMEOUT,
             start: StartOptions::default(),
             added: AddedSettings::default(),
+            #[cfg(feature = "sim")]
+            observer: None,
         };
         Self(options, PhantomData)
     }
@@ -114,8 +118,8 @@ impl Options {
                 return Err(Error::invalid("a node with a co-op or a store needs a home for its identity"));
             }
             #[cfg(feature = "sim")]
-            if let Kind::City(world) = &network.0 {
-                return world.start(self, config, network).await;
+            if let Kind::City(world, owner) = &network.0 {
+                return world.start(self, config, network, *owner).await;
             }
             hailmesh_rt::fd_limit::raise_limit();
             let setup = self.open_files(network, &mut config).await?;
@@ -153,8 +157,17 @@ impl Options {
         account.restore_coop().await;
         let orders = Arc::clone(account.orders().await);
         let (last_job, last_ask) = Default::default();
-        let running =
-            Running { account, settings, timeout: self.timeout, orders, last_job, last_ask, _alive };
+        let running = Running {
+            account,
+            settings,
+            timeout: self.timeout,
+            orders,
+            last_job,
+            last_ask,
+            #[cfg(feature = "sim")]
+            observer: self.observer,
+            _alive,
+        };
         Ok((Arc::new(running), task.abort_handle()))
     }
 

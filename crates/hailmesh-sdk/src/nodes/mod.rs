@@ -2,13 +2,14 @@
 //!
 //! * `driver`, `job`: a car and its side of a ride; `rider`, `ride`, `trip`: the other side.
 //! * `placed_order`: a durable order; `ending`: how a ride has ended; `correction`: how both sides amend that.
-//! * `city`: the same nodes in a simulated city.
+//! * `city`: the same nodes in a simulated city; `cue`: what their calls tell its faults.
 
 mod builder;
 #[cfg(feature = "sim")]
 mod city;
 mod compat;
 mod correction;
+mod cue;
 mod driver;
 mod ending;
 mod error;
@@ -22,7 +23,9 @@ mod trip;
 
 pub use builder::Builder;
 #[cfg(feature = "sim")]
-pub use city::{AnyNode, OnNode, OpenCity, SimulatedPassenger, SteppedCity};
+pub use city::{
+    AnyNode, Coverage, Exploration, FaultKind, OnNode, OpenCity, SimulatedPassenger, SteppedCity,
+};
 pub use driver::{Ask, Driver};
 pub use ending::{Ending, Receipt};
 pub use error::Error;

@@ -23,8 +23,9 @@ pub(super) enum Kind {
         invite: String,
     },
     Coop(Link),
+    /// With the program whose crash kills the nodes on this network.
     #[cfg(feature = "sim")]
-    City(std::sync::Arc<super::city::World>),
+    City(std::sync::Arc<super::city::World>, Option<super::city::ProgramStart>),
 }
 
 impl Network {
@@ -58,7 +59,7 @@ impl Network {
             Kind::Open { .. } => key == "network.name",
             Kind::Coop(_) => ["network.name", "network.issuers", "network.pow_bits"].contains(&key),
             #[cfg(feature = "sim")]
-            Kind::City(_) => false,
+            Kind::City(..) => false,
         }
     }
 
@@ -73,7 +74,7 @@ impl Network {
             Kind::Coop(_) => {}
             // The program's settings for its real network do not count here.
             #[cfg(feature = "sim")]
-            Kind::City(world) => {
+            Kind::City(world, _) => {
                 *settings =
                     NetworkSettings { name: world.network_name(), pow_bits: Some(0), ..loopback(Vec::new()) };
             }

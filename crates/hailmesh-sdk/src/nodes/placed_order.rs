@@ -2,11 +2,15 @@
 
 use std::sync::Arc;
 
+use futures::TryFutureExt as _;
 use hailmesh_types::Amount;
 
+use super::cue::Cue;
 use super::running::Running;
 use super::{Error, Passenger, Ride, Rider, Trip};
 use crate::{OrderState, OrderStatus};
+
+const CANCELS: &str = "cancels an order";
 
 /// An order from [`Rider::place_order`]. Until its passenger boards, the node replaces a car that cancels, or that
 /// does not come. It pays no fee for that. [`Rider::feed`] reports each car with its code.
@@ -35,9 +39,10 @@ impl Rider {
         trip: Trip,
     ) -> Result<PlacedOrder, Error> {
         let order = trip.order_until_deadline(&self.0, passenger)?;
-        Ok(self.order_handle(
-            self.0.orders.place(key.to_owned(), order, trip.options()).await.map_err(Error::of_account)?,
-        ))
+        let placed = self.0.orders.place(key.to_owned(), order, trip.options()).map_err(Error::of_account);
+        let cue = Cue::of_order_call("places an order", key);
+        let status = self.0.call(Some(cue), placed, |status| vec![cue.returned(Some(status.ride))]).await?;
+        Ok(self.order_handle(status))
     }
 
     /// Returns the open or finished order that was [placed](Self::place_order) with this key.
@@ -55,10 +60,18 @@ impl Rider {
     ///
     /// If the future is dropped, the order may still be cancelled. The call is idempotent.
     pub async fn cancel_order(&self, key: &str, fee_max: Amount) -> Result<Option<OrderStatus>, Error> {
-        match self.0.orders.cancel(key.to_owned(), fee_max).await {
-            Err(hailmesh_account::Error::NotFound(_)) => Ok(None),
-            cancelled => cancelled.map(Some).map_err(Error::of_account),
-        }
+        let cancelled = async {
+            match self.0.orders.cancel(key.to_owned(), fee_max).await {
+                Err(hailmesh_account::Error::NotFound(_)) => Ok(None),
+                cancelled => cancelled.map(Some).map_err(Error::of_account),
+            }
+        };
+        let cue = Cue::of_order_call(CANCELS, key);
+        self.0
+            .call(Some(cue), cancelled, |status| {
+                vec![cue.returned(status.as_ref().map(|status| status.ride))]
+            })
+            .await
     }
 
     /// Returns the open [orders](Self::place_order), oldest first.
@@ -92,7 +105,8 @@ impl PlacedOrder {
     ///
     /// This method is cancel safe.
     pub async fn status(&self) -> Result<OrderStatus, Error> {
-        self.rider.orders.status(&self.key).await.map_err(Error::of_account)
+        let status = self.rider.orders.status(&self.key).map_err(Error::of_account);
+        self.rider.call(None, status, |status| vec![Cue::told(status.ride, status.state.name())]).await
     }
 
     /// Waits until the order has a car, and returns the ride with that car. Another may still replace it.
@@ -128,7 +142,9 @@ impl PlacedOrder {
     ///
     /// If the future is dropped, the order may still be cancelled. The call is idempotent.
     pub async fn cancel(&self, fee_max: Amount) -> Result<OrderStatus, Error> {
-        self.rider.orders.cancel(self.key.clone(), fee_max).await.map_err(Error::of_account)
+        let cancelled = self.rider.orders.cancel(self.key.clone(), fee_max).map_err(Error::of_account);
+        let cue = Cue::of_order_call(CANCELS, &self.key);
+        self.rider.call(Some(cue), cancelled, |status| vec![cue.returned(Some(status.ride))]).await
     }
 
     async fn ride_when(&self, is_reached: fn(OrderState) -> bool) -> Result<Ride, Error> {

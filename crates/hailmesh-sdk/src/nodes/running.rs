@@ -10,6 +10,7 @@ use hailmesh_types::{Private, Text};
 use tokio::time::sleep;
 use tokio_util::sync::DropGuard;
 
+use super::cue::Cue;
 use super::{Error, Network};
 use crate::node::{
     Action, DriverStep, EventItem, Itinerary, Message, NodeError, NodeEvent, NodeHandle, NoteCommand,
@@ -27,6 +28,9 @@ pub(super) struct Running {
     /// The last job and the last request that the program has been given.
     pub(super) last_job: Mutex<Option<RideId>>,
     pub(super) last_ask: Mutex<Option<RideId>>,
+    /// Present in a city, if the node belongs to a program.
+    #[cfg(feature = "sim")]
+    pub(super) observer: Option<super::city::CallObserver>,
     /// Keeps the account's tasks and a local relay running.
     pub(super) _alive: (DropGuard, Network),
 }
@@ -75,12 +79,35 @@ impl Running {
         self.account.node()
     }
 
+    /// Makes a call to the node. In a city, a crash of the program may strike before and after it, and faults are aimed
+    /// at the `first` cue and at those that the result gives.
+    pub(super) async fn call<T>(
+        &self,
+        first: Option<Cue>,
+        call: impl Future<Output = Result<T, Error>>,
+        cues: impl FnOnce(&T) -> Vec<Cue>,
+    ) -> Result<T, Error> {
+        #[cfg(feature = "sim")]
+        if let Some(observer) = &self.observer {
+            observer.step(Vec::from_iter(first)).await;
+            let result = call.await?;
+            observer.step(cues(&result)).await;
+            return Ok(result);
+        }
+        drop((first, cues));
+        call.await
+    }
+
     pub(super) async fn execute(&self, action: impl Into<Action>) -> Result<(), Error> {
-        Ok(self.node().execute(action).await.map(drop)?)
+        let action = action.into();
+        let cue = Cue::of_action(&action);
+        let executed = async { Ok(self.node().execute(action).await.map(drop)?) };
+        self.call(cue, executed, |()| Vec::from_iter(cue.map(|cue| cue.returned(None)))).await
     }
 
     pub(super) async fn view(&self, ride: RideId) -> Result<RideView, Error> {
-        Ok(self.node().ride(ride).await?.ok_or(Refusal::UnknownRide { ride })?)
+        let view = async { Ok(self.node().ride(ride).await?.ok_or(Refusal::UnknownRide { ride })?) };
+        self.call(None, view, |view| vec![Cue::of_view(view)]).await
     }
 
     /// Waits until a ride is as wanted, or is over.
@@ -117,8 +144,14 @@ impl Running {
         timeout: Duration,
     ) -> Result<(), Error> {
         let is_decided = |view: &RideView| states.contains(&view.state) || view.state.is_over();
-        let view =
-            self.node().wait_ride(ride, is_decided, timeout).await?.ok_or(Refusal::UnknownRide { ride })?;
+        let decided = async {
+            Ok(self
+                .node()
+                .wait_ride(ride, is_decided, timeout)
+                .await?
+                .ok_or(Refusal::UnknownRide { ride })?)
+        };
+        let view = self.call(None, decided, |view| vec![Cue::of_view(view)]).await?;
         match view.state {
             state if states.contains(&state) => Ok(()),
             state if !state.is_over() => Err(Error::Timeout(step)),
@@ -135,12 +168,12 @@ impl Running {
         use crate::node::Event::{Asked, Ride};
         let changes_a_ride =
             |event: &NodeEvent| matches!(event, NodeEvent::Market(Ride { .. } | Asked { .. }));
-        watch(self.node(), changes_a_ride, || async {
+        let new = watch(self.node(), changes_a_ride, || async {
             let plan = self.node().plan().await?;
             let mut last = last.lock().unwrap_or_else(PoisonError::into_inner);
             Ok(choose(plan, *last).filter(|view| last.replace(view.ride) != Some(view.ride)))
-        })
-        .await
+        });
+        self.call(None, new, |view| vec![Cue::of_view(view)]).await
     }
 
     pub(super) async fn connected(&self) -> Result<(), Error> {
@@ -175,7 +208,8 @@ impl Running {
 
     pub(super) async fn feed(&self, after: u64) -> Result<FeedPage, Error> {
         self.orders.wait_for_feed(after).await.map_err(Error::of_account)?;
-        self.orders.feed(after).await.map_err(Error::of_account)
+        let page = async { self.orders.feed(after).await.map_err(Error::of_account) };
+        self.call(None, page, |page| page.entries.iter().map(Cue::of_entry).collect()).await
     }
 
     pub(super) async fn stop(&self) {

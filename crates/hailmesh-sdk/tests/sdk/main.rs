@@ -30,6 +30,8 @@ mod surge;
 mod taximeter;
 mod working_day;
 
+use std::panic::{AssertUnwindSafe, catch_unwind};
+
 use hailmesh_sdk::prelude::*;
 
 type Outcome = Result<(), Box<dyn std::error::Error>>;
@@ -46,6 +48,15 @@ fn trip() -> Trip {
 /// Runs a test in a city that has only the test's own nodes, and loses no message.
 fn alone_in_a_city(test: impl AsyncFnOnce(OpenCity) -> Outcome) {
     OpenCity::run(&City::grid().drivers(0).riders_per_hour(0.0).loss(0.0), test).assert_sound();
+}
+
+/// The number of runs of an explored test: a few in the quick run, and this many in the full one.
+fn runs(full_count: u32) -> u32 {
+    if std::env::var_os("HAILMESH_TEST_ALL").is_some() { full_count } else { 12 }
+}
+
+fn failure_of(run: impl FnOnce()) -> String {
+    *catch_unwind(AssertUnwindSafe(run)).unwrap_err().downcast().unwrap()
 }
 
 /// Orders a trip, and waits until a driver has agreed.

@@ -1,23 +1,30 @@
 //! The city that an application's nodes join: its clock, its faults, its report, and what a failure prints.
 
-use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
 use hailmesh_sdk::node::wire;
 use hailmesh_sdk::sim::Scenario;
-use hailmesh_sdk::{Error, prelude::*};
+use hailmesh_sdk::{Error, Exploration, prelude::*};
 use tokio::time::{Instant, sleep, timeout};
 
-use crate::{agreed, alone_in_a_city, board, gateway, get_car, hotel, place, trip};
-
-fn failure_of(run: impl FnOnce()) -> String {
-    *catch_unwind(AssertUnwindSafe(run)).unwrap_err().downcast().unwrap()
-}
+use crate::{agreed, alone_in_a_city, board, failure_of, gateway, get_car, hotel, place, trip};
 
 #[test]
 fn one_seed_gives_one_result() {
-    for run in [gateway::a_shift_with_a_crash, hotel::a_morning_with_a_crash] {
-        let [first, again, other] = [2, 2, 3].map(run);
+    fn results(city: &City, test: impl AsyncFn(OpenCity) -> crate::Outcome + Sync) -> [Report; 3] {
+        [2, 2, 3].map(|seed| {
+            let (sender, reports) = std::sync::mpsc::channel();
+            Exploration::of(&city.clone().seed(seed)).runs(1).run(async |city| {
+                let sender = sender.clone();
+                city.check_report(move |report| sender.send(report.clone()).unwrap());
+                test(city).await
+            });
+            reports.recv().unwrap()
+        })
+    }
+    for [first, again, other] in
+        [results(&gateway::shift_city(), gateway::a_shift), results(&hotel::morning_city(), hotel::a_morning)]
+    {
         assert_eq!(first.outcome(), again.outcome());
         assert_eq!(first.earnings(), again.earnings());
         assert_ne!(first.outcome().trace_hash, other.outcome().trace_hash);
@@ -209,4 +216,19 @@ fn a_program_opens_a_socket_in_a_city_on_a_real_map() -> crate::Outcome {
     });
     assert!(report.served() > 0);
     Ok(())
+}
+
+#[test]
+fn a_driver_stops_calling_a_passenger_who_has_left_during_an_outage() {
+    let report = OpenCity::run(&City::grid().drivers(0).riders_per_hour(60.0).minutes(10), async |city| {
+        let network = city.network();
+        let start = || Driver::at(place(0.01)).home("car").start(&network);
+        city.crash(&start().await?.next_job().await?).await;
+        sleep(Duration::from_secs(900)).await;
+        let job = start().await?.next_job().await?;
+        job.arrive().await?;
+        assert!(matches!(city.passenger(&job).await, Err(Error::Ended(RideState::Cancelled))));
+        Ok(())
+    });
+    report.assert_sound();
 }

@@ -1,11 +1,21 @@
 //! A simulated city that the nodes of an application join.
+//!
+//! * `world`: the nodes' homes, links and clock; `execution`, `panics`: one run of a test; `stepped`: `sim serve`.
+//! * `supervisor`, `program`: a user's program over its crashes; `calls`: what its calls tell the `faults`.
+//! * `explore`: many runs with drawn faults, and the shrinking of a failure.
 
+mod calls;
+mod execution;
+mod explore;
+mod faults;
 mod panics;
+mod program;
 mod stepped;
+mod supervisor;
 mod world;
 
-use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
-use std::path::{Path, PathBuf};
+use std::panic::resume_unwind;
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -14,6 +24,11 @@ use hailmesh_sim::{City, Report};
 use hailmesh_types::{AgreementId, GeoPoint, Private, Role};
 use tokio::time::{sleep, sleep_until};
 
+pub(super) use self::calls::CallObserver;
+use self::execution::{Abort, Execution};
+pub use self::explore::{Coverage, Exploration};
+pub use self::faults::FaultKind;
+pub(super) use self::program::ProgramStart;
 pub use self::stepped::{AnyNode, SteppedCity};
 use self::world::State;
 pub(super) use self::world::World;
@@ -22,10 +37,12 @@ use super::running::{Running, ended};
 use super::{Driver, Error, Job, Network, Ride, Rider};
 use crate::node::{Action, RideState, RideView};
 
-/// How long a test may go on after the city's end before it counts as hanging.
-const OVERTIME_MAX: Duration = Duration::from_secs(3_600);
-/// How often a driver calls a passenger who has not answered.
+/// How much later an explored run may end because of its faults, and how often it looks whether it can.
+const RECOVERY_MAX: Duration = Duration::from_secs(2_700);
+const RECOVERY_POLL_INTERVAL: Duration = Duration::from_secs(10);
+/// How often a driver calls a passenger who has not answered, and for how long.
 const CALL_INTERVAL: Duration = Duration::from_millis(500);
+const CALL_TIMEOUT: Duration = Duration::from_secs(600);
 /// The shortest sleep. Simulated time moves only when every task has done all that it can.
 const MOMENT: Duration = Duration::from_millis(1);
 
@@ -110,42 +127,36 @@ impl OpenCity {
         test: impl AsyncFnOnce(Self) -> Result<(), Box<dyn std::error::Error>>,
     ) -> Report {
         let run = city.open(true).unwrap_or_else(|error| panic!("{error}"));
-        let limit = Duration::from_millis(run.end_ms()) + OVERTIME_MAX;
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().start_paused(true).build();
-        let runtime = runtime.expect("a runtime on this thread");
-        let world = runtime.block_on(async { World::new(run) });
-        let testing = async {
-            tokio::select! {
-                biased;
-                () = world.run(world.opened + limit) => Err("the test still waits an hour after the city's end".into()),
-                outcome = test(Self(Arc::clone(&world))) => outcome,
-            }
-        };
-        let (outcome, panics) =
-            panics::during(|| catch_unwind(AssertUnwindSafe(|| runtime.block_on(testing))));
-        runtime.block_on(async {
-            world.with(|state| panics.iter().for_each(|message| state.run.note_panic(message)))
-        });
-        let State { run, replay_dir, .. } = world.close().expect("only this closes the city");
-        drop(runtime);
-
-        let stories = run.stories_in_question();
-        let report = run.finish();
-        replay_dir.into_iter().for_each(|dir| write_replay(&report, &dir));
-        match outcome {
-            Ok(Ok(())) => report,
-            Ok(Err(error)) => panic!("{error}\n{stories}"),
-            Err(panic) => {
+        let execution = Execution::of(run, None, test);
+        execution.write_replay();
+        let Execution { abort, report, report_checks, stories, .. } = execution;
+        match abort {
+            None => report_checks.into_iter().for_each(|check| check(&report)),
+            Some(Abort::Error(error)) => panic!("{error}\n{stories}"),
+            Some(Abort::Panic(panic)) => {
                 eprintln!("{stories}");
                 resume_unwind(panic)
             }
         }
+        report
+    }
+
+    /// The seed of this run. Draw your test's own random choices from it, so that they can be replayed.
+    #[must_use]
+    pub fn seed(&self) -> u64 {
+        self.0.with(|state| state.run.seed())
+    }
+
+    /// Calls `check` with the run's report once the test has returned `Ok`. A panic in it fails the run. This is how an
+    /// [explored](Self::explore) test sees its reports, as in `city.check_report(Report::assert_served)`.
+    pub fn check_report(&self, check: impl FnOnce(&Report) + Send + 'static) {
+        self.0.with(|state| state.report_checks.push(Box::new(check)));
     }
 
     /// Returns the network on which to start your drivers and riders.
     #[must_use]
     pub fn network(&self) -> Network {
-        Network(Kind::City(Arc::clone(&self.0)))
+        Network(Kind::City(Arc::clone(&self.0), None))
     }
 
     /// The simulated time since the test began.
@@ -154,11 +165,20 @@ impl OpenCity {
         self.0.opened.elapsed()
     }
 
-    /// Waits until the city's [`minutes`](City::minutes) are over, and ten more for the last riders.
+    /// Waits until the city's [`minutes`](City::minutes) are over, and ten more for the last riders. In an
+    /// [explored](Self::explore) run that has had a fault, it also waits until your nodes have had no order or ride for
+    /// five minutes, but for 45 minutes at most.
     ///
     /// This method is cancel safe.
     pub async fn until_end(&self) {
-        sleep_until(self.0.opened + Duration::from_millis(self.0.with(|state| state.run.end_ms()))).await;
+        let end = Duration::from_millis(self.0.with(|state| state.run.end_ms()));
+        sleep_until(self.0.opened + end).await;
+        let has_recovered = |State { run, injector, .. }: &mut State| {
+            injector.as_ref().is_none_or(|injector| injector.has_recovered(self.elapsed(), run))
+        };
+        while self.elapsed() < end + RECOVERY_MAX && !self.0.with(has_recovered) {
+            sleep(RECOVERY_POLL_INTERVAL).await;
+        }
     }
 
     /// Returns your running drivers, in the order of their first starts. A test therefore needs no access to your
@@ -213,7 +233,8 @@ impl OpenCity {
     }
 
     /// Plays your driver at the pickup: calls the simulated passenger, and waits for the code. It fails when the ride
-    /// ends first, as when the rider has given up. For a no-show, do not call it.
+    /// ends first, as when the rider has given up. A rider may also have left while your node was down, so the driver
+    /// cancels after ten minutes without an answer. For a no-show, do not call it.
     ///
     /// This method is cancel safe: the passenger answers the next call too.
     pub async fn passenger(&self, job: &Job) -> Result<SimulatedPassenger, Error> {
@@ -225,6 +246,9 @@ impl OpenCity {
             };
             if let Some((code, direction)) = self.0.with(|state| state.run.call_passenger(id, agreement)) {
                 return Ok(SimulatedPassenger { code, direction });
+            }
+            if Duration::from_millis(self.0.with(|state| state.run.calling_ms(agreement))) >= CALL_TIMEOUT {
+                job.cancel().await?;
             }
             sleep(CALL_INTERVAL).await;
         }
@@ -297,7 +321,7 @@ impl OpenCity {
     /// Kills a node as a power cut would, and returns when its home is free. Calls on its handles fail with
     /// [`Error::Node`] from then on. To restart it with what was durable, start a node with the same home.
     ///
-    /// Your own tasks go on. For a crash of your whole program, abort them and drop its state, too.
+    /// Your own tasks go on. [`explore`](Self::explore) crashes a whole [`program`](Self::program).
     ///
     /// If the future is dropped after its first poll, the node has crashed.
     pub async fn crash(&self, node: &impl OnNode) {
@@ -319,15 +343,5 @@ impl OpenCity {
     /// plays it.
     pub fn replay_to(&self, dir: impl Into<PathBuf>) {
         self.0.with(|state| state.replay_dir = Some(dir.into()));
-    }
-}
-
-/// A failure to write must not hide that of the test.
-fn write_replay(report: &Report, dir: &Path) {
-    let written = std::fs::create_dir_all(dir)
-        .and_then(|()| std::fs::write(dir.join("replay.json"), report.replay_json()));
-    match written {
-        Ok(()) => eprintln!("replay: hailmesh sim watch {}", dir.display()),
-        Err(error) => eprintln!("the replay is not written: {}: {error}", dir.display()),
     }
 }

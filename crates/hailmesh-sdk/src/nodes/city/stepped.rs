@@ -41,7 +41,7 @@ impl SteppedCity {
             .on_thread_park(move || parking.notify_waiters())
             .build()
             .map_err(Error::invalid)?;
-        let city = OpenCity(runtime.block_on(async { World::new(run) }));
+        let city = OpenCity(runtime.block_on(async { World::new(run, None) }));
         Ok(Self { runtime, city, idle })
     }
 
@@ -55,12 +55,13 @@ impl SteppedCity {
             result
         };
         self.runtime.block_on(async {
-tokio::select! {
-    biased;
-    () = self.city.0.run(Instant::now() + CALL_TIME_MAX) => unreachable!("every call has a timeout"),
-    result = settled => result,
-}
-})
+            let city = self.city.0.run(Instant::now() + CALL_TIME_MAX);
+            tokio::select! {
+                biased;
+                _ = city => unreachable!("every call has a timeout"),
+                result = settled => result,
+            }
+        })
     }
 
     /// The time of day, and the time since the opening.

@@ -11,14 +11,19 @@ use hailmesh_node::home::HomeError;
 use hailmesh_node::keys::IdentityKey;
 use hailmesh_node::simulation::{CityLink, Inbox, Simulation, Store};
 use hailmesh_node::{NodeConfig, NodeEvent};
+use hailmesh_sim::Report;
 use hailmesh_sim::city::{ExternalId, OpenRun, ToExternal};
 use hailmesh_types::{PeerKey, Role};
 use tokio::sync::Notify;
 use tokio::task::AbortHandle;
 use tokio::time::{Instant, sleep_until};
 
-use crate::node::{Action, Refusal, Response, RideView};
+use super::calls::CallObserver;
+use super::faults::Injector;
+use super::program::{Program, ProgramStart};
+use crate::node::{Action, Event, Refusal, Response, RideView};
 use crate::nodes::builder::Options;
+use crate::nodes::cue::{Cue, CueKind};
 use crate::nodes::running::Running;
 use crate::nodes::{Error, Network};
 
@@ -37,12 +42,22 @@ pub(super) struct State {
     pub(super) nodes: Vec<CityNode>,
     /// Where the replay goes.
     pub(super) replay_dir: Option<PathBuf>,
+    pub(super) programs: Vec<Program>,
+    /// Present in an explored run.
+    pub(super) injector: Option<Injector>,
+    /// Why a program has failed. That ends the test.
+    pub(super) failure: Option<String>,
+    pub(super) report_checks: Vec<ReportCheck>,
 }
+
+pub(super) type ReportCheck = Box<dyn FnOnce(&Report) + Send>;
 
 /// A node of the application, over all starts from its home.
 pub(super) struct CityNode {
     pub(super) id: ExternalId,
     pub(super) role: Role,
+    /// The program that has last started it.
+    pub(super) owner: Option<ProgramStart>,
     home: Option<PathBuf>,
     store: Store,
     documents: Arc<MemoryStorage>,
@@ -56,6 +71,10 @@ pub(super) struct CityNode {
 }
 
 impl CityNode {
+    fn belongs_to(&self, program: usize) -> bool {
+        self.owner.is_some_and(|owner| owner.program == program)
+    }
+
     /// The node, unless it has stopped or crashed.
     pub(super) fn running(&self) -> Option<Arc<Running>> {
         self.starts.last().filter(|_| self.link.strong_count() > 0)?.upgrade()
@@ -69,8 +88,10 @@ impl std::fmt::Debug for World {
 }
 
 impl World {
-    pub(super) fn new(run: OpenRun) -> Arc<Self> {
-        let state = Mutex::new(Some(State { run, nodes: Vec::new(), replay_dir: None }));
+    pub(super) fn new(run: OpenRun, injector: Option<Injector>) -> Arc<Self> {
+        let (nodes, replay_dir, programs, failure, report_checks) = Default::default();
+        let state =
+            Mutex::new(Some(State { run, nodes, replay_dir, programs, injector, failure, report_checks }));
         Arc::new(Self { opened: Instant::now(), state, changed: Notify::new() })
     }
 
@@ -84,7 +105,7 @@ impl World {
         self.try_with(act).expect("an open city ends with its test")
     }
 
-    fn at_present<T>(&self, act: impl FnOnce(&mut State) -> T) -> Option<T> {
+    pub(super) fn at_present<T>(&self, act: impl FnOnce(&mut State) -> T) -> Option<T> {
         let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
         let state = state.as_mut()?;
         state.run.set_time(u64::try_from(self.opened.elapsed().as_millis()).unwrap_or(u64::MAX));
@@ -95,20 +116,20 @@ impl World {
         self.state.lock().unwrap_or_else(PoisonError::into_inner).take()
     }
 
-    /// Runs the simulated part of the city until this time.
-    pub(super) async fn run(&self, until: Instant) {
+    /// Runs the simulated part of the city and its faults until this time, or until a program fails. Returns that failure.
+    pub(super) async fn run(&self, until: Instant) -> Option<String> {
         while Instant::now() < until {
-            let next_ms = self.at_present(|State { run, nodes, .. }| {
-                run.advance(&mut |id, message| deliver(nodes, id, message))
-            });
-            let next =
-                next_ms.flatten().map_or(until, |ms| until.min(self.opened + Duration::from_millis(ms)));
+            let next = match self.at_present(|state| state.advance(self.opened.elapsed())).transpose() {
+                Ok(next) => next.flatten().map_or(until, |next| until.min(self.opened + next)),
+                Err(failure) => return Some(failure),
+            };
             tokio::select! {
                 biased;
                 () = self.changed.notified() => {}
                 () = sleep_until(next) => {}
             }
         }
+        None
     }
 
     pub(in crate::nodes) fn network_name(&self) -> String {
@@ -121,8 +142,10 @@ impl World {
         mut options: Options,
         mut config: NodeConfig,
         network: &Network,
+        owner: Option<ProgramStart>,
     ) -> Result<Arc<Running>, Error> {
-        let number = self.with(|state| state.admit(&options))?;
+        let number = self.with(|state| state.admit(&options, owner))?;
+        options.observer = owner.map(|owner| CallObserver { world: Arc::clone(self), number, owner });
         let (simulation, documents) = self.with(|state| state.prepare_start(self, number, &mut config));
         let setup = options.setup(options.home.as_ref().map(|_| documents as _), None, None, &mut config)?;
         options.start.simulation = Some(simulation);
@@ -138,6 +161,7 @@ impl World {
         if running.node().role() == Some(Role::Rider) {
             tokio::spawn(Arc::clone(self).observe_orders(number, Arc::clone(&running.orders)));
         }
+        self.observe_cue(number, Cue::new(CueKind::NodeStarted, None));
         Ok(running)
     }
 
@@ -168,8 +192,29 @@ fn deliver(nodes: &[CityNode], id: ExternalId, message: ToExternal) {
 }
 
 impl State {
+    /// Lets all happen that is due. Returns when there is more to do, or the failure of a program.
+    fn advance(&mut self, now: Duration) -> Result<Option<Duration>, String> {
+        let Self { run, nodes, programs, injector, failure, .. } = self;
+        failure.take().map_or(Ok(()), Err)?;
+        let next_fault = injector.as_mut().and_then(|injector| injector.advance(now, run, programs));
+        let next_event =
+            run.advance(&mut |id, message| deliver(nodes, id, message)).map(Duration::from_millis);
+        Ok(next_fault.into_iter().chain(next_event).min())
+    }
+
+    /// Returns the number of a node that is about to start, and gives it to its program.
+    fn admit(&mut self, options: &Options, owner: Option<ProgramStart>) -> Result<usize, Error> {
+        if owner.is_some_and(|owner| self.programs[owner.program].has_crashed_since(owner.start)) {
+            return Err(Error::invalid("this network was given to a program that has crashed since"));
+        }
+        let number = self.node_of_home(options)?;
+        self.nodes[number].owner = owner;
+        owner.into_iter().for_each(|owner| self.programs[owner.program].nodes.push(self.nodes[number].id));
+        Ok(number)
+    }
+
     /// The number of the node that has this home, or of a new one.
-    fn admit(&mut self, options: &Options) -> Result<usize, Error> {
+    fn node_of_home(&mut self, options: &Options) -> Result<usize, Error> {
         let Options { role, place, home, .. } = options;
         if let Some(path) = home
             && let Some(number) = self.nodes.iter().position(|node| node.home == *home)
@@ -190,6 +235,7 @@ impl State {
         self.nodes.push(CityNode {
             id: self.run.add(*role, *place, home_name.as_deref()),
             role: *role,
+            owner: None,
             home: home.clone(),
             store: Store::memory(),
             documents: Arc::default(),
@@ -224,6 +270,20 @@ impl State {
             link,
         };
         (simulation, Arc::clone(&node.documents))
+    }
+
+    /// Kills the nodes of a program.
+    pub(super) fn crash_program(&mut self, program: usize) {
+        for number in 0..self.nodes.len() {
+            if self.nodes[number].belongs_to(program) {
+                self.crash(number);
+            }
+        }
+    }
+
+    /// Whether a node of a program still holds the lock of its home.
+    pub(super) fn holds_home(&self, program: usize) -> bool {
+        self.nodes.iter().any(|node| node.belongs_to(program) && node.link.strong_count() > 0)
     }
 
     /// Ends a node's task where it stands. Nothing that it has not sent yet leaves it.
@@ -277,6 +337,12 @@ impl CityLink for Link {
             NodeEvent::Problem(problem) => run.note(node.id, &format!("has a problem: {}", problem.what)),
             _ => {}
         });
+        let cue = match event {
+            NodeEvent::Market(Event::Ride { ride, state, .. }) => Cue::changed(*ride, state.name()),
+            NodeEvent::Market(Event::FareDisputed { ride, .. }) => Cue::changed(*ride, "billed"),
+            _ => return,
+        };
+        self.world.observe_cue(self.number, cue);
     }
 
     fn observe_action(&self, action: &Action, result: &Result<Response, Refusal>) {

@@ -3,21 +3,25 @@
 
 use hailmesh_sdk::node::market::Waypoint;
 use hailmesh_sdk::node::market::route::{NewRoute, RouteCommand};
-use hailmesh_sdk::prelude::*;
 use hailmesh_sdk::types::Text;
+use hailmesh_sdk::{Exploration, prelude::*};
 use rand::{RngExt as _, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;
 use tokio::time::{sleep, timeout};
 
-use super::{any_time, for_each_seed};
 use crate::placed_orders::{minutes, start_desk};
-use crate::{Outcome, board, get_car, place};
+use crate::{Outcome, board, get_car, place, runs};
 
 /// The time after which a car without progress is lost (P7.26), and a margin for a restart of the desk.
 const LOST_AFTER: Duration = minutes(10 + 3);
 
 fn point(lat: f64, lon: f64) -> GeoPoint {
     GeoPoint::from_degrees(lat, lon).unwrap()
+}
+
+/// From 0.1 s to 7 min, with each scale as likely as another.
+fn any_time(rng: &mut ChaCha8Rng) -> Duration {
+    Duration::from_millis(rng.random_range(100..200) << rng.random_range(0..12))
 }
 
 #[derive(Debug, Clone, Copy, PartialEq)]
@@ -134,14 +138,13 @@ impl Case {
     }
 }
 
-fn run(seed: u64) {
-    let case = Case::draw(&mut ChaCha8Rng::seed_from_u64(seed));
-    println!("seed {seed}: {case:?}");
-    let town = City::grid().drivers(0).riders_per_hour(0.0).loss(0.0).minutes(120).seed(seed);
-    OpenCity::run(&town, async |city| case.play(&city).await).assert_sound();
-}
-
+/// The case scripts its one outage, because the check's time limits allow for no other.
 #[test]
 fn no_order_keeps_a_car_that_does_not_come() {
-    for_each_seed(300, run);
+    let town = City::grid().drivers(0).riders_per_hour(0.0).loss(0.0).minutes(120);
+    Exploration::of(&town).only([]).runs(runs(300)).run(async |city| {
+        let case = Case::draw(&mut ChaCha8Rng::seed_from_u64(city.seed()));
+        println!("seed {}: {case:?}", city.seed());
+        case.play(&city).await
+    });
 }

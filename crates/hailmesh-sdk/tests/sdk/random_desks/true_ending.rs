@@ -3,23 +3,22 @@
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
+use std::rc::Rc;
 
 use futures::future::try_join_all;
 use hailmesh_sdk::node::NoteCommand;
 use hailmesh_sdk::node::wire::PaymentMethod;
-use hailmesh_sdk::prelude::*;
 use hailmesh_sdk::types::AgreementId;
+use hailmesh_sdk::{Exploration, FaultKind, prelude::*};
 use rand::{RngExt as _, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;
-use tokio::sync::Notify;
-use tokio::time::{Instant, sleep, timeout, timeout_at};
+use tokio::time::{Instant, sleep};
 
-use super::{GUESTS, for_each_seed};
-use crate::placed_orders::{minutes, order, start_desk};
-use crate::{Outcome, place};
+use super::GUESTS;
+use crate::placed_orders::{minutes, order};
+use crate::{Outcome, place, runs};
 
 const CARS: u32 = 5;
-const OUTAGES: usize = 4;
 /// News reaches a connected desk within this time: it reads its mail once a minute.
 const NEWS_DELAY_MAX: Duration = Duration::from_secs(90);
 
@@ -41,6 +40,8 @@ struct Truth {
     trips: BTreeMap<String, TrueTrip>,
     wrong_passengers: BTreeMap<AgreementId, Job>,
     cut_until: BTreeMap<usize, Instant>,
+    /// Since when the desk runs and has a peer.
+    desk_connected_at: Option<Instant>,
 }
 
 struct Hotel {
@@ -48,8 +49,6 @@ struct Hotel {
     has_mail: bool,
     rng: RefCell<ChaCha8Rng>,
     truth: RefCell<Truth>,
-    /// Wakes the desk's next outage when a car is about to arrive.
-    car_near: Notify,
 }
 
 impl Hotel {
@@ -69,7 +68,7 @@ impl Hotel {
             tokio::select! {
                 biased;
                 _ = job.ended() => continue,
-                () = self.city.drive(car, place(0.0)) => self.car_near.notify_waiters(),
+                () = self.city.drive(car, place(0.0)) => {}
             }
             let outage = if self.chance(0.3) { self.outage() } else { Duration::ZERO };
             let lose_link = async {
@@ -123,15 +122,18 @@ impl Hotel {
         Ok(())
     }
 
-    /// Runs the desk's program on a connected node, for a while.
-    async fn follow(&self, desk: &Rider, time: Duration) -> Outcome {
-        let since = Instant::now();
+    /// The desk's program.
+    async fn run_desk(self: Rc<Self>, network: Network) -> Outcome {
+        self.truth.borrow_mut().desk_connected_at = None;
+        let desk = Rider::at(place(0.0)).home("desk").start(&network).await?;
+        for guest in GUESTS {
+            order(&desk, guest).await?;
+        }
         loop {
             let cursor = self.truth.borrow().cursor;
-            let Ok(page) = timeout_at(since + time, desk.feed(cursor)).await else { return Ok(()) };
-            for entry in page?.entries {
-                self.answer(desk, &entry).await?;
-                self.note(since, entry);
+            for entry in desk.feed(cursor).await?.entries {
+                self.answer(&desk, &entry).await?;
+                self.note(entry);
             }
         }
     }
@@ -151,8 +153,8 @@ impl Hotel {
         Ok(())
     }
 
-    /// Passes a car's codes on to its guest. The desk is connected since `connected_at`.
-    fn note(&self, connected_at: Instant, entry: FeedEntry) {
+    /// Passes a car's codes on to its guest.
+    fn note(&self, entry: FeedEntry) {
         let truth = &mut *self.truth.borrow_mut();
         truth.cursor = entry.number;
         let Some((agreement, guest)) = entry.agreement.zip(entry.order_key.clone()) else { return };
@@ -160,17 +162,23 @@ impl Hotel {
             && truth.codes.insert(agreement, [guest.clone(), digits, long_code]).is_none()
             && let Some(known_since) = truth.trips.get(&guest).and_then(|trip| trip.known_since)
         {
+            let connected_at = truth.desk_connected_at.unwrap_or_else(Instant::now);
             let knowable_at = if self.has_mail { known_since } else { known_since.max(connected_at) };
             assert!(knowable_at.elapsed() < NEWS_DELAY_MAX, "true ending: a second car for guest {guest}");
         }
         truth.entries.insert(agreement, entry);
     }
 
-    /// Notes from when each trip's car can tell the desk of it. With mail, what it has told stays known.
+    /// Notes from when the desk is connected, and from when each trip's car can tell it of that trip. With mail, what it has told stays known.
     async fn watch_links(&self) -> Outcome {
         loop {
             sleep(Duration::from_secs(5)).await;
-            let Truth { trips, cut_until, .. } = &mut *self.truth.borrow_mut();
+            let has_peer = match self.city.riders().pop() {
+                Some(desk) => !desk.node().peers().await.is_empty(),
+                None => false,
+            };
+            let Truth { trips, cut_until, desk_connected_at, .. } = &mut *self.truth.borrow_mut();
+            *desk_connected_at = has_peer.then(|| desk_connected_at.unwrap_or_else(Instant::now));
             for trip in trips.values_mut() {
                 let is_connected = cut_until.get(&trip.car).is_none_or(|until| *until < Instant::now());
                 let is_posted = |since: &Instant| self.has_mail && since.elapsed() > NEWS_DELAY_MAX;
@@ -180,34 +188,14 @@ impl Hotel {
         }
     }
 
-    async fn run_desk(&self) -> Outcome {
-        let mut desk = start_desk(&self.city).await?;
-        for round in 1..=OUTAGES {
-            for guest in GUESTS.into_iter().take(round) {
-                order(&desk, guest).await?;
-            }
-            tokio::select! {
-                biased;
-                followed = self.follow(&desk, minutes(15)) => followed?,
-                () = self.car_near.notified() => {}
-            }
-            let delay = Duration::from_millis(self.rng.borrow_mut().random_range(100..200));
-            let delay = delay * (1 << self.rng.borrow_mut().random_range(0..11));
-            self.follow(&desk, delay).await?;
-            if self.chance(0.5) {
-                self.city.cut(&desk);
-                sleep(self.outage()).await;
-                self.city.heal(&desk);
-            } else {
-                self.city.crash(&desk).await;
-                sleep(self.outage()).await;
-                desk = start_desk(&self.city).await?;
-            }
-        }
+    /// Checks the endings once no order has been open and no link cut for twenty minutes.
+    async fn check_when_calm(&self) -> Outcome {
+        self.city.until_end().await;
+        let desk = self.city.riders().pop().ok_or("the desk is down")?;
         let is_recent = |until: &Instant| until.elapsed() < minutes(20);
         loop {
             let is_calm = desk.open_orders().await?.is_empty();
-            self.follow(&desk, minutes(20)).await?;
+            sleep(minutes(20)).await;
             if is_calm && !self.truth.borrow().cut_until.values().any(is_recent) {
                 return self.check_endings(&desk).await;
             }
@@ -241,29 +229,36 @@ impl Hotel {
     }
 }
 
-fn run(seed: u64) {
-    let mut rng = ChaCha8Rng::seed_from_u64(seed);
-    let has_mail = rng.random_bool(0.7);
-    let town = City::grid().drivers(0).riders_per_hour(0.0).minutes(20 * 60).mail(has_mail).seed(seed);
-    let report = OpenCity::run(&town, async |city| {
+/// The exploration strikes the desk. The cars lose their links by the test's own draws, because it must know when.
+fn explore(has_mail: bool, run_count: u32) {
+    let town = City::grid().drivers(0).riders_per_hour(0.0).minutes(20 * 60).mail(has_mail);
+    let exploration =
+        Exploration::of(&town).only([FaultKind::Crash, FaultKind::CutLink]).outage_max(minutes(170));
+    exploration.runs(run_count).run(async |city| {
         let mut cars = Vec::new();
         for number in 1..=CARS {
             cars.push(Driver::at(place(0.003 * f64::from(number))).start(&city.network()).await?);
         }
-        let hotel =
-            Hotel { city, has_mail, rng: rng.into(), truth: RefCell::default(), car_near: Notify::new() };
+        let rng = ChaCha8Rng::seed_from_u64(city.seed()).into();
+        let hotel = Rc::new(Hotel { city: city.clone(), has_mail, rng, truth: RefCell::default() });
+        let program = Rc::clone(&hotel);
+        city.program(move |network| Rc::clone(&program).run_desk(network));
         let drivers = try_join_all(cars.iter().enumerate().map(|(number, car)| hotel.work(number, car)));
         tokio::select! {
             biased;
-            checked = timeout(minutes(20 * 60), hotel.run_desk()) => checked?,
+            checked = hotel.check_when_calm() => checked,
             failed = drivers => failed.map(drop),
             failed = hotel.watch_links() => failed,
         }
     });
-    report.assert_sound();
 }
 
 #[test]
 fn each_order_ends_as_its_passengers_trip_did() {
-    for_each_seed(100, run);
+    explore(true, runs(70));
+}
+
+#[test]
+fn each_order_ends_as_its_passengers_trip_did_without_mail() {
+    explore(false, runs(90) / 3);
 }

@@ -1,6 +1,7 @@
 //! The examples of the rustdoc.
 
 mod driver;
+mod explore;
 mod job;
 mod network;
 mod open_city;

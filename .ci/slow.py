@@ -41,7 +41,7 @@ SCALED = {
     "kill": ["sqlite"],
     "model": [""],
     "net": ["attack::every_attack"],
-    "sdk": ["random_desks::no_order", "random_desks::true_ending"],
+    "sdk": ["random_desks::no_order", "random_desks::true_ending", "the_right_fleet", "the_right_hotel"],
     "sim": ["adversaries::fake_demand", "adversaries::together", "coop::bookings", "crashes::", "faults::"],
 }
 # By crate, how the names of the slow tests begin that run after every change to its source.

@@ -4,6 +4,7 @@ mod compat;
 mod corrections;
 #[path = "../../examples/dispatcher.rs"]
 mod dispatcher;
+mod explore;
 mod feed;
 #[path = "../../examples/fleet.rs"]
 mod fleet;

@@ -56,6 +56,21 @@ fn every_page_is_in_the_book() {
 }
 
 #[test]
+fn the_index_of_decisions_lists_each_that_the_book_has() {
+    let index = text_file("docs/adr/0001-record-decisions.md");
+    let mut violations = Violations::default();
+    for (_, link) in links_of(&text_file("docs/SUMMARY.md")) {
+        if let Some(record) = link.strip_prefix("adr/0")
+            && !index.path.ends_with(&link)
+            && !index.text.contains(&format!("(0{record})"))
+        {
+            violations.add(&index.path, 1, format!("lacks {link}"));
+        }
+    }
+    violations.assert_none();
+}
+
+#[test]
 fn every_clause_that_is_cited_exists() {
     let pages = ["docs/protocol.md", "docs/tactics.md"].map(text_file);
     let defined: BTreeSet<_> = pages.iter().flat_map(defined_clauses).collect();
@@ -159,6 +174,28 @@ fn links_in_documents_resolve() {
     violations.assert_none();
 }
 
+/// Each line of a release's `links.txt` is a page, followed by its anchors.
+#[test]
+fn released_pages_and_anchors_are_still_there() {
+    let releases = fs::read_dir(root().join("tests/released")).expect("tests/released").flatten();
+    let records: Vec<String> =
+        releases.filter_map(|release| fs::read_to_string(release.path().join("links.txt")).ok()).collect();
+    assert!(!records.is_empty(), "no release has a links.txt");
+    let mut violations = Violations::default();
+    for line in records.iter().flat_map(|record| record.lines()) {
+        let (page, released) = line.split_once(' ').unwrap_or((line, ""));
+        if !root().join(page).exists() {
+            violations.add(page, 1, "is gone; leave a page that links to its successor");
+            continue;
+        }
+        let anchors = anchors_of(&text_file(page));
+        for anchor in released.split_whitespace().filter(|anchor| !anchors.contains(*anchor)) {
+            violations.add(page, 1, format!("has lost #{anchor}; keep it as <a id=\"{anchor}\"></a>"));
+        }
+    }
+    violations.assert_none();
+}
+
 /// The clauses that a specification defines: in bold, or alone in the first cell of a
 /// table row.
 fn defined_clauses(specification: &TextFile) -> BTreeSet<String> {
@@ -236,7 +273,7 @@ fn resolve(from: &str, link: &str) -> Option<String> {
     Some(Path::new(&parts.join("/")).to_string_lossy().into_owned())
 }
 
-/// The anchors that GitHub makes from the headings.
+/// The anchors that GitHub makes from the headings, and those that are written out.
 fn anchors_of(file: &TextFile) -> BTreeSet<String> {
     let mut anchors = BTreeSet::new();
     let mut in_code = false;
@@ -244,6 +281,8 @@ fn anchors_of(file: &TextFile) -> BTreeSet<String> {
         if line.trim_start().starts_with("```") {
             in_code = !in_code;
         }
+        let written = line.split("<a id=\"").skip(1).filter_map(|rest| rest.split('"').next());
+        anchors.extend(written.map(str::to_owned));
         let title = line.trim_start_matches('#');
         if in_code || title.len() == line.len() || !title.starts_with(' ') {
             continue;
@@ -272,11 +311,11 @@ fn clause_numbers_are_recognised() {
 
 #[test]
 fn links_are_recognised() {
-    let text = "# A b, c\n[x](y.md#z) `[n](o)`\n```\n[n](o)\n```\n[`code`](k.md)".to_owned();
+    let text = "# A b, c\n[x](y.md#z) `[n](o)`\n```\n[n](o)\n```\n[`code`](k.md)<a id=\"d\"></a>".to_owned();
     let file = TextFile { path: "docs/x.md".to_owned(), text };
     let links: Vec<String> = links_of(&file).into_iter().map(|(_, link)| link).collect();
     assert_eq!(links, ["y.md#z", "k.md"]);
-    assert_eq!(anchors_of(&file).into_iter().collect::<Vec<_>>(), ["a-b-c"]);
+    assert_eq!(anchors_of(&file).into_iter().collect::<Vec<_>>(), ["a-b-c", "d"]);
     assert_eq!(resolve("docs/adr/0001.md", "../protocol.md").as_deref(), Some("docs/protocol.md"));
     assert_eq!(resolve("docs/x.md", "../../outside.md"), None);
 }

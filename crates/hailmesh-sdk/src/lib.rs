@@ -81,6 +81,9 @@ pub mod node {
 ///
 /// Rules and timeouts use this `Duration` of the standard library. Signed values, such as a tariff, use
 /// [`types::Duration`].
+///
+/// `Order` is an instruction that a simulated `Dispatcher` gives to a car. The order that a rider places, with
+/// `Rider::place_order`, is a `PlacedOrder`.
 pub mod prelude {
     #[doc(no_inline)]
     pub use std::time::Duration;

@@ -25,6 +25,50 @@ use crate::{Dispatcher, DriverModel, Policy, Roads, Rule, baseline, built_in_tow
 
 /// A simulated city in which every car and every rider is a node. Equal settings give equal results.
 ///
+/// Begin with [`grid`](Self::grid), [`town`](Self::town), [`on_map`](Self::on_map) or
+/// [`from_scenario`](Self::from_scenario), change some settings, and call [`run`](Self::run). Each setting consumes the
+/// city, so clone it for variants. A share is a number from 0 to 1. The defaults of demand are those of the grid.
+///
+/// # Demand
+///
+/// [`drivers`](Self::drivers), [`riders_per_hour`](Self::riders_per_hour) and [`minutes`](Self::minutes) set the size of
+/// a run. By default, 200 cars serve about 600 riders in one hour. [`demand_seed`](Self::demand_seed) draws other trips,
+/// while [`seed`](Self::seed) gives another run of the same trips. [`acceptance`](Self::acceptance),
+/// [`breaks_per_hour`](Self::breaks_per_hour) and [`traffic`](Self::traffic) make drivers and roads less reliable.
+///
+/// # Faults
+///
+/// By default, a message takes 50 to 200 ms, one message in a hundred is lost, and one in a hundred arrives twice.
+/// Nothing else goes wrong until you ask for it:
+///
+/// * **The network:** [`partition`](Self::partition), [`loss`](Self::loss), [`latency_ms`](Self::latency_ms).
+/// * **Machines:** [`churn_per_min`](Self::churn_per_min), [`restart_all`](Self::restart_all), [`clocks`](Self::clocks).
+/// * **Attackers:** [`adversaries`](Self::adversaries), [`adversary`](Self::adversary), [`cheats`](Self::cheats).
+///
+/// ```
+/// # use hailmesh_sim::City;
+/// let city = City::grid().drivers(20).riders_per_hour(120.0).minutes(10);
+/// // From minute 2 to minute 8, one half of the nodes cannot reach the other half.
+/// let split = city.clone().partition(2, 8, 0.5).run();
+/// split.assert_sound(); // nobody is double-booked
+/// assert!(split.mean_wait_s() > city.run().mean_wait_s());
+/// ```
+///
+/// # Results
+///
+/// A run returns a [`Report`], which prints as a summary. [`Report::assert_sound`] checks the guarantees of safety, such
+/// as that nobody is double-booked, and [`Report::assert_served`] checks that every rider who could be served was served.
+/// [`served`](city::Report::served), [`mean_wait_s`](city::Report::mean_wait_s) and [`earnings`](Report::earnings) are
+/// the main figures. [`dispatch`](Self::dispatch) runs the same trips under a central dispatcher, for comparison.
+///
+/// A new release can change the run that a seed gives, so compare two runs in a test instead of asserting exact figures.
+///
+/// # Rules and prices
+///
+/// [`driver_rule`](Self::driver_rule) and [`rider_rule`](Self::rider_rule) give your rule to a share of the nodes. Use
+/// [`real_node_settings`](Self::real_node_settings) with them. [`tariff`](Self::tariff), [`period`](Self::period) and
+/// [`fare_limit`](Self::fare_limit) set the prices.
+///
 /// ```
 /// # use hailmesh_market::rules::{DriverRule, Surroundings};
 /// # use hailmesh_sim::City;
@@ -117,29 +161,31 @@ impl City {
         Ok(Self { map: Some(DemandMap { centre: roads.downtown(), roads, name: None }), ..Self::grid() })
     }
 
-    /// Gives the nodes the settings of real ones, which makes a run slower. Without it, cars show where their shifts
-    /// begin, so a rule sees other drives than in a real node, and a run prints "not those of a real node".
+    /// Gives the nodes the settings of real ones, which makes a run slower. A real car hides the exact place where it
+    /// went online, because its driver may live there. By default simulated cars do not, so a rule sees other driving
+    /// times than in a real node, and a run prints "not those of a real node".
     pub fn real_node_settings(self) -> Self {
         let real = hailmesh_market::Config { hide_start: true, ..hailmesh_market::Config::default() };
         self.with(|settings| settings.node = real)
     }
 
-    /// The number of cars.
+    /// Sets the number of cars. The default is 200 on the grid, 30 in the town, and all cars of a given scenario.
     pub fn drivers(self, drivers: u32) -> Self {
         Self { drivers: Some(drivers), ..self }
     }
 
-    /// The mean number of requests an hour. A rider gives up after ten minutes.
+    /// Sets the mean number of requests an hour. The default is 600 on the grid, and 120 in the town. A rider gives up
+    /// after ten minutes.
     pub fn riders_per_hour(self, riders: f64) -> Self {
         self.with_demand("riders_per_hour", |grid| grid.riders_per_hour = riders)
     }
 
-    /// How long demand lasts. The run takes ten minutes more.
+    /// Sets for how many minutes new riders come. The default is 60. The run takes ten minutes more.
     pub fn minutes(self, minutes: u32) -> Self {
         self.with_demand("minutes", |grid| grid.hours = f64::from(minutes) / 60.0)
     }
 
-    /// The seed of the trips, of the cars' starts and of the streets' speeds.
+    /// Sets the seed of the trips, of the places where cars start, and of the streets' speeds. The default is 1.
     pub fn demand_seed(self, seed: u64) -> Self {
         self.with_demand("demand_seed", |grid| grid.seed = seed)
     }
@@ -149,121 +195,134 @@ impl City {
         Self { demand_setting: Some(setting), ..self }
     }
 
-    /// The seed of the fleet, of the nodes that get a rule, and of all random events. The trips stay.
+    /// Sets the seed that selects the fleet and the nodes that get a rule, and that decides all random events. The
+    /// default is 1. The trips stay the same.
     pub fn seed(self, seed: u64) -> Self {
         Self { seed, ..self }
     }
 
-    /// The share of messages that a link loses, 0 to 0.9.
+    /// Sets the share of messages that a link loses, from 0 to 0.9. The default is 0.01.
     pub fn loss(self, loss: f64) -> Self {
         self.with(|settings| settings.loss = loss)
     }
 
-    /// One-way latency, milliseconds.
+    /// Sets the range of the time that a message takes one way, within 1 to 10,000 ms. The default is 50 to 200 ms.
     pub fn latency_ms(self, least: u32, most: u32) -> Self {
         self.with(|settings| settings.latency_ms = (least, most))
     }
 
-    /// The share of the nodes that crash in a minute, 0 to 1.
+    /// Sets the share of the simulated nodes that crash in a minute. The default is 0. A crashed node restarts from its
+    /// journal after 5 to 30 seconds.
     pub fn churn_per_min(self, churn: f64) -> Self {
         self.with(|settings| settings.churn_per_min = churn)
     }
 
-    /// The greatest error and drift of clocks.
+    /// Makes each simulated node's clock wrong by up to `skew_ms`, and lets it gain or lose up to `drift_ppm` parts per
+    /// million. By default all clocks are exact.
     pub fn clocks(self, skew_ms: u32, drift_ppm: u32) -> Self {
         self.with(|settings| (settings.skew_ms, settings.drift_ppm) = (skew_ms, drift_ppm))
     }
 
-    /// Cuts this share of the nodes off from one minute of the run to another.
+    /// Splits the network in two from minute `from_min` to minute `until_min`. About this share of the nodes, chosen at
+    /// random, can then reach only each other. Each call adds a partition. By default there is none.
     pub fn partition(self, from_min: u32, until_min: u32, share: f64) -> Self {
         let partition =
             Partition { from_ms: minute_ms(from_min), until_ms: minute_ms(until_min), share, one_way: false };
         self.with(|settings| settings.partitions.push(partition))
     }
 
-    /// Every node crashes at this minute, and comes back with its journal and its rule.
+    /// Crashes every simulated node at this minute. Each restarts with its journal and its rule. By default this does
+    /// not happen.
     pub fn restart_all(self, minute: u32) -> Self {
         self.with(|settings| settings.restart_all_ms = Some(minute_ms(minute)))
     }
 
-    /// How finely drivers and waiting riders tell where they are.
+    /// Sets the H3 resolutions, from 7 to 10, at which drivers and waiting riders publish where they are. The default
+    /// is 10 for drivers and 8 for riders.
     pub fn precision(self, drivers: Resolution, riders: Resolution) -> Self {
         self.with(|settings| (settings.driver_precision, settings.rider_precision) = (drivers, riders))
     }
 
-    /// Draws each drive's time from the spread of recorded trips. Neither nodes nor dispatchers know the draw.
+    /// Draws each drive's time from the spread of recorded trips. Neither nodes nor dispatchers know the draw. By
+    /// default a drive takes the time of its route.
     pub const fn traffic(mut self) -> Self {
         self.options.has_traffic = true;
         self
     }
 
-    /// Lets a car with a passenger take its next ride, under nodes and built-in dispatchers alike.
+    /// Allows back-to-back trips: a car with a passenger may take its next ride, under nodes and built-in dispatchers
+    /// alike. By default only free cars take rides.
     pub const fn next_ride(mut self) -> Self {
         self.options.has_next_rides = true;
         self
     }
 
-    /// Gives this share of the drivers' nodes a goal, from 0 to 1, and a new one on arrival. Dispatchers ignore it.
+    /// Gives this share of the drivers' nodes a destination filter, and a new destination on arrival. The default is 0.
+    /// Dispatchers ignore it.
     pub const fn heading(mut self, share: f64) -> Self {
         self.options.heading = share;
         self
     }
 
-    /// Riders who have found no car within this time give up.
+    /// Makes riders give up if they have found no car within this time. By default they search until their patience
+    /// ends, which is after ten minutes on the grid.
     pub fn search_limit(mut self, limit: std::time::Duration) -> Self {
         self.options.search_limit_ms = limit.as_millis().try_into().ok();
         self
     }
 
-    /// Drivers decide by hand, within seconds, and agree to this share of requests.
+    /// Lets drivers decide by hand, within seconds, and agree to this share of requests. The default is 1, at which
+    /// their nodes answer for them.
     pub fn acceptance(self, share: f64) -> Self {
         self.with(|settings| settings.acceptance = share)
     }
 
-    /// The mean number of a driver's breaks, of 5 to 15 minutes each.
+    /// Sets the mean number of a driver's breaks in an hour. Each lasts 5 to 15 minutes. The default is 0.
     pub fn breaks_per_hour(self, breaks: f64) -> Self {
         self.with(|settings| settings.breaks_per_h = breaks)
     }
 
-    /// Adds attackers of one kind.
+    /// Adds this many attackers of one kind. By default there are none.
     pub fn adversary(self, behaviour: Behaviour, nodes: u32) -> Self {
         self.with(|settings| settings.adversaries.push((behaviour, nodes)))
     }
 
-    /// Adds attackers of every kind, until they are this share of all nodes, 0 to 0.9.
+    /// Adds attackers of every kind, until they are this share of all nodes, from 0 to 0.9. The default is 0.
     pub fn adversaries(self, share: f64) -> Self {
         Self { hostile_share: share.clamp(0.0, 0.9), ..self }
     }
 
-    /// Adds nodes that cheat; five attacks take turns.
+    /// Adds this many cheating nodes, among which five attacks take turns. The default is 0.
     pub fn cheats(self, cheats: u32) -> Self {
         self.with(|settings| settings.cheats = cheats)
     }
 
-    /// Signs with Ed25519, as real nodes do, instead of a stand-in that is hundreds of times faster.
+    /// Signs with Ed25519, as real nodes do. The default is a stand-in that is hundreds of times faster.
     pub fn real_signatures(self) -> Self {
         self.with(|settings| settings.signing = Signing::Real)
     }
 
-    /// Whether the relay of an open city keeps mail for absent nodes, as a real relay does. By default it keeps none.
+    /// Sets whether the relay of an open city stores and forwards messages (mail) for absent nodes, as a real relay
+    /// does. By default it does not.
     pub const fn mail(mut self, has_mail: bool) -> Self {
         self.options.has_mail = has_mail;
         self
     }
 
-    /// Worker threads; the result is the same.
+    /// Sets the number of worker threads, which does not change the result. The default is 1.
     pub fn threads(self, threads: usize) -> Self {
         self.with(|settings| settings.threads = threads)
     }
 
-    /// Changes any other setting.
+    /// Changes any other of the [`Settings`].
     pub fn with(mut self, change: impl FnOnce(&mut Settings)) -> Self {
         change(&mut self.settings);
         self
     }
 
     /// Gives a rule to a share of the cars, 0 to 1. Each call takes other cars, so the shares add up to at most 1.
-    /// [`Report::by_rule`] compares them. A car always drives to a place that its rule has chosen.
+    /// [`Report::by_rule`] compares them. A car always drives to a place that its rule has chosen. By default no node
+    /// has a rule.
     pub fn driver_rule(mut self, share: f64, rule: impl DriverRule) -> Self {
         self.rules.add_driver(share, Arc::new(rule));
         self
@@ -281,15 +340,15 @@ impl City {
         self
     }
 
-    /// Adds a period in which all cars charge other prices. The first one that matches counts. A run begins on a
-    /// Monday at 00:00.
+    /// Adds a time-of-day tariff: a period in which all cars charge other prices. The first period that matches counts,
+    /// and by default there is none. A run begins on a Monday at 00:00.
     pub fn period(mut self, period: Period) -> Self {
         self.periods.push(period);
         self
     }
 
     /// The most that riders pay: a sum of `Money`, or a multiple of their trip's fare without surge, such as `1.5`
-    /// or `1.2..=2.0`. Without a limit a rider's node refuses only fares far above the going rate.
+    /// or `1.2..=2.0`. By default there is no limit, and a rider's node refuses only fares far above the going rate.
     pub fn fare_limit(mut self, limit: impl Into<FareLimit>) -> Self {
         self.options.fare_limit = Some(limit.into());
         self

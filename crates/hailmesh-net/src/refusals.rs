@@ -37,10 +37,10 @@ pub(crate) struct Refusals {
 }
 
 impl Refusals {
-    /// `what` is `peer`, `stream`, `frame`, `offer`, or the kind of a statement.
+    /// `what` is `peer`, `stream`, `frame`, `opening`, `gossip`, `offer`, or the kind of a statement.
     pub(crate) fn note(&self, what: &'static str, fault: &Fault) {
         if self.count(what, fault, Instant::now()) {
-            tracing::debug!(what = %what, clause = %fault.clause, field = %fault.field, "refused");
+            tracing::debug!(what = %what, clause = %fault.clause, field = %fault.wording(), "refused");
         }
     }
 

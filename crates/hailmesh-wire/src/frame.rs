@@ -282,7 +282,9 @@ impl FrameContent {
             (FrameCode::None, None) => Ok(Self::None),
             (FrameCode::None, Some(_)) => refuse("a payload where none belongs".to_owned()),
             (_, None) => refuse("the payload is missing".to_owned()),
-            (FrameCode::Offers, Some(bytes)) => codec::decode::<Offers>(&bytes).map(Self::Offers),
+            (FrameCode::Offers, Some(bytes)) => codec::decode::<Offers>(&bytes)
+                .map(Self::Offers)
+                .map_err(|error| error.in_field("P5.2", "OFFERS")),
             (_, Some(bytes)) if bytes.len() > PART_BYTES_MAX => {
                 refuse(format!("a payload of {} bytes: at most {PART_BYTES_MAX} are allowed", bytes.len()))
             }

@@ -1,10 +1,10 @@
 //! `hailmesh inspect`.
 
-use hailmesh_wire::{Frame, Kind, pad};
+use hailmesh_wire::{Frame, Kind, Receipt, pad};
 use serde_json::Value;
 
 use super::hex;
-use super::pair::Pair;
+use super::pair::{Pair, RIDER};
 use crate::process::{Place, text, texts};
 
 fn request_frame() -> Vec<u8> {
@@ -66,6 +66,24 @@ fn the_first_clause_that_is_broken_is_named() {
         let shown: Value = serde_json::from_str(&shown).unwrap();
         assert!(shown["fault"]["clause"] == clause && said.contains(clause), "{shown} {said}");
     }
+}
+
+#[test]
+fn envelopes_that_are_not_wrapped_are_named_in_a_receipt_and_in_offers() {
+    let (place, mut pair) = (Place::new("inspect"), Pair::new());
+    let ride = pair.ride(|_| true).unwrap();
+    let statements = Receipt::decode(&pair.nodes[RIDER].receipt(ride).unwrap()).unwrap().statements;
+    // `[1, "test", [envelope, …]]`, with each envelope as an array.
+    let head = [&[0x83, 1, 0x44][..], b"test", &[0x80 + u8::try_from(statements.len()).unwrap()]];
+    std::fs::write(place.path("receipt"), [head.concat(), statements.concat()].concat()).unwrap();
+    for command in ["verify", "inspect"] {
+        let said = place.refused_by_any(&[command, &text(&place.path("receipt"))]);
+        assert!(said.contains("receipt: statements holds an element that is not a byte string"), "{said}");
+        assert!(!said.contains("only an unchanged file"), "{said}");
+    }
+    // `[1, OFFERS, payload]`, whose payload is `[[]]`.
+    let said = place.refused_by_any(&["inspect", "830107428180"]);
+    assert!(said.contains("OFFERS holds an element that is not a byte string"), "{said}");
 }
 
 #[test]

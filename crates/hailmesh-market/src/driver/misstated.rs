@@ -5,7 +5,7 @@
 //! maps merely differ, the driver is told.
 
 use hailmesh_types::{Amount, Cell, Duration, GeoPoint, Money};
-use hailmesh_wire::{EndReason, FareKind, tariff_of};
+use hailmesh_wire::{EndReason, FareKind, Fault, tariff_of};
 
 use super::Driver;
 use crate::codes::Notice;
@@ -46,7 +46,11 @@ impl Driver {
             return false;
         }
         let agreement = agreement.clone();
-        let is_misstated = is_misstated(&agreement);
+        let fault = misstatement(&agreement);
+        let is_misstated = fault.is_some();
+        if let Some(fault) = fault {
+            shared.context.note_refusal("opening", fault);
+        }
         if !is_misstated
             || agreement.boarded_at.is_some_and(|at| shared.context.now() > at + END_AFTER_BOARDING_MAX)
         {
@@ -81,16 +85,22 @@ impl Driver {
     }
 }
 
-/// Whether the opened places contradict the REQUEST.
-fn is_misstated(agreement: &Agreement) -> bool {
+/// The field of the REQUEST that the opened places contradict.
+fn misstatement(agreement: &Agreement) -> Option<Fault> {
     let request = agreement.request.body();
     let is_outside = |cell: Cell, place: GeoPoint, by_m: f64| cell.bounds(place).lower_m > by_m;
-    let Some(pickup) = agreement.pickup().map(|pickup| pickup.point) else { return false };
-    is_outside(request.pickup_cell, pickup, PICKUP_OUTSIDE_M)
-        || request.drop_cell.is_some_and(|cell| {
-            agreement.destination().is_some_and(|drop| is_outside(cell, drop, DROP_OUTSIDE_M))
-                || is_understated(request.dist, &points(agreement, agreement.destination()))
-        })
+    let outside =
+        |field| Fault::new("P9.8", field).which("does not hold the opened place, read in 1e-7 degrees");
+    if is_outside(request.pickup_cell, agreement.pickup()?.point, PICKUP_OUTSIDE_M) {
+        return Some(outside("pickup_cell"));
+    }
+    let drop_cell = request.drop_cell?;
+    if agreement.destination().is_some_and(|drop| is_outside(drop_cell, drop, DROP_OUTSIDE_M)) {
+        return Some(outside("drop_cell"));
+    }
+    is_understated(request.dist, &points(agreement, agreement.destination())).then(|| {
+        Fault::new("P9.8", "dist").which("is shorter than the straight line between the opened places")
+    })
 }
 
 /// The pickup, the stops that are known, and this end.
@@ -139,7 +149,7 @@ pub(super) fn shortfall(
         return None;
     }
     let to = match agreement.destination() {
-        Some(drop) => Some(drop).filter(|_| is_misstated(agreement)),
+        Some(drop) => Some(drop).filter(|_| misstatement(agreement).is_some()),
         None => {
             let here = whereabouts.here().filter(|here| agreement.boarded_at.is_some_and(|at| here.at > at));
             here.map(|here| *here.point.expose()).filter(|to| {

@@ -1,5 +1,7 @@
 //! Whether a REQUEST gets an ACCEPT, and on which terms: the checks of P6.20, in their order.
 
+use std::fmt::Display;
+
 use hailmesh_types::{Amount, CashStep, Currency, Duration, PeerKey, PublicKey, Resolution, Role};
 use hailmesh_wire::{
     Counter, DriverOffer, DriverTerms, Fault, RejectReason, Request, Verified, fare_limit, pow_ok,
@@ -253,8 +255,20 @@ impl Driver {
         if discount > 0 && max_fare.minor() >= least && may_counter {
             return Err(Unmet::Counter);
         }
-        refuse(RejectReason::Tariff, "P9.2", "max_fare")
+        Err(below_fare(full_fare))
     }
+}
+
+/// P9.2: the rider's `max_fare` does not cover this fare.
+fn below_fare(fare: Amount) -> Unmet {
+    let is_low = format!("is below the fare of {} minor units", fare.minor());
+    Unmet::Refused(RejectReason::Tariff, Fault::new("P9.2", "max_fare").which(is_low))
+}
+
+/// P6.20: a figure of the trip is smaller than any ride between its cells allows.
+fn below_least(reason: RejectReason, field: &'static str, least: impl Display) -> Unmet {
+    let is_low = format!("is too small for these cells: expected at least {least}");
+    Unmet::Refused(reason, Fault::new("P6.20", field).which(is_low))
 }
 
 /// P9.15: a rider that does not consent would take the estimate for a price. A taximeter allows no bargaining.
@@ -263,7 +277,7 @@ fn check_taximeter_consent(body: &Request, estimate: Amount) -> Result<(), Unmet
         return refuse(RejectReason::Tariff, "P9.15", "consent to the taximeter");
     }
     if estimate > body.max_fare {
-        return refuse(RejectReason::Tariff, "P9.2", "max_fare");
+        return Err(below_fare(estimate));
     }
     Ok(())
 }
@@ -284,16 +298,22 @@ fn check_trip(
     let Some(drop) = body.drop_cell else { return Ok(()) };
     // A coarser cell would hide the length of most rides.
     if drop.resolution() < Resolution::TOPIC {
-        return refuse(RejectReason::Bad, "P6.20", "drop_cell");
+        let fault = Fault::new("P6.20", "drop_cell").which("is not of resolution 7");
+        return Err(Unmet::Refused(RejectReason::Bad, fault));
     }
-    if f64::from(body.dist) + 1.0 < body.pickup_cell.least_distance_m(drop) {
-        return refuse(RejectReason::Bad, "P6.20", "dist");
+    let least_m = body.pickup_cell.least_distance_m(drop);
+    if f64::from(body.dist) + 1.0 < least_m {
+        return Err(below_least(RejectReason::Bad, "dist", format!("{least_m:.0} m")));
     }
     // The centre of a cell may lie across a river, where a router of roads needs long: both must agree.
-    let is_hurried =
-        |travel: &dyn TravelTime| body.ride_time < least_ride_time(travel, body.pickup_cell, drop);
-    if is_hurried(&StraightLine { speed_kmh: context.config().speed_kmh }) && is_hurried(estimator.travel()) {
-        return refuse(RejectReason::Tariff, "P6.20", "ride_time");
+    let missed_least = |travel: &dyn TravelTime| {
+        Some(least_ride_time(travel, body.pickup_cell, drop)).filter(|least| body.ride_time < *least)
+    };
+    if let Some(straight) = missed_least(&StraightLine { speed_kmh: context.config().speed_kmh })
+        && let Some(by_road) = missed_least(estimator.travel())
+    {
+        let least_ms = straight.min(by_road).as_millis();
+        return Err(below_least(RejectReason::Tariff, "ride_time", format!("{least_ms} ms")));
     }
     Ok(())
 }

@@ -201,18 +201,18 @@ impl Peers {
             to.refuse(RejectReason::Bad, error.into());
         });
         let statement = statement.ok()?;
+        let wrong = |reason, field| Some((reason, Fault::new("P5.6", field)));
         let refused = match statement.to() {
-            _ if statement.network() != signing.network() => Some((RejectReason::Bad, "network_id")),
-            None => Some((RejectReason::Unsupported, "kind")),
+            _ if statement.network() != signing.network() => wrong(RejectReason::Bad, "network_id"),
+            None => wrong(RejectReason::Unsupported, "kind"),
             Some(_) if statement.ext().unknown_critical().is_some() => {
-                Some((RejectReason::Unsupported, "ext"))
+                wrong(RejectReason::Unsupported, "ext")
             }
-            Some(key) if !signing.holds_key(key) => Some((RejectReason::Unknown, "to")),
-            Some(_) if !is_fresh(&statement, context) => Some((RejectReason::Expired, "issued")),
-            Some(_) => None,
+            Some(key) if !signing.holds_key(key) => wrong(RejectReason::Unknown, "to"),
+            Some(_) => time_fault(&statement, context).map(|fault| (RejectReason::Expired, fault)),
         };
-        if let Some((reason, field)) = refused {
-            to.refuse(reason, Fault::new("P5.6", field));
+        if let Some((reason, fault)) = refused {
+            to.refuse(reason, fault);
             return None;
         }
         let before = self.exchanges.replies.get(&statement.id());
@@ -224,17 +224,26 @@ impl Peers {
     }
 }
 
-/// P5.6: whether a statement that only invites an action is recent enough.
-fn is_fresh(statement: &AnyStatement, context: &Context) -> bool {
-    let lasts = match statement {
-        AnyStatement::Request(request) => request.body().ttl,
-        AnyStatement::Invite(invite) => invite.body().valid,
-        AnyStatement::Counter(counter) => counter.body().valid,
-        _ => return true,
+/// P5.6: a statement that only invites an action must be recent.
+fn time_fault(statement: &AnyStatement, context: &Context) -> Option<Fault> {
+    let (issued, lasts) = match statement {
+        AnyStatement::Request(request) => (request.body().issued, request.body().ttl),
+        AnyStatement::Invite(invite) => (invite.body().issued, invite.body().valid),
+        AnyStatement::Counter(counter) => (counter.body().issued, counter.body().valid),
+        _ => return None,
     };
     let slack = context.config().limits.clock_tolerance;
     let now = context.now();
-    statement.issued().is_some_and(|issued| issued <= now + slack && now <= issued + lasts + slack)
+    let (off_ms, side, allowed) = if issued > now + slack {
+        (issued.millis_since(now), "ahead of", slack)
+    } else if now > issued + lasts + slack {
+        (now.millis_since(issued), "behind", lasts.saturating_add(slack))
+    } else {
+        return None;
+    };
+    let (off_s, allowed_s) = (off_ms.div_ceil(1_000), allowed.as_millis() / 1_000);
+    let is_off = format!("is {off_s} s {side} this clock: at most {allowed_s} s are allowed");
+    Some(Fault::new("P5.6", "issued").which(is_off))
 }
 
 /// Why a driver refuses a REQUEST that breaks no rule.

@@ -5,7 +5,8 @@
 
 use hailmesh_types::Role;
 use hailmesh_wire::{
-    Attachment, Fault, Frame, FrameContent, Kind, Opening, PickupPlace, Purpose, commit, short_form,
+    Attachment, ContactCard, DecodeError, DropPlace, Fault, Frame, FrameContent, Kind, Opening, PickupPlace,
+    Purpose, VehicleCard, commit, short_form,
 };
 
 use super::agreement::{Agreement, opening_bytes};
@@ -81,6 +82,17 @@ impl Agreement {
     }
 }
 
+/// Why the content of an opening cannot be read. It is kept all the same: the commitment allows no other.
+fn content_fault(purpose: SecretPurpose, opening: &Opening) -> Option<Fault> {
+    let (name, error) = match purpose {
+        SecretPurpose::Contact => ("contact", ContactCard::from_opening(opening).err()?),
+        SecretPurpose::Drop => ("drop", DropPlace::from_opening(opening).err()?),
+        SecretPurpose::Vehicle => ("vehicle", VehicleCard::from_opening(opening).err()?),
+        _ => return None,
+    };
+    Some(Fault::from(&DecodeError::new(error.clause, format!("{name} {}", error.what))))
+}
+
 /// A card behind its short form, if it has one. A reader that counts bytes takes the first, others the last.
 fn both_forms(purpose: Purpose, card: Option<Opening>) -> impl Iterator<Item = Opening> {
     card.as_ref().and_then(|card| short_form(purpose, card)).into_iter().chain(card)
@@ -107,6 +119,9 @@ impl Rides {
             else {
                 continue;
             };
+            if let Some(fault) = content_fault(purpose, opening) {
+                context.note_refusal("opening", fault);
+            }
             records.push(agreement.keep(purpose, opening_bytes(opening)));
             agreement.has_new_place |= matches!(purpose, SecretPurpose::Pickup | SecretPurpose::Drop);
             if let Some(place) = agreement.pickup().filter(|_| purpose == SecretPurpose::Pickup) {

@@ -8,10 +8,12 @@ use std::task::{Context, Poll};
 use futures::future::BoxFuture;
 use futures::{AsyncRead, AsyncWrite, FutureExt as _, TryFutureExt as _};
 use hailmesh_rt::time::Instant;
+use hailmesh_wire::Fault;
 use libp2p::core::upgrade::{InboundConnectionUpgrade, OutboundConnectionUpgrade, UpgradeInfo};
 use libp2p::{PeerId, noise};
 
 use super::{Activity, LastRead};
+use crate::refusals::Refusals;
 
 type Handshake<S> = BoxFuture<'static, Result<(PeerId, noise::Output<Socket<S>>), noise::Error>>;
 
@@ -20,6 +22,7 @@ type Handshake<S> = BoxFuture<'static, Result<(PeerId, noise::Output<Socket<S>>)
 pub(crate) struct ObservedNoise {
     pub(crate) noise: noise::Config,
     pub(crate) activity: Activity,
+    pub(crate) refusals: Refusals,
 }
 
 impl ObservedNoise {
@@ -30,7 +33,16 @@ impl ObservedNoise {
     ) -> Handshake<S> {
         let last_read = Arc::new(OnceLock::new());
         let handshake = begin(self.noise, Socket { inner, last_read: Arc::clone(&last_read) });
-        handshake.inspect_ok(move |(peer, _)| _ = last_read.set(self.activity.join(*peer))).boxed()
+        // The swarm's error says only that the handshake has failed.
+        let name_key = move |error: &noise::Error| {
+            if matches!(error, noise::Error::InvalidKey(_)) {
+                self.refusals.note("peer", &Fault::new("P3.1", "peer id").which("is not of an Ed25519 key"));
+            }
+        };
+        handshake
+            .inspect_ok(move |(peer, _)| _ = last_read.set(self.activity.join(*peer)))
+            .inspect_err(name_key)
+            .boxed()
     }
 }
 

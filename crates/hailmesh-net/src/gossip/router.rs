@@ -6,10 +6,10 @@ use std::task::{Context, Poll};
 
 use either::Either;
 use hailmesh_rt::time::Instant;
-use hailmesh_wire::{Subject, Topic};
+use hailmesh_wire::{Fault, Subject, Topic};
 use libp2p::core::Endpoint;
 use libp2p::core::transport::PortUse;
-use libp2p::gossipsub::{MessageAcceptance, MessageId, TopicHash};
+use libp2p::gossipsub::{MessageAcceptance, MessageId, TopicHash, ValidationError};
 use libp2p::swarm::behaviour::{ConnectionClosed, ConnectionEstablished};
 use libp2p::swarm::{
     ConnectionDenied, ConnectionId, FromSwarm, NetworkBehaviour, THandler, THandlerInEvent, THandlerOutEvent,
@@ -24,13 +24,18 @@ use super::{Gossip, ident, weigh_topics};
 use crate::address;
 use crate::config::{Config, ScoreConfig};
 use crate::event::{PublishOutcome, Verdict};
-use crate::saturation::Saturation;
+use crate::metrics::Metrics;
+use crate::refusals::Refusals;
+
+/// What a connection has read. libp2p does not export this type by name.
+type HandlerEvent = THandlerOutEvent<Gossip>;
 
 /// The router, which knows of direct connections only.
 pub(crate) struct Router {
     kind: RouterKind,
     /// How many direct connections there are with each peer.
     links: BTreeMap<PeerId, usize>,
+    refusals: Refusals,
 }
 
 enum RouterKind {
@@ -41,7 +46,7 @@ enum RouterKind {
 impl Router {
     pub(crate) fn new(
         config: &Config,
-        saturation: &Saturation,
+        Metrics { saturation, refusals, .. }: &Metrics,
         registry: Option<&mut Registry>,
     ) -> Result<Self, String> {
         let Config { network, gossip, .. } = config;
@@ -55,7 +60,7 @@ impl Router {
         } else {
             RouterKind::Mesh(Box::new(metrics::count(super::behaviour(network, gossip)?, registry)))
         };
-        Ok(Self { kind, links: BTreeMap::new() })
+        Ok(Self { kind, links: BTreeMap::new(), refusals: refusals.clone() })
     }
 
     /// Joins or leaves a topic that has just been added to `topics`, or removed. A relay hears all that its peers publish.
@@ -133,6 +138,21 @@ impl Router {
         match &mut self.kind {
             RouterKind::Mesh(router) => call(router),
             RouterKind::Relay(relay) => relay.with_router(peer, call),
+        }
+    }
+
+    /// P13.3: libp2p drops a message that names its author without an event, and most libraries sign by default.
+    fn note_signed(&self, event: &HandlerEvent) {
+        let HandlerEvent::Message { invalid_messages, .. } = event else { return };
+        for (_, error) in invalid_messages {
+            let field = match error {
+                ValidationError::SignaturePresent => "signature",
+                ValidationError::SequenceNumberPresent => "seqno",
+                ValidationError::MessageSourcePresent => "from",
+                _ => continue,
+            };
+            let fault = Fault::new("P13.3", field).which("is present: publish with StrictNoSign");
+            self.refusals.note("gossip", &fault);
         }
     }
 
@@ -228,6 +248,7 @@ impl NetworkBehaviour for Router {
     ) {
         match event {
             Either::Left(event) => {
+                self.note_signed(&event);
                 self.with_router(peer, |router| router.on_connection_handler_event(peer, connection, event))
             }
             Either::Right(never) => match never {},

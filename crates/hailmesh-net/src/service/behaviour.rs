@@ -28,6 +28,7 @@ use crate::nat::punch::HolePunching;
 use crate::nat::server::RelayServer;
 use crate::nat::{origins, relays};
 use crate::platform::{self, Browsers, Mdns, MemoryLimit, UserNames};
+use crate::refusals::Refusals;
 
 /// Time for a circuit to be established: two round trips over two links, and one in the queue.
 const CIRCUIT_TIMEOUT: Duration = Duration::from_secs(15);
@@ -102,7 +103,7 @@ pub(crate) fn swarm(
         connections: connection_limits::Behaviour::new(limits.connection_limits()),
         identities: Ed25519Only,
         memory: limits.memory_bytes.and_then(platform::memory_limit).into(),
-        gossip: Router::new(config, &metrics.saturation, registry.as_deref_mut())?,
+        gossip: Router::new(config, metrics, registry.as_deref_mut())?,
         exchange: exchange::behaviour(limits, metrics),
         identify: Identification::new(identify),
         ping: ping::Behaviour::new(ping::Config::new().with_timeout(PING_TIMEOUT)),
@@ -122,7 +123,8 @@ pub(crate) fn swarm(
         // negotiation of its protocol.
         .with_substream_upgrade_protocol_override(Version::V1Lazy);
     let circuits = Circuits::new(circuits);
-    let (transport, browsers) = transport(keypair, activity, registry, circuits.clone(), names)?;
+    let (transport, browsers) =
+        transport(keypair, activity, &metrics.refusals, registry, circuits.clone(), names)?;
     Ok((Swarm::new(activity.observe(transport), behaviour, local, swarm_config), browsers, circuits))
 }
 
@@ -132,12 +134,13 @@ type Connections = Boxed<(PeerId, StreamMuxerBox)>;
 fn transport(
     keypair: &Keypair,
     activity: &Activity,
+    refusals: &Refusals,
     registry: Option<&mut Registry>,
     circuits: Circuits,
     names: UserNames,
 ) -> Result<(Connections, Browsers), String> {
     let noise = noise::Config::new(keypair).map_err(|error| error.to_string())?;
-    let noise = ObservedNoise { noise, activity: activity.clone() };
+    let noise = ObservedNoise { noise, activity: activity.clone(), refusals: refusals.clone() };
     let (direct, browsers) = platform::transport(keypair, &noise, registry, names, circuits.clone());
     let circuits = circuits
         .upgrade(Version::V1Lazy)

@@ -33,7 +33,8 @@ pub(crate) fn foreignness(info: &identify::Info, own_version: &str) -> Option<Fa
     let is_ours = |protocol: &StreamProtocol| {
         protocol == &MATCH_PROTOCOL || protocol.as_ref().starts_with("/hailmesh/gossip/1.")
     };
-    (!info.protocols.iter().any(is_ours)).then_some(Fault::new("P25.5", "protocols"))
+    (!info.protocols.iter().any(is_ours))
+        .then(|| Fault::new("P25.5", "protocols").which(format!("of its identify lack {MATCH_PROTOCOL}")))
 }
 
 impl EventLoop {

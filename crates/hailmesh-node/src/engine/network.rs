@@ -385,7 +385,11 @@ impl Engine {
             }
             Event::DialFailed { addr, reason, .. } => self.on_dial_failed(addr, reason),
             Event::WrongNetwork { theirs, .. } => {
-                tracing::debug!(theirs, "a peer of another network");
+                if theirs.starts_with("/hailmesh/") {
+                    tracing::debug!(theirs, "a peer of another network");
+                } else {
+                    tracing::debug!(theirs, "a peer that handles no protocol of Hailmesh");
+                }
                 self.seen.stranger(&theirs, &self.link.config.network, self.clock.now());
             }
             Event::Published { outcome, .. } => self.metrics.published(outcome.as_str()),

@@ -27,7 +27,8 @@ const PROTOCOL = "/hailmesh/match/1";
 const ON_CIRCUITS = { runOnLimitedConnection: true };
 const REQUEST_TTL_MS = 15_000;
 const PATIENCE_MS = 120_000;
-const HAS_PASSENGER = 0x005e;
+const REDIAL_MS = 3000;
+const [HAS_PASSENGER, HAS_TAXIMETER] = [0x005e, 0x0061];
 const [STATE_FIRM, REASON_UNKNOWN, REASON_BAD, NOTE_TEXT] = [4, 4, 12, 2];
 
 if (process.argv.length !== 7) {
@@ -76,6 +77,9 @@ class Ride {
   /** @param {Statement} offer */
   constructor(offer) {
     this.offer = offer;
+    const driver = peerOf(offer.signer);
+    // A single driver can stand in for the relay.
+    this.address = relay.endsWith(driver) ? relay : `${relay}/p2p-circuit/p2p/${driver}`;
     this.said.set(offer.kind, offer);
     this.fare = fareBy(offer.body[9]);
     this.maxFare = Math.ceil(this.fare * 1.25);
@@ -85,9 +89,10 @@ class Ride {
   send = async (kind, fields) => {
     const statement = await network.sign(rideKey, kind, this.offer.signer, fields);
     this.said.set(kind, statement);
-    const answer = await exchange(`${relay}/p2p-circuit/p2p/${peerOf(this.offer.signer)}`, frameOf(statement));
+    const answer = await exchange(this.address, frameOf(statement));
     if (answer.code === FRAME.REFUSED) throw new Error(`the driver refuses, for reason ${answer.payload?.[0]}`);
-    await this.take(answer);
+    const said = await this.take(answer);
+    if (said?.kind === KIND.REJECT) throw new Error(`the driver rejects, for reason ${said.body[3]}`);
     return statement;
   };
 
@@ -160,11 +165,20 @@ class Ride {
     return accept;
   }
 
+  /** This rider does not listen, so the driver reaches it only on a connection that the rider has dialled. */
+  async stayConnected() {
+    while (node.status === "started") {
+      await connect(this.address).catch(error => console.log(`the driver is out of reach: ${error.message}`));
+      await sleep(REDIAL_MS, undefined, { ref: false });
+    }
+  }
+
   /** @param {Statement} accept Confirms it, rides, signs the bill, and returns the receipt. */
   async finish(accept) {
     const places = [commitment(PURPOSE.PICKUP, this.pickup), commitment(PURPOSE.DROP, this.drop)];
     const boardHash = hash("hailmesh-board-v1", this.secret);
     await this.send(KIND.CONFIRM, [accept.id, this.agreementId, 0, [0], ...places, boardHash]);
+    void this.stayConnected();
     await this.hear(KIND.ACK, REQUEST_TTL_MS);
     console.log(`firm: the fare is ${accept.body[9]} minor units, and the boarding code ${this.code}`);
     await this.hear(KIND.ARRIVED);
@@ -198,11 +212,16 @@ async function onExchange(stream, { remotePeer }) {
   await writeFrame(stream, answer ?? { code: FRAME.REFUSED, payload: Uint8Array.of(REASON_UNKNOWN) });
 }
 
-/** @type {(address: string, frame: Frame) => Promise<Frame>} */
-async function exchange(address, frame) {
+/** @param {string} address */
+async function connect(address) {
   // js-libp2p would dial a circuit anew each time, and a node closes the earlier connection then.
   const known = node.getConnections().find(({ remotePeer }) => address.endsWith(remotePeer.toString()));
-  const connection = known ?? (await node.dial(multiaddr(address)));
+  return known ?? node.dial(multiaddr(address));
+}
+
+/** @type {(address: string, frame: Frame) => Promise<Frame>} */
+async function exchange(address, frame) {
+  const connection = await connect(address);
   const stream = await connection.newStream(PROTOCOL, ON_CIRCUITS);
   const [answer] = await Promise.all([readFrame(stream), writeFrame(stream, frame)]);
   return answer;
@@ -214,7 +233,7 @@ async function freeCars() {
   const envelopes = code === FRAME.OFFERS && payload ? decode(payload) : [];
   const offers = await Promise.all(envelopes.map(bytes => network.verify(bytes)));
   /** @type {(extension: [number]) => boolean} */
-  const isObstacle = ([id]) => id === HAS_PASSENGER || id >= 0x8000;
+  const isObstacle = ([id]) => id === HAS_PASSENGER || id === HAS_TAXIMETER || id >= 0x8000;
   return offers.filter(({ kind, body }) => {
     const [, issued, ttl, status] = body;
     return kind === KIND.DRIVER_OFFER && status === 1 && Date.now() < issued + ttl && !body[16]?.some(isObstacle);

@@ -24,6 +24,8 @@ const NULL: u8 = 0xf6;
 const ARRAY: u8 = 0x80;
 /// Maximum number of fields of a record: then its first byte holds their number.
 const FIELDS_MAX: u8 = 23;
+/// What an error says of another type in the place of a byte string.
+const NOT_BYTES: &str = "is not a byte string";
 
 /// How a field looks on the wire.
 pub(crate) trait Codec {
@@ -208,7 +210,7 @@ impl<'b> Reader<'b> {
     }
 
     pub(crate) fn bytes(&mut self) -> Result<&'b [u8], DecodeError> {
-        self.decoder.bytes().map_err(|_| DecodeError::new("P2.2", "is not a byte string"))
+        self.decoder.bytes().map_err(|_| DecodeError::new("P2.2", NOT_BYTES))
     }
 
     pub(crate) fn bytes_of<const N: usize>(&mut self) -> Result<[u8; N], DecodeError> {

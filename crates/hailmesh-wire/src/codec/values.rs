@@ -8,7 +8,7 @@ use hailmesh_types::{
     SEATS_MAX, Seats, StatementId, Tariff, Text, Timestamp,
 };
 
-use super::{Codec, Reader, Shown, Writer};
+use super::{Codec, NOT_BYTES, Reader, Shown, Writer};
 use crate::DecodeError;
 
 macro_rules! unsigned {
@@ -179,13 +179,22 @@ impl<C: Codec, const MIN: usize, const MAX: usize> Codec for List<C, MIN, MAX> {
         let len = len.ok_or_else(|| DecodeError::value(format!("has not {MIN} to {MAX} elements")))?;
         let mut list = Vec::with_capacity(len);
         for _ in 0..len {
-            list.push(C::read(input)?);
+            list.push(C::read(input).map_err(of_element)?);
         }
         Ok(list)
     }
 
     fn show(value: &Self::Value, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_list().entries(value.iter().map(Shown::<C>)).finish()
+    }
+}
+
+/// The record will put the list's name before the error, which must not read as if the list should be a byte string.
+fn of_element(error: DecodeError) -> DecodeError {
+    if error.what == NOT_BYTES {
+        DecodeError::new(error.clause, format!("holds an element that {NOT_BYTES}"))
+    } else {
+        error
     }
 }
 

@@ -294,6 +294,6 @@ pub(super) fn refusal(refuted: &Refuted) -> Failure {
             "only the FILE.correction that `hailmesh ride receipt --out FILE` wrote for the same ride is valid"
         }
         "proof file" => "save the receipt in the app again",
-        _ => "only an unchanged file of `hailmesh ride receipt --out FILE` is valid",
+        _ => "a receipt has the form of P10.1, with its statements unchanged; `hailmesh ride receipt --out FILE` writes one",
     })
 }

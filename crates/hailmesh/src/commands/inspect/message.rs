@@ -4,8 +4,9 @@ use hailmesh_types::Resolution;
 use hailmesh_wire::mail::MailFrame;
 use hailmesh_wire::{
     AnyStatement, AnyVerified, Attachment, CardFrame, ContactCard, DecodeError, DropPlace, Ed25519, Frame,
-    FrameContent, Header, NetworkId, Opening, PickupPlace, VehicleCard, unpad,
+    FrameContent, Header, NetworkId, Opening, PickupPlace, Receipt, VehicleCard, unpad,
 };
+use minicbor::data::Type;
 use serde_json::{Value, json};
 
 use super::{fields, hex};
@@ -26,8 +27,16 @@ impl Inspection {
         match bytes.first() {
             Some(0) => self.check(unpad(bytes)).map_or(Value::Null, |frame| self.frame(frame)),
             Some(&ENVELOPE_HEAD) => self.statement(bytes),
+            _ if begins_like_receipt(bytes) => self.receipt(bytes),
             _ => self.frame(bytes),
         }
+    }
+
+    /// Checks only the form, because `hailmesh verify` does the rest.
+    fn receipt(&mut self, bytes: &[u8]) -> Value {
+        let named = |error: DecodeError| DecodeError::new(error.clause, format!("a receipt: {}", error.what));
+        self.check(Receipt::decode(bytes).map_err(named));
+        Value::Null
     }
 
     fn check<T>(&mut self, result: Result<T, DecodeError>) -> Option<T> {
@@ -136,6 +145,16 @@ impl Inspection {
             _ => {}
         }
     }
+}
+
+/// A receipt has a name and a list after its version (P10.1), where a frame has a code and a payload.
+fn begins_like_receipt(bytes: &[u8]) -> bool {
+    let mut input = minicbor::Decoder::new(bytes);
+    input.array().is_ok()
+        && input.u8().is_ok()
+        && matches!(input.datatype(), Ok(Type::Bytes | Type::String))
+        && input.skip().is_ok()
+        && input.array().is_ok()
 }
 
 /// The array in the payload of a frame that has been decoded.

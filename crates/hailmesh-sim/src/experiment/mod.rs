@@ -47,7 +47,7 @@ use crate::{Dispatcher, DriverModel, Policy, Roads, Rule, baseline, built_in_tow
 ///
 /// ```
 /// # use hailmesh_sim::City;
-/// let city = City::grid().drivers(20).riders_per_hour(120.0).minutes(10);
+/// let city = City::grid().drivers(40).riders_per_hour(240.0).minutes(10);
 /// // From minute 2 to minute 8, one half of the nodes cannot reach the other half.
 /// let split = city.clone().partition(2, 8, 0.5).run();
 /// split.assert_sound(); // nobody is double-booked

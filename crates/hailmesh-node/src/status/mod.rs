@@ -83,8 +83,7 @@ impl NodeStatus {
 }
 
 /// The note for riders about their transport identity (P3.1).
-pub(crate) const TRANSPORT_NOTE: &str =
-    "one transport identity serves this whole run: peers can link the rides of one run with each other";
+pub(crate) const TRANSPORT_NOTE: &str = "other nodes can link your rides until you restart this node";
 
 /// How others reach this node. The first four say what its addresses allow, the narrowest first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

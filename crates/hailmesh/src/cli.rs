@@ -23,6 +23,7 @@ pub(crate) mod sim_compare;
 pub(crate) mod sim_day;
 pub(crate) mod sim_drivers;
 pub(crate) mod sim_experiment;
+mod sim_help;
 pub(crate) mod sim_serve;
 pub(crate) mod sim_town;
 pub(crate) mod sim_trips;
@@ -46,7 +47,7 @@ use crate::telemetry::LogFormat;
 
 pub use crate::compat::in_cli::*;
 
-/// The groups of commands in `--help`. A test checks that no command is missing.
+/// The groups of commands in `--help`. Tests compare the commands and their lists of subcommands with the parser.
 pub(crate) const COMMAND_GROUPS_HELP: &str = "\
 RUN A NODE
   demo         take a ride, or drive, in a made-up town of real nodes; needs no configuration
@@ -66,29 +67,29 @@ USE A RUNNING NODE
   statement    write the driver's rides of a period with their receipts, as CSV
   offers       list the offers near a place, or the reasons why there are none
   status       identity, reachability, peers, offers heard, current ride, last error
-  peers        list or add peers
-  invite       print a line that connects another machine
+  peers        connections to other nodes: list, add
+  invite       print an invitation that connects another machine
   events       follow the events of the node
   doctor       find problems and say how to solve them
 RIDE AND DRIVE IN A CO-OP
   join         take a co-op's network, prices and map: hailmesh join 'https://HOST/#KEY'
   enrol        apply to become a member
   member       show the co-op, and the driver's membership
-  drivers      the rider's favourite and blocked drivers
+  drivers      the drivers that a rider prefers or avoids: favourite, block, forget
 RUN A CO-OP
   coop         init, serve, clerk, poster, members, approve, revoke, complaints, audit, backup …
 TRY AND TEST
-  sim          simulate a city: run, watch, scale, live, import, report
+  sim          simulate a city: run, watch, compare, serve, day, scale, live, import, report
   verify       check a receipt or evidence offline
-  inspect      decode a frame or a statement, for authors of other clients
+  inspect      decode a frame or a signed message, for authors of other clients
 MANAGE
-  key          new, show, export, import
-  config       init, show, check
+  key          the node's identity key: new, show, export, import
+  config       the node's settings: init, show, check
   store        after a change of --store: clear, forget
   prices       the week's prices of a driver or a co-op, by the hour
   export       write all rides as a table: hailmesh export --out rides.csv
   erase        erase other people's contact details: hailmesh erase --older-than 30d
-  map          make the map of your town, for the app: hailmesh map import TOWN.osm.pbf
+  map          the map of your town, for the app: import, pack, save
   completions  print completions for your shell
   man          print manual pages
   openapi      print the OpenAPI document of the local API";
@@ -97,31 +98,29 @@ pub(crate) const HELP_TEMPLATE: &str = "\
 {about-with-newline}
 {usage-heading} {usage}
 
-{before-help}
-
-Options:
+{before-help}Options:
 {options}{after-help}";
 
 pub(crate) const AFTER_HELP: &str = "\
 `hailmesh driver --help` lists the options of a node, such as --network and --bootstrap.
 
-Every key of the configuration is also a variable HAILMESH_<SECTION>__<KEY>, such as
-HAILMESH_NETWORK__NAME or HAILMESH_DRIVER__TARIFF__BASE. Flags win over variables, variables over
-the file config.toml of the home, the file over the defaults.
+Every key of the configuration is also a variable HAILMESH_<SECTION>__<KEY>, such as \
+HAILMESH_NETWORK__NAME or HAILMESH_DRIVER__TARIFF__BASE. Flags win over variables, variables over \
+the file config.toml in the node's data directory (--home), and the file over the defaults.
 
-Exit codes: 0 ok, 1 failed, 2 usage, 3 node not reachable, 4 no match, declined or expired,
-5 not authorised, 6 already running, 7 bad configuration or scenario, 8 verification failed,
+Exit codes: 0 ok, 1 failed, 2 usage, 3 node not reachable, 4 no match, declined or expired, \
+5 not authorised, 6 already running, 7 bad configuration or scenario, 8 verification failed, \
 10 simulation assertion failed, 130 interrupted.";
 
 /// Flags of all commands.
 #[derive(Debug, Clone, Default, Args)]
 #[command(next_help_heading = "Global options")]
 pub struct Global {
-    /// Folder of the node's files [default: a folder for each role below the user's data
+    /// The node's data directory, also called its home [default: a folder for each role below the user's data
     /// folder].
     #[arg(long, value_name = "DIR", env = "HAILMESH_HOME", global = true)]
     pub home: Option<PathBuf>,
-    /// Configuration file instead of config.toml in the home.
+    /// Configuration file instead of config.toml in the data directory.
     #[arg(long, value_name = "FILE", env = "HAILMESH_CONFIG", global = true)]
     pub config: Option<PathBuf>,
     /// Address to listen on; repeatable [env: HAILMESH_NETWORK__LISTEN].
@@ -131,7 +130,7 @@ pub struct Global {
     /// repeatable [env: HAILMESH_NETWORK__EXTERNAL].
     #[arg(long, value_name = "MULTIADDR", global = true)]
     pub external: Vec<String>,
-    /// Address to dial first, or a line of `hailmesh invite`; repeatable
+    /// Address to dial first, or an invitation from `hailmesh invite`; repeatable
     /// [env: HAILMESH_NETWORK__BOOTSTRAP].
     #[arg(long, value_name = "MULTIADDR", global = true)]
     pub bootstrap: Vec<String>,
@@ -270,7 +269,7 @@ pub enum PeersAction {
     List,
     /// Dial a peer and remember it.
     Add {
-        /// The peer's multiaddress, or a line of `hailmesh invite`.
+        /// The peer's multiaddress, or an invitation from `hailmesh invite`.
         #[arg(value_name = "MULTIADDR")]
         address: String,
     },
@@ -317,7 +316,7 @@ pub struct VerifyArgs {
 /// `hailmesh key`.
 #[derive(Debug, Args)]
 pub struct KeyArgs {
-    /// Use the home of this role, if --home is not given.
+    /// Use the data directory of this role, if --home is not given.
     #[arg(long, env = "HAILMESH_ROLE", value_enum, global = true)]
     pub role: Option<RoleArg>,
     /// The action.
@@ -357,11 +356,11 @@ pub enum KeyAction {
     Show,
     /// Print the key file, or write it to a file. --passphrase-file encrypts it.
     Export {
-        /// File to write it to (mode 0600); without it, to stdout.
+        /// File to write it to (mode 0600). Default: stdout.
         #[arg(long, value_name = "FILE", env = "HAILMESH_KEY_OUT")]
         out: Option<PathBuf>,
     },
-    /// Import an exported key into a home without a key.
+    /// Import an exported key into a data directory without a key.
     Import {
         /// The exported file.
         file: PathBuf,
@@ -371,7 +370,7 @@ pub enum KeyAction {
 /// `hailmesh config`.
 #[derive(Debug, Args)]
 pub struct ConfigArgs {
-    /// Use the home of this role, if --home is not given.
+    /// Use the data directory of this role, if --home is not given.
     #[arg(long, env = "HAILMESH_ROLE", value_enum, global = true)]
     pub role: Option<RoleArg>,
     /// The action.

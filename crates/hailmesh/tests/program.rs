@@ -24,7 +24,6 @@ fn help_goes_to_stdout_and_errors_to_stderr() {
 
 #[test]
 fn help_begins_with_the_demo_and_lists_node_options_only_where_they_apply() {
-    let help = |args: &[&str]| String::from_utf8(hailmesh(&[args, &["--help"]].concat()).stdout).unwrap();
     let overview = help(&[]);
     let commands = overview.lines().filter_map(|line| line.strip_prefix("  ")?.split(' ').next());
     assert_eq!(commands.take(3).collect::<Vec<_>>(), ["demo", "driver", "rider"]);
@@ -37,6 +36,33 @@ fn help_begins_with_the_demo_and_lists_node_options_only_where_they_apply() {
     for args in [&[][..], &["demo"], &["app"], &["ride", "request"], &["coop", "members"], &["sim", "run"]] {
         assert!(!lists_options(args), "{args:?}");
     }
+}
+
+fn help(args: &[&str]) -> String {
+    String::from_utf8(hailmesh(&[args, &["--help"]].concat()).stdout).unwrap()
+}
+
+#[test]
+fn the_help_of_sim_run_is_compact_and_begins_with_the_scenario() {
+    let text = help(&["sim", "run"]);
+    assert!(text.lines().count() < 260, "{text}");
+    assert!(text.contains("\n\nArguments:\n  <SCENARIO>"), "{text}");
+    assert!(text.contains("\n\nOptions:\n      --fleet"), "{text}");
+}
+
+#[test]
+fn the_first_commands_of_a_user_have_examples() {
+    for args in [&["driver"][..], &["rider"], &["ride", "request"]] {
+        let text = help(args);
+        let examples = text.split_once("\nExamples:\n").expect(&text).1;
+        assert!(examples.contains(&format!("  hailmesh {}", args.join(" "))), "{text}");
+    }
+}
+
+#[test]
+fn inspect_lists_the_one_node_option_that_it_reads() {
+    let text = help(&["inspect"]);
+    assert!(text.contains("--network <NAME>") && !text.contains("--bootstrap"), "{text}");
 }
 
 #[test]

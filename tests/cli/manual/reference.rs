@@ -1,4 +1,5 @@
-//! Generates the reference pages from the program's parser, settings and error codes.
+//! Generates the reference pages from the program's parser, settings and error codes, and compares the
+//! handwritten parts of the help with the parser.
 
 use clap::builder::PossibleValue;
 use clap::{Arg, Command, CommandFactory as _};
@@ -84,6 +85,49 @@ fn argument_row(argument: &Arg) -> [String; 2] {
     [format!("{short}`{argument}`"), facts.join(". ") + "."]
 }
 
+fn children(command: &Command) -> impl Iterator<Item = &Command> {
+    command.get_subcommands().filter(|one| !one.is_hide_set() && one.get_name() != "help")
+}
+
+/// A subcommand in a handwritten list of `--help`.
+struct Entry<'a> {
+    group: String,
+    command: &'a Command,
+    summary: String,
+}
+
+/// The handwritten list of subcommands, if a command has one.
+fn entries(command: &Command) -> Vec<Entry<'_>> {
+    let (mut entries, mut group) = (Vec::new(), String::new());
+    for line in command.get_before_help().map(ToString::to_string).unwrap_or_default().lines() {
+        match line.strip_prefix("  ").and_then(|entry| entry.split_once(' ')) {
+            Some((name, summary)) => entries.push(Entry {
+                group: group.clone(),
+                command: command.find_subcommand(name).expect(line),
+                summary: summary.trim().to_owned(),
+            }),
+            None => group = line.to_lowercase(),
+        }
+    }
+    entries
+}
+
+/// A table of the subcommands, or one for each of their groups in `--help`.
+fn subcommand_tables(command: &Command) -> String {
+    let row = |one: &Command| {
+        let anchor = one.get_bin_name().expect("a built command").replace(' ', "-");
+        [format!("[`{}`](#{anchor})", one.get_name()), paragraphs(one.get_about())]
+    };
+    let entries = entries(command);
+    if entries.is_empty() {
+        return table(["command", "purpose"], children(command).map(row));
+    }
+    let groups = entries.chunk_by(|one, next| one.group == next.group);
+    let tables =
+        groups.map(|group| table([&group[0].group, "purpose"], group.iter().map(|entry| row(entry.command))));
+    tables.collect::<Vec<_>>().join("\n")
+}
+
 /// Adds the section of a command, and those of its subcommands. An inherited flag stands only where it begins.
 fn describe(command: &Command, inherited: &[&Arg], blocks: &mut Vec<String>) {
     let name = |command: &Command| command.get_bin_name().unwrap_or("hailmesh").to_owned();
@@ -92,20 +136,18 @@ fn describe(command: &Command, inherited: &[&Arg], blocks: &mut Vec<String>) {
     let is_own = |one: &&Arg| {
         !one.is_hide_set() && one.get_id() != "help" && !(one.is_global_set() && inherited.contains(one))
     };
-    let children = || command.get_subcommands().filter(|one| !one.is_hide_set() && one.get_name() != "help");
-    let link = |one: &Command| format!("[`{}`](#{})", one.get_name(), name(one).replace(' ', "-"));
     let epilogue = command.get_after_long_help().or(command.get_after_help());
     blocks.extend([
         format!("{level} {}", name(command)),
         paragraphs(command.get_long_about().or(command.get_about())),
         format!("```text\n{usage}\n```"),
-        table(["command", "purpose"], children().map(|one| [link(one), paragraphs(one.get_about())])),
+        subcommand_tables(command),
         table(["argument", "meaning"], command.get_arguments().filter(is_own).map(argument_row)),
         // The program's own epilogue is in settings.md and errors.md.
         paragraphs(epilogue.filter(|_| !inherited.is_empty())),
     ]);
     let global: Vec<&Arg> = command.get_arguments().filter(|one| one.is_global_set()).collect();
-    children().for_each(|child| describe(child, &global, blocks));
+    children(command).for_each(|child| describe(child, &global, blocks));
 }
 
 #[test]
@@ -114,11 +156,56 @@ fn the_page_of_commands_is_current() {
     program.build();
     let mut blocks = vec![
         "# Commands\n\nThis page lists every command and flag, as `--help` prints them. The flags of `hailmesh` \
-         itself work with every command. *Variable* names the environment variable that stands in for a flag."
+         itself work with every command. *Variable* names the environment variable that stands in for a flag.\n\n\
+         A node keeps its key, its settings and its rides in a data directory (its *home*), which `--home` \
+         chooses. A ride is confirmed (`firm`) once the rider and the driver have both agreed to it. A co-op's \
+         booking service is called its *desk*, and its back office is called its *office*. The \
+         [glossary](glossary.md) explains the other terms."
             .to_owned(),
     ];
     describe(&program, &[], &mut blocks);
     assert_current("docs/commands.md", &blocks);
+}
+
+fn sorted<'a>(names: impl Iterator<Item = &'a str>) -> Vec<&'a str> {
+    let mut names: Vec<&str> = names.collect();
+    names.sort_unstable();
+    names
+}
+
+#[test]
+fn the_lists_of_subcommands_in_the_help_are_those_of_the_parser() {
+    let program = CommandLine::command();
+    for command in [&program, program.find_subcommand("ride").unwrap()] {
+        let listed = sorted(entries(command).into_iter().map(|entry| entry.command.get_name()));
+        assert_eq!(listed, sorted(children(command).map(Command::get_name)));
+    }
+    // The summary of a group ends with its subcommands, or with some of them and an ellipsis.
+    for Entry { command, summary, .. } in entries(&program).iter().filter(|one| one.command.has_subcommands())
+    {
+        let list = summary.rsplit(": ").next().unwrap();
+        let listed = sorted(list.trim_end_matches(" …").split(", "));
+        let real = children(command).map(Command::get_name);
+        assert_eq!(
+            listed,
+            sorted(real.filter(|name| !list.ends_with('…') || listed.contains(name))),
+            "{summary}"
+        );
+    }
+}
+
+#[test]
+fn the_closing_text_of_sim_run_is_wrapped_once_and_names_the_variables() {
+    let program = CommandLine::command();
+    let run = program.find_subcommand("sim").unwrap().find_subcommand("run").unwrap();
+    for paragraph in run.get_after_help().unwrap().to_string().split("\n\n") {
+        let fits = |line: &str| line.starts_with("  ") && line.chars().count() <= 80;
+        assert!(paragraph.lines().skip(1).all(fits), "a terminal would wrap this again:\n{paragraph}");
+    }
+    for flag in run.get_arguments().filter(|flag| flag.is_hide_env_set()) {
+        let by_rule = format!("HAILMESH_SIM_{}", flag.get_long().unwrap().to_uppercase().replace('-', "_"));
+        assert_eq!(flag.get_env(), Some(by_rule.as_ref()));
+    }
 }
 
 #[test]
@@ -126,8 +213,9 @@ fn the_page_of_settings_is_current() {
     let defaults = json!(Settings::default());
     let split = |path: &'static str| path.rsplit_once('.').expect("a section");
     let mut blocks = vec![
-        "# Settings\n\nThis page lists every key of a node's `config.toml`, by section. `hailmesh config init` \
-         writes that file, and `hailmesh config show` prints the values in force.\n\nEach key is also an \
+        "# Settings\n\nThis page lists every key of a node's `config.toml`, by section. That file is in the \
+         node's data directory (its *home*). `hailmesh config init` writes it, and `hailmesh config show` prints \
+         the values in force. The [glossary](glossary.md) explains the terms.\n\nEach key is also an \
          environment variable: `base` in `driver.tariff` is `HAILMESH_DRIVER__TARIFF__BASE`. Flags win over \
          variables, and variables over the file."
             .to_owned(),
@@ -170,7 +258,8 @@ fn the_page_of_errors_is_current() {
     });
     let blocks = [
         "# Error codes\n\nScripts and programs should decide by these codes, whose meanings never change. The \
-         texts may be reworded.\n\n## Exit codes\n\nEvery `hailmesh` command ends with one of these codes."
+         texts may be reworded. In them, a *firm* ride is a confirmed one, and the *desk* is a co-op's booking \
+         service. The [glossary](glossary.md) explains the other terms.\n\n## Exit codes\n\nEvery `hailmesh` command ends with one of these codes."
             .to_owned(),
         table(["code", "meaning"], exits.into_iter()),
         "## HTTP errors\n\nThe [local API](api.md) reports an error as a problem document (RFC 9457) with one \

@@ -66,7 +66,11 @@ const PLAIN: &[Key] = &[
         Some("--external"),
         "Public addresses at which others reach this node, where a router or a cloud passes them on.",
     ),
-    key("network.bootstrap", Some("--bootstrap"), "Addresses to dial first, or lines of `hailmesh invite`."),
+    key(
+        "network.bootstrap",
+        Some("--bootstrap"),
+        "Addresses to dial first, or invitations from `hailmesh invite`.",
+    ),
     key("network.mdns", Some("--no-mdns"), "Whether to find peers on the local network."),
     key(
         "network.saver",
@@ -82,26 +86,26 @@ const PLAIN: &[Key] = &[
     optional(
         "network.pow_bits",
         None,
-        "Proof of work of uncredentialed authors, leading zero bits, 0 to 32. Absent: 20 on main, 0 elsewhere. All nodes of a network must agree.",
+        "Proof of work of uncredentialed authors, leading zero bits, 0 to 32. Default: 20 on main, 0 elsewhere. All nodes of a network must agree.",
         "0",
     ),
     key("network.issuers", None, "Keys whose credentials count here, 64 hexadecimal digits each."),
     optional(
         "store.url",
         Some("--store"),
-        "sqlite:PATH, postgres://… or memory. A relative path starts at the folder of this file. Absent: hailmesh.db in the home.",
+        "sqlite:PATH, postgres://… or memory. A relative path starts at the folder of this file. Default: hailmesh.db in the data directory.",
         "\"sqlite:/var/lib/hailmesh/hailmesh.db\"",
     ),
     optional(
         "store.max_bytes",
         None,
-        "Most bytes a SQLite journal may grow to; its log of a few MiB comes on top. When it is full, the node signs nothing more, but it loses nothing. Absent: no limit.",
+        "Most bytes a SQLite journal may grow to; its log of a few MiB comes on top. When it is full, the node signs nothing more, but it loses nothing. Default: no limit.",
         "1073741824",
     ),
     optional(
         "store.forget_contacts_after",
         None,
-        "How long after a ride the node keeps the other person's name, phone, note or vehicle: a period such as 30d or 12h, or never. Absent: 30d, and never in a journal of release 3337542 or 9cefeb8.",
+        "How long after a ride the node keeps the other person's name, phone, note or vehicle: a period such as 30d or 12h, or never. Default: 30d, or never if one of the first two releases created the journal.",
         "\"30d\"",
     ),
     key("api.addr", Some("--api"), "Where the local API listens, IP:PORT; port 0 takes a free one."),
@@ -111,19 +115,19 @@ const PLAIN: &[Key] = &[
     optional(
         "app.map",
         None,
-        "The map of the town, made by `hailmesh map import`. Absent: town.map in the home or in the user's data folder.",
+        "The map of the town, made by `hailmesh map import`. Default: town.map in the node's data directory or in the user's data folder.",
         "\"/srv/maps/town.map\"",
     ),
     optional(
         "app.url",
         None,
-        "Where phones open the app. Absent: they cannot.",
+        "Where phones open the app. Default: phones cannot open it.",
         "\"https://car.example.org:7880\"",
     ),
     optional(
         "app.cert",
         None,
-        "The certificate of app.url with its chain, PEM: the node then listens on that port itself. Absent: a proxy of yours passes requests on to the API.",
+        "The certificate of app.url with its chain, PEM: the node then listens on that port itself. Default: a proxy of yours passes requests on to the API.",
         "\"/etc/letsencrypt/live/car.example.org/fullchain.pem\"",
     ),
     optional(
@@ -183,7 +187,7 @@ const PLAIN: &[Key] = &[
     optional(
         "driver.time_zone",
         None,
-        "The time zone of driver.periods. Without it, the one named for the co-op or a fitted map, or else that of this machine.",
+        "The time zone of driver.periods. Default: the one named for the co-op or a fitted map, or else that of this machine.",
         "\"Europe/Lisbon\"",
     ),
     optional(
@@ -204,14 +208,14 @@ const PLAIN: &[Key] = &[
     optional(
         "driver.tariff.wait_per_min",
         Some("--tariff"),
-        "The price of a minute of waiting beyond the free time, at most per_min or a fifth of the greater of minimum and base. Absent: per_min.",
+        "The price of a minute of waiting beyond the free time, at most per_min or a fifth of the greater of minimum and base. Default: per_min.",
         "\"0.30\"",
     ),
     key("driver.tariff.wait_free_ms", Some("--tariff"), "Free waiting time, ms, at most 900,000."),
     optional(
         "driver.tariff.cancel_fee",
         Some("--tariff"),
-        "The fee of a rider who cancels late, at most the greater of minimum and base. Absent: three fifths of that.",
+        "The fee of a rider who cancels late, at most the greater of minimum and base. Default: three fifths of that.",
         "\"3.00\"",
     ),
     key(
@@ -222,7 +226,7 @@ const PLAIN: &[Key] = &[
     optional(
         "driver.tariff.no_show_fee",
         Some("--tariff"),
-        "The fee of a rider who does not come, at most as for cancel_fee. Absent: the greater of minimum and base.",
+        "The fee of a rider who does not come, at most as for cancel_fee. Default: the greater of minimum and base.",
         "\"5.00\"",
     ),
     key(
@@ -249,7 +253,7 @@ const PLAIN: &[Key] = &[
     optional(
         "rider.hour_value",
         None,
-        "The value of an hour to the rider: the node compares cars by fare and the value of the waiting time. Absent: a default for each currency.",
+        "The value of an hour to the rider: the node compares cars by fare and the value of the waiting time. Default: a default for each currency.",
         "\"20 USD\"",
     ),
     key("rider.open", None, "Whether to gossip an offer with a coarse position when no driver accepts."),

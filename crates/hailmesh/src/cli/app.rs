@@ -108,13 +108,13 @@ pub(crate) struct TimesArgs {
     /// Drop the fit of the earlier map, which an import without --trips keeps.
     #[arg(long, env = "HAILMESH_MAP_PLAIN", conflicts_with = "trips")]
     pub(crate) plain: bool,
-    /// The town's time zone, such as Europe/Lisbon. Without it, that of this machine if it fits the town.
+    /// The town's time zone, such as Europe/Lisbon. Default: that of this machine if it fits the town.
     #[arg(long, value_name = "ZONE", env = "HAILMESH_MAP_TIME_ZONE", value_parser = super::sim_trips::time_zone, requires = "trips")]
     pub(crate) time_zone: Option<TimeZone>,
-    /// The town's days off, such as fri or fri,sat. Without it, Saturday and Sunday unless the trips clearly show others.
+    /// The town's days off, such as fri or fri,sat. Default: Saturday and Sunday unless the trips clearly show others.
     #[arg(long, value_name = "DAYS", env = "HAILMESH_MAP_DAYS_OFF", value_parser = days_off, requires = "trips")]
     pub(crate) days_off: Option<DaysOff>,
-    /// Read this sheet of a workbook. Repeat it for others. Without it, all visible sheets with trips.
+    /// Read this sheet of a workbook. Repeat it for others. Default: all visible sheets with trips.
     #[arg(long, value_name = "NAME", env = "HAILMESH_MAP_SHEET", requires = "trips")]
     pub(crate) sheet: Vec<String>,
     /// Name a column that is not recognised: duration=Dauer. Repeat it for others.
@@ -123,7 +123,7 @@ pub(crate) struct TimesArgs {
     /// How to read 3/4/2026, if no date of the file shows it.
     #[arg(long, value_name = "ORDER", env = "HAILMESH_MAP_DATE_ORDER", value_enum, requires = "trips")]
     pub(crate) date_order: Option<Order>,
-    /// What plain numbers in the column of times count. Without it the numbers decide.
+    /// The unit of plain numbers in the column of times. Default: guessed from the numbers.
     #[arg(long, value_name = "UNIT", env = "HAILMESH_MAP_TIME_UNIT", value_enum, requires = "trips")]
     pub(crate) time_unit: Option<Unit>,
 }

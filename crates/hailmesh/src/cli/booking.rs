@@ -29,7 +29,7 @@ pub(crate) enum BookingAction {
     Receipt {
         #[command(flatten)]
         booking: BookingIdArg,
-        /// File to write it to; without it, to stdout.
+        /// File to write it to. Default: stdout.
         #[arg(long, value_name = "FILE", env = "HAILMESH_RECEIPT_OUT")]
         out: Option<PathBuf>,
     },

@@ -7,7 +7,7 @@ use clap::{CommandFactory as _, Error, FromArgMatches as _, Parser, Subcommand};
 use clap_complete::Shell;
 
 use super::booking::BookingArgs;
-use super::driver::ShiftArgs;
+use super::driver::{DRIVER_HELP, ShiftArgs};
 use super::itinerary::ChangeFileArg;
 use super::offer::StartArgs;
 use super::quote::QuoteArgs;
@@ -15,8 +15,19 @@ use super::web::WebArgs;
 use super::{
     AFTER_HELP, COMMAND_GROUPS_HELP, ConfigArgs, DemoArgs, DriverArgs, EventsArgs, Global, HELP_TEMPLATE,
     KeyArgs, OffersArgs, PeersArgs, RideCommand, RiderArgs, VerifyArgs, app, coop, history, member,
-    node_options, notes, offer, paths, place, sim, statement, trip,
+    node_options, notes, offer, paths, place, ride, sim, statement, trip,
 };
+
+const RIDER_HELP: &str = "\
+The node runs until you stop it. Request rides with `hailmesh ride request` in a second terminal.
+
+Examples:
+  # Find drivers on the local network.
+  hailmesh rider
+  # Listen for offers near a position before the first request.
+  hailmesh rider --at 40.7614,-73.9776
+  # Connect through another node; `hailmesh invite` prints its invitation.
+  hailmesh rider --bootstrap INVITATION";
 
 /// A parsed command line of the program, for [`execute`](crate::commands::execute).
 #[derive(Debug, Parser)]
@@ -53,6 +64,7 @@ impl CommandLine {
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
     /// Run a driver node and offer rides.
+    #[command(after_help = DRIVER_HELP)]
     Driver {
         #[command(flatten)]
         args: DriverArgs,
@@ -60,6 +72,7 @@ pub(crate) enum Command {
         shift: ShiftArgs,
     },
     /// Run a rider node, for `hailmesh ride` and other programs.
+    #[command(after_help = RIDER_HELP)]
     Rider(RiderArgs),
     /// Run a public node, through which others connect; it has no rides.
     Relay {
@@ -75,7 +88,7 @@ pub(crate) enum Command {
         place: place::Spot,
     },
     /// Request a ride, and manage the rides of the node.
-    #[command(subcommand)]
+    #[command(subcommand, help_template = HELP_TEMPLATE, before_help = ride::GROUPS_HELP)]
     Ride(RideCommand),
     /// Order rides that the node looks after: side by side, through restarts, and with another car if one fails.
     #[command(subcommand)]
@@ -111,7 +124,7 @@ pub(crate) enum Command {
     Status,
     /// List the peers, or add one.
     Peers(PeersArgs),
-    /// Print a line that connects another machine to this node.
+    /// Print an invitation that connects another machine to this node.
     Invite,
     /// Follow the events of the node.
     Events(EventsArgs),
@@ -129,19 +142,19 @@ pub(crate) enum Command {
         #[command(flatten)]
         file: ChangeFileArg,
     },
-    /// Decode a frame, a statement or an offer, and name the first clause of the protocol that it breaks.
+    /// Decode a frame, a signed message (a statement) or an offer, and name the first clause of the protocol that it breaks.
     ///
-    /// With --network NAME, its statements must also be of that network.
+    /// Add --network NAME to check also that the signed messages belong to the network of that name.
     Inspect {
         /// A file with the bytes or their hexadecimal digits, or those digits themselves.
         #[arg(value_name = "FILE_OR_HEX")]
         input: String,
     },
-    /// Manage the identity key of a home.
+    /// Manage the identity key of a data directory.
     Key(KeyArgs),
     /// Manage the configuration.
     Config(ConfigArgs),
-    /// Deal with the stores that a home has used before its present one.
+    /// Deal with the stores that a data directory has used before its present one.
     Store(super::store::StoreArgs),
     /// Write all rides as a table (CSV), or with --json all that the node knows of them.
     Export(history::ExportArgs),

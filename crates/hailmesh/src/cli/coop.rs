@@ -36,7 +36,7 @@ pub(crate) enum CoopCommand {
     },
     /// Write the poster with the QR code as one HTML file.
     Poster {
-        /// File to write it to; without it, to stdout.
+        /// File to write it to. Default: stdout.
         #[arg(long, value_name = "FILE", env = "HAILMESH_COOP_POSTER")]
         out: Option<PathBuf>,
     },
@@ -81,7 +81,8 @@ pub(crate) enum CoopCommand {
     },
     /// Copy the co-op into a folder, even while it runs; omits the root key and the desk's receipts.
     ///
-    /// The folder is a home. To restore it, put it in the place of the relay's home, or name it with --home.
+    /// The folder is a data directory. To restore it, put it in the place of the relay's data directory, or name it
+    /// with --home.
     Backup {
         /// A new or empty folder; with --keep, the folder of the series.
         dir: PathBuf,
@@ -228,7 +229,7 @@ pub struct SignArgs {
 #[derive(Debug, Args)]
 #[non_exhaustive]
 pub struct ServeArgs {
-    /// The certificate of the site with its chain, PEM. Without it the relay gets and renews one from Let's
+    /// The certificate of the site with its chain, PEM. Default: the relay gets and renews one from Let's
     /// Encrypt, and accepts their terms for you.
     #[arg(long, value_name = "FILE", env = "HAILMESH_WEB_CERT", requires = "web_key")]
     pub web_cert: Option<PathBuf>,

@@ -17,7 +17,7 @@ pub(crate) struct CorrectArgs {
     /// The part of the total that is for tolls and other additions [default: as billed].
     #[arg(long, value_name = "SUM", env = "HAILMESH_CORRECT_EXTRA", requires = "total")]
     pub(crate) extra: Option<String>,
-    /// The passenger never rode in this car. Then --total is a fee, and without it nothing is owed.
+    /// The passenger never rode in this car. Nothing is owed then, unless --total names a fee.
     #[arg(long, env = "HAILMESH_CORRECT_NO_RIDE", action = ArgAction::SetTrue, value_parser = FalseyValueParser::new())]
     pub(crate) no_ride: bool,
     /// The ride took place, although the total is no more than its fee for cancelling or not coming.

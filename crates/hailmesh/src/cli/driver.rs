@@ -5,12 +5,24 @@ use clap::{ArgAction, Args};
 
 use super::place::{Spot, spot};
 
+pub(super) const DRIVER_HELP: &str = "\
+The node runs until you stop it. Use `hailmesh ride` and `hailmesh offer` in a second terminal.
+
+Examples:
+  # Wait at a position, and accept requests automatically.
+  hailmesh driver --at 40.7580,-73.9855
+  # Decide on each request yourself, with your own prices.
+  hailmesh driver --at 40.7580,-73.9855 --accept ask \\
+      --tariff base=2.50,km=1.20,min=0.30,minimum=5.00,currency=USD
+  # Take the position from a GPS receiver, and connect through another node.
+  hailmesh driver --gpsd --bootstrap INVITATION";
+
 const GPSD_PORT: u16 = 2_947;
 
 /// Further flags of `hailmesh driver`.
 #[derive(Debug, Clone, Default, Args)]
 pub(crate) struct ShiftArgs {
-    /// Take a next ride while a passenger is on board. `hailmesh offer --off` makes a ride your last.
+    /// Accept a back-to-back trip (a next ride) while a passenger is on board. `hailmesh offer --off` makes a ride your last.
     #[arg(long, env = "HAILMESH_NEXT_RIDE", action = ArgAction::SetTrue, value_parser = FalseyValueParser::new())]
     pub(crate) next_ride: bool,
     /// Charge by the car's taximeter, so that the tariff gives only an estimate. Only riders who allow that get the car.
@@ -26,8 +38,8 @@ pub(crate) struct ShiftArgs {
 /// Where a driver is going.
 #[derive(Debug, Clone, Default, Args)]
 pub(crate) struct HeadingArgs {
-    /// Take only rides that bring you nearer to this place, until you arrive or for two hours: LAT,LON, home, work, or
-    /// a name on the map. `off` ends that.
+    /// A destination filter: take only rides that bring you nearer to this place, until you arrive or for two hours.
+    /// The place is LAT,LON, home, work, or a name on the map. `off` ends that.
     #[arg(long, value_name = "PLACE", env = "HAILMESH_HEADING", allow_hyphen_values = true, value_parser = goal)]
     pub(crate) heading: Option<Goal>,
     /// Go offline when the heading ends by itself.

@@ -9,7 +9,7 @@ use clap::{ArgAction, ArgGroup, Args};
 /// `hailmesh export`.
 #[derive(Debug, Clone, Args)]
 pub struct ExportArgs {
-    /// File to write it to (mode 0600); without it, to stdout.
+    /// File to write it to (mode 0600). Default: stdout.
     #[arg(long, value_name = "FILE", env = "HAILMESH_EXPORT_OUT")]
     pub out: Option<PathBuf>,
     /// Leave out places, names, phones, notes and vehicles.

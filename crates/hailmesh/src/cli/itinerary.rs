@@ -61,7 +61,7 @@ pub(crate) struct PassengerArgs {
         value_parser = phone_number
     )]
     pub(crate) passenger_phone: Option<String>,
-    /// Whether the driver may offer a next ride during this one, which tells others roughly where it ends [default: the
+    /// Whether the driver may offer a back-to-back trip (a next ride) during this one, which tells others roughly where it ends [default: the
     /// node's preference; false for a booking].
     #[arg(long, value_name = "BOOL", env = "HAILMESH_ALLOW_NEXT_RIDE", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
     pub(crate) allow_next_ride: Option<bool>,
@@ -81,7 +81,7 @@ pub(crate) struct ChangeArgs {
     /// Leave out the stops that are still ahead.
     #[arg(long, env = "HAILMESH_CHANGE_DIRECT", action = ArgAction::SetTrue, value_parser = FalseyValueParser::new(), conflicts_with = "via")]
     pub(crate) direct: bool,
-    /// The highest new total that you sign: 12.40USD. Without it you are asked.
+    /// The highest new total that you sign: 12.40USD. Default: you are asked.
     #[arg(long, value_name = "MONEY", env = "HAILMESH_CHANGE_TOTAL")]
     pub(crate) total: Option<String>,
 }

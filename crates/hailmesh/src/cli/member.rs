@@ -60,7 +60,7 @@ pub struct MemberArgs {
 #[derive(Debug, Clone, Args)]
 #[non_exhaustive]
 pub struct DriversArgs {
-    /// What to change; without it, the list.
+    /// What to change. Default: print the list.
     #[command(subcommand)]
     pub action: Option<DriversAction>,
 }

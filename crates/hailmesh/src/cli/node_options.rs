@@ -16,6 +16,10 @@ const NODE_COMMANDS: [&[&str]; 7] = [
     &["config", "check"],
 ];
 
+/// `hailmesh inspect` runs no node, and reads only the flag: neither its variable nor its default.
+const INSPECTED_NETWORK_HELP: &str =
+    "The network to which the signed messages must belong. Default: any network";
+
 /// Hides the node options, and gives each node command visible ones. Clap joins global options of one id.
 pub(crate) fn listed_where_they_apply(program: Command) -> Command {
     let is_node_option = |option: &Arg| NODE_OPTIONS.contains(&option.get_id().as_str());
@@ -24,7 +28,11 @@ pub(crate) fn listed_where_they_apply(program: Command) -> Command {
         .filter(|option| is_node_option(option))
         .map(|option| option.clone().help_heading("Node options"))
         .collect();
+    let network = visible.iter().filter(|option| option.get_id() == "network");
+    let network: Vec<Arg> =
+        network.map(|option| option.clone().help_heading(None).help(INSPECTED_NETWORK_HELP)).collect();
     let program = program.mut_args(|option| if is_node_option(&option) { option.hide(true) } else { option });
+    let program = with_options(program, &["inspect"], &network);
     NODE_COMMANDS.into_iter().fold(program, |program, path| with_options(program, path, &visible))
 }
 

@@ -21,7 +21,7 @@ pub(crate) enum OrderCommand {
     Cancel {
         #[command(flatten)]
         order: KeyArg,
-        /// The highest fee that you accept, such as 3.00USD. Without it, only a free cancellation is made.
+        /// The highest fee that you accept, such as 3.00USD. Default: cancel only if that is free.
         #[arg(long, value_name = "MONEY", env = "HAILMESH_ORDER_FEE", value_parser = money)]
         fee: Option<Money>,
     },
@@ -60,7 +60,7 @@ pub(crate) struct PlaceArgs {
     /// For how long the node looks for cars, 1 s to 2 h [default: 30m].
     #[arg(long, value_name = "SPAN", env = "HAILMESH_DEADLINE", value_parser = deadline)]
     pub(crate) deadline: Option<Duration>,
-    /// The highest fare, waiting included, such as 8.50USD. Without it: the usual fare for such a ride.
+    /// The highest fare, waiting included, such as 8.50USD. Default: the usual fare for such a ride.
     #[arg(long, value_name = "MONEY", env = "HAILMESH_MAX_FARE", value_parser = money)]
     pub(crate) max_fare: Option<Money>,
     /// The driver to ask first: its whole key, from `hailmesh quote --json`.

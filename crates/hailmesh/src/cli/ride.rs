@@ -13,10 +13,62 @@ use super::itinerary::{ChangeArgs, ContinueArgs, OrderArgs, PassengerTextArgs, S
 use super::quote::QuoteArgs;
 use super::{member, notes, position, radius, ride_id, trip};
 
+/// The subcommands in `--help`, by who uses them. A test compares them with the parser.
+pub(super) const GROUPS_HELP: &str = "\
+FOR THE RIDER
+  request            request a ride and wait until it is confirmed, or book one
+  hail               request a ride of the one car whose sticker you see
+  share              show your position to the driver
+  allow-fare         let a dearer car replace one that is late or has cancelled
+  passenger-text     print a text for the passenger, if that is someone else
+  confirm-boarding   say that the passenger is in the car, without the code
+  deny-boarding      say that the passenger is not in the car
+  change             change the destination or the stops after boarding
+  complain           send the co-op a complaint with the receipt
+FOR THE DRIVER
+  counter            propose another fare for a request
+  en-route           say that you are on the way to the pickup
+  arrive             say that you are at the pickup
+  board              begin the ride with the rider's boarding code
+  board-unconfirmed  begin the ride although the rider's phone is off
+  complete           end the ride and send the bill
+  withdraw-bill      take the bill back, because the ride goes on
+  paid               sign that the ride is paid
+FOR BOTH
+  list               list the rides of the node, newest first
+  show               show a ride: its history, the boarding code, the other side
+  watch              follow a ride until it is over
+  accept             accept a request, change, bill, claim or correction
+  decline            decline a request, change, bill or correction
+  cancel             cancel a ride before boarding, or stop a search
+  no-show            claim that the other side did not come
+  say                send the other side a message
+  continue           say that the car has passed the next stop
+  end                end a ride without the other side's signature
+  pay                show what to pay and how, and whether it is paid
+  receipt            get the receipt, a file that can be checked offline
+  rate               rate the other side with one to five stars
+  correct            say how a ride really ended, or what was really paid
+  dispute            dispute a ride, during it or afterwards";
+
+const REQUEST_HELP: &str = "\
+A rider's node must be running: start `hailmesh rider` in another terminal.
+
+Examples:
+  # Request a ride now.
+  hailmesh ride request --from 40.7614,-73.9776 --to 40.7484,-73.9857
+  # Limit the fare, and search for up to two minutes.
+  hailmesh ride request --from 40.7614,-73.9776 --to 40.7484,-73.9857 \\
+      --max-fare 12.00USD --wait 2m
+  # Book a ride for later, with the co-op that you have joined.
+  hailmesh ride request --from 40.7614,-73.9776 --to 40.7484,-73.9857 \\
+      --pickup-at 'tomorrow 05:00'";
+
 /// What to do with a ride.
 #[derive(Debug, Subcommand)]
 pub(crate) enum RideCommand {
-    /// Request a ride and wait until it is firm, or book one for later.
+    /// Request a ride and wait until it is confirmed (`firm`), or book one for later.
+    #[command(after_help = REQUEST_HELP)]
     Request {
         #[command(flatten)]
         args: trip::RequestArgs,
@@ -62,7 +114,7 @@ pub(crate) enum RideCommand {
     Receipt {
         #[command(flatten)]
         ride: RideIdArg,
-        /// File to write it to; without it, to stdout. A change of the ride goes to FILE.change.
+        /// File to write it to. Default: stdout. A change of the ride goes to FILE.change.
         #[arg(long, value_name = "FILE", env = "HAILMESH_RECEIPT_OUT")]
         out: Option<PathBuf>,
     },
@@ -103,7 +155,7 @@ pub(crate) enum RideCommand {
     },
     /// Say that the driver is at the pickup.
     Arrive(RideIdArg),
-    /// Show your position to the driver of a firm ride; repeat it when you have moved. The
+    /// Show your position to the driver of a confirmed ride; repeat it when you have moved. The
     /// driver sees it until the ride ends.
     Share {
         #[command(flatten)]

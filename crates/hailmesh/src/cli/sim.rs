@@ -14,74 +14,14 @@ use super::sim_compare::SimCompareArgs;
 use super::sim_day::SimDayArgs;
 use super::sim_drivers::SimDriverArgs;
 use super::sim_experiment::ExperimentArgs;
+use super::sim_help;
 use super::sim_town::TownArgs;
 
 pub use crate::compat::in_sim::*;
 
-const RUN_HELP: &str = "\
-SCENARIO is one of these:
-  grid     a synthetic downtown with 200 cars and 600 riders an hour
-  town     the demo's made-up town with 30 cars and 120 riders an hour, unless a file or folder has this name
-  a .map   the grid's cars and riders in the middle of a town that `hailmesh map import` has made
-  a .csv   your own trips, on the roads of --map; nodes are compared with batched:5 unless --policy is given
-  a folder requests.csv and vehicles.csv, with nodes.csv and edges.csv or with town.map
-  a .toml  a file that describes a city: a folder, or made-up cars and riders on a grid or on real roads
-Trips need a time, a pickup and a destination. Their columns are request_id,t_s,o_lat,o_lon,d_lat,d_lon,passengers,
-or have other usual names. vehicles.csv has vehicle_id,lat,lon,seats; nodes.csv has node,lat,lon; edges.csv has
-from,to,length_km,speed_kmh.
-Wrong rows, and places more than 5 km from every junction, are left out for all policies, counted and shown;
-when most are, the run is refused.
-
-Policies: p2p (every car and every rider is a node of its own) and dispatchers that see everything:
-  first-come            each request takes the nearest idle car at once
-  batched:SECONDS       every so many seconds, the least driving for all who wait
-  nearest-pair:SECONDS  every so many seconds, the nearest car and rider first
-  rematch:SECONDS       as batched, and a rider may get another car until the pickup
-With +move, as in rematch:5+move, a dispatcher's idle cars drive toward people who wait.
-p2p:nearest, p2p:nearest-pair and p2p:assignment are other names of p2p.
-Every policy is run with every fleet and every seed. Seeds share their trips; --demand-seed makes other ones.
-
-Drivers accept at once, unless they decide by hand: with --preset co-op, --decision-time, --declined or
---unanswered. Then nodes and dispatchers have the same drivers, who look at one request at a time. A
-dispatcher offers a ride to one driver, or to several with the first yes winning; the better run counts.
-Only --preset co-op gives nodes a real node's settings, and the output says which they had.
-
-In the table:
-  p50, p95    half of the riders, and 95 of 100, waited at most this long
-  lost incl.  mean wait if those who got no car count with their whole patience
-  pickup      the car's drive to the rider
-  late        riders who were picked up more than 30 s later than first told
-  changes     how often a rider got another car before the pickup
-  earned/h    fares by the fastest routes, for each car and hour; rides under way at the end count in full
-  shown/ride  requests on drivers' screens for each pickup
-  in vain     yeses that led to no pickup, for each pickup
-  too far     unserved riders beyond the reach of every car, while some were free
-  missed      unserved riders whom a free car could have reached in time
-
-Assertions: POLICY.METRIC OP LIMIT with one of >= <= > < == !=. METRIC is a field of a run such as
-served_share or wait_s.all_mean; LIMIT is a number, or [NUMBER*]POLICY.METRIC[+NUMBER|-NUMBER].
-POLICY@FLEET names one fleet. Figures are means over the seeds, checked for each fleet. If one does
-not hold, the exit code is 10; the results are still printed and written.
-
-Examples:
-  hailmesh sim run grid
-  hailmesh sim run grid --preset co-op --policy p2p,batched:5,rematch:5
-  hailmesh sim run trips.xlsx --map town.osm --service 95%,15m --out report
-  hailmesh sim run trips.csv --map town.map --fleet 5,10,20 --currency INR --per-km 20 --out report
-  hailmesh sim run data/manhattan-rush-hour --fleet 3200 --policy p2p,batched:5,first-come --json
-  hailmesh sim run grid --seed 0,1,2 --loss 0.05 --churn 0.05/min --out report
-  hailmesh sim run grid --fare-limit 1.2x..2x --sweep surge=1,1.5 --sweep demand-seed=1,2
-  hailmesh sim run town.toml --policy p2p,batched:5 \\
-      --assert 'p2p.double_bookings==0' \\
-      --assert 'p2p.wait_s.all_mean<=1.05*batched:5.wait_s.all_mean'
-
-Files of --out: report.html, report.md, report.json, rides.csv (every request of every run),
-replay.json (one run of each policy, for `hailmesh sim watch`) and trips.geojson (the rides of the
-first p2p run, for kepler.gl and deck.gl).";
-
 const SCALE_HELP: &str = "\
-Simulates cities of the same density and growing size; needs no data. For each size it prints a line
-with events a second, bytes a node and second, memory and time. A value that grows faster than the
+Simulates cities of the same density and growing size; needs no data. For each size it prints a line \
+with events a second, bytes a node and second, memory and time. A value that grows faster than the \
 city does not scale.
 
 Examples:
@@ -90,13 +30,13 @@ Examples:
   hailmesh sim scale --nodes 1000000 --minutes 2 --threads 8";
 
 const LIVE_HELP: &str = "\
-Only the people are simulated: nodes, connections and signatures are those of `hailmesh driver` and
-`hailmesh rider`. With --latency each connection delays its bytes. Beside the measured delivery of
-gossip, from publishing to a listener, the output has the prediction of the simulator's model for as
+Only the people are simulated: nodes, connections and signatures are those of `hailmesh driver` and \
+`hailmesh rider`. With --latency each connection delays its bytes. Beside the measured delivery of \
+gossip, from publishing to a listener, the output has the prediction of the simulator's model for as \
 many listeners and the same links.
 
-With a scenario, its cars run with the shipped settings, as phones behind relays or as a mesh. Each rider
-is a new node that orders at once, and each car takes one ride. Where cars stand, riders keep their first
+With a scenario, its cars run with the shipped settings, as phones behind relays or as a mesh. Each rider \
+is a new node that orders at once, and each car takes one ride. Where cars stand, riders keep their first \
 car, and the simulator matches the same riders for comparison. --latency is that to the relay.
 
 Examples:
@@ -108,15 +48,15 @@ Examples:
   hailmesh sim live grid --fleet 100 --relays 0";
 
 const IMPORT_HELP: &str = "\
-A scenario folder needs roads and demand. Import the roads first, then the demand into the same
+A scenario folder needs roads and demand. Import the roads first, then the demand into the same \
 folder.
 
-The roads are those that `hailmesh map import` finds for cars, with their speeds without traffic. Cars
-obey turn restrictions, and pass no bollard, block or locked or private gate. Ferries are ignored. Other
+The roads are those that `hailmesh map import` finds for cars, with their speeds without traffic. Cars \
+obey turn restrictions, and pass no bollard, block or locked or private gate. Ferries are ignored. Other \
 forms of maps than .osm.pbf and .osm become a .osm.pbf file with `osmium cat FILE -o CITY.osm.pbf`.
 
-Tables may be in UTF-8 or UTF-16, with commas, semicolons, tabs or what a first line sep= names. A wrong
-row is left out; each reason is printed with the number of rows and the first of them. When most rows
+Tables may be in UTF-8 or UTF-16, with commas, semicolons, tabs or what a first line sep= names. A wrong \
+row is left out; each reason is printed with the number of rows and the first of them. When most rows \
 are wrong, nothing is written.
 
 Examples:
@@ -142,7 +82,12 @@ Example:
 #[derive(Debug, Subcommand)]
 pub(crate) enum SimCommand {
     /// Run a city and compare policies, for several fleets and seeds.
-    #[command(after_help = RUN_HELP)]
+    #[command(
+        after_help = sim_help::RUN_HELP,
+        mut_args = sim_help::arranged,
+        disable_help_flag = true,
+        arg = sim_help::compact_help_flag()
+    )]
     Run {
         // First, because `Given` looks at flags that parsing `args` removes.
         #[command(flatten)]
@@ -180,10 +125,10 @@ pub(crate) enum SimCommand {
 /// `hailmesh sim run`.
 #[derive(Debug, Clone, Args)]
 pub struct SimRunArgs {
-    /// Trip file, scenario folder, TOML file, map, `grid` or `town`.
+    /// The city to run: `grid`, `town`, a map, a trip file, a folder or a TOML file; see "Scenarios" below.
     #[arg(value_name = "SCENARIO")]
     pub scenario: String,
-    /// Number of cars; several with commas. Without it all cars of the scenario, or as many as a trip file needs.
+    /// Number of cars; several with commas. Default: all cars of the scenario, or as many as a trip file needs.
     #[arg(long, value_name = "N,…", env = "HAILMESH_SIM_FLEET", value_delimiter = ',', value_parser = clap::value_parser!(u32).range(1..))]
     pub fleet: Vec<u32>,
     /// Seeds; several with commas. A seed determines the cars and all random events of a
@@ -202,7 +147,8 @@ pub struct SimRunArgs {
     /// Use one speed on all roads, km/h, 1 to 300.
     #[arg(long, value_name = "KMH", env = "HAILMESH_SIM_UNIFORM_SPEED", value_parser = speed)]
     pub uniform_speed: Option<f64>,
-    /// What nodes know of the roads; dispatchers know everything. Without it all that the scenario has.
+    /// What nodes know of the roads; dispatchers know everything. With `no-map` nodes estimate by the straight line,
+    /// and with `map` they learn speeds from their own rides. Default: all that the scenario has.
     #[arg(long, env = "HAILMESH_SIM_KNOWLEDGE", value_enum)]
     pub knowledge: Option<NodeKnowledge>,
     /// The conditions of links and nodes.
@@ -256,18 +202,18 @@ pub struct Conditions {
     /// Breaks of 5 to 15 minutes that a driver takes in an hour, 0 to 60.
     #[arg(long, value_name = "N", env = "HAILMESH_SIM_BREAKS", default_value_t = 0.0)]
     pub breaks: f64,
-    /// Precision of the cars' published position: 7 (5 km²) to 10 (0.015 km²). Without it
-    /// the default of nodes.
+    /// Precision of the cars' published position: 7 (5 km²) to 10 (0.015 km²). Default:
+    /// the same as in a real node.
     #[arg(long, value_name = "7..10", env = "HAILMESH_SIM_PRECISION", value_parser = clap::value_parser!(u8).range(7..=10))]
     pub precision: Option<u8>,
     /// Precision of the riders' published position.
     #[arg(long, value_name = "7..10", env = "HAILMESH_SIM_RIDER_PRECISION", value_parser = clap::value_parser!(u8).range(7..=10))]
     pub rider_precision: Option<u8>,
-    /// Signature scheme: Ed25519, or a keyed hash that is hundreds of times faster and
+    /// Signature scheme: `real` is Ed25519, and `stand-in` is a keyed hash that is hundreds of times faster and
     /// gives the same result.
     #[arg(long, env = "HAILMESH_SIM_SIGNATURES", value_enum, default_value_t = Signatures::StandIn)]
     pub signatures: Signatures,
-    /// Worker threads, 1 to 64; the result does not depend on them. Without it one per
+    /// Worker threads, 1 to 64; the result does not depend on them. Default: one per
     /// core.
     #[arg(long, value_name = "N", env = "HAILMESH_SIM_THREADS", value_parser = clap::value_parser!(u8).range(1..=64))]
     pub threads: Option<u8>,
@@ -348,7 +294,7 @@ pub struct SimLiveArgs {
     #[arg(long, value_name = "S", env = "HAILMESH_SIM_SEED", default_value_t = 1)]
     pub seed: u64,
     /// One-way latency of connections, evenly distributed: 50ms..200ms, or one value.
-    /// Without it that of loopback, nearly zero.
+    /// Default: that of loopback, nearly zero.
     #[arg(long, value_name = "SPAN", env = "HAILMESH_SIM_LATENCY", value_parser = latency)]
     pub latency: Option<Latency>,
 }
@@ -383,14 +329,14 @@ pub enum ImportFormat {
         /// Folder of the scenario.
         #[arg(long, value_name = "DIR", env = "HAILMESH_SIM_OUT")]
         out: PathBuf,
-        /// Start time, in the time zone of the records, such as '2013-11-18 16:00'; without
-        /// it the full hour of the earliest trip.
+        /// Start time, in the time zone of the records, such as '2013-11-18 16:00'. Default:
+        /// the full hour of the earliest trip.
         #[arg(long, value_name = "TIME", env = "HAILMESH_SIM_FROM")]
         from: Option<String>,
         /// Number of hours, 1 to 168.
         #[arg(long, value_name = "N", env = "HAILMESH_SIM_HOURS", default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..=168))]
         hours: u32,
-        /// Only trips in this rectangle; without it in the rectangle of the folder's roads,
+        /// Only trips in this rectangle. Default: the rectangle of the folder's roads,
         /// if there are any.
         #[arg(long, value_name = "SOUTH,WEST,NORTH,EAST", env = "HAILMESH_SIM_AREA", allow_hyphen_values = true, value_parser = area)]
         area: Option<Area>,
@@ -406,7 +352,7 @@ pub struct SimReportArgs {
     /// Folder of a report, or its report.json.
     #[arg(value_name = "DIR|report.json")]
     pub report: PathBuf,
-    /// Folder for the pages; without it that of report.json.
+    /// Folder for the pages. Default: the folder of report.json.
     #[arg(long, value_name = "DIR", env = "HAILMESH_SIM_OUT")]
     pub out: Option<PathBuf>,
 }

@@ -11,26 +11,27 @@ const HEADING: &str = "Drivers who decide, at nodes and under dispatchers";
 /// A preset, how long riders wait, and how drivers answer.
 #[derive(Debug, Clone, Default, Args)]
 pub(crate) struct SimDriverArgs {
-    /// Conditions under a name. Other flags override its values.
+    /// A named set of conditions; see "Presets" below. Other flags override its values.
     #[arg(long, env = "HAILMESH_SIM_PRESET", value_enum)]
     pub(crate) preset: Option<Preset>,
-    /// How long riders wait for their pickup, 1s to 24h. Without it that of the scenario, which is 10m by default.
+    /// How long riders wait for their pickup, 1s to 24h. Default: the scenario's value, or else 10m.
     #[arg(long, value_name = "SPAN", env = "HAILMESH_SIM_PATIENCE", value_parser = patience)]
     pub(crate) patience: Option<u32>,
     /// Draw each drive's time from the spread of recorded trips. Neither nodes nor dispatchers know the draw.
     #[arg(long, env = "HAILMESH_SIM_TRAFFIC", action = ArgAction::SetTrue, value_parser = FalseyValueParser::new())]
     pub(crate) traffic: bool,
-    /// Let a car with a passenger take its next ride, under nodes and dispatchers alike.
+    /// Let a car with a passenger accept a back-to-back trip (a next ride), under nodes and dispatchers alike.
     #[arg(long, env = "HAILMESH_SIM_NEXT_RIDE", action = ArgAction::SetTrue, value_parser = FalseyValueParser::new())]
     pub(crate) next_ride: bool,
-    /// Share of the cars that take only rides toward a goal of their own, 0 to 1. Dispatchers ignore it.
+    /// Share of the cars that take only rides toward a goal of their own (a destination filter), 0 to 1.
+    /// Dispatchers ignore it.
     #[arg(long, value_name = "SHARE", env = "HAILMESH_SIM_HEADING", value_parser = share)]
     pub(crate) heading: Option<f64>,
-    /// How long riders search for a first car, 1s to 24h. Without it, until their patience ends.
+    /// How long riders search for a first car, 1s to 24h. Default: until their patience ends.
     #[arg(long, value_name = "SPAN", env = "HAILMESH_SIM_SEARCH_LIMIT", value_parser = patience)]
     pub(crate) search_limit: Option<u32>,
     /// Time that a driver looks at a request before answering, evenly distributed: 2s..8s, or one value.
-    /// Without it 2s..8s, if drivers decide.
+    /// Default: 2s..8s, if drivers decide.
     #[arg(long, value_name = "SPAN", env = "HAILMESH_SIM_DECISION_TIME", value_parser = decision_time, conflicts_with = "acceptance", help_heading = HEADING)]
     pub(crate) decision_time: Option<(u32, u32)>,
     /// Share of the requests shown that drivers decline, 0 to 1.
@@ -39,7 +40,7 @@ pub(crate) struct SimDriverArgs {
     /// Share of the requests shown that drivers do not answer, 0 to 1.
     #[arg(long, value_name = "SHARE", env = "HAILMESH_SIM_UNANSWERED", value_parser = share, conflicts_with = "acceptance", help_heading = HEADING)]
     pub(crate) unanswered: Option<f64>,
-    /// Maximum number of drivers to whom a dispatcher offers a ride at once, 1 to 10. Without it dispatchers run with one and
+    /// Maximum number of drivers to whom a dispatcher offers a ride at once, 1 to 10. Default: dispatchers run with one and
     /// with several, and the run with the shorter wait counts.
     #[arg(long, value_name = "N", env = "HAILMESH_SIM_OFFER_TO", value_parser = value_parser!(u8).range(1..=10), help_heading = HEADING)]
     pub(crate) offer_to: Option<u8>,

@@ -11,25 +11,25 @@ const PRICES: &str = "Prices";
 #[derive(Debug, Clone, Default, Args)]
 pub(crate) struct ExperimentArgs {
     /// Seed of a made-up city: its trips, where its cars start, and the speeds of a grid's streets. --seed leaves
-    /// them as they are. Without it 1, or the seed in a .toml file.
+    /// them as they are. Default: 1, or the seed in a .toml file.
     #[arg(long, value_name = "S", env = "HAILMESH_SIM_DEMAND_SEED")]
     pub(crate) demand_seed: Option<u64>,
     /// Run once for each value of a flag that takes a number: loss=0,5%,20%. Repeat it for all combinations.
     #[arg(long, value_name = "FLAG=A,B,…", env = "HAILMESH_SIM_SWEEP", value_delimiter = ';', value_parser = sweep)]
     pub(crate) sweep: Vec<Sweep>,
-    /// The currency of the prices. Without it USD. In another one, a price that is not given is scaled from USD.
+    /// The currency of the prices. A price that you do not give is scaled from its default in USD. Default: USD.
     #[arg(long, value_name = "CODE", env = "HAILMESH_SIM_CURRENCY", help_heading = PRICES)]
     pub(crate) currency: Option<Currency>,
-    /// Price of starting a ride. Without it 2.50.
+    /// Price of starting a ride. Default: 2.50.
     #[arg(long, value_name = "PRICE", env = "HAILMESH_SIM_BASE", help_heading = PRICES)]
     pub(crate) base: Option<String>,
-    /// Price of a kilometre. Without it 1.20.
+    /// Price of a kilometre. Default: 1.20.
     #[arg(long, value_name = "PRICE", env = "HAILMESH_SIM_PER_KM", help_heading = PRICES)]
     pub(crate) per_km: Option<String>,
-    /// Price of a minute. Without it 0.30.
+    /// Price of a minute. Default: 0.30.
     #[arg(long, value_name = "PRICE", env = "HAILMESH_SIM_PER_MIN", help_heading = PRICES)]
     pub(crate) per_min: Option<String>,
-    /// Lowest fare. Without it 5.00.
+    /// Lowest fare. Default: 5.00.
     #[arg(long, value_name = "PRICE", env = "HAILMESH_SIM_MINIMUM", help_heading = PRICES)]
     pub(crate) minimum: Option<String>,
     /// Factor on base, distance and time, 1 to 5.

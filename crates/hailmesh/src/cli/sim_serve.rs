@@ -24,7 +24,7 @@ pub(crate) struct SimServeArgs {
     /// A scenario of `hailmesh sim run`.
     #[arg(default_value = "grid")]
     pub(crate) scenario: String,
-    /// Number of simulated cars, which may be 0. Without it all cars of the scenario.
+    /// Number of simulated cars, which may be 0. Default: all cars of the scenario.
     #[arg(long, value_name = "N", env = "HAILMESH_SIM_FLEET")]
     pub(crate) fleet: Option<u32>,
     /// The seed. With the same calls it gives the same result.
@@ -33,10 +33,10 @@ pub(crate) struct SimServeArgs {
     /// Leave out the scenario's riders.
     #[arg(long, env = "HAILMESH_SIM_NO_RIDERS", action = ArgAction::SetTrue, value_parser = FalseyValueParser::new())]
     pub(crate) no_riders: bool,
-    /// Let the clock run at so many times real time, 1 to 1000. Without it, time stands still between advances.
+    /// Let the clock run at so many times real time, 1 to 1000. Default: time stands still between advances.
     #[arg(long, value_name = "FACTOR", env = "HAILMESH_SIM_SPEED", value_parser = clap::value_parser!(u32).range(1..=1_000))]
     pub(crate) speed: Option<u32>,
-    /// The port of the control API. Without it a free one.
+    /// The port of the control API. Default: a free port.
     #[arg(long, env = "HAILMESH_SIM_PORT")]
     pub(crate) port: Option<u16>,
     /// Print the OpenAPI document of the control API, and open no city.

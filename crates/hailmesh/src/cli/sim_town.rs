@@ -18,13 +18,13 @@ pub(crate) struct TownArgs {
     /// A scenario as for `hailmesh sim run`, or `villages`: one car and one rider in each, 10 km apart.
     #[arg(value_name = "SCENARIO", help_heading = "Arguments")]
     pub(crate) scenario: Option<String>,
-    /// Cars, 1 to 5000. Without it all of the scenario, or 100 villages.
+    /// Cars, 1 to 5000. Default: all cars of the scenario, or 100 villages.
     #[arg(long, value_name = "N", env = "HAILMESH_LIVE_FLEET", requires = "scenario", value_parser = clap::value_parser!(u32).range(1..=5_000))]
     pub(crate) fleet: Option<u32>,
     /// Relays, 0 to 16. Each node is then a phone without a port, and knows one of them. With 0 the nodes form a mesh.
     #[arg(long, value_name = "N", env = "HAILMESH_LIVE_RELAYS", requires = "scenario", default_value_t = 1, value_parser = clap::value_parser!(u8).range(..=16))]
     pub(crate) relays: u8,
-    /// The program that runs the relays, such as another release. Without it this one.
+    /// The program that runs the relays, such as another release. Default: this program.
     #[arg(long, value_name = "FILE", env = "HAILMESH_LIVE_RELAY_PROGRAM", requires = "scenario")]
     pub(crate) relay_program: Option<PathBuf>,
     /// The address of this machine on which a mesh listens. A public one makes its nodes public.

@@ -21,7 +21,7 @@ pub(crate) struct TripArgs {
     /// Name a column that is not recognised: t_s=Abfahrt. Repeat it for others. passengers= turns a column off.
     #[arg(long, value_name = "COLUMN=NAME", env = "HAILMESH_SIM_COLUMN", value_delimiter = ';', value_parser = column)]
     pub(crate) column: Vec<(String, String)>,
-    /// Read this sheet of a workbook. Repeat it for others. Without it, all visible sheets with trips.
+    /// Read this sheet of a workbook. Repeat it for others. Default: all visible sheets with trips.
     #[arg(long, value_name = "NAME", env = "HAILMESH_SIM_SHEET")]
     pub(crate) sheet: Vec<String>,
     /// The town's time zone, for a file whose times are in UTC: Europe/Lisbon, or +02:00.
@@ -30,17 +30,20 @@ pub(crate) struct TripArgs {
     /// How to read 3/4/2026, if no date of the file shows it.
     #[arg(long, value_name = "ORDER", env = "HAILMESH_SIM_DATE_ORDER", value_enum)]
     pub(crate) date_order: Option<Order>,
-    /// Run only these days: 2026-03-02, or 2026-03-02..2026-03-08. Without it all, or the busiest 30 of over a year.
+    /// Run only these days: 2026-03-02, or 2026-03-02..2026-03-08. Default: all days, or the busiest 30
+    /// if the file spans more than a year.
     #[arg(long, value_name = "FIRST..LAST", env = "HAILMESH_SIM_DAYS")]
     pub(crate) days: Option<Days>,
-    /// What plain numbers in the column of times count. Without it the numbers decide.
+    /// The unit of plain numbers in the column of times; `clock` reads 0802 as 08:02. Default: guessed from the numbers.
     #[arg(long, value_name = "UNIT", env = "HAILMESH_SIM_TIME_UNIT", value_enum)]
     pub(crate) time_unit: Option<Unit>,
-    /// What cars do between rides. Without it they return for a trip file, and stay in other scenarios.
+    /// What cars do between rides: `return` to where the latest trips began, `stay` where they are, or drive to a
+    /// `fixed` stand, which is their place in --cars or is chosen from all trips. Default: `return` for a trip file,
+    /// otherwise `stay`.
     #[arg(long, value_name = "RULE", env = "HAILMESH_SIM_IDLE_CARS", value_enum)]
     pub(crate) idle_cars: Option<IdleCars>,
-    /// The share of customers to pick up within a time; 95%,15m without it. A trip file without --fleet or --cars
-    /// gets the smallest fleet that does so.
+    /// The share of customers to pick up within a time. A trip file without --fleet or --cars gets the smallest
+    /// fleet that does so. Default: 95%,15m.
     #[arg(long, value_name = "SHARE,SPAN", env = "HAILMESH_SIM_SERVICE", value_parser = service)]
     pub(crate) service: Option<ServiceLevel>,
 }

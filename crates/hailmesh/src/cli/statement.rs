@@ -8,13 +8,14 @@ use jiff::civil::Date;
 /// `hailmesh statement`.
 #[derive(Debug, Clone, Args)]
 pub struct StatementArgs {
-    /// The first day, YYYY-MM-DD; without it, the first of the month of --to. Without both: last month.
+    /// The first day, YYYY-MM-DD. Default: the first day of the month of --to, or of last month if --to is
+    /// not given either.
     #[arg(long, value_name = "DATE", env = "HAILMESH_STATEMENT_FROM", value_parser = day)]
     pub from: Option<Date>,
     /// The last day, which is included; with --from alone, today.
     #[arg(long, value_name = "DATE", env = "HAILMESH_STATEMENT_TO", value_parser = day)]
     pub to: Option<Date>,
-    /// File to write it to (mode 0600); without it, to stdout.
+    /// File to write it to (mode 0600). Default: stdout.
     #[arg(long, value_name = "FILE", env = "HAILMESH_STATEMENT_OUT")]
     pub out: Option<PathBuf>,
 }

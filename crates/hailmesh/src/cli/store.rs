@@ -6,7 +6,7 @@ use super::RoleArg;
 
 #[derive(Debug, Args)]
 pub(crate) struct StoreArgs {
-    /// Use the home of this role, if --home is not given.
+    /// Use the data directory of this role, if --home is not given.
     #[arg(long, env = "HAILMESH_ROLE", value_enum, global = true)]
     pub(crate) role: Option<RoleArg>,
     #[command(subcommand)]

@@ -12,11 +12,11 @@ use super::place::{Spot, spot};
 /// The ride that a user wants.
 #[derive(Debug, Clone, Args)]
 pub struct TripArgs {
-    /// The pickup: a position in degrees, a name on the map of your town, or home or work. Without it you
-    /// are asked for both places: other users of this machine can read the arguments of a command.
+    /// The pickup: a position in degrees, a name on the map of your town, or home or work. Default: you
+    /// are asked for both places, because other users of this machine can read the arguments of a command.
     #[arg(long, value_name = "PLACE", env = "HAILMESH_FROM", hide_env_values = true, allow_hyphen_values = true, value_parser = spot)]
     pub from: Option<Spot>,
-    /// The destination; without it the fare is metered.
+    /// The destination. Default: none, and the fare is metered.
     #[arg(long, value_name = "PLACE", env = "HAILMESH_TO", hide_env_values = true, allow_hyphen_values = true, value_parser = spot)]
     pub to: Option<Spot>,
     /// The longest time to the pickup, 1 min to 2 h [default: 30 min, policy.pickup_max_ms].
@@ -51,7 +51,7 @@ pub struct RequestArgs {
     #[command(flatten)]
     pub trip: TripArgs,
     /// The highest fare, waiting included, that the node pays without asking you: 8.50USD,
-    /// or 8.50 in the currency of the cars nearby. Without it: the usual fare for such a
+    /// or 8.50 in the currency of the cars nearby. Default: the usual fare for such a
     /// ride.
     #[arg(long, value_name = "MONEY", env = "HAILMESH_MAX_FARE")]
     pub max_fare: Option<String>,

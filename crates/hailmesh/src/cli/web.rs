@@ -13,7 +13,7 @@ pub(crate) struct WebArgs {
     /// `http://localhost:8080`.
     #[arg(long, value_name = "LINK", env = "HAILMESH_WEB")]
     pub(crate) web: Option<Link>,
-    /// The certificate of the link with its chain, PEM. Without it the relay gets and renews one from Let's
+    /// The certificate of the link with its chain, PEM. Default: the relay gets and renews one from Let's
     /// Encrypt, and accepts their terms for you.
     #[arg(long, value_name = "FILE", env = "HAILMESH_WEB_CERT", requires_all = ["web", "web_key"])]
     pub(crate) web_cert: Option<PathBuf>,

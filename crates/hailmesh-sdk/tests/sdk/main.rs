@@ -10,6 +10,7 @@ mod feed;
 mod fleet;
 #[path = "../../examples/gateway.rs"]
 mod gateway;
+mod guide;
 mod heading;
 #[path = "../../examples/hotel.rs"]
 mod hotel;
@@ -116,9 +117,20 @@ fn the_dispatcher_runs() {
 #[test]
 fn the_documents_show_the_code_that_runs() -> Outcome {
     assert!(read("README.md")?.contains(include_str!("readme.rs")));
-    assert!(read("docs/building.md")?.contains(include_str!("readme.rs")));
     assert!(read("docs/building.md")?.contains(include_str!("../../examples/ride.rs")));
-    assert!(read("docs/building.md")?.contains(include_str!("rustdoc/open_city.rs")));
+
+    let guide = read("docs/test-in-a-city.md")?;
+    let shown: Vec<_> =
+        guide.split("```rust\n").skip(1).filter_map(|rest| rest.split("```").next()).collect();
+    let run = [
+        include_str!("readme.rs"),
+        include_str!("guide/ride.rs"),
+        include_str!("guide/faults.rs"),
+        include_str!("guide/cut.rs"),
+        include_str!("rustdoc/open_city.rs"),
+        include_str!("rustdoc/explore.rs"),
+    ];
+    assert_eq!(shown, run);
     Ok(())
 }
 

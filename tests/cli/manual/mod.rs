@@ -1,5 +1,7 @@
 //! The manual says what the program does: its reference pages are generated, and the README's commands run.
 
+mod commands;
+mod guides;
 mod readme;
 mod reference;
 

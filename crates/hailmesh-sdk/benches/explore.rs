@@ -1,5 +1,6 @@
 //! What the faults of `explore` cost: a hotel's desk among 16 cars for half an hour, with 32 seeds, against the same
-//! seeds under `OpenCity::run`. One run has one thread and never waits, so its time is processor time.
+//! seeds under `OpenCity::run`, and under `explore` without faults. One run has one thread and never waits, so its time
+//! is processor time.
 
 use std::cell::Cell;
 use std::error::Error;
@@ -35,20 +36,24 @@ async fn a_morning(city: OpenCity) -> Result<(), Box<dyn Error>> {
     Ok(())
 }
 
+fn timed<T>(total: &mut Duration, run: impl FnOnce() -> T) -> T {
+    let began = Instant::now();
+    let result = run();
+    *total += began.elapsed();
+    result
+}
+
 fn main() {
-    let (mut plain, mut explored, mut fault_count) = (Duration::ZERO, Duration::ZERO, 0);
-    // The two alternate, so that a busy machine slows both.
+    let [mut plain, mut faultless, mut explored] = [Duration::ZERO; 3];
+    let mut fault_count = 0;
+    // The three alternate, so that a busy machine slows all.
     for seed in 1..=SEED_COUNT {
         let city = City::grid().drivers(16).riders_per_hour(20.0).minutes(30).seed(seed);
-        let began = Instant::now();
-        OpenCity::run(&city, a_morning).assert_sound();
-        plain += began.elapsed();
-        let began = Instant::now();
-        fault_count += Exploration::of(&city).runs(1).run(a_morning).faults();
-        explored += began.elapsed();
+        timed(&mut plain, || OpenCity::run(&city, a_morning).assert_sound());
+        timed(&mut faultless, || Exploration::of(&city).runs(1).only([]).run(a_morning));
+        fault_count += timed(&mut explored, || Exploration::of(&city).runs(1).run(a_morning)).faults();
     }
-    let ratio = explored.div_duration_f64(plain);
-    println!(
-        "run: {plain:.2?}; explore, with {fault_count} faults: {explored:.2?}; ratio {ratio:.2} (aim: {RATIO_AIM})"
-    );
+    let [faultless, explored] = [faultless, explored].map(|time| time.div_duration_f64(plain));
+    println!("run: {plain:.2?}; explore without faults: {faultless:.2} times that");
+    println!("explore with {fault_count} faults: {explored:.2} times that (aim: {RATIO_AIM})");
 }

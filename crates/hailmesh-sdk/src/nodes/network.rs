@@ -39,7 +39,7 @@ impl Network {
         Ok(Self(Kind::Local(starting.await.map_err(Error::start)?.0)))
     }
 
-    /// Selects a real network; the public one is named `main`. `invite` is a line of `hailmesh invite`, or a peer's
+    /// Selects a real network; the default one is named `main`. `invite` is a line of `hailmesh invite`, or a peer's
     /// multiaddress. Nodes listen on all interfaces, and connect in the background.
     #[must_use]
     pub fn join(name: &str, invite: &str) -> Self {

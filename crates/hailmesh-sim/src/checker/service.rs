@@ -13,7 +13,7 @@
 //! | unharmed | in a town without attackers, a defence refuses or blames a node, or a limit drops its offer |
 //! | settled | the two sides of a ride keep different endings or sums, its rider cannot sign the bill, or its driver cannot record a payment |
 //!
-//! `losses` measures the harm: the minutes that riders lose. docs/guarantees.md names every case that these checks excuse.
+//! `losses` measures the harm: the minutes that riders lose. docs/testing.md names every case that these checks excuse.
 
 mod comes;
 

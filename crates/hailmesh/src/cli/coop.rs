@@ -79,7 +79,7 @@ pub(crate) enum CoopCommand {
         #[arg(long, value_name = "ID", env = "HAILMESH_COOP_CLOSE")]
         close: Option<u32>,
     },
-    /// Copy the co-op into a folder, even while it runs; omits the root key and the desk's receipts.
+    /// Copy the co-op into a folder, even while it runs; omits the root key.
     ///
     /// The folder is a data directory. To restore it, put it in the place of the relay's data directory, or name it
     /// with --home.

@@ -141,7 +141,7 @@ pub(crate) enum RideCommand {
     Counter {
         #[command(flatten)]
         ride: RideIdArg,
-        /// The fare: 8.50, in the currency of your tariff.
+        /// The fare: 8.50, in the currency of your tariff. It cannot be above the fare by your published prices.
         #[arg(value_name = "MONEY")]
         fare: String,
     },

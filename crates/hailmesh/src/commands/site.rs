@@ -28,8 +28,10 @@ pub(super) async fn open(
     identity: &IdentityKey,
 ) -> Result<Option<Site>, Failure> {
     let Some(link) = args.web else { return Ok(None) };
-    let lacking =
-        || Failure::new(Exit::BadConfig, "--web needs the bundle, the node for browsers").hint(BUNDLE_HINT);
+    let lacking = || {
+        Failure::new(Exit::BadConfig, "serving the app needs the bundle, the node for browsers")
+            .hint(BUNDLE_HINT)
+    };
     let bundle = Bundle::read(&args.web_bundle.or_else(installed).ok_or_else(lacking)?).map_err(refused)?;
     let certificate = match args.web_cert.zip(args.web_key) {
         Some((chain, key)) => CertificateSource::Files(chain, key),

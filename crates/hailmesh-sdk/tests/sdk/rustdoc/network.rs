@@ -1,6 +1,6 @@
 use hailmesh_sdk::{Error, prelude::*};
 
-/// The public network if there is a line of `hailmesh invite`, and loopback otherwise.
+/// The network `main` if there is a line of `hailmesh invite`, and loopback otherwise.
 pub(crate) async fn network(invite: Option<&str>) -> Result<Network, Error> {
     match invite {
         Some(invite) => Ok(Network::join("main", invite)),

@@ -45,9 +45,10 @@ fn help(args: &[&str]) -> String {
 #[test]
 fn the_help_of_sim_run_is_compact_and_begins_with_the_scenario() {
     let text = help(&["sim", "run"]);
-    assert!(text.lines().count() < 260, "{text}");
+    assert!(text.lines().count() < 340, "{text}");
     assert!(text.contains("\n\nArguments:\n  <SCENARIO>"), "{text}");
     assert!(text.contains("\n\nOptions:\n      --fleet"), "{text}");
+    assert!(text.contains("[possible values: seconds, minutes, hours, days, clock]"), "{text}");
 }
 
 #[test]

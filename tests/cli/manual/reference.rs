@@ -195,17 +195,14 @@ fn the_lists_of_subcommands_in_the_help_are_those_of_the_parser() {
 }
 
 #[test]
-fn the_closing_text_of_sim_run_is_wrapped_once_and_names_the_variables() {
+fn the_help_of_sim_run_is_wrapped_once_and_names_the_variables() {
     let program = CommandLine::command();
     let run = program.find_subcommand("sim").unwrap().find_subcommand("run").unwrap();
     for paragraph in run.get_after_help().unwrap().to_string().split("\n\n") {
         let fits = |line: &str| line.starts_with("  ") && line.chars().count() <= 80;
         assert!(paragraph.lines().skip(1).all(fits), "a terminal would wrap this again:\n{paragraph}");
     }
-    for flag in run.get_arguments().filter(|flag| flag.is_hide_env_set()) {
-        let by_rule = format!("HAILMESH_SIM_{}", flag.get_long().unwrap().to_uppercase().replace('-', "_"));
-        assert_eq!(flag.get_env(), Some(by_rule.as_ref()));
-    }
+    assert!(!run.get_arguments().any(Arg::is_hide_env_set), "released help has named each variable");
 }
 
 #[test]

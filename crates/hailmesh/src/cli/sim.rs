@@ -85,6 +85,7 @@ pub(crate) enum SimCommand {
     #[command(
         after_help = sim_help::RUN_HELP,
         mut_args = sim_help::arranged,
+        next_line_help = true,
         disable_help_flag = true,
         arg = sim_help::compact_help_flag()
     )]

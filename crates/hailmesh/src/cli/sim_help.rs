@@ -1,4 +1,4 @@
-//! The help of `hailmesh sim run`, which has too many flags for clap's usual layout.
+//! The help of `hailmesh sim run`, whose many flags need an order and headings.
 
 use clap::{Arg, ArgAction};
 
@@ -15,20 +15,28 @@ const CITY_FLAGS: [&str; 8] = [
     "knowledge",
 ];
 
-/// Puts an argument under its heading. One sentence of [`RUN_HELP`] stands for the names of all variables.
+/// Puts an argument under its heading.
 pub(super) fn arranged(argument: Arg) -> Arg {
+    let argument = with_values_on_one_line(argument);
     let place_in = |flags: &[&str]| flags.iter().position(|flag| argument.get_long() == Some(*flag));
     match (place_in(&MAIN_FLAGS), place_in(&CITY_FLAGS)) {
         _ if argument.is_positional() => argument.help_heading(None),
-        (Some(place), _) => argument.help_heading(None).display_order(place).hide_env(true),
-        (_, Some(place)) => {
-            argument.help_heading("Riders, cars and roads").display_order(place).hide_env(true)
-        }
-        (None, None) => argument.hide_env(true),
+        (Some(place), _) => argument.help_heading(None).display_order(place),
+        (_, Some(place)) => argument.help_heading("Riders, cars and roads").display_order(place),
+        (None, None) => argument,
     }
 }
 
-/// A `--help` that prints each flag beside its text, as `-h` does. Clap's own takes five lines for a flag.
+/// Begins a new line before an argument's list of values, which clap would otherwise wrap in the middle.
+fn with_values_on_one_line(argument: Arg) -> Arg {
+    let has_list = argument.get_action().takes_values() && !argument.get_possible_values().is_empty();
+    match argument.get_help().filter(|_| has_list).map(|help| format!("{help}\n")) {
+        Some(help) => argument.help(help),
+        None => argument,
+    }
+}
+
+/// A `--help` without blank lines, as `-h` prints it. Clap's own takes five lines for a flag.
 pub(super) fn compact_help_flag() -> Arg {
     Arg::new("help")
         .short('h')
@@ -119,8 +127,6 @@ Files that --out writes:
   rides.csv      every request of every run
   replay.json    one run of each policy, for `hailmesh sim watch`
   trips.geojson  the rides of the first p2p run, for kepler.gl and deck.gl
-
-Each flag of this command has an environment variable of the same name: --per-km is HAILMESH_SIM_PER_KM.
 
 Examples:
   hailmesh sim run grid

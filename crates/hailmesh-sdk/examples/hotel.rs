@@ -112,7 +112,8 @@ async fn three_guests_at_once(network: &Network, home: &Path) -> Outcome {
     let (phones, mut texts) = unbounded_channel::<Text>();
 
     let driving = async {
-        let (mut codes, mut fares) = (BTreeMap::new(), BTreeMap::new());
+        let mut codes = BTreeMap::new();
+        let mut fares = BTreeMap::new();
         for car in &cars {
             let job = car.next_job().await?;
             job.arrive().await?;

@@ -185,7 +185,7 @@ fn is_placeholder(value: &str) -> bool {
     value.contains(['$', '…']) || value.split(|letter: char| !letter.is_alphanumeric()).any(is_in_capitals)
 }
 
-/// The same parser, in which the argument that is shown as `name` takes any text.
+/// Returns a copy of the parser, in which the argument that is shown as `name` takes any text.
 fn with_any_value(command: Command, name: &str) -> Command {
     let open = |one: Arg| if one.to_string() == name { one.value_parser(value_parser!(String)) } else { one };
     command.mut_args(open).mut_subcommands(|inner| with_any_value(inner, name))

@@ -241,7 +241,8 @@ fn time_fault(statement: &AnyStatement, context: &Context) -> Option<Fault> {
     } else {
         return None;
     };
-    let (off_s, allowed_s) = (off_ms.div_ceil(1_000), allowed.as_millis() / 1_000);
+    let off_s = off_ms.div_ceil(1_000);
+    let allowed_s = allowed.as_millis() / 1_000;
     let is_off = format!("is {off_s} s {side} this clock: at most {allowed_s} s are allowed");
     Some(Fault::new("P5.6", "issued").which(is_off))
 }

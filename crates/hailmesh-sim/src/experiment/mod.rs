@@ -50,14 +50,14 @@ use crate::{Dispatcher, DriverModel, Policy, Roads, Rule, baseline, built_in_tow
 /// let city = City::grid().drivers(40).riders_per_hour(240.0).minutes(10);
 /// // From minute 2 to minute 8, one half of the nodes cannot reach the other half.
 /// let split = city.clone().partition(2, 8, 0.5).run();
-/// split.assert_sound(); // nobody is double-booked
+/// split.assert_sound(); // no car is double-booked
 /// assert!(split.mean_wait_s() > city.run().mean_wait_s());
 /// ```
 ///
 /// # Results
 ///
 /// A run returns a [`Report`], which prints as a summary. [`Report::assert_sound`] checks the guarantees of safety, such
-/// as that nobody is double-booked, and [`Report::assert_served`] checks that every rider who could be served was served.
+/// as that no car is double-booked, and [`Report::assert_served`] checks that every rider who could be served was served.
 /// [`served`](city::Report::served), [`mean_wait_s`](city::Report::mean_wait_s) and [`earnings`](Report::earnings) are
 /// the main figures. [`dispatch`](Self::dispatch) runs the same trips under a central dispatcher, for comparison.
 ///

@@ -156,11 +156,11 @@ fn a_broken_guarantee_or_a_failed_check_of_the_report_fails_the_run() {
     assert!(with_rule.contains("the rule is broken"), "{with_rule}");
     let with_check = failure_of(|| {
         OpenCity::explore(&small_city(), async |city| {
-            city.check_report(|report| assert!(report.served() > 0, "nobody rides"));
+            city.check_report(|report| assert!(report.served() > 0, "no rider is served"));
             Ok(())
         });
     });
-    assert!(with_check.contains("nobody rides"), "{with_check}");
+    assert!(with_check.contains("no rider is served"), "{with_check}");
 }
 
 #[test]

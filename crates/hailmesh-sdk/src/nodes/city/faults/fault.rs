@@ -20,9 +20,9 @@ pub enum FaultKind {
     SlowLink,
     /// The simulated driver who fetches one of the program's passengers cancels.
     CarCancels,
-    /// That car stands for some minutes on its way. Its node still answers.
+    /// A simulated car stands for some minutes on its way to one of the program's passengers. Its node still answers.
     CarStalls,
-    /// That car stops for good before its passenger boards, and its node is silent.
+    /// A simulated car stops for good before the program's passenger boards, and its node is silent.
     CarVanishes,
 }
 

@@ -24,7 +24,7 @@ const SWEEP_OUTAGE: Range<Duration> = Duration::from_millis(1)..Duration::from_m
 /// The delays of most faults, and those of the others, which strike at any moment of a ride.
 const SHORT_DELAY: Range<Duration> = Duration::from_millis(4)..Duration::from_secs(2);
 const LONG_DELAY: Range<Duration> = SHORT_DELAY.end..Duration::from_secs(240);
-/// Most outages and cuts are short, so that a run has room for many.
+/// The usual length of an outage or a cut. It is short, so that a run has room for many.
 pub(super) const SHORT_OUTAGE: Range<Duration> = Duration::from_millis(1)..Duration::from_secs(10);
 const SLOW_LINK_LENGTH: Range<Duration> = Duration::from_secs(2)..Duration::from_secs(120);
 /// A round trip over a slow link stays within the 10 s that an exchange may take.
@@ -163,7 +163,7 @@ fn draws(seed: u64, subject: &str) -> ChaCha8Rng {
     )
 }
 
-/// The same for all seeds.
+/// Hashes a cue's label and number into the `site` of a fault's id, which does not depend on the seed.
 pub(super) fn site_of(label: &str, number: usize) -> u32 {
     draws(number as u64, label).random()
 }

@@ -463,7 +463,11 @@ impl Discovery {
                 }
                 known.backoff.fail(now, &self.config);
                 known.eager = known.eager && known.backoff.failures < 3;
-                if known.backoff.failures >= FAILURES_MAX && !known.proven {
+                // Up to version 0.1.7, each such dial costs the peer that answers its connection to this node.
+                if let DialError::WrongPeerId { address, .. } = error {
+                    known.addrs.retain(|addr| *addr != address::split_peer(address).0);
+                }
+                if known.addrs.is_empty() || known.backoff.failures >= FAILURES_MAX && !known.proven {
                     self.known.remove(&peer);
                 }
                 None
@@ -611,6 +615,22 @@ mod tests {
         let (mut discovery, now) = discovery(&Config { remembered, ..Config::default() });
         assert!(discovery.due(now, 4, false, |_| false).is_empty());
         assert_eq!(discovery.due(now, 3, false, |_| false).len(), DiscoveryConfig::default().dials);
+    }
+
+    #[test]
+    fn an_address_at_which_another_peer_answers_is_forgotten() {
+        let (peer, obtained) = (peer_id(&key(1)), peer_id(&key(2)));
+        let mut addrs = vec![addr("/ip4/203.0.113.1/tcp/1"), addr("/ip4/203.0.113.1/tcp/2")];
+        let (mut discovery, mut now) = discovery(&Config::default());
+        discovery.learn(peer, &addrs, Scope::Global, now);
+        while let Some(taken) = addrs.pop() {
+            let dial = discovery.due(now, 0, false, |_| false).remove(0);
+            let error = DialError::WrongPeerId { obtained, address: taken.with_p2p(peer).unwrap() };
+            discovery.failed(dial.connection_id(), &error, now);
+            assert_eq!(discovery.addresses(&peer), addrs);
+            now += Duration::from_secs(80);
+        }
+        assert!(discovery.known.is_empty());
     }
 
     #[test]

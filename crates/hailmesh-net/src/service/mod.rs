@@ -3,6 +3,7 @@
 mod areas;
 mod behaviour;
 mod compatibility;
+mod connections;
 pub mod detached;
 mod handle;
 mod liveness;
@@ -179,6 +180,7 @@ pub(crate) struct Peer {
     pub(crate) links: BTreeMap<ConnectionId, Multiaddr>,
     /// When the newest connection was made.
     pub(crate) newest: Instant,
+    replacement: Option<connections::PendingReplacement>,
     liveness: liveness::Liveness,
     /// The topics that it listens to.
     topics: BTreeSet<Subject>,

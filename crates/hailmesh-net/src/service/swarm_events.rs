@@ -1,12 +1,7 @@
 //! Handles the events of the swarm.
 
-use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
-use std::net::IpAddr;
-
-use hailmesh_rt::time::{Duration, Instant};
+use hailmesh_rt::time::Instant;
 use hailmesh_wire::{Fault, Frame, Kind};
-use libp2p::core::ConnectedPoint;
 use libp2p::metrics::Recorder as _;
 use libp2p::request_response::{self, Message};
 use libp2p::swarm::{ConnectionDenied, ConnectionId, DialError, ListenError, SwarmEvent};
@@ -14,36 +9,18 @@ use libp2p::{Multiaddr, PeerId, connection_limits, gossipsub, identify, ping, re
 
 use super::behaviour::{BROWSER_AGENT_SUFFIX, BehaviourEvent, MAIL_AGENT_SUFFIX};
 use super::web::AnnouncedAddresses;
-use super::{EventLoop, Peer, compatibility};
-use crate::address::{self, Scope, TransportKind, peer_key};
+use super::{EventLoop, compatibility};
+use crate::address::{self, Scope, peer_key};
 use crate::config::limits::NotEd25519;
 use crate::discovery::peer_exchange;
 use crate::event::{Event, Report, SendFailure};
 use crate::saturation::Limit;
 use crate::{exchange, platform};
 
-/// How much later than a TCP handshake the QUIC handshake that began with it may end.
-const QUIC_LAG_MAX: Duration = Duration::from_secs(5);
-
-impl Peer {
-    /// Whether a new connection is the slower of two first dials, over TCP and QUIC. The TCP connection is then alive,
-    /// and may carry circuits.
-    fn is_late_quic(&self, addr: &Multiaddr, now: Instant) -> bool {
-        let is_tcp_of_same_host = |old: &Multiaddr| {
-            address::carrier(old) == Some(TransportKind::Tcp) && address::ip(old) == address::ip(addr)
-        };
-        now < self.since + QUIC_LAG_MAX
-            && address::carrier(addr) == Some(TransportKind::Quic)
-            && self.links.values().all(is_tcp_of_same_host)
-    }
-}
-
 /// Maximum number of stored characters of a text that a peer sends about itself.
 const TEXT_CHARS_MAX: usize = 64;
 /// Maximum number of a peer's announced addresses that are used.
 const ANNOUNCED_ADDRS_MAX: usize = 16;
-/// Connection slots that are free for newcomers, or a quarter of all if that is less.
-const FREE_SLOTS: usize = 8;
 
 impl EventLoop {
     pub(crate) fn on_swarm_event(&mut self, event: SwarmEvent<BehaviourEvent>) {
@@ -144,6 +121,9 @@ impl EventLoop {
     }
 
     fn on_behaviour_event(&mut self, event: BehaviourEvent, now: Instant) {
+        if let Some((peer, connection)) = connection_in_use(&event) {
+            self.confirm_replacement(peer, connection);
+        }
         match event {
             BehaviourEvent::Gossip(event) => self.on_gossip(event, now),
             BehaviourEvent::Exchange(event) => self.on_exchange(event, now),
@@ -187,140 +167,6 @@ impl EventLoop {
             }
             _ => {}
         }
-    }
-
-    fn on_connected(
-        &mut self,
-        peer: PeerId,
-        connection: ConnectionId,
-        endpoint: &ConnectedPoint,
-        now: Instant,
-    ) {
-        let inbound = endpoint.is_listener();
-        let is_relayed = endpoint.is_relayed();
-        // A peer that comes through a relay has no other address than that of the relay.
-        let addr = match endpoint {
-            ConnectedPoint::Listener { local_addr, .. } if is_relayed => address::split_peer(local_addr).0,
-            _ => address::split_peer(endpoint.get_remote_address()).0,
-        };
-        self.unproven.found(&addr, &peer);
-        self.discovery.established(connection, peer, (!inbound).then_some(&addr), now);
-        let first = !self.peers.contains_key(&peer);
-        if first {
-            self.note_dialled(endpoint);
-        }
-        let state = self.peers.entry(peer).or_insert_with(|| Peer {
-            since: now,
-            inbound,
-            agent: None,
-            is_compatible: None,
-            held: Vec::new(),
-            links: Default::default(),
-            newest: now,
-            liveness: Default::default(),
-            topics: BTreeSet::new(),
-            has_business: false,
-            is_relay: false,
-            keeps_mail: false,
-            announced: AnnouncedAddresses::default(),
-            used: now,
-            lists: Default::default(),
-        });
-        let is_upgrade =
-            !first && !address::is_passed_on(endpoint) && state.links.values().all(address::is_relayed);
-        // Nobody dials a peer that it is connected to, except when both dial at the same time. So
-        // this peer has lost the connections of before, for example because it was killed and
-        // started again. They would swallow what this node sends until they time out.
-        // Only hole punching makes a second one: the relayed one closes when nothing is under way.
-        let is_new = now.duration_since(state.newest)
-            > self.config.discovery.redial_min + 2 * state.liveness.round_trip();
-        let is_lost =
-            state.liveness.is_redialled() || is_new && !is_upgrade && !state.is_late_quic(&addr, now);
-        let lost: Vec<_> = state.links.keys().copied().filter(|_| is_lost).collect();
-        if is_lost {
-            // It may have been upgraded.
-            state.is_compatible = None;
-        }
-        state.newest = now;
-        state.lists.sent = None;
-        state.links.insert(connection, addr.clone());
-        self.circuits.set_connected(peer, state.is_direct());
-        self.heard_from(&peer, now);
-        for old in lost {
-            let _was_open = self.swarm.close_connection(old);
-        }
-        self.apply_score(&peer);
-        self.count_peers();
-        if first && inbound {
-            self.make_room(&peer);
-        }
-        if (first || is_upgrade || is_lost)
-            && let Some(peer) = peer_key(&peer)
-        {
-            self.emit(Event::Connected { peer, addr, inbound });
-        }
-        if is_relayed {
-            self.report_origin(&peer);
-            // The incompatible release cannot use a relay, so the handshake need not wait.
-            self.identified(peer, true);
-        }
-    }
-
-    fn on_closed(&mut self, peer: PeerId, connection: ConnectionId, now: Instant) {
-        let Some(state) = self.peers.get_mut(&peer) else { return };
-        state.links.remove(&connection);
-        self.circuits.set_connected(peer, state.is_direct());
-        if !state.is_direct() {
-            state.topics.clear();
-        }
-        if state.links.is_empty() {
-            if state.is_member() {
-                self.discovery.spare(&peer, now);
-            }
-            self.peers.remove(&peer);
-            self.served.lock().forget(&peer);
-            self.apply_relay_load();
-            self.discovery.disconnected(&peer, now);
-            if let Some(peer) = peer_key(&peer) {
-                self.emit(Event::Disconnected { peer });
-            }
-            self.fail_held(peer, SendFailure::Closed);
-            self.look_for_peers(now);
-        }
-        self.count_peers();
-    }
-
-    /// Keeps slots free for peers that dial this node (P20.4). The one that leaves has listened to
-    /// nothing for the longest time: it may be there only to keep others out. If all listen, it comes
-    /// from the address with the most peers, and is an idle rider if there is one.
-    fn make_room(&mut self, newcomer: &PeerId) {
-        let most = usize::try_from(self.config.limits.connections_inbound).unwrap_or(usize::MAX);
-        let inbound: Vec<(&PeerId, &Peer)> = self.peers.iter().filter(|(_, peer)| peer.inbound).collect();
-        if inbound.len() + FREE_SLOTS.min(most / 4) <= most {
-            return;
-        }
-        self.metrics.saturation.note(Limit::Connections);
-        let home = |peer: &Peer| peer.links.values().find_map(address::household);
-        let mut crowds: BTreeMap<IpAddr, usize> = BTreeMap::new();
-        for home in inbound.iter().filter_map(|(_, peer)| home(peer)) {
-            *crowds.entry(home).or_default() += 1;
-        }
-        let active = self.served.lock().active_peers();
-        let others = inbound.iter().filter(|(peer, _)| *peer != newcomer).map(|(peer, state)| {
-            let crowd = home(state).and_then(|home| crowds.get(&home)).copied().unwrap_or(1);
-            let crowd = if state.topics.is_empty() { usize::MAX } else { crowd };
-            (Reverse(crowd), active.contains(*peer), state.since, **peer)
-        });
-        if let Some((Reverse(crowd), _, _, peer)) = others.min()
-            && crowd > 1
-        {
-            self.metrics.refusals.note("peer", &Fault::new("P20.4", "room for a newcomer"));
-            let _was_connected = self.swarm.disconnect_peer_id(peer);
-        }
-    }
-
-    fn count_peers(&self) {
-        self.metrics.peers.set(i64::try_from(self.peers.len()).unwrap_or(i64::MAX));
     }
 
     /// Handles a peer's announcement of its protocol, software and addresses.
@@ -459,6 +305,18 @@ impl EventLoop {
             request_response::Event::InboundFailure { request_id, .. }
             | request_response::Event::ResponseSent { request_id, .. } => self.requests.end(request_id),
         }
+    }
+}
+
+/// The connection on which an event shows its peer to have sent something after the handshake.
+fn connection_in_use(event: &BehaviourEvent) -> Option<(PeerId, ConnectionId)> {
+    match *event {
+        BehaviourEvent::Identify(identify::Event::Received { peer_id: peer, connection_id, .. })
+        | BehaviourEvent::Exchange(request_response::Event::Message { peer, connection_id, .. })
+        | BehaviourEvent::Ping(ping::Event { peer, connection: connection_id, result: Ok(_) }) => {
+            Some((peer, connection_id))
+        }
+        _ => None,
     }
 }
 

@@ -4,12 +4,13 @@ use std::net::UdpSocket;
 use std::time::Duration;
 
 use hailmesh_net::{Command, Config, Error, Event, ListenReason, Multiaddr, Service, peer_id};
-use hailmesh_types::{Cell, GeoPoint, NetworkName, PeerKey, Resolution};
-use hailmesh_wire::Topic;
+use hailmesh_types::{Cell, GeoPoint, NetworkName, PeerKey, Resolution, Role};
+use hailmesh_wire::{Frame, FrameContent, Near, Topic};
 use prometheus_client::registry::Registry;
 use tokio::net::{TcpListener, TcpSocket};
 use tokio::time::timeout;
 
+use crate::exchange::echo;
 use crate::raw::Raw;
 use crate::support::{Node, QUIC, TCP, config, connect, evidence, seed};
 
@@ -100,6 +101,42 @@ async fn a_slow_quic_handshake_does_not_replace_the_tcp_connection() {
         diallers.push(dialler);
     }
     assert_eq!((connected_count, hub.handle.peers().await[0].addrs.len()), (1, 2));
+}
+
+/// A rider has another identity after a restart, but the same port, at which its relay remembers the earlier one.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_dial_of_an_earlier_identity_does_not_replace_the_connection() {
+    let cell = Cell::at(GeoPoint::from_degrees(52.5, 13.4).unwrap(), Resolution::TOPIC);
+    let question = Frame::new(FrameContent::Near(Near { side: Role::Driver, cell, skip: 0 })).encode();
+    for listen in [TCP, QUIC] {
+        let mut hasty = config(listen);
+        hasty.discovery.redial_min = Duration::from_millis(10);
+        let rider = Node::start("rider", hasty).await;
+        let peer = rider.handle.local_peer();
+        let earlier = peer_id(&PeerKey::from_bytes([9; 32]));
+        let bootstrap = vec![rider.addr(), rider.handle.listeners()[0].clone().with_p2p(earlier).unwrap()];
+        let mut relay = Node::start("relay", Config { bootstrap, ..config(listen) }).await;
+        let _answering = echo(rider);
+        relay.wait_connected().await;
+        let handle = relay.handle.clone();
+        let mut wait = async |what, is_wanted: fn(&Event) -> bool| {
+            let pick = |event: &Event| {
+                assert!(!matches!(event, Event::Disconnected { .. } | Event::SendFailed { .. }), "{event:?}");
+                is_wanted(event).then_some(())
+            };
+            relay.wait(what, pick).await;
+        };
+        // The relay repeats its dial. The first ones may be so early that they count as having crossed the right one.
+        for ask in 0..5 {
+            wait("a failed dial", |event| matches!(event, Event::DialFailed { .. })).await;
+            // The rider answers a question for offers only while it knows the relay to be compatible.
+            handle
+                .send(Command::Send { ask, peer, addrs: Vec::new(), frame: question.clone() })
+                .await
+                .unwrap();
+            wait("an answer", |event| matches!(event, Event::Response { .. })).await;
+        }
+    }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

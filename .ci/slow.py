@@ -17,7 +17,7 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
 
-SHARE_COUNT = 5
+SHARE_COUNT = 7
 # The share and the commit of the last run that passed.
 TURN_FILE = Path(os.environ.get("CARGO_TARGET_DIR", "target")) / "ci" / "turn"
 # Without that commit, the changes of so long before the last commit count as new.
@@ -53,7 +53,7 @@ GUARDS = {
     "hailmesh-net": ("net attack::", "cli routers::", "cli live::"),
 }
 # A test's share follows from its name, so that a new test moves no other. This salt evens out the shares.
-SHARE_SALT = 3278
+SHARE_SALT = 2714
 
 
 @dataclass(frozen=True)

@@ -463,7 +463,8 @@ impl Discovery {
                 }
                 known.backoff.fail(now, &self.config);
                 known.eager = known.eager && known.backoff.failures < 3;
-                // Up to version 0.1.7, each such dial costs the peer that answers its connection to this node.
+                // Another peer has this address now. If it runs 0.1.7 or earlier, each dial of the wrong identity
+                // makes it close its working connection to this node.
                 if let DialError::WrongPeerId { address, .. } = error {
                     known.addrs.retain(|addr| *addr != address::split_peer(address).0);
                 }
@@ -619,7 +620,8 @@ mod tests {
 
     #[test]
     fn an_address_at_which_another_peer_answers_is_forgotten() {
-        let (peer, obtained) = (peer_id(&key(1)), peer_id(&key(2)));
+        let peer = peer_id(&key(1));
+        let obtained = peer_id(&key(2));
         let mut addrs = vec![addr("/ip4/203.0.113.1/tcp/1"), addr("/ip4/203.0.113.1/tcp/2")];
         let (mut discovery, mut now) = discovery(&Config::default());
         discovery.learn(peer, &addrs, Scope::Global, now);

@@ -27,8 +27,9 @@ const QUIC_LAG_MAX: Duration = Duration::from_secs(5);
 /// from the handshake, drops the new connection, and still needs the old ones.
 pub(super) struct PendingReplacement {
     old: Vec<ConnectionId>,
-    /// The peer's fields of these names before the new connection, which hold again if the peer drops it.
+    /// When the newest old connection was made. The peer gets this value back if it drops the new one.
     newest: Instant,
+    /// What was known of the peer's compatibility, which it also gets back then.
     is_compatible: Option<bool>,
 }
 

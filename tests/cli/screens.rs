@@ -85,6 +85,9 @@ scenarios! {
     a_rider_says_that_it_sits_in_a_silent_car: "orders.py" "in_a_silent_car";
     a_second_cars_claim_names_its_plate_and_needs_a_confirmation: "orders.py" "a_second_car";
     a_toll_that_is_signed_at_the_door_is_collected_there: "next_ride.py" "a_toll_at_the_door";
+    the_till_tells_of_a_lost_ride_and_works_while_a_request_comes: "next_ride.py" "news_at_the_till";
+    a_slow_answer_brings_no_bill_back_that_was_put_off: "next_ride.py" "later_during_a_reading";
+    a_driver_who_leaves_a_bill_for_a_cancelled_ride_reads_why: "next_ride.py" "later_as_the_next_rider_cancels";
     the_manuals_pictures_can_be_taken: "tour.py" "a_tour";
     a_shift_in_a_browser: "driver.py" "shift_in_a_browser";
     the_period_stands_beside_each_price: "periods.py" "named_everywhere";

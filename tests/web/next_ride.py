@@ -6,6 +6,11 @@ from town import AT, main
 SMALL = {"viewport": {"width": 360, "height": 640}}
 CONSENT = "My driver may offer a next ride"
 
+NOTE_IF_OFF = """button => {
+    new MutationObserver(() => (window.wasOff = true)).observe(button, { attributeFilter: ['disabled'] });
+    window.noted = button;
+}"""
+
 
 def board(driver, rider):
     """Returns the ride as its driver has it."""
@@ -148,6 +153,67 @@ def a_toll_at_the_door(town):
     driver.look("door-message")
 
 
+def billed_with_a_next_ride(town):
+    """Returns a driver at the till of an unsigned bill, and the node of the rider whose ride is next."""
+    relay, driver, _, drop = with_two_rides(town)
+    door = f"{drop['lat']},{drop['lon']}"
+    waiting = town.node("rider", "--at", door, "--bootstrap", relay.run("invite"))
+    waiting.run("order", "place", "guest", "--from", door, "--to", AT)
+    driver.press("^Take next ride")
+    waiting.watch(lambda entry: entry["state"] == "en_route", "order", "feed")
+    driver.move(drop["lat"], drop["lon"])
+    driver.press("Finish the ride")
+    driver.reads("You have a new ride")
+    expect(driver.find("button", "^Later")).to_be_enabled()
+    return driver, waiting
+
+
+def news_at_the_till(town):
+    """The next rider cancels, and another asks. The driver reads both, and the request stops no tap on the till."""
+    driver, waiting = billed_with_a_next_ride(town)
+    waiting.run("order", "cancel", "guest")
+    driver.reads("Your next ride is cancelled")
+    driver.fits_small(driver.find("button", "Received in cash"), driver.page.get_by_text("Your next ride is cancelled"))
+    driver.look("till-next-cancelled")
+
+    ride = driver.ask("GET", "/v1/plan")["items"][0]
+    driver.ask("POST", f"/v1/rides/{ride['ride_id']}/end")
+    driver.sees("button", "Something is wrong")
+    expect(driver.find("button", "Received in cash")).to_be_enabled()
+    driver.find("button", "Received in cash").evaluate(NOTE_IF_OFF)
+    drop = driver.ask("GET", f"/v1/rides/{ride['ride_id']}")["drop"]
+    waiting.run("order", "place", "second", "--from", f"{drop['lat']},{drop['lon']}", "--to", AT)
+    driver.reads("Someone wants a ride")
+    assert driver.page.evaluate("window.noted.isConnected && !window.wasOff")
+    driver.press("Received in cash")
+    driver.sees("button", "Take this ride")
+
+
+def later_during_a_reading(town):
+    """What the page has begun to read before the tap on Later does not bring the till back."""
+    driver, _ = billed_with_a_next_ride(town)
+    driver.hold("/v1/earnings")
+    driver.until("window.held.length === 1")
+    driver.press("^Later")
+    driver.until("window.held.length === 2")
+    driver.page.evaluate("window.held[0]()")
+    driver.until("window.held.length === 3")
+    driver.page.evaluate("window.held[1]()")
+    driver.sees("heading", "^Pick up")
+
+
+def later_as_the_next_rider_cancels(town):
+    """The next ride ends between the tap on Later and the page's next reading."""
+    driver, waiting = billed_with_a_next_ride(town)
+    driver.hold("/v1/plan")
+    driver.until("window.held.length === 1")
+    driver.press("^Later")
+    waiting.run("order", "cancel", "guest")
+    driver.page.evaluate("window.release()")
+    driver.reads("The rider has cancelled")
+    driver.sees("button", "^Your bill of .* waits for an answer")
+
+
 def a_delayed_car(town):
     """The passenger's new destination makes the car late for its next rider."""
     relay, driver, passenger, _ = with_two_rides(town)
@@ -210,4 +276,5 @@ def by_the_meter(town):
 
 
 if __name__ == "__main__":
-    main([one_tap, a_toll_in_the_background, a_toll_at_the_door, a_delayed_car, by_the_meter], __doc__)
+    at_the_till = [a_toll_at_the_door, news_at_the_till, later_during_a_reading, later_as_the_next_rider_cancels]
+    main([one_tap, a_toll_in_the_background, *at_the_till, a_delayed_car, by_the_meter], __doc__)

@@ -68,6 +68,12 @@ DEVICE = """({ isIos, isInstalled, allows, fix, wrongMs }) => {
         }, true);
     }
 
+    // A button can go off between Playwright's check and its click. The output of a failed scenario then says so.
+    addEventListener('pointerdown', ({ target }) => {
+        const button = target.closest?.('button:disabled');
+        if (button) console.log(`a tap met the disabled button "${button.textContent}"`);
+    }, true);
+
     let hidden = false;
     const locks = new Set();
     Object.defineProperty(document, 'hidden', { get: () => hidden });

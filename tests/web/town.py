@@ -36,16 +36,18 @@ ASK = """async ([method, path, body]) => {
 }"""
 
 HOLD = """([ending, isSent]) => {
-    const send = window.fetch;
+    const owner = window.hailmeshBackend ?? window;
+    const send = owner.fetch.bind(owner);
+    let isHolding = true;
     window.held = [];
-    window.fetch = async (path, request) => {
+    owner.fetch = async (path, request) => {
         if (!path.split('?')[0].endsWith(ending)) return send(path, request);
         const answer = isSent && await send(path, request);
-        if (window.fetch !== send) await new Promise(go => window.held.push(go));
+        if (isHolding) await new Promise(go => window.held.push(go));
         return answer || send(path, request);
     };
     window.release = () => {
-        window.fetch = send;
+        [isHolding, owner.fetch] = [false, send];
         for (const go of window.held) go();
     };
 }"""
@@ -218,7 +220,7 @@ class Phone:
         return self.page.evaluate(ASK, [method, path, body])
 
     def hold(self, ending):
-        """Keeps the page's calls to a native node in `window.held`, if their path has this ending."""
+        """Keeps the page's calls to its node in `window.held`, if their path has this ending."""
         self.page.evaluate(HOLD, [ending, False])
 
     @contextlib.contextmanager

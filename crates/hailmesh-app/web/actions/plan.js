@@ -23,7 +23,9 @@ export async function readPlan() {
   const [shown, next] = isBillInFront ? [bill, ...rides] : rides;
   // A next ride that has just ended stays, so that its driver reads why.
   const nextId = shown?.state === "in_progress" ? (next ?? state.nextRide)?.ride_id : undefined;
-  const shownId = shown?.ride_id;
+  // That holds too if it ends just as the driver leaves a bill for it.
+  const hasGoneOn = state.ride && wasPutOff(state.ride.ride_id);
+  const shownId = (shown ?? (hasGoneOn ? state.nextRide : null))?.ride_id;
   return {
     plan,
     shownId,
@@ -43,6 +45,9 @@ export function putOffBill(rideId) {
  * @param {string} rideId
  */
 export const wasPutOff = rideId => remembered("put-off") === rideId;
+
+/** Changes whenever the driver turns to a bill or leaves one. A plan that was read before that is out of date. */
+export const billChoice = () => JSON.stringify([remembered("collecting"), remembered("put-off")]);
 
 /** Whether a wrong passenger may still be in the car. The node passes on no request until the driver says otherwise. */
 export const hasWrongPassenger = () => state.plan.some(one => one.step === "let_out");

@@ -11,7 +11,7 @@ import { readDriver } from "./drivers.js";
 import { showNextRide } from "./next-ride.js";
 import { announce, laterNotices } from "./notices.js";
 import { readOrder, showOrder } from "./own-ride.js";
-import { readPlan } from "./plan.js";
+import { billChoice, readPlan } from "./plan.js";
 import { isRequest, noteRequestGone } from "./requests.js";
 import { readTill, tillRide } from "./till.js";
 import { useTown } from "./town.js";
@@ -33,6 +33,7 @@ const ORDER_POLL_INTERVAL_MS = 2_000;
 
 export async function refresh() {
   const { ride: before, order: orderBefore, itinerary } = state;
+  const choiceBefore = billChoice();
   const node = await askNode("GET /v1/node");
   // It may have been made since.
   if (!state.town && !backend.isInBrowser) useTown(await askNode("GET /v1/map"));
@@ -58,7 +59,8 @@ export async function refresh() {
   const useTill = isDriver() ? await readTill() : null;
   await readUnsettled([former, parts.details?.lacks_sum && shown].flatMap(one => (one ? one.ride_id : [])));
   // What was read may be older than a press of the user, and must not take the screen back.
-  if (state.ride === before && state.order === orderBefore && state.itinerary === itinerary) {
+  const isSameRide = state.ride === before && state.order === orderBefore && state.itinerary === itinerary;
+  if (isSameRide && billChoice() === choiceBefore) {
     showOrder(order);
     watchOrder(shown, parts);
     assign({ ...sums, plan, nextParts, waitingBill });

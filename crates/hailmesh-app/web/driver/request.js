@@ -89,9 +89,10 @@ export function requestScreen(ride, { fare, pickup_ms: there, dist_m: dist, ride
 
 /**
  * A request at the foot of the page on which the driver collects the last fare.
- * @type {(ride: RideJson, wanted: WantedJson, disabled: boolean) => unknown}
+ * @type {(ride: RideJson, wanted: WantedJson) => unknown}
  */
-export function requestStrip(ride, wanted, disabled) {
+export function requestStrip(ride, wanted) {
+  const disabled = isOff(`strip ${ride.ride_id}`);
   const { pickup_ms: there, until } = wanted;
   const left = countdown(Math.max(0, Date.parse(until) - now()));
   return h(

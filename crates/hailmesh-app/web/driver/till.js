@@ -3,6 +3,7 @@ import { act, openPage } from "../actions.js";
 import { isCutOff } from "../actions/connection.js";
 import { endUnsigned, sendBill } from "../actions/driver.js";
 import { metresShortOf } from "../actions/guidance.js";
+import { whyLost } from "../actions/notices.js";
 import { putOffBill } from "../actions/plan.js";
 import { isDeskRide, openRidePage } from "../actions/record.js";
 import { refresh } from "../actions/refresh.js";
@@ -40,7 +41,8 @@ export function tillScreen(record) {
   const next = isPresent ? state.nextRide : state.ride;
   const request = next?.state === "requested" ? next : null;
   const typing = isTyping(record);
-  const moment = [typing, ride.total, request?.ride_id, details?.correction?.asked, Boolean(payment?.paid)];
+  // News of the next ride stands below the till's buttons and moves none, so it is no part of their moment.
+  const moment = [typing, ride.total, details?.correction?.asked, Boolean(payment?.paid)];
   const disabled = isOff(`till ${ride.ride_id} ${JSON.stringify(moment)}`);
   const hasUnread = isPresent && state.messages && unread(ride, state.messages) > 0;
   const title = titleOf(record);
@@ -68,7 +70,7 @@ export function tillScreen(record) {
             payment?.paid ? paidPart(record, next, disabled) : unpaidPart(record, next, disabled),
             !isOpen(ride) && problemButton(ride, "quiet"),
           ),
-      request?.wanted && requestStrip(request, request.wanted, disabled),
+      request?.wanted ? requestStrip(request, request.wanted) : lossNote(next),
     ],
     more: [
       isPresent && !hasUnread && contactRow(ride),
@@ -98,6 +100,12 @@ function titleOf(record) {
   if (payment?.paid) return t("Paid");
   if (ride.total && awaitsSignature(record)) return t("You asked for {price}", { price: money(ride.total) });
   return isOpen(ride) || ride.state === "completed" ? t("Collect the fare") : t("Collect the fee");
+}
+
+/** @param {RideJson | null} next */
+function lossNote(next) {
+  const isLost = next && next.history.some(one => one.state === "firm") && whyLost(next);
+  return Boolean(isLost) && h("p", { class: "drive-warning", role: "status" }, t("Your next ride is cancelled"));
 }
 
 /** @type {(record: TillRide, next: RideJson | null, disabled: boolean) => unknown} */

@@ -88,6 +88,7 @@ scenarios! {
     the_till_tells_of_a_lost_ride_and_works_while_a_request_comes: "next_ride.py" "news_at_the_till";
     a_slow_answer_brings_no_bill_back_that_was_put_off: "next_ride.py" "later_during_a_reading";
     a_driver_who_leaves_a_bill_for_a_cancelled_ride_reads_why: "next_ride.py" "later_as_the_next_rider_cancels";
+    the_till_closes_if_the_car_moves_as_it_opens: "next_ride.py" "off_as_the_till_opens";
     the_manuals_pictures_can_be_taken: "tour.py" "a_tour";
     a_shift_in_a_browser: "driver.py" "shift_in_a_browser";
     the_period_stands_beside_each_price: "periods.py" "named_everywhere";

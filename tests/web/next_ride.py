@@ -124,15 +124,21 @@ def a_toll_in_the_background(town):
     assert "valid receipt" in passenger.saved_receipt(third)
 
 
-def a_toll_at_the_door(town):
-    """The next rider writes while the bill is open, and the passenger agrees before the car drives on."""
+def at_the_door(town):
+    """Returns a driver at the drop-off, its passenger, that place, and the node of the rider whose ride is next."""
     relay, driver, passenger, drop = with_two_rides(town)
     door = f"{drop['lat']},{drop['lon']}"
-    third = town.node("rider", "--at", door, "--bootstrap", relay.run("invite"))
-    third.run("order", "place", "guest", "--from", door, "--to", AT)
+    waiting = town.node("rider", "--at", door, "--bootstrap", relay.run("invite"))
+    waiting.run("order", "place", "guest", "--from", door, "--to", AT)
     driver.press("^Take next ride")
-    third.watch(lambda entry: entry["state"] == "en_route", "order", "feed")
+    waiting.watch(lambda entry: entry["state"] == "en_route", "order", "feed")
     driver.move(drop["lat"], drop["lon"])
+    return driver, passenger, drop, waiting
+
+
+def a_toll_at_the_door(town):
+    """The next rider writes while the bill is open, and the passenger agrees before the car drives on."""
+    driver, passenger, _, third = at_the_door(town)
     driver.add_toll("250")
     driver.press("Finish the ride")
     driver.sees("heading", "^You asked for")
@@ -155,13 +161,7 @@ def a_toll_at_the_door(town):
 
 def billed_with_a_next_ride(town):
     """Returns a driver at the till of an unsigned bill, and the node of the rider whose ride is next."""
-    relay, driver, _, drop = with_two_rides(town)
-    door = f"{drop['lat']},{drop['lon']}"
-    waiting = town.node("rider", "--at", door, "--bootstrap", relay.run("invite"))
-    waiting.run("order", "place", "guest", "--from", door, "--to", AT)
-    driver.press("^Take next ride")
-    waiting.watch(lambda entry: entry["state"] == "en_route", "order", "feed")
-    driver.move(drop["lat"], drop["lon"])
+    driver, _, _, waiting = at_the_door(town)
     driver.press("Finish the ride")
     driver.reads("You have a new ride")
     expect(driver.find("button", "^Later")).to_be_enabled()
@@ -212,6 +212,20 @@ def later_as_the_next_rider_cancels(town):
     driver.page.evaluate("window.release()")
     driver.reads("The rider has cancelled")
     driver.sees("button", "^Your bill of .* waits for an answer")
+
+
+def off_as_the_till_opens(town):
+    """The car drives on while the page still reads the rest of what its node knows."""
+    driver, _, drop, _ = at_the_door(town)
+    ride = driver.ask("GET", "/v1/plan")["items"][0]["ride_id"]
+    driver.hold("/v1/hours")
+    driver.until("window.held.length === 1")
+    driver.ask("POST", f"/v1/rides/{ride}/complete", {})
+    driver.page.evaluate("window.held[0]()")
+    driver.until("document.querySelector('.sheet.till')")
+    driver.move(drop["lat"] + 0.001, drop["lon"])
+    driver.page.evaluate("window.release()")
+    driver.sees("heading", "^Pick up")
 
 
 def a_delayed_car(town):
@@ -276,5 +290,6 @@ def by_the_meter(town):
 
 
 if __name__ == "__main__":
-    at_the_till = [a_toll_at_the_door, news_at_the_till, later_during_a_reading, later_as_the_next_rider_cancels]
-    main([one_tap, a_toll_in_the_background, *at_the_till, a_delayed_car, by_the_meter], __doc__)
+    tolls = [a_toll_in_the_background, a_toll_at_the_door]
+    races = [news_at_the_till, later_during_a_reading, later_as_the_next_rider_cancels, off_as_the_till_opens]
+    main([one_tap, *tolls, *races, a_delayed_car, by_the_meter], __doc__)

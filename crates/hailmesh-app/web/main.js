@@ -29,7 +29,7 @@ import { menu } from "./shell/menu.js";
 import { news } from "./shell/news.js";
 import { placeHandle, sheetOf } from "./shell/sheet.js";
 import { map, useTownMap } from "./shell/town-map.js";
-import { isDriver, set, state, subscribe, trip } from "./store.js";
+import { isDriver, redraw, set, state, subscribe, trip } from "./store.js";
 import { draw, h } from "./view.js";
 
 /** Streets are drawn so long after the start of a node in this browser, and so much later if its rider is searching. */
@@ -188,9 +188,9 @@ async function start() {
     if (!document.hidden && !state.gone) await readOffers();
     // Fees and free minutes change without an event.
     if (isOpen(state.ride)) refreshSoon();
-    show();
+    redraw();
   }, OFFER_POLL_INTERVAL_MS);
-  setInterval(() => isOpen(state.ride) && show(), 1_000);
+  setInterval(() => isOpen(state.ride) && redraw(), 1_000);
   await following;
 }
 

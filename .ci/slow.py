@@ -22,7 +22,8 @@ SHARE_COUNT = 7
 TURN_FILE = Path(os.environ.get("CARGO_TARGET_DIR", "target")) / "ci" / "turn"
 # Without that commit, the changes of so long before the last commit count as new.
 RECENT_S = 43_200
-TEST_TIMEOUT_S = 1_200
+# The timeout only ends a test that hangs. The longest tests take 800 s on two busy cores.
+TEST_TIMEOUT_S = 2_400
 # No changed scenario of another share starts later than this after the start of CI, which must stay under 45 minutes.
 LATEST_START_S = 2_100
 # The browser scenarios of the share get each answer of their nodes up to so much later.

@@ -23,7 +23,7 @@ export async function readPlan() {
   const [shown, next] = isBillInFront ? [bill, ...rides] : rides;
   // A next ride that has just ended stays, so that its driver reads why.
   const nextId = shown?.state === "in_progress" ? (next ?? state.nextRide)?.ride_id : undefined;
-  // That holds too if it ends just as the driver leaves a bill for it.
+  // If the driver has left a bill for the next ride, that ride gets the screen even if it has ended meanwhile.
   const hasGoneOn = state.ride && wasPutOff(state.ride.ride_id);
   const shownId = (shown ?? (hasGoneOn ? state.nextRide : null))?.ride_id;
   return {

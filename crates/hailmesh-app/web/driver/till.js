@@ -41,7 +41,7 @@ export function tillScreen(record) {
   const next = isPresent ? state.nextRide : state.ride;
   const request = next?.state === "requested" ? next : null;
   const typing = isTyping(record);
-  // News of the next ride stands below the till's buttons and moves none, so it is no part of their moment.
+  // A request appears below the till's buttons and moves none of them, so it does not start their tap guard again.
   const moment = [typing, ride.total, details?.correction?.asked, Boolean(payment?.paid)];
   const disabled = isOff(`till ${ride.ride_id} ${JSON.stringify(moment)}`);
   const hasUnread = isPresent && state.messages && unread(ride, state.messages) > 0;

@@ -60,6 +60,27 @@ FILL = """async () => {
     for (const bytes of [32768, 1024, 16]) while (await fits(bytes));
 }"""
 
+# The next check of the storage fails after its first write, so a write works while the node stays halted.
+FAIL_ONE_CHECK = """() => {
+    const remove = IDBObjectStore.prototype.delete;
+    IDBObjectStore.prototype.delete = function (name) {
+        if (name !== 'probe') return remove.call(this, name);
+        IDBObjectStore.prototype.delete = remove;
+        throw new DOMException('full', 'QuotaExceededError');
+    };
+}"""
+
+# Keeps the node's status of each moment in which the page stops showing a trouble.
+NOTE_RECOVERIES = """() => {
+    const backend = window.hailmeshBackend;
+    const show = backend.onchange;
+    window.recoveries = [];
+    backend.onchange = () => {
+        if (!backend.trouble) window.recoveries.push(backend.fetch('/v1/node').then(answer => answer.json()));
+        show();
+    };
+}"""
+
 # As a browser does while it clears a site.
 REFUSE_TWO_OPENINGS = """() => {
     const open = indexedDB.open.bind(indexedDB);
@@ -316,13 +337,16 @@ def storage_fails(town):
     rider.press("Try again")
     rider.choose()
     rider.page.evaluate(FILL)
+    rider.page.evaluate(NOTE_RECOVERIES)
     rider.press("Ask for this ride")
     rider.sees("heading", "This phone stores nothing")
     rider.look("full")
     assert [ride for ride in driver.json("ride", "list")["items"] if ride["state"] != "held"] == []
+    rider.node_worker().evaluate(FAIL_ONE_CHECK)
     devtools.send("Storage.overrideQuotaForOrigin", {"origin": relay.link})
-    # The node goes on by itself.
+    # The node goes on by itself, and the button returns no sooner than that.
     rider.press("Ask for this ride")
+    assert {node["store_healthy"] for node in rider.page.evaluate("Promise.all(window.recoveries)")} == {True}
     rider.sees("heading", "^Your car is")
     for worker in rider.page.workers:
         worker.evaluate(REFUSE_TWO_OPENINGS)

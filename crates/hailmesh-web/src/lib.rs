@@ -142,6 +142,15 @@ impl WebNode {
         Ok(self.account.node().add_peer(address.parse()?).await?)
     }
 
+    /// Whether the node refuses every action, because its store has failed and it has not yet resumed.
+    ///
+    /// # Errors
+    /// When the node has ended.
+    #[wasm_bindgen(js_name = isHalted)]
+    pub async fn is_halted(&self) -> Result<bool, JsError> {
+        Ok(!self.account.node().status().await?.store_healthy)
+    }
+
     /// Makes all connections anew, after the page has slept.
     ///
     /// # Errors

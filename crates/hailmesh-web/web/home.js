@@ -115,7 +115,6 @@ export class Home {
       const store = transaction.objectStore(name);
       for (const [key, value] of changes) void (value ? store.put(value, key) : store.delete(key));
     });
-    // Removing works in a full storage, too, but the node then tries to write again.
     this.#report("");
   }
 

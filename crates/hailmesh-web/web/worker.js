@@ -15,6 +15,7 @@ import { freshTown, keptOffset, keptTown } from "./town.js";
  * @property {(learns: boolean, times: Uint8Array) => Promise<void>} renewMap
  * @property {(address: string) => Promise<void>} addRelay
  * @property {() => Promise<void>} reconnect
+ * @property {() => Promise<boolean>} isHalted
  * @property {(profile?: string, certificate?: string) => string[] | undefined} signedMap
  * @property {() => number} speedKmh
  */
@@ -23,6 +24,8 @@ import { freshTown, keptOffset, keptTown } from "./town.js";
 const [TOWN_POLL_INTERVAL_MS, RETRY_DELAY_MS] = [60_000, 3_000];
 /** Within this time the node has noticed that its clock has moved. */
 const CLOCK_NOTICE_DELAY_MS = 1_200;
+/** How often a halted node is asked whether it has resumed, once a write has worked again. */
+const RESUME_POLL_INTERVAL_MS = 100;
 
 useTimeSlices();
 const loading = instantiate();
@@ -30,6 +33,8 @@ const askSolver = otherWorker("powPort");
 /** @type {Promise<{ node: WebNode, home: Home }> | undefined} */
 let running;
 let hasNode = false;
+let writeCount = 0;
+let isTroubleShown = false;
 
 const clock = new SiteClock((isTimeKnown, hasMoved) => {
   postMessage({ time: clock.now(), isTimeKnown });
@@ -63,11 +68,28 @@ async function currentTown() {
 }
 
 /**
+ * Tells the page how the latest write has gone. A trouble ends only when the node has resumed, because a halted node
+ * refuses every tap, and one write that works does not resume it.
+ * @param {string} trouble is empty if the write has worked
+ */
+async function reportWrite(trouble) {
+  const write = ++writeCount;
+  if (!trouble) {
+    if (!isTroubleShown) return;
+    while (write === writeCount && (await (await running)?.node.isHalted()))
+      await new Promise(resolve => setTimeout(resolve, RESUME_POLL_INTERVAL_MS));
+    if (write !== writeCount) return;
+  }
+  isTroubleShown = Boolean(trouble);
+  postMessage({ trouble });
+}
+
+/**
  * @param {boolean} isDriver
  * @param {string | undefined} root the key in the link of a co-op
  */
 async function start(isDriver, root) {
-  const home = new Home(isDriver ? "hailmesh-driver" : "hailmesh-rider", trouble => postMessage({ trouble }));
+  const home = new Home(isDriver ? "hailmesh-driver" : "hailmesh-rider", reportWrite);
   // A site may have got a co-op since the last visit.
   const kept = await keptTown().then(town => (root && town?.profile?.signer !== root ? undefined : town));
   clock.useRelays(kept ? otherRelays(kept) : []);

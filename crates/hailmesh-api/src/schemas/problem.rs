@@ -259,8 +259,14 @@ impl From<NodeError> for Problem {
         }
         match error {
             NodeError::Command(error) => error.into(),
-            NodeError::Stopped => Self::new(Code::ShuttingDown, "the node has stopped"),
-            NodeError::Store(_) => Self::new(Code::StoreUnavailable, error.to_string()),
+            NodeError::Stopped => Self::with_message(
+                Code::ShuttingDown,
+                Refusal::ShuttingDown.message().with_text("the node has stopped"),
+            ),
+            NodeError::Store(_) => Self::with_message(
+                Code::StoreUnavailable,
+                Refusal::StoreUnavailable.message().with_text(error),
+            ),
             NodeError::History(_) => Self::new(Code::Internal, error.to_string()),
             NodeError::BadInput(text) => Self::new(Code::BadValue, text.to_string()),
         }
@@ -319,6 +325,19 @@ mod tests {
     fn the_code_is_the_word_in_the_document() {
         for code in [Code::Unauthorised, Code::WrongState, Code::IdempotencyKeyReused, Code::Internal] {
             assert_eq!(serde_json::to_value(code).unwrap(), code.name());
+        }
+    }
+
+    #[test]
+    fn a_failure_of_the_node_can_be_translated_and_keeps_its_cause() {
+        let full = NodeError::Store("the disk is full".to_owned());
+        for (error, code, cause) in [
+            (full, "store_unavailable", "the disk is full"),
+            (NodeError::Stopped, "shutting_down", "has stopped"),
+        ] {
+            let problem = Problem::from(error);
+            assert!(problem.detail.ends_with(cause), "{}", problem.detail);
+            assert_eq!(problem.message.unwrap().code, code);
         }
     }
 

@@ -5,8 +5,9 @@
 FOLDER holds town.map. Exits with 1 at the first thing that is wrong.
 """
 
+import pathlib
 import re
-import subprocess
+import shutil
 
 from app import HERE, free_port
 from browsers import DEADLINE_S
@@ -40,10 +41,15 @@ def booked(town, *args):
     return driver, rider, phone
 
 
+def faketime_library():
+    """Reads the library's path from `faketime`, which cannot run with the process id of a node that was killed."""
+    strings = pathlib.Path(shutil.which("faketime")).read_bytes().split(b"\0")
+    return next(string for string in strings if string.endswith(b"libfaketime.so.1")).decode()
+
+
 def an_hour_later(town, node):
     """Starts a stopped node with its clock an hour ahead, and returns a phone with that time."""
-    library = subprocess.check_output(["faketime", "-f", "+0", "printenv", "LD_PRELOAD"], text=True).strip()
-    node.env |= {"LD_PRELOAD": library, "FAKETIME": "+1h", "FAKETIME_DONT_FAKE_MONOTONIC": "1"}
+    node.env |= {"LD_PRELOAD": faketime_library(), "FAKETIME": "+1h", "FAKETIME_DONT_FAKE_MONOTONIC": "1"}
     node.start()
     return town.app(node, wrong_ms=3_600_000, **SMALL)
 

@@ -1,21 +1,33 @@
 //! Next rides with real processes (P34).
 
+use serde_json::Value;
+
 use crate::phones;
 use crate::process::{AT, FROM, Node, Place, TO, text, texts};
-use crate::releases::{id, joins};
+
+fn joins(user: &Place, role: &str, other: &Place) -> Node {
+    let invite = other.json(0, &["invite"]);
+    user.node(&[role, "--at", AT, "--bootstrap", invite["invite"].as_str().expect("a line")])
+}
+
+fn id(ride: &Value) -> String {
+    ride["ride_id"].as_str().expect("an id").to_owned()
+}
 
 /// One car serves three riders without ever being free, and is killed once with two live rides. The last rider's
 /// program verifies all receipts.
-pub(crate) fn serves_a_chain(relay: &Place, last_rider: Place) {
+#[test]
+fn one_car_serves_three_riders_in_a_chain() {
+    let (relay, last_rider) = (Place::new("chain"), Place::new("chain"));
     let _relay = relay.node(&["relay"]);
     let invite = relay.json(0, &["invite"]);
-    let car = Place::new("releases");
+    let car = Place::new("chain");
     let start = || {
         car.node(&["driver", "--next-ride", "--at", AT, "--bootstrap", invite["invite"].as_str().unwrap()])
     };
     let mut driver = start();
-    let riders = [Place::new("releases"), Place::new("releases"), last_rider];
-    let _nodes = riders.each_ref().map(|rider| joins(rider, "rider", relay));
+    let riders = [Place::new("chain"), Place::new("chain"), last_rider];
+    let _nodes = riders.each_ref().map(|rider| joins(rider, "rider", &relay));
     let drop_off = |rider: &Place| {
         car.json(0, &["ride", "complete"]);
         let ride = id(&rider.newest(&rider.home("rider")));
@@ -51,11 +63,6 @@ pub(crate) fn serves_a_chain(relay: &Place, last_rider: Place) {
         car.json(0, &["ride", "board", "--code", coming["boarding_code"].as_str().unwrap()]);
     }
     drop_off(&riders[2]);
-}
-
-#[test]
-fn one_car_serves_three_riders_in_a_chain() {
-    serves_a_chain(&Place::new("releases"), Place::new("releases"));
 }
 
 #[test]

@@ -524,3 +524,21 @@ fn too_large_a_fleet_is_told_the_true_limit() {
     let message = Place::new("sim-fleet").refused(7, &["sim", "run", "town", "--fleet", "1000001"]);
     assert!(message.contains("expected 1 to 1000000"), "{message}");
 }
+
+#[test]
+fn every_flag_without_effect_gets_a_warning() {
+    let place = Place::new("ignored-flags");
+    let town = "name = 'town'\n[grid]\nblocks_x = 6\nblocks_y = 6\nvehicles = 3\nriders_per_hour = 60\nhours = 0.05\n";
+    std::fs::write(place.path("town.toml"), town).expect("written");
+    let warnings = |flags: &[&str]| place.refused(0, &[&["sim", "run", "town.toml"], flags].concat());
+    let said = warnings(&["--policy=batched:5", "--loss=0", "--keep-car"]);
+    assert!(
+        said.contains("warning: --loss is ignored") && said.contains("warning: --keep-car is ignored"),
+        "{said}"
+    );
+    assert!(
+        warnings(&["--policy=p2p", "--preset=co-op", "--offer-to=3"])
+            .contains("warning: --offer-to is ignored")
+    );
+    assert!(!warnings(&["--policy=p2p,batched:5", "--loss=0"]).contains("ignored"));
+}

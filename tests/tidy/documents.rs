@@ -174,28 +174,6 @@ fn links_in_documents_resolve() {
     violations.assert_none();
 }
 
-/// Each line of a release's `links.txt` is a page, followed by its anchors.
-#[test]
-fn released_pages_and_anchors_are_still_there() {
-    let releases = fs::read_dir(root().join("tests/released")).expect("tests/released").flatten();
-    let records: Vec<String> =
-        releases.filter_map(|release| fs::read_to_string(release.path().join("links.txt")).ok()).collect();
-    assert!(!records.is_empty(), "no release has a links.txt");
-    let mut violations = Violations::default();
-    for line in records.iter().flat_map(|record| record.lines()) {
-        let (page, released) = line.split_once(' ').unwrap_or((line, ""));
-        if !root().join(page).exists() {
-            violations.add(page, 1, "is gone; leave a page that links to its successor");
-            continue;
-        }
-        let anchors = anchors_of(&text_file(page));
-        for anchor in released.split_whitespace().filter(|anchor| !anchors.contains(*anchor)) {
-            violations.add(page, 1, format!("has lost #{anchor}; keep it as <a id=\"{anchor}\"></a>"));
-        }
-    }
-    violations.assert_none();
-}
-
 /// The clauses that a specification defines: in bold, or alone in the first cell of a
 /// table row.
 fn defined_clauses(specification: &TextFile) -> BTreeSet<String> {

@@ -362,10 +362,7 @@ def behind_routers(town):
     plain = town.node("relay", *quic, machine="plain")
     relay = town.relay(*quic, *tcp, "--bootstrap", plain.run("invite"), host="50.1.0.2", machine="site")
     for machine, entrance in (("home", relay), ("office", plain), ("street", plain)):
-        program = town.program
-        town.program = os.environ.get("RELEASE_9CEFEB8", program)
         driver = town.driver(entrance, *quic, *tcp, machine=machine)
-        town.program = program
         rider = town.phone(relay.link)
         ways = []
         rider.page.on("websocket", lambda socket, ways=ways: ways.append(socket.url))

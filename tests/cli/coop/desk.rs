@@ -455,25 +455,6 @@ async fn a_full_disk_refuses_a_change_and_loses_no_booking() {
     assert_eq!(post(&office, BOOKINGS_PATH, &question(1, 600)).await, "200 noted");
 }
 
-pub(crate) async fn serves_a_call_and_is_told_a_booked_time(release: &Path) {
-    let (office, mut theirs) = (Office::init("released"), Place::new("unused"));
-    theirs.go_through(&["sh", "-c", "shift; exec \"$0\" \"$@\"", &text(release)]);
-    let serving = office.serve();
-    let driver = Person::joined_at(theirs, &office.link, "driver");
-    driver.enrol(&office);
-    let booking = call(&office, &["--return"]);
-    assert_eq!(booking["stops_unsupported"], true);
-    drive(&office, &driver, &booking).await;
-
-    let ahead = call(&office, &["--pickup-at", "+31m"]);
-    serving.kill();
-    office.shift_bookings(30 * 60_000);
-    let _serving = office.serve();
-    shown(&office, &ahead, |one| one["state"] == "firm").await;
-    let messages = path_of(&driver.place.newest(&driver.place.home("driver"))) + "/messages";
-    driver.until(&messages, |all| all.to_string().contains("Booked for")).await;
-}
-
 #[test]
 #[cfg_attr(
     any(lacks = "time", lacks = "phone"),

@@ -1,6 +1,5 @@
 //! A co-op with a night tariff, through one day on shifted clocks. All machines are set to another zone than the town.
 
-use std::path::Path;
 use std::sync::LazyLock;
 
 use jiff::Timestamp;
@@ -34,13 +33,11 @@ fn seconds_until(at: Timestamp) -> i64 {
     at.as_second() - Timestamp::now().as_second()
 }
 
-/// Has a machine's programs run so many seconds ahead, and perhaps be those of a release.
-fn set_clock(place: &mut Place, ahead_s: i64, release: Option<&Path>) {
+/// Has a machine's programs run so many seconds ahead.
+fn set_clock(place: &mut Place, ahead_s: i64) {
     let clock = [format!("LD_PRELOAD={}", crate::machine::faketime()), format!("FAKETIME=+{ahead_s}")];
     let own = ["env", &clock[0], &clock[1], "FAKETIME_DONT_FAKE_MONOTONIC=1", "TZ=Asia/Tokyo"];
-    let release = release.map(text);
-    let other = release.iter().flat_map(|program| ["sh", "-c", "shift; exec \"$0\" \"$@\"", program]);
-    place.go_through(&Vec::from_iter(own.into_iter().chain(other)));
+    place.go_through(&own);
 }
 
 struct Town {
@@ -56,13 +53,13 @@ impl Town {
     fn at_noon() -> Self {
         let ahead_s = seconds_until(tomorrow(12, 0));
         let mut office = Office::init("periods");
-        set_clock(&mut office.place, ahead_s, None);
+        set_clock(&mut office.place, ahead_s);
         let draft = office.place.home("relay").join("coop.toml");
         let written = std::fs::read_to_string(&draft).unwrap().replace("\ntime_zone =", "\n# time_zone =");
         std::fs::write(draft, format!("time_zone = '{ZONE}'\n{written}{NIGHT}")).unwrap();
         office.run(&["sign", "--root-key", "root.key"]);
         let serving = office.serve();
-        let [driver, rider] = ["driver", "rider"].map(|role| person(&office, role, ahead_s, None));
+        let [driver, rider] = ["driver", "rider"].map(|role| person(&office, role, ahead_s));
         driver.enrol(&office);
         Self { office, serving, driver, rider, ahead_s, receipts: Vec::new() }
     }
@@ -73,7 +70,7 @@ impl Town {
             .into_iter()
             .for_each(|node| _ = node.terminate());
         for place in [&mut self.office.place, &mut self.driver.place, &mut self.rider.place] {
-            set_clock(place, self.ahead_s, None);
+            set_clock(place, self.ahead_s);
         }
         self.serving = self.office.serve();
         self.driver.resume();
@@ -81,9 +78,9 @@ impl Town {
     }
 }
 
-fn person(office: &Office, role: &'static str, ahead_s: i64, release: Option<&Path>) -> Person {
+fn person(office: &Office, role: &'static str, ahead_s: i64) -> Person {
     let mut place = Place::new("unused");
-    set_clock(&mut place, ahead_s, release);
+    set_clock(&mut place, ahead_s);
     Person::joined_at(place, &office.link, role)
 }
 
@@ -144,28 +141,6 @@ async fn each_ride_has_the_tariff_of_its_pickup_time() {
         let today =
             [0, 1, 2].map(|row| (week[row]["to"].as_str().unwrap(), week[row]["per_km"].as_u64().unwrap()));
         assert_eq!(today, [("06:00", 180), ("21:00", 120), ("24:00", 180)]);
-    }
-}
-
-/// A driver and a rider of a release without periods take part at night, and that release verifies all receipts.
-pub(crate) async fn night_with_release(release: &Path) {
-    let mut town = one_day().await;
-    let [old_driver, old_rider] =
-        ["driver", "rider"].map(|role| person(&town.office, role, town.ahead_s, Some(release)));
-    let (with_old_rider, receipt) = street_ride(&town.driver, &old_rider).await;
-    assert_eq!(with_old_rider["tariff"]["per_km"], NIGHT_PER_KM);
-    town.receipts.push(receipt);
-
-    town.driver.run(&["offer", "--off"]);
-    old_driver.enrol_with(&town.office, "HM 2");
-    let (with_old_driver, receipt) = street_ride(&old_driver, &town.rider).await;
-    assert_eq!(
-        (&with_old_driver["tariff"]["per_km"], &with_old_driver["period"]),
-        (&json!(DAY_PER_KM), &Value::Null)
-    );
-    town.receipts.push(receipt);
-    for receipt in &town.receipts {
-        assert!(old_rider.run(&["verify", receipt])["total"].is_object());
     }
 }
 

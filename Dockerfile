@@ -34,7 +34,7 @@ RUN newest=$(ls -d /opt/hailmesh_*_"$(dpkg --print-architecture)" | sort -V | ta
     && hailmesh --version
 USER 10001:10001
 
-FROM rust:1.95-trixie AS build
+FROM rust:1.100-trixie AS build
 RUN apt-get update -q && apt-get install -q -y --no-install-recommends brotli npm
 WORKDIR /src
 COPY Cargo.toml Cargo.lock ./

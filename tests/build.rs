@@ -50,7 +50,6 @@ const NEEDS: &[(&str, &[Thing])] = &[
 ];
 
 const ALL_TESTS: &str = "HAILMESH_TEST_ALL";
-const NODE: &str = "HAILMESH_TEST_NODE";
 const POSTGRES_URL: &str = "HAILMESH_TEST_POSTGRES_URL";
 const PYTHON: &str = "HAILMESH_TEST_PYTHON";
 const RUSH_HOUR: &str = "HAILMESH_TEST_RUSH_HOUR";
@@ -108,7 +107,6 @@ fn main() {
     }
     println!("cargo::rustc-env=LACKS={}", survey.lacks.join(" "));
     println!("cargo::rustc-env=BUNDLE={}", bundle().display());
-    println!("cargo::rustc-env=NODE={}", node());
     println!("cargo::rustc-env=PYTHON={}", python());
     println!("cargo::rustc-env=RUSH_HOUR={}", rush_hour().display());
     println!("cargo::rustc-env=SURVEY={}", env::current_exe().expect("a program has a path").display());
@@ -121,7 +119,7 @@ fn main() {
     for path in survey.watched.iter().chain([&stamp]).filter(|path| path.is_absolute() && path.exists()) {
         println!("cargo::rerun-if-changed={}", path.display());
     }
-    for variable in ["CI", "DOCKER_HOST", "PATH", ALL_TESTS, NODE, POSTGRES_URL, PYTHON, RUSH_HOUR] {
+    for variable in ["CI", "DOCKER_HOST", "PATH", ALL_TESTS, POSTGRES_URL, PYTHON, RUSH_HOUR] {
         println!("cargo::rerun-if-env-changed={variable}");
     }
 }
@@ -143,11 +141,6 @@ fn survey() -> Survey {
 /// The Python of the tests.
 fn python() -> String {
     env::var(PYTHON).unwrap_or_else(|_| "python3".to_owned())
-}
-
-/// The Node of the example rider.
-fn node() -> String {
-    env::var(NODE).unwrap_or_else(|_| "node".to_owned())
 }
 
 /// The folder of the bundle.
@@ -182,8 +175,8 @@ impl Survey {
                 let example =
                     Path::new(env!("CARGO_MANIFEST_DIR")).join("../crates/hailmesh-wire/examples/rider");
                 let file = example.join("node_modules/libp2p/package.json");
-                let major = output(&node(), &["-p", "parseInt(process.versions.node)"]);
-                let is_new = major.and_then(|major| major.trim().parse::<u32>().ok()) >= Some(22);
+                let major = output("node", &["-p", "parseInt(process.versions.node)"]);
+                let is_new = major.and_then(|major| major.trim().parse::<u32>().ok()) >= Some(26);
                 self.note(file.is_file().then_some(file), vec![example]) && is_new
             }
             Bundle => {

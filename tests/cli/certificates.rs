@@ -49,7 +49,7 @@ fn certificate_check(place: &Place) -> Value {
 /// Writes a certificate that ends so many days from today, at midnight.
 fn write_certificate(place: &Place, days: i64) {
     let end = jiff::Timestamp::now() + jiff::SignedDuration::from_hours(24 * days);
-    let end = end.to_zoned(jiff::tz::TimeZone::UTC);
+    let end = end.to_zoned_datetime(jiff::tz::TimeZone::UTC);
     let mut params = rcgen::CertificateParams::new(["localhost".to_owned()]).expect("a name");
     params.not_after =
         rcgen::date_time_ymd(end.year().into(), end.month().unsigned_abs(), end.day().unsigned_abs());

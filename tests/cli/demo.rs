@@ -308,14 +308,14 @@ fn a_rider_of_another_program_is_driven_by_way_of_a_stop() {
 }
 
 #[test]
-#[cfg_attr(lacks = "example-rider", ignore = "needs Node 22 and the packages of the example rider")]
+#[cfg_attr(lacks = "example-rider", ignore = "needs Node 26 and the packages of the example rider")]
 fn the_example_rider_on_js_libp2p_rides_by_tcp_and_by_websocket() {
     let place = Place::new("elsewhere");
     let demo = Demo::start(&place, &["--drivers", "12", "--riders", "1"]);
     let script = concat!(env!("CARGO_MANIFEST_DIR"), "/../crates/hailmesh-wire/examples/rider/rider.js");
     let riders = [("tcp", &demo.join[3]), ("websocket", &demo.socket_address)].map(|(name, relay)| {
         let receipt = text(&place.path(name));
-        let mut command = Command::new(env!("NODE"));
+        let mut command = Command::new("node");
         command.args([script, &demo.join[1], relay, &demo.entrance, "45.0020,-30.0040", &receipt]);
         (Node::spawn(command), receipt)
     });

@@ -233,7 +233,7 @@ async fn an_old_ride_has_its_date_and_id_and_is_too_old_for_actions() {
     let ride = |args: &[&'static str]| [&["--home", home.as_str(), "ride"], args].concat();
     let old = place.json(0, &ride(&["show", OLD_RIDE]));
     let created = jiff::Timestamp::from_millisecond(old["created_ms"].as_i64().unwrap()).unwrap();
-    let day = created.to_zoned(jiff::tz::TimeZone::system()).date().to_string();
+    let day = created.to_zoned_datetime(jiff::tz::TimeZone::system()).date().to_string();
     let (shown, _) = texts(&place.run(&ride(&["show", OLD_RIDE])));
     assert!(shown.contains(&day), "{shown}");
     let several = place.refused(2, &ride(&["receipt", &OLD_RIDE[..8], "--out", "receipt"]));

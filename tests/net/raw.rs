@@ -1,5 +1,6 @@
 //! A raw libp2p peer: it speaks the protocols of a node, but has none of a node's validation and rate
 //! limits.
+#![expect(unreachable_code, reason = "libp2p derives a conversion for behaviours without events")]
 
 use std::io;
 use std::time::Duration;

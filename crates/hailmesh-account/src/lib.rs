@@ -30,7 +30,7 @@ mod user;
 #[cfg(not(target_family = "wasm"))]
 mod native;
 #[cfg(not(target_family = "wasm"))]
-pub use native::{DriverPeriods, MapFiles, folder, machine_zone, own_periods};
+pub use native::{DriverPeriods, MapFiles, folder, own_periods};
 
 pub use account::Account;
 pub use clock::now;

@@ -437,7 +437,9 @@ export interface DeskJson {
   retention_days: number;
   time_zone: string;
 }
-export interface DoneJson {}
+export interface DoneJson {
+  [k: string]: unknown;
+}
 export interface DiagnosticsJson {
   checks: CheckJson[];
   ok: boolean;

@@ -1,6 +1,6 @@
 //! The frames of mail, a relay's store, and the letters that the other side of a ride may seal (P33).
 
-use aes_gcm::{AeadInPlace as _, Aes128Gcm, KeyInit as _};
+use aes_gcm::{AeadInOut as _, Aes128Gcm, KeyInit as _};
 use hailmesh_market::Origin;
 use hailmesh_market::mail::MailStore;
 use hailmesh_market::tables::HashKey;
@@ -86,7 +86,7 @@ fn seal_text(text: &[u8]) -> Vec<u8> {
     let nonce = [1; 12];
     let mut text = text.to_vec();
     let authenticator =
-        cipher.encrypt_in_place_detached(&nonce.into(), &[], &mut text).expect("a short text");
+        cipher.encrypt_inout_detached(&nonce.into(), &[], text.as_mut_slice().into()).expect("a short text");
     [&nonce[..], &text, &authenticator].concat()
 }
 

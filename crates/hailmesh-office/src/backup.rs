@@ -1,4 +1,5 @@
 //! A copy of an office that is a home of its own.
+#![expect(deprecated, reason = "age-keygen makes X25519 keys by default")]
 
 use std::fs::{self, File, OpenOptions, TryLockError};
 use std::io::{self, Write as _};

@@ -116,7 +116,7 @@ impl Picture {
             let (columns, mut sums) = (span(x), [0; 3]);
             for row in span(y) {
                 let start = ((top + row) * self.width + left + columns.start) * 3;
-                for pixel in self.rgb[start..start + columns.len() * 3].chunks_exact(3) {
+                for pixel in self.rgb[start..start + columns.len() * 3].as_chunks::<3>().0 {
                     sums = [0, 1, 2].map(|channel| sums[channel] + usize::from(pixel[channel]));
                 }
             }

@@ -26,7 +26,8 @@ pub fn read_day(text: &str) -> Result<Date> {
 
 /// The last millisecond of a day in UTC, so that it is shown as that day; or the nearest time that the protocol has.
 pub(crate) fn end_of(day: Date) -> Timestamp {
-    let start = day.to_zoned(TimeZone::UTC).map_or(i64::MAX, |start| start.timestamp().as_millisecond());
+    let start =
+        day.to_zoned_datetime(TimeZone::UTC).map_or(i64::MAX, |start| start.timestamp().as_millisecond());
     from_column(start.saturating_add(DAY_MS - 1))
 }
 
@@ -36,7 +37,7 @@ pub(crate) fn day_of(at: Timestamp) -> String {
 }
 
 pub(crate) fn date_of(at: Timestamp) -> Date {
-    shown(column(at)).to_zoned(TimeZone::UTC).date()
+    shown(column(at)).to_zoned_datetime(TimeZone::UTC).date()
 }
 
 pub(crate) const fn column(at: Timestamp) -> i64 {

@@ -3,7 +3,6 @@
 use std::io::ErrorKind;
 use std::path::PathBuf;
 
-use hailmesh_account::machine_zone;
 use hailmesh_coop::booking::{Desk, TownClock};
 use hailmesh_node::home::{SMALL_FILE_LIMIT, read_within};
 use hailmesh_types::plain_text;
@@ -32,7 +31,7 @@ pub fn read_time_zone(name: &str) -> std::result::Result<TimeZone, String> {
 
 /// Phones need a name, so a zone without one counts as UTC.
 pub(crate) fn of_machine() -> TimeZone {
-    machine_zone().filter(|zone| zone.iana_name().is_some()).unwrap_or(TimeZone::UTC)
+    TimeZone::try_system().ok().filter(|zone| zone.iana_name().is_some()).unwrap_or(TimeZone::UTC)
 }
 
 pub(crate) fn name_of(zone: &TimeZone) -> &str {

@@ -16,7 +16,7 @@ const APP_SCRIPTS: [&str; 4] = ["language.js", "map.js", "message-format.js", "s
 pub(crate) fn file(name: &str) -> Option<Cow<'static, [u8]>> {
     let bare = name.strip_prefix("words/").or(name.strip_prefix("drawing/")).unwrap_or(name);
     let is_bare = bare.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte));
-    let name = Some(name).filter(|_| is_bare)?;
+    let name = is_bare.then_some(name)?;
     if APP_SCRIPTS.contains(&name) || name.starts_with("drawing/") {
         return hailmesh_app::file(name);
     }

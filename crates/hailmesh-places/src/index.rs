@@ -160,7 +160,7 @@ impl PlaceIndex {
     #[must_use]
     pub fn to_bytes(&self) -> Vec<u8> {
         // Writing to memory cannot fail.
-        postcard::to_allocvec(self).unwrap_or_default()
+        postcard::to_vec(self).unwrap_or_default()
     }
 
     /// Reads what [`PlaceIndex::to_bytes`] wrote. None if the bytes are something else.

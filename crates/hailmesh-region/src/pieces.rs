@@ -138,9 +138,7 @@ impl Pieces {
             lists.entry(self.manifest.place_of(*key)).or_default().push((*key, tile));
         }
         // Writing to memory cannot fail.
-        lists
-            .iter()
-            .for_each(|(place, list)| self.add(*place, postcard::to_allocvec(list).unwrap_or_default()));
+        lists.iter().for_each(|(place, list)| self.add(*place, postcard::to_vec(list).unwrap_or_default()));
     }
 
     fn add(&mut self, place: (Layer, SectorKey), bytes: Vec<u8>) {
@@ -153,6 +151,6 @@ impl Pieces {
     #[must_use]
     pub fn manifest(&self) -> Vec<u8> {
         let times = self.manifest.roads.iter().flat_map(|roads| &roads.times).flat_map(TimeModel::to_bytes);
-        [MAGIC.to_vec(), postcard::to_allocvec(&self.manifest).unwrap_or_default(), times.collect()].concat()
+        [MAGIC.to_vec(), postcard::to_vec(&self.manifest).unwrap_or_default(), times.collect()].concat()
     }
 }

@@ -107,11 +107,11 @@ pub(crate) fn units_per_metre(place: GeoPoint) -> f64 {
 }
 
 pub(crate) fn points(line: &[i32]) -> Vec<Point> {
-    let next = |at: &mut Point, step: &[i32]| {
+    let next = |at: &mut Point, step: &[i32; 2]| {
         *at = (at.0 + f64::from(step[0]), at.1 + f64::from(step[1]));
         Some(*at)
     };
-    line.chunks_exact(2).scan((0.0, 0.0), next).collect()
+    line.as_chunks().0.iter().scan((0.0, 0.0), next).collect()
 }
 
 /// The distance of a straight piece of road from a point, and its own point that is nearest.

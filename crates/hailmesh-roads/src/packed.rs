@@ -53,13 +53,13 @@ impl Network {
         // Writing to memory cannot fail.
         let mut columns = minicbor::to_vec(columns).unwrap_or_default();
         let labels = (&self.labels, differences(self.label_numbers.iter().map(|at| at.cast_signed())));
-        let mut labels = postcard::to_allocvec(&labels).unwrap_or_default();
+        let mut labels = postcard::to_vec(&labels).unwrap_or_default();
         if !self.junction_rules.is_empty() {
             let rules = self.links.iter().map(|link| link.profile.rules).collect();
             let appendix: Appendix = (rules, self.junction_rules.clone(), exits_column(&self.labels));
-            labels.extend(postcard::to_allocvec(&appendix).unwrap_or_default());
+            labels.extend(postcard::to_vec(&appendix).unwrap_or_default());
             if !self.country_percents.is_empty() {
-                labels.extend(postcard::to_allocvec(&self.country_percents).unwrap_or_default());
+                labels.extend(postcard::to_vec(&self.country_percents).unwrap_or_default());
                 labels.extend(self.times.iter().flat_map(TimeModel::to_bytes));
             }
         }

@@ -61,12 +61,12 @@ impl Network {
             });
             let (columns, appendix) = partition.columns(arms);
             // Writing to memory cannot fail.
-            let mut bytes = postcard::to_allocvec(&columns).unwrap_or_default();
+            let mut bytes = postcard::to_vec(&columns).unwrap_or_default();
             if !self.junction_rules.is_empty() {
-                bytes.extend(postcard::to_allocvec(&appendix).unwrap_or_default());
+                bytes.extend(postcard::to_vec(&appendix).unwrap_or_default());
             }
             if !self.country_percents.is_empty() {
-                bytes.extend(postcard::to_allocvec(&appendix.country_percents).unwrap_or_default());
+                bytes.extend(postcard::to_vec(&appendix.country_percents).unwrap_or_default());
             }
             sectors.push((key, compress_to_vec_zlib(&bytes, compression_level)));
         }

@@ -283,10 +283,10 @@ impl TimeModel {
     pub fn to_bytes(&self) -> Vec<u8> {
         let stored = self.clone().with_clock_ahead(self.days_off.weekend_lead_s());
         // Writing to memory cannot fail.
-        let mut bytes = postcard::to_allocvec(&(VERSION, stored)).unwrap_or_default();
+        let mut bytes = postcard::to_vec(&(VERSION, stored)).unwrap_or_default();
         if self.days_off != DaysOff::default() || self.zone_origin != ZoneOrigin::Unknown {
             let appendix = (APPENDIX_VERSION, self.days_off.0, &self.zone_origin);
-            bytes.extend(postcard::to_allocvec(&appendix).unwrap_or_default());
+            bytes.extend(postcard::to_vec(&appendix).unwrap_or_default());
         }
         bytes
     }

@@ -29,7 +29,7 @@ const FRAME_BYTES: u64 = 4_096 + 24;
 fn digest(number: u64) -> [u8; 32] {
     let mut bytes = [0; 32];
     let mut state = number;
-    for part in bytes.chunks_exact_mut(8) {
+    for part in bytes.as_chunks_mut::<8>().0 {
         state = state.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mixed = (state ^ (state >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
         let mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);

@@ -195,9 +195,8 @@ impl<const N: usize> fmt::Display for Text<N> {
 /// removed. Invalid characters become U+FFFD.
 #[must_use]
 pub fn plain_text(bytes: &[u8]) -> Cow<'_, str> {
-    let units = |read: fn([u8; 2]) -> u16| -> Vec<u16> {
-        bytes.chunks_exact(2).map(|pair| read([pair[0], pair[1]])).collect()
-    };
+    let units =
+        |read: fn([u8; 2]) -> u16| -> Vec<u16> { bytes.as_chunks().0.iter().copied().map(read).collect() };
     let units = match bytes {
         [0xff, 0xfe, ..] | [1..=255, 0, ..] => units(u16::from_le_bytes),
         [0xfe, 0xff, ..] | [0, 1..=255, ..] => units(u16::from_be_bytes),

@@ -37,9 +37,6 @@ pub fn name(zone: &TimeZone, at: Timestamp) -> String {
 }
 
 /// The times after `since` at which a zone's clocks change, the earliest first.
-///
-/// `TimeZone::following` of jiff 0.2 repeats the last change for ever if the zone's file has no rule for later years.
 pub fn changes(zone: &TimeZone, since: Timestamp) -> impl Iterator<Item = Timestamp> {
-    let times = zone.following(since).map(|change| change.timestamp());
-    times.scan(since, |last, at| (std::mem::replace(last, at) < at).then_some(at))
+    zone.following(since).map(|change| change.timestamp())
 }

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use aes_gcm::{AeadInPlace as _, Aes128Gcm, KeyInit as _};
+use aes_gcm::{AeadInOut as _, Aes128Gcm, KeyInit as _};
 use hailmesh_types::{AgreementId, Duration, Role, StatementId};
 
 use crate::codec::{self, Bytes, U8, record};
@@ -123,7 +123,7 @@ impl Mailbox {
         // Two letters share a nonce only if they are the same.
         let hash = prefixed("hailmesh-mail-nonce-v1", &[&self.key, &text]);
         let nonce: [u8; NONCE_BYTES] = std::array::from_fn(|at| hash[at]);
-        let encrypted = self.cipher().encrypt_in_place_detached(&nonce.into(), &[], &mut text);
+        let encrypted = self.cipher().encrypt_inout_detached(&nonce.into(), &[], text.as_mut_slice().into());
         encrypted.map_or_else(|_| Vec::new(), |authenticator| [&nonce[..], &text, &authenticator].concat())
     }
 
@@ -133,7 +133,9 @@ impl Mailbox {
         let (nonce, rest) = sealed.split_first_chunk::<NONCE_BYTES>()?;
         let (text, authenticator) = rest.split_last_chunk::<AUTHENTICATOR_BYTES>()?;
         let mut text = text.to_vec();
-        self.cipher().decrypt_in_place_detached(nonce.into(), &[], &mut text, authenticator.into()).ok()?;
+        self.cipher()
+            .decrypt_inout_detached(nonce.into(), &[], text.as_mut_slice().into(), authenticator.into())
+            .ok()?;
         Letter::decode(&text)
     }
 

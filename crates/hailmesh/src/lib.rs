@@ -49,7 +49,6 @@ use crate::cli::CommandLine;
 use crate::exit::{Exit, Failure};
 
 /// Runs the program with the arguments of this process.
-#[must_use]
 pub fn main() -> ExitCode {
     if let Some(code) = workbook::run_as_child() {
         return code;

@@ -267,7 +267,7 @@ pub fn short(id: &str) -> String {
 pub fn moment(ms: u64) -> String {
     let at = i64::try_from(ms).ok().and_then(|ms| jiff::Timestamp::from_millisecond(ms).ok());
     at.map_or_else(String::new, |at| {
-        at.to_zoned(jiff::tz::TimeZone::system()).strftime("%Y-%m-%d %H:%M").to_string()
+        at.to_zoned_datetime(jiff::tz::TimeZone::system()).strftime("%Y-%m-%d %H:%M").to_string()
     })
 }
 
@@ -275,15 +275,15 @@ pub fn moment(ms: u64) -> String {
 #[must_use]
 pub fn clock(rfc3339: &str) -> String {
     match rfc3339.parse::<jiff::Timestamp>() {
-        Ok(at) => at.to_zoned(jiff::tz::TimeZone::system()).strftime("%H:%M:%S").to_string(),
+        Ok(at) => at.to_zoned_datetime(jiff::tz::TimeZone::system()).strftime("%H:%M:%S").to_string(),
         Err(_) => rfc3339.to_owned(),
     }
 }
 
 /// As [`clock`], after the date unless that is today's.
 pub(crate) fn dated_clock(rfc3339: &str) -> String {
-    let now = jiff::Zoned::now();
-    match rfc3339.parse::<jiff::Timestamp>().map(|at| at.to_zoned(now.time_zone().clone()).date()) {
+    let now = jiff::ZonedDateTime::now();
+    match rfc3339.parse::<jiff::Timestamp>().map(|at| at.to_zoned_datetime(now.time_zone().clone()).date()) {
         Ok(date) if date != now.date() => format!("{date} {}", clock(rfc3339)),
         _ => clock(rfc3339),
     }

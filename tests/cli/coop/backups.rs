@@ -1,4 +1,5 @@
 //! `hailmesh coop backup`: whole or not at all, in a series, and encrypted.
+#![expect(deprecated, reason = "age-keygen makes X25519 keys by default")]
 
 use std::fs;
 use std::path::Path;

@@ -94,7 +94,7 @@ fn omitted_start(words: &[&str]) -> Option<String> {
     let is_command = is_flag(second)
         || command.find_subcommand(second).is_some()
         || (command.has_subcommands() && is_name && (rest.is_empty() || rest.iter().any(is_flag)));
-    Some(command.get_bin_name()?.strip_suffix(first)?.to_owned()).filter(|_| is_command)
+    is_command.then_some(command.get_bin_name()?.strip_suffix(first)?.to_owned())
 }
 
 fn calls_of_line(line: &str, is_inline: bool) -> Vec<Call> {

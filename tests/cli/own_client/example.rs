@@ -30,7 +30,7 @@ fn forward(to: u16) -> (u16, Receiver<TcpStream>) {
 }
 
 #[test]
-#[cfg_attr(lacks = "example-rider", ignore = "needs Node 22 and the packages of the example rider")]
+#[cfg_attr(lacks = "example-rider", ignore = "needs Node 26 and the packages of the example rider")]
 fn the_example_rider_dials_again_after_a_lost_connection() {
     let place = Place::new(NETWORK);
     let driver = place.driver(&[]);
@@ -38,7 +38,7 @@ fn the_example_rider_dials_again_after_a_lost_connection() {
     let invite = place.json(0, &["--home", &home, "invite"]);
     let peer = invite["invite"].as_str().unwrap().rsplit("/p2p/").next().unwrap();
     let (port, connections) = forward(address_of(&driver).rsplit('/').next().unwrap().parse().unwrap());
-    let mut command = Command::new(env!("NODE"));
+    let mut command = Command::new("node");
     command.arg(concat!(env!("CARGO_MANIFEST_DIR"), "/../crates/hailmesh-wire/examples/rider/rider.js"));
     command.args([NETWORK, &format!("/ip4/127.0.0.1/tcp/{port}/p2p/{peer}")]);
     command.args([AT, "40.7484,-73.9857", &text(&place.path("receipt"))]);

@@ -70,7 +70,7 @@ fn a_peer_without_our_handler_is_not_said_to_be_of_another_network() {
 
 /// This build of rust-libp2p cannot make such a key, so js-libp2p dials.
 #[test]
-#[cfg_attr(lacks = "example-rider", ignore = "needs Node 22 and the packages of the example rider")]
+#[cfg_attr(lacks = "example-rider", ignore = "needs Node 26 and the packages of the example rider")]
 fn a_key_of_another_kind_is_named() {
     const SCRIPT: &str = r#"
         import { noise } from "@chainsafe/libp2p-noise";
@@ -89,7 +89,7 @@ fn a_key_of_another_kind_is_named() {
     "#;
     let place = Place::new("secp256k1");
     let driver = place.driver(&["-vv"]);
-    let mut command = Command::new(env!("NODE"));
+    let mut command = Command::new("node");
     command.current_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../crates/hailmesh-wire/examples/rider"));
     command.args(["--input-type=module", "--eval", SCRIPT, &address_of(&driver)]);
     let _peer = Node::spawn(command);

@@ -1,11 +1,9 @@
 //! An account on an operating system: its documents and its map as files.
 
 mod folder;
-mod machine_zone;
 mod map_files;
 mod periods;
 
 pub use folder::folder;
-pub use machine_zone::machine_zone;
 pub use map_files::MapFiles;
 pub use periods::{DriverPeriods, own_periods};

@@ -10,7 +10,6 @@ use hailmesh_types::{GeoPoint, Periods, zones};
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
 
-use super::machine_zone::machine_zone;
 use crate::map::MapSource;
 use crate::period_zone::{PeriodZone, ZoneSource};
 use crate::setup::AccountSetup;
@@ -93,7 +92,7 @@ fn by_name(name: &str, source: ZoneSource) -> Result<PeriodZone, String> {
 
 /// Servers run in UTC wherever they are, so that zone is no more than a fallback.
 fn of_machine() -> Result<PeriodZone, String> {
-    let zone = machine_zone().ok_or_else(|| {
+    let zone = TimeZone::try_system().map_err(|_| {
         "this machine's zone cannot be read: check TZ, and install the package tzdata".to_owned()
     })?;
     let is_utc = zone.iana_name().is_none_or(|name| !name.contains('/') || name.starts_with("Etc/"))

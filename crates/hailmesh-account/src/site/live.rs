@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use aes_gcm::{AeadInPlace as _, Aes128Gcm, KeyInit as _};
+use aes_gcm::{AeadInOut as _, Aes128Gcm, KeyInit as _};
 use hailmesh_node::market::notes::LiveView;
 use hailmesh_node::market::{NoteCommand, RideId, RideView, Role};
 use hailmesh_node::wire::RideState;
@@ -34,8 +34,9 @@ const ARRIVAL_RADIUS_M: f64 = 300.0;
 fn encrypt(link: &LiveLink, report: &Value) -> Option<String> {
     let (nonce, mut bytes) = (random::<12>().ok()?, report.to_string().into_bytes());
     bytes.resize(bytes.len().max(REPORT_BYTES), b' ');
-    let tag =
-        Aes128Gcm::new(&link.key.0.into()).encrypt_in_place_detached(&nonce.into(), &[], &mut bytes).ok()?;
+    let tag = Aes128Gcm::new(&link.key.0.into())
+        .encrypt_inout_detached(&nonce.into(), &[], bytes.as_mut_slice().into())
+        .ok()?;
     Some(base64([&nonce[..], &bytes, &tag].concat()))
 }
 

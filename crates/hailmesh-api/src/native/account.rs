@@ -19,7 +19,6 @@ use crate::account::{Coop, SavedOffer, Storage, account_setup};
 ///
 /// # Errors
 /// When the address is not a loopback address or cannot be bound.
-#[must_use]
 pub fn serve(node: NodeHandle, config: ApiConfig) -> BoxFuture<'static, Result<Server, ServeError>> {
     serve_joined(node, config, None)
 }
@@ -28,7 +27,6 @@ pub fn serve(node: NodeHandle, config: ApiConfig) -> BoxFuture<'static, Result<S
 ///
 /// # Errors
 /// As [`serve`].
-#[must_use]
 pub fn serve_joined(
     node: NodeHandle,
     mut config: ApiConfig,

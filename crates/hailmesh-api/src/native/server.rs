@@ -60,7 +60,6 @@ impl Server {
     /// # Errors
     /// When the address is not a loopback address or cannot be bound.
     #[doc(hidden)]
-    #[must_use]
     pub fn start(account: Account, config: ApiConfig) -> BoxFuture<'static, Result<Self, ServeError>> {
         // Boxed, so that the program does not compile the whole router again.
         Box::pin(listen(account, config))

@@ -178,7 +178,7 @@ fn cube(centre: GeoPoint, half_m: f64) -> ([f32; 3], [f32; 3]) {
 struct Occupied {
     place: Arc<Place>,
     /// In the order of their authors; most cells have one or two.
-    authors: SmallVec<[IndexEntry; 1]>,
+    authors: SmallVec<IndexEntry, 1>,
 }
 
 /// Offers by where they are. Nothing is allocated until the first one.

@@ -149,7 +149,7 @@ pub(super) fn shortfall(
         return None;
     }
     let to = match agreement.destination() {
-        Some(drop) => Some(drop).filter(|_| misstatement(agreement).is_some()),
+        Some(drop) => misstatement(agreement).map(|_| drop),
         None => {
             let here = whereabouts.here().filter(|here| agreement.boarded_at.is_some_and(|at| here.at > at));
             here.map(|here| *here.point.expose()).filter(|to| {

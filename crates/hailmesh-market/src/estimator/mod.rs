@@ -76,7 +76,8 @@ impl Estimator {
     /// An estimate, unless it rests on a route that is still being searched.
     pub(crate) fn unless_guessed<T>(&self, estimate: impl FnOnce() -> T) -> Option<T> {
         let before = self.travel.guesses();
-        Some(estimate()).filter(|_| self.travel.guesses() == before)
+        let estimate = estimate();
+        (self.travel.guesses() == before).then_some(estimate)
     }
 
     /// The expected drive of a vehicle that sets out now.

@@ -33,7 +33,7 @@ impl Rides {
 
     /// The ride of this driver during which a next ride was agreed.
     pub(crate) fn ride_before(&self, next: &Agreement) -> Option<&Agreement> {
-        let own = Some(next.slot()).filter(|_| next.role() == Role::Driver && next.is_next_ride())?;
+        let own = (next.role() == Role::Driver && next.is_next_ride()).then(|| next.slot())?;
         let mut earlier =
             (0..own.slot).rev().filter_map(|slot| self.agreements.get(&SlotRef { slot, ..own }));
         earlier.find(|agreement| agreement.boarded_at.is_some())

@@ -1,4 +1,5 @@
 //! The swarm: its transports and the protocols on each connection.
+#![expect(unreachable_code, reason = "libp2p derives a conversion for behaviours without events")]
 
 use std::num::NonZeroU8;
 use std::time::Duration;

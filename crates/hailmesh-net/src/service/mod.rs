@@ -85,7 +85,6 @@ impl Service {
     ///
     /// # Errors
     /// The value that is not allowed, or the address that cannot be used, with the reason.
-    #[must_use]
     pub fn start<'a>(
         config: Config,
         secret: &'a [u8; 32],

@@ -252,7 +252,7 @@ fn unhex(text: &str) -> Option<Zeroizing<[u8; 32]>> {
         return None;
     }
     let mut out = Zeroizing::new([0; 32]);
-    for (byte, pair) in out.iter_mut().zip(digits.chunks_exact(2)) {
+    for (byte, pair) in out.iter_mut().zip(digits.as_chunks::<2>().0) {
         let high = char::from(pair[0]).to_digit(16)?;
         let low = char::from(pair[1]).to_digit(16)?;
         *byte = u8::try_from(high * 16 + low).ok()?;

@@ -15,7 +15,7 @@ use std::path::Path;
 
 use super::home::{Existing, Home, write_private};
 use crate::error::StartError;
-use crate::home_types::{MARK_BYTES, Mark};
+use crate::home_types::Mark;
 
 impl Home {
     pub(crate) fn start_marks(&self) -> Result<Vec<Mark>, StartError> {
@@ -36,7 +36,7 @@ pub(crate) fn read(path: &Path) -> io::Result<Vec<Mark>> {
         Err(error) => return Err(error),
     };
     // Damaged content matches no journal, which is the safe result.
-    Ok(bytes.chunks_exact(MARK_BYTES).filter_map(|chunk| chunk.try_into().ok()).collect())
+    Ok(bytes.as_chunks().0.to_vec())
 }
 
 /// Writes marks to the side file.

@@ -127,7 +127,6 @@ impl Node {
     ///
     /// # Errors
     /// [`StartError`]; no node runs then, and no ride on disk has changed.
-    #[must_use]
     pub fn start(config: NodeConfig) -> BoxFuture<'static, Started> {
         Self::start_with_clock(config, Clock::start())
     }
@@ -137,7 +136,6 @@ impl Node {
     ///
     /// # Errors
     /// As [`Node::start`].
-    #[must_use]
     pub fn start_in_browser(config: NodeConfig, store: Store) -> BoxFuture<'static, Started> {
         Box::pin(async move {
             let (handle, task, _) =
@@ -152,7 +150,6 @@ impl Node {
     ///
     /// # Errors
     /// As [`Node::start`].
-    #[must_use]
     pub fn start_with_clock(config: NodeConfig, clock: Clock) -> BoxFuture<'static, Started> {
         boxed(config, clock, None, StartOptions::default(), Box::new(|_| {}))
     }
@@ -162,7 +159,6 @@ impl Node {
     ///
     /// # Errors
     /// As [`Node::start`].
-    #[must_use]
     pub fn start_with_network(
         config: NodeConfig,
         change: impl FnOnce(&mut net::Config) + Send + 'static,
@@ -174,7 +170,6 @@ impl Node {
     ///
     /// # Errors
     /// As [`Node::start`].
-    #[must_use]
     pub fn start_with_rules(
         config: NodeConfig,
         rules: NodeRules,
@@ -188,7 +183,6 @@ impl Node {
     /// # Errors
     /// As [`Node::start`].
     #[doc(hidden)]
-    #[must_use]
     pub fn start_with_options(
         config: NodeConfig,
         options: StartOptions,
@@ -203,7 +197,6 @@ impl Node {
     ///
     /// # Errors
     /// As [`Node::start`].
-    #[must_use]
     pub fn start_with_fail_points(
         config: NodeConfig,
         points: FailPoints,

@@ -21,7 +21,7 @@ pub(super) struct PhoneReader(pub(super) Option<Id>);
 impl PhoneReader {
     /// Without a country, Germany's rules only strip a leading 0, as most countries' do.
     fn parse(self, text: &str) -> Option<phonenumber::PhoneNumber> {
-        let country = Some(self.0.unwrap_or(Id::DE)).filter(|_| !text.starts_with('+'));
+        let country = (!text.starts_with('+')).then_some(self.0.unwrap_or(Id::DE));
         self.parse_as_national(text).or_else(|| phonenumber::parse(country, text).ok())
     }
 

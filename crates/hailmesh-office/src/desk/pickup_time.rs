@@ -120,7 +120,7 @@ impl PickupTime {
             (Vec::new(), "does not exist, because the clocks go forward")
         };
         let [earlier, later] = [earlier, later]
-            .map(|at| at.to_zoned(clock.offset(at).to_time_zone()).strftime("%FT%R%:z").to_string());
+            .map(|at| at.to_zoned_datetime(clock.offset(at).to_time_zone()).strftime("%FT%R%:z").to_string());
         let wall = wall.strftime("%R on %F");
         Ok(TimeReading {
             instants,

@@ -140,7 +140,8 @@ impl DeskService {
             && !notes.messages.iter().any(|message| message.is_own && message.text.0.starts_with(BOOKED_FOR))
             && !account.node().itinerary(ride).await.ok()?.is_supported
         {
-            let time = shown(column(booking.status.pickup_at)).to_zoned(self.office.time_zone().ok()?);
+            let time =
+                shown(column(booking.status.pickup_at)).to_zoned_datetime(self.office.time_zone().ok()?);
             let text = Text::new(format!("{BOOKED_FOR} {}", time.strftime("%H:%M"))).ok()?;
             account.node().execute(NoteCommand::Text(ride, Private(text))).await.ok()?;
         }

@@ -96,7 +96,7 @@ impl Reading {
     #[doc(hidden)]
     #[must_use]
     pub fn with_cars_that_seat(mut self, count: u32, share: f64) -> Self {
-        const GOLDEN_RATIO: f64 = 1.618_033_988_749_895;
+        use std::f64::consts::GOLDEN_RATIO;
         let requests = &self.scenario.requests;
         let mut parties: Vec<u8> = requests.iter().map(|request| request.party).collect();
         if !self.scenario.needs_large_cars(share) {

@@ -128,7 +128,7 @@ impl Written {
 
     /// This time on the clocks of a zone, unless it has an offset other than `Z`.
     pub(super) fn in_zone(self, zone: &TimeZone) -> Self {
-        let of_zone = || Some(zone.to_zoned(self.day_first.or(self.month_first)?).ok()?.offset());
+        let of_zone = || Some(zone.to_zoned_datetime(self.day_first.or(self.month_first)?).ok()?.offset());
         Self { offset: self.offset.filter(|offset| !offset.is_zero()).or_else(of_zone), ..self }
     }
 

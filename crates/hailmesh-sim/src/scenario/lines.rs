@@ -148,7 +148,7 @@ impl<R: Read> Utf16<R> {
     fn decode_piece(&mut self) -> io::Result<()> {
         let mut bytes = Vec::with_capacity(Self::CHUNK_BYTES);
         self.reader.by_ref().take(Self::CHUNK_BYTES as u64).read_to_end(&mut bytes)?;
-        let read = bytes.chunks_exact(2).map(|pair| (self.unit)([pair[0], pair[1]]));
+        let read = bytes.as_chunks().0.iter().copied().map(self.unit);
         let mut units: Vec<u16> = self.half.into_iter().chain(read).collect();
         self.half = units.pop_if(|last| bytes.len() == Self::CHUNK_BYTES && (0xd800..0xdc00).contains(last));
         self.decoded = Cursor::new(String::from_utf16_lossy(&units));

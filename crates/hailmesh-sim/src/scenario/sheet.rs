@@ -334,7 +334,7 @@ impl Splitter {
     /// One for the separator that is named, or else for the one that a header has most of.
     fn of(header: &str, named: Option<u8>) -> Self {
         let count = |separator: u8| header.bytes().filter(|byte| *byte == separator).count();
-        let most = [b'|', b'\t', b';', b','].into_iter().max_by_key(|&delimiter| count(delimiter));
+        let most = b"|\t;,".iter().copied().max_by_key(|&delimiter| count(delimiter));
         let separator = named.or(most).unwrap_or(b',');
         let reader = ReaderBuilder::new().delimiter(separator).build();
         Self { reader, separator, text: Vec::new(), ends: Vec::new(), written: 0, fields: 0 }

@@ -166,7 +166,7 @@ impl Push {
 
     /// Sends the pushes for timers and for waiting riders.
     pub(crate) async fn run(self: Arc<Self>, node: NodeHandle) {
-        for round in 0_usize.. {
+        for round in 0..=usize::MAX {
             sleep(ROUND_INTERVAL).await;
             let now = Instant::now();
             let areas: Vec<Area> = self

@@ -17,7 +17,7 @@ const REQUEST_DAYS_MAX: usize = 366;
 
 pub(super) async fn run(homes: &Homes, days: u16, out: Output) -> Result<Exit, Failure> {
     let node = client::find(homes, Pick::Driver, out).await?;
-    let today = jiff::Zoned::now().date();
+    let today = jiff::ZonedDateTime::now().date();
     let first = today.checked_sub(jiff::Span::new().days(i64::from(days) - 1)).map_err(Failure::usage)?;
     let dates: Vec<Date> = first.series(jiff::Span::new().days(1)).take(days.into()).collect();
     let mut sums = Vec::new();
@@ -104,5 +104,5 @@ async fn earned(node: &Client, dates: &[Date]) -> Result<Vec<(Date, EarnedJson)>
 
 fn day(at_ms: u64) -> Result<Date, Failure> {
     let at = jiff::Timestamp::from_millisecond(i64::try_from(at_ms).unwrap_or(i64::MAX));
-    Ok(at.map_err(Failure::failed)?.to_zoned(TimeZone::system()).date())
+    Ok(at.map_err(Failure::failed)?.to_zoned_datetime(TimeZone::system()).date())
 }

@@ -64,7 +64,7 @@ pub(super) async fn run(found: &SelectedRide, out: Output) -> Result<(), Failure
     add("fare", output::fare_of(ride).map(|fare| output::with_period(fare, ride.period.as_deref())));
     add("meter", details.metered_fare.as_ref().map(|sum| format!("{} so far", output::money(sum))));
     add("total", ride.total.as_ref().map(output::money).filter(|_| summary.is_open()));
-    add("cost", Some(cost).filter(|_| !summary.is_open()));
+    add("cost", (!summary.is_open()).then_some(cost));
     add("items", details.bill.as_ref().and_then(bill_items));
     for correction in corrections(&details.correction) {
         add("correction", Some(correction));

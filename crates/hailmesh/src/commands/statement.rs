@@ -20,7 +20,7 @@ use crate::output::{self, Output};
 pub(super) const REQUEST_TIMEOUT: Duration = Duration::from_secs(3_600);
 
 pub(super) async fn run(homes: &Homes, args: &StatementArgs, out: Output) -> Result<Exit, Failure> {
-    let (first, last) = period(args, jiff::Zoned::now().date()).map_err(Failure::usage)?;
+    let (first, last) = period(args, jiff::ZonedDateTime::now().date()).map_err(Failure::usage)?;
     if last < first {
         return Err(Failure::usage(format!("the period ends on {last}, before it begins on {first}")));
     }
@@ -81,7 +81,7 @@ fn period(args: &StatementArgs, today: Date) -> Result<(Date, Date), jiff::Error
 
 /// The beginning of a local day, for a query.
 pub(super) fn midnight(day: Date) -> Result<String, jiff::Error> {
-    let at = day.to_zoned(TimeZone::system())?;
+    let at = day.to_zoned_datetime(TimeZone::system())?;
     Ok(at.timestamp().display_with_offset(at.offset()).to_string().replace('+', "%2B"))
 }
 

@@ -100,7 +100,7 @@ fn millis(text: &str) -> Option<i64> {
     let text = text.trim();
     let time = text.parse::<jiff::Timestamp>().ok().or_else(|| {
         let local: jiff::civil::DateTime = text.parse().ok()?;
-        Some(local.to_zoned(jiff::tz::TimeZone::UTC).ok()?.timestamp())
+        Some(local.to_zoned_datetime(jiff::tz::TimeZone::UTC).ok()?.timestamp())
     });
     time.map(jiff::Timestamp::as_millisecond)
 }

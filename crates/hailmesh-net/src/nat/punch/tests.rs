@@ -1,3 +1,5 @@
+#![expect(unreachable_code, reason = "libp2p derives a conversion for behaviours without events")]
+
 use std::time::Duration;
 
 use futures::StreamExt;

@@ -4,7 +4,6 @@ use std::io;
 use std::path::Path;
 
 use figment::value::Dict;
-use hailmesh_account::machine_zone;
 use hailmesh_coop::{Fares, OfficeContact, PriceList};
 use hailmesh_node::home::{Existing, Home, write_private};
 use hailmesh_node::keys::IdentityKey;
@@ -70,7 +69,7 @@ pub(super) async fn init(global: &Global, homes: &Homes, args: InitArgs, out: Ou
     let exported = root.export(passphrase::given(global)?).map_err(Failure::failed)?;
     write_key(&key_file, &exported)
         .map_err(|error| Failure::failed(format!("--root-key {}: {error}", key_file.display())))?;
-    let lacks_zone = args.time_zone.is_none() && machine_zone().is_none_or(|zone| zone.iana_name().is_none());
+    let lacks_zone = args.time_zone.is_none() && jiff::tz::TimeZone::system().iana_name().is_none();
     let mut founding = Founding::default();
     (founding.contact, founding.map, founding.zone) = (contact, map, args.time_zone);
     founding.wait_per_min = wait_per_min;

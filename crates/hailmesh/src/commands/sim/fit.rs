@@ -93,7 +93,7 @@ fn fit(plain: Region, file: &Path, args: TimesArgs, out: Output) -> Result<Optio
 /// This machine's time zone, unless the town lies elsewhere. Then its longitude decides.
 fn guessed_zone(town: Option<GeoPoint>, out: Output) -> TimeZone {
     let now = Timestamp::now();
-    let own = hailmesh_account::machine_zone().unwrap_or_else(TimeZone::system);
+    let own = TimeZone::system();
     let elsewhere = town.filter(|town| !zones::fits(&own, *town, now));
     let zone = elsewhere.map_or(own, |town| zones::solar_offset(town).to_time_zone());
     let guess = format!("the town's time zone is taken to be {}", zones::name(&zone, now));

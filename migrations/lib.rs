@@ -29,6 +29,7 @@ pub const OFFICE: &[MigrationFile] = &[
     (4, "bookings", include_str!("office/0004_bookings.sql")),
     (5, "booking_changes", include_str!("office/0005_booking_changes.sql")),
     (6, "receipts", include_str!("office/0006_receipts.sql")),
+    (7, "accounts", include_str!("office/0007_accounts.sql")),
 ];
 
 /// Turns the SQLite journal of release 3337542 into that of migration 1.

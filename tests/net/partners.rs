@@ -64,7 +64,7 @@ async fn mail_crosses_to_the_phones_of_a_second_relay_and_a_stranger_draws_none(
     assert_eq!(letters(&home("second")), 0);
     let rider = away.start().await;
     rider.until(ride.at_rider, &[RideState::Completed]).await;
-    eventually("the payment", async || rider.node.notes(ride.at_rider).await.unwrap().paid).await;
+    eventually("the payment", async || rider.node.notes(ride.at_rider).await.unwrap().payment).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

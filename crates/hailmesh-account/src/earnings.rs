@@ -1,15 +1,20 @@
 //! What a driver has earned. The API, the app and the command line show these sums, and add none of their own.
 
-use hailmesh_node::market::{RideView, Role};
-use hailmesh_node::wire::RideState;
-use hailmesh_types::{Amount, Currency};
+use std::ops::Range;
+
+use hailmesh_coop::RideProof;
+use hailmesh_node::RIDES_MAX;
+use hailmesh_node::market::{RideId, RideView, Role};
+use hailmesh_node::wire::{Balance, RideAccount, RideState};
+use hailmesh_types::{Amount, Currency, Timestamp};
 
 use crate::account::Account;
 use crate::error::Error;
-pub use crate::sums::{signed_cost, unsigned_claim};
 
-/// Rides that are read at a time. The app asks for a week after every event.
-const RIDES_PER_PAGE: usize = 100;
+/// The rides that are read first. The app asks for a week after every event. Further pages are as long as pages get.
+const FIRST_PAGE_RIDES: usize = 100;
+/// A period's rides are sought among the ids up to so long after its end.
+const CLOCK_STEP_MAX_MS: u64 = 24 * 3_600_000;
 
 /// What one ride has brought, in minor units.
 #[derive(Debug, Clone)]
@@ -21,7 +26,7 @@ pub struct RideEarnings {
     pub currency: Currency,
     /// The fare or fee, without the tip.
     pub total: u64,
-    /// The rider's tip; after the payment, what the driver has received beyond `total`.
+    /// What the rider has meant as a tip.
     pub tip: u64,
     /// What the driver claims besides, and the rider has neither signed nor paid.
     pub claimed: u64,
@@ -35,6 +40,33 @@ pub struct RideEarnings {
     pub is_corrected: bool,
     /// The rider's stars, 1 to 5.
     pub stars: Option<u8>,
+    /// Who owes whom.
+    pub balance: Balance,
+}
+
+impl RideEarnings {
+    /// None for a ride that was never agreed, or that has no sum.
+    fn of(ride: RideView) -> Option<Self> {
+        let account = ride.account.as_ref().filter(|account| has_sum(account))?;
+        let taximeter_sum = account.taximeter_sum();
+        Some(Self {
+            currency: account.currency(),
+            total: account.income().amount.minor(),
+            tip: account.tip.amount.minor(),
+            claimed: account.uncollected_claim().amount.minor(),
+            is_driver_signed: account.is_income_unsigned(),
+            is_by_taximeter: taximeter_sum.is_some(),
+            taximeter_sum: taximeter_sum.map_or(0, Amount::minor),
+            is_corrected: account.is_corrected,
+            stars: ride.stars,
+            balance: account.balance,
+            ride,
+        })
+    }
+}
+
+fn has_sum(account: &RideAccount) -> bool {
+    account.cost().is_some() || account.claim().is_some()
 }
 
 /// The sums of rides in one currency, in minor units.
@@ -61,6 +93,10 @@ pub struct Totals {
     pub taximeter_sum: u64,
     /// The part of `total` that comes from signed corrections.
     pub corrected: u64,
+    /// What riders have left to pay of `total` and `tips`.
+    pub left_to_pay: u64,
+    /// What the driver has to give back.
+    pub to_refund: u64,
 }
 
 impl Account {
@@ -71,11 +107,7 @@ impl Account {
     /// # Errors
     /// When the node is no driver, or its rides cannot be read.
     pub async fn earnings(&self, from_ms: u64, to_ms: u64) -> Result<Vec<RideEarnings>, Error> {
-        let mut all = Vec::new();
-        for ride in self.ended_rides(from_ms, to_ms).await? {
-            all.extend(self.earned_by(ride).await?);
-        }
-        Ok(all)
+        Ok(self.ended_rides(from_ms, to_ms).await?.into_iter().filter_map(RideEarnings::of).collect())
     }
 
     /// The rides that this driver began in a period and that are over, newest first.
@@ -83,55 +115,50 @@ impl Account {
     /// # Errors
     /// When the node is no driver, or its rides cannot be read.
     pub async fn ended_rides(&self, from_ms: u64, to_ms: u64) -> Result<Vec<RideView>, Error> {
+        let page = |before, limit| async move {
+            Ok(self.node().rides_page(before, limit).await.map(|it| (it.items, it.next))?)
+        };
+        self.read_period(from_ms..to_ms, page, |ride| ride).await
+    }
+
+    /// What proves the rows of a statement for a period, and the balance of each, newest first.
+    ///
+    /// # Errors
+    /// As [`Account::earnings`].
+    pub async fn statement_rows(&self, from_ms: u64, to_ms: u64) -> Result<Vec<(RideProof, Balance)>, Error> {
+        let page = |before, limit| async move { Ok(self.node().proven_rides_page(before, limit).await?) };
+        let rides = self.read_period(from_ms..to_ms, page, |(ride, _)| ride).await?;
+        let row = |(_, proof): (RideView, Option<_>)| {
+            let (receipt, notes) = proof?;
+            Some((RideProof::of_income(receipt, &notes), notes.account?.balance))
+        };
+        Ok(rides.into_iter().filter_map(row).collect())
+    }
+
+    /// Reads only the pages of a period, and keeps this driver's ended rides.
+    async fn read_period<T, Page: Future<Output = Result<(Vec<T>, Option<RideId>), Error>>>(
+        &self,
+        period: Range<u64>,
+        page: impl Fn(Option<RideId>, usize) -> Page,
+        view: impl Fn(&T) -> &RideView,
+    ) -> Result<Vec<T>, Error> {
         self.require_driver().map_err(|_| Error::WrongRole("only a driver has earnings and a statement"))?;
         let counts = |ride: &RideView| {
-            ride.role == Role::Driver
-                && ride.state.is_over()
-                && (from_ms..to_ms).contains(&ride.created.as_millis())
+            ride.role == Role::Driver && ride.state.is_over() && period.contains(&ride.created.as_millis())
         };
-        let (mut rides, mut before) = (Vec::new(), None);
+        // An id may be later than its ride's start, if the clock was set back between the two.
+        let end = Timestamp::from_millis(period.end.saturating_add(CLOCK_STEP_MAX_MS));
+        let (mut rides, mut before, mut limit) =
+            (Vec::new(), end.ok().map(|end| RideId::new(end, 0)), FIRST_PAGE_RIDES);
         loop {
-            let page = self.node().rides_page(before, RIDES_PER_PAGE).await?;
-            before = page.next.filter(|last| last.made().is_none_or(|made| made.as_millis() >= from_ms));
-            rides.extend(page.items.into_iter().filter(counts));
+            let (items, next) = page(before, limit).await?;
+            rides.extend(items.into_iter().filter(|item| counts(view(item))));
+            before = next.filter(|last| last.made().is_none_or(|made| made.as_millis() >= period.start));
             if before.is_none() {
                 return Ok(rides);
             }
+            limit = RIDES_MAX;
         }
-    }
-
-    async fn earned_by(&self, ride: RideView) -> Result<Option<RideEarnings>, Error> {
-        let sums = [signed_cost(&ride), unsigned_claim(&ride)];
-        let Some((_, currency)) = ride.fare.filter(|_| sums != [None, None]) else { return Ok(None) };
-        let notes = self.node().notes(ride.ride).await?;
-        let [signed, claim] = sums.map(|sum| sum.map_or(0, Amount::minor));
-        let paid = notes.paid.map(|paid| paid.amount.amount.minor());
-        // A toll is in the bill, but in no claim.
-        let billed = notes.billed.map_or(0, |bill| bill.amount.minor());
-        let total = signed.max(claim.max(billed).min(paid.unwrap_or(0)));
-        // What is rounded off a payment is no open claim, and no smaller tip.
-        let step = self.cash_step(currency);
-        let is_paid = |sum: u64| {
-            let least = Amount::from_minor(sum).map_or(sum, |sum| step.round(sum).minor());
-            paid.is_some_and(|paid| (least..=sum).contains(&paid))
-        };
-        let promised = notes.tip.minor();
-        let tip =
-            paid.filter(|_| !is_paid(total + promised)).map_or(promised, |paid| paid.saturating_sub(total));
-        let claimed = if is_paid(claim) { 0 } else { claim.saturating_sub(total) };
-        let is_driver_signed = total > signed;
-        Ok(Some(RideEarnings {
-            ride,
-            currency,
-            total,
-            tip,
-            claimed,
-            is_driver_signed,
-            is_by_taximeter: notes.is_fare_by_taximeter,
-            taximeter_sum: notes.taximeter_sum.map_or(0, Amount::minor).min(total),
-            is_corrected: notes.is_corrected,
-            stars: notes.stars,
-        }))
     }
 }
 
@@ -152,6 +179,8 @@ pub fn totals<'a>(rides: impl IntoIterator<Item = &'a RideEarnings>) -> Vec<Tota
                 by_taximeter: 0,
                 taximeter_sum: 0,
                 corrected: 0,
+                left_to_pay: 0,
+                to_refund: 0,
             });
             all.len() - 1
         });
@@ -165,6 +194,8 @@ pub fn totals<'a>(rides: impl IntoIterator<Item = &'a RideEarnings>) -> Vec<Tota
         sum.corrected += if earned.is_corrected { earned.total } else { 0 };
         sum.by_taximeter += if earned.is_by_taximeter { earned.total } else { 0 };
         sum.taximeter_sum += earned.taximeter_sum;
+        sum.left_to_pay += earned.balance.left_to_pay().minor();
+        sum.to_refund += earned.balance.to_refund().minor();
     }
     all
 }

@@ -23,7 +23,6 @@ mod remote_travel;
 mod setup;
 mod site;
 mod storage;
-mod sums;
 mod user;
 
 // The one place of this crate that knows the platform.

@@ -4,6 +4,7 @@ use hailmesh_account::earnings::{RideEarnings, Totals};
 use hailmesh_account::{self as account, ChosenDriver, OnlinePeriod, PayeeCard, SavedPlace, UserDetails};
 use hailmesh_types::Currency;
 
+use crate::json::account::known_balance_json;
 use crate::schemas::{
     Choice, ChosenJson, Code, DriverCardJson, EarnedJson, EarnedRideJson, MeJson, Money, OnlineJson, Problem,
     SavedPlaceJson,
@@ -80,14 +81,21 @@ pub(crate) fn earned_ride_json(earned: &RideEarnings) -> EarnedRideJson {
         taximeter: earned.is_by_taximeter,
         corrected: earned.is_corrected,
         stars: earned.stars,
+        balance: known_balance_json(earned.balance),
     }
 }
 
 pub(crate) fn earned_json(totals: &Totals) -> EarnedJson {
     let [total, tips, claimed] = sums(totals.currency, [totals.total, totals.tips, totals.claimed]);
-    let [driver_signed, by_taximeter, taximeter_sum, corrected] =
-        [totals.driver_signed, totals.by_taximeter, totals.taximeter_sum, totals.corrected]
-            .map(|amount| (amount > 0).then(|| Money { amount, ..total.clone() }));
+    let [driver_signed, by_taximeter, taximeter_sum, corrected, left_to_pay, to_refund] = [
+        totals.driver_signed,
+        totals.by_taximeter,
+        totals.taximeter_sum,
+        totals.corrected,
+        totals.left_to_pay,
+        totals.to_refund,
+    ]
+    .map(|amount| (amount > 0).then(|| Money { amount, ..total.clone() }));
     let Totals { rides, completed, .. } = *totals;
     EarnedJson {
         rides,
@@ -99,6 +107,8 @@ pub(crate) fn earned_json(totals: &Totals) -> EarnedJson {
         by_taximeter,
         taximeter_sum,
         corrected,
+        left_to_pay,
+        to_refund,
     }
 }
 

@@ -10,6 +10,7 @@
 #![forbid(unsafe_code)]
 
 #[doc(hidden)]
+pub mod balance;
 pub mod booking;
 mod compat;
 mod contact;
@@ -20,6 +21,7 @@ mod messages;
 mod pass;
 mod prices;
 mod profile;
+mod proof;
 mod refusal;
 mod sealed;
 mod statement;
@@ -38,19 +40,18 @@ pub use link::Link;
 #[doc(hidden)]
 pub use map_certificate::MapCertificate;
 pub use messages::{
-    ANSWER_BYTES_MAX, Application, COMPLAINT_CHARACTERS_MAX, COMPLAINTS_PATH, Complaint, DECLINED, MAP_PATH,
-    MEMBER_PATH, MemberState, MemberStatus, NEWS_PATH, News, QUESTION_LIFE, Question, Refusal,
-    SignedComplaint,
+    ANSWER_BYTES_MAX, Application, COMPLAINT_CHARACTERS_MAX, COMPLAINT_PROOF_PATH, COMPLAINTS_PATH,
+    Complaint, DECLINED, MAP_PATH, MEMBER_PATH, MemberState, MemberStatus, NEWS_PATH, News, QUESTION_LIFE,
+    Question, Refusal, SignedComplaint,
 };
 pub use pass::{Pass, PassError, Vehicle};
 #[doc(hidden)]
 pub use prices::PriceList;
 pub use profile::{Fares, MapHashes, Profile, ProfileError};
+pub use proof::RideProof;
 pub use refusal::{CodedRefusal, OfficeRefusal};
 pub use sealed::{Sealable, Sealed};
-pub use statement::{
-    RideProof, STATEMENT_FILE_BYTES_MAX, SignedRide, Total, write_statement, write_statement_of,
-};
+pub use statement::{STATEMENT_FILE_BYTES_MAX, SignedRide, Total, write_statement};
 pub use statement_reader::StatementReading;
 pub use text::{Base64, FieldError, is_blank};
 pub use waiting::{WAITING_MAX, eviction_candidate};

@@ -16,6 +16,8 @@ pub const MAP_PATH: &str = "/coop/map";
 pub const MEMBER_PATH: &str = "/coop/member";
 /// `POST` a [`Complaint`] or a [`SignedComplaint`]; the answer is `{}` once it is stored.
 pub const COMPLAINTS_PATH: &str = "/coop/complaints";
+/// `POST` a [`RideProof`](crate::RideProof), so that the complaints about its ride show the present sum; the answer is `{}`.
+pub const COMPLAINT_PROOF_PATH: &str = "/coop/complaints/proof";
 /// Maximum size in bytes of an answer but the map.
 pub const ANSWER_BYTES_MAX: usize = 64 << 10;
 /// How far the time of a question may be from the co-op's clock.

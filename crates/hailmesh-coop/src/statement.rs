@@ -1,108 +1,24 @@
 //! A driver's statement: a table for spreadsheets, with a row for each ride and a total for each currency. Every
-//! figure comes from the proof in the column `receipt`.
+//! amount comes from the proof in the column `receipt`. The columns of the balance are the driver's word, because their
+//! proof would show the co-op each tip.
 
 use std::collections::BTreeMap;
 use std::fmt;
 
-use hailmesh_types::{AgreementId, Amount, Currency, NetworkName, PublicKey, Role, Timestamp, csv_field};
-use hailmesh_wire::{
-    CorrectionFacts, CorrectionProof, DecodeError, Outcome, Payment, Receipt, ReceiptFacts, RideState,
-    agreed_claim,
-};
+use hailmesh_types::{AgreementId, Amount, Currency, NetworkName, PublicKey, Timestamp, csv_field};
+use hailmesh_wire::{Balance, DecodeError, FareBasis};
 use jiff::tz::Offset;
 
-use crate::Base64;
+use crate::RideProof;
 
 /// Maximum size in bytes of a statement: enough for some 25,000 rides.
 pub const STATEMENT_FILE_BYTES_MAX: usize = 128 << 20;
 
 pub(crate) const HEADINGS: [&str; 7] = ["time", "ride", "kind", "disputed", "amount", "currency", "receipt"];
-/// The heading of a further column, which a statement has only with a fare from a taximeter. Earlier readers skip it.
-const TAXIMETER_HEADING: &str = "taximeter";
-/// The heading of the last column, which a statement has only with a corrected sum.
-const CORRECTED_HEADING: &str = "corrected";
+/// The headings of further columns. A statement has each only if a row has a `yes` or a sum in it.
+const FURTHER_HEADINGS: [&str; 4] = ["taximeter", "corrected", "left_to_pay", "to_refund"];
 /// The first cell of a row that holds a total.
 pub(crate) const TOTAL_LABEL: &str = "total";
-
-/// What proves a row of a statement. Its cell has each part in Base64, with a space between.
-#[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct RideProof {
-    /// The receipt.
-    pub receipt: Vec<u8>,
-    /// The note that settles the driver's claim: the rider's agreement to it, or the driver's word that it is paid.
-    pub note: Option<Vec<u8>>,
-    /// The correction file, if the ride's ending was corrected.
-    pub correction: Option<CorrectionProof>,
-}
-
-impl RideProof {
-    /// A receipt, with the note that settles its claim.
-    #[must_use]
-    pub const fn new(receipt: Vec<u8>, note: Option<Vec<u8>>) -> Self {
-        Self { receipt, note, correction: None }
-    }
-
-    /// Adds the correction of the ride's ending.
-    #[must_use]
-    pub fn with_correction(self, correction: Option<CorrectionProof>) -> Self {
-        Self { correction, ..self }
-    }
-
-    /// The proof in a cell.
-    pub(crate) fn of_cell(cell: &str) -> Option<Self> {
-        let bytes =
-            |text: &str| text.parse::<Base64>().ok().map(|part| part.0).filter(|part| !part.is_empty());
-        let mut parts = cell.split(' ').map(bytes).collect::<Option<Vec<_>>>()?;
-        let correction = parts.get(1..)?.last().and_then(|last| CorrectionProof::decode(last).ok());
-        parts.truncate(parts.len() - usize::from(correction.is_some()));
-        let mut parts = parts.into_iter();
-        let proof = Self { receipt: parts.next()?, note: parts.next(), correction };
-        parts.next().is_none().then_some(proof)
-    }
-
-    fn cell(&self) -> String {
-        let correction = self.correction.as_ref().map(CorrectionProof::encode);
-        let parts = [&self.receipt].into_iter().chain(&self.note).chain(&correction);
-        parts.map(|part| Base64(part.clone()).to_string()).collect::<Vec<_>>().join(" ")
-    }
-
-    /// The sum of a ride with corrections, and whether only the driver has signed it. A proposal of the driver counts as
-    /// a claim does, and lowers what the rider has signed (P35.5).
-    fn corrected_sum(
-        &self,
-        facts: &ReceiptFacts,
-        corrections: CorrectionFacts,
-    ) -> Result<(Amount, bool), DecodeError> {
-        let agreed = self.note.as_deref().and_then(|note| agreed_claim(note, facts));
-        let signed =
-            corrections.signed.map(|ending| ending.total).or(facts.total).or(agreed).or(facts.fee_conceded);
-        let Some(claimed) = corrections.claimed else { return Ok((signed.unwrap_or_default(), false)) };
-        let signed = signed.filter(|sum| *sum <= claimed.total).unwrap_or_default();
-        let Some(note) = self.note.as_deref().filter(|_| agreed.is_none()) else {
-            return Ok((signed, false));
-        };
-        let collected =
-            Payment { paid: note.into(), payee: None }.verify(facts)?.amount.amount.min(claimed.total);
-        Ok((collected.max(signed), collected > signed))
-    }
-
-    /// The sum of the ride, and whether only the driver has signed it.
-    fn sum(&self, facts: &ReceiptFacts) -> Result<(Amount, bool), DecodeError> {
-        let signed = facts.total.or(facts.fee_conceded).unwrap_or_default();
-        let claim = facts.fee_claimed.filter(|claim| {
-            (*claim).max(facts.asked.unwrap_or_default()) > signed && *claim > Amount::ZERO && !facts.cosigned
-        });
-        let Some((claim, note)) = claim.zip(self.note.as_deref()) else { return Ok((signed, false)) };
-        if agreed_claim(note, facts) == Some(claim) {
-            return Ok((claim, false));
-        }
-        let paid = Payment { paid: note.into(), payee: None }.verify(facts)?.amount.amount;
-        // What was paid beyond the claim and the bill is a tip.
-        let collected = paid.min(claim.max(facts.asked.unwrap_or_default()));
-        Ok((collected.max(signed), collected > signed))
-    }
-}
 
 /// A fare or fee that a rider has signed or a driver has collected, as its receipt proves it.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -135,46 +51,26 @@ pub struct SignedRide {
 }
 
 impl SignedRide {
-    /// Verifies a receipt, whatever its issuer. None if the rider has signed neither a fare nor a fee.
+    /// Verifies a proof, whatever its issuer. None if no fare or fee is signed by the rider, or collected.
     ///
     /// # Errors
-    /// When the receipt is not valid.
-    pub fn of(receipt: &[u8]) -> Result<Option<Self>, DecodeError> {
-        Self::of_proof(&RideProof::new(receipt.to_vec(), None))
-    }
-
-    /// Verifies a receipt and its note. None if no fare or fee is signed by the rider, or collected.
-    ///
-    /// # Errors
-    /// When the receipt or the note is not valid.
-    pub fn of_proof(proof: &RideProof) -> Result<Option<Self>, DecodeError> {
-        let receipt = Receipt::decode(&proof.receipt)?;
-        let facts = receipt.verify(&[])?;
-        let corrections =
-            proof.correction.as_ref().map(|correction| correction.verify(&facts)).transpose()?;
-        let (amount, is_driver_signed) = match corrections {
-            Some(corrections) => proof.corrected_sum(&facts, corrections)?,
-            None => proof.sum(&facts)?,
-        };
-        let ending = corrections.and_then(|said| said.claimed.filter(|_| is_driver_signed).or(said.signed));
-        // What is claimed or conceded after the boarding is a fare.
-        let was_ridden = facts.boarded || facts.states.last() == Some(&RideState::Completed);
-        let is_claimed_fare = proof.note.is_some() && was_ridden
-            || facts.ends.contains(&(Role::Rider, Outcome::CompletedUnilateral));
-        Ok((amount > Amount::ZERO).then(|| Self {
+    /// When the proof is not valid.
+    pub fn of(proof: &RideProof) -> Result<Option<Self>, DecodeError> {
+        let (facts, account) = proof.verify()?;
+        let income = account.income();
+        Ok(account.earned_sum().filter(|_| income.amount > Amount::ZERO).map(|sum| Self {
             agreement: facts.agreement,
             network: facts.network,
             driver: facts.driver_identity,
             at: facts.agreed_at,
             name: facts.request.spoken(),
-            is_fee: ending.map_or(facts.total.is_none() && !is_claimed_fare, |ending| !ending.took_place),
-            is_corrected: ending.is_some(),
-            is_driver_signed,
-            is_by_taximeter: ending.map_or(facts.completed, |ending| ending.took_place)
-                && receipt.is_by_taximeter(),
+            is_fee: !sum.took_place,
+            is_corrected: proof.correction.is_some() && sum.basis != FareBasis::Agreed,
+            is_driver_signed: account.is_income_unsigned(),
+            is_by_taximeter: account.taximeter_sum().is_some(),
             is_disputed: !facts.disputes.is_empty(),
-            amount,
-            currency: facts.fare.1,
+            amount: income.amount,
+            currency: income.currency,
         }))
     }
 
@@ -241,50 +137,54 @@ impl fmt::Display for Total {
     }
 }
 
-/// The statement of these receipts in their order, with times at this offset from UTC.
+/// The statement of these rides in their order, with times at this offset from UTC.
 ///
-/// A receipt without a signed fare or fee gets no row. One that is not valid gets a row of the kind `invalid`
-/// without figures, so that it neither vanishes nor keeps the other rides from the driver.
+/// A ride without a signed or collected sum gets no row. A proof that is not
+/// valid gets a row of the kind `invalid` without figures, so that it neither vanishes nor keeps the other rides from the
+/// driver.
 #[must_use]
-pub fn write_statement(receipts: impl IntoIterator<Item = Vec<u8>>, offset: Offset) -> String {
-    write_statement_of(receipts.into_iter().map(|receipt| RideProof::new(receipt, None)), offset)
-}
-
-/// As [`write_statement`], also with the claims that a note settles.
-#[must_use]
-pub fn write_statement_of(proofs: impl IntoIterator<Item = RideProof>, offset: Offset) -> String {
+pub fn write_statement(rides: impl IntoIterator<Item = (RideProof, Balance)>, offset: Offset) -> String {
     let proven: Vec<_> =
-        proofs.into_iter().map(|proof| (proof.cell(), SignedRide::of_proof(&proof))).collect();
-    let rides = || proven.iter().filter_map(|(_, ride)| ride.as_ref().ok()?.as_ref());
-    let has_taximeter = rides().any(|ride| ride.is_by_taximeter);
-    let has_correction = rides().any(|ride| ride.is_corrected);
+        rides.into_iter().map(|(proof, balance)| (SignedRide::of(&proof), proof, balance)).collect();
+    let signed =
+        || proven.iter().filter_map(|(ride, _, balance)| Some((ride.as_ref().ok()?.as_ref()?, *balance)));
+    let further = |ride: &SignedRide, balance: Balance| {
+        let [taximeter, corrected] =
+            [ride.is_by_taximeter, ride.is_corrected].map(|holds| (holds, yes_or_no(holds).to_owned()));
+        let [rest, surplus] = [balance.left_to_pay(), balance.to_refund()]
+            .map(|sum| (sum > Amount::ZERO, number(sum.minor(), ride.currency)));
+        [taximeter, corrected, rest, surplus]
+    };
+    let mut is_shown = [false; FURTHER_HEADINGS.len()];
+    for (ride, balance) in signed() {
+        is_shown.iter_mut().zip(further(ride, balance)).for_each(|(is_shown, (holds, _))| *is_shown |= holds);
+    }
     let mut text = String::new();
-    let mut row = |cells: [&str; 7], [taximeter, corrected]: [&str; 2]| {
-        let cells = cells
-            .into_iter()
-            .chain(has_taximeter.then_some(taximeter))
-            .chain(has_correction.then_some(corrected));
-        text.push_str(&cells.map(csv_field).collect::<Vec<_>>().join(","));
+    let mut row = |cells: [&str; 7], further: [&str; 4]| {
+        let further =
+            further.into_iter().zip(is_shown).filter_map(|(cell, is_shown)| is_shown.then_some(cell));
+        text.push_str(&cells.into_iter().chain(further).map(csv_field).collect::<Vec<_>>().join(","));
         text.push('\n');
     };
-    row(HEADINGS, [TAXIMETER_HEADING, CORRECTED_HEADING]);
-    for (receipt, ride) in &proven {
+    row(HEADINGS, FURTHER_HEADINGS);
+    for (ride, proof, balance) in &proven {
         match ride {
             Ok(Some(ride)) => {
                 let [time, name, kind, disputed, amount, currency] = &ride.cells(offset);
+                let further = further(ride, *balance);
                 row(
-                    [time, name, kind, disputed, amount, currency, receipt],
-                    [ride.is_by_taximeter, ride.is_corrected].map(yes_or_no),
+                    [time, name, kind, disputed, amount, currency, &proof.to_string()],
+                    further.each_ref().map(|(_, cell)| cell.as_str()),
                 );
             }
             Ok(None) => {}
-            Err(_) => row(["", "", "invalid", "", "", "", receipt], ["", ""]),
+            Err(_) => row(["", "", "invalid", "", "", "", &proof.to_string()], [""; 4]),
         }
     }
-    for total in Total::of(rides()) {
+    for total in Total::of(signed().map(|(ride, _)| ride)) {
         row(
             [TOTAL_LABEL, "", "", "", &number(total.amount, total.currency), total.currency.as_str(), ""],
-            ["", ""],
+            [""; 4],
         );
     }
     text

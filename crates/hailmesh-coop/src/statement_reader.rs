@@ -94,8 +94,7 @@ impl StatementReader {
     }
 
     fn take_ride(&mut self, line: usize, cells: &[String; 7]) -> Result<(), String> {
-        let proof = RideProof::of_cell(&cells[6]).ok_or("the receipt is missing or damaged")?;
-        let ride = SignedRide::of_proof(&proof)
+        let ride = SignedRide::of(&cells[6].parse::<RideProof>()?)
             .map_err(|error| format!("the receipt is not valid ({})", error.clause))?
             .ok_or("the receipt holds no fare or fee that the rider has signed")?;
         let first = *self.lines.entry(ride.agreement).or_insert(line);

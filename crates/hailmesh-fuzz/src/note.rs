@@ -194,7 +194,9 @@ fn payment(input: &mut Input<'_>, verify: Verifier<'_>) -> Checked {
         let note = Signed::<Note>::decode(bytes).ok().filter(is_of_ride);
         note.ok_or_else(|| Finding("a note counts that is not the driver's about this ride".to_owned()))
     };
-    let Some((amount, _, named)) = drivers(&file.paid)?.body().read().and_then(|said| said.payment()) else {
+    let Some(hailmesh_wire::PaymentTotals { received: amount, payee: named, .. }) =
+        drivers(&file.paid)?.body().read().and_then(|said| said.payment())
+    else {
         return Err(Finding("paid without a paid note".to_owned()));
     };
     let payee = file.payee.as_deref().map(drivers).transpose()?.filter(|note| named == Some(note.id()));

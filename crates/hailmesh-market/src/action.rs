@@ -118,6 +118,17 @@ pub enum Action {
     /// Let a search replace its car by a dearer one, up to this fare, also above the order's limit (riders; P14.7). The
     /// present car stays until the other has agreed. A lower fare takes the consent back, and so does a restart.
     AllowFare(RideId, hailmesh_types::Money),
+    /// Take an action whose sum the user has checked again.
+    Confirmed(Box<Action>),
+}
+
+impl Action {
+    /// Marks the action's sum as one that the user has checked again. Otherwise the node refuses a bill, a payment, a
+    /// refund or a correction of over twice the expected sum or under half of it, and a tip above the fare.
+    #[must_use]
+    pub fn confirmed(self) -> Self {
+        Self::Confirmed(Box::new(self))
+    }
 }
 
 impl From<RideOrder> for Action {

@@ -164,7 +164,7 @@ pub enum SecretPurpose {
     Code = 5,
     /// `[salt 32 ‖ content]` of the contact opening.
     Contact = 6,
-    /// What a rider saw of its driver's ARRIVED: `u64be` milliseconds of its own clock, then `u32be` metres
+    /// What a side saw of the car at its ARRIVED: `u64be` milliseconds of its own clock, then `u32be` metres
     /// if the car was elsewhere (P8.10). A further byte 1, which may also stand alone, says that the car was late (P9.5).
     Arrival = 7,
     /// The counts of the slot's notes, and those about money (P26.6).

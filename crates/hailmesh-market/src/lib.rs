@@ -115,11 +115,12 @@ pub use compat::{in_command::*, in_view::*};
 pub use config::{Config, ConfigError, Timers};
 pub use driver::plan::{DriverStep, PlannedRide};
 pub use hailmesh_types::Role;
+pub use hailmesh_wire::{BillParts, FareBasis};
 pub use input::{InboundId, Input, MessageRef, Origin, OutboundId, WorkOrder};
 pub use journal::{Record, RecoverError, RideId, SlotRef};
 pub use marketplace::Marketplace;
 pub use marketplace::quoted_car::QuotedCar;
-pub use notes::{NoteCommand, RideNotes};
+pub use notes::{MovementEntry, NoteCommand, RideNotes};
 #[doc(hidden)]
 pub use order::DeskTerms;
 pub use order::{RideOrder, STOPS_MAX, Waypoint};
@@ -128,9 +129,9 @@ pub use peers::link::NetworkPath;
 pub use preferences::Preferences;
 pub use ride::boarding::{Boarding, DRIVERS_END_TIMEOUT};
 pub use ride::correction::{Correction, Corrections};
-pub use ride::details::{BillParts, RideDetails};
+pub use ride::details::RideDetails;
 pub use ride::earlier_car::EarlierCar;
-pub use ride::fare::{Fare, FareBasis};
+pub use ride::fare::Fare;
 pub use ride::history::StoredRide;
 #[doc(hidden)]
 pub use ride::mail;

@@ -1,4 +1,4 @@
-//! Faults that a test puts into the market, to show that the checks of service find them. Without the feature
+//! Faults that a test puts into the market, to show that the checks of service and of mistakes find them. Without the feature
 //! `seeded-bugs`, none can be active, and the compiler removes their code.
 
 /// A fault of the market.
@@ -23,6 +23,12 @@ pub enum ServiceBug {
     HalvesEstimates,
     /// The window never holds a question back.
     IgnoresCongestion,
+    /// A driver claims the fare for a boarding that its rider has confirmed and taken back.
+    ClaimsOnTakenBackWord,
+    /// Erasing the contact details of a ride also erases its payments and refunds.
+    ErasesPayments,
+    /// Waiting counts from the driver's report of the arrival, wherever the car is.
+    WaitsAnywhere,
 }
 
 #[cfg(feature = "seeded-bugs")]

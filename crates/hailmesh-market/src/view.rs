@@ -6,7 +6,7 @@ use hailmesh_types::{
     AgreementId, Amount, Cell, Currency, Duration, GeoPoint, Money, PeerKey, Private, PublicKey, Role, Seats,
     Tariff, Timestamp,
 };
-use hailmesh_wire::{AcceptMode, RideState, VehicleCard};
+use hailmesh_wire::{AcceptMode, RideAccount, RideState, VehicleCard};
 
 use crate::journal::RideId;
 use crate::matching::Explain;
@@ -36,7 +36,7 @@ pub struct RideView {
     pub role: Role,
     /// The ride's current state.
     pub state: RideState,
-    /// The side whose user cancelled the ride, if it is cancelled.
+    /// The side whose user cancelled the ride, if it is cancelled. None if both have corrected it to no ride.
     pub cancelled_by: Option<Role>,
     /// The other side's signing key, once there is one.
     pub counterparty: Option<PublicKey>,
@@ -59,6 +59,10 @@ pub struct RideView {
     pub claimed: Option<Amount>,
     /// The fee that the rider has conceded by cancelling.
     pub conceded: Option<Amount>,
+    /// What is owed, proposed, paid, tipped and returned, and the balance. None for a search.
+    pub account: Option<RideAccount>,
+    /// The stars that the other side has given, 1 to 5.
+    pub stars: Option<u8>,
     /// What each side disputes, in its own words.
     pub disputes: Vec<(Role, String)>,
     /// When the ride began here.

@@ -5,9 +5,11 @@
 
 use std::net::IpAddr;
 
-use hailmesh_coop::{Complaint, OfficeRefusal, SignedComplaint};
-use hailmesh_types::{Money, Timestamp};
-use hailmesh_wire::{Header, Kind, Receipt, ReceiptFacts};
+use hailmesh_coop::{Complaint, OfficeRefusal, RideProof, SignedComplaint};
+use hailmesh_types::Timestamp;
+use hailmesh_wire::{
+    Balance, CorrectionProof, Header, Kind, Note, Receipt, ReceiptFacts, RideAccount, Signed,
+};
 use serde::Serialize;
 use sha2::{Digest as _, Sha256};
 use sqlx::Row as _;
@@ -51,8 +53,13 @@ pub struct Filed {
     /// When the ride was agreed.
     #[serde(serialize_with = "as_text")]
     pub ride_at: jiff::Timestamp,
-    /// The final fare that both have signed, with its currency.
+    /// The fare or fee that binds the rider, with its currency.
     pub total: Option<String>,
+    /// Whether both sides have signed a correction of the ride's ending.
+    pub corrected: bool,
+    /// Who owes whom, as far as the rider's node or the desk has told the office.
+    #[serde(with = "hailmesh_coop::balance", skip_serializing_if = "Balance::is_unknown")]
+    pub balance: Balance,
     /// The rider's words.
     pub text: String,
     /// How the rider can be reached; may be empty.
@@ -125,7 +132,7 @@ impl Office {
         .bind(column(now))
         .bind(facts.request.spoken())
         .bind(column(facts.agreed_at))
-        .bind(facts.total.map(|amount| Money { amount, currency: facts.fare.1 }.to_string()))
+        .bind(RideAccount::of_receipt(&facts, []).ok().as_ref().and_then(total_of))
         .bind(text)
         .bind(contact)
         .bind(receipt.0)
@@ -135,6 +142,28 @@ impl Office {
         .execute(&mut *tx.sql)
         .await?;
         Ok(tx.commit().await?)
+    }
+
+    /// Gives the complaints about a ride the sum and the balance that a proof shows. A driver holds the same files, so a
+    /// proof counts only if its receipt and its correction are no older than the stored ones.
+    ///
+    /// # Errors
+    /// When the proof is not valid, or the store fails.
+    pub async fn update_complaints(&self, proof: &RideProof) -> Result<()> {
+        let (facts, account) =
+            proof.verify().map_err(|error| OfficeError::Invalid(format!("proof: {error}")))?;
+        let notes = proof.correction.iter().flat_map(CorrectionProof::envelopes).map(Signed::<Note>::decode);
+        let correction =
+            notes.flatten().find(|note| *note.signer() == facts.rider).map(|note| note.body().counter);
+        let balance = hailmesh_coop::balance::serialize(&account.balance, serde_json::value::Serializer);
+        let update = sqlx::query(
+            "UPDATE complaint SET total = ?1, correction = ?2, balance = ?3, receipt = ?4 \
+             WHERE agreement = ?5 AND coalesce(correction, -1) <= coalesce(?2, -1) AND length(receipt) <= length(?4)",
+        );
+        let update =
+            update.bind(total_of(&account)).bind(correction).bind(balance.ok().map(|it| it.to_string()));
+        update.bind(&proof.receipt).bind(&facts.agreement.as_bytes()[..]).execute(&self.pool).await?;
+        Ok(())
     }
 
     /// Marks a complaint as dealt with.
@@ -217,10 +246,13 @@ impl OfficeTransaction {
 
     async fn complaints_that_are(&mut self, closed: bool, limit: u32, offset: u32) -> Result<Vec<Filed>> {
         let rows = sqlx::query(
-            "SELECT id, at, serial, ride, ride_at, total, text, contact, closed, signed, identity, \
+            "SELECT id, at, serial, ride, ride_at, total, correction, balance, text, contact, closed, signed, identity, \
                  json_extract(form, '$.name') AS name \
              FROM complaint JOIN member ON identity = member WHERE closed = ? ORDER BY id DESC LIMIT ? OFFSET ?",
         );
+        let read_balance = |json: String| {
+            hailmesh_coop::balance::deserialize(&mut serde_json::Deserializer::from_str(&json)).ok()
+        };
         let filed = |row: &SqliteRow| {
             Ok(Filed {
                 id: row.try_get("id")?,
@@ -229,6 +261,11 @@ impl OfficeTransaction {
                 ride: row.try_get("ride")?,
                 ride_at: shown(row.try_get("ride_at")?),
                 total: row.try_get("total")?,
+                corrected: row.try_get::<Option<u8>, _>("correction")?.is_some(),
+                balance: row
+                    .try_get::<Option<String>, _>("balance")?
+                    .and_then(read_balance)
+                    .unwrap_or_default(),
                 text: row.try_get("text")?,
                 contact: row.try_get("contact")?,
                 closed: row.try_get("closed")?,
@@ -271,6 +308,10 @@ impl OfficeTransaction {
             sqlx::query("DELETE FROM complaint WHERE id = (SELECT min(id) FROM complaint WHERE closed)");
         Ok(oldest.execute(&mut *self.sql).await?.rows_affected() == 1)
     }
+}
+
+fn total_of(account: &RideAccount) -> Option<String> {
+    account.owed.map(|owed| owed.total.to_string())
 }
 
 fn no_complaint(id: i64) -> CodedError {

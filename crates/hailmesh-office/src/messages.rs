@@ -18,6 +18,7 @@ const DESK_CODES: &[(&str, &[&str])] = &[
     ("ride_too_long", &[]),
     ("text_too_long", &[]),
     ("change_total_differs", &["sum"]),
+    ("sum_unusual", &["sum", "expected"]),
     ("correction_expired", &[]),
     ("too_many_corrections", &[]),
 ];

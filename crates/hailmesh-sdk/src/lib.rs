@@ -61,8 +61,8 @@ pub mod node {
     #[doc(inline)]
     pub use hailmesh_market::{
         Action, Boarding, Completion, Correction, Corrections, DriverProfile, DriverStep, Event, Fare,
-        FareBasis, NoMatch, NoteCommand, PossibleAction, Quote, Response, RideDetails, RideId, RideOrder,
-        RideRequest, RideView, TaximeterReading, Update, Wanted, Waypoint,
+        FareBasis, MovementEntry, NoMatch, NoteCommand, PossibleAction, Quote, Response, RideDetails, RideId,
+        RideOrder, RideRequest, RideView, TaximeterReading, Update, Wanted, Waypoint,
         codes::{BoardingRefusal, Refusal},
         notes::Message,
         route::{ChangeState, ChangeView, Itinerary},
@@ -71,7 +71,7 @@ pub mod node {
     pub use hailmesh_node::{
         ActionError, EventItem, NodeError, NodeEvent, NodeHandle, NodeStatus, NodeUpdate, Numbered, Problem,
         QuoteAnswer, SearchAnswer, SearchRequest, StartError, UpdateStream, config,
-        wire::{PaymentMethod, ReceiptFacts, RideEnding, RideState},
+        wire::{Balance, MovementKind, PaymentMethod, ReceiptFacts, RideAccount, RideEnding, RideState},
     };
     #[doc(no_inline)]
     pub use hailmesh_node::{market, wire};

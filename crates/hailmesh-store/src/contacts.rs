@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use hailmesh_market::journal::RideId;
+use hailmesh_market::journal::{RideId, SecretPurpose};
 use hailmesh_types::Timestamp;
 
 /// How long a new journal keeps other people's contact details after a ride has ended.
@@ -18,7 +18,7 @@ pub enum EndedRides {
     Before(Timestamp),
     /// This one.
     One(RideId),
-    /// As `Before`, for a desk: a rider's slots lose every secret, since their places and names are those of callers.
+    /// As `Before`, for a desk: a rider's slots also lose their places and codes, which are those of callers.
     #[doc(hidden)]
     AllSecretsBefore(Timestamp),
     /// As `AllSecretsBefore`, for one ride.
@@ -26,8 +26,12 @@ pub enum EndedRides {
     AllSecretsOf(RideId),
 }
 
+/// The secrets that no erasure takes, because the ride's account rests on them. They name no person and no place.
+pub(crate) const LASTING_SECRETS: [SecretPurpose; 3] =
+    [SecretPurpose::Boarding, SecretPurpose::Arrival, SecretPurpose::Notes];
+
 impl EndedRides {
-    /// Whether a rider's slots lose every secret.
+    /// Whether a rider's slots lose every secret but the [`LASTING_SECRETS`].
     pub(crate) const fn takes_all_secrets(self) -> bool {
         matches!(self, Self::AllSecretsBefore(_) | Self::AllSecretsOf(_))
     }

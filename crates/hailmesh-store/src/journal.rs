@@ -1,10 +1,11 @@
 //! What every kind of journal does. [`Store`](crate::Store) describes each call.
 
+use std::ops::RangeInclusive;
 use std::pin::Pin;
 use std::time::Duration;
 
 use hailmesh_market::journal::{Record, RideId};
-use hailmesh_types::PeerKey;
+use hailmesh_types::{PeerKey, StatementId};
 use tokio::sync::Mutex;
 
 use crate::memory::Memory;
@@ -21,6 +22,7 @@ pub(crate) trait Journal: Send + Sync {
     fn ended_order(&self, key: OrderKey) -> Reply<'_, Option<String>>;
     fn ended(&self, before: Option<RideId>, limit: usize) -> Reply<'_, Vec<Vec<Record>>>;
     fn ride(&self, ride: RideId) -> Reply<'_, Vec<Record>>;
+    fn requested(&self, requests: RangeInclusive<StatementId>, limit: usize) -> Reply<'_, Vec<RideId>>;
     fn erase_contacts<'a>(&'a self, rides: EndedRides, spared: &'a [RideId]) -> Reply<'a, Vec<RideId>>;
     fn contacts_kept(&self) -> Reply<'_, Option<Duration>>;
     fn peers(&self) -> Reply<'_, Vec<(PeerKey, String)>>;
@@ -72,6 +74,10 @@ impl Journal for Mutex<Memory> {
 
     fn ride(&self, ride: RideId) -> Reply<'_, Vec<Record>> {
         Box::pin(async move { Ok(self.lock().await.ride(ride)) })
+    }
+
+    fn requested(&self, requests: RangeInclusive<StatementId>, limit: usize) -> Reply<'_, Vec<RideId>> {
+        Box::pin(async move { Ok(self.lock().await.requested(&requests, limit)) })
     }
 
     fn erase_contacts<'a>(&'a self, rides: EndedRides, spared: &'a [RideId]) -> Reply<'a, Vec<RideId>> {

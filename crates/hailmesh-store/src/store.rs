@@ -1,12 +1,13 @@
 //! The store that the node uses, for all kinds of journal.
 
 use std::fmt;
+use std::ops::RangeInclusive;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
 use hailmesh_market::journal::{Record, RideId};
-use hailmesh_types::{PeerKey, PublicKey, Timestamp};
+use hailmesh_types::{PeerKey, PublicKey, StatementId, Timestamp};
 use hailmesh_wire::SigningKey;
 
 use crate::journal::Journal;
@@ -221,6 +222,18 @@ impl Store {
     /// As [`Store::load`].
     pub async fn ended(&self, before: Option<RideId>, limit: usize) -> Result<Vec<Vec<Record>>, Error> {
         self.journal.ended(before, limit).await
+    }
+
+    /// The newest rides that have one of these REQUESTs, at most `limit`.
+    ///
+    /// # Errors
+    /// As [`Store::load`].
+    pub async fn requested(
+        &self,
+        requests: RangeInclusive<StatementId>,
+        limit: usize,
+    ) -> Result<Vec<RideId>, Error> {
+        self.journal.requested(requests, limit).await
     }
 
     /// All slots of one ride, ended or not, oldest first; empty for an unknown ride.

@@ -7,6 +7,8 @@
 //! The name proves nothing; the boarding code shows that the right driver and rider have
 //! met (P8.6).
 
+use std::ops::RangeInclusive;
+
 use crate::ids::StatementId;
 
 impl StatementId {
@@ -15,6 +17,28 @@ impl StatementId {
     pub fn spoken(&self) -> String {
         let [first, second, ..] = *self.as_bytes();
         format!("{}-{}", FIRST[usize::from(first)], SECOND[usize::from(second)])
+    }
+
+    /// The ids whose [name](Self::spoken) begins with this text, which the order of the words makes a range. None if no
+    /// name does.
+    #[must_use]
+    pub fn spoken_range(start: &str) -> Option<RangeInclusive<Self>> {
+        fn span(words: &[&str; 256], fits: impl Fn(&str) -> bool) -> Option<[u8; 2]> {
+            let places = || (0..=u8::MAX).filter(|place| fits(words[usize::from(*place)]));
+            Some([places().next()?, places().next_back()?])
+        }
+        let [first, second] = match start.split_once('-') {
+            Some((first, second)) => {
+                [span(&FIRST, |word| word == first)?, span(&SECOND, |word| word.starts_with(second))?]
+            }
+            None => [span(&FIRST, |word| word.starts_with(start))?, [0, u8::MAX]],
+        };
+        let bound = |end: usize, rest| {
+            let mut bytes = [rest; 32];
+            bytes[..2].copy_from_slice(&[first[end], second[end]]);
+            Self::from_bytes(bytes)
+        };
+        Some(bound(0, 0)..=bound(1, u8::MAX))
     }
 }
 

@@ -17,6 +17,9 @@ pub struct RideEnding {
 }
 
 impl RideEnding {
+    /// The ride did not take place, and nothing is owed.
+    pub const NO_RIDE: Self = Self { total: Amount::ZERO, extras: Amount::ZERO, took_place: false };
+
     /// An ending. None if the extras are above the total.
     #[must_use]
     pub fn new(took_place: bool, total: Amount, extras: Amount) -> Option<Self> {

@@ -40,6 +40,11 @@ impl CorrectionProof {
         Self { format: 3, drivers, riders, claim: claim.map(<[u8]>::to_vec) }
     }
 
+    /// The envelopes of the file's notes.
+    pub fn envelopes(&self) -> impl Iterator<Item = &[u8]> {
+        [&self.drivers, &self.riders, &self.claim].into_iter().filter_map(Option::as_deref)
+    }
+
     /// The bytes of the file.
     #[must_use]
     pub fn encode(&self) -> Vec<u8> {

@@ -21,6 +21,8 @@
 //! one encoding (P2.4). The value keeps the received bytes, and nodes store, forward and
 //! show those (P2.10).
 //!
+//! [`RideAccount`] works out the money of a ride from its statements and notes.
+//!
 //! [`Kind`] is closed: what the two sides of a ride newly tell each other is a [`NoteContent`].
 //!
 //! `Debug` prints no place, address, contact, free text or secret, here as everywhere.
@@ -29,6 +31,7 @@
 //! to `docs/protocol.md`.
 #![forbid(unsafe_code)]
 
+mod account;
 mod any;
 mod card;
 mod chain;
@@ -64,6 +67,10 @@ mod taximeter;
 mod topic;
 mod unconfirmed;
 
+pub use account::{
+    Balance, BillParts, CorrectionLedger, FareBasis, MoneyNotes, Movement, MovementKind, PROPOSALS_MAX,
+    PaymentTotals, Proposal, RideAccount, Signers, StatedSums, Sum, TypedSum,
+};
 pub use any::{AnyStatement, AnyVerified};
 pub use card::{CardFrame, MemberCard};
 pub use change_proof::{ChangeFacts, ChangeProof};
@@ -90,11 +97,11 @@ pub use hash::{
 };
 pub use heard::Heard;
 pub use kind::Kind;
-pub use payment::{Payment, PaymentFacts, agreed_claim};
+pub use payment::{Payment, PaymentFacts};
 pub use place::{ContactCard, DropPlace, PickupPlace, VehicleCard};
 pub use receipt::{ClaimGrade, Receipt, ReceiptFacts};
 pub use route::Waypoint;
-pub use signatures::{Ed25519, SignatureTag, Signatures, SimulatedSignatures};
+pub use signatures::{Ed25519, SignatureTag, Signatures, SimulatedSignatures, StoredSignatures};
 pub use signed::{Body, Signed, Verified};
 pub use statements::{
     Accept, AcceptMode, Ack, Address, Arrived, BoardAsk, Boarded, Complete, Confirm, Cosign, Counter,

@@ -3,18 +3,20 @@
 
 use std::sync::Arc;
 
-use hailmesh_types::{Amount, Money, Private, PublicKey, Timestamp};
+use hailmesh_types::{Money, Private, PublicKey, Timestamp};
 
 use crate::codec::{self, Bytes, U8, record};
 use crate::limits::STATEMENT_BYTES_MAX;
-use crate::{DecodeError, NetworkId, Note, NoteContent, PaymentMethod, ReceiptFacts, Signed, Verified};
+use crate::{
+    DecodeError, NetworkId, Note, NoteContent, PaymentMethod, PaymentTotals, ReceiptFacts, Signed, Verified,
+};
 
 const CLAUSE: &str = "P26.7";
 
 /// A payment file: the paid and payee notes, byte for byte. **[`Payment::verify`] checks them**, decoding does not.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Payment {
-    /// The paid note.
+    /// The driver's last note about the payment.
     pub paid: Arc<[u8]>,
     /// The driver's first payee note, if there was one and it is not erased.
     pub payee: Option<Arc<[u8]>>,
@@ -36,9 +38,9 @@ record! {
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct PaymentFacts {
-    /// The amount that the driver has received.
+    /// All that the driver has received.
     pub amount: Money,
-    /// The payment method.
+    /// The method of the last payment or refund.
     pub method: PaymentMethod,
     /// When the driver signed the paid note.
     pub at: Timestamp,
@@ -69,7 +71,9 @@ impl Payment {
     /// When a note is not the driver's about that ride, or the payee is not the one that the paid note names.
     pub fn verify(&self, receipt: &ReceiptFacts) -> Result<PaymentFacts, DecodeError> {
         let paid = drivers_note(&self.paid, receipt)?;
-        let Some((amount, method, named)) = paid.body().read().as_ref().and_then(NoteContent::payment) else {
+        let Some(PaymentTotals { received: amount, method, payee: named, .. }) =
+            paid.body().read().as_ref().and_then(NoteContent::payment)
+        else {
             return Err(DecodeError::new(CLAUSE, "its first note is no paid note"));
         };
         let payee = match self.payee.as_ref().map(|bytes| drivers_note(bytes, receipt)).transpose()? {
@@ -87,14 +91,6 @@ impl Payment {
         let amount = Money { amount, currency: receipt.fare.1 };
         Ok(PaymentFacts { amount, method, at: paid.body().issued, payee })
     }
-}
-
-/// The sum to which the rider of a receipt agrees by this note (P9.10); none for any other bytes.
-#[must_use]
-pub fn agreed_claim(note: &[u8], receipt: &ReceiptFacts) -> Option<Amount> {
-    let note = Signed::<Note>::decode(note.to_vec()).ok()?.verify().ok()?;
-    let NoteContent::Agreed(sum) = note.body().read()? else { return None };
-    is_between(&note, receipt, [receipt.rider, receipt.driver]).then_some(sum)
 }
 
 /// Whether a note is about the ride of a receipt, from the first key to the second.

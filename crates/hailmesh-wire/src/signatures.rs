@@ -38,6 +38,25 @@ pub trait Signatures: Debug + Send + Sync {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Ed25519;
 
+/// For showing old rides from a node's own journal, whose signatures it has verified before it stored them. It takes every
+/// signature, so the reader compares each statement's id with the stored one instead.
+#[derive(Debug, Clone, Copy)]
+pub struct StoredSignatures;
+
+impl Signatures for StoredSignatures {
+    fn tag(&self) -> SignatureTag {
+        SignatureTag(u64::MAX)
+    }
+
+    fn sign(&self, key: &SigningKey, message: &[u8]) -> [u8; 64] {
+        Ed25519.sign(key, message)
+    }
+
+    fn verify(&self, _: &PublicKey, _: &[u8], _: &[u8; 64]) -> bool {
+        true
+    }
+}
+
 /// The canonical encodings of the points of small order.
 static SMALL_ORDER: LazyLock<[[u8; 32]; 8]> =
     LazyLock::new(|| EIGHT_TORSION.map(|point| point.compress().to_bytes()));

@@ -2,9 +2,7 @@
 
 use hailmesh_types::{Amount, CashStep, FareError};
 
-use crate::{
-    AnyStatement, Complete, DriverOffer, Extensions, FareItem, FinalFare, ItemCode, Receipt, Request,
-};
+use crate::{Complete, DriverOffer, Extensions, FareItem, FinalFare, ItemCode, Request};
 
 /// In a DRIVER_OFFER: the car charges by its taximeter. In a REQUEST: a [`TaximeterConsent`].
 const TAXIMETER: u16 = 0x0061;
@@ -83,25 +81,5 @@ impl FinalFare {
         let mut items = vec![FareItem { code: ItemCode::Base, amount: sum }];
         items.extend((extra > Amount::ZERO).then_some(FareItem { code: ItemCode::Extra, amount: extra }));
         Ok(Self { items, total, amended: true }.rounded(step))
-    }
-}
-
-impl Receipt {
-    /// Whether the ride went by a taximeter, so that the agreed fare is an estimate. Verify the receipt first.
-    #[must_use]
-    pub fn is_by_taximeter(&self) -> bool {
-        let statements =
-            self.statements.iter().filter_map(|bytes| AnyStatement::decode_kept(bytes.clone()).ok());
-        let mut offer = None;
-        for statement in statements {
-            match statement {
-                AnyStatement::DriverOffer(signed) => offer = Some(signed),
-                AnyStatement::Request(request) => {
-                    return offer.is_some_and(|offer| request.body().is_by_taximeter(offer.body()));
-                }
-                _ => {}
-            }
-        }
-        false
     }
 }

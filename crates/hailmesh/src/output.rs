@@ -354,6 +354,7 @@ pub(crate) fn sum_by(basis: FareBasis, sum: Option<&Money>) -> String {
         FareBasis::Estimate => format!("about {sum}, by the taximeter"),
         FareBasis::Claim => format!("{sum} claimed"),
         FareBasis::Correction => format!("{sum}, corrected"),
+        FareBasis::Discount => format!("{sum}, lowered by the driver"),
         _ => format!("{sum} ({})", basis.name()),
     }
 }

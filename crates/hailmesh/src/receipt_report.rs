@@ -3,8 +3,7 @@
 use hailmesh_types::{Amount, PublicKey, Role};
 use hailmesh_wire::evidence::{self, Finding, Severity};
 use hailmesh_wire::{
-    ClaimGrade, DecodeError, Ed25519, Evidence, FareKind, ItemCode, Outcome, Receipt, ReceiptFacts,
-    RideState, Signed,
+    ClaimGrade, DecodeError, Ed25519, Evidence, FareKind, Outcome, Receipt, ReceiptFacts, RideState, Signed,
 };
 use serde_json::{Value, json};
 
@@ -114,13 +113,8 @@ fn receipt(facts: &ReceiptFacts) -> Value {
 /// The proof as text.
 #[must_use]
 pub fn in_words(proof: &Proof) -> Vec<String> {
-    lines_of(proof, false)
-}
-
-/// The proof as text, for a caller that knows whether the ride went by a taximeter.
-pub(crate) fn lines_of(proof: &Proof, is_by_taximeter: bool) -> Vec<String> {
     match proof {
-        Proof::Receipt(facts) => receipt_in_words(facts, is_by_taximeter),
+        Proof::Receipt(facts) => receipt_in_words(facts),
         Proof::Evidence(finding) => vec![
             format!("valid evidence {} against {}", finding.kind.name(), finding.accused),
             format!("it proves: {}", broken(finding.kind.name())),
@@ -129,8 +123,8 @@ pub(crate) fn lines_of(proof: &Proof, is_by_taximeter: bool) -> Vec<String> {
     }
 }
 
-fn receipt_in_words(facts: &ReceiptFacts, is_by_taximeter: bool) -> Vec<String> {
-    let (fare, currency) = facts.fare;
+fn receipt_in_words(facts: &ReceiptFacts) -> Vec<String> {
+    let ((fare, currency), is_by_taximeter) = (facts.fare, facts.is_by_taximeter);
     let money = |minor: u64| {
         crate::output::money(&hailmesh_api::schemas::Money {
             amount: minor,
@@ -168,25 +162,19 @@ fn receipt_in_words(facts: &ReceiptFacts, is_by_taximeter: bool) -> Vec<String> 
         }
         (None, None) => None,
     };
-    if let Some(bill) = bill {
-        lines.push(bill);
-        for item in &facts.items {
-            let is_off_fixed_fare = item.code == ItemCode::Discount && !is_by_taximeter;
-            let amount = if is_off_fixed_fare { discount(facts, item.amount) } else { item.amount };
-            let what = match item.code {
-                ItemCode::Base if is_by_taximeter => "by the taximeter".to_owned(),
-                ItemCode::Waiting => {
-                    let seconds = facts.waited.as_millis() / 1_000;
-                    format!("for {}:{:02} min of waiting", seconds / 60, seconds % 60)
-                }
-                ItemCode::Extra => "for tolls and extras".to_owned(),
-                ItemCode::Discount if amount > Amount::ZERO => {
-                    "less, as a discount or by rounding".to_owned()
-                }
-                _ => continue,
-            };
-            lines.push(format!("           {} {what}", money(amount.minor())));
-        }
+    if let Some((line, parts)) = bill.zip(facts.bill) {
+        let seconds = facts.waited.as_millis() / 1_000;
+        let parts = [
+            (is_by_taximeter.then_some(parts.ride), "by the taximeter".to_owned()),
+            (Some(parts.waiting), format!("for {}:{:02} min of waiting", seconds / 60, seconds % 60)),
+            (Some(parts.extra), "for tolls and extras".to_owned()),
+            (Some(parts.discount), "less, as a discount or by rounding".to_owned()),
+        ];
+        let parts = parts
+            .into_iter()
+            .filter_map(|(sum, what)| Some((sum.filter(|sum| sum.amount > Amount::ZERO)?, what)));
+        lines.push(line);
+        lines.extend(parts.map(|(sum, what)| format!("           {} {what}", money(sum.amount.minor()))));
     }
     match (fee(facts.fee_conceded), fee(facts.fee_claimed)) {
         (Some(agreed), claimed) if claimed.is_none_or(|claimed| claimed <= agreed) => {
@@ -220,15 +208,6 @@ fn receipt_in_words(facts: &ReceiptFacts, is_by_taximeter: bool) -> Vec<String> 
     }
     lines.push("It proves what was signed, not that a ride took place.".to_owned());
     lines
-}
-
-/// What a bill takes off the agreed fare. Item 8 also holds by how much a fixed fare is below the tariff.
-fn discount(facts: &ReceiptFacts, item: Amount) -> Amount {
-    let total = facts.total.or(facts.asked).filter(|_| facts.fare_kind == FareKind::Fixed);
-    let mut added =
-        facts.items.iter().filter(|item| matches!(item.code, ItemCode::Waiting | ItemCode::Extra));
-    let full = added.try_fold(facts.fare.0, |sum, item| sum.checked_add(item.amount));
-    full.zip(total).map_or(item, |(full, total)| full.saturating_sub(total).min(item))
 }
 
 /// What a piece of evidence proves about its key (P18).

@@ -16,7 +16,7 @@ use super::office::{Office, answer};
 use super::people::{Person, path_of, until};
 use crate::far_car::{VILLAGE, import_region};
 use crate::phones::{place, play_from};
-use crate::process::{FROM, Place, TO, text, texts};
+use crate::process::{FROM, TO, text, texts};
 
 /// A name, a number, a note, and the names of two places.
 const DETAILS: [&str; 5] = ["Caller Quux", "2125550177", "the xyzzy door", "Plugh Lane", "Thud Square"];

@@ -3,13 +3,18 @@
 use std::fs;
 use std::path::Path;
 
-use hailmesh_coop::{StatementReading, write_statement};
+use hailmesh_coop::{RideProof, StatementReading, write_statement};
+use hailmesh_wire::Balance;
 use jiff::tz::Offset;
 use serde_json::{Value, json};
 
 use super::office::Office;
 use super::people::{DRIVER, Person};
 use crate::process::{text, texts};
+
+fn statement_of(receipts: impl IntoIterator<Item = Vec<u8>>, offset: Offset) -> String {
+    write_statement(receipts.into_iter().map(|receipt| (RideProof::new(receipt), Balance::Unknown)), offset)
+}
 
 /// The receipts of the protocol's test vectors. Of the valid ones, three have a signed fare: 17.57, 26.10 and
 /// 17.57 USD.
@@ -24,7 +29,7 @@ fn vectors(kind: &str) -> Vec<Vec<u8>> {
 }
 
 fn statement() -> String {
-    write_statement(vectors("valid"), Offset::constant(7))
+    statement_of(vectors("valid"), Offset::constant(7))
 }
 
 /// The sums that a file proves, and its faults.
@@ -82,7 +87,7 @@ fn a_statement_proves_only_what_its_receipts_prove() {
         (file.clone() + "total,,,,5.00,EUR,", "61.24 USD", "6: a total in EUR without"),
         (rows[..3].concat(), "43.67 USD", "3: the total in USD is missing"),
         (file[..200].to_owned(), "", "2: the receipt is"),
-        (write_statement(with_invalid, Offset::UTC), "61.24 USD", "5: the receipt is not valid"),
+        (statement_of(with_invalid, Offset::UTC), "61.24 USD", "5: the receipt is not valid"),
         (rows[1..].concat(), "", "1: not a statement"),
         (String::new(), "", "1: not a statement"),
         (rows[0].to_owned() + &"x".repeat(70_000), "", "2: the row is too long"),

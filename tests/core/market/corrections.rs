@@ -6,8 +6,8 @@ use hailmesh_market::{
 };
 use hailmesh_types::Amount;
 use hailmesh_wire::{
-    Confirm, CorrectionNote, CorrectionStep, Note, NoteContent, PaymentMethod, RideEnding, RideState,
-    Verified,
+    Confirm, CorrectionNote, CorrectionStep, Note, NoteContent, PaymentMethod, RideAccount, RideEnding,
+    RideState, Verified,
 };
 
 use crate::ride::Pair;
@@ -71,6 +71,12 @@ impl Pair {
         [(self.driver, self.at_driver), (self.rider, self.ride)].map(|(name, ride)| {
             self.world.hosts[name].market.as_ref().unwrap().details(ride, self.world.time(name)).unwrap()
         })
+    }
+
+    /// The driver's account, and the rider's.
+    pub(crate) fn both_accounts(&self) -> [RideAccount; 2] {
+        [(self.driver, self.at_driver), (self.rider, self.ride)]
+            .map(|(name, ride)| self.world.view(name, ride).account.unwrap())
     }
 
     #[track_caller]
@@ -232,14 +238,14 @@ fn a_driver_corrects_a_payment_takes_it_back_and_records_it_again() {
     assert_eq!(pair.drive(paid(total)), Err(Refusal::AlreadyPaid));
     pair.drive(corrected(0)).unwrap();
     pair.world.run(2_000);
-    assert_eq!(pair.both_details().map(|details| details.paid), [None; 2]);
+    assert_eq!(pair.both_accounts().map(|account| account.paid()), [None; 2]);
     pair.drive(paid(total + 1)).unwrap();
     pair.drive(corrected(total)).unwrap();
     assert_eq!(pair.drive(corrected(total + 2)), Err(Refusal::TooManyCorrections));
     pair.restart_both();
-    assert_eq!(pair.both_details().map(|details| details.paid), [Some(usd(total)); 2]);
+    assert_eq!(pair.both_accounts().map(|account| account.paid()), [Some(usd(total)); 2]);
     let facts = receipt(&pair.world, pair.rider, pair.ride).verify(&[]).unwrap();
-    let proof = pair.world.notes(pair.rider, pair.ride).unwrap().paid.unwrap().proof;
+    let proof = pair.world.notes(pair.rider, pair.ride).unwrap().payment.unwrap();
     assert_eq!(proof.verify(&facts).unwrap().amount, usd(total));
 }
 

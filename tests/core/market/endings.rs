@@ -70,8 +70,9 @@ fn a_rider_agrees_to_a_claim_after_the_end_and_contradicts_nothing() {
         let mut pair = Pair::under_way(1100);
         let claimed = pair.claim(is_no_show);
         let notes = pair.world.notes(pair.rider, pair.ride).unwrap();
+        let account = notes.account.unwrap();
         assert_eq!(
-            (notes.claimed.map(|it| it.amount), notes.may_agree, notes.total),
+            (account.claim().map(|it| it.total.amount), notes.may_agree, account.owed),
             (Some(claimed), true, None)
         );
         assert!(!pair.world.notes(pair.driver, pair.at_driver).unwrap().may_agree);
@@ -92,8 +93,8 @@ fn a_rider_agrees_to_a_claim_after_the_end_and_contradicts_nothing() {
         };
         let signed = (None, (!is_no_show).then_some(claimed), is_no_show.then_some(claimed));
         assert_eq!(pair.both(cost), [signed; 2], "{}", pair.world.transcript());
-        let notes = pair.world.notes(pair.driver, pair.at_driver).unwrap();
-        assert_eq!((notes.total.map(|it| it.amount), notes.claimed), (Some(claimed), None));
+        let account = pair.world.view(pair.driver, pair.at_driver).account.unwrap();
+        assert_eq!((account.owed.map(|it| it.total.amount), account.claim()), (Some(claimed), None));
         assert_eq!(pair.world.times_sent(pair.rider, Kind::Cosign), 0, "it would contradict the RELEASE");
         assert_eq!(pair.proven().map(|facts| facts.fee_claimed), [Some(claimed); 2]);
     }

@@ -173,8 +173,8 @@ impl Phones {
                 state: view.state,
                 cancelled_by: view.cancelled_by,
                 claimed: view.claimed,
-                total: notes.total.map(|total| total.amount),
-                paid: notes.paid.map(|paid| paid.amount.amount),
+                total: notes.account.as_ref().and_then(|account| Some(account.owed?.total.amount)),
+                paid: notes.account.as_ref().and_then(|account| Some(account.paid()?.amount)),
                 messages: notes.messages.len(),
             }
         })
@@ -186,7 +186,7 @@ impl Phones {
         assert_eq!((at_rider.state, at_rider.messages), (RideState::Completed, 2), "{case}");
         assert!(at_rider.paid.is_some() && at_rider.total.or(at_rider.claimed) == at_rider.paid, "{case}");
         self.come_back(self.driver);
-        assert_eq!(self.world.notes(self.driver, self.at_driver).unwrap().stars, Some(4), "{case}");
+        assert_eq!(self.world.view(self.driver, self.at_driver).stars, Some(4), "{case}");
     }
 
     fn assert_ride_again(&mut self, case: &str) {
@@ -212,7 +212,7 @@ impl Phones {
     }
 
     fn is_paid_at_rider(&self) -> bool {
-        self.world.notes(self.rider, self.ride).unwrap().paid.is_some()
+        self.world.notes(self.rider, self.ride).unwrap().payment.is_some()
     }
 }
 
@@ -585,5 +585,5 @@ fn a_ride_keeps_its_mail_behind_more_rides_than_one_fetch_names() {
     phones.come_back(phones.rider);
     phones.take(Step::Rate);
     phones.world.run(120_000);
-    assert_eq!(phones.world.notes(phones.driver, phones.at_driver).unwrap().stars, Some(4));
+    assert_eq!(phones.world.view(phones.driver, phones.at_driver).stars, Some(4));
 }

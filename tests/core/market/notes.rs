@@ -114,7 +114,7 @@ fn messages_end_at_their_bound_and_leave_room_for_the_payment() {
     pair.order(Role::Driver, NoteCommand::Paid(pair.at_driver, sum(500), PaymentMethod::Cash)).unwrap();
     pair.world.run(60_000);
     assert_eq!(pair.chat(Role::Rider).len(), 22);
-    assert_eq!(pair.notes(Role::Rider).paid.unwrap().amount.amount, sum(500));
+    assert_eq!(pair.notes(Role::Rider).account.unwrap().paid().unwrap().amount, sum(500));
 }
 
 #[test]
@@ -163,7 +163,7 @@ fn a_ride_keeps_its_first_payee_and_its_payment_verifies_with_its_receipt() {
     pair.order(Role::Driver, card("second")).unwrap();
     pair.order(Role::Rider, NoteCommand::Tip(pair.ride, sum(200))).unwrap();
     pair.world.run(1_000);
-    assert_eq!(pair.notes(Role::Driver).tip, sum(200));
+    assert_eq!(pair.notes(Role::Driver).account.unwrap().tip.amount, sum(200));
     pair.order(Role::Driver, paid.clone()).unwrap();
     pair.world.run(1_000);
     assert!(pair.order(Role::Driver, paid).is_err(), "twice");
@@ -172,9 +172,9 @@ fn a_ride_keeps_its_first_payee_and_its_payment_verifies_with_its_receipt() {
     assert_eq!(notes.phone.unwrap().as_str(), "+628125550100");
     let receipt = pair.world.hosts[pair.rider].market.as_ref().unwrap().receipt(pair.ride).unwrap();
     let receipt = Receipt::decode(&receipt).unwrap().verify(&[]).unwrap();
-    let facts = notes.paid.unwrap().proof.verify(&receipt).unwrap();
+    let facts = notes.payment.unwrap().verify(&receipt).unwrap();
     assert_eq!((facts.amount.amount, facts.payee), (sum(1_200), Some(Private("first".to_owned()))));
-    assert_eq!(notes.total.map(|total| total.amount), receipt.total);
+    assert_eq!(notes.account.unwrap().owed.map(|owed| owed.total.amount), receipt.total);
 }
 
 #[test]
@@ -188,7 +188,10 @@ fn a_rider_takes_only_the_next_note_and_only_what_a_driver_may_say() {
         assert_eq!(pair.forge(counter, &content), FrameContent::None);
     }
     let notes = pair.notes(Role::Rider);
-    assert_eq!((notes.payee, notes.tip), (Some(Private("first".to_owned())), Amount::ZERO));
+    assert_eq!(
+        (notes.payee, notes.account.unwrap().tip.amount),
+        (Some(Private("first".to_owned())), Amount::ZERO)
+    );
 }
 
 #[test]
@@ -212,7 +215,7 @@ fn erasing_contacts_forgets_messages_and_keeps_the_payment() {
     pair.world.hosts[pair.rider].market.as_mut().unwrap().forget_contacts(&[pair.ride]);
     let notes = pair.notes(Role::Rider);
     assert_eq!((notes.messages.len(), notes.phone, notes.payee), (0, None, None));
-    assert_eq!(notes.paid.unwrap().amount.amount, sum(500));
+    assert_eq!(notes.account.unwrap().paid().unwrap().amount, sum(500));
 }
 
 fn site_token() -> SiteToken {

@@ -259,6 +259,6 @@ fn a_rider_who_has_closed_the_app_hears_of_a_payment_in_the_car_that_its_node_ha
     street.drive(first, |_| NoteCommand::Paid(job.ride, fare, PaymentMethod::Cash).into());
     street.world.start(rider);
     street.world.run(120_000);
-    let paid = street.world.notes(rider, street.ride).unwrap().paid;
-    assert_eq!(paid.map(|paid| paid.amount.amount), Some(fare));
+    let paid = street.world.notes(rider, street.ride).unwrap().account.unwrap().paid();
+    assert_eq!(paid.map(|paid| paid.amount), Some(fare));
 }

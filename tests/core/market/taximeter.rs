@@ -83,9 +83,9 @@ impl Pair {
 
     /// The total that both have signed, by a verified receipt that names the taximeter.
     fn signed_total(&self) -> Option<u64> {
-        let receipt = receipt(&self.world, self.rider, self.ride);
-        assert!(receipt.is_by_taximeter());
-        receipt.verify(&[]).unwrap().total.map(Amount::minor)
+        let facts = receipt(&self.world, self.rider, self.ride).verify(&[]).unwrap();
+        assert!(facts.is_by_taximeter);
+        facts.total.map(Amount::minor)
     }
 
     #[track_caller]
@@ -321,7 +321,10 @@ fn a_ride_that_ends_before_its_bill_claims_no_estimate_and_its_payment_is_no_tip
     let mut pair = at_destination(|_| {});
     pair.ride(Action::EndAlone).unwrap();
     pair.world.run(2_000);
-    assert!(pair.riders_details().lacks_sum && pair.world.view(pair.rider, pair.ride).claimed.is_none());
+    assert!(
+        pair.world.view(pair.rider, pair.ride).account.unwrap().lacks_sum()
+            && pair.world.view(pair.rider, pair.ride).claimed.is_none()
+    );
     assert_eq!(pair.riders_details().fare.unwrap().basis, hailmesh_market::FareBasis::Estimate);
     assert_eq!(pair.world.warned(pair.driver, "state what it costs"), 1);
 

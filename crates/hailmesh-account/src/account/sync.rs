@@ -183,6 +183,7 @@ impl Account {
                 }
             };
             outcome = coop.send_complaints(send).await.and(outcome);
+            outcome = coop.update_complaints(self.node()).await.and(outcome);
         }
         coop.report(self.apply_to_node(coop).await.map_err(SyncError::from).and(outcome));
     }

@@ -1,19 +1,26 @@
 //! A rider's complaints, kept in `complaints.json` until the office has them (P28.6).
 
-use hailmesh_coop::{Base64, COMPLAINTS_PATH, Complaint, SignedComplaint};
+use std::collections::BTreeSet;
+use std::sync::PoisonError;
+
+use hailmesh_coop::{Base64, COMPLAINT_PROOF_PATH, COMPLAINTS_PATH, Complaint, RideProof, SignedComplaint};
 use hailmesh_node::market::codes::Refusal;
 use hailmesh_node::market::{Action, Response, RideId};
 use hailmesh_node::{ActionError, NodeHandle};
+use hailmesh_types::Duration;
 use serde::de::IgnoredAny;
 use serde::{Deserialize, Serialize};
 
 use super::Coop;
 use super::office::SyncError;
+use crate::clock::now;
 use crate::error::{AccountRefusal, Error};
 
 /// Maximum number of pending complaints, and of remembered ones.
 const WAITING_COMPLAINTS_MAX: usize = 32;
 const COMPLAINTS_MAX: usize = 256;
+/// For so long after its start a ride's account can change.
+const SETTLING_TIME: Duration = Duration::from_secs(8 * 24 * 3_600);
 
 /// What has become of a complaint.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -118,6 +125,27 @@ impl Coop {
             })?;
         }
         outcome
+    }
+
+    /// Tells the office how the rides of sent complaints stand now, while that can change. A desk does so for its own.
+    pub(crate) async fn update_complaints(&self, node: &NodeHandle) -> Result<(), SyncError> {
+        let sent = self.complaints.get()?.into_iter().filter(|filed| filed.status == ComplaintStatus::Sent);
+        let is_recent = |ride: &RideId| ride.made().is_some_and(|made| now() < made + SETTLING_TIME);
+        for ride in
+            sent.filter_map(|filed| filed.ride.parse().ok()).filter(is_recent).collect::<BTreeSet<RideId>>()
+        {
+            let Some(receipt) = node.receipt(ride).await.map_err(Error::from)? else { continue };
+            let proof = RideProof::of_account(receipt, &node.notes(ride).await.map_err(Error::from)?);
+            let sent_proofs = || self.sent_proofs.lock().unwrap_or_else(PoisonError::into_inner);
+            if sent_proofs().get(&ride) != Some(&proof) {
+                match self.post::<IgnoredAny>(COMPLAINT_PROOF_PATH, &proof).await {
+                    Ok(_) | Err(SyncError::Refused(_)) => _ = sent_proofs().insert(ride, proof),
+                    Err(failure) => return Err(failure),
+                }
+                sent_proofs().retain(|ride, _| is_recent(ride));
+            }
+        }
+        Ok(())
     }
 
     /// Signs and sends a complaint about a ride of the rider's own node.

@@ -9,10 +9,12 @@ pub(crate) mod joined;
 pub(crate) mod membership;
 pub(crate) mod office;
 
+use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
-use hailmesh_coop::{PriceList, Profile, Sealed};
+use hailmesh_coop::{PriceList, Profile, RideProof, Sealed};
 use hailmesh_node::config::Settings;
+use hailmesh_node::market::RideId;
 use hailmesh_node::wire::SigningKey;
 use hailmesh_types::{Message, PublicKey};
 use tokio::sync::watch;
@@ -30,6 +32,8 @@ pub struct Coop {
     transport: Box<dyn OfficeTransport>,
     member: Saved<membership::MembershipState>,
     complaints: Saved<Vec<complaints::FiledComplaint>>,
+    /// What the office has been told of the rides of complaints since this start.
+    sent_proofs: Mutex<BTreeMap<RideId, RideProof>>,
     /// What went wrong in the last sync.
     problem: Mutex<Option<SyncError>>,
 }
@@ -47,6 +51,7 @@ impl Coop {
         Self {
             sealed: watch::Sender::new(joined.sealed().clone()),
             joined: Mutex::new(joined),
+            sent_proofs: Mutex::default(),
             identity,
             transport,
             member: Saved::open(document("member.json")),

@@ -8,7 +8,7 @@ use hailmesh_coop::booking::{
 };
 use hailmesh_coop::{Base64, COMPLAINTS_PATH, Complaint, SignedComplaint};
 use hailmesh_node::market::RideId;
-use hailmesh_node::wire::Payment;
+use hailmesh_node::wire::{Balance, Payment};
 use hailmesh_types::{Hash, Timestamp};
 use serde::de::IgnoredAny;
 use serde::{Deserialize, Serialize};
@@ -23,6 +23,8 @@ use crate::storage::Document;
 
 /// Messages, a payment, a late signature and a correction can follow for so long after the end of a ride.
 const FOLLOW_UP_MS: u64 = 24 * 3_600_000;
+/// A further payment or a refund can follow for so long.
+const SETTLING_MS: u64 = 7 * FOLLOW_UP_MS;
 /// So many of the latest rides keep the driver's photograph, which is half of a copy.
 const PHOTOS_MAX: usize = 8;
 
@@ -130,7 +132,11 @@ impl RideCopy {
             self.erase_contacts();
         }
         self.ended_ms = answer.is_over.then(|| self.ended_ms.unwrap_or(now));
-        self.is_final = self.ended_ms.is_some_and(|end| now.saturating_sub(end) > FOLLOW_UP_MS);
+        let is_settling = self.field("", "account").is_some_and(|account| {
+            !account["paid"].is_null() && account["balance"]["state"] != Balance::Settled.name()
+        });
+        let time = if is_settling { SETTLING_MS } else { FOLLOW_UP_MS };
+        self.is_final = self.ended_ms.is_some_and(|end| now.saturating_sub(end) > time);
         has_news || before != stage(self)
     }
 }

@@ -6,14 +6,13 @@ use std::fmt;
 use hailmesh_coop::watcher::RideReport;
 use hailmesh_node::market::{Boarding, RideId, Role};
 use hailmesh_node::orders::FEED_ENTRIES_KEPT;
-use hailmesh_node::wire::{RideState, VehicleCard};
+use hailmesh_node::wire::{Balance, RideEnding, RideState, VehicleCard};
 use hailmesh_types::{AgreementId, Amount, Message, Money, Timestamp};
 use serde::{Deserialize, Serialize};
 
 use super::order::{Order, was_firm};
 use super::status::{OrderReason, OrderState};
 use super::stored;
-use crate::sums::{signed_cost, unsigned_claim};
 
 /// Maximum number of entries in one answer.
 const ANSWER_ENTRIES_MAX: usize = 256;
@@ -61,7 +60,7 @@ pub struct FeedEntry {
     /// What only the driver has signed.
     #[serde(with = "stored")]
     pub claimed: Option<Money>,
-    /// What the driver has received, by its own word.
+    /// All that the driver has received, by its own word.
     #[serde(with = "stored")]
     pub paid: Option<Money>,
     /// Whether the passenger has boarded; none for a search, and in an entry of release 0.1.4.
@@ -76,6 +75,24 @@ pub struct FeedEntry {
     /// Whether rider and driver have signed a correction of the ending, so that `signed` replaces an earlier sum.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_corrected: bool,
+    /// What the rider has meant as a tip.
+    #[serde(default, with = "stored", skip_serializing_if = "Option::is_none")]
+    pub tip: Option<Money>,
+    /// All that the driver has given back, by its own word.
+    #[serde(default, with = "stored", skip_serializing_if = "Option::is_none")]
+    pub refunded: Option<Money>,
+    /// Whether the rider has signed that it has got all of `refunded`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_refund_confirmed: bool,
+    /// The total of the other side's correction, while it waits for an answer.
+    #[serde(default, with = "stored", skip_serializing_if = "Option::is_none")]
+    pub asked: Option<Money>,
+    /// The total of this side's correction, while it waits for an answer.
+    #[serde(default, with = "stored", skip_serializing_if = "Option::is_none")]
+    pub proposed: Option<Money>,
+    /// Who owes whom. It is unknown until the ride has ended with a sum.
+    #[serde(default, with = "hailmesh_coop::balance", skip_serializing_if = "Balance::is_unknown")]
+    pub balance: Balance,
 }
 
 /// Shows no key, plate or code, which a log must not get by accident.
@@ -128,6 +145,12 @@ impl FeedEntry {
             objections: Vec::new(),
             is_by_taximeter: false,
             is_corrected: false,
+            tip: None,
+            refunded: None,
+            is_refund_confirmed: false,
+            asked: None,
+            proposed: None,
+            balance: Balance::Unknown,
         }
     }
 
@@ -139,7 +162,11 @@ impl FeedEntry {
         if matches!(view.state, Requested | Held | Committed) || lacks_vehicle {
             return Self::new(view.ride, Requested);
         }
-        let money = |amount: Option<Amount>| Some(Money { amount: amount?, currency: view.fare?.1 });
+        let Some(account) = &view.account else {
+            return Self { agreement: view.agreement, ..Self::new(view.ride, view.state) };
+        };
+        let money = |amount| Money { amount, currency: account.currency() };
+        let total = |ending: Option<RideEnding>| Some(money(ending?.total));
         let [boarding_code, boarding_secret] = [&view.boarding_code, &view.boarding_secret].map(|code| {
             code.as_ref()
                 .filter(|_| {
@@ -152,15 +179,24 @@ impl FeedEntry {
             agreement: view.agreement,
             boarding_code,
             boarding_secret,
-            fare: money(view.fare.map(|(fare, _)| fare)),
-            bill: money(view.total.filter(|_| view.state.is_open() && !view.declined)),
-            signed: money(signed_cost(view).filter(|cost| view.signed || *cost > Amount::ZERO)),
-            claimed: money(unsigned_claim(view)),
-            paid: details.paid,
+            fare: view.fare.map(|(fare, _)| money(fare)),
+            bill: account.bill().filter(|_| !view.declined).map(|bill| bill.total),
+            signed: account
+                .owed
+                .map(|owed| owed.total)
+                .filter(|cost| view.signed || cost.amount > Amount::ZERO),
+            claimed: account.claim().map(|claim| claim.total),
+            paid: account.paid(),
+            tip: Some(account.tip).filter(|tip| tip.amount > Amount::ZERO),
+            refunded: account.refunded(),
+            is_refund_confirmed: account.refunded().is_some() && !account.has_unconfirmed_refund(),
+            asked: total(details.corrections.asked),
+            proposed: total(details.corrections.proposed),
+            balance: account.balance,
             boarding: view.agreement.map(|_| details.boarding),
             objections: details.objections.iter().map(|objection| objection.message()).collect(),
             is_by_taximeter: details.is_by_taximeter,
-            is_corrected: details.corrections.signed.is_some(),
+            is_corrected: account.is_corrected,
             ..Self::new(view.ride, view.state)
         }
     }
@@ -274,8 +310,9 @@ impl Feed {
                     entry.state,
                     entry.agreement,
                     entry.boarding_code.is_some(),
-                    entry.is_corrected,
+                    [entry.is_corrected, entry.is_refund_confirmed],
                     [entry.fare, entry.bill, entry.signed, entry.claimed, entry.paid],
+                    [entry.tip, entry.refunded, entry.asked, entry.proposed],
                 )
             };
             let is_question =
@@ -284,7 +321,9 @@ impl Feed {
                 before.boarding != entry.boarding && (before.boarding.is_some() || is_question);
             // A sum that could not be signed, as while another car was in doubt, may be acceptable now.
             let has_fewer_objections = entry.objections.len() < before.objections.len();
-            facts(before) != facts(entry) || is_boarding_new || has_fewer_objections
+            // A stored entry without a balance is not repeated for that alone.
+            let is_balance_new = !before.balance.is_unknown() && before.balance != entry.balance;
+            facts(before) != facts(entry) || is_balance_new || is_boarding_new || has_fewer_objections
         })
     }
 

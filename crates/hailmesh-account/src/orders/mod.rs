@@ -19,6 +19,8 @@ mod store;
 mod stored;
 mod takeover;
 
+use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
 use std::sync::Arc;
 
 use hailmesh_node::market::codes::Refusal;
@@ -276,9 +278,17 @@ impl Orders {
         let mut page = store.feed.page(after);
         drop(store);
         // Only the journal holds a car's details, so that erasing them there is enough.
-        for entry in page.entries.iter_mut().filter(|entry| entry.agreement.is_some()) {
-            let view = self.node.ride(entry.ride).await?.filter(|view| view.agreement == entry.agreement);
-            entry.vehicle = view.and_then(|view| view.vehicle).map(|vehicle| vehicle.0);
+        let has_cars = self.node.role() == Some(Role::Rider);
+        let mut cars = BTreeMap::new();
+        for entry in page.entries.iter_mut().filter(|entry| has_cars && entry.agreement.is_some()) {
+            let car = match cars.entry(entry.ride) {
+                Entry::Occupied(known) => known.into_mut(),
+                Entry::Vacant(new) => {
+                    new.insert(self.node.ride(entry.ride).await?.map(|it| (it.agreement, it.vehicle)))
+                }
+            };
+            let own = car.as_ref().filter(|(agreement, _)| *agreement == entry.agreement);
+            entry.vehicle = own.and_then(|(_, vehicle)| Some(vehicle.clone()?.0));
         }
         Ok(page)
     }

@@ -224,7 +224,10 @@ impl Order {
             self.enter(OrderState::Failed, Some(OrderReason::JournalRestored));
         } else if is_search_cancelled || details.is_cancelled_by_user {
             self.enter(OrderState::Cancelled, None);
-        } else if view.state == RideState::NoShow && (self.options.is_personal || has_seen_car_wait(report)) {
+        } else if view.state == RideState::NoShow
+            && !details.watch.is_car_elsewhere
+            && (self.options.is_personal || has_seen_car_wait(report))
+        {
             // A person who has missed a car is asked before another comes.
             self.enter(OrderState::Failed, Some(OrderReason::NoShow));
         } else if details.watch.is_wrong_passenger && self.may_have_left_in_earlier_car(report) {
@@ -250,6 +253,9 @@ impl Order {
             _ if has_run_out && view.asked == 0 && self.reason == Some(OrderReason::Refused) => None,
             _ if view.no_match.is_some() || !was_firm(view) => self.reason,
             _ if details.watch.is_wrong_passenger => Some(OrderReason::WrongPassenger),
+            _ if view.state == RideState::NoShow && details.watch.is_car_elsewhere => {
+                Some(OrderReason::CarLost)
+            }
             _ if why == Some(&Reason::NoShowClaimed) => Some(OrderReason::NoShow),
             Some(Role::Driver) => Some(OrderReason::DriverCancelled),
             _ => Some(OrderReason::CarLost),

@@ -237,6 +237,12 @@ pub(crate) struct PageQuery {
     limit: Option<usize>,
     /// With the scope `ride`, also list the rides of this rider's bookings. Pages then go strictly by age.
     pub(crate) booked: Option<bool>,
+    /// Instead of a page, the rides whose name or id begins with this text. Of a name, older rides are listed only if no
+    /// open ride and none of the last day has it.
+    #[param(max_length = 64)]
+    pub(crate) name: Option<String>,
+    /// Instead of a page, the rides in which this action is possible now, such as `accept` or `refund`.
+    pub(crate) action: Option<String>,
 }
 
 impl PageQuery {
@@ -299,6 +305,6 @@ mod tests {
 pub(crate) struct TaximeterQuery {
     /// The sum that the taximeter shows, minor units. The first bill of such a ride needs it.
     pub(crate) meter: Option<u64>,
-    /// Whether the driver has checked the sum again, after `taximeter_sum_unusual`.
+    /// Whether the driver has checked the sum again, after `taximeter_sum_unusual` or `sum_unusual`.
     pub(crate) sure: Option<bool>,
 }

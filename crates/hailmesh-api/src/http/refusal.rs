@@ -13,8 +13,7 @@ messages! {
             format!("the destination is {} km away: for such a ride, name max_fare", (dist_m + 500) / 1_000),
         NoPosition = "no_position" => "near: this node has no position yet, so LAT,LON is needed",
         HailsNotAllowed = "hails_not_allowed" => "street hails are not allowed here",
-        AmountMissing = "amount_missing" => "the rider has signed no sum: name the amount that you have received",
-        NotPaid = "not_paid" => "the driver has not said that this ride is paid",
+        NotPaid = "not_paid" => "the driver has recorded no payment for this ride",
         TipTooSmall { sum: Money } = "tip_too_small" => format!("the smallest tip is {sum}"),
         OtherCurrency { sum: Money, currency: Currency } = "other_currency" =>
             format!("{sum}: expected an amount in {currency}"),

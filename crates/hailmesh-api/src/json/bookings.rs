@@ -1,10 +1,13 @@
 //! Converts bookings and promises.
 
 use hailmesh_account::{DeskClient, OwnBooking, feature_names};
-use hailmesh_coop::booking::{BookedCar, BookingState, OpenBooking, OwnPromise, Place, PromiseState};
+use hailmesh_coop::booking::{
+    BookedCar, BookingState, OpenBooking, OwnPromise, Place, PromiseState, RidersAnswer,
+};
 use hailmesh_types::Features;
 use serde::Serialize;
 
+use super::account::known_balance_json;
 use super::to_json::time;
 use crate::schemas::{
     BookingJson, Money, OpenBookingJson, PassengerTextJson, PromiseJson, VehicleJson, WaypointJson,
@@ -67,6 +70,10 @@ pub(crate) fn booking_json(desk: &DeskClient, own: &OwnBooking) -> BookingJson {
         fare: sum(status.and_then(|it| it.fare)),
         fare_basis: settlement.map(|it| name(it.basis)),
         claimed: sum(settlement.and_then(|it| Some(it.asked?.total))),
+        balance: settlement.and_then(|it| known_balance_json(it.balance)),
+        asked_by_coop: sum(settlement
+            .filter(|it| it.riders_answer == Some(RidersAnswer::Awaited))
+            .and_then(|it| Some(it.by_clerk?.total))),
         proposed: sum(settlement.and_then(|it| Some(it.proposed?.total))),
         taximeter: quote.is_some_and(|it| it.is_by_taximeter),
         dist_m: quote.map(|it| it.figures.dist_m),

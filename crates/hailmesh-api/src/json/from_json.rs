@@ -4,8 +4,8 @@
 use hailmesh_account::FEATURE_NAMES;
 use hailmesh_node::SearchRequest;
 use hailmesh_node::config::{RiderSettings, fit_tariff_messages};
-use hailmesh_node::market::Role;
 use hailmesh_node::market::codes::Refusal;
+use hailmesh_node::market::{Action, Role};
 use hailmesh_node::market::{Completion, DriverProfile, RideOrder, RideRequest, TaximeterReading, Waypoint};
 use hailmesh_node::wire::{AcceptMode, VehicleCard};
 use hailmesh_types::{
@@ -378,8 +378,12 @@ pub(crate) fn completion_from_json(json: &CompleteJson) -> Result<Completion, Pr
 /// What a driver has read from its taximeter, if it names a sum.
 pub(crate) fn reading_from_query(query: &TaximeterQuery) -> Result<Option<TaximeterReading>, Problem> {
     let sum = query.meter.map(|minor| amount("meter", minor)).transpose().map_err(in_query)?;
-    let reading = sum.map(TaximeterReading::new);
-    Ok(if query.sure == Some(true) { reading.map(TaximeterReading::confirmed) } else { reading })
+    Ok(sum.map(TaximeterReading::new))
+}
+
+/// The action, marked as checked again if its caller has said `sure`.
+pub(crate) fn confirmed_if(is_sure: bool, action: Action) -> Action {
+    if is_sure { action.confirmed() } else { action }
 }
 
 /// A fare that a driver proposes.

@@ -1,5 +1,6 @@
 //! Converts between the types of the node and the JSON of the API.
 
+pub(crate) mod account;
 pub(crate) mod bookings;
 pub(crate) mod event;
 pub(crate) mod from_json;

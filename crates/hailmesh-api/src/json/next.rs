@@ -3,7 +3,7 @@
 
 use hailmesh_node::market::codes::Objection;
 use hailmesh_node::market::{Boarding, PossibleAction, RideDetails, RideView, Role};
-use hailmesh_node::wire::{RideEnding, RideState};
+use hailmesh_node::wire::{Balance, RideAccount, RideEnding, RideState};
 use hailmesh_types::{Amount, GeoPoint, Money, Private};
 
 use crate::schemas::NextJson;
@@ -51,7 +51,10 @@ fn settling_step(ride: &RideView, details: &RideDetails) -> Option<NextJson> {
         let fate = if details.is_undelivered { "has not reached" } else { "waits for the answer of" };
         return step(None, format!("you say that {}{before}, which {fate} the {other}", in_words(ending)));
     }
-    if details.lacks_sum && ride.role == Role::Driver && is_listed(PossibleAction::Correct) {
+    if ride.account.as_ref().is_some_and(RideAccount::lacks_sum)
+        && ride.role == Role::Driver
+        && is_listed(PossibleAction::Correct)
+    {
         return step(
             Some(PossibleAction::Correct),
             "the ride has ended before your bill: state what it costs".to_owned(),
@@ -73,15 +76,8 @@ fn usual_step(ride: &RideView, details: &RideDetails, reveal: bool) -> Option<Ne
     };
     let destination = if ride.drop.is_some() { "the destination" } else { NAMED_ON_THE_WAY };
     let had_car = ride.history.iter().any(|step| step.state == RideState::Firm);
-    let money = |amount: Amount| {
-        let currency = ride.fare.map(|(_, currency)| currency);
-        currency.map_or_else(|| amount.to_string(), |currency| Money { amount, currency }.to_string())
-    };
-    let cause = if ride.state == RideState::NoShow { "not coming to the car" } else { "cancelling" };
+    let has_paid = ride.account.as_ref().is_some_and(|account| account.paid().is_some());
     let is_car_in_doubt = details.objections.contains(&Objection::OtherCar);
-    if let Some(paid) = details.paid {
-        return step(Some("receipt"), format!("the ride is paid, with {paid}; keep the receipt"));
-    }
     match (ride.role, ride.state) {
         (Role::Driver, RideState::Requested) if ride.wanted.is_some() && details.is_by_taximeter => {
             step(Some("accept"), "accept or decline".to_owned())
@@ -122,7 +118,7 @@ fn usual_step(ride: &RideView, details: &RideDetails, reveal: bool) -> Option<Ne
             Some("request"),
             "your driver has cancelled, and no other car was found within the limit; ask again".to_owned(),
         ),
-        (Role::Rider, RideState::Cancelled) if ride.cancelled_by == Some(Role::Driver) => {
+        (Role::Rider, RideState::Cancelled) if ride.cancelled_by == Some(Role::Driver) && !has_paid => {
             step(Some("request"), "your driver has cancelled; ask for another car".to_owned())
         }
         (Role::Rider, RideState::Arrived | RideState::InProgress) if ride.declined => {
@@ -150,42 +146,72 @@ fn usual_step(ride: &RideView, details: &RideDetails, reveal: bool) -> Option<Ne
             step(None, "you have confirmed this car; if that was a mistake, `deny-boarding` takes it back".to_owned())
         }
         _ if !ride.state.is_over() || !ride.has_receipt => None,
-        (Role::Rider, _) if ride.claimed.is_some() => {
-            let claimed = ride.claimed.map(money).unwrap_or_default();
-            let why = if ride.state == RideState::NoShow { format!(" for {cause}") } else { String::new() };
-            step(Some("accept"), format!("the driver claims {claimed}{why}, which you have not signed"))
+        _ => money_step(ride, details),
+    }
+}
+
+/// The step of an ended ride, which names its balance.
+fn money_step(ride: &RideView, details: &RideDetails) -> Option<NextJson> {
+    let step =
+        |action: Option<&str>, text: String| Some(NextJson { action: action.map(str::to_owned), text });
+    let (account, is_driver) = (ride.account.as_ref()?, ride.role == Role::Driver);
+    let cause = match ride.state {
+        RideState::Completed => "",
+        RideState::NoShow => " for not coming to the car",
+        _ => " for cancelling",
+    };
+    let claim = account.claim().map(|claim| claim.total);
+    let (action, text) = match (account.balance, account.paid(), claim) {
+        (Balance::DriverOwes(_), ..) => {
+            (is_driver.then_some("refund"), account.balance.in_words(Some(ride.role))?)
         }
-        (Role::Rider, RideState::Completed) if !ride.signed => {
-            let due = if details.is_by_taximeter { "the taximeter's sum" } else { "the agreed fare" };
-            step(None, format!("the driver has not confirmed a payment; pay {due} unless you have"))
+        (Balance::Settled, ..) if details.actions.contains(&PossibleAction::ConfirmRefund) => (
+            Some("confirm-refund"),
+            format!("the driver says that you have got {} back", account.refunded()?),
+        ),
+        (Balance::Settled, Some(paid), _) => (
+            Some("receipt"),
+            match account.refunded() {
+                Some(refunded) => {
+                    format!("settled: {paid} was paid, and {refunded} given back; keep the receipt")
+                }
+                None => format!("the ride is paid, with {paid}; keep the receipt"),
+            },
+        ),
+        (_, _, Some(claimed)) if !is_driver => {
+            let why = if ride.state == RideState::NoShow { cause } else { "" };
+            (Some("accept"), format!("the driver claims {claimed}{why}, which you have not signed"))
         }
-        (Role::Rider, RideState::Completed) => {
-            let total = ride.total.map(money).unwrap_or_default();
-            step(Some("receipt"), format!("pay the driver {total}, and keep the receipt"))
-        }
-        (Role::Rider, _) if ride.conceded.is_some() => {
-            let fee = ride.conceded.map(money).unwrap_or_default();
-            step(Some("receipt"), format!("you owe the driver {fee} for {cause}; keep the receipt"))
-        }
-        (Role::Driver, _) if ride.claimed.is_some() => {
-            let claimed = ride.claimed.map(money).unwrap_or_default();
-            let text = format!(
+        (_, None, Some(claimed)) => (
+            Some("receipt"),
+            format!(
                 "you claim {claimed}, which the rider has not signed; you can collect it, and keep the receipt"
-            );
-            step(Some("receipt"), text)
-        }
-        (Role::Driver, RideState::Completed) if !ride.signed => step(
+            ),
+        ),
+        (Balance::RiderOwes(_) | Balance::Claimed(_), Some(paid), _) => (
+            is_driver.then_some("paid"),
+            format!("{}, after {paid}", account.balance.in_words(Some(ride.role))?),
+        ),
+        (Balance::RiderOwes(sum), ..) => (
+            Some("receipt"),
+            match (is_driver, cause) {
+                (true, _) => format!("the rider owes you {sum}{cause}; keep the receipt"),
+                (false, "") => format!("pay the driver {sum}, and keep the receipt"),
+                (false, _) => format!("you owe the driver {sum}{cause}; keep the receipt"),
+            },
+        ),
+        (Balance::Unknown, ..) if is_driver => (
             Some("receipt"),
             "the rider has not signed the fare; the receipt proves what was agreed, so keep it".to_owned(),
         ),
-        (Role::Driver, RideState::Completed) => {
-            let total = ride.total.map(money).unwrap_or_default();
-            step(Some("receipt"), format!("the rider owes you {total}; keep the receipt"))
+        (Balance::Unknown, ..) => {
+            let due = if details.is_by_taximeter { "the taximeter's sum" } else { "the agreed fare" };
+            (None, format!("the driver has not confirmed a payment; pay {due} unless you have"))
         }
-        (Role::Driver, _) if ride.conceded.is_some() => {
-            let fee = ride.conceded.map(money).unwrap_or_default();
-            step(Some("receipt"), format!("the rider owes you {fee} for {cause}; keep the receipt"))
+        _ if ride.state == RideState::Completed => {
+            (Some("receipt"), "settled: nothing is owed; keep the receipt".to_owned())
         }
-        _ => None,
-    }
+        _ => return None,
+    };
+    step(action, text)
 }

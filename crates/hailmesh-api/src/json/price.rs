@@ -4,12 +4,9 @@ use hailmesh_node::market::{Corrections, Fare, OtherCar, PossibleAction};
 use hailmesh_node::wire::RideEnding;
 use hailmesh_types::Currency;
 
-use super::values::{money, vehicle};
-use crate::schemas::{CorrectionJson, EndingJson, Money, OtherCarJson, PriceJson};
-
-fn sum_json(sum: hailmesh_types::Money) -> Money {
-    money(sum.amount, sum.currency)
-}
+use super::account::account_json;
+use super::values::{money, sum_json, vehicle};
+use crate::schemas::{CorrectionJson, EndingJson, OtherCarJson, PriceJson};
 
 pub(crate) fn price_json(fare: &Fare) -> PriceJson {
     PriceJson {
@@ -28,12 +25,13 @@ pub(crate) fn correction_json(corrections: &Corrections, currency: Option<Curren
     let ending_json = |ending: Option<RideEnding>| {
         let (ending, currency) = ending.zip(currency)?;
         let [total, extras] = [ending.total, ending.extras].map(|amount| money(amount, currency));
-        Some(EndingJson { took_place: ending.took_place, total, extras })
+        Some(EndingJson { took_place: ending.took_place, total, extras, by_coop: false })
     };
     CorrectionJson {
         signed: ending_json(corrections.signed),
         asked: ending_json(corrections.asked),
         proposed: ending_json(corrections.proposed),
+        declined: ending_json(corrections.declined),
         before: corrections.before.map(sum_json),
     }
 }
@@ -47,8 +45,9 @@ pub(crate) fn other_car_json(car: &OtherCar, reveal: bool) -> OtherCarJson {
         state: car.state.name().to_owned(),
         boarding: car.boarding.name().to_owned(),
         price: price_json(&car.fare),
-        paid: car.paid.map(sum_json),
-        correction: correction_json(&car.corrections, Some(car.currency)),
+        paid: car.account.paid().map(sum_json),
+        account: Some(account_json(&car.account)),
+        correction: correction_json(&car.corrections, Some(car.account.currency())),
         actions: action_names(&car.actions),
     }
 }

@@ -1,7 +1,6 @@
 //! Converts the types of the node to the JSON of the API.
 
 use base64::Engine as _;
-use hailmesh_account::earnings::{signed_cost, unsigned_claim};
 use hailmesh_account::feature_names;
 use hailmesh_node::market::codes::{Objection, Reason};
 use hailmesh_node::market::matching::Explain;
@@ -9,13 +8,14 @@ use hailmesh_node::market::{
     BillParts, DriverProfile, Fare, FareBasis, Quote, QuotedCar, Repositioning, RideDetails, RideView, Role,
     Snapshot, Wanted,
 };
-use hailmesh_node::wire::RideState;
+use hailmesh_node::wire::{RideAccount, RideState};
 use hailmesh_node::{NodeStatus, PeerInfo, Problem, QuoteAnswer, SearchAnswer, SearchItem};
 use hailmesh_types::{Amount, Cell, Currency, GeoPoint, Place, Private, Tariff, Timestamp};
 
+use super::account::{account_json, known_balance_json};
 use super::price::{action_names, correction_json, other_car_json, price_json};
 use super::trip::Trip;
-pub(crate) use super::values::{money, vehicle};
+pub(crate) use super::values::{money, sum_json, vehicle};
 use crate::json::next::next_step;
 use crate::schemas::{
     AdviceJson, AreaJson, BillJson, CarAreaJson, ContactJson, DisputedJson, EarlierCarJson, ErrorJson,
@@ -301,7 +301,7 @@ pub(crate) fn peer_json(peer: &PeerInfo) -> PeerJson {
 }
 
 pub(crate) fn summary_json(ride: &RideView) -> RideSummary {
-    let in_currency = |amount| Some(money(amount, ride.fare?.1));
+    let account = ride.account.as_ref();
     RideSummary {
         ride_id: ride.ride.to_string(),
         name: ride.name.clone(),
@@ -311,8 +311,9 @@ pub(crate) fn summary_json(ride: &RideView) -> RideSummary {
         counterparty: ride.counterparty.map(|key| key.to_string()),
         agreement: ride.agreement.map(|id| id.to_string()),
         fare: ride.fare.map(|(amount, currency)| money(amount, currency)),
-        cost: signed_cost(ride).and_then(in_currency),
-        claimed: unsigned_claim(ride).and_then(in_currency),
+        cost: account.and_then(RideAccount::cost).map(sum_json),
+        claimed: account.and_then(RideAccount::claim).map(|claim| sum_json(claim.total)),
+        balance: account.and_then(|account| known_balance_json(account.balance)),
         disputed: !ride.disputes.is_empty(),
         created_ms: ride.created.as_millis(),
     }
@@ -363,7 +364,8 @@ impl RideJson {
             period: details.period.clone(),
             taximeter: details.is_by_taximeter,
             price: details.fare.as_ref().map(price_json),
-            corrected: details.corrections.signed.is_some(),
+            account: ride.account.as_ref().map(account_json),
+            corrected: ride.account.as_ref().is_some_and(|account| account.is_corrected),
             correction_asked: correction_json(&details.corrections, currency).asked,
             estimate: details.estimate.map(|sum| money(sum.amount, sum.currency)),
             settle_ms: ride.settle_ms,
@@ -419,6 +421,7 @@ pub(crate) fn details_json(
         waiting: sum(bill.waiting),
         extra: sum(bill.extra),
         discount: sum(bill.discount),
+        total: Some(sum(bill.total)),
     };
     RideDetailsJson {
         asking: details.is_asking,
@@ -445,6 +448,7 @@ pub(crate) fn details_json(
             since: time(car.since),
             until: time(car.until),
         }),
+        pickup_away_m: details.pickup_away_m,
         at_pickup: details.is_at_pickup,
         finishing_another_ride: details.is_finishing_another_ride,
         delayed: details.is_delayed,
@@ -465,7 +469,7 @@ pub(crate) fn details_json(
         other_cars: details.other_cars.iter().map(|car| other_car_json(car, reveal)).collect(),
         overdue: details.is_overdue,
         on_riders_word: details.is_on_riders_word,
-        lacks_sum: details.lacks_sum,
+        lacks_sum: ride.account.as_ref().is_some_and(RideAccount::lacks_sum),
         undelivered: details.is_undelivered,
         dist_m: trip.dist_m,
         duration_ms: trip.duration.map(|time| time.as_millis().into()),

@@ -9,6 +9,10 @@ pub(crate) fn money(amount: Amount, currency: Currency) -> Money {
     Money { amount: amount.minor(), currency: currency.to_string() }
 }
 
+pub(crate) fn sum_json(sum: hailmesh_types::Money) -> Money {
+    money(sum.amount, sum.currency)
+}
+
 pub(crate) fn vehicle(card: &VehicleCard) -> VehicleJson {
     VehicleJson {
         plate: card.plate.to_string(),

@@ -13,7 +13,7 @@ use super::rides::{RideAnswer, answer};
 use crate::app::App;
 use crate::auth::Caller;
 use crate::http::extract::{Params, RidePath};
-use crate::json::from_json::total_from_query;
+use crate::json::from_json::{confirmed_if, total_from_query};
 use crate::schemas::{Code, Problem, RideJson};
 
 /// How a user says that a ride has ended.
@@ -30,6 +30,8 @@ pub(crate) struct CorrectQuery {
     took_place: Option<bool>,
     /// For riders: the `agreement` of one of the ride's `other_cars`. The default is the car that the ride shows.
     car: Option<String>,
+    /// Whether the user has checked the sum again, after `sum_unusual`.
+    sure: Option<bool>,
 }
 
 /// Proposes how a ride has really ended, from its bill until a day after its end. It ends a billed ride. Once the other side has signed the same, the
@@ -48,7 +50,8 @@ pub(crate) async fn correct(
     correction.extras =
         extras.map_err(|error| Problem::new(Code::BadParameter, format!("extra: {error}")))?;
     correction.took_place = query.took_place;
-    app.node.execute(CarQuery { car: query.car }.address(Action::Correct(ride, correction))?).await?;
+    let action = CarQuery { car: query.car }.address(Action::Correct(ride, correction))?;
+    app.node.execute(confirmed_if(query.sure == Some(true), action)).await?;
     answer(&app, scope, ride).await
 }
 

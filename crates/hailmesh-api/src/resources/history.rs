@@ -6,7 +6,6 @@ use axum::http::{HeaderMap, header};
 use axum::response::{IntoResponse, Response};
 use hailmesh_node::RIDES_MAX;
 use hailmesh_node::contacts::EndedRides;
-use hailmesh_node::market::RideNotes;
 use hailmesh_types::{Amount, Money, Timestamp, csv_field};
 
 use crate::app::App;
@@ -43,12 +42,21 @@ const PERSONAL_COLUMNS: [Column; 8] = [
     ("colour", |ride| Some(ride.vehicle.as_ref()?.colour.clone())),
 ];
 
+const MONEY_COLUMNS: [Column; 5] = [
+    ("tip", |ride| number(&ride.account.as_ref()?.tip)),
+    ("paid", |ride| number(ride.account.as_ref()?.paid.as_ref()?)),
+    ("refunded", |ride| number(ride.account.as_ref()?.refunded.as_ref()?)),
+    ("balance", |ride| Some(ride.summary.balance.as_ref()?.state.clone())),
+    ("open", |ride| number(ride.summary.balance.as_ref()?.sum.as_ref()?)),
+];
+
 const TAXIMETER_COLUMN: Column = ("taximeter", |ride| Some(ride.taximeter.to_string()));
 const CORRECTED_COLUMN: Column = ("corrected", |ride| Some(ride.corrected.to_string()));
 
 /// All rides of this node, newest first, however many: a table for spreadsheets, or JSON if `Accept` asks for
-/// it. Totals in the table are in whole units. If a fare came from a taximeter, the table has a further column `taximeter`,
-/// and if an ending was corrected, a column `corrected`.
+/// it. Sums in the table are in whole units. If a fare came from a taximeter, the table has a further column `taximeter`,
+/// and if an ending was corrected, a column `corrected`. The last columns are `tip`, `paid`, `refunded`, the state of the
+/// `balance`, and the sum that is `open`.
 #[utoipa::path(get, path = "/v1/export", tag = "rides", params(ExportQuery), responses(
     (status = 200, description = "All rides", content((String = "text/csv"), (ExportJson = "application/json")))
 ))]
@@ -65,14 +73,8 @@ pub(crate) async fn export(
         // An old ride that is still open comes with the first page, and again on its own.
         let own = page.items.iter().filter(|(ride, _)| page.next.is_none_or(|last| ride.ride >= last));
         for (ride, fare) in own {
-            let notes = if ride.agreement.is_some() {
-                app.node.notes(ride.ride).await?
-            } else {
-                RideNotes::default()
-            };
             items.push(RideJson {
-                taximeter: ride.total.is_some() && notes.is_fare_by_taximeter,
-                corrected: notes.is_corrected,
+                taximeter: ride.account.as_ref().is_some_and(|account| account.taximeter_sum().is_some()),
                 price: fare.as_ref().map(price_json),
                 ..RideJson::new(ride, &Default::default(), reveal)
             });
@@ -130,8 +132,14 @@ pub(crate) async fn erase(
 fn table(rides: &[RideJson], reveal: bool) -> String {
     let taximeter = rides.iter().any(|ride| ride.taximeter).then_some(&TAXIMETER_COLUMN);
     let corrected = rides.iter().any(|ride| ride.corrected).then_some(&CORRECTED_COLUMN);
-    let columns =
-        || COLUMNS.iter().chain(PERSONAL_COLUMNS.iter().filter(|_| reveal)).chain(taximeter).chain(corrected);
+    let columns = || {
+        COLUMNS
+            .iter()
+            .chain(PERSONAL_COLUMNS.iter().filter(|_| reveal))
+            .chain(taximeter)
+            .chain(corrected)
+            .chain(&MONEY_COLUMNS)
+    };
     let line = |fields: Vec<String>| fields.join(",") + "\n";
     let field = |value: Option<String>| csv_field(&value.unwrap_or_default()).into_owned();
     let rows = rides.iter().map(|ride| line(columns().map(|(_, value)| field(value(ride))).collect()));

@@ -28,6 +28,7 @@ pub(crate) mod places;
 pub(crate) mod plan;
 pub(crate) mod preferences;
 pub(crate) mod promises;
+pub(crate) mod ride_list;
 pub(crate) mod rides;
 pub(crate) mod routes;
 pub(crate) mod sessions;

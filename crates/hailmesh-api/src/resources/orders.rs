@@ -13,6 +13,7 @@ use super::trips::requested_trip;
 use crate::app::App;
 use crate::auth::Scope;
 use crate::http::extract::{Body, Params, PathParams, wait_duration};
+use crate::json::account::known_balance_json;
 use crate::json::to_json::{money, time, vehicle};
 use crate::schemas::{
     CancelQuery, Code, FeedEntryJson, FeedJson, OrderJson, OrderRequestJson, OrdersJson, Problem,
@@ -174,5 +175,11 @@ fn entry_json(entry: FeedEntry) -> FeedEntryJson {
         objections: entry.objections,
         taximeter: entry.is_by_taximeter,
         corrected: entry.is_corrected,
+        tip: sum(entry.tip),
+        refunded: sum(entry.refunded),
+        refund_confirmed: entry.is_refund_confirmed,
+        asked: sum(entry.asked),
+        proposed: sum(entry.proposed),
+        balance: known_balance_json(entry.balance),
     }
 }

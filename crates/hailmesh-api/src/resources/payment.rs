@@ -4,31 +4,26 @@ use axum::Json;
 use axum::extract::State;
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
-use hailmesh_node::market::{NoteCommand, RideId, RideNotes};
-use hailmesh_node::wire::PaymentMethod;
+use hailmesh_node::market::codes::Refusal;
+use hailmesh_node::market::{MovementEntry, NoteCommand, RideId};
+use hailmesh_node::wire::{MovementKind, PaymentMethod, RideAccount};
 use hailmesh_pay::{Payee, transfer};
 use hailmesh_types::{Amount, Money, Role};
+use serde::Deserialize;
+use utoipa::IntoParams;
 
-use super::messages::send;
 use crate::account_json::{card_from_json, card_json};
 use crate::app::App;
-use crate::http::extract::{Body, RidePath};
+use crate::http::extract::{Body, Params, RidePath};
 use crate::http::refusal::ApiRefusal;
-use crate::json::from_json::bad;
-use crate::json::to_json::{money, time};
+use crate::json::account::account_json;
+use crate::json::from_json::{bad, confirmed_if, total_from_query};
+use crate::json::to_json::{sum_json, time};
 use crate::qr::qr_rows;
 use crate::schemas::{
-    Code, DriverCardJson, OwnPayeeJson, PaidJson, PayeeJson, PaymentJson, Problem, ReceivedJson, TipJson,
+    Code, CorrectedPaymentJson, DriverCardJson, OwnPayeeJson, PaidJson, PayeeJson, PaymentJson, Problem,
+    ReceivedJson, TipJson,
 };
-
-/// The total and the tip. A claim counts for the driver, and for a rider who can no longer agree to it. A
-/// driver's correction does so also beside a signed sum.
-fn due(notes: &RideNotes) -> Option<Money> {
-    let claimed = notes.claimed.filter(|_| !notes.may_agree);
-    let proposed = claimed.filter(|_| notes.correction.is_some());
-    (proposed.or(notes.total).or(claimed))
-        .map(|total| Money { amount: total.amount.checked_add(notes.tip).unwrap_or(total.amount), ..total })
-}
 
 /// What notes and coins can pay of a sum.
 fn cash(app: &App, sum: Money) -> Money {
@@ -53,8 +48,40 @@ fn payee_json(code: &str, sum: Option<Money>) -> Option<PayeeJson> {
     })
 }
 
-fn amount(minor: u64) -> Result<Amount, Problem> {
-    Amount::from_minor(minor).map_err(|error| bad("amount", error))
+fn amount(field: &str, minor: u64) -> Result<Amount, Problem> {
+    Amount::from_minor(minor).map_err(|error| bad(field, error))
+}
+
+fn method(name: &str) -> Result<PaymentMethod, Problem> {
+    let method = PaymentMethod::ALL.iter().copied().find(|method| method.name() == name);
+    method.ok_or_else(|| Problem::new(Code::BadValue, "method: expected cash, transfer, card or account"))
+}
+
+/// Whether a sum is confirmed.
+#[derive(Debug, Default, Deserialize, IntoParams)]
+#[serde(default)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct SureQuery {
+    /// Whether the user has checked the sum again, after `sum_unusual`.
+    sure: bool,
+}
+
+/// Takes the action, and answers with the ride's payment.
+async fn settle(
+    app: App,
+    ride: RideId,
+    command: NoteCommand,
+    is_sure: bool,
+) -> Result<Json<PaymentJson>, Problem> {
+    app.node.execute(confirmed_if(is_sure, command.into())).await?;
+    show(State(app), RidePath(ride)).await
+}
+
+fn entry(kind: MovementKind, body: &ReceivedJson) -> Result<MovementEntry, Problem> {
+    let mut entry = MovementEntry::new(kind, method(&body.method)?);
+    entry.amount = body.amount.map(|minor| amount("amount", minor)).transpose()?;
+    entry.after = body.after.map(|minor| amount("after", minor)).transpose()?;
+    Ok(entry)
 }
 
 /// What a ride costs, how it can be paid, and whether it is.
@@ -65,105 +92,137 @@ pub(crate) async fn show(
     RidePath(ride): RidePath,
 ) -> Result<Json<PaymentJson>, Problem> {
     let notes = app.node.notes(ride).await?;
-    let json = |sum: Money| money(sum.amount, sum.currency);
-    // Rounding changes only what an earlier release has signed (P9.9).
-    let due = due(&notes).map(transfer);
+    let account = notes.account.as_ref();
+    let due = notes.due().map(transfer);
     // A driver shows the code while the bill still waits for its signature.
-    let own = app.node.ride(ride).await?.filter(|view| view.role == Role::Driver && !view.state.is_over());
-    let currency = due.map(|due| due.currency).or_else(|| Some(own.as_ref()?.fare?.1));
-    let billed = own.and_then(|view| Some(transfer(Money { amount: view.total?, currency: view.fare?.1 })));
+    let own = account.filter(|account| app.node.role() == Some(Role::Driver) && account.balance.is_unknown());
+    let billed = own.and_then(RideAccount::bill).map(|bill| transfer(bill.total));
+    let currency = due.map(|due| due.currency).or(own.map(RideAccount::currency));
+    let paid = |account: &RideAccount| {
+        let last = account.movements.iter().rfind(|movement| movement.kind == MovementKind::Payment)?;
+        let method = last.method.unwrap_or(PaymentMethod::Cash).name().to_owned();
+        Some(PaidJson { amount: sum_json(account.paid()?), method, at: time(last.at) })
+    };
+    let open = due.filter(|due| due.amount > Amount::ZERO).or(billed);
     Ok(Json(PaymentJson {
-        total: notes.total.map(json),
-        tip: notes.total.filter(|_| notes.tip > Amount::ZERO).map(|total| money(notes.tip, total.currency)),
-        due: due.map(json),
-        cash: due.map(|due| cash(&app, due)).map(json),
+        total: account.and_then(|account| Some(sum_json(account.owed?.total))),
+        tip: account.map(|account| account.tip).filter(|tip| tip.amount > Amount::ZERO).map(sum_json),
+        due: due.map(sum_json),
+        cash: due.map(|due| sum_json(cash(&app, due))),
         cash_step: currency.map(|currency| app.account.cash_step(currency).minor()),
-        payee: notes.payee.and_then(|code| payee_json(code.expose(), due.or(billed))),
-        paid: notes.paid.map(|paid| PaidJson {
-            amount: json(paid.amount),
-            method: paid.method.name().to_owned(),
-            at: time(paid.at),
-        }),
+        payee: notes.payee.as_ref().and_then(|code| payee_json(code.expose(), open)),
+        paid: account.and_then(paid),
+        account: account.map(account_json),
         supported: !notes.is_refused,
     }))
 }
 
 /// Adds a tip to a completed ride, until it is paid. It is rounded down to the cash step. For riders.
-#[utoipa::path(post, path = "/v1/rides/{id}/tip", tag = "rides", params(("id" = String, Path, description = "Ride id")), request_body = TipJson,
-    responses((status = 200, body = PaymentJson), (status = 404, body = Problem, description = "No such ride"), (status = 409, body = Problem, description = "Not possible in this state")))]
+#[utoipa::path(post, path = "/v1/rides/{id}/tip", tag = "rides", params(("id" = String, Path, description = "Ride id"), SureQuery), request_body = TipJson,
+    responses((status = 200, body = PaymentJson), (status = 404, body = Problem, description = "No such ride"), (status = 409, body = Problem, description = "Not possible in this state, or `sum_unusual`")))]
 pub(crate) async fn tip(
     State(app): State<App>,
     RidePath(ride): RidePath,
+    Params(query): Params<SureQuery>,
     Body(body, _): Body<TipJson>,
 ) -> Result<Json<PaymentJson>, Problem> {
-    let mut tip = amount(body.amount)?;
-    if let Some(Money { currency, .. }) = app.node.notes(ride).await?.total.filter(|_| tip > Amount::ZERO) {
-        let step = app.account.cash_step(currency);
+    let mut tip = amount("amount", body.amount)?;
+    if let Some(account) =
+        app.node.notes(ride).await?.account.filter(|it| it.owed.is_some() && tip > Amount::ZERO)
+    {
+        let (currency, step) = (account.currency(), app.account.cash_step(account.currency()));
         tip = step.floor(tip);
         if tip == Amount::ZERO {
-            let sum = Money { amount: amount(step.minor().into())?, currency };
+            let sum = Money { amount: amount("amount", step.minor().into())?, currency };
             return Err(Problem::with_message(Code::BadValue, ApiRefusal::TipTooSmall { sum }));
         }
     }
-    send(&app, NoteCommand::Tip(ride, tip)).await?;
-    show(State(app), RidePath(ride)).await
+    settle(app, ride, NoteCommand::Tip(ride, tip), query.sure).await
 }
 
-/// Signs that an ended ride is paid. Only `correct-payment` replaces that record. For drivers.
-#[utoipa::path(post, path = "/v1/rides/{id}/paid", tag = "rides", params(("id" = String, Path, description = "Ride id")), request_body = ReceivedJson,
-    responses((status = 200, body = PaymentJson), (status = 404, body = Problem, description = "No such ride"), (status = 409, body = Problem, description = "Not possible in this state")))]
+/// Signs that the driver has received a payment for an ended ride. A further payment names the total before it in
+/// `after`, and a retry of that changes nothing. For drivers.
+#[utoipa::path(post, path = "/v1/rides/{id}/paid", tag = "rides", params(("id" = String, Path, description = "Ride id"), SureQuery), request_body = ReceivedJson,
+    responses((status = 200, body = PaymentJson), (status = 404, body = Problem, description = "No such ride"), (status = 409, body = Problem, description = "Not possible in this state, or `sum_unusual`")))]
 pub(crate) async fn paid(
     State(app): State<App>,
     RidePath(ride): RidePath,
+    Params(query): Params<SureQuery>,
     Body(body, _): Body<ReceivedJson>,
 ) -> Result<Json<PaymentJson>, Problem> {
-    let (amount, method) = received(&app, ride, &body).await?;
-    send(&app, NoteCommand::Paid(ride, amount, method)).await?;
-    show(State(app), RidePath(ride)).await
+    settle(app, ride, NoteCommand::Record(ride, entry(MovementKind::Payment, &body)?), query.sure).await
 }
 
-/// Replaces the record of a ride's payment, at most three times. An amount of zero says that the ride is not paid. For
-/// drivers.
-#[utoipa::path(post, path = "/v1/rides/{id}/correct-payment", tag = "rides", params(("id" = String, Path, description = "Ride id")), request_body = ReceivedJson,
-    responses((status = 200, body = PaymentJson), (status = 404, body = Problem, description = "No such ride"), (status = 409, body = Problem, description = "Not possible in this state")))]
+/// Signs that the driver has given back money that it owes the rider. A further refund names the total before it in
+/// `after`. For drivers.
+#[utoipa::path(post, path = "/v1/rides/{id}/refund", tag = "rides", params(("id" = String, Path, description = "Ride id"), SureQuery), request_body = ReceivedJson,
+    responses((status = 200, body = PaymentJson), (status = 404, body = Problem, description = "No such ride"), (status = 409, body = Problem, description = "Not possible in this state, or `sum_unusual`")))]
+pub(crate) async fn refund(
+    State(app): State<App>,
+    RidePath(ride): RidePath,
+    Params(query): Params<SureQuery>,
+    Body(body, _): Body<ReceivedJson>,
+) -> Result<Json<PaymentJson>, Problem> {
+    settle(app, ride, NoteCommand::Record(ride, entry(MovementKind::Refund, &body)?), query.sure).await
+}
+
+/// Replaces the record of a ride's payments, or of its refunds, by one total, at most three times. Zero says that nothing
+/// has changed hands. For drivers.
+#[utoipa::path(post, path = "/v1/rides/{id}/correct-payment", tag = "rides", params(("id" = String, Path, description = "Ride id"), SureQuery), request_body = CorrectedPaymentJson,
+    responses((status = 200, body = PaymentJson), (status = 404, body = Problem, description = "No such ride"), (status = 409, body = Problem, description = "Not possible in this state, or `sum_unusual`")))]
 pub(crate) async fn correct(
     State(app): State<App>,
     RidePath(ride): RidePath,
-    Body(body, _): Body<ReceivedJson>,
+    Params(query): Params<SureQuery>,
+    Body(body, _): Body<CorrectedPaymentJson>,
 ) -> Result<Json<PaymentJson>, Problem> {
-    let (amount, method) = received(&app, ride, &body).await?;
-    send(&app, NoteCommand::CorrectPayment(ride, amount, method)).await?;
-    show(State(app), RidePath(ride)).await
-}
-
-/// What a driver has received, and how. Without an amount, that is the sum which is due.
-async fn received(app: &App, ride: RideId, body: &ReceivedJson) -> Result<(Amount, PaymentMethod), Problem> {
-    let method = *PaymentMethod::ALL
-        .iter()
-        .find(|method| method.name() == body.method)
-        .ok_or_else(|| Problem::new(Code::BadValue, "method: expected cash or transfer"))?;
-    let received = match body.amount {
-        Some(minor) => amount(minor)?,
-        None => {
-            let unsigned = || Problem::with_message(Code::WrongState, ApiRefusal::AmountMissing);
-            let due = due(&app.node.notes(ride).await?).ok_or_else(unsigned)?;
-            if method == PaymentMethod::Cash { cash(app, due).amount } else { transfer(due).amount }
+    let method = method(&body.method)?;
+    let command = match (body.amount, body.refunded) {
+        (Some(_), Some(_)) => {
+            return Err(Problem::new(Code::BadValue, "expected amount or refunded, not both"));
+        }
+        (None, Some(minor)) => NoteCommand::CorrectRefund(ride, amount("refunded", minor)?, method),
+        (Some(minor), None) => NoteCommand::CorrectPayment(ride, amount("amount", minor)?, method),
+        (None, None) => {
+            let account = app.node.notes(ride).await?.account.filter(|account| !account.balance.is_unknown());
+            NoteCommand::CorrectPayment(ride, account.ok_or(Refusal::AmountMissing)?.whole_payment(), method)
         }
     };
-    Ok((received, method))
+    settle(app, ride, command, query.sure).await
+}
+
+/// The refund that a rider confirms.
+#[derive(Debug, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct RefundQuery {
+    /// All that the rider has got back, minor units. The node refuses if the driver has recorded another total.
+    total: u64,
+}
+
+/// Signs that the rider has got back what the driver has recorded. Until then a refund is only the driver's word. For
+/// riders.
+#[utoipa::path(post, path = "/v1/rides/{id}/confirm-refund", tag = "rides", params(("id" = String, Path, description = "Ride id"), RefundQuery),
+    responses((status = 200, body = PaymentJson), (status = 404, body = Problem, description = "No such ride"), (status = 409, body = Problem, description = "Not possible in this state")))]
+pub(crate) async fn confirm_refund(
+    State(app): State<App>,
+    RidePath(ride): RidePath,
+    Params(query): Params<RefundQuery>,
+) -> Result<Json<PaymentJson>, Problem> {
+    settle(app, ride, NoteCommand::ConfirmRefund(ride, total_from_query(query.total)?), false).await
 }
 
 /// The payment file, which can be checked offline together with the receipt.
 #[utoipa::path(get, path = "/v1/rides/{id}/payment-proof", tag = "rides", params(("id" = String, Path, description = "Ride id")),
     responses(
         (status = 200, content((Vec<u8> = "application/octet-stream"))),
-        (status = 404, description = "No such ride, or it is not paid", body = Problem)
+        (status = 404, description = "No such ride, or it has no payment", body = Problem)
     ))]
 pub(crate) async fn proof(State(app): State<App>, RidePath(ride): RidePath) -> Result<Response, Problem> {
-    let paid = app.node.notes(ride).await?.paid;
+    let paid = app.node.notes(ride).await?.payment;
     let paid = paid.ok_or_else(|| Problem::with_message(Code::NoReceipt, ApiRefusal::NotPaid))?;
     let name = format!("attachment; filename=\"{ride}.payment\"");
-    Ok(([(header::CONTENT_DISPOSITION, name)], paid.proof.encode()).into_response())
+    Ok(([(header::CONTENT_DISPOSITION, name)], paid.encode()).into_response())
 }
 
 /// Returns the payment code and the phone number that this driver gives each of its riders.

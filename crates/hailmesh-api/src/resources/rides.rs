@@ -4,7 +4,6 @@ use axum::Json;
 use axum::extract::{Extension, State};
 use axum::http::{HeaderMap, HeaderValue, header};
 use axum::response::{IntoResponse, Response};
-use hailmesh_account::DeskClient;
 use hailmesh_node::market::codes::{BoardingRefusal, Refusal};
 use hailmesh_node::market::{Action, RideId, RideView, Update};
 use hailmesh_node::wire::RideState;
@@ -15,15 +14,15 @@ use super::car::{AnswerQuery, CarQuery};
 use crate::app::App;
 use crate::auth::Caller;
 use crate::auth::Scope;
-use crate::http::extract::{Body, PageQuery, Params, RidePath, TaximeterQuery, accepts_json};
+use crate::http::extract::{Body, Params, RidePath, TaximeterQuery, accepts_json};
 use crate::json::from_json::{
-    completion_from_json, dispute_text, fare, rating_text, reading_from_query, total_from_query,
+    completion_from_json, confirmed_if, dispute_text, fare, rating_text, reading_from_query, total_from_query,
 };
-use crate::json::to_json::{base64, details_json, listed_ride_json};
+use crate::json::to_json::{base64, details_json};
 use crate::json::trip::Trip;
 use crate::schemas::{
-    BoardJson, CancelQuery, Code, CompleteJson, CounterJson, DisputeJson, EnRouteJson, ListedRideJson,
-    ListedRidesJson, Problem, RateJson, ReceiptJson, RideDetailsJson, RideJson,
+    BoardJson, CancelQuery, Code, CompleteJson, CounterJson, DisputeJson, EnRouteJson, Problem, RateJson,
+    ReceiptJson, RideDetailsJson, RideJson,
 };
 
 /// How long an action waits for an automatic answer of the other side's node.
@@ -32,44 +31,6 @@ pub(super) const ANSWER_TIMEOUT: std::time::Duration = std::time::Duration::from
 const BOARDING_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(12);
 
 pub(crate) type RideAnswer = Json<RideJson>;
-
-/// Rides of this node, newest first. The first page also holds every ride that has not
-/// ended; `next` leads to the following page.
-#[utoipa::path(get, path = "/v1/rides", tag = "rides", params(PageQuery), responses(
-    (status = 200, body = ListedRidesJson),
-    (status = 400, description = "Not a ride id, or not a limit", body = Problem)
-))]
-pub(crate) async fn list(
-    State(app): State<App>,
-    Extension(Caller(scope)): Extension<Caller>,
-    Params(query): Params<PageQuery>,
-) -> Result<Json<ListedRidesJson>, Problem> {
-    let (before, limit) = query.page()?;
-    let page = app.node.priced_rides_page(before, limit).await?;
-    let items = page.items.iter().map(|(ride, fare)| listed_ride_json(ride, fare.as_ref())).collect();
-    let mut page = ListedRidesJson { items, next: page.next.map(|ride| ride.to_string()) };
-    if query.booked == Some(true)
-        && scope.allows(&[Scope::Ride])
-        && let Ok(desk) = app.account.desk()
-    {
-        add_booked(&mut page, desk, before, limit);
-    }
-    Ok(Json(page))
-}
-
-/// Adds the booked rides that began within the time of a page.
-fn add_booked(page: &mut ListedRidesJson, desk: &DeskClient, before: Option<RideId>, limit: usize) {
-    let before = before.map(|ride| ride.to_string());
-    let booked =
-        desk.rides().into_iter().filter_map(|ride| serde_json::from_value::<ListedRideJson>(ride).ok());
-    page.items
-        .extend(booked.filter(|ride| before.as_ref().is_none_or(|before| ride.summary.ride_id < *before)));
-    page.items.sort_by(|ride, other| other.summary.ride_id.cmp(&ride.summary.ride_id));
-    if page.items.len() > limit {
-        page.items.truncate(limit);
-        page.next = page.items.last().map(|last| last.summary.ride_id.clone());
-    }
-}
 
 /// A ride with all data that its user may see.
 #[utoipa::path(get, path = "/v1/rides/{id}", tag = "rides", params(("id" = String, Path, description = "Ride id")),
@@ -295,6 +256,7 @@ pub(crate) async fn complete(
         Some(reading) => Action::CompleteByTaximeter(ride, reading, figures),
         None => Action::Complete(ride, figures),
     };
+    let command = confirmed_if(query.sure == Some(true), command);
     // The rider's node co-signs by itself when the figures are right (P9.4).
     act_until(&app, scope, ride, command, |view| view.state != RideState::InProgress).await
 }

@@ -3,7 +3,7 @@
 use axum::extract::State;
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
-use hailmesh_coop::{RideProof, STATEMENT_FILE_BYTES_MAX, write_statement_of};
+use hailmesh_coop::{STATEMENT_FILE_BYTES_MAX, write_statement};
 use jiff::fmt::temporal::Pieces;
 use jiff::tz::Offset;
 use serde::Deserialize;
@@ -15,6 +15,8 @@ use crate::schemas::{Code, Problem};
 
 /// Maximum size in bytes of the receipts of one statement. Base64 adds a third, and the other cells less than that.
 const RECEIPTS_BYTES_MAX: usize = STATEMENT_FILE_BYTES_MAX / 5 * 3;
+/// What is allowed for the notes beside each receipt. Few rides have any.
+const NOTES_BYTES: usize = 100;
 
 /// The period of a statement.
 #[derive(Debug, Default, Deserialize, utoipa::IntoParams)]
@@ -32,8 +34,8 @@ pub(crate) struct StatementQuery {
 /// A driver's statement: a table for spreadsheets with a row for each fare or fee in the earnings, oldest first,
 /// and a total for each currency. Amounts are in whole units. The kinds `driver-signed fare` and `driver-signed fee`
 /// are collected without the rider's signature. The column `receipt` holds the receipt in Base64, which proves the row;
-/// for a claim, the note that settles it follows behind a space, and then the correction file of a corrected
-/// ride. If a fare came from a taximeter, a column `taximeter` follows, and if a sum was corrected, a column `corrected`.
+/// for a claim, the notes that settle it follow behind spaces, and then the correction file of a corrected ride. The
+/// columns `taximeter`, `corrected`, `left_to_pay` and `to_refund` follow if a row has a `yes` or a sum in them.
 #[utoipa::path(get, path = "/v1/statement", tag = "rides", params(StatementQuery), responses(
     (status = 200, description = "The statement", content((String = "text/csv"))),
     (status = 409, description = "This node is no driver", body = Problem)
@@ -43,22 +45,12 @@ pub(crate) async fn statement(
     Params(query): Params<StatementQuery>,
 ) -> Result<Response, Problem> {
     let (from, to) = period(query.from.as_deref(), query.to.as_deref())?;
-    let mut proofs = Vec::new();
-    let mut bytes = 0;
-    for earned in app.account.earnings(from, to).await?.into_iter().filter(|earned| earned.total > 0) {
-        let Some(receipt) = app.node.receipt(earned.ride.ride).await? else { continue };
-        let notes = app.node.notes(earned.ride.ride).await?;
-        let paid_note = notes.paid.filter(|_| earned.is_driver_signed).map(|paid| paid.proof.paid);
-        let settling_note = paid_note.or(notes.agreed_note).map(|note| note.to_vec());
-        bytes += receipt.len() + settling_note.as_ref().map_or(0, Vec::len);
-        bytes += notes.correction.as_ref().map_or(0, |correction| correction.encode().len());
-        proofs.push(RideProof::new(receipt, settling_note).with_correction(notes.correction));
-        if bytes > RECEIPTS_BYTES_MAX {
-            let detail = "from, to: too many rides for one statement; choose a shorter period";
-            return Err(Problem::new(Code::BadParameter, detail));
-        }
+    let rows = app.account.statement_rows(from, to).await?;
+    if rows.iter().map(|(proof, _)| proof.receipt.len() + NOTES_BYTES).sum::<usize>() > RECEIPTS_BYTES_MAX {
+        let detail = "from, to: too many rides for one statement; choose a shorter period";
+        return Err(Problem::new(Code::BadParameter, detail));
     }
     let offset = query.from.and_then(|text| Pieces::parse(&text).ok()?.to_numeric_offset());
-    let table = write_statement_of(proofs.into_iter().rev(), offset.unwrap_or(Offset::UTC));
+    let table = write_statement(rows.into_iter().rev(), offset.unwrap_or(Offset::UTC));
     Ok(([(header::CONTENT_TYPE, "text/csv; charset=utf-8")], table).into_response())
 }

@@ -4,10 +4,10 @@
 //! returns `None` for a text that this version does not know.
 
 use hailmesh_coop::MemberState;
-use hailmesh_node::wire::RideState;
-use hailmesh_types::Role;
+use hailmesh_node::wire::{Balance, RideState};
+use hailmesh_types::{Amount, Money, Role};
 
-use super::{EventJson, MemberJson, NodeJson, RideSummary};
+use super::{BalanceJson, EventJson, MemberJson, NodeJson, RideSummary};
 
 impl NodeJson {
     /// The role of the node; none for a relay.
@@ -40,6 +40,17 @@ impl RideSummary {
     #[must_use]
     pub fn is_open(&self) -> bool {
         self.state().is_some_and(RideState::is_open)
+    }
+}
+
+impl BalanceJson {
+    /// The balance. It is unknown for a state that this version does not know.
+    #[must_use]
+    pub fn balance(&self) -> Balance {
+        let read = |sum: &super::Money| {
+            Some(Money { amount: Amount::from_minor(sum.amount).ok()?, currency: sum.currency.parse().ok()? })
+        };
+        Balance::from_parts(&self.state, self.sum.as_ref().and_then(read)).unwrap_or_default()
     }
 }
 

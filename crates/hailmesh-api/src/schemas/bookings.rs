@@ -7,7 +7,7 @@ use hailmesh_types::Message;
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
-use super::{MessageSchema, Money, PassengerTextJson, Point, VehicleJson, WaypointJson};
+use super::{BalanceJson, MessageSchema, Money, PassengerTextJson, Point, VehicleJson, WaypointJson};
 
 /// The desk of the co-op, which takes bookings.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -183,6 +183,12 @@ pub struct BookingJson {
     /// The driver's claim or correction, while you or a clerk can agree to it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub claimed: Option<Money>,
+    /// Who owes whom, once the booking has ended with a sum.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub balance: Option<BalanceJson>,
+    /// A clerk's higher sum, which waits for your answer in the booking's ride.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub asked_by_coop: Option<Money>,
     /// Your correction or a clerk's, while the driver has not answered it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub proposed: Option<Money>,

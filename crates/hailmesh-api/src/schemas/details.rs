@@ -42,6 +42,9 @@ pub struct RideDetailsJson {
     pub car_area: Option<CarAreaJson>,
     /// Whether the car is at the pickup, and its driver has not said so yet.
     pub at_pickup: bool,
+    /// How far this driver's car is from the pickup, metres, until it has been there. Only then does waiting count.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub pickup_away_m: Option<u32>,
     /// Whether the car first drops off another passenger. A rider reads this until it sees the car.
     #[serde(default)]
     pub finishing_another_ride: bool,
@@ -166,4 +169,7 @@ pub struct BillJson {
     pub extra: Money,
     /// What the driver takes off.
     pub discount: Money,
+    /// What the driver asks.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub total: Option<Money>,
 }

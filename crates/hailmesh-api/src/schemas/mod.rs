@@ -4,6 +4,7 @@
 //! Answers may gain fields, and clients ignore those they do not know.
 
 mod accessors;
+mod account;
 mod actions;
 mod app;
 mod bookings;
@@ -33,6 +34,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use utoipa::ToSchema;
 
+pub use account::{AccountJson, BalanceJson, MovementJson, SumJson, TotalJson};
 pub use actions::{
     AcceptQuery, BoardJson, CancelQuery, CompleteJson, CounterJson, DisputeJson, DisputedJson, EnRouteJson,
     RateJson, ReceiptJson,
@@ -53,8 +55,8 @@ pub use itinerary::*;
 pub(crate) use message::*;
 pub use money::*;
 pub use notes::{
-    AttendedQuery, DriverCardJson, MessageJson, MessagesJson, OwnPayeeJson, PaidJson, PayeeJson, PaymentJson,
-    PlaceLabelsJson, ReceivedJson, SayJson, TipJson,
+    AttendedQuery, CorrectedPaymentJson, DriverCardJson, MessageJson, MessagesJson, OwnPayeeJson, PaidJson,
+    PayeeJson, PaymentJson, PlaceLabelsJson, ReceivedJson, SayJson, TipJson,
 };
 pub use offer::{
     OfferQuery, OwnOfferJson, ProfileJson, TariffChangeJson, TariffJson, TariffPeriodJson, TariffPeriodsJson,

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::Money;
+use super::{BalanceJson, Money};
 
 /// An amount to read.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, utoipa::IntoParams)]
@@ -77,6 +77,12 @@ pub struct EarnedJson {
     /// The part of `total` that comes from corrections which rider and driver have signed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub corrected: Option<Money>,
+    /// What riders have left to pay of `total` and `tips`, by the payments that the driver has recorded.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub left_to_pay: Option<Money>,
+    /// What the driver has to give back.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub to_refund: Option<Money>,
 }
 
 /// What one ride has brought.
@@ -93,7 +99,7 @@ pub struct EarnedRideJson {
     pub created_ms: u64,
     /// The fare or fee, without the tip.
     pub total: Money,
-    /// The rider's tip; after the payment, what the driver has received beyond `total`.
+    /// What the rider has meant as a tip.
     pub tip: Money,
     /// What the driver claims besides, and the rider has neither signed nor paid.
     pub claimed: Money,
@@ -108,6 +114,9 @@ pub struct EarnedRideJson {
     pub corrected: bool,
     /// The rider's stars, 1 to 5.
     pub stars: Option<u8>,
+    /// Who owes whom.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub balance: Option<BalanceJson>,
 }
 
 /// What a ride costs by the prices of a co-op, before waiting.

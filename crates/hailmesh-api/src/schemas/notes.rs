@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::Money;
+use super::{AccountJson, Money};
 
 /// What the two people of a ride have told each other.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -82,20 +82,24 @@ pub struct PlaceLabelsJson {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct PaymentJson {
-    /// What the rider has signed: the final fare, or a fee.
+    /// The fare or fee that binds the rider.
     pub total: Option<Money>,
     /// What the rider adds.
     pub tip: Option<Money>,
-    /// Both together. Where banks send only whole units, it is rounded down to those. Without a `total`, the driver's claim takes its place, unless this rider can still accept it.
+    /// What is left to pay of both. Where banks send only whole units, it is rounded down to those. The driver's claim is
+    /// part of it, unless this rider can still accept that.
     pub due: Option<Money>,
-    /// The sum to pay, rounded down to notes and coins. It differs only in a ride with an earlier release.
+    /// `due`, rounded down to notes and coins.
     pub cash: Option<Money>,
     /// The smallest coin or note, minor units. It is known while something is due, and to the driver of an open ride.
     pub cash_step: Option<u32>,
     /// The driver's code for a transfer of `due`.
     pub payee: Option<PayeeJson>,
-    /// The driver's word that the ride is paid.
+    /// The driver's word on what it has received. The ride is paid once the balance of `account` is settled.
     pub paid: Option<PaidJson>,
+    /// The money of an agreed ride.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub account: Option<AccountJson>,
     /// False once the other side's node has answered that it takes no notes.
     pub supported: bool,
 }
@@ -120,15 +124,15 @@ pub struct PayeeJson {
     pub qr: Vec<String>,
 }
 
-/// The driver's word that a ride is paid.
+/// The driver's word on what it has received.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct PaidJson {
-    /// What the driver has received.
+    /// All that the driver has received.
     pub amount: Money,
-    /// `cash` or `transfer`.
+    /// The method of the last payment: `cash`, `transfer`, `card` or `account`.
     pub method: String,
-    /// When that side confirmed the payment.
+    /// When the driver has recorded the last payment.
     pub at: String,
 }
 
@@ -140,15 +144,33 @@ pub struct TipJson {
     pub amount: u64,
 }
 
-/// What a driver has received.
+/// A payment that a driver has received, or a refund that it has given.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ReceivedJson {
-    /// `cash` or `transfer`.
+    /// `cash`, `transfer`, `card` or `account`. It is only a label.
     pub method: String,
-    /// Minor units; the default is `cash` or `due` of the payment.
+    /// Minor units; the default is all that is open.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub amount: Option<u64>,
+    /// The total of the earlier payments, or of the earlier refunds, minor units. A further one needs it, so that a retry
+    /// never counts twice.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub after: Option<u64>,
+}
+
+/// What has really changed hands in a ride: `amount` or `refunded`.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct CorrectedPaymentJson {
+    /// `cash`, `transfer`, `card` or `account`.
+    pub method: String,
+    /// All that the driver has received, minor units. Without either sum, that is the ride's sum and its tip.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub amount: Option<u64>,
+    /// All that the driver has given back, minor units.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub refunded: Option<u64>,
 }
 
 /// What a driver tells each of its riders. An empty text means none; in a change, a missing field stays.

@@ -4,7 +4,7 @@ use hailmesh_types::Message;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::{MessageSchema, Money, RideJson, RideRequestJson, VehicleJson};
+use super::{BalanceJson, MessageSchema, Money, RideJson, RideRequestJson, VehicleJson};
 
 /// A new order.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
@@ -103,7 +103,7 @@ pub struct FeedEntryJson {
     pub signed: Option<Money>,
     /// What only the driver has signed.
     pub claimed: Option<Money>,
-    /// What the driver has received, by its own word.
+    /// All that the driver has received, by its own word. The ride is paid once `balance` is settled.
     pub paid: Option<Money>,
     /// Whether the passenger has boarded: `no`, `drivers_word` or `proven`. A rider answers the driver's word with
     /// `confirm-boarding` or `deny-boarding`.
@@ -115,6 +115,24 @@ pub struct FeedEntryJson {
     /// Whether rider and driver have signed a correction of the ending, so that `signed` replaces an earlier sum.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub corrected: bool,
+    /// What the rider has meant as a tip.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub tip: Option<Money>,
+    /// All that the driver has given back, by its own word.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub refunded: Option<Money>,
+    /// Whether the rider has signed that it has got all of `refunded`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub refund_confirmed: bool,
+    /// The total of the other side's correction, while it waits for `accept` or `decline`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub asked: Option<Money>,
+    /// The total of this side's correction, while it waits for an answer.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub proposed: Option<Money>,
+    /// Who owes whom, once the ride has ended with a sum.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub balance: Option<BalanceJson>,
 }
 
 /// Entries of the feed.

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::{Money, RideSummary, VehicleJson};
+use super::{AccountJson, Money, RideSummary, VehicleJson};
 
 /// What a ride costs, as far as that is known now. Show `sum` only together with its `basis`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -11,7 +11,8 @@ use super::{Money, RideSummary, VehicleJson};
 pub struct PriceJson {
     /// `agreed`: a fixed price, or after the end the fare or fee that the rider has signed. `limit`: the most that a ride
     /// by the nodes' meter costs. `estimate`: the taximeter decides. `claim`: only the driver has signed the sum.
-    /// `correction`: both have signed it in place of an earlier ending. Later releases may add values.
+    /// `correction`: both have signed it in place of an earlier ending. `discount`: the driver has lowered a signed sum, and
+    /// the rider has not answered yet. Later releases may add values.
     pub basis: String,
     /// The sum. A ride by the taximeter without a destination has none before its bill.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -54,6 +55,9 @@ pub struct EndingJson {
     pub total: Money,
     /// The part of the total that is for tolls and other additions.
     pub extras: Money,
+    /// In a booked ride: whether a clerk of the co-op has said this in the passenger's place.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub by_coop: bool,
 }
 
 /// The corrections of a ride's ending.
@@ -69,6 +73,9 @@ pub struct CorrectionJson {
     /// This user's proposal, which waits for the other side.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub proposed: Option<EndingJson>,
+    /// This user's last proposal, if the other side has refused it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub declined: Option<EndingJson>,
     /// The sum that a waiting proposal would replace, if the ride has one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub before: Option<Money>,
@@ -94,6 +101,9 @@ pub struct OtherCarJson {
     /// What this car's driver has received, by its own word.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub paid: Option<Money>,
+    /// What is owed to this car, and what has changed hands.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub account: Option<AccountJson>,
     /// The corrections of this car's ending.
     pub correction: CorrectionJson,
     /// What the user can do about this car now.

@@ -7,8 +7,8 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::{
-    ContactJson, CoopFareJson, DisputedJson, EndingJson, ExplainJson, Fallback, MessageSchema, Money,
-    NextJson, Point, PriceJson, TariffJson, VehicleJson, WantedJson, WaypointJson,
+    AccountJson, BalanceJson, ContactJson, CoopFareJson, DisputedJson, EndingJson, ExplainJson, Fallback,
+    MessageSchema, Money, NextJson, Point, PriceJson, TariffJson, VehicleJson, WantedJson, WaypointJson,
 };
 
 /// A ride whose fare is asked for.
@@ -261,6 +261,9 @@ pub struct RideSummary {
     /// What only the driver of the ended ride has signed.
     #[serde(default)]
     pub claimed: Option<Money>,
+    /// Who owes whom, once the ride has ended with a sum.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub balance: Option<BalanceJson>,
     /// Whether a side disputes the ride.
     #[serde(default)]
     pub disputed: bool,
@@ -362,6 +365,9 @@ pub struct RideJson {
     /// What the ride costs, with the meaning of that sum. A search has no price.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub price: Option<PriceJson>,
+    /// The money of an agreed ride.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub account: Option<AccountJson>,
     /// Whether rider and driver have signed a correction of the ending.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub corrected: bool,

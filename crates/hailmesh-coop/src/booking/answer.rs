@@ -103,4 +103,7 @@ pub struct BookedRide {
     /// For a clerk, the file of the correction that is in force. A rider reads it as a part of the ride.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub correction: Option<Base64>,
+    /// For a clerk, the payment file.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub payment: Option<Base64>,
 }

@@ -5,19 +5,21 @@ use std::ops::Bound;
 
 use hailmesh_market::{Action, Correction, Corrections, FareBasis, PossibleAction, RideId, RideView};
 use hailmesh_types::{AgreementId, Amount, Duration, Private, Timestamp};
-use hailmesh_wire::{RideEnding, RideState};
+use hailmesh_wire::{Balance, RideAccount, RideEnding, RideState};
 
 use super::desk::Desk;
 use super::order::BookingId;
 use super::record::{Attempt, Booking};
 use super::refusal::BookingRefusal;
-use super::settlement::{ProposedEnding, SumBasis};
+use super::settlement::{ProposedEnding, RidersAnswer, Settlement, SumBasis};
 use super::status::{BookedCar, BookingNews, BookingState};
 use super::times::minutes;
 use crate::watcher::RideReport;
 
 /// How long an ended booking follows its rides after its last news. Notes pass for a day.
 const FOLLOW_UP_TIME: Duration = minutes(25 * 60);
+/// How long it does so while a payment has left a rest or a surplus.
+const SETTLING_TIME: Duration = minutes(7 * 24 * 60 + 60);
 /// Maximum number of ended bookings that one step of the desk looks at.
 const ENDED_PER_STEP: usize = 10;
 /// Maximum number of rides with a firm car that a booking follows. The oldest gives way.
@@ -61,6 +63,12 @@ impl SettlingCar {
         self.about(Action::Correct(self.ride, correction))
     }
 
+    /// Whether the desk had given this car up.
+    #[must_use]
+    pub const fn is_earlier(&self) -> bool {
+        self.is_earlier
+    }
+
     fn about(&self, action: Action) -> Action {
         match self.agreement {
             Some(agreement) => Action::ForCar(agreement, Box::new(action)),
@@ -85,6 +93,27 @@ impl Desk {
         if self.get(id).is_some_and(|booking| booking.follows_ending(now)) {
             let _known = self.change(id, |booking| booking.take_ending(now, reports));
         }
+    }
+
+    /// Notes what a clerk has proposed or accepted in the passenger's place, and what its rider says to that. None says that
+    /// the rider has acted itself.
+    ///
+    /// # Errors
+    /// When the booking is unknown.
+    pub fn note_clerks_ending(
+        &mut self,
+        id: BookingId,
+        by_clerk: Option<ProposedEnding>,
+        riders_answer: Option<RidersAnswer>,
+    ) -> Result<(), BookingRefusal> {
+        self.change(id, |booking| {
+            booking.needs_clerk |= riders_answer == Some(RidersAnswer::Declined);
+            let old = booking.status.settlement.unwrap_or_default();
+            if (old.by_clerk, old.riders_answer) != (by_clerk, riders_answer) {
+                let revision = old.revision.saturating_add(1);
+                booking.status.settlement = Some(Settlement { by_clerk, riders_answer, revision, ..old });
+            }
+        })
     }
 
     /// A clerk refuses the sum that the driver asks. That sum stays unsigned, and waits for nobody.
@@ -145,6 +174,9 @@ impl Booking {
         let mut settlement = before.2;
         if let Some(report) = self.deciding_report(reports) {
             settlement.basis = self.take_outcome(now, report);
+            let account = report.view.account.as_ref();
+            settlement.balance = account.map(|account| account.balance).unwrap_or_default();
+            settlement.has_payment = account.is_some_and(|account| account.paid().is_some());
         }
         let has_cars = reports.iter().any(had_car);
         if !has_cars && self.status.settlement.is_none() {
@@ -152,11 +184,22 @@ impl Booking {
         }
         let car = self.car_to_answer(reports);
         let shown = |ending: Option<RideEnding>| Some(ProposedEnding::new(ending?, car?.is_earlier));
-        settlement.is_open = has_cars && now < self.updated_at + FOLLOW_UP_TIME;
+        let is_settling = settlement.has_payment && settlement.balance != Balance::Settled;
+        settlement.is_open =
+            has_cars && now < self.updated_at + if is_settling { SETTLING_TIME } else { FOLLOW_UP_TIME };
+        let refuser = self.cars(reports).find(|car| car.corrections.declined.is_some());
+        settlement.declined =
+            refuser.and_then(|car| Some(ProposedEnding::new(car.corrections.declined?, car.is_earlier)));
+        self.needs_clerk |= settlement
+            .declined
+            .is_some_and(|it| Some(it) == settlement.by_clerk && Some(it) != before.2.declined);
         settlement.asked = shown(car.and_then(|car| car.asked));
         settlement.proposed = shown(car.and_then(|car| car.corrections.proposed));
         settlement.is_waiting = car.is_some_and(|car| self.is_unanswered(&car));
         settlement.can_correct = self.car_to_correct(reports).is_some_and(|car| car.can_correct);
+        if !settlement.can_correct || before.1 != self.status.fare {
+            settlement.riders_answer = None;
+        }
         if before != (self.status.state, self.status.fare, settlement) {
             settlement.revision = settlement.revision.saturating_add(1);
         }
@@ -229,8 +272,9 @@ impl Booking {
                 can_correct: actions.contains(&PossibleAction::Correct),
             };
             let extras = details.unsigned_bill.map_or(Amount::ZERO, |bill| bill.extra.amount);
-            let claim = view.claimed.filter(|_| Some(view.ride) == own).and_then(|total| {
-                RideEnding::new(view.state == RideState::Completed, total, extras.min(total))
+            let claim = view.account.as_ref().and_then(RideAccount::claim).filter(|_| Some(view.ride) == own);
+            let claim = claim.and_then(|it| {
+                RideEnding::new(it.took_place, it.total.amount, extras.max(it.extras).min(it.total.amount))
             });
             cars.push(car(None, details.corrections, &details.actions, claim));
             let others = details.other_cars.iter();
@@ -243,20 +287,17 @@ impl Booking {
 
 /// What the passenger owes for a ride that is over, and what that sum means. A completed ride has a sum if one is known.
 pub(super) fn owed(RideReport { view, details, .. }: &RideReport) -> (Option<u64>, SumBasis) {
-    let signed = if details.corrections.signed.is_some() { SumBasis::Correction } else { SumBasis::Agreed };
-    let unsigned = match details.fare.as_ref().map(|fare| fare.basis) {
+    let fare = details.fare.as_ref();
+    let is_stated = view.account.as_ref().is_none_or(|account| account.price().is_some());
+    let basis = match fare.map(|fare| fare.basis) {
         Some(FareBasis::Estimate | FareBasis::Limit) => SumBasis::Estimate,
+        Some(FareBasis::Correction) => SumBasis::Correction,
+        Some(FareBasis::Discount) => SumBasis::Discount,
+        Some(FareBasis::Agreed) | None if is_stated => SumBasis::Agreed,
         _ => SumBasis::Claim,
     };
-    let is_completed = view.state == RideState::Completed;
-    let expected = details.fare.as_ref().and_then(|fare| Some(fare.sum?.amount));
-    let (sum, basis) = match (view.total.filter(|_| view.signed), view.claimed, view.conceded) {
-        (Some(total), ..) => (Some(total), signed),
-        (None, Some(claim), _) => (Some(claim), unsigned),
-        (None, None, None) if is_completed => (view.total.or(expected), unsigned),
-        (None, None, fee) => (fee, signed),
-    };
-    (sum.map(Amount::minor).filter(|sum| is_completed || *sum > 0), basis)
+    let sum = fare.filter(|_| view.account.is_some()).and_then(|fare| Some(fare.sum?.amount.minor()));
+    (sum.filter(|sum| view.state == RideState::Completed || *sum > 0), basis)
 }
 
 pub(super) fn car_of(view: &RideView) -> Option<BookedCar> {

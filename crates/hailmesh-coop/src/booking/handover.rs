@@ -323,7 +323,9 @@ impl Booking {
             }
             _ if details.watch.is_wrong_passenger => self.lose_driver(now, BookingNews::DriverWithdrew),
             // A driver of an earlier release may have come and gone before the booked time.
-            (RideState::NoShow, _) if now > self.status.pickup_at => self.end(now, BookingNews::NoShow, owed),
+            (RideState::NoShow, _) if now > self.status.pickup_at && !details.watch.is_car_elsewhere => {
+                self.end(now, BookingNews::NoShow, owed)
+            }
             (_, BookingState::Arrived) if has_left => self.end(now, BookingNews::ContactLost, None),
             (_, BookingState::InProgress) => self.end(now, BookingNews::ContactLost, owed),
             (_, BookingState::Firm | BookingState::Arrived) => {

@@ -41,7 +41,7 @@ pub use ride_access::{
     CORRECTION_PART, RIDE_PARTS, RIDE_PATH, RideAction, RideAnswer, RideQuestion, RideReply,
 };
 pub use schedule::{OwnPromise, Schedule};
-pub use settlement::{ProposedEnding, Settlement, SumBasis};
+pub use settlement::{ProposedEnding, RidersAnswer, Settlement, SumBasis};
 pub use status::{BookedCar, BookingNews, BookingState, BookingStatus};
 pub use times::{
     ATTEMPT_INTERVAL_MIN, HAIL_LEAD_TIME, LATE_MAX, LEAD_TIME_MAX, LEAD_TIME_MIN, ON_TIME_TOLERANCE,

@@ -30,9 +30,10 @@ pub const RIDE_PARTS: [&str; 10] = [
 pub const CORRECTION_PART: &str = "/correction-proof";
 
 /// What a rider may do below `/v1/rides/{id}`. Cancelling goes through the booking, or the desk would send another car.
-const RIDE_ACTIONS: [(&str, &str); 17] = [
+const RIDE_ACTIONS: [(&str, &str); 18] = [
     ("POST", "/accept"),
     ("POST", "/confirm-boarding"),
+    ("POST", "/confirm-refund"),
     ("POST", "/correct"),
     ("POST", "/deny-boarding"),
     ("POST", "/decline"),

@@ -1,6 +1,6 @@
 //! What the sum of an ended booking means, and which answer is still to come (P31.2, P35).
 
-use hailmesh_wire::RideEnding;
+use hailmesh_wire::{Balance, RideEnding};
 use serde::{Deserialize, Serialize};
 
 /// How an ended booking stands with its driver.
@@ -16,12 +16,37 @@ pub struct Settlement {
     pub is_waiting: bool,
     /// The correction of rider or clerk, while the driver has not answered it.
     pub proposed: Option<ProposedEnding>,
+    /// The last correction of rider or clerk, if the driver has refused it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub declined: Option<ProposedEnding>,
+    /// The last ending that a clerk has proposed or accepted in the passenger's place.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub by_clerk: Option<ProposedEnding>,
+    /// How a rider with the app stands to `by_clerk`, if that would raise its sum. Only a yes sends it to the driver.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub riders_answer: Option<RidersAnswer>,
+    /// Who owes whom.
+    #[serde(with = "crate::balance", skip_serializing_if = "Balance::is_unknown")]
+    pub balance: Balance,
+    /// Whether the driver has recorded a payment.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub has_payment: bool,
     /// Whether rider or clerk can propose a correction.
     pub can_correct: bool,
     /// Whether the desk still follows the ride, so that the ending may change.
     pub is_open: bool,
     /// Rises with each change of the ending. A rider ignores a lower one, which comes from a backup.
     pub revision: u32,
+}
+
+/// How a rider stands to a clerk's higher sum.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum RidersAnswer {
+    /// The rider has yet to answer.
+    Awaited,
+    /// The rider has refused it.
+    Declined,
 }
 
 /// What the sum of an ended booking means. The words are those of a ride's fare.
@@ -34,6 +59,8 @@ pub enum SumBasis {
     Agreed,
     /// Both sides have signed the sum in place of an earlier ending.
     Correction,
+    /// The driver has lowered a signed sum, and the desk has not answered yet.
+    Discount,
     /// The driver has stated no sum, and this one is only an estimate.
     Estimate,
     /// The desk has not signed the sum. A basis of a later release is read as this one.
@@ -56,7 +83,9 @@ pub struct ProposedEnding {
 }
 
 impl ProposedEnding {
-    pub(super) const fn new(ending: RideEnding, is_of_earlier_car: bool) -> Self {
+    /// An ending of the booking's own car, or of one that the desk had given up.
+    #[must_use]
+    pub const fn new(ending: RideEnding, is_of_earlier_car: bool) -> Self {
         let (total, extras) = (ending.total.minor(), ending.extras.minor());
         Self { total, extras, took_place: ending.took_place, is_of_earlier_car }
     }

@@ -70,6 +70,9 @@ messages! {
         ),
         ArrivedElsewhere { ride: String, away_m: u32 } = "arrived_elsewhere" =>
             format!("{ride}: the driver says that it has arrived, but its car was {away_m} m away"),
+        ArrivalTooFar { ride: String, away_m: u32 } = "arrival_too_far" => format!(
+            "{ride}: your last position is {away_m} m from the pickup, so waiting counts only once the car is there"
+        ),
         BoardingLocked { ride: String, count: u8 } = "boarding_locked" => format!(
             "{ride}: {count} wrong boarding codes were typed, and no more are taken; show the driver the 26 characters \
              of the ride instead"

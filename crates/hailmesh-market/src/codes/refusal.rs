@@ -113,10 +113,33 @@ messages_as! {
         TooManyMessages = "too_many_messages" => Note.says("no more messages can be sent in this ride"),
         PaymentTooEarly = "payment_too_early" => Note.says("a ride is paid after its end"),
         AlreadyPaid = "already_paid" => Note.says("this ride is paid already"),
-        TipTooEarly = "tip_too_early" => Note.says("a tip follows a completed ride"),
+        TipTooEarly = "tip_too_early" => Note.says("a tip follows a completed ride whose fare you have signed"),
         TooManyTips = "too_many_tips" => Note.says("the tip cannot be changed again"),
+        AmountMissing = "amount_missing" => Note.says("this ride has no sum yet: name the amount that you have received"),
+        NothingDue = "nothing_due" => Note.says("nothing is due for this ride: correct its sum first"),
+        PaidBefore { sum: Money } = "paid_before" =>
+            Note.says(format!("{sum} is recorded as paid: a further payment must name that total")),
+        RefundedBefore { sum: Money } = "refunded_before" =>
+            Note.says(format!("{sum} is recorded as given back: a further refund must name that total")),
+        NothingToRefund = "nothing_to_refund" => Note.says("the driver owes nothing: correct the ride's sum first"),
+        RefundTooHigh { sum: Money } = "refund_too_high" =>
+            Note.says(format!("the driver owes only {sum}: to give back more, correct the ride's sum first")),
+        NoRefundToConfirm = "no_refund_to_confirm" => Note.says("no refund waits for your confirmation"),
+        OtherRefund { sum: Money } = "other_refund" => Note.says(format!("the driver has recorded {sum} as given back")),
+        NoPaymentToCorrect = "no_payment_to_correct" => Note.says("this ride has no payment to correct"),
+        TooManyPayments = "too_many_payments" => Note.says("no more payments or refunds can be recorded in this ride"),
+        TooManyPaymentCorrections = "too_many_payment_corrections" =>
+            Note.says("the payment of a ride allows three corrections, and you have used them"),
+        PaymentExpired = "payment_expired" =>
+            Note.says("a first payment can be recorded for a day after the ride, and further ones and refunds for a week"),
+        SumUnusual { sum: Money, expected: Money } = "sum_unusual" =>
+            Bill.says(format!("{sum} is unusual beside {expected}")),
 
-        // ---- a new variant goes last, so that released ones keep their discriminants ----
+        // ---- fees, taximeters and corrections ----
+        NotAtPickup { away_m: u32 } = "not_at_pickup" => TooEarly.says(format!(
+            "your last position is {away_m} m from the pickup: a no-show counts only after waiting there"
+        )),
+        NothingToAnswer = "nothing_to_answer" => WrongState.says("no bill, claim or correction waits for your answer"),
         FeeDue { sum: Money } = "fee_due" => Fee.says(format!("cancelling now costs {sum}")),
         NoBoardingToAnswer = "no_boarding_to_answer" =>
             Bill.says("no boarding of this ride rests on the driver's word alone"),
@@ -134,7 +157,7 @@ messages_as! {
             Bill.says("the other side has proposed a correction: name the total that you accept"),
         TooManyCorrections = "too_many_corrections" =>
             Bill.says("you cannot correct this ride again; the other side may still propose a correction"),
-        ExtrasAboveTotal = "extras_above_total" => bad("extra", "above the total", "a part of the total"),
+        ExtrasAboveTotal = "extras_above_total" => bad("extra", "above the total", "at most the total, which includes it"),
         UnknownCar = "unknown_car" => bad("car", "unknown for this action", "the agreement of one of this ride's cars"),
     }
 }

@@ -10,6 +10,7 @@ use crate::context::Context;
 use crate::handshake::DriverEvent;
 use crate::journal::{Record, RideId, SecretPurpose, SlotRef};
 use crate::peers::{About, Peers, Responder};
+use crate::ride::possible::PossibleAction;
 use crate::ride::{Agreement, MarketMut, Rides, read_boarding_secret};
 use crate::timers::Timer;
 use crate::update::Update;
@@ -45,18 +46,14 @@ impl Driver {
         ride: RideId,
         code: &str,
     ) -> Result<Response, Refusal> {
-        let phases = [RideState::Firm, RideState::EnRoute, RideState::Arrived];
         let seen = visible(code);
         let text: String =
             seen.chars().filter(|c| !matches!(c, ' ' | '-')).map(|c| ascii_digit(c).unwrap_or(c)).collect();
         if self.has_boarded_late(shared.rides, ride, &text) {
             return Ok(Response::Ride(ride));
         }
-        let begun = shared.rides.firm_slot(ride, &[RideState::InProgress]).ok();
-        let unconfirmed =
-            begun.filter(|slot| shared.rides.agreement(slot).is_some_and(Agreement::drives_without_secret));
-        let slot = unconfirmed.map_or_else(|| shared.rides.firm_slot(ride, &phases), Ok)?;
-        self.end_ride_on_board(shared)?;
+        let slot = shared.view().permit(ride, PossibleAction::Board)?;
+        self.end_ride_on_board(shared);
         if let Some(secret) = read_boarding_secret(&text) {
             return if self.boarded(shared, slot, secret, shared.context.now()) {
                 Ok(Response::Ride(ride))
@@ -96,10 +93,11 @@ impl Driver {
         shared: &mut MarketMut<'_>,
         ride: RideId,
     ) -> Result<Response, Refusal> {
-        if shared.rides.firm_slot(ride, &[RideState::Firm, RideState::EnRoute]).is_ok() {
+        let begun = shared.rides.firm_slot(ride, &[RideState::InProgress]);
+        let slot = begun.or_else(|_| shared.view().permit(ride, PossibleAction::BoardUnconfirmed))?;
+        if shared.view().permit_in(slot, PossibleAction::Arrive).is_ok() {
             self.arrive(shared, ride)?;
         }
-        let slot = shared.rides.firm_slot(ride, &[RideState::Arrived, RideState::InProgress])?;
         let boarded_at = typed_at(shared.context, shared.rides, slot);
         let progress = begin_trip(shared.rides, slot, boarded_at);
         shared.context.persist(progress);

@@ -4,14 +4,15 @@
 //! * `request`: what a REQUEST gets, `terms` on which terms, `queue` and `pending` when not at once; `firm`: from there to the end.
 //! * `drives`: how far a pickup is, for the user and for an asking rider.
 //! * `transition`: signs, stores and sends what the handshake's table asks for.
-//! * `ride`, `boarding`: the user's commands on the way; `misstated`: a ride that is not the requested one.
-//! * `taximeter`: whether the car charges by one, and the sum that its driver types.
+//! * `ride`, `boarding`, `bill`: the user's commands on the way; `misstated`: a ride that is not the requested one.
+//! * `taximeter`: whether the car charges by one.
 //! * `next_ride`: what it offers with a passenger on board; `plan`: its rides in order.
 //! * `shift_key`: the key it signs with. `listening`: when it stops listening to offers.
 //! * `repositioning`: where a free car would be of more use; `rule`: asks a rule of the user's own; `heading`: a goal.
 //! * `abuse_limits`, `hold_budget`: rate limits, and riders that hold the car without riding.
 
 mod abuse_limits;
+mod bill;
 mod boarding;
 mod drives;
 mod firm;
@@ -291,7 +292,7 @@ impl Driver {
             Action::Counter(ride, fare) => self.counter_request(&mut shared.rides_mut(), ride, fare),
             Action::Cancel(ride) => self.cancel(&mut shared.market_mut(), ride),
             Action::EnRoute(ride, eta) => self.set_out(&mut shared.rides_mut(), ride, eta),
-            Action::Arrive(ride) => self.arrive(&mut shared.market_mut(), ride),
+            Action::Arrive(ride) => self.report_arrival(&mut shared.market_mut(), ride),
             Action::Board(ride, code) => self.board(&mut shared.market_mut(), ride, &code),
             Action::BoardUnconfirmed(ride) => self.board_unconfirmed(&mut shared.market_mut(), ride),
             Action::Complete(ride, figures) => self.complete(&mut shared.market_mut(), ride, None, figures),
@@ -314,6 +315,7 @@ impl Driver {
             Action::Command(_)
             | Action::Background(_)
             | Action::CancelWithin(..)
+            | Action::Confirmed(_)
             | Action::Coop(_)
             | Action::Correct(..)
             | Action::ForCar(..)

@@ -7,7 +7,7 @@ use hailmesh_types::{Cell, Duration, Timestamp};
 use hailmesh_wire::{DriverOffer, EndReason, NoteContent, Phrase};
 
 use super::Driver;
-use crate::codes::{Reason, Refusal};
+use crate::codes::Reason;
 use crate::context::Context;
 use crate::coop::Coop;
 use crate::estimator::Estimator;
@@ -129,15 +129,12 @@ impl Driver {
         Some(Duration::between(context.now(), sets_out_at + drive))
     }
 
-    /// P34.2: ends the billed ride on board before the next rider is met, and refuses while it has no bill.
+    /// P34.2: ends the billed ride on board before the next rider is met.
     /// The passenger can still sign that bill.
-    pub(super) fn end_ride_on_board(&mut self, shared: &mut MarketMut<'_>) -> Result<(), Refusal> {
+    pub(super) fn end_ride_on_board(&mut self, shared: &mut MarketMut<'_>) {
         let Some(agreement) = self.slot_on_board().and_then(|slot| shared.rides.agreement(&slot)) else {
-            return Ok(());
+            return;
         };
-        if agreement.complete.is_none() {
-            return Err(Refusal::Busy { ride: agreement.bound.ride });
-        }
         let slot = agreement.slot();
         let reason = if agreement.has_standing_bill() { EndReason::NEXT_RIDE } else { EndReason::User };
         let terms = EndingTerms { reason, ..EndingTerms::default() };
@@ -149,7 +146,6 @@ impl Driver {
         {
             shared.context.set_timer(Timer::Cosign(slot), until);
         }
-        Ok(())
     }
 }
 

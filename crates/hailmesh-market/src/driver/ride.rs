@@ -1,28 +1,21 @@
 //! The commands of the driver's user during a ride (P8, P9).
 
-use hailmesh_types::{Amount, Cell, Duration, Money, Resolution, StatementId, Timestamp};
-use hailmesh_wire::{
-    Arrived, Complete, EnRoute, EndReason, Extensions, FareKind, Figures, FinalFare, ItemCode, Kind,
-    NoteContent, RideState, final_fare, tariff_of,
-};
+use hailmesh_types::{Cell, Duration, Resolution};
+use hailmesh_wire::{Arrived, EnRoute, EndReason, Extensions, Kind, RideState};
 
 use super::Driver;
 use super::next_ride::tell_if_late;
-use super::taximeter::sum_to_bill;
 use crate::action::Response;
 use crate::codes::{Notice, Refusal};
-use crate::command::{Completion, TaximeterReading};
-use crate::context::Context;
 use crate::handshake::DriverEvent;
 use crate::journal::{RideId, SlotRef};
 use crate::matching::{DECISION_PERIOD, TimeExtension};
-use crate::output::Event;
 use crate::peers::Responder;
-use crate::ride::departure::PARKING_RADIUS_M;
-use crate::ride::ending::{EndingTerms, NoShowTerms};
-use crate::ride::{Agreement, MarketMut, OffersMut, Rides, RidesMut};
+use crate::ride::ending::EndingTerms;
+use crate::ride::possible::PossibleAction;
+use crate::ride::{Agreement, MarketMut, OffersMut, RidesMut};
 use crate::timers::Timer;
-use crate::whereabouts::Whereabouts;
+use crate::topics::published_cell::START_RESOLUTION;
 
 /// Least time between two EN_ROUTE (P8.2).
 const EN_ROUTE_EVERY_MS: u64 = 30_000;
@@ -35,10 +28,6 @@ const ETA_ERROR_MAX_MS: u32 = 20_000;
 const FIX_INTERVAL_MAX: Duration = Duration::from_secs(30);
 /// How often a next rider hears EN_ROUTE at least. A countdown stops after three minutes without one (P8.10).
 const ETA_REFRESH_INTERVAL: Duration = Duration::from_secs(120);
-/// Longest ride that a COMPLETE states without figures of the user.
-const RIDE_MAX: Duration = Duration::from_secs(12 * 3_600);
-/// How much longer than planned a ride may take after a declined bill.
-const TRAFFIC_MARGIN: Duration = Duration::from_secs(1_800);
 
 impl Driver {
     /// P8.2: on the way.
@@ -114,34 +103,48 @@ impl Driver {
         (has_receiver && is_old).then(|| shared.note_motion(slot, here.point.0))?
     }
 
-    /// P8.3: at the pickup.
+    /// P8.3: at the pickup. The waiting of a car that is elsewhere by its own position begins once it is there.
     pub(super) fn arrive(&mut self, shared: &mut MarketMut<'_>, ride: RideId) -> Result<Response, Refusal> {
-        let slot = shared.rides.firm_slot(ride, &[RideState::Firm, RideState::EnRoute])?;
-        self.end_ride_on_board(shared)?;
+        let slot = shared.view().permit(ride, PossibleAction::Arrive)?;
+        self.end_ride_on_board(shared);
         let agreement = shared.rides.agreement(&slot).ok_or(Refusal::UnknownRide { ride })?;
         let pickup = agreement.pickup().map(|pickup| pickup.point);
         let pickup_cell = agreement.request.body().pickup_cell;
         let (to, agreement_id) = (agreement.counterparty(), agreement.bound.agreement);
-        // A car without positions of its own was put at the last destination, after this ride was agreed.
-        let was_put =
-            shared.rides.ride_before(agreement).is_some_and(|before| before.destination() == self.place());
-        self.move_with_ride(
-            shared,
-            if was_put { Some(shared.context.now()) } else { agreement.firm_at },
-            pickup,
-        );
-        let cell = self.place().or(pickup).map_or(pickup_cell, |point| Cell::at(point, Resolution::PICKUP));
-        if let Some(agreement) = shared.rides.agreement_mut(&slot) {
-            agreement.arrived_at = Some(shared.context.now());
+        let elsewhere_m = shared.view().own_distance_to_pickup(agreement);
+        let is_hidden = self.place().is_some_and(|here| !shared.view().is_shown(agreement, here));
+        let resolution =
+            if is_hidden && elsewhere_m.is_some() { START_RESOLUTION } else { Resolution::PICKUP };
+        if elsewhere_m.is_none() {
+            self.move_with_ride(shared, agreement.firm_at, pickup);
         }
+        let cell = self.place().or(pickup).map_or(pickup_cell, |point| Cell::at(point, resolution));
+        let now = shared.context.now();
+        let elsewhere = shared.rides.agreement_mut(&slot).and_then(|agreement| {
+            (agreement.arrived_at, agreement.elsewhere_m) = (Some(now), elsewhere_m);
+            elsewhere_m.map(|_| agreement.keep_arrival())
+        });
         shared.context.clear_timer(Timer::EnRoute(slot));
         let progress = shared.rides.enter(slot, RideState::Arrived, shared.context);
-        let body = Arrived { to, issued: shared.context.now(), agreement_id, cell, ext: Extensions::NONE };
-        shared.rides_mut().sign_and_send(slot, body, progress);
+        let body = Arrived { to, issued: now, agreement_id, cell, ext: Extensions::NONE };
+        shared.rides_mut().sign_and_send(slot, body, progress.into_iter().chain(elsewhere));
         self.apply(shared, &mut Responder::none(), slot.key, DriverEvent::Arrived);
         shared.rides.set_ride(ride, RideState::Arrived, None, shared.context);
         self.begin_on_riders_word(shared, slot);
         Ok(Response::Ride(ride))
+    }
+
+    /// The user reports the arrival, and is told if that starts no waiting.
+    pub(super) fn report_arrival(
+        &mut self,
+        shared: &mut MarketMut<'_>,
+        ride: RideId,
+    ) -> Result<Response, Refusal> {
+        let response = self.arrive(shared, ride)?;
+        if let Some(away_m) = shared.rides.agreement_of(ride).and_then(|agreement| agreement.elsewhere_m) {
+            shared.context.tell(Notice::ArrivalTooFar { ride: shared.rides.name_of(ride), away_m });
+        }
+        Ok(response)
     }
 
     /// Checks the places and the change that the rider has newly sent (P9.8, P30.6).
@@ -161,125 +164,6 @@ impl Driver {
     pub(crate) fn follow_change(&mut self, shared: &mut OffersMut<'_>) {
         self.expect_end(shared.context, shared.offers, shared.rides, self.current_slot());
         self.follow_drop_off(shared);
-    }
-
-    /// P9.3: proposes the final fare.
-    pub(super) fn complete(
-        &mut self,
-        shared: &mut MarketMut<'_>,
-        ride: RideId,
-        reading: Option<TaximeterReading>,
-        figures: Completion,
-    ) -> Result<Response, Refusal> {
-        let unknown = || Refusal::UnknownRide { ride };
-        let slot = shared.rides.firm_slot(ride, &[RideState::InProgress])?;
-        let agreement = shared.rides.agreement(&slot).ok_or_else(unknown)?;
-        if agreement.completes().len() >= usize::from(shared.context.config().limits.complete) {
-            return Err(Refusal::TooManyBills);
-        }
-        // A driver who presses the button twice does not want another bill, without the tolls.
-        let is_repeated = figures == Completion::default()
-            && reading.is_none_or(|reading| agreement.taximeter_sum() == Some(reading.sum));
-        if is_repeated && agreement.complete.is_some() && !agreement.is_declined() {
-            return Ok(Response::Ride(ride));
-        }
-        let (request, accept) = &agreement.terms();
-        // Another bill for the same drive needs no figures again.
-        let last = agreement.complete.as_ref().map(|complete| complete.body());
-        let dist = figures.dist_m.or(last.map(|last| last.dist));
-        let (tariff, confirm) =
-            tariff_of(agreement.offer.body()).zip(agreement.confirm.as_ref()).ok_or_else(unknown)?;
-        let driven =
-            || Duration::between(agreement.boarded_at.unwrap_or(shared.context.now()), shared.context.now());
-        let is_metered = accept.fare_kind == FareKind::Metered;
-        let under_way = if is_metered { driven() } else { request.ride_time };
-        let driven_m =
-            if is_metered { agreement.driven_m(shared.whereabouts.here().as_ref()) } else { request.dist };
-        let measured = Figures {
-            dist: dist.unwrap_or(driven_m),
-            ride_time: figures
-                .ride_time
-                .or(last.map(|last| last.ride_time))
-                .unwrap_or(under_way)
-                .min(RIDE_MAX),
-            wait: agreement.billed_wait(),
-        };
-        // A driver who corrects the taximeter's sum still means the toll and the discount of the last bill.
-        let is_new_sum = reading.is_some_and(|reading| agreement.taximeter_sum() != Some(reading.sum));
-        let figures = match last.filter(|_| is_new_sum) {
-            Some(last) => Completion {
-                extra: figures.extra.or(Some(extra_of(last))),
-                discount: figures.discount.or(discount_given(agreement, last, extra_of(last))),
-                ..figures
-            },
-            None => figures,
-        };
-        let is_plain = figures.extra.is_none() && figures.discount.is_none();
-        let shortfall =
-            super::misstated::shortfall(shared.estimator, shared.whereabouts, agreement).filter(|_| is_plain);
-        let extra = figures.extra.or(shortfall).unwrap_or(Amount::ZERO);
-        let taximeter_sum = sum_to_bill(agreement, reading, measured)?;
-        let fare = match taximeter_sum {
-            Some(sum) => FinalFare::of_taximeter(sum, extra, request.ext.cash_step()),
-            None => final_fare(tariff, request, accept, agreement.counter.is_some(), measured, extra),
-        };
-        let fare = fare.map_err(|error| Refusal::FareTooLarge { detail: error.to_string() })?;
-        if let Some(discount) = figures.discount.filter(|discount| *discount > fare.total) {
-            let currency = tariff.currency;
-            let money = |amount| Money { amount, currency };
-            return Err(Refusal::DiscountAboveFare { discount: money(discount), fare: money(fare.total) });
-        }
-        let fare = fare.less(figures.discount.unwrap_or(Amount::ZERO)).rounded(request.ext.cash_step());
-        let body = Complete {
-            to: agreement.counterparty(),
-            // The rider orders bills by this time, since they may overtake each other.
-            issued: last.map_or(shared.context.now(), |last| {
-                shared.context.now().max(last.issued + Duration::from_millis(1))
-            }),
-            agreement_id: agreement.bound.agreement,
-            confirm_id: confirm.id(),
-            board_secret: agreement.boarding_secret(),
-            dist: measured.dist,
-            ride_time: measured.ride_time,
-            wait: measured.wait,
-            items: fare.items,
-            total: fare.total,
-            amended: fare.amended || agreement.change_id().is_some(),
-            ext: Extensions::of_billed_change(agreement.change_id())
-                .with_typed_code(agreement.typed_code().map(|ask| ask.body().code)),
-        };
-        let complete = shared.rides_mut().sign_and_send(slot, body, []).ok_or_else(unknown)?;
-        let id: StatementId = complete.id();
-        if let Some(agreement) = shared.rides.agreement_mut(&slot) {
-            agreement.complete = Some(complete);
-        }
-        self.apply(shared, &mut Responder::none(), slot.key, DriverEvent::Complete { complete: id });
-        shared
-            .context
-            .set_timer(Timer::Cosign(slot), shared.context.now() + shared.context.config().timers.cosign);
-        if is_metered && taximeter_sum.is_none() && dist.is_none() && driven_m == 0 {
-            shared.context.tell(Notice::DistanceUnknown { ride: shared.rides.name_of(ride) });
-        }
-        self.follow_drop_off(&mut shared.offers_mut());
-        self.apply_deferred_release(shared);
-        Ok(Response::Ride(ride))
-    }
-
-    /// P9.12: takes the bills back. The ride needs another one to end.
-    pub(super) fn withdraw_bill(&self, shared: &mut RidesMut<'_>, ride: RideId) -> Result<Response, Refusal> {
-        let slot = shared.rides.firm_slot(ride, &[RideState::InProgress])?;
-        let Some(agreement) = shared.rides.agreement(&slot).filter(|agreement| agreement.complete.is_some())
-        else {
-            return Ok(Response::Ride(ride));
-        };
-        let bills = agreement.completes();
-        if bills.len() >= usize::from(shared.context.config().limits.complete) {
-            return Err(Refusal::TooManyBills);
-        }
-        shared.send_note(slot, NoteContent::BillsWithdrawn(bills))?;
-        shared.rides.note_delivered_where(&slot, |kind| kind == Kind::Complete, shared.context);
-        shared.context.clear_timer(Timer::Cosign(slot));
-        Ok(Response::Ride(ride))
     }
 
     // ---- ends ----
@@ -312,12 +196,7 @@ impl Driver {
         shared: &mut MarketMut<'_>,
         ride: RideId,
     ) -> Result<Response, Refusal> {
-        let (slot, ending) = shared.rides_mut().claim_no_show(ride, |agreement: &Agreement| NoShowTerms {
-            since: agreement.waits_since(),
-            wait: agreement.no_show_wait(),
-            fee: agreement.no_show_fee().unwrap_or_default(),
-            allowed: &[RideState::Arrived],
-        })?;
+        let (slot, ending) = shared.rides_mut().claim_no_show(ride)?;
         self.apply_with(shared, &mut Responder::none(), slot.key, DriverEvent::NoShow, None, ending);
         Ok(Response::Ride(ride))
     }
@@ -328,98 +207,10 @@ impl Driver {
         shared: &mut MarketMut<'_>,
         ride: RideId,
     ) -> Result<Response, Refusal> {
-        let slot = shared.rides.slot_of_ride(ride)?;
-        let agreement = shared
-            .rides
-            .agreement(&slot)
-            .filter(|agreement| agreement.is_in_progress() && agreement.ended.is_none());
-        let Some(agreement) = agreement else {
-            return Err(shared.rides.wrong_state(ride, &[RideState::InProgress]));
-        };
-        if agreement.complete.is_none() {
-            return Err(Refusal::NotCompleted);
-        }
+        let slot = shared.view().permit(ride, PossibleAction::End)?;
         self.apply(shared, &mut Responder::none(), slot.key, DriverEvent::EndAlone);
         Ok(Response::Ride(ride))
     }
-
-    pub(super) fn on_cosign_overdue(&mut self, shared: &mut MarketMut<'_>, slot: SlotRef) {
-        if let Some(ended) = shared.rides.agreement(&slot).filter(|agreement| agreement.ended.is_some()) {
-            let ride = ended.bound.ride;
-            let notice = lapse_of_extra(shared.rides, ended).filter(|_| !ended.is_cosigned());
-            notice.into_iter().for_each(|notice| shared.context.tell(notice));
-            return shared.context.notify(Event::Seen { ride });
-        }
-        // The COSIGN may have waited for this node (P8.17).
-        if let Some(until) = shared
-            .peers
-            .presence()
-            .grace_until(shared.context.now())
-            .or_else(|| self.drives_on_until(shared.context, shared.whereabouts, shared.rides, slot))
-        {
-            return shared.context.set_timer(Timer::Cosign(slot), until);
-        }
-        if !self.bill_without_extra(shared, slot) {
-            self.apply(shared, &mut Responder::none(), slot.key, DriverEvent::EndAlone);
-        }
-    }
-
-    /// P9.11: the latest end of a ride whose bill the rider has declined on the way.
-    fn drives_on_until(
-        &self,
-        context: &Context,
-        whereabouts: &Whereabouts,
-        rides: &Rides,
-        slot: SlotRef,
-    ) -> Option<Timestamp> {
-        let agreement = rides.agreement(&slot).filter(|agreement| agreement.is_declined())?;
-        let is_tracked = whereabouts.here()?.at > agreement.boarded_at?;
-        let is_on_the_way =
-            is_tracked && self.place()?.distance_m(agreement.destination()?) > PARKING_RADIUS_M;
-        let until = agreement.complete.as_ref()?.body().issued + agreement.ride_time() + TRAFFIC_MARGIN;
-        (is_on_the_way && context.now() < until).then_some(until)
-    }
-
-    /// P9.4: an extra that the rider leaves unanswered must not cost the signature of the fare. Returns whether
-    /// another bill is on its way.
-    fn bill_without_extra(&mut self, shared: &mut MarketMut<'_>, slot: SlotRef) -> bool {
-        let Some(agreement) = shared.rides.agreement(&slot).filter(|agreement| !agreement.is_declined())
-        else {
-            return false;
-        };
-        let Some(bill) = agreement.complete.as_ref().map(|complete| complete.body()) else { return false };
-        let Some(notice) = lapse_of_extra(shared.rides, agreement) else { return false };
-        let figures = Completion {
-            extra: Some(Amount::ZERO),
-            discount: discount_given(agreement, bill, extra_of(bill)),
-            ..Completion::default()
-        };
-        self.complete(shared, agreement.bound.ride, None, figures)
-            .map(|_| shared.context.tell(notice))
-            .is_ok()
-    }
-}
-
-fn extra_of(bill: &Complete) -> Amount {
-    bill.items.iter().find(|item| item.code == ItemCode::Extra).map_or(Amount::ZERO, |item| item.amount)
-}
-
-/// What the driver is told when the time for a bill with an extra is over.
-fn lapse_of_extra(rides: &Rides, agreement: &Agreement) -> Option<Notice> {
-    let amount = Some(extra_of(agreement.complete.as_ref()?.body())).filter(|extra| *extra > Amount::ZERO)?;
-    let sum = Money { amount, currency: agreement.bound.currency };
-    Some(Notice::ExtraUnsigned { ride: rides.name_of(agreement.bound.ride), sum })
-}
-
-/// What the user has taken off a bill. Item 8 also holds what rounding and a lower agreed fare take off.
-fn discount_given(agreement: &Agreement, bill: &Complete, extra: Amount) -> Option<Amount> {
-    let figures = Figures { dist: bill.dist, ride_time: bill.ride_time, wait: bill.wait };
-    let (tariff, (request, accept)) = (tariff_of(agreement.offer.body())?, &agreement.terms());
-    let full = match agreement.taximeter_sum() {
-        Some(sum) => FinalFare::of_taximeter(sum, extra, request.ext.cash_step()),
-        None => final_fare(tariff, request, accept, agreement.counter.is_some(), figures, extra),
-    };
-    Some(full.ok()?.total.saturating_sub(bill.total))
 }
 
 fn say_en_route(shared: &mut RidesMut<'_>, slot: SlotRef, eta: Duration) {

@@ -18,6 +18,7 @@ use crate::ride::agreement::decoded;
 use crate::ride::ending::EndingTerms;
 use crate::ride::outbox::outlives_end;
 use crate::ride::{Agreement, MarketMut, OffersMut, Rides, RidesMut};
+use crate::seeded_bug::ServiceBug;
 use crate::signing::Signing;
 use crate::timers::Timer;
 
@@ -140,7 +141,10 @@ impl Driver {
         let Some(agreement) = shared.rides.agreement(&slot).cloned() else { return Vec::new() };
         let firm = agreement.firm_at.is_some();
         let release = agreement.last_statement(Kind::Release, false).map(|stored| stored.id);
-        let is_on_word = (agreement.drives_without_secret() || firm && agreement.is_confirmed())
+        // P35.7: a rider who has left the car may have taken its yes back, in a note that is still on its way.
+        let is_on_riders_word = firm && agreement.is_confirmed() && agreement.cancellation().is_none()
+            || ServiceBug::ClaimsOnTakenBackWord.is_active() && agreement.riders_word.is_some();
+        let is_on_word = (agreement.drives_without_secret() || is_on_riders_word)
             && matches!(outcome, Outcome::NoShowClaimed | Outcome::RiderReleased);
         let is_wrong_passenger = is_on_word && agreement.is_denied();
         let is_unconfirmed = is_on_word && !is_wrong_passenger;
@@ -165,7 +169,7 @@ impl Driver {
                     terms.reason
                 },
                 fee: if claims_fare {
-                    agreement.owed(shared.context.now(), shared.whereabouts.here().as_ref())
+                    agreement.fare_to_claim(shared.context.now(), shared.whereabouts.here().as_ref())
                 } else {
                     terms.fee
                 },
@@ -259,7 +263,8 @@ impl Driver {
                 .map_or(shared.context.now(), |at| at + agreement.ride_time())
                 .min(shared.context.now() + wait),
         );
-        let sum = agreement.money(agreement.owed(shared.context.now(), shared.whereabouts.here().as_ref()));
+        let sum = agreement
+            .money(agreement.fare_to_claim(shared.context.now(), shared.whereabouts.here().as_ref()));
         if sum.amount > Amount::ZERO {
             let ride = shared.rides.name_of(agreement.bound.ride);
             shared.context.tell(Notice::EndedUnsigned { ride, sum, time_ms: wait });

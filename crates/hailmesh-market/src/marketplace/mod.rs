@@ -15,6 +15,7 @@ mod recover;
 mod rides;
 mod settings;
 mod settling;
+mod unusual;
 
 use std::sync::Arc;
 
@@ -183,6 +184,7 @@ impl Marketplace {
             }
             Input::Timeout => {}
         }
+        self.shared.rides_mut().take_corrections();
         match (&mut self.side, sender.is_some()) {
             (Side::Driver(driver), true) => {
                 driver.check_route(&mut self.shared.market_mut());
@@ -211,10 +213,16 @@ impl Marketplace {
     /// The answer may be given to the user once the outputs that it caused are durable.
     ///
     /// # Errors
-    /// Why it cannot be done; nothing has changed then.
+    /// Why it cannot be done; nothing has changed then. An unusual sum is refused unless it is [confirmed](Action::confirmed).
     pub fn execute(&mut self, now: Timestamp, action: impl Into<Action>) -> Result<Response, Refusal> {
         self.shared.advance_to(now);
-        match action.into().flattened() {
+        let action = action.into().flattened();
+        self.question(&action).map_or_else(|| self.carry_out(action), Err)
+    }
+
+    fn carry_out(&mut self, action: Action) -> Result<Response, Refusal> {
+        match action {
+            Action::Confirmed(action) => self.carry_out(*action),
             Action::Shutdown => {
                 self.shut_down();
                 Ok(Response::Done)
@@ -426,26 +434,17 @@ impl Marketplace {
         shared.rides.wake_rows(&peer, &shared.context);
         shared.offers_mut().resume_at_relay(peer);
         shared.rides.arm_outbox(&mut shared.context);
-        // P8.8: on every connect, to every counterparty with something open.
-        let bound = shared
-            .rides
-            .agreements()
-            .filter(|agreement| agreement.ended.is_none() && agreement.peer() == peer);
-        let bound = bound.chain(
-            shared
-                .rides
-                .awaits_notes_after_restart(&shared.context)
-                .filter(|agreement| agreement.peer() == peer),
-        );
-        // P26.3: a rider who may still sign a claim learns the transport identity of a driver's new key.
-        let has_new_key = |agreement: &&Agreement| {
-            matches!(&self.side, Side::Driver(driver) if driver.shift.key != agreement.slot().key)
-                && agreement.peer() == peer
-                && agreement.takes_notes(shared.context.now())
-                && agreement.open_claim().is_some()
+        // P8.8: on every connect, to every counterparty with something open. P26.3: while notes pass, it also learns
+        // the transport identity of a rider's new run, or of a driver's new key.
+        let is_due = |agreement: &&Agreement| {
+            let has_new_key =
+                matches!(&self.side, Side::Driver(driver) if driver.shift.key != agreement.slot().key);
+            agreement.peer() == peer
+                && (agreement.ended.is_none()
+                    || agreement.awaits_notes_after_restart(&shared.context)
+                    || has_new_key && agreement.takes_notes(shared.context.now()))
         };
-        let bound = bound.chain(shared.rides.agreements().filter(has_new_key));
-        for slot in bound.map(Agreement::slot).collect::<Vec<_>>() {
+        for slot in shared.rides.agreements().filter(is_due).map(Agreement::slot).collect::<Vec<_>>() {
             shared.rides_mut().send_status(slot);
         }
         // This node may have been alone for a while: now it may find those that it lacks.

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use hailmesh_types::{Duration, PeerKey, Private, PublicKey, Role, Text, Timestamp};
-use hailmesh_wire::{Address, DriverOffer, RiderOffer};
+use hailmesh_types::{Duration, PeerKey, Private, PublicKey, Role, StatementId, Text, Timestamp};
+use hailmesh_wire::{Address, DriverOffer, RideState, RiderOffer};
 
 use super::{Marketplace, Side};
 use crate::admission::AdmissionStats;
@@ -30,6 +30,11 @@ impl Marketplace {
     #[must_use]
     pub fn rides(&self, now: Timestamp) -> Vec<RideView> {
         self.shared.rides.iter().rev().filter_map(|(ride, _)| self.ride(*ride, now)).collect()
+    }
+
+    /// The id, the state and the REQUEST of each ride that this node remembers, the newest first.
+    pub fn ride_index(&self) -> impl Iterator<Item = (RideId, RideState, Option<StatementId>)> {
+        self.shared.rides.iter().rev().map(|(ride, entry)| (*ride, entry.state, entry.request))
     }
 
     /// A driver's rides in the order in which it serves them, each with its next step. Empty for other nodes.

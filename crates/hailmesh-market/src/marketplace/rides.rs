@@ -5,6 +5,7 @@ use hailmesh_wire::{RideState, tariff_of};
 
 use super::{Marketplace, Side};
 use crate::codes::{Refusal, WaitsFor};
+use crate::command::{Completion, TaximeterReading};
 use crate::journal::{Record, RideId};
 use crate::matching::{desk_pickup_at, desk_priced_at};
 use crate::order::Waypoint;
@@ -60,6 +61,40 @@ impl Marketplace {
             shared.view().add_rider_details(&mut details, agreement);
         }
         Some(details)
+    }
+
+    /// The rides in which an action is possible now, the newest first.
+    #[must_use]
+    pub fn rides_with_action(&self, action: PossibleAction, now: Timestamp) -> Vec<RideId> {
+        let rides = &self.shared.rides;
+        let may_change = |ride: RideId| {
+            rides.agreement_of(ride).is_none_or(|it| it.ended.is_none() || it.takes_notes(now))
+        };
+        let lists_it =
+            |ride| self.details(ride, now).is_some_and(|details| details.actions.contains(&action));
+        rides
+            .iter()
+            .rev()
+            .map(|(ride, _)| *ride)
+            .filter(|ride| may_change(*ride) && lists_it(*ride))
+            .collect()
+    }
+
+    /// The total that a bill with these figures would have now, and that total before it is rounded. It puts nothing out.
+    ///
+    /// # Errors
+    /// Why no such bill can be sent.
+    pub fn preview_bill(
+        &self,
+        ride: RideId,
+        reading: Option<TaximeterReading>,
+        figures: Completion,
+    ) -> Result<[Money; 2], Refusal> {
+        let Side::Driver(driver) = &self.side else { return Err(Refusal::DriversOnly) };
+        let slot = self.shared.view().permit(ride, PossibleAction::Complete)?;
+        let agreement = self.shared.rides.agreement(&slot).ok_or(Refusal::UnknownRide { ride })?;
+        let draft = driver.draft_bill(self.shared.view(), agreement, reading, figures)?;
+        Ok([draft.fare.total, draft.exact_total].map(|amount| agreement.money(amount)))
     }
 
     /// What a ride costs, with the meaning of that sum. None for a search.
@@ -153,7 +188,7 @@ impl Marketplace {
             return Some(self.requested_itinerary(ride));
         };
         let agreement = shared.rides.agreement(&slot)?;
-        Some(shared.view().itinerary(ride, agreement, now))
+        Some(shared.view().itinerary(agreement, now))
     }
 
     fn requested_itinerary(&self, ride: RideId) -> Itinerary {

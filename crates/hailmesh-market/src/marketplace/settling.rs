@@ -66,9 +66,12 @@ impl Marketplace {
             _ if total.is_some() && agreement.corrected_ending().map(|ending| ending.total) == total => {
                 Ok(())
             }
-            (_, Side::Rider(_)) if is_acceptance && agreement.claim().is_some() => {
+            (_, Side::Rider(_))
+                if is_acceptance && agreement.agreed_claim().or(agreement.open_claim()).is_some() =>
+            {
                 shared.rides_mut().accept_claim(slot, total)
             }
+            _ if agreement.firm_at.and(agreement.ended).is_some() => Err(Refusal::NothingToAnswer),
             _ if !is_shown => Err(Refusal::NoBill),
             _ => return None,
         })

@@ -7,11 +7,10 @@ use hailmesh_types::{
 };
 use hailmesh_wire::{
     Accept, Address, Body, Complete, Confirm, ContactCard, Cosign, Counter, Dispute, DriverOffer, DropPlace,
-    EnRoute, Figures, Kind, MemberCard, Opening, Outcome, PassengerState, PickupPlace, Request, RideState,
-    Signatures, Signed, VehicleCard, Verified, final_fare, tariff_of,
+    EnRoute, Figures, Kind, MemberCard, MoneyNotes, Opening, Outcome, PassengerState, PickupPlace, Request,
+    RideState, Signatures, Signed, VehicleCard, Verified, final_fare, tariff_of,
 };
 
-use super::correction::CorrectionLedger;
 use super::departure::Departure;
 use super::motion::Motion;
 use super::route::Route;
@@ -129,8 +128,8 @@ pub(crate) struct Agreement {
     pub(crate) route: Route,
     /// The rider's user has been told that the driver is revoked (P27.6).
     pub(crate) has_warned_of_revocation: bool,
-    /// What follows from the notes: the corrections, and the rider's last word on its passenger with the time of that.
-    pub(crate) corrections: CorrectionLedger,
+    /// What follows from the notes: all about money, and the rider's last word on its passenger with the time of that.
+    pub(crate) money: MoneyNotes,
     pub(crate) riders_word: Option<(PassengerState, Timestamp)>,
     /// Whether the user has been asked if the ride is over; false after a restart.
     pub(crate) has_asked_if_over: bool,
@@ -199,7 +198,7 @@ impl Agreement {
             is_driver_vouched: false,
             route: Route::default(),
             has_warned_of_revocation: false,
-            corrections: CorrectionLedger::default(),
+            money: MoneyNotes::default(),
             riders_word: None,
             has_asked_if_over: false,
         }
@@ -393,9 +392,12 @@ impl Agreement {
     }
 
     /// Since when waiting counts (P9.3): from ARRIVED on, as this side signed or received it, but not
-    /// before the time that the driver has promised. The rider need not be at the kerb earlier.
+    /// before the time that the driver has promised. The rider need not be at the kerb earlier. A driver
+    /// counts none while its car is elsewhere.
     pub(crate) fn waits_since(&self) -> Option<Timestamp> {
-        self.arrived_at.map(|arrived| self.wait_start(arrived))
+        self.arrived_at
+            .filter(|_| self.role() == Role::Rider || self.elsewhere_m.is_none())
+            .map(|arrived| self.wait_start(arrived))
     }
 
     /// Since when waiting counts for a car that has arrived at this time.
@@ -435,7 +437,7 @@ impl Agreement {
 
     /// What the driver claims for a ride that ends after boarding without the rider's signature (P9.5). That is the bill
     /// without its extras, which only the rider's signature can add. A taximeter's ride without a bill has no claim.
-    pub(crate) fn owed(&self, now: Timestamp, here: Option<&Seen>) -> Amount {
+    pub(crate) fn fare_to_claim(&self, now: Timestamp, here: Option<&Seen>) -> Amount {
         let step = self.request.body().ext.cash_step();
         let billed = self.complete.as_ref().map(|bill| {
             let (total, parts) = (bill.body().total, self.parts(bill.body()));
@@ -558,6 +560,6 @@ fn find<'s>(statements: &'s [StoredStatement], id: &StatementId) -> Option<&'s S
 }
 
 fn verified<T: Body>(stored: &StoredStatement, signatures: &dyn Signatures) -> Result<Verified<T>, Missing> {
-    Verified::from_own_journal(Arc::clone(&stored.bytes), signatures)
-        .map_err(|_| "a stored statement does not verify")
+    let read = Verified::from_own_journal(Arc::clone(&stored.bytes), signatures);
+    read.ok().filter(|statement| statement.id() == stored.id).ok_or("a stored statement does not verify")
 }

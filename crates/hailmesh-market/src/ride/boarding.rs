@@ -164,7 +164,7 @@ impl Agreement {
     pub(crate) fn state_after_crossing(&self, now: Timestamp) -> Option<RideState> {
         let until = self.awaits_void_until()?;
         let has_crossed = self.own_end().is_some() && self.boarding() != Boarding::No;
-        let has_alighted = !self.corrections.is_empty()
+        let has_alighted = !self.money.corrections.is_empty()
             || self.riders_word.is_some_and(|(said, _)| said != PassengerState::Aboard);
         has_crossed.then_some(if now < until && !has_alighted {
             RideState::InProgress

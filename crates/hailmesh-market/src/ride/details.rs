@@ -1,8 +1,8 @@
 //! What a user must know of a ride beyond its [`RideView`](crate::RideView). All of it follows from the present
 //! state, so each warning ends with its cause.
 
-use hailmesh_types::{Amount, Cell, Duration, Money, Private, Role, Timestamp};
-use hailmesh_wire::{Complete, FareKind, ItemCode, RideState, tariff_of};
+use hailmesh_types::{Cell, Duration, Money, Private, Role, Timestamp};
+use hailmesh_wire::{BillParts, Complete, FareBasis, FareKind, RideState, Sum, tariff_of};
 
 use super::RidesView;
 use super::agreement::{Agreement, decoded};
@@ -16,6 +16,7 @@ use super::possible::PossibleAction;
 use super::view::disputes;
 use super::watch::WatchFacts;
 use crate::codes::{Objection, Reason, WaitsFor};
+use crate::input::Origin;
 use crate::journal::RideId;
 use crate::matching::desk_pickup_at;
 
@@ -65,8 +66,8 @@ pub struct RideDetails {
     pub pickup_at: Option<Timestamp>,
     /// From when a rider's ride should be over. If its driver does not answer then, ask the user (P8.18).
     pub overdue_at: Option<Timestamp>,
-    /// What the driver has received, by its own word.
-    pub paid: Option<Money>,
+    /// How far this driver's car is from the pickup, metres, until it has been there. Only then does waiting count.
+    pub pickup_away_m: Option<u32>,
     /// What the last bill is made of, if the ride has ended without the rider's signature of it.
     pub unsigned_bill: Option<BillParts>,
     /// Whether this driver has begun the ride on its own word, and the rider's node has not confirmed that (P8.19).
@@ -116,27 +117,11 @@ pub struct RideDetails {
     pub is_overdue: bool,
     /// Whether the boarding counts only because the rider has confirmed it, which the rider can take back (P35.7).
     pub is_on_riders_word: bool,
-    /// Whether the ride is completed, and its driver has yet to state the sum by a correction.
-    pub lacks_sum: bool,
     /// How much later than promised a [delayed](Self::is_delayed) car is expected, if it drives on now.
     pub delay: Option<Duration>,
     /// What a rider's program judges the car by.
     #[doc(hidden)]
     pub watch: WatchFacts,
-}
-
-/// A bill as people read it: `ride` + `waiting` + `extra` − `discount` is its total.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct BillParts {
-    /// The agreed fare, that of the meter, or a taximeter's sum.
-    pub ride: Money,
-    /// The charge for waiting at the pickup.
-    pub waiting: Money,
-    /// Tolls and other additions.
-    pub extra: Money,
-    /// What the driver takes off.
-    pub discount: Money,
 }
 
 impl RidesView<'_> {
@@ -167,6 +152,8 @@ impl RidesView<'_> {
         details.is_out_of_reach = agreement.is_firm() && self.is_out_of_reach(now, agreement);
         details.earlier_car = self.rides.earlier_car(now, agreement);
         details.is_silent_near_pickup = self.is_silent_near_pickup(now, agreement);
+        let is_coming = agreement.is_firm() && !agreement.is_in_progress() && !agreement.is_car_there();
+        details.pickup_away_m = self.own_distance_to_pickup(agreement).filter(|_| is_coming);
         details.standstill = self.own_standstill(agreement);
         details.metered_fare = self.metered_fare(now, agreement);
         details.comes_after = self
@@ -184,25 +171,12 @@ impl RidesView<'_> {
         let from = self.peers.origin(Some(agreement.peer()));
         details.objections = if agreement.ended.is_none() {
             agreement.objections(from)
-        } else if let Some((_, ending)) = agreement.claimed_proposal() {
-            agreement
-                .open_claim()
-                .map(|_| Objection::Correction { sum: agreement.money(ending.total) })
-                .into_iter()
-                .collect()
         } else {
-            let void = agreement.open_claim().and(agreement.void());
-            let billed_at = agreement.complete.as_ref().map(|bill| bill.body().issued);
-            let ended_at = void.map(|void| billed_at.unwrap_or(void.body().issued));
-            let is_unproven = ended_at.is_some() && details.boarding == Boarding::DriversWord;
-            let is_read = agreement.state() == RideState::Completed && !agreement.claims_estimate();
-            let claimed_fare = agreement.open_claim().filter(|_| is_read);
-            ended_at
-                .and_then(|at| agreement.ended_early(at, from))
-                .or(is_unproven.then_some(Objection::BoardingUnconfirmed))
-                .into_iter()
-                .chain(claimed_fare.and_then(|sum| agreement.objection_to_taximeter(sum)))
-                .collect()
+            agreement
+                .account()
+                .claim()
+                .map(|claim| agreement.objections_to_claim(&claim, from))
+                .unwrap_or_default()
         };
         if !details.objections.is_empty() && self.rides.is_car_in_doubt(agreement, self.context) {
             details.objections.insert(0, Objection::OtherCar);
@@ -247,31 +221,26 @@ impl Agreement {
             is_by_taximeter: self.is_by_taximeter(),
             estimate: self.estimate(),
             has_boarded: boarding == Boarding::Proven || is_unconfirmed,
-            bill: match self.corrected_ending() {
-                Some(ending) => ending.took_place.then(|| BillParts {
-                    ride: money(ending.fare()),
-                    waiting: money(Amount::ZERO),
-                    extra: money(ending.extras),
-                    discount: money(Amount::ZERO),
-                }),
+            bill: match self.account().owed.filter(|owed| owed.basis != FareBasis::Agreed) {
+                Some(corrected) => corrected.took_place.then(|| BillParts::of_sum(&corrected)),
                 None => bill.map(|bill| self.parts(bill.body())),
             },
             fare: Some(self.fare_shown()),
             corrections: self.corrections_shown(),
             is_on_riders_word: self.rests_on_riders_word(),
-            lacks_sum: self.lacks_sum(),
             settled,
             declined_bills,
             unsigned_bill: self
                 .complete
                 .as_ref()
-                .filter(|_| bill.is_none() && self.corrections.signed().or(self.claimed_proposal()).is_none())
+                .filter(|_| {
+                    bill.is_none() && self.money.corrections.signed().or(self.claimed_proposal()).is_none()
+                })
                 .map(|bill| self.parts(bill.body())),
             is_unconfirmed,
             is_code_waiting: self.is_firm() && self.typed_code().is_some(),
             is_cancelled_by_user: self.is_cancelled_by_user(),
             overdue_at: self.overdue_at(),
-            paid: self.paid_amount().map(money),
             pickup_at: desk_pickup_at(self.request.body()),
             dispute_reasons: disputes(self).iter().map(|(_, dispute)| Reason::of_dispute(dispute)).collect(),
             no_show_fee: self.no_show_fee().map(money),
@@ -280,37 +249,27 @@ impl Agreement {
         }
     }
 
-    /// Items 7 and 8 also bring the figures to the agreed fare (P9.3), so extra and discount are differences.
     pub(super) fn parts(&self, bill: &Complete) -> BillParts {
-        let money = |amount| Money { amount, currency: self.bound.currency };
-        let sum = |codes: &[ItemCode]| {
-            let items = bill.items.iter().filter(|item| codes.contains(&item.code));
-            items.fold(Amount::ZERO, |sum, item| sum.checked_add(item.amount).unwrap_or(sum))
-        };
-        let metered = sum(&[
-            ItemCode::Base,
-            ItemCode::Distance,
-            ItemCode::Time,
-            ItemCode::Surge,
-            ItemCode::MinimumTopUp,
-        ]);
-        let accept = self.accept.body();
-        let is_fixed = accept.fare_kind == FareKind::Fixed || self.counter.is_some();
-        let ride = match (self.is_by_taximeter(), is_fixed) {
-            (true, _) => metered,
-            (false, true) => self.fare(),
-            (false, false) => metered.min(accept.fare),
-        };
-        let waiting = sum(&[ItemCode::Waiting]);
-        let plain = ride.checked_add(waiting).unwrap_or(ride);
-        let extra = sum(&[ItemCode::Extra]).saturating_sub(ride.saturating_sub(metered));
-        let extra = extra.max(bill.total.saturating_sub(plain));
-        let discount = plain.checked_add(extra).unwrap_or(plain).saturating_sub(bill.total);
-        BillParts {
-            ride: money(ride),
-            waiting: money(waiting),
-            extra: money(extra),
-            discount: money(discount),
+        let kind = if self.counter.is_some() { FareKind::Fixed } else { self.accept.body().fare_kind };
+        BillParts::new(bill, self.money(self.fare()), (!self.is_by_taximeter()).then_some(kind))
+    }
+
+    /// Each reason why the rider's user decides on the driver's claim.
+    fn objections_to_claim(&self, claim: &Sum, from: Option<Origin>) -> Vec<Objection> {
+        if self.claimed_proposal().is_some() {
+            return vec![Objection::Correction { sum: claim.total }];
         }
+        let billed_at = self.complete.as_ref().map(|bill| bill.body().issued);
+        let ended_at = billed_at.or_else(|| Some(self.void()?.body().issued));
+        let is_unproven = self.boarding() == Boarding::DriversWord;
+        let is_read = claim.took_place && claim.basis != FareBasis::Estimate;
+        let elsewhere_m = self.elsewhere_m.filter(|_| self.state() == RideState::NoShow);
+        ended_at
+            .and_then(|at| self.ended_early(at, from))
+            .or(is_unproven.then_some(Objection::BoardingUnconfirmed))
+            .into_iter()
+            .chain(self.objection_to_taximeter(claim.total.amount).filter(|_| is_read))
+            .chain(elsewhere_m.map(|away_m| Objection::Elsewhere { charged: claim.total, away_m }))
+            .collect()
     }
 }

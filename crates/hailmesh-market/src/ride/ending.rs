@@ -7,6 +7,7 @@ use hailmesh_wire::{
 
 use super::agreement::{Agreement, Ending, decoded};
 use super::boarding::Boarding;
+use super::possible::PossibleAction;
 use super::{MarketMut, Rides, RidesMut, RidesView};
 use crate::codes::{Reason, Refusal};
 use crate::context::Context;
@@ -34,14 +35,6 @@ impl Default for EndingTerms {
     }
 }
 
-/// When a side may claim that the other did not come, and the fee it asks for that.
-pub(crate) struct NoShowTerms {
-    pub(crate) since: Option<Timestamp>,
-    pub(crate) wait: Duration,
-    pub(crate) fee: Amount,
-    pub(crate) allowed: &'static [RideState],
-}
-
 impl Agreement {
     /// Whether this rider's user has cancelled the ride, and not its node.
     pub(super) fn is_cancelled_by_user(&self) -> bool {
@@ -55,6 +48,7 @@ impl Agreement {
     pub(crate) fn is_rider_stranded(&self, now: Timestamp) -> bool {
         let is_no_show = self.void().is_some_and(|void| void.body().outcome == Outcome::NoShowClaimed)
             && self.firm_at.is_some_and(|at| at + self.no_show_wait() <= now)
+            && self.elsewhere_m.is_none()
             && !self.has_own_dispute();
         self.boarding() == Boarding::No && !is_no_show
     }
@@ -249,21 +243,13 @@ impl MarketMut<'_> {
 impl RidesMut<'_> {
     /// P6.15, P7.18: claims that the other side did not come. Returns the terms on which the slot
     /// ends now.
-    pub(crate) fn claim_no_show(
-        &mut self,
-        ride: RideId,
-        terms: impl Fn(&Agreement) -> NoShowTerms,
-    ) -> Result<(SlotRef, EndingTerms), Refusal> {
-        let slot = self.rides.slot_of_ride(ride)?;
+    pub(crate) fn claim_no_show(&mut self, ride: RideId) -> Result<(SlotRef, EndingTerms), Refusal> {
+        let slot = self.view().permit(ride, PossibleAction::NoShow)?;
         let agreement = self.rides.agreements.get(&slot).ok_or(Refusal::UnknownRide { ride })?;
-        let NoShowTerms { since, wait, fee, allowed } = terms(agreement);
-        let Some(since) = since.filter(|_| agreement.is_firm() && !agreement.is_in_progress()) else {
-            return Err(self.rides.wrong_state(ride, allowed));
+        let (since, fee) = match agreement.waits_since().filter(|_| agreement.role() == Role::Driver) {
+            Some(since) => (since, agreement.no_show_fee().unwrap_or_default()),
+            None => (agreement.accept.body().pickup_by, Amount::ZERO),
         };
-        let possible = since + wait;
-        if self.context.now() < possible {
-            return Err(Refusal::TooEarly { time_ms: Duration::between(self.context.now(), possible) });
-        }
         // P9.7: a STATUS of the other side that names ARRIVED raises the grade.
         let heard = agreement.last_statement(Kind::Status, false).map(|stored| stored.bytes.to_vec());
         let body = NoShow {

@@ -3,7 +3,7 @@
 //! * `agreement`: one bound slot with all that was said about it.
 //! * `memory`: the rides and agreements that the node remembers; `borrows`: the rides together with the other parts.
 //! * `progress`: how statements about it are signed, kept and sent.
-//! * `ending`: how a slot ends, and what cancelling costs (P9.5); `claim`: a sum that only the driver has signed.
+//! * `ending`: how a slot ends, and what cancelling costs (P9.5); `claim`: the ride's account, and a sum that only the driver has signed.
 //! * `correction`: how both sides replace an ending (P35); `overdue`: a ride that should be over.
 //! * `fare`: a sum with its meaning; `taximeter`: a fare that is only an estimate (P9.15).
 //! * `boarding`: whether the passenger has boarded (P8.21); `drivers_word`, `riders_word`: what one side alone says.
@@ -12,7 +12,7 @@
 //! * `countdown`, `motion`, `stall`: when the car comes, whether it moves, and whether it has stalled.
 //! * `overlap`: a ride and the next one; `earlier_car`: the car that a passenger had before this one.
 //! * `view`, `details`: what the user sees; `history`: the same from the store; `watch`: what a program judges a car by.
-//! * `possible`: what the user can do now; `other_cars`: the cars of a ride beside the one that it shows.
+//! * `possible`, `guards`: what the user can do, and when; `other_cars`: the cars of a ride beside the one that it shows.
 //! * `outbox`, `sending`: how statements are repeated until they arrive; `mail`: what waits at a relay instead.
 //! * `notes`: what the two people tell each other; `route`: stops and changes; `vehicle`: the check of a member's car.
 //! * `restore`: the rides of the journal after a start; `learning`: which rides teach the pace.
@@ -30,6 +30,7 @@ mod drivers_word;
 pub(crate) mod earlier_car;
 pub(crate) mod ending;
 pub(crate) mod fare;
+mod guards;
 pub(crate) mod history;
 mod learning;
 pub mod mail;
@@ -135,6 +136,8 @@ pub(crate) struct Rides {
     outbox: Outbox,
     mail: Box<Mail>,
     prepared: Box<PreparedNotes>,
+    /// The corrections that the present input has brought.
+    heard_corrections: Vec<correction::HeardCorrection>,
     /// Until then a passenger that has ended its ride may still be in this driver's car.
     occupied_until: Option<Timestamp>,
 }

@@ -1,7 +1,7 @@
 //! The cars of one ride. A rider's node may change its car, and the passenger may then turn out to sit in an earlier one.
 
-use hailmesh_types::{AgreementId, Currency, Money, Private, Role, Timestamp};
-use hailmesh_wire::{RideState, VehicleCard};
+use hailmesh_types::{AgreementId, Private, Role, Timestamp};
+use hailmesh_wire::{RideAccount, RideState, VehicleCard};
 
 use super::agreement::Agreement;
 use super::boarding::Boarding;
@@ -27,16 +27,10 @@ pub struct OtherCar {
     pub state: RideState,
     /// Whether the passenger has boarded this car.
     pub boarding: Boarding,
-    /// The currency of this car's sums.
-    pub currency: Currency,
     /// What this car costs.
     pub fare: Fare,
-    /// What the rider has signed to pay this car.
-    pub signed: Option<Money>,
-    /// What only this car's driver has signed.
-    pub claimed: Option<Money>,
-    /// What this car's driver has received, by its own word.
-    pub paid: Option<Money>,
+    /// What is owed to this car, and what has changed hands.
+    pub account: RideAccount,
     /// The corrections of this car's ending.
     pub corrections: Corrections,
     /// What the user can do about this car now.
@@ -56,11 +50,8 @@ impl Agreement {
             vehicle: self.vehicle().map(Private),
             state: self.state(),
             boarding: self.boarding(),
-            currency: self.bound.currency,
             fare: self.fare_shown(),
-            signed: self.signed_cost().map(|sum| self.money(sum)),
-            claimed: self.open_claim().map(|sum| self.money(sum)),
-            paid: self.paid_amount().map(|sum| self.money(sum)),
+            account: self.account(),
             corrections: self.corrections_shown(),
             actions,
         }

@@ -1,7 +1,7 @@
 //! Live positions of the parties to a firm ride (P8.10): unsigned, never stored, only to
 //! the other party. A driver's flows from FIRM on; a rider's only while its user shares it.
 
-use hailmesh_types::{Cell, Duration, GeoPoint, Private, Role, Timestamp};
+use hailmesh_types::{Cell, Duration, GeoPoint, Private, Resolution, Role, Timestamp};
 use hailmesh_wire::{Fault, Frame, FrameContent, Kind, PickupPlace, Position, RejectReason, RideState};
 
 use super::agreement::Agreement;
@@ -15,6 +15,7 @@ use crate::journal::{Record, SecretPurpose, SlotRef};
 use crate::matching::{Spot, desk_pickup_at};
 use crate::output::Event;
 use crate::peers::{About, Responder};
+use crate::seeded_bug::ServiceBug;
 use crate::timers::Timer;
 use crate::topics::published_cell::START_RESOLUTION;
 use crate::whereabouts::{FASTEST_M_MS, Seen, Whereabouts};
@@ -56,6 +57,11 @@ pub struct CarArea {
     pub until: Timestamp,
 }
 
+#[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "at most half the globe")]
+const fn metres(distance_m: f64) -> u32 {
+    distance_m as u32
+}
+
 impl Agreement {
     /// Whether the next position of the other side counts. An impossible one does not, unless the one before it
     /// was there, too, or the ride leads there: then the last that counted was the wrong one.
@@ -84,8 +90,17 @@ impl Agreement {
         let away = self.pickup()?.point.distance_m(*seen.point.expose());
         #[expect(clippy::cast_precision_loss, reason = "hours, in milliseconds")]
         let driven = now.millis_since(seen.at) as f64 * FASTEST_M_MS;
-        #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "at most half the globe")]
-        (away > AWAY_M + driven).then_some(away as u32)
+        (away > AWAY_M + driven).then_some(metres(away))
+    }
+
+    /// How far the cell of an ARRIVED puts the car from the pickup, metres, if it cannot be there. A car in sight of the
+    /// pickup never hides, so one that names only a coarse cell is out of sight.
+    fn elsewhere_by_cell(&self, cell: Cell) -> Option<u32> {
+        let pickup = self.pickup()?.point;
+        let is_in_sight = self.seen.is_some_and(|seen| seen.point.0.distance_m(pickup) < IN_SIGHT_M);
+        let is_hidden = cell.resolution() < Resolution::PICKUP && !is_in_sight;
+        (is_hidden || cell.bounds(pickup).lower_m > AWAY_M)
+            .then(|| metres(cell.centre().distance_m(pickup).max(IN_SIGHT_M)))
     }
 
     /// Where the car roughly is, if its rider knows no better: in the cell of its offer before its first position,
@@ -116,8 +131,9 @@ impl Agreement {
 
     /// A rider hears ARRIVED. Waiting begins with the first one of a car that can be there. Returns the
     /// record of that: positions are not stored, and the time in the statement is only the driver's claim.
-    pub(crate) fn note_arrival(&mut self, now: Timestamp) -> Option<Record> {
-        let elsewhere_m = self.elsewhere(now);
+    /// `said` is the cell of an ARRIVED.
+    pub(crate) fn note_arrival(&mut self, now: Timestamp, said: Option<Cell>) -> Option<Record> {
+        let elsewhere_m = self.elsewhere(now).or_else(|| self.elsewhere_by_cell(said?));
         let has_come = self.elsewhere_m.is_some() && elsewhere_m.is_none() && !self.is_in_progress();
         (self.arrived_at.is_none() || has_come).then(|| {
             (self.arrived_at, self.elsewhere_m) = (Some(now), elsewhere_m);
@@ -126,8 +142,8 @@ impl Agreement {
         })
     }
 
-    /// The record of what this rider has seen of the car's coming.
-    pub(super) fn keep_arrival(&mut self) -> Record {
+    /// The record of what this side has seen of the car's coming.
+    pub(crate) fn keep_arrival(&mut self) -> Record {
         let mut bytes: Vec<u8> =
             self.arrived_at.into_iter().flat_map(|at| at.as_millis().to_be_bytes()).collect();
         bytes.extend(self.elsewhere_m.into_iter().flat_map(u32::to_be_bytes));
@@ -229,6 +245,13 @@ impl RidesView<'_> {
             .is_some_and(|(car, pickup)| pickup.point.distance_m(car.point.0) < IN_SIGHT_M)
     }
 
+    /// How far this driver's car is from the pickup by its own position, metres, if that is out of sight.
+    pub(crate) fn own_distance_to_pickup(&self, agreement: &Agreement) -> Option<u32> {
+        let here = self.whereabouts.here().filter(|_| agreement.role() == Role::Driver)?;
+        let away_m = here.point.0.distance_m(agreement.pickup()?.point);
+        (away_m >= IN_SIGHT_M && !ServiceBug::WaitsAnywhere.is_active()).then_some(metres(away_m))
+    }
+
     /// Whether the car is at the pickup, and its driver has not said so yet.
     pub(crate) fn is_at_pickup(&self, agreement: &Agreement) -> bool {
         let is_coming =
@@ -275,10 +298,10 @@ impl MarketMut<'_> {
         self.whereabouts.move_to(Seen { point, at });
         self.rides_mut().share_position();
         if self.context.role() == Some(Role::Driver) {
-            self.rides
-                .firm_slots(None)
-                .into_iter()
-                .for_each(|slot| _ = self.rides_mut().note_motion(slot, point.0));
+            for slot in self.rides.firm_slots(None) {
+                self.rides_mut().note_motion(slot, point.0);
+                self.rides_mut().begin_waiting_if_there(slot);
+            }
         }
         if let Some(slot) = slot {
             let car = Seen { point, at: self.context.now() };
@@ -301,6 +324,21 @@ impl MarketMut<'_> {
 }
 
 impl RidesMut<'_> {
+    /// A car that was elsewhere when its driver reported the arrival may have reached the pickup now.
+    fn begin_waiting_if_there(&mut self, slot: SlotRef) -> Option<()> {
+        let agreement =
+            self.rides.agreements.get(&slot).filter(|it| it.elsewhere_m.is_some() && !it.is_in_progress())?;
+        let elsewhere_m = self.view().own_distance_to_pickup(agreement);
+        let agreement = self.rides.agreements.get_mut(&slot)?;
+        agreement.elsewhere_m = elsewhere_m;
+        if elsewhere_m.is_none() {
+            agreement.arrived_at = Some(self.context.now());
+            self.context.persist([agreement.keep_arrival()]);
+            self.context.notify(Event::Seen { ride: agreement.bound.ride });
+        }
+        Some(())
+    }
+
     /// The car of a ride is here. An impossible position that this one refutes has reached no stop.
     fn follow_car(&mut self, slot: SlotRef, car: Seen) {
         let Some(agreement) =
@@ -402,14 +440,13 @@ impl RidesMut<'_> {
         // A car that was not there at its ARRIVED comes later: it drives there, and does not jump.
         let is_in_sight = |place: PickupPlace| place.point.distance_m(fix.point.0) < IN_SIGHT_M;
         let has_come = agreement.elsewhere_m.is_some()
-            && agreement.seen.is_some()
             && agreement.elsewhere(self.context.now()).is_none()
             && agreement.pickup().is_some_and(is_in_sight);
         agreement.seen = Some(fix);
         agreement.drive_max = drive_max;
         let is_hidden = is_car && accuracy >= HIDDEN_ACCURACY_M;
         agreement.hidden_since = is_hidden.then(|| agreement.hidden_since.unwrap_or(self.context.now()));
-        let arrival = has_come.then(|| agreement.note_arrival(self.context.now())).flatten();
+        let arrival = has_come.then(|| agreement.note_arrival(self.context.now(), None)).flatten();
         let ride = agreement.bound.ride;
         if is_car {
             if is_hidden {

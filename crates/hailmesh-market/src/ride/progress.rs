@@ -3,6 +3,7 @@
 use hailmesh_types::{AgreementId, PeerKey, Role, Text};
 use hailmesh_wire::{Body, Dispute, Extensions, Fault, Kind, Rating, RejectReason, RideState, Verified};
 
+use super::possible::PossibleAction;
 use super::{Rides, RidesMut};
 use crate::action::Response;
 use crate::codes::{Notice, Refusal};
@@ -132,21 +133,17 @@ impl RidesMut<'_> {
 
     /// P8.14: the user disputes a ride, during it or afterwards.
     pub(crate) fn dispute_ride(&mut self, ride: RideId, text: Text<256>) -> Result<Response, Refusal> {
-        let slot = self.rides.slot_of_ride(ride)?;
-        if self.rides.agreements.get(&slot).is_none_or(|agreement| agreement.firm_at.is_none()) {
-            return Err(self.rides.wrong_state(ride, &[RideState::Firm]));
-        }
+        let slot = self.view().permit(ride, PossibleAction::Dispute)?;
         if self.dispute(slot, text) { Ok(Response::Ride(ride)) } else { Err(Refusal::TooManyDisputes) }
     }
 
     /// Signs a DISPUTE of the driver's bill, or else of the last statement of the other side, unless
     /// there were too many.
     pub(crate) fn dispute(&mut self, slot: SlotRef, text: Text<256>) -> bool {
-        let most = usize::from(self.context.config().limits.disputes);
-        let Some(agreement) = self.rides.agreements.get(&slot) else { return false };
-        if agreement.disputes(true).count() >= most {
+        let Some(agreement) = self.rides.agreements.get(&slot).filter(|it| self.view().may_dispute(it))
+        else {
             return false;
-        }
+        };
         let bill = agreement.complete.as_ref().filter(|_| agreement.role() == Role::Rider);
         let about = bill.map(|bill| bill.id()).or_else(|| agreement.last_heard().map(|stored| stored.id));
         let Some(about) = about else { return false };
@@ -169,14 +166,8 @@ impl RidesMut<'_> {
         if !(1..=5).contains(&stars) {
             return Err(Refusal::StarsOutOfBounds { value: stars });
         }
-        let slot = self.rides.slot_of_ride(ride)?;
+        let slot = self.view().permit(ride, PossibleAction::Rate)?;
         let agreement = self.rides.agreements.get(&slot).ok_or(Refusal::UnknownRide { ride })?;
-        if agreement.state() != RideState::Completed {
-            return Err(self.rides.wrong_state(ride, &[RideState::Completed]));
-        }
-        if agreement.last_statement(Kind::Rating, true).is_some() {
-            return Err(Refusal::AlreadyRated);
-        }
         let body = Rating {
             to: agreement.counterparty(),
             issued: self.context.now(),

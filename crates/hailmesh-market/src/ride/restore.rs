@@ -1,5 +1,6 @@
 //! Takes up the rides of the journal after a start (P11.6).
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use hailmesh_types::{PeerKey, Role, StatementId, Timestamp};
@@ -109,9 +110,13 @@ impl RidesMut<'_> {
                 }
             }
         }
-        let last = self.rides.awaits_notes_after_restart(self.context);
+        let awaited = self.rides.agreements.values().filter(|it| it.awaits_notes_after_restart(self.context));
+        let drivers: BTreeMap<PeerKey, &Agreement> =
+            awaited.map(|agreement| (agreement.peer(), agreement)).collect();
         dials.extend(
-            last.map(|agreement| Output::Dial { peer: agreement.peer(), addrs: agreement.addrs.clone() }),
+            drivers
+                .into_iter()
+                .map(|(peer, agreement)| Output::Dial { peer, addrs: agreement.addrs.clone() }),
         );
         for dial in dials {
             self.context.out(dial);

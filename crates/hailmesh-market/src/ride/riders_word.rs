@@ -18,8 +18,11 @@ impl Agreement {
                 self.last_statement(Kind::Release, self.role() == Role::Rider).and_then(decoded::<Release>);
             release.is_some_and(|release| release.body().outcome == Outcome::CompletedUnilateral)
         };
-        let says_so =
-            self.riders_word.map_or_else(ended_as_completed, |(said, _)| said != PassengerState::NotAboard);
+        // A rider who is on board cannot cancel, so it has taken a yes back that is older than its cancellation.
+        let stands = |said_at| self.cancellation().is_none_or(|release| release.body().issued <= said_at);
+        let says_so = self
+            .riders_word
+            .map_or_else(ended_as_completed, |(said, at)| said != PassengerState::NotAboard && stands(at));
         says_so && !self.has_ended_without_passenger()
     }
 
@@ -100,6 +103,8 @@ impl RidesView<'_> {
             && agreement.is_confirmed()
             && agreement.corrected_ending().is_none()
             && self.may_send_note(now, agreement, &NoteContent::Passenger(PassengerState::NotAboard));
-        may_take_back || agreement.boarding() == Boarding::DriversWord && self.may_dispute(agreement)
+        may_take_back
+            || agreement.boarding() == Boarding::DriversWord
+                && (agreement.is_firm() || self.may_dispute(agreement))
     }
 }

@@ -24,6 +24,13 @@ impl Rides {
         if let Some(bill) = agreement.complete.as_ref().filter(|_| kind == Kind::Void && is_unanswered()) {
             return Frame::statement(bill.bytes()).with(Attachment::Statement(bytes.to_vec()));
         }
+        if kind == Kind::Note {
+            return self
+                .notes_behind_proposal(slot)
+                .into_iter()
+                .map(Attachment::Statement)
+                .fold(frame, Frame::with);
+        }
         // Only to the peer that brought the CONFIRM: the agreement's peer is that one.
         if kind == Kind::Ack { agreement.vehicle_shown().fold(frame, Frame::with) } else { frame }
     }

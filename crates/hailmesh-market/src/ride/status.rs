@@ -51,7 +51,7 @@ impl Rides {
     }
 
     fn is_awaiting_notes(&self, slot: SlotRef, context: &Context) -> bool {
-        self.awaits_notes_after_restart(context).is_some_and(|agreement| agreement.slot() == slot)
+        self.agreements.get(&slot).is_some_and(|agreement| agreement.awaits_notes_after_restart(context))
     }
 
     /// The other side has answered this statement.

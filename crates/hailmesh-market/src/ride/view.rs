@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use hailmesh_types::{Amount, Duration, NetworkName, Private, Role, Timestamp};
-use hailmesh_wire::{Dispute, Kind, Outcome, Purpose, Receipt, RideState, tariff_of};
+use hailmesh_wire::{Dispute, Kind, Outcome, Purpose, Receipt, RideAccount, RideState, tariff_of};
 
 use super::agreement::{Agreement, StoredStatement};
 use super::boarding_code::write_boarding_secret;
@@ -52,7 +52,8 @@ impl RidesView<'_> {
         if let Some(state) = agreement.and_then(|agreement| agreement.state_after_crossing(now)) {
             // The bill cannot be co-signed, so the user hears of it with the driver's end.
             let total = view.total.filter(|_| view.signed);
-            view = RideView { state, cancelled_by: None, total, ..view };
+            let account = agreement.map(|agreement| agreement.account_in(state));
+            view = RideView { state, cancelled_by: None, total, account, ..view };
         }
         Some(view)
     }
@@ -89,13 +90,16 @@ pub(super) fn view_of(ride: RideId, entry: &Ride, agreement: Option<&Agreement>)
     // A rider asks several drivers at a time: the ride has no name before one is taken.
     let had_car = entry.history.iter().any(|step| step.state == RideState::Firm);
     let is_open = entry.role == Role::Rider && entry.state == RideState::Requested && !had_car;
-    let sums = agreement.map(|agreement| sums_of(agreement, entry.state)).unwrap_or_default();
+    let account = agreement.map(Agreement::account);
+    let sums = agreement.zip(account.as_ref()).map(|(it, account)| sums_of(it, account)).unwrap_or_default();
     RideView {
         ride,
         name: entry.request.filter(|_| !is_open).map(|request| request.spoken()),
         role: entry.role,
         state: entry.state,
-        cancelled_by: (entry.state == RideState::Cancelled).then(|| cancelled_by(entry.role, agreement)),
+        cancelled_by: (entry.state == RideState::Cancelled)
+            .then(|| cancelled_by(entry.role, agreement))
+            .flatten(),
         counterparty: agreement.map(Agreement::counterparty),
         agreement: agreement.map(|agreement| agreement.bound.agreement),
         fare: agreement.map(|agreement| (agreement.fare(), agreement.bound.currency)),
@@ -105,8 +109,10 @@ pub(super) fn view_of(ride: RideId, entry: &Ride, agreement: Option<&Agreement>)
         declined: agreement
             .is_some_and(|agreement| agreement.is_declined() && agreement.corrected_ending().is_none()),
         signed: sums.is_signed,
-        claimed: agreement.and_then(Agreement::open_claim),
+        claimed: sums.claimed,
         conceded: sums.conceded,
+        account,
+        stars: agreement.and_then(Agreement::stars_received),
         disputes: agreement
             .into_iter()
             .flat_map(disputes)
@@ -136,36 +142,27 @@ pub(super) fn view_of(ride: RideId, entry: &Ride, agreement: Option<&Agreement>)
     }
 }
 
-/// The sums of a [`RideView`], beside the claim.
+/// The sums of a [`RideView`].
 #[derive(Default)]
 struct Sums {
     total: Option<Amount>,
     is_signed: bool,
+    claimed: Option<Amount>,
     conceded: Option<Amount>,
 }
 
-/// A claim or a correction that the rider has agreed to is a signed fare, or for a ride that did not take place a
-/// conceded fee.
-fn sums_of(agreement: &Agreement, state: RideState) -> Sums {
-    let is_corrected = agreement.corrected_ending().is_some() || agreement.claimed_proposal().is_some();
-    if !is_corrected && agreement.agreed_claim().is_none() {
-        return Sums {
-            total: agreement.total(),
-            is_signed: agreement.is_cosigned(),
-            conceded: agreement.conceded(),
-        };
-    }
-    let signed = agreement.signed_cost();
-    if state == RideState::Completed && !agreement.is_fare_signed() {
-        // A proposal does not turn what the rider has conceded, such as a fee for cancelling, into a signed fare.
-        Sums { total: agreement.open_claim().or(signed), is_signed: false, conceded: signed }
-    } else if state == RideState::Completed {
-        let conceded = agreement.conceded().filter(|_| !is_corrected);
-        Sums { total: signed.or(agreement.open_claim()), is_signed: signed.is_some(), conceded }
-    } else {
-        let total = agreement.total().filter(|_| !is_corrected);
-        Sums { total, is_signed: false, conceded: signed.filter(|fee| *fee > Amount::ZERO) }
-    }
+/// Sorts the sums of an account into the fields of a view. What binds the rider is a signed fare, or else conceded.
+fn sums_of(agreement: &Agreement, account: &RideAccount) -> Sums {
+    let [owed, claimed] = [account.owed, account.claim()].map(|sum| sum.map(|sum| sum.total.amount));
+    let is_completed = agreement.state() == RideState::Completed;
+    let is_signed = is_completed && agreement.is_fare_signed();
+    let is_replaced = account.is_corrected || agreement.claimed_proposal().is_some();
+    let total = match (is_signed, is_replaced) {
+        (true, _) => owed,
+        (false, true) => claimed.or(owed).filter(|_| is_completed),
+        (false, false) => agreement.total(),
+    };
+    Sums { total, is_signed, claimed, conceded: owed.filter(|fee| !is_signed && *fee > Amount::ZERO) }
 }
 
 fn step(change: &StateChange) -> Step {
@@ -197,20 +194,20 @@ pub(super) fn disputes(agreement: &Agreement) -> Vec<(Role, Dispute)> {
     of(agreement.role(), true).chain(of(agreement.other_role(), false)).collect()
 }
 
-/// Whose user ended a cancelled ride: the slot's outcome says it. Without a slot only this side
-/// was in it.
-fn cancelled_by(own: Role, agreement: Option<&Agreement>) -> Role {
-    match agreement.and_then(|agreement| agreement.ended).map(|ended| ended.outcome) {
-        _ if agreement.is_some_and(|agreement| {
-            agreement.state_by_boarding().is_some() && !agreement.has_ended_without_passenger()
-        }) =>
-        {
-            Role::Rider
-        }
+/// Whose user ended a cancelled ride: the slot's outcome says it. Without a slot only this side was in it. Neither has
+/// cancelled a ride that both have corrected to none.
+fn cancelled_by(own: Role, agreement: Option<&Agreement>) -> Option<Role> {
+    let Some(agreement) = agreement else { return Some(own) };
+    let is_drivers = agreement.has_ended_without_passenger();
+    if agreement.corrected_ending().is_some() && agreement.cancellation().is_none() && !is_drivers {
+        return None;
+    }
+    Some(match agreement.ended.map(|ended| ended.outcome) {
+        _ if agreement.state_by_boarding().is_some() && !is_drivers => Role::Rider,
         Some(Outcome::DriverCancelled | Outcome::CounterpartyVoid) => Role::Driver,
         Some(Outcome::RiderCancelled | Outcome::RiderReleased) => Role::Rider,
         _ => own,
-    }
+    })
 }
 
 /// The receipt of an agreement, if there is anything to prove.

@@ -6,7 +6,7 @@
 
 use hailmesh_types::{Amount, Duration, Money, StatementId, Text, Timestamp};
 use hailmesh_wire::{
-    Complete, Dispute, FareKind, Fault, Figures, ItemCode, Kind, RejectReason, RideState, Signed, Verified,
+    Complete, Dispute, FareKind, Fault, Figures, ItemCode, Kind, RejectReason, Signed, Verified,
     check_complete, final_fare, tariff_of,
 };
 
@@ -21,7 +21,8 @@ use crate::peers::Responder;
 use crate::ride::agreement::decoded;
 use crate::ride::boarding::Boarding;
 use crate::ride::ending::EndingTerms;
-use crate::ride::{Agreement, Rides, RidesMut};
+use crate::ride::possible::PossibleAction;
+use crate::ride::{Agreement, RidesMut};
 use crate::shared::Shared;
 use crate::update::Update;
 
@@ -229,11 +230,7 @@ impl Rider {
         ride: RideId,
         total: Option<Amount>,
     ) -> Result<Response, Refusal> {
-        let billed = shared.rides.slot_of_ride(ride).ok().and_then(|slot| shared.rides.agreement(&slot));
-        if billed.is_some_and(|agreement| shared.view().needs_plate_check(agreement)) {
-            return Err(Refusal::BillUnacceptable { objection: Objection::OtherCar });
-        }
-        let slot = billed_slot(&shared.rides, ride)?;
+        let slot = shared.view().permit(ride, PossibleAction::Accept)?;
         let agreement = shared.rides.agreement(&slot).ok_or(Refusal::UnknownRide { ride })?;
         let Some(billed) = agreement.total() else { return Err(Refusal::NoBill) };
         if total.is_none() && agreement.count_heard(Kind::Complete) > 1 {
@@ -241,9 +238,6 @@ impl Rider {
         }
         if total.is_some_and(|total| total != billed) {
             return Err(Refusal::OtherTotal);
-        }
-        if let Some(objection) = agreement.fatal_objection() {
-            return Err(Refusal::BillUnacceptable { objection });
         }
         let event = RiderEvent::Complete {
             accept: agreement.bound.accept,
@@ -256,21 +250,17 @@ impl Rider {
 
     /// The user does not agree to the bill.
     pub(super) fn dispute_fare(&mut self, shared: &mut Shared, ride: RideId) -> Result<Response, Refusal> {
-        let slot = billed_slot(&shared.rides, ride)?;
-        let agreement = shared
+        if shared
             .rides
-            .agreement(&slot)
-            .filter(|agreement| agreement.complete.is_some())
-            .ok_or(Refusal::NoBill)?;
-        if agreement.is_declined() {
+            .agreement_of(ride)
+            .is_some_and(|agreement| agreement.is_firm() && agreement.is_declined())
+        {
             return Ok(Response::Ride(ride));
         }
-        if shared.rides_mut().dispute(slot, why(Dispute::DECLINED)) {
-            self.apply_deferred_void(shared, slot);
-            Ok(Response::Ride(ride))
-        } else {
-            Err(Refusal::TooManyDisputes)
-        }
+        let slot = shared.view().permit(ride, PossibleAction::Decline)?;
+        shared.rides_mut().dispute(slot, why(Dispute::DECLINED));
+        self.apply_deferred_void(shared, slot);
+        Ok(Response::Ride(ride))
     }
 
     /// P34.2: ends a ride whose bill has outlasted the driver's VOID. An unanswered extra must not cost the signature of
@@ -291,13 +281,6 @@ impl Rider {
     }
 }
 
-/// The slot of a ride that can have a bill: its trip has begun, if only by the driver's word.
-fn billed_slot(rides: &Rides, ride: RideId) -> Result<SlotRef, Refusal> {
-    let is_on_word = |slot: &SlotRef| rides.agreement(slot).is_some_and(Agreement::runs_on_word);
-    let on_word = rides.slot_of_ride(ride).ok().filter(is_on_word);
-    on_word.map_or_else(|| rides.firm_slot(ride, &[RideState::InProgress]), Ok)
-}
-
 /// P8.22: a rider that has cancelled cannot co-sign. So it agrees to the claim of a bill that it would have co-signed.
 pub(super) fn agree_to_crossed_bill(shared: &mut RidesMut<'_>, slot: SlotRef) {
     let Some(agreement) =
@@ -305,7 +288,8 @@ pub(super) fn agree_to_crossed_bill(shared: &mut RidesMut<'_>, slot: SlotRef) {
     else {
         return;
     };
-    let is_billed = |claim: &Amount| Some(*claim) == agreement.total() && agreement.corrections.is_empty();
+    let is_billed =
+        |claim: &Amount| Some(*claim) == agreement.total() && agreement.money.corrections.is_empty();
     let claim = agreement.open_claim().filter(is_billed);
     if claim.is_some() && agreement.objection(shared.peers.origin(Some(agreement.peer()))).is_none() {
         let _unless_too_late = shared.agree_to_claim(slot, claim);

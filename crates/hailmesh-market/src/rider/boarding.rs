@@ -13,6 +13,7 @@ use crate::ride::Agreement;
 use crate::ride::boarding::Boarding;
 use crate::ride::correction::Correction;
 use crate::ride::ending::EndingTerms;
+use crate::ride::possible::PossibleAction;
 use crate::shared::Shared;
 
 impl Rider {
@@ -22,9 +23,7 @@ impl Rider {
         if agreement.boarding() == Boarding::Proven {
             return Ok(());
         }
-        if !shared.view().may_confirm_boarding(shared.context.now(), agreement) {
-            return Err(Refusal::NoBoardingToAnswer);
-        }
+        shared.view().permit_in(slot, PossibleAction::ConfirmBoarding)?;
         let is_open = agreement.is_firm();
         shared.rides_mut().send_note(slot, NoteContent::Passenger(PassengerState::Aboard))?;
         if is_open {
@@ -43,14 +42,14 @@ impl Rider {
     pub(crate) fn deny_boarding(&mut self, shared: &mut Shared, slot: SlotRef) -> Result<(), Refusal> {
         let agreement = shared.rides.agreement(&slot).ok_or(Refusal::NoBoardingToAnswer)?;
         let has_taken_back = agreement.riders_word.is_some_and(|(said, _)| said == PassengerState::NotAboard);
-        match agreement.boarding() {
-            Boarding::No if agreement.is_wrong_passenger() || has_taken_back => return Ok(()),
-            Boarding::DriversWord => return self.deny_word(shared, slot),
-            _ if !shared.view().may_deny_boarding(shared.context.now(), agreement) => {
-                return Err(Refusal::NoBoardingToAnswer);
-            }
-            _ => self.take_confirmation_back(shared, slot)?,
+        if agreement.boarding() == Boarding::No && (agreement.is_wrong_passenger() || has_taken_back) {
+            return Ok(());
         }
+        shared.view().permit_in(slot, PossibleAction::DenyBoarding)?;
+        if agreement.boarding() == Boarding::DriversWord {
+            return self.deny_word(shared, slot);
+        }
+        self.take_confirmation_back(shared, slot)?;
         if shared
             .rides
             .agreement(&slot)
@@ -60,7 +59,7 @@ impl Rider {
         }
         let still_counts = |agreement: &Agreement| {
             agreement.ended.is_some()
-                && (agreement.boarding() != Boarding::No || agreement.conceded_fare().is_some())
+                && (agreement.boarding() != Boarding::No || agreement.has_conceded_fare())
         };
         if shared.rides.agreement(&slot).is_some_and(still_counts) {
             return shared.rides_mut().correct(slot, Correction::new(Amount::ZERO).took_place(false));
@@ -133,13 +132,10 @@ impl Rider {
 
     /// P8.22: a program gives up a search or a car. Unlike a cancellation, that denies no boarding.
     pub(super) fn leave(&mut self, shared: &mut Shared, ride: RideId) -> Result<Response, Refusal> {
-        let on_word = shared.rides.agreement_of(ride).filter(|agreement| agreement.runs_on_word());
-        let slot = match on_word {
-            Some(agreement) => Some(agreement.slot()),
-            None => {
-                shared.view().check_cancel_fee(ride, Amount::ZERO)?;
-                shared.rides.slot_to_cancel(ride, &shared.context)?
-            }
+        let live = shared.rides.agreement_of(ride).filter(|agreement| agreement.ended.is_none());
+        let slot = match live {
+            Some(_) => Some(shared.view().permit(ride, PossibleAction::Leave)?),
+            None => shared.rides.slot_to_cancel(ride, &shared.context)?,
         };
         match slot {
             None => self.stop_search(shared, ride, RideState::Expired, None),

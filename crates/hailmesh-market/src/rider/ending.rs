@@ -9,8 +9,8 @@ use crate::codes::Refusal;
 use crate::handshake::RiderEvent;
 use crate::journal::RideId;
 use crate::peers::Responder;
-use crate::ride::Agreement;
-use crate::ride::ending::{EndingTerms, NoShowTerms};
+use crate::ride::ending::EndingTerms;
+use crate::ride::possible::PossibleAction;
 use crate::shared::Shared;
 
 impl Rider {
@@ -36,13 +36,7 @@ impl Rider {
 
     /// P7.18: the driver did not come.
     pub(super) fn claim_no_show(&mut self, shared: &mut Shared, ride: RideId) -> Result<Response, Refusal> {
-        let wait = shared.context.config().timers.no_show_late;
-        let (slot, terms) = shared.rides_mut().claim_no_show(ride, |agreement: &Agreement| NoShowTerms {
-            since: (!agreement.is_car_there()).then_some(agreement.accept.body().pickup_by),
-            wait,
-            fee: hailmesh_types::Amount::ZERO,
-            allowed: &[RideState::Firm, RideState::EnRoute],
-        })?;
+        let (slot, terms) = shared.rides_mut().claim_no_show(ride)?;
         self.apply(shared, &mut Responder::none(), slot, RiderEvent::NoShow, None, terms);
         Ok(Response::Ride(ride))
     }
@@ -54,7 +48,9 @@ impl Rider {
         ride: RideId,
         agrees: bool,
     ) -> Result<Response, Refusal> {
-        let slot = shared.rides.slot_of_ride(ride)?;
+        let slot = shared
+            .view()
+            .permit(ride, if agrees { PossibleAction::EndAsAgreed } else { PossibleAction::End })?;
         let now = shared.context.now();
         let agreement = shared.rides.agreement(&slot).ok_or(Refusal::UnknownRide { ride })?;
         if agreement.state_after_crossing(now) == Some(RideState::InProgress) {
@@ -65,13 +61,7 @@ impl Rider {
         if shared.view().may_confirm_by_ending(now, agreement, agrees) {
             self.confirm_boarding(shared, slot)?;
         }
-        let agreement = shared
-            .rides
-            .agreement(&slot)
-            .filter(|agreement| agreement.is_in_progress() && agreement.ended.is_none());
-        let Some(agreement) = agreement else {
-            return Err(shared.rides.wrong_state(ride, &[RideState::InProgress]));
-        };
+        let agreement = shared.rides.agreement(&slot).ok_or(Refusal::UnknownRide { ride })?;
         let reason = if agrees { EndReason::Unreachable } else { EndReason::FareDispute };
         let is_fixed = agreement.accept.body().fare_kind == FareKind::Fixed && !agreement.is_by_taximeter();
         let fare = (agrees && is_fixed).then(|| agreement.fare());

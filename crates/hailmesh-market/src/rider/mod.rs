@@ -245,6 +245,7 @@ impl Rider {
             Action::Command(_)
             | Action::Background(_)
             | Action::CancelWithin(..)
+            | Action::Confirmed(_)
             | Action::Coop(_)
             | Action::Correct(..)
             | Action::ForCar(..)

@@ -144,7 +144,7 @@ impl Rider {
         if agreement.count_heard(Kind::Arrived) >= most {
             return to.refuse(RejectReason::Rate, Fault::new("P20", "number for this agreement"));
         }
-        let arrival = agreement.note_arrival(now);
+        let arrival = agreement.note_arrival(now, Some(arrived.body().cell));
         let ride = agreement.bound.ride;
         let is_late = agreement.is_in_progress();
         let elsewhere_m = agreement.elsewhere_m;

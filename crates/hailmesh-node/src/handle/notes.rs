@@ -2,13 +2,14 @@
 
 use hailmesh_market::codes::Refusal;
 use hailmesh_market::{
-    Preferences, Quote, QuotedCar, RideDetails, RideId, RideNotes, RideOrder, RideRequest, RideView,
+    Completion, Preferences, Quote, QuotedCar, RideDetails, RideId, RideNotes, RideOrder, RideRequest,
+    RideView, TaximeterReading,
 };
-use hailmesh_types::{Class, Duration, GeoPoint, PublicKey, Timestamp};
+use hailmesh_types::{Class, Duration, GeoPoint, Money, PublicKey, Timestamp};
 
 use super::NodeHandle;
 use super::history::lacks_statements;
-use crate::error::NodeError;
+use crate::error::{ActionError, NodeError};
 use crate::search::QuoteAnswer;
 
 impl NodeHandle {
@@ -58,6 +59,19 @@ impl NodeHandle {
             return Ok(Some((stored.view(), stored.details())));
         }
         Ok(remembered.map(|(view, details)| (view, details.unwrap_or_default())))
+    }
+
+    /// The total that a bill with these figures would have now, and that total before it is rounded. Nothing is sent.
+    ///
+    /// # Errors
+    /// Why no such bill can be sent.
+    pub async fn preview_bill(
+        &self,
+        ride: RideId,
+        reading: Option<TaximeterReading>,
+        figures: Completion,
+    ) -> Result<[Money; 2], ActionError> {
+        Ok(self.ask_market(move |market, _| market.preview_bill(ride, reading, figures)).await??)
     }
 
     /// The quotes for an order, and each of them with the meaning of its fare and more about its car, all of one moment.

@@ -22,16 +22,40 @@ pub const ACTOR_HEADER: &str = "hailmesh-actor";
 #[derive(Serialize, Deserialize)]
 #[serde(tag = "action", rename_all = "snake_case")]
 pub enum ClerkAction {
-    Cancel { fee: u64 },
-    Acknowledge { news_count: u32, messages: usize, alerts: Option<usize> },
-    Edit { order: Box<Order> },
-    Requote { max_fare: u64 },
+    Cancel {
+        fee: u64,
+    },
+    Acknowledge {
+        news_count: u32,
+        messages: usize,
+        alerts: Option<usize>,
+    },
+    Edit {
+        order: Box<Order>,
+    },
+    Requote {
+        max_fare: u64,
+    },
     Erase,
-    AcceptBill { total: u64 },
+    AcceptBill {
+        total: u64,
+    },
     DeclineBill,
-    Correct { total: u64, extras: Option<u64>, took_place: Option<bool> },
-    Say { text: String },
-    Change { to: Place, total: u64 },
+    Correct {
+        total: u64,
+        extras: Option<u64>,
+        took_place: Option<bool>,
+        /// Whether the clerk has checked the sum again, after `sum_unusual`.
+        #[serde(default)]
+        sure: bool,
+    },
+    Say {
+        text: String,
+    },
+    Change {
+        to: Place,
+        total: u64,
+    },
 }
 
 impl DeskService {
@@ -72,10 +96,10 @@ impl DeskService {
                 self.accept(act(AuditAction::AcceptedBill), amount(total)?).await?;
             }
             ClerkAction::DeclineBill => self.decline(act(AuditAction::DeclinedBill)).await?,
-            ClerkAction::Correct { total, extras, took_place } => {
+            ClerkAction::Correct { total, extras, took_place, sure } => {
                 let mut correction = Correction::new(amount(total)?);
                 (correction.extras, correction.took_place) = (extras.map(amount).transpose()?, took_place);
-                self.correct(act(AuditAction::ProposedCorrection), correction).await?;
+                self.correct(act(AuditAction::ProposedCorrection), correction, sure).await?;
             }
             ClerkAction::Say { text } => {
                 let text = Text::new(visible(&text)).map_err(CodedError::invalid)?;

@@ -1,15 +1,17 @@
 //! Ended bookings follow their rides, and clerks settle them with the drivers (P35).
 
-use hailmesh_coop::booking::{BookingId, SettlingCar};
+use hailmesh_coop::booking::{BookingId, Desk, ProposedEnding, RidersAnswer, SettlingCar};
 use hailmesh_coop::watcher::RideReport;
+use hailmesh_node::market::codes::Refusal;
 use hailmesh_node::market::{Action, Correction};
 use hailmesh_types::Amount;
+use hailmesh_wire::{RideAccount, RideEnding, TypedSum};
 
 use super::DeskService;
 use super::changes::ClerkAct;
 use super::clerk::refused;
 use super::rides::report;
-use crate::error::{CodedResult, OfficeError, Result};
+use crate::error::{CodedError, CodedResult, OfficeError, Result};
 use crate::now;
 
 impl DeskService {
@@ -24,7 +26,17 @@ impl DeskService {
         for ride in rides {
             reports.extend(report(account.node(), ride).await.map_err(OfficeError::node)?);
         }
-        self.with_desk(|desk| desk.follow_ending(now(), id, &reports)).await?;
+        let has_changed = self.with_desk(|desk| {
+            let settlement = |desk: &Desk| desk.get(id).and_then(|booking| booking.status.settlement);
+            let before = settlement(desk);
+            desk.follow_ending(now(), id, &reports);
+            settlement(desk) != before
+        });
+        if has_changed.await? {
+            for report in reports.iter().filter(|report| report.view.state.is_over()) {
+                self.copy_files(account.node(), report.view.ride).await?;
+            }
+        }
         Ok(reports)
     }
 
@@ -34,12 +46,15 @@ impl DeskService {
             Some(car) => car.acceptance(total),
             None => Action::AcceptFare(self.ride_of(act.booking).await?, total),
         };
-        self.execute(act, action).await
+        self.sign_for_passenger(act, action).await
     }
 
     /// Refuses a bill, a claim or a correction, or else withdraws the desk's own correction.
     pub(super) async fn decline(&self, act: ClerkAct) -> CodedResult<()> {
         let id = act.booking;
+        if self.ending_for_rider(id).await?.is_some() {
+            return self.change_as(act, |desk| Ok(desk.note_clerks_ending(id, None, None)?)).await;
+        }
         let Some(car) = self.car_to_answer(id).await? else {
             return self.execute(act, Action::Decline(self.ride_of(id).await?)).await;
         };
@@ -52,18 +67,87 @@ impl DeskService {
         self.change_as(act, |desk| Ok(declined.map_or(Ok(()), |it| desk.decline_sum(id, it.total))?)).await
     }
 
-    /// Proposes how the ride has really ended. The node says why if it is too early or too late for that.
-    pub(super) async fn correct(&self, act: ClerkAct, correction: Correction) -> CodedResult<()> {
-        let reports = self.follow_ending(act.booking).await?;
-        let action = match self.booking(act.booking).await?.car_to_correct(&reports) {
+    /// Proposes how the ride has really ended. The node says why if it is too early or too late for that. A higher sum goes
+    /// to a rider with the app first.
+    pub(super) async fn correct(
+        &self,
+        act: ClerkAct,
+        correction: Correction,
+        is_sure: bool,
+    ) -> CodedResult<()> {
+        let (id, reports) = (act.booking, self.follow_ending(act.booking).await?);
+        let booking = self.booking(id).await?;
+        let car = booking.car_to_correct(&reports);
+        let own = reports.iter().find(|report| Some(report.view.ride) == booking.ride());
+        let asks_rider = booking.rider_follows && booking.status.settlement.is_some_and(|it| it.can_correct);
+        if let Some((car, account)) =
+            car.zip(own.and_then(|report| report.view.account.as_ref())).filter(|_| asks_rider)
+            && let Some(ending) = raised(account, correction)
+        {
+            if let Some([sum, expected]) = account.question(TypedSum::Correction(ending)).filter(|_| !is_sure)
+            {
+                return Err(refused(Refusal::SumUnusual { sum, expected }.into()));
+            }
+            let ending = Some(ProposedEnding::new(ending, car.is_earlier()));
+            return self
+                .change_as(act, |desk| {
+                    Ok(desk.note_clerks_ending(id, ending, Some(RidersAnswer::Awaited))?)
+                })
+                .await;
+        }
+        let action = match car {
             Some(car) => car.proposal(correction),
-            None => Action::Correct(self.ride_of(act.booking).await?, correction),
+            None => Action::Correct(self.ride_of(id).await?, correction),
         };
-        self.execute(act, action).await
+        self.sign_for_passenger(act, if is_sure { action.confirmed() } else { action }).await
+    }
+
+    /// The clerk's higher sum that waits for the answer of a booking's rider.
+    pub(super) async fn ending_for_rider(&self, id: BookingId) -> CodedResult<Option<ProposedEnding>> {
+        let settlement = self.booking(id).await?.status.settlement;
+        Ok(settlement.filter(|it| it.riders_answer == Some(RidersAnswer::Awaited)).and_then(|it| it.by_clerk))
+    }
+
+    /// The rider answers the clerk's higher sum. A yes proposes it to the driver.
+    pub(super) async fn answer_clerk(
+        &self,
+        id: BookingId,
+        ending: ProposedEnding,
+        agrees: bool,
+    ) -> CodedResult<()> {
+        let reports = self.follow_ending(id).await?;
+        if let Some(car) = self.booking(id).await?.car_to_correct(&reports).filter(|_| agrees) {
+            let amount = |minor| Amount::from_minor(minor).map_err(CodedError::invalid);
+            let correction = Correction::new(amount(ending.total)?).with_extras(amount(ending.extras)?);
+            let proposal = car.proposal(correction.took_place(ending.took_place)).confirmed();
+            self.account()?.node().execute(proposal).await.map_err(refused)?;
+        }
+        let answer = (!agrees).then_some(RidersAnswer::Declined);
+        Ok(self.with_desk(|desk| desk.note_clerks_ending(id, Some(ending), answer)).await??)
+    }
+
+    /// Takes a clerk's action, and notes the correction that it signs as the co-op's.
+    async fn sign_for_passenger(&self, act: ClerkAct, action: Action) -> CodedResult<()> {
+        let id = act.booking;
+        self.execute(act, action).await?;
+        let ride = self.ride_of(id).await?;
+        let corrections = self.account()?.node().details(ride).await.map_err(OfficeError::node)?.corrections;
+        let ending =
+            corrections.proposed.or(corrections.signed).map(|ending| ProposedEnding::new(ending, false));
+        Ok(self.with_desk(|desk| desk.note_clerks_ending(id, ending, None)).await??)
     }
 
     async fn car_to_answer(&self, id: BookingId) -> CodedResult<Option<SettlingCar>> {
         let reports = self.follow_ending(id).await?;
         Ok(self.booking(id).await?.car_to_answer(&reports))
     }
+}
+
+/// The ending that a correction means, if its total is above the ride's present sum.
+fn raised(account: &RideAccount, correction: Correction) -> Option<RideEnding> {
+    let present = account.owed.or(account.claim());
+    let extras = correction.extras.or(present.map(|sum| sum.extras)).unwrap_or_default();
+    let ending = RideEnding::new(correction.took_place.unwrap_or(true), correction.total, extras)?;
+    (ending.total > present.map_or(Amount::ZERO, |sum| sum.total.amount) && !account.lacks_sum())
+        .then_some(ending)
 }

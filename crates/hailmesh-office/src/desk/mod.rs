@@ -8,6 +8,7 @@
 
 mod changes;
 mod clerk;
+mod clerks_ending;
 mod endings;
 mod phone;
 mod pickup_time;

@@ -1,12 +1,15 @@
-//! Copies the receipts of booked rides into the office's store, so that a backup holds them.
+//! Copies the receipts of booked rides, with their corrections and payments, into the office's store, so that a backup
+//! holds them and complaints follow them.
 //!
 //! The desk's journal is in no backup: a node that runs on a copy of its journal signs contradictions.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use hailmesh_coop::RideProof;
 use hailmesh_node::NodeHandle;
-use hailmesh_node::market::{RideId, RideView};
+use hailmesh_node::market::{RideId, RideNotes, RideView};
+use hailmesh_wire::{CorrectionProof, Payment};
 use tokio::time::Instant;
 
 use super::DeskService;
@@ -53,19 +56,50 @@ impl DeskService {
         stale.refresh(node).await?;
         let due: Vec<RideId> = stale.rides.iter().rev().take(RECEIPTS_PER_STEP).copied().collect();
         for ride in due {
-            if let Some(file) = node.receipt(ride).await.map_err(OfficeError::node)? {
-                let copy = "INSERT INTO receipt (ride, file) VALUES (?, ?) \
-                            ON CONFLICT (ride) DO UPDATE SET file = excluded.file WHERE file != excluded.file";
-                sqlx::query(copy).bind(ride.to_string()).bind(file).execute(&self.office.pool).await?;
-            }
+            self.copy_files(node, ride).await?;
             stale.rides.remove(&ride);
         }
         Ok(())
     }
 
-    /// The receipt of a ride that the node lacks, as after a restore.
-    pub(super) async fn copied_receipt(&self, ride: RideId) -> Option<Vec<u8>> {
-        let query = sqlx::query_scalar("SELECT file FROM receipt WHERE ride = ?").bind(ride.to_string());
-        query.fetch_optional(&self.office.pool).await.ok()?
+    /// Copies the files of one ride, if it has a receipt.
+    pub(super) async fn copy_files(&self, node: &NodeHandle, ride: RideId) -> Result<()> {
+        let Some(receipt) = node.receipt(ride).await.map_err(OfficeError::node)? else { return Ok(()) };
+        let notes = node.notes(ride).await.map_err(OfficeError::node)?;
+        let RideFiles { correction, payment, .. } = RideFiles::new(Vec::new(), &notes);
+        let copy = sqlx::query(
+            "INSERT INTO receipt (ride, file, correction, payment) VALUES (?1, ?2, ?3, ?4) \
+             ON CONFLICT (ride) DO UPDATE SET file = ?2, correction = ?3, payment = ?4 \
+             WHERE (file, correction, payment) IS NOT (?2, ?3, ?4)",
+        );
+        let copy = copy.bind(ride.to_string()).bind(&receipt).bind(correction).bind(payment);
+        if copy.execute(&self.office.pool).await?.rows_affected() > 0 {
+            let _unless_the_receipt_is_invalid =
+                self.office.update_complaints(&RideProof::of_account(receipt, &notes)).await;
+        }
+        Ok(())
+    }
+
+    /// The files of a ride that the node lacks, as after a restore.
+    pub(super) async fn copied_files(&self, ride: RideId) -> Option<RideFiles> {
+        let query = sqlx::query_as("SELECT file, correction, payment FROM receipt WHERE ride = ?")
+            .bind(ride.to_string());
+        let (receipt, correction, payment) = query.fetch_optional(&self.office.pool).await.ok()??;
+        Some(RideFiles { receipt, correction, payment })
+    }
+}
+
+/// The signed files of an ended ride.
+pub(super) struct RideFiles {
+    pub(super) receipt: Vec<u8>,
+    pub(super) correction: Option<Vec<u8>>,
+    pub(super) payment: Option<Vec<u8>>,
+}
+
+impl RideFiles {
+    /// The payment file leaves out the driver's payment code, which no erasure could take from a backup.
+    pub(super) fn new(receipt: Vec<u8>, notes: &RideNotes) -> Self {
+        let payment = notes.payment.clone().map(|payment| Payment { payee: None, ..payment }.encode());
+        Self { receipt, correction: notes.correction.as_ref().map(CorrectionProof::encode), payment }
     }
 }

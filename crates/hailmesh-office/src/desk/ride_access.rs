@@ -5,14 +5,14 @@ use std::net::IpAddr;
 
 use axum::Router;
 use axum::body::{Body, to_bytes};
-use axum::http::{Request, header};
+use axum::http::{Request, StatusCode, header};
 use hailmesh_account::Account;
 use hailmesh_api::{Embedded, Token};
 use hailmesh_coop::booking::{
     Booking, BookingId, BookingRefusal, CORRECTION_PART, RIDE_PARTS, RideAction, RideAnswer, RideQuestion,
     RideReply,
 };
-use hailmesh_coop::{ANSWER_BYTES_MAX, Base64, Complaint, SignedComplaint};
+use hailmesh_coop::{ANSWER_BYTES_MAX, Base64, Complaint, RideProof, SignedComplaint};
 use hailmesh_node::config::RiderSettings;
 use hailmesh_node::market::{Action, Response, RideId};
 use hailmesh_types::{Message, PublicKey};
@@ -20,7 +20,7 @@ use serde_json::{Map, json};
 use sha2::{Digest as _, Sha256};
 use tower::ServiceExt as _;
 
-use super::DeskService;
+use super::{DeskService, clerks_ending};
 use crate::error::{CodedError, CodedResult, OfficeError, Result};
 use crate::now;
 
@@ -66,7 +66,6 @@ impl NodeApi {
         } else {
             serde_json::from_slice(&bytes).map_err(OfficeError::node)?
         };
-        reply.tag = Base64(Sha256::digest(&bytes)[..9].to_vec()).to_string();
         Ok(reply)
     }
 }
@@ -74,7 +73,8 @@ impl NodeApi {
 impl DeskService {
     pub(crate) async fn answer_ride(&self, from: IpAddr, question: RideQuestion) -> CodedResult<RideAnswer> {
         let RideQuestion { secret, ride, known, action, complaint, reads_corrections, .. } = question;
-        let booking = self.booking(BookingId::of(&secret)).await?;
+        let id = BookingId::of(&secret);
+        let booking = self.booking(id).await?;
         if !booking.rides().any(|own| own == ride) {
             return Err(BookingRefusal::Unknown.into());
         }
@@ -89,15 +89,33 @@ impl DeskService {
             if action.path == "/live-link" {
                 action.body = json!({ "site": self.site.url() }).to_string();
             }
-            answer.reply = Some(api.call(ride, action).await?);
+            let asked = self.ending_for_rider(id).await?;
+            if let Some((ending, agrees)) =
+                asked.and_then(|it| Some((it, clerks_ending::answer(&action, it)?)))
+            {
+                self.answer_clerk(id, ending, agrees).await?;
+                action = RideAction::new("GET", "");
+            }
+            let is_correction = action.path == "/correct";
+            let reply = api.call(ride, action).await?;
+            if is_correction && reply.status == StatusCode::OK {
+                self.with_desk(|desk| desk.note_clerks_ending(id, None, None)).await??;
+            }
+            answer.reply = Some(reply);
         }
+        let _as_stored_without_a_node = self.follow_ending(id).await;
+        let status = self.booking(id).await?.status;
         if let Some(words) = complaint {
             self.complain(from, ride, &words).await?;
         }
         let mut length = ENVELOPE_BYTES + json!(answer.reply).to_string().len();
         let paths = RIDE_PARTS.into_iter().chain(reads_corrections.then_some(CORRECTION_PART));
         for path in paths.map(str::to_owned).collect::<Vec<_>>() {
-            let part = api.call(ride, RideAction::new("GET", &path)).await?;
+            let mut part = api.call(ride, RideAction::new("GET", &path)).await?;
+            if let Some(settlement) = status.settlement.filter(|_| booking.ride() == Some(ride)) {
+                clerks_ending::show(&path, &mut part.body, settlement, status.quote.currency);
+            }
+            part.tag = Base64(Sha256::digest(json!(part.body).to_string())[..9].to_vec()).to_string();
             if known.get(&path) == Some(&part.tag) {
                 continue;
             }
@@ -125,7 +143,11 @@ impl DeskService {
             Ok(Response::Signature(signature)) => Some(signature),
             _ => None,
         };
-        self.office.file_complaint(now(), from, &SignedComplaint::new(complaint, signature)).await
+        let notes = account.node().notes(ride).await.map_err(OfficeError::node)?;
+        let proof = RideProof::of_account(complaint.receipt.0.clone(), &notes);
+        self.office.file_complaint(now(), from, &SignedComplaint::new(complaint, signature)).await?;
+        let _unless_the_receipt_is_invalid = self.office.update_complaints(&proof).await;
+        Ok(())
     }
 
     /// For each agreement by which a member is bound now, whether its rider follows the ride.

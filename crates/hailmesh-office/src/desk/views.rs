@@ -7,9 +7,11 @@ use hailmesh_coop::booking::{
     BookedRide, Booking, BookingAlert, BookingId, BookingState, BookingStatus, Order, Place, Quote, Source,
 };
 use hailmesh_types::{Amount, Message};
+use hailmesh_wire::RideAccount;
 use serde::{Deserialize, Serialize};
 
 use super::DeskService;
+use super::receipts::RideFiles;
 use crate::Page;
 use crate::bookings::BookingCounts;
 use crate::error::{CodedResult, Result};
@@ -102,7 +104,8 @@ impl DeskService {
             (self.account().ok()?, booking.ride().filter(|_| is_over || booking.has_car())?);
         let node = account.node();
         let Some(view) = node.ride(ride).await.ok()? else {
-            let receipt = self.copied_receipt(ride).await.filter(|bytes| bytes.len() <= RECEIPT_BYTES_MAX)?;
+            let receipt = Some(self.copied_files(ride).await?.receipt)
+                .filter(|bytes| bytes.len() <= RECEIPT_BYTES_MAX)?;
             return is_over.then(|| BookedRide { receipt: Some(Base64(receipt)), ..BookedRide::default() });
         };
         let notes = node.notes(ride).await.ok()?;
@@ -142,10 +145,16 @@ impl DeskService {
         {
             remarks.push(DeskRemark::DriverUntold.into());
         }
-        let correction = async { self.account().ok()?.node().notes(ride?).await.ok()?.correction };
         let mut shown = ClerkBooking { remarks, ..self.for_clerk(booking, true).await };
-        if shown.ride.receipt.is_some() {
-            shown.ride.correction = correction.await.map(|proof| Base64(proof.encode()));
+        if let Some(ride) = ride.filter(|_| shown.ride.receipt.is_some()) {
+            let notes = async { self.account().ok()?.node().notes(ride).await.ok() };
+            let files = match notes.await {
+                Some(notes) => Some(RideFiles::new(Vec::new(), &notes)),
+                None => self.copied_files(ride).await,
+            };
+            if let Some(RideFiles { correction, payment, .. }) = files {
+                (shown.ride.correction, shown.ride.payment) = (correction.map(Base64), payment.map(Base64));
+            }
         }
         Ok(shown)
     }
@@ -276,8 +285,9 @@ impl DeskService {
         let node = account.node();
         let (view, notes) = (node.ride(ride).await.ok()??, node.notes(ride).await.ok()?);
         let objections = node.details(ride).await.ok()?.objections.into_iter().map(Message::from).collect();
-        let is_waiting = view.doubt.is_some() && !view.declined && !view.signed && !view.state.is_over();
-        let total = view.total.filter(|_| is_waiting).or(view.claimed.filter(|_| notes.may_agree));
+        let account = view.account.as_ref();
+        let bill = account.and_then(RideAccount::bill).filter(|_| view.doubt.is_some() && !view.declined);
+        let asked = bill.or(account.and_then(RideAccount::claim).filter(|_| notes.may_agree));
         let messages = notes.messages.into_iter().map(|message| RideMessage {
             own: message.is_own,
             phrase: message.phrase.map(|phrase| phrase.name().to_owned()),
@@ -292,7 +302,7 @@ impl DeskService {
             stops_unsupported: booking.has_car() && !route.is_supported && !booking.order.via.is_empty(),
             can_change: route.can_change,
             change: route.change.map(|change| change.state.name().to_owned()),
-            bill: total.map(|total| WaitingBill { total: total.minor(), objections }),
+            bill: asked.map(|sum| WaitingBill { total: sum.total.amount.minor(), objections }),
             messages: messages.collect(),
         })
     }

@@ -10,7 +10,9 @@ use axum::middleware::map_response;
 use axum::response::{IntoResponse as _, Response};
 use axum::routing::{get, post};
 use axum::{Json, Router};
-use hailmesh_coop::{COMPLAINTS_PATH, MAP_PATH, MEMBER_PATH, MemberStatus, NEWS_PATH, News};
+use hailmesh_coop::{
+    COMPLAINT_PROOF_PATH, COMPLAINTS_PATH, MAP_PATH, MEMBER_PATH, MemberStatus, NEWS_PATH, News,
+};
 use serde_json::{Value, json};
 use tokio_util::io::ReaderStream;
 
@@ -25,6 +27,7 @@ pub(super) fn routes() -> Router<Arc<RouterState>> {
         .route(NEWS_PATH, get(news))
         .route(MEMBER_PATH, post(member))
         .route(COMPLAINTS_PATH, post(complain))
+        .route(COMPLAINT_PROOF_PATH, post(update_complaints))
         .route_layer(map_response(for_any_origin))
         .route(MAP_PATH, get(map))
 }
@@ -56,6 +59,13 @@ async fn complain(
     let complaint = read(body, COMPLAINT_BYTES_MAX).await?;
     let _permit = state.permit().await?;
     state.office.file_complaint(now(), from.ip(), &complaint).await?;
+    Ok(Json(json!({})))
+}
+
+async fn update_complaints(State(state): State<Arc<RouterState>>, body: Body) -> RouteResult<Json<Value>> {
+    let proof = read(body, COMPLAINT_BYTES_MAX).await?;
+    let _permit = state.permit().await?;
+    state.office.update_complaints(&proof).await?;
     Ok(Json(json!({})))
 }
 

@@ -4,9 +4,7 @@ use hailmesh_types::Amount;
 
 use super::running::{Running, watch};
 use super::{Error, Job, Ride};
-use crate::node::{
-    Action, Correction, Corrections, NodeEvent, NoteCommand, PaymentMethod, RideDetails, RideEnding, RideId,
-};
+use crate::node::{Action, Correction, Corrections, NodeEvent, RideDetails, RideEnding, RideId};
 
 /// Gives a side of a ride the calls that are the same for both.
 macro_rules! correction_calls {
@@ -23,11 +21,11 @@ macro_rules! correction_calls {
 
             /// Proposes how the ride has really ended, within a day of its end. Once the other side agrees, that replaces
             /// every earlier sum, claim and denial. Each side has four proposals. Only a rider's node agrees by itself,
-            /// and only to less than the rider has signed.
+            /// and only to less than the rider has signed. An unusual total needs [`sure`](Self::sure).
             ///
             /// If the future is dropped, the proposal may still be sent. The call is idempotent.
             pub async fn correct(&self, correction: Correction) -> Result<(), Error> {
-                self.$node.execute(Action::Correct(self.id, correction)).await
+                self.execute_sum(Action::Correct(self.id, correction)).await
             }
 
             /// Waits without a timeout until a proposal of the other side needs an answer, and returns it.
@@ -66,16 +64,6 @@ macro_rules! correction_calls {
 
 correction_calls!(Ride, rider);
 correction_calls!(Job, driver);
-
-impl Job {
-    /// Records what the driver has received, with the tip, in place of any earlier record. An amount of zero says that
-    /// the ride is not paid. A record can be replaced three times, within a day of the ride's end.
-    ///
-    /// If the future is dropped, the record may still be replaced. The call is idempotent.
-    pub async fn correct_payment(&self, amount: Amount, method: PaymentMethod) -> Result<(), Error> {
-        self.driver.execute(NoteCommand::CorrectPayment(self.id, amount, method)).await
-    }
-}
 
 impl Running {
     pub(super) async fn details(&self, ride: RideId) -> Result<RideDetails, Error> {

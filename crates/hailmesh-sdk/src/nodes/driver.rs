@@ -95,7 +95,7 @@ impl Driver {
     }
 
     fn handle(&self, id: RideId) -> Job {
-        Job { driver: Arc::clone(&self.0), id }
+        Job { driver: Arc::clone(&self.0), id, is_sure: false }
     }
 
     /// Begins a shift, with the offer of the settings.

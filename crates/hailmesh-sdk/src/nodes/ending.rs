@@ -5,7 +5,7 @@ use hailmesh_types::{Amount, Money, Role};
 
 use super::Error;
 use super::running::Running;
-use crate::node::{NodeError, ReceiptFacts, RideId, RideState, RideView};
+use crate::node::{Balance, NodeError, ReceiptFacts, RideId, RideState, RideView};
 
 /// The verified record of a completed ride, or of a fee.
 #[derive(Debug, Clone)]
@@ -44,25 +44,29 @@ pub struct Ending {
     pub receipt: Option<Receipt>,
     /// Whether both sides have signed a [correction](crate::Ride::correct), which the state and the sums then show.
     pub is_corrected: bool,
+    /// Who owes whom, by the payments that the driver has recorded so far.
+    pub balance: Balance,
 }
 
-/// What the rider has signed to pay: a bill, a claim or a fee.
-pub(super) fn signed_sum(view: &RideView) -> Option<Amount> {
-    view.total.filter(|_| view.signed).or(view.conceded)
+/// What binds the rider: a fare, or a fee above zero.
+pub(super) fn signed_sum(view: &RideView) -> Option<Money> {
+    let owed = view.account.as_ref()?.owed?;
+    (owed.took_place || owed.total.amount > Amount::ZERO).then_some(owed.total)
 }
 
 impl Running {
     pub(super) async fn ending(&self, ride: RideId) -> Result<Ending, Error> {
         let view = self.watch_ride(ride, |view| view.state.is_over()).await?;
-        let money = |amount| view.fare.map(|(_, currency)| Money { amount, currency });
+        let account = view.account.as_ref();
         let receipt = if view.state == RideState::Completed { self.receipt_of(&view).await? } else { None };
         Ok(Ending {
             state: view.state,
             cancelled_by: view.cancelled_by,
-            signed: signed_sum(&view).and_then(money),
-            claimed: view.claimed.and_then(money),
+            signed: signed_sum(&view),
+            claimed: account.and_then(|account| Some(account.claim()?.total)),
             receipt,
-            is_corrected: self.is_corrected(ride).await?,
+            is_corrected: account.is_some_and(|account| account.is_corrected),
+            balance: account.map(|account| account.balance).unwrap_or_default(),
         })
     }
 
@@ -76,29 +80,26 @@ impl Running {
     pub(super) async fn receipt_of(&self, view: &RideView) -> Result<Option<Receipt>, Error> {
         let Some(bytes) = self.node().receipt(view.ride).await? else { return Ok(None) };
         let issuers = self.node().coop_view().await?.issuers;
-        let verify = |receipt: wire::Receipt| {
-            Ok((receipt.verify_with(&issuers, self.node().signatures())?, receipt.is_by_taximeter()))
-        };
-        let verified = wire::Receipt::decode(&bytes).and_then(verify);
-        let (facts, is_by_taximeter) = verified.map_err(|error| NodeError::History(error.to_string()))?;
+        let verified =
+            wire::Receipt::decode(&bytes).and_then(|it| it.verify_with(&issuers, self.node().signatures()));
+        let facts = verified.map_err(|error| NodeError::History(error.to_string()))?;
+        let Some(account) = &view.account else { return Ok(None) };
         let correction = self.node().notes(view.ride).await?.correction.map(|proof| proof.encode());
-        let (signed, asked) = match correction {
-            Some(_) => (signed_sum(view), view.claimed),
-            None => (facts.total.or(signed_sum(view)), facts.asked),
+        let unsigned = facts.bill.filter(|_| correction.is_none()).map(|bill| bill.total);
+        let signed = signed_sum(view);
+        let Some(total) =
+            signed.or(unsigned).or(account.claim().filter(|_| correction.is_some()).map(|it| it.total))
+        else {
+            return Ok(None);
         };
-        let Some(amount) = signed.or(asked) else { return Ok(None) };
         Ok(Some(Receipt {
-            total: Money { amount, currency: facts.fare.1 },
+            total,
             is_signed: signed.is_some(),
-            is_by_taximeter,
+            is_by_taximeter: facts.is_by_taximeter,
             facts,
             bytes,
-            is_corrected: self.is_corrected(view.ride).await?,
+            is_corrected: account.is_corrected,
             correction,
         }))
-    }
-
-    async fn is_corrected(&self, ride: RideId) -> Result<bool, Error> {
-        Ok(self.details(ride).await?.corrections.signed.is_some())
     }
 }

@@ -31,6 +31,8 @@ use crate::node::{
 pub struct Job {
     pub(super) driver: Arc<Running>,
     pub(super) id: RideId,
+    /// Whether a person has checked the sums of its calls again.
+    pub(super) is_sure: bool,
 }
 
 impl Job {
@@ -168,11 +170,12 @@ impl Job {
     }
 
     /// As [`complete`](Self::complete), with tolls (`extra`), a `discount`, or the `dist_m` of a ride by the
-    /// meter. A rider must consent to tolls; without an answer in two minutes, the node bills without them.
+    /// meter. A rider must consent to tolls; without an answer in two minutes, the node bills without them. An unusual
+    /// total needs [`sure`](Self::sure).
     ///
     /// If the future is dropped, the bill may still be sent. Each call sends another bill, five at most.
     pub async fn complete_with(&self, figures: Completion) -> Result<(), Error> {
-        self.driver.execute(Action::Complete(self.id, figures)).await
+        self.execute_sum(Action::Complete(self.id, figures)).await
     }
 
     /// As [`complete_with`](Self::complete_with), for a car with a [taximeter](crate::Builder::taximeter). A sum far
@@ -184,7 +187,7 @@ impl Job {
         reading: TaximeterReading,
         figures: Completion,
     ) -> Result<(), Error> {
-        self.driver.execute(Action::CompleteByTaximeter(self.id, reading, figures)).await
+        self.execute_sum(Action::CompleteByTaximeter(self.id, reading, figures)).await
     }
 
     /// Waits until the rider has signed the bill, or the node has ended the ride alone after two minutes. The node's

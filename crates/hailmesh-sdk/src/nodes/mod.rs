@@ -15,6 +15,7 @@ mod ending;
 mod error;
 mod job;
 mod network;
+mod payment;
 mod placed_order;
 mod ride;
 mod rider;

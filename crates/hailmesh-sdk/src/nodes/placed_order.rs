@@ -151,7 +151,7 @@ impl PlacedOrder {
         let status = self.status_when(is_reached).await?;
         match status.state {
             OrderState::Cancelled | OrderState::Failed => Err(Error::OrderEnded(status.reason)),
-            _ => Ok(Ride { rider: Arc::clone(&self.rider), id: status.ride }),
+            _ => Ok(Ride { rider: Arc::clone(&self.rider), id: status.ride, is_sure: false }),
         }
     }
 

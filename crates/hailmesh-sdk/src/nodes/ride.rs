@@ -23,6 +23,8 @@ use crate::node::{Action, Corrections, Itinerary, Message, RideId, RideView};
 pub struct Ride {
     pub(super) rider: Arc<Running>,
     pub(super) id: RideId,
+    /// Whether a person has checked the sums of its calls again.
+    pub(super) is_sure: bool,
 }
 
 /// Whether the driver's bill has come, or none will.
@@ -162,7 +164,7 @@ impl Ride {
     pub async fn accept_bill(&self, total: Amount) -> Result<Receipt, Error> {
         if let Err(error) = self.rider.execute(Action::AcceptFare(self.id, total)).await {
             let view = self.view().await?;
-            if signed_sum(&view) != Some(total) {
+            if signed_sum(&view).is_none_or(|signed| signed.amount != total) {
                 return Err(error);
             }
         }

@@ -62,7 +62,7 @@ impl Rider {
     }
 
     pub(super) fn handle(&self, id: RideId) -> Ride {
-        Ride { rider: Arc::clone(&self.0), id }
+        Ride { rider: Arc::clone(&self.0), id, is_sure: false }
     }
 
     /// Returns whether a quote is only an estimate, because its car charges by its taximeter.

@@ -156,7 +156,7 @@ fn a_driver_corrects_the_record_of_a_payment() {
         let mistyped = NoteCommand::Paid(job.id(), sum(100 * billed), PaymentMethod::Cash);
         city.drivers()[0].node().execute(mistyped).await?;
         job.correct_payment(sum(billed), PaymentMethod::Cash).await?;
-        assert_eq!(job.details().await?.paid.map(|paid| paid.amount), Some(sum(billed)));
+        assert_eq!(job.account().await?.unwrap().paid().map(|paid| paid.amount), Some(sum(billed)));
         Ok(())
     });
 }

@@ -3,7 +3,7 @@
 
 use hailmesh_market::{RideNotes, RideView};
 use hailmesh_types::{Amount, Money};
-use hailmesh_wire::{Dispute, RideState};
+use hailmesh_wire::{Balance, Dispute, RideAccount, RideState};
 
 /// How long mail may take to settle a ride: a letter, its answer and the answer to that, milliseconds.
 pub(crate) const SETTLING_MS: u64 = 240_000;
@@ -17,6 +17,7 @@ pub(crate) struct Settlement {
     signed: u64,
     claimed: u64,
     paid: u64,
+    balance: Balance,
 }
 
 impl Settlement {
@@ -40,13 +41,18 @@ impl Settlement {
 
     pub(crate) fn of(view: &RideView, notes: &RideNotes) -> Self {
         let minor = |sum: Option<Money>| sum.map_or(0, |sum| sum.amount.minor());
+        let account = notes.account.as_ref();
         Self {
             is_under_way: view.state.is_open() && view.state != RideState::Requested,
             is_completed: view.state == RideState::Completed,
             is_denied: view.disputes.iter().any(|(_, text)| text == Dispute::NOT_ABOARD),
-            signed: minor(notes.total),
-            claimed: minor(notes.claimed),
-            paid: minor(notes.paid.as_ref().map(|paid| paid.amount)),
+            signed: minor(account.and_then(|account| Some(account.owed?.total))),
+            claimed: minor(account.and_then(|account| Some(account.claim()?.total))),
+            paid: minor(account.and_then(RideAccount::paid)),
+            balance: account
+                .map(|account| account.balance)
+                .filter(|it| it.amount().is_some())
+                .unwrap_or_default(),
         }
     }
 }

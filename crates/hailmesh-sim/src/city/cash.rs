@@ -45,7 +45,8 @@ impl Host {
     /// Records what a ride costs, if anything. None while the node is down.
     fn record_payment(&mut self, shared: &Shared, at_ms: u64, ride: RideId) -> Option<Result<(), Refusal>> {
         let notes = self.market.as_ref()?.notes(ride, self.clock.reads(at_ms)).unwrap_or_default();
-        let Some(sum) = notes.claimed.or(notes.total).filter(|_| notes.paid.is_none()) else {
+        let unpaid = notes.account.filter(|account| account.paid().is_none());
+        let Some(sum) = unpaid.and_then(|account| account.due()) else {
             return Some(Ok(()));
         };
         let paid = NoteCommand::Paid(ride, sum.amount, PaymentMethod::Cash);

@@ -52,7 +52,8 @@ impl Host {
             _ => return None,
         };
         self.note_answer(truth);
-        self.execute(shared, at_ms, action).map(drop)
+        // The person knows the sum from the street, and says so if the node asks.
+        self.execute(shared, at_ms, action.confirmed()).map(drop)
     }
 
     fn shown(&self, at_ms: u64, ride: RideId, agreement: AgreementId) -> Option<Shown> {
@@ -69,7 +70,7 @@ impl Host {
                 state: view.state,
                 corrections: details.corrections,
                 actions: details.actions,
-                paid: details.paid.map(|paid| paid.amount),
+                paid: view.account.and_then(|account| Some(account.paid()?.amount)),
             }),
         }
     }

@@ -5,11 +5,12 @@ mod codec;
 
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
+use std::ops::RangeInclusive;
 use std::pin::Pin;
 use std::time::Duration;
 
 use hailmesh_market::journal::{Record, RideId};
-use hailmesh_types::{PeerKey, PublicKey};
+use hailmesh_types::{PeerKey, PublicKey, StatementId};
 use tokio::sync::Mutex;
 
 use crate::journal::{Journal, Reply};
@@ -182,6 +183,10 @@ impl Journal for Rows {
 
     fn ended(&self, before: Option<RideId>, limit: usize) -> Reply<'_, Vec<Vec<Record>>> {
         self.with(move |memory, _| Ok(memory.ended(before, limit)))
+    }
+
+    fn requested(&self, requests: RangeInclusive<StatementId>, limit: usize) -> Reply<'_, Vec<RideId>> {
+        self.with(move |memory, _| Ok(memory.requested(&requests, limit)))
     }
 
     fn ride(&self, ride: RideId) -> Reply<'_, Vec<Record>> {

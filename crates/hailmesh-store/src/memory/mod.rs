@@ -5,6 +5,7 @@ mod orders;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ops::Bound::{Excluded, Unbounded};
+use std::ops::RangeInclusive;
 use std::sync::Arc;
 
 use hailmesh_market::journal::{
@@ -15,6 +16,7 @@ use hailmesh_types::Role;
 use hailmesh_types::{PeerKey, PublicKey, StatementId, Timestamp};
 use hailmesh_wire::Outcome;
 
+use crate::contacts::LASTING_SECRETS;
 use crate::rows::{
     BANS_KEPT, ERASED_KEYS_KEPT, EVIDENCE_KEPT, End, PEERS_KEPT, Progress, SlotRow, Statement, describe, int,
     is_end, is_phase,
@@ -460,6 +462,13 @@ impl Memory {
         records
     }
 
+    pub(crate) fn requested(&self, requests: &RangeInclusive<StatementId>, limit: usize) -> Vec<RideId> {
+        let bindings = self.slots.values().map(|(_, row)| &row.bound);
+        let rides: BTreeSet<RideId> =
+            bindings.filter(|bound| requests.contains(&bound.request)).map(|bound| bound.ride).collect();
+        rides.into_iter().rev().take(limit).collect()
+    }
+
     pub(crate) fn erase_contacts(&mut self, rides: EndedRides, spared: &[RideId]) -> Vec<RideId> {
         let [first, last] = rides.ids();
         let has_ended = |slot: &SlotRef| {
@@ -479,7 +488,9 @@ impl Memory {
             let personal =
                 [SecretPurpose::of_counterparty(role), SecretPurpose::Contact, SecretPurpose::PersonalNotes];
             let takes_all = rides.takes_all_secrets() && role == hailmesh_types::Role::Rider;
-            row.secrets.retain(|purpose, _| !takes_all && !personal.contains(purpose));
+            row.secrets.retain(|purpose, _| {
+                if takes_all { LASTING_SECRETS.contains(purpose) } else { !personal.contains(purpose) }
+            });
             if row.secrets.len() < before {
                 erased.push(row.bound.ride);
                 self.touch(Row::Slot(slot));

@@ -1,10 +1,11 @@
 //! A database as a [`Journal`].
 
+use std::ops::RangeInclusive;
 use std::pin::Pin;
 use std::time::Duration;
 
 use hailmesh_market::journal::{Record, RideId};
-use hailmesh_types::PeerKey;
+use hailmesh_types::{PeerKey, StatementId};
 
 use super::sql::{Backend, Database};
 use crate::journal::{Journal, Reply};
@@ -38,6 +39,10 @@ impl<B: Backend> Journal for Database<B> {
 
     fn ended(&self, before: Option<RideId>, limit: usize) -> Reply<'_, Vec<Vec<Record>>> {
         Box::pin(Self::ended(self, before, limit))
+    }
+
+    fn requested(&self, requests: RangeInclusive<StatementId>, limit: usize) -> Reply<'_, Vec<RideId>> {
+        Box::pin(Self::requested(self, requests, limit))
     }
 
     fn ride(&self, ride: RideId) -> Reply<'_, Vec<Record>> {

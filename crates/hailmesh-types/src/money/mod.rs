@@ -80,6 +80,12 @@ impl Amount {
     pub const fn saturating_sub(self, other: Self) -> Self {
         Self(self.0.saturating_sub(other.0))
     }
+
+    /// The sum, or the greatest amount if it is above that.
+    #[must_use]
+    pub fn saturating_add(self, other: Self) -> Self {
+        self.checked_add(other).unwrap_or(Self::MAX)
+    }
 }
 
 impl fmt::Debug for Amount {

@@ -1,14 +1,17 @@
 //! The facts that a receipt proves (P10.5).
 
 use hailmesh_types::{
-    AgreementId, Amount, Currency, Duration, NetworkName, PublicKey, Role, StatementId, Timestamp,
+    AgreementId, Amount, CashStep, Currency, Duration, Money, NetworkName, PublicKey, Role, StatementId,
+    Timestamp,
 };
 
 use super::parts::Parts;
 use crate::chain::Standing;
 use crate::codec::codes;
 use crate::statements::Status;
-use crate::{Dispute, FareItem, FareKind, NoShow, Outcome, RideState, Signatures, Signed, Verified};
+use crate::{
+    BillParts, Dispute, FareItem, FareKind, NoShow, Outcome, RideState, Signatures, Signed, Verified,
+};
 
 codes! {
     /// How well a no-show claim is supported (P9.7).
@@ -50,6 +53,10 @@ pub struct ReceiptFacts {
     pub fare_kind: FareKind,
     /// Whether the REQUEST took up a COUNTER: the fare is then settled like a fixed one.
     pub countered: bool,
+    /// Whether the car charged by its taximeter, so that `fare` is an estimate.
+    pub is_by_taximeter: bool,
+    /// The smallest sum that is paid in this ride (P9.9).
+    pub cash_step: CashStep,
     /// When the rider signed the CONFIRM, as the CONFIRM says.
     pub agreed_at: Timestamp,
     /// The proven states of the ride in their order; the last is how it ended, if it did.
@@ -70,6 +77,8 @@ pub struct ReceiptFacts {
     pub asked: Option<Amount>,
     /// The items of the fare that the driver proposed.
     pub items: Vec<FareItem>,
+    /// That fare's parts as people read them.
+    pub bill: Option<BillParts>,
     /// How long the driver says that the car waited.
     pub waited: Duration,
     /// The final fare that both have signed.
@@ -113,6 +122,9 @@ pub(super) fn facts(
             && dispute.body().only_declines_bill()
     };
     let unsettled = parts.disputes.iter().filter(|dispute| !is_settled(dispute));
+    let is_by_taximeter = parts.request.body().is_by_taximeter(parts.offer.body());
+    let kind = if parts.counter.is_some() { FareKind::Fixed } else { accept.fare_kind };
+    let fare = Money { amount: accept.fare, currency };
     let mut facts = ReceiptFacts {
         network: network.clone(),
         driver: *parts.accept.signer(),
@@ -126,6 +138,8 @@ pub(super) fn facts(
         fare: (accept.fare, currency),
         fare_kind: accept.fare_kind,
         countered: parts.counter.is_some(),
+        is_by_taximeter,
+        cash_step: parts.request.body().ext.cash_step(),
         agreed_at: parts.confirm.body().issued,
         states: Vec::new(),
         agreed: true,
@@ -136,6 +150,7 @@ pub(super) fn facts(
         cosigned: parts.cosign.is_some(),
         asked,
         items: bill.map_or_else(Vec::new, |bill| bill.items.clone()),
+        bill: bill.map(|bill| BillParts::new(bill, fare, (!is_by_taximeter).then_some(kind))),
         waited: bill.map_or(Duration::ZERO, |bill| bill.wait),
         total: parts.cosign.as_ref().map(|cosign| cosign.body().total),
         ended: ends.first().copied(),

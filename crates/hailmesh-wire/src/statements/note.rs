@@ -6,6 +6,7 @@ use hailmesh_types::{AgreementId, Amount, PublicKey, Role, StatementId, Text, Ti
 
 use super::{Extensions, body};
 use crate::DecodeError;
+use crate::account::{MovementKind, PaymentTotals};
 use crate::codec::{Bytes, U8, codes, record};
 use crate::correction::{CorrectionNote, PassengerState};
 use crate::limits::{NOTE_BYTES_MAX, NOTES_MAX};
@@ -105,13 +106,17 @@ impl Phrase {
 }
 
 codes! {
-    /// How a rider has paid.
+    /// How money has changed hands. It is only a label, since Hailmesh moves no money.
     #[non_exhaustive]
     pub enum PaymentMethod {
         /// Notes and coins.
         Cash = 1 "cash",
         /// By a bank or a wallet.
         Transfer = 2 "transfer",
+        /// By card, at a terminal in the car.
+        Card = 3 "card",
+        /// Charged to an account, such as a hotel's, that is billed separately.
+        Account = 4 "account",
     }
 }
 
@@ -157,7 +162,7 @@ pub enum NoteContent {
     Text(Text<NOTE_BYTES_MAX>),
     /// The code by which the driver takes transfers. The first one counts.
     Payee(String),
-    /// The driver's word that it has been paid.
+    /// The driver's first payment, before any correction. What it has beyond the receipt's sum is a tip.
     Paid {
         /// The amount that the driver has received, tip included.
         amount: Amount,
@@ -194,7 +199,7 @@ pub enum NoteContent {
     /// The rider's word on whether its passenger has boarded. The last one counts.
     #[doc(hidden)]
     Passenger(PassengerState),
-    /// The driver's word on the payment, in place of an earlier one. An amount of zero says that the ride is not paid.
+    /// The driver's word on the payment, in place of an earlier one. Nodes only read it: they send [`Self::Totals`].
     #[doc(hidden)]
     PaymentCorrected {
         /// The amount that the driver has received, tip included.
@@ -204,6 +209,10 @@ pub enum NoteContent {
         /// The id of the driver's payee note, if one was sent.
         payee: Option<StatementId>,
     },
+    /// The driver's running totals after a further payment, a refund, or the correction of either. The last one counts.
+    Totals(PaymentTotals),
+    /// The rider's word that it has got this much back in all. The last one counts.
+    RefundConfirmed(Amount),
 }
 
 impl NoteContent {
@@ -227,6 +236,8 @@ impl NoteContent {
             Self::Correction(_) => 18,
             Self::Passenger(_) => 19,
             Self::PaymentCorrected { .. } => 20,
+            Self::Totals(_) => 21,
+            Self::RefundConfirmed(_) => 22,
         }
     }
 
@@ -236,14 +247,22 @@ impl NoteContent {
         matches!(self, Self::Phrase(_) | Self::Text(_))
     }
 
-    /// The amount, the method and the payee note of a driver's word on the payment.
-    #[doc(hidden)]
+    /// The totals that a driver's word on the payment states. Only [`Self::Totals`] names a tip.
     #[must_use]
-    pub const fn payment(&self) -> Option<(Amount, PaymentMethod, Option<StatementId>)> {
+    pub const fn payment(&self) -> Option<PaymentTotals> {
         match *self {
             Self::Paid { amount, method, payee } | Self::PaymentCorrected { amount, method, payee } => {
-                Some((amount, method, payee))
+                Some(PaymentTotals {
+                    kind: MovementKind::Payment,
+                    is_correction: matches!(self, Self::PaymentCorrected { .. }),
+                    method,
+                    received: amount,
+                    tipped: Amount::ZERO,
+                    returned: Amount::ZERO,
+                    payee,
+                })
             }
+            Self::Totals(totals) => Some(totals),
             _ => None,
         }
     }
@@ -256,12 +275,14 @@ impl NoteContent {
             Self::Payee(_)
             | Self::Paid { .. }
             | Self::PaymentCorrected { .. }
+            | Self::Totals(_)
             | Self::BillsWithdrawn(_)
             | Self::Route(RouteNote::Answer(..) | RouteNote::Progress(_)) => side == Role::Driver,
             Self::Tip(_)
             | Self::PickupLabel(_)
             | Self::DropLabel(_)
             | Self::Agreed(_)
+            | Self::RefundConfirmed(_)
             | Self::Passenger(_)
             | Self::PushToken(_)
             | Self::LiveLink(_)
@@ -285,7 +306,10 @@ impl NoteContent {
                 let payee = payee.as_ref().map_or(&[][..], |id| id.as_bytes());
                 [&amount.minor().to_be_bytes()[..], &[method.code()], payee].concat()
             }
-            Self::Tip(amount) | Self::Agreed(amount) => amount.minor().to_be_bytes().into(),
+            Self::Totals(totals) => totals.encode(),
+            Self::Tip(amount) | Self::Agreed(amount) | Self::RefundConfirmed(amount) => {
+                amount.minor().to_be_bytes().into()
+            }
             Self::Phone(number) => number.as_str().into(),
             Self::PickupLabel(label) | Self::DropLabel(label) => label.as_str().into(),
             Self::Route(note) => note.encode(),
@@ -334,6 +358,11 @@ impl NoteContent {
                 _ => None,
             },
             (18, _) => CorrectionNote::decode(bytes).map(Self::Correction),
+            (21, _) => match PaymentTotals::decode(bytes) {
+                Some(totals) => return Ok(totals.map(Self::Totals)),
+                None => None,
+            },
+            (22, _) => amount(bytes).map(Self::RefundConfirmed),
             _ => return Ok(None),
         };
         let malformed = || DecodeError::new("P26.2", format!("a malformed note of type {content_type}"));

@@ -7,7 +7,8 @@ use super::RideIdArg;
 
 /// `hailmesh ride correct`.
 #[derive(Debug, Clone, Args)]
-#[command(group = ArgGroup::new("what").args(["total", "no_ride", "paid"]).required(true).multiple(true))]
+#[command(group = ArgGroup::new("what").args(["total", "no_ride", "paid", "refunded"]).required(true).multiple(true))]
+#[command(group = ArgGroup::new("moved").args(["paid", "refunded"]))]
 pub(crate) struct CorrectArgs {
     #[command(flatten)]
     pub(crate) ride: RideIdArg,
@@ -23,12 +24,18 @@ pub(crate) struct CorrectArgs {
     /// The ride took place, although the total is no more than its fee for cancelling or not coming.
     #[arg(long, env = "HAILMESH_CORRECT_TOOK_PLACE", requires = "total", conflicts_with = "no_ride", action = ArgAction::SetTrue, value_parser = FalseyValueParser::new())]
     pub(crate) took_place: bool,
-    /// As the driver, what you have really received. 0 says that the ride is not paid.
+    /// As the driver, all that you have really received. 0 says that nothing is paid.
     #[arg(long, value_name = "SUM", env = "HAILMESH_CORRECT_PAID")]
     pub(crate) paid: Option<String>,
-    /// How you have received it [default: as recorded].
-    #[arg(long, env = "HAILMESH_CORRECT_METHOD", requires = "paid", value_parser = ["cash", "transfer"])]
+    /// As the driver, all that you have really given back.
+    #[arg(long, value_name = "SUM", env = "HAILMESH_CORRECT_REFUNDED")]
+    pub(crate) refunded: Option<String>,
+    /// How that money has changed hands [default: as recorded].
+    #[arg(long, env = "HAILMESH_CORRECT_METHOD", requires = "moved", value_parser = super::notes::METHODS)]
     pub(crate) method: Option<String>,
+    /// The sum is right, although it is over twice the present one or under half of it.
+    #[arg(long, env = "HAILMESH_CORRECT_SURE", action = ArgAction::SetTrue, value_parser = FalseyValueParser::new())]
+    pub(crate) sure: bool,
     #[command(flatten)]
     pub(crate) car: CarArg,
 }

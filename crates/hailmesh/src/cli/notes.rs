@@ -32,27 +32,49 @@ pub struct PayArgs {
     /// As the rider, add this sum.
     #[arg(long, value_name = "AMOUNT", env = "HAILMESH_PAY_TIP")]
     pub tip: Option<String>,
-    /// Write the driver's word that the ride is paid to this file, for `hailmesh verify --payment`.
+    /// The tip is right, although it is above the fare.
+    #[arg(long, env = "HAILMESH_PAY_SURE", action = ArgAction::SetTrue, value_parser = FalseyValueParser::new())]
+    pub sure: bool,
+    /// Write the driver's word on the payment to this file, for `hailmesh verify --payment`.
     #[arg(long, value_name = "FILE", env = "HAILMESH_PAY_OUT")]
     pub out: Option<PathBuf>,
 }
 
-/// `hailmesh ride paid`.
+/// The methods of payment, which are only labels.
+pub(super) const METHODS: [&str; 4] = ["cash", "transfer", "card", "account"];
+
+/// `hailmesh ride paid` and `ride refund`.
 #[derive(Debug, Clone, Args)]
 #[non_exhaustive]
 pub struct PaidArgs {
     /// The ride.
     #[command(flatten)]
     pub ride: RideIdArg,
-    /// It came by a bank or a wallet, not in cash.
-    #[arg(long, env = "HAILMESH_PAID_TRANSFER", action = ArgAction::SetTrue, value_parser = FalseyValueParser::new())]
+    /// How the money has changed hands [default: cash].
+    #[arg(long, env = "HAILMESH_PAID_METHOD", value_parser = METHODS)]
+    pub method: Option<String>,
+    /// The same as --method transfer.
+    #[arg(long, env = "HAILMESH_PAID_TRANSFER", conflicts_with = "method", action = ArgAction::SetTrue, value_parser = FalseyValueParser::new())]
     pub transfer: bool,
-    /// What you have received, if not the sum that `hailmesh ride pay` shows.
+    /// How much has changed hands [default: all that is open].
     #[arg(long, value_name = "AMOUNT", env = "HAILMESH_PAID_AMOUNT")]
     pub amount: Option<String>,
-    /// The amount is right, although it is over twice the sum that is due or under half of it.
+    /// The total that is recorded already. A further payment or refund needs it, so that a retry never counts twice.
+    #[arg(long, value_name = "AMOUNT", env = "HAILMESH_PAID_AFTER")]
+    pub after: Option<String>,
+    /// The amount is right, although it is over twice the sum that is open or under half of it.
     #[arg(long, env = "HAILMESH_PAID_SURE", action = ArgAction::SetTrue, value_parser = FalseyValueParser::new())]
     pub sure: bool,
+}
+
+/// `hailmesh ride confirm-refund`.
+#[derive(Debug, Clone, Args)]
+pub(crate) struct ConfirmRefundArgs {
+    #[command(flatten)]
+    pub(crate) ride: RideIdArg,
+    /// All that you have got back: 4.00.
+    #[arg(long, value_name = "MONEY", env = "HAILMESH_REFUND_TOTAL")]
+    pub(crate) total: String,
 }
 
 /// `hailmesh payee`.

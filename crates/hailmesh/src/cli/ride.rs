@@ -114,7 +114,8 @@ pub(crate) enum RideCommand {
     Receipt {
         #[command(flatten)]
         ride: RideIdArg,
-        /// File to write it to. Default: stdout. A change of the ride goes to FILE.change.
+        /// File to write it to. Default: stdout, unless the ride is corrected. A change, a correction and a payment go to
+        /// FILE.change, FILE.correction and FILE.payment.
         #[arg(long, value_name = "FILE", env = "HAILMESH_RECEIPT_OUT")]
         out: Option<PathBuf>,
     },
@@ -122,8 +123,8 @@ pub(crate) enum RideCommand {
     Accept {
         #[command(flatten)]
         ride: RideIdArg,
-        /// The total that you accept, as the ride shows it: 9.20USD. Needed for a claim or a correction, and after more
-        /// than one bill or change.
+        /// The total that you accept, as the ride shows it: 9.20USD. Without a terminal, a bill, a claim and a
+        /// correction need it, and so does a second change.
         #[arg(long, value_name = "MONEY", env = "HAILMESH_TOTAL")]
         total: Option<String>,
         #[command(flatten)]
@@ -244,10 +245,14 @@ pub(crate) enum RideCommand {
     },
     /// Send the other side a message, until a day after the ride.
     Say(notes::SayArgs),
-    /// Show what to pay and how, and whether it is paid.
+    /// Show what is left to pay and how, the payments, and the balance.
     Pay(notes::PayArgs),
-    /// As the driver, sign that the ride is paid.
+    /// As the driver, sign that you have received a payment.
     Paid(notes::PaidArgs),
+    /// As the driver, sign that you have given back what you owe the rider.
+    Refund(notes::PaidArgs),
+    /// As the rider, sign that you have got back what the driver has recorded.
+    ConfirmRefund(notes::ConfirmRefundArgs),
     /// Request a ride of the one car whose sticker you see.
     Hail {
         #[command(flatten)]

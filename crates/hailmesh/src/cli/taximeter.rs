@@ -17,7 +17,7 @@ pub(crate) struct ReadingArgs {
     /// The sum that your taximeter shows, with the waiting and without tolls: 14.30.
     #[arg(long, value_name = "MONEY", env = "HAILMESH_METER")]
     pub(crate) meter: Option<String>,
-    /// The taximeter's sum is right, although it is over twice the estimate or under half of it.
+    /// The sum is right, although it is over twice the estimate or the fare, or under half of it.
     #[arg(long, env = "HAILMESH_METER_SURE", action = ArgAction::SetTrue, value_parser = FalseyValueParser::new())]
     pub(crate) sure: bool,
 }

@@ -2,12 +2,12 @@
 
 use std::io::{self, IsTerminal as _};
 
-use hailmesh_api::schemas::{Money, OtherCarJson, PaymentJson, ReceivedJson};
+use hailmesh_api::schemas::{CorrectedPaymentJson, Money, OtherCarJson, PaymentJson};
 use hailmesh_market::FareBasis;
-use hailmesh_wire::PaymentMethod;
+use hailmesh_wire::{MovementKind, PaymentMethod};
 use serde_json::json;
 
-use super::notes;
+use super::payment;
 use super::ride::{confirm, details, post, print_step, sum_for};
 use super::ride_words::{called, corrections, other_car};
 use super::select_ride::{self, SelectedRide};
@@ -24,26 +24,31 @@ pub(super) struct Question {
 }
 
 pub(super) async fn run(homes: &Homes, args: &CorrectArgs, out: Output) -> Result<(), Failure> {
-    let action = if args.paid.is_some() { "correct-payment" } else { "correct" };
+    let action = if args.total.is_none() && !args.no_ride { "correct-payment" } else { "correct" };
     let found = select_ride::find(homes, args.ride.ride.as_deref(), action).await?;
     let sum =
         |flag, text: &Option<String>| text.as_ref().map(|text| sum_for(flag, text, &found.ride)).transpose();
-    let paid = sum("--paid", &args.paid)?;
+    let (amount, refunded) = (sum("--paid", &args.paid)?, sum("--refunded", &args.refunded)?);
+    let corrects_payment = amount.or(refunded).is_some();
     if args.total.is_some() || args.no_ride {
         let mut query = vec![format!("total={}", sum("--total", &args.total)?.unwrap_or(0))];
         query.extend(sum("--extra", &args.extra)?.map(|extra| format!("extra={extra}")));
         query.extend((args.no_ride || args.took_place).then(|| format!("took_place={}", args.took_place)));
+        query.extend(args.sure.then(|| "sure=true".to_owned()));
         let car = car_of(&found, &args.car).await?;
         // One command prints one document, which is the payment's if it has both.
-        let out = Some(out).filter(|out| !out.json || paid.is_none());
+        let out = Some(out).filter(|out| !out.json || !corrects_payment);
         act(&found, "correct", query, car.as_ref(), out).await?;
     }
-    let Some(amount) = paid else { return Ok(()) };
-    let recorded: PaymentJson = found.node.get(&found.path("payment")).await?;
-    let method = args.method.clone().or(recorded.paid.map(|paid| paid.method));
-    let method = method.unwrap_or_else(|| PaymentMethod::Cash.name().to_owned());
-    let received = ReceivedJson { method, amount: Some(amount) };
-    notes::print(&found.node.post(&found.path("correct-payment"), &received).await?, out)
+    if !corrects_payment {
+        return Ok(());
+    }
+    let kind = if amount.is_some() { MovementKind::Payment } else { MovementKind::Refund };
+    let account = found.node.get::<PaymentJson>(&found.path("payment")).await?.account;
+    let recorded = account.and_then(|it| it.movements.into_iter().rfind(|it| it.kind == kind.name())?.method);
+    let method = args.method.clone().or(recorded).unwrap_or_else(|| PaymentMethod::Cash.name().to_owned());
+    let corrected = CorrectedPaymentJson { method, amount, refunded };
+    payment::print(&found, &payment::post(&found, "correct-payment", &corrected, args.sure).await?, out)
 }
 
 /// What `accept` would answer, unless that is a request, a bill or the shown car's claim.

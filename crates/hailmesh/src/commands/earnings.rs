@@ -41,14 +41,15 @@ pub(super) async fn run(homes: &Homes, days: u16, out: Output) -> Result<Exit, F
                 "driver_signed": sum.driver_signed,
                 "online_ms": online_ms(day),
             });
-            if let Some(part) = &sum.by_taximeter {
-                item["by_taximeter"] = serde_json::json!(part);
-            }
-            if let Some(part) = &sum.taximeter_sum {
-                item["taximeter_sum"] = serde_json::json!(part);
-            }
-            if let Some(part) = &sum.corrected {
-                item["corrected"] = serde_json::json!(part);
+            let parts = [
+                ("by_taximeter", &sum.by_taximeter),
+                ("taximeter_sum", &sum.taximeter_sum),
+                ("corrected", &sum.corrected),
+                ("left_to_pay", &sum.left_to_pay),
+                ("to_refund", &sum.to_refund),
+            ];
+            for (name, part) in parts.into_iter().filter(|(_, part)| part.is_some()) {
+                item[name] = serde_json::json!(part);
             }
             item
         });
@@ -73,17 +74,17 @@ pub(super) async fn run(homes: &Homes, days: u16, out: Output) -> Result<Exit, F
         rows.iter_mut().for_each(|row| row.truncate(columns.len()));
     }
     out.table(&columns, rows)?;
-    for (day, sum) in sums.iter().rev().filter_map(|(day, sum)| Some((day, sum.driver_signed.as_ref()?))) {
-        out.remark(format!(
-            "{day}: {} of that you have collected without the rider's signature",
-            output::money(sum)
-        ));
-    }
-    for (day, sum) in sums.iter().rev().filter_map(|(day, sum)| Some((day, sum.corrected.as_ref()?))) {
-        out.remark(format!("{day}: {} of that is from rides whose ending was corrected", output::money(sum)));
-    }
-    for (day, sum) in sums.iter().rev().filter_map(|(day, sum)| Some((day, sum.taximeter_sum.as_ref()?))) {
-        out.remark(format!("{day}: {} of that came from the taximeter", output::money(sum)));
+    for (day, sum) in sums.iter().rev() {
+        let parts = [
+            (&sum.driver_signed, "of that you have collected without the rider's signature"),
+            (&sum.corrected, "of that is from rides whose ending was corrected"),
+            (&sum.taximeter_sum, "of that came from the taximeter"),
+            (&sum.left_to_pay, "left to pay, by the payments that you have recorded"),
+            (&sum.to_refund, "to give back to riders; `hailmesh ride list` shows to whom"),
+        ];
+        for (part, what) in parts.into_iter().filter_map(|(part, what)| Some((part.as_ref()?, what))) {
+            out.remark(format!("{day}: {} {what}", output::money(part)));
+        }
     }
     Ok(Exit::Ok)
 }
@@ -99,7 +100,7 @@ async fn earned(node: &Client, dates: &[Date]) -> Result<Vec<(Date, EarnedJson)>
     let earnings: EarningsJson = serde_json::from_slice(&answer).map_err(Failure::failed)?;
     let by_day = dates.iter().zip(earnings.periods);
     let sums = by_day.flat_map(|(day, period)| period.totals.into_iter().map(move |sum| (*day, sum)));
-    Ok(sums.filter(|(_, sum)| sum.rides > 0 || sum.tips.amount > 0).collect())
+    Ok(sums.filter(|(_, sum)| sum.rides > 0 || sum.tips.amount > 0 || sum.to_refund.is_some()).collect())
 }
 
 fn day(at_ms: u64) -> Result<Date, Failure> {

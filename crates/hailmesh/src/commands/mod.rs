@@ -31,6 +31,7 @@ mod offer;
 mod offers;
 mod order;
 mod passphrase;
+mod payment;
 mod plan;
 mod prices;
 mod quote;
@@ -46,7 +47,7 @@ mod site;
 mod statement;
 mod status;
 mod store;
-mod taximeter;
+mod unusual;
 mod verify;
 
 use crate::cli::command::Command;

@@ -10,7 +10,6 @@ use super::ride::ask;
 use super::ride_words::{called, next_step};
 use crate::client::Client;
 use crate::exit::Failure;
-use crate::output;
 
 /// The plan of a node. One of an earlier release has none.
 pub(super) async fn of(node: &Client) -> Vec<PlannedRideJson> {
@@ -31,21 +30,14 @@ fn party(planned: &PlannedRideJson) -> Option<&'static str> {
     }
 }
 
-/// Asks which ride a command means that cannot be undone, if the driver has two. A script gets a warning instead, since
-/// release 0.1.5 took its command for the `usual` ride.
-pub(super) fn ask_which(
-    plan: &[PlannedRideJson],
-    usual: &RideSummary,
-    action: &str,
-) -> Result<Option<String>, Failure> {
+/// Asks which ride a command means that cannot be undone, if the driver has two. A script is refused.
+pub(super) fn ask_which(plan: &[PlannedRideJson], action: &str) -> Result<Option<String>, Failure> {
     let rides: Vec<_> =
         plan.iter().filter_map(|ride| Some(format!("{} ({})", called(&ride.ride), party(ride)?))).collect();
     let [first, second] = &rides[..] else { return Ok(None) };
     let both = format!("you have two rides: first {first}, then {second}");
     if !io::stdin().is_terminal() {
-        let name = called(usual);
-        output::say(format!("warning: {both}. Without a name, `ride {action}` means {name}"));
-        return Ok(None);
+        return Err(Failure::usage(both).hint(format!("name one of them: `hailmesh ride {action} NAME`")));
     }
     let name = ask(&format!("{both}\nname of the ride for `{action}`: "))?;
     if name.is_empty() { Err(Failure::usage("no ride is named, so nothing is done")) } else { Ok(Some(name)) }

@@ -1,4 +1,4 @@
-//! `hailmesh ride receipt`: the receipt, and the files of a change and a correction beside it.
+//! `hailmesh ride receipt`: the receipt, and the files of a change, a correction and a payment beside it.
 
 use std::io::{self, IsTerminal as _};
 use std::path::Path;
@@ -31,21 +31,31 @@ pub(super) async fn run(
         Err(failure) if said.signed.is_some() => return Err(failure),
         fetched => fetched.ok(),
     };
-    deliver(called(&found.ride), &bytes, [change.as_deref(), correction.as_deref()], file, out)
+    let payment = fetch(&found.node, &found.path("payment-proof")).await.ok();
+    deliver(called(&found.ride), &bytes, [&change, &correction, &payment].map(Option::as_deref), file, out)
 }
 
 pub(super) async fn fetch(node: &Client, path: &str) -> Result<Vec<u8>, Failure> {
     node.file_at(path, "application/octet-stream", client::REQUEST_TIMEOUT).await
 }
 
-/// Writes or prints the receipt of the ride with this name. `companions` are its change file and its correction file.
+/// Writes or prints the receipt of the ride with this name. `companions` are its files of a change, a
+/// correction and a payment.
 pub(super) fn deliver(
     name: &str,
     bytes: &[u8],
-    companions: [Option<&[u8]>; 2],
+    companions: [Option<&[u8]>; 3],
     file: Option<&Path>,
     out: Output,
 ) -> Result<(), Failure> {
+    let is_stream = file.map_or(!out.json, |path| path.exists() && !path.is_file());
+    if let [_, Some(_), _] = companions
+        && is_stream
+    {
+        let text =
+            format!("the ending of {name} is corrected, so its receipt alone would prove the wrong sum");
+        return Err(Failure::usage(text).hint("add --out FILE, which also writes FILE.correction"));
+    }
     if let Some(path) = file {
         if let Some(aside) = file::write(path, bytes)? {
             Companion::ALL.into_iter().try_for_each(|kind| move_aside(kind, path, &aside))?;
@@ -58,9 +68,8 @@ pub(super) fn deliver(
     for (kind, bytes) in Companion::ALL.into_iter().zip(companions) {
         match file.filter(|path| path.is_file()) {
             Some(path) => replace(kind, &kind.path(path), bytes, out)?,
-            None if bytes.is_some() && !out.json => {
-                let what = if matches!(kind, Companion::Change) { "changed" } else { "corrected" };
-                out.remark(format!("this ride was {what}: --out FILE also writes the {} file", kind.name()));
+            None if bytes.is_some() && !out.json && matches!(kind, Companion::Change) => {
+                out.remark("this ride was changed: --out FILE also writes the change file");
             }
             None => {}
         }
@@ -68,7 +77,7 @@ pub(super) fn deliver(
     if out.json {
         // The node has checked the receipt; this checks it again.
         return out.document(
-            &verify::Checked::new(bytes, &[], None, companions)
+            &verify::Checked::new(bytes, &[], companions)
                 .map_err(|refuted| verify::refusal(&refuted))?
                 .document(),
         );
@@ -95,7 +104,7 @@ fn move_aside(kind: Companion, receipt: &Path, aside: &Path) -> Result<(), Failu
 fn replace(kind: Companion, path: &Path, bytes: Option<&[u8]>, out: Output) -> Result<(), Failure> {
     if let Some(bytes) = bytes {
         file::write(path, bytes)?;
-        out.remark(format!("wrote its {} to {}: keep both files together", kind.name(), path.display()));
+        out.remark(format!("wrote its {} to {}: keep the files together", kind.name(), path.display()));
     } else if read(kind, path).is_some() {
         // `verify` would take it for that of this receipt.
         file::save_aside(path)?;

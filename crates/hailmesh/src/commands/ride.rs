@@ -6,8 +6,7 @@ use std::time::Duration;
 
 use hailmesh_api::schemas::{
     self, BoardJson, CompleteJson, CounterJson, DisputeJson, DoneJson, EnRouteJson, ItineraryJson,
-    ListedRideJson, ListedRidesJson, PaymentJson, PriceJson, RateJson, RideDetailsJson, RideJson,
-    RideSummary,
+    ListedRideJson, ListedRidesJson, RateJson, RideDetailsJson, RideJson, RideSummary,
 };
 use hailmesh_types::{Money, Place, Role};
 use hailmesh_wire::RideState;
@@ -15,9 +14,11 @@ use serde::Serialize;
 use serde_json::json;
 
 use super::here::position;
-use super::ride_words::{bill_items, called, commands_for, cost, next_step, row_of, state};
+use super::ride_words::{balance, bill_items, called, commands_for, cost, next_step, row_of, state};
 use super::select_ride::{self, SelectedRide};
-use super::{booking, change, correct, itinerary, late_car, notes, quote, receipt, request, show, taximeter};
+use super::{
+    booking, change, correct, itinerary, late_car, notes, payment, quote, receipt, request, show, unusual,
+};
 use crate::cli::itinerary::OrderArgs;
 use crate::cli::{ListArgs, RideCommand, RideIdArg};
 use crate::client::{self, Client, CodedFailure};
@@ -65,7 +66,8 @@ pub(super) async fn run(homes: &Homes, action: RideCommand, out: Output) -> Resu
         RideCommand::Cancel { ride, fee } => cancel(homes, &ride, fee.as_deref(), out).await?,
         RideCommand::AllowFare { ride, fare } => late_car::allow_fare(homes, &ride, &fare, out).await?,
         RideCommand::Accept { ride, total, car } => {
-            let found = select_ride::find(homes, ride.ride.as_deref(), "accept").await?;
+            let action = if total.is_some() { select_ride::ACCEPT_SUM } else { "accept" };
+            let found = select_ride::find(homes, ride.ride.as_deref(), action).await?;
             match correct::question(&found, &car).await? {
                 Some(question) => correct::accept(&found, &question, total.as_deref(), out).await?,
                 None => accept(homes, &found, total.as_deref(), out).await?,
@@ -88,7 +90,7 @@ pub(super) async fn run(homes: &Homes, action: RideCommand, out: Output) -> Resu
                 .map_err(|_| Failure::usage("--eta: expected at most two hours"))?;
             act(homes, &ride, "en-route", &EnRouteJson { eta_ms }, out).await?;
         }
-        RideCommand::Arrive(ride) => act(homes, &ride, "arrive", &nothing, out).await?,
+        RideCommand::Arrive(ride) => arrive(homes, &ride, out).await?,
         RideCommand::Share { ride, at, off } => share(homes, &ride, at.filter(|_| !off), out).await?,
         RideCommand::Board { ride, code } => {
             let is_code = |word: &String| word.len() == 6 && word.bytes().all(|byte| byte.is_ascii_digit());
@@ -122,14 +124,16 @@ pub(super) async fn run(homes: &Homes, action: RideCommand, out: Output) -> Resu
             };
             let (extra, discount) = (sum("--extra", extra)?, sum("--discount", discount)?);
             let figures = CompleteJson { dist_m: distance, ride_time_ms, extra, discount };
-            match sum("--meter", reading.meter)? {
-                Some(meter) => taximeter::complete(&found, meter, reading.sure, &figures, out).await?,
-                None => act_on(&found, "complete", &figures, out).await?,
-            }
+            let meter =
+                sum("--meter", reading.meter)?.map(|meter| format!("?meter={meter}")).unwrap_or_default();
+            let after = post_sum(&found, &format!("complete{meter}"), &figures, reading.sure).await?;
+            print_step(&found, "complete", &after, out).await?;
         }
         RideCommand::Say(args) => notes::say(homes, args, out).await?,
-        RideCommand::Pay(args) => notes::pay(homes, &args, out).await?,
-        RideCommand::Paid(args) => notes::paid(homes, &args, out).await?,
+        RideCommand::Pay(args) => payment::pay(homes, &args, out).await?,
+        RideCommand::Paid(args) => payment::record(homes, "paid", &args, out).await?,
+        RideCommand::Refund(args) => payment::record(homes, "refund", &args, out).await?,
+        RideCommand::ConfirmRefund(args) => payment::confirm_refund(homes, &args, out).await?,
         RideCommand::End(ride) => act(homes, &ride, "end", &nothing, out).await?,
         RideCommand::NoShow(ride) => act(homes, &ride, "no-show", &nothing, out).await?,
         RideCommand::Dispute { ride, text } => {
@@ -146,7 +150,6 @@ async fn list(homes: &Homes, args: &ListArgs, out: Output) -> Result<(), Failure
     // A driver and a rider may run on one machine: this lists the rides of both with their
     // role.
     let mut found = BTreeMap::new();
-    let mut costs = BTreeMap::new();
     let mut more = false;
     for (node, _) in client::running(homes).await? {
         let mut before = args.before.map(|ride| ride.to_string());
@@ -154,16 +157,7 @@ async fn list(homes: &Homes, args: &ListArgs, out: Output) -> Result<(), Failure
             let mut query = vec![("limit", args.limit.to_string())];
             query.extend(before.take().map(|ride| ("before", ride)));
             let page: ListedRidesJson = node.query("/v1/rides", &query).await?;
-            for ride in page.items {
-                let id = ride.summary.ride_id.clone();
-                if !out.json {
-                    costs.insert(
-                        id.clone(),
-                        cost_after_payment(&node, &ride.summary, ride.price.as_ref()).await,
-                    );
-                }
-                found.insert(id, ride);
-            }
+            found.extend(page.items.into_iter().map(|ride| (ride.summary.ride_id.clone(), ride)));
             before = page.next;
             if !args.all || before.is_none() {
                 more |= before.is_some();
@@ -191,9 +185,11 @@ async fn list(homes: &Homes, args: &ListArgs, out: Output) -> Result<(), Failure
         return Ok(());
     }
     let row = |ride: &ListedRideJson| {
-        row_of(&ride.summary, costs.remove(&ride.summary.ride_id).unwrap_or_default())
+        let mut row = row_of(&ride.summary, cost(&ride.summary, ride.price.as_ref()));
+        row.push(balance(&ride.summary).unwrap_or_default());
+        row
     };
-    out.table(&["RIDE", "ROLE", "STATE", "COST", "SINCE"], items.iter().map(row).collect())?;
+    out.table(&["RIDE", "ROLE", "STATE", "COST", "SINCE", "BALANCE"], items.iter().map(row).collect())?;
     if let Some(next) = next {
         out.remark(format!("for older rides: hailmesh ride list --before {next} (or --all)"));
     }
@@ -206,19 +202,21 @@ pub(super) fn is_firm(ride: &RideSummary) -> bool {
     matches!(ride.state(), Some(Firm | EnRoute | Arrived | InProgress | Completed))
 }
 
-/// What a ride costs or has cost, as people should read it: a sum that is paid is its cost, and no claim.
-pub(super) async fn cost_after_payment(
-    node: &Client,
-    ride: &RideSummary,
-    price: Option<&PriceJson>,
-) -> String {
-    if ride.claimed.is_some()
-        && let Ok(PaymentJson { paid: Some(paid), .. }) =
-            node.get(&format!("/v1/rides/{}/payment", ride.ride_id)).await
-    {
-        return cost(&RideSummary { cost: Some(paid.amount), claimed: None, ..ride.clone() }, None);
+/// Reports the arrival. A driver at a terminal is asked first if its last position is far from the pickup.
+async fn arrive(homes: &Homes, ride: &RideIdArg, out: Output) -> Result<(), Failure> {
+    let found = select_ride::find(homes, ride.ride.as_deref(), "arrive").await?;
+    if let Some(away_m) = details(&found.node, &found.ride.ride_id).await.pickup_away_m {
+        let doubt = format!(
+            "your last position is {} from the pickup, and waiting counts only once the car is there",
+            output::distance(away_m.into())
+        );
+        if !io::stdin().is_terminal() {
+            out.remark(doubt);
+        } else if !confirm(&format!("{doubt}; report the arrival all the same?"))? {
+            return Err(Failure::failed("no arrival is reported"));
+        }
     }
-    cost(ride, price)
+    act_on(&found, "arrive", &json!({}), out).await
 }
 
 /// Does an action on a ride and prints the new state.
@@ -315,8 +313,8 @@ fn unanswered(action: &str, after: &RideSummary) -> Result<(), Failure> {
     }
 }
 
-/// Accepts a request, a change, a final fare or a claim. For a claim, and after more than one bill, the rider names the
-/// amount that it has seen.
+/// Accepts a request, a change, a final fare or a claim. A rider without a terminal names the sum that it has
+/// seen.
 async fn accept(
     homes: &Homes,
     found: &SelectedRide,
@@ -332,9 +330,16 @@ async fn accept(
     if let Some(bill) = claim.or(before.total.as_ref()).filter(|_| before.summary.role() == Some(Role::Rider))
     {
         let Some(total) = total else {
+            if !io::stdin().is_terminal() {
+                let (sum, what) = (output::money(bill), if claim.is_some() { "claims" } else { "asks" });
+                return Err(Failure::usage(format!(
+                    "the driver {what} {sum}: to accept that, add --total {}",
+                    sum.replace(' ', "")
+                )));
+            }
             let is_more =
-                before.taximeter || before.summary.fare.as_ref().is_none_or(|fare| bill.amount > fare.amount);
-            if (is_more || claim.is_some()) && io::stdin().is_terminal() {
+                before.taximeter || before.account.as_ref().is_none_or(|account| account.excess.is_some());
+            if is_more || claim.is_some() {
                 let objections = objections(&before, &details(&found.node, &found.ride.ride_id).await);
                 let car = before.vehicle.as_ref().filter(|car| !car.plate.is_empty());
                 let car =
@@ -345,8 +350,8 @@ async fn accept(
                     return Err(Failure::failed("the bill is not accepted")
                         .hint(format!("`hailmesh ride {command}` tells the driver")));
                 }
-                action = format!("accept?total={}", bill.amount);
             }
+            action = format!("accept?total={}", bill.amount);
             return act_on(found, &action, &json!({}), out).await;
         };
         let total = Money::read(total, bill.currency.parse().ok())
@@ -427,10 +432,19 @@ pub(super) async fn post(
     action: &str,
     body: &impl Serialize,
 ) -> Result<RideJson, Failure> {
+    post_sum(found, action, body, false).await
+}
+
+/// As [`post`], for an action with a sum that its user may have confirmed.
+pub(super) async fn post_sum(
+    found: &SelectedRide,
+    action: &str,
+    body: &impl Serialize,
+    is_sure: bool,
+) -> Result<RideJson, Failure> {
     let SelectedRide { node, ride, .. } = found;
     let path = format!("/v1/rides/{}", ride.ride_id);
-    let request = node.request(reqwest::Method::POST, &format!("{path}/{action}")).json(body);
-    let (refused, code) = match node.coded_answer(request).await {
+    let (refused, code) = match unusual::post(found, action, body, is_sure).await {
         Ok(after) => return Ok(after),
         Err(CodedFailure { failure, code }) => (node.named(failure).await, code),
     };

@@ -37,16 +37,19 @@ pub(super) fn row_of(ride: &RideSummary, cost: String) -> Vec<String> {
     ]
 }
 
-/// What a ride costs or has cost. A node of an earlier release names no price, so its sums stand in.
+/// What a ride costs or has cost. A search has no price.
 pub(super) fn cost(ride: &RideSummary, price: Option<&PriceJson>) -> String {
-    let cost = match (price, &ride.claimed, ride.cost.as_ref().or(ride.fare.as_ref())) {
-        (Some(price), ..) => output::price(price),
-        (None, Some(claimed), _) => output::sum_by(FareBasis::Claim, Some(claimed)),
-        (None, None, Some(sum)) => output::money(sum),
-        (None, None, None) if ride.is_open() => String::new(),
-        (None, None, None) => "nothing".to_owned(),
+    let cost = match price {
+        Some(price) => output::price(price),
+        None if ride.is_open() => String::new(),
+        None => "nothing".to_owned(),
     };
     if ride.disputed { format!("{cost}, disputed") } else { cost }
+}
+
+/// Who owes whom in an ended ride.
+pub(super) fn balance(ride: &RideSummary) -> Option<String> {
+    ride.balance.as_ref()?.balance().in_words(ride.role())
 }
 
 /// What a bill is made of, if that is more than the ride.
@@ -73,10 +76,21 @@ pub(super) fn corrections(correction: &CorrectionJson) -> Vec<String> {
         ("both have signed", &correction.signed),
         ("the other side proposes", &correction.asked),
         ("you propose", &correction.proposed),
+        ("the other side has declined", &correction.declined),
     ];
-    said.into_iter()
-        .filter_map(|(who, ending)| Some(format!("{who} that {}", in_words(ending.as_ref()?))))
-        .collect()
+    let line = |(who, ending): (&str, &Option<EndingJson>)| {
+        let ending = ending.as_ref()?;
+        let who = match (ending.by_coop, Some(ending) == correction.signed.as_ref()) {
+            (true, true) => "the co-op and the driver have signed",
+            (true, false) if Some(ending) == correction.declined.as_ref() => {
+                "the driver has declined the co-op's word"
+            }
+            (true, false) => "the co-op proposes",
+            (false, _) => who,
+        };
+        Some(format!("{who} that {}", in_words(ending)))
+    };
+    said.into_iter().filter_map(line).collect()
 }
 
 /// A car that the ride does not show, with what the user can do about it.
@@ -84,6 +98,7 @@ pub(super) fn other_car(car: &OtherCarJson, ride: &str) -> String {
     let described = car.vehicle.as_ref().map_or_else(|| car.name.clone(), vehicle);
     let mut lines =
         vec![format!("{described}: {}, {}", state_in_words(&car.state, None), output::price(&car.price))];
+    lines.extend(car.account.as_ref().and_then(|it| it.balance.balance().in_words(Some(Role::Rider))));
     lines.extend(corrections(&car.correction));
     if !car.actions.is_empty() {
         lines.push(format!(
@@ -205,6 +220,15 @@ pub(super) fn next_step_of(ride: &RideJson, has_destination: bool) -> Option<Str
             format!("{text}: `hailmesh ride accept {name}`, `decline {name}` or `counter {name} FARE`")
         }
         (Some("correct"), _) => format!("{text}: `hailmesh ride correct {name} --total SUM`"),
+        (Some("refund"), _) => format!("{text}; give it back, then `hailmesh ride refund {name}`"),
+        (Some("paid"), _) => {
+            let paid = output::money(ride.account.as_ref()?.paid.as_ref()?).replace(' ', "");
+            format!("{text}; once you have it, `hailmesh ride paid {name} --after {paid}`")
+        }
+        (Some("confirm-refund"), _) => {
+            let refunded = output::money(ride.account.as_ref()?.refunded.as_ref()?).replace(' ', "");
+            format!("{text}; if so, `hailmesh ride confirm-refund {name} --total {refunded}`")
+        }
         (Some("board"), _) => format!("{text}, then `hailmesh ride board --code CODE`"),
         (Some("cancel"), _) => format!("{text}; `hailmesh ride cancel` stops it"),
         (Some("request"), _) => format!("{text}: `hailmesh ride request`"),

@@ -3,10 +3,12 @@
 //! The user gives the name of the ride, the beginning of its id, or nothing. The command
 //! narrows the choice: `arrive`, for example, fits only a driver's ride that is on its way.
 //! If both sides of a ride run on one machine, the command uses the rider's, unless only
-//! the driver can do it. Between a driver's two rides, its plan decides.
+//! the driver can do it. Between a driver's two rides, its plan decides the next step. A command that signs a
+//! sum or cannot be undone never guesses between two rides.
 
-use hailmesh_api::schemas::{ListedRidesJson, PlannedRideJson, PriceJson, RideDetailsJson, RideSummary};
+use hailmesh_api::schemas::{ListedRideJson, ListedRidesJson, PlannedRideJson, PriceJson, RideSummary};
 use hailmesh_market::RideId;
+use hailmesh_node::RIDES_MAX;
 use hailmesh_types::Role;
 use hailmesh_wire::RideState;
 
@@ -18,11 +20,12 @@ use crate::homes::Homes;
 
 /// The actions that fit either of a driver's two rides for its user, and cannot be undone.
 const IRREVERSIBLE_ACTIONS: [&str; 4] = ["cancel", "dispute", "end", "say"];
-/// The actions for which the node's own list chooses the ride, and the maximum number of rides whose lists are read.
-const LISTED_ACTIONS: [&str; 5] = ["accept", "decline", "deny-boarding", "correct", "correct-payment"];
-const ASKED_RIDES_MAX: usize = 10;
-/// Rides on a page, the most that a node gives.
-const PAGE_SIZE: &str = "500";
+/// Stands for `accept` with a total. Without one, it means an open ride rather than a claim or a correction.
+pub(super) const ACCEPT_SUM: &str = "accept --total";
+/// The actions that sign a sum. A ride in which they are possible is in doubt if it is not the last one.
+const SUM_ACTIONS: [&str; 4] = ["paid", "tip", "correct", "correct-payment"];
+/// Maximum number of rides that a refusal lists.
+const NAMED_RIDES_MAX: usize = 10;
 
 /// A ride and the node that it is on.
 #[derive(Debug)]
@@ -66,50 +69,47 @@ pub(super) async fn find(homes: &Homes, given: Option<&str>, action: &str) -> Re
         }
         return Err(unknown(&id.to_string()));
     }
-    let mut rides = Vec::new();
-    let mut plan = Vec::new();
+    // People say `amber otter` for `amber-otter`.
+    let name = given.map(|given| given.trim().to_lowercase().replace(' ', "-"));
+    let (mut rides, mut plan) = (Vec::<SelectedRide>::new(), Vec::new());
     for (node, _) in nodes {
+        let query: Vec<_> = name.iter().map(|name| ("name", name.clone())).collect();
+        let mut own = node.query::<ListedRidesJson>("/v1/rides", &query).await?.items;
+        let mut possible = Vec::new();
+        for action in listed_as(action) {
+            let query = [("action", (*action).to_owned()), ("limit", RIDES_MAX.to_string())];
+            possible.extend(node.query::<ListedRidesJson>("/v1/rides", &query).await?.items);
+        }
         if given.is_none() {
             plan.extend(plan::of(&node).await);
+            let older: Vec<_> = possible.iter().filter(|ride| !has(&own, ride)).cloned().collect();
+            own.extend(older);
         }
-        let mut before = None;
-        loop {
-            let mut query = vec![("limit", PAGE_SIZE.to_owned())];
-            query.extend(before.take().map(|ride| ("before", ride)));
-            let page: ListedRidesJson = node.query("/v1/rides", &query).await?;
-            rides.extend(
-                page.items.into_iter().map(|ride| SelectedRide::new(node.clone(), ride.summary, ride.price)),
-            );
-            before = page.next;
-            // Without a name the command is for one of the latest rides, which are on the
-            // first page.
-            if given.is_none() || before.is_none() {
-                break;
-            }
-        }
+        rides.extend(own.into_iter().map(|ride| SelectedRide {
+            lists_action: has(&possible, &ride),
+            ..SelectedRide::new(node.clone(), ride.summary, ride.price)
+        }));
     }
-    mark_listed(&mut rides, given, action).await;
     let found = choose(rides, &plan, given, action)?;
     let is_in_doubt = IRREVERSIBLE_ACTIONS.contains(&action) && found.ride.role() == Some(Role::Driver);
-    match is_in_doubt.then(|| plan::ask_which(&plan, &found.ride, action)).transpose()?.flatten() {
+    match is_in_doubt.then(|| plan::ask_which(&plan, action)).transpose()?.flatten() {
         Some(name) => Box::pin(find(homes, Some(&name), action)).await,
         None => Ok(found),
     }
 }
 
-/// Asks the nodes in which of their latest rides the action is possible, if a ride's state alone does not tell that.
-async fn mark_listed(rides: &mut [SelectedRide], given: Option<&str>, action: &str) {
-    // A driver who declines without a name means a request, and never the correction of an earlier ride.
-    let is_candidate = |found: &&mut SelectedRide| match given {
-        Some(given) => is_meant(&found.ride, given),
-        None => action != "decline" || found.ride.is_open() || found.ride.role() == Some(Role::Rider),
-    };
-    let mut candidates: Vec<&mut SelectedRide> =
-        rides.iter_mut().filter(|_| LISTED_ACTIONS.contains(&action)).filter(is_candidate).collect();
-    candidates.sort_by_key(|found| std::cmp::Reverse(found.ride.created_ms));
-    for found in candidates.into_iter().take(ASKED_RIDES_MAX) {
-        let details: RideDetailsJson = found.node.get(&found.path("details")).await.unwrap_or_default();
-        found.lists_action = details.actions.iter().any(|listed| listed == action);
+fn has(rides: &[ListedRideJson], ride: &ListedRideJson) -> bool {
+    rides.iter().any(|other| other.summary.ride_id == ride.summary.ride_id)
+}
+
+/// The node's names for a command whose ride its state alone does not tell.
+fn listed_as(action: &str) -> &'static [&'static str] {
+    const ALONE: [&str; 7] =
+        ["confirm-refund", "correct", "correct-payment", "deny-boarding", "paid", "refund", "tip"];
+    match action {
+        "accept" | ACCEPT_SUM => &["accept", "accept-change"],
+        "decline" => &["decline", "decline-change"],
+        _ => ALONE.iter().position(|name| *name == action).map_or(&[], |at| &ALONE[at..=at]),
     }
 }
 
@@ -132,11 +132,20 @@ fn choose<N>(
         rides.retain(|found| found.ride.role() == Some(side));
     }
     let open = |found: &SelectedRide<N>| found.ride.is_open();
-    let is_listed = rides.iter().any(|found| found.lists_action);
-    let fits = |found: &SelectedRide<N>| {
-        found.lists_action || (!is_listed || found.ride.is_open()) && fits(action, &found.ride)
-    };
-    let mut chosen = take(&mut rides, |found| open(found) && fits(found));
+    let fits = |found: &SelectedRide<N>| fits(action, &found.ride);
+    let is_last_in_doubt =
+        given.is_none() && SUM_ACTIONS.contains(&action) && rides.iter().any(|it| it.lists_action);
+    let last =
+        rides.iter().filter(|found| is_last_in_doubt && fits(found)).map(|found| found.ride.created_ms).max();
+    let mut chosen =
+        take(&mut rides, |found| found.lists_action || fits(found) && Some(found.ride.created_ms) == last);
+    if action == "accept" && chosen.iter().any(open) {
+        chosen.retain(open);
+    }
+    let is_listed = !chosen.is_empty();
+    if chosen.is_empty() {
+        chosen = take(&mut rides, |found| open(found) && fits(found));
+    }
     if chosen.is_empty() {
         chosen = one_side(take(&mut rides, fits));
         if given.is_none() {
@@ -159,20 +168,23 @@ fn choose<N>(
         chosen = rides;
     }
     let mut chosen = one_side(chosen);
-    if let Some(on_board) = plan::on_board(plan)
+    if let Some(on_board) = plan::on_board(plan).filter(|_| !is_listed)
         && chosen.iter().all(|found| found.ride.role() == Some(Role::Driver))
         && chosen.iter().any(|found| found.ride.ride_id == on_board.ride_id)
     {
         chosen.retain(|found| found.ride.ride_id == on_board.ride_id);
     }
     if chosen.len() > 1 {
+        chosen.sort_by_key(|found| std::cmp::Reverse(found.ride.created_ms));
         let entry = |SelectedRide { ride, price, .. }: &SelectedRide<N>| {
             format!("{}\n    id {}", row_of(ride, cost(ride, price.as_ref())).join("  "), ride.ride_id)
         };
-        let list: Vec<String> = chosen.iter().map(entry).collect();
-        let what =
-            given.map_or_else(|| "which ride?".to_owned(), |given| format!("{given} matches several rides:"));
-        let text = format!("{what} Give more of the name or id:\n  {}", list.join("\n  "));
+        let list: Vec<String> = chosen.iter().take(NAMED_RIDES_MAX).map(entry).collect();
+        let what = match given {
+            Some(given) => format!("{given} matches several rides. Give more of the name or id"),
+            None => "which ride? This could mean several, so give a name".to_owned(),
+        };
+        let text = format!("{what}:\n  {}", list.join("\n  "));
         return Err(Failure::usage(text));
     }
     chosen.pop().ok_or_else(|| {
@@ -209,8 +221,9 @@ fn is_meant(ride: &RideSummary, given: &str) -> bool {
 fn side(action: &str) -> Option<Role> {
     match action {
         "counter" | "en-route" | "arrive" | "board" | "board-unconfirmed" | "continue" | "complete"
-        | "paid" | "correct-payment" | "withdraw-bill" => Some(Role::Driver),
-        "allow-fare" | "change" | "confirm-boarding" | "deny-boarding" | "share" | "tip" => Some(Role::Rider),
+        | "paid" | "refund" | "correct-payment" | "withdraw-bill" => Some(Role::Driver),
+        "allow-fare" | "change" | "confirm-boarding" | "confirm-refund" | "deny-boarding" | "share"
+        | "tip" => Some(Role::Rider),
         _ => None,
     }
 }
@@ -221,8 +234,10 @@ pub(super) fn fits(action: &str, ride: &RideSummary) -> bool {
     let is = |state: RideState| ride.state() == Some(state);
     let coming = is(RideState::Firm) || is(RideState::EnRoute);
     match action {
-        "accept" if !driver && ride.claimed.is_some() => true,
-        "accept" | "decline" => is(if driver { RideState::Requested } else { RideState::InProgress }),
+        "accept" | ACCEPT_SUM if !driver && ride.claimed.is_some() => true,
+        "accept" | ACCEPT_SUM | "decline" => {
+            is(if driver { RideState::Requested } else { RideState::InProgress })
+        }
         "confirm-boarding" | "deny-boarding" => ride.agreement.is_some() && ride.cost.is_none(),
         "allow-fare" => coming || is(RideState::Requested),
         "counter" => is(RideState::Requested),
@@ -235,7 +250,9 @@ pub(super) fn fits(action: &str, ride: &RideSummary) -> bool {
         "no-show" => coming,
         "rate" => is(RideState::Completed),
         "receipt" | "dispute" | "say" | "complain" => ride.agreement.is_some(),
-        "pay" | "paid" | "tip" | "correct" | "correct-payment" => ride.agreement.is_some() && !ride.is_open(),
+        "pay" | "paid" | "refund" | "confirm-refund" | "tip" | "correct" | "correct-payment" => {
+            ride.agreement.is_some() && !ride.is_open()
+        }
         _ => true,
     }
 }
@@ -270,6 +287,7 @@ mod tests {
                 fare: None,
                 cost: None,
                 claimed: None,
+                balance: None,
                 disputed: false,
                 created_ms: 1_790_000_000_000 + place as u64,
             },

@@ -2,17 +2,17 @@
 
 use std::time::Duration;
 
-use hailmesh_api::schemas::{ContactJson, RideJson, StateJson};
+use hailmesh_api::schemas::{ContactJson, MessagesJson, RideJson, StateJson};
 use hailmesh_types::Role;
 use hailmesh_wire::RideState;
 
-use super::ride::{FINISHING, UNDELIVERED, cost_after_payment, details, next_step_on, objections, refusal};
+use super::ride::{FINISHING, UNDELIVERED, details, next_step_on, objections, refusal};
 use super::ride_words::{
-    bill_items, called, commands_for, corrections, eta, next_step, other_car, state, state_in_words, vehicle,
-    wanted,
+    balance, bill_items, called, commands_for, corrections, cost, eta, next_step, other_car, state,
+    state_in_words, vehicle, wanted,
 };
 use super::select_ride::SelectedRide;
-use super::{drivers, itinerary, late_car, notes};
+use super::{drivers, itinerary, late_car, notes, payment};
 use crate::exit::{Exit, Failure};
 use crate::output::{self, Output};
 use crate::signals::Signals;
@@ -23,7 +23,7 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// Prints a ride as text or JSON.
 pub(super) async fn run(found: &SelectedRide, out: Output) -> Result<(), Failure> {
     let ride: &RideJson = &found.node.get(&format!("/v1/rides/{}", found.ride.ride_id)).await?;
-    let (messages, payment) = notes::of(found).await.unzip();
+    let messages: MessagesJson = found.node.get(&found.path("messages")).await?;
     let driver = match ride.summary.role() {
         Some(Role::Rider) => drivers::of_ride(&found.node, &ride.summary.ride_id).await,
         _ => None,
@@ -44,13 +44,13 @@ pub(super) async fn run(found: &SelectedRide, out: Output) -> Result<(), Failure
         if let Some(driver) = &driver {
             document["driver"] = serde_json::json!(driver);
         }
-        if let Some(messages) = messages.filter(|messages| !messages.items.is_empty()) {
+        if !messages.items.is_empty() {
             document["messages"] = serde_json::json!(messages.items);
         }
         return out.document(&document);
     }
     let summary = &ride.summary;
-    let cost = cost_after_payment(&found.node, summary, ride.price.as_ref()).await;
+    let cost = cost(summary, ride.price.as_ref());
     let warning = warning(found, ride).await;
     let mut lines = vec![
         ("ride", summary.name.clone().unwrap_or_default()),
@@ -66,6 +66,11 @@ pub(super) async fn run(found: &SelectedRide, out: Output) -> Result<(), Failure
     add("total", ride.total.as_ref().map(output::money).filter(|_| summary.is_open()));
     add("cost", (!summary.is_open()).then_some(cost));
     add("items", details.bill.as_ref().and_then(bill_items));
+    if let Some(account) = &ride.account {
+        add("tip", (account.tip.amount > 0).then(|| output::money(&account.tip)));
+        payment::movements(account).for_each(|(name, line)| add(name, Some(line)));
+    }
+    add("balance", balance(summary));
     for correction in corrections(&details.correction) {
         add("correction", Some(correction));
     }
@@ -109,22 +114,21 @@ pub(super) async fn run(found: &SelectedRide, out: Output) -> Result<(), Failure
     let contact = |part: fn(&ContactJson) -> &String| ride.contact.as_ref().map(|c| output::theirs(part(c)));
     add("rider", contact(|contact| &contact.name));
     add("phone", contact(|contact| &contact.phone));
-    add("call", messages.as_ref().and_then(|messages| messages.phone.clone()));
+    add("call", messages.phone.clone());
     add("note", contact(|contact| &contact.note));
     add("pickup", ride.pickup.map(|point| format!("{},{}", point.lat, point.lon)));
-    add("pickup name", messages.as_ref().and_then(|messages| messages.pickup.as_deref()).map(output::theirs));
+    add("pickup name", messages.pickup.as_deref().map(output::theirs));
     add("seen at", seen_at(ride));
     add("shared", ride.sharing.then(|| "the other side sees the position of this node".to_owned()));
     for (name, value) in itinerary::fields(&route) {
         add(name, Some(value));
     }
     add("destination", ride.drop.map(|point| format!("{},{}", point.lat, point.lon)));
-    add("going to", messages.as_ref().and_then(|messages| messages.drop.as_deref()).map(output::theirs));
-    add("paid", payment.as_ref().and_then(notes::paid_in_words));
-    for message in messages.iter().flat_map(|messages| &messages.items) {
+    add("going to", messages.drop.as_deref().map(output::theirs));
+    for message in &messages.items {
         add("message", Some(notes::message_line(message)));
     }
-    let is_too_old = messages.as_ref().is_some_and(|messages| !messages.supported);
+    let is_too_old = !messages.supported;
     add("messages", is_too_old.then(|| "the other side's app is too old to take them".to_owned()));
     add(
         "cancelling",

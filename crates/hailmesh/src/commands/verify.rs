@@ -9,7 +9,7 @@ use hailmesh_pay::Payee;
 use hailmesh_types::{FileLimit, Money, PublicKey, plain_text, visible};
 use hailmesh_wire::{
     ChangeFacts, ChangeProof, CorrectionFacts, CorrectionProof, DecodeError, Payment, PaymentFacts, Receipt,
-    RideEnding,
+    RideAccount, RideEnding,
 };
 use serde::{Deserialize, Deserializer};
 use serde_json::{Value, json};
@@ -98,16 +98,18 @@ fn check_correction(bytes: &[u8], proof: &Proof) -> Result<CorrectionFacts, Refu
 pub(super) enum Companion {
     Change,
     Correction,
+    Payment,
 }
 
 impl Companion {
-    pub(super) const ALL: [Self; 2] = [Self::Change, Self::Correction];
+    pub(super) const ALL: [Self; 3] = [Self::Change, Self::Correction, Self::Payment];
 
     /// The file's extension, which is also its flag.
     pub(super) const fn name(self) -> &'static str {
         match self {
             Self::Change => "change",
             Self::Correction => "correction",
+            Self::Payment => "payment",
         }
     }
 
@@ -119,6 +121,7 @@ impl Companion {
         match self {
             Self::Change => ChangeProof::decode(bytes).is_ok(),
             Self::Correction => CorrectionProof::decode(bytes).is_ok(),
+            Self::Payment => Payment::decode(bytes).is_ok(),
         }
     }
 
@@ -137,7 +140,8 @@ impl Companion {
 /// What a file and those that go with it prove.
 pub(super) struct Checked {
     proof: Proof,
-    is_by_taximeter: bool,
+    /// None for evidence.
+    account: Option<RideAccount>,
     payment: Option<PaymentFacts>,
     change: Option<ChangeFacts>,
     correction: CorrectionFacts,
@@ -147,20 +151,35 @@ impl Checked {
     pub(super) fn new(
         bytes: &[u8],
         issuers: &[PublicKey],
-        payment: Option<&[u8]>,
-        [change, correction]: [Option<&[u8]>; 2],
+        [change, correction, payment]: [Option<&[u8]>; 3],
     ) -> Result<Self, Refuted> {
         let proof = receipt_report::check(bytes, issuers)?;
+        let paid = payment.and_then(|bytes| Payment::decode(bytes).ok());
+        let corrected = correction.and_then(|bytes| CorrectionProof::decode(bytes).ok());
+        let notes =
+            corrected.iter().flat_map(CorrectionProof::envelopes).chain(paid.as_ref().map(|it| &it.paid[..]));
         Ok(Self {
+            account: match &proof {
+                Proof::Receipt(facts) => RideAccount::of_receipt(facts, notes).ok(),
+                Proof::Evidence(_) => None,
+            },
             payment: payment.map(|bytes| check_payment(bytes, &proof)).transpose()?,
             change: change.map(|change| check_change(change, bytes)).transpose()?,
             correction: correction
                 .map(|bytes| check_correction(bytes, &proof))
                 .transpose()?
                 .unwrap_or_default(),
-            is_by_taximeter: Receipt::decode(bytes).is_ok_and(|receipt| receipt.is_by_taximeter()),
             proof,
         })
+    }
+
+    fn is_by_taximeter(&self) -> bool {
+        matches!(&self.proof, Proof::Receipt(facts) if facts.is_by_taximeter)
+    }
+
+    /// The account, if a payment file says what has changed hands.
+    fn paid_account(&self) -> Option<&RideAccount> {
+        self.account.as_ref().filter(|_| self.payment.is_some())
     }
 
     /// The driver's code, and whether it is damaged.
@@ -179,7 +198,15 @@ impl Checked {
         if let Some(PaymentFacts { amount, method, .. }) = &self.payment {
             document["payment"] = json!({ "amount": money(amount), "method": method.name(), "payee": payee, "payee_damaged": is_damaged });
         }
-        if self.is_by_taximeter {
+        if let Some(owed) = self.account.as_ref().and_then(|account| account.owed) {
+            document["owed"] = money(&owed.total);
+        }
+        if let Some(account) = self.paid_account() {
+            document["payment"]["tip"] = money(&account.tip);
+            document["payment"]["refunded"] = json!(account.refunded().as_ref().map(money));
+            document["balance"] = json!({ "state": account.balance.name(), "sum": account.balance.amount().as_ref().map(money) });
+        }
+        if self.is_by_taximeter() {
             document["taximeter"] = json!(true);
         }
         if let Some(change) = &self.change {
@@ -217,7 +244,7 @@ impl Checked {
         }
         let changed = self.change.as_ref().map(|ChangeFacts { total, before, dist_m, .. }| {
             let length = output::distance((*dist_m).into());
-            let fare = output::new_fare(total, before, self.is_by_taximeter);
+            let fare = output::new_fare(total, before, self.is_by_taximeter());
             format!("Both have signed a change on the way: {length} for {fare}.")
         });
         let corrected = self.endings().into_iter().map(|(key, ending, [total, extras])| {
@@ -232,15 +259,24 @@ impl Checked {
                 (false, _) => format!("{who}: the ride did not take place, and {total} is owed."),
             }
         });
-        let paid = self.payment.as_ref().map(|paid| {
-            format!("The driver has signed that it has received {} by {}.", paid.amount, paid.method)
+        let paid = self.payment.as_ref().zip(self.paid_account()).into_iter().flat_map(|(paid, account)| {
+            let how = match account.refunded() {
+                Some(refunded) => format!(", and has given {refunded} back"),
+                None => format!(" by {}", paid.method),
+            };
+            let tip = (account.tip.amount.minor() > 0).then(|| format!("{} of that is a tip.", account.tip));
+            let balance =
+                account.balance.in_words(None).map(|words| format!("The balance by these files: {words}."));
+            [Some(format!("The driver has signed that it has received {}{how}.", paid.amount)), tip, balance]
+                .into_iter()
+                .flatten()
         });
         let (payee, is_damaged) = self.payee();
         let payee = payee.map(|code| {
             let code = if is_damaged { "a damaged one".to_owned() } else { output::theirs(&visible(code)) };
             format!("Its code for transfers: {code}")
         });
-        receipt_report::lines_of(&self.proof, self.is_by_taximeter)
+        receipt_report::in_words(&self.proof)
             .into_iter()
             .chain(changed)
             .chain(corrected)
@@ -262,7 +298,6 @@ pub(super) fn run(args: &VerifyArgs, named: ChangeFileArg, out: Output) -> Resul
         Err(refuted) => return refuse(refuted),
     };
     let Part(bytes) = file.receipt;
-    let payment = args.payment.as_deref().map(read).transpose()?.or(file.payment.map(|part| part.0));
     if let Some(name) = Companion::ALL.into_iter().find(|kind| kind.is_format_of(&bytes)).map(Companion::name)
     {
         let text = format!("this is a {name} file, which proves nothing without its receipt");
@@ -271,7 +306,8 @@ pub(super) fn run(args: &VerifyArgs, named: ChangeFileArg, out: Output) -> Resul
     }
     let change = Companion::Change.read(named.change, &args.file, file.change)?;
     let correction = Companion::Correction.read(named.correction, &args.file, file.correction)?;
-    match Checked::new(&bytes, &args.issuer, payment.as_deref(), [change.as_deref(), correction.as_deref()]) {
+    let payment = Companion::Payment.read(args.payment.clone(), &args.file, file.payment)?;
+    match Checked::new(&bytes, &args.issuer, [&change, &correction, &payment].map(Option::as_deref)) {
         Ok(checked) => checked.print(out).map(|()| Exit::Ok),
         Err(refuted) => refuse(refuted),
     }

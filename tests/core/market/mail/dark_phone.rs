@@ -58,7 +58,14 @@ fn a_driver_starts_finishes_and_collects_on_its_own_word() {
 
             STORY[5..].iter().for_each(|step| phones.take(*step));
             assert_eq!(
-                phones.world.notes(phones.rider, phones.ride).unwrap().total,
+                phones
+                    .world
+                    .notes(phones.rider, phones.ride)
+                    .unwrap()
+                    .account
+                    .unwrap()
+                    .owed
+                    .map(|owed| owed.total),
                 None,
                 "the node cannot vouch"
             );

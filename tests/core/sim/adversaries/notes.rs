@@ -47,14 +47,14 @@ fn a_rider_keeps_the_first_payee_and_no_tip_or_label_of_its_driver() {
     let (notes, cluster) = suffered(Role::Rider, Behaviour::PayeeSwap);
     assert_only_the_numbers_count(&notes, &cluster);
     assert_eq!(notes.payee.map(|code| code.0).as_deref(), Some("first@bank"));
-    assert_eq!((notes.tip, notes.pickup), (Amount::ZERO, None));
+    assert_eq!((notes.account.unwrap().tip.amount, notes.pickup), (Amount::ZERO, None));
 }
 
 #[test]
 fn a_driver_takes_no_payee_and_no_word_of_payment_from_its_rider() {
     let (notes, cluster) = suffered(Role::Driver, Behaviour::NoteFlood);
     assert_only_the_numbers_count(&notes, &cluster);
-    assert_eq!((notes.payee, notes.paid), (None, None));
+    assert_eq!((notes.payee, notes.payment), (None, None));
     // The note before firm, and the one out of turn.
     assert_eq!(cluster.heard_by_attackers("answered with REFUSED busy"), 2);
 }

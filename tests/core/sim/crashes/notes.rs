@@ -29,13 +29,14 @@ pub(crate) fn write(cluster: &mut Cluster, name: Name) {
         let text = Text::new(format!("{number} at {}", cluster.now_ms)).unwrap();
         commands.push(NoteCommand::Text(ride, Private(text)));
     }
-    let (tip, has_tip) = (usd(200).amount, notes.tip == usd(200).amount);
+    let (tip, has_tip) =
+        (usd(200).amount, notes.account.as_ref().is_some_and(|account| account.tip == usd(200)));
     match view.role {
         Role::Driver if notes.payee.is_none() => {
             let payee = Some(Private(format!("{}@bank", cluster.now_ms)));
             commands.push(NoteCommand::Card(DriverCard { payee, phone: None }));
         }
-        Role::Driver if has_tip && notes.paid.is_none() => {
+        Role::Driver if has_tip && notes.payment.is_none() => {
             commands.push(NoteCommand::Paid(ride, usd(1_900).amount, PaymentMethod::Transfer));
         }
         Role::Rider if is_completed && !has_tip => commands.push(NoteCommand::Tip(ride, tip)),
@@ -65,7 +66,8 @@ pub(crate) fn unsettled(cluster: &Cluster) -> Option<String> {
     if !driver.messages.iter().chain(&rider.messages).all(|message| message.is_delivered) {
         return Some("a text that has arrived is not shown as delivered".to_owned());
     }
-    let is_paid = driver.payee.is_some() && driver.paid.is_some() || ride.state != RideState::Completed;
-    let is_alike = (&driver.payee, driver.tip, &driver.paid) == (&rider.payee, rider.tip, &rider.paid);
+    let is_paid = driver.payee.is_some() && driver.payment.is_some() || ride.state != RideState::Completed;
+    let is_alike =
+        (&driver.payee, &driver.tip_note, &driver.payment) == (&rider.payee, &rider.tip_note, &rider.payment);
     (!is_paid || !is_alike).then(|| "payee, tip or payment are missing on one side".to_owned())
 }

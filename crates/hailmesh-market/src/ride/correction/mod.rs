@@ -1,24 +1,23 @@
 //! Two people correct how their ride has ended (P35). Nothing that was signed is edited: each side adds notes.
 //!
-//! * `ledger`: which ending both have signed, and which proposals wait for an answer.
-//! * `commands`: how a user proposes and answers, and when a rider's node agrees by itself.
+//! The ride's [account](hailmesh_wire::RideAccount) decides which of them count. `commands` has how a user proposes and
+//! answers, and when a rider's node agrees by itself.
 
 mod commands;
-mod ledger;
 
-use hailmesh_types::{Amount, Money};
-use hailmesh_wire::{RideEnding, RideState};
+use hailmesh_types::{Amount, Money, Role};
+use hailmesh_wire::{Proposal, RideEnding, RideState};
 
 use super::Agreement;
 use super::boarding::Boarding;
 
-pub(crate) use ledger::{CorrectionLedger, PROPOSALS_MAX};
+pub(crate) use commands::HeardCorrection;
 
 /// How a user says that a ride has really ended.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Correction {
-    /// All that the rider owes, with the extras and without a tip, minor units.
+    /// All that the rider owes, with the extras and without a tip, minor units. It is rounded down to the cash step.
     pub total: Amount,
     /// The part of the total that is for tolls and other additions. By default the ride keeps its extras.
     pub extras: Option<Amount>,
@@ -64,6 +63,8 @@ pub struct Corrections {
     pub asked: Option<RideEnding>,
     /// This user's proposal, while it waits for the other side's answer.
     pub proposed: Option<RideEnding>,
+    /// This user's last proposal, if the other side has refused it.
+    pub declined: Option<RideEnding>,
     /// The sum that a waiting proposal would replace, if the ride has one.
     pub before: Option<Money>,
 }
@@ -71,15 +72,29 @@ pub struct Corrections {
 impl Agreement {
     /// The ending that both sides have signed last.
     pub(crate) fn corrected_ending(&self) -> Option<RideEnding> {
-        self.corrections.signed().map(|(_, ending)| ending)
+        self.money.corrections.signed().map(|(_, ending)| ending)
     }
 
     pub(super) fn corrections_shown(&self) -> Corrections {
-        let open = |side| self.ended.and(self.corrections.open(side)).map(|(_, ending)| ending);
+        let open = |side| self.ended.and(self.money.corrections.open(side)).map(|(_, ending)| ending);
         let asked = open(self.other_role());
         let proposed = open(self.role());
         let before = asked.or(proposed).and(self.standing_sum()).map(|sum| self.money(sum));
-        Corrections { signed: self.corrected_ending(), asked, proposed, before }
+        let declined = self.money.corrections.declined(self.role()).map(|(_, ending)| ending);
+        Corrections { signed: self.corrected_ending(), asked, proposed, declined, before }
+    }
+
+    /// The driver's proposal that takes the place of its claim (P35.5).
+    pub(crate) fn claimed_proposal(&self) -> Option<Proposal> {
+        self.money
+            .corrections
+            .standing(Role::Driver)
+            .and_then(|_| self.stated_sums().claimed_proposal(&self.money))
+    }
+
+    /// What the rider has signed last, without regard to proposals.
+    fn signed_sum(&self) -> Option<Amount> {
+        self.stated_sums().signed_sum(&self.money).map(|sum| sum.total.amount)
     }
 
     /// What is signed or claimed, without regard to proposals.
@@ -88,13 +103,15 @@ impl Agreement {
     }
 
     /// The ending that a user means. None if its extras are above its total.
-    fn ending_of(&self, correction: Correction) -> Option<RideEnding> {
+    pub(crate) fn ending_of(&self, correction: Correction) -> Option<RideEnding> {
         let fee = self.standing_sum().filter(|_| self.state() != RideState::Completed).unwrap_or_default();
         let took_place =
             correction.took_place.unwrap_or(self.boarding() == Boarding::Proven || correction.total > fee);
         let billed = || self.complete.as_ref().map(|bill| self.parts(bill.body()).extra.amount);
         let kept = self.corrected_ending().map(|ending| ending.extras).or_else(billed);
         let kept = kept.filter(|extras| took_place && *extras < correction.total).unwrap_or_default();
-        RideEnding::new(took_place, correction.total, correction.extras.unwrap_or(kept))
+        let ending = RideEnding::new(took_place, correction.total, correction.extras.unwrap_or(kept))?;
+        let total = self.request.body().ext.cash_step().round(ending.total);
+        RideEnding::new(took_place, total, ending.extras.min(total))
     }
 }

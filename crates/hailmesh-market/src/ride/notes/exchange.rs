@@ -3,11 +3,11 @@
 
 use std::sync::Arc;
 
-use hailmesh_types::{PeerKey, Role, StatementId, Timestamp};
-use hailmesh_wire::limits::NOTES_MAX;
-use hailmesh_wire::route::{CHANGES_MAX, RouteNote};
+use hailmesh_types::{PeerKey, Role, StatementId};
+use hailmesh_wire::limits::ATTACHED_STATEMENTS_MAX;
+use hailmesh_wire::route::RouteNote;
 use hailmesh_wire::{
-    CorrectionStep, Fault, Frame, Kind, Note, NoteContent, PassengerState, RejectReason, RideState, Verified,
+    Fault, Frame, Kind, Note, NoteContent, PaymentTotals, RejectReason, RideState, Signed, Verified,
 };
 
 use super::notebook::Notebook;
@@ -16,96 +16,15 @@ use crate::context::Context;
 use crate::journal::SlotRef;
 use crate::output::Event;
 use crate::peers::{About, Responder};
-use crate::ride::correction::PROPOSALS_MAX;
-use crate::ride::other_cars::car_with_passenger;
 use crate::ride::{Agreement, Rides, RidesMut, RidesView};
 
-/// Maximum number of phrases and texts of one side. The other notes of a ride must find room beside them.
-const MESSAGES_MAX: usize = 22;
-/// Maximum number of times that a driver corrects its record of the payment.
-const PAYMENT_CORRECTIONS_MAX: usize = 3;
-/// Maximum number of a rider's words on the boarding. The last one is kept for taking a yes back.
-const BOARDING_ANSWERS_MAX: usize = 6;
-
-/// How much of the room for messages a note takes. A live link takes that of its end, too, and places that of
-/// their change.
-const fn weight(content: &NoteContent) -> usize {
-    match content {
-        NoteContent::Phrase(_) | NoteContent::Text(_) | NoteContent::PushToken(_) => 1,
-        NoteContent::BillsWithdrawn(_) => 1,
-        NoteContent::Route(RouteNote::Stops(_) | RouteNote::Progress(_)) => 1,
-        NoteContent::LiveLink(Some(_)) | NoteContent::Route(RouteNote::Places(_)) => 2,
-        _ => 0,
+impl Agreement {
+    /// Whether this rider's ride has ended before this start, and notes may still come. Its driver does not know this
+    /// run's transport identity yet (P26.3).
+    pub(crate) fn awaits_notes_after_restart(&self, context: &Context) -> bool {
+        let is_of_earlier_run = self.ended.is_some_and(|ended| ended.at <= context.started());
+        self.role() == Role::Rider && is_of_earlier_run && self.takes_notes(context.now())
     }
-}
-
-impl Notebook {
-    /// How many more notes like this one this side may send.
-    pub(super) fn room_for(&self, content: &NoteContent) -> usize {
-        let own = || self.entries.iter().filter(|entry| entry.is_own).map(|entry| &entry.content);
-        let left_of = |most: usize| {
-            most.saturating_sub(own().filter(|other| other.content_type() == content.content_type()).count())
-        };
-        let room = match content {
-            _ if weight(content) > 0 => {
-                let used = own().map(weight).sum::<usize>() + usize::from(self.owes_stops);
-                MESSAGES_MAX.saturating_sub(used) / weight(content)
-            }
-            NoteContent::LiveLink(_) => matches!(self.live_link(), Some((_, false))).into(),
-            NoteContent::Route(_) => left_of(CHANGES_MAX.into()),
-            NoteContent::Correction(note) => {
-                let is_proposal = |content: &&NoteContent| matches!(content, NoteContent::Correction(note) if note.step == CorrectionStep::Proposes);
-                let proposals_left = PROPOSALS_MAX.saturating_sub(own().filter(is_proposal).count());
-                // The last note is kept for the payment.
-                let notes_left = usize::from(NOTES_MAX.saturating_sub(self.sent + 1));
-                if note.step == CorrectionStep::Proposes {
-                    proposals_left.min(notes_left)
-                } else {
-                    notes_left
-                }
-            }
-            NoteContent::Passenger(PassengerState::NotAboard) => left_of(BOARDING_ANSWERS_MAX),
-            NoteContent::Passenger(_) => left_of(BOARDING_ANSWERS_MAX - 1),
-            NoteContent::PaymentCorrected { .. } => left_of(PAYMENT_CORRECTIONS_MAX),
-            NoteContent::Tip(_) => left_of(3),
-            NoteContent::Phone(_) => left_of(2),
-            NoteContent::Payee(_) if self.has_payee => 0,
-            _ => left_of(1),
-        };
-        room.min(NOTES_MAX.saturating_sub(self.sent).into())
-    }
-}
-
-/// Why this side cannot say this now, if so.
-fn hurdle(agreement: &Agreement, book: &Notebook, content: &NoteContent) -> Option<Refusal> {
-    let is_payment = matches!(content, NoteContent::Tip(_) | NoteContent::Paid { .. });
-    Some(match content {
-        _ if content.payment().is_some() && agreement.ended.is_none() => Refusal::PaymentTooEarly,
-        NoteContent::Correction(_) if agreement.ended.is_none() => Refusal::CorrectionTooEarly,
-        NoteContent::Tip(_) if agreement.state() != RideState::Completed => Refusal::TipTooEarly,
-        _ if is_payment && book.paid().is_some() => Refusal::AlreadyPaid,
-        NoteContent::PushToken(_) | NoteContent::LiveLink(Some(_))
-            if !agreement.is_firm() || agreement.was_billed() =>
-        {
-            Refusal::MessagesClosed
-        }
-        // Each side's own records need its word, whether or not the other's node takes it.
-        NoteContent::Paid { .. }
-        | NoteContent::Agreed(_)
-        | NoteContent::LiveLink(_)
-        | NoteContent::BillsWithdrawn(_)
-            if book.room_for(content) > 0 =>
-        {
-            return None;
-        }
-        NoteContent::Correction(_) | NoteContent::Passenger(_) | NoteContent::PaymentCorrected { .. } => {
-            return (book.room_for(content) == 0).then_some(Refusal::TooManyCorrections);
-        }
-        _ if book.is_refused => Refusal::MessagesUnsupported,
-        NoteContent::Tip(_) if book.room_for(content) == 0 => Refusal::TooManyTips,
-        _ if book.room_for(content) == 0 => Refusal::TooManyMessages,
-        _ => return None,
-    })
 }
 
 impl Rides {
@@ -125,14 +44,15 @@ impl Rides {
         }
     }
 
-    /// The car of a rider's last ride, if that has ended before this start and notes may still come. Its driver does not
-    /// know this run's transport identity yet (P26.3).
-    pub(crate) fn awaits_notes_after_restart(&self, context: &Context) -> Option<&Agreement> {
-        let last = self.agreements.values().max_by_key(|agreement| agreement.bound.at)?;
-        let last =
-            car_with_passenger(self.agreements.values().filter(|car| car.bound.ride == last.bound.ride))?;
-        let is_of_earlier_run = last.ended.is_some_and(|ended| ended.at <= context.started());
-        (last.role() == Role::Rider && is_of_earlier_run && last.takes_notes(context.now())).then_some(last)
+    /// The next notes of a slot behind a proposal that has not arrived. They may withdraw it (P35.4).
+    pub(crate) fn notes_behind_proposal(&self, slot: SlotRef) -> Vec<Vec<u8>> {
+        let agreement =
+            self.agreements.get(&slot).filter(|agreement| !agreement.money.corrections.is_empty());
+        let Some(book) = agreement.map(Agreement::notebook) else { return Vec::new() };
+        let is_proposal =
+            |note: &Signed<Note>| matches!(note.body().read(), Some(NoteContent::Correction(_)));
+        let count = if book.undelivered().is_some_and(is_proposal) { ATTACHED_STATEMENTS_MAX } else { 0 };
+        book.undelivered_envelopes().skip(1).take(count).map(<[u8]>::to_vec).collect()
     }
 
     /// Whether a note in the outbox is still to be sent: its day is not over, and it is not erased.
@@ -145,18 +65,6 @@ impl Rides {
 }
 
 impl RidesView<'_> {
-    /// Whether notes about an agreement pass now, and its key still signs.
-    pub(crate) fn may_sign_notes(&self, agreement: &Agreement, now: Timestamp) -> bool {
-        agreement.takes_notes(now) && self.signing.signer(&agreement.slot().key).is_some()
-    }
-
-    /// Whether this side can sign a note of this type now.
-    pub(crate) fn may_send_note(&self, now: Timestamp, agreement: &Agreement, content: &NoteContent) -> bool {
-        content.may_come_from(agreement.role())
-            && self.may_sign_notes(agreement, now)
-            && hurdle(agreement, &agreement.notebook(), content).is_none()
-    }
-
     /// Signs a note into a notebook. Nothing has changed before [`Shared::keep_notes`].
     pub(crate) fn sign_note(
         &self,
@@ -164,29 +72,15 @@ impl RidesView<'_> {
         book: &mut Notebook,
         mut content: NoteContent,
     ) -> Result<StatementId, Refusal> {
-        let too_late = || Refusal::MessagesClosed;
-        let agreement = self.rides.agreements.get(&slot).ok_or_else(too_late)?;
-        if agreement.firm_at.is_none() {
-            return Err(self.rides.wrong_state(agreement.bound.ride, &[RideState::Firm]));
-        }
-        if !content.may_come_from(agreement.role()) {
-            return Err(match agreement.role() {
-                Role::Driver => Refusal::RidersNote,
-                Role::Rider => Refusal::DriversNote,
-            });
-        }
+        let agreement = self.rides.agreements.get(&slot).ok_or(Refusal::MessagesClosed)?;
+        self.check_note(self.context.now(), agreement, book, &content)?;
         if !content.is_well_formed() {
             return Err(Refusal::MessageMalformed);
         }
-        let signer = self
-            .signing
-            .signer(&slot.key)
-            .filter(|_| agreement.takes_notes(self.context.now()))
-            .ok_or_else(too_late)?;
-        if let Some(why) = hurdle(agreement, book, &content) {
-            return Err(why);
-        }
-        if let NoteContent::Paid { payee, .. } | NoteContent::PaymentCorrected { payee, .. } = &mut content {
+        let signer = self.signing.signer(&slot.key).ok_or(Refusal::MessagesClosed)?;
+        if let NoteContent::Paid { payee, .. } | NoteContent::Totals(PaymentTotals { payee, .. }) =
+            &mut content
+        {
             *payee = book.payee().map(|entry| entry.note.id());
         }
         let body = Note::new(
@@ -359,7 +253,7 @@ impl RidesMut<'_> {
             NoteContent::Route(RouteNote::Answer(_, is_accepted)) => {
                 self.rides.tell_answer(slot, *is_accepted, self.context)
             }
-            NoteContent::Correction(note) => self.take_correction(slot, *note, corrected),
+            NoteContent::Correction(note) => self.rides.hear_correction(slot, *note, corrected),
             content if content.is_message() => {
                 self.context.tell(Notice::NewMessage { ride: self.rides.name_of(ride), from: sender });
             }
@@ -405,10 +299,9 @@ fn counts(agreement: &Agreement, book: &Notebook, content: &NoteContent) -> bool
     content.may_come_from(agreement.other_role())
         && match content {
             NoteContent::Payee(_) => !book.has_payee && book.paid().is_none(),
-            NoteContent::Paid { .. } => !book.has_payment(),
-            NoteContent::Tip(_) => book.paid().is_none(),
+            NoteContent::Paid { .. } => agreement.money.record_count() == 0,
             NoteContent::Agreed(sum) => agreement.open_claim_of_void() == Some(*sum),
-            NoteContent::Correction(note) => note.number <= agreement.corrections.next_number(),
+            NoteContent::Correction(note) => note.number <= agreement.money.corrections.next_number(),
             NoteContent::PushToken(_) | NoteContent::LiveLink(_) => agreement.is_firm(),
             NoteContent::Route(note) => agreement.takes_route_note(note),
             _ => true,

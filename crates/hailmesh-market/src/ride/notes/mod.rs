@@ -1,14 +1,16 @@
 //! Notes between the two people of a firm ride: messages, numbers, names of places, and the payment (P26).
 //!
-//! * `commands`: what the user says.
-//! * `notebook`: how the notes of a slot are stored.
+//! * `commands`: what the user says; `payments`: what it records of the money.
+//! * `notebook`: how the notes of a slot are stored; `limits`: which of them a side may sign.
 //! * `exchange`: how they are sent and taken, one at a time and in order.
 //! * `view`: what the user sees of them.
 //! * `site`: what follows from a push token and a live link.
 
 mod commands;
 mod exchange;
+mod limits;
 mod notebook;
+mod payments;
 mod site;
 mod view;
 
@@ -21,10 +23,12 @@ use hailmesh_wire::{PaymentMethod, PhoneNumber, Phrase};
 
 use crate::journal::RideId;
 
+pub(crate) use notebook::Notebook;
+pub use payments::MovementEntry;
 #[doc(hidden)]
 pub use site::{LiveView, PushView};
 pub(crate) use view::notes_of;
-pub use view::{Message, Paid, RideNotes};
+pub use view::{Message, RideNotes};
 
 /// What a driver tells each of its riders.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -56,7 +60,7 @@ pub enum NoteCommand {
     Phone(RideId, PhoneNumber),
     /// What a rider adds to the total.
     Tip(RideId, Amount),
-    /// A driver has received this sum.
+    /// A driver has received this sum, as the first payment of a ride.
     Paid(RideId, Amount, PaymentMethod),
     /// A driver's card from now on. The journal does not keep it.
     Card(DriverCard),
@@ -68,8 +72,14 @@ pub enum NoteCommand {
     /// A rider starts a live link, or stops it.
     #[doc(hidden)]
     LiveLink(RideId, Option<LiveLink>),
-    /// A driver has received another sum than it has said, or in another way. Zero says that the ride is not paid.
+    /// A driver has received another sum in all than it has said, or in another way. Zero says that the ride is not paid.
     CorrectPayment(RideId, Amount, PaymentMethod),
+    /// A driver has received a payment, or has given money back.
+    Record(RideId, MovementEntry),
+    /// A driver has given back another sum in all than it has said. Zero says that it has given back nothing.
+    CorrectRefund(RideId, Amount, PaymentMethod),
+    /// A rider has got back this much in all, as the driver has recorded.
+    ConfirmRefund(RideId, Amount),
 }
 
 /// What the node sends by itself, each at its moment of the ride.

@@ -8,14 +8,17 @@ use std::sync::Arc;
 
 use hailmesh_types::{Amount, Duration, StatementId, Text, Timestamp};
 use hailmesh_wire::route::{Progress, RouteNote};
-use hailmesh_wire::{CorrectionStep, Note, NoteContent, RideEnding, Signed};
+use hailmesh_wire::{Balance, CorrectionStep, MoneyNotes, Note, NoteContent, RideEnding, Signed};
 
 use crate::journal::{Record, SecretPurpose};
 use crate::order::{RideOrder, Waypoint};
 use crate::ride::Agreement;
+use crate::seeded_bug::ServiceBug;
 
 /// How long after the end of a ride notes still pass (P26.3).
 const WINDOW_AFTER_END: Duration = Duration::from_secs(24 * 3_600);
+/// How long after it payments and refunds still pass, while they settle an account. A transfer takes days.
+const SETTLING_WINDOW: Duration = Duration::from_secs(7 * 24 * 3_600);
 
 /// The bits of a notebook's flags.
 const REFUSED: u8 = 1;
@@ -70,17 +73,10 @@ impl Notebook {
         self.entries.iter().find(|entry| matches!(entry.content, NoteContent::Payee(_)))
     }
 
-    /// The driver's last word on the payment, unless that says that the ride is not paid.
+    /// The driver's last word on the payment, unless that says that it has received nothing.
     pub(super) fn paid(&self) -> Option<&Entry> {
-        let last = self.entries.iter().rfind(|entry| entry.content.payment().is_some());
-        last.filter(|entry| {
-            !matches!(entry.content, NoteContent::PaymentCorrected { amount: Amount::ZERO, .. })
-        })
-    }
-
-    /// Whether the driver has ever said that the ride is paid.
-    pub(super) fn has_payment(&self) -> bool {
-        self.entries.iter().any(|entry| entry.content.payment().is_some())
+        let last = self.entries.iter().rev().find_map(|entry| Some((entry, entry.content.payment()?)));
+        last.filter(|(_, totals)| totals.received > Amount::ZERO).map(|(entry, _)| entry)
     }
 
     /// The envelope by which a side has signed a proposal.
@@ -139,12 +135,13 @@ impl Notebook {
                 NoteContent::Tip(_)
                     | NoteContent::Paid { .. }
                     | NoteContent::PaymentCorrected { .. }
+                    | NoteContent::RefundConfirmed(_)
                     | NoteContent::Correction(_)
                     | NoteContent::Passenger(_)
                     | NoteContent::Agreed(_)
                     | NoteContent::BillsWithdrawn(_)
                     | NoteContent::Route(RouteNote::Change(_) | RouteNote::Answer(..))
-            )
+            ) || matches!(entry.content, NoteContent::Totals(_)) && !ServiceBug::ErasesPayments.is_active()
         };
         let unsigned = if are_lasting {
             (self.progress != Progress::default()).then_some(RouteNote::Progress(self.progress))
@@ -163,35 +160,30 @@ impl Notebook {
 }
 
 impl Agreement {
-    /// Whether notes pass now.
+    /// Whether any note passes now. After the first day, only those about payments and refunds do.
     pub(crate) fn takes_notes(&self, now: Timestamp) -> bool {
+        let is_settling = || match self.money.record_count() {
+            0 => false,
+            1 => self.account().balance != Balance::Settled,
+            _ => true,
+        };
+        self.takes_all_notes(now) || self.is_within(SETTLING_WINDOW, now) && is_settling()
+    }
+
+    /// Whether messages and corrections pass now.
+    pub(crate) fn takes_all_notes(&self, now: Timestamp) -> bool {
+        self.is_within(WINDOW_AFTER_END, now)
+    }
+
+    fn is_within(&self, window: Duration, now: Timestamp) -> bool {
         // A clock that was set back may have dated the end before the agreement.
-        self.firm_at.is_some_and(|firm_at| {
-            self.ended.is_none_or(|ended| now < ended.at.max(firm_at) + WINDOW_AFTER_END)
-        })
+        self.firm_at
+            .is_some_and(|firm_at| self.ended.is_none_or(|ended| now < ended.at.max(firm_at) + window))
     }
 
     /// Whether a note of this side has not arrived.
     pub(crate) fn has_undelivered_notes(&self) -> bool {
         matches!(self.secret(SecretPurpose::Notes), [sent, delivered, ..] if delivered < sent)
-    }
-
-    /// What the driver has received, by its own word.
-    pub(crate) fn paid_amount(&self) -> Option<Amount> {
-        self.ended?;
-        self.notebook().paid()?.content.payment().map(|(amount, ..)| amount)
-    }
-
-    /// Whether the driver has ever said that the ride is paid.
-    pub(crate) fn has_payment(&self) -> bool {
-        self.notebook().has_payment()
-    }
-
-    /// The driver's claim, if the rider has agreed to it (P9.10).
-    pub(crate) fn agreed_claim(&self) -> Option<Amount> {
-        self.stated_claim()?;
-        self.notebook()
-            .first(|entry| if let NoteContent::Agreed(sum) = entry.content { Some(sum) } else { None })
     }
 
     fn secret(&self, purpose: SecretPurpose) -> &[u8] {
@@ -219,7 +211,7 @@ impl Agreement {
         self.follow_notes(&self.notebook());
     }
 
-    /// Takes route, corrections and the rider's word from the notes, and drops a bill that they withdraw.
+    /// Takes route, money and the rider's word from the notes, and drops a bill that they withdraw.
     fn follow_notes(&mut self, book: &Notebook) {
         if self.complete.as_ref().is_some_and(|bill| book.is_withdrawn(&bill.id())) && !self.is_cosigned() {
             self.complete = None;
@@ -229,12 +221,11 @@ impl Agreement {
             _ => None,
         });
         self.route.read(&book.stops, book.progress, notes);
-        let signer = |entry: &Entry| if entry.is_own { self.role() } else { self.other_role() };
-        let corrections = book.entries.iter().filter_map(|entry| match entry.content {
-            NoteContent::Correction(note) => Some((signer(entry), note)),
-            _ => None,
-        });
-        self.corrections = corrections.collect();
+        self.money = MoneyNotes::default();
+        for entry in &book.entries {
+            let signer = if entry.is_own { self.role() } else { self.other_role() };
+            self.money.add(signer, entry.note.body().issued, &entry.content);
+        }
         self.riders_word = book.last(|entry| match entry.content {
             NoteContent::Passenger(state) => Some((state, entry.note.body().issued)),
             _ => None,

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use hailmesh_types::{Amount, Money, Private, Role, StatementId, Timestamp};
-use hailmesh_wire::{CorrectionProof, NoteContent, Payment, PaymentMethod, PhoneNumber, Phrase};
+use hailmesh_types::{Money, Private, Role, StatementId, Timestamp};
+use hailmesh_wire::{CorrectionProof, NoteContent, Payment, PhoneNumber, Phrase, RideAccount};
 
 use super::notebook::{Entry, Notebook};
 use super::site::{LiveView, PushView};
@@ -29,20 +29,6 @@ pub struct Message {
     pub is_posted: bool,
 }
 
-/// The driver's word that a ride is paid.
-#[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct Paid {
-    /// What the driver has received.
-    pub amount: Money,
-    /// How the ride was paid.
-    pub method: PaymentMethod,
-    /// When the driver stated the payment.
-    pub at: Timestamp,
-    /// The proof of the payment.
-    pub proof: Payment,
-}
-
 /// What the two people of a ride have told each other. The default is that of a ride without an agreement.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 #[non_exhaustive]
@@ -65,30 +51,18 @@ pub struct RideNotes {
     pub waiting_free_until: Option<Timestamp>,
     /// Whether `waiting` is only the driver's word, because this rider's node has heard of the arrival late (P8.20).
     pub is_waiting_unwitnessed: bool,
-    /// The total of the unsigned bill behind a claim, which may have a toll.
-    pub billed: Option<Money>,
-    /// What the rider has signed to pay: the final fare, or a fee.
-    pub total: Option<Money>,
-    /// What only the driver has signed (P9.10).
-    pub claimed: Option<Money>,
+    /// What is owed, proposed, paid, tipped and returned.
+    pub account: Option<RideAccount>,
     /// Whether this side is the rider, and can still agree to the driver's claim.
     pub may_agree: bool,
     /// The envelope of the note by which the rider has agreed to the driver's claim.
     pub agreed_note: Option<Arc<[u8]>>,
-    /// The tip that the rider adds to the total.
-    pub tip: Amount,
+    /// The envelope of the rider's last tip.
+    pub tip_note: Option<Arc<[u8]>>,
     /// The driver's code for transfers, as it came.
     pub payee: Option<Private<String>>,
-    /// The driver's word that the ride is paid.
-    pub paid: Option<Paid>,
-    /// The stars that the other side has given, 1 to 5.
-    pub stars: Option<u8>,
-    /// Whether the ride's fare came from a taximeter (P9.15).
-    pub is_fare_by_taximeter: bool,
-    /// The part of that fare that the taximeter has shown, which is all but tolls and extras.
-    pub taximeter_sum: Option<Amount>,
-    /// Whether both sides have signed a correction of the ending (P35).
-    pub is_corrected: bool,
+    /// The proof of what the driver has received and returned (P26.7).
+    pub payment: Option<Payment>,
     /// The proof of the correction in force, and of a proposal that stands as the driver's claim (P35.6).
     pub correction: Option<CorrectionProof>,
     /// How a driver has its rider notified.
@@ -99,6 +73,19 @@ pub struct RideNotes {
     pub live: Option<LiveView>,
 }
 
+impl RideNotes {
+    /// What is left to pay, with the tip. A claim is part of it, unless this rider can still agree to that. None while the
+    /// ride has no sum.
+    #[must_use]
+    pub fn due(&self) -> Option<Money> {
+        let account = self.account.as_ref()?;
+        if self.may_agree {
+            return account.owed.map(|owed| Money { amount: account.balance.left_to_pay(), ..owed.total });
+        }
+        account.owed.or(account.claim()).and(account.due())
+    }
+}
+
 /// The notes of an agreement; `may_send` says whether this side can still sign one.
 pub(crate) fn notes_of(
     agreement: &Agreement,
@@ -106,7 +93,6 @@ pub(crate) fn notes_of(
     is_posted: impl Fn(&StatementId) -> bool,
 ) -> RideNotes {
     let book = agreement.notebook();
-    let money = |amount| Money { amount, currency: agreement.bound.currency };
     let message = |entry: &Entry| {
         let (phrase, text) = match &entry.content {
             NoteContent::Phrase(phrase) => (Some(*phrase), phrase.english()),
@@ -135,17 +121,16 @@ pub(crate) fn notes_of(
     let waits_since = agreement.waits_since().filter(|_| is_waiting);
     let is_waiting_unwitnessed = said_since.is_some() && said_since < waits_since;
     let has_room = may_send && !book.is_refused;
-    let taximeter_sum = match agreement.claimed_proposal().or(agreement.corrections.signed()) {
-        Some((_, ending)) => (ending.took_place && agreement.is_by_taximeter()).then(|| ending.fare()),
-        None => agreement.taximeter_sum(),
-    };
     let drop = agreement.changed_destination().map(|to| to.label.0.clone()).or_else(|| book.drop_label());
-    let claimed = agreement.open_claim().map(money);
-    let correction = correction_proof(agreement, &book);
+    let account = agreement.account();
     RideNotes {
         messages: book.entries.iter().filter_map(message).collect(),
         is_refused: book.is_refused,
-        messages_left: if has_room { book.room_for(&NoteContent::Phrase(Phrase::Okay)) } else { 0 },
+        messages_left: if has_room {
+            book.room_for(agreement.role(), &NoteContent::Phrase(Phrase::Okay))
+        } else {
+            0
+        },
         phone: given.or_else(|| PhoneNumber::from_text(on_card()?.as_str())),
         pickup: book.first(|entry| match &entry.content {
             NoteContent::PickupLabel(label) => Some(Private(label.to_string())),
@@ -153,33 +138,23 @@ pub(crate) fn notes_of(
         }),
         drop: drop.filter(|label| !label.is_empty()).map(|label| Private(label.to_string())),
         is_waiting_unwitnessed,
-        billed: agreement.stated_claim().and(agreement.total()).filter(|_| correction.is_none()).map(money),
         waiting: said_since.or(waits_since).map(|since| (since, since + agreement.no_show_wait())),
         waiting_free_until: waits_since
             .filter(|_| !is_waiting_unwitnessed)
             .map(|since| since + agreement.free_wait()),
-        total: agreement.signed_cost().map(money),
-        claimed,
-        stars: agreement.stars_received(),
-        may_agree: may_send && claimed.is_some() && agreement.role() == Role::Rider,
+        may_agree: may_send && account.claim().is_some() && agreement.role() == Role::Rider,
+        account: Some(account),
         agreed_note: book
             .first(|entry| matches!(entry.content, NoteContent::Agreed(_)).then(|| envelope(entry))),
-        tip: book
-            .last(|entry| if let NoteContent::Tip(tip) = entry.content { Some(tip) } else { None })
-            .unwrap_or_default(),
+        tip_note: book.last(|entry| matches!(entry.content, NoteContent::Tip(_)).then(|| envelope(entry))),
         payee: book.first(|entry| match &entry.content {
             NoteContent::Payee(code) => Some(Private(code.clone())),
             _ => None,
         }),
-        paid: book.paid().and_then(|entry| {
-            let (amount, method, _) = entry.content.payment()?;
-            let proof = Payment { paid: envelope(entry), payee: book.payee().map(envelope) };
-            Some(Paid { amount: money(amount), method, at: entry.note.body().issued, proof })
-        }),
-        is_fare_by_taximeter: taximeter_sum.is_some(),
-        taximeter_sum,
-        is_corrected: agreement.corrected_ending().is_some(),
-        correction,
+        payment: book
+            .paid()
+            .map(|entry| Payment { paid: envelope(entry), payee: book.payee().map(envelope) }),
+        correction: correction_proof(agreement, &book),
         push: None,
         live: None,
     }
@@ -189,7 +164,7 @@ pub(crate) fn notes_of(
 fn correction_proof(agreement: &Agreement, book: &Notebook) -> Option<CorrectionProof> {
     let signature = |proposal, side: Role| book.signature_of(proposal, side == agreement.role());
     let by_both = |proposal| Some([signature(proposal, Role::Driver)?, signature(proposal, Role::Rider)?]);
-    let signed = agreement.corrections.signed().and_then(by_both);
+    let signed = agreement.money.corrections.signed().and_then(by_both);
     let claim = agreement.claimed_proposal().and_then(|proposal| signature(proposal, Role::Driver));
     (signed.is_some() || claim.is_some()).then(|| CorrectionProof::new(signed, claim))
 }

@@ -46,6 +46,18 @@ impl Rides {
 }
 
 impl RidesView<'_> {
+    /// Refuses a change of the route that this rider cannot sign now.
+    pub(crate) fn check_change(&self, agreement: &Agreement, now: Timestamp) -> Result<(), Refusal> {
+        self.rides.changeable(agreement.bound.ride, self.context)?;
+        if !agreement.supports_routes() {
+            return Err(Refusal::ChangeUnsupported);
+        }
+        if !self.may_sign_notes(agreement, now) {
+            return Err(Refusal::MessagesClosed);
+        }
+        agreement.next_change_number().map(drop)
+    }
+
     fn draft_change(
         &self,
         now: Timestamp,
@@ -130,6 +142,7 @@ impl RidesMut<'_> {
         if signed.is_some_and(|signed| is_same_route(signed, &places)) {
             return Ok(());
         }
+        self.view().check_change(agreement, self.context.now())?;
         let (slot, number, mut book) =
             (agreement.slot(), agreement.next_change_number()?, agreement.notebook());
         if quoted != total {

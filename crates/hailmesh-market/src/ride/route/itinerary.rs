@@ -23,11 +23,9 @@ impl Rides {
 
 impl RidesView<'_> {
     /// The route of an agreed ride.
-    pub(crate) fn itinerary(&self, ride: RideId, agreement: &Agreement, now: Timestamp) -> Itinerary {
+    pub(crate) fn itinerary(&self, agreement: &Agreement, now: Timestamp) -> Itinerary {
         let mut view = Itinerary { to: self.rides.destination_of(agreement), ..agreement.itinerary() };
-        view.can_change = view.is_supported
-            && self.may_sign_notes(agreement, now)
-            && self.rides.changeable(ride, self.context).and_then(Agreement::next_change_number).is_ok();
+        view.can_change = self.check_change(agreement, now).is_ok();
         let pending = agreement.pending_change().filter(|_| agreement.role() == Role::Driver);
         if let Some((change, review)) =
             view.change.as_mut().zip(pending.and_then(|it| self.review(agreement, it)))

@@ -47,6 +47,11 @@ impl Agreement {
             .filter(|last| last.answer.is_none() && self.is_firm() && self.complete.is_none())
     }
 
+    /// Whether the driver can still answer a change.
+    pub(crate) fn awaits_answer_to_change(&self) -> bool {
+        self.pending_change().is_some()
+    }
+
     /// Whether the driver's node follows P30.
     pub(super) fn supports_routes(&self) -> bool {
         self.accept.body().ext.supports_routes()

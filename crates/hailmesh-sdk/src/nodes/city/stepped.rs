@@ -127,12 +127,12 @@ impl AnyNode {
     /// A ride of a rider's node.
     #[must_use]
     pub fn ride(&self, id: RideId) -> Ride {
-        Ride { rider: Arc::clone(&self.0), id }
+        Ride { rider: Arc::clone(&self.0), id, is_sure: false }
     }
 
     /// A job of a driver's node.
     #[must_use]
     pub fn job(&self, id: RideId) -> Job {
-        Job { driver: Arc::clone(&self.0), id }
+        Job { driver: Arc::clone(&self.0), id, is_sure: false }
     }
 }

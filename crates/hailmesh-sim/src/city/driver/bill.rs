@@ -40,14 +40,14 @@ impl Host {
                 sum.checked_add(toll.unwrap_or_default())
             }
             Some(sum) => {
-                let reading = TaximeterReading::new(typed(sum)).confirmed();
+                let reading = TaximeterReading::new(typed(sum));
                 let bill = Action::CompleteByTaximeter(trip.ride, reading, self.figures(shared, trip, toll));
-                self.execute(shared, at_ms, bill);
+                self.execute(shared, at_ms, bill.confirmed());
                 sum.checked_add(toll.unwrap_or_default())
             }
             None => {
                 let bill = Action::Complete(trip.ride, self.figures(shared, trip, toll.map(typed)));
-                self.execute(shared, at_ms, bill);
+                self.execute(shared, at_ms, bill.confirmed());
                 // A fixed fare and its waiting are on the screen, and only the toll is known from the street.
                 let billed = slip.and_then(|_| self.ride(at_ms, trip.ride)?.total);
                 billed

@@ -101,8 +101,8 @@ impl Host {
     /// The car's ride has ended. If its node asks for the sum, the driver reads the taximeter.
     pub(super) fn state_missing_sum(&mut self, shared: &Shared, at_ms: u64, ride: RideId) -> Option<()> {
         let (Task::ToDrop(trip) | Task::Paying(trip)) = self.driver().task else { return None };
-        let market = self.market.as_ref().filter(|_| shared.has_taximeter(self.id))?;
-        if market.details(ride, self.clock.reads(at_ms))?.lacks_sum && !self.true_sums.contains_key(&ride) {
+        let account = self.ride(at_ms, ride).filter(|_| shared.has_taximeter(self.id))?.account?;
+        if account.lacks_sum() && !self.true_sums.contains_key(&ride) {
             let toll = self.toll(shared, trip).unwrap_or_default();
             let total = self.read_taximeter(shared, at_ms, trip)?.checked_add(toll)?;
             self.name_true_sum(shared, at_ms, trip, Slip::NoBill, total);

@@ -7,15 +7,17 @@ use hailmesh_types::Role;
 
 use super::read::Columns;
 use super::{Connection, Value};
+use crate::contacts::LASTING_SECRETS;
 use crate::rows::int;
 use crate::{EndedRides, Error};
 
 /// The contact details in rides from $3 to $4 all of whose slots ended before $5. $1 is
 /// the purpose of a passenger's, $2 of a car's in a rider's slots, $6 of personal notes. Slots of the role $7
-/// lose every secret.
+/// lose every secret but $8 to $10.
 const CONTACTS_QUERY: &str = "SELECT s.ride, s.key, s.lane, s.slot, t.purpose FROM slots AS s JOIN secrets AS t \
      ON t.key = s.key AND t.lane = s.lane AND t.slot = s.slot \
-     WHERE (t.purpose IN ($1, $6) OR (t.purpose = $2 AND s.role = 2) OR s.role = $7) \
+     WHERE (t.purpose IN ($1, $6) OR (t.purpose = $2 AND s.role = 2) \
+     OR (s.role = $7 AND t.purpose NOT IN ($8, $9, $10))) \
      AND s.ride BETWEEN $3 AND $4 \
      AND NOT EXISTS (SELECT 1 FROM slots AS other WHERE other.ride = s.ride \
      AND (other.ended_at IS NULL OR other.ended_at >= $5))";
@@ -41,6 +43,8 @@ pub(super) async fn erase<C: Connection>(
         notes,
         emptied.into(),
     ];
+    let lasting = LASTING_SECRETS.map(|purpose| Value::from(i64::from(purpose as u8)));
+    let values: Vec<_> = values.into_iter().chain(lasting).collect();
     let mut erased = BTreeSet::new();
     for row in c.fetch(CONTACTS_QUERY, &values).await? {
         let mut columns = Columns::new(what, "secrets", row);

@@ -12,10 +12,11 @@ mod script;
 mod write;
 
 use std::future::Future;
+use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use hailmesh_market::journal::{Record, RideId};
-use hailmesh_types::PeerKey;
+use hailmesh_types::{PeerKey, StatementId};
 use tokio::sync::{Mutex, MutexGuard};
 
 use crate::native::migrations::Migrations;
@@ -266,6 +267,14 @@ impl<B: Backend> Database<B> {
         limit: usize,
     ) -> Result<Vec<Vec<Record>>, Error> {
         retried!(self, |connection| read::ended(connection, self.backend.what(), before, limit))
+    }
+
+    pub(crate) async fn requested(
+        &self,
+        requests: RangeInclusive<StatementId>,
+        limit: usize,
+    ) -> Result<Vec<RideId>, Error> {
+        retried!(self, |connection| read::requested(connection, self.backend.what(), &requests, limit))
     }
 
     pub(crate) async fn ride(&self, ride: RideId) -> Result<Vec<Record>, Error> {

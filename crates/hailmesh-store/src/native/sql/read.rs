@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
+use std::ops::RangeInclusive;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -210,6 +211,21 @@ pub(super) async fn ended<C: Connection>(
         }
     }
     Ok(found.into_values().rev().collect())
+}
+
+/// The newest rides with one of these REQUESTs. The index of the slots' requests covers the search.
+pub(super) async fn requested<C: Connection>(
+    c: &mut C,
+    what: &str,
+    requests: &RangeInclusive<StatementId>,
+    limit: usize,
+) -> Result<Vec<RideId>, Error> {
+    let query = "SELECT DISTINCT ride FROM slots WHERE seq IN (SELECT seq FROM slots WHERE request BETWEEN $1 AND $2) \
+                 ORDER BY ride DESC LIMIT $3";
+    let rows = c
+        .fetch(query, &[requests.start().as_bytes().into(), requests.end().as_bytes().into(), count(limit)])
+        .await?;
+    rows.into_iter().map(|row| Columns::new(what, "slots", row).array().map(RideId::from_bytes)).collect()
 }
 
 /// All slots of one ride.

@@ -100,6 +100,9 @@ pub(crate) struct CorrectArgs {
     /// for a total above the fee that stands].
     #[arg(long, value_name = "YES_OR_NO", env = "HAILMESH_COOP_CORRECT_TOOK_PLACE", value_parser = BoolishValueParser::new(), hide_possible_values = true)]
     pub(crate) took_place: Option<bool>,
+    /// The total is right, although it is over twice the present sum or under half of it.
+    #[arg(long, env = "HAILMESH_COOP_CORRECT_SURE", action = ArgAction::SetTrue, value_parser = FalseyValueParser::new())]
+    pub(crate) sure: bool,
 }
 
 #[derive(Debug, Args)]

@@ -6,7 +6,7 @@ use std::time::Duration;
 use hailmesh_api::schemas::{BookingJson, BookingRequestJson, BookingsJson, CoopJson, DeskJson};
 use hailmesh_coop::booking::TownClock;
 use hailmesh_office::PickupTime;
-use hailmesh_types::Money;
+use hailmesh_types::{Money, Role};
 use jiff::tz::TimeZone;
 use serde_json::json;
 
@@ -193,7 +193,9 @@ pub(super) async fn receipt(
         Err(failure) if booking.fare_basis.as_deref() == Some("correction") => return Err(failure),
         fetched => fetched.ok(),
     };
-    receipt::deliver(&format!("booking {}", short(id)), &bytes, [None, correction.as_deref()], file, out)
+    let payment = receipt::fetch(node, &format!("/v1/rides/{ride}/payment-proof")).await.ok();
+    let companions = [None, correction.as_deref(), payment.as_deref()];
+    receipt::deliver(&format!("booking {}", short(id)), &bytes, companions, file, out)
 }
 
 pub(super) fn print_list(all: &BookingsJson, out: Output) -> Result<(), Failure> {
@@ -231,12 +233,19 @@ fn fare(booking: &BookingJson) -> Option<String> {
         return Some(output::fare(booking.fare.as_ref().or(booking.usual_fare.as_ref())?, true));
     }
     let sum = booking.fare.as_ref().map(output::money);
-    Some(match booking.fare_basis.as_deref() {
+    let sum = match booking.fare_basis.as_deref() {
         None | Some("agreed") => sum?,
         Some("correction") => format!("{}, corrected", sum.as_deref().unwrap_or("nothing")),
         Some("estimate") => format!("about {}, an estimate, unsigned", sum?),
+        Some("discount") => format!("{}, lowered by the driver", sum.as_deref().unwrap_or("nothing")),
         Some(_) => format!("{}, unsigned", sum?),
-    })
+    };
+    let balance = booking.balance.as_ref().and_then(|it| it.balance().in_words(Some(Role::Rider)));
+    let asked = booking
+        .asked_by_coop
+        .as_ref()
+        .map(|sum| format!("the co-op asks you to accept {}", output::money(sum)));
+    Some([Some(sum), balance, asked].into_iter().flatten().collect::<Vec<_>>().join("; "))
 }
 
 fn state(booking: &BookingJson) -> String {

@@ -52,10 +52,12 @@ fn print(complaint: &Filed, plate: Option<&str>, out: Output) -> Result<(), Fail
     let who = [complaint.member.to_string(), theirs(&complaint.name), plate.map(theirs).unwrap_or_default()];
     let who: Vec<_> = who.into_iter().filter(|part| !part.is_empty()).collect();
     let total = complaint.total.as_deref().unwrap_or("no final fare");
+    let corrected = if complaint.corrected { ", corrected" } else { "" };
+    let balance = complaint.balance.in_words(None).map(|words| format!(", {words}")).unwrap_or_default();
     let fields = vec![
         ("complaint", format!("{}, of {}", complaint.id, local(complaint.at))),
         ("member", who.join(", ")),
-        ("ride", format!("{}, {}, {total}", complaint.ride, local(complaint.ride_at))),
+        ("ride", format!("{}, {}, {total}{corrected}{balance}", complaint.ride, local(complaint.ride_at))),
         ("sent by", if complaint.signed { "the rider" } else { "someone with the receipt" }.to_owned()),
         ("text", theirs(&complaint.text)),
         ("contact", theirs(&complaint.contact)),

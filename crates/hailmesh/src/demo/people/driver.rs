@@ -5,10 +5,10 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use hailmesh_market::route::RouteCommand;
-use hailmesh_market::{Action, Completion, Event, NoteCommand, Preferences, RideId, RideView};
+use hailmesh_market::{Action, Completion, Event, MovementEntry, NoteCommand, Preferences, RideId, RideView};
 use hailmesh_node::{EventItem, NodeEvent, NodeHandle};
 use hailmesh_types::{AgreementId, GeoPoint, Private};
-use hailmesh_wire::{PaymentMethod, RideState};
+use hailmesh_wire::{MovementKind, PaymentMethod, RideState};
 use rand::RngExt as _;
 use rand_chacha::ChaCha8Rng;
 use tokio::time::{sleep, timeout};
@@ -232,11 +232,10 @@ impl SimulatedDriver {
         let Ok(view) = reach_within(node, ride, |view| view.state.is_over(), wait).await else {
             return node.execute(Action::EndAlone(ride)).await.map(drop).map_err(said);
         };
-        if let Some(total) = view.total.filter(|_| view.signed && is_watched) {
+        if view.signed && is_watched {
             self.pause_for_rider().await;
-            let tip = node.notes(ride).await.map_err(said)?.tip;
-            let sum = total.checked_add(tip).unwrap_or(total);
-            node.execute(NoteCommand::Paid(ride, sum, PaymentMethod::Cash)).await.map_err(said)?;
+            let all_that_is_due = MovementEntry::new(MovementKind::Payment, PaymentMethod::Cash);
+            node.execute(NoteCommand::Record(ride, all_that_is_due)).await.map_err(said)?;
         }
         Ok(())
     }

@@ -57,6 +57,9 @@ impl RideLog {
 impl OpenRun {
     /// A node has taken or refused an action of its user.
     pub fn observe_action(&mut self, id: ExternalId, action: &Action, result: &Result<Response, Refusal>) {
+        if let Action::Confirmed(action) = action {
+            return self.observe_action(id, action, result);
+        }
         self.tell_of_action(id, action, result);
         match (action, result) {
             (Action::Move(place), Ok(_)) if self.nodes[id.0].role == Role::Driver => {

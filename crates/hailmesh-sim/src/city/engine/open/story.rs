@@ -4,9 +4,9 @@ use std::cmp::Reverse;
 use std::fmt::Write as _;
 
 use hailmesh_market::codes::Refusal;
-use hailmesh_market::{Action, Event, NoteCommand, Response, RideId, RideView};
+use hailmesh_market::{Action, Event, MovementEntry, NoteCommand, Response, RideId, RideView};
 use hailmesh_types::{Money, visible};
-use hailmesh_wire::RideState;
+use hailmesh_wire::{MovementKind, RideState};
 
 use super::rides::RideLog;
 use super::{ExternalId, OpenRun};
@@ -94,7 +94,13 @@ impl OpenRun {
             Action::Correct(ride, _) => (ride, "proposes a correction"),
             Action::NoShow(ride) => (ride, "claims a no-show"),
             Action::Note(NoteCommand::Text(ride, _)) => (ride, "sends a message"),
-            Action::Note(NoteCommand::Paid(ride, ..)) => (ride, "records the payment"),
+            Action::Note(NoteCommand::Record(ride, MovementEntry { kind: MovementKind::Refund, .. })) => {
+                (ride, "records a refund")
+            }
+            Action::Note(NoteCommand::Paid(ride, ..) | NoteCommand::Record(ride, _)) => {
+                (ride, "records the payment")
+            }
+            Action::Confirmed(action) => return Self::step_of(action),
             Action::Note(NoteCommand::CorrectPayment(ride, ..)) => (ride, "corrects the payment"),
             _ => return None,
         };

@@ -17,9 +17,9 @@ use serde_json::{Value, json};
 
 use crate::cli::coop::{BookArgs, DeskAction, EditArgs};
 use crate::cli::place::Spot;
-use crate::client::Client;
-use crate::commands::locate;
+use crate::client::{Client, CodedFailure};
 use crate::commands::node::DESK_FOLDER;
+use crate::commands::{locate, unusual};
 use crate::exit::{Exit, Failure};
 use crate::output::Output;
 
@@ -102,9 +102,13 @@ pub(super) async fn run(
             let booking = desk.find(&args.booking).await?;
             let total = minor(&booking, &args.total)?;
             let extras = args.extra.map(|extra| minor(&booking, &extra)).transpose()?;
-            let correct = ClerkAction::Correct { total, extras, took_place: args.took_place };
+            let correct = async |sure| {
+                let action = ClerkAction::Correct { total, extras, took_place: args.took_place, sure };
+                coded_answer(desk.about(Method::POST, &booking).json(&action)).await
+            };
+            unusual::send::<()>(args.sure, correct).await.map_err(|refused| refused.failure)?;
             // A correction of a waiting bill ends the ride.
-            let proposed = desk.act(&booking, correct).await?;
+            let proposed = answer(desk.about(Method::GET, &booking)).await?;
             desk.wait(proposed, EFFECT_TIMEOUT, |booking| booking.status.state.is_over()).await?
         }
     };
@@ -291,17 +295,23 @@ impl DeskClient {
 }
 
 async fn answer<T: DeserializeOwned>(request: RequestBuilder) -> Result<T, Failure> {
+    coded_answer(request).await.map_err(|refused| refused.failure)
+}
+
+async fn coded_answer<T: DeserializeOwned>(request: RequestBuilder) -> Result<T, CodedFailure> {
     let lost = |error| {
         Failure::new(Exit::Unreachable, format!("the desk does not answer: {}", cause(error)))
             .hint("once it runs again, `hailmesh coop desk list` shows what it has stored")
     };
     let response = request.send().await.map_err(lost)?;
     let exit = match response.status() {
-        StatusCode::OK => return response.json().await.map_err(lost),
+        StatusCode::OK => return Ok(response.json().await.map_err(lost)?),
         StatusCode::UNPROCESSABLE_ENTITY => Exit::Usage,
         _ => Exit::Failed,
     };
-    Err(Failure::new(exit, response.json::<CodedRefusal>().await.map_err(lost)?.detail))
+    let refusal: CodedRefusal = response.json().await.map_err(lost)?;
+    let code = refusal.message.map(|message| message.code.to_string()).unwrap_or_default();
+    Err(CodedFailure { failure: Failure::new(exit, refusal.detail), code })
 }
 
 fn minor(booking: &ClerkBooking, text: &str) -> Result<u64, Failure> {
@@ -321,10 +331,11 @@ fn save_receipt(booking: &ClerkBooking, file: &Path, out: Output) -> Result<(), 
     };
     save(file, &receipt.0)?;
     out.remark(format!("wrote {}; `hailmesh verify` checks it", file.display()));
-    if let Some(correction) = &booking.ride.correction {
-        let beside = file.with_added_extension("correction");
-        save(&beside, &correction.0)?;
-        out.remark(format!("wrote {}; keep it beside the receipt, whose sum it corrects", beside.display()));
+    for (kind, bytes) in [("correction", &booking.ride.correction), ("payment", &booking.ride.payment)] {
+        let Some(bytes) = bytes else { continue };
+        let beside = file.with_added_extension(kind);
+        save(&beside, &bytes.0)?;
+        out.remark(format!("wrote its {kind} to {}: keep the files together", beside.display()));
     }
     Ok(())
 }

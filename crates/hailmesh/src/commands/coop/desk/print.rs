@@ -1,6 +1,8 @@
 //! Bookings as a clerk reads them in a terminal.
 
-use hailmesh_coop::booking::{BookingNews, BookingState, Place, ProposedEnding, SumBasis, TownClock};
+use hailmesh_coop::booking::{
+    BookingNews, BookingState, Place, ProposedEnding, RidersAnswer, SumBasis, TownClock,
+};
 use hailmesh_office::{ClerkBooking, Page};
 use hailmesh_types::{Amount, Money};
 
@@ -116,6 +118,17 @@ pub(super) fn booking(booking: &ClerkBooking, clock: &TownClock, out: Output) ->
     let settlement = status.settlement.unwrap_or_default();
     let unanswered = |it| format!("{}; the driver has not answered yet", proposal(booking, it));
     fields.extend(settlement.proposed.map(|proposed| ("proposed", unanswered(proposed))));
+    let declined = |it| format!("{}; the driver has declined that", proposal(booking, it));
+    fields.extend(settlement.declined.map(|ending| ("proposed", declined(ending))));
+    if let Some((ending, answer)) = settlement.by_clerk.zip(settlement.riders_answer) {
+        let fate = if answer == RidersAnswer::Awaited {
+            "is asked about it in the app"
+        } else {
+            "has declined that"
+        };
+        fields.push(("proposed", format!("{}; the passenger {fate}", proposal(booking, ending))));
+    }
+    fields.extend(settlement.balance.in_words(None).map(|words| ("balance", words)));
     if let Some(bill) = &exchange.bill {
         let total = money(booking, bill.total);
         fields.push(("bill", settlement.asked.map_or_else(|| total.to_string(), |it| proposal(booking, it))));
@@ -162,6 +175,9 @@ fn final_sum(booking: &ClerkBooking) -> String {
     match (booking.status.settlement.unwrap_or_default().basis, sum) {
         (SumBasis::Agreed, sum) => sum.unwrap_or_else(|| "nothing to pay".to_owned()),
         (SumBasis::Correction, sum) => format!("{}, corrected", sum.as_deref().unwrap_or("nothing to pay")),
+        (SumBasis::Discount, sum) => {
+            format!("{}, lowered by the driver", sum.as_deref().unwrap_or("nothing to pay"))
+        }
         (SumBasis::Estimate, Some(sum)) => format!("about {sum}, an estimate, unsigned"),
         (_, Some(sum)) => format!("{sum}, unsigned"),
         (_, None) => "no sum, unsigned".to_owned(),

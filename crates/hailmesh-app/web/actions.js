@@ -59,7 +59,8 @@ export function openPage(page, error = "") {
 /**
  * Opens a page about one ride or booking. The browser's history keeps which one, for Back and for a reload.
  * @param {string} page
- * @param {{ rideId?: string, car?: string, tookPlace?: boolean, depth?: number, bookingId?: string, step?: string }} subject
+ * @param {{ rideId?: string, car?: string, tookPlace?: boolean, depth?: number, payment?: object,
+ *   bookingId?: string, step?: string }} subject
  */
 export function openSubpage(page, subject) {
   history.pushState(subject, "", `#${page}`);

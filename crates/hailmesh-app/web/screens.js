@@ -21,6 +21,7 @@ import { payeeScreen } from "./ride/payee.js";
 import { paymentScreen } from "./ride/payment-form.js";
 import { problemScreen } from "./ride/problem.js";
 import { receiptScreen } from "./ride/receipt.js";
+import { withSumQuestion } from "./ride/unusual.js";
 import { rideScreen } from "./rider/index.js";
 import { emergencyScreen } from "./safety/emergency.js";
 import { t } from "./say.js";
@@ -96,4 +97,4 @@ export const isPage = name => Object.hasOwn(pages(), name);
 /** The pages of this node, with their names. */
 export const offeredPages = () => Object.entries(pages()).filter(([, page]) => page.isOffered !== false);
 
-export const currentScreen = () => (new Map(offeredPages()).get(state.page) ?? pages()[""]).screen();
+export const currentScreen = () => withSumQuestion((new Map(offeredPages()).get(state.page) ?? pages()[""]).screen());

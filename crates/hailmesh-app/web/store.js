@@ -3,14 +3,13 @@ import { backend } from "./backend.js";
 import { remembered } from "./settings.js";
 
 /** @import { Refusal } from "./from-node.js" */
-/** @import { Answers, ApplicationJson, BookingJson, CoopJson, EarningsJson, ExplainJson, ItineraryJson, MapJson, MeJson, Message, MessagesJson, Money, NodeJson, OfferJson, OnlineJson, OrderJson, PaymentJson, PlaceJson, Point, ProfileJson, PromiseJson, QuotesJson, RideDetailsJson, RideJson, StateJson } from "./schema.js" */
+/** @import { Answers, ApplicationJson, BookingJson, CoopJson, EarningsJson, ExplainJson, ItineraryJson, MapJson, MeJson, Message, MessagesJson, NodeJson, OfferJson, OnlineJson, OrderJson, PaymentJson, PlaceJson, Point, ProfileJson, PromiseJson, QuotesJson, RideDetailsJson, RideJson, StateJson } from "./schema.js" */
 
 /**
  * @typedef {Point & { name: string, isUnnamed?: boolean }} Place an unnamed one has a name of the app's, such as "here"
  * @typedef {"to" | "from" | "home" | "work" | "goal" | "stop" | "destination"} PlacePurpose the last is that of a change
  * @typedef {{ name: string, phone: string }} Person
  * @typedef {{ ride: RideJson, payment: PaymentJson, details: RideDetailsJson }} BilledRide
- * @typedef {BilledRide & { due: Money }} UnpaidRide
  *
  * @typedef {object} State
  * @property {boolean} signedIn
@@ -47,7 +46,7 @@ import { remembered } from "./settings.js";
  * @property {RideJson | null} waitingBill an earlier ride whose bill awaits its signature in the background
  * @property {boolean} hidesStart whether a driver shows only a coarse cell where the shift begins
  * @property {EarningsJson | null} earnings a driver's, of the last seven days
- * @property {UnpaidRide[]} unpaid what a driver had yet to collect at the last reading
+ * @property {BilledRide[]} unpaid what a driver has yet to collect or to give back, newest first
  * @property {BilledRide | null} till the ended ride that a driver's till shows
  * @property {OnlineJson[]} hours when a driver was online
  */
@@ -123,7 +122,6 @@ export const trip = {
   when: /** @type {{ day: string, time: string, chosen?: number } | null} */ (null),
   /** The user's name and number for this booking, if they are not the saved ones. */
   booker: /** @type {Person | null} */ (null),
-  stars: 0,
   /** What covers the screen of a ride, and in which ride and state it was opened. */
   aside: {
     name: /** @type {"" | "cancel" | "share" | "change" | "passenger" | "another"} */ (""),

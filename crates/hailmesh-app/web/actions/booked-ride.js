@@ -47,7 +47,8 @@ export function isHidden(ride, { itinerary }) {
   const booking = bookingOf(ride);
   if (!booking) return true;
   if (isOpen(ride)) return !isUnderWay(ride) || !(booking.over || isWanted(booking));
-  return !(ride.cost?.amount || ride.claimed || ride.total || booking.cancelling || booking.state === "cancelled");
+  const hasSum = ride.cost?.amount || ride.claimed || ride.total || ride.balance?.sum || ride.correction_asked;
+  return !(hasSum || booking.cancelling || booking.state === "cancelled");
 }
 
 /** @param {BookingJson} booking */

@@ -1,14 +1,15 @@
 // What a driver offers, bills and is paid to.
 import { pause } from "../actions.js";
-import { Refused, callWithWarning } from "../api.js";
+import { callWithWarning } from "../api.js";
 import { askNode, isRefusal } from "../client.js";
 import { isBillDeclined } from "../ride-states.js";
 import { remember } from "../settings.js";
 import { assign, state } from "../store.js";
 import { rereadCoop } from "./coop.js";
 import { refresh } from "./refresh.js";
+import { keepToll } from "./tolls.js";
 
-/** @import { DriverCardJson, Message, ProfileJson, RideJson } from "../schema.js" */
+/** @import { DriverCardJson, ProfileJson, RideJson } from "../schema.js" */
 
 const BILL_POLL_INTERVAL_MS = 1_000;
 
@@ -32,36 +33,21 @@ export async function setHidesStart(hidden) {
 /**
  * @param {RideJson} ride
  * @param {number} extra tolls and agreed additions, minor units
- * @param {{ meter: number, sure: boolean }} [reading] a taximeter's sum; a further bill has that of the last one
+ * @param {{ meter?: number, sure?: boolean }} [query] without a taximeter's sum, a further bill has that of the last one
  */
-export async function sendBill({ ride_id: id }, extra, reading) {
+export async function sendBill({ ride_id: id }, extra, query) {
   remember("collecting", id);
   remember("put-off", null);
   const billed = () => [state.ride, state.waitingBill].find(one => one?.ride_id === id) ?? null;
   const openBill = () => (isBillDeclined(billed()) ? undefined : billed()?.total?.amount);
   const before = openBill();
-  const answer = askNode("POST /v1/rides/{id}/complete", { id, query: reading, body: { extra } });
+  const answer = askNode("POST /v1/rides/{id}/complete", { id, query, body: { extra } });
   // The answer waits some seconds for the rider's signature. The driver goes on once the node shows the bill.
   for (let isSent = false; !isSent; isSent ||= !billed() || openBill() !== before) {
     isSent = Boolean(await Promise.race([answer, pause(BILL_POLL_INTERVAL_MS)]));
     await refresh();
   }
-}
-
-/**
- * @param {RideJson} ride
- * @param {number} extra a toll, minor units
- * @param {{ meter: number, sure: boolean }} reading
- * @returns {Promise<Message | null>} why the node asks about the sum again; null once the bill is sent
- */
-export async function sendTaximeterBill(ride, extra, reading) {
-  try {
-    await sendBill(ride, extra, reading);
-    return null;
-  } catch (error) {
-    if (error instanceof Refused && error.said?.code === "taximeter_sum_unusual") return error.said;
-    throw error;
-  }
+  keepToll(id, 0);
 }
 
 /**

@@ -24,12 +24,18 @@ export const openAside = (ride, name) => setTrip({ aside: { name, during: moment
 export const asideOf = ride => (trip.aside.during === moment(ride) ? trip.aside.name : "");
 
 /**
+ * @typedef {Pick<typeof trip, "stops" | "isReturn" | "passenger" | "note" | "seats"> & { from: Place | null }} Plan
+ *   the rider's choices. It has no pickup if that follows the rider's position.
+ */
+
+/**
  * @typedef {object} Requested what outlasts a reload
  * @property {string} id the ride, or the latest one of the order
  * @property {string} [orderKey]
  * @property {RideRequestJson} [trip] what the order has asked for
  * @property {Money | null} [limit]
  * @property {Place} [to]
+ * @property {Plan} [plan]
  * @property {string} pickup
  * @property {string} drop
  * @property {string} kind

@@ -12,6 +12,7 @@ import { quote, requote } from "./quotes.js";
 import { waypoint } from "./stops.js";
 import { placeAt, savedPlace, startAt } from "./town.js";
 
+/** @import { Point } from "../schema.js" */
 /** @import { Place, PlacePurpose } from "../store.js" */
 
 /** So many more fixes are awaited after a poor one. */
@@ -53,8 +54,7 @@ export async function settle(what, { name, lat, lon, isUnnamed }) {
   const place = { name, lat, lon, isUnnamed };
   if (what === "to") return goTo(place);
   if (what === "goal") return headFor(place);
-  if (what === "destination") return editChange({ to: waypoint(place) });
-  if (what === "stop" && state.ride) return editChange({ via: [...changeDraft().via, waypoint(place)] });
+  if (what === "destination") return changeDestination(place);
   if (what === "stop") return addStop(place);
   if (what === "from") chosenPickup = place;
   if (what === "from") return startFrom(place, 0);
@@ -85,12 +85,40 @@ export function goTo({ name, lat, lon, isUnnamed }) {
   quote();
 }
 
-/** @param {Place} stop */
+/** @type {(place: Point, other: Point | null | undefined) => boolean} */
+const isSamePlace = (place, other) => Boolean(other && metres(other, place) < MIN_TRIP_LENGTH_M);
+
+/**
+ * A stop beside its neighbour on the route would only add the price of its wait.
+ * @param {Place} stop
+ */
 function addStop(stop) {
-  const neighbours = [trip.stops.at(-1) ?? state.from, state.to];
-  if (neighbours.some(one => one && metres(one, stop) < MIN_TRIP_LENGTH_M))
-    set({ error: t("This place is on your route already.") });
-  else requote({ stops: [...trip.stops, stop] });
+  const { via, to } = changeDraft();
+  const neighbours = state.ride ? [via.at(-1), to ?? state.ride.drop] : [trip.stops.at(-1) ?? state.from, state.to];
+  if (neighbours.some(one => isSamePlace(stop, one))) return set({ error: t("This place is on your route already.") });
+  return state.ride ? editChange({ via: [...via, waypoint(stop)] }) : requote({ stops: [...trip.stops, stop] });
+}
+
+/**
+ * A last stop that becomes the destination is no stop any more.
+ * @param {Place} to
+ */
+function changeDestination(to) {
+  const { via } = changeDraft();
+  return editChange({ to: waypoint(to), via: isSamePlace(to, via.at(-1)) ? via.slice(0, -1) : via });
+}
+
+/** @returns {import("./own-ride.js").Plan} */
+export function plannedTrip() {
+  const { stops, isReturn, passenger, note, seats } = trip;
+  return {
+    stops,
+    isReturn,
+    passenger,
+    note,
+    seats,
+    from: passenger || state.from === chosenPickup ? state.from : null,
+  };
 }
 
 /** Why the phone has given no position, and the way out. */

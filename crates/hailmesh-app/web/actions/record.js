@@ -2,6 +2,7 @@
 import { openSubpage, problemOf } from "../actions.js";
 import { now } from "../backend.js";
 import { askNode } from "../client.js";
+import { metres } from "../distance.js";
 import { isOpen } from "../ride-states.js";
 import { assign, redraw, state } from "../store.js";
 import { bookedRevisions } from "./booked-ride.js";
@@ -9,9 +10,9 @@ import { riderFollows } from "./desk.js";
 import { endUnsigned } from "./driver.js";
 import { refresh, refreshSoon } from "./refresh.js";
 import { positionText, readStreet } from "./town.js";
-import { forgetPaid, notePaid } from "./unpaid.js";
+import { usePayment } from "./unpaid.js";
 
-/** @import { ItineraryJson, MessagesJson, Money, PaymentJson, Point, ReceivedJson, RideDetailsJson, RideJson, SayJson } from "../schema.js" */
+/** @import { CorrectedPaymentJson, ItineraryJson, MessagesJson, Money, PaymentJson, Point, ReceivedJson, RideDetailsJson, RideJson, SayJson } from "../schema.js" */
 
 /**
  * @typedef {object} RideRecord
@@ -24,22 +25,27 @@ import { forgetPaid, notePaid } from "./unpaid.js";
  * @property {string} to
  */
 
+/** @typedef {{ kind: "payment" | "refund", isCorrection?: boolean }} PaymentStep what a driver records */
+
 /** So many rides of the history are read at a time. */
 const HISTORY_PAGE_SIZE = 20;
-/** A ride that began so long ago is not read again while its page is open. */
+/** A ride that began so long ago is not read again while its page is open, unless a sum is open. */
 const SETTLED_RIDE_AGE_MS = 48 * 3_600_000;
 /** No event tells that the other phone has got what was signed. */
 const DELIVERY_POLL_INTERVAL_MS = 3_000;
 
+/** A ride's destination is a place that the rider has named if it lies so near. */
+const SAME_PLACE_M = 5;
+
 /** The ride of the open page. It is read again after each event of the node. */
 export const opened = { id: "", asOf: "", turn: 0, record: /** @type {RideRecord | null} */ (null), problem: "" };
 
-/** @type {(page: string, rideId: string) => void} */
-export function openRidePage(page, rideId) {
+/** @type {(page: string, rideId: string, payment?: PaymentStep) => void} */
+export function openRidePage(page, rideId, payment) {
   // What was read at an earlier visit may offer buttons that no longer fit the ride.
   if (!opened.asOf.startsWith(`${rideId} ${ridesAsOf()} `)) opened.record = null;
   opened.asOf = "";
-  openSubpage(page, { rideId, depth: stepsBack() });
+  openSubpage(page, { rideId, payment, depth: stepsBack() });
 }
 
 /**
@@ -107,9 +113,17 @@ async function readRecord(id) {
     askNode("GET /v1/rides/{id}/details", { id }),
     askNode("GET /v1/rides/{id}/itinerary", { id }),
   ]);
-  const [from, to] = await Promise.all([placeName(messages.pickup, ride.pickup), placeName(messages.drop, ride.drop)]);
+  const drop = messages.drop || itinerary.to?.label || chosenName(ride);
+  const [from, to] = await Promise.all([placeName(messages.pickup, ride.pickup), placeName(drop, ride.drop)]);
   return { ride, messages, payment, details, itinerary, from, to };
 }
+
+/**
+ * A ride has the name of its destination only from boarding on, while the rider's recent places have it from the order on.
+ * @param {RideJson} ride
+ */
+const chosenName = ({ role, drop }) =>
+  role === "rider" && drop ? state.me.recent.find(place => metres(place, drop) < SAME_PLACE_M)?.name : undefined;
 
 /**
  * The rider's own name of a place, or else its street, or else its position.
@@ -137,7 +151,9 @@ export async function readHistory(start, shown) {
     for (const ride of page.items) if (ride.agreement) ids.add(ride.ride_id);
     next = page.next ?? "";
   } while (next && ids.size < HISTORY_PAGE_SIZE);
-  const settled = shown.filter(({ ride }) => !isOpen(ride) && ride.created_ms < now() - SETTLED_RIDE_AGE_MS);
+  const settled = shown.filter(
+    ({ ride }) => !isOpen(ride) && !ride.balance?.sum && ride.created_ms < now() - SETTLED_RIDE_AGE_MS,
+  );
   const records = [...ids].map(id => settled.find(one => one.ride.ride_id === id) ?? readRecord(id));
   return { next, records: await Promise.all(records) };
 }
@@ -147,32 +163,41 @@ export async function sendMessage({ ride_id: id }, body) {
   showEverywhere(id, { messages: await askNode("POST /v1/rides/{id}/messages", { id, body }) });
 }
 
-/** @type {(ride: RideJson, amount: number) => Promise<void>} */
-export async function giveTip({ ride_id: id }, amount) {
-  showEverywhere(id, { payment: await askNode("POST /v1/rides/{id}/tip", { id, body: { amount } }) });
+/** @type {(ride: RideJson, amount: number, sure?: boolean) => Promise<void>} */
+export async function giveTip({ ride_id: id }, amount, sure) {
+  showEverywhere(id, { payment: await askNode("POST /v1/rides/{id}/tip", { id, query: { sure }, body: { amount } }) });
 }
 
-/** @type {(ride: RideJson, body: ReceivedJson) => Promise<void>} */
-export async function confirmPayment(ride, body) {
+/**
+ * Signs that the driver has received or given back a further sum.
+ * @param {{ ride: RideJson, payment: PaymentJson | null }} shown what the driver has seen, so that no retry counts twice
+ * @param {Pick<PaymentStep, "kind"> & Pick<ReceivedJson, "method" | "amount">} movement
+ * @param {boolean} [sure]
+ */
+export async function recordMovement({ ride, payment: shown }, { kind, method, amount }, sure) {
   const id = ride.ride_id;
+  const after = (kind === "refund" ? shown?.account?.refunded : shown?.account?.paid)?.amount ?? 0;
   // A node signs a payment only after the end.
   if (isOpen(ride)) await endUnsigned(ride);
-  const payment = await askNode("POST /v1/rides/{id}/paid", { id, body });
-  notePaid(id);
+  const given = { id, query: { sure }, body: { method, amount, after } };
+  const payment = await askNode(kind === "refund" ? "POST /v1/rides/{id}/refund" : "POST /v1/rides/{id}/paid", given);
   if (isOpen(ride)) await refresh();
   showEverywhere(id, { payment });
 }
 
-/** @type {(ride: RideJson, body: ReceivedJson) => Promise<void>} an amount of zero says that the ride is not paid */
-export async function correctPayment({ ride_id: id }, body) {
-  const payment = await askNode("POST /v1/rides/{id}/correct-payment", { id, body });
-  forgetPaid(id);
-  showEverywhere(id, { payment });
+/** @type {(ride: RideJson, body: CorrectedPaymentJson, sure?: boolean) => Promise<void>} zero takes the record back */
+export async function correctPayment({ ride_id: id }, body, sure) {
+  showEverywhere(id, { payment: await askNode("POST /v1/rides/{id}/correct-payment", { id, query: { sure }, body }) });
+}
+
+/** @type {(ride: RideJson, total: Money) => Promise<void>} all that the rider has got back */
+export async function confirmRefund({ ride_id: id }, { amount: total }) {
+  showEverywhere(id, { payment: await askNode("POST /v1/rides/{id}/confirm-refund", { id, query: { total } }) });
 }
 
 /**
  * @param {RideJson} ride
- * @param {{ total: number, extra: number, took_place: boolean }} ending the sums are minor units
+ * @param {{ total: number, extra: number, took_place: boolean, sure?: boolean }} ending the sums are minor units
  * @param {string} [car] the agreement with one of the ride's other cars
  */
 export function proposeCorrection(ride, ending, car) {
@@ -224,7 +249,7 @@ export async function endOrder({ order_key: id }) {
  */
 function showEverywhere(id, change) {
   if (state.ride?.ride_id === id) assign(change);
-  if (state.till?.ride.ride_id === id && change.payment) assign({ till: { ...state.till, payment: change.payment } });
+  if (change.payment) usePayment(id, change.payment);
   if (opened.id === id && opened.record) Object.assign(opened.record, change);
   // A reading that is under way may be older than this answer.
   opened.asOf = "";

@@ -1,4 +1,5 @@
 // Reads what the node knows into the store.
+import { isPaid } from "../account.js";
 import { openPage } from "../actions.js";
 import { backend, now } from "../backend.js";
 import { askNode, isRefusal } from "../client.js";
@@ -15,7 +16,7 @@ import { billChoice, readPlan } from "./plan.js";
 import { isRequest, noteRequestGone } from "./requests.js";
 import { readTill, tillRide } from "./till.js";
 import { useTown } from "./town.js";
-import { readUnpaid } from "./unpaid.js";
+import { paymentTurn, readUnpaid } from "./unpaid.js";
 import { readUnsettled } from "./unsettled.js";
 
 /** @import { CoopJson, RideJson } from "../schema.js" */
@@ -33,7 +34,7 @@ const ORDER_POLL_INTERVAL_MS = 2_000;
 
 export async function refresh() {
   const { ride: before, order: orderBefore, itinerary } = state;
-  const choiceBefore = billChoice();
+  const [choiceBefore, paymentBefore] = [billChoice(), paymentTurn()];
   const node = await askNode("GET /v1/node");
   // It may have been made since.
   if (!state.town && !backend.isInBrowser) useTown(await askNode("GET /v1/map"));
@@ -60,7 +61,7 @@ export async function refresh() {
   await readUnsettled([former, parts.details?.lacks_sum && shown].flatMap(one => (one ? one.ride_id : [])));
   // What was read may be older than a press of the user, and must not take the screen back.
   const isSameRide = state.ride === before && state.order === orderBefore && state.itinerary === itinerary;
-  if (isSameRide && billChoice() === choiceBefore) {
+  if (isSameRide && billChoice() === choiceBefore && paymentTurn() === paymentBefore) {
     showOrder(order);
     watchOrder(shown, parts);
     assign({ ...sums, plan, nextParts, waitingBill });
@@ -165,7 +166,7 @@ function showRide(ride, parts, isNews) {
   announceBooked(before);
   // However this ride ends, its fare comes before the next request.
   const hasMet = ride?.state === "arrived" || ride?.state === "in_progress";
-  const isTillFree = !tillRide() || Boolean(tillRide()?.payment.paid);
+  const isTillFree = !tillRide() || isPaid(tillRide()?.payment);
   if (isDriver() && hasMet && isTillFree) remember("collecting", ride.ride_id);
   const isNewChange = (pendingChange()?.number ?? asked) !== asked;
   announce(ride, isNews);
@@ -177,8 +178,8 @@ function showRide(ride, parts, isNews) {
 
 /** A driver's sums are read with the ride, so that no request is drawn before the last fare is known. */
 async function readSums() {
-  const earnings = await readEarnings().catch(() => state.earnings);
-  return { earnings, unpaid: await readUnpaid(earnings) };
+  const [earnings, unpaid] = await Promise.all([readEarnings().catch(() => state.earnings), readUnpaid()]);
+  return { earnings, unpaid };
 }
 
 /** With a period for each of the last seven days on this phone's clock. */

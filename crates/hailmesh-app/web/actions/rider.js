@@ -8,7 +8,7 @@ import { assign, isDriver, set, state, subscribe, trip, updateRide } from "../st
 import { bookingOf } from "./booked-ride.js";
 import { laterNotices } from "./notices.js";
 import { keepRequested, lastRequested, openAside, sendLabels, showOrder } from "./own-ride.js";
-import { renewPickup } from "./places.js";
+import { goTo, plannedTrip, renewPickup, settle } from "./places.js";
 import { needs, sure } from "./quotes.js";
 import { NO_RIDE_PARTS, refreshSoon } from "./refresh.js";
 import { endHail, hailed } from "./sticker.js";
@@ -55,15 +55,15 @@ export async function requestRide({ fare: shown, driver, farMs, taximeter }) {
     // A passenger is told a plate.
     change_car: !hail && !passenger && !["favourite", driver].includes(trip.choice),
   };
-  const key = crypto.randomUUID();
+  const [key, plan] = [crypto.randomUUID(), plannedTrip()];
   const order = hail ? null : await placeOrder(key, body);
   const ride = hail ? await hailDriver(key, body, hail.key) : order?.ride;
   keepRequested({
     ...{ id: ride?.ride_id ?? "", orderKey: order?.order_key, to, pickup: waypoint(from).label, drop: end.label },
     ...{ passengerPhone: passenger?.phone, kind: trip.kind, hailedAt: hail?.at },
-    ...{ trip: order ? body : undefined, limit: fare },
+    ...{ trip: order ? body : undefined, limit: fare, plan },
   });
-  Object.assign(trip, { stars: 0, showsOptions: false });
+  trip.showsOptions = false;
   // An event may have brought a later state of both already.
   if (state.order?.order_key !== order?.order_key) showOrder(order);
   if (ride && state.ride?.ride_id !== ride.ride_id) assign({ ride });
@@ -246,10 +246,23 @@ export function closeRide() {
   renewPickup();
 }
 
+/**
+ * Closes the ride, and shows the cars for the same trip. A reload may have forgotten all but what was requested.
+ * @param {Place | null} [to]
+ */
+export function lookAgain(to) {
+  const { from, ...options } = lastRequested()?.plan ?? {};
+  closeRide();
+  Object.assign(trip, options);
+  // The prices need no answer to the new position.
+  if (from) settle("from", from).catch(() => {});
+  if (to) goTo(to);
+}
+
 /** As {@link closeRide}; the next ride begins with no options of this one. */
 export function endTrip() {
   endHail(state.ride);
-  Object.assign(trip, { note: "", seats: 1, stars: 0, stops: [], isReturn: false, passenger: null });
+  Object.assign(trip, { note: "", seats: 1, stops: [], isReturn: false, passenger: null });
   Object.assign(trip, { isLater: false, when: null, booker: null, showsOptions: false });
   closeRide();
 }

@@ -1,4 +1,5 @@
 // Which ride a driver's till shows. The till stays until the driver leaves it, or the car moves.
+import { isPaid, leftToPay, movementsOf, toRefund } from "../account.js";
 import { act, openPage } from "../actions.js";
 import { now } from "../backend.js";
 import { askNode } from "../client.js";
@@ -8,7 +9,7 @@ import { remember, remembered } from "../settings.js";
 import { assign, isDriver, state, subscribe } from "../store.js";
 import { putOffBill } from "./plan.js";
 import { isRequest } from "./requests.js";
-import { isKnownPaid, unpaidRide } from "./unpaid.js";
+import { unpaidRide } from "./unpaid.js";
 import { owesSum } from "./unsettled.js";
 
 /** @import { Point, RideJson } from "../schema.js" */
@@ -36,8 +37,9 @@ async function readBilled(id) {
     askNode("GET /v1/rides/{id}/payment", { id }),
     askNode("GET /v1/rides/{id}/details", { id }),
   ]);
-  const isUnsettled = payment.due?.amount || owesSum({ ride, details });
-  const isShown = payment.paid ? now() - Date.parse(payment.paid.at) < PAID_DISPLAY_MS : isUnsettled;
+  const last = movementsOf(payment).at(-1);
+  const isRecent = last && now() - Date.parse(last.at) < PAID_DISPLAY_MS;
+  const isShown = leftToPay(payment) || toRefund(payment) || owesSum({ ride, details }) || isRecent;
   return isShown ? { ride, payment, details } : null;
 }
 
@@ -46,8 +48,7 @@ export async function readTill() {
   const id = remembered("collecting");
   const till = id ? await readBilled(id).catch(() => state.till) : null;
   return () => {
-    const isOlderThanPayment = till && !till.payment.paid && isKnownPaid(id);
-    if (id === remembered("collecting") && !isOlderThanPayment) assign({ till });
+    if (id === remembered("collecting")) assign({ till });
   };
 }
 
@@ -64,13 +65,13 @@ let opening = { id: "", at: /** @type {Point | null} */ (null) };
 
 /**
  * A car that is billed early and drives on to the destination has not left its passenger.
- * @type {(ride: RideJson, isPaid: boolean) => boolean}
+ * @type {(ride: RideJson, isSettled: boolean) => boolean}
  */
-function hasMoved({ ride_id: id, drop }, isPaid) {
+function hasMoved({ ride_id: id, drop }, isSettled) {
   const { from } = state;
   if (opening.id !== id || !opening.at) opening = { id, at: from };
   if (!from || !opening.at || metres(opening.at, from) < DEPARTURE_RADIUS_M) return false;
-  if (!isPaid && drop && metres(from, drop) < metres(opening.at, drop)) opening.at = from;
+  if (!isSettled && drop && metres(from, drop) < metres(opening.at, drop)) opening.at = from;
   return opening.at !== from;
 }
 
@@ -78,8 +79,8 @@ function closeWhenLeft() {
   const { ride, nextRide } = state;
   const ended = tillRide();
   if (ended) {
-    const isPaid = Boolean(ended.payment.paid);
-    if (hasMoved(ended.ride, isPaid) || (isPaid && isRequest(ride))) remember("collecting", null);
+    const isSettled = isPaid(ended.payment);
+    if (hasMoved(ended.ride, isSettled) || (isSettled && isRequest(ride))) remember("collecting", null);
   } else if (ride?.state === "in_progress" && ride.total) {
     if (hasMoved(ride, false) && isUnderWay(nextRide)) putOffBill(ride.ride_id);
   } else opening = { id: "", at: null };

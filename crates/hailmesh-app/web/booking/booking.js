@@ -22,7 +22,7 @@ import { leavePage } from "../shell/bar.js";
 import { erasureWarning } from "../shell/storage.js";
 import { desk, state } from "../store.js";
 import { h } from "../view.js";
-import { bookingStanding, needsAttention } from "./list.js";
+import { bookingBalance, bookingStanding, needsAttention } from "./list.js";
 import { confirmation, noBooking, openStep, openedAmong, pickupTime, reminderNote, silentNote } from "./pieces.js";
 
 /** @import { BookingJson } from "../schema.js" */
@@ -92,6 +92,10 @@ function overview(booking) {
       vehicle &&
         h("div", { class: "vehicle" }, h("b", null, h("bdi", null, driver || t("Plate"))), plateOf(vehicle.plate)),
       price(booking),
+      bookingBalance(booking) && h("p", { class: "balance", role: "status" }, bookingBalance(booking)),
+      rideId &&
+        booking.asked_by_coop &&
+        h("button", { onclick: () => openReceipt(rideId) }, t("Answer the correction")),
       hasCode &&
         h(
           "div",
@@ -127,7 +131,11 @@ function price(booking) {
   const { state: stage, over, fare, usual_fare: usual, max_fare: most, taximeter } = booking;
   const { figure, remark } = priceWords(priceOf({ ...booking, taximeter: taximeter && !over }));
   if (fare)
-    return priceRow(over && stage !== "completed" ? t("Fee") : t("Fare"), remark || t("You pay the driver."), figure);
+    return priceRow(
+      over && stage !== "completed" ? t("Fee") : t("Fare"),
+      remark || (booking.balance ? "" : t("You pay the driver.")),
+      figure,
+    );
   if (over) return stage === "cancelled" && h("p", null, t("It costs nothing."));
   return usual && most && coopPrice({ usual, most, taximeter });
 }

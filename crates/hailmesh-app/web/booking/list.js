@@ -1,7 +1,9 @@
 // A rider's bookings, and how each stands.
 import { openPage } from "../actions.js";
 import { marksOf } from "../actions/desk.js";
+import { money } from "../money.js";
 import { heading } from "../parts.js";
+import { balanceWords } from "../ride/balance.js";
 import { waypointName } from "../ride/stops.js";
 import { priceFigure } from "../ride/price.js";
 import { fromNode, t } from "../say.js";
@@ -18,7 +20,8 @@ import { bookingCard, bookingRow } from "./pieces.js";
  * @param {BookingJson} booking
  * @returns {string[]} a title, and what it means
  */
-export function bookingStanding({ state: stage, cancelling, refusal, news }) {
+export function bookingStanding({ state: stage, cancelling, refusal, news, asked_by_coop: asked }) {
+  if (asked) return [t("The co-op corrects this ride"), t("It asks you to agree to {price}.", { price: money(asked) })];
   if (cancelling)
     return [t("Not cancelled yet"), t("The co-op has not confirmed it. Keep this page open, or telephone.")];
   return (
@@ -47,7 +50,15 @@ export function bookingStanding({ state: stage, cancelling, refusal, news }) {
 const hasFailed = booking => ["failed", "refused"].includes(booking.state);
 
 /** @param {BookingJson} booking */
-export const needsAttention = booking => hasFailed(booking) || booking.cancelling || booking.state === "unsent";
+export const needsAttention = booking =>
+  hasFailed(booking) || booking.cancelling || booking.state === "unsent" || Boolean(booking.asked_by_coop);
+
+/**
+ * @param {BookingJson} booking
+ * @returns {string} empty for a booking that has cost nothing
+ */
+export const bookingBalance = ({ balance, fare }) =>
+  balance?.sum || fare?.amount ? balanceWords(balance, "rider") : "";
 
 /** @param {BookingJson} booking */
 function row(booking) {
@@ -56,6 +67,7 @@ function row(booking) {
   return bookingRow(booking, {
     lines: [
       t("To {name}", { name: names.join(" · ") }),
+      bookingBalance(booking),
       isSilent ? t("The co-op does not answer now, so this may be out of date.") : "",
     ],
     status: bookingStanding(booking)[0],
@@ -64,9 +76,11 @@ function row(booking) {
   });
 }
 
-/** The next one, and each failure until its rider has opened it. */
+/** The next one, each question of the co-op, and each failure until its rider has opened it. */
 export function nextBookings() {
-  const unseen = desk.bookings.filter(one => hasFailed(one) && !marksOf(one.booking_id).isSeen);
+  const unseen = desk.bookings.filter(
+    one => (one.over && one.asked_by_coop) || (hasFailed(one) && !marksOf(one.booking_id).isSeen),
+  );
   const shown = [...unseen, ...desk.bookings.filter(one => !one.over).filter((one, at) => !at || needsAttention(one))];
   return shown.length > 0 && h("ul", { class: "list upcoming", "aria-label": t("Bookings") }, shown.map(row));
 }

@@ -1,5 +1,6 @@
 // What a driver has earned in the last seven days, as the node has summed it.
 import { money } from "../money.js";
+import { balanceWords } from "../ride/balance.js";
 import { t } from "../say.js";
 import { state } from "../store.js";
 
@@ -24,10 +25,12 @@ export function earned() {
  * @param {EarnedJson} sum
  * @returns {string} empty if nothing
  */
-export const besides = ({ tips, claimed, taximeter_sum: metered }) =>
+export const besides = ({ tips, claimed, taximeter_sum: metered, left_to_pay: left, to_refund: owed }) =>
   [
     metered && t("{price} of it by the taximeter.", { price: money(metered) }),
     tips.amount && t("Plus {tips} in tips.", { tips: money(tips) }),
+    left?.amount && t("Riders have {price} left to pay.", { price: money(left) }),
+    owed?.amount && t("You owe riders {price}.", { price: money(owed) }),
     claimed.amount && t("Not counted: {price} that riders have not agreed to.", { price: money(claimed) }),
   ]
     .filter(Boolean)
@@ -47,6 +50,7 @@ export function earnedBy(rideId) {
       ? t("You earned {price} and a tip of {tip}.", { price, tip })
       : ride.total.amount && t("You earned {price}.", { price }),
     ride.corrected && t("That sum was corrected."),
+    ride.balance?.sum && ride.balance.state !== "claimed" && `${balanceWords(ride.balance, "driver")}.`,
     ride.claimed.amount && t("You claim {price}, not agreed by the rider.", { price: money(ride.claimed) }),
   ];
   return sentences.filter(Boolean).join(" ");

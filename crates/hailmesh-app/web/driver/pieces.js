@@ -6,7 +6,6 @@ import { wasPutOff } from "../actions/plan.js";
 import { isDeskRide } from "../actions/record.js";
 import { passStops, stopsAhead } from "../actions/stops.js";
 import { streetAt } from "../actions/town.js";
-import { unpaidRides } from "../actions/unpaid.js";
 import { navigate } from "../navigate.js";
 import { isListed, objections } from "../ride-states.js";
 import { markRead } from "../ride/messages.js";
@@ -43,7 +42,7 @@ export const complaints = ride =>
  * @param {unknown} [end]
  */
 export function topLine(ride, end) {
-  const hasOtherSum = state.waitingBill || state.nextRide || unpaidRides().length > 0;
+  const hasOtherSum = state.waitingBill || state.nextRide || state.unpaid.length > 0;
   const whose = (ride.contact?.name || hasOtherSum) && [h("bdi", null, passengerName(ride)), " · "];
   return h("div", { class: "row ends drive-top" }, h("small", null, whose, priceLine(ride)), end);
 }

@@ -39,7 +39,9 @@ export function askFirst(ride, ending) {
  * @param {() => Promise<void>} take
  */
 export function askIfFar(ride, step, take) {
-  const awayM = metresShortOf(step === "arrive" ? ride.pickup : ride.drop);
+  // The node also knows a position that does not come from this phone.
+  const awayM =
+    step === "arrive" ? metresShortOf(ride.pickup) || state.details?.pickup_away_m : metresShortOf(ride.drop);
   if (!awayM || (step === "arrive" && state.details?.at_pickup)) return void take();
   open = { moment: momentOf(ride), step, take, awayM };
   redraw();
@@ -81,7 +83,8 @@ export function questionScreen(ride) {
 function wordsOf(step, distance, isByTaximeter) {
   if (step === "arrive") {
     const fact = t("The pickup is still {distance} away.", { distance });
-    return [t("Are you at the pickup?"), fact, t("Yes, I have arrived"), t("Drive on")];
+    const outcome = `${fact} ${t("Waiting counts only once your car is there.")}`;
+    return [t("Are you at the pickup?"), outcome, t("Yes, I have arrived"), t("Drive on")];
   }
   if (step === "finish") {
     const fact = t("The destination is still {distance} away.", { distance });

@@ -1,20 +1,22 @@
 // The sums of the till, and the keypad that makes a bill or a correction of them.
-import { act } from "../actions.js";
-import { sendBill, sendTaximeterBill } from "../actions/driver.js";
+import { sendBill } from "../actions/driver.js";
 import { proposeCorrection } from "../actions/record.js";
 import { refresh } from "../actions/refresh.js";
+import { keepToll, keptToll } from "../actions/tolls.js";
+import { billTotal, correctionTotal } from "../actions/totals.js";
 import { owesSum } from "../actions/unsettled.js";
+import { actOnSum } from "../actions/unusual.js";
 import { figure, money } from "../money.js";
 import { icon } from "../parts.js";
 import { isBillDeclined, isListed, isOpen } from "../ride-states.js";
-import { costsUser, presentEnding } from "../ride/correction.js";
-import { keypad, newEntry, onSubmit, sumField } from "../ride/keypad.js";
-import { fromNode, t } from "../say.js";
+import { presentEnding } from "../ride/correction.js";
+import { keypad, newEntry, onSubmit, sumField, totalNote } from "../ride/keypad.js";
+import { t } from "../say.js";
 import { redraw } from "../store.js";
 import { h } from "../view.js";
 
 /** @import { Entry } from "../ride/keypad.js" */
-/** @import { Message, PaymentJson, RideDetailsJson, RideJson } from "../schema.js" */
+/** @import { PaymentJson, RideDetailsJson, RideJson } from "../schema.js" */
 
 /** @typedef {{ ride: RideJson, payment: PaymentJson | null, details: RideDetailsJson | null }} TillRide */
 
@@ -23,37 +25,42 @@ import { h } from "../view.js";
  * @property {string} basis the ride and the bill that it changes
  * @property {Entry} entry
  * @property {boolean} isShown
- * @property {Message | null} doubt why the node asks about the taximeter's sum again
+ * @property {boolean} isAtBooth whether only a toll is typed, and the ride goes on
  */
 
-/** @type {Draft} a toll that is typed at the booth outlasts the rest of the drive */
-let draft = { basis: "", entry: newEntry("", {}, ""), isShown: false, doubt: null };
+/** @type {Draft} */
+let draft = { basis: "", entry: newEntry("", {}, ""), isShown: false, isAtBooth: false };
 
 /**
- * Each new bill, refusal or correction begins a new draft with its sums.
+ * Each new bill, refusal or correction begins a new draft with its sums. The first has the toll of the booth.
  * @param {TillRide} record
  */
-function draftOf(record) {
-  const { ride } = record;
-  const { sum, toll, currency } = presentEnding(record);
-  const basis = `${ride.ride_id} ${sum} ${toll} ${isBillDeclined(ride)}`;
-  const first = ride.taximeter || !isOpen(ride) ? "sum" : "toll";
-  if (draft.basis !== basis)
-    draft = { basis, entry: newEntry(currency, { sum, toll }, first), isShown: false, doubt: null };
-  return draft;
+function draftOf({ ride }) {
+  const [id, { sum, toll, total }] = [ride.ride_id, presentEnding(ride)];
+  const basis = `${id} ${sum} ${toll} ${isBillDeclined(ride)}`;
+  if (draft.basis === basis) return draft;
+  const isUnbilled = !ride.total && !isFee(ride);
+  const amounts = { sum, toll: toll || (isUnbilled ? keptToll(id) : 0) };
+  const entry = newEntry(total.currency, amounts, ride.taximeter || !isOpen(ride) ? "sum" : "toll");
+  if (isUnbilled) entry.onchange = () => keepToll(id, amounts.toll);
+  return (draft = { basis, entry, isShown: false, isAtBooth: false });
 }
 
 /** @type {(record: TillRide, field: "sum" | "toll") => void} */
 export function openKeypad(record, field) {
-  Object.assign(draftOf(record), { isShown: true, doubt: null });
+  const isAtBooth = field === "toll" && isOpen(record.ride) && !record.ride.total;
+  Object.assign(draftOf(record), { isShown: true, isAtBooth });
   Object.assign(draft.entry, { active: field, isUntouched: true });
   redraw();
 }
 
 export function closeKeypad() {
-  Object.assign(draft, { isShown: false, doubt: null });
+  Object.assign(draft, { isShown: false, isAtBooth: false });
   redraw();
 }
+
+/** @param {TillRide} record */
+export const isAtBooth = record => draftOf(record).isAtBooth && isOpen(record.ride);
 
 /**
  * A declined bill and a ride without a sum leave nothing else to show.
@@ -82,11 +89,11 @@ const fixedSum = (label, text) => h("p", { class: "sum-tile" }, h("small", null,
  */
 export function sumButtons(record, disabled) {
   const { ride, details } = record;
-  const ending = presentEnding(record);
+  const ending = presentEnding(ride);
   const [mayBill, mayCorrect] = ["complete", "correct"].map(action => isListed(details, action, false));
   /** @type {(field: "sum" | "toll", label: string, purpose: string, mayChange: boolean) => unknown} */
   const tile = (field, label, purpose, mayChange) => {
-    const text = money({ amount: ending[field], currency: ending.currency });
+    const text = money({ amount: ending[field], currency: ending.total.currency });
     if (!mayChange) return fixedSum(label, text);
     const onclick = () => openKeypad(record, field);
     const props = { class: "sum-tile", "aria-label": `${purpose}: ${label} ${text}`, disabled, onclick };
@@ -100,107 +107,73 @@ export function sumButtons(record, disabled) {
   );
 }
 
-/**
- * @typedef {object} Total
- * @property {number} typed the sum and the toll, minor units
- * @property {number} rounded down to the smallest coin, as the node does it (P9.9)
- * @property {boolean} isBill false for a correction
- * @property {boolean} isExact false if the node may add waiting or a metered fare
- */
-
-/**
- * @param {TillRide} record
- * @returns {Total}
- */
-function totalOf(record) {
-  const { ride, payment, details } = record;
-  const { sum, toll } = draft.entry.amounts;
-  const isFirstFixedBill = isOpen(ride) && !ride.total && !ride.taximeter;
-  const typed = (isFirstFixedBill ? ((details?.metered_fare ?? ride.fare)?.amount ?? 0) : sum) + toll;
-  const keepsFare = Boolean(ride.taximeter) || sum === presentEnding(record).sum;
-  return {
-    typed,
-    rounded: typed - (typed % (payment?.cash_step ?? 1)) || typed,
-    isBill: isOpen(ride) && isListed(details, "complete") && keepsFare,
-    isExact: !isFirstFixedBill || !(details?.metered || hasPaidWaiting(ride)),
-  };
-}
-
-/** @param {RideJson} ride */
-function hasPaidWaiting({ history, tariff }) {
-  const [arrived, boarded] = ["arrived", "in_progress"].map(stage => history.find(one => one.state === stage)?.at);
-  return Boolean(tariff?.wait_per_min && Date.parse(boarded ?? "") - Date.parse(arrived ?? "") > tariff.wait_free_ms);
-}
-
-/** @type {(record: TillRide, isSure: boolean) => Promise<void>} */
-const send = (record, isSure) =>
-  act(async () => {
-    const [{ ride }, sent, { rounded, isBill }] = [record, draft, totalOf(record)];
-    const { sum, toll } = sent.entry.amounts;
-    sent.doubt = null;
-    if (!isBill) {
-      await proposeCorrection(ride, { total: rounded, extra: Math.min(toll, rounded), took_place: !isFee(ride) });
-      await refresh();
-    } else if (ride.taximeter) sent.doubt = await sendTaximeterBill(ride, toll, { meter: sum, sure: isSure });
-    else await sendBill(ride, toll);
-    sent.isShown = Boolean(sent.doubt);
-  });
-
 /** @type {(record: TillRide, disabled: boolean) => unknown} */
 export function entryForm(record, disabled) {
   const { ride, details } = record;
-  const { entry, doubt } = draftOf(record);
-  const { currency } = entry;
-  const total = totalOf(record);
-  const before = presentEnding(record);
-  const mayChangeSum = ride.taximeter || isListed(details, "correct", false);
-  const rounding = total.rounded < total.typed && money({ amount: total.typed, currency });
-  const isSame = entry.amounts.sum === before.sum && entry.amounts.toll === before.toll;
-  const isIncomplete =
-    (ride.taximeter && !isFee(ride) && !entry.amounts.sum) || (!total.isBill && isSame && mayLeaveKeypad(record));
-  const isCostly = !total.isBill && costsUser(ride, before.sum + before.toll, total.rounded);
+  const { entry } = draftOf(record);
+  if (isAtBooth(record)) return boothForm(entry, disabled);
+  const [{ currency }, { sum, toll }, before] = [entry, entry.amounts, presentEnding(ride)];
+  const isBill = isOpen(ride) && isListed(details, "complete") && (Boolean(ride.taximeter) || sum === before.sum);
+  const meter = ride.taximeter ? sum : undefined;
+  const lacksReading = meter === 0 && !isFee(ride);
+  const preview =
+    isBill && !lacksReading
+      ? billTotal(ride, { meter, extra: toll })
+      : correctionTotal({ currency, fare: sum, extra: toll });
+  const total = preview.sums?.total;
+  const isSame = sum === before.sum && toll === before.toll;
+  const isIncomplete = !total || lacksReading || (!isBill && isSame && mayLeaveKeypad(record));
+  const send = () => total && sendEntry(record, isBill, total.amount);
+  const price = total ? money(total) : "…";
   return h(
     "form",
-    { key: "entry", class: "stack", onsubmit: onSubmit(() => send(record, false)) },
+    { key: "entry", class: "stack", onsubmit: onSubmit(send) },
     h(
       "div",
       { class: "sum-tiles" },
-      mayChangeSum
+      ride.taximeter || isListed(details, "correct", false)
         ? sumField(entry, "sum", sumLabel(ride))
-        : fixedSum(sumLabel(ride), figure({ amount: total.typed - entry.amounts.toll, currency })),
+        : fixedSum(sumLabel(ride), figure({ amount: sum, currency })),
       !isFee(ride) && sumField(entry, "toll", t("Toll or extra")),
     ),
     h("small", null, ride.estimate && t("Estimate: {price}", { price: money(ride.estimate) })),
-    doubt
-      ? doubtPanel(record, doubt)
-      : [
-          keypad(entry),
-          h(
-            "div",
-            { class: "drive-foot" },
-            h("button", { class: !isCostly && "main", disabled: disabled || isIncomplete }, sendText(total, currency)),
-            // It comes and goes below the keys, which must not move.
-            h("small", { role: "status" }, rounding && t("Rounded down from {sum}.", { sum: rounding })),
-          ),
-        ],
+    keypad(entry),
+    h(
+      "div",
+      { class: "drive-foot" },
+      // A correction may cost the driver money, so its button is not the prominent one.
+      h(
+        "button",
+        { class: isBill ? "main" : "large", disabled: disabled || isIncomplete },
+        isBill ? t("Send the bill: {price}", { price }) : t("Propose {price}", { price }),
+      ),
+      totalNote(preview),
+    ),
   );
 }
 
-/** @type {(total: Total, currency: string) => string} */
-function sendText({ rounded, isBill, isExact }, currency) {
-  const price = money({ amount: rounded, currency });
-  if (!isBill) return t("Propose {price}", { price });
-  return isExact ? t("Send the bill: {price}", { price }) : t("Send the bill: at least {price}", { price });
+/** @type {(record: TillRide, isBill: boolean, total: number) => Promise<void>} the total is that of the node */
+function sendEntry({ ride }, isBill, total) {
+  const [sent, { sum, toll }] = [draft, draft.entry.amounts];
+  sent.entry.isUntouched = true;
+  return actOnSum(async sure => {
+    if (isBill) await sendBill(ride, toll, { meter: ride.taximeter ? sum : undefined, sure });
+    else {
+      await proposeCorrection(ride, { total, extra: toll, took_place: !isFee(ride), sure });
+      keepToll(ride.ride_id, 0);
+      await refresh();
+    }
+    sent.isShown = false;
+  });
 }
 
-/** @type {(record: TillRide, doubt: Message) => unknown} */
-function doubtPanel(record, doubt) {
-  const title = t("Is this sum right?");
-  return h(
-    "div",
-    { key: "unusual", class: "stack", role: "alertdialog", "aria-label": title },
-    h("p", { class: "caution" }, h("b", null, title), " ", fromNode(doubt)),
-    h("button", { type: "button", class: "main", onclick: () => openKeypad(record, "sum") }, t("Correct it")),
-    h("button", { type: "button", onclick: () => send(record, true) }, t("Yes, send the bill")),
+/** @type {(entry: Entry, disabled: boolean) => unknown} */
+const boothForm = (entry, disabled) =>
+  h(
+    "form",
+    { key: "booth", class: "stack", onsubmit: onSubmit(closeKeypad) },
+    h("div", { class: "sum-tiles" }, sumField(entry, "toll", t("Toll or extra"))),
+    h("small", null, t("It is added to the bill when you finish the ride.")),
+    keypad(entry),
+    h("div", { class: "drive-foot" }, h("button", { class: "main", disabled }, t("Keep it for the bill"))),
   );
-}

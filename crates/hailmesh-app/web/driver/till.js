@@ -1,4 +1,5 @@
 // The till: a ride's sum, toll and total, their correction and the payment, on one screen.
+import { isPaid, movementsOf, toRefund } from "../account.js";
 import { act, openPage } from "../actions.js";
 import { isCutOff } from "../actions/connection.js";
 import { endUnsigned, sendBill } from "../actions/driver.js";
@@ -11,7 +12,8 @@ import { collect } from "../actions/unpaid.js";
 import { money } from "../money.js";
 import { heading } from "../parts.js";
 import { isBillDeclined, isListed, isOpen, isUnderWay } from "../ride-states.js";
-import { collectPanel, tollInCash } from "../ride/collect.js";
+import { accountWords, how, movementRows } from "../ride/balance.js";
+import { collectPanel, refundPanel, tollInCash } from "../ride/collect.js";
 import { correctionPanel, presentEnding } from "../ride/correction.js";
 import { contactRow, unread } from "../ride/messages.js";
 import { passengerName } from "../ride/parties.js";
@@ -25,7 +27,7 @@ import { ownCar } from "./on-map.js";
 import { cancelButton, declinedBill, driveOn, endAlone, place, riderTroubles } from "./pieces.js";
 import { requestStrip } from "./request.js";
 import { isOff } from "./tap-guard.js";
-import { closeKeypad, entryForm, isTyping, mayLeaveKeypad, sumButtons } from "./till-entry.js";
+import { closeKeypad, entryForm, isAtBooth, isTyping, mayLeaveKeypad, sumButtons } from "./till-entry.js";
 
 /** @import { RideJson } from "../schema.js" */
 /** @import { Screen } from "../screen.js" */
@@ -42,7 +44,7 @@ export function tillScreen(record) {
   const request = next?.state === "requested" ? next : null;
   const typing = isTyping(record);
   // A request appears below the till's buttons and moves none of them, so it does not start their tap guard again.
-  const moment = [typing, ride.total, details?.correction?.asked, Boolean(payment?.paid)];
+  const moment = [typing, ride.total, details?.correction?.asked, payment?.due, payment?.account?.balance];
   const disabled = isOff(`till ${ride.ride_id} ${JSON.stringify(moment)}`);
   const hasUnread = isPresent && state.messages && unread(ride, state.messages) > 0;
   const title = titleOf(record);
@@ -67,14 +69,14 @@ export function tillScreen(record) {
             correctionPanel(ride, details, disabled),
             hasUnread && contactRow(ride),
             sumButtons(record, disabled),
-            payment?.paid ? paidPart(record, next, disabled) : unpaidPart(record, next, disabled),
+            isPaid(payment) ? paidPart(record, next, disabled) : unpaidPart(record, next, disabled),
             !isOpen(ride) && problemButton(ride, "quiet"),
           ),
       request?.wanted ? requestStrip(request, request.wanted) : lossNote(next),
     ],
     more: [
       isPresent && !hasUnread && contactRow(ride),
-      !payment?.paid && ratingForm(ride, details),
+      !isPaid(payment) && ratingForm(ride, details),
       isOpen(ride) && [lateCodeForm(ride), h("div", { class: "buttons" }, endAlone(ride), cancelButton(ride))],
       isOpen(ride) && problemButton(ride),
       !payment?.payee &&
@@ -87,17 +89,18 @@ export function tillScreen(record) {
  * The agreed fare is owed without a further signature; a toll is not.
  * @param {TillRide} record
  */
-const awaitsSignature = record => isOpen(record.ride) && (!record.payment || presentEnding(record).toll > 0);
+const awaitsSignature = record => isOpen(record.ride) && (!record.payment || presentEnding(record.ride).toll > 0);
 
 /** @param {TillRide} record */
 function titleOf(record) {
   const { ride, payment } = record;
   if (isBillDeclined(ride)) return declinedBill(ride);
+  if (isAtBooth(record)) return t("Add a toll or an extra");
   if (isTyping(record)) {
     if (ride.total || ride.cost || ride.claimed) return t("Correct the sum");
     return ride.taximeter ? t("What does the taximeter show?") : t("What does this ride cost?");
   }
-  if (payment?.paid) return t("Paid");
+  if (payment?.paid) return accountWords(payment.account, ride.role);
   if (ride.total && awaitsSignature(record)) return t("You asked for {price}", { price: money(ride.total) });
   return isOpen(ride) || ride.state === "completed" ? t("Collect the fare") : t("Collect the fee");
 }
@@ -113,7 +116,7 @@ function wayOut(record, next, disabled) {
   const { ride, payment } = record;
   if (isBillDeclined(ride)) return driveOn(ride);
   if (isTyping(record) && mayLeaveKeypad(record)) return h("button", { key: "back", onclick: closeKeypad }, t("Back"));
-  if (payment?.paid || awaitsSignature(record)) return null;
+  if (isPaid(payment) || awaitsSignature(record)) return null;
   return h("button", { key: "later", disabled, onclick: () => act(() => leave(ride, next)) }, t("Later"));
 }
 
@@ -137,7 +140,8 @@ function unpaidPart(record, next, disabled) {
   // The node ends a ride some minutes after an unsigned bill, even if the rider is still on board.
   const isEarly = (isOpen(ride) || ride.state === "completed") && !ride.cost && metresShortOf(ride.drop) > 0;
   return [
-    collectPanel(ride, billed, details, disabled),
+    toRefund(payment) ? refundPanel(ride, payment, details, disabled) : collectPanel(ride, billed, details, disabled),
+    correctPaymentButton(record, disabled),
     isOpen(ride) && h("small", { role: "status" }, t("The rider has not agreed yet. You need not wait for that.")),
     isUnderWay(next) && h("p", { class: "confirmed", role: "status" }, t("You have a new ride")),
     driveOn(ride),
@@ -148,8 +152,8 @@ function unpaidPart(record, next, disabled) {
 /** @type {(record: TillRide, next: RideJson | null, disabled: boolean) => unknown} */
 function tollPart(record, next, disabled) {
   const { ride, details } = record;
-  const { toll, currency } = presentEnding(record);
-  const [isDesk, price] = [isDeskRide(ride), money({ amount: toll, currency })];
+  const { toll, total } = presentEnding(ride);
+  const [isDesk, price] = [isDeskRide(ride), money({ ...total, amount: toll })];
   const waiting = isDesk ? t("Waiting for the co-op's desk to agree…") : t("Waiting for the rider to agree…");
   const why = isDesk
     ? t("The desk has to agree to the toll of {price}. The passenger cannot.", { price })
@@ -168,21 +172,27 @@ function tollPart(record, next, disabled) {
 }
 
 /** @type {(record: TillRide, next: RideJson | null, disabled: boolean) => unknown} */
-function paidPart({ ride, payment, details }, next, disabled) {
-  if (!payment?.paid) return null;
-  const { amount, method } = payment.paid;
+function paidPart(record, next, disabled) {
+  const { ride, payment, details } = record;
+  const movements = movementsOf(payment);
+  const [{ method, sum }] = movements;
   const done = { class: details?.correction?.asked ? "large" : "main", disabled, onclick: () => collect(null) };
   return [
     h(
-      "p",
+      "div",
       { class: "confirmed", role: "status" },
-      method === "cash" ? t("Paid in cash") : t("Paid by transfer"),
-      " ",
-      h("span", { class: "big" }, money(amount)),
+      movements.length > 1
+        ? movementRows(movements)
+        : [t("Paid {how}", how(method)), " ", h("span", { class: "big" }, money(sum))],
     ),
-    isListed(details, "correct-payment", false) &&
-      h("button", { disabled, onclick: () => openRidePage("payment", ride.ride_id) }, t("Correct the payment")),
+    correctPaymentButton(record, disabled),
     ratingForm(ride, details),
     h("button", done, isUnderWay(next) ? t("Go to the next rider") : t("Done")),
   ];
+}
+
+/** @type {(record: TillRide, disabled: boolean) => unknown} */
+function correctPaymentButton({ ride, details }, disabled) {
+  const onclick = () => openRidePage("payment", ride.ride_id, { kind: "payment", isCorrection: true });
+  return isListed(details, "correct-payment", false) && h("button", { disabled, onclick }, t("Correct the payment"));
 }

@@ -1,8 +1,8 @@
 // With the rider on board.
-import { act } from "../actions.js";
 import { sendBill } from "../actions/driver.js";
 import { guidance } from "../actions/guidance.js";
 import { lacksStops, stopsAhead } from "../actions/stops.js";
+import { actOnSum } from "../actions/unusual.js";
 import { money } from "../money.js";
 import { heading } from "../parts.js";
 import { isListed } from "../ride-states.js";
@@ -77,10 +77,12 @@ export const tripSteps = ride => [
 function foot(ride, look) {
   const record = { ride, payment: state.payment, details: state.details };
   const toll = typedToll(record);
-  const finish = async () => {
+  const editToll = () => openKeypad(record, "toll");
+  /** @param {boolean} [sure] */
+  const finish = async sure => {
     markShownRead(ride);
     if (ride.taximeter) openKeypad(record, "sum");
-    else await sendBill(ride, toll);
+    else await sendBill(ride, toll, { sure });
   };
   const disabled = isOff(`trip ${ride.ride_id}`);
   return h(
@@ -91,14 +93,14 @@ function foot(ride, look) {
       { class: "pair second" },
       h(
         "button",
-        { class: "drive-toll", onclick: () => openKeypad(record, "toll") },
+        { class: "drive-toll", onclick: editToll },
         t("Toll or extra"),
         " ",
         toll > 0 && h("b", null, money({ ...ride.fare, amount: toll })),
       ),
       h(
         "button",
-        { class: look, disabled, onclick: () => askIfFar(ride, "finish", () => act(finish)) },
+        { class: look, disabled, onclick: () => askIfFar(ride, "finish", () => actOnSum(finish, editToll)) },
         t("Finish the ride"),
       ),
     ),

@@ -1,4 +1,5 @@
 // A sum that only the driver has signed, and the rider's agreement to it after the end of the ride.
+import { isClaimOpen } from "../account.js";
 import { act } from "../actions.js";
 import { agreeToSum, confirmBoarding, denyBoarding, endOrder } from "../actions/record.js";
 import { endTrip } from "../actions/rider.js";
@@ -8,7 +9,7 @@ import { fromNode, t } from "../say.js";
 import { redraw, state } from "../store.js";
 import { h } from "../view.js";
 import { aboutCar, carChange, carLine, carName } from "./parties.js";
-import { estimateNote } from "./price.js";
+import { estimateNote, excessWords } from "./price.js";
 
 /** @import { PaymentJson, RideDetailsJson, RideJson } from "../schema.js" */
 
@@ -18,7 +19,7 @@ import { estimateNote } from "./price.js";
  * @type {(ride: RideJson, payment: PaymentJson | null, details: RideDetailsJson | null) => boolean}
  */
 export const mayAgree = (ride, payment, details) =>
-  Boolean(ride.role === "rider" && ride.claimed && payment && !payment.paid) &&
+  Boolean(ride.role === "rider" && payment && isClaimOpen(ride, payment)) &&
   isListed(details, isCarInDoubt(details) ? "confirm-boarding" : "accept", !payment?.due);
 
 /** @param {RideDetailsJson | null} details */
@@ -33,16 +34,21 @@ const isCarInDoubt = details => details?.objections.some(objection => objection.
  */
 export function claimPanel(ride, payment, details, disabled) {
   const { claimed, fare } = ride;
-  if (!claimed || !fare || ride.role !== "rider" || payment?.paid) return null;
+  if (!claimed || !fare || ride.role !== "rider" || !isClaimOpen(ride, payment)) return null;
   const isNoShow = ride.state === "no_show";
-  const agreed = ride.state === "completed" ? fare.amount : (isNoShow && details?.no_show_fee?.amount) || 0;
-  const more = { more: money({ ...fare, amount: claimed.amount - agreed }), price: money({ ...fare, amount: agreed }) };
   const isByTaximeter = ride.taximeter && ride.state === "completed";
-  const isAgreedFare =
-    ride.state === "completed" && !isByTaximeter && claimed.amount === agreed && !details?.objections.length;
-  const sum = isAgreedFare
-    ? t("Agreed price: {price}", { price: money(claimed) })
-    : t("The driver claims {price}. You have not agreed to that.", { price: money(claimed) });
+  const agreed = ride.state === "completed" ? fare : isNoShow && details?.no_show_fee;
+  const excess = excessWords(ride);
+  const isWithinFare = ride.state === "completed" && !isByTaximeter && ride.account && !excess;
+  const sum =
+    isWithinFare && !details?.objections.length
+      ? t("The driver asks {price}", { price: money(claimed) })
+      : t("The driver claims {price}. You have not agreed to that.", { price: money(claimed) });
+  const terms =
+    agreed &&
+    (isNoShow
+      ? t("Agreed fee: {price}", { price: money(agreed) })
+      : t("Agreed price: {price}", { price: money(agreed) }));
   const isInDoubt = isCarInDoubt(details);
   const onclick = () => act(() => (isInDoubt ? confirmBoarding(ride) : agreeToSum(ride, claimed)));
   const text = isInDoubt
@@ -59,8 +65,7 @@ export function claimPanel(ride, payment, details, disabled) {
     carChange(details),
     isByTaximeter
       ? h("p", null, estimateNote(ride))
-      : claimed.amount > agreed &&
-          h("p", { class: "caution" }, t("That is {more} more than the {price} that you agreed on.", more)),
+      : (excess || terms) && h("p", { class: excess && "caution" }, excess || terms),
     !isInDoubt && details?.objections.map(objection => h("p", { class: "said caution" }, fromNode(objection))),
     // The first button is the one that a hasty rider presses.
     isInDoubt ? [denyButton(ride, details), yes] : [yes, denyButton(ride, details)],

@@ -1,14 +1,18 @@
-// How the driver is paid: the sum in cash, the bank's code for the rider to scan, and Received.
+// How the driver is paid: the sum in cash, the bank's code for the rider to scan, and Received. And the refund.
+import { leftToPay, movementsOf, toRefund } from "../account.js";
 import { act } from "../actions.js";
-import { confirmPayment } from "../actions/record.js";
+import { openRidePage, recordMovement } from "../actions/record.js";
 import { refresh } from "../actions/refresh.js";
-import { collect, unpaidRides } from "../actions/unpaid.js";
+import { collect } from "../actions/unpaid.js";
+import { actOnSum } from "../actions/unusual.js";
 import { money } from "../money.js";
 import { isListed, isOpen } from "../ride-states.js";
 import { t } from "../say.js";
 import { state } from "../store.js";
 import { h } from "../view.js";
+import { movementName, movementRows } from "./balance.js";
 import { payeeLines, qrCode } from "./bank.js";
+import { roundingWords } from "./keypad.js";
 import { passengerName } from "./parties.js";
 
 /** @import { Money, PaidJson, PaymentJson, RideDetailsJson, RideJson } from "../schema.js" */
@@ -39,12 +43,25 @@ function waitingBillRow() {
 
 /** Fares are never added up, since each is collected from another person. */
 function fareRow() {
-  const [newest, ...older] = unpaidRides();
-  if (!newest) return null;
-  const text = t("{price} to collect", { price: money(newest.due) });
+  const [newest, ...older] = state.unpaid;
+  const sum = newest && (toRefund(newest.payment) ?? leftToPay(newest.payment));
+  if (!sum) return null;
+  const price = money(sum);
+  const text = toRefund(newest.payment) ? t("{price} to give back", { price }) : t("{price} to collect", { price });
   const more = older.length > 0 && t("{n, plural, one {# more fare} other {# more fares}}", { n: older.length });
   return strip("unpaid", newest.ride, text, () => collect(newest.ride.ride_id), more);
 }
+
+/**
+ * The sum is the one on the screen: a tip may arrive while the driver taps.
+ * @type {(shown: Parameters<typeof recordMovement>[0], kind: "payment" | "refund", method: PaidJson["method"], sum: Money) => unknown}
+ */
+const record = (shown, kind, method, { amount }) =>
+  actOnSum(sure => recordMovement(shown, { kind, method, amount }, sure));
+
+/** @type {(ride: RideJson, kind: "payment" | "refund", disabled: boolean) => unknown} */
+const otherWayButton = (ride, kind, disabled) =>
+  h("button", { disabled, onclick: () => openRidePage("payment", ride.ride_id, { kind }) }, t("Another sum or method"));
 
 /**
  * For a passenger who hands over a bill's whole sum, while the phone that has to agree to its toll sleeps.
@@ -53,7 +70,7 @@ function fareRow() {
 export function tollInCash(ride, disabled) {
   const { total } = ride;
   if (!total) return null;
-  const onclick = () => act(() => confirmPayment(ride, { method: "cash", amount: total.amount }));
+  const onclick = () => record({ ride, payment: null }, "payment", "cash", total);
   return h("button", { disabled, onclick }, t("Received {price} in cash, with the toll", { price: money(total) }));
 }
 
@@ -64,15 +81,14 @@ export function tollInCash(ride, disabled) {
 export const takesPayment = (ride, details) => isListed(details, isOpen(ride) ? "end" : "paid");
 
 /** @type {(ride: RideJson, payment: PaymentJson, details: RideDetailsJson | null, disabled?: boolean) => unknown} */
-export function collectPanel(ride, { total, tip, due, cash, payee, paid }, details, disabled = state.busy) {
-  if (paid || !due?.amount || !takesPayment(ride, details)) return null;
+export function collectPanel(ride, payment, details, disabled = state.busy) {
+  const [{ total, tip, cash, payee }, due] = [payment, leftToPay(payment)];
+  if (!due || !takesPayment(ride, details)) return null;
   const inCash = cash?.amount ? cash : due;
-  /**
-   * The amount is the one on the screen: a tip may arrive while the driver taps.
-   * @type {(method: PaidJson["method"], sum: Money, name: string, text: string, ...more: unknown[]) => unknown}
-   */
-  const way = (method, sum, name, text, ...more) => {
-    const onclick = () => act(() => confirmPayment(ride, { method, amount: sum.amount }));
+  /** @type {(method: PaidJson["method"], sum: Money, name: string, ...more: unknown[]) => unknown} */
+  const way = (method, sum, name, ...more) => {
+    const text = movementName({ kind: "payment", method });
+    const onclick = () => record({ ride, payment }, "payment", method, sum);
     return h(
       "section",
       { key: method, class: "card", "aria-label": name },
@@ -90,13 +106,14 @@ export function collectPanel(ride, { total, tip, due, cash, payee, paid }, detai
     payeeLines(payee),
     !payee.has_amount && h("small", null, t("The rider has to type the amount.")),
   ];
-  const rounded = inCash.amount < due.amount && h("small", null, t("Rounded down from {sum}.", { sum: money(due) }));
+  const rounded = roundingWords(inCash, due);
   // The line is there without a tip too, so that no button moves under the driver's finger.
   const fare = money(total ?? due);
-  const isSigned = total && !details?.correction?.proposed;
+  const claim = ride.claimed?.amount ? ride.claimed : !total && due;
   const parts = tip?.amount ? t("{fare} and a tip of {tip}", { fare, tip: money(tip) }) : t("Total: {fare}", { fare });
   const waiting =
     details?.bill?.waiting.amount && t("Of that, {price} is for waiting.", { price: money(details.bill.waiting) });
+  const hasUnsignedToll = Boolean(details?.unsigned_bill?.extra.amount) && !details?.correction?.proposed;
   const remark = details?.correction?.signed ? t("That sum was corrected.") : waiting || null;
   return h(
     "div",
@@ -104,13 +121,33 @@ export function collectPanel(ride, { total, tip, due, cash, payee, paid }, detai
     h(
       "p",
       { role: "status" },
-      h("b", null, isSigned ? parts : t("You claim {price}, not agreed by the rider.", { price: money(due) })),
-      isSigned && remark && h("small", null, " ", remark),
+      h("b", null, claim ? t("You claim {price}, not agreed by the rider.", { price: money(claim) }) : parts),
+      !claim && remark && h("small", null, " ", remark),
     ),
-    way("cash", inCash, t("In cash"), t("Received in cash"), rounded),
-    code && way("transfer", due, t("By transfer"), t("Received by transfer"), code),
-    !total && (ride.total?.amount ?? 0) > due.amount && tollInCash(ride, disabled),
+    h("div", null, movementRows(movementsOf(payment))),
+    way("cash", inCash, t("In cash"), rounded && h("small", null, rounded)),
+    code && way("transfer", due, t("By transfer"), code),
+    !total && !payment.paid && hasUnsignedToll && tollInCash(ride, disabled),
+    isListed(details, "paid", false) && otherWayButton(ride, "payment", disabled),
     h("small", null, t("Confirm only once you have the money.")),
     payee && h("small", null, t("Look in your bank's app first: Hailmesh cannot see your account.")),
+  );
+}
+
+/** @type {(ride: RideJson, payment: PaymentJson, details: RideDetailsJson | null, disabled: boolean) => unknown} */
+export function refundPanel(ride, payment, details, disabled) {
+  const sum = toRefund(payment);
+  if (!sum) return null;
+  const cost = payment.total ?? { ...sum, amount: 0 };
+  const onclick = () => record({ ride, payment }, "refund", "cash", sum);
+  return h(
+    "div",
+    { class: "collect" },
+    h("p", { role: "status" }, h("b", null, t("The ride costs {price}.", { price: money(cost) }))),
+    h("div", null, movementRows(movementsOf(payment))),
+    isListed(details, "refund", false) && [
+      h("button", { class: "large", disabled, onclick }, t("I have given back {sum} in cash", { sum: money(sum) })),
+      otherWayButton(ride, "refund", disabled),
+    ],
   );
 }

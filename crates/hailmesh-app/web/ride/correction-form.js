@@ -1,6 +1,7 @@
 // The page on which either side types the sum with which a ride has really ended.
-import { act } from "../actions.js";
 import { leaveRidePages, openRecord, proposeCorrection } from "../actions/record.js";
+import { correctionTotal } from "../actions/totals.js";
+import { actOnSum } from "../actions/unusual.js";
 import { money } from "../money.js";
 import { heading } from "../parts.js";
 import { isListed } from "../ride-states.js";
@@ -8,8 +9,8 @@ import { t } from "../say.js";
 import { leavePage } from "../shell/bar.js";
 import { state } from "../store.js";
 import { h } from "../view.js";
-import { costsUser, presentEnding } from "./correction.js";
-import { keypad, newEntry, onSubmit, sumField } from "./keypad.js";
+import { presentEnding } from "./correction.js";
+import { keypad, newEntry, onSubmit, sumField, totalNote } from "./keypad.js";
 import { partyName } from "./parties.js";
 import { noRecord } from "./record.js";
 
@@ -26,8 +27,7 @@ export function correctionScreen() {
   if (!record) return { bar: leavePage(), page: [heading("correct", t("Something is wrong")), noRecord()] };
   const car = record.details.other_cars?.find(one => one.agreement === history.state?.car);
   const tookPlace = history.state?.tookPlace ?? (car ?? record.ride).state === "completed";
-  const before = presentEnding(record, car);
-  const old = money({ amount: before.sum + before.toll, currency: before.currency });
+  const old = money(presentEnding(record.ride, car).total);
   return {
     bar: leavePage(),
     page: [
@@ -47,19 +47,22 @@ export function correctionScreen() {
 /** @type {(record: RideRecord, car: OtherCarJson | undefined, tookPlace: boolean) => unknown} */
 function form(record, car, tookPlace) {
   const { ride } = record;
-  const before = presentEnding(record, car);
+  const before = presentEnding(ride, car);
   if (draft.visit !== history.state) {
     const isSameKind = tookPlace === before.tookPlace;
     const agreed = tookPlace && !car && !ride.taximeter ? (ride.fare?.amount ?? 0) : 0;
     const amounts = isSameKind ? { sum: before.sum, toll: before.toll } : { sum: agreed, toll: 0 };
-    draft = { visit: history.state, entry: newEntry(before.currency, amounts, "sum") };
+    draft = { visit: history.state, entry: newEntry(before.total.currency, amounts, "sum") };
   }
   const { entry } = draft;
   const { sum, toll } = entry.amounts;
-  const total = sum + toll;
+  const preview = correctionTotal({ currency: entry.currency, fare: sum, extra: toll });
+  const total = preview.sums?.total;
   const send = () =>
-    act(async () => {
-      await proposeCorrection(ride, { total, extra: toll, took_place: tookPlace }, car?.agreement);
+    total &&
+    actOnSum(async sure => {
+      entry.isUntouched = true;
+      await proposeCorrection(ride, { total: total.amount, extra: toll, took_place: tookPlace, sure }, car?.agreement);
       leaveRidePages();
     });
   const isSame = tookPlace === before.tookPlace && sum === before.sum && toll === before.toll;
@@ -73,14 +76,13 @@ function form(record, car, tookPlace) {
       tookPlace && sumField(entry, "toll", t("Toll or extra")),
     ),
     keypad(entry),
+    // A correction may cost its user money, so its button is not the prominent one.
     h(
       "button",
-      {
-        class: costsUser(ride, before.sum + before.toll, total) ? "large" : "main",
-        disabled: state.busy || isSame || (tookPlace && !total),
-      },
-      t("Propose {price}", { price: money({ amount: total, currency: entry.currency }) }),
+      { class: "large", disabled: state.busy || isSame || !total || (tookPlace && !total.amount) },
+      t("Propose {price}", { price: total ? money(total) : "…" }),
     ),
+    totalNote(preview),
     h(
       "small",
       null,

@@ -25,8 +25,7 @@ export function correctionPanel(ride, subject, disabled) {
     isListed(subject, action) && h("button", { key: action, disabled, onclick: () => act(work) }, text);
   const decline = () => declineCorrection(ride, car);
   const agree = () => agreeToSum(ride, ending.total, car);
-  const other = ride.role === "rider" ? t("The driver corrects this ride") : t("The rider corrects this ride");
-  const title = asked ? other : t("Your correction waits for an answer");
+  const title = titleOf(ride, ending, Boolean(asked));
   return h(
     "section",
     { key: "correction", class: "stack correction", "aria-label": title },
@@ -41,6 +40,13 @@ export function correctionPanel(ride, subject, disabled) {
         )
       : answer("decline", t("Withdraw the correction"), decline),
   );
+}
+
+/** @type {(ride: RideJson, ending: EndingJson, isAsked: boolean) => string} */
+function titleOf({ role }, { by_coop: isByCoop }, isAsked) {
+  if (isByCoop) return isAsked ? t("The co-op corrects this ride") : t("The co-op's correction waits for the driver");
+  if (!isAsked) return t("Your correction waits for an answer");
+  return role === "rider" ? t("The driver corrects this ride") : t("The rider corrects this ride");
 }
 
 /** @type {(ending: EndingJson, before: Money | null | undefined, wasCompleted: boolean) => unknown} */
@@ -60,31 +66,42 @@ function change({ took_place: tookPlace, total, extras }, before, wasCompleted) 
 
 /**
  * How a ride stands before a correction. The user's own proposal counts, so that it can be amended.
- * @param {{ ride: RideJson, details: RideDetailsJson | null }} record
+ * @param {RideJson} ride
  * @param {OtherCarJson} [car]
- * @returns {{ tookPlace: boolean, sum: number, toll: number, currency: string }} the sums are minor units
+ * @returns {{ tookPlace: boolean, total: Money, sum: number, toll: number }} the parts are minor units
  */
-export function presentEnding({ ride, details }, car) {
-  const price = car?.price ?? priceOf(ride);
-  const currency = price.sum?.currency ?? ride.fare?.currency ?? "";
-  const { proposed, signed } = (car ?? details)?.correction ?? {};
-  const ending = proposed ?? signed;
-  if (ending) {
-    const toll = ending.extras.amount;
-    return { tookPlace: ending.took_place, sum: ending.total.amount - toll, toll, currency };
+export function presentEnding(ride, car) {
+  const { account, state: stage } = car ?? ride;
+  const proposals = account?.proposals ?? [];
+  const stated = proposals.find(one => one.signers === ride.role) ?? account?.owed ?? proposals.at(0);
+  const tookPlace = ["completed", "in_progress"].includes(stage);
+  if (stated && stated.basis !== "estimate") {
+    const { total, fare, extras } = stated;
+    return { tookPlace: stated.took_place, total, sum: fare.amount, toll: extras.amount };
   }
-  const tookPlace = ["completed", "in_progress"].includes((car ?? ride).state);
-  const priced = price.basis === "estimate" ? undefined : price.sum;
-  const total = car ? priced : isOpen(ride) ? ride.total : (ride.cost ?? ride.claimed ?? (tookPlace ? priced : null));
-  const toll = (!car && total && details?.bill?.extra.amount) || 0;
-  return { tookPlace, sum: (total?.amount ?? 0) - toll, toll, currency };
+  const price = car?.price ?? priceOf(ride);
+  const nothing = { amount: 0, currency: price.sum?.currency ?? ride.fare?.currency ?? "" };
+  const total = (!isOpen(ride) && price.basis !== "estimate" && price.sum) || nothing;
+  return { tookPlace, total, sum: total.amount, toll: 0 };
 }
 
 /**
- * Whether the user loses money by a new sum. No button for that is the prominent one.
- * @type {(ride: RideJson, before: number, after: number) => boolean}
+ * What has become of a correction without its user: a clerk has made it, or the other side has refused it.
+ * @param {RideDetailsJson | null} details
  */
-export const costsUser = ({ role }, before, after) => (role === "rider" ? after > before : after < before);
+export function correctionNote(details) {
+  const { signed, declined, proposed, asked } = details?.correction ?? {};
+  if (proposed || asked) return null;
+  const price = declined && money(declined.total);
+  const sentences = [
+    signed?.by_coop && t("The co-op has corrected this ride."),
+    price &&
+      (declined.by_coop
+        ? t("The co-op's correction to {price} was declined.", { price })
+        : t("Your correction to {price} was declined.", { price })),
+  ].filter(Boolean);
+  return sentences.length > 0 && h("small", { role: "status" }, sentences.join(" "));
+}
 
 /** @param {RideDetailsJson | null} details */
 export const undeliveredNote = details =>

@@ -1,15 +1,17 @@
 // The rides of this node, newest first.
+import { isClaimOpen, isPaid, movementsOf } from "../account.js";
 import { openPage, problemOf } from "../actions.js";
 import { readHistory, ridesAsOf } from "../actions/record.js";
 import { readOlderStars, starsOf } from "../actions/stars.js";
 import { isCorrectionAsked } from "../actions/unsettled.js";
 import { money } from "../money.js";
 import { heading } from "../parts.js";
-import { isOpen } from "../ride-states.js";
+import { isListed, isOpen } from "../ride-states.js";
 import { date, hour, t } from "../say.js";
 import { toStart } from "../shell/bar.js";
 import { redraw, state } from "../store.js";
 import { h } from "../view.js";
+import { accountWords, how } from "./balance.js";
 import { unread, unreadMark } from "./messages.js";
 import { priceOf, priceWords } from "./price.js";
 import { outcome, timeOf } from "./receipt.js";
@@ -91,13 +93,10 @@ function row(record) {
     isOpen(ride) ? openPage(ride.ride_id === state.nextRide?.ride_id ? "next" : "") : openReceipt(ride.ride_id);
   const price = priceOf(ride);
   const words = priceWords(price);
-  const isClaim = !payment.paid && price.basis === "claim" && Boolean(price.sum?.amount);
-  const sum = payment.paid?.amount ?? (isClaim || price.basis === "estimate" ? null : payment.due);
-  const figure = sum ? sum.amount > 0 && money(sum) : !isOpen(ride) && Boolean(price.sum?.amount) && words.figure;
+  const { account } = payment;
+  const received = isPaid(payment) && !account?.refunded && account?.paid;
+  const figure = received ? money(received) : !isOpen(ride) && Boolean(price.sum?.amount) && words.figure;
   const isDriverSigned = ride.role === "driver" && Boolean(payment.paid) && !ride.cost;
-  const isUnpaid = ride.role === "driver" && Boolean(payment.due?.amount);
-  const paid = payment.paid && (payment.paid.method === "cash" ? t("Paid in cash") : t("Paid by transfer"));
-  const note = isClaim ? words.remark : paid || (isUnpaid && h("mark", null, t("Not paid")));
   const reference = ride.name && t("Ref. {name}", { name: ride.name });
   return h(
     "li",
@@ -116,18 +115,32 @@ function row(record) {
         " ",
         isDriverSigned && h("small", null, t("Only you have signed this sum")),
         " ",
-        price.basis === "correction" && h("small", null, words.line),
+        ["correction", "discount"].includes(price.basis) && h("small", null, words.line),
         " ",
         isCorrectionAsked(details) && h("small", null, h("mark", null, t("A correction waits for your answer"))),
+        " ",
+        isListed(details, "confirm-refund", false) && h("small", null, h("mark", null, t("Confirm your refund"))),
         " ",
         starRow(starsOf(ride)),
         " ",
         unreadMark(unread(ride, messages)),
       ),
       " ",
-      h("span", { class: "amount" }, figure && h("b", null, figure), " ", h("small", null, note)),
+      h("span", { class: "amount" }, figure && h("b", null, figure), " ", h("small", null, standing(record))),
     ),
   );
+}
+
+/**
+ * What stands below the sum of a ride.
+ * @param {RideRecord} record
+ */
+function standing({ ride, payment }) {
+  const [{ account }, [first, ...further]] = [payment, movementsOf(payment)];
+  if (isPaid(payment) && !further.length) return t("Paid {how}", how(first?.method));
+  if (!first && isClaimOpen(ride, payment)) return priceWords(priceOf(ride)).remark;
+  const words = accountWords(account, ride.role);
+  return account?.balance.sum ? h("mark", null, words) : first && words;
 }
 
 /** @param {number | null | undefined} n */

@@ -1,5 +1,5 @@
 // Sums are typed as on a card terminal: the digits fill in from the right, so that no separator can be wrong.
-import { figure, hasLargeCoins, typedUnit } from "../money.js";
+import { figure, hasLargeCoins, money, typedUnit } from "../money.js";
 import { t } from "../say.js";
 import { redraw } from "../store.js";
 import { h } from "../view.js";
@@ -11,6 +11,7 @@ import { h } from "../view.js";
  * @property {Record<string, number>} amounts minor units, by the name of the field
  * @property {string} active the field that the keys change
  * @property {boolean} isUntouched whether the next digit replaces that field's sum
+ * @property {() => void} [onchange]
  */
 
 const MAX_DIGITS = 9;
@@ -23,6 +24,7 @@ function setDigits(entry, digits) {
   const typed = String(Number(digits));
   if (typed.length <= MAX_DIGITS) entry.amounts[entry.active] = Number(typed) * typedUnit(entry.currency);
   entry.isUntouched = false;
+  entry.onchange?.();
   redraw();
 }
 
@@ -72,6 +74,21 @@ export function keypad(entry) {
     key("⌫", () => digitsOf(entry).slice(0, -1), t("Delete the last digit")),
   );
 }
+
+/**
+ * What stands below the button that sends a total. It comes and goes below the keys, which must not move.
+ * @param {import("../actions/totals.js").Preview} preview
+ */
+export const totalNote = ({ sums, problem }) =>
+  h("small", { role: "status" }, problem || (sums && roundingWords(sums.total, sums.exact)));
+
+/**
+ * @param {import("../schema.js").Money} rounded
+ * @param {import("../schema.js").Money} exact
+ * @returns {string} empty if both read the same
+ */
+export const roundingWords = (rounded, exact) =>
+  money(rounded) === money(exact) ? "" : t("Rounded down from {sum}.", { sum: money(exact) });
 
 /**
  * The handler of a form that stays in the page.

@@ -1,14 +1,19 @@
-// How the rider pays: cash or the driver's bank code, a tip, and the driver's word that it has come.
+// How the rider pays: cash or the driver's bank code, a tip, and the driver's word on what has changed hands.
+import { leftToPay, movementsOf } from "../account.js";
 import { act } from "../actions.js";
-import { giveTip } from "../actions/record.js";
+import { confirmRefund, giveTip } from "../actions/record.js";
+import { actOnSum } from "../actions/unusual.js";
+import { isOff } from "../driver/tap-guard.js";
 import { money, readMoney } from "../money.js";
 import { isListed } from "../ride-states.js";
 import { t } from "../say.js";
 import { redraw, set } from "../store.js";
 import { h } from "../view.js";
+import { how } from "./balance.js";
 import { payeeLines } from "./bank.js";
+import { roundingWords } from "./keypad.js";
 
-/** @import { Money, PayeeJson, PaymentJson, RideJson } from "../schema.js" */
+/** @import { Money, MovementJson, PayeeJson, PaymentJson, RideJson } from "../schema.js" */
 
 /** The least tip that is offered, as a part of the fare. */
 const MIN_TIP_FRACTION = 0.05;
@@ -22,37 +27,55 @@ const panel = { typingFor: "", copied: "" };
  * @param {Money} [shown] the sum that the screen names already
  */
 export function payPanel(ride, { payment, details }, shown) {
-  const content =
-    payment && (payment.paid ? confirmation(payment.paid) : ways(ride, payment, isListed(details, "tip"), shown));
+  const content = payment && [
+    confirmation(movementsOf(payment)),
+    refundButton(ride, { payment, details }),
+    ways(ride, payment, isListed(details, "tip"), shown),
+  ];
   return h("div", { key: "pay", class: "pay" }, content);
 }
 
-/** @param {NonNullable<PaymentJson["paid"]>} paid */
-function confirmation({ amount, method }) {
-  const sum = money(amount);
-  const text =
-    method === "cash"
-      ? t("The driver has confirmed {sum} in cash.", { sum })
-      : t("The driver has confirmed {sum} by transfer.", { sum });
-  const whose = method !== "cash" && h("small", null, t("That is the driver's word, not the bank's."));
-  return h("p", { class: "confirmed", role: "status" }, h("b", null, text), " ", whose);
+/** @param {MovementJson[]} movements */
+function confirmation(movements) {
+  if (!movements.length) return null;
+  /** @param {MovementJson} movement */
+  const sentence = ({ kind, sum, method, signers }) => {
+    const args = { sum: money(sum), ...how(method) };
+    if (kind !== "refund") return t("The driver has confirmed {sum} {how}.", args);
+    return signers === "both"
+      ? t("You have got {sum} back {how}.", args)
+      : t("The driver says that you got {sum} back {how}.", args);
+  };
+  const isByBank = movements.some(one => one.method === "transfer" || one.method === "card");
+  return h(
+    "p",
+    { class: "confirmed", role: "status" },
+    movements.map(one => [h("b", { class: "below" }, sentence(one)), " "]),
+    isByBank && h("small", null, t("That is the driver's word, not the bank's.")),
+  );
+}
+
+/** @type {(ride: RideJson, parts: Pick<import("../store.js").State, "payment" | "details">) => unknown} */
+export function refundButton(ride, { payment, details }) {
+  const total = payment?.account?.refunded;
+  if (!total || !isListed(details, "confirm-refund", false)) return null;
+  const [disabled, onclick] = [
+    isOff(`refund ${ride.ride_id} ${total.amount}`),
+    () => act(() => confirmRefund(ride, total)),
+  ];
+  return h("button", { key: "refund", disabled, onclick }, t("I have got {sum} back", { sum: money(total) }));
 }
 
 /** @type {(ride: RideJson, payment: PaymentJson, mayTip: boolean, shown?: Money) => unknown} */
 function ways(ride, payment, mayTip, shown) {
-  const { total, due, cash, payee, supported } = payment;
-  if (!due?.amount) return null;
+  const [{ total, cash, payee, supported }, due] = [payment, leftToPay(payment)];
+  if (!due) return null;
   const inCash = cash?.amount ? cash : due;
-  const isNamed = inCash.amount === shown?.amount;
+  const isNamed = shown && money(inCash) === money(shown);
+  const rounding = roundingWords(inCash, due);
   return [
     h("div", null, total && supported && mayTip && ride.state === "completed" && tips(ride, total, payment)),
-    !isNamed &&
-      h(
-        "div",
-        { class: "way" },
-        sumLine(t("In cash"), inCash),
-        inCash.amount < due.amount && h("small", null, t("Rounded down from {sum}.", { sum: money(due) })),
-      ),
+    !isNamed && h("div", { class: "way" }, sumLine(t("In cash"), inCash), rounding && h("small", null, rounding)),
     payee &&
       h(
         "div",
@@ -115,8 +138,8 @@ function tips(ride, { amount: fare, currency }, payment) {
   const tip = payment.tip?.amount ?? 0;
   /** @param {() => Promise<number> | number} read */
   const give = read =>
-    act(async () => {
-      await giveTip(ride, await read());
+    actOnSum(async sure => {
+      await giveTip(ride, await read(), sure);
       panel.typingFor = "";
     });
   /** @param {number} amount */

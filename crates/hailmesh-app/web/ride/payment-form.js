@@ -1,39 +1,54 @@
-// The page on which a driver corrects the record of a payment, or records another sum than the one that is due.
-import { act } from "../actions.js";
-import { confirmPayment, correctPayment, leaveRidePages, openRecord } from "../actions/record.js";
-import { isOff } from "../driver/tap-guard.js";
+// The page on which a driver records a payment or a refund of any sum, or corrects the record of either.
+import { leftToPay, movementsOf, toRefund } from "../account.js";
+import { correctPayment, leaveRidePages, openRecord, recordMovement } from "../actions/record.js";
+import { actOnSum } from "../actions/unusual.js";
 import { money } from "../money.js";
 import { heading } from "../parts.js";
 import { isListed } from "../ride-states.js";
 import { t } from "../say.js";
 import { leavePage } from "../shell/bar.js";
-import { redraw, state } from "../store.js";
+import { state } from "../store.js";
 import { h } from "../view.js";
+import { balanceWords, movementName } from "./balance.js";
 import { keypad, newEntry, onSubmit, sumField } from "./keypad.js";
 import { passengerName } from "./parties.js";
-import { priceOf } from "./price.js";
 import { noRecord } from "./record.js";
 
-/** @import { Money, PaidJson, PaymentJson, ReceivedJson, RideJson } from "../schema.js" */
+/** @import { PaymentStep, RideRecord } from "../actions/record.js" */
+/** @import { PaidJson, PaymentJson } from "../schema.js" */
 /** @import { Screen } from "../screen.js" */
 
-/** A payment of more than so many times the ride's cost, or of so many times less, may be a typing error. */
-const UNUSUAL_FACTOR = 2;
+const METHODS = /** @type {PaidJson["method"][]} */ (["cash", "transfer", "card", "account"]);
 
-/** What is typed on this visit of the page, and the payment about which the driver is asked again. */
+/** What is typed on this visit of the page. `shown` stays as the visit has found it, so that no retry counts twice. */
 let draft = {
   visit: /** @type {unknown} */ (null),
   entry: newEntry("", {}, ""),
-  doubt: /** @type {{ method: PaidJson["method"], sum: Money, cost: Money } | null} */ (null),
+  shown: /** @type {PaymentJson | null} */ (null),
 };
+
+/** @param {PaymentStep} step */
+function titleOf({ kind, isCorrection }) {
+  if (kind === "refund") return isCorrection ? t("Correct the refund") : t("Record a refund");
+  return isCorrection ? t("Correct the payment") : t("Record a payment");
+}
+
+/** @type {(payment: PaymentJson, step: PaymentStep) => import("../schema.js").Money | null | undefined} */
+const recorded = ({ account }, { kind }) => (kind === "refund" ? account?.refunded : account?.paid);
 
 /** @returns {Screen} */
 export function paymentScreen() {
   const record = openRecord();
-  const title = heading("payment", record?.payment.paid ? t("Correct the payment") : t("Record a payment"));
+  /** @type {PaymentStep} */
+  const step = history.state?.payment ?? { kind: "payment" };
+  const title = heading("payment", titleOf(step));
   if (!record) return { bar: leavePage(), page: [title, noRecord()] };
   const { ride, details, payment } = record;
-  const { paid } = payment;
+  const before = step.isCorrection && recorded(payment, step);
+  const standing = before
+    ? t("You have confirmed {sum}.", { sum: money(before) })
+    : balanceWords(payment.account?.balance, ride.role);
+  const action = step.isCorrection ? "correct-payment" : step.kind === "refund" ? "refund" : "paid";
   return {
     bar: leavePage(),
     page: [
@@ -41,83 +56,50 @@ export function paymentScreen() {
         "div",
         { class: "titled" },
         title,
-        h(
-          "p",
-          null,
-          h("bdi", null, passengerName(ride)),
-          paid && ` · ${t("You have confirmed {sum}.", { sum: money(paid.amount) })}`,
-        ),
+        h("p", null, h("bdi", null, passengerName(ride)), standing && ` · ${standing}`),
       ),
-      isListed(details, paid ? "correct-payment" : "paid", false)
-        ? form(ride, payment)
+      isListed(details, action, false)
+        ? form(record, step)
         : h("p", { role: "status" }, t("You cannot correct this ride now.")),
     ],
   };
 }
 
-/** @type {(ride: RideJson, body: ReceivedJson) => Promise<void>} */
-async function send(ride, body) {
-  await (openRecord()?.payment.paid ? correctPayment : confirmPayment)(ride, body);
-  leaveRidePages();
-}
-
-/** @type {(ride: RideJson, method: PaidJson["method"], sum: Money) => Promise<void>} */
-async function sendIfUsual(ride, method, sum) {
-  const [{ sum: cost }, { amount }] = [priceOf(ride), sum];
-  const isUnusual = cost?.amount && amount && Math.max(amount / cost.amount, cost.amount / amount) > UNUSUAL_FACTOR;
-  if (isUnusual) draft.doubt = { method, sum, cost };
-  else await send(ride, { method, amount });
-}
-
-/** @type {(ride: RideJson, payment: PaymentJson) => unknown} */
-function form(ride, { paid, due }) {
-  const { amount, currency } = paid?.amount ?? due ?? { amount: 0, currency: ride.fare?.currency ?? "" };
-  if (draft.visit !== history.state)
-    draft = { visit: history.state, entry: newEntry(currency, { amount }, "amount"), doubt: null };
-  const { entry } = draft;
-  const sum = { amount: entry.amounts.amount, currency };
-  if (draft.doubt?.sum.amount !== sum.amount) draft.doubt = null;
-  const onsubmit = onSubmit(button =>
-    act(() => sendIfUsual(ride, button?.getAttribute("value") === "transfer" ? "transfer" : "cash", sum)),
-  );
-  const unpaid = () => act(() => send(ride, { method: paid?.method ?? "cash", amount: 0 }));
-  const disabled = state.busy || !sum.amount;
+/** @type {(record: RideRecord, step: PaymentStep) => unknown} */
+function form({ ride, payment }, step) {
+  const { kind, isCorrection } = step;
+  const isRefund = kind === "refund";
+  if (draft.visit !== history.state) {
+    const sum = isCorrection ? recorded(payment, step) : isRefund ? toRefund(payment) : leftToPay(payment);
+    const entry = newEntry(ride.fare?.currency ?? "", { amount: sum?.amount ?? 0 }, "amount");
+    draft = { visit: history.state, entry, shown: payment };
+  }
+  const { entry, shown } = draft;
+  /** @type {(name: string | null | undefined, amount: number) => Promise<void>} */
+  const send = (name, amount) =>
+    actOnSum(async sure => {
+      const method = METHODS.find(one => one === name) ?? "cash";
+      entry.isUntouched = true;
+      if (isCorrection) await correctPayment(ride, { method, [isRefund ? "refunded" : "amount"]: amount }, sure);
+      else await recordMovement({ ride, payment: shown }, { kind, method, amount }, sure);
+      leaveRidePages();
+    });
+  const onsubmit = onSubmit(button => send(button?.getAttribute("value"), entry.amounts.amount));
+  const undo = () => send(movementsOf(payment).findLast(one => one.kind === kind)?.method, 0);
+  const disabled = state.busy || !entry.amounts.amount;
+  const [further, inAll, nothing] = isRefund
+    ? [t("Given back now"), t("Given back in all"), t("I have given nothing back")]
+    : [t("Received, with any tip"), t("Received in all, with any tip"), t("I have not been paid")];
   return h(
     "form",
     { key: `payment ${ride.ride_id}`, class: "stack till", onsubmit },
-    h("div", { class: "sum-tiles" }, sumField(entry, "amount", t("Received, with any tip"))),
-    question(ride) ?? [
-      keypad(entry),
-      h(
-        "div",
-        { class: "pair" },
-        h("button", { value: "cash", disabled }, t("Received in cash")),
-        h("button", { value: "transfer", disabled }, t("Received by transfer")),
-      ),
-      paid && h("button", { type: "button", disabled: state.busy, onclick: unpaid }, t("I have not been paid")),
-    ],
-  );
-}
-
-function retype() {
-  draft.doubt = null;
-  draft.entry.isUntouched = true;
-  redraw();
-}
-
-/** @param {RideJson} ride */
-function question(ride) {
-  const { doubt } = draft;
-  if (!doubt) return null;
-  const { method, sum, cost } = doubt;
-  const title = t("Is this sum right?");
-  const onclick = () => act(() => send(ride, { method, amount: sum.amount }));
-  const disabled = isOff(`unusual payment ${ride.ride_id} ${sum.amount}`);
-  return h(
-    "div",
-    { key: "unusual", class: "stack", role: "alertdialog", "aria-label": title },
-    h("p", { class: "caution" }, h("b", null, title), " ", t("The ride costs {price}.", { price: money(cost) })),
-    h("button", { type: "button", onclick: retype }, t("Correct it")),
-    h("button", { type: "button", disabled, onclick }, t("Yes, I have received {sum}", { sum: money(sum) })),
+    h("div", { class: "sum-tiles" }, sumField(entry, "amount", isCorrection ? inAll : further)),
+    keypad(entry),
+    h(
+      "div",
+      { class: "pair" },
+      METHODS.map(method => h("button", { value: method, disabled }, movementName({ kind, method }))),
+    ),
+    isCorrection && h("button", { type: "button", disabled: state.busy, onclick: undo }, nothing),
   );
 }

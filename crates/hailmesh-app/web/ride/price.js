@@ -35,6 +35,8 @@ export function priceWords({ basis, sum, period, taximeter }) {
       return words(price, t("Claimed, not agreed"), t("Claimed, not agreed: {price}", { price }));
     case "correction":
       return words(price, t("Corrected"), t("Corrected: {price}", { price }));
+    case "discount":
+      return words(price, t("Lowered by the driver"), t("Lowered by the driver: {price}", { price }));
     default:
       return words(
         t("about {price}", { price }),
@@ -91,12 +93,23 @@ export const estimateNote = ({ estimate }) =>
   estimate ? t("By the taximeter. The estimate was {price}.", { price: money(estimate) }) : t("By the taximeter");
 
 /**
+ * By how much the driver's bill or claim is above the agreed fare, as the node has it.
+ * @param {RideJson} ride
+ * @returns {string} empty if it is not
+ */
+export const excessWords = ({ account, fare }) =>
+  account?.excess && fare
+    ? t("That is {more} more than the {price} that you agreed on.", { more: money(account.excess), price: money(fare) })
+    : "";
+
+/**
  * The parts of a bill or a correction that has more than one, each in a line of its own.
  * @type {(ride: RideJson, details: RideDetailsJson | null) => unknown}
  */
-export function billLines({ taximeter }, details) {
-  const bill = details?.bill;
-  if (!bill || bill.waiting.amount + bill.extra.amount === 0) return null;
+export function billLines({ taximeter, price }, details) {
+  // A lower sum replaces the bill and all its parts.
+  const bill = price?.basis === "discount" ? null : details?.bill;
+  if (!bill || !(bill.waiting.amount || bill.extra.amount)) return null;
   /** @type {(name: string, sum: Money, sign?: string) => unknown} */
   const line = (name, sum, sign = "") =>
     sum.amount > 0 && h("p", { class: "row ends" }, name, " ", h("b", null, sign + money(sum)));

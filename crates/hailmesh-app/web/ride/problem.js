@@ -80,22 +80,29 @@ const choice = (text, onclick) => h("button", { disabled: state.busy, onclick },
 const thenLeave = work => () => act(() => work().then(() => history.back()));
 
 /** @param {RideRecord} record */
-function corrections({ ride, details }) {
+function corrections({ ride, payment, details }) {
   const id = ride.ride_id;
   const tookPlace = ride.state === "completed" || ride.state === "in_progress";
-  const toPayment = () => openRidePage("payment", id);
-  const payment =
-    (isListed(details, "correct-payment", false) && choice(t("The payment is wrong"), toPayment)) ||
-    (isListed(details, "paid", false) && choice(t("Record a payment"), toPayment));
+  const [mayCorrect, hasRefund] = [isListed(details, "correct-payment", false), payment.account?.refunded];
+  /** @type {(text: string, step: import("../actions/record.js").PaymentStep) => unknown} */
+  const form = (text, step) => choice(text, () => openRidePage("payment", id, step));
+  const payments = [
+    isListed(details, "paid", false) && form(t("Record a payment"), { kind: "payment" }),
+    isListed(details, "refund", false) && form(t("Record a refund"), { kind: "refund" }),
+    mayCorrect && form(t("The payment is wrong"), { kind: "payment", isCorrection: true }),
+    mayCorrect && hasRefund && form(t("The refund is wrong"), { kind: "refund", isCorrection: true }),
+  ].filter(Boolean);
   if (!isListed(details, "correct", false)) {
-    return payment || (!isOpen(ride) && h("p", { role: "status" }, t("You cannot correct this ride now.")));
+    return payments.length
+      ? payments
+      : !isOpen(ride) && h("p", { role: "status" }, t("You cannot correct this ride now."));
   }
   return [
     choice(tookPlace ? t("The sum is wrong") : t("The fee is wrong"), () => openCorrection(id, tookPlace)),
     choice(tookPlace ? t("The ride did not take place") : t("The ride took place"), () =>
       openCorrection(id, !tookPlace),
     ),
-    payment,
+    payments,
   ];
 }
 

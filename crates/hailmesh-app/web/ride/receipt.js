@@ -1,4 +1,5 @@
 // A ride's receipt for people to read and print, and the signed file that proves it.
+import { isClaimOpen, leftToPay, movementsOf, toRefund } from "../account.js";
 import { act, download } from "../actions.js";
 import { saveProof } from "../actions/proof.js";
 import { openRecord } from "../actions/record.js";
@@ -6,16 +7,18 @@ import { showInTill } from "../actions/till.js";
 import { afterRide } from "../coop/choices.js";
 import { money } from "../money.js";
 import { heading } from "../parts.js";
-import { isOpen } from "../ride-states.js";
+import { isListed, isOpen } from "../ride-states.js";
 import { looksOf } from "../safety/share.js";
 import { date, fromNode, hour, span, t, way } from "../say.js";
 import { leavePage } from "../shell/bar.js";
 import { state } from "../store.js";
 import { h } from "../view.js";
+import { accountWords, movementName } from "./balance.js";
 import { takesPayment } from "./collect.js";
-import { undeliveredNote } from "./correction.js";
+import { correctionNote, undeliveredNote } from "./correction.js";
 import { contactRow } from "./messages.js";
-import { payPanel } from "./pay.js";
+import { payPanel, refundButton } from "./pay.js";
+import { priceOf } from "./price.js";
 import { problemButton } from "./problem.js";
 import { noRecord } from "./record.js";
 import { isSumAsked, settlement } from "./settlement.js";
@@ -34,6 +37,7 @@ export function outcome(ride) {
   if (isOpen(ride)) return t("Under way");
   if (ride.cancelled_by === "rider") return t("Cancelled by the rider");
   if (ride.cancelled_by === "driver") return t("Cancelled by the driver");
+  if (ride.corrected) return t("Did not take place");
   return ride.state === "no_show" ? t("Did not meet") : t("Not completed");
 }
 
@@ -49,11 +53,12 @@ export function receiptScreen() {
   const title = heading("receipt", t("Receipt"));
   if (!record) return { bar: leavePage(), page: [title, noRecord()] };
   const { ride, messages, payment, details, itinerary } = record;
-  const isUnpaid = !payment.paid && Boolean(payment.due?.amount);
+  const isUnpaid = Boolean(leftToPay(payment));
   const mayCollect = ride.role === "driver" && isUnpaid && takesPayment(ride, details);
+  const mayRefund = Boolean(toRefund(payment)) && isListed(details, "refund", false);
   const driver = !isOpen(ride) && afterRide(ride);
   const { own, others } = settlement(ride, payment, details, true);
-  const hasNextStep = isSumAsked(ride, payment, details) || mayCollect;
+  const hasNextStep = isSumAsked(ride, payment, details) || mayCollect || mayRefund;
   const saveChange = () => download(`/v1/rides/${ride.ride_id}/change-proof`, `${ride.name ?? "ride"}.receipt.change`);
   const mayTalk = messages.items.length > 0 || (messages.supported && messages.left > 0);
   return {
@@ -65,9 +70,12 @@ export function receiptScreen() {
         { class: "stack unprinted" },
         own,
         others,
+        correctionNote(details),
         undeliveredNote(details),
         mayTalk && contactRow(ride, messages),
         mayCollect && h("button", { key: "collect", onclick: () => showInTill(record) }, t("Collect the fare")),
+        mayRefund && h("button", { key: "refund", onclick: () => showInTill(record) }, t("Give money back")),
+        !isUnpaid && refundButton(ride, record),
         isUnpaid &&
           ride.role === "rider" &&
           h("details", { key: "pay" }, h("summary", null, t("How to pay")), payPanel(ride, record)),
@@ -128,6 +136,7 @@ function paper(record) {
       line(t("Reference"), ride.name),
     ),
     h("dl", null, sums(ride, payment, details)),
+    h("p", { class: "balance", role: "status" }, accountWords(payment.account, ride.role)),
     h("p", { class: "soft" }, signers(ride, payment, details), " ", howPaid(payment)),
     hasUnsignedParts(details) && h("p", { class: "soft" }, t("The parts of the bill are the driver's word.")),
     itinerary.has_proof && h("p", { class: "soft" }, t("Both agreed to a change of the route on the way.")),
@@ -143,51 +152,71 @@ function paper(record) {
 }
 
 /** @type {(ride: RideJson, payment: PaymentJson, details: RideDetailsJson) => unknown} */
-function sums({ state: stage, fare, cost, claimed, taximeter, estimate }, { tip, due, paid, payee }, details) {
-  const correction = details.correction?.signed;
-  // A correction replaces the bill and all its parts.
-  const bill = correction ? null : (details.bill ?? details.unsigned_bill);
-  const extras = correction?.extras ?? bill?.extra;
-  const total = cost && (due ?? cost);
+function sums(ride, payment, details) {
+  const [{ state: stage, fare, cost, claimed, taximeter, estimate }, { tip, payee, account }] = [ride, payment];
+  const [correction, movements] = [details.correction?.signed, movementsOf(payment)];
+  const isLowered = priceOf(ride).basis === "discount";
+  // A correction or a lower sum replaces the bill and all its parts.
+  const bill = correction || isLowered ? null : (details.bill ?? details.unsigned_bill);
+  const extras = isLowered ? account?.owed?.extras : (correction?.extras ?? bill?.extra);
+  const isPlainFare = stage === "completed" && cost && bill && !hasParts(bill);
+  const kind = correction ? t("Corrected sum") : stage === "completed" ? t("Fare") : t("Fee");
+  const isTransferred = movements.some(one => one.kind === "payment" && one.method === "transfer");
   return [
     line(t("Estimate"), estimate && money(estimate)),
     line(t("Taximeter"), taximeter && bill && money(bill.ride)),
-    line(t("Agreed price"), !taximeter && fare && fare.amount !== cost?.amount && money(bill?.ride ?? fare)),
+    line(t("Agreed price"), !taximeter && fare && !isPlainFare && money(bill?.ride ?? fare)),
     line(t("Waiting"), bill?.waiting.amount && money(bill.waiting)),
     line(t("Toll or extra"), extras?.amount && money(extras)),
     line(t("Discount"), bill?.discount.amount && `−${money(bill.discount)}`),
-    correction
-      ? line(t("Corrected sum"), money(correction.total))
-      : line(stage === "completed" ? t("Fare") : t("Fee"), cost?.amount && money(cost)),
-    line(t("Tip"), tip?.amount && money(tip)),
-    line(t("Total"), total && money(total), "total"),
-    line(t("Claimed, not agreed"), !paid && claimed?.amount && money(claimed)),
-    paid && line(paid.method === "cash" ? t("Paid in cash") : t("Paid by transfer"), money(paid.amount)),
-    paid?.method === "transfer" && line(t("Payee"), [payee?.name, payee?.account].filter(Boolean).join(" · ")),
+    line(isLowered ? t("Lowered by the driver") : kind, cost && (cost.amount || correction) && money(cost)),
+    line(t("Total"), cost && money(cost), "total"),
+    line(t("Tip, on top"), tip?.amount && money(tip)),
+    line(t("Claimed, not agreed"), claimed?.amount && isClaimOpen(ride, payment) && money(claimed)),
+    movements.map(one => line(movementName(one), money(one.sum))),
+    isTransferred && line(t("Payee"), [payee?.name, payee?.account].filter(Boolean).join(" · ")),
   ];
 }
 
+/** @param {import("../schema.js").BillJson} bill */
+const hasParts = ({ waiting, extra, discount }) => [waiting, extra, discount].some(part => part.amount);
+
 /** @param {RideDetailsJson} details */
 const hasUnsignedParts = ({ unsigned_bill: bill, correction }) =>
-  Boolean(bill && !correction?.signed && bill.waiting.amount + bill.extra.amount + bill.discount.amount);
+  Boolean(bill && !correction?.signed && hasParts(bill));
 
 /** @type {(ride: RideJson, payment: PaymentJson, details: RideDetailsJson) => string} */
-function signers({ state: stage, cost, claimed, taximeter }, { paid }, { correction }) {
+function signers(ride, payment, { correction }) {
+  const [{ state: stage, cost, claimed, taximeter }, owed] = [ride, payment.account?.owed];
+  if (owed?.basis === "discount") return t("The rider has signed a higher sum, and the driver has lowered it.");
+  if (correction?.signed?.by_coop) return t("The co-op and the driver have both signed a correction of this ride.");
   if (correction?.signed) return t("Rider and driver have both signed a correction of this ride.");
-  if (claimed?.amount && !paid) return t("Only the driver has signed the claim. The rider has not agreed to it.");
+  if (claimed?.amount && isClaimOpen(ride, payment))
+    return t("Only the driver has signed the claim. The rider has not agreed to it.");
   if (taximeter && !cost?.amount) return t("Rider and driver signed the estimate, but no bill.");
-  if (!cost && (paid || stage === "completed"))
+  const isRidersWord = stage === "completed" && owed?.signers === "rider";
+  if (isRidersWord || (!cost && (payment.paid || stage === "completed")))
     return t("Rider and driver signed the agreed price, but no final bill.");
   if (!cost?.amount) return t("Rider and driver signed the agreed price. Nothing is due.");
   return stage === "completed" ? t("Rider and driver have both signed the fare.") : t("The rider has signed the fee.");
 }
 
 /** @param {PaymentJson} payment */
-function howPaid({ paid, due }) {
-  if (!paid) return due?.amount ? t("The driver has not confirmed a payment.") : "";
+function howPaid(payment) {
+  const { paid } = payment;
+  if (!paid) return leftToPay(payment) ? t("The driver has not confirmed a payment.") : "";
   const at = Date.parse(paid.at);
   const when = { date: date(at), time: hour(at) };
-  return paid.method === "cash"
-    ? t("The driver confirmed the payment on {date} at {time}.", when)
-    : t("The driver confirmed the payment on {date} at {time}. That is the driver's word, not the bank's.", when);
+  const refund = movementsOf(payment).findLast(one => one.kind === "refund");
+  return [
+    ["transfer", "card"].includes(paid.method)
+      ? t("The driver confirmed the payment on {date} at {time}. That is the driver's word, not the bank's.", when)
+      : t("The driver confirmed the payment on {date} at {time}.", when),
+    refund &&
+      (refund.signers === "both"
+        ? t("The rider has confirmed the refund.")
+        : t("The refund is only the driver's word.")),
+  ]
+    .filter(Boolean)
+    .join(" ");
 }

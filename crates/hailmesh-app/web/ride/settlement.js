@@ -8,6 +8,7 @@ import { money } from "../money.js";
 import { isListed, isOpen } from "../ride-states.js";
 import { hour, t } from "../say.js";
 import { h } from "../view.js";
+import { accountWords } from "./balance.js";
 import { claimPanel, mayAgree } from "./claim.js";
 import { correctionPanel } from "./correction.js";
 import { aboutCar, carLine, carName, passengerName } from "./parties.js";
@@ -53,11 +54,13 @@ export function settlement(ride, payment, details, listsAllCars = false) {
 }
 
 /** @param {OtherCarJson} car */
-const hasClaim = car => car.price.basis === "claim" && Boolean(car.price.sum?.amount) && !car.paid;
+const hasOpenSum = car => Boolean(car.account ? car.account.balance.sum : car.price.sum?.amount && !car.paid);
 
 /** @param {OtherCarJson} car */
-const isOpenMatter = car =>
-  Boolean(car.price.sum?.amount && !car.paid) || Boolean(car.correction?.asked ?? car.correction?.proposed);
+const hasClaim = car => car.price.basis === "claim" && hasOpenSum(car);
+
+/** @param {OtherCarJson} car */
+const isOpenMatter = car => hasOpenSum(car) || Boolean(car.correction?.asked ?? car.correction?.proposed);
 
 /** @type {(ride: RideJson, car: OtherCarJson | null, disabled: boolean) => unknown} */
 const wasInButton = (ride, car, disabled) =>
@@ -80,7 +83,7 @@ function otherCarPanel(ride, car, disabled) {
     { key: car.agreement, class: "way", "aria-label": title },
     h("b", null, aboutCar(title, car)),
     correction ?? h("p", null, sum?.amount === 0 ? t("It costs nothing.") : priceWords(car.price).line),
-    car.paid && h("small", null, t("Paid")),
+    car.paid && h("small", null, accountWords(car.account, ride.role)),
     h(
       "div",
       { class: "buttons" },

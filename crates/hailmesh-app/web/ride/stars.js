@@ -4,13 +4,31 @@ import { rateRide } from "../actions/record.js";
 import { icon } from "../parts.js";
 import { isListed } from "../ride-states.js";
 import { t } from "../say.js";
+import { remember, remembered } from "../settings.js";
 import { redraw, state } from "../store.js";
 import { h } from "../view.js";
 
 /** @import { RideDetailsJson, RideJson } from "../schema.js" */
 
-/** @type {(chosen: number, onchoose: (stars: number) => void, note?: string) => unknown} */
-export function starField(chosen, onchoose, note) {
+/**
+ * The stars that the user has chosen and not sent yet. They outlast a reload.
+ * @param {RideJson} ride
+ * @returns {number} 0 for none
+ */
+export function chosenStars({ ride_id: id }) {
+  const choice = remembered("stars");
+  return choice?.id === id ? choice.stars : 0;
+}
+
+/** @type {(ride: RideJson, stars: number) => void} */
+export function chooseStars({ ride_id: id }, stars) {
+  remember("stars", { id, stars });
+  redraw();
+}
+
+/** @type {(ride: RideJson, note?: string) => unknown} */
+export function starField(ride, note) {
+  const chosen = chosenStars(ride);
   /** @param {number} n */
   const star = n =>
     h(
@@ -21,7 +39,7 @@ export function starField(chosen, onchoose, note) {
         name: "stars",
         "aria-label": t("{n, plural, one {# star} other {# stars}}", { n }),
         checked: n === chosen,
-        onchange: () => onchoose(n),
+        onchange: () => chooseStars(ride, n),
       }),
       icon("star"),
     );
@@ -33,25 +51,18 @@ export function starField(chosen, onchoose, note) {
   );
 }
 
-let choice = { rideId: "", stars: 0 };
-
 /**
  * A ride is rated once, so the stars go out only with a further tap.
  * @type {(ride: RideJson, details: RideDetailsJson | null) => unknown}
  */
 export function ratingForm(ride, details) {
   if (!isListed(details, "rate", false)) return null;
-  const stars = choice.rideId === ride.ride_id ? choice.stars : 0;
-  /** @param {number} chosen */
-  const onchoose = chosen => {
-    choice = { rideId: ride.ride_id, stars: chosen };
-    redraw();
-  };
+  const stars = chosenStars(ride);
   const send = { disabled: state.busy, onclick: () => act(() => rateRide(ride, stars)) };
   return h(
     "div",
     { key: "rating", class: "stack" },
-    starField(stars, onchoose),
+    starField(ride),
     stars > 0 && h("button", send, t("Send the stars")),
   );
 }

@@ -1,11 +1,12 @@
 // A bill that the node does not sign without its user.
 import { stepRide } from "../actions.js";
+import { isOff } from "../driver/tap-guard.js";
 import { money } from "../money.js";
 import { heading } from "../parts.js";
 import { isListed } from "../ride-states.js";
 import { contactRow } from "../ride/messages.js";
 import { carChange, carLine } from "../ride/parties.js";
-import { billLines, estimateNote, priceOf, priceWords } from "../ride/price.js";
+import { billLines, estimateNote, excessWords, priceOf, priceWords } from "../ride/price.js";
 import { problemButton } from "../ride/problem.js";
 import { fromNode, t } from "../say.js";
 import { state } from "../store.js";
@@ -25,18 +26,15 @@ export const isBillOpen = ride =>
  */
 export function billScreen(ride) {
   const total = ride.total ?? ride.fare;
-  const more = { ...total, amount: total.amount - ride.fare.amount };
-  const agreed = money(ride.fare);
   const all = state.details?.objections ?? [];
-  const compared =
-    more.amount > 0
-      ? t("That is {more} more than the {price} that you agreed on.", { more: money(more), price: agreed })
-      : t("You agreed on {price}.", { price: agreed });
+  const compared = excessWords(ride) || t("You agreed on {price}.", { price: money(ride.fare) });
+  // A tap that was meant for one bill must not answer the next.
+  const disabled = isOff(`bill ${ride.agreement} ${total.amount}`);
   const byAgreement = priceOf(ride).basis === "limit" ? priceWords(priceOf(ride)).line : compared;
   /** @type {(action: "accept" | "decline", text: string, query?: { total: number }) => unknown} */
   const answer = (action, text, query) =>
     isListed(state.details, action) &&
-    h("button", { key: action, disabled: state.busy, onclick: () => stepRide(action, { query }) }, text);
+    h("button", { key: action, disabled, onclick: () => stepRide(action, { query }) }, text);
   return {
     ...ridingScreen(ride),
     role: { class: "sheet tall" },
@@ -57,7 +55,7 @@ export function billScreen(ride) {
         "div",
         { class: "pair" },
         answer("decline", t("Do not agree")),
-        answer("accept", t("Agree"), { total: total.amount }),
+        answer("accept", t("Agree to {price}", { price: money(total) }), { total: total.amount }),
       ),
       !ride.silent && h("small", null, t("The driver sees your answer at once.")),
       h("div", { class: "stack" }, contactRow(ride)),

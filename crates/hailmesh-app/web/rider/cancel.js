@@ -4,6 +4,7 @@ import { openAside } from "../actions/own-ride.js";
 import { cancelRide } from "../actions/rider.js";
 import { doubtOf } from "../actions/which-car.js";
 import { now } from "../backend.js";
+import { isOff } from "../driver/tap-guard.js";
 import { money } from "../money.js";
 import { heading } from "../parts.js";
 import { isListed } from "../ride-states.js";
@@ -43,13 +44,15 @@ export const cancelButton = ride =>
 export function cancelScreen(ride) {
   const fee = ride.cancel_fee;
   const yes = fee?.amount ? t("Cancel and pay {price}", { price: money(fee) }) : t("Yes, cancel");
+  // A tap that was meant for a free cancellation must not agree to a fee that has just begun.
+  const disabled = isOff(`cancel ${ride.agreement} ${fee?.amount ?? 0}`);
   return {
     sheet: [
       heading("cancel", t("Cancel this ride?")),
       carLine(ride),
       h("p", null, terms(ride)),
       isListed(state.details, "cancel") &&
-        h("button", { class: "stop edged", disabled: state.busy, onclick: () => cancelRide(ride) }, yes),
+        h("button", { class: "stop edged", disabled, onclick: () => cancelRide(ride) }, yes),
       isListed(state.details, "no-show", false) &&
         h("button", { disabled: state.busy, onclick: () => stepRide("no-show") }, t("The car did not come")),
       // It lies where "Cancel ride" was, so that a double tap keeps the ride.

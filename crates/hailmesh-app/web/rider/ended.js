@@ -1,14 +1,14 @@
 // A ride that found no driver, was cancelled, or ended without a bill that both have signed.
 import { lastRequested, requestedAs } from "../actions/own-ride.js";
-import { goTo } from "../actions/places.js";
-import { closeRide, endTrip } from "../actions/rider.js";
+import { endTrip, lookAgain } from "../actions/rider.js";
 import { doubtOf } from "../actions/which-car.js";
 import { afterRide } from "../coop/choices.js";
 import { callCoop } from "../coop/pieces.js";
 import { money } from "../money.js";
 import { heading } from "../parts.js";
 import { isDenied } from "../ride-states.js";
-import { undeliveredNote } from "../ride/correction.js";
+import { accountWords } from "../ride/balance.js";
+import { correctionNote, undeliveredNote } from "../ride/correction.js";
 import { contactRow } from "../ride/messages.js";
 import { carLine } from "../ride/parties.js";
 import { payPanel } from "../ride/pay.js";
@@ -24,7 +24,6 @@ import { carsAround, reason } from "./pieces.js";
 
 /** @import { RideJson } from "../schema.js" */
 /** @import { Screen } from "../screen.js" */
-/** @import { Place } from "../store.js" */
 
 /**
  * @param {RideJson} ride
@@ -38,9 +37,10 @@ export function endedScreen(ride) {
     requestedAs(ride)?.to ??
     (ride.drop && { ...ride.drop, name: requestedAs(ride)?.drop || t("Destination") });
   const owes = Boolean(ride.cost?.amount);
-  const isOpenMatter = owes || Boolean(ride.claimed?.amount);
+  const isOpenMatter = owes || Boolean(ride.claimed?.amount || payment?.paid);
+  const isCalledOff = ride.cancelled_by || (ride.corrected && ride.state !== "completed");
   const driver = !ride.no_match && !isOpenMatter && state.coop && afterRide(ride);
-  const mayAskAgain = to && (ride.no_match || (ride.cancelled_by && !isOpenMatter));
+  const mayAskAgain = to && (ride.no_match || (isCalledOff && !isOpenMatter));
   const { own, others } = settlement(ride, payment, details);
   const isAsked = isSumAsked(ride, payment, details) || Boolean(doubtOf(ride));
   const why = details?.refused ? refusal(details) : !isStopped(ride) && ride.no_match && whyNoCar(ride, ride.no_match);
@@ -51,6 +51,8 @@ export function endedScreen(ride) {
     sheet: [
       heading("ended", title(ride)),
       own ?? [isOpenMatter && carLine(ride), h("p", null, why || due(ride))],
+      payment?.paid && h("p", { class: "balance", role: "status" }, accountWords(payment.account, ride.role)),
+      correctionNote(details),
       others,
       h(
         "div",
@@ -100,12 +102,6 @@ export function lapsedScreen() {
   };
 }
 
-/** @param {Place | null} [to] */
-function lookAgain(to) {
-  closeRide();
-  if (to) goTo(to);
-}
-
 /**
  * @param {RideJson} ride
  * @param {Parameters<typeof reason>[0]} noMatch
@@ -125,6 +121,7 @@ const isStopped = ride => ride.no_match && ride.state === "cancelled";
 /** @param {RideJson} ride */
 function title(ride) {
   if (ride.no_match) return isStopped(ride) ? t("You stopped asking") : t("No driver took the ride");
+  if (ride.corrected && ride.state !== "completed" && !ride.cancelled_by) return t("The ride did not take place");
   if (isDenied(ride) || ride.state === "no_show") return t("You and the driver did not meet");
   if (ride.cancelled_by === "driver") return t("The driver has cancelled");
   return ride.cancelled_by === "rider" ? t("You have cancelled") : t("The ride has ended");
@@ -136,8 +133,8 @@ function due(ride) {
   const sum = cost?.amount ? cost : claimed;
   if (!sum?.amount) return t("It costs nothing.");
   const price = money(sum);
-  if (state.payment?.paid) return t("Paid");
-  if (state.details?.correction?.signed) return priceLine(ride);
+  if (state.details?.correction?.signed || ride.price?.basis === "discount") return priceLine(ride);
+  if (state.payment?.paid) return t("The fee is {price}.", { price });
   return stage === "no_show"
     ? t("You owe the driver {price} for not coming.", { price })
     : t("You owe the driver {price} for cancelling.", { price });

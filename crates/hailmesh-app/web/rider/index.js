@@ -1,4 +1,5 @@
 // The rider's side, from a typed street to the receipt: which screen is shown.
+import { isClaimOpen } from "../account.js";
 import { asideOf, openAside, repeatLabels } from "../actions/own-ride.js";
 import { unansweredDoubt } from "../actions/which-car.js";
 import { compareScreen } from "../coop/hail.js";
@@ -54,6 +55,6 @@ function ofRide(ride) {
   if (doubt) return whichCarScreen(ride, doubt);
   if (ride.state === "in_progress") return ridingScreen(ride);
   if (isOpen(ride)) return compareScreen(ride) ?? comingScreen(ride);
-  const isSettled = (!ride.claimed || Boolean(state.payment?.paid)) && !state.details?.correction?.asked;
-  return ride.state === "completed" && isSettled ? finishedScreen(ride) : endedScreen(ride);
+  const isUndisputed = !isClaimOpen(ride, state.payment) && !state.details?.correction?.asked;
+  return ride.state === "completed" && isUndisputed ? finishedScreen(ride) : endedScreen(ride);
 }

@@ -97,7 +97,11 @@ export function ridingScreen(ride) {
 function lateAgreement({ total }) {
   if (!total || !isListed(state.details, "accept", false)) return null;
   const onclick = () => stepRide("accept", { query: { total: total.amount } });
-  return h("button", { disabled: state.busy, onclick }, t("Agree to {price}", { price: money(total) }));
+  return h(
+    "button",
+    { disabled: isOff(`late bill ${total.amount}`), onclick },
+    t("Agree to {price}", { price: money(total) }),
+  );
 }
 
 /**

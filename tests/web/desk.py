@@ -231,6 +231,7 @@ def book_ahead(coop, clerk):
     clerk.press("^Erase the caller")
     clerk.page.get_by_role("dialog").get_by_role("button", name="Erase").click()
     expect(clerk.page.get_by_role("article")).to_have_count(0)
+    clerk.reads("^The caller is erased, with 1 booking")
     today = datetime.datetime.now(zoneinfo.ZoneInfo(ZONE))
     days = [today.replace(hour=0) + datetime.timedelta(ahead) for ahead in range(-7, 365)]
     changes = {(day.replace(hour=12).dst() - day.dst()).total_seconds(): day.date() for day in days}
@@ -246,11 +247,11 @@ def book_ahead(coop, clerk):
         assert (read := clerk.page.evaluate(READ_TIME, [text, which])).startswith(wanted), (text, read)
 
 
-def book(rider, minutes):
+def book(rider, minutes, **more):
     at = datetime.datetime.now(datetime.UTC) + datetime.timedelta(minutes=minutes)
     start = {"lat": HERE["latitude"], "lon": HERE["longitude"], "label": "Birch Street 5"}
     order = {"pickup_at": at.isoformat(), "from": start, "to": {"lat": 40.7175, "lon": HERE["longitude"]}}
-    return ask(rider, "POST", "/v1/bookings", order)
+    return ask(rider, "POST", "/v1/bookings", order | more)
 
 
 def promise(driver, booking):
@@ -325,5 +326,126 @@ def a_promise(town):
         assert not any(one["booking_id"] in line for line in store.iterdump() for one in (first, second))
 
 
+def ended_ride(coop, clerk, driver, rider):
+    """Drives a booking of the app, with its card open at the desk. Returns the booking as its rider has it."""
+    booking = book(rider, 31, follows=True)
+    short_id = booking["booking_id"][:8]
+    coop.run("coop", "desk", "edit", short_id, "--pickup-at", "+6m")
+    clerk.press("^Desk")
+    clerk.press(f"Booking {short_id}")
+    expect(clerk.page.get_by_role("article")).to_contain_text(re.compile(f"^(Firm|The car is there).*{short_id}"))
+    driver.run("ride", "board", "--code", booking["boarding_code"])
+    driver.run("ride", "complete")
+    clerk.press("^Agree to")
+    clerk.sees("heading", "^Completed")
+    return ask(rider, "GET", f"/v1/bookings/{booking['booking_id']}?refresh=true")
+
+
+def propose(clerk, total):
+    clerk.press("^Correct the ride")
+    clerk.page.get_by_label("Total in USD").fill(total)
+    clerk.page.keyboard.press("Enter")
+
+
+def answer(driver, verb, total):
+    """The driver's feed tells of the correction before the driver answers it."""
+
+    def is_asked(event):
+        return event.get("code") == "correction_asked" and event["args"]["sum"]["amount"] == total
+
+    driver.watch(is_asked, "events", "--after", "0")
+    ride = ask(driver, "GET", "/v1/rides")["items"][0]["ride_id"]
+    ask(driver, "POST", f"/v1/rides/{ride}/{verb}" + (f"?total={total}" if verb == "accept" else ""))
+
+
+def acknowledge(clerk, refusal):
+    """The clerk is called to a refusal, which stays on the card afterwards."""
+    expect(clerk.page).to_have_title("(1) Staff")
+    expect(clerk.page.get_by_role("article").locator(".warning")).to_contain_text(refusal)
+    clerk.look("desk-declined")
+    clerk.press("^Acknowledge")
+    expect(clerk.page).to_have_title("Staff")
+    expect(clerk.find("button", "^Acknowledge")).to_be_hidden()
+    expect(clerk.page.get_by_role("article")).to_contain_text(refusal)
+
+
+def a_higher_sum(clerk, rider, ride, fare):
+    card, dialog = clerk.page.get_by_role("article"), clerk.page.get_by_role("dialog")
+    propose(clerk, "830")
+    expect(dialog).to_contain_text(f"$830.00 is far from {fare}")
+    expect(dialog).to_contain_text(f"Present sum{fare}")
+    clerk.look("desk-unusual")
+    with clerk.page.expect_response(lambda answer: answer.status == 409):
+        clerk.page.keyboard.press("Enter")
+    clerk.sees("button", r"^Yes, \$830\.00")
+    clerk.page.keyboard.type("83")
+    expect(clerk.find("button", "^Yes")).to_be_hidden()
+    clerk.page.keyboard.press("Enter")
+    clerk.press(r"^Yes, \$83\.00 is right")
+    expect(card).to_contain_text("The passenger is asked in the app about the correction to $83.00")
+    clerk.look("desk-passenger-asked")
+    clerk.press("^Withdraw the correction")
+    expect(card).not_to_contain_text("$83.00")
+    propose(clerk, "12")
+    expect(card).to_contain_text("The passenger is asked in the app about the correction to $12.00")
+    ask(rider, "POST", f"{ride}/decline")
+    acknowledge(clerk, "The passenger has declined the correction to $12.00")
+
+
+def saved_files(clerk):
+    """Saves the receipt with its correction and its payment, and returns the receipt's path."""
+    downloads = []
+    clerk.page.on("download", lambda download: downloads.append(download))
+    with clerk.page.expect_download(lambda _: len(downloads) == 3):
+        clerk.press("^Save receipt")
+    for download in downloads:
+        download.save_as(clerk.town.root / download.suggested_filename)
+    return clerk.town.root / min(download.suggested_filename for download in downloads)
+
+
+def a_settlement(town):
+    coop, clerk = found(town)
+    driver, rider = Joined(town, coop), Joined(town, coop, "rider")
+    asked = driver.json("enrol", "--name", "Driver One", "--licence", "L-1", "--plate", PLATE)
+    coop.approve(asked["member"]["application"]["code"])
+    driver.standing()
+    booking = ended_ride(coop, clerk, driver, rider)
+    card, ride = clerk.page.get_by_role("article"), f"/v1/rides/{booking['ride_id']}"
+    fare, surplus = (f"${(booking['fare']['amount'] - less) / 100:.2f}" for less in (0, 700))
+    expect(card).to_contain_text(f"Balance{fare} left to pay")
+    driver.run("ride", "paid")
+    expect(card).to_contain_text("BalancePaid")
+    ask(rider, "POST", f"{ride}/complaint", {"text": "Before the correction"})
+    a_higher_sum(clerk, rider, ride, fare)
+
+    propose(clerk, "6")
+    answer(driver, "decline", 600)
+    acknowledge(clerk, "The driver has declined the correction to $6.00")
+    propose(clerk, "7")
+    answer(driver, "accept", 700)
+    owes = f"The driver owes the passenger {surplus}"
+    expect(card).to_contain_text(f"$7.00 CorrectedBalance{owes}")
+    expect(card).not_to_contain_text(re.compile("Paid|declined"))
+    clerk.sees("button", re.escape(owes))
+    clerk.look("desk-balance")
+    proven = coop.json("verify", str(saved_files(clerk)))
+    assert (proven["owed"]["amount"], proven["balance"]["state"]) == (700, "driver_owes"), proven
+
+    ask(rider, "POST", f"{ride}/complaint", {"text": "After the correction"})
+    clerk.press("^Complaints")
+    for text in ("Before the correction", "After the correction"):
+        expect(card.filter(has_text=text)).to_contain_text(f"7.00 USD, correctedBalance{owes}")
+    clerk.look("staff-complaints")
+    driver.run("ride", "refund")
+    expect(card.filter(has_text="BalanceSettled")).to_have_count(2)
+    clerk.press("^Desk")
+    clerk.press("Paid.*Completed")
+    clerk.page.set_viewport_size(SIZES["phone"])
+    look(clerk, "desk-paid")
+    clerk.press("^Erase the caller")
+    clerk.page.get_by_role("dialog").get_by_role("button", name="Erase").click()
+    clerk.reads("^The caller is erased, with 1 booking")
+
+
 if __name__ == "__main__":
-    main([a_call, a_promise], __doc__)
+    main([a_call, a_promise, a_settlement], __doc__)

@@ -20,14 +20,15 @@ def correct(page):
     expect(card).to_contain_text(re.compile(r"The driver asks for \$8\.30.*\$8\.30 Unsigned"))
     press("^Correct the ride")
     total = page.get_by_label("Total in USD")
+    expect(page.get_by_role("dialog")).to_contain_text(re.compile(r"\$8\.30 Unsigned.*The driver claims \$8\.30"))
     total.fill("5.300")
-    press("^Ask the driver")
+    press("^Propose the correction")
     expect(page.get_by_role("dialog")).to_contain_text("without grouping")
     total.fill("5,3")
-    press("^Ask the driver")
+    press("^Propose the correction")
     expect(card).to_contain_text("$5.30 Corrected")
     press(r"^Agree to \$7\.30")
-    expect(card).to_contain_text("$7.30 Corrected")
+    expect(card).to_contain_text(re.compile(r"\$7\.30 Corrected.*\$7\.30 left to pay"))
     expect(page).to_have_title("Staff")
 
 

@@ -50,7 +50,9 @@ import { fromOffice, t } from "./words.js";
  * @property {boolean} signed
  * @property {string} ride
  * @property {string} ride_at
- * @property {string | null} total
+ * @property {string | null} total What binds the rider now, with its currency.
+ * @property {boolean} corrected
+ * @property {import("./balance.js").Balance} [balance]
  * @property {string} text
  * @property {string} contact
  * @property {boolean} closed
@@ -91,10 +93,11 @@ const REQUEST_TIMEOUT_MS = 30_000;
 
 /** What the co-op has answered instead. The status is 0 if it has not answered. */
 export class Refusal extends Error {
-  /** @param {number} status @param {string} detail */
-  constructor(status, detail) {
+  /** @param {number} status @param {string} detail @param {string} [code] That of the office's message. */
+  constructor(status, detail, code) {
     super(detail);
     this.status = status;
+    this.code = code;
   }
 }
 
@@ -181,5 +184,6 @@ async function send(method, url, headers, body) {
   throw new Refusal(
     status,
     refusal?.message ? fromOffice(refusal.message) : t("The co-op's machine answers with error {status}.", { status }),
+    refusal?.message?.code,
   );
 }

@@ -11,19 +11,22 @@ import {
 } from "./booking-dialogs.js";
 import {
   act,
+  balanceOf,
   estimate,
   fareOf,
   isFirm,
   isOver,
   lastWarning,
+  refusalOfCorrection,
   route,
+  shortId,
   stateName,
   sumMark,
   sumOf,
   waitsForClerk,
   wording,
 } from "./desk-api.js";
-import { action, alertLine, box, button, draw, el, facts, plate, save, typed } from "./parts.js";
+import { action, alertLine, box, button, draw, el, knownFacts, plate, save, typed } from "./parts.js";
 import { townTime } from "./town-time.js";
 import { fromOffice, span, t } from "./words.js";
 
@@ -89,10 +92,19 @@ export function bookingCard(booking, shell, summary) {
       ],
       () => attention(booking, deciding),
     );
-    draw(large, [state, car, fare, booking.quote, settlement?.basis], () => [readOut(booking)]);
+    draw(large, [state, car, fare, booking.quote, settlement], () => [readOut(booking)]);
     draw(
       details,
-      [state, car, booking.order, booking.change, waitsForClerk(booking), ride.driver_name, ride.driver_phone],
+      [
+        state,
+        car,
+        booking.order,
+        booking.change,
+        waitsForClerk(booking),
+        ride.driver_name,
+        ride.driver_phone,
+        settlement,
+      ],
       () => particulars(booking),
     );
     draw(talk, messages, () =>
@@ -124,13 +136,15 @@ export function bookingCard(booking, shell, summary) {
 function attention(booking, deciding) {
   const { bill, messages, news_count, alert_count: alerts, new_quote: newQuote } = booking;
   const [warning, last] = [lastWarning(booking), messages.at(-1)];
-  const { asked, proposed } = booking.settlement ?? {};
+  const { asked, proposed, by_clerk: byClerk, riders_answer: answer } = booking.settlement ?? {};
+  const withPassenger = answer === "awaited" ? byClerk : undefined;
   const sum = sumOf(booking, bill?.total ?? 0);
   const lines = [
     waitsForClerk(booking) && warning && `${warning} ${t("Tell the passenger how the booking stands now.")}`,
     ...[...(waitsForClerk(booking) ? booking.alerts : []), ...booking.remarks].map(fromOffice),
     newQuote && `${t("New quote")}: ${estimate(newQuote)}`,
     waitsForClerk(booking) && last?.own === false && `${t("Driver")}: ${wording(last)}`,
+    waitsForClerk(booking) && refusalOfCorrection(booking),
     bill && t("The driver asks for {sum}. Ask the passenger before you agree.", { sum }),
     ...(bill?.objections.map(fromOffice) ?? []),
     asked &&
@@ -139,18 +153,24 @@ function attention(booking, deciding) {
         : t("The driver says that there was no ride.")),
     asked?.is_of_earlier_car && t("This is the driver of a car that the desk had given up."),
     proposed && t("The driver has not answered the correction to {sum} yet.", { sum: sumOf(booking, proposed.total) }),
+    withPassenger &&
+      t("The passenger is asked in the app about the correction to {sum}, and has not answered yet.", {
+        sum: sumOf(booking, withPassenger.total),
+      }),
   ];
   const isWaiting = bill && (!isOver(booking) || booking.settlement?.is_waiting);
+  // One action withdraws a correction that is with the passenger, or else declines a bill, or else withdraws the rest.
+  const canWithdraw = withPassenger || (proposed && !isWaiting);
   return [
     ...lines.map(line => line && el("p", {}, line)),
-    (waitsForClerk(booking) || bill || newQuote || proposed) &&
+    (waitsForClerk(booking) || bill || newQuote || canWithdraw) &&
       box(
         "row",
         newQuote && deciding(t("The passenger agrees"), "requote", { max_fare: newQuote.max_fare }),
         bill && deciding(t("Agree to {sum}", { sum }), "accept_bill", { total: bill.total }),
-        proposed && !isWaiting && deciding(t("Withdraw the correction"), "decline_bill"),
+        canWithdraw && deciding(t("Withdraw the correction"), "decline_bill"),
         isWaiting
-          ? deciding(t("Decline the bill"), "decline_bill")
+          ? !canWithdraw && deciding(t("Decline the bill"), "decline_bill")
           : waitsForClerk(booking) &&
               deciding(booking.is_unconfirmed ? t("Confirm: a car is needed") : t("Acknowledge"), "acknowledge", {
                 news_count,
@@ -165,7 +185,7 @@ function attention(booking, deciding) {
 function readOut(booking) {
   const { car, fare, quote, state, boarding_code: code } = booking;
   const open = isOver(booking) ? t("Nothing to pay") : estimate(quote);
-  const mark = sumMark(booking);
+  const [mark, balance] = [sumMark(booking), balanceOf(booking)];
   return knownFacts([
     [t("Plate"), car && plate(car)],
     [
@@ -177,6 +197,7 @@ function readOut(booking) {
         mark && el("small", {}, ` ${mark}`),
       ),
     ],
+    [t("Balance"), balance && el("small", {}, balance)],
     [t("Boarding code"), !isOver(booking) && state !== "in_progress" && `${code.slice(0, 3)} ${code.slice(3)}`],
   ]);
 }
@@ -189,7 +210,9 @@ function particulars(booking) {
     accepted: t("The driver has accepted the change."),
     declined: t("The driver has declined the change."),
   }[booking.change ?? ""];
+  const refusal = !waitsForClerk(booking) && refusalOfCorrection(booking);
   return [
+    refusal && el("p", {}, refusal),
     booking.state === "failed" && !waitsForClerk(booking) && el("p", {}, lastWarning(booking)),
     el("p", {}, el("b", {}, townTime(booking.pickup_at)), " · ", typed(route(order))),
     booking.stops_unsupported &&
@@ -205,20 +228,20 @@ function particulars(booking) {
       [t("Vehicle"), joined(car?.colour, car?.model)],
       [t("Note for the driver"), joined(order.note)],
       [t("Booked"), booking.is_call ? t("By telephone") : t("In the app")],
+      [t("Booking"), shortId(booking)],
     ]),
   ];
 }
 
-/** @param {[string, Child][]} pairs */
-const knownFacts = pairs => facts(pairs.filter(([, value]) => value));
-
 /** @param {(string | null | undefined)[]} texts */
 const joined = (...texts) => texts.some(Boolean) && typed(texts.filter(Boolean).join(", "));
 
-/** @param {Booking} booking */
-function saveReceipt({ id, ride }) {
-  for (const [ending, file] of Object.entries({ receipt: ride.receipt, "receipt.correction": ride.correction })) {
+/** The names are those under which `hailmesh verify` finds the files beside the receipt. @param {Booking} booking */
+function saveReceipt(booking) {
+  const { receipt, correction, payment } = booking.ride;
+  const files = { receipt, "receipt.correction": correction, "receipt.payment": payment };
+  for (const [ending, file] of Object.entries(files)) {
     if (!file) continue;
-    save(`booking-${id.slice(0, 8)}.${ending}`, new Blob([Uint8Array.from(atob(file), one => one.charCodeAt(0))]));
+    save(`booking-${shortId(booking)}.${ending}`, new Blob([Uint8Array.from(atob(file), one => one.charCodeAt(0))]));
   }
 }

@@ -1,9 +1,9 @@
 // What a clerk confirms or types for one booking. A refresh leaves a dialog alone.
 
-import { ask } from "./api.js";
+import { Refusal, ask } from "./api.js";
 import { callForm } from "./call-form.js";
-import { act, estimate, fareOf, route, stateName, sumOf } from "./desk-api.js";
-import { button, dialog, el, field, form, sentence, typed } from "./parts.js";
+import { act, balanceOf, estimate, fareOf, route, stateName, sumMark, sumOf } from "./desk-api.js";
+import { action, alertLine, box, button, dialog, el, field, form, knownFacts, sentence, typed } from "./parts.js";
 import { placeField } from "./place-field.js";
 import { townTime } from "./town-time.js";
 import { minorUnits, t } from "./words.js";
@@ -104,7 +104,10 @@ export function changeDialog(booking, shell) {
   formDialog(shell, { title: t("Change destination"), label: t("Ask the driver"), work }, to.element, quoted);
 }
 
-/** @param {Booking} booking @param {Shell} shell */
+/**
+ * An unusual sum is confirmed by a button of its own, so that a second Enter confirms nothing.
+ * @param {Booking} booking @param {Shell} shell
+ */
 export function correctionDialog(booking, shell) {
   const { currency } = booking.quote;
   const total = el("input", { required: "", inputmode: "decimal", autocomplete: "off" });
@@ -116,19 +119,74 @@ export function correctionDialog(booking, shell) {
     el("option", { value: "fee" }, t("There was no ride")),
   );
   outcome.value = ["in_progress", "completed"].includes(booking.state) ? "ride" : "fee";
-  const work = async () =>
-    act(booking, "correct", {
+  const question = el("div", { class: "warning stack", role: "alert" });
+  for (const input of [total, extras, outcome]) input.addEventListener("input", () => question.replaceChildren());
+
+  /** @param {() => void} close */
+  async function send(close) {
+    const correction = {
       total: minorUnits(total.value, currency),
       extras: extras.value.trim() ? minorUnits(extras.value, currency) : null,
       took_place: outcome.value === "ride",
-    });
-  formDialog(
-    shell,
-    { title: t("Correct the ride"), label: t("Ask the driver"), work },
-    field(t("Total in {currency}", { currency }), total),
-    field(t("Tolls and other extras in that total, if they change"), extras),
-    field(t("What happened"), outcome),
+    };
+    /** @param {boolean} sure */
+    const propose = sure =>
+      act(booking, "correct", { ...correction, sure })
+        .then(close)
+        .then(shell.refresh);
+    question.replaceChildren();
+    try {
+      await propose(false);
+    } catch (error) {
+      if (!(error instanceof Refusal && error.code === "sum_unusual")) throw error;
+      const [alert, yes] = [alertLine(), t("Yes, {sum} is right", { sum: sumOf(booking, correction.total) })];
+      question.replaceChildren(
+        el("p", {}, error.message),
+        box(
+          "row",
+          action(yes, "", alert, () => propose(true)),
+        ),
+        alert,
+      );
+      total.focus();
+      total.select();
+      question.scrollIntoView({ block: "nearest" });
+    }
+  }
+
+  const title = t("Correct the ride");
+  dialog(title, close =>
+    form(
+      { label: t("Propose the correction"), beside: button(t("Close"), "quiet", close), send: () => send(close) },
+      el("h2", {}, title),
+      presentSums(booking),
+      field(t("Total in {currency}", { currency }), total),
+      question,
+      field(t("Tolls and other extras in that total, if they change"), extras),
+      field(t("What happened"), outcome),
+      el(
+        "small",
+        {},
+        booking.is_call
+          ? t("The correction counts once the driver agrees.")
+          : t(
+              "The correction counts once the driver agrees. A passenger who follows the ride in the app is first asked about a higher sum.",
+            ),
+      ),
+    ),
   );
+}
+
+/** @param {Booking} booking */
+function presentSums(booking) {
+  const { bill, fare } = booking;
+  const sum = fare === null ? t("Nothing to pay") : fareOf(booking, fare);
+  const mark = sumMark(booking);
+  return knownFacts([
+    [t("Present sum"), el("span", {}, sum, mark && el("small", {}, ` ${mark}`))],
+    [t("The driver asks for"), bill && sumOf(booking, bill.total)],
+    [t("Balance"), balanceOf(booking)],
+  ]);
 }
 
 /** @param {Booking} booking @param {DeskSummary} summary @param {Shell} shell */
@@ -144,12 +202,14 @@ export function eraseDialog(booking, shell) {
   async function work() {
     const { erased, similar } = await (await ask("POST", ["desk", "erase"], { text: phone })).json();
     if (erased === 0) await act(booking, "erase");
-    if (similar.length === 0) return;
-    await shell.done(
-      t("These bookings have a similar number, and are not erased: {bookings}. Erase those of the same caller too.", {
+    const done = t("The caller is erased, with {n, plural, one {# booking} other {# bookings}}.", { n: erased || 1 });
+    const rest = t(
+      "These bookings have a similar number, and are not erased: {bookings}. Erase those of the same caller too.",
+      {
         bookings: similar.join(", "),
-      }),
+      },
     );
+    await shell.done(similar.length > 0 ? `${done} ${rest}` : done);
   }
   const outcome = t("This erases the booking, and all others with its phone number. It cannot be undone.");
   formDialog(

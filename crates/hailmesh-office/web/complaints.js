@@ -1,7 +1,8 @@
 // Riders' complaints, each with the receipt of its ride.
 
 import { ask, reader } from "./api.js";
-import { action, alertLine, box, button, draw, el, facts, pager, save, typed } from "./parts.js";
+import { balanceName } from "./balance.js";
+import { action, alertLine, box, button, draw, el, knownFacts, pager, save, typed } from "./parts.js";
 import { moment, t } from "./words.js";
 
 /** @typedef {import("./api.js").Complaint} Complaint */
@@ -61,12 +62,13 @@ function card(complaint, shell) {
     { class: "card" },
     el("div", {}, el("h2", {}, about), el("small", {}, t("Complaint {id}", { id }), ` · ${moment(complaint.at)}`)),
     el("p", { class: "words", dir: "auto" }, complaint.text),
-    facts([
+    knownFacts([
       [t("Rider's contact"), complaint.contact ? typed(complaint.contact) : t("None given")],
       [t("Sent by"), complaint.signed ? t("The rider") : t("Someone with the receipt")],
       [t("Ride"), complaint.ride],
       [t("Agreed"), moment(complaint.ride_at)],
-      [t("Fare"), complaint.total ?? t("None signed")],
+      [t("Fare"), fare(complaint)],
+      [t("Balance"), balanceName(complaint.balance)],
     ]),
     alert,
     box(
@@ -76,6 +78,12 @@ function card(complaint, shell) {
       !complaint.closed && action(t("Close complaint"), "quiet", alert, close),
     ),
   );
+}
+
+/** @param {Complaint} complaint */
+function fare({ total, corrected }) {
+  if (total === null) return t("None signed");
+  return corrected ? t("{sum}, corrected", { sum: total }) : total;
 }
 
 /** @param {Complaint} complaint */

@@ -1,6 +1,7 @@
 // What the desk tells the staff page, and the words for it. Times are milliseconds, sums are minor units.
 
 import { ask } from "./api.js";
+import { balanceName } from "./balance.js";
 import { money, t } from "./words.js";
 
 /** @typedef {{ lat: number, lon: number, label: string }} Place */
@@ -41,6 +42,7 @@ import { money, t } from "./words.js";
  * @property {string | null} live_link
  * @property {string | null} receipt Base64.
  * @property {string} [correction] The correction file that belongs beside the receipt, in Base64.
+ * @property {string} [payment] The payment file, likewise.
  */
 
 /** @typedef {{ total: number, extras: number, took_place: boolean, is_of_earlier_car: boolean }} ProposedEnding */
@@ -48,10 +50,15 @@ import { money, t } from "./words.js";
 /**
  * How an ended booking stands with its driver.
  * @typedef {object} Settlement
- * @property {"agreed" | "correction" | "estimate" | "claim"} basis What the booking's fare means.
+ * @property {"agreed" | "correction" | "discount" | "estimate" | "claim"} basis What the booking's fare means.
  * @property {ProposedEnding | null} asked The driver's claim or correction.
  * @property {boolean} is_waiting Whether nobody has answered that yet.
  * @property {ProposedEnding | null} proposed The desk's correction.
+ * @property {ProposedEnding} [declined] The desk's last correction, if the driver has refused it.
+ * @property {ProposedEnding} [by_clerk] The last ending that a clerk has proposed or accepted.
+ * @property {"awaited" | "declined"} [riders_answer] How a passenger with the app stands to that, if it is a higher sum.
+ * @property {import("./balance.js").Balance} [balance]
+ * @property {boolean} [has_payment]
  * @property {boolean} can_correct
  */
 
@@ -87,6 +94,9 @@ import { money, t } from "./words.js";
 /** @param {Booking} booking @param {string} action @param {object} [more] */
 export const act = ({ id }, action, more) => ask("POST", ["desk", "bookings", id], { action, ...more });
 
+/** The start of the id, by which the office's warnings and its log name a booking. @param {Booking} booking */
+export const shortId = ({ id }) => id.slice(0, 8);
+
 /** @param {Booking} booking */
 export const isOver = ({ state }) => ["completed", "cancelled", "failed"].includes(state);
 
@@ -114,8 +124,24 @@ export const fareOf = (booking, fare) =>
       : sumOf(booking, fare);
 
 /** The word for a sum that is not simply agreed. @param {Booking} booking */
-export const sumMark = ({ settlement }) =>
-  settlement && settlement.basis !== "agreed" && (settlement.basis === "correction" ? t("Corrected") : t("Unsigned"));
+export function sumMark({ settlement }) {
+  if (!settlement || settlement.basis === "agreed") return undefined;
+  if (settlement.basis === "discount") return t("Lowered by the driver");
+  return settlement.basis === "correction" ? t("Corrected") : t("Unsigned");
+}
+
+/** Who owes whom. A booking without a fare is not called paid after its refund. @param {Booking} booking */
+export const balanceOf = ({ fare, settlement }) =>
+  balanceName(settlement?.balance, Boolean(fare && settlement?.has_payment));
+
+/** Who has refused the desk's last correction, unless a newer one is under way. @param {Booking} booking */
+export function refusalOfCorrection(booking) {
+  const { by_clerk: byClerk, declined, proposed, riders_answer: answer } = booking.settlement ?? {};
+  if (byClerk && answer === "declined")
+    return t("The passenger has declined the correction to {sum}.", { sum: sumOf(booking, byClerk.total) });
+  if (!declined || proposed || answer) return undefined;
+  return t("The driver has declined the correction to {sum}.", { sum: sumOf(booking, declined.total) });
+}
 
 /** @param {Order} order */
 export const route = ({ from, via, to }) =>

@@ -3,7 +3,7 @@
 import { Refusal, reader } from "./api.js";
 import { bookingCard } from "./booking-card.js";
 import { callForm } from "./call-form.js";
-import { isOver, route, stateName, sumMark, waitsForClerk } from "./desk-api.js";
+import { balanceOf, isOver, route, shortId, stateName, sumMark, waitsForClerk } from "./desk-api.js";
 import { deskMap } from "./desk-map.js";
 import { box, button, draw, el, field, pager, plate, typed } from "./parts.js";
 import { townTime } from "./town-time.js";
@@ -145,6 +145,7 @@ function row(booking, isChosen, open) {
   const { order, car, state } = booking;
   const style = state === "failed" ? "bad" : isOver(booking) || !car ? "over" : "";
   const mark = sumMark(booking);
+  const balance = (booking.fare !== null || booking.settlement?.has_payment) && balanceOf(booking);
   const item = button("", "item", () => open(booking));
   item.id = booking.id;
   item.setAttribute("aria-current", String(isChosen));
@@ -153,6 +154,7 @@ function row(booking, isChosen, open) {
       "wide",
       el("b", {}, townTime(booking.pickup_at), (order.name || order.phone) && " · ", typed(order.name || order.phone)),
       el("small", {}, typed(route(order))),
+      el("small", {}, t("Booking {id}", { id: shortId(booking) }), balance && ` · ${balance}`),
       box(
         "row",
         waitsForClerk(booking) && el("span", { class: "tag soon" }, t("Needs a clerk")),

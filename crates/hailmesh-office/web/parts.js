@@ -79,6 +79,9 @@ export function languageField(redraw) {
 export const facts = pairs =>
   el("dl", {}, ...pairs.map(([name, value]) => el("div", {}, el("dt", {}, name), el("dd", {}, value))));
 
+/** Leaves out the facts that have no value. @param {[string, Child][]} pairs */
+export const knownFacts = pairs => facts(pairs.filter(([, value]) => value));
+
 /** The place for an error. It takes no room while it is empty. */
 export const alertLine = () => el("p", { class: "alert", role: "alert" });
 

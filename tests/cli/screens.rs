@@ -52,6 +52,15 @@ scenarios! {
     a_rider_takes_a_boarding_back: "corrections.py" "a_boarding_taken_back";
     a_rider_says_that_it_sits_in_the_earlier_car: "corrections.py" "in_the_earlier_car";
     the_answer_about_an_earlier_car_names_the_fee_and_restores_its_ride: "corrections.py" "a_second_car_that_costs_a_fee";
+    both_phones_name_what_is_left_to_pay: "balances.py" "a_part_payment";
+    a_driver_gives_money_back_and_the_rider_confirms_that: "balances.py" "a_refund";
+    an_unanswered_discount_lowers_the_sum: "balances.py" "an_unanswered_discount";
+    each_ride_keeps_its_toll: "balances.py" "a_toll_outlasts_a_reload_and_another_till";
+    every_unusual_sum_gets_the_same_question: "balances.py" "unusual_sums";
+    a_button_waits_when_its_sum_has_changed: "balances.py" "a_sum_that_changes_under_a_finger";
+    a_driver_is_asked_about_an_arrival_far_from_the_pickup: "balances.py" "an_arrival_far_from_the_pickup";
+    a_cancelled_ride_keeps_its_trip_and_its_names: "stops.py" "the_same_trip_again";
+    the_destination_is_refused_as_a_stop: "stops.py" "the_destination_as_a_stop";
     every_listed_action_of_an_ordinary_ride_has_a_button: "buttons.py" "an_ordinary_ride";
     every_listed_action_of_a_ride_with_setbacks_has_a_button: "buttons.py" "setbacks";
     a_taximeter_is_chosen_and_billed_in_rupiah: "till.py" "in_rupiah";
@@ -75,6 +84,7 @@ scenarios! {
     a_booking_is_promised_and_ridden_while_the_riders_page_is_closed: "bookings.py" "promised_and_ridden";
     a_booking_says_truthfully_how_it_stands: "bookings.py" "setbacks";
     a_booking_is_cancelled_for_a_fee: "bookings.py" "reminded_and_cancelled_for_a_fee";
+    a_clerks_correction_is_shown_as_the_co_ops: "bookings.py" "corrected_by_a_clerk";
     no_fare_is_lost_between_rides_back_to_back: "evening.py" "a_busy_evening";
     a_rider_returns_after_her_driver_has_left: "evening.py" "a_late_return";
     a_driver_collects_from_a_rider_whose_phone_stays_dark: "evening.py" "a_dark_phone";

@@ -67,7 +67,8 @@ CONTRAST = """pairs => {
 def confirm_if_far(page, pressed):
     """Most scenarios arrive and finish without driving, so they answer the app's question about that with yes."""
     if pressed in ("I am here", "Finish the ride", "Saya sudah sampai", "Selesaikan perjalanan"):
-        yes = page.get_by_role("alertdialog").get_by_role("button", name=re.compile("^(Yes|Ya),"))
+        # The question about an unusual sum names that sum.
+        yes = page.get_by_role("alertdialog").get_by_role("button", name=re.compile(r"^(Yes|Ya),\D*$"))
         if yes.count():
             yes.click()
 

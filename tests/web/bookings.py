@@ -14,9 +14,11 @@ import zoneinfo
 
 from browsers import DEADLINE_S
 from coop import back
+from desk import answer, book
 from devices import DAY_MS, with_wrong_clocks
 from playwright.sync_api import expect
 from rider import look_for, sms
+from staff import Joined
 from stops import SMALL, add_stop, amount, change_to, for_passenger, look, price, start_ride
 from town import HERE, main
 
@@ -200,7 +202,7 @@ def as_any_ride(rider, driver, coop):
     ride = driver.ask("GET", "/v1/rides")["items"][0]["ride_id"]
     driver.ask("POST", f"/v1/rides/{ride}/complete", {"extra": 200})
     driver.reads("Waiting for the rider to agree")
-    rider.press("^Agree$")
+    rider.press(r"^Agree to \$")
     rider.sees("heading", f"Pay the driver .{total}")
     expect(rider.page.get_by_text("1 new")).to_be_hidden()
     look(rider, "booking-completed")
@@ -348,5 +350,51 @@ def reminded_and_cancelled_for_a_fee(town):
     driver.reads("The rider has cancelled")
 
 
+def corrected_by_a_clerk(town):
+    """A clerk raises the paid fare of a ride that was booked in the app, and then says that it did not take place."""
+    coop = town.coop(*TERMS)
+    driver, node = Joined(town, coop), Joined(town, coop, "rider")
+    asked = driver.json("enrol", "--name", "Driver One", "--licence", "L-1", "--plate", "AA-11")
+    coop.approve(asked["member"]["application"]["code"])
+    driver.standing()
+    booking = book(node, 31, follows=True)
+    short_id = booking["booking_id"][:8]
+    rider = town.app(node, viewport=SMALL)
+    coop.run("coop", "desk", "edit", short_id, "--pickup-at", "+6m")
+    rider.boarding_code()
+    driver.run("ride", "board", "--code", booking["boarding_code"])
+    driver.run("ride", "complete")
+    rider.press("^Agree to")
+    rider.sees("heading", "Pay the driver")
+    driver.run("ride", "paid")
+    rider.sees("heading", "^Paid")
+    paid = driver.json("ride", "show")["cost"]["amount"] / 100
+    rider.press("^Done")
+
+    coop.run("coop", "desk", "correct", short_id, "--total", f"{paid + 2:.2f}")
+    rider.page.reload()
+    rider.press("The co-op corrects this ride")
+    rider.look("clerk-booking")
+    rider.press("^Answer the correction")
+    rider.sees("region", "^The co-op corrects this ride")
+    rider.look("clerk-asked")
+    rider.press("^Agree to")
+    rider.reads("The co-op's correction waits for the driver")
+    expect(rider.page.get_by_text("Your correction")).to_be_hidden()
+    answer(driver, "accept", round(paid * 100) + 200)
+    rider.reads("The co-op has corrected this ride")
+    rider.reads(r"^\$2.00 left to pay")
+    rider.press("^Back$")
+    rider.reads(r"^\$2.00 left to pay")
+
+    coop.run("coop", "desk", "correct", short_id, "--total", "0", "--took-place", "no")
+    answer(driver, "accept", 0)
+    rider.reads(rf"^The driver owes you \${paid:.2f}")
+    rider.look("clerk-no-ride")
+    rider.press("^Receipt")
+    rider.reads("^Did not take place")
+    rider.reads("The co-op and the driver have both signed")
+
+
 if __name__ == "__main__":
-    main([promised_and_ridden, setbacks, reminded_and_cancelled_for_a_fee], __doc__)
+    main([corrected_by_a_clerk, promised_and_ridden, setbacks, reminded_and_cancelled_for_a_fee], __doc__)

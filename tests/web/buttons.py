@@ -34,6 +34,8 @@ CONTROLS = {
     "leave": "Find another car|In no car|Stop asking",
     "no-show": "Rider did not come|The car did not come",
     "paid": "Received in cash|Collect the fare|Record a payment",
+    "refund": "I have given back|Record a refund",
+    "confirm-refund": "I have got",
     "correct": "Correct the sum|The sum is wrong|The fee is wrong",
     "correct-payment": "Correct the payment|The payment is wrong",
     "tip": "Other",
@@ -137,6 +139,14 @@ def an_ordinary_ride(town):
     driver.press("Received in cash")
     offers_all_actions(rider, "^Paid", "paid-rider")
     offers_all_actions(driver, "^Paid", "paid-driver")
+    node.run("ride", "correct", "--total", "9.00", "--extra", "0")
+    rider.reads("The driver owes you")
+    rider.press("^Close")
+    rider.press("^Close")
+    offers_all_actions(rider, "^The driver owes you", "owed-rider")
+    offers_all_actions(driver, "^You owe the rider", "owed-driver")
+    driver.press("^I have given back")
+    offers_all_actions(rider, "^Settled", "refunded-rider")
     driver.press("^Done")
     offers_all_actions(driver, "^Today", "home")
 
@@ -166,7 +176,7 @@ def setbacks(town):
     node.run("ride", "end")
     offers_all_actions(rider, "^The ride has ended", "claim")
     offers_all_actions(driver, "^Collect", "claim-driver")
-    node.run("ride", "correct", "--total", "30")
+    node.run("ride", "correct", "--total", "30", "--sure")
     rider.reads("The driver corrects this ride")
     offers_all_actions(rider, "^The ride has ended", "correction")
     driver.reads("Your correction waits")

@@ -31,9 +31,9 @@ def car(town, plate, *args, tariff=TARIFF):
     return town.node("driver", "--at", AT, "--tariff", tariff, *args, **settings)
 
 
-def booked(town, *args):
+def booked(town, *args, tariff=TARIFF):
     """The nodes of a driver and of a rider, and the rider's phone, once the car is on its way."""
-    driver = car(town, "AA-11", *args)
+    driver = car(town, "AA-11", *args, tariff=tariff)
     rider = town.node("rider", "--at", AT, "--bootstrap", driver.run("invite"))
     phone = town.app(rider, **SMALL)
     phone.book()
@@ -115,6 +115,7 @@ def a_mistyped_sum(town):
     driver.sees("button", "^Something is wrong")
     driver.look("correct-collect")
     correct_at_the_till(driver, "8130", r"^Propose \$81.30", "correct-till")
+    driver.press(r"^Yes, \$81.30 is right")
     sees_correction(rider, "AA-11", "13.80", "81.30")
     rider.look("correct-asked")
     driver.reads("Your correction waits")

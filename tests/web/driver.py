@@ -481,7 +481,7 @@ def claims_on_android(town):
     passenger.look("rider-claim")
     passenger.press(rf"^Agree to \${claimed['amount'] / 100:.2f}")
     passenger.sees("heading", "Pay the driver")
-    phone.sees("button", "^Elm Street 5.*Not paid")
+    phone.sees("button", "^Elm Street 5.*left to pay")
     assert node.json("ride", "show")["cost"] == claimed
     phone.press("Back")
     phone.press("Go offline")

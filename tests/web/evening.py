@@ -122,7 +122,7 @@ def finish(ride, has_toll=False):
         ride.cents += TOLL_CENTS
     tap(ride.driver, "Finish the ride")
     if has_toll:
-        ride.rider.press("^Agree$")
+        ride.rider.press(r"^Agree to \$")
 
 
 def collect(ride, button="Received in cash", while_asked=True):

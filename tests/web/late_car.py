@@ -2,9 +2,11 @@
 
 from playwright.sync_api import expect
 from taximeter import SMALL
-from town import WAITING_MAP_SHARE, main
+from town import UNCOVERED, WAITING_MAP_SHARE, main
 
 QUESTION = r"^Another car, \d+ min away, for \$[\d.]+ instead of \$[\d.]+\?"
+# A phone of 360 by 740 px at text sizes of 115 %, 130 % and 150 %.
+LARGE_TEXT_SIZES = [(313, 643), (277, 569), (240, 493)]
 
 
 def a_dearer_car(town):
@@ -22,7 +24,8 @@ def a_dearer_car(town):
     rider.sees("heading", r"^Your car is about \d+ min late")
     rider.look("late-car")
 
-    dearer = town.driver(node, "--tariff", "base=4.50", "--accept", "ask", HAILMESH_DRIVER__VEHICLE__PLATE="BB-22")
+    vehicle = {"HAILMESH_DRIVER__VEHICLE__PLATE": "BB-22", "HAILMESH_DRIVER__VEHICLE__MODEL": "Volkswagen Caddy Maxi"}
+    dearer = town.driver(node, "--tariff", "base=4.50", "--accept", "ask", **vehicle)
     rider.reads(QUESTION)
     expect(rider.find("button", "^Take it")).to_be_enabled()
     rider.look("late-question")
@@ -47,6 +50,10 @@ def a_dearer_car(town):
     rider.boarding_code()
     rider.look("late-changed")
     rider.reads("BB-22")
+    for width, height in LARGE_TEXT_SIZES:
+        rider.page.set_viewport_size({"width": width, "height": height})
+        rider.page.screenshot(path=str(town.pictures / f"late-changed-{width}.png"))
+        assert rider.find("status", "Boarding code").evaluate(UNCOVERED), width
     expect(rider.find("button", "^Keep mine")).to_be_hidden()
 
 

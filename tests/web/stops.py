@@ -13,6 +13,7 @@ from app import SPEAK
 from coop import back
 from playwright.sync_api import expect
 from rider import CAR, look_for, rider_of, sms
+from together import go_to
 from town import AT, main
 
 SMALL = {"width": 360, "height": 640}
@@ -162,7 +163,7 @@ def whole_ride(rider, driver, verifier):
     stop_by_stop(rider, driver, pins)
     total = changes(rider, driver, agreed)
     driver.press("Finish the ride")
-    rider.press("^Agree$")
+    rider.press(r"^Agree to \$")
     rider.sees("heading", f"Pay the driver {re.escape(total)}")
     rider.press("^Receipt")
     rider.reads("Both agreed to a change")
@@ -252,6 +253,57 @@ def for_someone_else(town):
     driver.sees("button", "Finish the ride")
 
 
+def the_same_trip_again(town):
+    """A ride for someone else, from another place and with a stop, is cancelled after a reload."""
+    car = town.node("driver", "--at", AT, **CAR)
+    _, rider = rider_of(town, car, viewport=SMALL)
+    rider.locate()
+    rider.page.get_by_role("searchbox").fill("Riverside")
+    rider.press("^Riverside")
+    for_passenger(rider)
+    rider.press("Choose their pickup")
+    look_for(rider, "Ash Street")
+    add_stop(rider, "Cedar Street")
+    rider.press("^Add a stop")
+    look_for(rider, "Riverside")
+    rider.reads("on your route already")
+    rider.press("Ask for this ride")
+    rider.boarding_code()
+    rider.page.reload()
+    rider.press("^Cancel ride")
+    rider.press("^Yes, cancel")
+    rider.press("Look again")
+    rider.sees("heading", "^Riverside")
+    rider.sees("button", "Ask for this ride")
+    rider.reads("^From Ash Street")
+    rider.sees("button", "^Remove Cedar Street")
+    rider.sees("button", "For Passenger <b>")
+    rider.press("^Back$")
+    go_to(rider, "My rides")
+    rider.press("^Riverside.*Cancelled by the rider")
+    expect(rider.find("article", "Receipt")).to_contain_text("To Riverside")
+
+
+def the_destination_as_a_stop(town):
+    car = town.node("driver", "--at", AT, **CAR)
+    _, rider = rider_of(town, car, viewport=SMALL)
+    rider.locate()
+    rider.page.get_by_role("searchbox").fill("Riverside")
+    rider.press("^Riverside")
+    rider.press("Ask for this ride")
+    car.run("ride", "board", "--code", rider.boarding_code())
+    rider.press("Change the route")
+    rider.press("^Add a stop")
+    look_for(rider, "Riverside")
+    rider.reads("on your route already")
+    rider.look("change-same-stop")
+    add_stop(rider, "Midtown")
+    rider.press("^Add a stop")
+    look_for(rider, "Midtown")
+    rider.reads("on your route already")
+    expect(rider.page.get_by_role("button", name="Remove")).to_have_count(1)
+
+
 def an_earlier_driver(town, released):
     program, town.program = town.program, released
     car = town.node("driver", "--at", AT, **CAR)
@@ -274,4 +326,5 @@ def an_earlier_driver(town, released):
 
 
 if __name__ == "__main__":
-    main([on_native_nodes, in_browsers, for_someone_else, an_earlier_driver], __doc__)
+    trips = [for_someone_else, the_same_trip_again, the_destination_as_a_stop]
+    main([on_native_nodes, in_browsers, *trips, an_earlier_driver], __doc__)

@@ -97,6 +97,14 @@ def in_rupiah(town):
     rider.press("^Struk")
     rider.reads(r"Tagihan Rp\s17\.000 ditolak. Tagihan Rp\s16\.000 ditolak")
 
+    driver.press("^Ada yang salah")
+    driver.press("^Jumlahnya salah")
+    driver.type_sum("14300")
+    driver.reads(r"dari Rp\s18\.300")
+    driver.look("till-correction-rounded")
+    driver.press(r"Rp\s18\.000")
+    driver.sees("heading", r"mengembalikan Rp\s1\.000")
+
 
 if __name__ == "__main__":
     main([in_rupiah], __doc__)

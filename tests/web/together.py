@@ -194,8 +194,9 @@ def read_receipt(phone, role, paid, way, verifier):
     phone.look(f"history-{role}")
     phone.press("^Elm Street")
     receipt = phone.find("article", "Receipt")
-    for text in "To Elm Street", "Tip ₹25", f"Total {paid}", f"Paid {way} {paid}", "both signed":
+    for text in "To Elm Street", "Tip, on top ₹25", f"Received {way} {paid}", "both signed":
         expect(receipt).to_contain_text(text)
+    expect(receipt.get_by_role("status")).to_have_text("Paid")
     phone.look(f"receipt-{role}")
     proven = phone.saved_receipt(verifier)
     assert "valid receipt" in proven and paid[1:] in proven, proven

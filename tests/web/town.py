@@ -207,7 +207,7 @@ class Phone:
         """Types a toll at the till, and returns to the drive."""
         self.press("^Toll or extra")
         self.type_sum(keys)
-        self.press("^Back$")
+        self.press("^Keep it for the bill")
 
     def take_payment(self, button="Received in cash"):
         """Confirms the payment, and leaves the till."""

@@ -41,7 +41,10 @@ export const actOnSum = (work, onretype) =>
       open = {
         moment: moment(),
         doubt: error.said,
-        confirm: () => act(() => Promise.resolve(work(true)).finally(close)),
+        confirm: () => {
+          close();
+          return act(() => work(true));
+        },
         retype: () => {
           close();
           onretype?.();

@@ -41,7 +41,7 @@ export function claimPanel(ride, payment, details, disabled) {
   const excess = excessWords(ride);
   const isWithinFare = ride.state === "completed" && !isByTaximeter && ride.account && !excess;
   const sum =
-    isWithinFare && !details?.objections.length
+    isWithinFare && !isCarInDoubt(details)
       ? t("The driver asks {price}", { price: money(claimed) })
       : t("The driver claims {price}. You have not agreed to that.", { price: money(claimed) });
   const terms =

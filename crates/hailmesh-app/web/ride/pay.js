@@ -1,5 +1,5 @@
 // How the rider pays: cash or the driver's bank code, a tip, and the driver's word on what has changed hands.
-import { leftToPay, movementsOf } from "../account.js";
+import { leftToPay, movementsOf, toRefund } from "../account.js";
 import { act } from "../actions.js";
 import { confirmRefund, giveTip } from "../actions/record.js";
 import { actOnSum } from "../actions/unusual.js";
@@ -28,8 +28,8 @@ const panel = { typingFor: "", copied: "" };
  */
 export function payPanel(ride, { payment, details }, shown) {
   const content = payment && [
-    confirmation(movementsOf(payment)),
     refundButton(ride, { payment, details }),
+    confirmation(movementsOf(payment)),
     ways(ride, payment, isListed(details, "tip"), shown),
   ];
   return h("div", { key: "pay", class: "pay" }, content);
@@ -69,12 +69,14 @@ export function refundButton(ride, { payment, details }) {
 /** @type {(ride: RideJson, payment: PaymentJson, mayTip: boolean, shown?: Money) => unknown} */
 function ways(ride, payment, mayTip, shown) {
   const [{ total, cash, payee, supported }, due] = [payment, leftToPay(payment)];
-  if (!due) return null;
+  const tipRow = total && supported && mayTip && ride.state === "completed" && tips(ride, total, payment);
+  // A rider may leave the driver what is to be given back.
+  if (!due) return toRefund(payment) && h("div", null, tipRow);
   const inCash = cash?.amount ? cash : due;
   const isNamed = shown && money(inCash) === money(shown);
   const rounding = roundingWords(inCash, due);
   return [
-    h("div", null, total && supported && mayTip && ride.state === "completed" && tips(ride, total, payment)),
+    h("div", null, tipRow),
     !isNamed && h("div", { class: "way" }, sumLine(t("In cash"), inCash), rounding && h("small", null, rounding)),
     payee &&
       h(

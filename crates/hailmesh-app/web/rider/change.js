@@ -32,13 +32,14 @@ export function changeScreen(ride) {
   const onMap = { things, scene: `change ${trip.seeks}`, points: [from ?? [], things.pins].flat() };
   if (trip.seeks !== "to") return { ...whereScreen(), chip: null, ...onMap };
   const onback = () => openAside(ride, "");
-  const waiting = state.error
-    ? h("button", { onclick: () => editChange({}) }, t("Try again"))
-    : h(
-        "p",
-        { class: "soft", role: "status" },
-        isEdited ? t("Loading…") : t("You see the new price before you agree."),
-      );
+  const waiting =
+    state.error && isEdited
+      ? h("button", { onclick: () => editChange({}) }, t("Try again"))
+      : h(
+          "p",
+          { class: "soft", role: "status" },
+          isEdited ? t("Loading…") : t("You see the new price before you agree."),
+        );
   return {
     ...onMap,
     bar: back(onback),

@@ -44,9 +44,11 @@ export function comingScreen(ride) {
   const wait = isHere && !earlyTitle(ride) ? waiting(ride) : null;
   const needsLongCode = Boolean(ride.silent) || isDeskSilent(ride);
   const question = dearerCar(ride);
+  const change = nearerCar(ride) ?? carChange(state.details);
   const offersSearch = !question && (delayed || doubtOf(ride) === "silent");
   return {
-    role: { class: "sheet low waiting" },
+    // The news of another car must not push the boarding code behind the buttons.
+    role: { class: change ? "sheet low changed" : "sheet low waiting" },
     things: { ...carOnMap(ride), pins: pickup ? [pickup] : [], ...course },
     scene: `coming ${area ? "area" : "car"}`,
     points: [area ? extent(area) : (car ?? []), pickup ?? []].flat(),
@@ -55,7 +57,7 @@ export function comingScreen(ride) {
         "div",
         { class: "lines" },
         heading(`coming ${isHere}`, earlyTitle(ride) || title(ride)),
-        nearerCar(ride) ?? carChange(state.details),
+        change,
         positionNote(ride),
         screenAdvice(ride),
         wait?.clock,

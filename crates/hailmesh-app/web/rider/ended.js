@@ -81,7 +81,7 @@ export function endedScreen(ride) {
  * @param {RideJson | null} ride
  */
 export const hasOrderLapsed = ride =>
-  state.order?.order_state === "failed" && (!ride || (ride.state === "cancelled" && !ride.claimed));
+  state.order?.order_state === "failed" && (!ride || (ride.state === "cancelled" && !ride.claimed && !ride.corrected));
 
 /**
  * No car is fetched for a rider who may have gone long ago.

@@ -26,7 +26,7 @@ def correct(page):
     expect(page.get_by_role("dialog")).to_contain_text("without grouping")
     total.fill("5,3")
     press("^Propose the correction")
-    expect(card).to_contain_text("$5.30 Corrected")
+    expect(card).to_contain_text("$5.30 left to pay")
     press(r"^Agree to \$7\.30")
     expect(card).to_contain_text(re.compile(r"\$7\.30 Corrected.*\$7\.30 left to pay"))
     expect(page).to_have_title("Staff")

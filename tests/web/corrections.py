@@ -244,10 +244,13 @@ def a_dead_phone_at_the_pickup(town):
     driver.type_sum("2460")
     driver.look("correct-state-sum")
     driver.press(r"^Propose \$24.60")
+    driver.press(r"^Yes, \$24.60 is right")
     rider.press(r"^Agree to \$24.60")
     rider.sees("heading", r"Pay the driver \$24.60")
     driver.take_payment()
-    expect(driver.find("heading", "^Today")).to_contain_text("$24.60")
+    # The hour may have crossed midnight.
+    driver.press("^Earnings")
+    expect(driver.page.locator(".drive-week")).to_contain_text("$24.60")
 
 
 def a_forgotten_ride(town):

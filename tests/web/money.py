@@ -78,7 +78,8 @@ def ride_in_rupiah(browser, driver, rider, folder):
     d.press("Mulai perjalanan")
     d.press("^Tol atau biaya tambahan")
     d.page.get_by_label("Tol atau biaya tambahan").fill("2.500")
-    d.press("^Kirim tagihan")
+    d.press("^Simpan untuk tagihan")
+    d.press("Selesaikan perjalanan")
 
     total = fare // 100 + 2500
     r.sees("heading", "^Driver menagih")

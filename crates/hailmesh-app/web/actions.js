@@ -70,7 +70,7 @@ export function openSubpage(page, subject) {
 
 /**
  * Calls an operation of the present ride; its answer is the ride as it is then.
- * @param {"accept" | "arrive" | "board-unconfirmed" | "cancel" | "decline" | "dispute" | "end" | "end-as-agreed"
+ * @param {"accept" | "board-unconfirmed" | "cancel" | "decline" | "dispute" | "end" | "end-as-agreed"
  *   | "confirm-boarding" | "leave" | "no-show" | "withdraw-bill"} operation
  * @param {Pick<Arguments, "query" | "body">} [given]
  */

@@ -1,11 +1,12 @@
 // What a driver offers, bills and is paid to.
-import { pause } from "../actions.js";
+import { act, pause } from "../actions.js";
 import { callWithWarning } from "../api.js";
 import { askNode, isRefusal } from "../client.js";
 import { isBillDeclined } from "../ride-states.js";
 import { remember } from "../settings.js";
-import { assign, state } from "../store.js";
+import { assign, state, updateRide } from "../store.js";
 import { rereadCoop } from "./coop.js";
+import { sendNewestFix } from "./position.js";
 import { refresh } from "./refresh.js";
 import { keepToll } from "./tolls.js";
 
@@ -29,6 +30,16 @@ export async function changeOffer(change) {
 export async function setHidesStart(hidden) {
   assign({ hidesStart: (await askNode("PUT /v1/offer/start", { body: { hidden } })).hidden });
 }
+
+/**
+ * Waiting counts only if the node knows that the car is at the pickup.
+ * @param {RideJson} ride
+ */
+export const reportArrival = ({ ride_id: id }) =>
+  act(async () => {
+    await sendNewestFix();
+    updateRide(await askNode("POST /v1/rides/{id}/arrive", { id }));
+  });
 
 /**
  * @param {RideJson} ride

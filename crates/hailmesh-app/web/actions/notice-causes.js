@@ -70,7 +70,7 @@ const RIDE_NOTICE_CAUSES = {
   boarding_taken_back: () => duringRide() && !state.details?.on_riders_word,
   earlier_code: () => duringRide() && isListed(state.details, "confirm-boarding"),
   arrived_elsewhere: () => state.ride?.state === "arrived" && !state.ride.cancel_fee?.amount,
-  arrival_too_far: ageMs => beforeBoarding() && (state.details?.pickup_away_m || ageMs < READING_DELAY_MAX_MS),
+  arrival_too_far: () => beforeBoarding() && state.details?.pickup_away_m,
   left_other_vehicle: () => !["in_progress", "completed"].includes(state.ride?.state ?? ""),
   ended_unsigned: forItsTime,
   wrong_passenger: () => !hasWrongPassenger(),

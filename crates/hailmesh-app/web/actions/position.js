@@ -112,11 +112,18 @@ export function stopFollowing() {
 /** A fix that comes too soon after the last one waits for its turn. */
 async function send() {
   if (isResting || !isUnsent || !newest) return;
-  [isResting, isUnsent] = [true, false];
+  isResting = true;
   setTimeout(() => {
     isResting = false;
     send();
   }, REPORT_INTERVAL_MS);
+  await sendNewestFix();
+}
+
+/** Gives the node a fix that still waits for its turn, before a step that it judges by the position. */
+export async function sendNewestFix() {
+  if (!isUnsent || !newest) return;
+  isUnsent = false;
   await askNode("PUT /v1/position", { body: { ...newest, sure: true } }).catch(
     () => (isUnsent ||= fix.quality === "good"),
   );

@@ -1,6 +1,6 @@
 // On the way to the rider.
-import { stepRide } from "../actions.js";
 import { depart, departureAhead } from "../actions/departure.js";
+import { reportArrival } from "../actions/driver.js";
 import { heading } from "../parts.js";
 import { isListed } from "../ride-states.js";
 import { unpaidRow } from "../ride/collect.js";
@@ -69,7 +69,7 @@ const underWay = ride => ({
           {
             class: "main",
             disabled: isOff(`pickup ${ride.ride_id}`),
-            onclick: () => askIfFar(ride, "arrive", () => stepRide("arrive")),
+            onclick: () => askIfFar(ride, "arrive", () => reportArrival(ride)),
           },
           t("I am here"),
         ),

@@ -1,6 +1,7 @@
 // Asks before a step that cannot be taken back.
 import { stepRide } from "../actions.js";
 import { metresShortOf } from "../actions/guidance.js";
+import { fix } from "../actions/position.js";
 import { money } from "../money.js";
 import { heading } from "../parts.js";
 import { t, way } from "../say.js";
@@ -39,9 +40,9 @@ export function askFirst(ride, ending) {
  * @param {() => Promise<void>} take
  */
 export function askIfFar(ride, step, take) {
-  // The node also knows a position that does not come from this phone.
-  const awayM =
-    step === "arrive" ? metresShortOf(ride.pickup) || state.details?.pickup_away_m : metresShortOf(ride.drop);
+  // The node's position is older than a good fix of this phone, but may be the only one.
+  const byNode = step === "arrive" && fix.quality !== "good" && state.details?.pickup_away_m;
+  const awayM = byNode || metresShortOf(step === "arrive" ? ride.pickup : ride.drop);
   if (!awayM || (step === "arrive" && state.details?.at_pickup)) return void take();
   open = { moment: momentOf(ride), step, take, awayM };
   redraw();

@@ -2,6 +2,7 @@
 
 use serde_json::json;
 
+use crate::account::cell;
 use crate::process::{FROM, Node, Place, TO, texts};
 
 /// A ride by the taximeter whose passenger is on board.
@@ -37,8 +38,7 @@ fn a_mistyped_sum_and_payment_are_corrected_and_every_record_says_so() {
     assert_eq!((&signed["cost"]["amount"], &signed["price"]["basis"]), (&json!(980), &json!("correction")));
     place.wait_shown(&driver, "9.80 USD, corrected");
 
-    let warning = texts(&place.run(&["ride", "paid", "--amount", "980"])).1;
-    assert!(warning.contains("980.00 USD is far from the 9.80 USD that is due"), "{warning}");
+    place.says(&driver, &["ride", "paid", "--amount", "980", "--sure"]);
     assert_eq!(place.json(0, &["ride", "correct", "--paid", "9.80"])["paid"]["amount"]["amount"], 980);
     let day = place.json(0, &["earnings"])["items"][0].take();
     assert_eq!(
@@ -54,13 +54,9 @@ fn a_mistyped_sum_and_payment_are_corrected_and_every_record_says_so() {
             .0
             .contains("corrected that ending: the ride took place, for 9.80")
     );
-    for (command, mark) in [(&["export"][..], ",true"), (&["statement", "--from", "2020-01-01"], ",yes")] {
+    for (command, mark) in [(&["export"][..], "true"), (&["statement", "--from", "2020-01-01"], "yes")] {
         let table = place.says(&driver, command);
-        let rows: Vec<_> = table.lines().map(str::trim_end).collect();
-        assert!(
-            rows[0].ends_with(",corrected") && rows[1].ends_with(mark) && rows[1].contains(",9.80,"),
-            "{table}"
-        );
+        assert!(cell(&table, "corrected") == mark && table.contains(",9.80,"), "{table}");
     }
     let statement = place.says(&driver, &["statement", "--from", "2020-01-01"]);
     let reading = hailmesh_coop::StatementReading::of(statement.as_bytes());

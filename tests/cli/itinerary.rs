@@ -23,7 +23,21 @@ impl Place {
         let events = Node::spawn(self.command(&["events", "--after", "0", "--json"]));
         let event =
             events.wait_stdout(|line| line.contains("fare_disputed") || line.contains("\"completed\""));
-        self.json(0, &["ride", if event.contains("fare_disputed") { "accept" } else { "show" }])
+        if event.contains("fare_disputed") { self.accept_total() } else { self.json(0, &["ride", "show"]) }
+    }
+
+    /// Accepts the bill that this rider's node shows.
+    pub(crate) fn accept_total(&self) -> Value {
+        let total = self.json(0, &["ride", "show"])["total"].take();
+        let currency = total["currency"]
+            .as_str()
+            .expect("a bill")
+            .parse::<hailmesh_types::Currency>()
+            .expect("a currency");
+        self.json(
+            0,
+            &["ride", "accept", "--total", &currency.written(total["amount"].as_u64().expect("a sum"))],
+        )
     }
 }
 

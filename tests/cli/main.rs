@@ -1,6 +1,7 @@
 //! Tests with real processes of the `hailmesh` program: the example with two terminals,
 //! killed processes, exit codes, bad input, logs, and faults of the machine.
 
+mod account;
 mod app;
 mod bad_input;
 mod bookings;

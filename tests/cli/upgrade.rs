@@ -74,8 +74,11 @@ fn opens_whole(release: &str) {
         let home = unpack(&place, release, role);
         let untouched = files(&home);
         let said = diagnosis(&place, &home);
-        let outlook =
-            if matches!(release, "62d4a77" | "09f21f6") { "opens" } else { "the next start migrates it" };
+        let outlook = if matches!(release, "62d4a77" | "09f21f6" | "5e4da11") {
+            "opens"
+        } else {
+            "the next start migrates it"
+        };
         assert!(said.starts_with("ok") && said.ends_with(outlook), "{said}");
         assert!(files(&home) == untouched, "doctor has changed the home");
 
@@ -152,6 +155,11 @@ fn homes_of_62d4a77_open_whole() {
 #[test]
 fn homes_of_09f21f6_open_whole() {
     opens_whole("09f21f6");
+}
+
+#[test]
+fn homes_of_5e4da11_open_whole() {
+    opens_whole("5e4da11");
 }
 
 #[test]

@@ -60,6 +60,12 @@ fn the_co_op_of_09f21f6_opens_whole() {
     opens_whole("09f21f6");
 }
 
+#[test]
+#[cfg_attr(any(lacks = "faketime", lacks = "namespaces"), ignore = "needs faketime, user namespaces and ip")]
+fn the_co_op_of_5e4da11_opens_whole() {
+    opens_whole("5e4da11");
+}
+
 fn opens_whole(release: &str) {
     let mut place = Place::new("unused");
     let mut tar = Command::new("tar");

@@ -7,7 +7,7 @@ from statements import AMOUNT, Refused, Statement, canonical, f, need, network_i
 
 PHRASES = "on-my-way i-am-here where-are-you two-minutes running-late cannot-find-you please-call ok thank-you"
 PHRASE_NAMES = dict(enumerate([*PHRASES.split(), "left-something"], 1))
-METHODS = {1: "cash", 2: "transfer"}
+METHODS = {1: "cash", 2: "transfer", 3: "card", 4: "account"}
 TEXTS = {2: ("text", 600), 7: ("pickup", 200), 8: ("drop", 200)}
 STEPS = {1: "proposes", 2: "agrees", 3: "declines"}
 PASSENGER = {0: "not-aboard", 1: "aboard", 2: "alighted"}
@@ -49,6 +49,17 @@ def correcting_note(kind, content):
     return paid and paid | {"corrected": True}
 
 
+def totals(content):
+    """P36.2: what a note of type 21 says."""
+    need(len(content) in (26, 58), "P26.2", "neither 26 nor 58 bytes")
+    step, method = content[0], METHODS.get(content[1])
+    paid, tipped, returned = (amount(content[at : at + 8]) for at in (2, 10, 18))
+    need(1 <= step <= 4 and max(tipped, returned) <= paid, "P26.2", "out of bounds")
+    sums = {"paid": paid, "tipped": tipped, "returned": returned, "to": content[26:].hex() or None}
+    what = {"of": "payment" if step <= 2 else "refund", "corrected": step % 2 == 0, "method": method}
+    return method and sums | what
+
+
 def says(note):
     """P26.2; nothing for what only a later release knows."""
     kind, content = note["type"], note["content"]
@@ -80,6 +91,10 @@ def says(note):
         return route_note(kind, content)
     if 18 <= kind <= 20:
         return correcting_note(kind, content)
+    if kind == 21:
+        return totals(content)
+    if kind == 22:
+        return {"refund_confirmed": amount(content)}
     if kind == 11 and content:
         return {"live": content[16:32].hex(), "key": content[:16].hex(), "site": site(content[32:])}
     return {"live": None} if kind == 11 else None

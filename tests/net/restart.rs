@@ -77,7 +77,7 @@ async fn a_crash(of: Role, after: Step) {
 async fn propose(ride: &Ride, driver: &Person, rider: &Person) {
     let seen = rider.node.last_event_id();
     let figures = Completion { extra: Some(Amount::from_minor(TOLL).unwrap()), ..Completion::default() };
-    driver.execute(Action::Complete(ride.at_driver, figures)).await;
+    driver.execute(Action::Complete(ride.at_driver, figures).confirmed()).await;
     rider
         .event("the fare to be asked for", seen, |event| match event {
             NodeEvent::Market(Event::FareDisputed { ride: of, .. }) if *of == ride.at_rider => Some(()),

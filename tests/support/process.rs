@@ -25,7 +25,7 @@ const UNLINKED_CRATES: [&str; 4] = ["hailmesh_fuzz", "hailmesh_model", "hailmesh
 pub fn built_program() -> PathBuf {
     static CHECKED: LazyLock<PathBuf> = LazyLock::new(|| {
         let this = std::env::current_exe().expect("this program has a path");
-        let folder = this.parent().and_then(Path::parent).expect("target/PROFILE/deps/PROGRAM");
+        let folder = this.ancestors().nth(5).expect("target/PROFILE/build/PACKAGE/HASH/out/PROGRAM");
         let program = folder.join(format!("hailmesh{}", std::env::consts::EXE_SUFFIX));
         let workspace = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
         if let Some(source) = newer_source(&program, &workspace) {
@@ -38,7 +38,7 @@ pub fn built_program() -> PathBuf {
 }
 
 /// A source file of the program that has changed since its build. The compiler lists the sources of each library in a
-/// file `deps/NAME-HASH.d`, with paths from the root of the workspace.
+/// file `build/PACKAGE/HASH/out/NAME-HASH.d`, with paths from the root of the workspace.
 #[must_use]
 pub fn newer_source(program: &Path, workspace: &Path) -> Option<PathBuf> {
     let changed_at = |path: &Path| path.metadata().and_then(|it| it.modified()).ok();
@@ -47,7 +47,13 @@ pub fn newer_source(program: &Path, workspace: &Path) -> Option<PathBuf> {
         let library = name.split('-').next().unwrap_or_default();
         library.starts_with("hailmesh") && !UNLINKED_CRATES.contains(&library)
     };
-    let lists = fs::read_dir(program.with_file_name("deps")).ok()?.flatten().map(|entry| entry.path());
+    let entries =
+        |folder: PathBuf| fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path());
+    let is_ours = |package: &PathBuf| {
+        package.file_name().is_some_and(|name| name.to_string_lossy().starts_with("hailmesh"))
+    };
+    let builds = entries(program.with_file_name("build")).filter(is_ours).flat_map(entries);
+    let lists = builds.flat_map(|build| entries(build.join("out")));
     let lists = lists.filter(|list| list.extension().is_some_and(|ending| ending == "d"));
     let lists = lists.filter(|list| list.file_name().and_then(|name| name.to_str()).is_some_and(is_linked));
     // The lists of unit tests and of Clippy name no library.

@@ -184,14 +184,16 @@ fn a_cycle_is_found_through_groups_and_re_exports() {
 /// The compiler warns of each use of a deprecated name, so only these files can have one.
 #[test]
 fn superseded_names_stay_in_compat() {
-    // A variant of a released enum holds a superseded type, a `match` lists all variants of that enum, or libp2p has
-    // deprecated an event without a successor.
+    // A variant of a released enum holds a superseded type, a `match` lists all variants of that enum, or a library has
+    // deprecated what we need: libp2p an event without a successor, and age the keys of stored backups.
     let holders = [
         "crates/hailmesh-market/src/action.rs",
         "crates/hailmesh-market/src/driver/mod.rs",
         "crates/hailmesh-market/src/rider/mod.rs",
         "crates/hailmesh-node/src/error.rs",
         "crates/hailmesh-net/src/nat/load.rs",
+        "crates/hailmesh-office/src/backup.rs",
+        "tests/cli/coop/backups.rs",
     ];
     let mut violations = Violations::default();
     for file in

@@ -1,5 +1,6 @@
 // Generated from docs/openapi.json, which describes each field. Do not edit: run `npm run --prefix .ci/linters schema`.
 
+export type BalanceState = "unknown" | "settled" | "rider_owes" | "driver_owes" | "claimed";
 export type MessageArg = number | boolean | string | MessageListItem[] | Money | Message;
 export type MessageListItem = string | Message;
 export type BookingState =
@@ -47,6 +48,7 @@ export type EventJson =
   | PeersEvent
   | ProblemEvent;
 export type RideJson = RideSummary & {
+  account?: AccountJson | null;
   asked: number;
   boarding_code?: string | null;
   boarding_secret?: string | null;
@@ -182,6 +184,7 @@ export interface Answers {
   "GET /v1/me": MeJson;
   "PUT /v1/me": DoneJson;
   "GET /v1/money": ReadMoneyJson;
+  "GET /v1/money/total": TotalJson;
   "GET /v1/node": NodeJson;
   "GET /v1/offer": OwnOfferJson;
   "PUT /v1/offer": ProfileJson;
@@ -221,6 +224,7 @@ export interface Answers {
   "POST /v1/rides/{id}/accept": RideJson;
   "POST /v1/rides/{id}/allow-fare": RideJson;
   "POST /v1/rides/{id}/arrive": RideJson;
+  "GET /v1/rides/{id}/bill-preview": TotalJson;
   "POST /v1/rides/{id}/board": RideJson;
   "POST /v1/rides/{id}/board-unconfirmed": RideJson;
   "POST /v1/rides/{id}/cancel": RideJson;
@@ -232,6 +236,7 @@ export interface Answers {
   "POST /v1/rides/{id}/complaint": VouchedJson;
   "POST /v1/rides/{id}/complete": RideJson;
   "POST /v1/rides/{id}/confirm-boarding": RideJson;
+  "POST /v1/rides/{id}/confirm-refund": PaymentJson;
   "POST /v1/rides/{id}/correct": RideJson;
   "POST /v1/rides/{id}/correct-payment": PaymentJson;
   "POST /v1/rides/{id}/counter": RideJson;
@@ -259,6 +264,7 @@ export interface Answers {
   "PUT /v1/rides/{id}/push-token": DoneJson;
   "POST /v1/rides/{id}/rate": RideJson;
   "GET /v1/rides/{id}/receipt": ReceiptJson;
+  "POST /v1/rides/{id}/refund": PaymentJson;
   "POST /v1/rides/{id}/tip": PaymentJson;
   "POST /v1/rides/{id}/withdraw-bill": RideJson;
   "GET /v1/route": RouteJson;
@@ -274,6 +280,8 @@ export interface BookingsJson {
   time_zone?: string | null;
 }
 export interface BookingJson {
+  asked_by_coop?: Money | null;
+  balance?: BalanceJson | null;
   boarding_code?: string | null;
   boarding_secret?: string | null;
   booking_id: string;
@@ -319,6 +327,10 @@ export interface BookingJson {
 export interface Money {
   amount: number;
   currency: string;
+}
+export interface BalanceJson {
+  state: BalanceState;
+  sum?: Money | null;
 }
 export interface Point {
   lat: number;
@@ -474,12 +486,15 @@ export interface EarnedJson {
   completed: number;
   corrected?: Money | null;
   driver_signed?: Money | null;
+  left_to_pay?: Money | null;
   rides: number;
   taximeter_sum?: Money | null;
   tips: Money;
+  to_refund?: Money | null;
   total: Money;
 }
 export interface EarnedRideJson {
+  balance?: BalanceJson | null;
   claimed: Money;
   corrected?: boolean;
   created_ms: number;
@@ -616,6 +631,7 @@ export interface ExportJson {
 }
 export interface RideSummary {
   agreement?: string | null;
+  balance?: BalanceJson | null;
   cancelled_by?: string | null;
   claimed?: Money | null;
   cost?: Money | null;
@@ -628,12 +644,40 @@ export interface RideSummary {
   role: "driver" | "rider" | "relay";
   state: RideState;
 }
+export interface AccountJson {
+  balance: BalanceJson;
+  due?: Money | null;
+  excess?: Money | null;
+  is_paid: boolean;
+  movements: MovementJson[];
+  owed?: SumJson | null;
+  paid?: Money | null;
+  proposals: SumJson[];
+  refunded?: Money | null;
+  tip: Money;
+}
+export interface MovementJson {
+  at: string;
+  kind: string;
+  method?: string | null;
+  signers: string;
+  sum: Money;
+}
+export interface SumJson {
+  basis: string;
+  extras: Money;
+  fare: Money;
+  signers: string;
+  took_place: boolean;
+  total: Money;
+}
 export interface ContactJson {
   name: string;
   note: string;
   phone: string;
 }
 export interface EndingJson {
+  by_coop?: boolean;
   extras: Money;
   took_place: boolean;
   total: Money;
@@ -701,7 +745,9 @@ export interface FeedJson {
 }
 export interface FeedEntryJson {
   agreement?: string | null;
+  asked?: Money | null;
   at: string;
+  balance?: BalanceJson | null;
   bill?: Money | null;
   boarding?: string | null;
   boarding_code?: string | null;
@@ -715,10 +761,14 @@ export interface FeedEntryJson {
   order_reason?: string | null;
   order_state?: OrderState;
   paid?: Money | null;
+  proposed?: Money | null;
+  refund_confirmed?: boolean;
+  refunded?: Money | null;
   ride_id: string;
   signed?: Money | null;
   state: RideState;
   taximeter?: boolean;
+  tip?: Money | null;
   vehicle?: VehicleJson | null;
 }
 export interface HoursJson {
@@ -762,6 +812,10 @@ export interface ReadMoneyJson {
   currency: string;
   digits: number;
   text: string;
+}
+export interface TotalJson {
+  exact: Money;
+  total: Money;
 }
 export interface NodeJson {
   addresses: string[];
@@ -1045,6 +1099,7 @@ export interface VouchedJson {
   revoked?: boolean;
 }
 export interface PaymentJson {
+  account?: AccountJson | null;
   cash?: Money | null;
   cash_step?: number | null;
   due?: Money | null;
@@ -1057,7 +1112,7 @@ export interface PaymentJson {
 export interface PaidJson {
   amount: Money;
   at: string;
-  method: "cash" | "transfer";
+  method: "cash" | "transfer" | "card" | "account";
 }
 export interface RideDetailsJson {
   actions?: string[];
@@ -1089,6 +1144,7 @@ export interface RideDetailsJson {
   overdue?: boolean;
   overdue_at?: string | null;
   pickup_area?: AreaJson | null;
+  pickup_away_m?: number | null;
   refused: boolean;
   refused_until?: string | null;
   settled: Money[];
@@ -1103,6 +1159,7 @@ export interface BillJson {
   discount: Money;
   extra: Money;
   ride: Money;
+  total?: Money | null;
   waiting: Money;
 }
 export interface CarAreaJson {
@@ -1114,6 +1171,7 @@ export interface CarAreaJson {
 export interface CorrectionJson {
   asked?: EndingJson | null;
   before?: Money | null;
+  declined?: EndingJson | null;
   proposed?: EndingJson | null;
   signed?: EndingJson | null;
 }
@@ -1128,6 +1186,7 @@ export interface EarlierCarJson {
   vehicle?: VehicleJson | null;
 }
 export interface OtherCarJson {
+  account?: AccountJson | null;
   actions: string[];
   agreement: string;
   boarding: string;
@@ -1294,6 +1353,11 @@ export interface CompleteJson {
   extra?: number | null;
   ride_time_ms?: number | null;
 }
+export interface CorrectedPaymentJson {
+  amount?: number | null;
+  method: "cash" | "transfer" | "card" | "account";
+  refunded?: number | null;
+}
 export interface CounterJson {
   fare: number;
 }
@@ -1414,8 +1478,9 @@ export interface RateJson {
   text?: string;
 }
 export interface ReceivedJson {
+  after?: number | null;
   amount?: number | null;
-  method: "cash" | "transfer";
+  method: "cash" | "transfer" | "card" | "account";
 }
 export interface SayJson {
   phone?: string | null;

@@ -172,7 +172,11 @@ fn payment(input: &mut Input<'_>, verify: Verifier<'_>) -> Checked {
     let amount = Amount::from_minor(input.short().into()).unwrap_or_default();
     let (method, payee) = (PaymentMethod::Transfer, named.map(|it| it.id()));
     let paid = if input.chance(64) {
-        NoteContent::PaymentCorrected { amount, method, payee }
+        let corrected = NoteContent::PaymentCorrected { amount, method, payee };
+        corrected
+            .payment()
+            .filter(|_| amount.minor().is_multiple_of(2))
+            .map_or(corrected, NoteContent::Totals)
     } else {
         NoteContent::Paid { amount, method, payee }
     };

@@ -84,8 +84,8 @@ pub(crate) const fn mdns(_config: &Config, _local: PeerId, _ipv6: bool) -> Optio
     None
 }
 
-pub(crate) const fn discovered(event: Infallible) -> Option<Vec<(PeerId, Multiaddr)>> {
-    match event {}
+pub(crate) const fn discovered(event: &Infallible) -> Option<&[(PeerId, Multiaddr)]> {
+    match *event {}
 }
 
 /// WebSocket with noise and yamux.

@@ -5,10 +5,10 @@
 
 use std::net::IpAddr;
 
-use hailmesh_coop::{Complaint, OfficeRefusal, RideProof, SignedComplaint};
+use hailmesh_coop::{Base64, Complaint, OfficeRefusal, RideProof, SignedComplaint};
 use hailmesh_types::Timestamp;
 use hailmesh_wire::{
-    Balance, CorrectionProof, Header, Kind, Note, Receipt, ReceiptFacts, RideAccount, Signed,
+    Balance, CorrectionProof, Header, Kind, Note, Payment, Receipt, ReceiptFacts, RideAccount, Signed,
 };
 use serde::Serialize;
 use sha2::{Digest as _, Sha256};
@@ -60,6 +60,8 @@ pub struct Filed {
     /// Who owes whom, as far as the rider's node or the desk has told the office.
     #[serde(with = "hailmesh_coop::balance", skip_serializing_if = "Balance::is_unknown")]
     pub balance: Balance,
+    /// Whether the driver has recorded a payment.
+    pub has_payment: bool,
     /// The rider's words.
     pub text: String,
     /// How the rider can be reached; may be empty.
@@ -72,6 +74,14 @@ pub struct Filed {
     pub key: String,
     /// The member's name; empty once it is erased.
     pub name: String,
+}
+
+/// The signed files of the ride of a complaint, in the form that `hailmesh verify` reads.
+#[derive(Serialize)]
+pub(crate) struct ComplaintProof {
+    receipt: Base64,
+    correction: Option<Base64>,
+    payment: Option<Base64>,
 }
 
 /// Who has sent a complaint, and about what.
@@ -156,13 +166,18 @@ impl Office {
         let correction =
             notes.flatten().find(|note| *note.signer() == facts.rider).map(|note| note.body().counter);
         let balance = hailmesh_coop::balance::serialize(&account.balance, serde_json::value::Serializer);
+        let mut payments = proof.notes.iter().map(|note| Payment { paid: note[..].into(), payee: None });
+        let payment = payments.rfind(|payment| payment.verify(&facts).is_ok());
         let update = sqlx::query(
-            "UPDATE complaint SET total = ?1, correction = ?2, balance = ?3, receipt = ?4 \
+            "UPDATE complaint \
+             SET total = ?1, correction = ?2, balance = ?3, receipt = ?4, correction_file = ?6, payment_file = ?7 \
              WHERE agreement = ?5 AND coalesce(correction, -1) <= coalesce(?2, -1) AND length(receipt) <= length(?4)",
         );
         let update =
             update.bind(total_of(&account)).bind(correction).bind(balance.ok().map(|it| it.to_string()));
-        update.bind(&proof.receipt).bind(&facts.agreement.as_bytes()[..]).execute(&self.pool).await?;
+        let update = update.bind(&proof.receipt).bind(&facts.agreement.as_bytes()[..]);
+        let update = update.bind(proof.correction.as_ref().map(CorrectionProof::encode));
+        update.bind(payment.as_ref().map(Payment::encode)).execute(&self.pool).await?;
         Ok(())
     }
 
@@ -215,6 +230,18 @@ impl Office {
         receipt.fetch_optional(&self.pool).await?.ok_or_else(|| no_complaint(id))
     }
 
+    pub(crate) async fn complaint_proof(&self, id: i64) -> CodedResult<ComplaintProof> {
+        let files =
+            sqlx::query_as("SELECT receipt, correction_file, payment_file FROM complaint WHERE id = ?");
+        let (receipt, correction, payment): (_, Option<_>, Option<_>) =
+            files.bind(id).fetch_optional(&self.pool).await?.ok_or_else(|| no_complaint(id))?;
+        Ok(ComplaintProof {
+            receipt: Base64(receipt),
+            correction: correction.map(Base64),
+            payment: payment.map(Base64),
+        })
+    }
+
     /// Any issuer counts: the member's own key has signed, and the ride may be older than the present issuer.
     fn ride_of(&self, receipt: &[u8]) -> Result<ReceiptFacts> {
         let facts = Receipt::decode(receipt).and_then(|mut receipt| {
@@ -247,7 +274,7 @@ impl OfficeTransaction {
     async fn complaints_that_are(&mut self, closed: bool, limit: u32, offset: u32) -> Result<Vec<Filed>> {
         let rows = sqlx::query(
             "SELECT id, at, serial, ride, ride_at, total, correction, balance, text, contact, closed, signed, identity, \
-                 json_extract(form, '$.name') AS name \
+                 payment_file NOT NULL AS has_payment, json_extract(form, '$.name') AS name \
              FROM complaint JOIN member ON identity = member WHERE closed = ? ORDER BY id DESC LIMIT ? OFFSET ?",
         );
         let read_balance = |json: String| {
@@ -266,6 +293,7 @@ impl OfficeTransaction {
                     .try_get::<Option<String>, _>("balance")?
                     .and_then(read_balance)
                     .unwrap_or_default(),
+                has_payment: row.try_get("has_payment")?,
                 text: row.try_get("text")?,
                 contact: row.try_get("contact")?,
                 closed: row.try_get("closed")?,

@@ -19,6 +19,7 @@ const DESK_CODES: &[(&str, &[&str])] = &[
     ("text_too_long", &[]),
     ("change_total_differs", &["sum"]),
     ("sum_unusual", &["sum", "expected"]),
+    ("extras_above_total", &[]),
     ("correction_expired", &[]),
     ("too_many_corrections", &[]),
 ];

@@ -52,6 +52,7 @@ import { fromOffice, t } from "./words.js";
  * @property {string} ride_at
  * @property {string | null} total What binds the rider now, with its currency.
  * @property {boolean} corrected
+ * @property {boolean} has_payment
  * @property {import("./balance.js").Balance} [balance]
  * @property {string} text
  * @property {string} contact

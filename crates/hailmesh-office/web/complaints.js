@@ -68,7 +68,7 @@ function card(complaint, shell) {
       [t("Ride"), complaint.ride],
       [t("Agreed"), moment(complaint.ride_at)],
       [t("Fare"), fare(complaint)],
-      [t("Balance"), balanceName(complaint.balance)],
+      [t("Balance"), balanceName(complaint.balance, complaint.has_payment)],
     ]),
     alert,
     box(
@@ -88,5 +88,5 @@ function fare({ total, corrected }) {
 
 /** @param {Complaint} complaint */
 async function saveReceipt({ id }) {
-  save(`complaint-${id}.receipt`, await (await ask("GET", ["complaints", id, "receipt"])).blob());
+  save(`complaint-${id}.json`, await (await ask("GET", ["complaints", id, "proof"])).blob());
 }

@@ -18,7 +18,8 @@ pub(crate) fn request(
     body: Vec<u8>,
 ) -> Result<Request<Body>, JsError> {
     let request = Request::builder().method(method).uri(path);
-    let request = headers.chunks_exact(2).fold(request, |request, pair| request.header(&pair[0], &pair[1]));
+    let (pairs, _) = headers.as_chunks();
+    let request = pairs.iter().fold(request, |request, [name, value]| request.header(name, value));
     Ok(request.body(Body::from(body))?)
 }
 

@@ -33,6 +33,7 @@
 
 mod account;
 mod any;
+mod bill_parts;
 mod card;
 mod chain;
 mod change_proof;
@@ -53,6 +54,7 @@ mod kind;
 pub mod limits;
 #[doc(hidden)]
 pub mod mail;
+mod movement;
 mod payment;
 mod place;
 mod receipt;
@@ -68,10 +70,11 @@ mod topic;
 mod unconfirmed;
 
 pub use account::{
-    Balance, BillParts, CorrectionLedger, FareBasis, MoneyNotes, Movement, MovementKind, PROPOSALS_MAX,
-    PaymentTotals, Proposal, RideAccount, Signers, StatedSums, Sum, TypedSum,
+    Balance, CorrectionLedger, FareBasis, MoneyNotes, Movement, PROPOSALS_MAX, Proposal, RideAccount,
+    Signers, StatedSums, Sum, TypedSum,
 };
 pub use any::{AnyStatement, AnyVerified};
+pub use bill_parts::BillParts;
 pub use card::{CardFrame, MemberCard};
 pub use change_proof::{ChangeFacts, ChangeProof};
 pub use claim::SlotClaim;
@@ -97,6 +100,7 @@ pub use hash::{
 };
 pub use heard::Heard;
 pub use kind::Kind;
+pub use movement::{MovementKind, PaymentMethod, PaymentTotals};
 pub use payment::{Payment, PaymentFacts};
 pub use place::{ContactCard, DropPlace, PickupPlace, VehicleCard};
 pub use receipt::{ClaimGrade, Receipt, ReceiptFacts};
@@ -107,9 +111,8 @@ pub use statements::{
     Accept, AcceptMode, Ack, Address, Arrived, BoardAsk, Boarded, Complete, Confirm, Cosign, Counter,
     Credential, CredentialMode, Dispute, DriverOffer, DriverTerms, EnRoute, EndReason, Evidence,
     EvidenceKind, Extensions, FareItem, FareKind, Invite, ItemCode, NoShow, Note, NoteContent, OfferStatus,
-    Outcome, PaymentMethod, PhoneNumber, Phrase, Prev, Rating, Reject, RejectReason, Release, Replacement,
-    Replaces, Request, Revocation, RideState, RiderOffer, RiderTerms, Roles, ShiftCert, Status, StatusEntry,
-    Void,
+    Outcome, PhoneNumber, Phrase, Prev, Rating, Reject, RejectReason, Release, Replacement, Replaces,
+    Request, Revocation, RideState, RiderOffer, RiderTerms, Roles, ShiftCert, Status, StatusEntry, Void,
 };
 #[doc(hidden)]
 pub use taximeter::TaximeterConsent;

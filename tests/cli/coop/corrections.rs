@@ -3,11 +3,12 @@
 use std::path::Path;
 use std::process::Command;
 
+use reqwest::Method;
 use serde_json::{Value, json};
 
-use super::office::Office;
+use super::office::{Office, answer};
 use super::people::{Person, path_of, until};
-use crate::process::{DEADLINE, FROM, Node, TO, texts};
+use crate::process::{DEADLINE, FROM, Node, TO, text, texts};
 
 const TRIP: [&str; 5] = ["--from", FROM, "--to", TO, "--allow-taximeter"];
 
@@ -167,4 +168,120 @@ async fn a_rider_corrects_a_booked_ride_through_its_own_node() {
     let (api, path) = (rider.api().await, format!("{ride}/correction-proof"));
     let proof = api.file_at(&path, "application/octet-stream", DEADLINE).await.expect("a file");
     assert!(hailmesh_wire::CorrectionProof::decode(&proof).is_ok());
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_correction_outlasts_an_erasure_a_restart_and_a_backup() {
+    let (office, serving, driver) = taximeter_coop("correction-stays");
+    let call = office.run(&[&["desk", "book", "--no-wait"], &TRIP[..]].concat());
+    let id = &call["id"].as_str().unwrap()[..8];
+    let job = bill(&office, &driver, id).await;
+    office.run(&["desk", "accept", id, "8.30"]);
+    driver.until(&job, |ride| ride["state"] == "completed").await;
+    driver.run(&["ride", "paid"]);
+    assert!(office.place.refused(1, &["coop", "desk", "correct", id, "--total", "630"]).contains("--sure"));
+    office.run(&["desk", "correct", id, "--total", "5.30"]);
+    driver.until(&job, |ride| ride["correction_asked"].is_object()).await;
+    post(&driver, &job, "decline").await;
+    shown(&office, id, |it| it["settlement"]["declined"]["total"] == 530 && it["needs_clerk"] == true).await;
+    office.run(&["desk", "correct", id, "--total", "6.30"]);
+    accept_when_asked(&driver, &job, 630).await;
+    shown(&office, id, |it| it["settlement"]["balance"]["state"] == "driver_owes").await;
+
+    let is_kept = || {
+        let card = printed(&office, &["show", id]);
+        assert!(card.contains("6.30 USD, corrected") && card.contains("owes the rider 2.00 USD"), "{card}");
+    };
+    office.run(&["revoke", "HM 1"]);
+    office.run(&["erase", "HM 1"]);
+    shown(&office, id, |it| it["car"].is_null()).await;
+    serving.kill();
+    let serving = office.serve();
+    is_kept();
+
+    office.run(&["backup", "backup"]);
+    serving.kill();
+    std::fs::remove_dir_all(office.place.home("relay")).unwrap();
+    std::fs::rename(office.place.path("backup"), office.place.home("relay")).unwrap();
+    let _serving = office.serve();
+    is_kept();
+    office.run(&["desk", "show", id, "--receipt", "ride.receipt"]);
+    let proven = office.place.json(0, &["verify", "ride.receipt"]);
+    assert_eq!([&proven["owed"]["amount"], &proven["balance"]["sum"]["amount"]], [630, 200]);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_rider_with_the_app_is_asked_about_a_clerks_higher_sum_and_its_complaint_follows() {
+    let (office, _serving, driver) = taximeter_coop("clerk-asks");
+    let rider = Person::joined(&office.link, "rider");
+    let pickup_at = jiff::Timestamp::now() + jiff::SignedDuration::from_mins(31);
+    let order = json!({ "from": point(FROM), "to": point(TO), "pickup_at": pickup_at.to_string(), "allow_taximeter": true, "follows": true });
+    let booked: Value = rider.api().await.post("/v1/bookings", &order).await.expect("booked");
+    let id = &booked["booking_id"].as_str().unwrap()[..8];
+    let booking = format!("/v1/bookings/{}?refresh=true", booked["booking_id"].as_str().unwrap());
+    office.run(&["desk", "edit", id, "--pickup-at", "+6m"]);
+    let job = bill(&office, &driver, id).await;
+    office.run(&["desk", "accept", id, "8.30"]);
+    let ride =
+        path_of(&rider.until(&booking, |it| it["state"] == "completed" && it["ride_id"].is_string()).await);
+    rider
+        .api()
+        .await
+        .post::<Value>(&format!("{ride}/complaint"), &json!({ "text": "too dear" }))
+        .await
+        .expect("sent");
+    let details = format!("{ride}/details");
+
+    for (total, answer) in [("9.30", "decline"), ("9.80", "accept?total=980")] {
+        let held = office.run(&["desk", "correct", id, "--total", total]);
+        assert_eq!(
+            (&held["settlement"]["riders_answer"], &held["settlement"]["proposed"]),
+            (&json!("awaited"), &Value::Null)
+        );
+        rider.until(&booking, |it| it["asked_by_coop"].is_object()).await;
+        rider.until(&details, |it| it["correction"]["asked"]["by_coop"] == true).await;
+        post(&rider, &ride, answer).await;
+        assert_eq!(
+            office.run(&["desk", "show", id])["settlement"]["riders_answer"] == "declined",
+            answer == "decline"
+        );
+    }
+    accept_when_asked(&driver, &job, 980).await;
+    rider.until(&details, |it| it["correction"]["signed"]["by_coop"] == true).await;
+    let complaints = async || office.run(&["complaints"])["complaints"][0].take();
+    let complaint = until(complaints, |it| it["corrected"] == true).await;
+    assert_eq!(
+        (&complaint["total"], &complaint["balance"]["state"]),
+        (&json!("9.80 USD"), &json!("rider_owes"))
+    );
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_complaint_about_a_riders_own_ride_shows_a_later_correction() {
+    let office = Office::init("complaint-follows");
+    let _serving = office.serve();
+    let (driver, mut rider) = (Person::joined(&office.link, "driver"), Person::joined(&office.link, "rider"));
+    driver.enrol(&office);
+    rider.sees(&[driver.shift_key()]).await;
+    let ride = rider.order();
+    driver.drive(&rider, &ride).await;
+    rider.run(&["ride", "complain", "--text", "too dear"]);
+    let complaints = async || office.run(&["complaints"])["complaints"][0].take();
+    until(complaints, |it| it["corrected"] == false).await;
+    driver.run(&["ride", "correct", "--total", "4.00"]);
+    rider.until(&path_of(&ride), |it| it["corrected"] == true).await;
+    // A node syncs with its co-op at its start, and then regularly.
+    rider.node.kill();
+    rider.resume();
+    until(complaints, |it| it["corrected"] == true && it["total"] == "4.00 USD").await;
+
+    let request = office.request(Method::GET, "/staff/api/complaints/1/proof").bearer_auth(office.token());
+    let saved = office.place.path("complaint-1.json");
+    std::fs::write(&saved, answer::<Value>(request).await.to_string()).unwrap();
+    assert_eq!(office.place.json(0, &["verify", &text(&saved)])["correction"]["total"]["amount"], 400);
+}
+
+fn point(place: &str) -> Value {
+    let (lat, lon) = place.split_once(',').unwrap();
+    json!({ "lat": lat.parse::<f64>().unwrap(), "lon": lon.parse::<f64>().unwrap() })
 }

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use hailmesh_market::matching::{Spot, StraightLine, TravelTime};
+use hailmesh_market::seeded_bug::ServiceBug;
 use hailmesh_market::{Action, BillObjection, Completion, RideDetails};
 use hailmesh_types::{Amount, Cell, Duration, Resolution};
 use hailmesh_wire::{Arrived, Boarded, Kind, RideState};
@@ -31,6 +32,12 @@ impl Pair {
         self.world.run(then_ms);
     }
 
+    /// The driver reports the arrival from afar, and its node counts the waiting all the same, as a dishonest one would.
+    pub(crate) fn arrive_falsely(&mut self) {
+        ServiceBug::WaitsAnywhere.during(|| self.drive(Action::Arrive)).unwrap();
+        self.move_car(HERE, 0);
+    }
+
     /// The driver signs another ARRIVED.
     fn arrive_again(&mut self) {
         let again = self.sign(&self.said::<Arrived>(), |body| body.issued = self.world.time(self.driver));
@@ -50,7 +57,7 @@ impl Pair {
 #[test]
 fn a_restart_does_not_make_a_false_arrival_true() {
     let mut pair = Pair::under_way(700);
-    pair.drive(Action::Arrive).unwrap();
+    pair.arrive_falsely();
     pair.world.run(1_000);
     pair.restart_rider();
     pair.world.run(400_000);
@@ -69,7 +76,7 @@ fn waiting_counts_from_the_first_true_arrival() {
         if was_there {
             pair.arrive_at_pickup();
         } else {
-            pair.drive(Action::Arrive).unwrap();
+            pair.arrive_falsely();
         }
         pair.world.run(400_000);
         pair.arrive_again();
@@ -258,7 +265,7 @@ fn a_toll_that_stays_unanswered_does_not_cost_the_signature_of_the_fare() {
     let mut pair = Pair::new(707, |_| {});
     pair.board();
     let toll = Completion { extra: Amount::from_minor(700).ok(), ..Completion::default() };
-    pair.drive(|ride| Action::Complete(ride, toll)).unwrap();
+    pair.drive(|ride| Action::Complete(ride, toll).confirmed()).unwrap();
     assert!(
         pair.world.run_until(3_600_000, |world| world.last_state(pair.driver) != Some(RideState::InProgress))
     );

@@ -56,7 +56,7 @@ fn a_total_is_needed_only_after_a_second_bill() {
         pair.board();
         for extra in extras {
             let figures = Completion { extra: Amount::from_minor(*extra).ok(), ..Completion::default() };
-            pair.drive(|ride| Action::Complete(ride, figures)).unwrap();
+            pair.drive(|ride| Action::Complete(ride, figures).confirmed()).unwrap();
             pair.world.run(2_000);
         }
         let refusal = pair.ride(Action::Accept).err().map(|error| error.to_string());
@@ -98,6 +98,7 @@ fn waiting_before_the_promised_time_is_free() {
     // "Here", says a driver two seconds after it has promised to come in minutes.
     let mut pair = Pair::new(306, |_| {});
     let promised = pair.world.view(pair.driver, pair.at_driver).eta.unwrap();
+    pair.drive(|_| Action::Move(place(NEAR))).unwrap();
     pair.drive(Action::Arrive).unwrap();
     pair.world.run(u64::from(promised.as_millis()) + 170_000);
     pair.board();
@@ -113,6 +114,7 @@ fn honest_waiting_is_paid_up_to_the_limit() {
     for (wait_s, asked) in [(170, false), (400, false), (600, true)] {
         let mut pair = Pair::new(302, |_| {});
         pair.world.run(180_000);
+        pair.drive(|_| Action::Move(place(NEAR))).unwrap();
         pair.drive(Action::Arrive).unwrap();
         pair.world.run(wait_s * 1_000);
         pair.board();
@@ -135,6 +137,7 @@ fn an_arrival_that_comes_late_is_in_the_receipt_and_starts_no_clock() {
     let mut pair = Pair::new(303, |_| {});
     pair.world.run(2_000);
     pair.cut();
+    pair.drive(|_| Action::Move(place(NEAR))).unwrap();
     pair.drive(Action::Arrive).unwrap();
     let arrived = pair.said::<Arrived>();
     let secret = pair.secret();
@@ -162,6 +165,7 @@ fn an_arrival_that_comes_late_is_in_the_receipt_and_starts_no_clock() {
 fn a_node_asks_its_user_about_a_total_above_the_limit() {
     let mut pair = Pair::with_request(304, |request| request.max_fare = Some(usd(700)));
     pair.world.run(180_000);
+    pair.drive(|_| Action::Move(place(NEAR))).unwrap();
     pair.drive(Action::Arrive).unwrap();
     pair.world.run(300_000);
     pair.board();
@@ -206,7 +210,7 @@ fn waiting_of_a_car_that_was_elsewhere_is_questioned() {
     let mut pair = Pair::new(307, |_| {});
     // The driver's position comes a second after FIRM: the car is almost a kilometre away.
     pair.world.run(2_000);
-    pair.drive(Action::Arrive).unwrap();
+    pair.arrive_falsely();
     pair.world.run(400_000);
     pair.board();
     pair.drive(|ride| Action::Complete(ride, Completion::default())).unwrap();
@@ -349,7 +353,7 @@ fn a_driver_may_charge_less() {
         let figures = Completion { discount: Amount::from_minor(off).ok(), ..Completion::default() };
         let mut pair = Pair::new(318, |_| {});
         pair.board();
-        pair.drive(|ride| Action::Complete(ride, figures)).unwrap();
+        pair.drive(|ride| Action::Complete(ride, figures).confirmed()).unwrap();
         pair.world.run(1_000);
         assert_eq!((pair.state(), objections(&pair)), (RideState::Completed, vec![]));
         let facts = crate::scenarios::receipt(&pair.world, pair.rider, pair.ride).verify(&[]).unwrap();
@@ -397,7 +401,7 @@ fn a_driver_claims_only_what_was_agreed() {
     let mut pair = Pair::new(320, |_| {});
     pair.board();
     let figures = Completion { extra: Amount::from_minor(50_000).ok(), ..Completion::default() };
-    pair.drive(|ride| Action::Complete(ride, figures)).unwrap();
+    pair.drive(|ride| Action::Complete(ride, figures).confirmed()).unwrap();
     pair.world.run(1_000);
     assert!(matches!(objections(&pair)[..], [BillObjection::Amended(more)] if more == usd(50_000)));
     pair.drive(Action::EndAlone).unwrap();
@@ -453,6 +457,7 @@ fn leaving_never_costs_more_than_the_ride() {
     world.execute(driver, Action::Accept(asked)).unwrap();
     world.run(40_000);
     assert_eq!(world.view(rider, ride).cancel_fee.map(Amount::minor), Some(686));
+    world.execute(driver, Action::Move(place(NEAR))).unwrap();
     world.execute(driver, Action::Arrive(asked)).unwrap();
     world.run(360_000);
     world.execute(driver, Action::NoShow(asked)).unwrap();
@@ -479,7 +484,7 @@ fn a_bill_that_is_dated_ahead_is_still_early() {
 fn a_second_arrival_does_not_hide_that_the_first_was_false() {
     let mut pair = Pair::new(315, |_| {});
     pair.world.run(2_000);
-    pair.drive(Action::Arrive).unwrap();
+    pair.arrive_falsely();
     pair.world.run(400_000);
     let first = pair.said::<Arrived>();
     pair.say(&pair.sign(&first, |body| body.issued = body.issued + Duration::from_secs(400)));

@@ -73,6 +73,7 @@ fn the_quote_is_round_and_serves_as_limit_fare_and_total() {
 #[test]
 fn waiting_is_charged_in_coins_and_signed_without_a_question() {
     let (mut pair, quoted) = booked(4401, 2, |_| {});
+    pair.drive(|_| Action::Move(place(NEAR))).unwrap();
     pair.drive(Action::Arrive).unwrap();
     pair.world.run(600_000);
     pair.board();

@@ -234,14 +234,16 @@ fn a_driver_corrects_a_payment_takes_it_back_and_records_it_again() {
     let paid = |sum| move |ride| NoteCommand::Paid(ride, cents(sum), PaymentMethod::Cash).into();
     let corrected =
         |sum| move |ride| NoteCommand::CorrectPayment(ride, cents(sum), PaymentMethod::Cash).into();
-    pair.drive(paid(50_000)).unwrap();
+    assert_eq!(pair.drive(paid(50_000)), Err(Refusal::SumUnusual { sum: usd(50_000), expected: usd(total) }));
+    pair.drive(|ride| Action::confirmed(paid(50_000)(ride))).unwrap();
     assert_eq!(pair.drive(paid(total)), Err(Refusal::AlreadyPaid));
     pair.drive(corrected(0)).unwrap();
     pair.world.run(2_000);
     assert_eq!(pair.both_accounts().map(|account| account.paid()), [None; 2]);
     pair.drive(paid(total + 1)).unwrap();
+    pair.drive(corrected(total + 2)).unwrap();
     pair.drive(corrected(total)).unwrap();
-    assert_eq!(pair.drive(corrected(total + 2)), Err(Refusal::TooManyCorrections));
+    assert_eq!(pair.drive(corrected(total + 3)), Err(Refusal::TooManyPaymentCorrections));
     pair.restart_both();
     assert_eq!(pair.both_accounts().map(|account| account.paid()), [Some(usd(total)); 2]);
     let facts = receipt(&pair.world, pair.rider, pair.ride).verify(&[]).unwrap();

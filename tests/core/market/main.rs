@@ -1,6 +1,7 @@
 //! The market through its public contract: its parts alone, and marketplaces against each other on
 //! simulated time.
 
+mod account;
 mod admission;
 mod arrival;
 mod bills;

@@ -225,7 +225,8 @@ fn after_the_bill_only_the_next_rider_sees_the_car_and_not_at_the_drop_off() {
     taxi.drive_to(THERE, 10);
     // A toll keeps the bill open.
     taxi.act(
-        Action::Complete(first.job, Completion { extra: Some(usd(900).amount), ..Completion::default() }),
+        Action::Complete(first.job, Completion { extra: Some(usd(900).amount), ..Completion::default() })
+            .confirmed(),
         10,
     );
     taxi.drive_to(THERE, 10);
@@ -326,7 +327,7 @@ fn a_far_rider_does_not_defer_an_empty_car_whose_bill_is_unsigned() {
     taxi.world.run(300_000);
     taxi.drive_to(THERE, 10);
     let toll = Completion { extra: Some(usd(900).amount), ..Completion::default() };
-    taxi.act(Action::Complete(first.job, toll), 15);
+    taxi.act(Action::Complete(first.job, toll).confirmed(), 15);
     taxi.agree(&off(500.0, 0.0), THERE, None);
     assert_eq!(taxi.view(first).state, RideState::InProgress);
 }

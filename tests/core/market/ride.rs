@@ -523,7 +523,7 @@ fn the_ride_brings_the_car_to_its_destination() {
         pair.world.run(2_000);
         assert_eq!(cell(&pair), at(HERE));
         pair.drive(Action::Arrive).unwrap();
-        assert_eq!(cell(&pair), at(NEAR), "who has arrived is at the pickup");
+        assert_eq!(cell(&pair), at(HERE), "a report from afar moves no car");
         pair.board();
         pair.world.run(60_000);
         if restarts {
@@ -548,9 +548,9 @@ fn the_ride_brings_the_car_to_its_destination() {
 fn a_bill_that_arrives_late_does_not_replace_its_correction() {
     let mut pair = Pair::new(98, |_| {});
     pair.board();
-    pair.drive(|ride| Action::Complete(ride, with_toll(2_000))).unwrap();
+    pair.drive(|ride| Action::Complete(ride, with_toll(2_000)).confirmed()).unwrap();
     let dear = pair.said::<Complete>();
-    pair.drive(|ride| Action::Complete(ride, with_toll(1_500))).unwrap();
+    pair.drive(|ride| Action::Complete(ride, with_toll(1_500)).confirmed()).unwrap();
     pair.world.run(1_000);
     let driver = pair.world.peer(pair.driver);
     pair.world.say(driver, pair.rider, &dear);
@@ -561,9 +561,9 @@ fn a_bill_that_arrives_late_does_not_replace_its_correction() {
 fn a_finished_ride_keeps_its_fare_and_few_statements_of_the_other_side() {
     let mut pair = Pair::new(98, |_| {});
     pair.board();
-    pair.drive(|ride| Action::Complete(ride, with_toll(2_000))).unwrap();
+    pair.drive(|ride| Action::Complete(ride, with_toll(2_000)).confirmed()).unwrap();
     let dear = pair.said::<Complete>();
-    pair.drive(|ride| Action::Complete(ride, with_toll(1_500))).unwrap();
+    pair.drive(|ride| Action::Complete(ride, with_toll(1_500)).confirmed()).unwrap();
     pair.world.run(1_000);
     let total = pair.said::<Complete>().body().total;
     pair.ride(|ride| Action::AcceptFare(ride, total)).unwrap();

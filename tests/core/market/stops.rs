@@ -151,8 +151,8 @@ fn a_driver_of_an_earlier_release_gets_stops_and_a_change_as_texts() {
     let mut pair = Pair::ordered(order(&[PHARMACY], THERE), AcceptMode::Ask);
     let earlier = pair.sign(&pair.said::<Accept>(), |accept| accept.ext = Extensions::NONE);
     for record in &mut pair.world.hosts[pair.rider].journal.records {
-        if let Record::Statement { kind: Kind::Accept, bytes, .. } = record {
-            *bytes = earlier.bytes().clone();
+        if let Record::Statement { kind: Kind::Accept, id, bytes, .. } = record {
+            (*id, *bytes) = (earlier.id(), earlier.bytes().clone());
         }
     }
     pair.restart_both();

@@ -331,7 +331,7 @@ fn a_ride_that_ends_before_its_bill_claims_no_estimate_and_its_payment_is_no_tip
     let paid = |ride| {
         hailmesh_market::NoteCommand::Paid(ride, minor(2_460), hailmesh_wire::PaymentMethod::Cash).into()
     };
-    pair.drive(paid).unwrap();
+    pair.drive(|ride| Action::confirmed(paid(ride))).unwrap();
     pair.world.run(2_000);
     assert_eq!(pair.world.view(pair.rider, pair.ride).claimed, Some(minor(2_460)));
 }

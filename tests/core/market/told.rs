@@ -165,7 +165,7 @@ fn a_dispute_names_the_bill_and_is_told_once() {
     let mut pair = Pair::under_way(607);
     pair.board();
     let toll = Completion { extra: Some(usd(900).amount), ..Completion::default() };
-    pair.drive(|ride| Action::Complete(ride, toll)).unwrap();
+    pair.drive(|ride| Action::Complete(ride, toll).confirmed()).unwrap();
     pair.world.run(1_000);
     pair.drive(|ride| Action::Dispute(ride, Text::new("unpaid").unwrap())).unwrap();
     pair.world.run(1_000);
@@ -282,6 +282,7 @@ fn a_driver_whose_statements_are_answered_does_not_take_its_rider_for_gone() {
     let mut pair = Pair::under_way(615);
     pair.world.network.drops = Some(|kind, _| kind == Kind::Status);
     pair.world.run(50_000);
+    pair.drive(|_| Action::Move(place(NEAR))).unwrap();
     pair.drive(Action::Arrive).unwrap();
     pair.world.run(50_000);
     assert_eq!(pair.notices(pair.driver), [""; 0]);

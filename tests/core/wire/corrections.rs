@@ -6,8 +6,8 @@ use hailmesh_types::{AMOUNT_MAX, AgreementId, Amount, Role, StatementId};
 use hailmesh_wire::CorrectionStep::{Agrees, Declines, Proposes};
 use hailmesh_wire::{
     AnyStatement, Body, ChangeProof, CorrectionFacts, CorrectionNote, CorrectionProof, CorrectionStep,
-    DecodeError, Kind, NetworkId, Note, NoteContent, PassengerState, Payment, PaymentMethod, Receipt,
-    ReceiptFacts, RideEnding, Verified,
+    DecodeError, Kind, MovementKind, NetworkId, Note, NoteContent, PassengerState, Payment, PaymentMethod,
+    PaymentTotals, Receipt, ReceiptFacts, RideEnding, Verified,
 };
 use serde_json::{Value, json};
 
@@ -44,6 +44,16 @@ const fn paid_again(amount: Amount, payee: Option<StatementId>) -> NoteContent {
     NoteContent::PaymentCorrected { amount, method: PaymentMethod::Transfer, payee }
 }
 
+fn totals(
+    kind: MovementKind,
+    is_correction: bool,
+    sums: [u64; 3],
+    payee: Option<StatementId>,
+) -> NoteContent {
+    let ([received, tipped, returned], method) = (sums.map(amount), PaymentMethod::Card);
+    NoteContent::Totals(PaymentTotals { kind, is_correction, method, received, tipped, returned, payee })
+}
+
 fn contents() -> Vec<NoteContent> {
     let no_ride = RideEnding::new(false, Amount::ZERO, Amount::ZERO).unwrap();
     let highest = RideEnding::new(true, Amount::MAX, Amount::MAX).unwrap();
@@ -55,6 +65,13 @@ fn contents() -> Vec<NoteContent> {
         paid_again(Amount::MAX, Some(StatementId::from_bytes([3; 32]))),
     ];
     all.extend(PassengerState::ALL.iter().copied().map(NoteContent::Passenger));
+    all.extend([
+        totals(MovementKind::Payment, false, [1_750, 200, 0], None),
+        totals(MovementKind::Payment, true, [0; 3], None),
+        totals(MovementKind::Refund, false, [1_200, 0, 400], Some(StatementId::from_bytes([3; 32]))),
+        totals(MovementKind::Refund, true, [AMOUNT_MAX; 3], None),
+        NoteContent::RefundConfirmed(amount(400)),
+    ]);
     all
 }
 
@@ -84,6 +101,11 @@ fn malformed() -> Vec<(&'static str, Note)> {
         ("paid again in no way", raw(20, &[&one])),
         ("paid again to half an id", raw(20, &[&one, &[1; 17]])),
         ("paid again beyond any amount", raw(20, &[&beyond, &[1]])),
+        ("totals without the refunds", raw(21, &[&[1, 1], &two, &one])),
+        ("totals of a fifth step", raw(21, &[&[5, 1], &two, &one, &one])),
+        ("a tip above the payments", raw(21, &[&[1, 1], &one, &two, &one])),
+        ("refunds above the payments", raw(21, &[&[3, 1], &one, &one, &two])),
+        ("half a confirmed refund", raw(22, &[&one[..4]])),
     ]
 }
 
@@ -171,7 +193,9 @@ fn every_content_is_read_as_it_was_written_and_only_from_its_side() {
     for content in contents() {
         assert!(content.is_well_formed(), "{content:?}");
         let sides = [Role::Driver, Role::Rider].map(|side| content.may_come_from(side));
-        assert_eq!(sides, [content.content_type() != 19, content.content_type() != 20], "{content:?}");
+        let expected =
+            [![19, 22].contains(&content.content_type()), ![20, 21].contains(&content.content_type())];
+        assert_eq!(sides, expected, "{content:?}");
         assert_eq!(Note::decode_body(&note(DRIVER, &content).encode_body()).unwrap().read(), Some(content));
     }
     for note in unknown() {
@@ -239,6 +263,11 @@ fn meaning(content: NoteContent) -> Value {
         NoteContent::PaymentCorrected { amount, method, payee } => json!({
             "paid": amount.minor(), "method": method.name(), "to": payee.map(|id| id.to_string()), "corrected": true,
         }),
+        NoteContent::Totals(it) => json!({
+            "paid": it.received.minor(), "tipped": it.tipped.minor(), "returned": it.returned.minor(), "of": it.kind.name(),
+            "method": it.method.name(), "to": it.payee.map(|id| id.to_string()), "corrected": it.is_correction,
+        }),
+        NoteContent::RefundConfirmed(total) => json!({ "refund_confirmed": total.minor() }),
         other => panic!("{other:?} has no vector"),
     }
 }

@@ -187,10 +187,13 @@ fn corrections() {
         method: PaymentMethod::Transfer,
         payee: Some(ID),
     };
+    let totals = paid.payment().unwrap();
     let longest = [
         (NoteContent::Correction(correction), 19),
         (NoteContent::Passenger(PassengerState::Alighted), 1),
         (paid, 41),
+        (NoteContent::Totals(totals), 58),
+        (NoteContent::RefundConfirmed(Amount::MAX), 8),
     ];
     for (content, length) in longest {
         let note = Note::new(public(2), now(), AGREEMENT, 29, &content);

@@ -242,6 +242,7 @@ pub(crate) struct PageQuery {
     #[param(max_length = 64)]
     pub(crate) name: Option<String>,
     /// Instead of a page, the rides in which this action is possible now, such as `accept` or `refund`.
+    #[param(pattern = "^[a-z-]{1,32}$")]
     pub(crate) action: Option<String>,
 }
 

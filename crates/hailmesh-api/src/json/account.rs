@@ -3,8 +3,7 @@
 use hailmesh_node::wire::{Balance, Movement, RideAccount, Sum};
 use hailmesh_types::Money;
 
-use super::to_json::time;
-use super::values::sum_json;
+use super::values::{sum_json, time};
 use crate::schemas::{AccountJson, BalanceJson, MovementJson, SumJson};
 
 pub(crate) fn account_json(account: &RideAccount) -> AccountJson {

@@ -15,7 +15,7 @@ use hailmesh_types::{Amount, Cell, Currency, GeoPoint, Place, Private, Tariff, T
 use super::account::{account_json, known_balance_json};
 use super::price::{action_names, correction_json, other_car_json, price_json};
 use super::trip::Trip;
-pub(crate) use super::values::{money, sum_json, vehicle};
+pub(crate) use super::values::{money, sum_json, time, vehicle};
 use crate::json::next::next_step;
 use crate::schemas::{
     AdviceJson, AreaJson, BillJson, CarAreaJson, ContactJson, DisputedJson, EarlierCarJson, ErrorJson,
@@ -23,16 +23,6 @@ use crate::schemas::{
     ProfileJson, QuoteJson, QuotesJson, RideDetailsJson, RideJson, RideSummary, StateJson, StepJson,
     TariffChangeJson, TariffJson, WantedJson,
 };
-
-/// RFC 3339 UTC with milliseconds.
-pub(crate) fn time(at: Timestamp) -> String {
-    let ms = i64::try_from(at.as_millis()).unwrap_or(i64::MAX);
-    match jiff::Timestamp::from_millisecond(ms) {
-        Ok(at) => format!("{at:.3}"),
-        // Times of the protocol end in 2099, so this never happens.
-        Err(_) => String::new(),
-    }
-}
 
 pub(crate) fn base64(bytes: &[u8]) -> String {
     base64::engine::general_purpose::STANDARD.encode(bytes)

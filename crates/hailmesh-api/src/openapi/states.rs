@@ -15,6 +15,7 @@ pub(super) fn list(components: &mut Components) {
     let words = |text: &'static str| text.split(' ').collect();
     let ride_states = RideState::ALL.iter().map(|state| state.name()).collect();
     let kinds: [(&str, Vec<&str>, &[&str]); _] = [
+        ("BalanceState", words("unknown settled rider_owes driver_owes claimed"), &["BalanceJson"]),
         ("BookingState", words(BOOKING_STATES), &["BookingJson"]),
         ("ChangeState", words("pending accepted declined lapsed"), &["ChangeJson"]),
         ("MemberState", MemberState::ALL.map(MemberState::name).into(), &["MemberJson"]),

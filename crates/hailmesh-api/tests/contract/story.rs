@@ -432,9 +432,11 @@ pub(crate) async fn rides<'d>(driver: &mut Party<'d>, rider: &mut Party<'d>) {
     let plan = driver.call("GET", "/v1/plan", "", None, 200).await;
     assert_eq!(plan.json()["items"][0]["step"], "drive_to_destination");
     driver.call("POST", "/v1/rides/{id}/withdraw-bill", &theirs, None, 200).await;
+    let preview = driver.call("GET", "/v1/rides/{id}/bill-preview", &theirs, None, 200).await.json();
     driver.call("POST", "/v1/rides/{id}/complete", &theirs, Some(json!({})), 200).await;
     // It ended long before its time, so the rider's node asks its user.
     let bill = rider.ride_until(&id, "the bill arrives", |ride| !ride["doubt"].is_null()).await;
+    assert_eq!(bill["total"], preview["total"]);
     let objection = &bill["doubt_message"];
     assert_eq!((&objection["code"], &objection["text"]), (&json!("bill_early"), &bill["doubt"]));
     assert!(objection["args"]["planned_ms"].as_u64() > objection["args"]["on_board_ms"].as_u64(), "{bill}");
@@ -467,12 +469,28 @@ pub(crate) async fn rides<'d>(driver: &mut Party<'d>, rider: &mut Party<'d>) {
     }
     // The rider's node agrees to a lower sum by itself.
     driver.call("GET", "/v1/rides/{id}/correction-proof", &theirs, None, 404).await;
-    driver.call_with("POST", "/v1/rides/{id}/correct", &theirs, "?total=100", &[], None, 200).await;
+    driver.call_with("POST", "/v1/rides/{id}/correct", &theirs, "?total=100", &[], None, 409).await;
+    driver.call_with("POST", "/v1/rides/{id}/correct", &theirs, "?total=100&sure=true", &[], None, 200).await;
     let is_corrected = |details: &Value| details["correction"]["signed"].is_object();
     driver.until("/v1/rides/{id}/details", &theirs, "the correction is signed", is_corrected).await;
     driver.call("GET", "/v1/rides/{id}/correction-proof", &theirs, None, 200).await;
-    let received = json!({ "method": "cash", "amount": 100 });
+    let received = json!({ "method": "card" });
+    let refund =
+        driver.call("POST", "/v1/rides/{id}/refund", &theirs, Some(received.clone()), 200).await.json();
+    assert_eq!(refund["account"]["balance"]["state"], "settled");
+    rider
+        .until("/v1/rides/{id}/payment", &id, "the refund arrives", |it| {
+            it["account"]["refunded"].is_object()
+        })
+        .await;
+    let total = format!("?total={}", refund["account"]["refunded"]["amount"]);
+    rider.call_with("POST", "/v1/rides/{id}/confirm-refund", &id, &total, &[], None, 200).await;
     driver.call("POST", "/v1/rides/{id}/correct-payment", &theirs, Some(received), 200).await;
+    let total = driver
+        .call_with("GET", "/v1/money/total", "", "?currency=IDR&fare=1230000&extra=50", &[], None, 200)
+        .await
+        .json();
+    assert_eq!([&total["total"]["amount"], &total["exact"]["amount"]], [1_200_000, 1_230_050]);
     let notice = driver.notice("disputed").await;
     assert_eq!(notice["args"], json!({ "ride": bill["name"], "by": "rider" }));
     driver.call_with("GET", "/v1/statement", "", "?from=2020-01-01T00:00:00Z", &[], None, 200).await;

@@ -93,8 +93,10 @@ impl Driver {
         shared: &mut MarketMut<'_>,
         ride: RideId,
     ) -> Result<Response, Refusal> {
-        let begun = shared.rides.firm_slot(ride, &[RideState::InProgress]);
-        let slot = begun.or_else(|_| shared.view().permit(ride, PossibleAction::BoardUnconfirmed))?;
+        if shared.rides.firm_slot(ride, &[RideState::InProgress]).is_ok() {
+            return Ok(Response::Ride(ride));
+        }
+        let slot = shared.view().permit(ride, PossibleAction::BoardUnconfirmed)?;
         if shared.view().permit_in(slot, PossibleAction::Arrive).is_ok() {
             self.arrive(shared, ride)?;
         }

@@ -222,7 +222,7 @@ impl Agreement {
             estimate: self.estimate(),
             has_boarded: boarding == Boarding::Proven || is_unconfirmed,
             bill: match self.account().owed.filter(|owed| owed.basis != FareBasis::Agreed) {
-                Some(corrected) => corrected.took_place.then(|| BillParts::of_sum(&corrected)),
+                Some(corrected) => corrected.took_place.then(|| corrected.parts()),
                 None => bill.map(|bill| self.parts(bill.body())),
             },
             fare: Some(self.fare_shown()),

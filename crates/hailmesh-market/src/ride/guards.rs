@@ -197,7 +197,12 @@ impl Guards<'_> {
             Action::Paid if account.paid().is_some() => Err(Refusal::AlreadyPaid),
             Action::Paid => Err(Refusal::NothingDue),
             Action::Refund => require(account.balance.to_refund() > Amount::ZERO, Refusal::NothingToRefund),
-            Action::Tip if !account.owed.is_some_and(|owed| owed.took_place) => Err(Refusal::TipTooEarly),
+            Action::Tip
+                if !account.owed.is_some_and(|owed| owed.took_place)
+                    && account.tip.amount == Amount::ZERO =>
+            {
+                Err(Refusal::TipTooEarly)
+            }
             Action::Tip => require(!account.is_paid(), Refusal::AlreadyPaid),
             Action::ConfirmRefund => require(account.has_unconfirmed_refund(), Refusal::NoRefundToConfirm),
             _ => require(account.paid().is_some(), Refusal::NoPaymentToCorrect),

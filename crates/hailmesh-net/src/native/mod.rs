@@ -66,7 +66,7 @@ pub(crate) fn mdns(config: &Config, local: PeerId, ipv6: bool) -> Option<Mdns> {
 }
 
 /// The peers that mDNS has found.
-pub(crate) fn discovered(event: mdns::Event) -> Option<Vec<(PeerId, Multiaddr)>> {
+pub(crate) fn discovered(event: &mdns::Event) -> Option<&[(PeerId, Multiaddr)]> {
     match event {
         mdns::Event::Discovered(found) => Some(found),
         mdns::Event::Expired(_) => None,

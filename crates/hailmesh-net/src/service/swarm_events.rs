@@ -158,10 +158,10 @@ impl EventLoop {
                 self.metrics.refusals.note("peer", &Fault::new("P15.11", "ping"));
                 let _was_open = self.swarm.close_connection(connection);
             }
-            BehaviourEvent::Mdns(event) | BehaviourEvent::Mdns6(event) => {
+            BehaviourEvent::Mdns(ref event) | BehaviourEvent::Mdns6(ref event) => {
                 let Some(found) = platform::discovered(event) else { return };
                 for (peer, addr) in found {
-                    self.discovery.discovered(peer, &addr, now);
+                    self.discovery.discovered(*peer, addr, now);
                 }
                 self.look_for_peers(now);
             }

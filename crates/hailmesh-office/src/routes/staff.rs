@@ -19,6 +19,7 @@ use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 
 use super::{ErrorResponse, RouteResult, RouterState, read, sign_in};
+use crate::complaints::ComplaintProof;
 use crate::error::CodedError;
 use crate::lists::Summary;
 use crate::messages::{PrintedText, StaffRefusal};
@@ -82,6 +83,7 @@ pub(super) fn routes(state: &Arc<RouterState>) -> Router<Arc<RouterState>> {
         .route("/staff/api/members/{serial}/sticker", get(sticker))
         .route("/staff/api/complaints/{id}/close", post(close))
         .route("/staff/api/complaints/{id}/receipt", get(receipt))
+        .route("/staff/api/complaints/{id}/proof", get(proof))
         // It guards the routes above it.
         .route_layer(from_fn_with_state(Arc::clone(state), sign_in::guard))
         .route("/staff/sign-in", post(sign_in::sign_in))
@@ -231,6 +233,10 @@ async fn sticker(Extension(office): ActingOffice, Path(serial): Path<String>) ->
 async fn close(Extension(office): ActingOffice, Path(id): Path<String>) -> RouteResult<Json<Value>> {
     office.settle_complaint(number(&id)?).await?;
     Ok(Json(json!({})))
+}
+
+async fn proof(Extension(office): ActingOffice, Path(id): Path<String>) -> RouteResult<Json<ComplaintProof>> {
+    Ok(Json(office.complaint_proof(number(&id)?).await?))
 }
 
 async fn receipt(Extension(office): ActingOffice, Path(id): Path<String>) -> RouteResult<Vec<u8>> {

@@ -62,6 +62,7 @@ async fn every_staff_route_needs_the_present_token() {
         "GET /staff/api/members/1/sticker",
         "POST /staff/api/complaints/1/close",
         "GET /staff/api/complaints/1/receipt",
+        "GET /staff/api/complaints/1/proof",
     ];
     assert_eq!(include_str!("../../src/routes/staff.rs").matches("\"/staff/api/").count(), lines.len());
     for line in lines {

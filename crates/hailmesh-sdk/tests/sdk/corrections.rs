@@ -2,7 +2,7 @@
 
 use hailmesh_sdk::Error;
 use hailmesh_sdk::node::{
-    Correction, FareBasis, NoteCommand, PaymentMethod, PossibleAction, TaximeterReading, wire,
+    Action, Correction, FareBasis, NoteCommand, PaymentMethod, PossibleAction, TaximeterReading, wire,
 };
 use hailmesh_sdk::prelude::*;
 use tokio::time::sleep;
@@ -75,7 +75,7 @@ fn paying_again_signs_no_proposal_and_the_rider_declines_or_accepts_it() {
             assert_eq!(job.correction_answered().await?.signed, None);
         }
         let more = sum(billed + 200);
-        job.correct(Correction::new(more)).await?;
+        job.sure().correct(Correction::new(more)).await?;
         assert_eq!(job.ended().await?.claimed.map(|claim| claim.amount), Some(more));
         ride.correction_asked().await?;
         assert!(ride.accept_correction(sum(billed + 500)).await.is_err());
@@ -154,7 +154,7 @@ fn a_driver_corrects_the_record_of_a_payment() {
     alone_in_a_city(async |city| {
         let (job, _ride, billed) = paid(&city.network()).await?;
         let mistyped = NoteCommand::Paid(job.id(), sum(100 * billed), PaymentMethod::Cash);
-        city.drivers()[0].node().execute(mistyped).await?;
+        city.drivers()[0].node().execute(Action::from(mistyped).confirmed()).await?;
         job.correct_payment(sum(billed), PaymentMethod::Cash).await?;
         assert_eq!(job.account().await?.unwrap().paid().map(|paid| paid.amount), Some(sum(billed)));
         Ok(())

@@ -22,7 +22,7 @@ fn pay_signs_a_claim_without_the_toll_and_fails_for_one_above_the_agreed_fare() 
             job.arrive().await?;
             sleep(waiting).await;
             job.board(ride.boarding_code().await?).await?;
-            job.complete_with(toll(5_000)).await?;
+            job.sure().complete_with(toll(5_000)).await?;
             let bill = ride.billed().await?;
             city.drivers()[0].node().execute(Action::EndAlone(job.id())).await?;
             let claim = ride.ended().await?.claimed.ok_or("no claim")?;

@@ -165,7 +165,8 @@ impl DriverHabit {
             (RideState::Arrived, _) => Action::Board(id, code?),
             (RideState::InProgress, _) if ride.total.is_none() => {
                 let extra = (self == Self::PaysToll).then(|| cents_of(650));
-                Action::Complete(id, Completion { extra, ..Completion::default() })
+                let bill = Action::Complete(id, Completion { extra, ..Completion::default() });
+                if extra.is_some() { bill.confirmed() } else { bill }
             }
             _ => return None,
         };

@@ -3,29 +3,25 @@
 //! Every reader of a sum takes it from a [`RideAccount`]. Nodes build one from their journal, and statements and
 //! `hailmesh verify` from signed files.
 //!
-//! * `sums`: the values that an account is made of; `bill`: the parts of a bill.
-//! * `notes`: what the notes of a ride say about money; `ledger`: which corrections count; `totals`: the note of type 21.
+//! * `sums`: the values that an account is made of.
+//! * `notes`: what the notes of a ride say about money; `ledger`: which corrections count.
 //! * `typed`: which sums are unusual, and how a payment or a refund changes the totals.
 //! * `proven`: the account that a receipt and its files prove.
 
-mod bill;
 mod ledger;
 mod notes;
 mod proven;
 mod sums;
-mod totals;
 mod typed;
 
 use hailmesh_types::{Amount, CashStep, Currency, Money, Role};
 
-pub use bill::BillParts;
 pub use ledger::{CorrectionLedger, PROPOSALS_MAX, Proposal};
 pub use notes::MoneyNotes;
-pub use sums::{Balance, FareBasis, Movement, MovementKind, Signers, Sum};
-pub use totals::PaymentTotals;
+pub use sums::{Balance, FareBasis, Movement, Signers, Sum};
 pub use typed::TypedSum;
 
-use crate::RideEnding;
+use crate::{BillParts, MovementKind, RideEnding};
 
 /// What the statements of an agreement say about money.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -142,13 +138,15 @@ impl RideAccount {
         self.owed.map(|owed| owed.total).or(is_free.then(|| self.money(Amount::ZERO)))
     }
 
-    /// The sum by which an ended ride is shown, with its meaning. None if neither side has stated one.
+    /// The sum by which an ended ride is shown, with its meaning. A claim does not hide a sum that both have
+    /// signed. None if neither side has stated one.
     #[must_use]
     pub fn price(&self) -> Option<(Money, FareBasis)> {
         let took_place = self.stated.took_place.filter(|_| !self.lacks_sum)?;
         let nothing =
             (self.money(Amount::ZERO), if took_place { FareBasis::Claim } else { FareBasis::Agreed });
-        Some(self.claim().or(self.owed).map_or(nothing, |sum| (sum.total, sum.basis)))
+        let settled = self.owed.filter(|owed| owed.signers == Signers::Both);
+        Some(settled.or(self.claim()).or(self.owed).map_or(nothing, |sum| (sum.total, sum.basis)))
     }
 
     /// Whether the ride is completed, and neither side has stated what it costs.
@@ -298,7 +296,10 @@ impl StatedSums {
         let corrected = notes.corrections.signed();
         let agreed = self.claim.filter(|claim| notes.agreed == Some(*claim));
         (corrected.map(|(_, ending)| self.sum_of(ending, FareBasis::Correction, Signers::Both)))
-            .or(self.bill.filter(|_| self.is_cosigned).map(|bill| bill.sum(FareBasis::Agreed, Signers::Both)))
+            .or(self
+                .bill
+                .filter(|_| self.is_cosigned)
+                .map(|bill| Sum::of_bill(&bill, FareBasis::Agreed, Signers::Both)))
             .or(agreed.map(|total| self.plain_sum(total, took_place, FareBasis::Agreed, Signers::Both)))
             .or(self
                 .conceded
@@ -308,7 +309,7 @@ impl StatedSums {
     /// The bill of an open ride, or else the correction or the claim that only the driver has signed.
     fn drivers_proposal(&self, notes: &MoneyNotes, signed: Option<Sum>) -> Option<Sum> {
         let Some(took_place) = self.took_place else {
-            return self.bill.map(|bill| bill.sum(FareBasis::Claim, Signers::Driver));
+            return self.bill.map(|bill| Sum::of_bill(&bill, FareBasis::Claim, Signers::Driver));
         };
         if let Some((_, ending)) = self.claimed_proposal(notes) {
             return Some(self.sum_of(ending, FareBasis::Claim, Signers::Driver));

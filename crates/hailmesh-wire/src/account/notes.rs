@@ -2,8 +2,8 @@
 
 use hailmesh_types::{Amount, Currency, Money, Role, Timestamp};
 
-use super::{CorrectionLedger, Movement, MovementKind, PaymentTotals, Signers};
-use crate::{CorrectionStep, NoteContent};
+use super::{CorrectionLedger, Movement, Signers};
+use crate::{CorrectionStep, MovementKind, NoteContent, PaymentTotals};
 
 /// The notes about money of both sides. Nothing here depends on the order between the sides.
 #[derive(Debug, Clone, Default)]

@@ -2,7 +2,7 @@
 
 use hailmesh_types::{Amount, Money, Role, Timestamp};
 
-use crate::PaymentMethod;
+use crate::{BillParts, MovementKind, PaymentMethod};
 
 /// A fare or a fee, with its meaning and its signers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -23,6 +23,19 @@ pub struct Sum {
 }
 
 impl Sum {
+    pub(super) const fn of_bill(bill: &BillParts, basis: FareBasis, signers: Signers) -> Self {
+        let (extras, discount) = (bill.extra.amount, bill.discount.amount);
+        Self { total: bill.total, extras, discount, took_place: true, basis, signers }
+    }
+
+    /// The parts of a sum that has no items, such as a correction.
+    #[must_use]
+    pub const fn parts(&self) -> BillParts {
+        let nothing = Money { amount: Amount::ZERO, ..self.total };
+        let extra = Money { amount: self.extras, ..self.total };
+        BillParts { ride: self.fare(), waiting: nothing, extra, discount: nothing, total: self.total }
+    }
+
     /// The total without the extras.
     #[must_use]
     pub const fn fare(&self) -> Money {
@@ -86,26 +99,6 @@ impl FareBasis {
             Self::Claim => "claim",
             Self::Correction => "correction",
             Self::Discount => "discount",
-        }
-    }
-}
-
-/// Which way money has gone.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum MovementKind {
-    /// From the rider to the driver.
-    Payment,
-    /// From the driver back to the rider.
-    Refund,
-}
-
-impl MovementKind {
-    /// The word in JSON.
-    #[must_use]
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Payment => "payment",
-            Self::Refund => "refund",
         }
     }
 }

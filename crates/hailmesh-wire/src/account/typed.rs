@@ -2,8 +2,8 @@
 
 use hailmesh_types::{Amount, Money};
 
-use super::{MovementKind, PaymentTotals, RideAccount};
-use crate::{PaymentMethod, RideEnding};
+use super::RideAccount;
+use crate::{MovementKind, PaymentMethod, PaymentTotals, RideEnding};
 
 /// A sum that differs from the expected one by more than this factor is taken for a typing error.
 const UNUSUAL_FACTOR: u64 = 2;
@@ -71,7 +71,9 @@ impl RideAccount {
         } else {
             let rest = self.asked().saturating_sub(self.held().saturating_sub(self.tipped));
             totals.received = totals.received.saturating_add(amount);
-            totals.tipped = totals.tipped.saturating_add(amount.saturating_sub(rest));
+            let surplus =
+                if self.is_first_sum(totals.received) { Amount::ZERO } else { amount.saturating_sub(rest) };
+            totals.tipped = totals.tipped.saturating_add(surplus);
         }
         totals
     }
@@ -89,7 +91,11 @@ impl RideAccount {
         let keeps_method = self.movements.iter().all(|it| it.kind != kind || it.method == Some(method));
         if total != before.received || keeps_method {
             let fare = self.asked().max(before.received.saturating_sub(before.tipped));
-            totals.tipped = if fare > Amount::ZERO { total.saturating_sub(fare) } else { Amount::ZERO };
+            totals.tipped = if fare > Amount::ZERO && !self.is_first_sum(total) {
+                total.saturating_sub(fare)
+            } else {
+                Amount::ZERO
+            };
         }
         PaymentTotals { received: total, returned: before.returned.min(total), ..totals }
     }
@@ -127,6 +133,11 @@ impl RideAccount {
     fn asked(&self) -> Amount {
         let claim = self.claim().map_or(Amount::ZERO, |claim| claim.total.amount);
         self.owed_amount().max(claim).max(self.collectible)
+    }
+
+    /// A driver may record the payment of a bill only after that bill is corrected. Its surplus is then no tip.
+    fn is_first_sum(&self, received: Amount) -> bool {
+        self.stated.first_sum() == Some(received)
     }
 
     /// A tip that only a mistyped payment has made is no guide to the right payment.

@@ -16,7 +16,7 @@ pub use credential::{Roles, ShiftCert};
 pub use extensions::Extensions;
 pub use handshake::{Accept, Ack, Confirm, Counter, Invite, Reject, Release, Request, Status};
 pub use handshake::{StatusEntry, Void};
-pub use note::{Note, NoteContent, PaymentMethod, PhoneNumber, Phrase};
+pub use note::{Note, NoteContent, PhoneNumber, Phrase};
 pub use offer::{Address, DriverOffer, DriverTerms, OfferStatus, RiderOffer, RiderTerms};
 pub use prev::Prev;
 pub use ride::{Arrived, BoardAsk, Boarded, Complete, Cosign, Dispute, EnRoute, FareItem, NoShow, Rating};

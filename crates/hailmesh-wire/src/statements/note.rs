@@ -6,10 +6,10 @@ use hailmesh_types::{AgreementId, Amount, PublicKey, Role, StatementId, Text, Ti
 
 use super::{Extensions, body};
 use crate::DecodeError;
-use crate::account::{MovementKind, PaymentTotals};
 use crate::codec::{Bytes, U8, codes, record};
 use crate::correction::{CorrectionNote, PassengerState};
 use crate::limits::{NOTE_BYTES_MAX, NOTES_MAX};
+use crate::movement::{MovementKind, PaymentMethod, PaymentTotals};
 use crate::route::RouteNote;
 use crate::site::{LiveLink, SiteToken};
 
@@ -102,21 +102,6 @@ impl Phrase {
             Self::ThankYou => "Thank you",
             Self::LeftSomething => "Something was left in the vehicle",
         }
-    }
-}
-
-codes! {
-    /// How money has changed hands. It is only a label, since Hailmesh moves no money.
-    #[non_exhaustive]
-    pub enum PaymentMethod {
-        /// Notes and coins.
-        Cash = 1 "cash",
-        /// By a bank or a wallet.
-        Transfer = 2 "transfer",
-        /// By card, at a terminal in the car.
-        Card = 3 "card",
-        /// Charged to an account, such as a hotel's, that is billed separately.
-        Account = 4 "account",
     }
 }
 

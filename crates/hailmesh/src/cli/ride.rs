@@ -24,6 +24,7 @@ FOR THE RIDER
   confirm-boarding   say that the passenger is in the car, without the code
   deny-boarding      say that the passenger is not in the car
   change             change the destination or the stops after boarding
+  confirm-refund     sign that you have got money back
   complain           send the co-op a complaint with the receipt
 FOR THE DRIVER
   counter            propose another fare for a request
@@ -33,7 +34,8 @@ FOR THE DRIVER
   board-unconfirmed  begin the ride although the rider's phone is off
   complete           end the ride and send the bill
   withdraw-bill      take the bill back, because the ride goes on
-  paid               sign that the ride is paid
+  paid               sign that you have received a payment
+  refund             sign that you have given money back
 FOR BOTH
   list               list the rides of the node, newest first
   show               show a ride: its history, the boarding code, the other side
@@ -45,7 +47,7 @@ FOR BOTH
   say                send the other side a message
   continue           say that the car has passed the next stop
   end                end a ride without the other side's signature
-  pay                show what to pay and how, and whether it is paid
+  pay                show what is left to pay and how, and the balance
   receipt            get the receipt, a file that can be checked offline
   rate               rate the other side with one to five stars
   correct            say how a ride really ended, or what was really paid

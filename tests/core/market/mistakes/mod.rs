@@ -1,8 +1,11 @@
 //! No mistake is final: true stories of one rider and two cars, with wrong taps, wrong sums and dead phones.
 //!
-//! * `story`: what happens; `street`: how it is played; `phone`: what a person sees and presses.
+//! The story states the true ride, its fare and its cash. The phones only show what people can press.
+//!
+//! * `story`: what happens; `street`: how it is played; `cash`: its money; `phone`: what a person sees and presses.
 //! * `settling`: what careful people do afterwards; `verdict`: what must hold.
 
+mod cash;
 mod phone;
 mod settling;
 mod story;
@@ -10,22 +13,36 @@ mod street;
 mod verdict;
 
 use hailmesh_market::PossibleAction::{self, *};
+use hailmesh_market::seeded_bug::ServiceBug;
 use rand::seq::IndexedRandom as _;
 use rand::{RngExt as _, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;
 
 use story::Person::{FirstDriver, Rider, SecondDriver};
-use story::{Deed, Mistake, Person, Phase, Story, Typed};
+use story::{CASH, Cash, Deed, Mistake, Person, Phase, Story, Typed};
 use street::Street;
 
 /// Maximum number of failed stories that a test prints in full.
 const PRINTED_MAX: usize = 5;
+/// One story in so many has real signatures.
+const REAL_SIGNATURES_EVERY: usize = 10;
 
 /// Plays a story to its end. Returns its faults and its log, if it has a fault.
 fn failure(story: &Story) -> Option<String> {
     let mut street = Street::new(story);
     street.play();
-    street.settle();
+    let actions = street.settle();
+    let plain = story.without_taken_back();
+    if plain != *story && street.is_all_taken_back {
+        let mut other = Street::new(&plain);
+        other.play();
+        let needed = other.settle();
+        if actions > needed && other.purse == street.purse {
+            street.faults.push(format!(
+                "people need {actions} actions, and {needed} without the mistake that was taken back"
+            ));
+        }
+    }
     street.judge();
     street.faults.dedup();
     (!street.faults.is_empty())
@@ -34,13 +51,17 @@ fn failure(story: &Story) -> Option<String> {
 
 /// Every mistake that a person could make in a story.
 fn choices(story: &Story) -> Vec<Mistake> {
-    let mut street = Street::new(story);
+    let story = Story { has_real_signatures: false, ..story.clone() };
+    let mut street = Street::new(&story);
     street.play();
     street.choices
 }
 
 fn assert_all_settle(stories: impl IntoIterator<Item = Story>) {
-    let outcomes: Vec<Option<String>> = stories.into_iter().map(|story| failure(&story)).collect();
+    let play = |(number, story): (usize, Story)| {
+        failure(&Story { has_real_signatures: number.is_multiple_of(REAL_SIGNATURES_EVERY), ..story })
+    };
+    let outcomes: Vec<Option<String>> = stories.into_iter().enumerate().map(play).collect();
     let failures: Vec<&String> = outcomes.iter().flatten().collect();
     failures.iter().take(PRINTED_MAX).for_each(|failure| println!("{failure}\n"));
     failures.iter().skip(PRINTED_MAX).for_each(|failure| println!("{}", failure.lines().next().unwrap()));
@@ -55,6 +76,7 @@ fn drawn(seed: u64, count: usize, mistakes: usize) -> Vec<Story> {
     let plain = Story::all_without_mistakes();
     let draw = |_| {
         let mut story = plain.choose(&mut random).unwrap().clone();
+        story = story.paying(*CASH.choose(&mut random).unwrap(), random.random());
         // Most stories have a silent phone, so one in four loses it.
         story.silence = story.silence.filter(|_| random.random_ratio(3, 4));
         for _ in 0..mistakes {
@@ -67,11 +89,26 @@ fn drawn(seed: u64, count: usize, mistakes: usize) -> Vec<Story> {
 }
 
 fn every_mistake(is_chosen: fn(&Story) -> bool) -> impl Iterator<Item = Story> {
-    Story::all_without_mistakes().into_iter().filter(is_chosen).flat_map(|story| {
-        let mistaken: Vec<Story> =
-            choices(&story).into_iter().map(|mistake| story.clone().with(mistake)).collect();
+    // The kinds of cash take turns.
+    let mut payments = CASH
+        .into_iter()
+        .flat_map(|cash| [(cash, true), (cash, false)])
+        .chain([(Cash::AsAsked, true)])
+        .cycle();
+    Story::all_without_mistakes().into_iter().filter(is_chosen).flat_map(move |story| {
+        let paying = |(mistake, (cash, meets_again))| story.clone().paying(cash, meets_again).with(mistake);
+        let mistaken: Vec<Story> = choices(&story).into_iter().zip(&mut payments).map(paying).collect();
         mistaken.into_iter().chain([story])
     })
+}
+
+#[test]
+fn a_ride_without_a_mistake_ends_as_its_story_says_by_itself() {
+    for story in [Story::fixed_fare(Some(FirstDriver)), Story::taximeter(Some(FirstDriver))] {
+        let mut street = Street::new(&story);
+        street.play();
+        assert_eq!(street.settle(), 0, "{}", street.log.join("\n"));
+    }
 }
 
 #[test]
@@ -122,6 +159,45 @@ const fn by_rider(driver: Person, phase: Phase, action: PossibleAction) -> Mista
     Mistake { phase, person: Rider, deed: Deed::Takes(action, Typed::Truth, driver) }
 }
 
+/// The rider confirms a silent car, takes that back, and leaves it for another.
+fn a_confirmation_is_taken_back() -> Story {
+    let deed = Deed::TakesBack(ConfirmBoarding, Typed::Truth, FirstDriver);
+    Story::fixed_fare(Some(SecondDriver))
+        .silent(FirstDriver, Phase::Approach, Phase::Arrival)
+        .with(Mistake { phase: Phase::Approach, person: Rider, deed })
+        .with(by_rider(FirstDriver, Phase::Approach, Leave))
+}
+
+/// The passenger pays a mistyped sum, and gets the surplus back.
+fn a_surplus_is_given_back() -> Story {
+    Story::taximeter(Some(FirstDriver)).with_limit().paying(Cash::AsAsked, true).with(by_driver(
+        FirstDriver,
+        Phase::Bill,
+        Complete,
+        Typed::HigherSum,
+    ))
+}
+
+/// The driver reports the arrival from afar, and comes an hour later.
+fn an_arrival_is_early() -> Story {
+    Story::fixed_fare(Some(FirstDriver))
+        .with(by_driver(FirstDriver, Phase::Approach, Arrive, Typed::Truth))
+        .with(Mistake { phase: Phase::Arrival, person: Rider, deed: Deed::IdlesForAnHour })
+}
+
+#[test]
+fn the_check_finds_three_seeded_bugs() {
+    for (bug, story, fault) in [
+        (ServiceBug::ClaimsOnTakenBackWord, a_confirmation_is_taken_back(), "taken back"),
+        (ServiceBug::ErasesPayments, a_surplus_is_given_back(), "the truth is"),
+        (ServiceBug::WaitsAnywhere, an_arrival_is_early(), "before it came"),
+    ] {
+        assert_eq!(failure(&story), None);
+        let found = bug.during(|| failure(&story)).unwrap_or_default();
+        assert!(found.contains(fault), "{bug:?}: {found}");
+    }
+}
+
 macro_rules! known_stories {
     ($($name:ident: $story:expr;)*) => {$(
         #[test]
@@ -132,6 +208,11 @@ macro_rules! known_stories {
 }
 
 known_stories! {
+    a_part_stays_unpaid: Story::fixed_fare(Some(FirstDriver)).paying(Cash::Part, false);
+    a_rest_is_paid_later: Story::fixed_fare(Some(FirstDriver)).paying(Cash::Part, true);
+    a_surplus_stays_with_the_driver: a_surplus_is_given_back().paying(Cash::AsAsked, false);
+    a_tip_outlasts_a_correction: Story::taximeter(Some(FirstDriver)).with_limit().paying(Cash::FareAndTip, true)
+        .with(by_driver(FirstDriver, Phase::Bill, Complete, Typed::LowerSum));
     a_mistyped_sum_has_become_a_claim: Story::taximeter(Some(FirstDriver))
         .with(by_driver(FirstDriver, Phase::Bill, Complete, Typed::HigherSum));
     a_higher_sum_was_signed_within_the_limit: Story::taximeter(Some(FirstDriver)).with_limit()

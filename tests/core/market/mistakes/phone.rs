@@ -3,11 +3,15 @@
 use hailmesh_market::codes::Refusal;
 use hailmesh_market::route::{NewRoute, RouteCommand};
 use hailmesh_market::{
-    Action, Boarding, Completion, Correction, NoteCommand, PossibleAction, RideId, TaximeterReading,
+    Action, Boarding, Completion, Correction, Corrections, MovementEntry, NoteCommand, OtherCar,
+    PossibleAction, RideId, TaximeterReading,
 };
-use hailmesh_types::{AgreementId, Amount, Text};
-use hailmesh_wire::{PaymentMethod, RideEnding, RideState};
+use hailmesh_types::{AgreementId, Amount, Money, Text};
+use hailmesh_wire::{
+    Balance, MovementKind, Note, NoteContent, PaymentMethod, RideAccount, RideEnding, RideState, Signed,
+};
 
+use super::cash::Purse;
 use crate::stops::{AIRPORT, named};
 use crate::world::*;
 
@@ -19,15 +23,20 @@ pub(super) type Ending = (bool, Amount);
 pub(super) struct Screen {
     pub(super) ride: RideId,
     pub(super) agreement: AgreementId,
+    /// Whether the ride shows this car, and not another.
+    pub(super) is_shown: bool,
     pub(super) state: RideState,
     pub(super) boarding: Boarding,
-    /// The agreed fare or estimate.
-    pub(super) fare: Amount,
     /// The last bill, while the ride is open.
     pub(super) bill: Option<Amount>,
     pub(super) signed: Option<Amount>,
     pub(super) claimed: Option<Amount>,
-    pub(super) paid: Option<Amount>,
+    /// The payments, the tip and the refunds.
+    pub(super) money: Purse,
+    /// The rider's last word on a tip, in cents.
+    pub(super) promised_tip: u64,
+    pub(super) due: Option<Amount>,
+    pub(super) balance: Balance,
     /// The correction that waits for this person's answer.
     pub(super) question: Option<Ending>,
     /// This person's correction that waits for an answer.
@@ -39,51 +48,84 @@ pub(super) struct Screen {
 pub(super) struct Entry {
     pub(super) ending: Ending,
     pub(super) code: String,
-    pub(super) is_by_taximeter: bool,
+    /// The fare from which a bill's extra or discount leads to the sum. A taximeter's bill has none.
+    pub(super) fixed_fare: Option<Amount>,
+    /// Whether a correction of the payment is about the refunds.
+    pub(super) is_refund: bool,
 }
 
 /// All agreements of a node, the newest first.
 pub(super) fn screens(world: &World, name: Name) -> Vec<Screen> {
     let market = world.hosts[name].market.as_ref().unwrap();
-    let ending = |said: Option<RideEnding>| said.map(|ending| (ending.took_place, ending.total));
     let mut screens = Vec::new();
     for view in world.rides(name) {
         let details = market.details(view.ride, world.time(name)).unwrap();
-        if let Some((agreement, (fare, _))) = view.agreement.zip(view.fare) {
+        if let Some((agreement, account)) = view.agreement.zip(view.account.as_ref()) {
+            let tip_note = world.notes(name, view.ride).and_then(|notes| notes.tip_note);
+            let tip = tip_note.and_then(|note| Signed::<Note>::decode(note).unwrap().body().read());
             screens.push(Screen {
-                ride: view.ride,
-                agreement,
-                state: view.state,
-                boarding: details.boarding,
-                fare,
-                bill: view.total.filter(|_| view.state.is_open()),
-                signed: view.total.filter(|_| view.signed).or(view.conceded),
-                claimed: view.claimed,
-                paid: view.account.as_ref().unwrap().paid().map(|paid| paid.amount),
-                question: ending(details.corrections.asked),
-                proposal: ending(details.corrections.proposed),
-                actions: details.actions.clone(),
+                is_shown: true,
+                bill: account.bill().map(|bill| bill.total.amount),
+                promised_tip: if let Some(NoteContent::Tip(tip)) = tip { tip.minor() } else { 0 },
+                ..Screen::new(
+                    view.ride,
+                    agreement,
+                    (view.state, details.boarding),
+                    account,
+                    details.corrections,
+                    details.actions,
+                )
             });
         }
-        screens.extend(details.other_cars.into_iter().map(|car| Screen {
-            ride: view.ride,
-            agreement: car.agreement,
-            state: car.state,
-            boarding: car.boarding,
-            fare: Amount::ZERO,
-            bill: None,
-            signed: car.account.owed.map(|sum| sum.total.amount).filter(|sum| *sum > Amount::ZERO),
-            claimed: car.account.claim().map(|sum| sum.total.amount),
-            paid: car.account.paid().map(|sum| sum.amount),
-            question: ending(car.corrections.asked),
-            proposal: ending(car.corrections.proposed),
-            actions: car.actions,
-        }));
+        let of_car = |car: OtherCar| {
+            Screen::new(
+                view.ride,
+                car.agreement,
+                (car.state, car.boarding),
+                &car.account,
+                car.corrections,
+                car.actions,
+            )
+        };
+        screens.extend(details.other_cars.into_iter().map(of_car));
     }
     screens
 }
 
 impl Screen {
+    fn new(
+        ride: RideId,
+        agreement: AgreementId,
+        (state, boarding): (RideState, Boarding),
+        account: &RideAccount,
+        corrections: Corrections,
+        actions: Vec<PossibleAction>,
+    ) -> Self {
+        let ending = |said: Option<RideEnding>| said.map(|ending| (ending.took_place, ending.total));
+        let cents = |sum: Option<Money>| sum.map_or(0, |sum| sum.amount.minor());
+        Self {
+            ride,
+            agreement,
+            is_shown: false,
+            state,
+            boarding,
+            bill: None,
+            signed: account.owed.map(|owed| owed.total.amount).filter(|sum| *sum > Amount::ZERO),
+            claimed: account.claim().map(|claim| claim.total.amount),
+            money: Purse {
+                paid: [cents(account.paid()), 0],
+                tip: cents(Some(account.tip)),
+                returned: cents(account.refunded()),
+            },
+            promised_tip: 0,
+            due: account.due().map(|due| due.amount),
+            balance: account.balance,
+            question: ending(corrections.asked),
+            proposal: ending(corrections.proposed),
+            actions,
+        }
+    }
+
     pub(super) fn offers(&self, action: PossibleAction) -> bool {
         self.actions.contains(&action)
     }
@@ -94,7 +136,7 @@ impl Screen {
         self.question.or(self.bill.map(|sum| (true, sum))).or(claim)
     }
 
-    /// Presses a button. The stories have no requests that wait.
+    /// Presses a button, and says yes if the phone asks about the sum. The stories have no requests that wait.
     pub(super) fn press(
         &self,
         world: &mut World,
@@ -105,12 +147,22 @@ impl Screen {
         let ride = self.ride;
         let (took_place, sum) = entry.ending;
         let for_car = |action| Action::ForCar(self.agreement, Box::new(action));
+        let further = |kind, before| {
+            NoteCommand::Record(
+                ride,
+                MovementEntry::new(kind, PaymentMethod::Cash).of(sum).after(usd(before).amount),
+            )
+            .into()
+        };
         let action = match button {
             PossibleAction::Accept => {
                 for_car(Action::AcceptFare(ride, self.asked_ending().unwrap_or_default().1))
             }
             PossibleAction::Correct => {
                 for_car(Action::Correct(ride, Correction::new(sum).took_place(took_place)))
+            }
+            PossibleAction::CorrectPayment if entry.is_refund => {
+                NoteCommand::CorrectRefund(ride, sum, PaymentMethod::Cash).into()
             }
             PossibleAction::CorrectPayment => {
                 NoteCommand::CorrectPayment(ride, sum, PaymentMethod::Cash).into()
@@ -121,24 +173,26 @@ impl Screen {
             PossibleAction::BoardUnconfirmed => Action::BoardUnconfirmed(ride),
             PossibleAction::ConfirmBoarding => for_car(Action::AnswerBoarding(ride, true)),
             PossibleAction::DenyBoarding => for_car(Action::AnswerBoarding(ride, false)),
-            PossibleAction::Complete if entry.is_by_taximeter => Action::CompleteByTaximeter(
-                ride,
-                TaximeterReading::new(sum).confirmed(),
-                Completion::default(),
-            ),
-            PossibleAction::Complete => {
-                let extra = Some(sum.saturating_sub(self.fare));
-                let discount = Some(self.fare.saturating_sub(sum));
-                Action::Complete(ride, Completion { extra, discount, ..Completion::default() })
-            }
+            PossibleAction::Complete => match entry.fixed_fare {
+                Some(fare) => {
+                    let (extra, discount) = (Some(sum.saturating_sub(fare)), Some(fare.saturating_sub(sum)));
+                    Action::Complete(ride, Completion { extra, discount, ..Completion::default() })
+                }
+                None => Action::CompleteByTaximeter(ride, TaximeterReading::new(sum), Completion::default()),
+            },
+            PossibleAction::Counter => Action::Counter(ride, sum),
             PossibleAction::WithdrawBill => Action::WithdrawBill(ride),
             PossibleAction::End => Action::EndAlone(ride),
             PossibleAction::EndAsAgreed => Action::EndAsAgreed(ride),
             PossibleAction::Cancel => Action::Cancel(ride),
             PossibleAction::Leave => Action::Leave(ride),
             PossibleAction::NoShow => Action::NoShow(ride),
-            PossibleAction::Paid => NoteCommand::Paid(ride, sum, PaymentMethod::Cash).into(),
-            PossibleAction::Tip => NoteCommand::Tip(ride, usd(100).amount).into(),
+            PossibleAction::Paid => further(MovementKind::Payment, self.money.received()),
+            PossibleAction::Refund => further(MovementKind::Refund, self.money.returned),
+            PossibleAction::ConfirmRefund => {
+                NoteCommand::ConfirmRefund(ride, usd(self.money.returned).amount).into()
+            }
+            PossibleAction::Tip => NoteCommand::Tip(ride, sum).into(),
             PossibleAction::Rate => Action::Rate(ride, 1, Text::default()),
             PossibleAction::Dispute => Action::Dispute(ride, Text::new("this is wrong").unwrap()),
             PossibleAction::Message => NoteCommand::Phrase(ride, hailmesh_wire::Phrase::WhereAreYou).into(),
@@ -150,7 +204,7 @@ impl Screen {
             }
             PossibleAction::AcceptChange | PossibleAction::DeclineChange => {
                 let route = world.hosts[name].market.as_ref().unwrap().itinerary(ride, world.time(name));
-                let number = route.unwrap().change.unwrap().number;
+                let number = route.and_then(|route| route.change).map_or(1, |change| change.number);
                 let answer = if button == PossibleAction::AcceptChange {
                     RouteCommand::Accept
                 } else {
@@ -160,6 +214,6 @@ impl Screen {
             }
             other => panic!("no story knows the action {other:?}"),
         };
-        world.execute(name, action).map(drop)
+        world.execute(name, action.confirmed()).map(drop)
     }
 }

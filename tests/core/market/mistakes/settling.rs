@@ -1,9 +1,10 @@
-//! After a story the people are careful. Each knows the truth, reads only its own phone, and has three actions.
+//! After a story the people are careful. Each knows the truth, reads only its own phone, and has three actions
+//! for the ending and three for the money.
 
 use hailmesh_market::{Action, PossibleAction};
 use hailmesh_wire::RideState;
 
-use super::phone::{Ending, Screen};
+use super::phone::{Ending, Entry, Screen};
 use super::story::{PEOPLE, Person};
 use super::street::Street;
 
@@ -13,21 +14,44 @@ const ROUNDS: usize = 6;
 const ROUND_MS: u64 = 140_000;
 
 impl Street<'_> {
-    pub(super) fn settle(&mut self) {
+    /// Returns how many actions the people have needed.
+    pub(super) fn settle(&mut self) -> usize {
         self.log.push("-- careful".to_owned());
         self.pass(30_000);
-        let mut counts = [0; 3];
+        if self.story.meets_again && self.true_ride.is_some() {
+            self.meet_again();
+        }
+        let mut counts = [[0; 2]; 3];
         for _ in 0..ROUNDS {
             for person in PEOPLE {
-                while counts[person as usize] < ACTIONS_MAX && self.act_carefully(person) {
-                    counts[person as usize] += 1;
+                let [of_ending, of_money] = &mut counts[person as usize];
+                while *of_ending < ACTIONS_MAX && self.act_carefully(person) {
+                    *of_ending += 1;
+                }
+                while *of_money < ACTIONS_MAX && self.record_carefully(person) {
+                    *of_money += 1;
                 }
             }
             if self.ending_faults().is_empty() {
-                return;
+                break;
             }
             self.pass(ROUND_MS);
         }
+        counts.as_flattened().iter().sum()
+    }
+
+    /// Returns whether the person has recorded or corrected money.
+    fn record_carefully(&mut self, person: Person) -> bool {
+        let is_final =
+            |screen: &Screen| self.is_shown_truly(screen) && screen.question.or(screen.proposal).is_none();
+        let mut screens = self.screens(person).into_iter().filter(is_final);
+        let Some(((action, entry), screen)) =
+            screens.find_map(|screen| Some((self.money_wish(person, &screen)?, screen)))
+        else {
+            return false;
+        };
+        self.press(person, &screen, action, entry);
+        true
     }
 
     /// Returns whether the person has taken an action.
@@ -45,7 +69,7 @@ impl Street<'_> {
             Some((screen, action))
         });
         let Some((screen, action)) = choice else { return false };
-        self.press(person, &screen, action, self.true_ending(&screen), String::new());
+        self.press(person, &screen, action, Entry { ending: self.true_ending(&screen), ..self.entry_of(0) });
         true
     }
 
@@ -70,11 +94,7 @@ impl Street<'_> {
         } else if is_true(screen.proposal) {
             &[]
         } else if self.is_shown_truly(screen) {
-            match screen.question.or(screen.proposal) {
-                Some(_) => &["decline"],
-                None if screen.paid.is_some_and(|paid| paid != sum) => &["correct-payment"],
-                None => &[],
-            }
+            if screen.question.or(screen.proposal).is_some() { &["decline"] } else { &[] }
         } else {
             match (is_rider, took_place) {
                 (true, true) if is_true(screen.asked_ending()) => &["accept", "correct", "confirm-boarding"],

@@ -1,8 +1,12 @@
-//! What happens in one story: the truth, the people's mistakes, and a phone's silence.
+//! What happens in one story: the truth with its fare and its cash, the people's mistakes, and a phone's silence.
 
 use std::fmt;
 
 use hailmesh_market::PossibleAction;
+
+/// The fixed fare of the trip, and what a taximeter shows for it, in cents.
+const FIXED_FARE: u64 = 542;
+const TAXIMETER_SUM: u64 = 672;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Person {
@@ -47,8 +51,34 @@ pub(super) enum Typed {
 pub(super) enum Deed {
     /// The person takes an action about the ride with this driver.
     Takes(PossibleAction, Typed, Person),
+    /// The same, but the person at once takes it back if the phone offers that, and then does the right thing.
+    TakesBack(PossibleAction, Typed, Person),
     IdlesForAnHour,
+    /// The node is killed and started again, and then the person does the right thing.
+    Restarts,
+    /// The person erases the contact details of all ended rides, and then does the right thing.
+    Erases,
 }
+
+impl Deed {
+    pub(super) const fn replaces_right_deed(self) -> bool {
+        matches!(self, Self::Takes(..) | Self::IdlesForAnHour)
+    }
+}
+
+/// What the passenger hands over at the end of the ride.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Cash {
+    Fare,
+    /// The fare, and a tip that the rider has also typed into the phone.
+    FareAndTip,
+    /// A part of the fare.
+    Part,
+    /// Whatever the driver's phone asks, which a mistake may have raised or lowered.
+    AsAsked,
+}
+
+pub(super) const CASH: [Cash; 4] = [Cash::Fare, Cash::FareAndTip, Cash::Part, Cash::AsAsked];
 
 /// What a person does in a phase instead of the right thing.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -73,13 +103,27 @@ pub(super) struct Story {
     pub(super) is_by_taximeter: bool,
     /// Whether the order has a limit, within which the rider's node signs a taximeter's sum.
     pub(super) has_limit: bool,
+    pub(super) cash: Cash,
+    /// Whether the two meet again afterwards, to pay a rest or to give a surplus back.
+    pub(super) meets_again: bool,
+    /// Whether the nodes sign with Ed25519, which is slower, and lets others read their files.
+    pub(super) has_real_signatures: bool,
     pub(super) silence: Option<Silence>,
     pub(super) mistakes: Vec<Mistake>,
 }
 
 impl Story {
     pub(super) const fn fixed_fare(carrier: Option<Person>) -> Self {
-        Self { carrier, is_by_taximeter: false, has_limit: false, silence: None, mistakes: Vec::new() }
+        Self {
+            carrier,
+            is_by_taximeter: false,
+            has_limit: false,
+            cash: Cash::Fare,
+            meets_again: true,
+            has_real_signatures: true,
+            silence: None,
+            mistakes: Vec::new(),
+        }
     }
 
     pub(super) fn taximeter(carrier: Option<Person>) -> Self {
@@ -88,6 +132,27 @@ impl Story {
 
     pub(super) fn with_limit(self) -> Self {
         Self { has_limit: true, ..self }
+    }
+
+    pub(super) fn paying(self, cash: Cash, meets_again: bool) -> Self {
+        Self { cash, meets_again, ..self }
+    }
+
+    /// What the order agrees on, in cents. A taximeter's ride has it as its estimate.
+    pub(super) const fn agreed_fare(&self) -> u64 {
+        FIXED_FARE
+    }
+
+    /// What the trip really costs, in cents.
+    pub(super) const fn fare(&self) -> u64 {
+        if self.is_by_taximeter { TAXIMETER_SUM } else { FIXED_FARE }
+    }
+
+    /// The story in which nobody makes a mistake that it takes back.
+    pub(super) fn without_taken_back(&self) -> Self {
+        let kept =
+            self.mistakes.iter().copied().filter(|mistake| !matches!(mistake.deed, Deed::TakesBack(..)));
+        Self { mistakes: kept.collect(), ..self.clone() }
     }
 
     pub(super) fn silent(self, person: Person, from: Phase, through: Phase) -> Self {
@@ -133,6 +198,12 @@ impl fmt::Display for Story {
         }
         f.write_str(if self.is_by_taximeter { ", by the taximeter" } else { ", for a fixed fare" })?;
         f.write_str(if self.has_limit { " and with a limit." } else { "." })?;
+        write!(
+            f,
+            " The cash is {:?}{}.",
+            self.cash,
+            if self.meets_again { ", and the two meet again" } else { "" }
+        )?;
         if let Some(Silence { person, from, through }) = self.silence {
             write!(f, " The {person:?}'s phone is off from {from:?} through {through:?}.")?;
         }

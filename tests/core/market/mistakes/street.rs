@@ -1,12 +1,15 @@
 //! Plays a story on real marketplaces. People who make no mistake do what the street demands, if the phone offers it.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use hailmesh_market::{Action, PossibleAction, Preferences, RideOrder, RideRequest};
+use hailmesh_market::journal::SecretPurpose;
+use hailmesh_market::{
+    Action, Input, PossibleAction, Preferences, Record, RideId, RideOrder, RideRequest, Role, SlotRef,
+};
 use hailmesh_types::{AgreementId, Amount, Duration};
-use hailmesh_wire::{RideState, SimulatedSignatures};
+use hailmesh_wire::{Ack, Ed25519, RideState, Signatures, SimulatedSignatures};
 
+use super::cash::{Purse, TIP};
 use super::phone::{Ending, Entry, Screen, screens};
 use super::story::{DRIVERS, Deed, Mistake, PEOPLE, PHASES, Person, Phase, Story, Typed};
 use crate::matching::off;
@@ -14,8 +17,7 @@ use crate::scenarios::{HERE, THERE};
 use crate::world::*;
 
 const MINUTE_MS: u64 = 60_000;
-/// How far the taximeter's sum lies above the estimate, and a mistyped sum from the true one, in cents.
-const TAXIMETER_EXCESS: u64 = 130;
+/// How far a mistyped sum lies from the true one, in cents.
 const TYPING_ERROR: u64 = 300;
 
 pub(super) struct Street<'a> {
@@ -26,8 +28,13 @@ pub(super) struct Street<'a> {
     pub(super) true_ride: Option<AgreementId>,
     /// The latest code that the rider has read for each car.
     codes: [Option<String>; 2],
-    /// The fare of each agreement before any change of its route, which no passenger really wants.
-    fares: BTreeMap<AgreementId, Amount>,
+    /// What has changed hands in that car.
+    pub(super) purse: Purse,
+    /// Where each car is, and when it has reached the pickup.
+    places: [String; 2],
+    pub(super) arrived_ms: [Option<u64>; 2],
+    /// Whether each mistake that its maker wanted to take back could be taken back.
+    pub(super) is_all_taken_back: bool,
     /// Every mistake that was possible.
     pub(super) choices: Vec<Mistake>,
     pub(super) log: Vec<String>,
@@ -37,13 +44,17 @@ pub(super) struct Street<'a> {
 impl<'a> Street<'a> {
     /// The first car has agreed, and the second one is free.
     pub(super) fn new(story: &'a Story) -> Self {
-        let mut world = World::new(Arc::new(SimulatedSignatures::new([7; 32])), 121);
+        let signatures: Arc<dyn Signatures> = if story.has_real_signatures {
+            Arc::new(Ed25519)
+        } else {
+            Arc::new(SimulatedSignatures::new([7; 32]))
+        };
+        let mut world = World::new(signatures, 121);
         world.network.latency_ms = (5, 20);
-        let mut preferences = Preferences::default();
-        preferences.taximeter = story.is_by_taximeter;
-        let [first, second] = [off(300.0, 0.0), off(0.0, 700.0)].map(|at| world.driver(&at));
+        let places = [off(300.0, 0.0), off(0.0, 700.0)];
+        let [first, second] = places.each_ref().map(|at| world.driver(at));
         for car in [first, second] {
-            world.execute(car, Action::Prefer(preferences)).unwrap();
+            world.execute(car, preferences(story)).unwrap();
         }
         let rider = world.rider();
         world.execute(rider, Action::Move(place(HERE))).unwrap();
@@ -54,7 +65,10 @@ impl<'a> Street<'a> {
             names: [first, second, rider],
             true_ride: None,
             codes: [None, None],
-            fares: BTreeMap::new(),
+            purse: Purse::default(),
+            places,
+            arrived_ms: [None; 2],
+            is_all_taken_back: true,
             choices: Vec::new(),
             log: Vec::new(),
             faults: Vec::new(),
@@ -106,15 +120,23 @@ impl<'a> Street<'a> {
             PEOPLE.into_iter().filter(|person| !self.story.is_silent(*person, phase)).collect::<Vec<_>>()
         {
             self.note_choices(phase, person);
+            self.try_unlisted_actions(person);
             let is_now = |mistake: &&Mistake| mistake.phase == phase && mistake.person == person;
-            let mistakes: Vec<Mistake> = self.story.mistakes.iter().filter(is_now).copied().collect();
-            if mistakes.is_empty() {
-                self.act_rightly(phase, person);
-            }
-            for mistake in mistakes {
-                if let Deed::Takes(action, typed, driver) = mistake.deed {
-                    self.press_if_offered(person, driver, action, typed);
+            let deeds: Vec<Deed> =
+                self.story.mistakes.iter().filter(is_now).map(|mistake| mistake.deed).collect();
+            for deed in &deeds {
+                match *deed {
+                    Deed::Takes(action, typed, driver) => {
+                        self.press_if_offered(person, driver, action, typed)
+                    }
+                    Deed::TakesBack(action, typed, driver) => self.take_back(person, driver, action, typed),
+                    Deed::Restarts => self.restart(person),
+                    Deed::Erases => self.erase(person),
+                    Deed::IdlesForAnHour => {}
                 }
+            }
+            if !deeds.iter().any(|deed| deed.replaces_right_deed()) {
+                self.act_rightly(phase, person);
             }
         }
         if idles && phase > Phase::Arrival {
@@ -145,18 +167,105 @@ impl<'a> Street<'a> {
     /// What happens in the street, whatever the phones show. A passenger gets only into a car that has agreed.
     fn move_cars(&mut self, phase: Phase) {
         let driver = self.story.carrier.unwrap_or(Person::FirstDriver);
-        if phase == Phase::Boarding && self.story.carrier.is_some() {
-            let was_told =
-                |screen: &Screen| self.codes[driver as usize].is_some() && screen.state != RideState::Held;
-            self.true_ride = self.ride_of(driver).filter(was_told).map(|screen| screen.agreement);
+        let is_expected = self.story.carrier.is_some() && self.codes[driver as usize].is_some();
+        match phase {
+            Phase::Arrival => {
+                HERE.clone_into(&mut self.places[driver as usize]);
+                self.arrived_ms[driver as usize] = Some(self.world.now_ms);
+            }
+            Phase::Boarding if is_expected => self.true_ride = self.last_agreement(driver),
+            Phase::Bill if self.true_ride.is_some() => THERE.clone_into(&mut self.places[driver as usize]),
+            Phase::Payment if self.true_ride.is_some() => {
+                let phone = self.screen(driver, driver).filter(|_| !self.story.is_silent(driver, phase));
+                let due =
+                    phone.filter(|screen| screen.money == Purse::default()).and_then(|screen| screen.due);
+                self.hand_over_cash(due.filter(|due| *due > Amount::ZERO));
+            }
+            _ => {}
         }
-        let at = match phase {
-            Phase::Arrival => HERE,
-            Phase::Bill if self.true_ride.is_some() => THERE,
-            _ => return,
+        if phase > Phase::Approach && !self.story.is_silent(driver, phase) {
+            self.locate(driver);
+        }
+    }
+
+    /// A driver's phone gets a fix.
+    fn locate(&mut self, driver: Person) {
+        self.world.execute(self.name(driver), Action::Move(place(&self.places[driver as usize]))).unwrap();
+    }
+
+    /// The last agreement that a driver has made firm, by its own signature.
+    fn last_agreement(&self, driver: Person) -> Option<AgreementId> {
+        self.world.statements::<Ack>(self.name(driver), Whose::Own).last().map(|ack| ack.body().agreement_id)
+    }
+
+    pub(super) fn restart(&mut self, person: Person) {
+        self.log.push(format!("{person:?}: restarts"));
+        let name = self.name(person);
+        self.world.crash(name);
+        self.world.start(name);
+        if person != Person::Rider {
+            self.world.execute(name, preferences(self.story)).unwrap();
+            self.world.go_online_at(name, &self.places[person as usize], profile());
+        }
+        self.pass(2_000);
+    }
+
+    /// Does to the journal and the marketplace what a node's erasure does.
+    pub(super) fn erase(&mut self, person: Person) {
+        self.log.push(format!("{person:?}: erases"));
+        let name = self.name(person);
+        let rides = self.world.rides(name).into_iter().filter(|ride| ride.state.is_over());
+        let rides: Vec<RideId> = rides.map(|ride| ride.ride).collect();
+        let host = &mut self.world.hosts[name];
+        let slot_of = |record: &Record| match record {
+            Record::Bound(bound) if rides.contains(&bound.ride) => Some(bound.slot),
+            _ => None,
         };
-        if !self.story.is_silent(driver, phase) {
-            self.world.execute(self.name(driver), Action::Move(place(at))).unwrap();
+        let slots: Vec<SlotRef> = host.journal.records.iter().filter_map(slot_of).collect();
+        let role = if person == Person::Rider { Role::Rider } else { Role::Driver };
+        let personal =
+            [SecretPurpose::of_counterparty(role), SecretPurpose::Contact, SecretPurpose::PersonalNotes];
+        host.journal.records.retain(
+            |record| !matches!(record, Record::Secret { slot, purpose, .. } if slots.contains(slot) && personal.contains(purpose)),
+        );
+        host.market.as_mut().unwrap().forget_contacts(&rides);
+        self.world.input(name, Input::Timeout);
+    }
+
+    /// Makes a mistake, and presses what undoes it.
+    fn take_back(&mut self, person: Person, driver: Person, action: PossibleAction, typed: Typed) {
+        let Some(before) = self.screen(person, driver).filter(|screen| screen.offers(action)) else { return };
+        self.press_if_offered(person, driver, action, typed);
+        let undo = undo_of(action).unwrap();
+        let Some(screen) = self.screen(person, driver).filter(|screen| screen.offers(undo)) else {
+            self.is_all_taken_back = false;
+            return;
+        };
+        let sum = if undo == PossibleAction::Tip { before.promised_tip } else { before.money.received() };
+        self.press(person, &screen, undo, self.entry_of(sum));
+    }
+
+    /// A node refuses every action that it does not list, unless that repeats what is done and changes nothing.
+    fn try_unlisted_actions(&mut self, person: Person) {
+        let name = self.name(person);
+        for screen in self.screens(person).into_iter().filter(|screen| screen.is_shown) {
+            // Without a payment to replace, its correction is the first payment.
+            let is_listed = |action| {
+                screen.offers(action)
+                    || action == PossibleAction::CorrectPayment && screen.offers(PossibleAction::Paid)
+            };
+            for action in PossibleAction::ALL.iter().copied().filter(|action| !is_listed(*action)) {
+                let written = self.world.hosts[name].journal.records.len();
+                let entry = self.entry_of(self.story.fare());
+                let outcome = screen.press(&mut self.world, name, action, entry);
+                if self.world.hosts[name].journal.records.len() > written {
+                    self.faults.push(format!(
+                        "the {person:?}'s node hides `{}` on {screen:?}, and acts: {outcome:?}",
+                        action.name()
+                    ));
+                    return;
+                }
+            }
         }
     }
 
@@ -171,6 +280,9 @@ impl<'a> Street<'a> {
             let is_true = |screen: &Screen| screen.asked_ending() == Some(self.true_ending(screen));
             if self.screen(person, driver).as_ref().is_some_and(is_true) {
                 self.press_if_offered(person, driver, Accept, Typed::Truth);
+            }
+            if phase == Phase::Payment && self.purse.tip > 0 {
+                self.press_if_offered(person, driver, PossibleAction::Tip, Typed::Truth);
             }
             return;
         }
@@ -192,7 +304,7 @@ impl<'a> Street<'a> {
     }
 
     fn note_choices(&mut self, phase: Phase, person: Person) {
-        let mut deeds = vec![Deed::IdlesForAnHour];
+        let mut deeds = vec![Deed::IdlesForAnHour, Deed::Restarts, Deed::Erases];
         for driver in DRIVERS {
             for action in self.screen(person, driver).map(|screen| screen.actions).unwrap_or_default() {
                 let entries: &[Typed] = match action.name() {
@@ -200,10 +312,12 @@ impl<'a> Street<'a> {
                     "board" => &[Typed::MistypedCode],
                     "complete" => &[Typed::Truth, Typed::HigherSum, Typed::LowerSum],
                     "correct" => &[Typed::HigherSum, Typed::LowerSum, Typed::NoRide],
-                    "paid" | "correct-payment" => &[Typed::HigherSum],
+                    "paid" | "correct-payment" => &[Typed::HigherSum, Typed::LowerSum],
                     _ => &[Typed::Truth],
                 };
                 deeds.extend(entries.iter().map(|typed| Deed::Takes(action, *typed, driver)));
+                let undone = entries.iter().filter(|_| undo_of(action).is_some());
+                deeds.extend(undone.map(|typed| Deed::TakesBack(action, *typed, driver)));
             }
         }
         self.choices.extend(deeds.into_iter().map(|deed| Mistake { phase, person, deed }));
@@ -211,10 +325,17 @@ impl<'a> Street<'a> {
 
     fn press_if_offered(&mut self, person: Person, driver: Person, action: PossibleAction, typed: Typed) {
         let Some(screen) = self.screen(person, driver).filter(|screen| screen.offers(action)) else { return };
-        let sum = self.fare_of(&screen).minor();
+        let sum = match action {
+            PossibleAction::Paid | PossibleAction::CorrectPayment if self.purse.paid[0] > 0 => {
+                self.purse.paid[0]
+            }
+            PossibleAction::Refund => screen.balance.to_refund().minor(),
+            PossibleAction::Tip => TIP,
+            _ => self.story.fare(),
+        };
         let ending = match typed {
             Typed::HigherSum => (true, usd(sum + TYPING_ERROR).amount),
-            Typed::LowerSum => (true, usd(sum - TYPING_ERROR).amount),
+            Typed::LowerSum => (true, usd(sum.saturating_sub(TYPING_ERROR)).amount),
             Typed::NoRide => (false, Amount::ZERO),
             _ => (true, usd(sum).amount),
         };
@@ -223,20 +344,18 @@ impl<'a> Street<'a> {
         if typed == Typed::MistypedCode {
             code.replace_range(..1, if code.starts_with('7') { "1" } else { "7" });
         }
-        self.press(person, &screen, action, ending, code);
+        self.press(person, &screen, action, Entry { ending, code, ..self.entry_of(0) });
+    }
+
+    /// What a person enters who types this sum, in cents.
+    pub(super) fn entry_of(&self, sum: u64) -> Entry {
+        let fixed_fare = (!self.story.is_by_taximeter).then(|| usd(self.story.agreed_fare()).amount);
+        Entry { ending: (true, usd(sum).amount), code: "000000".to_owned(), fixed_fare, is_refund: false }
     }
 
     /// A node must carry out every action that it lists.
-    pub(super) fn press(
-        &mut self,
-        person: Person,
-        screen: &Screen,
-        action: PossibleAction,
-        ending: Ending,
-        code: String,
-    ) {
-        let entry = Entry { ending, code, is_by_taximeter: self.story.is_by_taximeter };
-        self.log.push(format!("{person:?}: {} {ending:?} on {screen:?}", action.name()));
+    pub(super) fn press(&mut self, person: Person, screen: &Screen, action: PossibleAction, entry: Entry) {
+        self.log.push(format!("{person:?}: {} {:?} on {screen:?}", action.name(), entry.ending));
         let name = self.name(person);
         if let Err(refusal) = screen.press(&mut self.world, name, action, entry) {
             self.faults
@@ -254,7 +373,6 @@ impl<'a> Street<'a> {
         let rides = self.world.rides(self.name(Person::Rider));
         for driver in DRIVERS {
             let Some(job) = self.ride_of(driver) else { continue };
-            self.fares.entry(job.agreement).or_insert(job.fare);
             let ride = rides
                 .iter()
                 .find(|ride| ride.agreement == Some(job.agreement) && ride.state != RideState::Requested);
@@ -285,19 +403,30 @@ impl<'a> Street<'a> {
         self.screens(person).into_iter().find(|screen| screen.agreement == agreement)
     }
 
-    /// What the trip costs in this car.
-    fn fare_of(&self, screen: &Screen) -> Amount {
-        usd(self.fares.get(&screen.agreement).unwrap_or(&screen.fare).minor()
-            + if self.story.is_by_taximeter { TAXIMETER_EXCESS } else { 0 })
-        .amount
-    }
-
     /// How an agreement has really ended. A car without the passenger may be owed a fee instead of nothing.
     pub(super) fn true_ending(&self, screen: &Screen) -> Ending {
         if Some(screen.agreement) == self.true_ride {
-            (true, self.fare_of(screen))
+            (true, usd(self.story.fare()).amount)
         } else {
             (false, Amount::ZERO)
         }
     }
+}
+
+fn preferences(story: &Story) -> Action {
+    let mut preferences = Preferences::default();
+    preferences.taximeter = story.is_by_taximeter;
+    Action::Prefer(preferences)
+}
+
+/// The action by which a person takes this one back.
+const fn undo_of(action: PossibleAction) -> Option<PossibleAction> {
+    Some(match action {
+        PossibleAction::ConfirmBoarding => PossibleAction::DenyBoarding,
+        PossibleAction::Complete => PossibleAction::WithdrawBill,
+        PossibleAction::Correct => PossibleAction::Decline,
+        PossibleAction::Paid | PossibleAction::CorrectPayment => PossibleAction::CorrectPayment,
+        PossibleAction::Tip => PossibleAction::Tip,
+        _ => return None,
+    })
 }

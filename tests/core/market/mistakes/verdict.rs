@@ -1,12 +1,15 @@
 //! What must hold at every moment of a story, and at its end.
 
-use hailmesh_market::{Action, Boarding, PossibleAction};
-use hailmesh_types::Amount;
-use hailmesh_wire::{Complete, RideState, Void};
+use hailmesh_coop::{RideProof, SignedRide};
+use hailmesh_market::{Action, Boarding, PossibleAction, StoredRide};
+use hailmesh_types::{Amount, Duration};
+use hailmesh_wire::{Balance, Complete, Outcome, RideState, StoredSignatures, Void};
 
+use super::cash::Purse;
 use super::phone::{Ending, Screen};
 use super::story::{DRIVERS, PEOPLE, Person};
 use super::street::Street;
+use crate::history::of_ride;
 use crate::scenarios::HERE;
 use crate::world::*;
 
@@ -55,6 +58,58 @@ impl Street<'_> {
             && !(took_place && screen.claimed.is_some())
     }
 
+    /// Who owes whom in the street. A car without the passenger is owed the fee that its phone shows.
+    fn true_balance(&self, screen: &Screen) -> Balance {
+        match (self.true_ending(screen), screen.signed, screen.claimed) {
+            ((true, fare), ..) => self.purse.balance(fare.minor()),
+            (_, None, Some(claim)) => Balance::Claimed(usd(claim.minor())),
+            (_, fee, _) => Purse::default().balance(fee.unwrap_or_default().minor()),
+        }
+    }
+
+    fn shows_true_money(&self, screen: &Screen) -> bool {
+        let truth = self.purse_of(screen);
+        screen.money == Purse { paid: [truth.received(), 0], ..truth }
+            && screen.balance == self.true_balance(screen)
+            && !screen.offers(PossibleAction::ConfirmRefund)
+    }
+
+    /// The other readers of a ride show the true balance too: its notes, the store, the saved files and a statement.
+    fn reader_faults(&self, person: Person) -> Vec<String> {
+        let name = self.name(person);
+        let host = &self.world.hosts[name];
+        let mut faults = Vec::new();
+        for screen in
+            self.screens(person).into_iter().filter(|screen| screen.is_shown && screen.state.is_over())
+        {
+            let notes = self.world.notes(name, screen.ride).unwrap();
+            let stored = StoredRide::read(of_ride(&self.world, name, screen.ride), &StoredSignatures)
+                .unwrap()
+                .unwrap()
+                .view();
+            let mut balances = vec![("notes", notes.account.as_ref().map(|it| it.balance))];
+            balances.extend(
+                (stored.agreement == Some(screen.agreement))
+                    .then(|| ("store", stored.account.map(|it| it.balance))),
+            );
+            if Some(screen.agreement) == self.true_ride && self.story.has_real_signatures {
+                let receipt = host.market.as_ref().unwrap().receipt(screen.ride).unwrap();
+                let files = RideProof::of_account(receipt.clone(), &notes).verify();
+                balances.push(("files", files.ok().map(|(_, account)| account.balance)));
+                let row = SignedRide::of(&RideProof::of_income(receipt, &notes)).ok().flatten();
+                if row.as_ref().map(|row| row.amount.minor()) != Some(self.story.fare()) {
+                    faults.push(format!("the {person:?}'s files give a statement {row:?}"));
+                }
+            }
+            let wrong =
+                balances.into_iter().filter(|(_, balance)| *balance != Some(self.true_balance(&screen)));
+            faults.extend(wrong.map(|(reader, balance)| {
+                format!("the {person:?}'s {reader} show {balance:?} for {screen:?}")
+            }));
+        }
+        faults
+    }
+
     pub(super) fn ending_faults(&self) -> Vec<String> {
         let mut faults = Vec::new();
         let riders = self.screens(Person::Rider);
@@ -63,26 +118,35 @@ impl Street<'_> {
             let is_settled = |screen: &Screen| {
                 self.is_shown_truly(screen)
                     && screen.question.or(screen.proposal).is_none()
-                    && screen.paid.is_none_or(|paid| paid == self.true_ending(screen).1)
+                    && self.shows_true_money(screen)
             };
-            let sums = |screen: &Screen| [screen.signed, screen.claimed, screen.paid];
+            let sums = |screen: &Screen| [screen.signed, screen.claimed];
             let is_true_ride = Some(job.agreement) == self.true_ride;
-            let agrees = ride.map_or(!is_true_ride && sums(&job) == [None; 3], |ride| {
+            let agrees = ride.map_or(!is_true_ride && sums(&job) == [None; 2], |ride| {
                 is_settled(ride) && sums(ride) == sums(&job)
             });
             if !is_settled(&job) || !agrees {
                 faults.push(format!(
-                    "the truth is {:?}, but the driver has {job:?}, and the rider {ride:?}",
-                    self.true_ending(&job)
+                    "the truth is {:?} with {:?}, but the driver has {job:?}, and the rider {ride:?}",
+                    self.true_ending(&job),
+                    self.purse_of(&job)
                 ));
             }
         }
         faults
     }
 
-    /// The last checks: no false claim was signed, no promise of safety is broken, and another ride is possible.
+    /// The last checks: the truth outlasts an erasure and a restart, no false claim was signed, no promise of safety is broken, and another ride is possible.
     pub(super) fn judge(&mut self) {
         self.faults.extend(self.ending_faults());
+        if self.faults.is_empty() {
+            for person in PEOPLE {
+                self.erase(person);
+                self.restart(person);
+            }
+            self.faults.extend(self.ending_faults());
+            self.faults.extend(PEOPLE.map(|person| self.reader_faults(person)).concat());
+        }
         for driver in DRIVERS {
             self.check_claims(driver);
             let name = self.name(driver);
@@ -105,11 +169,23 @@ impl Street<'_> {
         self.faults.extend(self.world.checker.violations.iter().map(|violation| format!("{violation:?}")));
     }
 
-    /// No claim is above its bill, and no taximeter's ride has a claim of a fare without a bill.
+    /// No claim is above its bill, and no taximeter's ride has a claim of a fare without a bill. Nobody is charged for
+    /// waiting, or for not coming, before the car has been at the pickup.
     fn check_claims(&mut self, driver: Person) {
         let bills = self.world.statements::<Complete>(self.name(driver), Whose::Own);
+        let arrived = self.arrived_ms[driver as usize].map(|ms| {
+            self.world.time(self.name(driver))
+                - Duration::from_millis(u32::try_from(self.world.now_ms - ms).unwrap())
+        });
+        let waited_by = |at| arrived.map_or(Duration::ZERO, |arrived| Duration::between(arrived, at));
+        for bill in bills.iter().map(|bill| bill.body()).filter(|bill| bill.wait > waited_by(bill.issued)) {
+            self.faults.push(format!("the {driver:?} bills {:?} of waiting before it came", bill.wait));
+        }
         for void in self.world.statements::<Void>(self.name(driver), Whose::Own) {
             let void = void.body();
+            if void.outcome == Outcome::NoShowClaimed && waited_by(void.issued) == Duration::ZERO {
+                self.faults.push(format!("the {driver:?} claims a no-show, and has not been at the pickup"));
+            }
             let own_bills = bills.iter().filter(|bill| Some(bill.body().agreement_id) == void.agreement_id);
             let is_of_fare = void.board_secret.is_some() || void.ends_unconfirmed_ride();
             let claim_max = match own_bills.map(|bill| bill.body().total).max() {

@@ -105,7 +105,9 @@ fn a_failed_booking_is_completed_by_the_car_that_the_desk_had_given_up() {
     town.run_minutes(45);
     assert_eq!(town.status(id).unwrap().news.last(), Some(&BookingNews::NoCar));
 
-    act(&mut town, car, |ride| Action::Correct(ride, Correction::new(sum(1_830)).took_place(true)));
+    act(&mut town, car, |ride| {
+        Action::Correct(ride, Correction::new(sum(1_830)).took_place(true)).confirmed()
+    });
     let waiting = settlement(&mut town, id);
     assert!(waiting.is_waiting && waiting.asked.unwrap().is_of_earlier_car, "{waiting:?}");
     assert_eq!(ending(&mut town, id), (BookingState::Failed, None, SumBasis::Agreed));

@@ -5,7 +5,7 @@ use hailmesh_market::{NoteCommand, RideNotes, RideView, Role};
 use hailmesh_sim::cluster::people::{usd, was_firm};
 use hailmesh_sim::cluster::{Cluster, Name};
 use hailmesh_types::{Private, Text};
-use hailmesh_wire::{PaymentMethod, RideState};
+use hailmesh_wire::{PaymentMethod, RideAccount, RideState};
 
 /// How many texts each side writes.
 const TEXTS: usize = 2;
@@ -37,7 +37,8 @@ pub(crate) fn write(cluster: &mut Cluster, name: Name) {
             commands.push(NoteCommand::Card(DriverCard { payee, phone: None }));
         }
         Role::Driver if has_tip && notes.payment.is_none() => {
-            commands.push(NoteCommand::Paid(ride, usd(1_900).amount, PaymentMethod::Transfer));
+            let due = notes.account.as_ref().and_then(RideAccount::due);
+            commands.extend(due.map(|due| NoteCommand::Paid(ride, due.amount, PaymentMethod::Transfer)));
         }
         Role::Rider if is_completed && !has_tip => commands.push(NoteCommand::Tip(ride, tip)),
         _ => {}

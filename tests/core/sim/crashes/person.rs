@@ -3,7 +3,7 @@
 
 use hailmesh_market::{Action, Preferences, RideOrder, RideRequest, RideView, Role};
 use hailmesh_sim::cluster::people::{
-    DriverHabit, HERE, NEAR, RiderHabit, THERE, profile, ride_request, rides_had, usd,
+    DriverHabit, HERE, NEAR, RiderHabit, THERE, place, profile, ride_request, rides_had, usd,
 };
 use hailmesh_sim::cluster::{Cluster, Name};
 use hailmesh_types::Text;
@@ -95,6 +95,9 @@ impl Person {
         let next = habit.next_action(ride, self.erred, cluster.boarding_code(ride));
         if let Some(command) = next.filter(|_| self.may_try(cluster.now_ms)) {
             self.erred |= habit.is_done_once(&command);
+            if habit == DriverHabit::MissesRider && matches!(command, Action::Arrive(_)) {
+                cluster.execute(name, Action::Move(place(NEAR))).ok();
+            }
             cluster.execute(name, command).ok();
         }
     }

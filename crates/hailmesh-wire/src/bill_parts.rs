@@ -2,7 +2,6 @@
 
 use hailmesh_types::{Amount, Money};
 
-use super::{FareBasis, Signers, Sum};
 use crate::{Complete, FareKind, ItemCode};
 
 /// A bill as people read it: `ride` + `waiting` + `extra` − `discount` is its total.
@@ -55,18 +54,5 @@ impl BillParts {
             discount: money(plain.saturating_add(extra).saturating_sub(bill.total)),
             total: money(bill.total),
         }
-    }
-
-    /// The parts of a sum that has no items, such as a correction.
-    #[must_use]
-    pub const fn of_sum(sum: &Sum) -> Self {
-        let nothing = Money { amount: Amount::ZERO, ..sum.total };
-        let extra = Money { amount: sum.extras, ..sum.total };
-        Self { ride: sum.fare(), waiting: nothing, extra, discount: nothing, total: sum.total }
-    }
-
-    pub(super) const fn sum(&self, basis: FareBasis, signers: Signers) -> Sum {
-        let (extras, discount) = (self.extra.amount, self.discount.amount);
-        Sum { total: self.total, extras, discount, took_place: true, basis, signers }
     }
 }

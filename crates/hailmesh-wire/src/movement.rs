@@ -1,9 +1,43 @@
-//! The note of type 21: all that has changed hands in a ride so far (P36.2).
+//! How money changes hands, and the note of type 21, which holds all that has done so in a ride (P36.2).
 
 use hailmesh_types::{Amount, StatementId};
 
-use super::MovementKind;
-use crate::PaymentMethod;
+use crate::codec::codes;
+
+codes! {
+    /// How money has changed hands. It is only a label, since Hailmesh moves no money.
+    #[non_exhaustive]
+    pub enum PaymentMethod {
+        /// Notes and coins.
+        Cash = 1 "cash",
+        /// By a bank or a wallet.
+        Transfer = 2 "transfer",
+        /// By card, at a terminal in the car.
+        Card = 3 "card",
+        /// Charged to an account, such as a hotel's, that is billed separately.
+        Account = 4 "account",
+    }
+}
+
+/// Which way money has gone.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum MovementKind {
+    /// From the rider to the driver.
+    Payment,
+    /// From the driver back to the rider.
+    Refund,
+}
+
+impl MovementKind {
+    /// The word in JSON.
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Payment => "payment",
+            Self::Refund => "refund",
+        }
+    }
+}
 
 /// The steps in the order of their codes, from 1.
 const STEPS: [(MovementKind, bool); 4] = [

@@ -14,7 +14,7 @@ import zoneinfo
 
 from browsers import DEADLINE_S
 from coop import back
-from desk import answer, book
+from desk import answer, book, found, propose
 from devices import DAY_MS, with_wrong_clocks
 from playwright.sync_api import expect
 from rider import look_for, sms
@@ -352,7 +352,7 @@ def reminded_and_cancelled_for_a_fee(town):
 
 def corrected_by_a_clerk(town):
     """A clerk raises the paid fare of a ride that was booked in the app, and then says that it did not take place."""
-    coop = town.coop(*TERMS)
+    coop, clerk = found(town)
     driver, node = Joined(town, coop), Joined(town, coop, "rider")
     asked = driver.json("enrol", "--name", "Driver One", "--licence", "L-1", "--plate", "AA-11")
     coop.approve(asked["member"]["application"]["code"])
@@ -371,7 +371,12 @@ def corrected_by_a_clerk(town):
     paid = driver.json("ride", "show")["cost"]["amount"] / 100
     rider.press("^Done")
 
-    coop.run("coop", "desk", "correct", short_id, "--total", f"{paid + 2:.2f}")
+    clerk.press("^Desk")
+    clerk.press("Paid.*Completed")
+    propose(clerk, f"{paid + 2:.2f}")
+    clerk.reads("The passenger is asked in the app")
+    # A node asks the desk about an ended booking only every two minutes.
+    rider.ask("GET", f"/v1/bookings/{booking['booking_id']}?refresh=true")
     rider.page.reload()
     rider.press("The co-op corrects this ride")
     rider.look("clerk-booking")
@@ -387,8 +392,12 @@ def corrected_by_a_clerk(town):
     rider.press("^Back$")
     rider.reads(r"^\$2.00 left to pay")
 
-    coop.run("coop", "desk", "correct", short_id, "--total", "0", "--took-place", "no")
-    answer(driver, "accept", 0)
+    clerk.press("^Correct the ride")
+    clerk.page.get_by_role("dialog").get_by_role("combobox").select_option("fee")
+    clerk.page.get_by_label("Total in USD").fill("0")
+    clerk.press("^Propose the correction")
+    driver.watch(lambda event: event.get("code") == "no_ride_asked", "events", "--after", "0")
+    driver.run("ride", "accept", "--total", "0")
     rider.reads(rf"^The driver owes you \${paid:.2f}")
     rider.look("clerk-no-ride")
     rider.press("^Receipt")
@@ -397,4 +406,4 @@ def corrected_by_a_clerk(town):
 
 
 if __name__ == "__main__":
-    main([corrected_by_a_clerk, promised_and_ridden, setbacks, reminded_and_cancelled_for_a_fee], __doc__)
+    main([promised_and_ridden, setbacks, reminded_and_cancelled_for_a_fee, corrected_by_a_clerk], __doc__)

@@ -58,7 +58,7 @@ def a_tour(town, at=AT, pickup="Birch Street", destination="Elm Street"):
     driver.move(goal["lat"], goal["lon"])
     driver.press("Finish the ride")
     # The ride took seconds, so the rider's node asks before it signs.
-    rider.press(r"^Agree to \$")
+    rider.press("^Agree to €")
     rider.sees("heading", "Pay the driver")
     rider.press("^Close")
     driver.sees("button", "Received in cash")

@@ -85,7 +85,7 @@ def ride_in_rupiah(browser, driver, rider, folder):
     r.sees("heading", "^Driver menagih")
     assert digits_of(r.find("heading", "^Driver menagih").inner_text()) == str(total)
     assert f"{total} IDR" in rider.run("ride", "show")
-    rider.run("ride", "accept")
+    rider.run("ride", "accept", "--total", str(total))
     r.sees("heading", "Bayar ke driver")
     assert digits_of(r.find("heading", "Bayar ke driver").inner_text()) == str(total)
     r.look("rupiah-receipt")

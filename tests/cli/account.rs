@@ -7,7 +7,13 @@ use crate::process::{FROM, Node, Place, TO, get, texts};
 
 /// The cell under a heading in the first row of a table.
 pub(crate) fn cell<'t>(table: &'t str, heading: &str) -> &'t str {
-    let mut rows = table.lines().map(|row| row.trim_end().split(','));
+    let mut rows = table.lines().map(|row| {
+        let mut is_quoted = false;
+        row.trim_end().split(move |letter| {
+            is_quoted ^= letter == '"';
+            letter == ',' && !is_quoted
+        })
+    });
     let column = rows.next().unwrap().position(|name| name == heading).expect(heading);
     rows.next().unwrap().nth(column).unwrap()
 }
@@ -38,10 +44,9 @@ impl Town {
     fn ride(&self) -> String {
         self.board();
         self.says("driver", "ride complete");
-        self.shows("rider", "ride show", "total");
-        self.says("rider", "ride accept --total 12.00");
         let ride = self.place.newest(&self.place.home("driver"));
         self.place.wait_state(&self.place.home("driver"), ride["ride_id"].as_str().unwrap(), "completed");
+        self.shows("rider", "ride show", "completed");
         ride["name"].as_str().unwrap().to_owned()
     }
 
@@ -90,7 +95,7 @@ impl Town {
     /// Waits for an entry of the feed.
     fn feeds(&self, side: &str, is_wanted: impl Fn(&Value) -> bool) {
         let read = |name| std::fs::read_to_string(self.place.home(side).join(name)).unwrap();
-        let (api, token) = (serde_json::from_str::<Value>(&read("api.json")).unwrap(), read("api.token"));
+        let (api, token) = (serde_json::from_str::<Value>(&read("api.json")).unwrap(), read("api-token"));
         let mut after = json!(0);
         loop {
             let answer =

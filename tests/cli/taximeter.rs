@@ -56,7 +56,7 @@ fn a_rider_who_has_read_about_signs_the_sum_and_every_record_names_the_taximeter
     for part in ["14.30 USD", "HM 7", &about, "over one and a half times"] {
         assert!(bill.contains(part), "{part}: {bill}");
     }
-    assert_eq!(place.json(0, &["ride", "accept"])["cost"]["amount"], 1_430);
+    assert_eq!(place.json(0, &["ride", "accept", "--total", "14.30"])["cost"]["amount"], 1_430);
 
     place.wait_state(&driver, place.newest(&driver)["ride_id"].as_str().unwrap(), "completed");
     place.says(&rider, &["ride", "receipt", "--out", "receipt"]);
@@ -64,10 +64,9 @@ fn a_rider_who_has_read_about_signs_the_sum_and_every_record_names_the_taximeter
     assert_eq!((&facts["taximeter"], &facts["total"]["amount"]), (&json!(true), &json!(1_430)));
     assert!(texts(&place.run(&["verify", "receipt"])).0.contains("taximeter"));
     assert_eq!(place.json(0, &["earnings"])["items"][0]["by_taximeter"]["amount"], 1_430);
-    for (command, mark) in [(&["export"][..], ",true"), (&["statement", "--from", "2020-01-01"], ",yes")] {
+    for (command, mark) in [(&["export"][..], "true"), (&["statement", "--from", "2020-01-01"], "yes")] {
         let table = place.says(&driver, command);
-        let rows: Vec<_> = table.lines().map(str::trim_end).collect();
-        assert!(rows[0].ends_with(",taximeter") && rows[1].ends_with(mark), "{table}");
+        assert_eq!(crate::account::cell(&table, "taximeter"), mark, "{table}");
     }
 }
 

@@ -45,9 +45,6 @@ def a_rider_of_063f4c3(town):
     assert "valid receipt" in rider.saved_receipt(relay)
     for path, wanted in home["expected"]["api"].items():
         found = rider.ask("GET", path)
-        if path.endswith("/payment"):
-            # That release named the whole sum as due, also after its payment.
-            wanted |= {name: {"amount": 0} for name in ("due", "cash") if name in wanted}
         assert holds(found, wanted), (path, found)
 
 

@@ -121,16 +121,25 @@ impl Account {
         self.read_period(from_ms..to_ms, page, |ride| ride).await
     }
 
-    /// What proves the rows of a statement for a period, and the balance of each, newest first.
+    /// What proves the rows of a statement for a period, and the account of each, newest first.
     ///
     /// # Errors
     /// As [`Account::earnings`].
-    pub async fn statement_rows(&self, from_ms: u64, to_ms: u64) -> Result<Vec<(RideProof, Balance)>, Error> {
+    pub async fn statement_rows(
+        &self,
+        from_ms: u64,
+        to_ms: u64,
+    ) -> Result<Vec<(RideProof, Option<RideAccount>)>, Error> {
         let page = |before, limit| async move { Ok(self.node().proven_rides_page(before, limit).await?) };
         let rides = self.read_period(from_ms..to_ms, page, |(ride, _)| ride).await?;
         let row = |(_, proof): (RideView, Option<_>)| {
             let (receipt, notes) = proof?;
-            Some((RideProof::of_income(receipt, &notes), notes.account?.balance))
+            // Cash is rounded down to the co-op's smallest coin, which the oldest agreements do not name.
+            let has_no_odd_rest = |account: &RideAccount| {
+                let rest = account.balance.left_to_pay();
+                rest == Amount::ZERO || self.cash_step(account.currency()).floor(rest) > Amount::ZERO
+            };
+            Some((RideProof::of_income(receipt, &notes), notes.account.filter(has_no_odd_rest)))
         };
         Ok(rides.into_iter().filter_map(row).collect())
     }

@@ -1105,6 +1105,8 @@ export interface PaymentJson {
   due?: Money | null;
   paid?: PaidJson | null;
   payee?: PayeeJson | null;
+  rest?: Money | null;
+  rest_in_cash?: Money | null;
   supported: boolean;
   tip?: Money | null;
   total?: Money | null;

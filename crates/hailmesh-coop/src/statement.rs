@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use hailmesh_types::{AgreementId, Amount, Currency, NetworkName, PublicKey, Timestamp, csv_field};
-use hailmesh_wire::{Balance, DecodeError, FareBasis};
+use hailmesh_wire::{Balance, DecodeError, FareBasis, RideAccount};
 use jiff::tz::Offset;
 
 use crate::RideProof;
@@ -15,7 +15,8 @@ use crate::RideProof;
 pub const STATEMENT_FILE_BYTES_MAX: usize = 128 << 20;
 
 pub(crate) const HEADINGS: [&str; 7] = ["time", "ride", "kind", "disputed", "amount", "currency", "receipt"];
-/// The headings of further columns. A statement has each only if a row has a `yes` or a sum in it.
+/// The headings of further columns. A statement has each only if a row has a `yes` in it, or a sum that is open after a
+/// payment.
 const FURTHER_HEADINGS: [&str; 4] = ["taximeter", "corrected", "left_to_pay", "to_refund"];
 /// The first cell of a row that holds a total.
 pub(crate) const TOTAL_LABEL: &str = "total";
@@ -143,21 +144,28 @@ impl fmt::Display for Total {
 /// valid gets a row of the kind `invalid` without figures, so that it neither vanishes nor keeps the other rides from the
 /// driver.
 #[must_use]
-pub fn write_statement(rides: impl IntoIterator<Item = (RideProof, Balance)>, offset: Offset) -> String {
+pub fn write_statement(
+    rides: impl IntoIterator<Item = (RideProof, Option<RideAccount>)>,
+    offset: Offset,
+) -> String {
     let proven: Vec<_> =
-        rides.into_iter().map(|(proof, balance)| (SignedRide::of(&proof), proof, balance)).collect();
-    let signed =
-        || proven.iter().filter_map(|(ride, _, balance)| Some((ride.as_ref().ok()?.as_ref()?, *balance)));
-    let further = |ride: &SignedRide, balance: Balance| {
+        rides.into_iter().map(|(proof, account)| (SignedRide::of(&proof), proof, account)).collect();
+    let signed = || {
+        proven.iter().filter_map(|(ride, _, account)| Some((ride.as_ref().ok()?.as_ref()?, account.as_ref())))
+    };
+    let further = |ride: &SignedRide, account: Option<&RideAccount>| {
         let [taximeter, corrected] =
             [ride.is_by_taximeter, ride.is_corrected].map(|holds| (holds, yes_or_no(holds).to_owned()));
+        let balance = account.map_or(Balance::Unknown, |account| account.balance);
+        // Many drivers record no payments.
+        let has_payment = account.and_then(RideAccount::paid).is_some();
         let [rest, surplus] = [balance.left_to_pay(), balance.to_refund()]
-            .map(|sum| (sum > Amount::ZERO, number(sum.minor(), ride.currency)));
+            .map(|sum| (has_payment && sum > Amount::ZERO, number(sum.minor(), ride.currency)));
         [taximeter, corrected, rest, surplus]
     };
     let mut is_shown = [false; FURTHER_HEADINGS.len()];
-    for (ride, balance) in signed() {
-        is_shown.iter_mut().zip(further(ride, balance)).for_each(|(is_shown, (holds, _))| *is_shown |= holds);
+    for (ride, account) in signed() {
+        is_shown.iter_mut().zip(further(ride, account)).for_each(|(is_shown, (holds, _))| *is_shown |= holds);
     }
     let mut text = String::new();
     let mut row = |cells: [&str; 7], further: [&str; 4]| {
@@ -167,11 +175,11 @@ pub fn write_statement(rides: impl IntoIterator<Item = (RideProof, Balance)>, of
         text.push('\n');
     };
     row(HEADINGS, FURTHER_HEADINGS);
-    for (ride, proof, balance) in &proven {
+    for (ride, proof, account) in &proven {
         match ride {
             Ok(Some(ride)) => {
                 let [time, name, kind, disputed, amount, currency] = &ride.cells(offset);
-                let further = further(ride, *balance);
+                let further = further(ride, account.as_ref());
                 row(
                     [time, name, kind, disputed, amount, currency, &proof.to_string()],
                     further.each_ref().map(|(_, cell)| cell.as_str()),

@@ -2,6 +2,7 @@
 
 use std::path::Path;
 use std::process::Command;
+use std::time::Duration;
 
 use reqwest::Method;
 use serde_json::{Value, json};
@@ -216,7 +217,8 @@ async fn a_rider_with_the_app_is_asked_about_a_clerks_higher_sum_and_its_complai
     let rider = Person::joined(&office.link, "rider");
     let pickup_at = jiff::Timestamp::now() + jiff::SignedDuration::from_mins(31);
     let order = json!({ "from": point(FROM), "to": point(TO), "pickup_at": pickup_at.to_string(), "allow_taximeter": true, "follows": true });
-    let booked: Value = rider.api().await.post("/v1/bookings", &order).await.expect("booked");
+    let booked: Value =
+        rider.api().await.post_once("/v1/bookings", &order, "asks", Duration::ZERO).await.expect("booked");
     let id = &booked["booking_id"].as_str().unwrap()[..8];
     let booking = format!("/v1/bookings/{}?refresh=true", booked["booking_id"].as_str().unwrap());
     office.run(&["desk", "edit", id, "--pickup-at", "+6m"]);
@@ -258,14 +260,14 @@ async fn a_rider_with_the_app_is_asked_about_a_clerks_higher_sum_and_its_complai
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_complaint_about_a_riders_own_ride_shows_a_later_correction() {
-    let office = Office::init("complaint-follows");
+    let office = Office::init("complaint");
     let _serving = office.serve();
     let (driver, mut rider) = (Person::joined(&office.link, "driver"), Person::joined(&office.link, "rider"));
     driver.enrol(&office);
     rider.sees(&[driver.shift_key()]).await;
     let ride = rider.order();
     driver.drive(&rider, &ride).await;
-    rider.run(&["ride", "complain", "--text", "too dear"]);
+    rider.run(&["ride", "complain", "too dear"]);
     let complaints = async || office.run(&["complaints"])["complaints"][0].take();
     until(complaints, |it| it["corrected"] == false).await;
     driver.run(&["ride", "correct", "--total", "4.00"]);
@@ -278,7 +280,7 @@ async fn a_complaint_about_a_riders_own_ride_shows_a_later_correction() {
     let request = office.request(Method::GET, "/staff/api/complaints/1/proof").bearer_auth(office.token());
     let saved = office.place.path("complaint-1.json");
     std::fs::write(&saved, answer::<Value>(request).await.to_string()).unwrap();
-    assert_eq!(office.place.json(0, &["verify", &text(&saved)])["correction"]["total"]["amount"], 400);
+    assert_eq!(office.place.json(0, &["verify", &text(&saved)])["corrected"]["total"]["amount"], 400);
 }
 
 fn point(place: &str) -> Value {

@@ -74,7 +74,7 @@ async fn a_ride_ends_by_mail_through_a_restart_of_the_relay() {
     driver.run(&["ride", "end"]);
     driver.run(&["ride", "paid"]);
     let (shown, _) = texts(&driver.place.run(&["ride", "status", own.trim_start_matches("/v1/rides/")]));
-    assert!(shown.contains("by cash") && !shown.contains("claim"), "{shown}");
+    assert!(shown.contains("by cash") && shown.contains("settled"), "{shown}");
     let alone = books(&office, &driver, "alone.csv");
     assert_eq!((&alone["rides"], &alone["driver_signed"]), (&json!(1), &json!(1)));
     assert_eq!(driver.node.terminate(), Some(0));
@@ -90,7 +90,7 @@ async fn a_ride_ends_by_mail_through_a_restart_of_the_relay() {
     let ride = rider.until(&theirs, |ride| ride["state"] == "completed").await;
     let id = ride["ride_id"].as_str().expect("an id");
     let (shown, _) = texts(&rider.place.run(&["ride", "show", id]));
-    assert!(!shown.contains("pay the driver") && !shown.contains("claim"), "{shown}");
+    assert!(!shown.contains("pay the driver") && shown.contains("settled"), "{shown}");
     // The ride took seconds, so the node has left the signature to its user.
     rider.run(&[
         "ride",

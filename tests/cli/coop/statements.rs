@@ -4,7 +4,6 @@ use std::fs;
 use std::path::Path;
 
 use hailmesh_coop::{RideProof, StatementReading, write_statement};
-use hailmesh_wire::Balance;
 use jiff::tz::Offset;
 use serde_json::{Value, json};
 
@@ -13,7 +12,7 @@ use super::people::{DRIVER, Person};
 use crate::process::{text, texts};
 
 fn statement_of(receipts: impl IntoIterator<Item = Vec<u8>>, offset: Offset) -> String {
-    write_statement(receipts.into_iter().map(|receipt| (RideProof::new(receipt), Balance::Unknown)), offset)
+    write_statement(receipts.into_iter().map(|receipt| (RideProof::new(receipt), None)), offset)
 }
 
 /// The receipts of the protocol's test vectors. Of the valid ones, three have a signed fare: 17.57, 26.10 and

@@ -278,9 +278,8 @@ impl Orders {
         let mut page = store.feed.page(after);
         drop(store);
         // Only the journal holds a car's details, so that erasing them there is enough.
-        let has_cars = self.node.role() == Some(Role::Rider);
         let mut cars = BTreeMap::new();
-        for entry in page.entries.iter_mut().filter(|entry| has_cars && entry.agreement.is_some()) {
+        for entry in page.entries.iter_mut().filter(|entry| entry.agreement.is_some()) {
             let car = match cars.entry(entry.ride) {
                 Entry::Occupied(known) => known.into_mut(),
                 Entry::Vacant(new) => {

@@ -93,7 +93,8 @@ pub(crate) async fn show(
 ) -> Result<Json<PaymentJson>, Problem> {
     let notes = app.node.notes(ride).await?;
     let account = notes.account.as_ref();
-    let due = notes.due().map(transfer);
+    let due = notes.payable().map(transfer);
+    let rest = notes.due().map(transfer).filter(|rest| rest.amount > Amount::ZERO);
     // A driver shows the code while the bill still waits for its signature.
     let own = account.filter(|account| app.node.role() == Some(Role::Driver) && account.balance.is_unknown());
     let billed = own.and_then(RideAccount::bill).map(|bill| transfer(bill.total));
@@ -103,14 +104,15 @@ pub(crate) async fn show(
         let method = last.method.unwrap_or(PaymentMethod::Cash).name().to_owned();
         Some(PaidJson { amount: sum_json(account.paid()?), method, at: time(last.at) })
     };
-    let open = due.filter(|due| due.amount > Amount::ZERO).or(billed);
     Ok(Json(PaymentJson {
         total: account.and_then(|account| Some(sum_json(account.owed?.total))),
         tip: account.map(|account| account.tip).filter(|tip| tip.amount > Amount::ZERO).map(sum_json),
         due: due.map(sum_json),
         cash: due.map(|due| sum_json(cash(&app, due))),
+        rest: rest.map(sum_json),
+        rest_in_cash: rest.map(|rest| sum_json(cash(&app, rest))),
         cash_step: currency.map(|currency| app.account.cash_step(currency).minor()),
-        payee: notes.payee.as_ref().and_then(|code| payee_json(code.expose(), open)),
+        payee: notes.payee.as_ref().and_then(|code| payee_json(code.expose(), rest.or(billed).or(due))),
         paid: account.and_then(paid),
         account: account.map(account_json),
         supported: !notes.is_refused,

@@ -86,14 +86,18 @@ pub struct PaymentJson {
     pub total: Option<Money>,
     /// What the rider adds.
     pub tip: Option<Money>,
-    /// What is left to pay of both. Where banks send only whole units, it is rounded down to those. The driver's claim is
-    /// part of it, unless this rider can still accept that.
+    /// Both together, whether or not they are paid. Where banks send only whole units, it is rounded down to those. The
+    /// driver's claim takes the place of `total`, unless this rider can still accept that.
     pub due: Option<Money>,
     /// `due`, rounded down to notes and coins.
     pub cash: Option<Money>,
+    /// What is left to pay of `due`, if anything.
+    pub rest: Option<Money>,
+    /// `rest`, rounded down to notes and coins.
+    pub rest_in_cash: Option<Money>,
     /// The smallest coin or note, minor units. It is known while something is due, and to the driver of an open ride.
     pub cash_step: Option<u32>,
-    /// The driver's code for a transfer of `due`.
+    /// The driver's code for a transfer of `rest`.
     pub payee: Option<PayeeJson>,
     /// The driver's word on what it has received. The ride is paid once the balance of `account` is settled.
     pub paid: Option<PaidJson>,

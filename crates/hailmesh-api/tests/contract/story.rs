@@ -485,7 +485,8 @@ pub(crate) async fn rides<'d>(driver: &mut Party<'d>, rider: &mut Party<'d>) {
         .await;
     let total = format!("?total={}", refund["account"]["refunded"]["amount"]);
     rider.call_with("POST", "/v1/rides/{id}/confirm-refund", &id, &total, &[], None, 200).await;
-    driver.call("POST", "/v1/rides/{id}/correct-payment", &theirs, Some(received), 200).await;
+    let by_card = driver.call("POST", "/v1/rides/{id}/correct-payment", &theirs, Some(received), 200).await;
+    assert_eq!(by_card.json()["account"]["balance"]["state"], "settled");
     let total = driver
         .call_with("GET", "/v1/money/total", "", "?currency=IDR&fare=1230000&extra=50", &[], None, 200)
         .await

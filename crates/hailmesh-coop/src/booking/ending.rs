@@ -287,16 +287,23 @@ impl Booking {
 
 /// What the passenger owes for a ride that is over, and what that sum means. A completed ride has a sum if one is known.
 pub(super) fn owed(RideReport { view, details, .. }: &RideReport) -> (Option<u64>, SumBasis) {
-    let fare = details.fare.as_ref();
+    // A booking shows a proposal apart from its fare.
+    let agreed = view
+        .account
+        .as_ref()
+        .and_then(RideAccount::agreed)
+        .filter(|sum| sum.took_place)
+        .map(|sum| (Some(sum.total), sum.basis));
+    let fare = agreed.or(details.fare.as_ref().map(|fare| (fare.sum, fare.basis)));
     let is_stated = view.account.as_ref().is_none_or(|account| account.price().is_some());
-    let basis = match fare.map(|fare| fare.basis) {
+    let basis = match fare.map(|(_, basis)| basis) {
         Some(FareBasis::Estimate | FareBasis::Limit) => SumBasis::Estimate,
         Some(FareBasis::Correction) => SumBasis::Correction,
         Some(FareBasis::Discount) => SumBasis::Discount,
         Some(FareBasis::Agreed) | None if is_stated => SumBasis::Agreed,
         _ => SumBasis::Claim,
     };
-    let sum = fare.filter(|_| view.account.is_some()).and_then(|fare| Some(fare.sum?.amount.minor()));
+    let sum = fare.filter(|_| view.account.is_some()).and_then(|(sum, _)| Some(sum?.amount.minor()));
     (sum.filter(|sum| view.state == RideState::Completed || *sum > 0), basis)
 }
 

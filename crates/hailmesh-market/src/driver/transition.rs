@@ -228,14 +228,11 @@ impl Driver {
         if shared.rides.agreement(&slot).is_some_and(Agreement::lacks_sum) {
             shared.context.tell(Notice::SumMissing { ride: shared.rides.name_of(agreement.bound.ride) });
         }
+        let owed = shared.rides.agreement(&slot).and_then(|ended| Some(ended.account().owed?.total.amount));
         if is_wrong_passenger {
             self.hold_back_requests(&mut shared.offers_mut(), agreement.bound.ride);
             shared.context.tell(Notice::WrongPassenger { ride: shared.rides.name_of(agreement.bound.ride) });
-        } else if alone
-            && release.is_some()
-            && !has_crossed
-            && agreement.signed_cost() < Some(agreement.fare())
-        {
+        } else if alone && release.is_some() && !has_crossed && owed < Some(agreement.fare()) {
             self.left_in_the_car(&mut shared.offers_mut(), &agreement);
         } else if claims_fare || outcome == Outcome::Completed {
             self.move_with_ride(shared, agreement.boarded_at, agreement.destination());

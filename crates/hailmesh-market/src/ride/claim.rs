@@ -86,11 +86,6 @@ impl Agreement {
         self.stated_sums().conceded.is_some_and(|(_, is_fare)| is_fare)
     }
 
-    /// What binds the rider.
-    pub(crate) fn signed_cost(&self) -> Option<Amount> {
-        self.account().owed.map(|owed| owed.total.amount)
-    }
-
     /// P34.2: whether the driver has ended the ride for its next one, and the rider has yet to answer the bill.
     pub(crate) fn has_bill_after_void(&self) -> bool {
         let is_answered =

@@ -75,7 +75,7 @@ fn paying_again_signs_no_proposal_and_the_rider_declines_or_accepts_it() {
             assert_eq!(job.correction_answered().await?.signed, None);
         }
         let more = sum(billed + 200);
-        job.sure().correct(Correction::new(more)).await?;
+        job.correct(Correction::new(more)).await?;
         assert_eq!(job.ended().await?.claimed.map(|claim| claim.amount), Some(more));
         ride.correction_asked().await?;
         assert!(ride.accept_correction(sum(billed + 500)).await.is_err());
@@ -124,7 +124,7 @@ fn a_proposal_does_not_turn_a_fee_for_cancelling_into_a_signed_fare() {
         city.heal(&job);
         job.ended().await?;
         let more = sum(5_000);
-        job.correct(Correction::new(more)).await?;
+        job.sure().correct(Correction::new(more)).await?;
         ride.correction_asked().await?;
         let view = ride.view().await?;
         assert_eq!((view.state, view.signed, view.conceded), (RideState::Completed, false, Some(fee.amount)));

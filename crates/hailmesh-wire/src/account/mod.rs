@@ -61,6 +61,8 @@ pub struct RideAccount {
     /// Whether both sides have signed a correction of the ending.
     pub is_corrected: bool,
     stated: StatedSums,
+    /// The tip that the rider has signed. One that only a mistyped payment has made is no guide to the right payment.
+    promised_tip: Amount,
     /// The part of the payments that is the tip.
     tipped: Amount,
     /// The most that the driver may have collected as the fare. A bill's extras are in no claim, but can be paid.
@@ -96,6 +98,7 @@ impl RideAccount {
             balance: Balance::Unknown,
             is_corrected: notes.corrections.signed().is_some(),
             stated,
+            promised_tip: notes.tip,
             tipped,
             collectible: stated.collectible(notes, signed, drivers),
             lacks_sum: stated.took_place == Some(true) && !is_stated,
@@ -138,15 +141,19 @@ impl RideAccount {
         self.owed.map(|owed| owed.total).or(is_free.then(|| self.money(Amount::ZERO)))
     }
 
-    /// The sum by which an ended ride is shown, with its meaning. A claim does not hide a sum that both have
-    /// signed. None if neither side has stated one.
+    /// The sum that both sides have signed, unless the driver has lowered it since.
+    #[must_use]
+    pub fn agreed(&self) -> Option<Sum> {
+        self.owed.filter(|owed| owed.signers == Signers::Both)
+    }
+
+    /// The sum by which an ended ride is shown, with its meaning. None if neither side has stated one.
     #[must_use]
     pub fn price(&self) -> Option<(Money, FareBasis)> {
         let took_place = self.stated.took_place.filter(|_| !self.lacks_sum)?;
         let nothing =
             (self.money(Amount::ZERO), if took_place { FareBasis::Claim } else { FareBasis::Agreed });
-        let settled = self.owed.filter(|owed| owed.signers == Signers::Both);
-        Some(settled.or(self.claim()).or(self.owed).map_or(nothing, |sum| (sum.total, sum.basis)))
+        Some(self.claim().or(self.owed).map_or(nothing, |sum| (sum.total, sum.basis)))
     }
 
     /// Whether the ride is completed, and neither side has stated what it costs.

@@ -41,7 +41,7 @@ impl RideAccount {
             TypedSum::Movement(MovementKind::Refund, sum) => (sum, vec![self.balance.to_refund()]),
             TypedSum::PaidInAll(sum) => {
                 let paid = self.total_of(MovementKind::Payment);
-                (sum, vec![present, present.saturating_add(self.promised_tip()), paid])
+                (sum, vec![present, present.saturating_add(self.promised_tip), paid])
             }
             TypedSum::Tip(tip) => return (tip > present).then(|| [tip, present].map(|sum| self.money(sum))),
             TypedSum::Correction(fee) if !fee.took_place && fee.total <= self.stated.fare.amount => {
@@ -103,7 +103,7 @@ impl RideAccount {
     /// The one payment that would settle the ride: all that the driver asks, the promised tip, and what it has given back.
     #[must_use]
     pub fn whole_payment(&self) -> Amount {
-        self.asked().saturating_add(self.promised_tip()).saturating_add(self.total_of(MovementKind::Refund))
+        self.asked().saturating_add(self.promised_tip).saturating_add(self.total_of(MovementKind::Refund))
     }
 
     /// Whether these totals say nothing new.
@@ -138,10 +138,5 @@ impl RideAccount {
     /// A driver may record the payment of a bill only after that bill is corrected. Its surplus is then no tip.
     fn is_first_sum(&self, received: Amount) -> bool {
         self.stated.first_sum() == Some(received)
-    }
-
-    /// A tip that only a mistyped payment has made is no guide to the right payment.
-    fn promised_tip(&self) -> Amount {
-        if self.tip.amount > self.tipped { self.tip.amount } else { Amount::ZERO }
     }
 }

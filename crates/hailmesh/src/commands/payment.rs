@@ -124,7 +124,7 @@ pub(super) fn print(found: &SelectedRide, payment: &PaymentJson, out: Output) ->
     else {
         return out.line("nothing is due: the rider has signed no fare and no fee");
     };
-    let due = payment.due.as_ref().filter(|due| due.amount > 0);
+    let due = payment.rest.as_ref();
     let payee = payment.payee.as_ref().filter(|_| due.is_some());
     let transfer =
         payee.zip(due).map(|(payee, due)| format!("{} to {}", output::money(due), payee_in_words(payee)));
@@ -137,7 +137,7 @@ pub(super) fn print(found: &SelectedRide, payment: &PaymentJson, out: Output) ->
     fields.extend(movements(account).map(|(name, line)| (name, Some(line))));
     fields.extend([
         ("balance", if account.is_paid { Some("paid, and settled".to_owned()) } else { balance }),
-        ("in cash", due.and(payment.cash.as_ref()).map(output::money)),
+        ("in cash", payment.rest_in_cash.as_ref().map(output::money)),
         ("by transfer", transfer),
     ]);
     output::fields(out, fields.into_iter().filter_map(|(name, value)| Some((name, value?))).collect())?;

@@ -184,12 +184,20 @@ async fn list(homes: &Homes, args: &ListArgs, out: Output) -> Result<(), Failure
         out.remark("no rides yet");
         return Ok(());
     }
+    // A ride that has cost nothing needs no balance.
+    let balance_of = |ride: &RideSummary| {
+        let is_free = ride.cost.as_ref().is_some_and(|cost| cost.amount == 0);
+        balance(ride).filter(|words| !is_free || words != "settled")
+    };
+    let has_balances = items.iter().any(|ride| balance_of(&ride.summary).is_some());
     let row = |ride: &ListedRideJson| {
         let mut row = row_of(&ride.summary, cost(&ride.summary, ride.price.as_ref()));
-        row.push(balance(&ride.summary).unwrap_or_default());
+        row.extend(balance_of(&ride.summary));
         row
     };
-    out.table(&["RIDE", "ROLE", "STATE", "COST", "SINCE", "BALANCE"], items.iter().map(row).collect())?;
+    let columns =
+        ["RIDE", "ROLE", "STATE", "COST", "SINCE"].into_iter().chain(has_balances.then_some("BALANCE"));
+    out.table(&Vec::from_iter(columns), items.iter().map(row).collect())?;
     if let Some(next) = next {
         out.remark(format!("for older rides: hailmesh ride list --before {next} (or --all)"));
     }

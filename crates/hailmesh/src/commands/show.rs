@@ -23,7 +23,8 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// Prints a ride as text or JSON.
 pub(super) async fn run(found: &SelectedRide, out: Output) -> Result<(), Failure> {
     let ride: &RideJson = &found.node.get(&format!("/v1/rides/{}", found.ride.ride_id)).await?;
-    let messages: MessagesJson = found.node.get(&found.path("messages")).await?;
+    // A search has none.
+    let messages: Option<MessagesJson> = found.node.get(&found.path("messages")).await.ok();
     let driver = match ride.summary.role() {
         Some(Role::Rider) => drivers::of_ride(&found.node, &ride.summary.ride_id).await,
         _ => None,
@@ -44,7 +45,7 @@ pub(super) async fn run(found: &SelectedRide, out: Output) -> Result<(), Failure
         if let Some(driver) = &driver {
             document["driver"] = serde_json::json!(driver);
         }
-        if !messages.items.is_empty() {
+        if let Some(messages) = messages.filter(|messages| !messages.items.is_empty()) {
             document["messages"] = serde_json::json!(messages.items);
         }
         return out.document(&document);
@@ -114,21 +115,21 @@ pub(super) async fn run(found: &SelectedRide, out: Output) -> Result<(), Failure
     let contact = |part: fn(&ContactJson) -> &String| ride.contact.as_ref().map(|c| output::theirs(part(c)));
     add("rider", contact(|contact| &contact.name));
     add("phone", contact(|contact| &contact.phone));
-    add("call", messages.phone.clone());
+    add("call", messages.as_ref().and_then(|it| it.phone.clone()));
     add("note", contact(|contact| &contact.note));
     add("pickup", ride.pickup.map(|point| format!("{},{}", point.lat, point.lon)));
-    add("pickup name", messages.pickup.as_deref().map(output::theirs));
+    add("pickup name", messages.as_ref().and_then(|it| it.pickup.as_deref()).map(output::theirs));
     add("seen at", seen_at(ride));
     add("shared", ride.sharing.then(|| "the other side sees the position of this node".to_owned()));
     for (name, value) in itinerary::fields(&route) {
         add(name, Some(value));
     }
     add("destination", ride.drop.map(|point| format!("{},{}", point.lat, point.lon)));
-    add("going to", messages.drop.as_deref().map(output::theirs));
-    for message in &messages.items {
+    add("going to", messages.as_ref().and_then(|it| it.drop.as_deref()).map(output::theirs));
+    for message in messages.iter().flat_map(|it| &it.items) {
         add("message", Some(notes::message_line(message)));
     }
-    let is_too_old = !messages.supported;
+    let is_too_old = messages.is_some_and(|it| !it.supported);
     add("messages", is_too_old.then(|| "the other side's app is too old to take them".to_owned()));
     add(
         "cancelling",

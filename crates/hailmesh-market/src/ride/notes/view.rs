@@ -74,6 +74,14 @@ pub struct RideNotes {
 }
 
 impl RideNotes {
+    /// The sum and the tip, whether or not they are paid. A claim counts as it does in [`due`](Self::due).
+    #[must_use]
+    pub fn payable(&self) -> Option<Money> {
+        let account = self.account.as_ref()?;
+        let total = account.claim().filter(|_| !self.may_agree).or(account.owed)?.total;
+        Some(Money { amount: total.amount.saturating_add(account.tip.amount), ..total })
+    }
+
     /// What is left to pay, with the tip. A claim is part of it, unless this rider can still agree to that. None while the
     /// ride has no sum.
     #[must_use]

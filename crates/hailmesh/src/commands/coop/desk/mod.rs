@@ -106,9 +106,8 @@ pub(super) async fn run(
                 let action = ClerkAction::Correct { total, extras, took_place: args.took_place, sure };
                 coded_answer(desk.about(Method::POST, &booking).json(&action)).await
             };
-            unusual::send::<()>(args.sure, correct).await.map_err(|refused| refused.failure)?;
+            let proposed = unusual::send(args.sure, correct).await.map_err(|refused| refused.failure)?;
             // A correction of a waiting bill ends the ride.
-            let proposed = answer(desk.about(Method::GET, &booking)).await?;
             desk.wait(proposed, EFFECT_TIMEOUT, |booking| booking.status.state.is_over()).await?
         }
     };

@@ -42,6 +42,8 @@ impl Pair {
 fn a_correction_arrives_without_a_relay_for_the_whole_day() {
     let mut pair = Pair::ended();
     pair.world.run(23 * HOUR_MS);
+    // A driver connects again under each new key.
+    pair.world.reconnect(pair.driver);
     pair.ride(to(500)).unwrap();
     pair.world.run(60_000);
     pair.drive(|ride| Action::AcceptFare(ride, usd(500).amount)).unwrap();
@@ -74,7 +76,8 @@ fn a_rest_and_a_refund_can_follow_for_a_week() {
         pair.drive(moving(MovementKind::Payment, paid, 0)).unwrap();
         pair.drive(to(500)).unwrap();
         pair.world.run(6 * 24 * HOUR_MS);
-        pair.restart_both();
+        pair.world.crash(pair.driver);
+        pair.world.start(pair.driver);
         pair.drive(moving(kind, sum, after)).unwrap();
         pair.drive(moving(kind, sum, after)).unwrap();
         pair.assert_balance(Balance::Settled);

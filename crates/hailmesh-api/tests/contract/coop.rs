@@ -99,6 +99,7 @@ impl Http for Office {
                 self.complaints.lock().unwrap().push(serde_json::from_str(&body.unwrap()).unwrap());
                 json!({})
             }
+            hailmesh_coop::COMPLAINT_PROOF_PATH => json!({}),
             path => {
                 return Box::pin(std::future::ready(self.desk.lock().unwrap().answer(
                     &self.profile(),

@@ -139,7 +139,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "The office on {{ $labels.instance }} is a restored backup, so revoked drivers may get rides"
-          action: "Repeat the revocations since the backup, then run `hailmesh coop sign --new-issuer`."
+          action: "Repeat the revocations since the backup, then run `hailmesh coop sign --new-issuer --revocations-repeated`."
       - alert: BackupOverdue
         expr: hailmesh_check_status{check="backup"} > 0
         for: 1h

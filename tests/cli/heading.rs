@@ -51,12 +51,11 @@ fn a_driver_does_not_start_toward_an_unknown_place() {
 }
 
 #[test]
-fn a_damaged_heading_gets_a_warning_that_quotes_no_place() {
+fn a_damaged_heading_gets_a_refusal_that_quotes_no_place() {
     let place = Place::new("damaged-heading");
     place.driver(&["--heading", GOAL]).terminate();
     let damaged = r#"{"version":1,"heading":{"goal":[40.866,-73.9855]}}"#;
     std::fs::write(place.home("driver").join("heading.json"), damaged).unwrap();
-    let driver = place.driver(&[]);
-    assert!(driver.wait_line("a damaged file of the home is ignored").contains("heading.json"));
-    assert!(!driver.stderr().contains("40.866"), "{}", driver.stderr());
+    let refusal = place.refused(7, &["driver"]);
+    assert!(refusal.contains("heading.json") && !refusal.contains("40.866"), "{refusal}");
 }

@@ -150,6 +150,8 @@ fn a_journal_in_memory_takes_over_the_files_of_5c3be22_once() {
     let place = Place::new("fixture");
     unpack(&place, "5c3be22", "orders");
     let home = text(&place.path("orders/hotel"));
+    fs::remove_file(place.path("orders/hotel/hailmesh.db")).unwrap();
+    let _unless_absent = fs::remove_file(place.path("orders/hotel/hailmesh.db-wal"));
     for _ in 0..2 {
         let node = place.node(&["--home", &home, "rider", "--store", "memory"]);
         assert_eq!(
@@ -162,29 +164,22 @@ fn a_journal_in_memory_takes_over_the_files_of_5c3be22_once() {
 }
 
 #[tokio::test]
-async fn the_orders_of_5c3be22_outlast_one_run_in_memory() {
+async fn the_orders_of_5c3be22_outlast_a_refused_run_in_memory() {
     let place = Place::new("fixture");
     unpack(&place, "5c3be22", "orders");
     let home = text(&place.path("orders/hotel"));
-    place.node(&["--home", &home, "rider", "--store", "memory"]).terminate();
+    place.refused(7, &["--home", &home, "rider", "--store", "memory"]);
     let _node = place.node(&["--home", &home, "rider"]);
     assert_eq!(place.json(0, &["--home", &home, "order", "show", "cancelled-3"])["order_state"], "cancelled");
 }
 
 #[test]
-fn a_damaged_file_of_orders_stops_the_start_with_any_store_and_is_kept() {
+fn a_damaged_file_of_orders_stops_the_start_and_is_kept() {
     let place = Place::new("damaged");
     place.node(&["rider", "--store", "memory"]).terminate();
     let file = place.home("rider").join("orders.db");
     fs::write(&file, "damaged").unwrap();
-    for store in [&["--store", "memory"][..], &[]] {
-        let node = place.start(&[&["rider"], store].concat());
-        assert!(
-            node.ended() != Some(0) && node.stderr().contains("orders.db is damaged"),
-            "{}",
-            node.stderr()
-        );
-    }
+    assert!(place.refused(1, &["rider", "--store", "memory"]).contains("orders.db is damaged"));
     let report = place.json(1, &["doctor", "--no-mdns"]).to_string();
     assert!(report.contains("orders.db is damaged") && fs::read(file).unwrap() == b"damaged", "{report}");
 }

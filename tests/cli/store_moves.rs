@@ -1,271 +1,312 @@
-//! A rider's orders when its store changes, is gone, or restarts.
+//! A home's one store: moving it, and what happens when it is copied, swapped or lost.
 
 use std::fs;
 use std::process::Command;
 
 use hailmesh::client::Client;
-use serde_json::Value;
+use serde_json::{Value, json};
 use sqlx::{Connection as _, PgConnection};
 
-use crate::orders::{order, wait_feed};
-use crate::process::{FROM, Node, Place, TO, text};
+use crate::orders::order;
+use crate::process::{FROM, Node, Place, TO, text, texts};
 use crate::server::{PASSWORD, Server};
 
-async fn feed(place: &Place) -> Value {
-    let (client, _) = Client::open(&place.home("rider")).await.expect("the node runs");
-    client.get("/v1/feed").await.expect("an answer")
+pub(crate) const TARIFF: [&str; 2] = ["--tariff", "base=3.25,km=0.95,min=0.20,minimum=12.00,currency=EUR"];
+
+/// Runs a line of the shell in the place's folder. `$D` is the driver's home.
+pub(crate) fn shell(place: &Place, line: &str) {
+    let mut shell = Command::new("sh");
+    shell.args(["-c", line]).env("D", place.home("driver")).current_dir(place.path(""));
+    assert!(shell.status().unwrap().success(), "{line}");
 }
 
-fn state(place: &Place, key: &str) -> Value {
-    place.json(0, &["order", "show", key])["order_state"].take()
+/// A new rider orders this driver. Returns its place, its node and its ride.
+pub(crate) fn book(driver: &Place) -> (Place, Node, Value) {
+    let invite = driver.json(0, &["--home", &text(&driver.home("driver")), "invite"])["invite"].take();
+    let place = Place::new("stores");
+    let rider = place.node(&["rider", "--at", FROM, "--bootstrap", invite.as_str().unwrap()]);
+    place.wait_offer(&place.home("rider"));
+    place.json(0, &["ride", "request", "--from", FROM, "--to", TO, "--passenger", "Guest of honour"]);
+    let ride = place.newest(&place.home("rider"));
+    assert!(ride["agreement"].is_string() && ride["counterparty"].is_string(), "{ride}");
+    (place, rider, ride)
 }
 
-fn refusal(place: &Place, key: &str) -> String {
-    place.refused_by_any(&[
-        "order",
-        "place",
-        key,
-        "--passenger",
-        &format!("Guest of {key}"),
-        "--from",
-        FROM,
-        "--to",
-        TO,
-    ])
+/// Takes the booked ride to its end, for 12.00.
+pub(crate) fn finish(driver: &Place, rider: &Place) {
+    driver.board(rider);
+    driver.json(0, &["ride", "complete"]);
+    rider.accept_bill();
+    let home = driver.home("driver");
+    driver.wait_state(&home, driver.newest(&home)["ride_id"].as_str().unwrap(), "completed");
+    driver.json(0, &["here", FROM]);
+}
+
+/// The driver's fares of all time in cents, or its refusal.
+pub(crate) fn earned(place: &Place) -> Result<usize, String> {
+    let output = place.run(&["statement", "--from", "2020-01-01"]);
+    let (table, refusal) = texts(&output);
+    if output.status.success() { Ok(1_200 * table.matches(",fare,").count()) } else { Err(refusal) }
+}
+
+fn driver(place: &Place, more: &[&str]) -> Node {
+    place.driver(&[&TARIFF, more].concat())
+}
+
+/// A place whose driver has had one ride, and runs.
+fn after_a_ride(more: &[&str]) -> (Place, Node) {
+    let place = Place::new("stores");
+    let node = driver(&place, more);
+    finish(&place, &book(&place).0);
+    (place, node)
+}
+
+fn is_open(place: &Place) -> bool {
+    place.newest(&place.home("driver"))["state"] == "en_route"
 }
 
 fn doctor(place: &Place) -> String {
-    crate::process::texts(&place.run(&["doctor", "--no-mdns"])).0
-}
-
-fn rider(place: &Place, store: &str) -> Node {
-    place.node(&["rider", "--store", store])
+    texts(&place.run(&["doctor", "--no-mdns"])).0
 }
 
 fn has_name(place: &Place, path: &str) -> bool {
     let found =
-        Command::new("sh").args(["-c", "grep -rqa 'Guest of' \"$0\"*"]).arg(place.path(path)).status();
+        Command::new("sh").args(["-c", "grep -rqsa 'Guest of' \"$0\"*"]).arg(place.path(path)).status();
     found.unwrap().success()
 }
 
-/// Restarts a rider with each of these stores, which all must have its orders and its feed.
-async fn assert_orders_follow(place: &Place, stores: &[&str]) {
-    let mut feed_ids = Vec::new();
-    for (run, store) in stores.iter().enumerate() {
-        let rider = rider(place, store);
-        if run == 0 {
-            order(place, "cancelled");
-            place.json(0, &["order", "cancel", "cancelled"]);
-            order(place, "searching");
-        }
-        assert_eq!(order(place, "cancelled")["order_state"], "cancelled", "{store}");
-        assert_eq!(state(place, "searching"), "searching", "{store}");
-        feed_ids.push(feed(place).await["feed_id"].take());
-        if run + 1 == stores.len() {
-            place.json(0, &["order", "cancel", "searching"]);
-            place.json(0, &["erase", "--all"]);
-        }
-        rider.kill();
-    }
-    assert!(feed_ids.iter().all(|id| *id == feed_ids[0]), "{feed_ids:?}");
-    assert!(!has_name(place, "data"));
-    place.json(0, &["store", "clear"]);
-    assert!(!has_name(place, ""));
-}
-
-#[tokio::test]
-async fn orders_follow_each_change_of_the_store_and_leave_no_name_in_the_home() {
-    let place = Place::new("moving");
-    let journal = format!("sqlite:{}", text(&place.home("rider").join("hailmesh.db")));
-    let same_file = "sqlite:data/../other.db";
-    assert_orders_follow(&place, &["memory", &journal, "memory", "sqlite:other.db", same_file, &journal])
-        .await;
-}
-
-#[tokio::test]
-#[cfg_attr(lacks = "initdb", ignore = "needs initdb and postgres")]
-async fn orders_move_into_postgres_and_out_of_it() {
-    let server = Server::private().await;
-    let mut place = Place::new("moving");
+/// Moves a driver with an ended and an open ride through these stores, and then home.
+fn assert_journal_follows(mut place: Place, stores: &[&str]) {
     place.go_through(&["env", &format!("PGPASSWORD={PASSWORD}")]);
-    assert_orders_follow(&place, &["memory", &server.url, "memory", &server.url, "sqlite:other.db"]).await;
+    let mut node = driver(&place, &[]);
+    finish(&place, &book(&place).0);
+    let _open = book(&place);
+    place.wait_state(
+        &place.home("driver"),
+        place.newest(&place.home("driver"))["ride_id"].as_str().unwrap(),
+        "en_route",
+    );
+    for store in stores.iter().chain(&["home"]) {
+        node.kill();
+        let flag: &[&str] = if *store == "home" { &[] } else { &["--store", store] };
+        assert!(place.refused(7, &[&["driver"], flag].concat()).contains("hailmesh store move"));
+        assert!(place.refused(0, &["store", "move", store]).contains("copied 2 of 2"));
+        node = driver(&place, flag);
+        assert!(!node.stderr().contains("keys") && is_open(&place), "{}", node.stderr());
+        assert_eq!(earned(&place), Ok(1_200));
+    }
+    assert!(has_name(&place, "data") && !has_name(&place, "disk"));
+}
+
+#[test]
+fn a_journal_moves_between_files_with_its_rides_and_keys() {
+    assert_journal_follows(Place::new("stores"), &["sqlite:disk/a.db", "sqlite:disk/b.db"]);
 }
 
 #[tokio::test]
 #[cfg_attr(lacks = "initdb", ignore = "needs initdb and postgres")]
-async fn another_spelling_of_a_server_needs_no_second_password_and_leaving_it_does() {
+async fn a_journal_moves_into_postgres_and_out_of_it() {
     let server = Server::private().await;
-    let place = Place::new("spelling");
-    let first = rider(&place, &server.url);
-    order(&place, "a");
-    first.kill();
-    let second = rider(&place, &format!("{}&sslmode=disable", server.url));
-    assert!(!second.stderr().contains("copied"), "{}", second.stderr());
-    assert_eq!(state(&place, "a"), "searching");
-    second.kill();
-
-    let refused = place.start(&["rider"]);
-    assert!(refused.ended() != Some(0) && refused.stderr().contains("PGPASSWORD"), "{}", refused.stderr());
-    let record = fs::read_to_string(place.home("rider").join("stores.jsonl")).unwrap();
-    assert!(!record.contains(PASSWORD));
+    assert_journal_follows(Place::new("stores"), &[&server.url, "sqlite:disk/a.db", &server.url]);
 }
 
-#[test]
-fn a_copy_of_a_home_takes_no_order_from_the_original_and_cannot_clear_a_store_in_use() {
-    let place = Place::new("copy");
-    let original = rider(&place, "sqlite:shared.db");
+#[tokio::test]
+async fn orders_and_the_feed_move_out_of_memory() {
+    let place = Place::new("stores");
+    let feed = async || {
+        let (client, _) = Client::open(&place.home("rider")).await.unwrap();
+        client.get::<Value>("/v1/feed").await.unwrap()["items"].take()
+    };
+    let first = place.node(&["rider", "--store", "memory"]);
     order(&place, "a");
-    original.terminate();
-    let copy = text(&place.path("copy"));
-    assert!(Command::new("cp").args(["-a", &text(&place.home("rider")), &copy]).status().unwrap().success());
-    let trial = place.node(&["--home", &copy, "rider", "--store", "memory"]);
-    assert!(
-        trial.stderr().contains("copied from") && trial.stderr().contains("shared.db"),
-        "{}",
-        trial.stderr()
-    );
-    trial.terminate();
-
-    rider(&place, "sqlite:shared.db").terminate();
-    assert_eq!(place.json(0, &["--home", &copy, "store", "clear"])["items"][0]["cleared"], false);
-    let _original = rider(&place, "sqlite:shared.db");
-    assert_eq!(state(&place, "a"), "searching");
-}
-
-#[test]
-fn a_return_to_an_earlier_store_brings_the_newer_state_and_the_copy_stays_until_it_is_cleared() {
-    let place = Place::new("return");
-    let first = rider(&place, "sqlite:first.db");
-    order(&place, "a");
-    order(&place, "b");
-    first.kill();
-    let second = rider(&place, "sqlite:second.db");
     place.json(0, &["order", "cancel", "a"]);
-    assert!(place.refused_by_any(&["store", "clear"]).contains("in use"));
-    second.kill();
-
-    let first = rider(&place, "sqlite:first.db");
-    assert_eq!([state(&place, "a"), state(&place, "b")], ["cancelled", "searching"]);
-    assert!(doctor(&place).contains("second.db has an earlier copy") && has_name(&place, "second.db"));
-    first.terminate();
-    assert_eq!(place.json(0, &["store", "clear"])["items"][0]["cleared"], true);
-    assert!(!doctor(&place).contains("earlier copy") && !has_name(&place, "second.db"));
-}
-
-#[tokio::test]
-async fn a_deleted_trial_store_costs_only_the_orders_that_were_open_and_sends_no_second_car() {
-    let place = Place::new("trial");
-    let _driver = place.driver(&[]);
-    let first = place.node(&["rider"]);
-    order(&place, "cancelled");
-    place.json(0, &["order", "cancel", "cancelled"]);
-    order(&place, "open");
-    first.terminate();
-    let trial = place.rider(&["--store", "sqlite:try.db"]);
-    wait_feed(&place, "order open: firm");
-    let read = feed(&place).await;
-    trial.terminate();
-    fs::remove_file(place.path("try.db")).unwrap();
-    assert!(doctor(&place).contains("try.db, is gone"));
-    assert!(place.refused_by_any(&["store", "clear", "--role", "rider"]).contains("its copies are kept"));
-
-    let again = place.rider(&[]);
-    assert!(
-        again.stderr().contains("try.db, is gone or replaced, so 1 order is missing"),
-        "{}",
-        again.stderr()
-    );
-    assert_eq!(order(&place, "cancelled")["order_state"], "cancelled");
-    assert!(refusal(&place, "open").contains("earlier store that is gone"));
-    assert_ne!(feed(&place).await["feed_id"], read["feed_id"]);
-    assert!(doctor(&place).contains("1 order is missing"));
-    again.terminate();
-
-    place.json(0, &["store", "forget", "--role", "rider"]);
-    let forgetful = place.node(&["rider"]);
-    assert!(!forgetful.stderr().contains("missing") && !doctor(&place).contains("missing"));
-    assert_eq!(order(&place, "open")["order_state"], "searching");
-}
-
-#[tokio::test]
-async fn the_orders_of_an_unmounted_disk_are_taken_over_when_it_returns() {
-    for (meanwhile, afterwards) in [("sqlite:disk/a.db", "sqlite:disk/a.db"), ("memory", "memory")] {
-        let place = Place::new("unmounted");
-        let first = rider(&place, "sqlite:disk/a.db");
-        order(&place, "a");
-        place.json(0, &["order", "cancel", "a"]);
-        first.kill();
-        fs::rename(place.path("disk"), place.path("away")).unwrap();
-        let second = rider(&place, meanwhile);
-        assert!(second.stderr().contains("1 order is missing"), "{}", second.stderr());
-        assert!(refusal(&place, "a").contains("is gone"));
-        second.kill();
-
-        let _unless_absent = fs::remove_dir_all(place.path("disk"));
-        fs::rename(place.path("away"), place.path("disk")).unwrap();
-        let third = rider(&place, afterwards);
-        assert!(!third.stderr().contains("missing"), "{}", third.stderr());
-        assert_eq!(order(&place, "a")["order_state"], "cancelled");
-    }
-}
-
-/// The record is put back as a kill leaves it between the copy and its own replacement.
-#[tokio::test]
-async fn a_start_that_dies_after_the_copy_loses_nothing_with_either_store() {
-    for next in ["sqlite:first.db", "sqlite:second.db"] {
-        let place = Place::new("interrupted");
-        let first = rider(&place, "sqlite:first.db");
-        order(&place, "a");
-        let before = feed(&place).await;
-        first.kill();
-        let path = place.home("rider").join("stores.jsonl");
-        let record = fs::read(&path).unwrap();
-        rider(&place, "sqlite:second.db").kill();
-        fs::write(path, record).unwrap();
-
-        let again = rider(&place, next);
-        assert!(!again.stderr().contains("missing"), "{}", again.stderr());
-        assert_eq!((state(&place, "a"), feed(&place).await), ("searching".into(), before));
-    }
-}
-
-/// Release 0.1.6 began a second feed in `orders.db`, and kept no record of its stores.
-#[tokio::test]
-async fn a_file_of_orders_beside_a_journal_gives_its_orders_and_none_of_its_feed() {
-    let [place, other] = ["live", "old"].map(Place::new);
-    let old = rider(&other, "memory");
-    order(&other, "old");
-    other.json(0, &["order", "cancel", "old"]);
-    old.terminate();
-    let live = place.node(&["rider"]);
-    order(&place, "live");
-    let before = feed(&place).await;
-    live.terminate();
-    fs::copy(other.home("rider").join("orders.db"), place.home("rider").join("orders.db")).unwrap();
-    fs::remove_file(place.home("rider").join("stores.jsonl")).unwrap();
-
-    let _live = place.node(&["rider"]);
-    assert_eq!(state(&place, "old"), "cancelled");
-    assert_eq!(feed(&place).await, before);
+    let before = feed().await;
+    first.kill();
+    place.json(0, &["store", "move", "home"]);
+    let _second = place.node(&["rider"]);
+    assert_eq!((order(&place, "a")["order_state"].take(), feed().await), (json!("cancelled"), before));
 }
 
 #[test]
-fn the_last_store_that_0_1_7_has_named_is_copied_or_missed() {
-    for is_there in [true, false] {
-        let place = Place::new("released");
-        let first = rider(&place, "sqlite:a.db");
-        order(&place, "a");
-        first.terminate();
-        let home = place.home("rider");
-        fs::remove_file(home.join("stores.jsonl")).unwrap();
-        let url = format!("sqlite:{}", text(&place.path(if is_there { "a.db" } else { "gone.db" })));
-        fs::write(home.join("last-store.json"), serde_json::json!({ "version": 1, "url": url }).to_string())
-            .unwrap();
-        let second = place.node(&["rider"]);
-        let expected = if is_there { "copied from" } else { "its orders and its feed are missing" };
-        assert!(second.stderr().contains(expected), "{}", second.stderr());
-        assert_eq!(place.run(&["order", "show", "a"]).status.success(), is_there);
+fn a_start_waits_for_its_disk_and_creates_nothing() {
+    let store = ["--store", "sqlite:disk/a.db"];
+    let (place, node) = after_a_ride(&store);
+    node.kill();
+    assert!(doctor(&place).contains("a.db") && place.refused(7, &["driver"]).contains("--store sqlite:"));
+    shell(&place, "mv disk away; mkdir disk");
+    assert!(place.refused(1, &[&["driver"][..], &store].concat()).contains("store forget"));
+    assert!(doctor(&place).contains("is missing"));
+    shell(&place, "rmdir disk; mv away disk");
+    let _node = driver(&place, &store);
+    assert_eq!(earned(&place), Ok(1_200));
+}
+
+#[test]
+fn an_older_journal_gives_new_keys_and_no_sum_until_its_loss_is_accepted() {
+    for slip in [
+        "rm -r $D; cp -a copy $D",
+        "rm $D/*-wal; cp -a copy/. $D",
+        "cp copy/hailmesh.db $D; rm $D/*-wal",
+        "rm $D/*-wal",
+    ] {
+        let (place, node) = after_a_ride(&[]);
+        node.terminate();
+        shell(&place, "cp -a $D copy");
+        let node = driver(&place, &[]);
+        let (rider, _node, ride) = book(&place);
+        finish(&place, &rider);
+        node.kill();
+        shell(&place, slip);
+
+        let node = driver(&place, &[]);
+        assert!(node.stderr().contains("takes new keys"), "{slip}: {}", node.stderr());
+        assert!(
+            earned(&place).unwrap_err().contains("store forget") && doctor(&place).contains("store forget")
+        );
+        assert_ne!(book(&place).2["counterparty"], ride["counterparty"]);
+        node.kill();
+        place.json(0, &["store", "forget"]);
+        let _node = driver(&place, &[]);
+        assert_eq!(earned(&place), Ok(1_200), "{slip}");
     }
+}
+
+#[test]
+fn a_renamed_or_adopted_home_keeps_its_open_ride() {
+    let place = Place::new("stores");
+    let node = driver(&place, &[]);
+    let (rider, _node, ride) = book(&place);
+    rider.wait_state(&rider.home("rider"), ride["ride_id"].as_str().unwrap(), "en_route");
+    node.kill();
+    shell(&place, "mv $D renamed");
+    let node = place.node(&["--home", "renamed", "driver"]);
+    assert!(!node.stderr().contains("keys"), "{}", node.stderr());
+    node.kill();
+    shell(&place, "cp -a renamed $D; rm -r renamed");
+    assert!(doctor(&place).contains("store adopt"));
+    assert!(place.refused(1, &["store", "move", "sqlite:a.db"]).contains("is a copy"));
+    place.json(0, &["store", "adopt"]);
+    let _node = driver(&place, &[]);
+    assert!(is_open(&place));
+}
+
+async fn assert_stops_signing(place: &Place, node: &Node) {
+    node.wait_line("is missing");
+    let (client, _) = Client::open(&place.home("driver")).await.unwrap();
+    assert!(client.get::<Value>("/readyz").await.unwrap_err().message.contains("lost its journal"));
+    assert!(texts(&place.run(&["status"])).0.contains("lost its journal"));
+    assert!(!place.run(&["doctor", "--no-mdns"]).status.success());
+}
+
+#[tokio::test]
+async fn a_node_whose_files_are_deleted_stops_signing() {
+    let place = Place::new("stores");
+    let node = driver(&place, &[]);
+    shell(&place, "rm $D/hailmesh.db*");
+    assert_stops_signing(&place, &node).await;
+}
+
+#[tokio::test]
+#[cfg_attr(lacks = "initdb", ignore = "needs initdb and postgres")]
+async fn a_node_creates_nothing_in_a_server_that_has_come_back_empty() {
+    let (server, place) = (Server::private().await, Place::new("stores"));
+    let node = driver(&place, &["--store", &server.url]);
+    let mut admin = PgConnection::connect(&server.url).await.unwrap();
+    let schemas = "SELECT nspname::text FROM pg_namespace WHERE nspname LIKE 'hailmesh%'";
+    let schema: String = sqlx::query_scalar(schemas).fetch_one(&mut admin).await.unwrap();
+    let empty = format!(
+        "DROP SCHEMA {schema} CASCADE; SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name = 'hailmesh'"
+    );
+    sqlx::raw_sql(sqlx::AssertSqlSafe(empty)).execute(&mut admin).await.unwrap();
+    assert_stops_signing(&place, &node).await;
+    node.kill();
+    assert!(place.refused(1, &["driver", "--store", &server.url]).contains("is missing"));
+    assert!(sqlx::query(schemas).fetch_all(&mut admin).await.unwrap().is_empty());
+}
+
+/// The record is rewritten as release 0.1.8 has left it after a change of the store.
+#[test]
+fn the_rides_that_0_1_8_has_left_in_an_earlier_store_are_taken_in() {
+    let (place, node) = after_a_ride(&["--store", "sqlite:disk/a.db"]);
+    let _open = book(&place);
+    node.terminate();
+    shell(&place, "mv disk away");
+    place.json(0, &["store", "forget"]);
+    let node = driver(&place, &[]);
+    finish(&place, &book(&place).0);
+    node.terminate();
+    let store = |address: String| json!({ "address": address, "marks": [], "keys": [] });
+    let copied = store(format!("sqlite:{}", text(&place.path("disk/a.db"))));
+    let record = json!({ "version": 1, "last": store("home".into()), "missing": [], "copied": [copied] });
+    fs::write(place.home("driver").join("stores.jsonl"), record.to_string()).unwrap();
+
+    let node = driver(&place, &[]);
+    assert!(earned(&place).is_err() && place.refused(1, &["erase", "--all"]).contains("store clear"));
+    node.terminate();
+    shell(&place, "mv away disk");
+    let _node = driver(&place, &[]);
+    assert_eq!(earned(&place), Ok(2_400));
+    place.json(0, &["erase", "--all"]);
+    assert!(!has_name(&place, ""));
+}
+
+#[test]
+fn a_damaged_file_stops_the_start_and_stays() {
+    let place = Place::new("stores");
+    driver(&place, &[]).terminate();
+    let names = "me payee hours preferences start shift heading drivers revocations member complaints bookings sessions";
+    for name in names.split(' ').map(|name| format!("{name}.json")).chain(["stores.jsonl".to_owned()]) {
+        let path = place.home("driver").join(&name);
+        fs::write(&path, "{\"secret").unwrap();
+        let refusal = place.refused_by_any(&["driver"]);
+        assert!(
+            refusal.contains(&name) && refusal.contains("move it") && !refusal.contains("secret"),
+            "{refusal}"
+        );
+        assert!(doctor(&place).contains(&name));
+        assert_eq!(fs::read(&path).unwrap(), b"{\"secret");
+        fs::remove_file(path).unwrap();
+    }
+    driver(&place, &[]);
+}
+
+#[tokio::test]
+async fn a_restart_keeps_the_hidden_home_and_the_limit_of_a_heartbeat() {
+    let place = Place::new("stores");
+    let client = async || Client::open(&place.home("driver")).await.unwrap().0;
+    let state = async || client().await.get::<Value>("/v1/state").await.unwrap();
+    let node = driver(&place, &[]);
+    place.json(0, &["here", TO]);
+    let hidden = || {
+        serde_json::from_slice::<Value>(&fs::read(place.home("driver").join("shift.json")).unwrap()).unwrap()
+            ["starts"]
+            .take()
+    };
+    let first = hidden()[0].take();
+    node.kill();
+    let node = place.node(&["driver", "-v", "--at", "40.70,-74.01"]);
+    place.json(0, &["here", "40.70,-74.01"]);
+    assert!(first.is_array() && hidden()[0] != first && hidden().as_array().unwrap().contains(&first));
+
+    client().await.post::<Value>("/v1/offer/attended?within_ms=1500", &json!({})).await.unwrap();
+    node.kill();
+    let node = place.node(&["driver", "-v"]);
+    if state().await["state"] != "offline" {
+        node.wait_line("app is silent");
+    }
+    node.kill();
+    let _node = place.node(&["driver"]);
+    assert_eq!(state().await["state"], "offline");
+}
+
+#[test]
+fn a_block_without_issuers_is_refused() {
+    let place = Place::new("stores");
+    let _node = driver(&place, &[]);
+    let (rider, _node, ride) = book(&place);
+    assert!(
+        rider.refused(1, &["drivers", "block", ride["counterparty"].as_str().unwrap()]).contains("no effect")
+    );
 }
 
 #[tokio::test]

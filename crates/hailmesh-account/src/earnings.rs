@@ -9,7 +9,7 @@ use hailmesh_node::wire::{Balance, RideAccount, RideState};
 use hailmesh_types::{Amount, Currency, Timestamp};
 
 use crate::account::Account;
-use crate::error::Error;
+use crate::error::{AccountRefusal, Error};
 
 /// The rides that are read first. The app asks for a week after every event. Further pages are as long as pages get.
 const FIRST_PAGE_RIDES: usize = 100;
@@ -152,6 +152,15 @@ impl Account {
         view: impl Fn(&T) -> &RideView,
     ) -> Result<Vec<T>, Error> {
         self.require_driver().map_err(|_| Error::WrongRole("only a driver has earnings and a statement"))?;
+        if self
+            .node()
+            .losses()
+            .rides_in
+            .as_ref()
+            .is_some_and(|gap| gap.start < period.end && period.start < gap.end)
+        {
+            return Err(Error::WrongState(AccountRefusal::BooksIncomplete.into()));
+        }
         let counts = |ride: &RideView| {
             ride.role == Role::Driver && ride.state.is_over() && period.contains(&ride.created.as_millis())
         };

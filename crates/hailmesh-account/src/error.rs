@@ -77,6 +77,15 @@ messages! {
         NoDesk = "coop_takes_no_bookings" =>
             "the co-op's office runs an earlier release, which takes no bookings: telephone it; rides for now work",
         TooManyBookings { max: usize } = "too_many_bookings" => format!("at most {max} bookings can be open"),
+        BlockWithoutIssuers = "block_without_issuers" =>
+            "only drivers of a co-op or another issuer have a lasting key, so this choice would have no effect: join a co-op",
+        BooksIncomplete = "books_incomplete" =>
+            "the journal may lack rides of that period: `hailmesh doctor` says why, and `hailmesh store forget` accepts the loss",
+        OrderLost = "order_lost" =>
+            "the journal has lost the newest state of the order with this key, which may have a car: use another key, or \
+             free this one with `hailmesh store forget`",
+        EarlierStoreNotErased = "earlier_store_not_erased" =>
+            "an earlier store may still hold those details: stop the node, and run `hailmesh store clear`",
         NoLiveSite = "no_live_site" => "no relay's site takes a live link now",
         LiveLinkNotEnded = "live_link_not_ended" => "the site cannot be reached: the link ends as soon as it can",
         NoCredential = "offer_without_credential" => Ineligibility::NoCredential,

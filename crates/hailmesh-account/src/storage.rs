@@ -88,14 +88,10 @@ impl Document {
         self.storage.as_ref().map_or(Ok(None), |it| it.read(&self.name)).map_err(|error| self.explain(error))
     }
 
-    /// The content; none if it is missing, too large or damaged. The node starts all the same.
+    /// The content; none if it is missing. It is for documents that the start has [checked](crate::check_documents).
     #[must_use]
     pub fn read<T: DeserializeOwned>(&self) -> Option<T> {
-        let bytes = self.bytes().inspect_err(|error| tracing::warn!(error, "a file of the home is not read"));
-        // The parser's error may quote a place, so it stays out of the log.
-        serde_json::from_str(&plain_text(&bytes.ok()??))
-            .inspect_err(|_| tracing::warn!(file = self.name, "a damaged file of the home is ignored"))
-            .ok()
+        self.read_whole().inspect_err(|error| tracing::warn!(error, "a file of the home is not read")).ok()?
     }
 
     /// The content; none if it is missing.
@@ -104,7 +100,8 @@ impl Document {
         self.bytes()?
             .map(read)
             .transpose()
-            .map_err(|error| self.explain(format!("{error}; repair or remove it")))
+            // The parser's own message may quote a place.
+            .map_err(|error| self.explain(format!("damaged in line {}; repair or remove it", error.line())))
     }
 
     /// Replaces the content.

@@ -142,6 +142,8 @@ pub use ride::watch::{CarVerdict, WatchFacts};
 pub use ride::{notes, route, write_boarding_secret};
 pub use signing::Keys;
 pub use timers::Timer;
+#[doc(hidden)]
+pub use topics::published_cell::START_RESOLUTION;
 pub use update::{Effect, Update};
 pub use view::{
     BillObjection, Choice, NoMatch, Quote, Repositioning, RideView, SideState, Snapshot, Step, Trip, Wanted,

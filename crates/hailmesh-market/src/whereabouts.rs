@@ -9,6 +9,8 @@ use crate::topics::published_cell::START_RESOLUTION;
 
 /// Places that stay hidden because a shift began there, the latest.
 const STARTS_MAX: usize = 4;
+/// How many of them outlast a restart. Each start counts as a new shift, and must not soon displace the true one.
+const RESTORED_STARTS_MAX: usize = 12;
 /// Maximum number of corrections of a shift's first position that are hidden too. More would displace the first from the list.
 const START_CORRECTIONS_MAX: u8 = 3;
 /// A receiver's fix moves by less than this while the car stands, metres.
@@ -41,6 +43,8 @@ pub(crate) struct Whereabouts {
     heading: Option<Heading>,
     /// The cells in which shifts began.
     starts: Vec<Cell>,
+    /// How many of those come from an earlier run.
+    restored_starts: usize,
     /// How many further jumps of the position count as the start of the shift. None once the car has driven off.
     start_corrections_left: u8,
     /// Whether the driver shows those cells only coarsely.
@@ -55,6 +59,7 @@ impl Whereabouts {
             here: None,
             heading: None,
             starts: Vec::new(),
+            restored_starts: 0,
             start_corrections_left: 0,
             hides_start: config.hide_start,
             shares_position: config.share_position,
@@ -67,8 +72,7 @@ impl Whereabouts {
 
     /// The first position begins a shift.
     pub(crate) fn move_to(&mut self, here: Seen) {
-        self.here = Some(here);
-        if self.starts.is_empty() {
+        if self.here.replace(here).is_none() {
             self.begin_shift();
         }
     }
@@ -108,7 +112,16 @@ impl Whereabouts {
         let start = Cell::at(point, START_RESOLUTION);
         self.starts.retain(|known| *known != start);
         self.starts.insert(0, start);
-        self.starts.truncate(STARTS_MAX);
+        self.starts.truncate(STARTS_MAX + self.restored_starts);
+    }
+
+    pub(crate) fn starts(&self) -> &[Cell] {
+        &self.starts
+    }
+
+    pub(crate) fn restore_starts(&mut self, mut starts: Vec<Cell>) {
+        starts.truncate(RESTORED_STARTS_MAX);
+        (self.restored_starts, self.starts) = (starts.len(), starts);
     }
 
     /// The cells in which this driver shows no finer place (P14.9).

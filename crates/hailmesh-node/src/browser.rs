@@ -10,8 +10,8 @@ pub mod home {
     use hailmesh_types::PublicKey;
 
     use crate::error::StartError;
-    use crate::home_types::Mark;
     pub use crate::home_types::{HomeError, STORE_FILE};
+    use crate::home_types::{Losses, Mark};
 
     /// An uninhabited stand-in for the home folder, which a browser lacks.
     #[derive(Debug, Clone, PartialEq, Eq)]
@@ -29,7 +29,7 @@ pub mod home {
             _: &StoreUrl,
             _: &PublicKey,
             _: Options,
-        ) -> Result<Store, StartError> {
+        ) -> Result<(Store, Losses), StartError> {
             match *self {}
         }
 

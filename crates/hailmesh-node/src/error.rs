@@ -8,6 +8,11 @@ use crate::home_types::HomeError;
 use crate::keys::KeyFileError;
 use crate::settings::{ConfigError, ValueError};
 
+/// Why a node has halted for good, and what to do.
+pub(crate) const LOST_TEXT: &str = "the node has lost its journal";
+pub(crate) const LOST_HINT: &str =
+    "the node signs nothing more; stop it, put its journal and its home back, and start it again";
+
 /// Why a running node has not done what a caller asked.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum NodeError {
@@ -95,6 +100,12 @@ pub enum StartError {
     /// The journal cannot be used.
     #[error(transparent)]
     Store(#[from] hailmesh_store::Error),
+    /// The settings name another store than the one that has the home's journal. The text names the remedy.
+    #[error("{0}")]
+    OtherStore(String),
+    /// The home's journal is missing, or cannot be moved. The text names the remedy.
+    #[error("{0}")]
+    Journal(String),
     /// The records of the journal contradict each other.
     #[error("the records of the journal contradict each other: {0}; the node has not changed the journal")]
     Recover(RecoverError),
@@ -102,14 +113,6 @@ pub enum StartError {
     /// machine.
     #[error(transparent)]
     Network(#[from] hailmesh_net::Error),
-    /// The start mark beside the journal cannot be read or written.
-    #[error("start mark {path}: {source}", path = path.display())]
-    Mark {
-        /// The path of the start mark.
-        path: std::path::PathBuf,
-        /// The error of the system.
-        source: std::io::Error,
-    },
     /// The marketplace refuses the driver's profile.
     #[error(transparent)]
     Command(#[from] CommandError),
@@ -128,6 +131,7 @@ impl StartError {
             Self::Home(HomeError::AlreadyRunning { .. }) | Self::Store(Store::InUse { .. }) => 6,
             Self::Value(_)
             | Self::Config(_)
+            | Self::OtherStore(_)
             | Self::Store(Store::BadUrl { .. })
             | Self::Network(hailmesh_net::Error::Config(_))
             | Self::Command(CommandError::BadValue { .. })

@@ -42,6 +42,16 @@ pub enum HomeError {
     Nowhere,
 }
 
+/// What a home knows that its journal lacks.
+#[derive(Debug, Clone, Default)]
+#[non_exhaustive]
+pub struct Losses {
+    /// The period in which rides may be missing, in milliseconds since 1970.
+    pub rides_in: Option<std::ops::Range<u64>>,
+    /// Whether an earlier store, which the node cannot reach, may still hold contact details.
+    pub has_earlier_store: bool,
+}
+
 pub(crate) const MARK_BYTES: usize = 32;
 
 /// A start mark.

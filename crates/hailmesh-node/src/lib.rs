@@ -71,9 +71,11 @@ pub use hailmesh_store::orders;
 pub use hailmesh_wire as wire;
 pub use handle::NodeHandle;
 pub use handle::history::{PricedRidesPage, RIDES_MAX, RidesPage};
+#[doc(hidden)]
+pub use home_types::Losses;
 #[cfg(not(target_family = "wasm"))]
 #[doc(hidden)]
-pub use native::order_stores::{ClearedStore, EarlierStores};
+pub use native::stores::{ClearedStore, StoreReport};
 pub use platform::home;
 pub use search::{QuoteAnswer, SearchAnswer, SearchItem, SearchRequest};
 #[doc(hidden)]

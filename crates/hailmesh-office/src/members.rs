@@ -370,7 +370,8 @@ impl OfficeTransaction {
             papers_end: Some(papers_end.as_millis()),
             ..MemberStatus::default()
         };
-        if state != MemberState::Member {
+        // A restored office may have forgotten that it has revoked this member.
+        if state != MemberState::Member || self.copied_at.is_some() {
             return Ok(status);
         }
         let kept = record.pass_at.filter(|at| (*at..*at + RENEW_AFTER).contains(&now));

@@ -139,6 +139,12 @@ messages! {
             "This driver has bookings: {bookings}. The desk replaces the car unless the passenger is on board. Call \
              the passengers."
         ),
+        RevokedCar { plate: String } = "revoked_car" =>
+            format!("The driver of {plate} is revoked. Tell the passenger not to get into that car."),
+        DriverUnreached { name: String, serial: u32 } = "driver_unreached" => format!(
+            "The restored desk cannot reach this ride, so the driver hears of no change or cancellation. Call {name}, \
+             member {serial}."
+        ),
         ChangesMember { member: MemberDescription } = "changes_member" =>
             format!("This phone belongs to {member}. Approving replaces those details."),
         SameLicence { member: MemberDescription } = "same_licence" => format!(

@@ -46,13 +46,28 @@ impl Office {
         Ok(news)
     }
 
+    /// Whether the store is a backup, which issues no credentials until it has a new issuer.
+    ///
+    /// # Errors
+    /// When the store fails.
+    pub async fn is_restored(&self) -> Result<bool> {
+        let tx = self.begin_read().await?;
+        let is_restored = tx.copied_at.is_some();
+        tx.commit().await.map(|()| is_restored)
+    }
+
     /// Revokes a serial that no member has, such as one that was given after the backup from which the store was
     /// restored.
     ///
     /// # Errors
-    /// When it is or was the serial of a member who is not revoked, or the revocation is full.
+    /// When the office is not restored, the serial is or was that of a member who is not revoked, or the revocation is full.
     pub async fn revoke_unknown(&self, now: Timestamp, serial: u32) -> Result<()> {
         let mut tx = self.begin_write().await?;
+        if tx.copied_at.is_none() {
+            return Err(OfficeError::Invalid(format!(
+                "no member has the serial {serial}, and this office has forgotten none"
+            )));
+        }
         let holder = sqlx::query_scalar(
             "SELECT serial FROM member WHERE revoked_for IS NULL \
              AND (serial = ?1 OR identity IN (SELECT member FROM revoked WHERE serial = ?1))",

@@ -10,11 +10,11 @@ use crate::{Error, Options, StoreUrl};
 
 type Opened = Result<Arc<dyn Journal>, Error>;
 
-pub(crate) async fn open_sqlite(path: &Path, _: &PublicKey, _: &Options) -> Opened {
+pub(crate) async fn open_sqlite(path: &Path, _: &PublicKey, _: &Options, _: bool) -> Opened {
     Err(unsupported(&StoreUrl::Sqlite(path.to_owned())))
 }
 
-pub(crate) async fn open_postgres(_: &str, url: &StoreUrl, _: &PublicKey, _: &Options) -> Opened {
+pub(crate) async fn open_postgres(_: &str, url: &StoreUrl, _: &PublicKey, _: &Options, _: bool) -> Opened {
     Err(unsupported(url))
 }
 

@@ -17,6 +17,12 @@ pub enum Error {
         /// The damage.
         detail: String,
     },
+    /// A journal that must exist is not there, or has gone while it was open. The store has created nothing.
+    #[error("{what} is missing")]
+    Missing {
+        /// The store.
+        what: String,
+    },
     /// A newer version of Hailmesh wrote it.
     #[error("{what} was written by a newer version (schema {found}; this version knows up to {known})")]
     Newer {

@@ -4,12 +4,12 @@ use std::ops::RangeInclusive;
 use std::pin::Pin;
 use std::time::Duration;
 
-use hailmesh_market::journal::{Record, RideId};
+use hailmesh_market::journal::{Record, RideId, SlotRef};
 use hailmesh_types::{PeerKey, StatementId};
 use tokio::sync::Mutex;
 
 use crate::memory::Memory;
-use crate::orders::{OrderKey, OrderRows, OrderWrite, StoredOrders};
+use crate::orders::{OrderKey, OrderKeys, OrderWrite, StoredOrders};
 use crate::{CONTACTS_KEPT, EndedRides, Error};
 
 /// The answer of a store.
@@ -33,17 +33,14 @@ pub(crate) trait Journal: Send + Sync {
     fn room(&self) -> Result<(), Error>;
     fn close(&self) -> Pin<Box<dyn Future<Output = ()> + Send + '_>>;
 
-    fn order_rows(&self) -> Reply<'_, OrderRows> {
-        Box::pin(async { Err(immovable_orders()) })
+    /// Only a database is kept beside a home, and can be another one than the home knows.
+    fn order_keys(&self) -> Reply<'_, OrderKeys> {
+        Box::pin(async { Ok(OrderKeys::default()) })
     }
 
-    fn clear_orders(&self) -> Reply<'_, ()> {
-        Box::pin(async { Err(immovable_orders()) })
+    fn lacks_statement(&self, _: SlotRef, _: StatementId) -> Reply<'_, bool> {
+        Box::pin(async { Ok(false) })
     }
-}
-
-fn immovable_orders() -> Error {
-    Error::conflict("orders move only between databases")
 }
 
 impl Journal for Mutex<Memory> {

@@ -13,6 +13,7 @@
 //! * [`Error::Unavailable`]: the machine failed (disk full, connection lost). Whether the
 //!   batch was stored is *unknown*: drop the marketplace, and build a new one from
 //!   [`Store::load`] once that works again. The store reconnects by itself.
+//! * [`Error::Missing`]: the journal has gone. The store creates no other, and stays unusable.
 //!
 //! The same holds when the future of an append is dropped before it is finished.
 //!
@@ -52,6 +53,7 @@ pub mod orders;
 mod rows;
 mod store;
 mod url;
+mod witness;
 
 // The one place of this crate that knows the platform.
 #[cfg(target_family = "wasm")]
@@ -68,7 +70,9 @@ pub use error::Error;
 pub use journal::Reply;
 pub use key_value::{Change, KeyValue};
 #[cfg(not(target_family = "wasm"))]
-pub use native::{Condition, Inspection, Tls, free_bytes, room_beside};
+pub use native::{Archive, Condition, FileId, Inspection, Tls, free_bytes, room_beside};
 pub use rows::{BANS_KEPT, ERASED_KEYS_KEPT, EVIDENCE_KEPT, PEER_ADDRESS_BYTES_MAX, PEERS_KEPT};
 pub use store::{Options, Store};
 pub use url::StoreUrl;
+#[doc(hidden)]
+pub use witness::Witness;

@@ -8,9 +8,6 @@ pub const FEED_ENTRIES_KEPT: u64 = 16_384;
 /// The SHA-256 of an order's idempotency key.
 pub type OrderKey = [u8; 32];
 
-/// The random id of one run of a node.
-pub type RunId = [u8; 32];
-
 /// One change, which is safe to repeat.
 #[derive(Clone, PartialEq, Eq)]
 pub enum OrderWrite {
@@ -24,8 +21,6 @@ pub enum OrderWrite {
     Ended(OrderKey, String),
     /// Inserts or replaces the feed's entry with this number, from 1.
     Entry(u64, String),
-    /// Sets the runs whose orders and feed this journal continues, the oldest first.
-    Runs(Vec<RunId>),
 }
 
 /// Shows no document, since one may hold places and names.
@@ -49,28 +44,11 @@ pub struct StoredOrders {
     pub missing: Vec<OrderKey>,
 }
 
-/// All orders and the feed of a journal, as they move to another one.
-#[derive(Clone, Default)]
-#[non_exhaustive]
-pub struct OrderRows {
-    /// None in a journal that has had no feed.
-    pub header: Option<String>,
-    /// The open orders.
-    pub open: Vec<(OrderKey, String)>,
-    /// The ended orders, the oldest first.
-    pub ended: Vec<(OrderKey, String)>,
-    /// The feed, by its numbers.
-    pub feed: Vec<(u64, String)>,
-    /// As [`OrderWrite::Runs`].
-    pub runs: Vec<RunId>,
-}
-
-/// Keeps the keys of a journal's orders in another place, so that their loss is noticed.
-pub trait KeyRecord: Send + Sync {
-    /// As [`StoredOrders::missing`].
-    fn missing(&self) -> &[OrderKey];
-    /// These changes are about to be committed.
-    fn before(&self, writes: &[OrderWrite]);
-    /// These changes are durable.
-    fn after(&self, writes: &[OrderWrite]);
+/// The keys of a journal's orders.
+#[derive(Debug, Clone, Default)]
+pub struct OrderKeys {
+    /// Those of the open orders.
+    pub open: Vec<OrderKey>,
+    /// Those of the ended orders.
+    pub ended: Vec<OrderKey>,
 }

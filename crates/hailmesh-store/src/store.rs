@@ -6,15 +6,15 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use hailmesh_market::journal::{Record, RideId};
-use hailmesh_types::{PeerKey, PublicKey, StatementId, Timestamp};
+use hailmesh_market::journal::{Record, RideId, SlotRef};
+use hailmesh_types::{PeerKey, PublicKey, StatementId};
 use hailmesh_wire::SigningKey;
 
 use crate::journal::Journal;
 use crate::key_value::{KeyValue, Rows};
 use crate::memory::Memory;
-use crate::orders::{KeyRecord, OrderKey, OrderRows, OrderWrite, StoredOrders};
-use crate::{EndedRides, Error, StoreUrl, platform};
+use crate::orders::{OrderKey, OrderKeys, OrderWrite, StoredOrders};
+use crate::{EndedRides, Error, StoreUrl, Witness, platform};
 
 /// The options for opening a store.
 #[derive(Debug, Clone)]
@@ -44,7 +44,7 @@ pub struct Store {
     journal: Arc<dyn Journal>,
     /// The journal that has the orders and the feed, if `journal` is in memory and they must outlast it.
     order_journal: Option<Arc<dyn Journal>>,
-    key_record: Option<Arc<dyn KeyRecord>>,
+    witness: Option<Arc<dyn Witness>>,
     kind: &'static str,
 }
 
@@ -57,14 +57,31 @@ impl Store {
     /// # Errors
     /// Any but [`Error::Conflict`]. Existing data is never removed or replaced.
     pub async fn open(url: &StoreUrl, identity: &PublicKey, options: Options) -> Result<Self, Error> {
+        Self::open_as(url, identity, options, true).await
+    }
+
+    /// As [`Store::open`], but it creates a journal only if `creates` says so.
+    ///
+    /// # Errors
+    /// As [`Store::open`], and [`Error::Missing`].
+    #[doc(hidden)]
+    pub async fn open_as(
+        url: &StoreUrl,
+        identity: &PublicKey,
+        options: Options,
+        creates: bool,
+    ) -> Result<Self, Error> {
         let (journal, kind) = match url {
             StoreUrl::Memory => return Ok(Self::memory()),
-            StoreUrl::Sqlite(path) => (platform::open_sqlite(path, identity, &options).await?, "sqlite"),
-            StoreUrl::Postgres(address) => {
-                (platform::open_postgres(address.expose(), url, identity, &options).await?, "postgres")
+            StoreUrl::Sqlite(path) => {
+                (platform::open_sqlite(path, identity, &options, creates).await?, "sqlite")
             }
+            StoreUrl::Postgres(address) => (
+                platform::open_postgres(address.expose(), url, identity, &options, creates).await?,
+                "postgres",
+            ),
         };
-        Ok(Self { journal, order_journal: None, key_record: None, kind })
+        Ok(Self { journal, order_journal: None, witness: None, kind })
     }
 
     /// Opens the journal of `identity` in a key-value store, and creates it if the store is empty. Like one in
@@ -76,7 +93,7 @@ impl Store {
         Ok(Self {
             journal: Arc::new(Rows::open(values, identity).await?),
             order_journal: None,
-            key_record: None,
+            witness: None,
             kind: "browser",
         })
     }
@@ -87,28 +104,37 @@ impl Store {
         Self {
             journal: Arc::new(tokio::sync::Mutex::new(Memory::default())),
             order_journal: None,
-            key_record: None,
+            witness: None,
             kind: "memory",
         }
     }
 
-    /// A journal in memory, whose orders and feed are in an SQLite journal at this path. Orders belong to a home, so
-    /// that file opens under any identity.
-    ///
-    /// # Errors
-    /// As [`Store::open`].
-    #[doc(hidden)]
-    pub async fn memory_with_orders_at(path: &Path, options: Options) -> Result<Self, Error> {
-        let any_identity = SigningKey::from_bytes(&[0; 32]).verifying_key().into();
-        let order_journal = platform::open_sqlite(path, &any_identity, &options).await?;
-        Ok(Self { order_journal: Some(order_journal), ..Self::memory() })
-    }
-
-    /// Tells a record of every order that this store gets or loses from now on.
+    /// The identity of a journal that has only orders. They belong to a home, whatever its identity.
     #[doc(hidden)]
     #[must_use]
-    pub fn with_key_record(self, record: Arc<dyn KeyRecord>) -> Self {
-        Self { key_record: Some(record), ..self }
+    pub fn identity_of_orders() -> PublicKey {
+        SigningKey::from_bytes(&[0; 32]).verifying_key().into()
+    }
+
+    /// A journal in memory, whose orders and feed are in an SQLite journal at this path.
+    ///
+    /// # Errors
+    /// As [`Store::open_as`].
+    #[doc(hidden)]
+    pub async fn memory_with_orders_at(path: &Path, options: Options, creates: bool) -> Result<Self, Error> {
+        let orders = platform::open_sqlite(path, &Self::identity_of_orders(), &options, creates).await?;
+        Ok(Self { order_journal: Some(orders), ..Self::memory() })
+    }
+
+    /// Tells a witness of every write from now on.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_witness(self, witness: Arc<dyn Witness>) -> Self {
+        Self { witness: Some(witness), ..self }
+    }
+
+    fn check_witness(&self) -> Result<(), Error> {
+        self.witness.as_ref().map_or(Ok(()), |witness| witness.check())
     }
 
     /// Whether orders and the feed outlast the process.
@@ -174,7 +200,8 @@ impl Store {
         if orders.is_empty() && batches.iter().all(|batch| batch.is_empty()) {
             return Ok(());
         }
-        self.key_record.iter().for_each(|record| record.before(orders));
+        self.check_witness()?;
+        self.witness.iter().for_each(|witness| witness.before(orders));
         match &self.order_journal {
             None => self.journal.append(batches, orders).await?,
             Some(order_journal) => {
@@ -184,28 +211,27 @@ impl Store {
                 self.journal.append(batches, &[]).await?;
             }
         }
-        self.key_record.iter().for_each(|record| record.after(orders));
+        self.witness.iter().for_each(|witness| witness.after(batches, orders));
         Ok(())
     }
 
     /// The open orders and the feed.
     #[doc(hidden)]
     pub async fn orders(&self) -> Result<StoredOrders, Error> {
-        let missing = self.key_record.as_ref().map(|record| record.missing().to_vec()).unwrap_or_default();
+        let missing = self.witness.as_ref().map(|it| it.missing_orders().to_vec()).unwrap_or_default();
         Ok(StoredOrders { missing, ..self.journal_of_orders().orders().await? })
     }
 
-    /// All orders and the feed of a database, to move them to another one.
+    /// The keys of a database's orders.
     #[doc(hidden)]
-    pub async fn order_rows(&self) -> Result<OrderRows, Error> {
-        self.journal_of_orders().order_rows().await
+    pub async fn order_keys(&self) -> Result<OrderKeys, Error> {
+        self.journal_of_orders().order_keys().await
     }
 
-    /// Deletes all orders and the feed of a database, and their traces.
+    /// Whether a database lacks a statement. It never removes one, so it is then older than it has been.
     #[doc(hidden)]
-    pub async fn clear_orders(&self) -> Result<(), Error> {
-        self.journal_of_orders().clear_orders().await?;
-        self.erase_contacts(EndedRides::Before(Timestamp::MIN), &[]).await.map(drop)
+    pub async fn lacks_statement(&self, slot: SlotRef, id: StatementId) -> Result<bool, Error> {
+        self.journal.lacks_statement(slot, id).await
     }
 
     /// The last order that has ended under this key.
@@ -327,16 +353,25 @@ impl Store {
     /// As [`Store::append`]. [`Error::Unavailable`] also when there is so little room that
     /// [`Store::room`] would soon fail.
     pub async fn check(&self) -> Result<(), Error> {
+        self.verify().await?;
         self.journal.check().await
     }
 
-    /// Connects to a server again if that has ended the session, and so takes the journal's lock again. Call it every
-    /// few seconds. A failure is left to the next read or write.
+    /// Checks that the journal is still the one that this store has written to. It connects to a server again if that has
+    /// ended the session, and so takes the journal's lock again. Call it every few seconds.
+    ///
+    /// # Errors
+    /// As [`Store::load`], and [`Error::Missing`].
     #[doc(hidden)]
-    pub async fn keep_alive(&self) {
-        if self.kind == "postgres" {
-            let _left_to_the_next_call = self.journal.start_mark().await;
+    pub async fn verify(&self) -> Result<(), Error> {
+        self.check_witness()?;
+        let Some((slot, id)) = self.witness.as_ref().and_then(|witness| witness.last_statement()) else {
+            return self.journal_of_orders().start_mark().await.map(drop);
+        };
+        if self.lacks_statement(slot, id).await? {
+            return Err(Error::Missing { what: "the newest part of the journal".to_owned() });
         }
+        Ok(())
     }
 
     /// `memory`, `sqlite`, `postgres` or `browser`.

@@ -45,6 +45,8 @@ export class Home {
   #documents = new Map();
   /** @type {Promise<void>[]} */
   #writing = [];
+  /** @type {Set<string>} The documents whose last write has failed. */
+  #unwritten = new Set();
   #isCheckingOwner = false;
 
   /**
@@ -95,14 +97,16 @@ export class Home {
    */
   writeDocument(name, bytes) {
     this.#documents.set(name, bytes);
+    this.#unwritten.delete(name);
     const writing = this.#write("documents", [[name, bytes]]);
     this.#writing.push(writing);
     const done = () => this.#writing.splice(this.#writing.indexOf(writing), 1);
-    writing.then(done, done);
+    writing.then(done, () => (done(), this.#unwritten.add(name)));
   }
 
-  /** Waits for the documents that are being written, and fails if one of them is not stored. */
+  /** Writes again what the storage has refused, waits for all documents, and fails if one of them is not stored. */
   async documentsWritten() {
+    for (const [name, bytes] of this.#documents) if (this.#unwritten.has(name)) this.writeDocument(name, bytes);
     await Promise.all(this.#writing);
   }
 

@@ -193,7 +193,7 @@ pub(crate) mod in_coop {
         Init(0: InitArgs), Sign(0: SignArgs), Serve(0: ServeArgs), Staff { new: bool },
         Poster { out: Option<PathBuf> }, Members, Approve { code: String, papers: PapersArgs },
         Decline { code: String }, Renew { member: String, papers: PapersArgs },
-        Revoke { member: String, reason: Option<String> }, Complaints { close: Option<u32> },
+        Revoke { member: String, reason: Option<String> } + unknown, Complaints { close: Option<u32> },
         Backup { dir: PathBuf } + storage, Report { files: Vec<PathBuf> }, Clerk(0: ClerkAction),
         Audit(0: AuditArgs), Erase(0: EraseArgs), ClosedComplaints(0: PageArgs), Desk(0: DeskArgs),
     }

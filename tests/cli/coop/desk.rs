@@ -308,9 +308,11 @@ async fn a_revoked_driver_loses_a_firm_booking_whose_caller_is_then_erased() {
     let firm = call(&office, &[]);
     assert!(office.place.refused(0, &["coop", "revoke", "HM 1"]).contains(id(&firm)));
     let replaced = shown(&office, &firm, |one| one["state"] == "searching").await;
-    assert_eq!(codes(&replaced["alerts"]), ["booking_driver_revoked"]);
+    assert!(replaced["alerts"][0]["text"].as_str().unwrap().contains("HM 1 is revoked"), "{replaced}");
     office.run(&["erase", "HM 1"]);
     shown(&office, &ridden, |one| one["car"].is_null() && one["ride"]["driver_name"].is_null()).await;
+    // The plate of the replaced ride is erased too, so the warning can no longer name it.
+    shown(&office, &firm, |one| codes(&one["alerts"]) == ["booking_driver_revoked"]).await;
 
     assert!(office.place.refused(1, &["coop", "desk", "erase", "+1 212 555 0177"]).contains(id(&firm)));
     office.run(&["desk", "cancel", id(&firm)]);

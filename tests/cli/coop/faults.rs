@@ -58,11 +58,19 @@ fn a_revocation_counts_after_a_kill_and_a_restore_with_the_clock_a_day_ahead() {
     // The office refuses the driver's questions, so its node knows it from the list, as a rider's does.
     assert_eq!(flaw()["name"], "revoked");
 
-    assert_eq!(office.run(&["revoke", "1234567890"])["unknown"], true);
+    assert!(office.place.refused(1, &["coop", "revoke", "1234567890"]).contains("--unknown"));
+    assert_eq!(office.run(&["revoke", "1234567890", "--unknown"])["unknown"], true);
     office.run(&["erase", PLATE]);
     let log = office.run(&["audit"])["items"].take();
     let actions: Vec<_> =
         log.as_array().unwrap().iter().map(|entry| entry["action"].as_str().unwrap()).collect();
     assert_eq!(actions, ["erased", "revoked", "revoked", "approved"]);
     assert!(log[0]["actor"].as_str().unwrap().starts_with("terminal") && log[0]["name"].is_null(), "{log}");
+
+    let sign = ["coop", "sign", "--root-key", "root.key", "--new-issuer"];
+    assert!(office.place.refused(1, &sign).contains("--revocations-repeated"));
+    office.place.refused(0, &[&sign[..], &["--revocations-repeated"]].concat());
+    for more in [&[][..], &["--unknown"]] {
+        office.place.refused_by_any(&[&["coop", "revoke", "1234567891"], more].concat());
+    }
 }

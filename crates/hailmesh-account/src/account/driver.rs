@@ -18,7 +18,7 @@ use crate::user::online_time::{OnlinePeriod, SAMPLE_INTERVAL};
 
 /// What `start.json` holds: how a driver shows the place where a shift begins (P14.9).
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct ShiftStart {
+pub(crate) struct ShiftStart {
     is_shown: bool,
 }
 
@@ -81,6 +81,7 @@ impl Account {
             self.node().execute(Action::GoOnline(offer.clone())).await?;
         }
         self.save_offer(offer)?;
+        self.note_shift_starts().await;
         if go_online { self.0.shift.set_ended(false) } else { Ok(()) }
     }
 
@@ -91,16 +92,27 @@ impl Account {
     pub async fn end_shift(&self) -> Result<(), Error> {
         let saved = self.0.shift.set_ended(true);
         self.node().execute(Action::GoOffline).await?;
-        self.go_offline_after(None);
+        self.end_shift_after(None);
         saved
     }
 
     /// Notes where a driver's car is, so that a restart does not put it back at `driver.at`.
-    pub fn note_place(&self, place: GeoPoint) {
+    pub async fn note_place(&self, place: GeoPoint) {
         self.0
             .shift
             .note_place(place)
             .unwrap_or_else(|error| tracing::debug!(%error, "the car's place is not stored"));
+        self.note_shift_starts().await;
+    }
+
+    /// Stores where the shifts began, so that those cells stay hidden after a restart (P14.9).
+    async fn note_shift_starts(&self) {
+        if self.0.saved_offer.is_some()
+            && let Ok(starts) = self.node().shift_starts().await
+            && let Err(error) = self.0.shift.set_starts(&starts)
+        {
+            tracing::warn!(%error, "where this shift began is not stored, so a restart would not hide it");
+        }
     }
 
     pub(super) fn save_offer(&self, offer: DriverProfile) -> Result<(), Error> {
@@ -136,17 +148,28 @@ impl Account {
         }
     }
 
-    /// Takes the driver offline after this time, unless this is called again; with none, never.
-    pub fn go_offline_after(&self, silence: Option<Duration>) {
+    /// Ends the shift after this time, also across a restart, unless this is called again.
+    ///
+    /// # Errors
+    /// When the limit is not stored. It holds for this run all the same.
+    pub fn go_offline_after(&self, silence: Duration) -> Result<(), Error> {
+        self.end_shift_after(Some(silence));
+        self.0.shift.set_attended_for(silence)
+    }
+
+    /// Replaces the timer that ends the shift.
+    pub(super) fn end_shift_after(&self, silence: Option<Duration>) {
         let timer = self.closing().child_token();
         let mut running = self.0.offline_timer.lock().unwrap_or_else(PoisonError::into_inner);
         std::mem::replace(&mut *running, timer.clone()).cancel();
-        let (Some(silence), node) = (silence, self.node().clone()) else { return };
+        let (Some(silence), account) = (silence, self.clone()) else { return };
         hailmesh_rt::spawn(async move {
-            if timer.run_until_cancelled(sleep(silence)).await.is_some()
-                && node.execute(Action::GoOffline).await.is_ok()
-            {
-                tracing::info!("the driver's app is silent: no rides are offered");
+            if timer.run_until_cancelled(sleep(silence)).await.is_some() {
+                // A stored limit that has passed ends the shift too.
+                let _unless_the_disk_is_full = account.0.shift.set_ended(true);
+                if account.node().execute(Action::GoOffline).await.is_ok() {
+                    tracing::info!("the driver's app is silent: no rides are offered");
+                }
             }
         });
     }
@@ -199,6 +222,7 @@ impl Account {
 
     pub(super) async fn count_online_time(self) {
         while let Ok(is_online) = self.is_online().await {
+            self.note_shift_starts().await;
             if is_online {
                 self.0.online_time.note(now().as_millis());
             }

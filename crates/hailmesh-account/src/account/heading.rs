@@ -21,7 +21,7 @@ pub(super) struct HeadingStore(OnceCell<Mutex<Option<SavedHeading>>>);
 
 /// What `heading.json` holds.
 #[derive(Serialize, Deserialize)]
-struct HeadingFile {
+pub(crate) struct HeadingFile {
     version: u32,
     heading: Option<SavedHeading>,
 }
@@ -100,7 +100,7 @@ impl Account {
         Ok(())
     }
 
-    /// Locks the saved heading. The first call reads it, and gives it to the node. A damaged file counts as no heading.
+    /// Locks the saved heading. The first call reads it, and gives it to the node.
     async fn saved_heading(&self) -> MutexGuard<'_, Option<SavedHeading>> {
         let restore = || async {
             let saved = self.document(FILE).read::<HeadingFile>().and_then(|file| file.heading);

@@ -36,6 +36,10 @@ use crate::user::online_time::OnlineTime;
 use crate::user::saved_offer::SavedOffer;
 use crate::user::shift::Shift;
 
+pub(crate) use self::driver::ShiftStart;
+pub(crate) use self::heading::HeadingFile;
+pub(crate) use self::preferences::SavedPreferences;
+
 /// How often an idle node looks for a new map.
 const MAP_POLL_INTERVAL: Duration = Duration::from_secs(10);
 
@@ -114,6 +118,7 @@ impl Account {
             closing,
         }));
         if account.offer().is_some() {
+            account.end_shift_after(account.0.shift.attended_for().filter(|time| !time.is_zero()));
             hailmesh_rt::spawn(account.clone().follow_heading());
             hailmesh_rt::spawn(account.clone().count_online_time());
             hailmesh_rt::spawn(account.clone().restore_card());

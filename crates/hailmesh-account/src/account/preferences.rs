@@ -11,7 +11,7 @@ const VERSION: u32 = 1;
 /// What `preferences.json` holds.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub(super) struct SavedPreferences {
+pub(crate) struct SavedPreferences {
     version: u32,
     far_pickups: bool,
     next_ride: Option<bool>,

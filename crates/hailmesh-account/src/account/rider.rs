@@ -4,7 +4,7 @@ use hailmesh_node::market::Role;
 use hailmesh_types::PublicKey;
 
 use super::Account;
-use crate::error::Error;
+use crate::error::{AccountRefusal, Error};
 use crate::user::choices::ChosenDriver;
 
 impl Account {
@@ -31,9 +31,12 @@ impl Account {
     /// Saves what the rider thinks of a driver, and tells the node; with none, forgets the driver.
     ///
     /// # Errors
-    /// When the node is no rider, or the list is full or not stored.
+    /// When the node is no rider or has no issuers, or the list is full or not stored.
     pub async fn choose_driver(&self, key: &PublicKey, chosen: Option<ChosenDriver>) -> Result<(), Error> {
         self.require_rider()?;
+        if chosen.is_some() && self.node().coop_view().await?.issuers.is_empty() {
+            return Err(Error::WrongState(AccountRefusal::BlockWithoutIssuers.into()));
+        }
         self.0.choices.set(key, chosen)?;
         self.0.choices.apply_to_node(self.node()).await
     }

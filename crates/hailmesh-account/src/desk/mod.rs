@@ -11,6 +11,8 @@ mod promises;
 mod records;
 pub(crate) mod rides;
 
+pub(crate) use records::Records;
+
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use futures::future::join;

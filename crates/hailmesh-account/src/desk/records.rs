@@ -18,7 +18,7 @@ pub(super) const DOCUMENT_BYTES_MAX: usize = 1_000_000;
 /// What concerns one co-op.
 #[derive(Clone, Default, Serialize, Deserialize)]
 #[serde(default)]
-pub(super) struct Records {
+pub(crate) struct Records {
     pub(super) desk: Option<DeskInfo>,
     pub(super) push: Option<Value>,
     /// The oldest first.
@@ -38,9 +38,6 @@ pub(super) struct SavedRecords {
 impl SavedRecords {
     pub(super) fn open(document: Document, root: PublicKey) -> Self {
         let all = document.read_whole::<BTreeMap<String, Records>>();
-        let all = all.inspect_err(|_| {
-            tracing::warn!("bookings.json is damaged: its bookings and promises are not followed")
-        });
         let root = root.to_string();
         let records = all.map(|all| all.and_then(|mut all| all.remove(&root)).unwrap_or_default());
         Self {

@@ -152,7 +152,6 @@ pub(super) struct RideCopies {
 impl RideCopies {
     pub(super) fn open(document: Document) -> Self {
         let read = document.read_whole();
-        let read = read.inspect_err(|_| tracing::warn!("booked-rides.json is damaged: repair or remove it"));
         Self {
             document: read.is_ok().then_some(document),
             all: Mutex::new(read.ok().flatten().unwrap_or_default()),

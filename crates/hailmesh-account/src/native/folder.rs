@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::{fs, io};
 
 use hailmesh_node::config::DriverSettings;
-use hailmesh_node::home::{Existing, SMALL_FILE_LIMIT, read_within, write_private};
+use hailmesh_node::home::{read_small, write_small};
 
 use crate::storage::{Document, Storage};
 use crate::user::saved_offer::SavedOffer;
@@ -23,14 +23,11 @@ pub fn folder(path: &Path) -> Arc<dyn Storage> {
 
 impl Storage for Folder {
     fn read(&self, name: &str) -> io::Result<Option<Vec<u8>>> {
-        match read_within(&self.path.join(name), SMALL_FILE_LIMIT) {
-            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
-            read => read.map(Some),
-        }
+        read_small(&self.path.join(name))
     }
 
     fn write(&self, name: &str, bytes: &[u8]) -> io::Result<()> {
-        write_private(&self.path.join(name), bytes, Existing::Replace)
+        write_small(&self.path.join(name), bytes)
     }
 
     fn list(&self, folder: &str) -> io::Result<Vec<String>> {

@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use super::feed::Feed;
 use super::order::{Order, digest};
 use super::takeover::OrderFiles;
-use crate::error::Error;
+use crate::error::{AccountRefusal, Error};
 use crate::storage::Storage;
 
 /// The version of the documents. Versions 1 and 2 were files.
@@ -35,7 +35,7 @@ pub(super) struct OrderStore {
     damage: Option<String>,
     /// As [`OrderFiles::damaged`].
     damaged_files: BTreeMap<String, String>,
-    /// The orders whose newest state is in a store that is gone. Any of them may have a car.
+    /// The orders whose newest state the journal lacks. Any of them may have a car.
     missing: BTreeSet<OrderKey>,
     pub(super) feed: Feed,
 }
@@ -147,9 +147,7 @@ impl OrderStore {
     pub(super) async fn find(&self, key: &str) -> Result<Option<Order>, Error> {
         let wanted = digest(key);
         if self.missing.contains(wanted.as_bytes()) {
-            let why =
-                "the order with this key is in an earlier store that is gone: `hailmesh doctor` names it";
-            return Err(Error::Storage(why.to_owned()));
+            return Err(Error::WrongState(AccountRefusal::OrderLost.into()));
         }
         let digits = wanted.to_string();
         let has_key = |order: &&Order| order.digests.as_ref().is_some_and(|[key, _]| *key == digits);
@@ -166,7 +164,7 @@ impl OrderStore {
     /// As [`OrderStore::find`], for a caller that can do without a damaged order.
     pub(super) async fn find_readable(&self, key: &str) -> Result<Option<Order>, Error> {
         match self.find(key).await {
-            Err(Error::Storage(_)) => Ok(None),
+            Err(Error::Storage(_) | Error::WrongState(_)) => Ok(None),
             found => found,
         }
     }

@@ -1,9 +1,11 @@
-//! What a restart must know of a driver's shift: whether it has ended, and where the car was last.
+//! What a restart must know of a driver's shift: whether it has ended, where it began, and where the car was last.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use hailmesh_node::config::DriverSettings;
-use hailmesh_types::{GeoPoint, Place};
+use hailmesh_node::market::START_RESOLUTION;
+use hailmesh_types::{Cell, GeoPoint, Place};
 use serde::{Deserialize, Serialize};
 
 use crate::clock::now;
@@ -11,8 +13,8 @@ use crate::error::Error;
 use crate::storage::{Document, Saved, Storage};
 
 const FILE: &str = "shift.json";
-/// The version of the file's format. Version 1 lacks the car's last position.
-const VERSION: u32 = 2;
+/// The version of the file's format. Each version has added fields, which may be absent.
+const VERSION: u32 = 3;
 /// A position is stored once it is this far from the stored one, metres, or that is this old, milliseconds.
 const MOVE_MIN_M: f64 = 200.0;
 const REFRESH_INTERVAL_MS: u64 = 600_000;
@@ -23,10 +25,15 @@ const PLACE_TTL_MS: u64 = 3_600_000;
 type Degrees = (i32, i32);
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
-struct ShiftFile {
+pub(crate) struct ShiftFile {
     version: u32,
     is_offline: bool,
     last_place: Option<LastPlace>,
+    /// When the shift ends, unless the driver's device sends another heartbeat.
+    attended_until_ms: Option<u64>,
+    /// The middles of the cells in which shifts began, the latest first (P14.9).
+    #[serde(default)]
+    starts: Vec<Degrees>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
@@ -66,14 +73,46 @@ impl Shift {
         Ok(shift)
     }
 
-    /// Whether the driver has ended the shift, so that the node starts offline.
+    /// Whether the driver has ended the shift or has been silent too long, so that the node starts offline.
     #[must_use]
     pub fn is_ended(&self) -> bool {
-        self.file.get().is_ok_and(|file| file.is_offline)
+        self.file.get().is_ok_and(|file| file.is_offline) || self.attended_for() == Some(Duration::ZERO)
     }
 
+    /// An end also ends the need for heartbeats.
     pub(crate) fn set_ended(&self, is_ended: bool) -> Result<(), Error> {
-        if is_ended == self.is_ended() { Ok(()) } else { self.change(|file| file.is_offline = is_ended) }
+        let was_ended = self.is_ended();
+        if !is_ended && !was_ended {
+            return Ok(());
+        }
+        let is_over = is_ended || self.attended_for() == Some(Duration::ZERO);
+        self.change(|file| {
+            file.is_offline = is_ended;
+            file.attended_until_ms.take_if(|_| is_over);
+        })
+    }
+
+    /// How much longer the last heartbeat holds; none without one.
+    pub(crate) fn attended_for(&self) -> Option<Duration> {
+        let until_ms = self.file.get().ok()?.attended_until_ms?;
+        Some(Duration::from_millis(until_ms.saturating_sub(now().as_millis())))
+    }
+
+    pub(crate) fn set_attended_for(&self, time: Duration) -> Result<(), Error> {
+        let until_ms = now().as_millis().saturating_add(time.as_millis().try_into().unwrap_or(u64::MAX));
+        self.change(|file| file.attended_until_ms = Some(until_ms))
+    }
+
+    /// The cells in which the last shifts began.
+    #[must_use]
+    pub fn starts(&self) -> Vec<Cell> {
+        let cell =
+            |(lat_e7, lon_e7)| Some(Cell::at(GeoPoint::from_e7(lat_e7, lon_e7).ok()?, START_RESOLUTION));
+        self.file.get().map(|file| file.starts).unwrap_or_default().into_iter().filter_map(cell).collect()
+    }
+
+    pub(crate) fn set_starts(&self, starts: &[Cell]) -> Result<(), Error> {
+        self.change(|file| file.starts = starts.iter().map(|cell| degrees(cell.centre())).collect())
     }
 
     pub(crate) fn note_place(&self, point: GeoPoint) -> Result<(), Error> {

@@ -126,6 +126,12 @@ pub(crate) async fn erase(
     if let (Ok(desk), Some(before)) = (app.account.desk(), before) {
         desk.erase_contacts(before).await?;
     }
+    if app.node.losses().has_earlier_store {
+        return Err(Problem::with_message(
+            Code::WrongState,
+            hailmesh_account::AccountRefusal::EarlierStoreNotErased,
+        ));
+    }
     Ok(Json(ErasedJson { rides, forget_contacts_after: app.node.retention().to_string() }))
 }
 

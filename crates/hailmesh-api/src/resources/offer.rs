@@ -79,7 +79,8 @@ pub(crate) struct AttendedParams {
 }
 
 /// Heartbeat: reports that the driver is still at the device. From the first call on, the node stops offering rides
-/// when no further call comes in time. `DELETE /v1/offer` ends the need for heartbeats.
+/// when no further call comes in time, also across a restart. That ends the shift as `DELETE /v1/offer` does, and with it
+/// the need for heartbeats.
 #[utoipa::path(post, path = "/v1/offer/attended", tag = "offers", params(AttendedParams), responses(
     (status = 200, body = DoneJson),
     (status = 409, description = "Not a driver", body = Problem)
@@ -93,7 +94,7 @@ pub(crate) async fn attended(
     if !(1..=3_600_000).contains(&within_ms) {
         return Err(Problem::new(Code::BadParameter, "within_ms: expected 1 to 3600000"));
     }
-    app.account.go_offline_after(Some(std::time::Duration::from_millis(within_ms.into())));
+    app.account.go_offline_after(std::time::Duration::from_millis(within_ms.into()))?;
     if let Some(is_background) = query.background {
         app.node.execute(Action::Background(is_background)).await?;
     }

@@ -53,7 +53,7 @@ pub(crate) async fn position(
     for command in first.into_iter().chain(then) {
         app.node.execute(command).await?;
     }
-    app.account.note_place(point);
+    app.account.note_place(point).await;
     Ok(Json(DoneJson {}))
 }
 

@@ -128,6 +128,12 @@ impl Booking {
         }
     }
 
+    /// The member whose ride for this booking began before a restore, so that the desk cannot reach it.
+    #[must_use]
+    pub fn unreached_driver(&self) -> Option<hailmesh_types::PublicKey> {
+        self.driver.filter(|_| self.hold == Some(BookingAlert::HasCar))
+    }
+
     /// Whether the desk sends a car only after a clerk has confirmed the booking.
     #[must_use]
     pub fn is_unconfirmed(&self) -> bool {

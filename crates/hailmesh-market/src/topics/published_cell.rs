@@ -10,7 +10,7 @@ const DWELL_TIME: Duration = Duration::from_secs(60);
 const EARTH_RADIUS_M: f64 = 6_371_008.8;
 
 /// What a listener learns of the place where a shift begins (P14.9): a cell of 0.7 km².
-pub(crate) const START_RESOLUTION: Resolution = Resolution::RIDER;
+pub const START_RESOLUTION: Resolution = Resolution::RIDER;
 
 /// The cell that a node publishes instead of its position, with the hysteresis of P14.3. It changes
 /// when the position is further than the margin of the resolution outside the cell, or has been

@@ -15,7 +15,7 @@ use hailmesh_wire::Topic;
 use tokio::sync::oneshot;
 
 use super::{Engine, Queued};
-use crate::error::NodeError;
+use crate::error::{LOST_HINT, LOST_TEXT, NodeError};
 
 /// Pause between two attempts to resume.
 const RETRY_INTERVAL: Duration = Duration::from_secs(1);
@@ -71,6 +71,7 @@ impl Engine {
                 "the node signs nothing until the store works again, and then continues by itself; check the \
                  disk space and permissions, or the database server",
             ),
+            Error::Missing { .. } | Error::InUse { .. } => (LOST_TEXT, false, LOST_HINT),
             Error::Conflict { .. } => (
                 REFUSED_TEXT,
                 false,
@@ -88,6 +89,9 @@ impl Engine {
     /// Halts the node. Effects that waited for records never happen, and waiting callers
     /// get an error.
     pub(super) fn halt_for(&mut self, error: &Error) {
+        if self.halt.as_ref().is_some_and(|halt| halt.why == LOST_TEXT) {
+            return;
+        }
         let (why, again, hint) = Self::hint_for(error);
         let text = error.to_string();
         // P11.1: the node withdraws its offer. If the journal contradicts it or belongs to
@@ -165,9 +169,9 @@ impl Engine {
             Ok(records) => records,
             Err(error) => {
                 tracing::debug!(%error, "the store still fails");
-                let (why, again, _) = Self::hint_for(&error);
+                let (_, again, _) = Self::hint_for(&error);
                 if let Some(halt) = &mut self.halt {
-                    halt.why = why;
+                    halt.why = UNAVAILABLE_TEXT;
                     halt.error = error.to_string();
                     halt.attempt = None;
                 }
@@ -201,6 +205,7 @@ impl Engine {
         market.set_preferences(self.market.preferences());
         market.set_rules(self.market.rules().clone());
         market.set_own_periods(self.market.own_periods());
+        market.restore_shift_starts(self.market.shift_starts().to_vec());
         market.set_path(self.path);
         if let Some(heading) = self.market.heading() {
             // Only a driver has one, and a driver's marketplace takes it.

@@ -12,8 +12,8 @@ use super::fail_point::{FailPoint, FailPoints};
 use crate::clock::Stopwatch;
 use crate::home_types::Mark;
 
-/// How often the connection to a database server is checked. Without one, the node holds no lock.
-const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(5);
+/// How often the node checks that it still has its journal. Without a connection to its server, it holds no lock.
+const VERIFY_INTERVAL: Duration = Duration::from_secs(2);
 
 /// The store as the loop uses it. Tests of this crate can make it fail.
 #[derive(Debug, Clone)]
@@ -38,6 +38,8 @@ pub(crate) enum WriterEvent {
     Commit(Result<(), Error>, Duration),
     /// The store has no room for new promises.
     Full(Error),
+    /// The journal has gone, or another node has it.
+    Lost(Error),
 }
 
 impl Journal {
@@ -116,18 +118,27 @@ pub(crate) fn spawn_writer(
                     let result = journal.append_all(commit).await;
                     WriterEvent::Commit(result, watch.elapsed())
                 }
-                _ = looks.tick() => match journal.store.room() {
-                    Ok(()) if checked_at.elapsed() < KEEPALIVE_INTERVAL => continue,
-                    Ok(()) => {
-                        journal.store.keep_alive().await;
+                _ = looks.tick() => {
+                    let mut verified = Ok(());
+                    if checked_at.elapsed() >= VERIFY_INTERVAL {
+                        verified = journal.store.verify().await;
                         checked_at = hailmesh_rt::time::Instant::now();
-                        continue;
                     }
-                    Err(error) => WriterEvent::Full(error),
-                },
+                    match (verified, journal.store.room()) {
+                        // An outage matters only to the next write.
+                        (Ok(()) | Err(Error::Unavailable { .. }), Ok(())) => continue,
+                        (Ok(()) | Err(Error::Unavailable { .. }), Err(error)) => WriterEvent::Full(error),
+                        (Err(error), _) => WriterEvent::Lost(error),
+                    }
+                }
             };
+            let is_lost = matches!(event, WriterEvent::Lost(_));
             if events.send(event).await.is_err() {
                 break;
+            }
+            // Another check would take the lock of a journal that its owner is restoring.
+            if is_lost {
+                journal.store.close().await;
             }
         }
     });

@@ -378,6 +378,7 @@ impl Engine {
                 }
                 Err(error)
             }
+            WriterEvent::Lost(error) => Err(error),
         };
         match result {
             Ok(()) => {

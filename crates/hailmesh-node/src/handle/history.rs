@@ -40,6 +40,13 @@ pub struct PricedRidesPage {
 }
 
 impl NodeHandle {
+    /// What the node's journal is known to lack.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn losses(&self) -> &crate::Losses {
+        &self.shared.losses
+    }
+
     /// Rides that were begun before the ride `before`, or the newest, at most `limit` of
     /// them, 1 to [`RIDES_MAX`].
     ///

@@ -183,6 +183,15 @@ impl NodeHandle {
         self.ask_market(|market, _| market.heading()).await
     }
 
+    /// The cells in which this driver's shifts began, the latest first (P14.9).
+    ///
+    /// # Errors
+    /// When the node has stopped.
+    #[doc(hidden)]
+    pub async fn shift_starts(&self) -> Result<Vec<hailmesh_types::Cell>, NodeError> {
+        self.ask_market(|market, _| market.shift_starts().to_vec()).await
+    }
+
     /// The ratio of the drive time that this node expects to the time by its map (P14.10).
     ///
     /// # Errors

@@ -33,9 +33,29 @@ const TOKEN_FILE: &str = "api-token";
 const GROUP_AND_OTHER_BITS: u32 = 0o077;
 
 impl HomeError {
-    fn io(action: &'static str, path: &Path) -> impl FnOnce(io::Error) -> Self {
-        move |source| Self::Io { action, path: path.to_owned(), source }
+    pub(super) fn io(action: &'static str, path: &Path) -> impl FnOnce(io::Error) -> Self {
+        move |source| Self::Io { action, path: path.to_owned(), source: with_owner(source, path) }
     }
+}
+
+/// Names the owner of a file that belongs to another user than its folder, as after a start with `sudo`.
+#[cfg(unix)]
+fn with_owner(error: io::Error, path: &Path) -> io::Error {
+    use std::os::unix::fs::MetadataExt;
+    let folder = path.parent().unwrap_or(path);
+    match [path, folder].map(|path| fs::metadata(path).map(|found| found.uid())) {
+        [Ok(owner), Ok(user)] if error.kind() == io::ErrorKind::PermissionDenied && owner != user => {
+            let owner = if owner == 0 { "root".to_owned() } else { format!("user {owner}") };
+            let remedy = format!("it belongs to {owner}; run `sudo chown -R {user} {}`", folder.display());
+            io::Error::new(error.kind(), remedy)
+        }
+        _ => error,
+    }
+}
+
+#[cfg(not(unix))]
+fn with_owner(error: io::Error, _: &Path) -> io::Error {
+    error
 }
 
 /// An existing home. Cloning it names the same folder.
@@ -303,6 +323,26 @@ pub enum Existing {
 /// The size limit of the small files that a node keeps in its home.
 pub const SMALL_FILE_LIMIT: FileLimit = FileLimit::mib(1);
 
+/// Reads one of a home's small files; none if it is missing.
+///
+/// # Errors
+/// As [`read_within`].
+pub fn read_small(path: &Path) -> io::Result<Option<Vec<u8>>> {
+    match read_within(path, SMALL_FILE_LIMIT) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+        read => read.map(Some).map_err(|error| with_owner(error, path)),
+    }
+}
+
+/// Replaces one of a home's small files, as [`write_private`] does.
+///
+/// # Errors
+/// As [`write_private`], and when [`read_small`] would refuse the file.
+pub fn write_small(path: &Path, bytes: &[u8]) -> io::Result<()> {
+    SMALL_FILE_LIMIT.check(bytes.len() as u64)?;
+    write_private(path, bytes, Existing::Replace)
+}
+
 /// Reads a whole file. One that is too large is refused unread; a pipe or a device is read up to the limit.
 ///
 /// # Errors
@@ -330,24 +370,34 @@ pub fn open_within(path: &Path, limit: FileLimit) -> io::Result<File> {
 /// # Errors
 /// The error of the system; the old file, if any, is then unchanged.
 pub fn write_private(path: &Path, bytes: &[u8], existing: Existing) -> io::Result<()> {
+    write_private_with(path, existing, |file| file.write_all(bytes)).map(drop)
+}
+
+/// As [`write_private`], with a function that fills the new file. Returns that file.
+pub(super) fn write_private_with(
+    path: &Path,
+    existing: Existing,
+    fill: impl FnOnce(&mut File) -> io::Result<()>,
+) -> io::Result<File> {
     let mut random = [0; 8];
     getrandom::fill(&mut random).map_err(io::Error::other)?;
     let name = path.file_name().unwrap_or_default().to_string_lossy();
     let temporary = path.with_file_name(format!(".{name}.{:016x}", u64::from_be_bytes(random)));
-    let result = write_new(&temporary, bytes).and_then(|()| put_in_place(&temporary, path, existing));
+    let result =
+        write_new(&temporary, fill).and_then(|file| put_in_place(&temporary, path, existing).map(|()| file));
     if result.is_err() {
         let _ = fs::remove_file(&temporary);
         return result;
     }
     // The parent of a bare name is empty.
     let dir = path.parent().filter(|dir| !dir.as_os_str().is_empty());
-    sync_dir(dir.unwrap_or(Path::new(".")))
+    sync_dir(dir.unwrap_or(Path::new("."))).and(result)
 }
 
-fn write_new(path: &Path, bytes: &[u8]) -> io::Result<()> {
+fn write_new(path: &Path, fill: impl FnOnce(&mut File) -> io::Result<()>) -> io::Result<File> {
     let mut file = private_options().create_new(true).open(path)?;
-    file.write_all(bytes)?;
-    file.sync_all()
+    fill(&mut file)?;
+    file.sync_all().map(|()| file)
 }
 
 fn put_in_place(temporary: &Path, path: &Path, existing: Existing) -> io::Result<()> {

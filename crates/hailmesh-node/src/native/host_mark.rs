@@ -10,7 +10,7 @@ use std::path::Path;
 
 use hailmesh_wire::prefixed;
 
-use super::home::{Existing, Home, SMALL_FILE_LIMIT, read_within, write_private};
+use super::home::{Home, HomeError, read_small, write_small};
 use crate::error::StartError;
 
 /// Where Linux keeps the id of the machine.
@@ -26,24 +26,18 @@ fn current() -> Option<[u8; 32]> {
 impl Home {
     /// Whether this home was last used on another host. Notes this one.
     pub(crate) fn is_on_new_host(&self) -> Result<bool, StartError> {
-        compare(&self.host_mark(), current())
-            .map_err(|source| StartError::Mark { path: self.host_mark(), source })
+        let path = self.host_mark();
+        Ok(compare(&path, current()).map_err(HomeError::io("update", &path))?)
     }
 }
 
 fn compare(path: &Path, current: Option<[u8; 32]>) -> io::Result<bool> {
     let Some(current) = current else { return Ok(false) };
-    let known = match read_within(path, SMALL_FILE_LIMIT) {
-        Ok(known) => Some(known),
-        Err(error) if error.kind() == io::ErrorKind::NotFound => None,
-        // Like any other damage, it is the mark of no known host.
-        Err(error) if error.kind() == io::ErrorKind::FileTooLarge => Some(Vec::new()),
-        Err(error) => return Err(error),
-    };
+    let known = read_small(path)?;
     if known.as_deref() == Some(&current[..]) {
         return Ok(false);
     }
-    write_private(path, &current, Existing::Replace)?;
+    write_small(path, &current)?;
     Ok(known.is_some())
 }
 

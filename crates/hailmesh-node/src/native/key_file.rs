@@ -14,7 +14,6 @@ use secrecy::{ExposeSecret, SecretString};
 use zeroize::{Zeroize, Zeroizing};
 
 use super::home::{Existing, Home, check_private, read_within, write_private};
-use super::start_mark;
 use crate::home_types::ABSENT_MARK;
 use crate::keys::{IdentityKey, KEY_FILE_LIMIT, KeyFileError, WORK_LOG2_MAX, WORK_LOG2_MIN};
 
@@ -75,7 +74,7 @@ impl IdentityKey {
         // The mark says that the key has signed nothing yet. An imported key has no mark,
         // because it may have signed statements elsewhere.
         let path = home.start_mark();
-        start_mark::write(&path, &[ABSENT_MARK]).map_err(KeyFileError::io("write", &path))?;
+        super::home::write_small(&path, &ABSENT_MARK).map_err(KeyFileError::io("write", &path))?;
         Ok(key)
     }
 

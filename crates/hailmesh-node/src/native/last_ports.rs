@@ -2,14 +2,14 @@
 
 use hailmesh_net::Multiaddr;
 
-use super::home::{Existing, Home, SMALL_FILE_LIMIT, read_within, write_private};
+use super::home::{Home, read_small, write_small};
 
 const PORTS_FILE: &str = "ports";
 
 impl Home {
     /// The addresses to listen on, with the last port in place of each port 0. A damaged file names no ports.
     pub(crate) fn with_last_ports(&self, listen: &[Multiaddr]) -> Vec<Multiaddr> {
-        let bytes = read_within(&self.dir().join(PORTS_FILE), SMALL_FILE_LIMIT).unwrap_or_default();
+        let bytes = read_small(&self.dir().join(PORTS_FILE)).ok().flatten().unwrap_or_default();
         let last: Vec<Multiaddr> =
             String::from_utf8_lossy(&bytes).lines().filter_map(|line| line.parse().ok()).collect();
         with_ports_of(listen, &last)
@@ -22,7 +22,7 @@ impl Home {
             return;
         }
         let text: String = bound.iter().map(|addr| addr.to_string() + "\n").collect();
-        if let Err(error) = write_private(&self.dir().join(PORTS_FILE), text.as_bytes(), Existing::Replace) {
+        if let Err(error) = write_small(&self.dir().join(PORTS_FILE), text.as_bytes()) {
             tracing::warn!(%error, "storing the ports failed");
         }
     }

@@ -6,5 +6,5 @@ mod host_mark;
 mod key_file;
 mod last_ports;
 mod mail_files;
-pub(crate) mod order_stores;
 mod start_mark;
+pub(crate) mod stores;

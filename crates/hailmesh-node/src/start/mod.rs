@@ -28,7 +28,7 @@ use crate::engine::{
 use crate::error::{NodeError, StartError};
 use crate::events::EventLog;
 use crate::handle::{NodeHandle, Shared};
-use crate::home_types::{ABSENT_MARK, Mark, agree};
+use crate::home_types::{ABSENT_MARK, Losses, Mark, agree};
 use crate::keys::{IdentityKey, peer_of};
 use crate::platform::home::{Home, HomeLock};
 use crate::settings::Settings;
@@ -91,6 +91,9 @@ pub struct StartOptions {
     /// The prices of a driver's co-op, which its first offer needs.
     #[doc(hidden)]
     pub coop_prices: Option<hailmesh_market::coop::CoopCommand>,
+    /// The cells in which a driver began its last shifts, the latest first (P14.9).
+    #[doc(hidden)]
+    pub shift_starts: Vec<hailmesh_types::Cell>,
     /// The simulated city in which the node runs.
     pub simulation: Option<Simulation>,
 }
@@ -219,17 +222,19 @@ fn boxed(
     })
 }
 
-/// Opens the journal that the settings name. A rider's or driver's has the orders of the home's earlier runs.
+/// Opens the journal that the settings name. That of a rider or a driver must be its home's one journal.
 async fn open_store(
     role: Option<Role>,
     settings: &Settings,
     home: Option<&Home>,
     identity: &IdentityKey,
-) -> Result<Store, StartError> {
+) -> Result<(Store, Losses), StartError> {
     let url: StoreUrl = settings.store_url(home.map(Home::dir)).parse()?;
     match home.filter(|_| role.is_some()) {
         Some(home) => home.open_store(&url, &identity.public(), settings.store.options()).await,
-        None => Ok(Store::open(&url, &identity.public(), settings.store.options()).await?),
+        None => {
+            Ok((Store::open(&url, &identity.public(), settings.store.options()).await?, Losses::default()))
+        }
     }
 }
 
@@ -250,8 +255,8 @@ pub(crate) async fn start(
     }
     let lock = home.as_ref().map(Home::lock).transpose()?;
     let is_browser = of_browser.is_some();
-    let store = match of_browser.or_else(|| Some(options.simulation.as_ref()?.store.clone())) {
-        Some(store) => store,
+    let (store, losses) = match of_browser.or_else(|| Some(options.simulation.as_ref()?.store.clone())) {
+        Some(store) => (store, Losses::default()),
         None => open_store(role, &settings, home.as_ref(), &identity).await?,
     };
     let journal = Journal::new(store, points);
@@ -274,7 +279,7 @@ pub(crate) async fn start(
         }
     };
     let end = End { closed, log: Arc::clone(&shared.log) };
-    let handle = NodeHandle { requests, shared: Arc::new(Shared { registry, ..shared }) };
+    let handle = NodeHandle { requests, shared: Arc::new(Shared { registry, losses, ..shared }) };
     let task = hailmesh_rt::spawn(run(engine, lock, end));
     Ok((handle, task, journal))
 }
@@ -333,6 +338,7 @@ impl Opening<'_> {
             has_taximeter,
             periods,
             coop_prices,
+            shift_starts,
             simulation,
         } = options;
         let random = |purpose| random(simulation.as_ref(), purpose);
@@ -388,6 +394,7 @@ impl Opening<'_> {
         preferences.taximeter = has_taximeter;
         market.set_preferences(preferences);
         market.set_own_periods(periods);
+        market.restore_shift_starts(shift_starts);
         // A marketplace takes any prices.
         let _ = coop_prices.map(|prices| market.execute(now, prices));
         market.set_rules(rule_faults.guard(rules));
@@ -431,6 +438,7 @@ impl Opening<'_> {
             speed_kmh: market_config.speed_kmh,
             pickup_max: market_config.pickup_max,
             retention,
+            losses: Losses::default(),
             journal: journal.store().clone(),
             signatures,
             registry: Registry::default(),

@@ -144,6 +144,7 @@ fn flaw(flaw: Ineligibility) -> Finding {
 fn store(facts: &Facts<'_>) -> Option<Finding> {
     let why = facts.snapshot.halted?;
     let (name, why, hint) = match facts.store_error {
+        Some(error) if why == crate::error::LOST_TEXT => ("store", error, crate::error::LOST_HINT),
         Some(why) => ("store", why, "the node continues by itself as soon as it can write to the store"),
         None => ("signing", why, "see the last error for what to do"),
     };

@@ -37,6 +37,8 @@ struct Progress {
     waiting: BTreeSet<BookingId>,
     pushed: BTreeMap<BookingId, Pushed>,
     receipts: StaleReceipts,
+    /// The ended rides that hold nothing of an erased member, and how many members were erased at the time.
+    clean_rides: (BTreeSet<RideId>, usize),
 }
 
 impl DeskService {
@@ -51,6 +53,37 @@ impl DeskService {
             }
             let _elapsed = timeout(STEP_INTERVAL, self.step_due.notified()).await;
         }
+    }
+
+    /// Erases the rides that an erased member had before another car took the booking.
+    async fn erase_earlier_cars(
+        &self,
+        node: &NodeHandle,
+        conditions: &Conditions,
+        (clean, erased): &mut (BTreeSet<RideId>, usize),
+    ) -> Result<()> {
+        if std::mem::replace(erased, conditions.erased.len()) != *erased {
+            clean.clear();
+        }
+        if conditions.erased.is_empty() {
+            return Ok(());
+        }
+        let rides: BTreeSet<RideId> =
+            self.with_desk(|desk| desk.bookings().flat_map(Booking::rides).collect()).await?;
+        clean.retain(|ride| rides.contains(ride));
+        for ride in rides {
+            if clean.contains(&ride)
+                || node.ride(ride).await.map_err(OfficeError::node)?.is_some_and(|view| !view.state.is_over())
+            {
+                continue;
+            }
+            let driver = node.vouched(ride).await.map_err(OfficeError::node)?;
+            if driver.is_some_and(|driver| conditions.erased.contains(&driver.identity)) {
+                node.erase_contacts(EndedRides::AllSecretsOf(ride)).await.map_err(OfficeError::node)?;
+            }
+            clean.insert(ride);
+        }
+        Ok(())
     }
 
     async fn step(&self, account: &Account, progress: &mut Progress) -> Result<()> {
@@ -71,6 +104,7 @@ impl DeskService {
         for ride in of_erased.await? {
             node.erase_contacts(EndedRides::AllSecretsOf(ride)).await.map_err(OfficeError::node)?;
         }
+        self.erase_earlier_cars(node, &conditions, &mut progress.clean_rides).await?;
         self.estimate_approaches(node).await?;
         self.estimate_nearest_cars(node).await?;
         let rides = self.with_desk(|desk| desk.live_rides().collect()).await?;

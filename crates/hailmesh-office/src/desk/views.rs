@@ -16,6 +16,7 @@ use crate::Page;
 use crate::bookings::BookingCounts;
 use crate::error::{CodedResult, Result};
 use crate::messages::DeskRemark;
+use crate::messages::StaffWarning;
 use crate::plain::plain;
 use crate::time::column;
 
@@ -145,6 +146,7 @@ impl DeskService {
         {
             remarks.push(DeskRemark::DriverUntold.into());
         }
+        remarks.extend(self.whom_to_call(&booking).await);
         let mut shown = ClerkBooking { remarks, ..self.for_clerk(booking, true).await };
         if let Some(ride) = ride.filter(|_| shown.ride.receipt.is_some()) {
             let notes = async { self.account().ok()?.node().notes(ride).await.ok() };
@@ -261,12 +263,18 @@ impl DeskService {
             && alerts.clone().eq([BookingAlert::Restored])
             && !booking.status.news.iter().any(|news| news.is_warning());
         let has_warning = booking.needs_clerk && !is_only_restored;
+        let has_revoked_car = alerts.clone().any(|alert| alert == BookingAlert::DriverRevoked);
+        let revoked_car = if has_revoked_car { self.earlier_plate(&booking).await } else { None };
+        let in_words = |alert| match revoked_car.clone().filter(|_| alert == BookingAlert::DriverRevoked) {
+            Some(plate) => StaffWarning::RevokedCar { plate }.into(),
+            None => Message::from(alert),
+        };
         ClerkBooking {
             needs_clerk: has_warning
                 || booking.awaits_answer()
                 || bill.is_some() && booking.has_car()
                 || is_unread,
-            alerts: alerts.map(Message::from).collect(),
+            alerts: alerts.map(in_words).collect(),
             alert_count: booking.alerts.len(),
             is_unconfirmed: booking.is_unconfirmed(),
             new_quote: booking.new_quote(&self.office.price_list()),
@@ -277,6 +285,27 @@ impl DeskService {
             ride: ride.unwrap_or_default(),
             exchange,
         }
+    }
+
+    /// The plate of the last car that the booking has had before its present one.
+    async fn earlier_plate(&self, booking: &Booking) -> Option<String> {
+        let account = self.account().ok()?;
+        let node = account.node();
+        for ride in booking.rides().collect::<Vec<_>>().into_iter().rev() {
+            let plate = node.ride(ride).await.ok()?.and_then(|view| Some(view.vehicle?.0.plate.to_string()));
+            if plate.is_some() && plate.as_ref() != booking.status.car.as_ref().map(|car| &car.plate) {
+                return plate;
+            }
+        }
+        None
+    }
+
+    async fn whom_to_call(&self, booking: &Booking) -> Option<Message> {
+        let driver = booking.unreached_driver()?;
+        let mut tx = self.office.begin_read().await.ok()?;
+        let member = tx.record_of(&driver).await.ok()??;
+        tx.commit().await.ok()?;
+        Some(StaffWarning::DriverUnreached { name: member.form.name, serial: member.serial }.into())
     }
 
     /// It also puts a changed destination into the order.

@@ -59,7 +59,8 @@ async fn an_address_that_is_added_later_counts_once_it_is_signed() {
 async fn a_backup_is_a_home_whose_revocations_outrank_those_that_it_missed() {
     let ((dir, office), now) = (founded().await, day(1));
     let serial = enrol(&office, now, 1, "AA-1").await.serial;
-    let (pass, copy) = (credential(&office, now, 1).await, dir.path().join("backup"));
+    credential(&office, now, 1).await;
+    let copy = dir.path().join("backup");
     let second = Office::open(dir.path()).await.unwrap();
     let (files, _) = tokio::join!(second.backup(&copy, None), enrol(&office, now, 2, "BB-1"));
     assert!(files.unwrap().iter().all(|file| file.exists() && check_private(file).is_ok()));
@@ -69,7 +70,7 @@ async fn a_backup_is_a_home_whose_revocations_outrank_those_that_it_missed() {
     assert_eq!(missed.serials, [u64::from(serial)]);
 
     let restored = Office::open(&copy).await.unwrap();
-    assert_eq!(credential(&restored, now, 1).await, pass);
+    assert!(crate::common::ask(&restored, now, 1, None).await.pass.is_none());
     restored.revoke_member(now + HOUR, serial, "").await.unwrap();
     assert!(revocation(&restored, now + HOUR).await.seq > missed.seq);
     let signing = Signing { number: Some(10), ..Signing::default() };

@@ -141,6 +141,7 @@ impl Options {
         }
         setup.give_periods(&mut self.start);
         self.start.is_offline |= setup.shift.is_ended();
+        self.start.shift_starts = setup.shift.starts();
         let settings = config.settings.clone();
         let is_local = matches!(network.0, Kind::Local(_));
         let starting = Node::start_with_options(config, self.start, move |net| {
@@ -214,6 +215,7 @@ impl Options {
             return Ok(setup);
         };
         let is_set = |key: &str| self.keys.contains_key(key);
+        hailmesh_account::check_documents(&documents).map_err(Error::Invalid)?;
         AccountSetup::read(config.role, documents, coop, map, &mut config.settings, is_set)
             .map_err(Error::Invalid)
     }

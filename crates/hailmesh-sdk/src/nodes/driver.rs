@@ -246,7 +246,9 @@ impl Driver {
     ///
     /// If the future is dropped, the position may still be set.
     pub async fn move_to(&self, place: GeoPoint) -> Result<(), Error> {
-        self.0.execute(Action::Move(Private(place))).await.map(|()| self.0.account.note_place(place))
+        self.0.execute(Action::Move(Private(place))).await?;
+        self.0.account.note_place(place).await;
+        Ok(())
     }
 
     /// Waits for feed entries after the cursor `after`, which starts at 0. The feed reports each job, step, ending and

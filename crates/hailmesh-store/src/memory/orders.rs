@@ -49,7 +49,6 @@ impl OrderTables {
         match write {
             OrderWrite::Header(body) => (Some((Header, body)), Vec::new()),
             // Only a database is ever left for another store.
-            OrderWrite::Runs(_) => (None, Vec::new()),
             OrderWrite::Open(key, body) => (Some((Open(*key), body)), Vec::new()),
             OrderWrite::Close(key) => (None, vec![Open(*key)]),
             OrderWrite::Ended(key, body) => {

@@ -4,12 +4,12 @@ use std::ops::RangeInclusive;
 use std::pin::Pin;
 use std::time::Duration;
 
-use hailmesh_market::journal::{Record, RideId};
+use hailmesh_market::journal::{Record, RideId, SlotRef};
 use hailmesh_types::{PeerKey, StatementId};
 
 use super::sql::{Backend, Database};
 use crate::journal::{Journal, Reply};
-use crate::orders::{OrderKey, OrderRows, OrderWrite, StoredOrders};
+use crate::orders::{OrderKey, OrderKeys, OrderWrite, StoredOrders};
 use crate::{EndedRides, Error};
 
 impl<B: Backend> Journal for Database<B> {
@@ -25,12 +25,12 @@ impl<B: Backend> Journal for Database<B> {
         Box::pin(Self::orders(self))
     }
 
-    fn order_rows(&self) -> Reply<'_, OrderRows> {
-        Box::pin(Self::order_rows(self))
+    fn order_keys(&self) -> Reply<'_, OrderKeys> {
+        Box::pin(Self::order_keys(self))
     }
 
-    fn clear_orders(&self) -> Reply<'_, ()> {
-        Box::pin(Self::clear_orders(self))
+    fn lacks_statement(&self, slot: SlotRef, id: StatementId) -> Reply<'_, bool> {
+        Box::pin(Self::lacks_statement(self, slot, id))
     }
 
     fn ended_order(&self, key: OrderKey) -> Reply<'_, Option<String>> {

@@ -1,5 +1,7 @@
 //! Journals in a file and on a database server, through sqlx.
 
+mod archive;
+mod file_id;
 mod inspection;
 mod journal;
 mod migrations;
@@ -18,14 +20,21 @@ use crate::journal::Journal;
 use crate::{Error, Options, StoreUrl};
 use sql::Database;
 
+pub use archive::Archive;
+pub use file_id::FileId;
 pub use inspection::{Condition, Inspection};
 pub use sqlite::{free_bytes, room_beside};
 pub use tls::Tls;
 
 type Opened = Result<Arc<dyn Journal>, Error>;
 
-pub(crate) async fn open_sqlite(path: &Path, identity: &PublicKey, options: &Options) -> Opened {
-    let file = sqlite::Sqlite::new(path, options.max_bytes)?;
+pub(crate) async fn open_sqlite(
+    path: &Path,
+    identity: &PublicKey,
+    options: &Options,
+    creates: bool,
+) -> Opened {
+    let file = sqlite::Sqlite::new(path, options.max_bytes)?.creating(creates);
     Ok(Arc::new(Database::open(file, *identity.as_bytes()).await?))
 }
 
@@ -35,13 +44,15 @@ pub(crate) async fn open_postgres(
     url: &StoreUrl,
     identity: &PublicKey,
     options: &Options,
+    creates: bool,
 ) -> Opened {
-    let server = postgres::Postgres::new(address, url, identity.as_bytes(), options.timeout)?;
+    let server =
+        postgres::Postgres::new(address, url, identity.as_bytes(), options.timeout)?.creating(creates);
     Ok(Arc::new(Database::open(server, *identity.as_bytes()).await?))
 }
 
 #[cfg(not(feature = "postgres"))]
-pub(crate) async fn open_postgres(_: &str, url: &StoreUrl, _: &PublicKey, _: &Options) -> Opened {
+pub(crate) async fn open_postgres(_: &str, url: &StoreUrl, _: &PublicKey, _: &Options, _: bool) -> Opened {
     Err(without_postgres(url))
 }
 

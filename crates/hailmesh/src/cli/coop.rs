@@ -67,8 +67,11 @@ pub(crate) enum CoopCommand {
     },
     /// Revoke a member: riders stop asking that driver.
     Revoke {
-        /// The member's serial, plate or key. After a restore, also a serial that the office does not know.
+        /// The member's serial, plate or key.
         member: String,
+        /// After a restore: the serial is of a member whom the backup does not know.
+        #[arg(long, env = "HAILMESH_COOP_UNKNOWN", action = ArgAction::SetTrue, value_parser = FalseyValueParser::new())]
+        unknown: bool,
         /// What the driver is told, at most 200 characters.
         #[arg(long, value_name = "TEXT", env = "HAILMESH_COOP_REASON", hide_env_values = true)]
         reason: Option<String>,
@@ -219,6 +222,9 @@ pub struct SignArgs {
     /// Replace the issuer's key, as after every restore. Credentials of the old one stop counting, and members fetch new ones.
     #[arg(long, env = "HAILMESH_COOP_NEW_ISSUER", action = ArgAction::SetTrue, value_parser = FalseyValueParser::new())]
     pub new_issuer: bool,
+    /// After a restore: every revocation since the backup has been repeated.
+    #[arg(long, requires = "new_issuer", env = "HAILMESH_COOP_REVOCATIONS_REPEATED", action = ArgAction::SetTrue, value_parser = FalseyValueParser::new())]
+    pub revocations_repeated: bool,
     /// The number of the profile. After restoring a backup, give one above all that were ever signed
     /// [default: the next].
     #[arg(long, env = "HAILMESH_COOP_NUMBER")]

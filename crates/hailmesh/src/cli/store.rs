@@ -13,14 +13,26 @@ pub(crate) struct StoreArgs {
     pub(crate) action: StoreAction,
 }
 
-#[derive(Debug, Clone, Copy, Subcommand)]
+#[derive(Debug, Clone, Subcommand)]
 pub(crate) enum StoreAction {
-    /// Delete the orders and the feed from the earlier stores that a start has copied them from. Rides stay.
+    /// Move the whole journal to an empty store, and delete it from the present one.
+    ///
+    /// Stop the node first. --store or PGPASSWORD gives the password of the present server.
+    Move {
+        /// The new store: sqlite:PATH, postgres://…, or home for the file in the data directory.
+        #[arg(value_name = "URL")]
+        to: String,
+    },
+    /// Declare that this data directory was moved here, so that its node keeps its keys and its open rides.
+    ///
+    /// Run it before the first start in the new place, and delete the original.
+    Adopt,
+    /// Take in the rides of earlier stores that were out of reach, and delete those stores.
     ///
     /// Stop the node first. PGPASSWORD gives the password of a server.
     Clear,
-    /// Give up the earlier stores that the next start cannot read. The keys of their orders can then call cars again.
+    /// Accept the loss of a journal, or of a part of it. Sums then leave out its rides, and its orders' keys call cars again.
     ///
-    /// Stop the node first.
+    /// Stop the node first. Its next start gives up only what it still cannot find.
     Forget,
 }

@@ -216,6 +216,8 @@ impl NodeLaunch<'_> {
         };
         let map = Arc::new(MapFiles::new(self.maps(&home)));
         let is_said = |key: &str| self.loaded.is_said(key);
+        hailmesh_account::check_documents(&folder(home.dir()))
+            .map_err(|error| Failure::new(Exit::BadConfig, error))?;
         let mut setup = AccountSetup::read(role, folder(home.dir()), coop, map, &mut self.settings, is_said)
             .map_err(|error| Failure::new(Exit::BadConfig, error))?;
         setup.transport = Some(Box::new(OfficeClient));
@@ -256,6 +258,7 @@ impl NodeLaunch<'_> {
         let mut options = StartOptions::default();
         options.configure(&self.loaded.added);
         setup.give_periods(&mut options);
+        options.shift_starts = setup.shift.starts();
         let allows_next_ride = options.allows_next_ride;
         // A driver in the app goes online with a button. A current ride goes on.
         let is_on_shift = !self.opens_app && !setup.shift.is_ended();

@@ -1,11 +1,10 @@
-//! `hailmesh store`: what a change of the store has left behind.
+//! `hailmesh store`: moves a home's journal, and settles what a home knows to be lost.
 
-use hailmesh_node::StartError;
-use hailmesh_node::home::Home;
-use hailmesh_store::Options;
+use hailmesh_node::{ClearedStore, StartError};
+use hailmesh_store::StoreUrl;
 use serde_json::json;
 
-use super::key;
+use super::{key, settings};
 use crate::cli::Global;
 use crate::cli::store::{StoreAction, StoreArgs};
 use crate::exit::{Exit, Failure};
@@ -19,35 +18,62 @@ pub(super) async fn run(
     out: Output,
 ) -> Result<Exit, Failure> {
     let home = key::existing(&homes.single(args.role)?)?;
-    match args.action {
-        StoreAction::Clear => clear(global, &home, out).await,
+    let settings = settings::load(global, homes, home.dir(), settings::of_global(global))?.settings;
+    let named: StoreUrl = settings.store_url(Some(home.dir())).parse().map_err(Failure::usage)?;
+    let options = settings.store.options();
+    match &args.action {
+        StoreAction::Move { to } => {
+            let (url, identity) =
+                (home.store_at(to).map_err(Failure::usage)?, key::load(global, &home)?.public());
+            let mut shown_tenths = None;
+            let mut progress = |done: u64, total: u64| {
+                if shown_tenths.replace(10 * done / total) != Some(10 * done / total) {
+                    out.remark(format!("copied {done} of {total} agreements"));
+                }
+            };
+            let cleared =
+                home.move_store([&named, &url], &identity, options, &mut progress).await.map_err(refused)?;
+            let exit = print(&cleared, out)?;
+            let start =
+                if to == "home" { "without --store or store.url" } else { "with that --store or store.url" };
+            out.remark(format!("the journal is in {url}: from now on, start the node {start}"));
+            Ok(exit)
+        }
+        StoreAction::Adopt => {
+            home.adopt().map_err(refused)?;
+            out.remark(
+                "this data directory now counts as the original: delete the one that it was moved from",
+            );
+            Ok(Exit::Ok)
+        }
+        StoreAction::Clear => {
+            let identity = key::load(global, &home)?.public();
+            let cleared = home.clear_earlier_stores(&named, &identity, options).await.map_err(refused)?;
+            if cleared.is_empty() {
+                out.remark("this home has no earlier store");
+            }
+            print(&cleared, out)
+        }
         StoreAction::Forget => {
-            home.forget_missing_stores().map_err(refused)?;
-            out.remark("the next start gives up each earlier store that it cannot read");
+            home.forget_losses(&named).map_err(refused)?;
+            out.remark("the next start gives up the rides and orders that it cannot find");
             Ok(Exit::Ok)
         }
     }
 }
 
-async fn clear(global: &Global, home: &Home, out: Output) -> Result<Exit, Failure> {
-    let identity = key::load(global, home)?.public();
-    let stores = home.clear_copied_orders(&identity, Options::default()).await.map_err(refused)?;
+fn print(stores: &[ClearedStore], out: Output) -> Result<Exit, Failure> {
     if out.json {
         let items = stores.iter().map(|store| {
             let error = store.outcome.as_ref().err().map(ToString::to_string);
-            json!({ "store": store.address, "cleared": store.outcome == Ok(true), "error": error })
+            json!({ "store": store.address, "cleared": error.is_none(), "error": error })
         });
         out.document(&json!({ "items": items.collect::<Vec<_>>() }))?;
-    } else if stores.is_empty() {
-        out.line("no earlier store has a copy of the orders")?;
     } else {
-        for store in &stores {
+        for store in stores {
             out.line(match &store.outcome {
-                Ok(true) => format!("{}: its orders and its feed are deleted", store.address),
-                Ok(false) => {
-                    format!("{}: left alone, because it is gone or a node has used it since", store.address)
-                }
-                Err(error) => format!("{}: not cleared: {error}", store.address),
+                Ok(()) => format!("{} is deleted: the home's store has its rides", store.address),
+                Err(error) => format!("{} is not deleted: {error}", store.address),
             })?;
         }
     }

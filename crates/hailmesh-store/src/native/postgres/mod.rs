@@ -19,12 +19,13 @@ use sqlx::{
     AssertSqlSafe, Column, ConnectOptions, Executor, Postgres as Dialect, Row as _, TypeInfo, ValueRef,
 };
 
+use crate::native::archive::Tables;
 use crate::native::migrations::{self, Migrations};
 use crate::native::sql::{
     self, Backend, Cell, Connection, Execute, Format, Row, Script, Value, first_release,
 };
 use crate::native::sqlite::migration_failure;
-use crate::{Condition, Error, Inspection, StoreUrl, Tls};
+use crate::{Condition, Error, Inspection, Reply, StoreUrl, Tls};
 
 /// How long a process that has ended may still hold the lock.
 const LOCK_TIMEOUT: Duration = Duration::from_secs(1);
@@ -63,6 +64,7 @@ pub(crate) struct Postgres {
     /// server may keep a session, with the journal's lock, that this store has given up.
     session_tag: i64,
     timeout: Duration,
+    creates: bool,
 }
 
 impl Postgres {
@@ -84,7 +86,19 @@ impl Postgres {
         let digits: String = identity[..16].iter().map(|byte| format!("{byte:02x}")).collect();
         let lock = identity[..8].iter().fold(0, |lock, byte| lock << 8 | i64::from(*byte));
         let session_tag = RandomState::new().hash_one(lock).cast_signed();
-        Ok(Self { options, what, schema: format!("hailmesh_{digits}"), lock, session_tag, timeout })
+        Ok(Self {
+            options,
+            what,
+            schema: format!("hailmesh_{digits}"),
+            lock,
+            session_tag,
+            timeout,
+            creates: true,
+        })
+    }
+
+    pub(crate) fn creating(self, creates: bool) -> Self {
+        Self { creates, ..self }
     }
 
     /// Reads the journal without its lock, and writes nothing.
@@ -175,7 +189,7 @@ impl Postgres {
     }
 
     /// Prepares a new connection for use.
-    async fn prepare(&self, session: &mut Session) -> Result<(), Error> {
+    async fn prepare(&self, session: &mut Session, creates: bool) -> Result<(), Error> {
         let process = self.own_process(session).await?;
         let timeout_ms = self.timeout.as_millis();
         session
@@ -209,13 +223,20 @@ impl Postgres {
         let there = session
             .fetch("SELECT nspname::text FROM pg_namespace WHERE nspname = $1", &[schema.as_str().into()])
             .await?;
+        session.run(format!("SET search_path TO {schema}")).await?;
+        let format = if self.has_journal(session).await? {
+            Format::of(session, &self.what, &MIGRATIONS).await?
+        } else {
+            Format::Empty
+        };
+        // A schema of this node's making would spoil a restore that is under way.
+        if format == Format::Empty && !creates {
+            return Err(Error::Missing { what: self.what.clone() });
+        }
         if there.is_empty() {
             session.run(format!("CREATE SCHEMA {schema}")).await?;
         }
-        session.run(format!("SET search_path TO {schema}")).await?;
-        if self.has_journal(session).await?
-            && Format::of(session, &self.what, &MIGRATIONS).await? == Format::FirstRelease
-        {
+        if format == Format::FirstRelease {
             first_release::migrate(session, &self.what, &MIGRATIONS).await?;
         }
         let migrated = async {
@@ -233,9 +254,13 @@ impl Backend for Postgres {
         &self.what
     }
 
-    async fn connect(&self, _first: bool, _identity: &[u8; 32]) -> Result<Session, Error> {
+    fn creates(&self) -> bool {
+        self.creates
+    }
+
+    async fn connect(&self, first: bool, _identity: &[u8; 32]) -> Result<Session, Error> {
         let mut session = self.dial(self.timeout).await?;
-        match self.prepare(&mut session).await {
+        match self.prepare(&mut session, first && self.creates).await {
             Ok(()) => Ok(session),
             Err(error) => {
                 session.close().await;
@@ -353,6 +378,52 @@ impl Connection for Session {
     }
 }
 
+impl Tables for Session {
+    fn placeholder(&self, number: usize) -> String {
+        format!("${number}")
+    }
+
+    fn query<'a>(&'a mut self, sql: String, values: &'a [Value<'a>]) -> Reply<'a, Vec<Row>> {
+        Box::pin(async move {
+            let what = &self.what;
+            let rows = bind(AssertSqlSafe(sql), values).fetch_all(&mut self.connection);
+            let rows = async {
+                rows.await
+                    .and_then(|rows| rows.iter().map(cells).collect())
+                    .map_err(|error| failure(what, &error))
+            };
+            within(self.timeout, what, rows).await
+        })
+    }
+
+    fn begin_import(&mut self) -> Reply<'_, String> {
+        let switched = |switch| {
+            ["slots", "steps", "secrets"]
+                .map(|table| format!("ALTER TABLE {table} {switch} TRIGGER USER;"))
+                .concat()
+        };
+        Box::pin(async move {
+            self.begin().await?;
+            // A table with deferred checks cannot be altered.
+            self.run(format!("SET CONSTRAINTS ALL IMMEDIATE; {}", switched("DISABLE"))).await?;
+            Ok(switched("ENABLE"))
+        })
+    }
+
+    fn end_import(&mut self, restore: String) -> Reply<'_, ()> {
+        Box::pin(self.run(restore + "COMMIT"))
+    }
+
+    fn finish(mut self: Box<Self>, deletes: bool) -> Reply<'static, ()> {
+        Box::pin(async move {
+            let drop = "DO $$ BEGIN EXECUTE format('DROP SCHEMA %I CASCADE', current_schema()); END $$";
+            let dropped = if deletes { self.execute_all(drop).await } else { Ok(()) };
+            self.close().await;
+            dropped
+        })
+    }
+}
+
 /// The query for the server processes that hold an advisory lock.
 fn holders_sql(lock: i64) -> String {
     let lock = lock.cast_unsigned();
@@ -379,7 +450,7 @@ async fn within<T>(
     }
 }
 
-fn bind<'q>(sql: &'static str, values: &[Value<'q>]) -> Query<'q, Dialect, PgArguments> {
+fn bind<'q>(sql: impl sqlx::SqlSafeStr, values: &[Value<'q>]) -> Query<'q, Dialect, PgArguments> {
     values.iter().fold(sqlx::query(sql), |query, value| match *value {
         Value::Int(value) => query.bind(value),
         Value::Bytes(value) => query.bind(value),

@@ -15,12 +15,12 @@ use std::future::Future;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-use hailmesh_market::journal::{Record, RideId};
+use hailmesh_market::journal::{Record, RideId, SlotRef};
 use hailmesh_types::{PeerKey, StatementId};
 use tokio::sync::{Mutex, MutexGuard};
 
 use crate::native::migrations::Migrations;
-use crate::orders::{OrderKey, OrderRows, OrderWrite, StoredOrders};
+use crate::orders::{OrderKey, OrderKeys, OrderWrite, StoredOrders};
 use crate::{CONTACTS_KEPT, Condition, EndedRides, Error, Inspection};
 pub(crate) use format::Format;
 pub(crate) use script::{OwnedValue, Script};
@@ -70,7 +70,7 @@ impl<'a> From<&'a str> for Value<'a> {
 }
 
 /// A value of a row.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Cell {
     Null,
     Int(i64),
@@ -140,6 +140,14 @@ pub(crate) trait Backend: Send + Sync {
         None
     }
 
+    /// Whether the first connection makes a journal where there is none.
+    fn creates(&self) -> bool;
+
+    /// Whether the open database is no longer where the next start would look for it.
+    fn has_gone(&self) -> bool {
+        false
+    }
+
     /// Connects, takes the lock and brings the schema up to date. `first` is false when an
     /// earlier connection was lost: then the database must exist already. The journal of another identity is not migrated.
     fn connect(
@@ -204,7 +212,7 @@ macro_rules! retried {
 impl<B: Backend> Database<B> {
     pub(crate) async fn open(backend: B, identity: [u8; 32]) -> Result<Self, Error> {
         let mut connection = backend.connect(true, &identity).await?;
-        match enter(&mut connection, backend.what(), &identity).await {
+        match enter(&mut connection, backend.what(), &identity, backend.creates()).await {
             Ok(epoch) => {
                 let session =
                     Session { connection: Some(connection), epoch, in_transaction: false, closed: false };
@@ -246,15 +254,12 @@ impl<B: Backend> Database<B> {
         retried!(self, |connection| orders::load(connection, self.backend.what()))
     }
 
-    pub(crate) async fn order_rows(&self) -> Result<OrderRows, Error> {
-        retried!(self, |connection| orders::rows(connection, self.backend.what()))
+    pub(crate) async fn order_keys(&self) -> Result<OrderKeys, Error> {
+        retried!(self, |connection| orders::keys(connection, self.backend.what()))
     }
 
-    pub(crate) async fn clear_orders(&self) -> Result<(), Error> {
-        let mut session = self.begin().await?;
-        let applied = orders::clear(session.connection()?).await;
-        let result = write::finish(&mut session, applied).await;
-        self.settle(session, result).await
+    pub(crate) async fn lacks_statement(&self, slot: SlotRef, id: StatementId) -> Result<bool, Error> {
+        retried!(self, |connection| read::lacks_statement(connection, slot, id))
     }
 
     pub(crate) async fn ended_order(&self, key: OrderKey) -> Result<Option<String>, Error> {
@@ -355,6 +360,9 @@ impl<B: Backend> Database<B> {
         if session.closed {
             return Err(self.unavailable("it was closed"));
         }
+        if self.backend.has_gone() {
+            return Err(Error::Missing { what: self.backend.what().to_owned() });
+        }
         if session.in_transaction
             && let Some(abandoned) = session.connection.take()
         {
@@ -452,11 +460,17 @@ pub(crate) async fn inspect<C: Connection>(
 }
 
 /// Opens a journal for a new user: checks the identity and raises the opening count.
-async fn enter<C: Connection>(connection: &mut C, what: &str, identity: &[u8; 32]) -> Result<u64, Error> {
+async fn enter<C: Connection>(
+    connection: &mut C,
+    what: &str,
+    identity: &[u8; 32],
+    creates: bool,
+) -> Result<u64, Error> {
     connection.begin().await?;
     let entered = async {
         let epoch = match read::meta(connection, "identity").await? {
             Some(_) => entered(connection, what, identity).await?,
+            None if !creates => return Err(Error::Missing { what: what.to_owned() }),
             None => {
                 write::set_meta(connection, "identity", identity).await?;
                 write::set_meta(connection, "contacts_kept_s", &CONTACTS_KEPT.as_secs().to_be_bytes())

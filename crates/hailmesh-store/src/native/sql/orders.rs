@@ -2,18 +2,16 @@
 
 use super::read::{Columns, meta};
 use super::write::set_meta;
-use super::{Connection, Execute, Value};
+use super::{Connection, Execute, Row, Value};
 use crate::Error;
-use crate::orders::{ENDED_ORDERS_KEPT, FEED_ENTRIES_KEPT, OrderKey, OrderRows, OrderWrite, StoredOrders};
+use crate::orders::{ENDED_ORDERS_KEPT, FEED_ENTRIES_KEPT, OrderKey, OrderKeys, OrderWrite, StoredOrders};
 use crate::rows::int;
 
 const HEADER_NAME: &str = "orders_header";
-const RUNS_NAME: &str = "orders_runs";
 
 pub(super) async fn apply<C: Execute>(c: &mut C, write: &OrderWrite) -> Result<(), Error> {
     match write {
         OrderWrite::Header(body) => set_meta(c, HEADER_NAME, body.as_bytes()).await?,
-        OrderWrite::Runs(runs) => set_meta(c, RUNS_NAME, runs.as_flattened()).await?,
         OrderWrite::Open(key, body) => {
             let put = "INSERT INTO open_orders (key, body) VALUES ($1, $2) \
                        ON CONFLICT (key) DO UPDATE SET body = excluded.body";
@@ -50,34 +48,12 @@ pub(super) async fn load<C: Connection>(c: &mut C, what: &str) -> Result<StoredO
     })
 }
 
-pub(super) async fn rows<C: Connection>(c: &mut C, what: &str) -> Result<OrderRows, Error> {
-    let order = |row| {
-        let mut columns = Columns::new(what, "orders", row);
-        Ok::<_, Error>((columns.array()?, columns.text()?))
+pub(super) async fn keys<C: Connection>(c: &mut C, what: &str) -> Result<OrderKeys, Error> {
+    let keys = |rows: Vec<Row>| {
+        rows.into_iter().map(|row| Columns::new(what, "orders", row).array()).collect::<Result<_, _>>()
     };
-    let entry = |row| {
-        let mut columns = Columns::new(what, "feed", row);
-        Ok::<_, Error>((columns.number()?, columns.text()?))
-    };
-    let open = c.fetch("SELECT key, body FROM open_orders ORDER BY key", &[]).await?;
-    let ended = c.fetch("SELECT key, body FROM ended_orders ORDER BY seq", &[]).await?;
-    let feed = c.fetch("SELECT number, body FROM feed ORDER BY number", &[]).await?;
-    Ok(OrderRows {
-        header: header(c).await?,
-        open: open.into_iter().map(order).collect::<Result<_, _>>()?,
-        ended: ended.into_iter().map(order).collect::<Result<_, _>>()?,
-        feed: feed.into_iter().map(entry).collect::<Result<_, _>>()?,
-        runs: meta(c, RUNS_NAME).await?.unwrap_or_default().as_chunks().0.to_vec(),
-    })
-}
-
-pub(super) async fn clear<C: Execute>(c: &mut C) -> Result<(), Error> {
-    for delete in ["DELETE FROM open_orders", "DELETE FROM ended_orders", "DELETE FROM feed"] {
-        c.execute(delete, &[]).await?;
-    }
-    c.execute("DELETE FROM meta WHERE name IN ($1, $2)", &[HEADER_NAME.into(), RUNS_NAME.into()])
-        .await
-        .map(drop)
+    let open = keys(c.fetch("SELECT key FROM open_orders", &[]).await?)?;
+    Ok(OrderKeys { open, ended: keys(c.fetch("SELECT key FROM ended_orders", &[]).await?)? })
 }
 
 async fn header<C: Connection>(c: &mut C) -> Result<Option<String>, Error> {

@@ -238,6 +238,16 @@ pub(super) async fn ride<C: Connection>(c: &mut C, what: &str, ride: RideId) -> 
     Ok(records)
 }
 
+pub(super) async fn lacks_statement<C: Connection>(
+    c: &mut C,
+    slot: SlotRef,
+    id: StatementId,
+) -> Result<bool, Error> {
+    let [key, lane, number] = super::write::name(&slot)?;
+    let sql = "SELECT kind FROM statements WHERE key = $1 AND lane = $2 AND slot = $3 AND id = $4";
+    Ok(c.fetch(sql, &[key, lane, number, id.as_bytes().into()]).await?.is_empty())
+}
+
 pub(super) async fn peers<C: Connection>(c: &mut C, what: &str) -> Result<Vec<(PeerKey, String)>, Error> {
     let rows = c.fetch("SELECT peer, address FROM peers ORDER BY seq DESC", &[]).await?;
     let peer = |row| {

@@ -450,7 +450,7 @@ async fn put_peers<C: Execute>(c: &mut C, peers: &[(PeerKey, String)]) -> Result
 }
 
 /// The three columns that name a slot.
-fn name(slot: &SlotRef) -> Result<[Value<'_>; 3], Error> {
+pub(super) fn name(slot: &SlotRef) -> Result<[Value<'_>; 3], Error> {
     Ok([slot.key.as_bytes().into(), i64::from(slot.lane).into(), int(slot.slot)?.into()])
 }
 

@@ -6,7 +6,7 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
-use std::sync::LazyLock;
+use std::sync::{LazyLock, OnceLock};
 use std::time::Duration;
 
 use sqlx::migrate::MigrateError;
@@ -16,11 +16,12 @@ use sqlx::sqlite::{
 };
 use sqlx::{AssertSqlSafe, Column, ConnectOptions, Row as _, Sqlite as Dialect, TypeInfo, ValueRef};
 
+use crate::native::archive::Tables;
 use crate::native::migrations::{self, Migrations};
 use crate::native::sql::{
     Backend, Cell, Connection, Execute, Format, OwnedValue, Row, Script, Value, check_identity, first_release,
 };
-use crate::{Error, StoreUrl};
+use crate::{Error, FileId, Reply, StoreUrl};
 
 /// "HAIL", as migration 0001 writes it into the header of the file.
 const APPLICATION_ID: i64 = 1_212_238_156;
@@ -41,6 +42,9 @@ pub(crate) struct Sqlite {
     path: PathBuf,
     what: String,
     max_bytes: Option<u64>,
+    creates: bool,
+    /// The file that the first connection has opened.
+    opened: OnceLock<Option<FileId>>,
 }
 
 impl Sqlite {
@@ -52,7 +56,11 @@ impl Sqlite {
         if path.to_str().is_none() {
             return Err(Error::BadUrl { value: what, detail: "the path is not UTF-8".to_owned() });
         }
-        Ok(Self { path, what, max_bytes })
+        Ok(Self { path, what, max_bytes, creates: true, opened: OnceLock::new() })
+    }
+
+    pub(crate) fn creating(self, creates: bool) -> Self {
+        Self { creates, ..self }
     }
 
     fn corrupt(&self, detail: impl Into<String>) -> Error {
@@ -93,7 +101,7 @@ impl Sqlite {
             options = options.pragma("max_page_count", (bytes / PAGE_BYTES).max(1).to_string());
         }
         let connection = options.connect().await.map_err(|error| failure(&self.what, &error))?;
-        Ok(File { connection, what: self.what.clone() })
+        Ok(File { connection, what: self.what.clone(), path: path.to_owned() })
     }
 
     /// Checks that the file is an undamaged journal that this version can open.
@@ -240,13 +248,22 @@ impl Backend for Sqlite {
         free_bytes(&self.path)
     }
 
+    fn creates(&self) -> bool {
+        self.creates
+    }
+
+    fn has_gone(&self) -> bool {
+        self.opened.get().is_some_and(|opened| *opened != FileId::at(&self.path))
+    }
+
     async fn connect(&self, first: bool, identity: &[u8; 32]) -> Result<File, Error> {
         let mut bytes = self.size()?;
-        if bytes.is_none() && first {
+        if bytes.is_none() && first && self.creates {
             self.create().await?;
             bytes = self.size()?;
         }
-        let bytes = bytes.ok_or_else(|| self.corrupt("the file is missing"))?;
+        let bytes = bytes.ok_or_else(|| Error::Missing { what: self.what.clone() })?;
+        self.opened.get_or_init(|| FileId::at(&self.path));
         let has_log = self.has_log();
         if first {
             self.refuse_newer_log().await?;
@@ -274,6 +291,7 @@ impl Backend for Sqlite {
 pub(crate) struct File {
     connection: SqliteConnection,
     what: String,
+    path: PathBuf,
 }
 
 impl Execute for File {
@@ -363,7 +381,55 @@ impl Connection for File {
     }
 }
 
-fn bind<'q>(sql: &'static str, values: &[Value<'q>]) -> Query<'q, Dialect, SqliteArguments> {
+impl Tables for File {
+    fn placeholder(&self, _: usize) -> String {
+        // SQLite looks numbered parameters up by name, which takes quadratic time.
+        "?".to_owned()
+    }
+
+    fn query<'a>(&'a mut self, sql: String, values: &'a [Value<'a>]) -> Reply<'a, Vec<Row>> {
+        Box::pin(async move {
+            let rows = bind(AssertSqlSafe(sql), values).fetch_all(&mut self.connection).await;
+            let rows = rows.and_then(|rows| rows.iter().map(cells).collect());
+            rows.map_err(|error| failure(&self.what, &error))
+        })
+    }
+
+    fn begin_import(&mut self) -> Reply<'_, String> {
+        Box::pin(async move {
+            self.begin().await?;
+            let sql = "SELECT group_concat('DROP TRIGGER ' || name, ';'), group_concat(sql, ';') FROM sqlite_schema \
+                       WHERE type = 'trigger'";
+            let [Cell::Text(drop), Cell::Text(create)] = &self.fetch(sql, &[]).await?.concat()[..] else {
+                return Err(Error::Corrupt {
+                    what: self.what.clone(),
+                    detail: "it has no triggers".to_owned(),
+                });
+            };
+            self.query(drop.clone(), &[]).await?;
+            Ok(create.clone())
+        })
+    }
+
+    fn end_import(&mut self, restore: String) -> Reply<'_, ()> {
+        Box::pin(async move {
+            self.query(restore, &[]).await?;
+            self.commit().await
+        })
+    }
+
+    fn finish(self: Box<Self>, deletes: bool) -> Reply<'static, ()> {
+        Box::pin(async move {
+            let (path, what) = (self.path.clone(), self.what.clone());
+            // Closing removes the write-ahead log.
+            self.close().await;
+            let removed = if deletes { fs::remove_file(path) } else { Ok(()) };
+            removed.map_err(|error| Error::Unavailable { what, detail: error.to_string() })
+        })
+    }
+}
+
+fn bind<'q>(sql: impl sqlx::SqlSafeStr, values: &[Value<'q>]) -> Query<'q, Dialect, SqliteArguments> {
     values.iter().fold(sqlx::query(sql), |query, value| match *value {
         Value::Int(value) => query.bind(value),
         Value::Bytes(value) => query.bind(value),
@@ -521,7 +587,7 @@ mod tests {
         fs::remove_file(&path).expect("removed");
         // But an open store does not create its file again when it is missing.
         let error = journal.connect(false, &[0; 32]).await.err();
-        assert!(matches!(error, Some(Error::Corrupt { .. })), "{error:?}");
+        assert!(matches!(error, Some(Error::Missing { .. })), "{error:?}");
         assert!(!path.exists());
     }
 }

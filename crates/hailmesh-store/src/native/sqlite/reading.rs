@@ -65,7 +65,7 @@ impl Sqlite {
             .pragma("trusted_schema", "OFF")
             .disable_statement_logging();
         let connection = options.connect().await.map_err(|error| failure(&self.what, &error))?;
-        Ok(Reader { file: File { connection, what: self.what.clone() }, had_index })
+        Ok(Reader { file: File { connection, what: self.what.clone(), path: self.path.clone() }, had_index })
     }
 
     /// Closes a reader and removes the index that it has made. Nodes keep theirs in memory.

@@ -116,9 +116,21 @@ pub(super) async fn renew(
     print(&office.renew_member(now(), serial, papers(args)?).await?, out)
 }
 
-pub(super) async fn revoke(office: &Office, name: &str, reason: &str, out: Output) -> Result<(), Failure> {
+pub(super) async fn revoke(
+    office: &Office,
+    name: &str,
+    is_unknown: bool,
+    reason: &str,
+    out: Output,
+) -> Result<(), Failure> {
     let member = match (office.find(name).await, name.trim().parse::<u32>()) {
-        (Err(OfficeError::Unknown(_)), Ok(serial)) => return revoke_unknown(office, serial, out).await,
+        (Err(OfficeError::Unknown(_)), Ok(serial)) if is_unknown => {
+            return revoke_unknown(office, serial, out).await;
+        }
+        (Err(error @ OfficeError::Unknown(_)), Ok(_)) if office.is_restored().await? => {
+            let hint = "`hailmesh coop members` lists them; if that serial was given after the backup, add --unknown";
+            return Err(Failure::failed(error).hint(hint));
+        }
         (found, _) => office.revoke_member(now(), found.map_err(listed)?.serial, reason).await?,
     };
     print(&member, out)?;
@@ -141,10 +153,6 @@ async fn revoke_unknown(office: &Office, serial: u32, out: Output) -> Result<(),
     } else {
         out.line(format!("serial {serial} is on the list of revoked serials"))?;
     }
-    output::say(format!(
-        "warning: no member has the serial or plate {serial}. If it is mistyped, the driver still gets rides: \
-         `hailmesh coop members` lists them"
-    ));
     warn(&warnings);
     Ok(())
 }

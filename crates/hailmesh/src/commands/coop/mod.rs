@@ -48,8 +48,8 @@ pub(super) async fn run(
         CoopCommand::Renew { member, papers } => {
             members::renew(&office.await?, &member, &papers, out).await?
         }
-        CoopCommand::Revoke { member, reason } => {
-            members::revoke(&office.await?, &member, &reason.unwrap_or_default(), out).await?;
+        CoopCommand::Revoke { member, unknown, reason } => {
+            members::revoke(&office.await?, &member, unknown, &reason.unwrap_or_default(), out).await?;
         }
         CoopCommand::Erase(args) => members::erase(&office.await?, &args.member, out).await?,
         CoopCommand::ClosedComplaints(args) => complaints::closed(&office.await?, args.page, out).await?,

@@ -142,6 +142,12 @@ pub(super) async fn sign(
         ))
         .hint("name the file that `hailmesh coop init` has written"));
     }
+    if args.new_issuer && !args.revocations_repeated && office.is_restored().await? {
+        return Err(Failure::failed(
+            "this office is a backup, so a new issuer would vouch for drivers who were revoked since",
+        )
+        .hint("repeat those revocations with `hailmesh coop revoke`, then add --revocations-repeated"));
+    }
     let root = passphrase::key_in(global, &args.root_key)?;
     let (before, draft, maps) = (office.profile(), office.draft()?, Maps::of(global, homes)?);
     serve::site_of(&draft.url)

@@ -4,7 +4,6 @@ use std::path::Path;
 
 use hailmesh_api::schemas::CheckJson;
 use hailmesh_market::StoredRide;
-use hailmesh_node::EarlierStores;
 use hailmesh_node::config::Settings;
 use hailmesh_node::home::{Home, ORDERS_FILE};
 use hailmesh_node::keys::IdentityKey;
@@ -15,8 +14,8 @@ use super::{bad, ok, warning};
 use crate::cli::Global;
 use crate::commands::passphrase;
 
-const DAMAGED_HINT: &str = "keep a copy of the journal; without it the node starts with no rides and replaces its \
-                       shift and ride keys";
+const DAMAGED_HINT: &str = "keep a copy of the journal; to start without its rides, move it away and run \
+                            `hailmesh store forget`";
 
 /// `in_use` is the kind of store of the running node, which may have got it by a flag.
 pub(super) async fn examine(
@@ -26,20 +25,34 @@ pub(super) async fn examine(
     in_use: Option<&str>,
     checks: &mut Vec<CheckJson>,
 ) {
-    let url =
-        if in_use == Some("memory") { Ok(StoreUrl::Memory) } else { settings.store_url(Some(dir)).parse() };
+    let named: Result<StoreUrl, _> = settings.store_url(Some(dir)).parse();
+    let report = home_with_key(dir).zip(named.as_ref().ok()).map(|(home, named)| home.store_report(named));
+    let (own, warnings) = match report.transpose() {
+        Ok(report) => report.map(|report| (report.store, report.warnings)).unwrap_or_default(),
+        Err(error) => {
+            return checks.push(bad(
+                "store",
+                error.to_string(),
+                "the node does not start until that is done",
+            ));
+        }
+    };
+    let has_run = own.is_some();
+    // The node may have its store from a flag, which this command lacks.
+    let url = own.filter(|_| settings.store.url.is_none()).map_or(named, Ok);
     match url {
         // That node reports the faults of its store itself.
-        Ok(StoreUrl::Sqlite(_) | StoreUrl::Memory) if in_use == Some("postgres") => {
+        Ok(url) if in_use == Some("postgres") => {
             checks.push(ok("store", "the running node keeps its journal in Postgres".to_owned()));
+            checks.extend(url.tls().map(tls));
         }
         Ok(StoreUrl::Memory) => checks.push(warning(
             "store",
             "memory: the node loses its rides when it stops".to_owned(),
-            "omit --store to keep the journal in the home",
+            "to keep them, stop the node and run `hailmesh store move home`",
         )),
         Ok(url) => {
-            checks.push(journal(global, dir, &url, settings).await);
+            checks.push(journal(global, dir, &url, settings, has_run).await);
             checks.extend(url.tls().map(tls));
         }
         Err(error) => checks.push(refused(&error)),
@@ -47,7 +60,13 @@ pub(super) async fn examine(
     if in_use.is_none() {
         checks.extend(orders_file(dir, settings).await);
     }
-    checks.extend(earlier_stores(dir));
+    checks.extend(warnings.into_iter().map(|text| {
+        let (detail, hint) = text.rsplit_once(": ").unwrap_or((&text, ""));
+        warning("journal", detail.to_owned(), hint)
+    }));
+    if let Err(error) = hailmesh_account::check_documents(&hailmesh_account::folder(dir)) {
+        checks.push(bad("files", error, "the node does not start until that is done"));
+    }
 }
 
 /// Opening a home that has no key yet would set its permissions.
@@ -55,33 +74,22 @@ fn home_with_key(dir: &Path) -> Option<Home> {
     dir.join("identity.key").exists().then(|| Home::open(dir).ok()).flatten()
 }
 
-fn earlier_stores(dir: &Path) -> Vec<CheckJson> {
-    const NAME: &str = "earlier store";
-    match home_with_key(dir).map(|home| home.earlier_stores()) {
-        None => Vec::new(),
-        Some(Err(error)) => {
-            let hint = "restore that file, or move it away: without it, the node cannot tell that orders are missing";
-            vec![bad(NAME, error.to_string(), hint)]
-        }
-        Some(Ok(EarlierStores { missing, copied, .. })) => {
-            let clear = "it may hold names of passengers: stop the node, and run `hailmesh store clear`";
-            let missing =
-                missing.into_iter().map(|detail| warning(NAME, detail, EarlierStores::MISSING_HINT));
-            missing.chain(copied.into_iter().map(|detail| warning(NAME, detail, clear))).collect()
-        }
-    }
-}
-
 /// The failed check of a file of orders that would stop the next start.
 async fn orders_file(dir: &Path, settings: &Settings) -> Option<CheckJson> {
     let inspection =
         Store::inspect(&StoreUrl::Sqlite(dir.join(ORDERS_FILE)), None, settings.store.options()).await;
     let error = inspection.err().filter(|error| !matches!(error, Error::InUse { .. }))?;
-    let hint = "restore it, or move it away: without it, a repeated order may send a second car";
+    let hint = "restore it, or move it away and run `hailmesh store forget`; a repeated order may then send a second car";
     Some(bad("orders", error.to_string(), hint))
 }
 
-async fn journal(global: &Global, dir: &Path, url: &StoreUrl, settings: &Settings) -> CheckJson {
+async fn journal(
+    global: &Global,
+    dir: &Path,
+    url: &StoreUrl,
+    settings: &Settings,
+    has_run: bool,
+) -> CheckJson {
     let home = home_with_key(dir);
     let key = home.as_ref().and_then(|home| IdentityKey::load(home, passphrase::given(global).ok()?).ok());
     let identity = key.map(|key| key.public());
@@ -104,6 +112,9 @@ async fn journal(global: &Global, dir: &Path, url: &StoreUrl, settings: &Setting
     };
     let is_running = || home.is_some_and(|home| home.running().is_ok_and(|process| process.is_some()));
     match inspection {
+        Ok(inspection) if has_run && inspection.condition == Condition::Absent => {
+            refused(&Error::Missing { what: name })
+        }
         Ok(inspection) => accepted(&name, inspection),
         // That node reports the faults of its store itself.
         Err(Error::InUse { .. }) if is_running() => {
@@ -139,6 +150,9 @@ fn refused(error: &Error) -> CheckJson {
     let hint = match error {
         Error::Newer { .. } => "run the newer version of Hailmesh: this one leaves the journal as it is",
         Error::Corrupt { .. } | Error::Conflict { .. } => DAMAGED_HINT,
+        Error::Missing { .. } => {
+            "mount its disk or put it back; if it is lost for good, run `hailmesh store forget`"
+        }
         Error::InUse { .. } => "stop the other node that uses this journal",
         Error::OtherIdentity { .. } => "use the home with that identity, or another journal",
         Error::BadUrl { .. } => "correct store.url",

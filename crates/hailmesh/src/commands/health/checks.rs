@@ -96,8 +96,8 @@ pub(super) fn restore(inspection: &Inspection) -> Option<Check> {
     let day = inspection.copied_at?.strftime("%Y-%m-%d");
     Some(Check::warning(
         "restore",
-        format!("the office is a backup of {day}, so drivers who were revoked since may get rides"),
-        "repeat those revocations, then run `hailmesh coop sign --new-issuer`",
+        format!("the office is a backup of {day}, so it issues no credentials"),
+        "repeat those revocations, then run `hailmesh coop sign --new-issuer --revocations-repeated`",
     ))
 }
 

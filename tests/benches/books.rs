@@ -156,7 +156,7 @@ async fn start(home: &Path, role: &[&str]) -> (ChildProcess, String, String) {
     }
     let read = |name| std::fs::read_to_string(home.join(name)).expect("a file of the home");
     let api: Value = serde_json::from_str(&read("api.json")).expect("JSON");
-    (node, api["url"].as_str().expect("an address").to_owned(), read("api.token").trim().to_owned())
+    (node, api["url"].as_str().expect("an address").to_owned(), read("api-token").trim().to_owned())
 }
 
 async fn quickest(run: impl AsyncFn()) -> Duration {

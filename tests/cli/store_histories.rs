@@ -151,7 +151,7 @@ impl History {
                 if step == 3 {
                     moving.kill()
                 } else {
-                    drop(moving.ended())
+                    assert!(moving.ended().is_some())
                 }
                 return other;
             }

@@ -70,7 +70,7 @@ impl Street<'_> {
     pub(super) fn money_wish(&self, person: Person, screen: &Screen) -> Option<(PossibleAction, Entry)> {
         use PossibleAction::{ConfirmRefund, CorrectPayment, Paid, Refund, Tip};
         let (truth, shown) = (self.purse_of(screen), screen.money);
-        let wish = |action, sum| Some((action, self.entry_of(sum))).filter(|_| screen.offers(action));
+        let wish = |action, sum| screen.offers(action).then(|| (action, self.entry_of(sum)));
         if person == Person::Rider {
             let is_tip_missed = shown.tip < truth.tip && shown.received() > 0;
             let is_promise_wrong =

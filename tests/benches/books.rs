@@ -27,6 +27,8 @@ use hailmesh_types::{Role, StatementId, Timestamp};
 use hailmesh_wire::{AcceptMode, Ed25519, MovementKind, PaymentMethod};
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
+use sqlx::sqlite::SqliteConnectOptions;
+use sqlx::{ConnectOptions as _, Connection as _};
 
 const SIZES: [u64; 3] = [300, 3_000, 30_000];
 const RIDE_INTERVAL_MS: u64 = 86_400_000 / 30;
@@ -111,8 +113,14 @@ fn copy(model: &[Record], number: u64, (ride, request): (RideId, StatementId)) -
 async fn fill(folder: &Path, model: &[Record], rides: u64, now_ms: u64) {
     let home = Home::open(folder).expect("a home");
     let identity = IdentityKey::create(&home, None).expect("a key").public();
-    let store =
-        Store::open(&StoreUrl::Sqlite(home.store()), &identity, Options::default()).await.expect("a store");
+    let url = StoreUrl::Sqlite(home.store());
+    let open = async || Store::open(&url, &identity, Options::default()).await.expect("a store");
+    open().await.close().await;
+    // This trigger reads all slots of a key, and here one key has every ride.
+    let mut file = SqliteConnectOptions::new().filename(home.store()).connect().await.expect("the journal");
+    sqlx::raw_sql("DROP TRIGGER one_party_on_board").execute(&mut file).await.expect("dropped");
+    file.close().await.expect("closed");
+    let store = open().await;
     let Some(Record::Bound(bound)) = model.iter().find(|record| matches!(record, Record::Bound(_))) else {
         panic!("the model has no agreement")
     };
@@ -215,5 +223,6 @@ async fn measure([drivers, riders]: &[Vec<Record>; 2], rides: u64) -> Vec<(&'sta
         }
     };
     times.push(("a rider's whole feed", quickest(read_feed).await));
+    eprintln!("{rides} rides: {times:.0?}");
     times
 }

@@ -5,7 +5,7 @@
 /** @typedef {Pick<PaymentJson, "account" | "paid"> | null | undefined} Paying an old copy of a booked ride has no account */
 
 /** @param {Paying} payment */
-export const isPaid = (payment) => Boolean(payment?.account?.is_paid);
+export const isPaid = payment => Boolean(payment?.account?.is_paid);
 
 /**
  * The payments and refunds, the oldest first.
@@ -15,28 +15,15 @@ export const isPaid = (payment) => Boolean(payment?.account?.is_paid);
 export function movementsOf(payment) {
   if (payment?.account) return payment.account.movements;
   const paid = payment?.paid;
-  return paid
-    ? [
-        {
-          kind: "payment",
-          sum: paid.amount,
-          method: paid.method,
-          at: paid.at,
-          signers: "driver",
-        },
-      ]
-    : [];
+  return paid ? [{ kind: "payment", sum: paid.amount, method: paid.method, at: paid.at, signers: "driver" }] : [];
 }
 
 /**
  * @param {PaymentJson | null} payment
  * @returns {Money | null} null if nothing is known to be left
  */
-export const leftToPay = (payment) =>
-  payment?.rest ??
-  (payment?.due?.amount && !payment.account && !payment.paid
-    ? payment.due
-    : null);
+export const leftToPay = payment =>
+  payment?.rest ?? (payment?.due?.amount && !payment.account && !payment.paid ? payment.due : null);
 
 /**
  * @param {Paying} payment
@@ -52,7 +39,4 @@ export function toRefund(payment) {
  * @type {(ride: RideJson, payment: PaymentJson | null) => boolean}
  */
 export const isClaimOpen = ({ claimed }, payment) =>
-  Boolean(
-    claimed &&
-    (payment?.account ? payment.account.due?.amount : !payment?.paid),
-  );
+  Boolean(claimed && (payment?.account ? payment.account.due?.amount : !payment?.paid));

@@ -26,12 +26,7 @@ const strip = (key, ride, text, onclick, more) =>
     "button",
     { key, class: "unpaid", onclick },
     text,
-    h(
-      "small",
-      { class: "below" },
-      h("bdi", null, passengerName(ride)),
-      more && ` · ${more}`,
-    ),
+    h("small", { class: "below" }, h("bdi", null, passengerName(ride)), more && ` · ${more}`),
   );
 
 function waitingBillRow() {
@@ -42,9 +37,7 @@ function waitingBillRow() {
       collect(bill.ride_id);
       await refresh();
     });
-  const text = t("Your bill of {price} waits for an answer", {
-    price: money(bill.total),
-  });
+  const text = t("Your bill of {price} waits for an answer", { price: money(bill.total) });
   return strip("waiting bill", bill, text, onclick);
 }
 
@@ -54,21 +47,9 @@ function fareRow() {
   const sum = newest && (toRefund(newest.payment) ?? leftToPay(newest.payment));
   if (!sum) return null;
   const price = money(sum);
-  const text = toRefund(newest.payment)
-    ? t("{price} to give back", { price })
-    : t("{price} to collect", { price });
-  const more =
-    older.length > 0 &&
-    t("{n, plural, one {# more fare} other {# more fares}}", {
-      n: older.length,
-    });
-  return strip(
-    "unpaid",
-    newest.ride,
-    text,
-    () => collect(newest.ride.ride_id),
-    more,
-  );
+  const text = toRefund(newest.payment) ? t("{price} to give back", { price }) : t("{price} to collect", { price });
+  const more = older.length > 0 && t("{n, plural, one {# more fare} other {# more fares}}", { n: older.length });
+  return strip("unpaid", newest.ride, text, () => collect(newest.ride.ride_id), more);
 }
 
 /**
@@ -76,18 +57,11 @@ function fareRow() {
  * @type {(shown: Parameters<typeof recordMovement>[0], kind: "payment" | "refund", method: PaidJson["method"], sum: Money) => unknown}
  */
 const record = (shown, kind, method, { amount }) =>
-  actOnSum((sure) => recordMovement(shown, { kind, method, amount }, sure));
+  actOnSum(sure => recordMovement(shown, { kind, method, amount }, sure));
 
 /** @type {(ride: RideJson, kind: "payment" | "refund", disabled: boolean) => unknown} */
 const otherWayButton = (ride, kind, disabled) =>
-  h(
-    "button",
-    {
-      disabled,
-      onclick: () => openRidePage("payment", ride.ride_id, { kind }),
-    },
-    t("Another sum or method"),
-  );
+  h("button", { disabled, onclick: () => openRidePage("payment", ride.ride_id, { kind }) }, t("Another sum or method"));
 
 /**
  * For a passenger who hands over a bill's whole sum, while the phone that has to agree to its toll sleeps.
@@ -96,28 +70,19 @@ const otherWayButton = (ride, kind, disabled) =>
 export function tollInCash(ride, disabled) {
   const { total } = ride;
   if (!total) return null;
-  const onclick = () =>
-    record({ ride, payment: null }, "payment", "cash", total);
-  return h(
-    "button",
-    { disabled, onclick },
-    t("Received {price} in cash, with the toll", { price: money(total) }),
-  );
+  const onclick = () => record({ ride, payment: null }, "payment", "cash", total);
+  return h("button", { disabled, onclick }, t("Received {price} in cash, with the toll", { price: money(total) }));
 }
 
 /**
  * An open ride ends with its payment.
  * @type {(ride: RideJson, details: RideDetailsJson | null) => boolean}
  */
-export const takesPayment = (ride, details) =>
-  isListed(details, isOpen(ride) ? "end" : "paid");
+export const takesPayment = (ride, details) => isListed(details, isOpen(ride) ? "end" : "paid");
 
 /** @type {(ride: RideJson, payment: PaymentJson, details: RideDetailsJson | null, disabled?: boolean) => unknown} */
 export function collectPanel(ride, payment, details, disabled = state.busy) {
-  const [{ total, tip, rest_in_cash: cash, payee }, due] = [
-    payment,
-    leftToPay(payment),
-  ];
+  const [{ total, tip, rest_in_cash: cash, payee }, due] = [payment, leftToPay(payment)];
   if (!due || !takesPayment(ride, details)) return null;
   const inCash = cash?.amount ? cash : due;
   /** @type {(method: PaidJson["method"], sum: Money, name: string, ...more: unknown[]) => unknown} */
@@ -130,22 +95,8 @@ export function collectPanel(ride, payment, details, disabled = state.busy) {
       h(
         "div",
         { class: payee ? "drive-received" : "stack" },
-        h(
-          "p",
-          null,
-          h("b", null, name),
-          " ",
-          h("span", { class: "big" }, money(sum)),
-        ),
-        h(
-          "button",
-          {
-            class: method === "cash" && !details?.correction?.asked && "main",
-            disabled,
-            onclick,
-          },
-          text,
-        ),
+        h("p", null, h("b", null, name), " ", h("span", { class: "big" }, money(sum))),
+        h("button", { class: method === "cash" && !details?.correction?.asked && "main", disabled, onclick }, text),
       ),
       more,
     );
@@ -153,57 +104,33 @@ export function collectPanel(ride, payment, details, disabled = state.busy) {
   const code = payee && [
     qrCode(payee),
     payeeLines(payee),
-    !payee.has_amount &&
-      h("small", null, t("The rider has to type the amount.")),
+    !payee.has_amount && h("small", null, t("The rider has to type the amount.")),
   ];
   const rounded = roundingWords(inCash, due);
   // The line is there without a tip too, so that no button moves under the driver's finger.
   const fare = money(total ?? due);
   const claim = ride.claimed?.amount ? ride.claimed : !total && due;
-  const parts = tip?.amount
-    ? t("{fare} and a tip of {tip}", { fare, tip: money(tip) })
-    : t("Total: {fare}", { fare });
+  const parts = tip?.amount ? t("{fare} and a tip of {tip}", { fare, tip: money(tip) }) : t("Total: {fare}", { fare });
   const waiting =
-    details?.bill?.waiting.amount &&
-    t("Of that, {price} is for waiting.", {
-      price: money(details.bill.waiting),
-    });
-  const hasUnsignedToll =
-    Boolean(details?.unsigned_bill?.extra.amount) &&
-    !details?.correction?.proposed;
-  const remark = details?.correction?.signed
-    ? t("That sum was corrected.")
-    : waiting || null;
+    details?.bill?.waiting.amount && t("Of that, {price} is for waiting.", { price: money(details.bill.waiting) });
+  const hasUnsignedToll = Boolean(details?.unsigned_bill?.extra.amount) && !details?.correction?.proposed;
+  const remark = details?.correction?.signed ? t("That sum was corrected.") : waiting || null;
   return h(
     "div",
     { class: "collect" },
     h(
       "p",
       { role: "status" },
-      h(
-        "b",
-        null,
-        claim
-          ? t("You claim {price}, not agreed by the rider.", {
-              price: money(claim),
-            })
-          : parts,
-      ),
+      h("b", null, claim ? t("You claim {price}, not agreed by the rider.", { price: money(claim) }) : parts),
       !claim && remark && h("small", null, " ", remark),
     ),
     h("div", null, movementRows(movementsOf(payment))),
     way("cash", inCash, t("In cash"), rounded && h("small", null, rounded)),
     code && way("transfer", due, t("By transfer"), code),
     !total && !payment.paid && hasUnsignedToll && tollInCash(ride, disabled),
-    isListed(details, "paid", false) &&
-      otherWayButton(ride, "payment", disabled),
+    isListed(details, "paid", false) && otherWayButton(ride, "payment", disabled),
     h("small", null, t("Confirm only once you have the money.")),
-    payee &&
-      h(
-        "small",
-        null,
-        t("Look in your bank's app first: Hailmesh cannot see your account."),
-      ),
+    payee && h("small", null, t("Look in your bank's app first: Hailmesh cannot see your account.")),
   );
 }
 
@@ -216,18 +143,10 @@ export function refundPanel(ride, payment, details, disabled) {
   return h(
     "div",
     { class: "collect" },
-    h(
-      "p",
-      { role: "status" },
-      h("b", null, t("The ride costs {price}.", { price: money(cost) })),
-    ),
+    h("p", { role: "status" }, h("b", null, t("The ride costs {price}.", { price: money(cost) }))),
     h("div", null, movementRows(movementsOf(payment))),
     isListed(details, "refund", false) && [
-      h(
-        "button",
-        { class: "large", disabled, onclick },
-        t("I have given back {sum} in cash", { sum: money(sum) }),
-      ),
+      h("button", { class: "large", disabled, onclick }, t("I have given back {sum} in cash", { sum: money(sum) })),
       otherWayButton(ride, "refund", disabled),
     ],
   );

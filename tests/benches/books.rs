@@ -3,7 +3,7 @@
 //! One simulated ride with real signatures and a payment is copied into SQLite journals, 30 times a day up to now. Real
 //! nodes start on those journals, and each figure is the quickest of three runs of a command, or of reading the feed.
 //!
-//! `cargo bench -p hailmesh-tests --bench books`; takes about three minutes. `BOOKS_PROGRAM` names another program to
+//! `cargo bench -p hailmesh-tests --bench books`; takes several minutes. `BOOKS_PROGRAM` names another program to
 //! measure.
 #![forbid(unsafe_code)]
 
@@ -223,6 +223,5 @@ async fn measure([drivers, riders]: &[Vec<Record>; 2], rides: u64) -> Vec<(&'sta
         }
     };
     times.push(("a rider's whole feed", quickest(read_feed).await));
-    eprintln!("{rides} rides: {times:.0?}");
     times
 }

@@ -59,7 +59,10 @@ impl Home {
     /// Declares that this home and its journal were moved here, and that no node runs on the originals.
     pub fn adopt(&self) -> Result<(), StartError> {
         let _lock = self.lock()?;
-        LastRun::write(self, None, LastRun::read(self)?.and_then(|last| last.statement))?;
+        // A home of an earlier release opens anywhere.
+        if let Some(last) = LastRun::read(self)? {
+            LastRun::write(self, None, last.statement)?;
+        }
         Ok(())
     }
 
@@ -144,7 +147,7 @@ impl Stores<'_> {
         Ok(Some(own))
     }
 
-    async fn archive(&self, url: &StoreUrl, creates: bool) -> Result<Archive, Error> {
+    pub(super) async fn archive(&self, url: &StoreUrl, creates: bool) -> Result<Archive, Error> {
         match self.home.file_of(url).filter(|_| *url == StoreUrl::Memory) {
             Some(orders) => {
                 Archive::open(&StoreUrl::Sqlite(orders), Store::identity_of_orders(), &self.options, creates)

@@ -113,10 +113,6 @@ impl Home {
     }
 
     fn other_store(&self, own: &str, url: &StoreUrl) -> StartError {
-        let file = self.store_at(own).ok().and_then(|own| self.file_of(&own));
-        if file.is_some_and(|file| !file.exists()) {
-            return self.missing(own);
-        }
         let start =
             if own == OWN_JOURNAL { "without --store".to_owned() } else { format!("with `--store {own}`") };
         let other = self.address_of(url);
@@ -165,10 +161,10 @@ impl Stores<'_> {
         let store = match self.open(url, false).await {
             Err(Error::Missing { .. }) if is_free => return Ok((self.open(url, true).await?, false)),
             Err(Error::Missing { .. }) => {
-                return Err(other.map_or_else(
-                    || home.missing(&home.address_of(url)),
-                    |last| home.other_store(&last.address, url),
-                ));
+                return Err(match other {
+                    Some(last) => self.refuse_other_than(last).await,
+                    None => home.missing(&home.address_of(url)),
+                });
             }
             Err(error @ Error::Corrupt { .. }) => {
                 let remedy = "To start without its rides, move it away and run `hailmesh store forget`";
@@ -186,7 +182,19 @@ impl Stores<'_> {
             return Ok((store, true));
         }
         store.close().await;
-        Err(home.other_store(&last.address, url))
+        Err(self.refuse_other_than(last).await)
+    }
+
+    /// A refusal must not send its user to a store that is gone.
+    async fn refuse_other_than(&self, own: &UsedStore) -> StartError {
+        if let Ok(url) = self.url_of(own) {
+            match self.archive(&url, false).await {
+                Ok(journal) => journal.close().await,
+                Err(Error::Missing { .. }) => return self.home.missing(&own.address),
+                Err(_) => {}
+            }
+        }
+        self.home.other_store(&own.address, self.named)
     }
 
     async fn is_there(&self, used: &UsedStore) -> bool {
@@ -251,6 +259,10 @@ impl Stores<'_> {
                 Clock::start().now().as_millis(),
             ));
             writes.extend(with_new_feed_id(store).await?);
+        }
+        // A record that was removed may have named a gap.
+        if is_known && record.is_absent() && LastRun::read(home)?.is_some() {
+            record.gap = Some((0, Clock::start().now().as_millis()));
         }
         if record.gap.is_some() || !record.missing_orders.is_empty() {
             tracing::warn!("{GAP_REMEDY}");

@@ -112,6 +112,10 @@ impl Record {
         self.version == VERSION
     }
 
+    pub(super) const fn is_absent(&self) -> bool {
+        self.version == 0
+    }
+
     /// Finds the store of an earlier release's last run, and the stores that it has left behind.
     fn upgrade(&mut self, home: &Home, own: &StoreUrl) -> Result<(), HomeError> {
         let mut in_home = [(OWN_JOURNAL, home.store()), ("memory", home.dir().join(ORDERS_FILE))];

@@ -47,8 +47,8 @@ pub struct StoredOrders {
 /// The keys of a journal's orders.
 #[derive(Debug, Clone, Default)]
 pub struct OrderKeys {
-    /// Those of the open orders.
+    /// The keys of the open orders.
     pub open: Vec<OrderKey>,
-    /// Those of the ended orders.
+    /// The keys of the ended orders.
     pub ended: Vec<OrderKey>,
 }

@@ -27,7 +27,7 @@ macro_rules! payment_calls {
                 Ok(self.view().await?.account)
             }
 
-            /// Waits without a timeout until the ride has ended, and nobody owes anything.
+            /// Waits without a timeout until the ride has ended, and neither rider nor driver owes anything.
             ///
             /// This method is cancel safe.
             pub async fn settled(&self) -> Result<RideAccount, Error> {

@@ -125,7 +125,7 @@ pub enum Balance {
     /// The ride is open, or neither side has stated its sum.
     #[default]
     Unknown,
-    /// Nobody owes anything.
+    /// Neither the rider nor the driver owes anything.
     Settled,
     /// The rider has this much left to pay.
     RiderOwes(Money),

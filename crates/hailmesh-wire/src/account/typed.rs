@@ -29,7 +29,7 @@ pub enum TypedSum {
 }
 
 impl RideAccount {
-    /// The typed sum and the expected one, if the user should be asked again. Nobody types zero by a slip.
+    /// The typed sum and the expected one, if the user should be asked again. A zero is never questioned.
     #[must_use]
     pub fn question(&self, typed: TypedSum) -> Option<[Money; 2]> {
         let present = self.price().map_or(self.stated.fare, |(price, _)| price).amount;

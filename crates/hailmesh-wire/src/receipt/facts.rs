@@ -77,7 +77,7 @@ pub struct ReceiptFacts {
     pub asked: Option<Amount>,
     /// The items of the fare that the driver proposed.
     pub items: Vec<FareItem>,
-    /// That fare's parts as people read them.
+    /// The parts of the fare, as people read them.
     pub bill: Option<BillParts>,
     /// How long the driver says that the car waited.
     pub waited: Duration,

@@ -148,7 +148,7 @@ impl Story {
         if self.is_by_taximeter { TAXIMETER_SUM } else { FIXED_FARE }
     }
 
-    /// The story in which nobody makes a mistake that it takes back.
+    /// This story without the mistakes that their makers take back.
     pub(super) fn without_taken_back(&self) -> Self {
         let kept =
             self.mistakes.iter().copied().filter(|mistake| !matches!(mistake.deed, Deed::TakesBack(..)));

@@ -96,10 +96,10 @@ impl Document {
 
     /// The content; none if it is missing.
     pub(crate) fn read_whole<T: DeserializeOwned>(&self) -> Result<Option<T>, String> {
-        let read = |bytes: Vec<u8>| serde_json::from_str(&plain_text(&bytes));
-        self.bytes()?
-            .map(read)
-            .transpose()
+        let Some(bytes) = self.bytes()? else { return Ok(None) };
+        let text = plain_text(&bytes).map_err(|error| self.explain(error.to_string()))?;
+        serde_json::from_str(&text)
+            .map(Some)
             // The parser's own message may quote a place.
             .map_err(|error| self.explain(format!("damaged in line {}; repair or remove it", error.line())))
     }

@@ -62,7 +62,9 @@ impl StatementReader {
         if file.len() > STATEMENT_FILE_BYTES_MAX {
             return Err((1, format!("a statement has at most {} MiB", STATEMENT_FILE_BYTES_MAX >> 20)));
         }
-        let text = plain_text(file);
+        let text = plain_text(file).map_err(|error| {
+            (error.line, "a letter cannot be read; save the file as CSV UTF-8".to_owned())
+        })?;
         let Some(mut rows) = Rows::of(&text) else {
             return Err((1, format!("not a statement: expected the headings {}", HEADINGS.join(","))));
         };

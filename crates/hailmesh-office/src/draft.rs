@@ -123,7 +123,8 @@ fn host_and_port(url: &str) -> (String, Option<&str>) {
 impl Draft {
     pub(crate) fn read(path: &Path) -> Result<(Self, DraftExtras), OfficeError> {
         let bytes = read_within(path, SMALL_FILE_LIMIT).map_err(|error| error.to_string());
-        let draft = bytes.and_then(|bytes| Self::from_toml(&plain_text(&bytes)));
+        let draft =
+            bytes.and_then(|bytes| Self::from_toml(&plain_text(&bytes).map_err(|error| error.to_string())?));
         draft.map_err(|why| OfficeError::Draft { path: path.to_owned(), why })
     }
 

@@ -89,7 +89,8 @@ impl Office {
 
     fn time_zone_in(&self, draft: &[u8]) -> Result<TimeZone> {
         let path = self.dir.join(DRAFT_FILE);
-        let text = plain_text(draft);
+        let text = plain_text(draft)
+            .map_err(|error| OfficeError::Draft { path: path.clone(), why: error.to_string() })?;
         let is_it = |line: &&str| line.trim_start().trim_start_matches(['"', '\'']).starts_with("time_zone");
         let Some(line) = text.split(['\r', '\n']).find(is_it) else { return Ok(of_machine()) };
         let written = toml::from_str::<ZoneToml>(line).map_err(|_| "expected a name in quotes".to_owned());

@@ -1,7 +1,7 @@
 //! Typical speeds of streets, in the form that OSRM reads: `FROM,TO,KM/H` on each line, where the first two
 //! are the ids of neighbouring points of a road in OpenStreetMap.
 
-use hailmesh_types::{FileLimit, plain_text};
+use hailmesh_types::{EncodingError, FileLimit, plain_text};
 
 /// The largest file of speeds: about two million lines.
 pub const SPEEDS_LIMIT: FileLimit = FileLimit::mib(64);
@@ -22,6 +22,9 @@ pub enum SpeedsError {
     /// There is nothing but a header.
     #[error("it has no speeds: expected lines of FROM,TO,KM/H")]
     Empty,
+    /// It has another encoding.
+    #[error(transparent)]
+    Encoding(#[from] EncodingError),
 }
 
 /// Typical speeds from one point of a road to the next, km/h. A speed of 0 closes the road.
@@ -35,7 +38,7 @@ impl Speeds {
     /// The first line that is wrong.
     pub fn parse(bytes: &[u8]) -> Result<Self, SpeedsError> {
         let mut speeds = Vec::new();
-        for (at, line) in plain_text(bytes).replace("\r\n", "\n").split(['\n', '\r']).enumerate() {
+        for (at, line) in plain_text(bytes)?.replace("\r\n", "\n").split(['\n', '\r']).enumerate() {
             let is_header = || at < HEADER_LINES && speeds.is_empty() && !line.contains(char::is_numeric);
             if line.contains(char::is_alphanumeric) && !is_header() {
                 speeds.push(row(line).ok_or(SpeedsError::Line(at + 1))?);

@@ -49,6 +49,6 @@ pub use role::Role;
 pub use tariff::{FareBreakdown, FareError, SURGE_MAX, SURGE_ONE, Tariff, TariffError};
 #[doc(hidden)]
 pub use text::ascii_digit;
-pub use text::{Text, TextError, is_utf16, plain_text, visible};
+pub use text::{EncodingError, Text, TextError, plain_text, visible};
 pub use time::{Duration, TIME_MAX_MS, TIME_MIN_MS, TimeError, Timestamp};
 pub use vehicle::{Class, ClassError, Features, SEATS_MAX, Seats, SeatsError};

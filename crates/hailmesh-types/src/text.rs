@@ -1,7 +1,7 @@
 //! Short texts from other parties, and the text of files.
 
 use std::borrow::Cow;
-use std::fmt;
+use std::{fmt, io};
 
 /// Ends or begins a text that is cut.
 const ELLIPSIS: char = '…';
@@ -191,25 +191,30 @@ impl<const N: usize> fmt::Display for Text<N> {
     }
 }
 
-/// Decodes a text file: UTF-8 or UTF-16, with or without a byte order mark, which is
-/// removed. Invalid characters become U+FFFD.
-#[must_use]
-pub fn plain_text(bytes: &[u8]) -> Cow<'_, str> {
-    let units =
-        |read: fn([u8; 2]) -> u16| -> Vec<u16> { bytes.as_chunks().0.iter().copied().map(read).collect() };
-    let units = match bytes {
-        [0xff, 0xfe, ..] | [1..=255, 0, ..] => units(u16::from_le_bytes),
-        [0xfe, 0xff, ..] | [0, 1..=255, ..] => units(u16::from_be_bytes),
-        _ => return String::from_utf8_lossy(bytes.strip_prefix(b"\xef\xbb\xbf").unwrap_or(bytes)),
-    };
-    String::from_utf16_lossy(units.strip_prefix(&[0xfeff]).unwrap_or(&units)).into()
+/// A file is no text in UTF-8, and none in UTF-16 with a byte order mark.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[error("line {line}: a letter cannot be read; save the file as UTF-8")]
+pub struct EncodingError {
+    /// The first line with such a letter, from 1.
+    pub line: usize,
 }
 
-/// Whether a file that begins with these bytes is in UTF-16, for callers that read it in
-/// pieces.
-#[must_use]
-pub const fn is_utf16(start: &[u8]) -> bool {
-    matches!(start, [0xff, 0xfe, ..] | [0xfe, 0xff, ..] | [1..=255, 0, ..] | [0, 1..=255, ..])
+impl From<EncodingError> for io::Error {
+    fn from(error: EncodingError) -> Self {
+        Self::new(io::ErrorKind::InvalidData, error)
+    }
+}
+
+/// Decodes a text file: UTF-8, or UTF-16 with a byte order mark. The mark is removed.
+///
+/// # Errors
+/// When some bytes are no character, or are the null character, as in UTF-16 without its mark.
+pub fn plain_text(bytes: &[u8]) -> Result<Cow<'_, str>, EncodingError> {
+    let (text, _, is_malformed) = encoding_rs::UTF_8.decode(bytes);
+    match text.find(if is_malformed { char::REPLACEMENT_CHARACTER } else { '\0' }) {
+        Some(at) => Err(EncodingError { line: text[..at].matches('\n').count() + 1 }),
+        None => Ok(text),
+    }
 }
 
 #[cfg(test)]
@@ -222,19 +227,20 @@ mod tests {
         let mark = |bytes: &[u8]| [b"\xef\xbb\xbf", bytes].concat();
         let wide = |text: &str, write: fn(u16) -> [u8; 2]| text.encode_utf16().flat_map(write).collect();
         let marked = format!("\u{feff}{text}");
-        let forms: [Vec<u8>; 6] = [
+        let forms: [Vec<u8>; 4] = [
             text.into(),
             mark(text.as_bytes()),
-            wide(text, u16::to_le_bytes),
-            wide(text, u16::to_be_bytes),
             wide(&marked, u16::to_le_bytes),
             wide(&marked, u16::to_be_bytes),
         ];
-        for (number, bytes) in forms.iter().enumerate() {
-            assert_eq!((plain_text(bytes).as_ref(), is_utf16(bytes)), (text, number > 1), "{number}");
+        for bytes in &forms {
+            assert_eq!(plain_text(bytes).as_deref(), Ok(text));
         }
-        assert_eq!(plain_text(b"K\xf6ln"), "K\u{fffd}ln");
-        assert_eq!(plain_text(b""), "");
+        assert_eq!(plain_text(b"town\nK\xf6ln"), Err(EncodingError { line: 2 }));
+        assert_eq!(plain_text(&wide("lat,lon", u16::to_le_bytes)), Err(EncodingError { line: 1 }));
+        for same in ["", "K\u{fffd}ln"] {
+            assert_eq!(plain_text(same.as_bytes()).as_deref(), Ok(same));
+        }
     }
 
     #[test]

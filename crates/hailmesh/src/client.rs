@@ -160,7 +160,7 @@ impl Client {
         let path = home.join("api-token");
         let token = read_within(&path, SMALL_FILE_LIMIT)
             .map_err(|error| Failure::new(Exit::Unauthorised, format!("{}: {error}", path.display())))?;
-        let token = Token::parse(&plain_text(&token))
+        let token = Token::parse(&plain_text(&token).unwrap_or_default())
             .map_err(|error| Failure::new(Exit::Unauthorised, format!("{}: {error}", path.display())))?;
         // A proxy from the environment must see neither the token nor the positions.
         let http = reqwest::Client::builder()

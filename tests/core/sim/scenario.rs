@@ -251,10 +251,7 @@ fn binary_files_are_named() {
     let wrong: &[u8] = b"node,lat,lon\n1,40,\xff\xfe\n";
     let files = Files { nodes: wrong, edges: b"", requests: b"", vehicles: b"" };
     let error = Scenario::from_files("x", "x", files, None).unwrap_err().to_string();
-    assert_eq!(
-        error,
-        "x/nodes.csv, line 2, column \"lon\": value \"\u{fffd}\u{fffd}\": expected degrees from -180 to 180"
-    );
+    assert_eq!(error, "x/nodes.csv: line 2: a letter cannot be read; save the file as CSV UTF-8");
 }
 
 #[test]

@@ -106,7 +106,8 @@ impl OrderFiles {
     ) -> Result<(), String> {
         let document = Document::new(Some(Arc::clone(home)), name);
         let Some(bytes) = document.bytes()? else { return Ok(()) };
-        let content: Content<O> = serde_json::from_str(&plain_text(&bytes)).map_err(|error| {
+        let text = plain_text(&bytes).map_err(|error| document.explain(error.to_string()))?;
+        let content: Content<O> = serde_json::from_str(&text).map_err(|error| {
             document
                 .explain(format!("{error}; repair it: without it, a repeated order may send a second car"))
         })?;

@@ -125,7 +125,8 @@ pub fn certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, String>
 /// What a PEM file holds. The error quotes nothing of the file, which may be a secret.
 fn pem<T>(path: &Path, what: &str, parse: impl FnOnce(&[u8]) -> Option<T>) -> Result<T, String> {
     let bytes = read_within(path, PEM_LIMIT).map_err(|error| format!("{}: {error}", path.display()))?;
-    let lines: Vec<String> = plain_text(&bytes).lines().map(|line| format!("{}\n", line.trim())).collect();
+    let text = plain_text(&bytes).map_err(|error| format!("{}: {error}", path.display()))?;
+    let lines: Vec<String> = text.lines().map(|line| format!("{}\n", line.trim())).collect();
     parse(lines.concat().as_bytes()).ok_or_else(|| {
         format!("{}: expected a {what} as PEM, between lines -----BEGIN … and -----END …", path.display())
     })

@@ -170,7 +170,9 @@ impl IdentityKey {
     fn parse(bytes: &[u8], path: &Path) -> Result<Self, KeyFileError> {
         let corrupt = |what| KeyFileError::Corrupt { path: path.to_owned(), what };
         // A key may have passed through an editor, a mail or the `>` of PowerShell, which writes UTF-16.
-        let text = Zeroizing::new(plain_text(bytes).into_owned());
+        let text =
+            plain_text(bytes).map_err(|_| corrupt("a letter cannot be read; save the file as UTF-8"))?;
+        let text = Zeroizing::new(text.into_owned());
         let mut lines = text.split(['\n', '\r']).map(str::trim).filter(|line| !line.is_empty());
         if lines.next() != Some(MAGIC) {
             return Err(corrupt("the first line is not hailmesh-key-v1"));

@@ -1,9 +1,10 @@
 //! The lines of a text file, read in pieces and up to a limit.
 
 use std::collections::VecDeque;
-use std::io::{self, BufRead, BufReader, Cursor, Read};
+use std::io::{self, BufRead, BufReader, Read};
 
-use hailmesh_types::{FileLimit, is_utf16};
+use encoding_rs_io::DecodeReaderBytes;
+use hailmesh_types::FileLimit;
 
 use super::form;
 
@@ -12,7 +13,7 @@ const LINE_LIMIT: FileLimit = FileLimit::mib(1);
 /// Maximum number of blank lines in a row: twice the rows of a spreadsheet.
 const BLANK_LINES_MAX: u64 = 1 << 21;
 
-/// The lines of a text that are not blank, with any line ending.
+/// The lines of a text that are not blank, with any line ending. Bytes that are no character become U+FFFD.
 pub(super) struct Lines<'a> {
     reader: Box<dyn BufRead + 'a>,
     line: Vec<u8>,
@@ -31,13 +32,7 @@ impl<'a> Lines<'a> {
         if let Some(reason) = form::not_csv(start) {
             return Err(reason);
         }
-        let reader: Box<dyn BufRead + 'a> = if is_utf16(start) {
-            let is_big_endian = matches!(start, [0xfe, 0xff, ..] | [0, ..]);
-            let unit = if is_big_endian { u16::from_be_bytes } else { u16::from_le_bytes };
-            Box::new(BufReader::new(Utf16 { reader, unit, half: None, decoded: Cursor::default() }))
-        } else {
-            Box::new(reader)
-        };
+        let reader = Box::new(BufReader::new(DecodeReaderBytes::new(reader)));
         let ahead = VecDeque::new();
         Ok(Self { reader, line: Vec::new(), text: String::new(), number: 0, after_return: false, ahead })
     }
@@ -132,39 +127,6 @@ impl<R: Read> Read for Limited<R> {
     }
 }
 
-/// Reads UTF-16 and gives UTF-8; what is no character becomes U+FFFD.
-struct Utf16<R> {
-    reader: R,
-    unit: fn([u8; 2]) -> u16,
-    /// The first half of a character whose second half is in the next piece.
-    half: Option<u16>,
-    decoded: Cursor<String>,
-}
-
-impl<R: Read> Utf16<R> {
-    /// Bytes that are decoded at a time.
-    const CHUNK_BYTES: usize = 8_192;
-
-    fn decode_piece(&mut self) -> io::Result<()> {
-        let mut bytes = Vec::with_capacity(Self::CHUNK_BYTES);
-        self.reader.by_ref().take(Self::CHUNK_BYTES as u64).read_to_end(&mut bytes)?;
-        let read = bytes.as_chunks().0.iter().copied().map(self.unit);
-        let mut units: Vec<u16> = self.half.into_iter().chain(read).collect();
-        self.half = units.pop_if(|last| bytes.len() == Self::CHUNK_BYTES && (0xd800..0xdc00).contains(last));
-        self.decoded = Cursor::new(String::from_utf16_lossy(&units));
-        Ok(())
-    }
-}
-
-impl<R: Read> Read for Utf16<R> {
-    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        if self.decoded.fill_buf()?.is_empty() {
-            self.decode_piece()?;
-        }
-        self.decoded.read(buffer)
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -172,7 +134,7 @@ mod tests {
     #[test]
     fn a_character_may_span_two_chunks_and_a_pipe_has_a_limit_too() {
         let text = format!("x{}", "🚕".repeat(5_000));
-        let wide: Vec<u8> = text.encode_utf16().flat_map(u16::to_be_bytes).collect();
+        let wide: Vec<u8> = format!("\u{feff}{text}").encode_utf16().flat_map(u16::to_be_bytes).collect();
         let mut lines = Lines::open(wide.as_slice(), FileLimit::kib(20)).unwrap();
         assert_eq!(lines.next(), Ok(Some(text.as_str())));
         let mut lines = Lines::open(wide.as_slice(), FileLimit::kib(19)).unwrap();

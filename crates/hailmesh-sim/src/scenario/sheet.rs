@@ -191,6 +191,7 @@ impl<'a> Sheet<'a> {
         else {
             return Err(ScenarioError::Empty { file: file.to_owned(), columns: expected.to_owned() });
         };
+        check_letters(file, line, &text)?;
         let wanted = finding.map_err(|(_, error)| Header::locate(line, error))?;
         let columns = splitter.fields;
         Ok(Self {
@@ -275,6 +276,7 @@ impl<'a> Sheet<'a> {
     fn row(&self) -> Result<Row<'_>, ScenarioError> {
         let Self { file, splitter, wanted, columns, .. } = self;
         let line = self.line;
+        wanted.iter().try_for_each(|column| check_letters(file, line, splitter.field(column.index)))?;
         // A row that is too short was cut off; one with more than empty fields beyond the
         // header has a separator too many, at an unknown place.
         if !self.is_grid && (splitter.written < *columns || splitter.fields > *columns) {
@@ -283,6 +285,15 @@ impl<'a> Sheet<'a> {
         }
         Ok(Row { file, line, wanted, fields: splitter })
     }
+}
+
+/// Refuses the file if a text that counts has another encoding. UTF-16 without its mark has null characters.
+fn check_letters(file: &str, line: u64, text: &str) -> Result<(), ScenarioError> {
+    if !text.contains([char::REPLACEMENT_CHARACTER, '\0']) {
+        return Ok(());
+    }
+    let reason = format!("line {line}: a letter cannot be read; save the file as CSV UTF-8");
+    Err(ScenarioError::Unreadable { file: file.to_owned(), reason })
 }
 
 fn has_open_quote(line: &str) -> bool {

@@ -645,7 +645,9 @@ fn token_of(home: &Home) -> std::io::Result<Token> {
     let path = home.api_token();
     match read_within(&path, SMALL_FILE_LIMIT) {
         Ok(bytes) => {
-            if let (Ok(token), Ok(())) = (Token::parse(&plain_text(&bytes)), check_private(&path)) {
+            if let (Ok(token), Ok(())) =
+                (Token::parse(&plain_text(&bytes).unwrap_or_default()), check_private(&path))
+            {
                 return Ok(token);
             }
         }

@@ -39,16 +39,10 @@ pub(super) fn given(global: &Global) -> Result<Option<SecretString>, Failure> {
     Ok(Some(SecretString::from(line.to_owned())))
 }
 
-/// UTF-8, or UTF-16 with a byte order mark. Nothing is guessed or replaced: that would be another passphrase.
-/// The mark of UTF-8 stays for [`IdentityKey`], which opens files that were encrypted with or without it.
+/// The text of a file. The mark of UTF-8 stays for [`IdentityKey`], which opens files that were encrypted with or
+/// without it.
 fn decoded(bytes: Vec<u8>) -> io::Result<String> {
-    let text = match bytes[..] {
-        [0xff, 0xfe, ..] | [0xfe, 0xff, ..] => {
-            Some(plain_text(&bytes).into_owned()).filter(|text| !text.contains(char::REPLACEMENT_CHARACTER))
-        }
-        _ => String::from_utf8(bytes).ok(),
-    };
-    text.ok_or_else(|| io::Error::new(io::ErrorKind::InvalidData, "expected text in UTF-8 or UTF-16"))
+    String::from_utf8(bytes).or_else(|error| Ok(plain_text(error.as_bytes())?.into_owned()))
 }
 
 /// The passphrase that a home needs: the given one, or the user's answer if the key file is

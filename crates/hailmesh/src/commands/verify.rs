@@ -55,7 +55,7 @@ impl<'de> Deserialize<'de> for Part {
 impl ProofFile {
     /// Bytes that do not begin like a JSON object count as a receipt or evidence alone.
     fn new(bytes: Vec<u8>) -> Result<Self, Refuted> {
-        let text = plain_text(&bytes);
+        let text = plain_text(&bytes).unwrap_or_default();
         if !text.trim_start().starts_with('{') {
             return Ok(Self { receipt: Part(bytes), payment: None, change: None, correction: None });
         }

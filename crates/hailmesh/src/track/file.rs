@@ -24,7 +24,13 @@ const DEPTH_MAX: usize = 100;
 
 pub(super) fn read(path: &Path) -> Result<Lines, String> {
     let bytes = read_within(path, FILE_LIMIT).map_err(|error| error.to_string())?;
-    let text = plain_text(&bytes);
+    let text = match (plain_text(&bytes), foreign(&bytes)) {
+        (Ok(text), _) => text,
+        // XML may declare another encoding. That changes only names, which are not read.
+        (Err(_), _) if bytes.starts_with(b"<?xml") => String::from_utf8_lossy(&bytes),
+        (Err(error), None) => return Err(format!("{}; {error}", refusal(None))),
+        (Err(_), found) => return Err(refusal(found)),
+    };
     let start = text.trim_start();
     let mut points = Points::default();
     if start.starts_with('<') {

@@ -86,13 +86,13 @@ fn files_are_read_as_programs_write_them() {
     ] {
         let text = text.replace(old, new);
         assert!(is_corner(&read(&text)), "{text}");
-        for (encoding, mark) in [("le", true), ("le", false), ("be", true), ("be", false)] {
-            let marked = if mark { format!("\u{feff}{text}") } else { text.clone() };
+        for encoding in ["le", "be"] {
+            let marked = format!("\u{feff}{text}");
             let units = marked.encode_utf16();
             let bytes: Vec<u8> = units
                 .flat_map(|unit| if encoding == "le" { unit.to_le_bytes() } else { unit.to_be_bytes() })
                 .collect();
-            assert!(is_corner(&read_bytes(&bytes, None, None).unwrap()), "UTF-16{encoding}, mark: {mark}");
+            assert!(is_corner(&read_bytes(&bytes, None, None).unwrap()), "UTF-16{encoding}");
         }
     }
     let planned = gpx(&["<trk><trkseg/></trk><rte><rtept lat='1' lon='1'/></rte>".to_owned()]);

@@ -20,7 +20,10 @@ pub(super) fn read(
 ) -> Result<Option<(layers::File, WrittenPeriods)>, ConfigError> {
     let path = named.map_or_else(|| home.join(crate::native::home::CONFIG_FILE), Path::to_path_buf);
     match std::fs::File::open(&path).and_then(|file| FILE_LIMIT.read(file)) {
-        Ok(bytes) => parse(path, &plain_text(&bytes)).map(Some),
+        Ok(bytes) => match plain_text(&bytes) {
+            Ok(text) => parse(path, &text).map(Some),
+            Err(error) => Err(ConfigError::Syntax { path, message: error.to_string() }),
+        },
         Err(error) if named.is_none() && error.kind() == io::ErrorKind::NotFound => Ok(None),
         Err(source) => Err(ConfigError::Unreadable { path, source }),
     }
@@ -37,9 +40,6 @@ fn parse(path: PathBuf, text: &str) -> Result<(layers::File, WrittenPeriods), Co
         let message = format!("line {}: {what}: {line:?}", before.matches('\n').count() + 1);
         ConfigError::Syntax { path: path.clone(), message }
     };
-    if let Some(at) = text.find(char::REPLACEMENT_CHARACTER) {
-        return Err(refuse(at, "a letter cannot be read; save the file as UTF-8"));
-    }
     let mut table: toml::Table = toml::from_str(text)
         .map_err(|error| refuse(error.span().map_or(0, |span| span.start), error.message()))?;
     keep_prices_as_written(&mut table, text);

@@ -6,7 +6,7 @@ mod message;
 use std::path::Path;
 
 use hailmesh_node::home::read_within;
-use hailmesh_types::{FileLimit, NetworkName, is_utf16, plain_text};
+use hailmesh_types::{FileLimit, NetworkName, plain_text};
 use hailmesh_wire::{NetworkId, Receipt};
 use serde_json::{Value, json};
 
@@ -61,14 +61,13 @@ fn read(input: &str) -> Result<Vec<u8>, Failure> {
     }
     let bytes =
         read_within(path, FILE_LIMIT).map_err(|error| Failure::failed(format!("{start}: {error}")))?;
-    let text = plain_text(&bytes);
-    let is_text = (is_utf16(&bytes) || std::str::from_utf8(&bytes).is_ok())
-        && !text.contains(|c: char| c.is_control() && !c.is_whitespace());
-    match from_hex(&text) {
-        Err(why) if is_text && !bytes.is_empty() => {
-            Err(Failure::new(Exit::VerifyFailed, format!("{start}: the text is not hexadecimal: {why}")))
-        }
-        decoded => Ok(decoded.unwrap_or(bytes)),
+    let is_text =
+        |text: &str| !text.is_empty() && !text.contains(|c: char| c.is_control() && !c.is_whitespace());
+    match plain_text(&bytes) {
+        Ok(text) if is_text(&text) => from_hex(&text).map_err(|why| {
+            Failure::new(Exit::VerifyFailed, format!("{start}: the text is not hexadecimal: {why}"))
+        }),
+        _ => Ok(bytes),
     }
 }
 

@@ -43,7 +43,8 @@ impl Folder {
     pub(super) fn create(path: &Path) -> Result<Self, Failure> {
         fs::create_dir_all(path).map_err(|error| unwritable(path, &error))?;
         let earlier = read_within(&path.join(REPORT_FILE), REPORT_LIMIT);
-        let has_report = earlier.is_ok_and(|bytes| Report::from_json(&plain_text(&bytes)).is_ok());
+        let has_report =
+            earlier.is_ok_and(|bytes| plain_text(&bytes).is_ok_and(|text| Report::from_json(&text).is_ok()));
         Ok(Self { path: path.to_owned(), has_report, drafts: Vec::new() })
     }
 

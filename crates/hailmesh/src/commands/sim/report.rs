@@ -17,8 +17,8 @@ pub(super) fn run(args: &SimReportArgs, out: Output) -> Result<Exit, Failure> {
             .hint("`hailmesh sim run SCENARIO --out DIR` writes a report.json")
     })?;
     crate::output::file::protect(&path);
-    let text = plain_text(&bytes);
     let bad = |error: String| Failure::new(Exit::BadConfig, format!("{}: {error}", path.display()));
+    let text = plain_text(&bytes).map_err(|error| bad(error.to_string()))?;
     let report = Report::from_json(&text).map_err(|error| bad(error.to_string()))?;
     let drivers: RunDetails = serde_json::from_str(&text).map_err(|error| {
         bad(format!(

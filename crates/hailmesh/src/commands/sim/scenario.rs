@@ -180,9 +180,13 @@ impl Town {
 }
 
 fn description(path: &Path, shown: &str) -> Result<Description, Failure> {
-    let bytes = read_within(path, DESCRIPTION_LIMIT)
-        .map_err(|error| Failure::new(Exit::BadConfig, format!("{shown}: {error}")))?;
-    Description::from_toml(shown, &plain_text(&bytes)).map_err(bad)
+    Description::from_toml(shown, &description_text(path, shown)?).map_err(bad)
+}
+
+fn description_text(path: &Path, shown: &str) -> Result<String, Failure> {
+    read_within(path, DESCRIPTION_LIMIT)
+        .and_then(|bytes| Ok(plain_text(&bytes)?.into_owned()))
+        .map_err(|error| Failure::new(Exit::BadConfig, format!("{shown}: {error}")))
 }
 
 /// The prices that a scenario's file names. A pipe can be read only once, and names none.
@@ -200,8 +204,7 @@ pub(super) fn periods(name: &str, currency: Currency) -> Result<Vec<Period>, Fai
         return Ok(Vec::new());
     }
     let refuse = |why: String| Failure::new(Exit::BadConfig, format!("{name}: {why}"));
-    let bytes = read_within(&expand_home(Path::new(name)), DESCRIPTION_LIMIT)
-        .map_err(|error| refuse(error.to_string()))?;
+    let text = description_text(&expand_home(Path::new(name)), name)?;
     let price = |_: &str, text: &str| {
         let sum = Money::read(text, Some(currency)).map_err(|error| error.to_string())?;
         u32::try_from(sum.amount.minor())
@@ -209,9 +212,7 @@ pub(super) fn periods(name: &str, currency: Currency) -> Result<Vec<Period>, Fai
             .filter(|_| sum.currency == currency)
             .ok_or(format!("expected a price in {currency}"))
     };
-    WrittenPeriods::of_scenario(&plain_text(&bytes))
-        .and_then(|written| written.read_with(price))
-        .map_err(refuse)
+    WrittenPeriods::of_scenario(&text).and_then(|written| written.read_with(price)).map_err(refuse)
 }
 
 fn described(path: &Path, shown: &str, wanted: &Wanted<'_>) -> Result<Reading, Failure> {

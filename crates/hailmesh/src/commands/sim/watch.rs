@@ -6,8 +6,9 @@ use std::path::Path;
 use axum::Router;
 use axum::http::header;
 use axum::routing::get;
-use hailmesh_node::home::read_within;
-use hailmesh_types::{FileLimit, is_utf16, plain_text};
+use encoding_rs_io::DecodeReaderBytes;
+use hailmesh_node::home::open_within;
+use hailmesh_types::FileLimit;
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 
@@ -53,13 +54,7 @@ pub(super) async fn run(args: &SimWatchArgs, out: Output) -> Result<Exit, Failur
 
 /// A replay in UTF-8.
 fn read(path: &Path) -> io::Result<Vec<u8>> {
-    let mut bytes = read_within(path, REPLAY_LIMIT)?;
-    // Decoding can multiply the size of a binary file, so only a file that begins like a replay is decoded.
-    let start = &bytes[..bytes.len().min(64)];
-    let is_marked = is_utf16(start) || start.starts_with("\u{feff}".as_bytes());
-    if is_marked && plain_text(start).trim_start().starts_with('{') {
-        bytes = plain_text(&bytes).into_owned().into_bytes();
-    }
+    let bytes = REPLAY_LIMIT.read(DecodeReaderBytes::new(open_within(path, REPLAY_LIMIT)?))?;
     match serde_json::from_slice::<RequiredFields>(&bytes) {
         Ok(_) => Ok(bytes),
         Err(error) => Err(io::Error::new(io::ErrorKind::InvalidData, format!("this is no replay: {error}"))),

@@ -210,7 +210,11 @@ impl From<EncodingError> for io::Error {
 /// # Errors
 /// When some bytes are no character, or are the null character, as in UTF-16 without its mark.
 pub fn plain_text(bytes: &[u8]) -> Result<Cow<'_, str>, EncodingError> {
+    #[cfg(not(target_family = "wasm"))]
     let (text, _, is_malformed) = encoding_rs::UTF_8.decode(bytes);
+    // A browser reads only what its node has written, and the library's tables would add 125 kB to its download.
+    #[cfg(target_family = "wasm")]
+    let (text, is_malformed) = (String::from_utf8_lossy(bytes), str::from_utf8(bytes).is_err());
     match text.find(if is_malformed { char::REPLACEMENT_CHARACTER } else { '\0' }) {
         Some(at) => Err(EncodingError { line: text[..at].matches('\n').count() + 1 }),
         None => Ok(text),

@@ -238,7 +238,7 @@ async fn bad_addresses(server: &Server) {
         assert!(matches!(error, Error::Unavailable { .. }), "{error}");
         assert!(!format!("{error} {error:?}").contains("geheim"), "{error}");
     }
-    let url: StoreUrl = "postgres://u:geheim@host:notaport/x".parse().expect("the form of an address");
+    let url: StoreUrl = "postgres://u:geheim@127.0.0.1:99999/x".parse().expect("the form of an address");
     let error = Store::open(&url, &key(1), quick).await.expect_err("no address");
     assert!(matches!(error, Error::BadUrl { .. }), "{error}");
     assert!(!format!("{error} {error:?}").contains("geheim"), "{error}");

@@ -58,7 +58,7 @@ pub enum Error {
         what: String,
     },
     /// The text is not the address of a store.
-    #[error("store {value:?}: {detail}; expected sqlite:PATH, postgres://… or memory")]
+    #[error("store {value:?}: {detail}")]
     BadUrl {
         /// The address, without its password.
         value: String,

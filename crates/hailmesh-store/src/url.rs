@@ -8,6 +8,10 @@ use hailmesh_types::Private;
 
 use crate::Error;
 
+/// The parameters of a Postgres address whose values are names, paths or free text.
+const TEXT_PARAMETERS: [&str; 9] =
+    ["application_name", "dbname", "host", "options", "password", "sslcert", "sslkey", "sslrootcert", "user"];
+
 /// The address of a store: `sqlite:PATH`, `postgres://…` or `memory`.
 ///
 /// `Display` and `Debug` hide the password of a Postgres address.
@@ -27,21 +31,28 @@ impl FromStr for StoreUrl {
 
     fn from_str(text: &str) -> Result<Self, Error> {
         let bad = |detail: &str| Error::BadUrl { value: redacted(text), detail: detail.to_owned() };
+        let unknown = |detail| bad(&format!("{detail}; expected sqlite:PATH, postgres://… or memory"));
         if text == "memory" {
             return Ok(Self::Memory);
         }
         if text.starts_with("postgres://") || text.starts_with("postgresql://") {
+            if !is_well_formed(text) {
+                return Err(bad(
+                    "the address cannot be read. Percent-encode the signs in its password, such as %3F for ?, \
+                     or give the password in PGPASSWORD",
+                ));
+            }
             return Ok(Self::Postgres(Private(text.to_owned())));
         }
         let Some(path) = text.strip_prefix("sqlite:") else {
-            return Err(bad("unknown kind of store"));
+            return Err(unknown("unknown kind of store"));
         };
         // `sqlite:///var/x` is the same file as `sqlite:/var/x`.
         let path = if path.starts_with("///") { &path[2..] } else { path };
         match path {
-            "" => Err(bad("no path given")),
-            ":memory:" | "::memory:" => Err(bad("write memory for a journal in memory")),
-            _ if path.contains('\0') => Err(bad("a path cannot hold a zero byte")),
+            "" => Err(unknown("no path given")),
+            ":memory:" | "::memory:" => Err(unknown("write memory for a journal in memory")),
+            _ if path.contains('\0') => Err(unknown("a path cannot hold a zero byte")),
             _ => Ok(Self::Sqlite(PathBuf::from(path))),
         }
     }
@@ -78,14 +89,43 @@ impl fmt::Debug for StoreUrl {
     }
 }
 
-/// A URL with `***` in place of each password, in the authority or in a parameter. If the
-/// text has an unknown form and may hold a password, all of it is replaced.
+/// The names and values in the query of a URL.
+pub(crate) fn parameters(url: &str) -> impl Iterator<Item = (&str, Option<&str>)> {
+    let query = url.split_once('?').map_or("", |(_, query)| query);
+    let parts = query.split('&').filter(|part| !part.is_empty());
+    parts.map(|part| part.split_once('=').map_or((part, None), |(name, value)| (name, Some(value))))
+}
+
+/// Whether no part of a password has strayed into the port, path, query or fragment of a URL. That happens to a pasted
+/// password with one of `/?#&`, and the result may still be a valid URL, as in `postgres://user:123?abc@host`.
+fn is_well_formed(url: &str) -> bool {
+    let Some((_, rest)) = url.split_once("://") else { return false };
+    let place = rest.split_once('?').map_or(rest, |(place, _)| place);
+    let (authority, path) = place.split_once('/').unwrap_or((place, ""));
+    let host = authority.rsplit_once('@').map_or(authority, |(_, host)| host);
+    let port = host.rsplit_once(':').map(|(_, port)| port).filter(|_| !host.ends_with(']'));
+    let is_parameter = |(name, value): (&str, Option<&str>)| {
+        !name.contains('@')
+            && value.is_some_and(|value| !value.contains('@') || TEXT_PARAMETERS.contains(&name))
+    };
+    port.is_none_or(|port| port.bytes().all(|byte| byte.is_ascii_digit()))
+        && !path.contains('@')
+        && !url.contains('#')
+        && parameters(url).all(is_parameter)
+}
+
+/// A URL with `***` in place of each password, in the authority or in a parameter. Of a text that has an unknown form
+/// and may hold a password, only the scheme stays.
 pub(crate) fn redacted(url: &str) -> String {
     let Some((scheme, rest)) = url.split_once("://") else {
-        return url.to_owned();
+        let may_have_password = url.contains('@') || url.to_ascii_lowercase().contains("password");
+        return if may_have_password { "…" } else { url }.to_owned();
     };
+    if !is_well_formed(url) {
+        return format!("{scheme}://…");
+    }
     let (place, query) = rest.split_once('?').map_or((rest, None), |(place, query)| (place, Some(query)));
-    // A password may hold an unescaped '/' or '@' by mistake: the last '@' counts.
+    // A password may hold an unescaped '@': the last one counts.
     let place = match place.rsplit_once('@') {
         Some((user, host)) => match user.split_once(':') {
             Some((name, _)) => format!("{name}:***@{host}"),
@@ -133,7 +173,9 @@ mod tests {
     fn passwords_are_hidden() {
         for (url, shown) in [
             ("postgres://u:geheim@h/d", "postgres://u:***@h/d"),
-            ("postgres://u:ge/he@im:x@h:1/d?sslmode=require", "postgres://u:***@h:1/d?sslmode=require"),
+            ("postgres://u:gehe@im:x@h:1/d?sslmode=require", "postgres://u:***@h:1/d?sslmode=require"),
+            ("postgres://u:ge%3Fheim@[::1]/d", "postgres://u:***@[::1]/d"),
+            ("postgres://h:1/d?user=u@h&password=ge@heim", "postgres://h:1/d?user=u@h&password=***"),
             ("postgres://h/d?user=u&password=geheim", "postgres://h/d?user=u&password=***"),
             ("postgres://u@h/d", "postgres://u@h/d"),
         ] {
@@ -142,7 +184,22 @@ mod tests {
             assert_eq!(format!("{parsed:?}"), shown);
             assert_eq!(parsed.without_password(), shown.replace(":***", "").replace("&password=***", ""));
         }
-        let error = "mysql://u:geheim@h/d".parse::<StoreUrl>().expect_err("refused").to_string();
-        assert!(!error.contains("geheim"), "{error}");
+        for other in ["mysql://u:geheim@h/d", "u:geheim@h/d", "host=h password=geheim"] {
+            let error = other.parse::<StoreUrl>().expect_err("refused").to_string();
+            assert!(!error.contains("geheim"), "{error}");
+        }
+    }
+
+    #[test]
+    fn a_password_that_breaks_the_address_is_refused_and_not_shown() {
+        let in_authority =
+            ["Tr0ub?dor", "123?dor", "123?dor=x", "?dor", "123/dor", "123#dor", "a@b?dor", "a@b/dor"]
+                .map(|password| format!("postgres://u:{password}@h/d"));
+        let in_query = ["a&dor", "a#dor"].map(|password| format!("postgres://h/d?password={password}"));
+        for address in in_authority.into_iter().chain(in_query) {
+            let error = address.parse::<StoreUrl>().expect_err(&address).to_string();
+            assert!(error.starts_with("store \"postgres://…\"") && error.contains("%3F"), "{error}");
+            assert_eq!(StoreUrl::Postgres(Private(address)).to_string(), "postgres://…");
+        }
     }
 }

@@ -7,7 +7,7 @@ use std::path::Path;
 use hailmesh_market::trust::certificates::Level;
 use hailmesh_market::{Config as MarketConfig, ConfigError as MarketConfigError, DriverProfile};
 use hailmesh_net::Multiaddr;
-use hailmesh_store::Options;
+use hailmesh_store::{Options, StoreUrl};
 use hailmesh_types::{
     Amount, Cell, Duration, Features, GeoError, GeoPoint, Money, NetworkName, PublicKey, Resolution, Seats,
     Text, TextError, visible,
@@ -112,8 +112,11 @@ impl Settings {
         }
         if let Some(url) = &self.store.url {
             let known = ["sqlite:", "postgres://", "postgresql://"];
-            if url != "memory" && !known.iter().any(|scheme| url.starts_with(scheme)) {
-                return Err(ValueError::new("store.url", url, "sqlite:PATH, postgres://… or memory"));
+            // Unlike the setting, the store's error holds no password.
+            if !known.iter().any(|scheme| url.starts_with(scheme))
+                && let Err(hailmesh_store::Error::BadUrl { value, .. }) = url.parse::<StoreUrl>()
+            {
+                return Err(ValueError::new("store.url", value, "sqlite:PATH, postgres://… or memory"));
             }
         }
         Ok(())

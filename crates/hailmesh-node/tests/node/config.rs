@@ -141,7 +141,7 @@ fn impossible_values_name_key_value_range_and_origin() {
         ("HAILMESH_NETWORK__ISSUERS", "abc", ["network.issuers", "abc", "64 hexadecimal"]),
         ("HAILMESH_NETWORK__MDNS", "perhaps", ["network.mdns", "perhaps", "true or false"]),
         ("HAILMESH_API__ADDR", "localhost", ["api.addr", "localhost", "IP:PORT"]),
-        ("HAILMESH_STORE__URL", "mysql://x", ["store.url", "mysql://x", "postgres"]),
+        ("HAILMESH_STORE__URL", "mysql://u:secret@x", ["store.url", "mysql://u:***@x", "postgres"]),
         ("HAILMESH_TIMERS__HOLD_MS", "100", ["timers.hold_ms", "100", "2000 to 20000"]),
         ("HAILMESH_TIMERS__HEDGE_MAX", "9", ["timers.hedge_max", "9", "1 to 5"]),
         ("HAILMESH_POLICY__SPEED_KMH", "0", ["policy.speed_kmh", "0", "1 to 200"]),

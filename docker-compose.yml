@@ -139,7 +139,7 @@ services:
       SHOW_START: "1"
       HAILMESH_DRIVER__AT: 40.7527,-73.9772
       HAILMESH_DRIVER__VEHICLE__PLATE: HM-3
-      HAILMESH_STORE__URL: postgres://hailmesh:${POSTGRES_PASSWORD:-only-inside-this-compose-network}@postgres:5432/hailmesh
+      HAILMESH_STORE__URL: postgres://hailmesh:${POSTGRES_PASSWORD:-only-inside-this-compose-network}@postgres:5432/hailmesh?sslmode=disable
       HAILMESH_API__ADDR: 127.0.0.1:7783
       HAILMESH_API__ALLOW_HOSTS: driver-3:7783
       TOKEN_NAME: driver-3

@@ -106,8 +106,12 @@ fn first_start(internet: &Internet) -> Node {
 }
 
 fn start(internet: &Internet) -> Node {
+    start_with(internet, "ssl=on")
+}
+
+fn start_with(internet: &Internet, setting: &str) -> Node {
     let mut command = postgres(internet, "postgres");
-    command.args(["-h", SERVER_IP, "-k", "", "-c", "ssl=on", "-c", "shared_buffers=16MB"]);
+    command.args(["-h", SERVER_IP, "-k", "", "-c", setting, "-c", "shared_buffers=16MB"]);
     let server = Node::spawn(command);
     server.wait_line("ready to accept connections");
     server
@@ -181,4 +185,34 @@ fn a_ride_goes_on_after_all_packets_were_dropped_for_5_to_60_seconds() {
             scope.spawn(move || outage(seconds, has_tls));
         }
     });
+}
+
+#[test]
+#[cfg_attr(any(lacks = "initdb", lacks = "routers"), ignore = "needs Postgres, user namespaces, ip and nft")]
+fn a_server_on_another_machine_gets_no_key_unless_it_is_verified_or_the_user_waives_that() {
+    let mut internet = Internet::new("database-tls", "line database 1; line driver 2");
+    let server = first_start(&internet);
+    let certificate = text(&internet.place.path("files/server.crt"));
+    let other = rcgen::generate_simple_self_signed([SERVER_IP.to_owned()]).expect("a certificate");
+    let other_certificate = text(&internet.place.path("other.crt"));
+    fs::write(&other_certificate, other.cert.pem()).expect("written");
+    let url = |query: &str| format!("postgres://hailmesh@{SERVER_IP}/postgres{query}");
+    internet.go_to("driver");
+    let refusal = |query: &str| internet.place.refused(1, &["rider", "--store", &url(query)]);
+    // Each address leads to the same journal.
+    let starts = |query: &str| {
+        assert_eq!(internet.place.node(&["rider", "--store", &url(query)]).terminate(), Some(0));
+    };
+    for query in [String::new(), format!("?sslmode=require&sslrootcert={other_certificate}")] {
+        let refusal = refusal(&query);
+        assert!(refusal.contains("name its issuer with sslrootcert=FILE"), "{refusal}");
+    }
+    starts(&format!("?sslrootcert={certificate}"));
+
+    server.interrupt();
+    let server = start_with(&internet, "ssl=off");
+    let refusal = refusal("");
+    assert!(refusal.contains("add sslmode=disable"), "{refusal}");
+    starts("?sslmode=disable");
+    server.interrupt();
 }

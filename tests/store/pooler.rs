@@ -55,11 +55,22 @@ async fn fill(url: &str) {
 }
 
 #[test]
-fn only_verify_full_verifies_the_server() {
+fn a_server_beyond_loopback_or_with_a_named_issuer_is_verified() {
     for (address, tls) in [
         ("postgres://db.example/d?sslmode=allow", Some(Tls::Off)),
         ("postgres://db.example/d?sslmode=prefer", Some(Tls::Optional)),
-        ("postgres://db.example/d?sslmode=require&sslrootcert=ca.pem", Some(Tls::Unverified)),
+        ("postgres://db.example/d", Some(Tls::Verified)),
+        ("postgres://192.0.2.1/d", Some(Tls::Verified)),
+        ("postgres://localhost/d?host=db.example", Some(Tls::Verified)),
+        ("postgres://localhost/d?hostaddr=192.0.2.1", Some(Tls::Verified)),
+        ("postgres://localhost/d", Some(Tls::Optional)),
+        ("postgres://127.0.0.1/d", Some(Tls::Optional)),
+        ("postgres://[::1]/d", Some(Tls::Optional)),
+        ("postgres://localhost/d?sslrootcert=ca.pem", Some(Tls::Verified)),
+        ("postgres://db.example/d?sslmode=disable", Some(Tls::Off)),
+        ("postgres://db.example/d?sslmode=disable&sslrootcert=ca.pem", None),
+        ("postgres://db.example/d?sslmode=require", Some(Tls::Unverified)),
+        ("postgres://db.example/d?sslmode=require&sslrootcert=ca.pem", Some(Tls::Verified)),
         ("postgres://db.example/d?sslmode=verify-ca", Some(Tls::IssuerVerified)),
         ("postgres://db.example/d?sslmode=verify-full", Some(Tls::Verified)),
         ("postgres://localhost/d?host=/run/postgresql", None),

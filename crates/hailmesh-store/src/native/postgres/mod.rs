@@ -5,27 +5,28 @@
 //! the table, but the server may keep old row versions and logs for a while. If that
 //! matters, use SQLite.
 
+mod address;
 mod pooler;
 
 use std::future::Future;
 use std::hash::{BuildHasher as _, RandomState};
-use std::str::FromStr;
 use std::sync::LazyLock;
 use std::time::Duration;
 
-use sqlx::postgres::{PgArguments, PgConnectOptions, PgConnection, PgRow, PgSslMode};
+use sqlx::postgres::{PgArguments, PgConnectOptions, PgConnection, PgRow};
 use sqlx::query::Query;
 use sqlx::{
     AssertSqlSafe, Column, ConnectOptions, Executor, Postgres as Dialect, Row as _, TypeInfo, ValueRef,
 };
 
+pub(crate) use self::address::tls;
 use crate::native::archive::Tables;
 use crate::native::migrations::{self, Migrations};
 use crate::native::sql::{
     self, Backend, Cell, Connection, Execute, Format, Row, Script, Value, first_release,
 };
 use crate::native::sqlite::migration_failure;
-use crate::{Condition, Error, Inspection, Reply, StoreUrl, Tls};
+use crate::{Condition, Error, Inspection, Reply, StoreUrl};
 
 /// How long a process that has ended may still hold the lock.
 const LOCK_TIMEOUT: Duration = Duration::from_secs(1);
@@ -35,21 +36,6 @@ const LOCK_RETRY_DELAY: Duration = Duration::from_millis(50);
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
 
 static MIGRATIONS: LazyLock<Migrations> = LazyLock::new(migrations::postgres);
-
-/// How a connection to this address is protected; none for a Unix socket.
-pub(crate) fn tls(address: &str) -> Option<Tls> {
-    let options = PgConnectOptions::from_str(address).ok()?;
-    if options.get_socket().is_some() || options.get_host().starts_with('/') {
-        return None;
-    }
-    Some(match options.get_ssl_mode() {
-        PgSslMode::Disable | PgSslMode::Allow => Tls::Off,
-        PgSslMode::Prefer => Tls::Optional,
-        PgSslMode::Require => Tls::Unverified,
-        PgSslMode::VerifyCa => Tls::IssuerVerified,
-        PgSslMode::VerifyFull => Tls::Verified,
-    })
-}
 
 /// A server, and the schema of one identity on it.
 pub(crate) struct Postgres {
@@ -75,10 +61,8 @@ impl Postgres {
         timeout: Duration,
     ) -> Result<Self, Error> {
         let what = url.to_string();
-        // The parser may quote the URL in its message, including the password.
-        let detail = "the address cannot be read".to_owned();
-        let options = PgConnectOptions::from_str(address)
-            .map_err(|_| Error::BadUrl { value: what.clone(), detail })?
+        let options = address::options(address)
+            .map_err(|detail| Error::BadUrl { value: what.clone(), detail: detail.to_owned() })?
             .application_name("hailmesh")
             // PgBouncer refuses this parameter, and the journal holds no floats.
             .extra_float_digits(None)
@@ -130,7 +114,13 @@ impl Postgres {
 
     /// A new connection, which has sent no statement yet.
     async fn dial(&self, timeout: Duration) -> Result<Session, Error> {
-        let connected = async { self.options.connect().await.map_err(|error| failure(&self.what, &error)) };
+        let refused = |error| match address::tls_remedy(&error) {
+            Some(remedy) => {
+                Error::Unavailable { what: self.what.clone(), detail: format!("{error}. {remedy}") }
+            }
+            None => failure(&self.what, &error),
+        };
+        let connected = async { self.options.connect().await.map_err(refused) };
         let connection = within(timeout, &self.what, connected).await?;
         Ok(Session { connection, what: self.what.clone(), timeout, locked_by: None })
     }

@@ -6,6 +6,7 @@ use std::time::{Duration, UNIX_EPOCH};
 use hailmesh_market::codes::Refusal;
 use hailmesh_market::journal::{Bound, Record, RideId};
 use hailmesh_market::{Event, RideView};
+use hailmesh_node::clock::Clock;
 use hailmesh_node::config::Settings;
 use hailmesh_node::contacts::{CONTACTS_KEPT, EndedRides, Retention};
 use hailmesh_node::home::Home;
@@ -22,6 +23,11 @@ use crate::sample::{id, key, key_record, ride, slot};
 const DAY: Duration = Duration::from_secs(24 * 3_600);
 
 async fn start(home: &Path, role: Role, retention: Option<Retention>) -> NodeHandle {
+    start_after(Duration::ZERO, home, role, retention).await
+}
+
+/// Starts a node as if this time had passed.
+async fn start_after(time: Duration, home: &Path, role: Role, retention: Option<Retention>) -> NodeHandle {
     let mut settings = Settings::default();
     settings.network.name = "fixture".to_owned();
     settings.network.listen = vec!["/ip4/127.0.0.1/tcp/0".to_owned()];
@@ -31,7 +37,8 @@ async fn start(home: &Path, role: Role, retention: Option<Retention>) -> NodeHan
     let identity = IdentityKey::load(&home, None).expect("a key");
     let config =
         NodeConfig { role: Some(role), settings, home: Some(home), identity, registry: Default::default() };
-    Node::start(config).await.expect("started").0
+    let clock = Clock::with_offset(time.as_millis().try_into().expect("small"));
+    Node::start_with_clock(config, clock).await.expect("started").0
 }
 
 /// A new home of a driver whose rides 0, 1 … ended so long ago.
@@ -111,11 +118,26 @@ async fn a_running_node_forgets_when_the_period_is_over() {
 }
 
 #[tokio::test]
-async fn a_released_home_forgets_only_at_its_users_word() {
+async fn a_home_of_the_first_releases_forgets_thirty_days_after_its_upgrade() {
+    for release in [FIRST, SECOND] {
+        let home = Released::unpack(release, "driver");
+        // The upgrade comes long after the rides.
+        for (days, is_kept) in [(100, true), (129, true), (131, false)] {
+            let node = start_after(days * DAY, &home.home(), Role::Driver, None).await;
+            assert_eq!(node.retention(), Retention::Limited(CONTACTS_KEPT));
+            let rides = node.rides_page(None, 10).await.expect("listed").items;
+            let oldest = rides.last().expect("rides").ride;
+            assert_eq!(view(&node, oldest).await.contact.is_some(), is_kept, "day {days}");
+            node.shutdown().await;
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_released_home_forgets_at_its_users_word() {
     for (release, role) in [(FIRST, Role::Driver), (SECOND, Role::Rider)] {
         let home = Released::unpack(release, role.name());
         let node = start(&home.home(), role, None).await;
-        assert_eq!(node.retention(), Retention::Unlimited);
         let rides = node.rides_page(None, 10).await.expect("listed").items;
         let (open, ended) = rides.split_first().expect("rides");
         let refused = node.erase_contacts(EndedRides::One(ride(1))).await;

@@ -5,8 +5,8 @@ use std::fs;
 use std::path::Path;
 
 use hailmesh_market::journal::{Bound, Record};
-use hailmesh_store::{CONTACTS_KEPT, Condition, Error, Options, Store, StoreUrl};
-use hailmesh_types::{Amount, Role};
+use hailmesh_store::{Condition, Error, Options, Store, StoreUrl};
+use hailmesh_types::{Amount, Role, Timestamp};
 use sqlx::migrate::{Migration, MigrationType, Migrator};
 use sqlx::{AssertSqlSafe, Connection, PgConnection, SqlSafeStr};
 
@@ -25,6 +25,10 @@ async fn condition(url: &StoreUrl, home: &Released) -> Result<Condition, Error> 
     Store::inspect(url, Some(&home.identity()), Options::default()).await.map(|found| found.condition)
 }
 
+fn day(number: u64) -> Timestamp {
+    Timestamp::from_millis(Timestamp::MIN.as_millis() + number * 86_400_000).expect("a time")
+}
+
 async fn takes_the_greatest_fare(store: &Store) {
     let greatest = Bound { fare: Amount::MAX, ..bound(slot(9, 0), Role::Rider) };
     store.append(&[Record::Key(key_record(9, Role::Rider)), Record::Bound(greatest)]).await.expect("stored");
@@ -34,7 +38,7 @@ async fn takes_the_greatest_fare(store: &Store) {
 async fn released_journals_open_whole() {
     let new = Place::sqlite();
     let store = new.open().await;
-    assert_eq!(store.contacts_kept().await, Ok(Some(CONTACTS_KEPT)));
+    assert_eq!(store.contacts_spared_until(day(1)).await, Ok(Timestamp::MIN));
     store.close().await;
     let StoreUrl::Sqlite(new) = &new.url() else { unreachable!("a file") };
     for release in [FIRST, SECOND, THIRD] {
@@ -48,8 +52,11 @@ async fn released_journals_open_whole() {
             store.close().await;
             let store = home.open().await.expect("opened again");
             home.is_whole_in(&store).await;
-            // Journals of the first two releases were made to forget nothing.
-            assert_eq!(store.contacts_kept().await, Ok((release == THIRD).then_some(CONTACTS_KEPT)));
+            // Journals of the first two releases were made to forget nothing. The first clock is years ahead.
+            for (today, until) in [(900, 930), (1, 31), (20, 31), (40, 31)] {
+                let until = if release == THIRD { Timestamp::MIN } else { day(until) };
+                assert_eq!(store.contacts_spared_until(day(today)).await, Ok(until), "day {today}");
+            }
             store.close().await;
             assert_eq!(condition(&home.url(), &home).await, Ok(Condition::Current));
             assert_eq!(query(&home.path(), SCHEMA).await, query(new, SCHEMA).await);
@@ -165,7 +172,7 @@ pub(crate) async fn on_postgres(server: &Server) {
         raw.close().await.expect("closed");
         let store = place.open().await;
         home.is_whole_in(&store).await;
-        assert_eq!(store.contacts_kept().await, Ok(None));
+        assert_eq!(store.contacts_spared_until(day(1)).await, Ok(day(31)));
         takes_the_greatest_fare(&store).await;
         assert!(matches!(condition(&place.url(), &home).await, Err(Error::InUse { .. })));
         store.close().await;

@@ -5,7 +5,7 @@ use std::time::Duration;
 use hailmesh_market::journal::{RideId, SecretPurpose};
 use hailmesh_types::Timestamp;
 
-/// How long a new journal keeps other people's contact details after a ride has ended.
+/// How long other people's contact details stay after a ride has ended, unless the user sets a period.
 pub const CONTACTS_KEPT: Duration = Duration::from_secs(30 * 24 * 3_600);
 
 /// A choice among the rides that have ended. It never includes an open ride.

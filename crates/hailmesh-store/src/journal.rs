@@ -2,15 +2,14 @@
 
 use std::ops::RangeInclusive;
 use std::pin::Pin;
-use std::time::Duration;
 
 use hailmesh_market::journal::{Record, RideId, SlotRef};
-use hailmesh_types::{PeerKey, StatementId};
+use hailmesh_types::{PeerKey, StatementId, Timestamp};
 use tokio::sync::Mutex;
 
 use crate::memory::Memory;
 use crate::orders::{OrderKey, OrderKeys, OrderWrite, StoredOrders};
-use crate::{CONTACTS_KEPT, EndedRides, Error};
+use crate::{EndedRides, Error};
 
 /// The answer of a store.
 pub type Reply<'a, T> = Pin<Box<dyn Future<Output = Result<T, Error>> + Send + 'a>>;
@@ -24,7 +23,6 @@ pub(crate) trait Journal: Send + Sync {
     fn ride(&self, ride: RideId) -> Reply<'_, Vec<Record>>;
     fn requested(&self, requests: RangeInclusive<StatementId>, limit: usize) -> Reply<'_, Vec<RideId>>;
     fn erase_contacts<'a>(&'a self, rides: EndedRides, spared: &'a [RideId]) -> Reply<'a, Vec<RideId>>;
-    fn contacts_kept(&self) -> Reply<'_, Option<Duration>>;
     fn peers(&self) -> Reply<'_, Vec<(PeerKey, String)>>;
     fn remember_peers<'a>(&'a self, peers: &'a [(PeerKey, String)]) -> Reply<'a, ()>;
     fn start_mark(&self) -> Reply<'_, Option<[u8; 32]>>;
@@ -36,6 +34,11 @@ pub(crate) trait Journal: Send + Sync {
     /// Only a database is kept beside a home, and can be another one than the home knows.
     fn order_keys(&self) -> Reply<'_, OrderKeys> {
         Box::pin(async { Ok(OrderKeys::default()) })
+    }
+
+    /// Only a database can come from a release that erased nothing.
+    fn contacts_spared_until(&self, _now: Timestamp) -> Reply<'_, Timestamp> {
+        Box::pin(async { Ok(Timestamp::MIN) })
     }
 
     fn lacks_statement(&self, _: SlotRef, _: StatementId) -> Reply<'_, bool> {
@@ -79,10 +82,6 @@ impl Journal for Mutex<Memory> {
 
     fn erase_contacts<'a>(&'a self, rides: EndedRides, spared: &'a [RideId]) -> Reply<'a, Vec<RideId>> {
         Box::pin(async move { Ok(self.lock().await.erase_contacts(rides, spared)) })
-    }
-
-    fn contacts_kept(&self) -> Reply<'_, Option<Duration>> {
-        Box::pin(async move { Ok(Some(CONTACTS_KEPT)) })
     }
 
     fn peers(&self) -> Reply<'_, Vec<(PeerKey, String)>> {

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use hailmesh_market::journal::{Record, RideId, SlotRef};
-use hailmesh_types::{PeerKey, PublicKey, StatementId};
+use hailmesh_types::{PeerKey, PublicKey, StatementId, Timestamp};
 use hailmesh_wire::SigningKey;
 
 use crate::journal::Journal;
@@ -288,14 +288,14 @@ impl Store {
         self.journal.erase_contacts(rides, spared).await
     }
 
-    /// How long this journal keeps other people's contact details unless its user sets a period:
-    /// [`CONTACTS_KEPT`](crate::CONTACTS_KEPT) if it was created with that default, and none (for ever) if release
-    /// 3337542 or 9cefeb8 created it. The store has no clock, so its caller does the erasing.
+    /// Until when other people's contact details stay whatever their age, unless the user sets a period. Releases
+    /// 3337542 and 9cefeb8 kept them for ever, so their journals get [`CONTACTS_KEPT`](crate::CONTACTS_KEPT) from the
+    /// first such call. For any other journal, the time is past. The store has no clock, so its caller does the erasing.
     ///
     /// # Errors
-    /// As [`Store::load`].
-    pub async fn contacts_kept(&self) -> Result<Option<Duration>, Error> {
-        self.journal.contacts_kept().await
+    /// As [`Store::append`].
+    pub async fn contacts_spared_until(&self, now: Timestamp) -> Result<Timestamp, Error> {
+        self.journal.contacts_spared_until(now).await
     }
 
     /// Addresses of good peers, the most recently good ones first (P15.1).

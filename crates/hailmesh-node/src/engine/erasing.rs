@@ -24,6 +24,8 @@ pub(super) type Erased = (Result<Vec<RideId>, Error>, Option<Reply>);
 /// The erasures of a running node.
 pub(crate) struct Erasing {
     retention: Retention,
+    /// Until when no details expire.
+    spared_until: Timestamp,
     /// When the node last looked for expired contact details. It is a time of the wall clock,
     /// which also runs while the machine sleeps.
     looked: Timestamp,
@@ -33,8 +35,12 @@ pub(crate) struct Erasing {
 }
 
 impl Erasing {
-    pub(crate) fn new(retention: Retention, now: Timestamp) -> Self {
-        Self { retention, looked: now, running: JoinSet::new(), stale: Vec::new() }
+    pub(crate) fn new(retention: Retention, spared_until: Timestamp, now: Timestamp) -> Self {
+        Self { retention, spared_until, looked: now, running: JoinSet::new(), stale: Vec::new() }
+    }
+
+    fn expired(&self, now: Timestamp) -> Option<EndedRides> {
+        self.retention.expired(now).filter(|_| now >= self.spared_until)
     }
 }
 
@@ -42,7 +48,7 @@ impl Engine {
     /// Erases the expired contact details before the node can show them. A failure does not
     /// stop the start, because an open ride may need the node.
     pub(super) async fn erase_at_start(&mut self) {
-        if let Some(rides) = self.erasing.retention.expired(self.clock.now()) {
+        if let Some(rides) = self.erasing.expired(self.clock.now()) {
             let result = self.journal.store().erase_contacts(rides, &self.open_rides()).await;
             self.on_erased((result, None));
         }
@@ -58,7 +64,7 @@ impl Engine {
             return;
         }
         self.erasing.looked = now;
-        if let Some(rides) = self.erasing.retention.expired(now) {
+        if let Some(rides) = self.erasing.expired(now) {
             self.erase(rides, None);
         }
     }

@@ -31,10 +31,16 @@ impl NodeHandle {
         self.ask(|reply| Request::EraseContacts(rides, reply)).await?
     }
 
-    /// The retention period in force: the one that the node was started with, or else the
-    /// default of its journal.
+    /// The retention period in force: the one that the node was started with, or else 30 days.
     #[must_use]
     pub fn retention(&self) -> Retention {
         self.shared.retention
+    }
+
+    /// Until when the retention period erases nothing, because the journal comes from a release that had none.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn contacts_spared_until(&self) -> hailmesh_types::Timestamp {
+        self.shared.contacts_spared_until
     }
 }

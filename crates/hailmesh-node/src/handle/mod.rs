@@ -48,6 +48,7 @@ pub(crate) struct Shared {
     pub(crate) speed_kmh: u16,
     pub(crate) pickup_max: hailmesh_types::Duration,
     pub(crate) retention: Retention,
+    pub(crate) contacts_spared_until: hailmesh_types::Timestamp,
     pub(crate) losses: crate::Losses,
     /// For reading ended rides and orders only.
     pub(crate) journal: Store,

@@ -105,7 +105,7 @@ const PLAIN: &[Key] = &[
     optional(
         "store.forget_contacts_after",
         None,
-        "How long after a ride the node keeps the other person's name, phone, note or vehicle: a period such as 30d or 12h, or never. Default: 30d, or never if one of the first two releases created the journal.",
+        "How long after a ride the node keeps the other person's name, phone, note or vehicle: a period such as 30d or 12h, or never. Default: 30d.",
         "\"30d\"",
     ),
     key("api.addr", Some("--api"), "Where the local API listens, IP:PORT; port 0 takes a free one."),

@@ -8,7 +8,7 @@ use hailmesh_market::{Action, Marketplace, NetworkPath, Record, Role};
 use hailmesh_net as net;
 use hailmesh_rt::JoinHandle;
 use hailmesh_store::{Store, StoreUrl};
-use hailmesh_types::{PeerKey, Private};
+use hailmesh_types::{PeerKey, Private, Timestamp};
 use hailmesh_wire::Ed25519;
 use hailmesh_wire::limits::RELAY_TOPICS_MAX;
 use prometheus_client::registry::Registry;
@@ -16,7 +16,7 @@ use tokio::sync::{mpsc, watch};
 use zeroize::Zeroizing;
 
 use crate::clock::Clock;
-use crate::contacts::Retention;
+use crate::contacts::{CONTACTS_KEPT, Retention};
 use crate::engine::fail_point::FailPoints;
 use crate::engine::journal::{Journal, spawn_writer};
 use crate::engine::proof_of_work::spawn_worker;
@@ -361,12 +361,12 @@ impl Opening<'_> {
             );
         }
         let records = journal.store().load().await?;
-        let by_default = journal.store().contacts_kept().await?;
-        let retention = settings
-            .store
-            .retention()?
-            .or(by_default.map(Retention::Limited))
-            .unwrap_or(Retention::Unlimited);
+        let (retention, contacts_spared_until) = match settings.store.retention()? {
+            Some(retention) => (retention, Timestamp::MIN),
+            None => {
+                (Retention::Limited(CONTACTS_KEPT), journal.store().contacts_spared_until(clock.now()).await?)
+            }
+        };
         // A relay keeps its transport key, so that others find it again; it has no rides
         // that the key could link.
         let own_seed = match role {
@@ -438,6 +438,7 @@ impl Opening<'_> {
             speed_kmh: market_config.speed_kmh,
             pickup_max: market_config.pickup_max,
             retention,
+            contacts_spared_until,
             losses: Losses::default(),
             journal: journal.store().clone(),
             signatures,
@@ -459,7 +460,7 @@ impl Opening<'_> {
             work,
             work_done,
             queue,
-            erasing: Erasing::new(retention, now),
+            erasing: Erasing::new(retention, contacts_spared_until, now),
             link,
             mail: role.is_none().then(|| MailService::start(home.cloned(), &mail_seed, registry)),
             mail_relays: std::collections::BTreeSet::new(),

@@ -7,7 +7,6 @@ use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use std::ops::RangeInclusive;
 use std::pin::Pin;
-use std::time::Duration;
 
 use hailmesh_market::journal::{Record, RideId};
 use hailmesh_types::{PeerKey, PublicKey, StatementId};
@@ -16,7 +15,7 @@ use tokio::sync::Mutex;
 use crate::journal::{Journal, Reply};
 use crate::memory::{Memory, OrderTables, Row};
 use crate::orders::{OrderKey, OrderWrite, StoredOrders};
-use crate::{CONTACTS_KEPT, EndedRides, Error};
+use crate::{EndedRides, Error};
 use codec::{decode, encode};
 
 /// The version of the names and values. Version 1 lacks the rows of orders, and has one live slot in a lane.
@@ -195,10 +194,6 @@ impl Journal for Rows {
 
     fn erase_contacts<'a>(&'a self, rides: EndedRides, spared: &'a [RideId]) -> Reply<'a, Vec<RideId>> {
         self.with(move |memory, _| Ok(memory.erase_contacts(rides, spared)))
-    }
-
-    fn contacts_kept(&self) -> Reply<'_, Option<Duration>> {
-        self.with(|_, _| Ok(Some(CONTACTS_KEPT)))
     }
 
     fn peers(&self) -> Reply<'_, Vec<(PeerKey, String)>> {

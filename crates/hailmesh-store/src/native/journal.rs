@@ -2,10 +2,9 @@
 
 use std::ops::RangeInclusive;
 use std::pin::Pin;
-use std::time::Duration;
 
 use hailmesh_market::journal::{Record, RideId, SlotRef};
-use hailmesh_types::{PeerKey, StatementId};
+use hailmesh_types::{PeerKey, StatementId, Timestamp};
 
 use super::sql::{Backend, Database};
 use crate::journal::{Journal, Reply};
@@ -53,8 +52,8 @@ impl<B: Backend> Journal for Database<B> {
         Box::pin(Self::erase_contacts(self, rides, spared))
     }
 
-    fn contacts_kept(&self) -> Reply<'_, Option<Duration>> {
-        Box::pin(Self::contacts_kept(self))
+    fn contacts_spared_until(&self, now: Timestamp) -> Reply<'_, Timestamp> {
+        Box::pin(Self::contacts_spared_until(self, now))
     }
 
     fn peers(&self) -> Reply<'_, Vec<(PeerKey, String)>> {

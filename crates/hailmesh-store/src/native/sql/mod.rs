@@ -13,10 +13,9 @@ mod write;
 
 use std::future::Future;
 use std::ops::RangeInclusive;
-use std::time::Duration;
 
 use hailmesh_market::journal::{Record, RideId, SlotRef};
-use hailmesh_types::{PeerKey, StatementId};
+use hailmesh_types::{PeerKey, StatementId, Timestamp};
 use tokio::sync::{Mutex, MutexGuard};
 
 use crate::native::migrations::Migrations;
@@ -309,8 +308,18 @@ impl<B: Backend> Database<B> {
         self.settle(session, result).await
     }
 
-    pub(crate) async fn contacts_kept(&self) -> Result<Option<Duration>, Error> {
-        retried!(self, |connection| read::contacts_kept(connection, self.backend.what()))
+    pub(crate) async fn contacts_spared_until(&self, now: Timestamp) -> Result<Timestamp, Error> {
+        let latest = Timestamp::from_millis(now.as_millis() + CONTACTS_KEPT.as_secs() * 1_000)
+            .unwrap_or(Timestamp::MAX);
+        let stored =
+            retried!(self, |connection| read::contacts_spared_until(connection, self.backend.what()))?;
+        // A later time comes from a clock that was ahead.
+        if let Some(until) = stored.filter(|until| *until <= latest) {
+            return Ok(until);
+        }
+        let bytes = latest.as_millis().to_be_bytes();
+        retried!(self, |connection| write::set_meta(connection, "contacts_spared_until_ms", &bytes))?;
+        Ok(latest)
     }
 
     pub(crate) async fn peers(&self) -> Result<Vec<(PeerKey, String)>, Error> {
@@ -451,7 +460,7 @@ pub(crate) async fn inspect<C: Connection>(
         entered(connection, what, identity).await?;
     }
     read::start_mark(connection, what).await?;
-    read::contacts_kept(connection, what).await?;
+    read::contacts_spared_until(connection, what).await?;
     read::peers(connection, what).await?;
     if condition == Condition::Current {
         orders::load(connection, what).await?;

@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::ops::RangeInclusive;
 use std::sync::Arc;
-use std::time::Duration;
 
 use hailmesh_market::journal::{
     Bound, ENDED_SLOTS_KEPT, KeyRecord, Record, RideId, SecretPurpose, SecretSeed, SlotRef,
@@ -265,12 +264,19 @@ pub(super) async fn start_mark<C: Connection>(c: &mut C, what: &str) -> Result<O
     mark.map(whole).transpose()
 }
 
-pub(super) async fn contacts_kept<C: Connection>(c: &mut C, what: &str) -> Result<Option<Duration>, Error> {
-    let period = |seconds: Vec<u8>| match seconds.try_into() {
-        Ok(seconds) => Ok(Duration::from_secs(u64::from_be_bytes(seconds))),
-        Err(_) => Err(corrupt(what, "meta", "the period for contact details is no number")),
+/// None for a journal that was made to keep contact details for ever, and has not been given a time yet.
+pub(super) async fn contacts_spared_until<C: Connection>(
+    c: &mut C,
+    what: &str,
+) -> Result<Option<Timestamp>, Error> {
+    if meta(c, "contacts_kept_s").await?.is_some() {
+        return Ok(Some(Timestamp::MIN));
+    }
+    let time = |bytes: Vec<u8>| {
+        let time = bytes.try_into().ok().and_then(|ms| Timestamp::from_millis(u64::from_be_bytes(ms)).ok());
+        time.ok_or_else(|| corrupt(what, "meta", "the time for erasing contact details is no time"))
     };
-    meta(c, "contacts_kept_s").await?.map(period).transpose()
+    meta(c, "contacts_spared_until_ms").await?.map(time).transpose()
 }
 
 /// A value of the table `meta`.

@@ -7,7 +7,7 @@ use hailmesh_net::{Multiaddr, Tap, Tapped};
 use hailmesh_node::clock::Clock;
 use hailmesh_node::market::coop::{CoopCommand, Rules};
 use hailmesh_types::{Class, Duration, Text};
-use hailmesh_wire::{AnyStatement, Ed25519, MemberCard, SigningKey};
+use hailmesh_wire::{AnyStatement, Ed25519, Frame, FrameContent, MemberCard, SigningKey};
 
 use crate::city::{NETWORK, Spec};
 
@@ -18,10 +18,19 @@ async fn the_first_offer_of_a_new_key_names_its_own_addresses() {
     let tap = Tap::new({
         let heard = Arc::clone(&heard);
         move |tapped| {
-            if let Tapped::Received { data, .. } = tapped
-                && let Ok(AnyStatement::DriverOffer(offer)) = AnyStatement::decode(data.to_vec())
-            {
-                heard.lock().unwrap().push(offer);
+            let statements = match tapped {
+                Tapped::Received { data, .. } => vec![data.to_vec()],
+                // A node asks each new peer for the offers that it knows.
+                Tapped::Answered { frame, .. } => match Frame::decode(frame).map(|frame| frame.content) {
+                    Ok(FrameContent::Offers(offers)) => offers,
+                    _ => Vec::new(),
+                },
+                _ => Vec::new(),
+            };
+            for statement in statements {
+                if let Ok(AnyStatement::DriverOffer(offer)) = AnyStatement::decode(statement) {
+                    heard.lock().unwrap().push(offer);
+                }
             }
         }
     });

@@ -105,7 +105,8 @@ pub enum Input {
         /// The topic.
         topic: Topic,
     },
-    /// The addresses at which this node can be dialled have changed.
+    /// The addresses at which this node can be dialled have changed. They belong to one key, so a driver that has had
+    /// any offers nothing after [`Event::KeyReplaced`](crate::Event::KeyReplaced) until it is told them again.
     Addresses(Vec<Address>),
     /// A proof of work that was ordered is found.
     Work {

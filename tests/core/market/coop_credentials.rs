@@ -146,7 +146,7 @@ fn every_offer_carries_both_certificates_within_its_size() {
     let tariff =
         Tariff { base: price, per_km: price, per_min: price, minimum: price, surge: SURGE_MAX, ..fees };
     let addresses = (0..3).map(|byte| Address::new([byte; ADDR_BYTES_MAX]).unwrap());
-    world.input(driver, Input::Addresses(addresses.collect()));
+    world.input(driver, Input::Addresses(addresses.clone().collect()));
     world.go_online_at(
         driver,
         HERE,
@@ -156,6 +156,8 @@ fn every_offer_carries_both_certificates_within_its_size() {
     for round in 0..12 {
         if round == 6 {
             world.present(driver, ISSUER, longest.clone());
+            world.run(1);
+            world.input(driver, Input::Addresses(addresses.clone().collect()));
         }
         world.run(61_000);
         let offer = world.offer(driver);

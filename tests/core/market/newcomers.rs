@@ -18,6 +18,7 @@ fn near(world: &mut World, name: Name, at: &str) -> Vec<Vec<u8>> {
     let question = Frame::new(FrameContent::Near(Near { side: Role::Driver, cell, skip: 0 }));
     match world.say_frame(PeerKey::from_bytes([8; 32]), name, question.encode()).unwrap().content {
         FrameContent::Offers(offers) => offers,
+        FrameContent::None => Vec::new(),
         other => panic!("{other:?}"),
     }
 }
@@ -105,6 +106,28 @@ fn a_driver_that_finds_a_relay_says_so_at_once() {
     let offer = near(&mut world, driver, HERE).remove(0);
     let offer = Signed::<DriverOffer>::decode(offer).unwrap();
     assert_eq!(offer.body().addrs, [relayed]);
+}
+
+#[test]
+fn a_new_key_offers_nothing_until_it_has_addresses_of_its_own() {
+    let mut world = World::of(702);
+    let driver = world.driver(HERE);
+    let [old, new] = [1, 2].map(|last| vec![Address::new([4, 192, 0, 2, last]).unwrap()]);
+    world.input(driver, Input::Addresses(old));
+    let old_key = world.peer(driver);
+    assert!(world.run_until(12 * 3_600_000, |world| world.peer(driver) != old_key));
+    let told = |world: &mut World| -> Vec<_> {
+        world.run(200);
+        let offers =
+            near(world, driver, HERE).into_iter().map(|offer| Signed::<DriverOffer>::decode(offer).unwrap());
+        offers
+            .filter(|offer| offer.signer().to_peer_key() != old_key)
+            .map(|offer| offer.body().addrs.clone())
+            .collect()
+    };
+    assert_eq!(told(&mut world), Vec::<Vec<Address>>::new());
+    world.input(driver, Input::Addresses(new.clone()));
+    assert_eq!(told(&mut world), [new]);
 }
 
 #[test]

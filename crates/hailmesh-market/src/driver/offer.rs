@@ -354,7 +354,10 @@ impl Driver {
         // Offers differ in their delay, so an author stays a tenth below the rate that its peers allow.
         let mut rate = shared.context.config().limits.author;
         rate.every_us = rate.every_us.saturating_add(rate.every_us / 10);
-        if !self.may_offer(shared.context) || !self.offer.rate_limit.take(rate, shared.context.now()) {
+        if !self.may_offer(shared.context)
+            || shared.peers.awaits_addresses()
+            || !self.offer.rate_limit.take(rate, shared.context.now())
+        {
             return None;
         }
         let offer = self.draft_offer(shared, cell, Some(priced_at))?;

@@ -340,6 +340,7 @@ impl Driver {
         let former = std::mem::replace(&mut self.shift, shift);
         self.forget_state_of_key(&shared.context);
         shared.offers.unpin(&former.key);
+        shared.peers.forget_addresses();
         let mut records = if lost { shared.market_mut().give_up_live() } else { Vec::new() };
         // As the agreements show it now: nothing under the old key is live any more.
         self.retired.insert(former.key, chain_of_agreements(&shared.rides, &former.key));

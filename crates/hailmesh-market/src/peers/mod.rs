@@ -61,7 +61,8 @@ pub(crate) struct Peers {
     presence: Presence,
     compatibility: Compatibility,
     /// Where this node can be dialled.
-    addresses: Vec<Address>,
+    /// None between a new key and its first addresses.
+    addresses: Option<Vec<Address>>,
 }
 
 impl Peers {
@@ -72,7 +73,7 @@ impl Peers {
             link: Link::default(),
             presence: Presence::default(),
             compatibility: Compatibility::default(),
-            addresses: Vec::new(),
+            addresses: Some(Vec::new()),
         }
     }
 
@@ -147,12 +148,21 @@ impl Peers {
     // ---- this node's own link ----
 
     pub(crate) fn addresses(&self) -> &[Address] {
-        &self.addresses
+        self.addresses.as_deref().unwrap_or_default()
     }
 
     /// Returns whether the addresses have changed.
     pub(crate) fn set_addresses(&mut self, addresses: Vec<Address>) -> bool {
-        std::mem::replace(&mut self.addresses, addresses) != self.addresses
+        self.addresses.replace(addresses) != self.addresses
+    }
+
+    /// The node has a new key. The addresses of the old one would link the two, and lead riders to a closed port.
+    pub(crate) fn forget_addresses(&mut self) {
+        self.addresses.take_if(|addresses| !addresses.is_empty());
+    }
+
+    pub(crate) const fn awaits_addresses(&self) -> bool {
+        self.addresses.is_none()
     }
 
     pub(crate) const fn exchanges(&self) -> &Exchanges {

@@ -212,9 +212,9 @@ impl Link {
         }
     }
 
-    /// The addresses for offers.
+    /// The addresses for offers. Those of a service that has ended may belong to another key.
     pub(crate) fn offered(&self) -> Vec<Address> {
-        translate::offered(self.handle.addresses())
+        if self.events.is_some() { translate::offered(self.handle.addresses()) } else { Vec::new() }
     }
 
     /// Whether any message has been published.
@@ -360,9 +360,7 @@ impl Engine {
             Event::Connected { peer, addr, .. } => self.on_connected(peer, &addr).await,
             Event::Disconnected { peer } => self.on_disconnected(peer).await,
             Event::Subscribed { peer, topic } => self.input(Input::PeerSubscribed { peer, topic }).await,
-            Event::Listening { .. } | Event::Addresses => {
-                self.input(Input::Addresses(self.link.offered())).await
-            }
+            Event::Listening { .. } | Event::Addresses => self.tell_addresses().await,
             Event::PeersWanted => {
                 for (peer, addrs) in self.market.offerers(self.clock.now()) {
                     self.link.send(net::Command::Learn { peer, addrs: translate::hints(&addrs) }).await;
@@ -381,7 +379,7 @@ impl Engine {
                     &format!("no longer listening on {at}: {reason}"),
                     "check the network of this machine",
                 );
-                self.input(Input::Addresses(self.link.offered())).await;
+                self.tell_addresses().await;
             }
             Event::DialFailed { addr, reason, .. } => self.on_dial_failed(addr, reason),
             Event::WrongNetwork { theirs, .. } => {
@@ -454,14 +452,19 @@ impl Engine {
         }
     }
 
+    /// Gives the marketplace the addresses of the service, unless that still has the key before the marketplace's.
+    async fn tell_addresses(&mut self) {
+        if self.market.transport_seed().is_none_or(|seed| seed.0 == *self.link.seed) {
+            self.input(Input::Addresses(self.link.offered())).await;
+        }
+    }
+
     /// Takes over the transport identity of the marketplace.
     pub(super) async fn follow_key(&mut self) {
         let Some(seed) = self.market.transport_seed() else { return };
         let seed = Zeroizing::new(seed.0);
-        // Addresses belong to a key. Also where the new one gets the same ports, it owes riders an offer.
-        self.input(Input::Addresses(Vec::new())).await;
         if *seed == *self.link.seed {
-            return self.input(Input::Addresses(self.link.offered())).await;
+            return self.tell_addresses().await;
         }
         tracing::info!("the transport identity follows the shift key");
         self.replace_service(seed).await;
@@ -497,8 +500,7 @@ impl Engine {
                 for topic in self.topics.clone() {
                     self.link.send(net::Command::Subscribe(topic)).await;
                 }
-                let offered = self.link.offered();
-                self.input(Input::Addresses(offered)).await;
+                self.tell_addresses().await;
             }
             Err(error) => {
                 let now = self.clock.now();

@@ -637,7 +637,10 @@ impl Host {
                 self.note_bill(total);
                 self.answer_drivers_word(shared, at_ms, ride);
             }
-            Event::KeyReplaced { .. } => self.learn_identity(at_ms),
+            Event::KeyReplaced { .. } => {
+                self.learn_identity(at_ms);
+                self.give_address(shared, at_ms);
+            }
             Event::Cloned { .. } => {
                 let text = format!("host {} believes that it was copied", self.id);
                 self.say(at_ms, OutgoingKind::Violation("S6", text));

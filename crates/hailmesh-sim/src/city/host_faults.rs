@@ -217,15 +217,20 @@ impl Host {
 
     /// The node learns where it is reached, and tells others with its next offer.
     pub(super) fn tell_address(&mut self, shared: &Shared, at_ms: u64) {
-        let Some(address) = self.host_faults.as_ref().map(|host_faults| host_faults.address) else {
+        if let Some(host_faults) = &self.host_faults {
+            self.say(at_ms, OutgoingKind::Moved(host_faults.address));
+        }
+        self.give_address(shared, at_ms);
+    }
+
+    /// Gives the node's present key its address.
+    pub(super) fn give_address(&mut self, shared: &Shared, at_ms: u64) {
+        let address = match &self.host_faults {
+            Some(host_faults) => Address::new(host_faults.address.to_be_bytes()).ok(),
             // Among attackers it matters who shares an address.
-            if !shared.attackers.is_empty() {
-                self.input(shared, at_ms, Input::Addresses(vec![address_of(self.id)]));
-            }
-            return;
+            None => (!shared.attackers.is_empty()).then(|| address_of(self.id)),
         };
-        self.say(at_ms, OutgoingKind::Moved(address));
-        if let Ok(address) = Address::new(address.to_be_bytes()) {
+        if let Some(address) = address {
             self.input(shared, at_ms, Input::Addresses(vec![address]));
         }
     }

@@ -11,7 +11,7 @@ fn quote(place: &Place) -> Value {
 }
 
 #[test]
-fn a_hidden_car_is_quoted_with_a_range_until_it_is_probed_or_agreed() {
+fn a_hidden_car_is_quoted_with_a_range_until_it_has_agreed() {
     let place = Place::new("hidden-car");
     let _nodes = [place.driver(&[]), place.rider(&[])];
     place.json(0, &["--home", &text(&place.home("driver")), "here", FROM]);
@@ -20,7 +20,10 @@ fn a_hidden_car_is_quoted_with_a_range_until_it_is_probed_or_agreed() {
     assert!(quote["eta_ms_min"] == 0 && quote["eta_ms_max"].as_u64() > quote["eta_ms"].as_u64(), "{quote}");
     assert!(texts(&place.run(&[&["quote"], &TRIP[..]].concat())).0.contains("0 to "));
     let probed = place.json(0, &[&["quote", "--probe"], &TRIP[..]].concat())["items"][0].take();
-    assert!(probed["eta_ms_min"].is_null() && probed["eta_ms"].as_u64().unwrap() <= 30_000, "{probed}");
+    assert!(
+        ["eta_ms", "eta_ms_min", "eta_ms_max"].iter().all(|time| probed[time] == quote[time]),
+        "{probed}"
+    );
     assert_eq!(place.json(0, &[&["ride", "request"], &TRIP[..]].concat())["eta_s"], 0);
 }
 

@@ -31,9 +31,8 @@ pub enum Action {
     /// Whether a driver shows the places where its shifts began only coarsely (P14.9). At first that is
     /// [`Config::hide_start`](crate::Config::hide_start).
     HideStart(bool),
-    /// Ask the hidden cars of a quote how far they are, which tells their drivers the block of the pickup (P5.20).
-    /// Quotes use the answers for a minute. Repeat the action while it returns [`Response::Pending`].
-    /// The node also stays connected to the three best cars for that minute (P12.3).
+    /// Stay connected to the three best cars of a quote for a minute, so that an order is agreed sooner (P12.3). Their
+    /// drivers learn no place.
     Probe(Box<RideOrder>),
     /// Sign a rider's complaint with the key of its ride (P28.6).
     #[doc(hidden)]
@@ -172,6 +171,4 @@ pub enum Response {
     /// The signature that was asked for.
     #[doc(hidden)]
     Signature([u8; 64]),
-    /// The action waits for other nodes, for two seconds at most.
-    Pending,
 }

@@ -141,11 +141,6 @@ fn a_drive_at_over_twice_the_usual_speed_is_believed() {
     }
     let request =
         RideRequest { pickup_within: Some(Duration::from_secs(240)), ..ride_request(&north(0.0), THERE) };
-    world.execute(rider, Action::Probe(Box::new(request.clone().into()))).unwrap();
-    world.run(2_000);
-    let now = world.time(rider);
-    let (quotes, _) = world.hosts[rider].market.as_mut().unwrap().quote_order(now, &request.clone().into());
-    assert!(quotes[0].drive < Duration::from_secs(180), "{quotes:?}");
     world.ask(rider, request);
     agree(&mut world, car, rider);
     assert_eq!(world.last_state(car), Some(RideState::EnRoute));

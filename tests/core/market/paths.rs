@@ -31,26 +31,6 @@ fn on_a_slow_link_one_car_is_asked_and_its_shortest_hold_is_enough() {
     assert_eq!((view.state, view.asked), (RideState::EnRoute, 1));
 }
 
-#[test]
-fn on_a_slow_link_an_order_gets_the_hidden_car_that_its_quote_has_found_nearest() {
-    // All three show the same coarse cell.
-    let places = [-400.0, 0.0, 430.0].map(north);
-    for (nearest, pickup) in places.iter().enumerate() {
-        let mut world = World::of(59);
-        let cars = places.each_ref().map(|at| {
-            world.driver_with(at, |config| config.hide_start = true, |car| car.precision = Resolution::DRIVER)
-        });
-        let rider = crate::probes::listening(&mut world, pickup);
-        set_latency(&mut world, 650);
-        let request = RideRequest { change_car: false, ..ride_request(pickup, THERE) };
-        world.execute(rider, Action::Probe(Box::new(request.clone().into()))).unwrap();
-        world.run(10_000);
-        world.ask(rider, request);
-        world.run(10_000);
-        assert_eq!(world.last_state(cars[nearest]), Some(RideState::EnRoute), "car {nearest}");
-    }
-}
-
 /// Five cars in a row, and riders at the first one who have heard them. A message takes 650 ms.
 fn slow_street(riders: usize) -> (World, Vec<Name>) {
     let mut world = World::of(76);
@@ -83,11 +63,11 @@ fn on_a_slow_link_a_rider_connects_to_its_three_best_cars_ahead() {
     );
 }
 
-/// A rider among eight hidden cars, on a quick link whose messages now take this long.
-fn hidden_cars_behind_a_queue(one_way_ms: u64) -> (World, Name) {
+/// A rider among eight cars whose drivers decide, on a quick link whose messages now take this long.
+fn cars_behind_a_queue(one_way_ms: u64) -> (World, Name) {
     let mut world = World::of(78);
     for _ in 0..8 {
-        world.driver_with(HERE, |config| config.hide_start = true, |car| car.precision = Resolution::DRIVER);
+        crate::probes::standing(&mut world, &north(600.0));
     }
     let rider = crate::probes::listening(&mut world, HERE);
     set_latency(&mut world, 20);
@@ -104,17 +84,8 @@ fn look_at_price(world: &mut World, rider: Name, time_ms: u32) {
 }
 
 #[test]
-fn a_quote_probes_one_car_at_a_time_over_a_link_that_has_just_slowed() {
-    for (one_way_ms, probes) in [(20, 8), (300, 2), (600, 1)] {
-        let (mut world, rider) = hidden_cars_behind_a_queue(one_way_ms);
-        look_at_price(&mut world, rider, 1_000);
-        assert_eq!(world.times_sent(rider, Kind::Request), probes);
-    }
-}
-
-#[test]
 fn an_order_sends_no_burst_of_probes_into_a_queue_that_its_quote_has_met() {
-    let (mut world, rider) = hidden_cars_behind_a_queue(300);
+    let (mut world, rider) = cars_behind_a_queue(300);
     look_at_price(&mut world, rider, 50);
     world.run(700);
     world.request(rider, HERE, THERE);
@@ -124,16 +95,20 @@ fn an_order_sends_no_burst_of_probes_into_a_queue_that_its_quote_has_met() {
 
 #[test]
 fn a_short_queue_that_never_empties_is_congestion() {
-    let (mut world, rider) = hidden_cars_behind_a_queue(300);
+    let (mut world, rider) = cars_behind_a_queue(300);
     look_at_price(&mut world, rider, 4_000);
     let ride = world.request(rider, HERE, THERE);
-    assert!(world.run_until(20_000, |world| world.state(rider, ride) == Some(RideState::EnRoute)));
+    let ringing = |world: &World| (0..8).find_map(|car| Some((car, crate::deciding::shown(world, car)?)));
+    assert!(world.run_until(15_000, |world| ringing(world).is_some()));
+    let (car, asked) = ringing(&world).unwrap();
+    world.execute(car, Action::Accept(asked)).unwrap();
+    assert!(world.run_until(5_000, |world| world.state(rider, ride) == Some(RideState::EnRoute)));
     assert_eq!(world.warned(rider, "overloaded"), 1);
 }
 
 #[test]
 fn a_rider_whose_link_stalls_is_told_before_any_answer_comes() {
-    let (mut world, rider) = hidden_cars_behind_a_queue(20);
+    let (mut world, rider) = cars_behind_a_queue(20);
     let relay = world.join(None, Config::default());
     world.execute(relay, Action::Move(place(HERE))).unwrap();
     world.run(5_000);

@@ -5,10 +5,10 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use hailmesh_market::matching::{Spot, StraightLine, TravelTime};
-use hailmesh_market::{Action, Response, RideRequest};
+use hailmesh_market::{Action, RideRequest};
 use hailmesh_types::{Cell, Duration, GeoPoint, Resolution};
 use hailmesh_wire::{
-    AcceptMode, AnyStatement, DriverOffer, EnRoute, Extensions, RejectReason, RideState, Signed,
+    AcceptMode, AnyStatement, DriverOffer, EnRoute, Extensions, Kind, RejectReason, RideState, Signed,
 };
 
 use crate::deciding::{agree, rings, shown};
@@ -23,6 +23,15 @@ pub(crate) fn starting(world: &mut World, at: &str) -> Name {
     world.driver_with(
         at,
         |config| config.hide_start = true,
+        |profile| (profile.accept_mode, profile.precision) = (AcceptMode::Ask, Resolution::DRIVER),
+    )
+}
+
+/// A driver who decides, with a real node's settings, away from where the shift began.
+pub(crate) fn standing(world: &mut World, at: &str) -> Name {
+    world.driver_with(
+        at,
+        |_| {},
         |profile| (profile.accept_mode, profile.precision) = (AcceptMode::Ask, Resolution::DRIVER),
     )
 }
@@ -66,24 +75,33 @@ fn probe_count(world: &World, rider: Name) -> usize {
     sent.filter_map(|(.., frame)| probe(frame)).collect::<BTreeSet<_>>().len()
 }
 
+/// A rider whose node takes every car for a near one, and so asks what a prying stranger would.
+fn stranger(world: &mut World) -> Name {
+    let rider = listening(world, &north(0.0));
+    world.hosts[rider].market.as_mut().unwrap().set_travel_time(Arc::new(StraightLine { speed_kmh: 2_000 }));
+    rider
+}
+
 /// Asks for a car that must be there at once, so that a phone rings only at the very place.
 fn ask_from(world: &mut World, rider: Name, at: &str) {
-    let pickup_within = Some(Duration::from_secs(15));
+    let pickup_within = Some(Duration::from_secs(30));
     let ride = world.ask(rider, RideRequest { pickup_within, ..ride_request(at, THERE) });
     world.run(2_000);
     world.execute(rider, Action::Cancel(ride)).unwrap();
 }
 
 #[test]
-pub(crate) fn of_the_cars_in_one_coarse_cell_only_the_nearest_rings() {
-    for (pickup_m, nearest) in [(-380.0, 0), (10.0, 1), (350.0, 2)] {
+pub(crate) fn of_the_cars_in_one_fine_cell_only_the_nearest_rings() {
+    let middle = Cell::at(north(0.0).parse().unwrap(), Resolution::DRIVER).centre();
+    let at = |north_m: f64| format!("{},{}", middle.lat() + north_m / 111_200.0, middle.lon());
+    for (pickup_m, nearest) in [(-400.0, 0), (400.0, 1)] {
         let mut world = World::of(59);
-        let cars = [-400.0, 0.0, 400.0].map(|metres| starting(&mut world, &north(metres)));
-        let rider = listening(&mut world, &north(pickup_m));
-        assert!(cars.iter().all(|car| offer(&world, *car).cell.resolution() == Resolution::RIDER));
-        let ride = world.request(rider, &north(pickup_m), THERE);
+        let cars = [-50.0, 50.0].map(|metres| standing(&mut world, &at(metres)));
+        let rider = listening(&mut world, &at(pickup_m));
+        assert_eq!(offer(&world, cars[0]).cell, offer(&world, cars[1]).cell);
+        let ride = world.request(rider, &at(pickup_m), THERE);
         world.run(3_000);
-        assert_eq!(cars.map(|car| rings(&world, car)), [0, 1, 2].map(|car| usize::from(car == nearest)));
+        assert_eq!(cars.map(|car| rings(&world, car)), [0, 1].map(|car| usize::from(car == nearest)));
         assert_eq!(world.view(rider, ride).asked, 1, "probes are not shown as requests");
     }
 }
@@ -92,7 +110,7 @@ pub(crate) fn of_the_cars_in_one_coarse_cell_only_the_nearest_rings() {
 fn a_crowd_gets_a_bounded_number_of_probes_and_silence_costs_under_two_seconds() {
     let mut world = World::of(59);
     let cars: Vec<_> =
-        (0..60).map(|car| starting(&mut world, &north(f64::from(car) * 5.0 + 100.0))).collect();
+        (0..60).map(|car| standing(&mut world, &north(f64::from(car) * 2.0 + 100.0))).collect();
     let rider = listening(&mut world, &north(-400.0));
     world.freeze(cars[0]);
     world.request(rider, &north(-400.0), THERE);
@@ -105,7 +123,7 @@ fn a_crowd_gets_a_bounded_number_of_probes_and_silence_costs_under_two_seconds()
 #[test]
 fn two_equal_cars_ring_together_and_a_third_waits() {
     let mut world = World::of(59);
-    let cars = [0; 3].map(|_| starting(&mut world, &north(0.0)));
+    let cars = [0; 3].map(|_| standing(&mut world, &north(0.0)));
     let rider = listening(&mut world, &north(300.0));
     world.request(rider, &north(300.0), THERE);
     world.run(4_000);
@@ -212,14 +230,14 @@ fn thirty_shifts(home: &str, hides: bool) -> Vec<(Cell, Extensions)> {
         precision: Resolution::DRIVER,
         ..profile()
     };
-    let rider = listening(&mut world, &north(0.0));
+    let rider = stranger(&mut world);
     let mut heard = Vec::new();
     for shift in 0..30 {
         world.go_online_at(driver, home, profile.clone());
         for at in [home, &north(2_000.0 + f64::from(shift) * 50.0), home] {
             world.execute(driver, Action::Move(place(at))).unwrap();
             world.run(15_000);
-            ask_from(&mut world, rider, &north(f64::from(shift % 5) * 30.0 - 60.0));
+            ask_from(&mut world, rider, &north(f64::from(shift % 5) * 30.0 + 800.0));
             let offer = offer(&world, driver);
             heard.push((offer.cell, offer.ext));
         }
@@ -245,24 +263,24 @@ fn a_listener_to_thirty_shifts_cannot_tell_two_homes_of_one_coarse_cell_apart() 
 }
 
 #[test]
-fn a_stranger_who_asks_learns_at_most_the_block_of_a_home_and_nothing_of_a_coarse_car() {
-    let block = Cell::at(north(280.0).parse().unwrap(), Resolution::DRIVER).centre();
-    let door = |north_m: f64| GeoPoint::from_degrees(block.lat() + north_m / 111_200.0, block.lon()).unwrap();
-    let answers = |home: GeoPoint, accept_mode, precision| {
-        let (mut world, home) = (World::of(59), format!("{},{}", home.lat(), home.lon()));
+fn a_stranger_who_asks_cannot_tell_two_homes_of_one_coarse_cell_apart() {
+    let answers = |home_m: f64, accept_mode, precision| {
+        let mut world = World::of(59);
         let driver = world.driver_with(
-            &home,
+            &north(home_m),
             |config| config.hide_start = true,
             |profile| (profile.accept_mode, profile.precision) = (accept_mode, precision),
         );
-        let rider = listening(&mut world, &north(0.0));
-        (-4..2).for_each(|step| ask_from(&mut world, rider, &north(f64::from(step) * 100.0)));
+        let rider = stranger(&mut world);
+        for pickup_m in [-1_200.0, -700.0, -400.0, 400.0, 900.0, 1_500.0] {
+            ask_from(&mut world, rider, &north(pickup_m));
+        }
         told(&world, driver)
     };
     for mode in [AcceptMode::Ask, AcceptMode::Auto] {
-        let [one, other] = [-45.0, 45.0].map(|north_m| answers(door(north_m), mode, Resolution::DRIVER));
+        let [one, other] = [-400.0, 400.0].map(|home_m| answers(home_m, mode, Resolution::DRIVER));
         assert!(one == other && one.len() >= 6 && one.first() != one.last(), "{one:?} {other:?}");
-        assert!(answers(block, mode, Resolution::RIDER).is_empty());
+        assert!(answers(400.0, mode, Resolution::RIDER).is_empty());
     }
 }
 
@@ -304,57 +322,24 @@ fn a_driver_at_a_rank_shows_the_place_and_can_hide_it_again() {
     }
 }
 
-/// The time and the range that a rider reads for a hidden car, once the probes of its quote have ended.
-fn probed_quote(world: &mut World, rider: Name, pickup: &str) -> (Duration, Option<[Duration; 2]>) {
-    let request = ride_request(pickup, THERE);
-    let has_ended = (0..20).any(|_| {
-        world.run(100);
-        world.execute(rider, Action::Probe(Box::new(request.clone().into()))).unwrap() == Response::Done
-    });
-    assert!(has_ended, "a quote waits for two seconds at most");
-    let now = world.time(rider);
-    let market = world.hosts[rider].market.as_mut().unwrap();
-    let quote = market.quote_order(now, &request.clone().into()).0.remove(0);
-    (quote.drive, market.drive_ranges(&[quote.driver], &request)[0])
-}
-
 #[test]
-fn a_quote_that_probes_has_the_real_time_of_a_hidden_car_and_binds_neither_side() {
+fn a_hidden_car_keeps_its_range_in_a_quote_and_learns_nothing_of_the_pickup() {
     for mode in [AcceptMode::Ask, AcceptMode::Auto] {
-        let (mut world, home) = (World::of(59), north(430.0));
+        let mut world = World::of(59);
         let driver = world.driver_with(
-            &home,
+            &north(430.0),
             |config| config.hide_start = true,
             |profile| (profile.accept_mode, profile.precision) = (mode, Resolution::DRIVER),
         );
-        let rider = listening(&mut world, &home);
-        for pickup in [470.0, 470.0, -900.0].map(north) {
-            let (quoted, range) = probed_quote(&mut world, rider, &pickup);
-            assert!(range.is_none() && is_within_s(quoted, drive(&home, &pickup), 30), "{quoted:?}");
-        }
-        assert_eq!(probe_count(&world, rider), 2, "one for each pickup");
-        assert!(world.last_ride(driver).is_none() && world.last_ride(rider).is_none());
-        let names_destination = |frame| matches!(statement(frame), Some(AnyStatement::Request(request)) if request.body().drop_cell.is_some());
-        assert!(!world.sent.iter().any(|(.., frame)| names_destination(frame)));
-
-        // The car moves within its coarse cell, which no offer shows.
-        world.execute(driver, Action::Move(place(&north(-400.0)))).unwrap();
-        world.run(60_000);
-        let (quoted, _) = probed_quote(&mut world, rider, &north(-900.0));
-        assert!(is_within_s(quoted, drive(&north(-400.0), &north(-900.0)), 30), "{quoted:?}");
-    }
-}
-
-#[test]
-fn a_silent_car_and_one_that_is_always_coarse_keep_their_range_in_a_quote() {
-    for (precision, probes) in [(Resolution::DRIVER, 1), (Resolution::RIDER, 0)] {
-        let mut world = World::of(59);
-        let driver =
-            world.driver_with(HERE, |config| config.hide_start = true, |car| car.precision = precision);
-        let rider = listening(&mut world, HERE);
-        world.freeze(driver);
-        assert!(probed_quote(&mut world, rider, HERE).1.is_some());
-        assert_eq!(probe_count(&world, rider), probes);
+        let rider = listening(&mut world, &north(470.0));
+        let request = ride_request(&north(470.0), THERE);
+        world.execute(rider, Action::Probe(Box::new(request.clone().into()))).unwrap();
+        world.run(2_000);
+        let now = world.time(rider);
+        let market = world.hosts[rider].market.as_mut().unwrap();
+        let quote = market.quote_order(now, &request.clone().into()).0.remove(0);
+        assert!(market.drive_ranges(&[quote.driver], &request)[0].is_some());
+        assert_eq!((world.times_sent(rider, Kind::Request), told(&world, driver).len()), (0, 0));
     }
 }
 
@@ -372,7 +357,7 @@ fn the_first_probes_wait_briefly_for_the_routes_that_describe_the_pickup() {
     }
     for (is_found, after_ms) in [(true, 100), (false, 400)] {
         let (mut world, map) = (World::of(59), Arc::new(Quoted(Late::default())));
-        let _cars = [-400.0, 400.0].map(|metres| starting(&mut world, &north(metres)));
+        let _cars = [-20.0, 20.0].map(|metres| standing(&mut world, &north(metres)));
         let rider = listening(&mut world, &north(300.0));
         world.hosts[rider].market.as_mut().unwrap().set_travel_time(map.clone());
         world.request(rider, &north(300.0), THERE);
@@ -408,11 +393,9 @@ fn a_car_or_a_pickup_beside_a_railway_counts_on_its_own_side() {
     let at = |north_m: f64| format!("{},{}", middle.lat() + north_m / 111_200.0, middle.lon());
     for (near_m, other_m, pickup_m) in [(40.0, -300.0, 300.0), (300.0, -200.0, 40.0)] {
         let mut world = World::of(59);
-        let cars = [near_m, other_m].map(|metres| starting(&mut world, &at(metres)));
+        let cars = [near_m, other_m].map(|metres| standing(&mut world, &at(metres)));
         let rider = listening(&mut world, &at(pickup_m));
         divide(&mut world, move |place| place.lat() > middle.lat() + 20.0 / 111_200.0);
-        let (quoted, _) = probed_quote(&mut world, rider, &at(pickup_m));
-        assert!(is_within_s(quoted, drive(&at(near_m), &at(pickup_m)), 60), "{quoted:?}");
         world.request(rider, &at(pickup_m), THERE);
         world.run(3_000);
         assert_eq!(cars.map(|car| rings(&world, car)), [1, 0]);
@@ -439,18 +422,6 @@ fn a_driver_whose_yes_shows_that_the_car_is_too_far_is_not_rung_again() {
 /// An automatic driver with a real node's settings, whose shift begins there.
 fn automatic(world: &mut World, at: &str) -> Name {
     world.driver_with(at, |config| config.hide_start = true, |profile| profile.precision = Resolution::DRIVER)
-}
-
-#[test]
-fn of_hidden_automatic_cars_the_nearest_comes() {
-    for seed in 0..8 {
-        let mut world = World::of(seed);
-        let [_, _, near] = [-400.0, -200.0, 350.0].map(|metres| automatic(&mut world, &north(metres)));
-        let rider = listening(&mut world, &north(400.0));
-        world.request(rider, &north(400.0), THERE);
-        world.run(1_000);
-        assert_eq!(world.last_state(near), Some(RideState::EnRoute), "{}", world.transcript());
-    }
 }
 
 #[test]
@@ -485,11 +456,11 @@ fn an_automatic_car_waits_for_its_route_and_names_a_drive_beyond_its_own_limit()
 fn a_car_that_has_moved_may_name_its_drive_again_without_being_passed_over() {
     let mut world = World::of(59);
     let driver = starting(&mut world, &north(-400.0));
-    let rider = listening(&mut world, &north(400.0));
+    let rider = stranger(&mut world);
     let pickup_within = Some(Duration::from_secs(150));
-    world.ask(rider, RideRequest { pickup_within, open: false, ..ride_request(&north(400.0), THERE) });
+    world.ask(rider, RideRequest { pickup_within, open: false, ..ride_request(&north(900.0), THERE) });
     world.run(1_000);
-    world.execute(driver, Action::Move(place(&north(1_300.0)))).unwrap();
+    world.execute(driver, Action::Move(place(&north(2_500.0)))).unwrap();
     assert!(world.run_until(40_000, |world| told(world, driver).len() == 2), "{}", world.transcript());
     world.run(60_000);
     let answers = world.last_ride(rider).unwrap().no_match.unwrap().answers;
@@ -499,7 +470,7 @@ fn a_car_that_has_moved_may_name_its_drive_again_without_being_passed_over() {
 #[test]
 fn a_probe_that_is_answered_after_the_request_has_left_brings_no_backoff() {
     let mut world = World::of(59);
-    let cars = [380.0, 430.0].map(|metres| starting(&mut world, &north(metres)));
+    let cars = [380.0, 390.0].map(|metres| standing(&mut world, &north(metres)));
     let rider = listening(&mut world, &north(-400.0));
     world.network.latency_ms = (700, 700);
     world.request(rider, &north(-400.0), THERE);

@@ -7,7 +7,7 @@ use crate::{deciding, lateness, matching, probes, queue, wide_search};
 #[test]
 fn each_seeded_bug_fails_a_scripted_test() {
     let guards: [(ServiceBug, fn()); 9] = [
-        (ServiceBug::IgnoresCost, probes::of_the_cars_in_one_coarse_cell_only_the_nearest_rings),
+        (ServiceBug::IgnoresCost, probes::of_the_cars_in_one_fine_cell_only_the_nearest_rings),
         (
             ServiceBug::RareWideSearch,
             wide_search::a_far_car_that_is_free_only_later_comes_and_peers_learn_no_finer_place,

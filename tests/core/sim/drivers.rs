@@ -210,22 +210,25 @@ fn a_trip_under_way_at_the_end_counts_in_full_on_both_sides() {
 }
 
 #[test]
-fn where_every_shift_begins_hidden_cars_drive_no_farther_to_pickups_than_a_dispatchers() {
+fn cars_drive_no_farther_to_pickups_than_a_dispatchers_and_hidden_ones_by_less_than_half_their_cell() {
+    /// Half the edge of the cell that hides the start of a shift.
+    const HALF_EDGE_M: u64 = 265;
     let size = GridCity { blocks_x: 12, blocks_y: 8, hours: 0.25, ..GridCity::default() };
     let scenario = Arc::new(GridCity { vehicles: 60, riders_per_hour: 160.0, ..size }.generate().unwrap());
-    let (mut options, mut settings) = (Options::default(), Settings::default());
     let willing = drivers(3, 0.0, 0.0);
-    (options.drivers, settings.node) =
-        (Some(willing), hailmesh_market::Config { hide_start: true, ..Default::default() });
-    assert!(settings.has_real_node_settings() && !Settings::default().has_real_node_settings());
-    let nodes = city::run_with(&scenario, &settings, &options, 60, 0, &mut |_| {}).unwrap().0.outcome;
     let dispatcher = run(&scenario, "batched:5", willing, None).0;
-    assert!(
-        nodes.empty_m * 100 <= dispatcher.empty_m * 115,
-        "{} m and {} m",
-        nodes.empty_m,
-        dispatcher.empty_m
-    );
+    for hide_start in [false, true] {
+        let (mut options, mut settings) = (Options::default(), Settings::default());
+        (options.drivers, settings.node) =
+            (Some(willing), hailmesh_market::Config { hide_start, ..Default::default() });
+        assert_eq!(settings.has_real_node_settings(), hide_start);
+        let nodes = city::run_with(&scenario, &settings, &options, 60, 0, &mut |_| {}).unwrap().0.outcome;
+        let margin_m =
+            if hide_start { HALF_EDGE_M * nodes.rides.len() as u64 } else { dispatcher.empty_m * 15 / 100 };
+        println!("{} rides: {} m and {} m", nodes.rides.len(), nodes.empty_m, dispatcher.empty_m);
+        assert!(nodes.empty_m <= dispatcher.empty_m + margin_m);
+    }
+    assert!(!Settings::default().has_real_node_settings());
 }
 
 #[test]

@@ -218,10 +218,9 @@ fn given_trips_run_whatever_is_set_of_made_up_ones() {
 fn the_checks_of_service_pass_in_a_town_and_tell_the_story_of_a_rider_whom_a_limit_refuses() {
     town().real_node_settings().run().assert_served();
     let one_request = hailmesh_market::limits::Rate { every_us: 3_600_000_000, burst: 1 };
-    let report = town()
-        .real_node_settings()
-        .with(|settings| settings.node.limits.requests_per_origin = one_request)
-        .run();
+    // Drivers who decide get a probe before the REQUEST.
+    let report =
+        town().acceptance(0.9).with(|settings| settings.node.limits.requests_per_origin = one_request).run();
     report.assert_sound();
     let first = &report.service_faults()[0];
     assert!(first.property == "unharmed" && first.what.contains("REQUEST to"), "{first}");

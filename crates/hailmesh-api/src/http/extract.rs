@@ -199,8 +199,8 @@ pub(crate) struct WaitQuery {
 pub(crate) struct QuoteQuery {
     /// A street hail: quote only the member with this identity key.
     pub(crate) hail: Option<String>,
-    /// Ask cars that show only a coarse cell how far they are, and wait up to 2 s for them. Their drivers learn the
-    /// block of the pickup; no phone rings. Needs the scope `ride`.
+    /// Stay connected to the three best cars for a minute, so that an order is agreed sooner. Their drivers learn no
+    /// place, and no phone rings. Needs the scope `ride`.
     pub(crate) probe: Option<bool>,
     /// Estimate and price the ride for this start (RFC 3339) instead of now. The cars are those of now.
     pub(crate) pickup_at: Option<String>,

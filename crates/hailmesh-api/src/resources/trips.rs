@@ -5,7 +5,7 @@ use std::time::Duration;
 use axum::Json;
 use axum::extract::{Extension, State};
 use axum::http::{HeaderMap, StatusCode};
-use hailmesh_node::market::{Action, Response, RideOrder, Role};
+use hailmesh_node::market::{Action, RideOrder, Role};
 use hailmesh_node::roads::Trip;
 use hailmesh_types::{Private, Tariff, Timestamp};
 
@@ -24,10 +24,6 @@ use crate::schemas::{
     Code, CoopFareJson, DoneJson, FarCarJson, Point, PositionJson, Problem, QuoteRequestJson, QuotesJson,
     RideJson, RideRequestJson,
 };
-
-/// How often a quote looks for the answers to its probes, and how many times at most.
-const PROBE_POLL_INTERVAL: Duration = Duration::from_millis(50);
-const PROBE_POLLS_MAX: usize = 40;
 
 /// Sets the position of this node. `share` says whether the driver of a rider's firm ride
 /// sees it (P8.10), until that ride ends. Without `share` that stays unchanged; the default
@@ -67,7 +63,7 @@ pub(crate) async fn hide(State(app): State<App>) -> Result<Json<DoneJson>, Probl
     Ok(Json(DoneJson {}))
 }
 
-/// Quotes the fare of a ride with each car that this node would ask. Without `probe` the node asks no driver.
+/// Quotes the fare of a ride with each car that this node would ask. The node asks no driver.
 ///
 /// A node without a near car asks its peers for far ones, which later quotes show.
 #[utoipa::path(post, path = "/v1/quotes", tag = "rides", params(QuoteQuery), request_body = QuoteRequestJson, responses(
@@ -90,7 +86,6 @@ pub(crate) async fn quotes(
     let mut quotes = quoted(&app, trip.clone()).await?;
     if query.probe == Some(true) {
         probe(&app, scope, &trip).await?;
-        quotes = quoted(&app, trip.clone()).await?;
     }
     if quotes.items.is_empty() {
         quotes.hint = obstacle(&app, &trip).await?;
@@ -125,18 +120,13 @@ async fn taximeter_hint(app: &App, order: &RideOrder) -> Result<Option<String>, 
     }))
 }
 
-/// Asks the hidden cars of a quote how far they are, and waits for their answers.
+/// Connects to the best cars of a quote.
 async fn probe(app: &App, scope: Scope, order: &RideOrder) -> Result<(), Problem> {
     if !scope.allows(&[Scope::Ride]) {
-        return Err(Problem::new(Code::ScopeMissing, "`probe` asks drivers, so it needs the scope `ride`"));
+        return Err(Problem::new(Code::ScopeMissing, "`probe` dials drivers, so it needs the scope `ride`"));
     }
-    for _ in 0..PROBE_POLLS_MAX {
-        // A node that has halted asks no driver, and still quotes.
-        let Ok(Response::Pending) = app.node.execute(Action::Probe(Box::new(order.clone()))).await else {
-            break;
-        };
-        hailmesh_rt::time::sleep(PROBE_POLL_INTERVAL).await;
-    }
+    // A node that has halted dials no driver, and still quotes.
+    let _halted = app.node.execute(Action::Probe(Box::new(order.clone()))).await;
     Ok(())
 }
 

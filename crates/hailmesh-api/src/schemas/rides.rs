@@ -99,8 +99,8 @@ pub struct QuoteJson {
     pub dist_m: u32,
     /// Estimated time of the ride.
     pub ride_time_ms: u64,
-    /// The shortest likely time to the pickup, if the car shows only a coarse cell, as where its shift began,
-    /// and has answered no `probe`. `eta_ms` is then a mean over that cell, and may be off by minutes.
+    /// The shortest likely time to the pickup, if the car shows only a coarse cell, as where its shift began.
+    /// `eta_ms` is then a mean over that cell, and may be off by minutes.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub eta_ms_min: Option<u32>,
     /// The longest likely time to the pickup; present with `eta_ms_min`.

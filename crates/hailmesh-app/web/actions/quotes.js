@@ -38,7 +38,7 @@ function bookedStart() {
  * The prices for the chosen class. A sticker does not say the class of its vehicle, so each of the co-op's is tried.
  * @param {Place} from
  * @param {Place} to
- * @param {boolean} probe whether the node asks hidden cars how far they are
+ * @param {boolean} probe whether the node connects to the best cars, so that an order is agreed sooner
  */
 async function prices(from, to, probe) {
   const classes = state.coop?.fares.map(one => one.class) ?? [trip.kind];
@@ -76,7 +76,6 @@ export async function quote() {
   const [own, began] = [(round += 1), now()];
   const isWanted = () => own === round && state.to === to && state.from === from && !state.ride;
   while (from && to && isWanted()) {
-    // The first price waits for no car's answer.
     const probe = canProbe();
     // On a slow line, the roads of the ride may take longer than one request.
     const found = await prices(from, to, probe).catch(error =>

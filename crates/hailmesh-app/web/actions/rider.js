@@ -135,7 +135,7 @@ async function reorder({ fare, driver, farMs, taximeter }) {
 /**
  * The cars that an order would ask, the best first.
  * @param {RideRequestJson} trip
- * @param {boolean} [probe] whether the node asks hidden cars how far they are
+ * @param {boolean} [probe] whether the node connects to the best cars, so that an order is agreed sooner
  */
 async function carsFor({ from, to, via, class: kind, seats, features, pickup_within_ms, allow_taximeter }, probe) {
   const body = { from, to, via, class: kind, seats, features, pickup_within_ms, allow_taximeter };

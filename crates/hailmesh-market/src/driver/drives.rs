@@ -68,11 +68,10 @@ impl Driver {
         let exact = self.decides().then(|| from(Spot::Point(here)));
         let told = if !self.tells_drive() {
             estimator.drive(published, request.pickup_cell, context)
-        } else if published.resolution() < Resolution::DRIVER {
-            // Several answers together locate the car. Where its driver may live, they lead to no door (P14.9).
-            from(Spot::Cell(estimator.block_of(estimator.class(), here)))
         } else {
-            exact.unwrap_or_else(|| from(Spot::Cell(published)))
+            // Three answers locate their origin, so where the driver may live, that is the published cell (P14.9).
+            let is_hidden = published.resolution() < Resolution::DRIVER;
+            exact.filter(|_| !is_hidden).unwrap_or_else(|| from(Spot::Cell(published)))
         };
         Some(Drives { agreed: exact.unwrap_or(told), told })
     }

@@ -251,8 +251,8 @@ impl Marketplace {
             Action::Probe(order) => {
                 self.shared.signing.is_running()?;
                 let Side::Rider(rider) = &mut self.side else { return Ok(Response::Done) };
-                let is_pending = rider.probe_for_quote(&mut self.shared, &order);
-                Ok(if is_pending { Response::Pending } else { Response::Done })
+                rider.connect_to_best(&mut self.shared, &order);
+                Ok(Response::Done)
             }
             Action::HideStart(hides) => {
                 let Side::Driver(driver) = &mut self.side else { return Err(Refusal::RiderCannotDrive) };

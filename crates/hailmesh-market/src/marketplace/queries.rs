@@ -117,8 +117,7 @@ impl Marketplace {
         matches!(&self.side, Side::Rider(rider) if rider.seeks_far_cars(self.shared.context.now()))
     }
 
-    /// The shortest and the longest likely drive to a pickup, for each quoted car that shows only a coarse cell
-    /// and has answered no probe.
+    /// The shortest and the longest likely drive to a pickup, for each quoted car that shows only a coarse cell.
     #[doc(hidden)]
     #[must_use]
     pub fn drive_ranges(
@@ -127,12 +126,8 @@ impl Marketplace {
         ride_request: &RideRequest,
     ) -> Vec<Option<[Duration; 2]>> {
         let (shared, pickup) = (&self.shared, *ride_request.from.expose());
-        let is_told = |car| match &self.side {
-            Side::Rider(rider) => rider.experience.is_quote_told(ride_request, car, shared.context.now()),
-            _ => false,
-        };
         let range = |key| {
-            let car = shared.offers.book().driver(key).filter(|car| !is_told(car))?;
+            let car = shared.offers.book().driver(key)?;
             shared
                 .estimator
                 .drive_range(ride_request.class, car.cell(), pickup, &shared.context)

@@ -90,12 +90,7 @@ pub(crate) fn with_drive_mark(others: Extensions) -> Extensions {
     with(others, ANSWERS_PROBES, &[CHECKS_LIMITS])
 }
 
-/// Whether the author of an offer answers a probe with the drive from where its car is (P5.20).
-pub(crate) fn answers_probes(offer: &DriverOffer) -> bool {
-    offer.ext.get(ANSWERS_PROBES).is_some()
-}
-
-/// Whether the author of an offer also holds that drive against every pickup limit.
+/// Whether the author of an offer holds its drive against every pickup limit, and names it in a refusal (P5.20).
 pub(crate) fn tells_drive(offer: &DriverOffer) -> bool {
     let decides = offer.live.as_ref().is_some_and(|terms| terms.accept_mode == AcceptMode::Ask);
     offer.ext.get(ANSWERS_PROBES).is_some_and(|mark| decides || mark == [CHECKS_LIMITS])

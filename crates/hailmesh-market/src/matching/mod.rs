@@ -21,8 +21,8 @@ pub use candidates::{
 };
 pub use extensions::free_at;
 pub(crate) use extensions::{
-    FinePickup, TimeExtension, allows_next_ride, answers_probes, busy_time, desk_pickup_at, desk_priced_at,
-    is_probe, next_ride_consent, tells_drive, with_drive_mark,
+    FinePickup, TimeExtension, allows_next_ride, busy_time, desk_pickup_at, desk_priced_at, is_probe,
+    next_ride_consent, tells_drive, with_drive_mark,
 };
 pub(crate) use price::{COMPARED_CARS_MIN, GoingRate, inflated, ride_length, usual_ms, with_headroom};
 pub use price::{fare_as_time, hour_value};

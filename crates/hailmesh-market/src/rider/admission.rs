@@ -108,9 +108,7 @@ impl Look<'_> {
         let request = &order.request;
         let hailed = shared.coop.hailed_by(order);
         let unasked = LazyCell::new(|| Drives::new(request, now));
-        let known =
-            search.map(|search| &search.drives).or_else(|| self.experience.quoted_drives(request, now));
-        let estimates = known.unwrap_or_else(|| &unasked);
+        let estimates = search.map_or_else(|| &*unasked, |search| &search.drives);
         let examined = RefCell::new(Vec::new());
         let exclude = |key: &PublicKey| {
             let car = shared.offers.book().driver(key)?;

@@ -16,12 +16,12 @@ use crate::matching::{Spot, StraightLine, ToldDrive, busy_time, free_at, tells_d
 use crate::peers::Peers;
 use crate::ride::RidesView;
 
-/// A rider waits for no further peers or probes if a car may be as near as this.
+/// A rider waits for no further peers if a car may be as near as this.
 pub(super) const CLOSE_DRIVE_MAX: Duration = Duration::from_secs(30);
 /// Answers that come within this time share one look at the book.
 pub(super) const ANSWER_BATCH_TIME: Duration = Duration::from_millis(50);
 /// Maximum number of probes without an answer, and of cars that are probed for one pickup.
-pub(super) const OPEN_PROBES_MAX: usize = 16;
+const OPEN_PROBES_MAX: usize = 16;
 const PROBES_MAX: usize = 48;
 /// Maximum number of cars whose drive is remembered.
 const TOLD_MAX: usize = 256;
@@ -31,7 +31,7 @@ const PROBE_TIMEOUT: Duration = Duration::from_millis(1_250);
 const PROBE_MARGIN: Duration = Duration::from_millis(750);
 /// How long the first probes wait for the routes with which they describe the pickup.
 const ROUTE_TIMEOUT: Duration = Duration::from_millis(500);
-/// How long an answer is recent. Without a new offer, a hidden car moves, and any car learns the town's pace.
+/// How long an answer is recent. Without a new offer, a car learns the town's pace.
 const ANSWER_TTL: Duration = Duration::from_secs(60);
 /// The multiple of a cell's shortest drive above which a drive is a detour, which the car may not have to make.
 const DOUBTED_FLOOR_FACTOR: u32 = 3;
@@ -41,11 +41,6 @@ const NEARER_MARGINS_MAX: f64 = 5.0;
 const ADJACENT_M: f64 = 75.0;
 /// Maximum number of cells for which the shortest drive is kept.
 const FLOORS_MAX: usize = 1_024;
-
-/// Whether a car's cell hides minutes of driving, which a probe can find out.
-pub(super) fn is_coarse(car: &BookedDriver) -> bool {
-    car.is_free() && car.cell().resolution() < Resolution::DRIVER
-}
 
 /// What a rider knows of the drives to one pickup.
 pub(super) struct Drives {
@@ -94,11 +89,6 @@ impl Drives {
         }
     }
 
-    /// Whether the answers can serve a quote for this request.
-    pub(super) fn is_current(&self, request: &RideRequest, now: Timestamp) -> bool {
-        (self.class, self.pickup) == (request.class, request.from) && now < self.since + ANSWER_TTL
-    }
-
     /// The shortest drive that a car may yet name, and the expected one. They are equal if it will name none.
     /// Both include the rest of a ride that the car is finishing.
     pub(super) fn of(&self, shared: RidesView<'_>, car: &BookedDriver) -> [Duration; 2] {
@@ -116,13 +106,17 @@ impl Drives {
             return [told.at_own_pace(estimator.applied_pace(context)).max(floor()); 2];
         }
         let drive = if cell == self.pickup_cell { drive.min(BESIDE_DRIVE_MAX) } else { drive };
-        // Such a car tells the drive from its cell, which the rider has just estimated.
-        let answers_by_cell = !car.is_free() || !car.decides() && cell.resolution() >= Resolution::DRIVER;
-        if answers_by_cell || !tells_drive(car.offer.body()) {
+        if !tells_drive(car.offer.body()) || !car.is_free() {
             return [drive; 2];
         }
-        // A pickup in the middle of a coarse cell is not beside the car for that.
-        let drive = if cell.resolution() < Resolution::DRIVER { drive.max(BESIDE_DRIVE_MAX) } else { drive };
+        if cell.resolution() < Resolution::DRIVER {
+            // A pickup in the middle of a hidden cell is not beside the car for that.
+            return [drive.max(BESIDE_DRIVE_MAX); 2];
+        }
+        // Such a car tells the drive from its cell, which the rider has just estimated.
+        if !car.decides() {
+            return [drive; 2];
+        }
         let nearer = line.over(NEARER_MARGINS_MAX * cell.resolution().margin_m());
         match floor() {
             Duration::ZERO => [Duration::ZERO, drive],
@@ -224,11 +218,6 @@ impl Drives {
             Probe { open: Some(request), cell: car.cell(), free_at: None, drive: None, at: context.now() };
         self.probes.insert(*car.key(), probe);
         self.awaited_until = Some(self.answers_due(context.now(), peers.round_trips(1, context)));
-    }
-
-    /// Takes the drives that cars have named for a quote.
-    pub(super) fn take_answers_of(&mut self, quoted: &Self) {
-        self.probes.extend(quoted.probes.iter().filter(|(_, probe)| probe.drive.is_some()));
     }
 
     /// Lets the cars that have not answered be probed again.

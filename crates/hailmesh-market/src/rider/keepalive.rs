@@ -12,6 +12,7 @@ use crate::order::RideOrder;
 use crate::peers::Peers;
 use crate::peers::link::INITIAL_WINDOW;
 use crate::ride::RidesMut;
+use crate::shared::Shared;
 use crate::timers::TimerKey;
 
 /// The time between two empty frames. A circuit closes after 10 s without a frame (P15.10).
@@ -27,18 +28,18 @@ pub(super) struct QuotedCars {
 }
 
 impl Rider {
-    pub(super) fn connect_to_best(
-        &mut self,
-        context: &mut Context,
-        peers: &mut Peers,
-        offers: &Offers,
-        order: &RideOrder,
-        survey: &Survey,
-    ) {
+    pub(crate) fn connect_to_best(&mut self, shared: &mut Shared, order: &RideOrder) {
+        let survey = rank(shared.view(), &self.experience, shared.context.now(), order, None);
+        let Shared { context, peers, offers, .. } = shared;
         let before = self.quoted_cars.take().map(|quoted| quoted.cars).unwrap_or_default();
-        let mut cars = best_cars(survey);
+        let mut cars = best_cars(&survey);
         if let Some(window) = peers.link().slow_start_window(context.now()) {
             cars.truncate(window.max(before.len()));
+            // The order's probes must not be the first to meet a queue (P12.4).
+            let needs_room = survey.ranked.iter().filter(|car| car.may_be_nearer()).count() > window;
+            if needs_room && !peers.link().is_congested(context.now()) {
+                peers.send_link_checks(context);
+            }
         }
         send_keepalives(context, peers, offers, cars.iter().filter(|car| !before.contains(car)));
         self.quoted_cars = Some(QuotedCars { order: order.clone(), cars, until: context.now() + SHOWN_TIME });
@@ -49,7 +50,7 @@ impl Rider {
         let has_ordered = !self.searches.is_empty();
         self.quoted_cars.take_if(|quoted| has_ordered || quoted.until <= shared.context.now());
         if let Some(quoted) = &mut self.quoted_cars {
-            // New offers, and answers to probes, change which cars an order would ask.
+            // New offers change which cars an order would ask.
             quoted.cars =
                 best_cars(&rank(shared.view(), &self.experience, shared.context.now(), &quoted.order, None));
             send_keepalives(shared.context, shared.peers, shared.offers, quoted.cars.iter());

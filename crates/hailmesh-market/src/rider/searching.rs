@@ -58,7 +58,7 @@ impl Rider {
         self.chains.insert(key, chain);
         self.here = Some(ride_request.from);
         let wait = Wait::after(self.experience.last_wait.take(), ride_request.from, shared.context.now());
-        let mut search = Search::new(
+        let search = Search::new(
             ride,
             key,
             order,
@@ -67,12 +67,6 @@ impl Rider {
             &shared.context.config().timers,
             shared.context.now(),
         );
-        // P5.20: a slow link leaves no time to probe the quoted cars again.
-        if shared.peers.link_snapshot(&shared.context).has_long_round_trip()
-            && let Some(quoted) = self.experience.quoted_drives(&search.order.request, shared.context.now())
-        {
-            search.drives.take_answers_of(quoted);
-        }
         let deadline = search.deadline;
         self.searches.insert(ride, Box::new(search));
         shared.context.set_timer(Timer::Patience.of(ride), deadline);

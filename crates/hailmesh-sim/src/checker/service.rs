@@ -54,9 +54,6 @@ const STANDARD_ERRORS_MAX: f64 = 3.0;
 /// A drive that differs by less from its promised time is punctual, milliseconds.
 const PUNCTUAL_WITHIN_MS: u64 = 120_000;
 
-/// From this round trip on, a rider does not probe automatic cars (P12.2), milliseconds.
-const SLOW_ROUND_TRIP_MS: u32 = 750;
-
 /// A car, as it truly is.
 #[derive(Clone)]
 pub(crate) struct Car {
@@ -131,7 +128,6 @@ pub(crate) struct Town<'a> {
     pub(crate) pickup_max: Duration,
     /// The usual tariff. A rider without a limit may pass over a dearer car.
     pub(crate) tariff: Tariff,
-    pub(crate) round_trip_ms: u32,
 }
 
 /// Names an order by its host, its time and its `parallel_id`.
@@ -450,10 +446,8 @@ impl Case<'_> {
         if let Some(rest) = car.finishing {
             return rest.offered_ms + ms(self.town.travel.drive(Spot::Cell(car.cell), to));
         }
-        let stays_hidden = car.cell.resolution() < Resolution::DRIVER
-            && car.terms.accept_mode == AcceptMode::Auto
-            && self.town.round_trip_ms >= SLOW_ROUND_TRIP_MS;
-        ms(self.town.travel.drive(if stays_hidden { Spot::Cell(car.cell) } else { from }, to))
+        let is_hidden = car.cell.resolution() < Resolution::DRIVER;
+        ms(self.town.travel.drive(if is_hidden { Spot::Cell(car.cell) } else { from }, to))
     }
 }
 
@@ -478,7 +472,7 @@ mod tests {
         let travel = StraightLine { speed_kmh: 20 };
         let pickup_max = Duration::from_secs(3_600);
         let tariff = Tariff::default();
-        let town = Town { roads: &roads, travel: &travel, pickup_max, tariff, round_trip_ms: 100 };
+        let town = Town { roads: &roads, travel: &travel, pickup_max, tariff };
         let offered = profile(AcceptMode::Auto);
         let car = |at, is_idle: bool| Car {
             at,

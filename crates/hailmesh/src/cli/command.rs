@@ -93,7 +93,7 @@ pub(crate) enum Command {
     /// Order rides that the node looks after: side by side, through restarts, and with another car if one fails.
     #[command(subcommand)]
     Order(super::order::OrderCommand),
-    /// Show what a ride would cost now, and with which cars. Asks no driver without --probe.
+    /// Show what a ride would cost now, and with which cars. Asks no driver.
     Quote {
         #[command(flatten)]
         args: trip::TripArgs,

@@ -5,13 +5,13 @@ use clap::{ArgAction, Args};
 
 use super::itinerary::StopArgs;
 
-/// The stops of a quoted ride, and whether cars are asked.
+/// The stops of a quoted ride, and whether cars are dialled.
 #[derive(Debug, Default, Args)]
 pub(crate) struct QuoteArgs {
     #[command(flatten)]
     pub(crate) stops: StopArgs,
-    /// Ask cars that hide where their shift began how far they are. Their drivers learn the block of the pickup; no
-    /// phone rings.
+    /// Stay connected to the three best cars for a minute, so that an order is agreed sooner. Their drivers learn no
+    /// place, and no phone rings.
     #[arg(long, env = "HAILMESH_QUOTE_PROBE", action = ArgAction::SetTrue, value_parser = FalseyValueParser::new())]
     pub(crate) probe: bool,
     /// List cars that charge by their taximeter also with --json. The table always has them.

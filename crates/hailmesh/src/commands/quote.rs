@@ -53,8 +53,8 @@ pub(super) async fn run(
             "by the taximeter you pay what it shows, with the waiting; such a car needs --allow-taximeter",
         );
     }
-    if !probe && quotes.items.iter().any(|quote| quote.eta_ms_min.is_some()) {
-        out.remark("a car with a range of times hides its place; --probe asks it how far it is");
+    if quotes.items.iter().any(|quote| quote.eta_ms_min.is_some()) {
+        out.remark("a car with a range of times hides its place until it has agreed");
     }
     if let Some(fallback) = quotes.fallback {
         out.remark(format!("estimated by the straight line: {}", why(fallback)));

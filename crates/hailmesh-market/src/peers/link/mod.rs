@@ -140,7 +140,7 @@ impl Link {
             is_doubted,
             round_trip: self.round_trip(now),
             room: self.room(now),
-            spare_room: if self.suspects_queue() { self.quote_room(now) } else { self.spare_room(now) },
+            spare_room: if self.suspects_queue() { self.slow_start_room(now) } else { self.spare_room(now) },
         }
     }
 
@@ -199,8 +199,8 @@ impl Link {
         if self.is_congested(now) { 0 } else { self.room(now) }
     }
 
-    /// The room for the probes of a quote. A crowd asks for prices before any of its nodes has seen a late answer.
-    pub(crate) fn quote_room(&self, now: Timestamp) -> usize {
+    /// The room in the slow start. A crowd orders before any of its nodes has seen a late answer.
+    fn slow_start_room(&self, now: Timestamp) -> usize {
         let open = self.in_flight.iter().filter(|sent| sent.traffic == Traffic::Request).count();
         let limit = self.slow_start_window(now).map_or(usize::MAX, |size| size.saturating_sub(open));
         self.spare_room(now).min(limit)

@@ -101,9 +101,9 @@ fn a_short_queue_that_stands_is_congestion() {
 #[test]
 fn a_quote_begins_with_one_probe() {
     let mut line = Line::new();
-    assert_eq!(line.link.quote_room(line.now), 1);
+    assert_eq!(line.link.slow_start_room(line.now), 1);
     let probe = line.send(Traffic::Request);
-    assert_eq!(line.link.quote_room(line.now), 0);
+    assert_eq!(line.link.slow_start_room(line.now), 0);
     line.answer(probe, ROUND_TRIP);
-    assert_eq!(line.link.quote_room(line.now), 48);
+    assert_eq!(line.link.slow_start_room(line.now), 48);
 }

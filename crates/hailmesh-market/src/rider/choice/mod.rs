@@ -7,7 +7,6 @@ use hailmesh_wire::AcceptMode;
 
 use self::fare_limit::{TariffSample, UsualTariffs, may_have_risen};
 use super::Rider;
-use super::drives::Drives;
 use super::request::estimate_trip;
 use super::rule::added_cost_ms;
 use super::search::Search;
@@ -37,20 +36,6 @@ pub(crate) struct Experience {
     pub(super) standings: Standings,
     /// The wait of the last search, and when that ended.
     pub(super) last_wait: Option<(Wait, Timestamp)>,
-    /// What cars have answered to the probes for the last quote.
-    pub(super) quoted: Option<Drives>,
-}
-
-impl Experience {
-    /// The answers to the probes for a quote, if they are recent and about this pickup.
-    pub(super) fn quoted_drives(&self, request: &RideRequest, now: Timestamp) -> Option<&Drives> {
-        self.quoted.as_ref().filter(|drives| drives.is_current(request, now))
-    }
-
-    /// Whether the quote for this car rests on its own answer.
-    pub(crate) fn is_quote_told(&self, request: &RideRequest, car: &BookedDriver, now: Timestamp) -> bool {
-        self.quoted_drives(request, now).is_some_and(|drives| drives.told(car).is_some())
-    }
 }
 
 /// A driver that could be asked.
@@ -76,6 +61,11 @@ pub(super) struct Ranked {
 }
 
 impl Ranked {
+    /// Whether the car may yet tell a shorter drive than the expected one.
+    pub(super) fn may_be_nearer(&self) -> bool {
+        self.least_drive < self.drive
+    }
+
     /// What the rider spends on this car, time and money together, milliseconds.
     pub(super) fn cost(&self) -> u64 {
         self.fare_ms
@@ -162,14 +152,13 @@ pub(crate) fn quotes(
         rider.experience.tariffs.note(survey.sample.take());
         rider.note_quote(shared.context, shared.offers, now, &order.request, &survey);
     }
-    let told = rider.as_ref().and_then(|rider| rider.experience.quoted_drives(&order.request, now));
     let quote = |car: &Ranked| {
         let terms = car.booked.offer.body().live.as_ref()?;
         Some(Quote {
             driver: *car.booked.key(),
             fare: car.fare?,
             tariff: terms.tariff,
-            drive: told.and_then(|told| told.promised(&car.booked, now)).unwrap_or(car.drive),
+            drive: car.drive,
             accept_mode: terms.accept_mode,
             dist_m,
             ride_time,

@@ -1,15 +1,14 @@
 //! The stages before a car is picked: connections ahead (P12.3), and probes (P5.20).
 //!
-//! A cell hides minutes of driving where a shift begins, on a hillside and among one-way streets. So before a phone
-//! rings, the rider probes each car that may be the best.
+//! Even a fine cell hides minutes of driving on a hillside and among one-way streets. So before a phone rings, the
+//! rider probes each car that may be the best.
 
 use hailmesh_types::{Duration, Timestamp};
 
-use super::{Pause, Planner, Question};
+use super::{Planner, Question};
 use crate::matching::{DECISION_PERIOD, TOLD_DRIVE_STEP};
 use crate::peers::link::INITIAL_WINDOW;
 use crate::rider::choice::Ranked;
-use crate::rider::drives::{CLOSE_DRIVE_MAX, is_coarse};
 
 /// How much farther than the next best a car may be for its phone to ring, when it is asked without a probe.
 const RUNNER_UP_MARGIN: Duration = Duration::from_secs(45);
@@ -26,40 +25,28 @@ impl<'a> Planner<'_, 'a> {
     }
 
     /// Probes the cars that may be the best. Returns until when the choice is to wait for news of cars, if it is.
-    pub(super) fn learn_drives(&mut self) -> Result<Option<Timestamp>, Pause> {
+    pub(super) fn learn_drives(&mut self) -> Option<Timestamp> {
         let Self { search, now, .. } = *self;
         let contenders = self.contenders();
         // Other riders ask a car that has just become free, so there is no time for a probe.
-        let has_time = |car: &&Ranked| is_coarse(&car.booked) || search.was_standing(&car.booked);
+        let has_time = |car: &&Ranked| search.was_standing(&car.booked);
         let new =
             contenders.iter().copied().filter(has_time).filter(|car| !search.drives.is_probed(&car.booked));
         let new: Vec<_> = new.take(search.drives.probe_room().min(self.link.spare_room)).collect();
 
-        let mut has_requested = false;
-        for &car in &new {
-            let is_beside = self.may_be_beside(car);
-            self.ask(
-                if is_beside { Question::Request { limit: Some(CLOSE_DRIVE_MAX) } } else { Question::Probe },
-                car,
-            );
-            has_requested |= is_beside;
-        }
-        if has_requested {
-            return Err(Pause { until: Some(now + search.hedge_step) });
-        }
+        new.iter().for_each(|car| self.ask(Question::Probe, car));
         if self.cars.is_early {
-            return Ok(Some(now + DECISION_PERIOD));
+            return Some(now + DECISION_PERIOD);
         }
         let has_open_probe =
             !new.is_empty() || contenders.iter().any(|car| search.drives.awaits(&car.booked));
-        Ok(Some(search.drives.answers_due(now, self.link.round_trip))
-            .filter(|due| has_open_probe && now < *due))
+        Some(search.drives.answers_due(now, self.link.round_trip)).filter(|due| has_open_probe && now < *due)
     }
 
     /// The pickup limit for a car that has named no drive yet, so that its phone rings only if it is a good choice.
     pub(super) fn limit_for(&self, chosen: &Ranked) -> Option<Duration> {
         let runner_up = self.cars.ranked.iter().find(|car| car.booked.key() != chosen.booked.key())?;
-        (!chosen.is_first && self.is_worth_probing(chosen))
+        (!chosen.is_first && chosen.may_be_nearer())
             .then(|| runner_up.drive.max(chosen.drive).saturating_add(RUNNER_UP_MARGIN))
     }
 
@@ -70,7 +57,7 @@ impl<'a> Planner<'_, 'a> {
             self.search.deciding(self.now).map(|asked| asked.preference).fold(best.preference(), u64::min);
         let may_win = |car: &&Ranked| {
             let least = car.least_drive.saturating_add(TOLD_DRIVE_STEP);
-            self.is_worth_probing(car) && car.fare_ms.saturating_add(least.as_millis().into()) < to_beat
+            car.may_be_nearer() && car.fare_ms.saturating_add(least.as_millis().into()) < to_beat
         };
         let mut contenders: Vec<_> = self.cars.ranked.iter().filter(may_win).collect();
         if contenders.iter().all(|car| car.booked.key() == best.booked.key()) {
@@ -78,20 +65,5 @@ impl<'a> Planner<'_, 'a> {
         }
         contenders.sort_by_key(|car| car.preference().saturating_add(car.least_drive.as_millis().into()));
         contenders
-    }
-
-    /// Whether the car may be nearer than it seems. A long round trip is worth only the ringing of a phone (P12.2).
-    fn is_worth_probing(&self, car: &Ranked) -> bool {
-        car.least_drive < car.drive && (car.is_human() || !self.link.has_long_round_trip())
-    }
-
-    /// Whether this is the best car, and may stand beside the rider. It can say yes in the round trip of the probes.
-    fn may_be_beside(&self, car: &Ranked) -> bool {
-        self.cars.ranked.first().is_some_and(|best| best.booked.key() == car.booked.key())
-            && self.search.first_request.is_none()
-            && !self.cars.is_early
-            && !car.is_human()
-            && car.due <= self.now
-            && car.least_drive <= CLOSE_DRIVE_MAX
     }
 }

@@ -96,7 +96,7 @@ impl<'a> Planner<'_, 'a> {
         self.change_car()?;
         self.weigh_yes()?;
         self.dial_ahead();
-        let drives_due = self.learn_drives()?;
+        let drives_due = self.learn_drives();
         self.awaits_drives = drives_due.is_some();
         let car = self.pick(drives_due)?;
         self.limit_open_requests()?;

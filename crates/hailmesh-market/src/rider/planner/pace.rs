@@ -35,7 +35,7 @@ impl<'a> Planner<'_, 'a> {
 
     pub(super) fn request(&mut self, car: &'a Ranked) -> Pause {
         // A car that is asked early because it may be near is to agree only if it is near.
-        let is_early = self.cars.may_lack_better && car.least_drive < car.drive;
+        let is_early = self.cars.may_lack_better && car.may_be_nearer();
         let limit = self.limit_for(car).into_iter().chain(is_early.then_some(FAR_BETTER_BY_MIN)).min();
         // On a congested link, a refusal would cost the rider its turn (P12.4).
         self.ask(Question::Request { limit: limit.filter(|_| !self.link.is_congested()) }, car);

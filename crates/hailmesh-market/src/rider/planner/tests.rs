@@ -84,7 +84,7 @@ fn car(minutes: u8, accept_mode: AcceptMode) -> Ranked {
 }
 
 /// A car whose cell hides up to four minutes.
-fn hidden_car(minutes: u8, accept_mode: AcceptMode) -> Ranked {
+fn doubtful_car(minutes: u8, accept_mode: AcceptMode) -> Ranked {
     let car = car(minutes, accept_mode);
     Ranked { least_drive: car.drive.saturating_sub(seconds(240)), ..car }
 }
@@ -253,11 +253,10 @@ fn a_search_without_a_car() {
         ("unless it has had a gap", two(Ask).asking(asked(car(1, Ask), 8_000)).with(|it| it.search.online_since = Some(now() - seconds(4))), vec![], 4_000, DriverDeciding),
         ("rings a better phone at once", two(Ask).asking(asked(car(4, Ask), 500)), vec![(REQUEST, 2)], 100, DriverDeciding),
         ("stands in a car's queue", Case::of([]).asking(queued(car(1, Ask))), vec![], 5_000, RivalsTurn),
-        ("probes hidden cars", Case::of([hidden_car(5, Ask), hidden_car(6, Ask)]), vec![(Probe, 5), (Probe, 6)], 1_350, ComparingCars),
-        ("asks one that may be beside it", Case::of([hidden_car(4, Auto), hidden_car(6, Auto)]), vec![(limited(30), 4), (Probe, 6)], 400, CarAnswering),
-        ("limits the one hidden car", Case::of([hidden_car(5, Ask), car(7, Ask)]), vec![(limited(465), 5)], 100, DriverDeciding),
+        ("probes doubtful cars", Case::of([doubtful_car(5, Ask), doubtful_car(6, Ask)]), vec![(Probe, 5), (Probe, 6)], 1_350, ComparingCars),
+        ("limits the one doubtful car", Case::of([doubtful_car(5, Ask), car(7, Ask)]), vec![(limited(465), 5)], 100, DriverDeciding),
         ("dials ahead of a long round trip", two(Auto).with(|it| it.link.round_trip = seconds(1)), vec![(Dial, 2), (Dial, 5), (REQUEST, 2)], 400, CarAnswering),
-        ("sends no probe when congested", Case::of([hidden_car(5, Ask), hidden_car(8, Ask)]).with(congested), vec![(REQUEST, 5)], 100, DriverDeciding),
+        ("sends no probe when congested", Case::of([doubtful_car(5, Ask), doubtful_car(8, Ask)]).with(congested), vec![(REQUEST, 5)], 100, DriverDeciding),
         ("waits for the window", two(Auto).with(|it| it.link.room = 0), vec![], 100, SlowConnection),
         ("doubts its signal", two(Auto).with(|it| it.link.is_doubted = true), vec![], 5_000, SlowConnection),
     ];

@@ -64,7 +64,6 @@ impl Engine {
             tariff: shared
                 .operations
                 .tariff_at(&shared.options.tariff, at_ms.saturating_sub(super::WARM_UP_MS)),
-            round_trip_ms: shared.settings.latency_ms.0 + shared.settings.latency_ms.1,
         };
         if let Some(log) = self.service.as_mut() {
             log.next_look_ms = at_ms + LOOK_INTERVAL_MS;

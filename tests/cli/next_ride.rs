@@ -40,7 +40,7 @@ fn one_car_serves_three_riders_in_a_chain() {
     };
     for (number, [from, to]) in [[FROM, TO], [TO, FROM], [FROM, TO]].into_iter().enumerate() {
         let rider = &riders[number];
-        let ride = id(&rider.json(0, &["ride", "request", "--from", from, "--to", to]));
+        let ride = id(&rider.json(0, &["ride", "request", "--from", from, "--to", to, "--allow-next-ride"]));
         let coming = rider.wait_state(&rider.home("rider"), &ride, "en_route");
         if number == 1 {
             driver.kill();
@@ -103,6 +103,15 @@ fn the_simulator_reports_what_searches_have_waited_for() {
     assert!(seconds["car_answering"].as_f64() > Some(0.0), "{seconds:?}");
     assert!(total > 30.0 && total < 35.0 * json["requests"].as_f64().unwrap(), "{total}");
     assert!(texts(&place.run(&run)).0.contains("a search waits for"));
+}
+
+#[test]
+#[cfg_attr(
+    any(lacks = "time", lacks = "phone"),
+    ignore = "slow; set HAILMESH_TEST_ALL=1; needs chromium, playwright, deploy/bundle"
+)]
+fn the_app_asks_a_rider_for_consent_and_remembers_the_answer() {
+    phones::play_from("next_ride.py", &phones::place(), &[], &["asked_once"]);
 }
 
 #[test]

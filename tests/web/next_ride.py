@@ -5,6 +5,7 @@ from town import AT, main
 
 SMALL = {"viewport": {"width": 360, "height": 640}}
 CONSENT = "My driver may offer a next ride"
+QUESTION = "May your driver line up a next ride"
 
 NOTE_IF_OFF = """button => {
     new MutationObserver(() => (window.wasOff = true)).observe(button, { attributeFilter: ['disabled'] });
@@ -22,11 +23,41 @@ def board(driver, rider):
     return driver.ask("GET", f"/v1/rides/{ride}")
 
 
+def answer(rider, button):
+    rider.press(button)
+    expect(rider.find("group", QUESTION)).to_be_hidden()
+
+
+def asked_once(town):
+    """A rider who does not answer gives no consent, and either answer outlasts the page."""
+    relay = town.relay()
+    town.driver(relay)
+    for button, is_allowed in (("^Allow this", True), ("^Do not allow", False)):
+        rider = town.phone(relay.link, **SMALL)
+        rider.choose("Ash Street")
+        rider.press("Options")
+        expect(rider.find("switch", CONSENT)).not_to_be_checked()
+        rider.press("Hide")
+        rider.sees("group", QUESTION)
+        rider.fits_small(rider.find("button", "Ask for this ride"), rider.page.get_by_text(QUESTION))
+        rider.look("next-question")
+        assert rider.ask("GET", "/v1/preferences")["next_ride"] is None
+        answer(rider, button)
+
+        rider.page.reload()
+        rider.choose("Ash Street")
+        expect(rider.find("group", QUESTION)).to_be_hidden()
+        assert rider.ask("GET", "/v1/preferences")["next_ride"] is is_allowed
+        rider.press("Options")
+        expect(rider.find("switch", CONSENT)).to_be_checked(checked=is_allowed)
+
+
 def one_tap(town):
     relay = town.relay()
     driver = town.phone_driver(relay, **SMALL)
     first = town.phone(relay.link, **SMALL)
     first.choose("Ash Street")
+    answer(first, "^Allow this")
     first.press("Ask for this ride")
     driver.press("Take this ride")
     drop = board(driver, first)["drop"]
@@ -35,6 +66,7 @@ def one_tap(town):
     second.choose("Ash Street")
     second.reads("finishing another ride")
     second.look("next-quote")
+    answer(second, "^Allow this")
     second.press("Options")
     expect(second.find("switch", CONSENT)).to_be_checked()
     second.press(CONSENT, "switch")
@@ -72,6 +104,7 @@ def with_two_rides(town):
     driver = town.phone_driver(relay, **SMALL)
     passenger = town.phone(relay.link, **SMALL)
     passenger.choose("Ash Street")
+    answer(passenger, "^Allow this")
     passenger.press("Ask for this ride")
     driver.press("Take this ride")
     drop = board(driver, passenger)["drop"]
@@ -292,4 +325,4 @@ def by_the_meter(town):
 if __name__ == "__main__":
     tolls = [a_toll_in_the_background, a_toll_at_the_door]
     races = [news_at_the_till, later_during_a_reading, later_as_the_next_rider_cancels, off_as_the_till_opens]
-    main([one_tap, *tolls, *races, a_delayed_car, by_the_meter], __doc__)
+    main([asked_once, one_tap, *tolls, *races, a_delayed_car, by_the_meter], __doc__)

@@ -78,12 +78,11 @@ impl RideOrder {
         self.desk.as_ref().is_some_and(|desk| desk.member.is_some())
     }
 
-    /// P34.3: a desk consents only with its passenger, and only if its own node does not refuse.
+    /// P34.3: no answer means no. A desk consents only with its passenger, and only if its own node does not refuse.
     pub(crate) fn consents_to_next_ride(&self, preferences: Preferences) -> bool {
-        let by_node = preferences.next_ride != Some(false);
         match self.desk {
-            Some(_) => by_node && self.allows_next_ride == Some(true),
-            None => self.allows_next_ride.unwrap_or(by_node),
+            Some(_) => preferences.next_ride != Some(false) && self.allows_next_ride == Some(true),
+            None => self.allows_next_ride.or(preferences.next_ride) == Some(true),
         }
     }
 

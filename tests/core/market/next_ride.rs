@@ -48,14 +48,14 @@ impl Taxi {
 
     fn with_passenger() -> (Self, Party) {
         let mut taxi = Self::new(Some(true));
-        let first = taxi.agree(NEAR, THERE, None);
+        let first = taxi.agree(NEAR, THERE, Some(true));
         taxi.board(first);
         (taxi, first)
     }
 
     fn with_two_rides() -> (Self, Party, Party) {
         let (mut taxi, first) = Self::with_passenger();
-        let next = taxi.agree(BEYOND, HERE, None);
+        let next = taxi.agree(BEYOND, HERE, Some(true));
         (taxi, first, next)
     }
 
@@ -164,10 +164,11 @@ fn a_chain_of_rides_outlasts_a_crash_and_is_no_evidence() {
 fn a_marked_offer_needs_both_consents_the_secret_and_a_near_end() {
     let far = off(-5_000.0, 0.0);
     for (takes, allows, to, is_proven) in [
-        (None, None, THERE, true),
+        (None, Some(true), THERE, true),
+        (Some(true), None, THERE, true),
         (Some(true), Some(false), THERE, true),
-        (Some(true), None, &far, true),
-        (Some(true), None, THERE, false),
+        (Some(true), Some(true), &far, true),
+        (Some(true), Some(true), THERE, false),
     ] {
         let mut taxi = Taxi::new(takes);
         let first = taxi.agree(NEAR, to, allows);
@@ -372,13 +373,13 @@ fn a_new_destination_moves_the_offer_or_waits_for_a_driver_with_a_next_ride() {
 fn a_car_whose_key_is_due_offers_no_next_ride_until_it_has_another() {
     let mut taxi = Taxi::new(Some(true));
     taxi.world.run((11 * 60 + 26) * 60_000);
-    let first = taxi.agree(NEAR, THERE, None);
+    let first = taxi.agree(NEAR, THERE, Some(true));
     taxi.board(first);
     taxi.world.run(400_000);
     assert_eq!(taxi.offer(), None);
     taxi.bill(first);
     taxi.world.run(90_000);
-    let next = taxi.agree(BEYOND, HERE, None);
+    let next = taxi.agree(BEYOND, HERE, Some(true));
     taxi.board(next);
     assert!(taxi.view(next).counterparty != taxi.view(first).counterparty && taxi.offer().is_some());
 }

@@ -15,7 +15,7 @@ pub(crate) struct PreferencesJson {
     /// Whether a driver takes pickups up to an hour away, beyond `policy.pickup_max_ms`.
     far_pickups: Option<bool>,
     /// Whether a driver takes a next ride with a passenger on board, so that two rides can be open. For a rider,
-    /// whether the drivers of later agreements may. While it is null, a driver takes none and a rider allows it.
+    /// whether the drivers of later agreements may. While it is null, a driver takes none and a rider allows none.
     next_ride: Option<bool>,
     /// Whether a driver charges by its taximeter, so that its tariff gives only an estimate. The setting
     /// `driver.taximeter` switches that on at each start, and a co-op can prescribe it.

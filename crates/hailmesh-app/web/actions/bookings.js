@@ -40,7 +40,7 @@ export async function book(at) {
   const body = {
     pickup_at: new Date(at).toISOString(),
     follows: true,
-    allow_next_ride: state.preferences.next_ride ?? true,
+    allow_next_ride: state.preferences.next_ride ?? false,
     allow_taximeter: trip.quotes?.coop_fare?.taximeter,
     ...places,
     ...needs(),

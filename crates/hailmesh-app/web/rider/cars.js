@@ -18,6 +18,7 @@ import { span, t, way } from "../say.js";
 import { assign, set, setTrip, state, trip } from "../store.js";
 import { h } from "../view.js";
 import { introduction, saveIntroduction } from "./introduction.js";
+import { nextRideQuestion } from "./next-ride.js";
 import { options } from "./options.js";
 import { carsAround, checkNumber, coopPrice, priceRow, reason, roughWarning, timeToPickup } from "./pieces.js";
 import { carsNear } from "./where.js";
@@ -69,6 +70,7 @@ export function carsScreen(from, to) {
       ),
       h("div", { class: "stack" }, roughWarning(), hailNote()),
       trip.isLater ? [wishes, booking()] : [h("div", { class: "stack" }, offer()), wishes],
+      nextRideQuestion(),
     ],
   };
 }

@@ -6,12 +6,12 @@ import { hailed } from "../actions/sticker.js";
 import { hasRoomForStop } from "../actions/stops.js";
 import { classNames } from "../coop/pieces.js";
 import { toggle } from "../parts.js";
-import { preferenceSwitch } from "../ride/preference-switch.js";
 import { t } from "../say.js";
 import { remember } from "../settings.js";
 import { setTrip, state, trip } from "../store.js";
 import { h } from "../view.js";
 import { introductionFields } from "./introduction.js";
+import { nextRideSwitch } from "./next-ride.js";
 import { contactFields } from "./pieces.js";
 
 const MAX_SEATS = 8;
@@ -89,16 +89,7 @@ export function options() {
       trip.kind !== "two-wheeler" && seats(),
       toggle(t("I have no cash"), trip.hasNoCash, (/** @type {boolean} */ hasNoCash) => want({ hasNoCash })),
       note(),
-      [
-        preferenceSwitch(t("My driver may offer a next ride"), "next_ride"),
-        h(
-          "small",
-          null,
-          t(
-            "You still ride alone. Up to 10 minutes before you arrive, anyone can then see that a car gets free within about 200 m of your destination, and when. Its next rider sees the plate.",
-          ),
-        ),
-      ],
+      nextRideSwitch(),
     ],
   );
 }

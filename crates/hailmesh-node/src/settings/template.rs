@@ -270,7 +270,7 @@ const PLAIN: &[Key] = &[
     optional(
         "rider.allow_next_ride",
         None,
-        "Whether your driver may offer a next ride, which publishes the area (0.1 km²) and the minute of your arrival. Unless it is set, the last choice in the app holds.",
+        "Whether your driver may offer a next ride, which publishes the area (0.1 km²) and the minute of your arrival. Unless it is set, the last choice in the app holds, and without one the driver may not.",
         "true",
     ),
     optional(

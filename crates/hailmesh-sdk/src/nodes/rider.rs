@@ -40,8 +40,13 @@ impl Builder<Rider> {
         self
     }
 
-    /// Keeps drivers from offering a next ride during this rider's rides. Such an offer publishes the area and the
-    /// minute of the drop-off.
+    /// Lets drivers offer a next ride during this rider's rides. Such an offer publishes the area and the minute of the
+    /// drop-off, so by default they may not.
+    pub fn allow_next_ride(self) -> Self {
+        self.set("rider.allow_next_ride", "true")
+    }
+
+    /// Keeps drivers from offering a next ride, even if the rider's [home](Self::home) has stored a consent.
     pub fn refuse_next_ride(self) -> Self {
         self.set("rider.allow_next_ride", "false")
     }

@@ -106,7 +106,7 @@ impl Trip {
     }
 
     /// Sets whether the driver may offer a next ride during this one, which tells others roughly where it ends. By default
-    /// the rider's node decides: see [`refuse_next_ride`](crate::Builder::refuse_next_ride).
+    /// the driver may not, unless the rider has the option [`allow_next_ride`](crate::Builder::allow_next_ride).
     pub const fn allow_next_ride(self, is_allowed: bool) -> Self {
         Self { allows_next_ride: Some(is_allowed), ..self }
     }

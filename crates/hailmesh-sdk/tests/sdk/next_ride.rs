@@ -22,7 +22,8 @@ fn next_trip() -> Trip {
 async fn the_next_job_is_agreed_on_board_and_comes_after_the_bill() -> Outcome {
     let network = Network::local().await?;
     let car = Driver::at(place(0.0)).next_ride().start(&network).await?;
-    let first = get_car(&Rider::at(place(0.0)).start(&network).await?, "a", first_trip()).await?;
+    let passenger = Rider::at(place(0.0)).allow_next_ride().start(&network).await?;
+    let first = get_car(&passenger, "a", first_trip()).await?;
     let job = car.next_job().await?;
     board(&job, &first).await?;
     let next = get_car(&Rider::at(place(0.01)).start(&network).await?, "b", next_trip()).await?;
@@ -71,14 +72,15 @@ async fn an_audit_finds_a_driver_with_two_rides_of_which_none_is_a_next_ride() -
 }
 
 #[tokio::test]
-async fn a_passenger_who_refuses_keeps_the_car_off_the_market() -> Outcome {
-    let network = Network::local().await?;
-    let car = Driver::at(place(0.0)).next_ride().start(&network).await?;
-    let waiting = Rider::at(place(0.01)).start(&network).await?;
-    let passenger = Rider::at(place(0.0)).refuse_next_ride().start(&network).await?;
-    let first = get_car(&passenger, "a", first_trip()).await?;
-    board(&car.next_job().await?, &first).await?;
-    let next = get_car(&waiting, "b", next_trip().deadline(Duration::from_secs(3))).await;
-    assert!(matches!(next, Err(Error::OrderEnded(Some(OrderReason::NoCar)))), "{next:?}");
+async fn a_passenger_who_refuses_or_says_nothing_keeps_the_car_off_the_market() -> Outcome {
+    for passenger in [Rider::at(place(0.0)).refuse_next_ride(), Rider::at(place(0.0))] {
+        let network = Network::local().await?;
+        let car = Driver::at(place(0.0)).next_ride().start(&network).await?;
+        let waiting = Rider::at(place(0.01)).start(&network).await?;
+        let first = get_car(&passenger.start(&network).await?, "a", first_trip()).await?;
+        board(&car.next_job().await?, &first).await?;
+        let next = get_car(&waiting, "b", next_trip().deadline(Duration::from_secs(3))).await;
+        assert!(matches!(next, Err(Error::OrderEnded(Some(OrderReason::NoCar)))), "{next:?}");
+    }
     Ok(())
 }

@@ -29,7 +29,7 @@ async fn a_ride_and_the_next_one_each_have_their_own_sum_which_the_program_must_
     let network = Network::local().await?;
     let car = Driver::at(place(0.0)).taximeter().next_ride().start(&network).await?;
     let passenger = Rider::at(place(0.0)).start(&network).await?;
-    let first = get_car(&passenger, "a", trip(0.0, 0.01).allow_taximeter(true)).await?;
+    let first = get_car(&passenger, "a", trip(0.0, 0.01).allow_taximeter(true).allow_next_ride(true)).await?;
     let job = car.next_job().await?;
     board(&job, &first).await?;
     let waiting = Rider::at(place(0.01)).start(&network).await?;

@@ -137,7 +137,7 @@ impl Shared {
         Draws::of(self.seed, 0xca9c, host.into(), left_ms).chance(cancelled)
     }
 
-    /// Whether a driver or rider of a town has switched next rides off.
+    /// Whether a driver or rider says no to next rides. A fifth of those in a town do, and all others say yes.
     pub(super) fn refuses_next_ride(&self, host: u32) -> bool {
         self.options.has_next_rides
             && self.options.everyday.is_some()

@@ -153,9 +153,6 @@ impl Host {
         let request = self.rider().request;
         let from = shared.pickup(request);
         self.execute(shared, at_ms, Action::Move(Private(from)));
-        if shared.refuses_next_ride(self.id) {
-            self.prefer_next_ride(shared, at_ms, false);
-        }
         // A crash ends a search, but not an agreement.
         let open = match self.market.as_ref() {
             Some(market) => {
@@ -374,6 +371,7 @@ impl Host {
         order.request.max_fare = self.rider().raised_limit.or(limit);
         order.excluded_drivers.clone_from(&self.rider().lost_drivers);
         order.takes_dearer_replacement = true;
+        order.allows_next_ride = Some(!shared.refuses_next_ride(self.id));
         Some(order)
     }
 

@@ -62,7 +62,7 @@ pub(crate) struct PassengerArgs {
     )]
     pub(crate) passenger_phone: Option<String>,
     /// Whether the driver may offer a back-to-back trip (a next ride) during this one, which tells others roughly where it ends [default: the
-    /// node's preference; false for a booking].
+    /// node's preference, or false without one; false for a booking].
     #[arg(long, value_name = "BOOL", env = "HAILMESH_ALLOW_NEXT_RIDE", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
     pub(crate) allow_next_ride: Option<bool>,
 }

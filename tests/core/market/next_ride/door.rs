@@ -16,7 +16,7 @@ fn no_position_and_no_time_tells_two_doors_of_a_cell_apart_before_the_car_has_ar
         let door = cell.centre().part_way_to(cell.vertices().nth(corner).unwrap(), 0.7);
         let text = |point: hailmesh_types::GeoPoint| format!("{},{}", point.lat(), point.lon());
         let mut taxi = Taxi::new(Some(true));
-        let first = taxi.agree(NEAR, &text(door), None);
+        let first = taxi.agree(NEAR, &text(door), Some(true));
         taxi.board(first);
         // Both cars are equally far from their doors at each moment.
         let short_of_door = |metres: f64| {
@@ -87,7 +87,7 @@ fn a_car_is_shown_once_it_has_passed_the_drop_off_and_left_its_cell_behind() {
 
 #[test]
 fn an_orders_own_choice_wins_over_the_preference_of_its_node() {
-    for (preference, choice) in [(Some(false), true), (None, false)] {
+    for (preference, choice) in [(Some(false), true), (None, true), (Some(true), false)] {
         let mut taxi = Taxi::new(Some(true));
         let rider = taxi.world.rider();
         taxi.prefer(rider, preference);

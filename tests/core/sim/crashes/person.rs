@@ -135,6 +135,7 @@ impl Person {
         if cluster.now_ms >= scenario.wanted_ms && self.may_try(cluster.now_ms) {
             let max_fare = (scenario.driver == DriverHabit::Haggles).then(|| usd(900));
             let mut order = RideOrder::from(RideRequest { max_fare, ..ride_request(NEAR, THERE) });
+            order.allows_next_ride = Some(scenario.chains);
             order.via.extend(scenario.changes.map(|_| super::route::waypoint(0)));
             if cluster.execute(name, order).is_ok() {
                 self.tries += 1;

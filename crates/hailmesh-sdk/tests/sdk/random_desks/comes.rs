@@ -61,7 +61,7 @@ impl Case {
     async fn play(&self, city: &OpenCity) -> Outcome {
         let [start, drop_off, far] = [point(40.009, -73.975), point(40.009, -73.96), point(40.035, -73.998)];
         let car = Driver::at(start).next_ride().start(&city.network()).await?;
-        let passenger = Rider::at(start).start(&city.network()).await?;
+        let passenger = Rider::at(start).allow_next_ride().start(&city.network()).await?;
         let mut on_board = None;
         if self.trouble != Trouble::StopsEmpty {
             let ride = get_car(&passenger, "first", Trip::new(start, drop_off)).await?;

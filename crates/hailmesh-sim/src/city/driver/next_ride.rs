@@ -18,7 +18,7 @@ impl DriverPerson {
 }
 
 impl Host {
-    pub(in crate::city) fn prefer_next_ride(&mut self, shared: &Shared, at_ms: u64, is_on: bool) {
+    fn prefer_next_ride(&mut self, shared: &Shared, at_ms: u64, is_on: bool) {
         let mut preferences = Preferences::default();
         preferences.next_ride = Some(is_on);
         preferences.taximeter = shared.has_taximeter(self.id);

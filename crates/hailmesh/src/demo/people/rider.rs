@@ -152,7 +152,9 @@ impl SimulatedRider {
         } else {
             streets.one_of(&mut self.rng, &streets.around(from, TRIP_M), from)
         };
-        ride_request(from, to).into()
+        let mut order = RideOrder::from(ride_request(from, to));
+        order.allows_next_ride = Some(true);
+        order
     }
 
     /// An order near a guest's car, which no simulated driver may take.
@@ -173,6 +175,7 @@ impl SimulatedRider {
         order.request.class = guest.class;
         order.request.change_car = false;
         order.request.open = false;
+        order.allows_next_ride = Some(true);
         order.excluded_drivers = city.driver_keys().await;
         order
     }

@@ -312,7 +312,6 @@ async fn nothing_is_lost_or_called_done_while_the_desk_is_off() {
     // A damaged document is left as it is.
     rider.node.kill();
     std::fs::remove_dir(&file).and_then(|()| std::fs::write(&file, "{")).expect("written");
-    rider.resume();
-    assert!(rider.place.refused(1, &request("+3h", &[])).contains("repair or remove"));
+    assert!(rider.place.refused(7, &["rider"]).contains("repair or remove"));
     assert_eq!(std::fs::read(&file).expect("read"), b"{");
 }

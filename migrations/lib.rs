@@ -13,6 +13,7 @@ pub const SQLITE: &[MigrationFile] = &[
     (2, "orders", include_str!("sqlite/0002_orders.sql")),
     (3, "next_ride", include_str!("sqlite/0003_next_ride.sql")),
     (4, "no_samples", include_str!("sqlite/0004_no_samples.sql")),
+    (5, "slots_by_request", include_str!("sqlite/0005_slots_by_request.sql")),
 ];
 /// The journal in Postgres.
 pub const POSTGRES: &[MigrationFile] = &[
@@ -20,6 +21,7 @@ pub const POSTGRES: &[MigrationFile] = &[
     (2, "orders", include_str!("postgres/0002_orders.sql")),
     (3, "next_ride", include_str!("postgres/0003_next_ride.sql")),
     (4, "no_samples", include_str!("postgres/0004_no_samples.sql")),
+    (5, "slots_by_request", include_str!("postgres/0005_slots_by_request.sql")),
 ];
 /// A co-op's store.
 pub const OFFICE: &[MigrationFile] = &[

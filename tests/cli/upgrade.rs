@@ -74,12 +74,7 @@ fn opens_whole(release: &str) {
         let home = unpack(&place, release, role);
         let untouched = files(&home);
         let said = diagnosis(&place, &home);
-        let outlook = if matches!(release, "62d4a77" | "09f21f6" | "5e4da11") {
-            "opens"
-        } else {
-            "the next start migrates it"
-        };
-        assert!(said.starts_with("ok") && said.ends_with(outlook), "{said}");
+        assert!(said.starts_with("ok") && said.ends_with("the next start migrates it"), "{said}");
         assert!(files(&home) == untouched, "doctor has changed the home");
 
         let node = place.node(&[role, "--home", &home]);

@@ -212,13 +212,14 @@ pub(super) async fn ended<C: Connection>(
     Ok(found.into_values().rev().collect())
 }
 
-/// The newest rides with one of these REQUESTs. The index of the slots' requests covers the search.
+/// The newest rides with one of these REQUESTs.
 pub(super) async fn requested<C: Connection>(
     c: &mut C,
     what: &str,
     requests: &RangeInclusive<StatementId>,
     limit: usize,
 ) -> Result<Vec<RideId>, Error> {
+    // The inner query keeps the planner from walking the index of rides for the sake of the order.
     let query = "SELECT DISTINCT ride FROM slots WHERE seq IN (SELECT seq FROM slots WHERE request BETWEEN $1 AND $2) \
                  ORDER BY ride DESC LIMIT $3";
     let rows = c

@@ -3,7 +3,7 @@
 use std::fmt;
 
 use aes_gcm::{AeadInOut as _, Aes128Gcm, KeyInit as _};
-use hailmesh_types::{AgreementId, Duration, Role, StatementId};
+use hailmesh_types::{AgreementId, Duration, PeerKey, Role, StatementId};
 
 use crate::codec::{self, Bytes, U8, record};
 use crate::site::{Token, public_token};
@@ -82,6 +82,16 @@ impl Letter {
         }
         Some(Self { notes_heard, heard, statements })
     }
+}
+
+/// The name by which the peer `asker` seeks the other side of an agreement. Only the two sides can compute it, and
+/// it is of no use to a peer that repeats it (P26.3).
+#[must_use]
+pub fn alias(agreement: &AgreementId, pickup: &Opening, asker: &PeerKey) -> AgreementId {
+    AgreementId::from_bytes(prefixed(
+        "hailmesh-alias-v1",
+        &[agreement.as_bytes(), &pickup.salt, asker.as_bytes()],
+    ))
 }
 
 /// The secrets of the mailbox into which one side of a ride posts.

@@ -42,12 +42,34 @@ impl Pair {
 fn a_correction_arrives_without_a_relay_for_the_whole_day() {
     let mut pair = Pair::ended();
     pair.world.run(23 * HOUR_MS);
-    // A driver connects again under each new key.
-    pair.world.reconnect(pair.driver);
     pair.ride(to(500)).unwrap();
     pair.world.run(60_000);
     pair.drive(|ride| Action::AcceptFare(ride, usd(500).amount)).unwrap();
     pair.assert_balance(Balance::RiderOwes(usd(500)));
+}
+
+#[test]
+fn a_correction_arrives_without_a_relay_after_both_have_new_identities() {
+    let mut pair = Pair::ended();
+    pair.world.run(20 * HOUR_MS);
+    pair.restart_both();
+    pair.ride(to(500)).unwrap();
+    pair.world.run(60_000);
+    pair.drive(|ride| Action::AcceptFare(ride, usd(500).amount)).unwrap();
+    pair.assert_balance(Balance::RiderOwes(usd(500)));
+}
+
+#[test]
+fn a_refund_waits_for_a_rider_who_is_away_for_days() {
+    let mut pair = Pair::ended();
+    pair.drive(moving(MovementKind::Payment, FARE, 0)).unwrap();
+    pair.drive(to(500)).unwrap();
+    pair.world.run(60_000);
+    pair.world.crash(pair.rider);
+    pair.drive(moving(MovementKind::Refund, 186, 0)).unwrap();
+    pair.world.run(3 * 24 * HOUR_MS);
+    pair.world.start(pair.rider);
+    pair.assert_balance(Balance::Settled);
 }
 
 #[test]
@@ -76,8 +98,7 @@ fn a_rest_and_a_refund_can_follow_for_a_week() {
         pair.drive(moving(MovementKind::Payment, paid, 0)).unwrap();
         pair.drive(to(500)).unwrap();
         pair.world.run(6 * 24 * HOUR_MS);
-        pair.world.crash(pair.driver);
-        pair.world.start(pair.driver);
+        pair.restart_both();
         pair.drive(moving(kind, sum, after)).unwrap();
         pair.drive(moving(kind, sum, after)).unwrap();
         pair.assert_balance(Balance::Settled);

@@ -177,6 +177,7 @@ impl Marketplace {
             (_, About::Status { slot, .. }) if reason == RejectReason::Rate => {
                 self.shared.rides.on_status_limited(slot, &mut self.shared.context)
             }
+            (_, About::Reader(note)) if reason == RejectReason::Rate => self.shared.rides.seek_again(&note),
             (_, About::Board(slot)) if reason == RejectReason::Rate => {
                 if let Side::Driver(driver) = &mut self.side {
                     driver.on_code_limited(&mut self.shared.context, &mut self.shared.rides, slot);

@@ -28,6 +28,8 @@ pub(crate) enum About {
     Near(Near),
     /// A question for the card of the driver of this slot.
     Card(SlotRef),
+    /// A question for the reader of this note.
+    Reader(StatementId),
     /// A STATUS about this slot.
     Status {
         slot: SlotRef,

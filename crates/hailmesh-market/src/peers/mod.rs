@@ -102,6 +102,10 @@ impl Peers {
         self.connected.contains_key(peer)
     }
 
+    pub(crate) fn connected(&self) -> impl Iterator<Item = PeerKey> {
+        self.connected.keys().copied()
+    }
+
     pub(crate) fn count(&self) -> usize {
         self.connected.len()
     }

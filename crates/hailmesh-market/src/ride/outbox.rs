@@ -12,7 +12,7 @@ use crate::journal::SlotRef;
 use crate::tables::sorted::SortedMap;
 
 /// After this long a row is sent only when STATUS asks for it, milliseconds (P12). The sum of the
-/// pauses counts, so that a jump of the clock by a day does not silence a row.
+/// pauses counts, so that a jump of the clock by a day does not silence a row. A note is repeated while notes pass.
 const ROW_LIFE_MS: u64 = 24 * 3_600_000;
 
 /// The pause of a row that waits at a relay. The other side may be of a release without mail.
@@ -32,6 +32,8 @@ pub(crate) struct Row {
     pub(crate) peer: PeerKey,
     pub(crate) bytes: Arc<[u8]>,
     pub(crate) since: Timestamp,
+    /// The connected peers that have been asked whether they are the reader of this note.
+    pub(crate) asked: Vec<PeerKey>,
     next: Timestamp,
     pause: Duration,
     waited_ms: u64,
@@ -74,6 +76,7 @@ impl Outbox {
             peer,
             bytes,
             since: due,
+            asked: Vec::new(),
             next: due,
             pause,
             waited_ms: 0,
@@ -145,7 +148,7 @@ impl Outbox {
             row.next = now + row.pause;
             row.waited_ms += u64::from(row.pause.as_millis());
             row.pause = row.pause.saturating_mul(2).min(most);
-            if row.waited_ms > ROW_LIFE_MS {
+            if row.waited_ms > ROW_LIFE_MS && row.kind != Kind::Note {
                 row.next = Timestamp::MAX;
             }
         }
@@ -172,6 +175,12 @@ impl Outbox {
         for row in self.rows.values_mut().filter(|row| row.peer == *peer && row.next != Timestamp::MAX) {
             row.next = now;
             row.in_flight = None;
+        }
+    }
+
+    pub(crate) fn set_asked(&mut self, note: &StatementId, peers: Vec<PeerKey>) {
+        if let Some(row) = self.rows.get_mut(note) {
+            row.asked = peers;
         }
     }
 

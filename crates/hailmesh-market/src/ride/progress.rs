@@ -90,7 +90,7 @@ impl RidesMut<'_> {
         }
     }
 
-    fn move_peer(&mut self, slot: SlotRef, peer: PeerKey) {
+    pub(super) fn move_peer(&mut self, slot: SlotRef, peer: PeerKey) {
         let Some(agreement) = self.rides.agreements.get_mut(&slot) else { return };
         if agreement.bound.peer != peer && self.peers.allows_move(&agreement.bound.counterparty, self.context)
         {

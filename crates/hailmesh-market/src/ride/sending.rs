@@ -79,6 +79,11 @@ impl Rides {
         self.outbox.forget(note);
     }
 
+    /// A peer has refused the question for a note's reader at its rate limit, so the next repetition asks again.
+    pub(crate) fn seek_again(&mut self, note: &StatementId) {
+        self.outbox.set_asked(note, Vec::new());
+    }
+
     /// The exchange that may have carried a row is over, with or without success.
     pub(crate) fn end_row_exchange(&mut self, exchange: OutboundId) {
         self.outbox.answered(exchange);
@@ -158,6 +163,9 @@ impl RidesMut<'_> {
                 && self.rides.mail.holds(row.slot, &row.statement);
             if waits_at_relay && self.rides.outbox.postpone(&row.statement, self.context.now()) {
                 continue;
+            }
+            if row.kind == Kind::Note {
+                self.seek_reader(&row);
             }
             let addrs = self
                 .rides

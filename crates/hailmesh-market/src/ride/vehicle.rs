@@ -127,11 +127,12 @@ impl RidesMut<'_> {
         self.context.tell(notice);
     }
 
-    /// A driver answers WHO, to the rider of a firm ride alone.
+    /// A driver answers WHO, to the rider of a firm ride alone. WHO may also bring the alias of an ended ride.
     pub(crate) fn answer_who(&mut self, to: &mut Responder, peer: PeerKey, agreement: &AgreementId) {
         if !self.peers.allows_exchange(&peer, self.context) {
             return to.refuse(RejectReason::Rate, Fault::new("P20", "rate of exchanges"));
         }
+        self.follow_seeker(peer, agreement);
         let agreement =
             self.rides.slot_by_agreement(agreement).and_then(|slot| self.rides.agreements.get(&slot));
         let agreement = agreement.filter(|agreement| {

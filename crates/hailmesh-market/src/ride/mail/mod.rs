@@ -68,6 +68,10 @@ struct ReadLetter {
 }
 
 impl Mail {
+    pub(crate) fn has_relay(&self) -> bool {
+        !self.relays.is_empty()
+    }
+
     /// Whether a relay has stored this statement for the other side of a slot.
     pub(crate) fn holds(&self, slot: SlotRef, statement: &StatementId) -> bool {
         let mut letters = self.relays.values().filter_map(|relay| relay.posted.get(&slot));

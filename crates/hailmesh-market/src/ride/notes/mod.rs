@@ -11,6 +11,7 @@ mod exchange;
 mod limits;
 mod notebook;
 mod payments;
+mod search;
 mod site;
 mod view;
 

@@ -103,7 +103,7 @@ services:
 
   driver-1:
     <<: *peer
-    command: [driver]
+    command: [driver, --tariff, example]
     environment:
       <<: *bootstrap
       SHOW_START: "1"
@@ -117,7 +117,7 @@ services:
 
   driver-2:
     <<: *peer
-    command: [driver]
+    command: [driver, --tariff, example]
     environment:
       <<: *bootstrap
       SHOW_START: "1"
@@ -133,7 +133,7 @@ services:
 
   driver-3:
     <<: *peer
-    command: [driver]
+    command: [driver, --tariff, example]
     environment:
       <<: *bootstrap
       SHOW_START: "1"

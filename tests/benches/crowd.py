@@ -68,7 +68,8 @@ class Node:
         self.command = [program, "--home", str(home)]
         enter(machine)
         output = {"stdout": subprocess.DEVNULL, "stderr": subprocess.PIPE, "text": True}
-        self.process = subprocess.Popen([*self.command, *args, "--no-mdns"], **output)
+        env = {**os.environ, "HAILMESH_DRIVER__TARIFF__EXAMPLE": "true"}
+        self.process = subprocess.Popen([*self.command, *args, "--no-mdns"], env=env, **output)
         stack.callback(self.process.wait)
         stack.callback(self.process.kill)
         self.said = []

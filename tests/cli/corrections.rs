@@ -3,7 +3,7 @@
 use serde_json::json;
 
 use crate::account::cell;
-use crate::process::{FROM, Node, Place, TO, texts};
+use crate::process::{FROM, Node, Place, TO, text, texts};
 
 /// A ride by the taximeter whose passenger is on board.
 fn on_board(network: &str) -> (Place, [Node; 2]) {
@@ -19,7 +19,11 @@ fn on_board(network: &str) -> (Place, [Node; 2]) {
 fn a_mistyped_sum_and_payment_are_corrected_and_every_record_says_so() {
     let (place, nodes) = on_board("corrections");
     let (driver, rider) = (place.home("driver"), place.home("rider"));
-    assert!(place.refused(1, &["ride", "correct", "--total", "7"]).contains("once it is billed"));
+    let correct = ["ride", "correct", "--total", "7"];
+    assert!(place.refused(2, &correct).contains("/driver (driver)"), "it does not guess its side");
+    assert!(
+        place.refused(1, &[&["--home", &text(&rider)], &correct[..]].concat()).contains("once it is billed")
+    );
     place.says(&driver, &["ride", "complete", "--meter", "8,30", "--extra", "2,50"]);
     let billed = texts(&place.run(&["ride", "complete", "--meter", "6,30"])).1;
     assert!(billed.contains("your bill is 8.80 USD") && billed.contains("extra 2.50 USD"), "{billed}");

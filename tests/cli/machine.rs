@@ -82,7 +82,7 @@ fn a_closed_terminal_stops_a_node_cleanly() {
     // `script` provides a terminal, which closes when `script` is killed. Tests that run under `nohup`
     // would pass an ignored SIGHUP on to the node.
     let line = format!(
-        "exec env --default-signal=HUP {} driver --at {AT} --store memory --network hang-up --no-mdns \
+        "exec env --default-signal=HUP {} driver --at {AT} --tariff example --store memory --network hang-up --no-mdns \
          --listen /ip4/127.0.0.1/tcp/0",
         text(&crate::process::program())
     );
@@ -154,13 +154,26 @@ struct Deciding {
     ride: String,
 }
 
+/// What runs a program on a clock that [`step_clock`] sets.
+fn stepped_clock(place: &Place) -> Vec<String> {
+    step_clock(place, "+0");
+    let preload = format!("LD_PRELOAD={}", faketime());
+    let source = format!("FAKETIME_TIMESTAMP_FILE={}", text(&place.path("clock")));
+    ["env", &preload, "FAKETIME_DONT_FAKE_MONOTONIC=1", "FAKETIME_NO_CACHE=1", &source]
+        .map(str::to_owned)
+        .into()
+}
+
+fn step_clock(place: &Place, offset: &str) {
+    let next = place.path("clock.next");
+    fs::write(&next, offset).and_then(|()| fs::rename(next, place.path("clock"))).expect("written");
+}
+
 impl Deciding {
     fn start(stepped_role: &str) -> Self {
         let mut place = Place::new("clock-step");
-        fs::write(place.path("clock"), "+0").expect("written");
-        let preload = format!("LD_PRELOAD={}", faketime());
-        let source = format!("FAKETIME_TIMESTAMP_FILE={}", text(&place.path("clock")));
-        let faked = ["env", &preload, "FAKETIME_DONT_FAKE_MONOTONIC=1", "FAKETIME_NO_CACHE=1", &source];
+        let faked = stepped_clock(&place);
+        let faked: Vec<&str> = faked.iter().map(String::as_str).collect();
         let clock_of = |role| if role == stepped_role { &faked[..] } else { &[] };
         place.go_through(clock_of("driver"));
         let driver = place.driver(&["--accept", "ask"]);
@@ -180,8 +193,7 @@ impl Deciding {
     }
 
     fn step(&self, offset: &str) {
-        let next = self.place.path("clock.next");
-        fs::write(&next, offset).and_then(|()| fs::rename(next, self.place.path("clock"))).expect("written");
+        step_clock(&self.place, offset);
         self.stepped.wait_line("has moved by");
     }
 
@@ -219,6 +231,20 @@ fn a_larger_clock_step_is_named_as_the_end_of_a_search_and_of_a_request() {
         let end = ride["history"].as_array().and_then(|steps| steps.last()).expect("a step");
         assert_eq!([&end["state"], &end["message"]["code"]], ["expired", "clock_jumped"], "{offset}");
     }
+}
+
+#[test]
+#[cfg_attr(lacks = "faketime", ignore = "needs faketime")]
+fn an_order_right_after_sleep_searches() {
+    let mut place = Place::new("sleep");
+    place.go_through(&stepped_clock(&place).iter().map(String::as_str).collect::<Vec<_>>());
+    // Such a node looks at its clock only every ten seconds.
+    let _rider = place.node(&["rider", "--saver"]);
+    place.go_through(&[]);
+    step_clock(&place, "+1h");
+    let order = place.json(0, &["order", "place", "woken", "--from", FROM, "--to", TO]);
+    let deadline: jiff::Timestamp = order["deadline"].as_str().expect("a time").parse().expect("a time");
+    assert!(deadline > jiff::Timestamp::now() + jiff::SignedDuration::from_hours(1), "{order}");
 }
 
 /// The library that gives processes another time, as the program `faketime` names it.

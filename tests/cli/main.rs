@@ -6,6 +6,7 @@ mod app;
 mod bad_input;
 mod bookings;
 mod certificates;
+mod chosen_prices;
 mod client;
 mod compat;
 mod containers;

@@ -73,8 +73,7 @@ fn a_whole_number_is_never_silently_a_hundredth() {
     let banner = "8000 IDR + 2500 IDR per km + 300 IDR per min, at least 10000 IDR";
     assert!(driver.stderr().contains(banner) && !driver.stderr().contains("warning"), "{}", driver.stderr());
     assert!(place.refused(2, &["offer", "--tariff", "km=3000"]).contains("3000.00 if you mean 3000 IDR"));
-    let warned = place.refused(0, &["offer", "--tariff", "km=50000"]);
-    assert!(warned.contains("warning: per_km = 50000 is read as 500 IDR"), "{warned}");
+    assert!(place.refused(2, &["offer", "--tariff", "km=50000"]).contains("50000.00 if you mean 50000 IDR"));
     assert!(place.refused(2, &["offer", "--tariff", "km=2.500.00"]).contains("no sum of money"));
     // An offer that was made stays what it was, however low, and the driver is told.
     let unusual = "far from the usual ones: per_km is 25 IDR";
@@ -83,23 +82,6 @@ fn a_whole_number_is_never_silently_a_hundredth() {
     assert!(place.refused(0, &["config", "check"]).contains(unusual));
     let banner = place.driver(&[]).stderr();
     assert!(banner.contains("+ 25 IDR per km") && banner.contains(unusual), "{banner}");
-}
-
-#[test]
-fn fees_that_an_earlier_release_allowed_are_capped_and_the_driver_is_told() {
-    let place = Place::new("capped");
-    let driver = place.driver(&["--tariff", "base=250,km=120,minimum=500,cancel_fee=2500,wait=900"]);
-    for told in
-        ["cancel_fee of 25.00 USD is capped at 5.00 USD", "wait_per_min of 9.00 USD is capped at 1.00 USD"]
-    {
-        assert!(driver.stderr().contains(told), "{}", driver.stderr());
-    }
-    let told = place.refused(0, &["offer", "--tariff", "no_show_fee=1000"]);
-    assert!(told.contains("no_show_fee of 10.00 USD is capped at 5.00 USD"), "{told}");
-    let tariff = &place.json(0, &["offer"])["tariff"];
-    let fees = ["per_km", "cancel_fee", "wait_per_min", "no_show_fee"].map(|name| tariff[name].as_u64());
-    assert_eq!(fees, [120, 500, 100, 500].map(Some));
-    assert!(place.refused_by_any(&["offer", "--tariff", "cancel_fee=25.01"]).contains("cancel_fee"));
 }
 
 #[test]

@@ -12,6 +12,7 @@ use sqlx::{Connection as _, PgConnection};
 use crate::orders::{order, wait_feed};
 use crate::process::{FROM, Place, TO, get, text, texts};
 use crate::server::Server;
+use crate::store_moves::shell;
 use crate::upgrade::{assert_holds, fixture, unpack};
 
 async fn read(home: &Path, path: &str) -> Value {
@@ -68,6 +69,24 @@ async fn damaged_orders_fail_the_health_checks_and_are_kept() {
     let (report, _) = texts(&place.run(&["--home", &text(&home), "doctor", "--no-mdns"]));
     assert!(report.contains("current.json"), "{report}");
     assert!(home.join("orders/feed-0.json").exists());
+    let token = fs::read_to_string(home.join("api-token")).unwrap();
+    let refusal = get(&client.file().url, token.trim(), "/v1/orders/any");
+    assert!(refusal.contains(r#""code":"store_unavailable""#), "{refusal}");
+}
+
+#[test]
+fn the_key_of_an_order_that_an_older_journal_lacks_is_refused() {
+    let place = Place::new("lost-order");
+    place.node(&["rider"]).terminate();
+    shell(&place, "mkdir old && cp data/hailmesh/rider/hailmesh.db* old");
+    let rider = place.node(&["rider"]);
+    order(&place, "guest");
+    rider.terminate();
+    shell(&place, "rm data/hailmesh/rider/hailmesh.db* && cp old/* data/hailmesh/rider");
+    let _rider = place.node(&["rider"]);
+    let again = ["order", "place", "guest", "--from", FROM, "--to", TO];
+    assert!(place.refused(1, &again).contains("has lost the newest state of the order"));
+    assert_eq!(order(&place, "other")["order_state"], "searching");
 }
 
 #[tokio::test]

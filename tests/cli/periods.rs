@@ -8,7 +8,7 @@ use crate::process::{FROM, Place, TO, texts};
 
 fn with_periods(periods: &str) -> Place {
     let place = Place::new("periods");
-    let text = format!("[driver]\ntime_zone = 'Europe/Lisbon'\n\n[[driver.periods]]\n{periods}\n");
+    let text = format!("[driver]\ntime_zone = 'America/New_York'\n\n[[driver.periods]]\n{periods}\n");
     fs::write(place.path("driver.toml"), text).unwrap();
     place
 }
@@ -82,11 +82,9 @@ fn the_start_and_status_show_the_prices_in_force_and_the_heading() {
 }
 
 #[test]
-fn a_period_gets_the_warnings_of_the_usual_tariff_and_one_of_a_gap() {
-    for (lines, warning) in [
-        ("tariff.wait_per_min = '1.69'", "\"night\": wait_per_min of 1.69 USD is capped at 1.00 USD"),
-        ("tariff.base = 45", "\"night\": base = 45 is read as 0.45 USD"),
-        ("tariff.per_km = '144.00'", "\"night\": check your prices"),
+fn a_period_whose_price_or_minutes_are_in_doubt_is_refused() {
+    for (lines, cause) in [
+        ("tariff.base = 45", "45.00 if you mean 45.00 USD, or 0.45"),
         (
             "from = '20:00'\nto = '21:59'\ntariff.base = '3.90'",
             "from 21:59 has other prices; write to = \"22:00\"",
@@ -95,6 +93,20 @@ fn a_period_gets_the_warnings_of_the_usual_tariff_and_one_of_a_gap() {
             "from = '22:01'\ntariff.base = '3.90'\n[[driver.periods]]\nname = 'day'\nto = '22:00'\ntariff.base = '3.00'",
             "from 22:00 has other prices; write from = \"22:00\"",
         ),
+    ] {
+        let place = with_periods(&format!("name = 'night'\n{lines}"));
+        for command in [&["config", "check", "--role", "driver"][..], &["prices"], &["driver", "--no-mdns"]] {
+            let said = place.refused(7, &[&["--config", "driver.toml"], command].concat());
+            assert!(said.contains(cause), "{lines}: {said}");
+        }
+    }
+}
+
+#[test]
+fn a_period_gets_the_warnings_of_the_usual_tariff() {
+    for (lines, warning) in [
+        ("tariff.wait_per_min = '1.69'", "\"night\": wait_per_min of 1.69 USD is capped at 1.00 USD"),
+        ("tariff.per_km = '144.00'", "\"night\": check your prices"),
     ] {
         let place = with_periods(&format!("name = 'night'\n{lines}"));
         let said = |command: &[&str]| place.refused(0, &[&["--config", "driver.toml"], command].concat());

@@ -29,12 +29,19 @@ pub(crate) struct Place {
     network: String,
     /// The program that runs every command: `unshare …`, `env …`.
     through: Vec<String>,
+    /// Whether the user's environment chooses the example prices.
+    has_prices: bool,
 }
 
 impl Place {
     pub(crate) fn new(network: &str) -> Self {
         let folder = tempfile::Builder::new().prefix("hailmesh-cli-").tempdir().expect("a temporary folder");
-        Self { folder, network: network.to_owned(), through: Vec::new() }
+        Self { folder, network: network.to_owned(), through: Vec::new(), has_prices: true }
+    }
+
+    /// A user who has chosen no prices.
+    pub(crate) fn of_new_user(network: &str) -> Self {
+        Self { has_prices: false, ..Self::new(network) }
     }
 
     /// Runs all further commands through another program.
@@ -64,6 +71,7 @@ impl Place {
         clear_env(&mut command);
         command.env("HOME", self.folder.path()).env("XDG_DATA_HOME", self.folder.path().join("data"));
         command.env("XDG_CONFIG_HOME", self.folder.path().join("config"));
+        command.envs(self.has_prices.then_some(("HAILMESH_DRIVER__TARIFF__EXAMPLE", "true")));
         command.current_dir(self.folder.path()).args(args).stdin(Stdio::null());
         command
     }

@@ -113,7 +113,7 @@ fn the_latest_price_survives_a_restart() {
     let config = place.run(&["config", "show", "--role", "driver"]);
     let (config, _) = texts(&config);
     let line = config.lines().find(|line| line.starts_with("driver.tariff.per_km")).expect("the key");
-    assert!(line.contains("130") && line.contains("offer.json"), "{line}");
+    assert!(line.contains("1.30") && line.contains("offer.json"), "{line}");
     driver.kill();
     let driver = starts_with(&["--tariff", "km=140"], "1.40");
     driver.kill();

@@ -4,6 +4,7 @@ use std::fs;
 use std::process::Command;
 
 use hailmesh::client::Client;
+use hailmesh_tests::process::Signal;
 use serde_json::{Value, json};
 use sqlx::{Connection as _, PgConnection};
 
@@ -190,8 +191,7 @@ fn a_renamed_or_adopted_home_keeps_its_open_ride() {
     assert!(is_open(&place));
 }
 
-async fn assert_stops_signing(place: &Place, node: &Node) {
-    node.wait_line("is missing");
+async fn assert_stops_signing(place: &Place) {
     let (client, _) = Client::open(&place.home("driver")).await.unwrap();
     assert!(client.get::<Value>("/readyz").await.unwrap_err().message.contains("lost its journal"));
     assert!(texts(&place.run(&["status"])).0.contains("lost its journal"));
@@ -203,7 +203,8 @@ async fn a_node_whose_files_are_deleted_stops_signing() {
     let place = Place::new("stores");
     let node = driver(&place, &[]);
     shell(&place, "rm $D/hailmesh.db*");
-    assert_stops_signing(&place, &node).await;
+    node.wait_line("is missing");
+    assert_stops_signing(&place).await;
 }
 
 #[tokio::test]
@@ -218,10 +219,28 @@ async fn a_node_creates_nothing_in_a_server_that_has_come_back_empty() {
         "DROP SCHEMA {schema} CASCADE; SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name = 'hailmesh'"
     );
     sqlx::raw_sql(sqlx::AssertSqlSafe(empty)).execute(&mut admin).await.unwrap();
-    assert_stops_signing(&place, &node).await;
+    node.wait_line("is missing");
+    assert_stops_signing(&place).await;
     node.kill();
     assert!(place.refused(1, &["driver", "--store", &server.url]).contains("is missing"));
     assert!(sqlx::query(schemas).fetch_all(&mut admin).await.unwrap().is_empty());
+}
+
+#[tokio::test]
+#[cfg_attr(lacks = "initdb", ignore = "needs initdb and postgres")]
+async fn a_node_whose_journal_another_has_taken_stops_signing() {
+    let (server, place) = (Server::private().await, Place::new("stores"));
+    let node = driver(&place, &["--store", &server.url]);
+    node.signal(Signal::Stop);
+    shell(&place, "cp -a $D copy");
+    let mut admin = PgConnection::connect(&server.url).await.unwrap();
+    let cut =
+        "SELECT pg_terminate_backend(pid, 60000) FROM pg_stat_activity WHERE application_name = 'hailmesh'";
+    sqlx::raw_sql(cut).execute(&mut admin).await.unwrap();
+    driver(&place, &["--home", "copy", "--store", &server.url]).terminate();
+    node.signal(Signal::Continue);
+    node.wait_line("another node has used it");
+    assert_stops_signing(&place).await;
 }
 
 /// The record is rewritten as release 0.1.8 has left it after a change of the store.
@@ -255,7 +274,11 @@ fn a_damaged_file_stops_the_start_and_stays() {
     let place = Place::new("stores");
     driver(&place, &[]).terminate();
     let names = "me payee hours preferences start shift heading drivers revocations member complaints bookings sessions";
-    for name in names.split(' ').map(|name| format!("{name}.json")).chain(["stores.jsonl".to_owned()]) {
+    for name in names
+        .split(' ')
+        .map(|name| format!("{name}.json"))
+        .chain(["stores.jsonl", "host-mark", "ports"].map(str::to_owned))
+    {
         let path = place.home("driver").join(&name);
         fs::write(&path, "{\"secret").unwrap();
         let refusal = place.refused_by_any(&["driver"]);
@@ -268,6 +291,15 @@ fn a_damaged_file_stops_the_start_and_stays() {
         fs::remove_file(path).unwrap();
     }
     driver(&place, &[]);
+}
+
+#[test]
+fn a_map_that_cannot_be_read_stops_the_start() {
+    let place = Place::new("stores");
+    driver(&place, &[]).terminate();
+    fs::write(place.home("driver").join("town.map"), "half a map").unwrap();
+    let refusal = place.refused(7, &["driver"]);
+    assert!(refusal.contains("town.map") && refusal.contains("map import"), "{refusal}");
 }
 
 #[tokio::test]

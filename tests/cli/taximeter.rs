@@ -19,7 +19,7 @@ fn with<'a>(command: &[&'a str], more: &[&'a str]) -> Vec<&'a str> {
 fn a_rider_who_has_read_about_signs_the_sum_and_every_record_names_the_taximeter() {
     let mut place = Place::new("taximeter");
     place.go_through(&["env", "HAILMESH_DRIVER__VEHICLE__PLATE=HM 7"]);
-    let period = "[driver]\ntime_zone = 'UTC'\n[[driver.periods]]\nname = 'all day'\ntariff.base = '4.00'";
+    let period = "[driver]\ntime_zone = 'America/New_York'\n[[driver.periods]]\nname = 'all day'\ntariff.base = '4.00'";
     std::fs::write(place.path("driver.toml"), period).unwrap();
     let nodes = [place.driver(&["--taximeter", "--config", "driver.toml"]), place.rider(&[])];
     let (driver, rider) = (place.home("driver"), place.home("rider"));

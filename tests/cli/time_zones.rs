@@ -26,13 +26,20 @@ fn all_said(place: &Place, args: &[&str]) -> String {
     out + &said
 }
 
-/// Checks that the start, `prices` and `doctor` all name a zone, and all have this doubt about it or none.
+/// Checks that the start, `prices` and `doctor` all name a zone. With a doubt, all name that, and the start refuses.
 fn assert_zone(place: &Place, zone: &str, doubt: Option<&str>) {
     let doctor = ["doctor", "--no-mdns"];
-    let node = place.node(&["driver"]);
-    let while_running = all_said(place, &doctor);
-    node.terminate();
-    for said in [node.stderr(), while_running, all_said(place, &["prices"]), all_said(place, &doctor)] {
+    let mut answers = vec![all_said(place, &["prices"])];
+    if doubt.is_some() {
+        answers.extend([place.refused(7, &["driver"]), place.refused(7, &["config", "check"])]);
+    } else {
+        let node = place.node(&["driver"]);
+        answers.push(all_said(place, &doctor));
+        node.terminate();
+        answers.push(node.stderr());
+    }
+    answers.push(all_said(place, &doctor));
+    for said in answers {
         assert!(said.contains(zone), "{zone}: {said}");
         assert_eq!(said.contains("set driver.time_zone"), doubt.is_some(), "{said}");
         assert!(doubt.is_none_or(|doubt| said.contains(doubt)), "{said}");
@@ -40,7 +47,7 @@ fn assert_zone(place: &Place, zone: &str, doubt: Option<&str>) {
 }
 
 #[test]
-fn a_machines_zone_counts_and_is_doubted_unless_it_fits_the_car() {
+fn a_machines_zone_counts_only_if_it_fits_the_car() {
     for (zone, at, name, doubt) in [
         ("Asia/Kolkata", BENGALURU, "Asia/Kolkata (from this machine)", None),
         ("UTC", BENGALURU, "UTC (from this machine)", Some("does not fit the town's longitude, near UTC+05")),
@@ -57,31 +64,43 @@ fn a_named_zone_counts_first_and_is_checked_too() {
     let named = |zone| driver_in(&["TZ=Asia/Kolkata"], &format!("at = '{BENGALURU}'\ntime_zone = '{zone}'"));
     assert_zone(&named("Asia/Colombo"), "Asia/Colombo (from driver.time_zone)", None);
     assert_zone(&named("Europe/Lisbon"), "Europe/Lisbon (from driver.time_zone)", Some("does not fit"));
+    let kashgar = driver_in(&[], "at = '39.47,75.99'\ntime_zone = 'Asia/Shanghai'");
+    assert_zone(&kashgar, "Asia/Shanghai (from driver.time_zone)", None);
 }
 
 #[test]
-fn a_maps_guess_yields_to_a_machine_that_fits_and_its_named_zone_does_not() {
-    for (flags, machine, zone, doubt) in [
-        (&[][..], "Africa/Cairo", "Africa/Cairo (from this machine)", None),
-        (&[], "UTC", "UTC+02 (from the map)", Some("which is a guess")),
-        (&["--time-zone", "Africa/Cairo"], "Africa/Johannesburg", "Africa/Cairo (from the map)", None),
-    ] {
-        let mut place = driver_in(&["TZ=UTC"], &format!("at = '{CAIRO}'"));
-        for file in ["town.osm", "rush.csv"] {
-            fs::write(place.path(file), sample(file)).unwrap();
-        }
-        place.json(0, &[&["map", "import", "town.osm", "--trips", "rush.csv"], flags].concat());
-        place.go_through(&["env", "HAILMESH_CONFIG=driver.toml", &format!("TZ={machine}")]);
-        assert_zone(&place, zone, doubt);
+fn the_zone_of_a_fitted_map_counts_before_the_machines() {
+    let mut place = driver_in(&["TZ=UTC"], &format!("at = '{CAIRO}'"));
+    for file in ["town.osm", "rush.csv"] {
+        fs::write(place.path(file), sample(file)).unwrap();
     }
+    place.json(0, &["map", "import", "town.osm", "--trips", "rush.csv", "--time-zone", "Africa/Cairo"]);
+    place.go_through(&["env", "HAILMESH_CONFIG=driver.toml", "TZ=Africa/Johannesburg"]);
+    assert_zone(&place, "Africa/Cairo (from the map)", None);
 }
 
 #[test]
-fn a_car_that_starts_without_a_position_is_warned_at_its_first() {
-    let place = driver_in(&["TZ=Europe/Lisbon"], "");
-    let node = place.node(&["driver"]);
-    place.json(0, &["here", BENGALURU]);
-    node.wait_line("does not fit the car's longitude");
+fn a_machines_zone_is_a_guess_for_a_car_without_a_position() {
+    assert_zone(
+        &driver_in(&["TZ=Europe/Lisbon"], ""),
+        "Europe/Lisbon (from this machine)",
+        Some("which is a guess"),
+    );
+}
+
+#[test]
+fn days_are_those_of_the_drivers_zone() {
+    // At any time, one of these zones has another date than the machine, which is in UTC.
+    for (zone, at) in [("Pacific/Kiritimati", "1.87,-157.43"), ("Pacific/Pago_Pago", "-14.28,-170.70")] {
+        let place = driver_in(&["TZ=UTC"], &format!("at = '{at}'\ntime_zone = '{zone}'"));
+        let _node = place.node(&["driver"]);
+        let today = || Timestamp::now().to_zoned_datetime(TimeZone::get(zone).unwrap()).date().to_string();
+        let before = today();
+        let last = place.json(0, &["statement", "--from", "2026-01-01"])["to"].as_str().unwrap().to_owned();
+        let earnings = all_said(&place, &["earnings", "--days", "1"]);
+        let days = [before, today()];
+        assert!(days.contains(&last) && days.iter().any(|day| earnings.contains(day)), "{last}, {earnings}");
+    }
 }
 
 /// Writes a folder of zone data whose only zone, `Made/Up`, is so many hours ahead of UTC. Returns its variable.
@@ -103,29 +122,54 @@ fn missing_zone_data_is_named() {
     assert!(place.refused(7, &["prices"]).contains("tzdata"));
 }
 
-/// What `coop init` says on a machine whose zone is in the file `localtime`.
-fn founded_with_zone_file(place: &mut Place) -> String {
-    place.go_through(&["env", &format!("TZ=:{}", text(&place.path("localtime")))]);
-    let init = "coop init --name Cabs --url http://localhost:8080 --currency INR --root-key root.key";
-    let output = place.run(&init.split(' ').collect::<Vec<_>>());
-    let (out, said) = texts(&output);
-    assert!(output.status.success(), "{said}");
-    out + &said
+const INIT: [&str; 10] = [
+    "coop",
+    "init",
+    "--name",
+    "Cabs",
+    "--url",
+    "http://localhost:8080",
+    "--currency",
+    "INR",
+    "--root-key",
+    "root.key",
+];
+
+#[test]
+fn a_coop_takes_a_machines_zone_only_if_that_is_named_after_a_town() {
+    const KOLKATA: &str = "/usr/share/zoneinfo/Asia/Kolkata";
+    let mut place = Place::new("zones");
+    let of_file = format!("TZ=:{}", text(&place.path("localtime")));
+    fs::copy(KOLKATA, place.path("localtime")).unwrap();
+    for zone in ["TZ=UTC", "TZ=Etc/UTC", &of_file] {
+        place.go_through(&["env", zone]);
+        assert!(place.refused(2, &INIT).contains("--time-zone"), "{zone}");
+    }
+    fs::remove_file(place.path("localtime")).unwrap();
+    symlink(KOLKATA, place.path("of-host")).unwrap();
+    symlink("of-host", place.path("localtime")).unwrap();
+    assert_eq!(place.json(0, &INIT)["time_zone"], "Asia/Kolkata");
 }
 
 #[test]
-fn a_zone_is_named_through_a_chain_of_links_and_a_copy_gets_a_warning() {
-    const KOLKATA: &str = "/usr/share/zoneinfo/Asia/Kolkata";
-    let mut linked = Place::new("zones");
-    symlink(KOLKATA, linked.path("of-host")).unwrap();
-    symlink("of-host", linked.path("localtime")).unwrap();
-    let said = founded_with_zone_file(&mut linked);
-    assert!(said.contains("Asia/Kolkata, for bookings") && !said.contains("has no name"), "{said}");
+fn a_coop_refuses_a_zone_that_does_not_fit_its_map() {
+    let mut place = Place::new("zones");
+    fs::write(place.path("town.osm"), sample("town.osm")).unwrap();
+    place.json(0, &["map", "import", "town.osm"]);
+    place.go_through(&["env", "TZ=America/New_York"]);
+    assert!(place.refused(2, &INIT).contains("America/New_York does not fit"));
+    place.json(0, &[&INIT[..], &["--time-zone", "Africa/Cairo"]].concat());
 
-    let mut copied = Place::new("zones");
-    fs::copy(KOLKATA, copied.path("localtime")).unwrap();
-    let said = founded_with_zone_file(&mut copied);
-    assert!(said.contains("UTC, for bookings") && said.contains("time zone has no name"), "{said}");
+    let file = place.home("relay").join("coop.toml");
+    let draft = fs::read_to_string(&file).unwrap().replace("Africa/Cairo", "America/New_York");
+    fs::write(
+        &file,
+        draft + "\n[[fares.periods]]\nname = 'night'\nfrom = '22:00'\nto = '05:00'\ntariff.base = '90.00'\n",
+    )
+    .unwrap();
+    assert!(
+        place.refused(7, &["coop", "sign", "--root-key", "root.key"]).contains("set time_zone in coop.toml")
+    );
 }
 
 #[test]

@@ -92,6 +92,7 @@ class Node:
             "HAILMESH_NETWORK__LISTEN": "/ip4/127.0.0.1/tcp/0",
             "HAILMESH_NETWORK__MDNS": "false",
             "HAILMESH_WEB_PUSH": "none",
+            "HAILMESH_DRIVER__TARIFF__EXAMPLE": "true",
             **env,
         }
         self.start()

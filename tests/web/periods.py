@@ -13,7 +13,7 @@ PERIOD = '\n[[fares.periods]]\nname = "festival"\ntariff = { per_km = "1.80" }\n
 
 
 def named_everywhere(town):
-    coop = town.coop("--time-zone", "UTC", "--tariff", "base=2.50,km=1.20,min=0.30,minimum=5.00")
+    coop = town.coop("--tariff", "base=2.50,km=1.20,min=0.30,minimum=5.00")
     coop.stop()
     with next(coop.home.rglob("coop.toml")).open("a") as draft:
         draft.write(PERIOD)

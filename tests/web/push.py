@@ -110,7 +110,7 @@ def driver(town):
 def bookings(town):
     """A rider's subscription outlasts that of a search, and a member in the same browser has its own."""
     service = PushService()
-    coop = town.coop("--time-zone", "UTC", scheme="http", HAILMESH_WEB_PUSH=service.origin)
+    coop = town.coop(scheme="http", HAILMESH_WEB_PUSH=service.origin)
     with firefox(town, service) as browser:
         browser.open(coop.link)
         book(browser, "Later")

@@ -24,7 +24,7 @@ def a_tour(town, at=AT, pickup="Birch Street", destination="Elm Street"):
     here = tuple(map(float, at.split(",")))
     # Directions need a road, and the tests' town has one due north.
     rank = moved(here, 0, 450)
-    coop = town.coop("--time-zone", "UTC", currency="EUR")
+    coop = town.coop("--time-zone", f"Etc/GMT{-round(here[1] / 15):+}", currency="EUR")
     clerk = town.phone(coop.run("coop", "clerk", "link", "One"), viewport={"width": 1280, "height": 780})
     clerk.press("^Tap for sound")
     driver = town.member(coop, at={"latitude": rank[0], "longitude": rank[1]}, **SHARP)

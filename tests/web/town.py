@@ -123,6 +123,7 @@ class Coop(Program):
         self.home = pathlib.Path(tempfile.mkdtemp(prefix="c", dir=town.root))
         self.root_key, self.link = self.home / "root.key", None
         self.founding = ["--name", name, "--url", self.url, "--root-key", str(self.root_key), *terms]
+        env.setdefault("HAILMESH_COOP_TIME_ZONE", "America/New_York")
         files = ["--web-cert", str(town.root / "cert.pem"), "--web-key", str(town.root / "key.pem")]
         serve = ["coop", "serve", *(files if scheme == "https" else []), "--web-bundle", town.bundle]
         super().__init__(town.program, self.home, *serve, HAILMESH_APP__MAP=str(town.root / "town.map"), **env)

@@ -4,6 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use hailmesh_coop::Base64;
+use hailmesh_node::Multiaddr;
+use hailmesh_types::Hash;
 use serde::de::{DeserializeOwned, IgnoredAny};
 
 use crate::account::{HeadingFile, SavedPreferences, ShiftStart};
@@ -20,7 +22,7 @@ use crate::user::shift::ShiftFile;
 
 type Check = fn(&Document) -> Result<(), String>;
 
-const DOCUMENTS: [(&str, Check); 14] = [
+const DOCUMENTS: [(&str, Check); 16] = [
     ("me.json", holds::<UserDetails>),
     ("payee.json", holds::<PayeeCard>),
     ("hours.json", holds::<Vec<OnlinePeriod>>),
@@ -35,7 +37,21 @@ const DOCUMENTS: [(&str, Check); 14] = [
     ("bookings.json", holds::<BTreeMap<String, Records>>),
     ("booked-rides.json", holds::<BTreeMap<String, RideCopy>>),
     ("sessions.json", holds::<BTreeMap<String, IgnoredAny>>),
+    ("host-mark", |file| is_whole(file, |bytes| bytes.len() == size_of::<Hash>())),
+    ("ports", |file| is_whole(file, lists_addresses)),
 ];
+
+fn is_whole(file: &Document, check: impl Fn(&[u8]) -> bool) -> Result<(), String> {
+    if file.bytes()?.is_none_or(|bytes| check(&bytes)) {
+        Ok(())
+    } else {
+        Err(file.explain("damaged; remove it"))
+    }
+}
+
+fn lists_addresses(bytes: &[u8]) -> bool {
+    str::from_utf8(bytes).is_ok_and(|text| text.lines().all(|line| line.parse::<Multiaddr>().is_ok()))
+}
 
 fn holds<T: DeserializeOwned>(document: &Document) -> Result<(), String> {
     document.read_whole::<T>().map(drop)

@@ -15,9 +15,14 @@ pub enum Error {
     /// A document cannot be read or written; the text names it.
     #[error("{0}")]
     Storage(String),
-    /// The key of an order has come with another trip before.
-    #[error("the key {0:?} belongs to another trip or passenger")]
-    KeyReused(String),
+    /// The key of an order has come with other terms before.
+    #[error("the key {key:?} belongs to {other}: repeat the first request, or use a new key")]
+    KeyReused {
+        /// The key.
+        key: String,
+        /// What it belongs to, such as `another trip or passenger`.
+        other: String,
+    },
     /// The node has no co-op.
     #[error("this node has joined no co-op")]
     NoCoop,
@@ -52,13 +57,17 @@ impl From<BookingRefusal> for Error {
 }
 
 impl Error {
+    pub(crate) fn other_trip(key: &str) -> Self {
+        Self::KeyReused { key: key.to_owned(), other: "another trip or passenger".to_owned() }
+    }
+
     /// Its code, its arguments and its English.
     #[must_use]
     pub fn message(&self) -> Message {
         match self {
             Self::BadValue(message) | Self::NotFound(message) | Self::WrongState(message) => message.clone(),
             Self::Node(ActionError::Refused(refusal)) => refusal.message(),
-            Self::Node(_) | Self::Storage(_) | Self::KeyReused(_) | Self::NoCoop | Self::WrongRole(_) => {
+            Self::Node(_) | Self::Storage(_) | Self::KeyReused { .. } | Self::NoCoop | Self::WrongRole(_) => {
                 Message::plain(self)
             }
         }
@@ -79,6 +88,9 @@ messages! {
         TooManyBookings { max: usize } = "too_many_bookings" => format!("at most {max} bookings can be open"),
         BlockWithoutIssuers = "block_without_issuers" =>
             "only drivers of a co-op or another issuer have a lasting key, so this choice would have no effect: join a co-op",
+        PricesMissing = "prices_missing" =>
+            "this driver has chosen no prices: run `hailmesh offer --tariff base=2.50,km=1.20,min=0.30,minimum=5.00,currency=USD` \
+             with your own, or `hailmesh offer --tariff example`",
         BooksIncomplete = "books_incomplete" =>
             "the journal may lack rides of that period: `hailmesh doctor` says why, and `hailmesh store forget` accepts the loss",
         OrderLost = "order_lost" =>

@@ -48,7 +48,7 @@ pub use error::{AccountRefusal, Error};
 pub use map::{Map, MapSource, OpenMap};
 pub use period_zone::{PeriodZone, ZoneSource};
 pub use remote_travel::{RemoteTravel, TripAnswer};
-pub use setup::AccountSetup;
+pub use setup::{AccountSetup, missing_prices};
 pub use site::Sites;
 #[doc(hidden)]
 pub use storage::Saved;

@@ -6,6 +6,9 @@ use hailmesh_coop::PriceList;
 use hailmesh_types::{GeoPoint, Periods, zones};
 use jiff::Timestamp;
 
+/// A zone that the user has named may be this much further ahead of the sun, as Beijing's is in Kashgar.
+const NAMED_ZONE_SLACK_DEGREES: f64 = 6.0;
+
 /// Where the zone of periods came from.
 #[doc(hidden)]
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -59,7 +62,19 @@ impl PeriodZone {
     pub(crate) fn fits(&self, place: Option<GeoPoint>) -> bool {
         // `Timestamp::now` panics in a browser.
         let now = Timestamp::from_millisecond(crate::now().as_millis().cast_signed()).unwrap_or_default();
-        place.is_none_or(|place| self.clock.fits(place, now))
+        let is_named = matches!(self.source, ZoneSource::Settings | ZoneSource::Coop);
+        let east = |place: GeoPoint| {
+            GeoPoint::from_degrees(place.lat(), place.lon() + NAMED_ZONE_SLACK_DEGREES).ok()
+        };
+        let fits = |place| self.clock.fits(place, now);
+        place.is_none_or(|place| fits(place) || is_named && east(place).is_some_and(fits))
+    }
+
+    /// Why the zone cannot be that of a town.
+    #[must_use]
+    pub fn misfit(&self, town: Option<GeoPoint>) -> Option<String> {
+        let offset = zones::solar_offset(town.filter(|_| !self.fits(town))?);
+        Some(format!("the time zone {} does not fit the town's longitude, near UTC{offset}", self.name))
     }
 
     /// Why periods may begin at the wrong hour for a car at a place.

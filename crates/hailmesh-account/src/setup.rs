@@ -3,7 +3,7 @@
 use std::fmt;
 use std::sync::{Arc, OnceLock};
 
-use hailmesh_node::config::Settings;
+use hailmesh_node::config::{REQUIRED_PRICES, SettingSource, Settings, TariffSettings};
 use hailmesh_node::market::coop::OwnPeriods;
 use hailmesh_node::market::{DriverProfile, Role};
 
@@ -20,8 +20,12 @@ use crate::user::shift::Shift;
 pub struct AccountSetup {
     /// Where the documents are.
     pub storage: Option<Arc<dyn Storage>>,
-    /// The driver's offer at the start.
+    /// The driver's offer at the start, with the fees that it has chosen.
     pub offer: Option<DriverProfile>,
+    /// Whether that offer has only example prices, which the driver has not chosen. Its node must then start offline.
+    pub lacks_prices: bool,
+    /// The IANA name of the zone of the driver's days, if its settings have one.
+    pub(crate) time_zone: Option<String>,
     /// Where changes of the offer are saved.
     pub saved_offer: Option<SavedOffer>,
     /// A driver's own periods, which its node has too.
@@ -41,32 +45,47 @@ pub struct AccountSetup {
 
 impl AccountSetup {
     /// Completes the settings of a node that is about to start: by the profile of its co-op, and then by a
-    /// driver's last offer and place. `is_set` tells whether the configuration names a key, such as `driver.seats`.
+    /// driver's last offer and place. `source` tells where a key such as `driver.seats` comes from.
     ///
     /// # Errors
-    /// The error in the saved offer, with what to do.
+    /// The error in the saved offer or in the prices of this start, with what to do.
     pub fn read(
         role: Option<Role>,
         storage: Arc<dyn Storage>,
         coop: Option<Coop>,
         map: Arc<dyn MapSource>,
         settings: &mut Settings,
-        is_set: impl Fn(&str) -> bool,
+        source: impl Fn(&str) -> SettingSource,
     ) -> Result<Self, String> {
+        let is_set = |key: &str| source(key) != SettingSource::Default;
         if let Some(coop) = &coop {
-            coop.configure(settings, &is_set);
+            coop.configure(settings, is_set);
         }
-        let (mut offer, mut saved_offer) = (None, None);
+        let (mut offer, mut saved_offer, mut lacks_prices) = (None, None, false);
         let mut shift = Shift::default();
         if role == Some(Role::Driver) {
-            saved_offer = Some(SavedOffer::read(Arc::clone(&storage), &mut settings.driver, is_set)?);
+            let missing = missing_prices(&settings.driver.tariff, is_set);
+            let saved = SavedOffer::read(Arc::clone(&storage), &mut settings.driver, &source)?;
+            lacks_prices = !missing.is_empty() && coop.is_none() && !saved.has_prices();
+            let is_typed = |name: &&str| source(&format!("driver.tariff.{name}")) == SettingSource::Flag;
+            if lacks_prices && REQUIRED_PRICES.iter().any(is_typed) {
+                return Err(format!(
+                    "--tariff lacks {}: add them, or add `example` to take example prices for them",
+                    missing.join(", ")
+                ));
+            }
+            saved.check_fees(&settings.driver)?;
+            saved_offer = Some(saved);
             shift = Shift::read(Arc::clone(&storage), &mut settings.driver)?;
             // With a wrong value the node does not start, and names it.
-            offer = settings.driver.profile().ok();
+            let chosen = settings.driver.profile().ok().zip(settings.driver.tariff.as_written().ok());
+            offer = chosen.map(|(offer, tariff)| DriverProfile { tariff, ..offer });
         }
         Ok(Self {
             storage: Some(storage),
             offer,
+            lacks_prices,
+            time_zone: None,
             saved_offer,
             periods: None,
             period_zone: None,
@@ -78,11 +97,19 @@ impl AccountSetup {
     }
 }
 
+/// The keys of a tariff that its driver has yet to choose.
+pub fn missing_prices(tariff: &TariffSettings, is_set: impl Fn(&str) -> bool) -> Vec<&'static str> {
+    let is_missing = |name: &&str| !tariff.example && !is_set(&format!("driver.tariff.{name}"));
+    REQUIRED_PRICES.into_iter().filter(is_missing).collect()
+}
+
 impl Default for AccountSetup {
     fn default() -> Self {
         Self {
             storage: None,
             offer: None,
+            lacks_prices: false,
+            time_zone: None,
             saved_offer: None,
             periods: None,
             period_zone: None,

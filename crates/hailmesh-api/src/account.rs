@@ -7,7 +7,7 @@ use std::sync::Arc;
 use futures::future::BoxFuture;
 use hailmesh_account::{self as account, AccountSetup};
 use hailmesh_coop::{Profile, Sealed};
-use hailmesh_node::config::{DriverSettings, RiderSettings, Settings};
+use hailmesh_node::config::{DriverSettings, RiderSettings, SettingSource, Settings};
 use hailmesh_node::market::DriverProfile;
 use hailmesh_node::wire::SigningKey;
 use hailmesh_types::PublicKey;
@@ -230,7 +230,10 @@ impl SavedOffer {
         settings: &mut DriverSettings,
         is_set: impl Fn(&str) -> bool,
     ) -> Result<Self, String> {
-        account::SavedOffer::read(account_storage(storage), settings, is_set).map(Self)
+        account::SavedOffer::read(account_storage(storage), settings, |key| {
+            SettingSource::configured(is_set(key))
+        })
+        .map(Self)
     }
 
     /// The keys of the configuration whose values come from the last offer, and these values.

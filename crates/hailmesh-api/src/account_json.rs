@@ -15,10 +15,11 @@ impl From<account::Error> for Problem {
         let code = match error {
             account::Error::Node(error) => return error.into(),
             account::Error::NoCoop | account::Error::NotFound(_) => Code::NotFound,
-            account::Error::KeyReused(_) => Code::IdempotencyKeyReused,
+            account::Error::KeyReused { .. } => Code::IdempotencyKeyReused,
             account::Error::WrongRole(_) => Code::WrongRole,
             account::Error::BadValue(_) => Code::BadValue,
             account::Error::WrongState(_) => Code::WrongState,
+            account::Error::Storage(_) => Code::StoreUnavailable,
             _ => Code::Internal,
         };
         Self::with_message(code, error.message())

@@ -773,6 +773,7 @@ export interface FeedEntryJson {
 }
 export interface HoursJson {
   items: OnlineJson[];
+  time_zone?: string | null;
 }
 export interface OnlineJson {
   from_ms: number;
@@ -1382,7 +1383,7 @@ export interface DriverCardJson {
   phone?: string;
 }
 export interface EnRouteJson {
-  eta_ms?: number;
+  eta_ms?: number | null;
 }
 export interface EnrolmentJson {
   class?: string | null;

@@ -65,7 +65,7 @@ pub enum Action {
     /// End a ride before boarding, or stop a search.
     Cancel(RideId),
     /// The driver sets out; with the time it will take.
-    EnRoute(RideId, Duration),
+    EnRoute(RideId, Option<Duration>),
     /// The driver is at the pickup.
     Arrive(RideId),
     /// The driver has the boarding code (six digits) or the secret (26 characters).

@@ -311,12 +311,7 @@ impl FaresToml {
         for (index, period) in periods.iter().enumerate() {
             fares.widened_for(&prices, period).map_err(|name| written.mistake(index, &too_dear(name)))?;
         }
-        let values =
-            [&self.base, &self.per_km, &self.per_min, &self.minimum].into_iter().chain(&self.wait_per_min);
-        let texts: Vec<String> = values.map(as_written).collect();
-        let of_usual =
-            tariff_warnings(Period::PRICES.into_iter().zip(texts.iter().map(String::as_str)), uncapped);
-        let warnings = of_usual.into_iter().chain(written.warnings(&prices.usual));
+        let warnings = tariff_warnings(uncapped).into_iter().chain(written.warnings(&prices.usual));
         let warnings = warnings.map(|warning| format!("fares of {}: {warning}", fares.class)).collect();
         Ok(ClassExtras { class: fares.class, wait_per_min, periods, has_taximeter: self.taximeter, warnings })
     }

@@ -50,10 +50,15 @@ impl Town {
         certifier: Option<MapCertifier>,
     ) -> Self {
         let Settings { network, driver, policy, .. } = settings;
+        let mut tariff = json!(driver.tariff);
+        if let Some(fields) = tariff.as_object_mut() {
+            // Drivers start only with prices that the relay's operator has chosen.
+            fields.retain(|name, _| name == "currency" || driver.tariff.example && name != "example");
+        }
         // Nothing of this machine or its user: only what all nodes of a town have in common.
         let common = json!({
             "network": { "name": network.name, "pow_bits": network.pow_bits, "issuers": network.issuers },
-            "driver": { "tariff": driver.tariff, "class": driver.class, "seats": driver.seats },
+            "driver": { "tariff": tariff, "class": driver.class, "seats": driver.seats },
             "policy": policy,
         });
         let fixed = json!({ "bundle": bundle, "settings": without_nulls(common) });

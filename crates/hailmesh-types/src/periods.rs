@@ -123,12 +123,6 @@ impl Periods {
         self.at(at).filter(|period| distance(&period.tariff(usual)) <= distance(usual))
     }
 
-    /// A sentence for each period that never applies, or that misses a minute.
-    #[must_use]
-    pub fn warnings(&self, now: Timestamp) -> Vec<String> {
-        [self.unused_warnings(now), self.gap_warnings()].concat()
-    }
-
     /// A sentence for each minute that a period misses.
     #[must_use]
     pub fn gap_warnings(&self) -> Vec<String> {
@@ -152,7 +146,9 @@ impl Periods {
         })
     }
 
-    fn unused_warnings(&self, now: Timestamp) -> Vec<String> {
+    /// A sentence for each period that never applies.
+    #[must_use]
+    pub fn warnings(&self, now: Timestamp) -> Vec<String> {
         let today = self.wall_time(now).date();
         let single_days =
             self.list.iter().flat_map(Period::single_dates).flat_map(|day| day.series(1.day()).take(2));

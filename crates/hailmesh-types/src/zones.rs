@@ -30,6 +30,12 @@ pub(crate) fn winter_offset_fits(winter: Offset, town: GeoPoint) -> bool {
     SOLAR_LEAD_H.contains(&((lead_h + 12.0).rem_euclid(24.0) - 12.0))
 }
 
+/// Whether a zone is named after a town, unlike `UTC` or `Etc/GMT+5`.
+#[must_use]
+pub fn is_of_town(zone: &TimeZone) -> bool {
+    zone.iana_name().is_some_and(|name| name.contains('/') && !name.starts_with("Etc/"))
+}
+
 /// The name of a zone, or its offset.
 #[must_use]
 pub fn name(zone: &TimeZone, at: Timestamp) -> String {

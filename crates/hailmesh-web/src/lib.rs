@@ -15,7 +15,7 @@ use std::sync::{Arc, OnceLock};
 use axum::http::{HeaderValue, header};
 use hailmesh_account::{Account, AccountSetup, Coop, Joined, RemoteTravel, Storage};
 use hailmesh_api::{Embedded, Token};
-use hailmesh_node::config::Settings;
+use hailmesh_node::config::{SettingSource, Settings};
 use hailmesh_node::keys::IdentityKey;
 use hailmesh_node::market::Role;
 use hailmesh_node::roads::times::TimeModel;
@@ -67,7 +67,10 @@ impl WebNode {
         log::to_console();
         hailmesh_rt::clock::set_source(host::site_time);
         hailmesh_node::set_work_solver(remote::order_work);
-        let mut settings: Settings = serde_json::from_str(settings)?;
+        let settings: serde_json::Value = serde_json::from_str(settings)?;
+        let has_prices = settings.pointer("/driver/tariff/base").is_some();
+        let mut settings: Settings = serde_json::from_value(settings)?;
+        settings.driver.tariff.example = has_prices;
         let documents: Arc<dyn Storage> = Arc::new(Documents::of(home.clone()));
         let identity = IdentityKey::from_seed(secret.try_into()?);
         let joined = Joined::read(Arc::clone(&documents)).map_err(|error| JsError::new(&error))?;
@@ -76,7 +79,8 @@ impl WebNode {
             .map(|joined| Coop::new(joined, identity.signing_key().clone(), Arc::clone(&documents), fetch()));
         let role = Some(if is_driver { Role::Driver } else { Role::Rider });
         let no_map = Arc::new(OnceLock::<Region>::new());
-        let setup = AccountSetup::read(role, documents, coop, no_map, &mut settings, |_| false);
+        let setup =
+            AccountSetup::read(role, documents, coop, no_map, &mut settings, |_| SettingSource::Default);
         let mut setup = setup.map_err(|error| JsError::new(&error))?;
         setup.transport = Some(fetch());
         let token = Token::random()?;

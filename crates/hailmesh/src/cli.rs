@@ -51,7 +51,7 @@ pub use crate::compat::in_cli::*;
 pub(crate) const COMMAND_GROUPS_HELP: &str = "\
 RUN A NODE
   demo         take a ride, or drive, in a made-up town of real nodes; needs no configuration
-  driver       offer rides: hailmesh driver --at 40.7580,-73.9855
+  driver       offer rides: hailmesh driver --at 40.7580,-73.9855 --tariff example
   rider        run a rider node, for `hailmesh ride` and other programs
   app          open the node in a browser: hailmesh app, or hailmesh app --drive
   relay        run a public node, through which others connect; with --web, phones too
@@ -181,8 +181,9 @@ pub struct DriverArgs {
     /// wheelchair [env: HAILMESH_DRIVER__CLASS] [default: standard].
     #[arg(long, value_parser = class)]
     pub class: Option<Class>,
-    /// Prices: base=2.50,km=1.20,min=0.30,minimum=5.00,currency=USD. Write them with their decimals: a
-    /// whole number counts the smallest unit. Prices and the flags above hold until you change them, also after a restart [env:
+    /// Prices: base=2.50,km=1.20,min=0.30,minimum=5.00,currency=USD, or `example` for a trial. Outside a co-op, the node offers
+    /// nothing without them. Write them with their decimals: a whole number counts the smallest unit. Prices and the flags above
+    /// hold until you change them, also after a restart [env:
     /// HAILMESH_DRIVER__TARIFF__BASE and so on].
     #[arg(long, value_name = "TARIFF")]
     pub tariff: Option<String>,

@@ -162,7 +162,7 @@ pub(crate) mod in_cli {
         Show(0: RideIdArg), Watch(0: RideIdArg), Cancel { ride: RideIdArg, fee: Option<String> },
         Receipt { ride: RideIdArg, out: Option<PathBuf> }, Accept { ride: RideIdArg, total: Option<String> } + car,
         Decline(ride: RideIdArg) + car, Counter { ride: RideIdArg, fare: String },
-        EnRoute { ride: RideIdArg, eta: Duration }, Arrive(0: RideIdArg),
+        EnRoute { ride: RideIdArg, eta: Option<Duration> }, Arrive(0: RideIdArg),
         Share { ride: RideIdArg, at: Option<Place>, off: bool }, Board { ride: RideIdArg, code: Option<String> },
         Complete { ride: RideIdArg, distance: Option<u32>, duration: Option<Duration>,
             extra: Option<String>, discount: Option<String> } + reading,

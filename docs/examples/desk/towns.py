@@ -78,6 +78,7 @@ class RealNodes:
             "network.mdns": False,
             "network.bootstrap": self.relays,
             "driver.at": f"{DOOR.lat},{DOOR.lon}",
+            "driver.tariff.example": True,
             "driver.vehicle.plate": name,
         }
         (home / "config.toml").write_text("".join(f"{key} = {json.dumps(value)}\n" for key, value in settings.items()))

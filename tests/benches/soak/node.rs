@@ -60,6 +60,7 @@ pub(crate) fn command() -> Command {
     // The bench handles an interrupt from the terminal, and ends the nodes itself.
     command.process_group(0).stdin(Stdio::null());
     clear_env(&mut command);
+    command.env("HAILMESH_DRIVER__TARIFF__EXAMPLE", "true");
     command
 }
 

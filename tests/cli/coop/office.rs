@@ -34,7 +34,7 @@ impl Office {
         let relays = [free_port(), free_port()].map(|port| format!("/ip4/127.0.0.1/tcp/{port}"));
         let init =
             ["coop", "init", "--name", NAME, "--url", &url, "--currency", "USD", "--root-key", "root.key"];
-        let more = ["--network", network, "--relay", &relays[0], "--relay", &relays[1]];
+        let more = ["--time-zone", "UTC", "--network", network, "--relay", &relays[0], "--relay", &relays[1]];
         let (out, err) = texts(&place.run(&[&init[..], &more].concat()));
         let link = out.split_whitespace().chain(err.split_whitespace()).find_map(|word| word.parse().ok());
         std::fs::write(place.path("photo.jpg"), photo()).expect("written");

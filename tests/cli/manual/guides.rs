@@ -118,7 +118,7 @@ fn each_command_of_run_a_rider_prints_what_is_shown() {
 #[test]
 fn each_command_of_run_a_driver_prints_what_is_shown() {
     let page = "docs/run-a-driver.md";
-    let (driver, rider) = (Place::new("run-a-driver"), Place::new("run-a-driver"));
+    let (driver, rider) = (Place::of_new_user("run-a-driver"), Place::new("run-a-driver"));
     let mut examples = Examples::of(page, &driver);
     examples.run_through("driver");
     let _passenger = rider.node(&["rider", "--at", PICKUP, "--bootstrap", &invite(&driver)]);

@@ -5,7 +5,7 @@ use crate::process::{Place, texts};
 
 #[test]
 fn each_command_prints_what_is_shown() {
-    let place = Place::new("readme");
+    let place = Place::of_new_user("readme");
     let mut examples = Examples::of("README.md", &place);
     examples.run_through("driver");
     examples.join(&place);

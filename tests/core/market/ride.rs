@@ -185,6 +185,19 @@ fn with_toll(minor: u64) -> Completion {
 }
 
 #[test]
+fn without_a_time_a_driver_tells_its_own_estimate() {
+    let mut pair = Pair::new(80, |_| {});
+    let told =
+        |pair: &Pair| pair.world.statements::<EnRoute>(pair.driver, Whose::Own).pop().unwrap().body().eta;
+    let estimate = told(&pair);
+    for (said, expected) in [(Some(seconds(900)), seconds(900)), (None, estimate)] {
+        pair.world.run(30_000);
+        pair.drive(|ride| Action::EnRoute(ride, said)).unwrap();
+        assert_eq!(told(&pair), expected);
+    }
+}
+
+#[test]
 fn a_driver_limits_its_en_route_statements() {
     let mut pair = Pair::new(80, |config| config.limits.en_route = 3);
     let said = |pair: &Pair| pair.world.statements::<EnRoute>(pair.driver, Whose::Own).len();
@@ -192,7 +205,7 @@ fn a_driver_limits_its_en_route_statements() {
         [(0, 1), (0, 1), (29_999, 1), (1, 2), (29_999, 2), (1, 3), (30_000, 3), (90_000, 3)]
     {
         pair.world.run(pause);
-        pair.drive(|ride| Action::EnRoute(ride, seconds(600))).unwrap();
+        pair.drive(|ride| Action::EnRoute(ride, Some(seconds(600)))).unwrap();
         assert_eq!(said(&pair), expected, "after another {pause} ms");
     }
 }
@@ -203,7 +216,7 @@ fn a_rider_limits_en_route_statements_and_believes_the_latest() {
     Arc::make_mut(&mut pair.world.hosts[pair.rider].config).limits.en_route = 3;
     pair.world.crash(pair.rider);
     pair.world.start(pair.rider);
-    pair.drive(|ride| Action::EnRoute(ride, seconds(600))).unwrap();
+    pair.drive(|ride| Action::EnRoute(ride, Some(seconds(600)))).unwrap();
     pair.world.run(20_000);
     let first = pair.said::<EnRoute>();
     assert_eq!(pair.eta(), Some(seconds(585)), "it counts down for 15 s");
@@ -235,7 +248,7 @@ fn only_the_parties_can_make_statements_about_a_ride() {
     let mut pair = Pair::new(82, |_| {});
     pair.cut();
     let secret = pair.secret();
-    pair.drive(|ride| Action::EnRoute(ride, seconds(600))).unwrap();
+    pair.drive(|ride| Action::EnRoute(ride, Some(seconds(600)))).unwrap();
     pair.drive(Action::Arrive).unwrap();
     pair.drive(|ride| Action::Board(ride, secret.clone())).unwrap();
     pair.drive(|ride| Action::Complete(ride, Completion::default())).unwrap();

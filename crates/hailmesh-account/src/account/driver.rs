@@ -1,6 +1,7 @@
 //! A driver's offer, its card and its time online.
 
 use std::sync::PoisonError;
+use std::sync::atomic::Ordering;
 
 use hailmesh_node::market::coop::{ClassPrices, Ineligibility};
 use hailmesh_node::market::{Action, DriverProfile, NoteCommand, Role, SideState};
@@ -10,7 +11,6 @@ use hailmesh_types::{Features, GeoPoint, Periods};
 use serde::{Deserialize, Serialize};
 
 use super::Account;
-use crate::clock::now;
 use crate::error::{AccountRefusal, Error};
 use crate::period_zone::PeriodZone;
 use crate::user::driver_card::PayeeCard;
@@ -20,6 +20,12 @@ use crate::user::online_time::{OnlinePeriod, SAMPLE_INTERVAL};
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct ShiftStart {
     is_shown: bool,
+}
+
+fn capped(offer: &DriverProfile) -> DriverProfile {
+    let mut offer = offer.clone();
+    offer.tariff.cap_fees();
+    offer
 }
 
 impl Account {
@@ -38,7 +44,40 @@ impl Account {
     /// The offer of this driver, published or not.
     #[must_use]
     pub fn offer(&self) -> Option<DriverProfile> {
+        self.chosen_offer().as_ref().map(capped)
+    }
+
+    /// The offer with the fees that the driver has chosen, which its other prices may not allow at present.
+    #[must_use]
+    pub fn chosen_offer(&self) -> Option<DriverProfile> {
         self.0.offer.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    /// Whether the offer has only example prices, which the driver has not chosen. It is then never published.
+    #[must_use]
+    pub fn lacks_prices(&self) -> bool {
+        self.0.lacks_prices.load(Ordering::SeqCst)
+    }
+
+    /// Saves an offer whose prices are all the driver's choice, without publishing it.
+    ///
+    /// # Errors
+    /// When it is not stored.
+    pub fn choose_prices(&self, offer: DriverProfile) -> Result<(), Error> {
+        *self.0.offer.lock().unwrap_or_else(PoisonError::into_inner) = Some(offer.clone());
+        self.0.lacks_prices.store(false, Ordering::SeqCst);
+        self.save_offer(offer)
+    }
+
+    /// The IANA name of the zone in which this driver's days count: its own, or else its co-op's.
+    #[must_use]
+    pub fn time_zone(&self) -> Option<String> {
+        self.0.time_zone.clone().or_else(|| self.coop()?.price_list().time_zone)
+    }
+
+    pub(super) async fn publish(&self, offer: &DriverProfile) -> Result<(), Error> {
+        self.node().execute(Action::GoOnline(capped(offer))).await?;
+        Ok(())
     }
 
     /// The periods that this driver follows with an offer: its own, or else those of its co-op.
@@ -61,12 +100,15 @@ impl Account {
     /// Changes the offer, also for the next start. With `go_online`, a driver that is offline publishes it.
     ///
     /// # Errors
-    /// When the co-op's riders would not take it, the node refuses it, or it is not stored.
+    /// When it lacks prices, the co-op's riders would not take it, the node refuses it, or it is not stored.
     pub async fn change_offer(&self, offer: DriverProfile, go_online: bool) -> Result<(), Error> {
+        if go_online && self.lacks_prices() {
+            return Err(Error::WrongState(AccountRefusal::PricesMissing.into()));
+        }
         let snapshot = self.node().status().await?.snapshot;
         let is_offline = snapshot.role == Some(Role::Driver) && snapshot.side_state() == SideState::Offline;
         if let Some(coop) = self.coop() {
-            coop.check_offer(&offer)?;
+            coop.check_offer(&capped(&offer))?;
             let refusal = match coop.ineligibility(self.node().coop_view().await?.flaw) {
                 Some(Ineligibility::NoCredential) => Some(AccountRefusal::NoCredential),
                 Some(Ineligibility::Ended) => Some(AccountRefusal::CredentialEnded),
@@ -78,7 +120,7 @@ impl Account {
             }
         }
         if go_online || !is_offline {
-            self.node().execute(Action::GoOnline(offer.clone())).await?;
+            self.publish(&offer).await?;
         }
         self.save_offer(offer)?;
         self.note_shift_starts().await;
@@ -116,7 +158,8 @@ impl Account {
     }
 
     pub(super) fn save_offer(&self, offer: DriverProfile) -> Result<(), Error> {
-        let saved = self.0.saved_offer.as_ref().map_or(Ok(()), |saved| saved.save(&offer));
+        let saved =
+            self.0.saved_offer.as_ref().map_or(Ok(()), |saved| saved.save(&offer, self.lacks_prices()));
         *self.0.offer.lock().unwrap_or_else(PoisonError::into_inner) = Some(offer);
         saved.map_err(|error| Error::Storage(format!("changed now, but not for the next start: {error}")))
     }
@@ -196,10 +239,10 @@ impl Account {
         let takes_transfers = card.payee.is_some();
         self.node().execute(NoteCommand::Card(card)).await?;
         let is_stale = |it: &DriverProfile| it.features.contains(Features::TRANSFERS) != takes_transfers;
-        let Some(mut offer) = self.offer().filter(is_stale) else { return Ok(()) };
+        let Some(mut offer) = self.chosen_offer().filter(is_stale) else { return Ok(()) };
         offer.features = Features::from_bits(offer.features.bits() ^ Features::TRANSFERS.bits());
         if self.is_online().await? {
-            self.node().execute(Action::GoOnline(offer.clone())).await?;
+            self.publish(&offer).await?;
         }
         self.save_offer(offer)
     }
@@ -223,8 +266,9 @@ impl Account {
     pub(super) async fn count_online_time(self) {
         while let Ok(is_online) = self.is_online().await {
             self.note_shift_starts().await;
-            if is_online {
-                self.0.online_time.note(now().as_millis());
+            // In a simulated city, the node's clock is not the machine's.
+            if is_online && let Ok(now) = self.node().now().await {
+                self.0.online_time.note(now.as_millis());
             }
             if !self.is_open_after(SAMPLE_INTERVAL).await {
                 return;

@@ -10,6 +10,7 @@ mod rider;
 mod sync;
 
 use std::fmt;
+use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use hailmesh_coop::Profile;
@@ -52,6 +53,8 @@ struct Shared {
     storage: Option<Arc<dyn Storage>>,
     details: SavedDetails,
     offer: Mutex<Option<DriverProfile>>,
+    lacks_prices: AtomicBool,
+    time_zone: Option<String>,
     saved_offer: Option<SavedOffer>,
     periods: Option<Arc<OwnPeriods>>,
     period_zone: Option<PeriodZone>,
@@ -79,10 +82,21 @@ impl Account {
     /// Opens the documents and starts the background tasks, which run until `closing`.
     #[must_use]
     pub fn start(node: NodeHandle, setup: AccountSetup, closing: CancellationToken) -> Self {
-        let AccountSetup { storage, offer, saved_offer, periods, period_zone, shift, coop, map, transport } =
-            setup;
+        let AccountSetup {
+            storage,
+            offer,
+            lacks_prices,
+            time_zone,
+            saved_offer,
+            periods,
+            period_zone,
+            shift,
+            coop,
+            map,
+            transport,
+        } = setup;
         if let (Some(saved), Some(offer)) = (&saved_offer, &offer)
-            && let Err(error) = saved.renew(offer)
+            && let Err(error) = saved.renew(offer, lacks_prices)
         {
             tracing::warn!(error, "storing the offer failed");
         }
@@ -104,6 +118,8 @@ impl Account {
             sites,
             orders: Orders::open(node.clone(), storage.clone(), closing.clone()),
             offer: Mutex::new(offer),
+            lacks_prices: AtomicBool::new(lacks_prices),
+            time_zone,
             heading: heading::HeadingStore::default(),
             offline_timer: Mutex::default(),
             desk_profile: Mutex::default(),

@@ -220,12 +220,12 @@ impl Account {
         self.node().execute(CoopCommand::CashStep(coop.profile().currency, coop.profile().cash_step)).await?;
         self.store_revocations().await?;
         let is_online = self.is_online().await?;
-        let Some(before) = self.offer() else { return Ok(()) };
+        let Some(before) = self.chosen_offer() else { return Ok(()) };
         let (member, offer) = (coop.membership()?, coop.fit_offer(&before)?);
         if offer != before {
             self.save_offer(offer.clone())?;
             if is_online {
-                self.node().execute(Action::GoOnline(offer)).await?;
+                self.publish(&offer).await?;
             }
         }
         self.node().execute(CoopCommand::Member(member)).await?;

@@ -135,7 +135,6 @@ impl Coop {
                 offer.tariff = usual;
             } else if follows_waiting {
                 offer.tariff.wait_per_min = of_class.stated_waiting().unwrap_or(offer.tariff.per_min);
-                offer.tariff.cap_fees();
             }
             self.change_state(|stored| {
                 stored.usual = Some(prices(&usual));

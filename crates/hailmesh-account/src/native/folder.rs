@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::{fs, io};
 
-use hailmesh_node::config::DriverSettings;
+use hailmesh_node::config::{DriverSettings, SettingSource};
 use hailmesh_node::home::{read_small, write_small};
 
 use crate::storage::{Document, Storage};
@@ -60,10 +60,10 @@ impl SavedOffer {
     pub fn open(
         path: &Path,
         settings: &mut DriverSettings,
-        is_set: impl Fn(&str) -> bool,
+        source: impl Fn(&str) -> SettingSource,
     ) -> Result<Self, String> {
         let storage = folder(path.parent().unwrap_or(Path::new("")));
         let name = path.file_name().unwrap_or_default().to_string_lossy();
-        Self::of(Document::new(Some(storage), &name), settings, is_set)
+        Self::of(Document::new(Some(storage), &name), settings, source)
     }
 }

@@ -19,6 +19,16 @@ impl MapFiles {
         Self(files)
     }
 
+    /// Checks the map, if there is one. A node that ran without it would price by the straight line.
+    ///
+    /// # Errors
+    /// Why it cannot be used, with the remedy.
+    pub async fn check(&self) -> Result<(), String> {
+        let Some((path, _)) = self.first() else { return Ok(()) };
+        let remedy = "run `hailmesh map import` again, or remove the file to estimate by the straight line";
+        Region::open(path).await.map(drop).map_err(|error| format!("{error}; {remedy}"))
+    }
+
     /// The map, and when it was written.
     fn first(&self) -> Option<(&Path, SystemTime)> {
         self.0.iter().find_map(|path| Some((path.as_path(), std::fs::metadata(path).ok()?.modified().ok()?)))

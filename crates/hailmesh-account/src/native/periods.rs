@@ -28,6 +28,27 @@ pub struct DriverPeriods {
     pub warnings: Vec<String>,
 }
 
+impl PeriodZone {
+    /// A zone that a co-op has named.
+    #[must_use]
+    pub fn of_office(zone: &TimeZone) -> Self {
+        in_zone(zone, ZoneSource::Coop)
+    }
+}
+
+impl DriverPeriods {
+    /// Checks that the periods begin at the town's hours.
+    ///
+    /// # Errors
+    /// Why their zone is a guess or does not fit the town, with the remedy.
+    pub fn check_zone(&self) -> Result<(), String> {
+        let doubt = self.zone.doubt(self.town);
+        doubt.map_or(Ok(()), |doubt| {
+            Err(format!("{doubt}; set driver.time_zone to the town's zone, such as Europe/Lisbon"))
+        })
+    }
+}
+
 /// Reads the periods of a driver's settings, if those have any.
 ///
 /// # Errors
@@ -62,7 +83,7 @@ fn choose_zone(coop: Option<&PriceList>, map: Option<&TimeModel>, town: Option<G
         let named = by_name(prices.time_zone.as_deref()?, ZoneSource::Coop);
         Some(named.or_else(|why| PeriodZone::of_coop(prices).ok_or(format!("the co-op's zone is {why}"))))
     });
-    let of_machine = of_machine();
+    let of_machine = of_machine(town);
     let unread = of_coop.iter().chain([&of_machine]).find_map(|zone| zone.as_ref().err().cloned());
     let utc = || in_zone(&TimeZone::UTC, ZoneSource::Fallback);
     let rank = |zone: &PeriodZone| match zone.source {
@@ -90,14 +111,13 @@ fn by_name(name: &str, source: ZoneSource) -> Result<PeriodZone, String> {
     TimeZone::get(name.trim()).map(|zone| in_zone(&zone, source)).map_err(|_| format!("{name:?}: {expected}"))
 }
 
-/// Servers run in UTC wherever they are, so that zone is no more than a fallback.
-fn of_machine() -> Result<PeriodZone, String> {
+/// Servers run in UTC wherever they are, so that zone is no more than a fallback. So is any other while the town is unknown.
+fn of_machine(town: Option<GeoPoint>) -> Result<PeriodZone, String> {
     let zone = TimeZone::try_system().map_err(|_| {
         "this machine's zone cannot be read: check TZ, and install the package tzdata".to_owned()
     })?;
-    let is_utc = zone.iana_name().is_none_or(|name| !name.contains('/') || name.starts_with("Etc/"))
-        && Periods::default().follows(&zone, Timestamp::now());
-    Ok(in_zone(&zone, if is_utc { ZoneSource::Fallback } else { ZoneSource::Machine }))
+    let is_utc = !zones::is_of_town(&zone) && Periods::default().follows(&zone, Timestamp::now());
+    Ok(in_zone(&zone, if is_utc || town.is_none() { ZoneSource::Fallback } else { ZoneSource::Machine }))
 }
 
 fn of_map(model: &TimeModel) -> Option<PeriodZone> {
@@ -135,6 +155,7 @@ impl AccountSetup {
         added: &AddedSettings,
         driver: &DriverSettings,
     ) -> Result<Option<DriverPeriods>, String> {
+        self.time_zone = added.time_zone().map(|name| name.trim().to_owned());
         let prices = self.coop.as_ref().map(|coop| coop.price_list());
         let periods = own_periods(added, driver, prices.as_ref(), &*self.map).await?;
         (self.periods, self.period_zone) = periods.clone().map(|periods| (periods.own, periods.zone)).unzip();

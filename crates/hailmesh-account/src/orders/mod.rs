@@ -134,14 +134,22 @@ impl Orders {
                     orders.note_cancelled(&mut store, &mut known).await?;
                     orders.save(&mut store).await?;
                 }
-                let status =
-                    known.status().filter(|_| known.digests == digests).ok_or(Error::KeyReused(key))?;
+                let status = known
+                    .status()
+                    .filter(|_| known.digests == digests)
+                    .ok_or_else(|| Error::other_trip(&key))?;
                 let repeated = saved.field_digests();
                 known.field_digests.retain(|name, first| repeated.get(name) != Some(first));
-                return Ok(OrderStatus {
-                    ignored_fields: known.field_digests.into_keys().collect(),
-                    ..status
-                });
+                let ignored_fields =
+                    Vec::from_iter(known.field_digests.remove_entry("deadline_ms").map(|(name, _)| name));
+                if !known.field_digests.is_empty() {
+                    let terms = Vec::from_iter(known.field_digests.into_keys()).join(", ");
+                    return Err(Error::KeyReused {
+                        key,
+                        other: format!("an order with other terms ({terms})"),
+                    });
+                }
+                return Ok(OrderStatus { ignored_fields, ..status });
             }
             if let Some(own) =
                 store.open_orders().find(|open| open.options.is_personal && options.is_personal)

@@ -28,7 +28,7 @@ impl Orders {
                     return if known.digests == digests {
                         Ok(known.ride)
                     } else {
-                        Err(Error::KeyReused(key))
+                        Err(Error::other_trip(&key))
                     };
                 }
             }
@@ -100,10 +100,6 @@ impl Orders {
         if order.key.is_none() && view.state.is_over() && self.node.now().await? >= expires_at {
             return Ok(None);
         }
-        if order.digests == Some(digests(key, body)) {
-            Ok(Some(order))
-        } else {
-            Err(Error::KeyReused(key.to_owned()))
-        }
+        if order.digests == Some(digests(key, body)) { Ok(Some(order)) } else { Err(Error::other_trip(key)) }
     }
 }

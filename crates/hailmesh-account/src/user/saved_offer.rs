@@ -1,13 +1,12 @@
 //! Keeps a driver's offer over a restart.
 //!
-//! What was set last counts, by a flag, a variable, the configuration file, `hailmesh
-//! offer` or the API. The file holds the last offer, and what the configuration said then:
-//! a value that the configuration does not name, or names as before, stays as it was
-//! offered.
+//! A flag always counts. Otherwise what was set last counts, by a variable, the configuration file, `hailmesh offer` or
+//! the API. The file holds the last offer, and what the configuration said then: a value that the configuration does not
+//! name, or names as before, stays as it was offered. The offer has no tariff until the driver has chosen one.
 
 use std::sync::Arc;
 
-use hailmesh_node::config::{DriverSettings, price_warning};
+use hailmesh_node::config::{DriverSettings, FEES, REQUIRED_PRICES, SettingSource};
 use hailmesh_node::market::DriverProfile;
 use hailmesh_types::{Amount, Features, Money, Tariff};
 use serde::{Deserialize, Serialize};
@@ -25,6 +24,8 @@ pub const FEATURE_NAMES: [(&str, Features); 6] = [
     ("transfers", Features::TRANSFERS),
 ];
 
+const EXAMPLE_KEY: &str = "driver.tariff.example";
+
 /// The last offer of a driver.
 #[derive(Debug)]
 pub struct SavedOffer {
@@ -33,9 +34,13 @@ pub struct SavedOffer {
     /// Whether the file is based on another configuration.
     is_old: bool,
     changed: Vec<(String, Value)>,
+    /// The fees that this start does not set anew.
+    kept_fees: Vec<&'static str>,
+    /// Whether the settings have their prices from the last offer.
+    has_prices: bool,
 }
 
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Default, Serialize, Deserialize)]
 struct StoredOffer {
     /// What the configuration says about the offer; null where it says nothing.
     configured: Value,
@@ -44,42 +49,67 @@ struct StoredOffer {
 }
 
 impl SavedOffer {
-    /// Reads the last offer, if there is one, and applies it to the settings. `is_set` tells whether the
-    /// configuration names a key, such as `driver.seats`.
+    /// Reads the last offer, if there is one, and applies it to the settings. `source` tells where a key such as
+    /// `driver.seats` comes from.
     ///
     /// # Errors
     /// The error in the document or the settings, with what to do.
     pub fn read(
         storage: Arc<dyn Storage>,
         settings: &mut DriverSettings,
-        is_set: impl Fn(&str) -> bool,
+        source: impl Fn(&str) -> SettingSource,
     ) -> Result<Self, String> {
-        Self::of(Document::new(Some(storage), "offer.json"), settings, is_set)
+        Self::of(Document::new(Some(storage), "offer.json"), settings, source)
     }
 
     pub(crate) fn of(
         document: Document,
         settings: &mut DriverSettings,
-        is_set: impl Fn(&str) -> bool,
+        source: impl Fn(&str) -> SettingSource,
     ) -> Result<Self, String> {
+        let types_example = settings.tariff.example && source(EXAMPLE_KEY) == SettingSource::Flag;
+        let source = |key: &str| match key.strip_prefix("driver.tariff.") {
+            Some(name) if types_example && REQUIRED_PRICES.contains(&name) => SettingSource::Flag,
+            _ => source(key),
+        };
         let now = serde_json::to_value(&*settings).map_err(|error| error.to_string())?;
-        let configured = explicit(&now, "driver", &is_set);
-        let mut saved = Self { document, configured, is_old: true, changed: Vec::new() };
-        let Some(found) = saved.document.bytes()? else {
-            saved.is_old = sets_anything(&saved.configured);
-            return Ok(saved);
-        };
+        let configured = explicit(&now, "driver", &|key| source(key) != SettingSource::Default);
         let unreadable = |error: serde_json::Error| {
-            saved.document.explain(format!("{error}; remove the file to use the configured offer"))
+            document.explain(format!("{error}; remove the file to use the configured offer"))
         };
-        let StoredOffer { configured, mut offered } = serde_json::from_slice(&found).map_err(unreadable)?;
-        prices_as_text(&mut offered);
-        let latest = latest(&now, &saved.configured, &configured, &offered);
-        *settings = serde_json::from_value(latest).map_err(unreadable)?;
+        let stored = document.bytes()?.map(|found| serde_json::from_slice(&found)).transpose();
+        let StoredOffer { configured: was, mut offered } = stored.map_err(unreadable)?.unwrap_or_default();
+        // A flag is news at every start.
+        let was = explicit(&was, "driver", &|key| source(key) != SettingSource::Flag);
+        if !offered.is_null() {
+            prices_as_text(&mut offered);
+            *settings =
+                serde_json::from_value(latest(&now, &configured, &was, &offered)).map_err(unreadable)?;
+        }
         let after = serde_json::to_value(&*settings).map_err(unreadable)?;
-        saved.changed = changes("driver", &now, &after);
-        saved.is_old = saved.configured != configured;
-        Ok(saved)
+        let is_kept = |fee: &&str| !is_new(&configured["tariff"][fee], &was["tariff"][fee]);
+        Ok(Self {
+            is_old: if was.is_null() { sets_anything(&configured) } else { configured != was },
+            changed: changes("driver", &now, &after),
+            kept_fees: FEES.into_iter().filter(is_kept).collect(),
+            has_prices: offered["tariff"]["currency"] == settings.tariff.currency,
+            document,
+            configured,
+        })
+    }
+
+    /// Checks the fees that this start sets anew against their bounds.
+    ///
+    /// # Errors
+    /// The first that is too high.
+    pub fn check_fees(&self, settings: &DriverSettings) -> Result<(), String> {
+        settings.tariff.tariff_keeping(&self.kept_fees).map(drop).map_err(|error| error.to_string())
+    }
+
+    /// Whether the last offer had prices, in the currency of the settings.
+    #[must_use]
+    pub const fn has_prices(&self) -> bool {
+        self.has_prices
     }
 
     /// The keys of the configuration whose values come from the last offer, and these values.
@@ -89,13 +119,17 @@ impl SavedOffer {
     }
 
     /// Called after the start of the node: stores what the configuration has changed.
-    pub(crate) fn renew(&self, offered: &DriverProfile) -> Result<(), String> {
-        if self.is_old { self.save(offered) } else { Ok(()) }
+    pub(crate) fn renew(&self, offer: &DriverProfile, lacks_prices: bool) -> Result<(), String> {
+        if self.is_old { self.save(offer, lacks_prices) } else { Ok(()) }
     }
 
-    /// Stores the current offer.
-    pub(crate) fn save(&self, offered: &DriverProfile) -> Result<(), String> {
-        self.document.write(&StoredOffer { configured: self.configured.clone(), offered: stored(offered) })
+    /// Stores the current offer, but no prices that the driver has not chosen.
+    pub(crate) fn save(&self, offer: &DriverProfile, lacks_prices: bool) -> Result<(), String> {
+        let mut offered = stored(offer);
+        if let Some(fields) = offered.as_object_mut().filter(|_| lacks_prices) {
+            fields.remove("tariff");
+        }
+        self.document.write(&StoredOffer { configured: self.configured.clone(), offered })
     }
 }
 
@@ -144,21 +178,18 @@ fn stored(offer: &DriverProfile) -> Value {
     })
 }
 
-/// The document counts minor units. Low prices get their decimals, or the settings would take them for a slip.
+/// The document counts minor units. Prices get their decimals, or the settings would take low ones for a slip.
 fn prices_as_text(offered: &mut Value) {
     let Some(tariff) = offered.get_mut("tariff").and_then(Value::as_object_mut) else { return };
     let Some(currency) = tariff.get("currency").and_then(|code| code.as_str()?.parse().ok()) else { return };
-    for (name, price) in tariff.iter_mut().filter(|(name, _)| !name.ends_with("_ms") && *name != "surge") {
-        let is_doubtful = |minor: &u64| price_warning(name, &minor.to_string(), currency).is_some();
-        if let Some(amount) =
-            price.as_u64().filter(is_doubtful).and_then(|minor| Amount::from_minor(minor).ok())
-        {
+    for (_, price) in tariff.iter_mut().filter(|(name, _)| !name.ends_with("_ms") && *name != "surge") {
+        if let Some(amount) = price.as_u64().and_then(|minor| Amount::from_minor(minor).ok()) {
             *price = Money { amount, currency }.number().into();
         }
     }
 }
 
-/// The settings that the user has made. The position is no part of an offer.
+/// The settings that the user has made. The position and the choice of example prices are no part of an offer.
 fn explicit(settings: &Value, path: &str, is_set: &impl Fn(&str) -> bool) -> Value {
     match settings {
         Value::Object(all) => {
@@ -167,7 +198,7 @@ fn explicit(settings: &Value, path: &str, is_set: &impl Fn(&str) -> bool) -> Val
             };
             all.iter().map(below).collect()
         }
-        value if path != "driver.at" && is_set(path) => value.clone(),
+        value if !["driver.at", EXAMPLE_KEY].contains(&path) && is_set(path) => value.clone(),
         _ => Value::Null,
     }
 }
@@ -179,12 +210,15 @@ fn sets_anything(explicit: &Value) -> bool {
     }
 }
 
+fn is_new(explicit: &Value, was: &Value) -> bool {
+    !explicit.is_null() && explicit != was
+}
+
 /// The latest value of each key: `now` if the configuration says something new, otherwise
 /// `offered`.
 fn latest(now: &Value, explicit: &Value, was: &Value, offered: &Value) -> Value {
     let (Value::Object(all), Value::Object(last)) = (now, offered) else {
-        let is_new = !explicit.is_null() && explicit != was;
-        return if is_new { now.clone() } else { offered.clone() };
+        return if is_new(explicit, was) { now.clone() } else { offered.clone() };
     };
     // An amount has no meaning in another currency, so such tariffs are replaced as a whole.
     let currency = &explicit["currency"];

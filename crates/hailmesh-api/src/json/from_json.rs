@@ -3,7 +3,7 @@
 
 use hailmesh_account::FEATURE_NAMES;
 use hailmesh_node::SearchRequest;
-use hailmesh_node::config::{RiderSettings, fit_tariff_messages};
+use hailmesh_node::config::{FEES, RiderSettings, fit_tariff_messages, out_of_bounds};
 use hailmesh_node::market::codes::Refusal;
 use hailmesh_node::market::{Action, Role};
 use hailmesh_node::market::{Completion, DriverProfile, RideOrder, RideRequest, TaximeterReading, Waypoint};
@@ -258,7 +258,7 @@ fn pickup_within(ms: u32) -> Result<Duration, Problem> {
     }
 }
 
-/// The profile of a driver, and warnings about its tariff; missing fields stay unchanged.
+/// The profile of a driver with the fees that it has chosen, and warnings about its tariff; missing fields stay unchanged.
 pub(crate) fn profile_from_json(
     json: ProfileJson,
     before: Option<DriverProfile>,
@@ -290,14 +290,22 @@ pub(crate) fn profile_from_json(
         profile.features = features(names)?;
     }
     if let Some(json) = &json.tariff {
+        let mut published = profile.tariff;
+        published.cap_fees();
         profile.tariff = tariff(json, profile.tariff)?;
         let fees = [
-            ("wait_per_min", json.wait_per_min),
-            ("cancel_fee", json.cancel_fee),
-            ("no_show_fee", json.no_show_fee),
+            ("wait_per_min", json.wait_per_min, published.wait_per_min),
+            ("cancel_fee", json.cancel_fee, published.cancel_fee),
+            ("no_show_fee", json.no_show_fee, published.no_show_fee),
         ];
-        let kept: Vec<&str> = fees.iter().filter(|(_, said)| said.is_none()).map(|(name, _)| *name).collect();
-        warnings = fit_tariff_messages(&mut profile.tariff, &kept).map_err(bad_value)?;
+        // A client may send back the offer that it has read.
+        let kept = fees.into_iter().filter(|(_, said, was)| said.is_none_or(|fee| fee == *was));
+        let kept: Vec<&str> = kept.map(|(name, ..)| name).collect();
+        warnings = fit_tariff_messages(&mut { profile.tariff }, &kept).map_err(|error| {
+            let in_money = out_of_bounds(&error, profile.tariff.currency).to_string();
+            let text = if FEES.contains(&error.field) { in_money } else { error.to_string() };
+            bad_value(Message::from(error).with_text(text))
+        })?;
     }
     if let Some(mode) = &json.accept {
         profile.accept_mode = match mode.as_str() {

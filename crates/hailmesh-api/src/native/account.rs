@@ -7,7 +7,7 @@ use std::sync::Arc;
 use futures::future::BoxFuture;
 use hailmesh_account::{self as account, Account, MapFiles};
 use hailmesh_node::NodeHandle;
-use hailmesh_node::config::DriverSettings;
+use hailmesh_node::config::{DriverSettings, SettingSource};
 use tokio_util::sync::CancellationToken;
 
 use super::config::ApiConfig;
@@ -75,6 +75,6 @@ impl SavedOffer {
         settings: &mut DriverSettings,
         is_set: impl Fn(&str) -> bool,
     ) -> Result<Self, String> {
-        account::SavedOffer::open(&path, settings, is_set).map(Self)
+        account::SavedOffer::open(&path, settings, |key| SettingSource::configured(is_set(key))).map(Self)
     }
 }

@@ -3,37 +3,51 @@
 use axum::Json;
 use axum::extract::State;
 use axum::http::{HeaderMap, HeaderName};
+use hailmesh_account::{AccountRefusal, Error};
 use hailmesh_node::market::Action;
 
 use crate::app::App;
 use crate::http::extract::{Body, Params};
 use crate::json::from_json::profile_from_json;
 use crate::json::to_json::{own_offer_json, profile_json};
-use crate::schemas::{Code, DoneJson, OfferQuery, OwnOfferJson, Problem, ProfileJson};
+use crate::schemas::{Code, DoneJson, OfferQuery, OwnOfferJson, Problem, ProfileJson, TariffChangeJson};
 
 const WARNING_HEADER: HeaderName = HeaderName::from_static("hailmesh-warning");
 /// The answer takes no later field, since clients send it back as a request.
 const WARNING_MESSAGES_HEADER: HeaderName = HeaderName::from_static("hailmesh-warning-messages");
 
-/// The offer of this node, published or not.
+/// The offer of this node, published or not. It has no tariff until the driver has chosen one.
 #[utoipa::path(get, path = "/v1/offer", tag = "offers", responses(
     (status = 200, body = OwnOfferJson),
     (status = 404, description = "This node offers nothing", body = Problem)
 ))]
 pub(crate) async fn get(State(app): State<App>) -> Result<Json<OwnOfferJson>, Problem> {
     let status = app.node.status().await?;
-    own_offer_json(&status.snapshot, app.account.offer().as_ref())
-        .map(Json)
-        .ok_or_else(|| Problem::new(Code::NoOffer, "this node offers nothing"))
+    let offer = own_offer_json(&status.snapshot, app.account.offer().as_ref())
+        .ok_or_else(|| Problem::new(Code::NoOffer, "this node offers nothing"))?;
+    Ok(Json(OwnOfferJson { profile: shown_profile(&app), ..offer }))
+}
+
+/// The driver's offer, without prices that it has not chosen.
+fn shown_profile(app: &App) -> Option<ProfileJson> {
+    let mut profile = profile_json(&app.account.offer()?);
+    profile.tariff.take_if(|_| app.account.lacks_prices());
+    Some(profile)
+}
+
+const fn has_all_prices(tariff: &TariffChangeJson) -> bool {
+    let TariffChangeJson { currency, base, per_km, per_min, minimum, .. } = tariff;
+    currency.is_some() && base.is_some() && per_km.is_some() && per_min.is_some() && minimum.is_some()
 }
 
 /// Starts offering rides, or changes the offer. Missing fields stay unchanged. The offer survives a restart, until its
-/// configuration changes. Fees above their bounds are capped.
+/// configuration changes. A driver without prices must send the currency and all four. A new fee above its bound is
+/// refused, and an earlier one is capped for as long as the other prices require that.
 #[utoipa::path(put, path = "/v1/offer", tag = "offers", params(OfferQuery), request_body = ProfileJson, responses(
     (status = 200, description = "The whole offer", body = ProfileJson,
         headers(("Hailmesh-Warning" = String, description = "What the driver should know about capped fees or unusual prices"),
             ("Hailmesh-Warning-Messages" = String, description = "The same as a JSON array of Message"))),
-    (status = 409, description = "Not a driver, or in a co-op without a valid credential", body = Problem),
+    (status = 409, description = "Not a driver, without prices, or in a co-op without a valid credential", body = Problem),
     (status = 422, description = "A value is not allowed, also by the credential or the fare band", body = Problem)
 ))]
 pub(crate) async fn put(
@@ -42,12 +56,19 @@ pub(crate) async fn put(
     body: Body<ProfileJson>,
 ) -> Result<(HeaderMap, Json<ProfileJson>), Problem> {
     app.account.restore_coop().await;
-    let before = app.account.offer();
+    let before = app.account.chosen_offer();
     let vehicle = before.as_ref().and_then(|before| profile_json(before).vehicle);
     let change = body.over(&ProfileJson { vehicle, ..ProfileJson::default() })?;
+    let first_prices = change.tariff.as_ref().filter(|_| app.account.lacks_prices()).map(has_all_prices);
+    if first_prices == Some(false) {
+        return Err(Error::BadValue(AccountRefusal::PricesMissing.into()).into());
+    }
     let (profile, warnings) = profile_from_json(change, before)?;
-    let offered = profile_json(&profile);
+    if first_prices.is_some() {
+        app.account.choose_prices(profile.clone())?;
+    }
     app.account.change_offer(profile, query.online != Some(false)).await?;
+    let offered = shown_profile(&app).unwrap_or_default();
     // Each in one header, because a browser would join several with commas.
     let english = warnings.iter().map(|warning| warning.text.as_str()).collect::<Vec<_>>().join("; ");
     let headers =

@@ -185,7 +185,8 @@ pub(crate) async fn district(
 /// When the driver was online.
 #[utoipa::path(get, path = "/v1/hours", tag = "app", responses((status = 200, body = HoursJson)))]
 pub(crate) async fn hours(State(app): State<App>) -> Json<HoursJson> {
-    Json(HoursJson { items: app.account.online_periods().into_iter().map(online_json).collect() })
+    let items = app.account.online_periods().into_iter().map(online_json).collect();
+    Json(HoursJson { items, time_zone: app.account.time_zone() })
 }
 
 fn indexed(open: &OpenMap) -> Result<&IndexedMap, Problem> {

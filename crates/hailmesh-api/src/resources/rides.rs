@@ -188,7 +188,7 @@ pub(crate) async fn en_route(
     RidePath(ride): RidePath,
     Body(body, _): Body<EnRouteJson>,
 ) -> Result<RideAnswer, Problem> {
-    act(&app, scope, ride, Action::EnRoute(ride, Duration::from_millis(body.eta_ms))).await
+    act(&app, scope, ride, Action::EnRoute(ride, body.eta_ms.map(Duration::from_millis))).await
 }
 
 /// Reports that the driver is at the pickup.

@@ -56,8 +56,9 @@ pub struct DisputeJson {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields, default)]
 pub struct EnRouteJson {
-    /// Time to the pickup.
-    pub eta_ms: u32,
+    /// Time to the pickup; without it, the node's own estimate.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub eta_ms: Option<u32>,
 }
 
 /// A counter-offer.

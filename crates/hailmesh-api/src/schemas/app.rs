@@ -120,6 +120,9 @@ pub struct OnlineJson {
 pub struct HoursJson {
     /// The periods online, oldest first; at most 500.
     pub items: Vec<OnlineJson>,
+    /// The zone in which the driver's days count, such as `Europe/Lisbon`, if its settings or its co-op name one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub time_zone: Option<String>,
 }
 
 /// The map of a town.

@@ -83,7 +83,7 @@ export function homeScreen() {
         isOn && promiseReminder(),
         isOn
           ? h("button", { disabled: busy || mayBeLateTap(), onclick: () => act(goOffline) }, t("Go offline"))
-          : h("button", { class: "main", disabled: busy, onclick: () => act(goOnline) }, t("Go online")),
+          : h("button", { class: "main", disabled: busy, onclick: beginWork }, t("Go online")),
       ),
     ],
   };
@@ -138,6 +138,9 @@ function today() {
   ];
 }
 
+/** A driver without prices chooses them first. */
+const beginWork = () => (state.profile && !state.profile.tariff ? openPage("car") : act(goOnline));
+
 function openMatters() {
   const { profile, coop } = state;
   const why = t("Riders cannot tell which car is yours: say which one you drive, and what a ride costs.");
@@ -146,7 +149,7 @@ function openMatters() {
     { class: "list" },
     boardItem(),
     state.market?.state !== "offline" && headingItem(),
-    !profile?.vehicle?.plate && item("car", t("My car"), why, () => openPage("car"), null),
+    !(profile?.vehicle?.plate && profile.tariff) && item("car", t("My car"), why, () => openPage("car"), null),
     coop?.member?.application && membershipItem(),
   );
 }

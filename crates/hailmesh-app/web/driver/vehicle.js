@@ -92,10 +92,10 @@ function vehicle(profile) {
 
 /** @param {ProfileJson["tariff"]} tariff */
 function prices(tariff) {
-  const currency = tariff?.currency ?? "USD";
+  const currency = tariff?.currency ?? "";
   /** @type {(name: PriceName, label: string) => unknown} */
   const price = (name, label) =>
-    field(name, label, tariff ? editable({ amount: tariff[name] ?? 0, currency }) : "", { inputmode: "decimal" });
+    field(name, label, tariff ? editable({ amount: tariff[name] ?? 0, currency }) : "", { inputmode: "decimal", required: !tariff });
   return h(
     "div",
     { class: "form drive-form" },

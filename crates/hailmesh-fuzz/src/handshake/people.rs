@@ -59,7 +59,7 @@ pub(super) fn any_command(cluster: &Cluster, name: Name, input: &mut Input<'_>) 
         7 => Action::Accept(id),
         8 => Action::Decline(id),
         9 => Action::Counter(id, usd(u64::from(input.short())).amount),
-        10 => Action::EnRoute(id, Duration::from_millis(input.long())),
+        10 => Action::EnRoute(id, Some(Duration::from_millis(input.long()))),
         11 => Action::Arrive(id),
         12 => Action::Board(id, "000000".to_owned()),
         13 => {

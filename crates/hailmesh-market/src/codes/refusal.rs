@@ -41,6 +41,8 @@ messages_as! {
         RiderCannotJoin = "rider_cannot_join" => WrongRole.says("only a driver is a member"),
 
         // ---- offers and requests ----
+        PositionWithoutFix = "position_without_fix" =>
+            BadValue.says("the position 0,0 is not taken: receivers report it until they have a fix, so send the next one"),
         TariffOutOfBounds { field: &'static str, value: String } = "tariff_out_of_bounds" =>
             bad(field, value, "a value within the bounds of P4.4"),
         PrecisionOutOfBounds { value: u8 } = "precision_out_of_bounds" => bad("precision", value, "7 to 10"),

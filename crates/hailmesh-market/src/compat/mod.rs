@@ -36,7 +36,7 @@ pub(crate) mod in_command {
         Decline(RideId),
         Counter(RideId, Amount),
         Cancel(RideId),
-        EnRoute(RideId, Duration),
+        EnRoute(RideId, Option<Duration>),
         Arrive(RideId),
         Board(RideId, String),
         Complete(RideId, Completion),

@@ -30,16 +30,29 @@ const FIX_INTERVAL_MAX: Duration = Duration::from_secs(30);
 const ETA_REFRESH_INTERVAL: Duration = Duration::from_secs(120);
 
 impl Driver {
-    /// P8.2: on the way.
+    /// P8.2: on the way. Without a time, the node tells its own estimate as soon as it has one.
     pub(super) fn set_out(
         &mut self,
         shared: &mut RidesMut<'_>,
         ride: RideId,
-        eta: Duration,
+        eta: Option<Duration>,
     ) -> Result<Response, Refusal> {
         let slot = shared.rides.firm_slot(ride, &[RideState::Firm, RideState::EnRoute])?;
-        say_en_route(shared, slot, eta);
+        let under_way =
+            shared.rides.agreement(&slot).filter(|agreement| agreement.phase == RideState::EnRoute);
+        match eta.or_else(|| self.estimated_drive(shared, under_way?)) {
+            Some(eta) => say_en_route(shared, slot, eta),
+            None => self.on_en_route_due(shared, slot),
+        }
         Ok(Response::Ride(ride))
+    }
+
+    fn estimated_drive(&self, shared: &RidesMut<'_>, agreement: &Agreement) -> Option<Duration> {
+        if shared.rides.hides_drop_off(agreement, shared.context) {
+            self.wait_from_drop_off(shared.context, shared.estimator, shared.rides, agreement)
+        } else {
+            shared.view().drive_from_fix(agreement)
+        }
     }
 
     /// Tells the rider the drive between the exact places: once, and again whenever the rider counts down a wrong
@@ -58,14 +71,7 @@ impl Driver {
         let now = shared.context.now();
         let told = agreement.eta.unwrap_or_default();
         let counted = told.saturating_sub(Duration::between(agreement.en_route_at.unwrap_or(now), now));
-        let drive = || {
-            let known = if shared.rides.hides_drop_off(agreement, shared.context) {
-                self.wait_from_drop_off(shared.context, shared.estimator, shared.rides, agreement)
-            } else {
-                shared.view().drive_from_fix(agreement)
-            };
-            known.unwrap_or(counted)
-        };
+        let drive = || self.estimated_drive(shared, agreement).unwrap_or(counted);
         let is_next_ride = agreement.is_next_ride();
         let eta = if agreement.phase == RideState::Firm {
             let may_wait = agreement.firm_at.is_some_and(|at| now < at + ROUTE_TIMEOUT);

@@ -490,6 +490,8 @@ impl Engine {
     }
 
     async fn on_request(&mut self, request: Request) {
+        // The first request after sleep may come before the next tick.
+        self.follow_clock().await;
         match request {
             Request::Execute(action, reply) => self.execute(*action, reply).await,
             Request::Read(reading) => self.read(reading).await,
@@ -519,8 +521,7 @@ impl Engine {
         }
         let action = action.flattened();
         if matches!(action, Action::Move(point) if point.0.lat_e7() == 0 && point.0.lon_e7() == 0) {
-            tracing::warn!("the position 0,0 is ignored: receivers report it until they have a fix");
-            let _ = reply.send(Ok(Response::Done));
+            let _ = reply.send(Err(Refusal::PositionWithoutFix.into()));
             return;
         }
         let result = self.market.execute(self.clock.now(), action.clone());

@@ -7,7 +7,7 @@ use super::home::{Home, read_small, write_small};
 const PORTS_FILE: &str = "ports";
 
 impl Home {
-    /// The addresses to listen on, with the last port in place of each port 0. A damaged file names no ports.
+    /// The addresses to listen on, with the last port in place of each port 0.
     pub(crate) fn with_last_ports(&self, listen: &[Multiaddr]) -> Vec<Multiaddr> {
         let bytes = read_small(&self.dir().join(PORTS_FILE)).ok().flatten().unwrap_or_default();
         let last: Vec<Multiaddr> =

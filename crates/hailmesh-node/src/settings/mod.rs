@@ -23,9 +23,29 @@ pub(crate) use error::clipped;
 #[doc(hidden)]
 pub use periods::{WrittenPeriod, WrittenPeriods};
 pub use tariff::{
-    TariffNotice, WHOLE_NUMBER, fit_tariff_messages, price, price_warning, tariff_overrides, tariff_warnings,
+    FEES, REQUIRED_PRICES, TariffNotice, WHOLE_NUMBER, fit_tariff_messages, out_of_bounds, price,
+    tariff_overrides, tariff_warnings,
 };
 pub use template::{ENV_PREFIX, KEYS, Key, example_toml};
+
+/// Where the value of a setting comes from.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum SettingSource {
+    /// Nothing names it.
+    Default,
+    /// A file, a variable or a program.
+    Configuration,
+    /// The command line.
+    Flag,
+}
+
+impl SettingSource {
+    /// The source of a setting for a caller that has no flags.
+    #[must_use]
+    pub const fn configured(is_set: bool) -> Self {
+        if is_set { Self::Configuration } else { Self::Default }
+    }
+}
 
 /// Everything that can be set. `Default` holds the embedded defaults.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -242,6 +262,9 @@ impl fmt::Debug for DriverSettings {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct TariffSettings {
+    /// Whether the driver takes the example prices for those that it does not name.
+    #[serde(deserialize_with = "lenient::flag")]
+    pub example: bool,
     /// The currency code: ISO 4217, three upper-case letters.
     #[serde(deserialize_with = "lenient::text")]
     pub currency: String,
@@ -287,10 +310,12 @@ impl Default for TariffSettings {
 
 impl TariffSettings {
     /// The default prices in a currency.
-    pub(crate) fn usual(currency: Currency) -> Self {
+    #[must_use]
+    pub fn usual(currency: Currency) -> Self {
         let tariff = Tariff::default();
         let price = |cents: u32| tariff::usual(cents, currency).number();
         Self {
+            example: false,
             currency: currency.to_string(),
             base: price(tariff.base),
             per_km: price(tariff.per_km),

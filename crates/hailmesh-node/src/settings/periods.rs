@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use hailmesh_types::{Currency, PERIODS_MAX, Period, PeriodError, Tariff};
+use hailmesh_types::{Currency, PERIODS_MAX, Period, PeriodError, Periods, Tariff};
 use serde::Deserialize;
 use toml::{Spanned, Value};
 
@@ -56,9 +56,11 @@ impl WrittenPeriods {
     /// # Errors
     /// The first mistake, with its line.
     pub fn read(&self, currency: Currency) -> Result<Vec<Period>, String> {
-        self.read_with(|name, text| {
+        let list = self.read_with(|name, text| {
             super::price(name, text, Some(currency)).map_err(|error| format!("expected {}", error.allowed))
-        })
+        })?;
+        let periods = Periods { list, utc_offsets: Vec::new() };
+        periods.gap_warnings().into_iter().next().map_or(Ok(periods.list), Err)
     }
 
     /// The periods, with a function that reads a price from its name and its text.
@@ -78,17 +80,16 @@ impl WrittenPeriods {
     /// The warnings that each period's tariff would get as the usual one, except those that `usual` has itself.
     #[must_use]
     pub fn warnings(&self, usual: &Tariff) -> Vec<String> {
-        let of_usual = super::tariff_warnings(std::iter::empty(), *usual);
+        let of_usual = super::tariff_warnings(*usual);
         let periods = self.read(usual.currency).unwrap_or_default();
-        let of_period = |(written, period): (&WrittenPeriod, &Period)| {
-            let prices = written.tariff.iter().map(|(name, value)| (name.as_str(), self.price_text(value)));
-            let mut warnings = super::tariff_warnings(prices, period.uncapped_tariff(usual));
+        let of_period = |period: &Period| {
+            let mut warnings = super::tariff_warnings(period.uncapped_tariff(usual));
             warnings.retain(|warning| !of_usual.contains(warning));
             Vec::from_iter(
                 warnings.iter().map(|warning| format!("the period {:?}: {warning}", period.name())),
             )
         };
-        self.list.iter().zip(&periods).flat_map(of_period).collect()
+        periods.iter().flat_map(of_period).collect()
     }
 
     /// A price as it was written. As a number, 4.500 would be four and a half.

@@ -10,17 +10,18 @@ use super::KEYS;
 use super::TariffSettings;
 use super::convert::{ValueError, small, span};
 
-/// Ends what an error or a warning says about a price without a decimal point.
+/// The keys of `driver.tariff` that a driver must choose.
+pub const REQUIRED_PRICES: [&str; 5] = ["base", "per_km", "per_min", "minimum", "currency"];
+/// The keys of `driver.tariff` whose bounds follow from the other prices (P4.4).
+pub const FEES: [&str; 3] = ["wait_per_min", "cancel_fee", "no_show_fee"];
+/// Ends what an error says about a price without a decimal point.
 pub const WHOLE_NUMBER: &str = "a whole number counts the smallest unit";
-/// A whole number below a tenth of the usual price is refused: the user probably meant euros, not cents.
-const REFUSAL_DIVISOR: u64 = 10;
-/// A whole number below a third of the usual price gets a warning.
-const WARNING_DIVISOR: u64 = 3;
+/// A whole number below a third of the usual price is refused: the user may have meant euros, not cents.
+const WHOLE_NUMBER_DIVISOR: u64 = 3;
+/// `1.200` is a decimal price if it is at least a tenth of the usual one.
+const DECIMAL_DIVISOR: u64 = 10;
 /// Any price gets a warning below the usual one divided by the first of these, and above it times the second.
 const UNUSUAL_PRICE_FACTORS: (u64, u64) = (20, 100);
-/// The bounds of release 3337542: the greatest fee as a multiple of the least fare, and the greatest price
-/// of waiting in minor units. Up to these, a fee is capped instead of refused.
-const RELEASED_BOUNDS: (u64, u64) = (5, 10_000_000);
 
 messages! {
     /// What a driver is told of a tariff. `field` is the name of a price.
@@ -37,35 +38,35 @@ messages! {
 }
 
 impl TariffSettings {
-    /// What a ride costs, checked against the bounds of P4.4. [`TariffSettings::warnings`] names the fees that
-    /// are capped.
+    /// The tariff that a driver publishes, with its fees lowered to their bounds (P4.4).
     ///
     /// # Errors
-    /// The first value outside its bounds.
+    /// The first other value outside its bounds.
     pub fn tariff(&self) -> Result<Tariff, ValueError> {
+        self.tariff_keeping(&FEES)
+    }
+
+    /// As [`TariffSettings::tariff`], but only the fees in `kept` are lowered.
+    ///
+    /// # Errors
+    /// The first other value outside its bounds.
+    pub fn tariff_keeping(&self, kept: &[&str]) -> Result<Tariff, ValueError> {
         let mut tariff = self.as_written()?;
-        fit_tariff_messages(&mut tariff, &[]).map_err(|error| out_of_bounds(&error, tariff.currency))?;
+        fit_tariff_messages(&mut tariff, kept).map_err(|error| out_of_bounds(&error, tariff.currency))?;
         Ok(tariff)
     }
 
-    /// What the driver should know of how this tariff is read: the sentences of [`fit_tariff_messages`], and one for each
-    /// whole number that may have been meant as whole units.
+    /// The sentences of [`fit_tariff_messages`] about this tariff.
     #[must_use]
     pub fn warnings(&self) -> Vec<String> {
-        let Ok(tariff) = self.as_written() else { return Vec::new() };
-        let prices = [
-            ("base", Some(&self.base)),
-            ("per_km", Some(&self.per_km)),
-            ("per_min", Some(&self.per_min)),
-            ("minimum", Some(&self.minimum)),
-            ("wait_per_min", self.wait_per_min.as_ref()),
-            ("cancel_fee", self.cancel_fee.as_ref()),
-            ("no_show_fee", self.no_show_fee.as_ref()),
-        ];
-        tariff_warnings(prices.into_iter().filter_map(|(name, text)| Some((name, text?.as_str()))), tariff)
+        self.as_written().map(tariff_warnings).unwrap_or_default()
     }
 
-    fn as_written(&self) -> Result<Tariff, ValueError> {
+    /// The tariff with the fees that the driver has chosen, even if they are above their bounds.
+    ///
+    /// # Errors
+    /// The first value that cannot be read.
+    pub fn as_written(&self) -> Result<Tariff, ValueError> {
         let currency = self.currency.parse().map_err(|_| {
             let allowed = "three upper-case letters (ISO 4217)";
             ValueError::new("driver.tariff.currency", &self.currency, allowed)
@@ -92,31 +93,24 @@ impl TariffSettings {
     }
 }
 
-/// The warnings of a tariff whose fees are not capped yet, with the name and the text of each price that was written.
+/// The warnings of a tariff whose fees are not capped yet.
 #[doc(hidden)]
-pub fn tariff_warnings<'a>(
-    written: impl Iterator<Item = (&'a str, &'a str)>,
-    mut tariff: Tariff,
-) -> Vec<String> {
-    let currency = tariff.currency;
-    let doubtful = written.filter_map(|(name, text)| price_warning(name, text, currency));
-    let messages = fit_tariff_messages(&mut tariff, &["wait_per_min", "cancel_fee", "no_show_fee"]);
-    doubtful.chain(messages.into_iter().flatten().map(|message| message.text)).collect()
+#[must_use]
+pub fn tariff_warnings(mut tariff: Tariff) -> Vec<String> {
+    fit_tariff_messages(&mut tariff, &FEES).into_iter().flatten().map(|message| message.text).collect()
 }
 
 /// Lowers the fees of a tariff to their bounds, and checks the rest (P4.4). Returns a message for each fee
 /// that it has lowered, and one about prices that are far from the usual ones in the currency.
 ///
 /// # Errors
-/// The first field outside its bounds, or a fee that no release has allowed. The fees named in `kept` come from
-/// an earlier tariff, and are lowered however high they are: the driver may have no way to name them.
+/// The first field outside its bounds. Only the fees in `kept`, which the driver chose for other prices, are lowered
+/// instead.
 pub fn fit_tariff_messages(tariff: &mut Tariff, kept: &[&str]) -> Result<Vec<Message>, TariffError> {
     let capped = tariff.cap_fees();
     tariff.check()?;
-    let (times, wait_max) = RELEASED_BOUNDS;
     let said = |fee: TariffError| {
-        let released_max = if fee.field == "wait_per_min" { wait_max } else { times * fee.max };
-        if fee.value > released_max && !kept.contains(&fee.field) {
+        if !kept.contains(&fee.field) {
             return Err(fee);
         }
         let (asked, most) = (money(fee.value, tariff.currency), money(fee.max, tariff.currency));
@@ -138,7 +132,9 @@ fn unusual_prices(tariff: &Tariff) -> Option<Message> {
     (!prices.is_empty()).then(|| TariffNotice::UnusualPrices { prices }.message())
 }
 
-fn out_of_bounds(error: &TariffError, currency: Currency) -> ValueError {
+/// The error of a tariff in the words of the settings, with its sums as money.
+#[must_use]
+pub fn out_of_bounds(error: &TariffError, currency: Currency) -> ValueError {
     let key = format!("driver.tariff.{}", error.field);
     let range = format!("{} to {}", error.min, error.max);
     match error.field {
@@ -157,7 +153,7 @@ fn out_of_bounds(error: &TariffError, currency: Currency) -> ValueError {
 ///
 /// # Errors
 /// When it is neither, or in another currency than that of the tariff, if that is known. Also for a whole
-/// number that makes sense only as whole units, such as `3` for USD or `2500` for IDR.
+/// number that may have been meant as whole units, such as `3` for USD or `2500` for IDR.
 pub fn price(name: &str, text: &str, currency: Option<Currency>) -> Result<u32, ValueError> {
     let key = format!("driver.tariff.{name}");
     let bad = |why: &dyn Display| {
@@ -165,7 +161,7 @@ pub fn price(name: &str, text: &str, currency: Option<Currency>) -> Result<u32, 
         ValueError::new(&key, text, format!("a price such as {example} ({why})"))
     };
     let minor = match (whole_number(text), currency) {
-        (Some(number), Some(currency)) if is_too_low(name, number, currency, REFUSAL_DIVISOR) => {
+        (Some(number), Some(currency)) if is_too_low(name, number, currency, WHOLE_NUMBER_DIVISOR) => {
             return Err(ValueError::new(&key, text, both_readings(number, currency)));
         }
         (Some(number), _) => number,
@@ -180,19 +176,11 @@ pub fn price(name: &str, text: &str, currency: Option<Currency>) -> Result<u32, 
     small(&key, minor, "0 to 4000000000 of the smallest unit")
 }
 
-/// A sentence about a [`price`] that is a whole number, and makes sense both in minor and in whole units.
-#[must_use]
-pub fn price_warning(name: &str, text: &str, currency: Currency) -> Option<String> {
-    let number = whole_number(text).filter(|number| is_too_low(name, *number, currency, WARNING_DIVISOR))?;
-    let read = money(number, currency);
-    Some(format!("{name} = {number} is read as {read}; write {}", both_readings(number, currency)))
-}
-
 /// Money as it is read everywhere. A tariff also tells what `1.200` USD means: 1.20 is a price there.
 fn decimal(name: &str, text: &str, currency: Option<Currency>) -> Result<Money, MoneyError> {
     Money::read(text, currency).or_else(|error| {
         let is_price =
-            |money: &Money| !is_too_low(name, money.amount.minor(), money.currency, REFUSAL_DIVISOR);
+            |money: &Money| !is_too_low(name, money.amount.minor(), money.currency, DECIMAL_DIVISOR);
         let is_unclear_point = matches!(error, MoneyError::Unclear(_)) && text.contains('.');
         let as_decimal = Money::read(&format!("{}0", text.trim()), currency).ok();
         as_decimal.filter(|money| is_unclear_point && is_price(money)).ok_or(error)
@@ -241,7 +229,7 @@ fn money(minor: u64, currency: Currency) -> Money {
 
 /// Reads the value of `--tariff`, such as `base=2.50,km=1.20,min=0.30,minimum=5.00`, into the
 /// section `driver.tariff` of the overrides. `km`, `min`, `wait` are short for `per_km`,
-/// `per_min`, `wait_per_min`. A price with a currency sets that of the tariff.
+/// `per_min`, `wait_per_min`, and `example` for `example=true`. A price with a currency sets that of the tariff.
 ///
 /// # Errors
 /// When a part is not NAME=VALUE or a name is unknown.
@@ -249,7 +237,7 @@ pub fn tariff_overrides(text: &str) -> Result<Dict, ValueError> {
     let mut tariff: Vec<(String, String)> = Vec::new();
     for part in text.split(',').map(str::trim).filter(|part| !part.is_empty()) {
         let bad = || {
-            let allowed = "NAME=VALUE of base, km, min, minimum, currency, wait, wait_free_ms, cancel_fee, \
+            let allowed = "example, or NAME=VALUE of base, km, min, minimum, currency, wait, wait_free_ms, cancel_fee, \
                            cancel_free_ms, no_show_fee, surge, such as base=2.50,km=1.20";
             ValueError::new("driver.tariff", part, allowed)
         };
@@ -262,7 +250,8 @@ pub fn tariff_overrides(text: &str) -> Result<Dict, ValueError> {
             before.push_str(part);
             continue;
         }
-        let (name, value) = part.split_once('=').ok_or_else(bad)?;
+        let example = part.eq_ignore_ascii_case("example").then_some((part, "true"));
+        let (name, value) = part.split_once('=').or(example).ok_or_else(bad)?;
         let name = match name.trim().to_ascii_lowercase().as_str() {
             "km" => "per_km".to_owned(),
             "min" => "per_min".to_owned(),

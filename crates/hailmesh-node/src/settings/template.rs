@@ -187,7 +187,8 @@ const PLAIN: &[Key] = &[
     optional(
         "driver.time_zone",
         None,
-        "The time zone of driver.periods. Default: the one named for the co-op or a fitted map, or else that of this machine.",
+        "The time zone of driver.periods, and of the days in earnings and statements. Default: the co-op's, for periods that of \
+         a fitted map, or else that of this machine. Periods in a guessed zone stop the start.",
         "\"Europe/Lisbon\"",
     ),
     optional(
@@ -195,6 +196,12 @@ const PLAIN: &[Key] = &[
         None,
         "Times with other prices; the first that matches counts. Each may have days or dates. They replace a co-op's periods.",
         "[{ name = \"night\", from = \"21:00\", to = \"06:00\", tariff = { base = \"3.90\" } }]",
+    ),
+    key(
+        "driver.tariff.example",
+        Some("--tariff"),
+        "Take the defaults below, which are only examples, for the prices that you do not set. Otherwise a driver \
+         outside a co-op offers nothing until currency, base, per_km, per_min and minimum are set.",
     ),
     key("driver.tariff.currency", Some("--tariff"), "ISO 4217, three upper-case letters."),
     key(

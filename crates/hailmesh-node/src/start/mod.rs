@@ -141,10 +141,9 @@ impl Node {
     /// As [`Node::start`].
     pub fn start_in_browser(config: NodeConfig, store: Store) -> BoxFuture<'static, Started> {
         Box::pin(async move {
+            let options = StartOptions { is_offline: true, ..StartOptions::default() };
             let (handle, task, _) =
-                start(config, Some(store), Clock::start(), None, StartOptions::default(), Box::new(|_| {}))
-                    .await?;
-            handle.execute(Action::GoOffline).await.ok();
+                start(config, Some(store), Clock::start(), None, options, Box::new(|_| {})).await?;
             Ok((handle, task))
         })
     }

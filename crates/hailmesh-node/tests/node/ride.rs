@@ -143,10 +143,7 @@ async fn a_ride_from_request_to_receipt() {
     let arrived = until(&rider, ride, &[RideState::Arrived]).await;
     let code = arrived.boarding_code.expect("a code").expose().clone();
     let wrong = if code == "000000" { "111111" } else { "000000" };
-    assert!(
-        driver.execute(Action::EnRoute(ride, hailmesh_types::Duration::ZERO)).await.is_err(),
-        "not its ride"
-    );
+    assert!(driver.execute(Action::EnRoute(ride, None)).await.is_err(), "not its ride");
     let malformed = driver.execute(Action::Board(theirs, "123".to_owned())).await;
     assert_eq!(malformed, Err(ActionError::Refused(Refusal::MalformedCode { length: 3 })));
     let mut updates = driver.updates(None);

@@ -7,9 +7,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
-use hailmesh_account::{Account, AccountSetup, Coop, MapFiles, Storage, folder};
+use hailmesh_account::{Account, AccountSetup, Coop, MapFiles, Storage, folder, missing_prices};
 use hailmesh_coop::Link;
-use hailmesh_node::config::{AddedSettings, Loaded, Settings, from_keys};
+use hailmesh_node::config::{AddedSettings, Loaded, SettingSource, Settings, from_keys};
 use hailmesh_node::home::Home;
 use hailmesh_node::keys::IdentityKey;
 use hailmesh_node::{Node, NodeConfig, StartOptions};
@@ -96,7 +96,8 @@ impl<Side> Builder<Side> {
     /// `set("rider.name", "Ada")`. The node reads neither `config.toml` nor `HAILMESH_` variables.
     ///
     /// `start` refuses an unknown key, a bad value, a key that the [`Network`] decides, and the sections `api`,
-    /// `app` and `log`.
+    /// `app` and `log`. On [`Network::join`], it also refuses a driver without prices: set `currency`, `base`, `per_km`,
+    /// `per_min` and `minimum` of `driver.tariff`, or else `driver.tariff.example`.
     pub fn set(mut self, key: &str, value: impl ToString) -> Self {
         self.0.keys.insert(key.to_owned(), value.to_string());
         self
@@ -136,8 +137,17 @@ impl Options {
     ) -> Result<(Arc<Running>, AbortHandle), Error> {
         let periods =
             setup.read_periods(&self.added, &config.settings.driver).await.map_err(Error::invalid)?;
-        if let Some(hailmesh_account::DriverPeriods { zone, town, warnings, .. }) = periods {
-            warnings.into_iter().chain(zone.doubt(town)).for_each(|warning| tracing::warn!("{warning}"));
+        if let Some(periods) = periods {
+            if network.is_real() {
+                periods.check_zone().map_err(Error::Invalid)?;
+            }
+            periods.warnings.iter().for_each(|warning| tracing::warn!("{warning}"));
+        }
+        if setup.lacks_prices {
+            return Err(Error::invalid(
+                "a driver on a real network needs prices: set currency, base, per_km, per_min and minimum of \
+                 driver.tariff, or set driver.tariff.example to true",
+            ));
         }
         setup.give_periods(&mut self.start);
         self.start.is_offline |= setup.shift.is_ended();
@@ -178,6 +188,7 @@ impl Options {
             return Err(Error::Invalid(format!("{key} cannot be set for an embedded node on this network")));
         }
         let Loaded { mut settings, added, .. } = from_keys(&self.keys).map_err(Error::invalid)?;
+        settings.driver.tariff.example |= !network.is_real();
         self.start.configure(&added);
         self.added = added;
         network.configure(&mut settings.network).await?;
@@ -188,6 +199,9 @@ impl Options {
     async fn open_files(&self, network: &Network, config: &mut NodeConfig) -> Result<AccountSetup, Error> {
         config.home = self.home.as_ref().map(Home::open).transpose().map_err(Error::start)?;
         let Some(home) = config.home.clone() else { return self.setup(None, None, None, config) };
+        if self.map.is_none() {
+            MapFiles::new(vec![home.map()]).check().await.map_err(Error::Invalid)?;
+        }
         config.identity = IdentityKey::load_or_create(&home, None).map_err(Error::start)?;
         let coop = match &network.0 {
             Kind::Coop(link) => Some(join(link, &home, &config.identity).await?),
@@ -209,14 +223,17 @@ impl Options {
         config: &mut NodeConfig,
     ) -> Result<AccountSetup, Error> {
         let map = Arc::new(MapFiles::new(self.map.clone().or(map_of_home).into_iter().collect()));
+        let is_set = |key: &str| self.keys.contains_key(key);
         let Some(documents) = documents else {
-            let mut setup = AccountSetup::default();
+            let (mut setup, tariff) = (AccountSetup::default(), &config.settings.driver.tariff);
+            tariff.tariff_keeping(&[]).map_err(Error::invalid)?;
+            setup.lacks_prices = self.role == Role::Driver && !missing_prices(tariff, is_set).is_empty();
             setup.map = map;
             return Ok(setup);
         };
-        let is_set = |key: &str| self.keys.contains_key(key);
+        let source = |key: &str| SettingSource::configured(is_set(key));
         hailmesh_account::check_documents(&documents).map_err(Error::Invalid)?;
-        AccountSetup::read(config.role, documents, coop, map, &mut config.settings, is_set)
+        AccountSetup::read(config.role, documents, coop, map, &mut config.settings, source)
             .map_err(Error::Invalid)
     }
 }

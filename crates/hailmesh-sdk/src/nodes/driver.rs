@@ -102,7 +102,7 @@ impl Driver {
     ///
     /// If the future is dropped, the car may still be online. The call is idempotent.
     pub async fn go_online(&self) -> Result<(), Error> {
-        let offer = self.0.account.offer().map_or_else(|| self.0.settings.driver.profile(), Ok);
+        let offer = self.0.account.chosen_offer().map_or_else(|| self.0.settings.driver.profile(), Ok);
         self.0.account.change_offer(offer.map_err(Error::invalid)?, true).await.map_err(Error::of_account)
     }
 

@@ -29,6 +29,11 @@ pub(super) enum Kind {
 }
 
 impl Network {
+    /// Whether people ride on it.
+    pub(super) const fn is_real(&self) -> bool {
+        matches!(self.0, Kind::Open { .. } | Kind::Coop(_))
+    }
+
     /// Starts a network for tests, which uses only loopback. Its relay runs until it and its nodes are dropped.
     ///
     /// If the future is dropped, no relay runs.

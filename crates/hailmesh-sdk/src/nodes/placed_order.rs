@@ -94,8 +94,8 @@ impl PlacedOrder {
         &self.key
     }
 
-    /// The fields in which a repeated [`Rider::place_order`] differs from the first call, such as `class`. They were not
-    /// applied.
+    /// Holds `deadline_ms` if a repeated [`Rider::place_order`] has another deadline than the first call, which was not
+    /// applied. Any other difference is an error.
     #[must_use]
     pub fn ignored_fields(&self) -> &[String] {
         &self.ignored_fields

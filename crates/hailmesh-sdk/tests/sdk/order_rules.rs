@@ -134,17 +134,18 @@ fn a_cancellation_that_overtakes_its_order_holds() {
 }
 
 #[test]
-fn a_repeated_order_names_the_fields_that_it_has_not_applied() {
+fn a_repeated_order_may_differ_only_in_its_deadline() {
     alone_in_a_city(async |city| {
         let desk = start_desk(&city).await?;
         let guest = Passenger::default();
         for _ in 0..2 {
             assert!(desk.place_order("a", &guest, trip()).await?.ignored_fields().is_empty());
         }
-        assert_eq!(
-            desk.place_order("a", &guest, trip().class(Class::LARGE)).await?.ignored_fields(),
-            ["class"]
-        );
+        let refusal =
+            desk.place_order("a", &guest, trip().class(Class::LARGE)).await.unwrap_err().to_string();
+        assert!(refusal.contains("other terms (class)"), "{refusal}");
+        let later = trip().patience(std::time::Duration::from_secs(77));
+        assert_eq!(desk.place_order("a", &guest, later).await?.ignored_fields(), ["deadline_ms"]);
         Ok(())
     });
 }

@@ -186,8 +186,8 @@ pub(crate) enum Command {
     Openapi,
     /// Write the driver's statement for a period: a table (CSV) of the fares and fees that are signed or collected.
     ///
-    /// Each row holds its receipt, so that a co-op or a tax adviser can verify the sum. Days are those of this
-    /// machine's time zone. Tips, and what a rider has not signed, are left out; disputed rides count and are marked.
+    /// Each row holds its receipt, so that a co-op or a tax adviser can verify the sum. Days are those of
+    /// driver.time_zone, of the co-op, or else of this machine. Tips, and what a rider has not signed, are left out; disputed rides count and are marked.
     Statement(statement::StatementArgs),
     /// Run a co-op: one link for riders, and credentials for the drivers that its staff have checked.
     #[command(subcommand)]

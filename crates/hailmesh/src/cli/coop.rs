@@ -182,10 +182,10 @@ pub struct InitArgs {
     /// takes more than one.
     #[arg(long, env = "HAILMESH_COOP_CLASS", default_value = "standard", value_parser = class)]
     pub class: Class,
-    /// The default prices: base=2.50,km=1.20,min=0.30,minimum=5.00. Members may ask 80 to 120 % of each.
+    /// The default prices: base=2.50,km=1.20,min=0.30,minimum=5.00, or `example` for a trial. Members may ask 80 to 120 % of each.
     #[arg(long, env = "HAILMESH_COOP_TARIFF")]
     pub tariff: Option<String>,
-    /// The town's time zone, in which rides are booked, such as Europe/Lisbon [default: that of this machine].
+    /// The town's time zone, in which rides are booked, such as Europe/Lisbon [default: that of this machine, if it is a town's].
     #[arg(long, value_name = "NAME", env = "HAILMESH_COOP_TIME_ZONE", value_parser = hailmesh_office::read_time_zone)]
     pub(crate) time_zone: Option<jiff::tz::TimeZone>,
     /// What the emergency screen dials [default: the number of the country].

@@ -10,7 +10,7 @@ The node runs until you stop it. Use `hailmesh ride` and `hailmesh offer` in a s
 
 Examples:
   # Wait at a position, and accept requests automatically.
-  hailmesh driver --at 40.7580,-73.9855
+  hailmesh driver --at 40.7580,-73.9855 --tariff example
   # Decide on each request yourself, with your own prices.
   hailmesh driver --at 40.7580,-73.9855 --accept ask \\
       --tariff base=2.50,km=1.20,min=0.30,minimum=5.00,currency=USD

@@ -12,7 +12,7 @@ pub struct OfferArgs {
     /// The new prices; name only what changes: km=1.30 or base=3.00,min=0.35.
     #[arg(long, value_name = "TARIFF", env = "HAILMESH_OFFER_TARIFF")]
     pub tariff: Option<String>,
-    /// Accept requests automatically, or ask you each time.
+    /// Accept requests automatically, or ask you each time. This also ends a break.
     #[arg(long, env = "HAILMESH_OFFER_ACCEPT", value_enum)]
     pub accept: Option<AcceptArg>,
     /// Seats for passengers, 1 to 16.
@@ -21,7 +21,7 @@ pub struct OfferArgs {
     /// Class of the vehicle.
     #[arg(long, env = "HAILMESH_OFFER_CLASS", value_parser = class)]
     pub class: Option<Class>,
-    /// Stop offering rides. A current ride goes on, and a change of the offer or a heading offers rides again.
+    /// Stop offering rides. A current ride goes on, and `--accept` or a heading offers rides again.
     #[arg(long, env = "HAILMESH_OFFER_OFF", action = ArgAction::SetTrue, value_parser = FalseyValueParser::new(), conflicts_with_all = ["tariff", "accept", "seats", "class"])]
     pub off: bool,
 }

@@ -152,9 +152,9 @@ pub(crate) enum RideCommand {
     EnRoute {
         #[command(flatten)]
         ride: RideIdArg,
-        /// Time to the pickup.
-        #[arg(long, value_name = "SPAN", env = "HAILMESH_ETA", value_parser = humantime::parse_duration, default_value = "5m")]
-        eta: Duration,
+        /// Time to the pickup [default: the node's estimate].
+        #[arg(long, value_name = "SPAN", env = "HAILMESH_ETA", value_parser = humantime::parse_duration)]
+        eta: Option<Duration>,
     },
     /// Say that the driver is at the pickup.
     Arrive(RideIdArg),

@@ -55,7 +55,7 @@ pub(super) async fn run(
         ConfigAction::Check => {
             let loaded = settings::load(global, homes, &dir, settings::of_global(global))?;
             let (driver, _) = offer_in_force(&loaded, &dir)?;
-            let of_prices = super::prices::check_periods(&loaded, homes, &dir).await?;
+            let of_prices = super::prices::check_prices(&loaded, homes, &dir).await?;
             let warnings =
                 [loaded.warnings(), &of_prices.unwrap_or_else(|| driver.tariff.warnings())].concat();
             warnings.iter().for_each(|warning| out.remark(format!("warning: {warning}")));
@@ -86,6 +86,6 @@ fn in_force(loaded: &Loaded, dir: &Path) -> Result<Vec<(&'static str, String, St
 /// The settings of a driver with its last offer applied.
 fn offer_in_force(loaded: &Loaded, dir: &Path) -> Result<(DriverSettings, SavedOffer), Failure> {
     let mut driver = loaded.settings.driver.clone();
-    let saved = SavedOffer::open(&dir.join(OFFER_FILE), &mut driver, |key| loaded.is_said(key));
+    let saved = SavedOffer::open(&dir.join(OFFER_FILE), &mut driver, |key| loaded.source(key));
     Ok((driver, saved.map_err(|error| Failure::new(Exit::BadConfig, error))?))
 }

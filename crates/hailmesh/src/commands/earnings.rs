@@ -6,7 +6,7 @@ use hailmesh_api::schemas::{EarnedJson, EarningsJson, HoursJson, Money};
 use jiff::civil::Date;
 use jiff::tz::TimeZone;
 
-use super::statement::{REQUEST_TIMEOUT, midnight};
+use super::statement::{REQUEST_TIMEOUT, day_at, midnight, zone_of_days};
 use crate::client::{self, Client, Pick};
 use crate::exit::{Exit, Failure};
 use crate::homes::Homes;
@@ -17,17 +17,18 @@ const REQUEST_DAYS_MAX: usize = 366;
 
 pub(super) async fn run(homes: &Homes, days: u16, out: Output) -> Result<Exit, Failure> {
     let node = client::find(homes, Pick::Driver, out).await?;
-    let today = jiff::ZonedDateTime::now().date();
+    let hours: HoursJson = node.get("/v1/hours").await?;
+    let zone = zone_of_days(&hours)?;
+    let today = day_at(jiff::Timestamp::now(), &zone);
     let first = today.checked_sub(jiff::Span::new().days(i64::from(days) - 1)).map_err(Failure::usage)?;
     let dates: Vec<Date> = first.series(jiff::Span::new().days(1)).take(days.into()).collect();
     let mut sums = Vec::new();
     for dates in dates.chunks(REQUEST_DAYS_MAX) {
-        sums.extend(earned(&node, dates).await?);
+        sums.extend(earned(&node, dates, &zone).await?);
     }
-    let hours: HoursJson = node.get("/v1/hours").await?;
     let mut online: BTreeMap<Date, u64> = BTreeMap::new();
     for time in hours.items {
-        *online.entry(day(time.from_ms)?).or_default() += time.to_ms - time.from_ms;
+        *online.entry(day(time.from_ms, &zone)?).or_default() += time.to_ms - time.from_ms;
     }
     let online_ms = |day: &Date| online.get(day).copied().unwrap_or_default();
     if out.json {
@@ -90,10 +91,10 @@ pub(super) async fn run(homes: &Homes, days: u16, out: Output) -> Result<Exit, F
 }
 
 /// The node's sums of these consecutive days, one for each currency that has brought something.
-async fn earned(node: &Client, dates: &[Date]) -> Result<Vec<(Date, EarnedJson)>, Failure> {
+async fn earned(node: &Client, dates: &[Date], zone: &TimeZone) -> Result<Vec<(Date, EarnedJson)>, Failure> {
     let days = dates.iter().copied().map(Ok).chain(dates.last().map(|last| last.tomorrow()));
     let times: Vec<String> =
-        days.map(|day| day.and_then(midnight)).collect::<Result<_, _>>().map_err(Failure::usage)?;
+        days.map(|day| midnight(day?, zone)).collect::<Result<_, _>>().map_err(Failure::usage)?;
     let [from, split @ .., to] = &times[..] else { return Ok(Vec::new()) };
     let path = format!("/v1/earnings?from={from}&to={to}&split={}", split.join(","));
     let answer = node.file_at(&path, "application/json", REQUEST_TIMEOUT).await?;
@@ -103,7 +104,7 @@ async fn earned(node: &Client, dates: &[Date]) -> Result<Vec<(Date, EarnedJson)>
     Ok(sums.filter(|(_, sum)| sum.rides > 0 || sum.tips.amount > 0 || sum.to_refund.is_some()).collect())
 }
 
-fn day(at_ms: u64) -> Result<Date, Failure> {
+fn day(at_ms: u64, zone: &TimeZone) -> Result<Date, Failure> {
     let at = jiff::Timestamp::from_millisecond(i64::try_from(at_ms).unwrap_or(i64::MAX));
-    Ok(at.map_err(Failure::failed)?.to_zoned_datetime(TimeZone::system()).date())
+    Ok(day_at(at.map_err(Failure::failed)?, zone))
 }

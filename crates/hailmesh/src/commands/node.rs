@@ -5,7 +5,6 @@ mod gpsd;
 mod siblings;
 mod terminal;
 mod track;
-mod zone;
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -215,20 +214,22 @@ impl NodeLaunch<'_> {
             RoleArg::Relay => None,
         };
         let map = Arc::new(MapFiles::new(self.maps(&home)));
-        let is_said = |key: &str| self.loaded.is_said(key);
+        if role.is_some() {
+            map.check().await.map_err(|error| Failure::new(Exit::BadConfig, error))?;
+        }
+        let source = |key: &str| self.loaded.source(key);
         hailmesh_account::check_documents(&folder(home.dir()))
             .map_err(|error| Failure::new(Exit::BadConfig, error))?;
-        let mut setup = AccountSetup::read(role, folder(home.dir()), coop, map, &mut self.settings, is_said)
+        let mut setup = AccountSetup::read(role, folder(home.dir()), coop, map, &mut self.settings, source)
             .map_err(|error| Failure::new(Exit::BadConfig, error))?;
         setup.transport = Some(Box::new(OfficeClient));
-        let mut town = self.settings.driver.position().ok().flatten();
         if let Some(saved) = &setup.saved_offer {
             self.warn(&self.settings.driver.tariff.warnings());
             self.keeps_offer = !saved.changed().is_empty();
             let periods = setup.read_periods(&self.loaded.added, &self.settings.driver).await;
             if let Some(periods) = periods.map_err(|error| Failure::new(Exit::BadConfig, error))? {
+                periods.check_zone().map_err(|error| Failure::new(Exit::BadConfig, error))?;
                 self.warn(&periods.warnings);
-                town = periods.town;
             }
         }
         let desk = hosted.as_ref().zip(site.as_ref());
@@ -261,7 +262,7 @@ impl NodeLaunch<'_> {
         options.shift_starts = setup.shift.starts();
         let allows_next_ride = options.allows_next_ride;
         // A driver in the app goes online with a button. A current ride goes on.
-        let is_on_shift = !self.opens_app && !setup.shift.is_ended();
+        let is_on_shift = !self.opens_app && !setup.shift.is_ended() && !setup.lacks_prices;
         // A car with a new heading takes no ride before its goal is found.
         let has_new_heading = self.shift.heading.heading.is_some();
         options.is_offline = !is_on_shift || has_new_heading;
@@ -294,12 +295,6 @@ impl NodeLaunch<'_> {
         if let Some(monitor) = &mut monitor {
             monitor.check(&node, server.as_ref()).await;
         }
-        if let Some(zone) = account.period_zone() {
-            match zone.warning(town) {
-                Some(warning) => self.warn(&[warning]),
-                None => drop(tokio::spawn(zone::warn_at_first_position(node.clone(), zone))),
-            }
-        }
         self.banner(&account, server.as_ref(), &home, heading).await;
         let site = site.map(|site| {
             let maps = self.maps(&home);
@@ -317,7 +312,11 @@ impl NodeLaunch<'_> {
                 Some(monitor) => site.with_readiness(monitor.readiness()),
                 None => site,
             };
-            tokio::spawn(site.serve(node.clone(), self.settings.clone(), maps))
+            let mut settings = self.settings.clone();
+            let missing =
+                hailmesh_account::missing_prices(&settings.driver.tariff, |key| self.loaded.is_said(key));
+            settings.driver.tariff.example = missing.is_empty();
+            tokio::spawn(site.serve(node.clone(), settings, maps))
         });
         let url = server.as_ref().map(Server::url);
         let teller = tokio::spawn(terminal::tell(node.clone(), events, home.clone(), url, self.out));
@@ -525,7 +524,9 @@ impl NodeLaunch<'_> {
         for found in status.findings.iter().filter(lasting) {
             out.remark(format!("note       {found}"));
         }
-        if let Some(profile) = account.offer() {
+        if account.lacks_prices() {
+            out.remark("offer      none, until you choose your prices");
+        } else if let Some(profile) = account.offer() {
             let mut periods = periods_json(account, &profile, hailmesh_account::now());
             periods.taximeter |= node.preferences().await.is_ok_and(|chosen| chosen.taximeter);
             out.remark(format!("offer      {}", offer::in_force(&profile_json(&profile), &periods)));
@@ -554,6 +555,9 @@ impl NodeLaunch<'_> {
             }
             RoleArg::Driver if coop.is_some_and(|coop| !coop.has_pass()) => {
                 out.remark("next       hailmesh enrol --name NAME --licence NUMBER --plate PLATE");
+            }
+            RoleArg::Driver if account.lacks_prices() => {
+                out.remark(format!("next       {}", offer::CHOOSE_PRICES))
             }
             RoleArg::Driver
                 if node.status().await.is_ok_and(|it| it.snapshot.side_state() == SideState::Offline) =>

@@ -1,10 +1,11 @@
 //! `hailmesh offer`.
 
 use hailmesh_api::schemas::{
-    DoneJson, Money, OwnOfferJson, ProfileJson, TariffChangeJson, TariffPeriodJson, TariffPeriodsJson,
+    DoneJson, Money, OwnOfferJson, ProfileJson, StateJson, TariffChangeJson, TariffPeriodJson,
+    TariffPeriodsJson,
 };
 use hailmesh_node::config;
-use hailmesh_types::MoneyError;
+use hailmesh_types::{Currency, MoneyError};
 use serde_json::{Map, Value, json};
 
 use crate::cli::driver::Goal;
@@ -13,6 +14,11 @@ use crate::client::{self, Client, Pick};
 use crate::exit::{Exit, Failure};
 use crate::homes::Homes;
 use crate::output::{self, Output};
+
+const OFFLINE: &str = "you offer no rides now; to offer again, run `hailmesh offer --accept auto` (or ask)";
+/// What a driver without prices does next.
+pub(super) const CHOOSE_PRICES: &str = "run `hailmesh offer --accept auto --tariff base=2.50,km=1.20,min=0.30,minimum=5.00,currency=USD` \
+     with your own prices, or with `--tariff example` for a trial";
 
 pub(super) async fn run(
     homes: &Homes,
@@ -26,7 +32,7 @@ pub(super) async fn run(
     }
     if args.off {
         let _: DoneJson = node.delete("/v1/offer").await?;
-        out.remark("you offer no rides now; to offer again, run `hailmesh offer --accept auto` (or ask)");
+        out.remark(OFFLINE);
         return Ok(Exit::Ok);
     }
     let start: Value = match hide_start {
@@ -45,24 +51,29 @@ pub(super) async fn run(
         class: args.class.map(|class| class.to_string()),
         seats: args.seats,
         tariff: match &args.tariff {
-            Some(text) => Some(tariff(&node, text, out).await?),
+            Some(text) => Some(tariff(&node, text).await?),
             None => None,
         },
         accept: args.accept.map(|accept| accept.name().to_owned()),
         ..ProfileJson::default()
     };
-    let wants_rides = change != ProfileJson::default() || matches!(heading.heading, Some(Goal::At(_)));
-    let offered = if wants_rides {
-        let (offered, warnings) = node.put_with_warnings("/v1/offer", &change).await?;
+    let wants_rides = args.accept.is_some() || matches!(heading.heading, Some(Goal::At(_)));
+    if wants_rides || change != ProfileJson::default() {
+        let path = format!("/v1/offer?online={wants_rides}");
+        let (_, warnings): (ProfileJson, _) = node.put_with_warnings(&path, &change).await?;
         warnings.iter().for_each(|warning| out.remark(format!("warning: {warning}")));
-        offered
-    } else {
-        let offer: OwnOfferJson = node.get("/v1/offer").await?;
-        if offer.seq.is_none() {
-            out.remark("no rider sees this offer at the moment; `hailmesh status` says why");
-        }
-        offer.profile.unwrap_or_default()
-    };
+    }
+    let offer: OwnOfferJson = node.get("/v1/offer").await?;
+    let offered = offer.profile.unwrap_or_default();
+    if offered.tariff.is_none() {
+        out.remark(format!("you have chosen no prices, so you offer no rides; {CHOOSE_PRICES}"));
+        return out.json.then(|| out.document(&offered)).transpose().map(|_| Exit::Ok);
+    }
+    if node.get::<StateJson>("/v1/state").await?.state == "offline" {
+        out.remark(OFFLINE);
+    } else if offer.seq.is_none() && change == ProfileJson::default() && !wants_rides {
+        out.remark("no rider sees this offer at the moment; `hailmesh status` says why");
+    }
     if out.json {
         out.document(&offered)?;
     } else {
@@ -72,7 +83,7 @@ pub(super) async fn run(
             out.line(format!("usual prices: {}", prices_in_words(&offered.tariff.unwrap_or_default())))?;
         }
         periods.items.iter().try_for_each(|period| out.line(period_in_words(period)))?;
-        if args.tariff.is_some() {
+        if args.tariff.is_some() && offer.seq.is_some() {
             out.remark(
                 "riders that have heard your earlier offer may still book at its prices for up to 3 min",
             );
@@ -130,16 +141,29 @@ fn period_in_words(period: &TariffPeriodJson) -> String {
 }
 
 /// The fields that `--tariff` names. Prices without a currency are in that of the node.
-async fn tariff(node: &Client, text: &str, out: Output) -> Result<TariffChangeJson, Failure> {
+async fn tariff(node: &Client, text: &str) -> Result<TariffChangeJson, Failure> {
     let bad = |error: &dyn std::fmt::Display| Failure::usage(format!("--tariff: {error}"));
-    let named = config::tariff_overrides(text).map_err(|error| bad(&error))?;
+    let mut named = config::tariff_overrides(text).map_err(|error| bad(&error))?;
     let mut currency = named.get("currency").and_then(|value| value.as_str()).map(str::to_owned);
     if currency.is_none()
         && let Ok(offer) = node.get::<OwnOfferJson>("/v1/offer").await
     {
         currency = offer.profile.and_then(|offered| offered.tariff?.currency);
     }
-    let currency = currency.map(|code| code.parse()).transpose().map_err(|error: MoneyError| bad(&error))?;
+    let mut currency: Option<Currency> =
+        currency.map(|code| code.parse()).transpose().map_err(|error: MoneyError| bad(&error))?;
+    if named.remove("example").is_some_and(|example| example.as_str() == Some("true")) {
+        let config::TariffSettings { base, per_km, per_min, minimum, currency, .. } =
+            config::TariffSettings::usual(*currency.get_or_insert(Currency::USD));
+        for (name, value) in
+            config::REQUIRED_PRICES.into_iter().zip([base, per_km, per_min, minimum, currency])
+        {
+            named.entry(name.to_owned()).or_insert_with(|| figment::value::Value::from(value));
+        }
+    }
+    if currency.is_none() {
+        return Err(Failure::usage("you have chosen no prices yet, so name them all").hint(CHOOSE_PRICES));
+    }
     let mut fields = Map::new();
     for (name, value) in named {
         let value = value.into_string().unwrap_or_default();
@@ -149,13 +173,7 @@ async fn tariff(node: &Client, text: &str, out: Output) -> Result<TariffChangeJs
             let number = value.parse::<u32>();
             Value::from(number.map_err(|_| bad(&format!("{name}={value}: expected a whole number")))?)
         } else {
-            let price = config::price(&name, &value, currency).map_err(|error| bad(&error))?;
-            if let Some(warning) =
-                currency.and_then(|currency| config::price_warning(&name, &value, currency))
-            {
-                out.remark(format!("warning: {warning}"));
-            }
-            Value::from(price)
+            Value::from(config::price(&name, &value, currency).map_err(|error| bad(&error))?)
         };
         fields.insert(name, value);
     }

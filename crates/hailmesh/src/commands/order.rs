@@ -67,8 +67,7 @@ fn coming(order: &OrderJson) -> Option<&RideJson> {
 
 fn show(order: &OrderJson, out: Output) -> Result<(), Failure> {
     if !order.ignored_fields.is_empty() {
-        let fields = order.ignored_fields.join(", ");
-        output::say(format!("warning: this key has an order already, so these were not applied: {fields}"));
+        out.remark("this key has an order already, which keeps its deadline");
     }
     if out.json {
         return out.document(order);

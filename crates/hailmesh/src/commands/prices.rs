@@ -3,11 +3,11 @@
 use std::path::Path;
 
 use hailmesh_account::{
-    Joined, MapFiles, MapSource as _, PeriodZone, SavedOffer, apply_profile, apply_waiting_price, now,
-    own_periods,
+    DriverPeriods, Joined, MapFiles, MapSource as _, PeriodZone, SavedOffer, apply_profile,
+    apply_waiting_price, missing_prices, now, own_periods,
 };
 use hailmesh_api::schemas::{CheckJson, StateJson};
-use hailmesh_node::config::Loaded;
+use hailmesh_node::config::{FEES, Loaded};
 use hailmesh_node::home::{MAP_FILE, OFFER_FILE};
 use hailmesh_node::market::coop::ClassPrices;
 use hailmesh_office::{DRAFT_FILE, Office};
@@ -38,8 +38,12 @@ struct Schedule {
 /// The prices of a driver's settings.
 struct DriverPrices {
     schedule: Schedule,
+    /// Whether the driver or its co-op has chosen them.
+    is_chosen: bool,
     /// The car's place, or else the middle of its map.
     town: Option<GeoPoint>,
+    /// Whether a start would take the zone of the driver's own periods.
+    zone_check: Result<(), String>,
     /// Those of the prices and the periods' times.
     warnings: Vec<String>,
 }
@@ -71,6 +75,9 @@ pub(super) async fn run(global: &Global, homes: &Homes, out: Output) -> Result<E
         let home = homes.of(RoleArg::Driver);
         let loaded = settings::load(global, homes, &home, settings::of_global(global))?;
         let prices = DriverPrices::read(&loaded, homes, &home).await?;
+        if !prices.is_chosen {
+            out.remark("these are example prices: this driver offers nothing until it has chosen its own with --tariff");
+        }
         let warnings = prices.all_warnings();
         (vec![prices.schedule], warnings)
     };
@@ -87,22 +94,31 @@ pub(super) async fn run(global: &Global, homes: &Homes, out: Output) -> Result<E
 
 /// The warnings about the prices, the periods and the time zone of `coop.toml`.
 pub(super) async fn warnings_of_office(office: &Office, homes: &Homes) -> Result<Vec<String>, Failure> {
-    let maps = MapFiles::new(vec![homes.of(RoleArg::Relay).join(MAP_FILE), homes.map()]);
-    let town = maps.open().await.and_then(|map| map.about().middle());
-    let of_zone = PeriodZone::of_coop(&office.draft_price_list()?).and_then(|zone| zone.warning(town));
-    Ok(office.draft_warnings()?.into_iter().chain(of_zone).collect())
+    Ok(office.draft_warnings()?.into_iter().chain(misfit_of_office(office, homes).await?).collect())
 }
 
-/// Checks the periods of a driver's settings. Returns the warnings of all its prices; none if it has no periods.
-pub(super) async fn check_periods(
+/// Why the time zone of `coop.toml` cannot be that of the co-op's map, with the remedy.
+pub(super) async fn misfit_of_office(office: &Office, homes: &Homes) -> Result<Option<String>, Failure> {
+    let maps = MapFiles::new(vec![homes.of(RoleArg::Relay).join(MAP_FILE), homes.map()]);
+    let town = maps.open().await.and_then(|map| map.about().middle());
+    let misfit = PeriodZone::of_office(&office.time_zone()?).misfit(town);
+    Ok(misfit.map(|why| format!("{why}; set time_zone in {DRAFT_FILE} to the town's zone")))
+}
+
+/// Checks the periods and the fees of a driver's settings as a start does. Returns the warnings of all its prices; none
+/// if it has neither.
+pub(super) async fn check_prices(
     loaded: &Loaded,
     homes: &Homes,
     home: &Path,
 ) -> Result<Option<Vec<String>>, Failure> {
-    if loaded.added.periods.is_none() && loaded.added.time_zone().is_none() {
+    let has_fee = FEES.iter().any(|fee| loaded.is_said(&format!("driver.tariff.{fee}")));
+    if loaded.added.periods.is_none() && loaded.added.time_zone().is_none() && !has_fee {
         return Ok(None);
     }
-    Ok(Some(DriverPrices::read(loaded, homes, home).await?.all_warnings()))
+    let prices = DriverPrices::read(loaded, homes, home).await?;
+    prices.zone_check.clone().map_err(|error| Failure::new(Exit::BadConfig, error))?;
+    Ok(Some(prices.all_warnings()))
 }
 
 /// The check of the zone in which a driver's periods would count after a start; none without periods.
@@ -125,7 +141,12 @@ impl DriverPrices {
             apply_profile(joined.profile(), &mut settings, is_said);
             apply_waiting_price(&joined.price_list(), &mut settings, is_said);
         }
-        SavedOffer::open(&home.join(OFFER_FILE), &mut settings.driver, is_said).map_err(bad)?;
+        let saved = SavedOffer::open(&home.join(OFFER_FILE), &mut settings.driver, |key| loaded.source(key));
+        let saved = saved.map_err(bad)?;
+        saved.check_fees(&settings.driver).map_err(bad)?;
+        let is_chosen = joined.is_some()
+            || saved.has_prices()
+            || missing_prices(&settings.driver.tariff, is_said).is_empty();
         if let Some(point) = place_of_running_car(home).await {
             settings.driver.at = Some(Place { point, sure: true }.to_string());
         }
@@ -137,6 +158,7 @@ impl DriverPrices {
         let of_coop = list.as_ref().and_then(|list| list.of(offer.class));
         let periods =
             ClassPrices::followed(of_coop, own.as_ref().map(|own| &*own.own), &offer.tariff).into_owned();
+        let zone_check = own.as_ref().map_or(Ok(()), DriverPeriods::check_zone);
         let (zone, town, of_periods) = match own {
             Some(own) => (Some(own.zone), own.town, own.warnings),
             None => (
@@ -146,7 +168,13 @@ impl DriverPrices {
             ),
         };
         let schedule = Schedule { class: offer.class, usual: offer.tariff, periods, zone };
-        Ok(Self { schedule, town, warnings: [settings.driver.tariff.warnings(), of_periods].concat() })
+        Ok(Self {
+            schedule,
+            is_chosen,
+            town,
+            zone_check,
+            warnings: [settings.driver.tariff.warnings(), of_periods].concat(),
+        })
     }
 
     fn all_warnings(&self) -> Vec<String> {

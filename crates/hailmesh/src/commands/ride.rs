@@ -86,7 +86,9 @@ pub(super) async fn run(homes: &Homes, action: RideCommand, out: Output) -> Resu
         }
         RideCommand::Counter { ride, fare } => counter(homes, &ride, &fare, out).await?,
         RideCommand::EnRoute { ride, eta } => {
-            let eta_ms = u32::try_from(eta.as_millis())
+            let eta_ms = eta
+                .map(|eta| u32::try_from(eta.as_millis()))
+                .transpose()
                 .map_err(|_| Failure::usage("--eta: expected at most two hours"))?;
             act(homes, &ride, "en-route", &EnRouteJson { eta_ms }, out).await?;
         }

@@ -3,7 +3,7 @@
 //! The user gives the name of the ride, the beginning of its id, or nothing. The command
 //! narrows the choice: `arrive`, for example, fits only a driver's ride that is on its way.
 //! If both sides of a ride run on one machine, the command uses the rider's, unless only
-//! the driver can do it. Between a driver's two rides, its plan decides the next step. A command that signs a
+//! the driver can do it; a correction must name its side. Between a driver's two rides, its plan decides the next step. A command that signs a
 //! sum or cannot be undone never guesses between two rides.
 
 use hailmesh_api::schemas::{ListedRideJson, ListedRidesJson, PlannedRideJson, PriceJson, RideSummary};
@@ -90,7 +90,19 @@ pub(super) async fn find(homes: &Homes, given: Option<&str>, action: &str) -> Re
             ..SelectedRide::new(node.clone(), ride.summary, ride.price)
         }));
     }
+    let sides: Vec<_> = rides
+        .iter()
+        .map(|side| (side.ride.agreement.clone(), side.ride.role.clone(), side.node.home().to_owned()))
+        .collect();
     let found = choose(rides, &plan, given, action)?;
+    let sides =
+        sides.iter().filter(|(agreement, ..)| agreement.is_some() && *agreement == found.ride.agreement);
+    let homes_of_sides =
+        Vec::from_iter(sides.map(|(_, role, home)| format!("--home {} ({role})", home.display())));
+    if action == "correct" && homes_of_sides.len() > 1 {
+        return Err(Failure::usage("both sides of this ride run here, and either can correct it")
+            .hint(format!("choose one with {}", homes_of_sides.join(" or "))));
+    }
     let is_in_doubt = IRREVERSIBLE_ACTIONS.contains(&action) && found.ride.role() == Some(Role::Driver);
     match is_in_doubt.then(|| plan::ask_which(&plan, action)).transpose()?.flatten() {
         Some(name) => Box::pin(find(homes, Some(&name), action)).await,

@@ -4,6 +4,7 @@ use std::io::ErrorKind;
 use std::path::Path;
 use std::time::Duration;
 
+use hailmesh_api::schemas::HoursJson;
 use hailmesh_coop::{StatementReading, Total};
 use hailmesh_node::home::{Existing, write_private};
 use jiff::civil::Date;
@@ -20,13 +21,15 @@ use crate::output::{self, Output};
 pub(super) const REQUEST_TIMEOUT: Duration = Duration::from_secs(3_600);
 
 pub(super) async fn run(homes: &Homes, args: &StatementArgs, out: Output) -> Result<Exit, Failure> {
-    let (first, last) = period(args, jiff::ZonedDateTime::now().date()).map_err(Failure::usage)?;
-    if last < first {
-        return Err(Failure::usage(format!("the period ends on {last}, before it begins on {first}")));
+    if let Some((first, last)) = args.from.zip(args.to) {
+        check_order(first, last)?;
     }
-    let from = midnight(first).map_err(Failure::usage)?;
-    let to = last.tomorrow().and_then(midnight).map_err(Failure::usage)?;
     let node = client::find(homes, Pick::Driver, out).await?;
+    let zone = zone_of_days(&node.get("/v1/hours").await?)?;
+    let (first, last) = period(args, day_at(jiff::Timestamp::now(), &zone)).map_err(Failure::usage)?;
+    check_order(first, last)?;
+    let from = midnight(first, &zone).map_err(Failure::usage)?;
+    let to = last.tomorrow().and_then(|day| midnight(day, &zone)).map_err(Failure::usage)?;
     let table =
         node.file_at(&format!("/v1/statement?from={from}&to={to}"), "text/csv", REQUEST_TIMEOUT).await?;
     let reading = StatementReading::of(&table);
@@ -79,10 +82,27 @@ fn period(args: &StatementArgs, today: Date) -> Result<(Date, Date), jiff::Error
     Ok((args.from.unwrap_or(last.first_of_month()), last))
 }
 
-/// The beginning of a local day, for a query.
-pub(super) fn midnight(day: Date) -> Result<String, jiff::Error> {
-    let at = day.to_zoned_datetime(TimeZone::system())?;
-    Ok(at.timestamp().display_with_offset(at.offset()).to_string().replace('+', "%2B"))
+fn check_order(first: Date, last: Date) -> Result<(), Failure> {
+    if last < first {
+        return Err(Failure::usage(format!("the period ends on {last}, before it begins on {first}")));
+    }
+    Ok(())
+}
+
+/// The zone that the driver or its co-op has named, or else this machine's.
+pub(super) fn zone_of_days(hours: &HoursJson) -> Result<TimeZone, Failure> {
+    let named = hours.time_zone.as_deref().map(hailmesh_office::read_time_zone);
+    named.unwrap_or_else(|| Ok(TimeZone::system())).map_err(Failure::failed)
+}
+
+pub(super) fn day_at(at: jiff::Timestamp, zone: &TimeZone) -> Date {
+    at.to_zoned_datetime(zone.clone()).date()
+}
+
+/// The beginning of a day in a zone, for a query. It has this machine's offset, which a statement's times then have too.
+pub(super) fn midnight(day: Date, zone: &TimeZone) -> Result<String, jiff::Error> {
+    let at = day.to_zoned_datetime(zone.clone())?.timestamp();
+    Ok(at.display_with_offset(TimeZone::system().to_offset(at)).to_string().replace('+', "%2B"))
 }
 
 fn save(file: &Path, table: &[u8]) -> Result<(), Failure> {

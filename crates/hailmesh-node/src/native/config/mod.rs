@@ -13,7 +13,8 @@ use figment::value::{Dict, Value};
 use figment::{Figment, Metadata, Provider as _};
 
 use crate::settings::{
-    AddedSettings, ConfigError, ENV_PREFIX, KEYS, Settings, ValueError, WrittenPeriods, clipped,
+    AddedSettings, ConfigError, ENV_PREFIX, KEYS, SettingSource, Settings, ValueError, WrittenPeriods,
+    clipped,
 };
 use layers::{Flags, One};
 pub use paths::expand_home;
@@ -49,6 +50,15 @@ impl Loaded {
     #[must_use]
     pub fn is_said(&self, key: &str) -> bool {
         self.origin(key) != "default"
+    }
+
+    /// The kind of layer that names the key.
+    #[must_use]
+    pub fn source(&self, key: &str) -> SettingSource {
+        match self.figment.find_metadata(key) {
+            Some(layer) if layer.name == layers::FLAGS_LAYER => SettingSource::Flag,
+            _ => SettingSource::configured(self.is_said(key)),
+        }
     }
 
     /// Every key with its value as TOML writes it and its origin, for

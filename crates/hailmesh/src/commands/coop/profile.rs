@@ -4,22 +4,25 @@ use std::io;
 use std::path::Path;
 
 use figment::value::Dict;
+use hailmesh_account::{MapFiles, MapSource as _, PeriodZone, missing_prices};
 use hailmesh_coop::{Fares, OfficeContact, PriceList};
 use hailmesh_node::home::{Existing, Home, write_private};
 use hailmesh_node::keys::IdentityKey;
 use hailmesh_node::market::coop::ClassPrices;
 use hailmesh_office::{DRAFT_FILE, Draft, Founding, Office, STORE_FILE, Signing, native_relays, site_relay};
-use hailmesh_types::{Amount, Money, Period, Tariff};
+use hailmesh_types::{Amount, Money, Period, Tariff, zones};
+use jiff::tz::TimeZone;
 use serde_json::json;
 
 use super::{Maps, serve};
 use crate::cli::coop::{InitArgs, SignArgs};
 use crate::cli::{DriverArgs, Global, RoleArg};
-use crate::commands::{passphrase, settings};
+use crate::commands::{passphrase, prices, settings};
 use crate::exit::{Exit, Failure};
 use crate::homes::Homes;
 use crate::output::{self, Output};
 
+const NAME_ZONE: &str = "name the town's zone, such as --time-zone Europe/Lisbon";
 /// The default fare band, percent of each price.
 const DEFAULT_FARE_BAND_PERCENT: (u16, u16) = (80, 120);
 
@@ -43,6 +46,13 @@ pub(super) async fn init(global: &Global, homes: &Homes, args: InitArgs, out: Ou
         relays.insert(0, site_relay(&url));
     }
     let (fares, wait_per_min) = fares(global, homes, &args, out)?;
+    let zone = args.time_zone.clone().unwrap_or_else(TimeZone::system);
+    if args.time_zone.is_none() && !zones::is_of_town(&zone) {
+        return Err(Failure::usage(
+            "this machine's time zone names no town, so bookings would be at the wrong hour",
+        )
+        .hint(NAME_ZONE));
+    }
     let draft = Draft {
         fares: vec![fares],
         name: args.name,
@@ -65,13 +75,16 @@ pub(super) async fn init(global: &Global, homes: &Homes, args: InitArgs, out: Ou
     let home = Home::open(&dir).map_err(|error| Failure::new(Exit::BadConfig, error))?;
     let staged = maps.stage(None).await?;
     let map = staged.as_ref().map(|staged| staged.hashes);
+    let region = MapFiles::new(staged.iter().map(|staged| staged.source.clone()).collect()).open().await;
+    if let Some(why) = PeriodZone::of_office(&zone).misfit(region.and_then(|map| map.about().middle())) {
+        return Err(Failure::usage(why).hint(NAME_ZONE));
+    }
     // The key comes first: a co-op without it could never be changed.
     let exported = root.export(passphrase::given(global)?).map_err(Failure::failed)?;
     write_key(&key_file, &exported)
         .map_err(|error| Failure::failed(format!("--root-key {}: {error}", key_file.display())))?;
-    let lacks_zone = args.time_zone.is_none() && jiff::tz::TimeZone::system().iana_name().is_none();
     let mut founding = Founding::default();
-    (founding.contact, founding.map, founding.zone) = (contact, map, args.time_zone);
+    (founding.contact, founding.map, founding.zone) = (contact, map, Some(zone));
     founding.wait_per_min = wait_per_min;
     let office = Office::found(&home, root.signing_key(), network, &draft, founding).await;
     let office = office.inspect_err(|_| {
@@ -79,12 +92,6 @@ pub(super) async fn init(global: &Global, homes: &Homes, args: InitArgs, out: Ou
     })?;
     let map = staged.map(|staged| maps.publish(staged)).transpose()?;
     print(&office, home.dir(), map.as_deref(), out)?;
-    if lacks_zone {
-        output::say(format!(
-            "warning: this machine's time zone has no name, so bookings and periods are in UTC; \
-             set time_zone in {DRAFT_FILE} and run `hailmesh coop sign`"
-        ));
-    }
     if draft.emergency_number.is_none() {
         out.remark(format!(
             "warning: without --emergency, each phone guesses the emergency number by its time zone; \
@@ -115,8 +122,15 @@ fn fares(
 ) -> Result<(Fares, Option<u32>), Failure> {
     let tariff = Some(format!("currency={},{}", args.currency, args.tariff.as_deref().unwrap_or_default()));
     let flags = settings::of_driver(Dict::new(), &DriverArgs { tariff, ..DriverArgs::default() })?;
-    let written = settings::load(global, homes, &homes.of(RoleArg::Relay), flags)?.settings.driver.tariff;
-    let tariff = written.tariff().map_err(Failure::usage)?;
+    let loaded = settings::load(global, homes, &homes.of(RoleArg::Relay), flags)?;
+    let written = &loaded.settings.driver.tariff;
+    let missing = missing_prices(written, |key| loaded.is_said(key));
+    if !missing.is_empty() {
+        return Err(Failure::usage(format!("the co-op's prices lack {}", missing.join(", "))).hint(
+            "add --tariff base=2.50,km=1.20,min=0.30,minimum=5.00 with your own prices, or --tariff example",
+        ));
+    }
+    let tariff = written.tariff_keeping(&[]).map_err(Failure::usage)?;
     let (Tariff { base, per_km, per_min, minimum, .. }, (low_percent, high_percent)) =
         (tariff, DEFAULT_FARE_BAND_PERCENT);
     let fares = Fares { class: args.class, base, per_km, per_min, minimum, low_percent, high_percent };
@@ -125,7 +139,7 @@ fn fares(
         return Err(Failure::usage(why).hint("the fees for cancelling follow from these prices"));
     }
     written.warnings().iter().for_each(|warning| out.remark(format!("warning: {warning}")));
-    Ok((fares, written.wait_per_min.map(|_| tariff.wait_per_min)))
+    Ok((fares, written.wait_per_min.as_ref().map(|_| tariff.wait_per_min)))
 }
 
 pub(super) async fn sign(
@@ -152,6 +166,10 @@ pub(super) async fn sign(
     let (before, draft, maps) = (office.profile(), office.draft()?, Maps::of(global, homes)?);
     serve::site_of(&draft.url)
         .map_err(|why| Failure::new(Exit::BadConfig, format!("{DRAFT_FILE}: url: {why}")))?;
+    let has_periods = PeriodZone::of_coop(&office.draft_price_list()?).is_some();
+    if let Some(why) = prices::misfit_of_office(office, homes).await?.filter(|_| has_periods) {
+        return Err(Failure::new(Exit::BadConfig, why));
+    }
     let staged = maps.stage(Some(&before)).await?;
     let signing = Signing {
         map: staged.as_ref().map(|staged| staged.hashes),
@@ -162,7 +180,7 @@ pub(super) async fn sign(
     let profile = office.sign(root.signing_key(), &draft, signing).await?;
     let map = staged.map(|staged| maps.publish(staged)).transpose()?;
     print(office, &homes.of(RoleArg::Relay), map.as_deref(), out)?;
-    for warning in crate::commands::prices::warnings_of_office(office, homes).await? {
+    for warning in prices::warnings_of_office(office, homes).await? {
         output::say(format!("warning: {warning}"));
     }
     for class in office.price_list().taximeter_classes().filter(|class| !had_taximeter.contains(class)) {

@@ -7,3 +7,4 @@ mod dispatchers;
 mod faults;
 mod matching;
 mod people;
+mod stalls;

@@ -4,11 +4,15 @@ use std::any::Any;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::Duration;
 
 use hailmesh_sim::Report;
 use hailmesh_sim::city::OpenRun;
+use tokio::runtime::Handle;
+use tokio::sync::oneshot;
 use tokio::task::LocalSet;
+use tokio::time::Instant;
 
 use super::faults::{Injector, Strike};
 use super::world::{ReportCheck, State, World};
@@ -16,6 +20,11 @@ use super::{OpenCity, RECOVERY_MAX, panics};
 
 /// How long a test may go on after the city's end before it counts as hanging.
 const OVERTIME_MAX: Duration = Duration::from_secs(3_600);
+
+/// A run fails once its clock has stood still for so many real seconds.
+const STALL_MAX_S: u32 = 60;
+const STALL_MESSAGE: &str = "the city's clock has stood still for a real minute, as it does while a task of \
+    `spawn_blocking` runs. Let such tasks end, or start a lasting worker with `std::thread::spawn`";
 
 /// Why a test has not come to its end.
 pub(super) enum Abort {
@@ -25,6 +34,8 @@ pub(super) enum Abort {
 
 pub(super) struct Execution {
     pub(super) abort: Option<Abort>,
+    /// Whether the clock has stood still, so that each repetition would take another minute.
+    pub(super) is_stalled: bool,
     /// The messages of all panics, also of those that tokio has caught in tasks.
     pub(super) panics: Vec<String>,
     pub(super) report: Report,
@@ -49,6 +60,8 @@ impl Execution {
         let runtime = runtime.expect("a runtime on this thread");
         let world = runtime.block_on(async { World::new(run, injector) });
         let programs = LocalSet::new();
+        let (watchdog, stall) = watch_clock(runtime.handle().clone());
+        let mut is_stalled = false;
         let testing = async {
             tokio::select! {
                 biased;
@@ -56,6 +69,10 @@ impl Execution {
                     Err(failure.unwrap_or_else(|| "the test still waits an hour after the city's end".to_owned()))
                 }
                 outcome = programs.run_until(test(OpenCity(Arc::clone(&world)))) => outcome.map_err(|error| error.to_string()),
+                Ok(()) = stall => {
+                    is_stalled = true;
+                    Err(STALL_MESSAGE.to_owned())
+                }
             }
         };
         let (outcome, panics) =
@@ -69,7 +86,9 @@ impl Execution {
         });
         let State { run, injector, report_checks, replay_dir, .. } =
             world.close().expect("only this closes the city");
-        drop(runtime);
+        drop(watchdog);
+        // Dropping the runtime would wait for blocking tasks.
+        runtime.shutdown_background();
 
         let abort = match outcome {
             Ok(outcome) => failure.or(outcome.err()).map(Abort::Error),
@@ -77,7 +96,7 @@ impl Execution {
         };
         let stories = run.stories_in_question();
         let strikes = injector.map(|injector| injector.strikes).unwrap_or_default();
-        Self { abort, panics, report: run.finish(), report_checks, stories, strikes, replay_dir }
+        Self { abort, is_stalled, panics, report: run.finish(), report_checks, stories, strikes, replay_dir }
     }
 
     /// Writes the replay, if the test has asked for one. A failure to write must not hide that of the test.
@@ -90,4 +109,26 @@ impl Execution {
             Err(error) => eprintln!("the replay is not written: {}: {error}", dir.display()),
         }
     }
+}
+
+/// Watches a runtime's clock until the sender is dropped, and tells the receiver of a stall. It wakes the runtime only
+/// then, so that real time never changes the order of a run's tasks.
+fn watch_clock(runtime: Handle) -> (mpsc::Sender<()>, oneshot::Receiver<()>) {
+    let (watchdog, dropped) = mpsc::channel();
+    let (report, stall) = oneshot::channel();
+    std::thread::spawn(move || {
+        let _clock = runtime.enter();
+        let mut seen = Instant::now();
+        let mut still_s = 0;
+        while dropped.recv_timeout(Duration::from_secs(1)) == Err(RecvTimeoutError::Timeout) {
+            let now = Instant::now();
+            still_s = if now == seen { still_s + 1 } else { 0 };
+            seen = now;
+            if still_s == STALL_MAX_S {
+                let _ended_meanwhile = report.send(());
+                return;
+            }
+        }
+    });
+    (watchdog, stall)
 }

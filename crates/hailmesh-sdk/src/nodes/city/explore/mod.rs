@@ -144,7 +144,7 @@ impl Exploration {
             Ok(())
         });
         match stopped.map(|(_, failure)| failure).transpose()? {
-            Some(failure) if variables.faults.is_some() => {
+            Some(failure) if variables.faults.is_some() || failure.execution.is_stalled => {
                 failure.execution.write_replay();
                 Err(failure.message(0, true))
             }

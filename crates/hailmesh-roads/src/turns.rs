@@ -224,7 +224,7 @@ fn bearing(network: &Network, edge: Edge) -> f64 {
         .map(point)
         .find(|to| from.distance_m(*to) >= BEARING_LENGTH_M)
         .unwrap_or_else(|| point(last));
-    ((to.lon() - from.lon()) * from.lat().to_radians().cos()).atan2(to.lat() - from.lat())
+    (from.degrees_east_to(to) * from.lat().to_radians().cos()).atan2(to.lat() - from.lat())
 }
 
 /// The time of a turn between two roads that leave a junction in these directions.

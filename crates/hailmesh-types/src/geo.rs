@@ -112,11 +112,19 @@ impl GeoPoint {
         Haversine.distance(self.to_point(), other.to_point())
     }
 
+    /// How far east of here another place lies, by the shorter way around the globe: −180 to 180 degrees of longitude.
+    #[must_use]
+    pub fn degrees_east_to(self, other: Self) -> f64 {
+        wrapped_longitude(other.lon() - self.lon())
+    }
+
     /// The point at a share, 0 to 1, of the straight line to a place nearby.
     #[must_use]
     pub fn part_way_to(self, other: Self, share: f64) -> Self {
-        let between = |from: f64, to: f64| from + (to - from) * share.clamp(0.0, 1.0);
-        Self::from_degrees(between(self.lat(), other.lat()), between(self.lon(), other.lon())).unwrap_or(self)
+        let share = share.clamp(0.0, 1.0);
+        let lat = self.lat() + (other.lat() - self.lat()) * share;
+        let lon = wrapped_longitude(self.lon() + self.degrees_east_to(other) * share);
+        Self::from_degrees(lat, lon).unwrap_or(self)
     }
 
     /// The direction in which `other` lies from here: one of the eight points of the
@@ -172,6 +180,12 @@ pub(crate) fn on_globe(lat: f64, lon: f64) -> Result<(), GeoError> {
     Err(GeoError::Latitude(lat.to_string()))
 }
 
+/// A sum or a difference of two longitudes, between −180 and 180 degrees.
+#[must_use]
+pub fn wrapped_longitude(degrees: f64) -> f64 {
+    if degrees.abs() > 180.0 { degrees - 360.0_f64.copysign(degrees) } else { degrees }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -191,6 +205,7 @@ mod tests {
         }
         let (east, west): (GeoPoint, GeoPoint) = ("0,179.9".parse().unwrap(), "0,-179.9".parse().unwrap());
         assert_eq!((east.towards(west), west.towards(east)), ("east", "west"), "over the date line");
+        assert_eq!(east.part_way_to(west, 0.75), "0,-179.95".parse().unwrap());
     }
 
     #[test]

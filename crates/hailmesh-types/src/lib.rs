@@ -36,7 +36,7 @@ pub mod zones;
 pub use cell::{Bounds, Cell, CellError, CellRect, Resolution};
 pub use csv::csv_field;
 pub use file_limit::FileLimit;
-pub use geo::{GeoError, GeoPoint};
+pub use geo::{GeoError, GeoPoint, wrapped_longitude};
 pub use ids::{AgreementId, Hash, KeyError, NetworkName, NetworkNameError, PeerKey, PublicKey, StatementId};
 pub use message::{Arg, InputRefusal, Message, ToArg};
 pub use money::{AMOUNT_MAX, Amount, CashStep, Currency, Money, MoneyError};

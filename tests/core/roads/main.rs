@@ -65,6 +65,20 @@ fn across(roads: &Roads, vehicle: Vehicle) -> [u32; 2] {
 }
 
 #[test]
+fn turns_take_the_same_time_across_the_antimeridian() {
+    let time = |lon: f64| {
+        let moved = |point: GeoPoint| {
+            GeoPoint::from_degrees(point.lat(), hailmesh_types::wrapped_longitude(point.lon() + lon)).unwrap()
+        };
+        let built = town(0, &[]).finish(&|id| position(id).map(moved), &Speeds::default()).unwrap();
+        let route =
+            Roads::new(built.network, 20).ride(moved(at(0.5, 0.0)), moved(at(3.5, 0.0)), Vehicle::Car);
+        route.unwrap().time.as_millis()
+    };
+    assert!(time(179.993).abs_diff(time(179.9)) < 100, "{} and {}", time(179.993), time(179.9));
+}
+
+#[test]
 fn a_route_follows_the_roads_from_their_nearest_points() {
     let roads = roads(town(0, &[]));
     let route = roads.ride(at(0.5, -0.2), at(1.2, 0.5), Vehicle::Car).unwrap();

@@ -247,6 +247,18 @@ fn disconnected_networks_are_named() {
 }
 
 #[test]
+fn a_place_moves_to_its_nearest_junction_across_the_antimeridian() {
+    let files = Files {
+        nodes: &b"node,lat,lon\n0,-16.8,179.99\n1,-16.8,-179.9999\n"[..],
+        edges: b"from,to,length_km,speed_kmh\n0,1,1.1,30\n1,0,1.1,30\n",
+        requests: b"t_s,o_lat,o_lon,d_lat,d_lon\n0,-16.8,179.9999,-16.8,179.99\n",
+        vehicles: b"lat,lon\n-16.8,179.99\n",
+    };
+    let scenario = Scenario::from_files("x", "x", files, None).unwrap();
+    assert!(scenario.roads.point(scenario.requests[0].from_junction).lon() < 0.0);
+}
+
+#[test]
 fn binary_files_are_named() {
     let wrong: &[u8] = b"node,lat,lon\n1,40,\xff\xfe\n";
     let files = Files { nodes: wrong, edges: b"", requests: b"", vehicles: b"" };

@@ -1,6 +1,6 @@
 //! The junction nearest to a position.
 
-use hailmesh_types::GeoPoint;
+use hailmesh_types::{GeoPoint, wrapped_longitude};
 use rstar::primitives::GeomWithData;
 use rstar::{PointDistance, RTree};
 
@@ -104,20 +104,24 @@ struct Plane {
 impl Plane {
     /// The plane in the middle of some points, at least one.
     fn around(points: &[GeoPoint]) -> Self {
-        let middle = |of: fn(GeoPoint) -> f64| {
+        let middle = |of: &dyn Fn(GeoPoint) -> f64| {
             let (low, high) = points
                 .iter()
                 .map(|&point| of(point))
                 .fold((f64::MAX, f64::MIN), |(low, high), value| (low.min(value), high.max(value)));
             f64::midpoint(low, high)
         };
-        let (lat, lon) = (middle(GeoPoint::lat), middle(GeoPoint::lon));
+        // Longitudes jump at the antimeridian, so they count on the side of the first point.
+        let first = points[0].lon();
+        let lat = middle(&GeoPoint::lat);
+        let lon =
+            wrapped_longitude(middle(&|point| point.lon() + 360.0 * ((first - point.lon()) / 360.0).round()));
         Self { lat, lon, east: lat.to_radians().cos() }
     }
 
     fn place(self, point: GeoPoint) -> [f64; 2] {
         [
-            (point.lon() - self.lon) * self.east * METRES_PER_DEGREE,
+            wrapped_longitude(point.lon() - self.lon) * self.east * METRES_PER_DEGREE,
             (point.lat() - self.lat) * METRES_PER_DEGREE,
         ]
     }

@@ -103,7 +103,7 @@ impl Drive {
 
 /// Degrees clockwise from north, over a short distance.
 fn bearing(from: GeoPoint, to: GeoPoint) -> f64 {
-    let east = (to.lon() - from.lon()) * from.lat().to_radians().cos();
+    let east = from.degrees_east_to(to) * from.lat().to_radians().cos();
     east.atan2(to.lat() - from.lat()).to_degrees().rem_euclid(360.0)
 }
 

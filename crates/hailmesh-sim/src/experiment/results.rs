@@ -359,9 +359,11 @@ impl Report {
 
 /// A user's text as a CSV field that no spreadsheet runs as a formula.
 fn cell(text: &str) -> String {
-    let is_formula = text.starts_with(['=', '+', '-', '@']) && text.parse::<i64>().is_err();
-    let text = format!("{}{}", if is_formula { "'" } else { "" }, inert(text));
-    if text.contains([',', ';', '"']) { format!("\"{}\"", text.replace('"', "\"\"")) } else { text }
+    if text.parse::<i64>().is_ok() {
+        text.to_owned()
+    } else {
+        hailmesh_types::csv_field(&inert(text)).into_owned()
+    }
 }
 
 impl Deref for Report {

@@ -217,3 +217,19 @@ async fn a_statement_without_real_signatures_names_the_flag() {
     city.add("driver").await.request("GET statement").send().await.unwrap();
     server.wait_line("--signatures real");
 }
+
+#[tokio::test]
+async fn a_node_counts_its_hours_by_the_clock_of_the_city() {
+    let place = Place::new("served");
+    let (_server, city) = serve(&place, &["--fleet=0", "--no-riders"]);
+    let car = city.add("driver").await;
+    let rider = city.add("rider").await;
+    let ms = |time: &Value| word(time).parse::<jiff::Timestamp>().unwrap().as_millisecond().unsigned_abs();
+    let start_ms = ms(&city.call("GET clock").await["now"]);
+    city.send("POST clock/advance", json!({ "ms": 630_000 })).await;
+    let hours = car.call("GET hours").await;
+    let [from_ms, to_ms] = ["from_ms", "to_ms"].map(|end| hours["items"][0][end].as_u64().unwrap());
+    assert!(from_ms.abs_diff(start_ms) <= 60_000 && to_ms.abs_diff(start_ms + 600_000) <= 60_000, "{hours}");
+    let state = rider.call("GET state").await;
+    assert!((1..120_000).contains(&state["last_offer_ms"].as_u64().unwrap()), "{state}");
+}

@@ -11,7 +11,6 @@ use hailmesh_types::{Amount, Money, Timestamp, csv_field};
 use crate::app::App;
 use crate::auth::Caller;
 use crate::auth::Scope;
-use crate::clock::now;
 use crate::http::extract::{Params, accepts_json};
 use crate::json::price::price_json;
 use crate::schemas::{self, Code, EraseQuery, ErasedJson, ExportJson, ExportQuery, Point, Problem, RideJson};
@@ -108,7 +107,8 @@ pub(crate) async fn erase(
             EndedRides::One(ride.parse().map_err(|error| bad(format!("ride_id: {error}")))?)
         }
         (None, Some(age)) => EndedRides::Before(
-            Timestamp::from_millis(now().as_millis().saturating_sub(age)).unwrap_or(Timestamp::MIN),
+            Timestamp::from_millis(app.node.now().await?.as_millis().saturating_sub(age))
+                .unwrap_or(Timestamp::MIN),
         ),
         (None, None) => EndedRides::All,
     };

@@ -8,7 +8,6 @@ use hailmesh_node::NodeError;
 use crate::app::App;
 use crate::auth::Caller;
 use crate::auth::Scope;
-use crate::clock::now;
 use crate::json::to_json::{node_json, state_json};
 use crate::schemas::{NodeJson, Problem, StateJson, TokensJson};
 
@@ -34,7 +33,7 @@ pub(crate) async fn state(
     };
     let profile = app.account.offer();
     let reveal = scope != Scope::Read;
-    let state = state_json(as_of_event, now(), &status, &rides, profile.as_ref(), reveal);
+    let state = state_json(as_of_event, app.node.now().await?, &status, &rides, profile.as_ref(), reveal);
     Ok(Json(StateJson { pace: app.node.pace().await.unwrap_or(state.pace), ..state }))
 }
 

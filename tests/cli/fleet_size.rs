@@ -4,6 +4,7 @@ mod columns;
 mod drawn_firms;
 pub(crate) mod first_week;
 mod operations;
+mod refusals;
 mod workbooks;
 
 use std::collections::BTreeMap;
@@ -58,6 +59,12 @@ impl Firm {
 
     fn dispatch(&self, args: &str) -> Outcome {
         self.run(&format!("{args} --map town.osm --fleet 3 --policy batched:5"))
+    }
+
+    /// What a run says when it refuses its files.
+    #[track_caller]
+    fn refusal(&self, args: &str) -> String {
+        self.command(7, &format!("sim run {args} --map town.osm --policy batched:5")).1
     }
 
     /// The part of the last report that shows without a click.
@@ -162,21 +169,6 @@ fn the_date_of_travel_is_found_by_its_values() {
 }
 
 #[test]
-fn what_a_release_ran_gets_at_most_a_warning() {
-    let firm = Firm::new();
-    for (header, rows, warning) in [
-        ("Service Date,Time", ["01/03/2026,08:00", "02/03/2026,08:00"], "--date-order"),
-        ("status,Time", ["cancelled,08:00", "cancelled,09:00"], "all orders are cancelled"),
-        ("Time,Hora", ["08:00,x", "08:00,y"], "they have no id"),
-    ] {
-        firm.make(header, &rows);
-        let outcome = firm.dispatch("made.csv");
-        outcome.assert_says(warning);
-        assert_eq!(outcome.json["requests"], 2);
-    }
-}
-
-#[test]
 fn orders_without_a_car_remain_demand_and_misses_are_named() {
     let firm = Firm::new();
     firm.make(
@@ -185,7 +177,7 @@ fn orders_without_a_car_remain_demand_and_misses_are_named() {
     );
     assert_eq!(firm.dispatch("made.csv").column("request_id"), ["a", "a"]);
     firm.write("made.csv", &firm.read("addresses.csv").replacen("1 Cedar Street", "Nowhere", 1));
-    firm.dispatch("made.csv").assert_says("1 (pickup_address)");
+    firm.dispatch("made.csv --service 90%,10m").assert_says("1 (pickup_address)");
     firm.write("made.csv", "time,a,b\n08:00,1,2\n");
     assert!(
         firm.command(7, "sim run made.csv --map town.osm").1.contains("also missing: o_lon, d_lat, d_lon")
@@ -328,7 +320,7 @@ fn a_refused_or_interrupted_run_leaves_the_last_report_whole() {
     };
     let before = files();
     firm.command(7, "sim run mistyped.csv --map town.osm --out report");
-    firm.make("time", &["2026-01-01 08:00", "2026-12-01 08:00"]);
+    firm.make("time", &["2026-01-01 08:00", "2026-12-02 08:00"]);
     let year = firm.0.start(&["sim", "run", "made.csv", "--map", "town.osm", "--out", "report"]);
     year.wait_line("searching");
     year.kill();
@@ -336,7 +328,7 @@ fn a_refused_or_interrupted_run_leaves_the_last_report_whole() {
 }
 
 #[test]
-fn an_export_is_read_whole_or_gets_a_warning() {
+fn an_export_is_read_whole_or_refused() {
     let firm = Firm::new();
     let import = |code, text: &str| {
         firm.write("made.osm", text);
@@ -346,14 +338,14 @@ fn an_export_is_read_whole_or_gets_a_warning() {
     let town = firm.read("town.osm");
     let region = firm.read("region.osm");
     assert_eq!(roads(import(0, &(town.clone() + &region))), roads(import(0, &region)));
-    assert!(
-        import(0, &firm.read("timed_out.osm"))
-            .contains("incomplete, because its server wrote \"runtime error")
-    );
-    assert!(import(0, &(town.clone() + &region[..300])).contains("incomplete"));
-    let deep = "<a>".repeat(10_000);
-    let said = import(0, &town.replacen("<way", &format!("{deep}{}<way", "</a>".repeat(10_000)), 1));
-    assert!(said.contains("within more than 16 others"));
-    assert_eq!(roads(said), roads(import(0, &town)));
-    assert!(import(1, &format!("<osm>{deep}")).contains("nested too deeply"));
+    let good_map = fs::read(firm.0.path("made.map")).unwrap();
+    let timeout = "incomplete, because its server wrote \"runtime error";
+    assert!(import(1, &firm.read("timed_out.osm")).contains(timeout));
+    assert!(import(1, &(town.clone() + &region[..300])).contains("damaged or ends early"));
+    let deep = format!("{}{}<way", "<a>".repeat(10_000), "</a>".repeat(10_000));
+    assert!(import(1, &town.replacen("<way", &deep, 1)).contains("nested too deeply"));
+    assert!(fs::read(firm.0.path("made.map")).unwrap() == good_map);
+    for line in ["sim run trips.csv --map timed_out.osm", "sim import osm timed_out.osm --out city"] {
+        assert!(firm.command(7, line).1.contains(timeout), "{line}");
+    }
 }

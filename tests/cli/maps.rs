@@ -116,3 +116,22 @@ fn the_demo_drives_on_the_streets_of_the_map() {
     let report = place.json(0, &["demo", "--drivers", "4", "--riders", "2", "--rides", "2"]);
     assert_eq!(report["receipts_verified"], 2, "{report}");
 }
+
+#[test]
+fn an_extract_whose_ways_have_lost_their_locations_is_refused() {
+    let place = Place::new("maps-locations");
+    let points: Vec<_> = (1..=5).map(|id| (id, CORNER_E7.0, CORNER_E7.1 + id * BLOCK_E7)).collect();
+    let street: Tags<'_> = &[("highway", "residential")];
+    // Only points with tags, such as crossings, stay apart from their ways.
+    let rewritten = sample::extract(&points[..2], &[(&[1, 2, 3, 4, 5], street)]);
+    std::fs::write(place.path("located.osm.pbf"), sample::located_way(&points, street)).expect("written");
+    std::fs::write(place.path("rewritten.osm.pbf"), rewritten).expect("written");
+    for (command, code) in [(&["map", "import"][..], 1), (&["sim", "import", "osm", "--out", "city"], 7)] {
+        place.refused(0, &[command, &["located.osm.pbf"]].concat());
+        let said = place.refused(code, &[command, &["rewritten.osm.pbf"]].concat());
+        assert!(
+            said.contains("lacks the points of its roads") && said.contains("add-locations-to-ways"),
+            "{said}"
+        );
+    }
+}

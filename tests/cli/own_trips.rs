@@ -468,13 +468,15 @@ fn one_command_leads_from_trips_and_an_export_to_a_report() {
 }
 
 #[test]
-fn an_import_warns_of_a_window_that_a_stray_trip_has_chosen() {
+fn an_import_refuses_a_window_that_a_stray_trip_has_chosen() {
     let header = "pickup_datetime,dropoff_datetime,pickup_latitude,pickup_longitude,dropoff_latitude,dropoff_longitude,\
                   passenger_count";
     let records = trips(header, |cells| format!("{} UTC,{}", cells[1], cells[1..].join(",")));
     let town = Town::new().with("records.csv", &records.replace("2026-03-18 16:02", "2009-01-01 00:03"));
-    let said = town.place.refused(0, &["sim", "import", "tlc", "city/records.csv", "--out", "new"]);
-    assert!(said.contains("warning") && said.contains("only 1 of 12 trips"), "{said}");
+    let import = ["sim", "import", "tlc", "city/records.csv", "--out", "new"];
+    let said = town.place.refused(2, &import);
+    assert!(said.contains("--from") && said.contains("only 1 of 12 trips"), "{said}");
+    assert_eq!(town.place.json(0, &[&import[..], &["--from", "2026-03-18 16:00"]].concat())["trips"], 11);
 }
 
 #[test]

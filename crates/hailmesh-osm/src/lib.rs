@@ -9,7 +9,7 @@ mod blobs;
 pub mod sample;
 mod xml;
 
-use std::io::{self, BufRead as _, BufReader, Read};
+use std::io::{self, BufReader, Read};
 
 use blobs::{Blobs, too_large};
 
@@ -85,6 +85,15 @@ pub enum PbfError {
     /// The file is cut off or damaged.
     #[error("it is damaged or ends early ({0}): download it again")]
     Damaged(&'static str),
+    /// Most points of its roads have no position.
+    #[error(
+        "it lacks the points of its roads, as a file of `osmium add-locations-to-ways` does once another tool has \
+         rewritten it: import that file itself, or the original extract"
+    )]
+    MissingPoints,
+    /// The server that exported it has given up, with this remark.
+    #[error("it is incomplete, because its server wrote {0:?}: export it again, or export a smaller area")]
+    Incomplete(String),
     /// It cannot be read, is beyond a limit ([`io::ErrorKind::FileTooLarge`]), or requires a feature that
     /// this crate lacks ([`io::ErrorKind::Unsupported`]).
     #[error(transparent)]
@@ -104,7 +113,7 @@ type EachWithPlaces<'e> = &'e mut dyn FnMut(Element<'_>, Members<'_>) -> io::Res
 /// (`LocationsOnWays`) gives them, without tags, before itself.
 ///
 /// # Errors
-/// When the file is no extract, is damaged, is beyond a limit, or requires an unknown feature.
+/// When the file is no extract, is damaged or incomplete, is beyond a limit, or requires an unknown feature.
 pub fn read(reader: impl Read, each: &mut dyn FnMut(Element<'_>)) -> Found<()> {
     try_read(reader, &mut |element| {
         each(element);
@@ -129,7 +138,7 @@ pub fn try_read_with_places(mut reader: impl Read, each: EachWithPlaces<'_>) -> 
     reader.by_ref().take(SNIFFED_BYTES).read_to_end(&mut start)?;
     let reader = start.as_slice().chain(reader);
     if is_xml(&start) {
-        return xml::read(BufReader::new(reader), each).map(drop);
+        return xml::read(BufReader::new(reader), each);
     }
     if let Some((_, packer, command)) = PACKERS.iter().find(|(signature, ..)| start.starts_with(signature)) {
         let how = format!("this is packed with {packer}: unpack it with `{command} FILE` first");
@@ -144,12 +153,6 @@ pub fn try_read_with_places(mut reader: impl Read, each: EachWithPlaces<'_>) -> 
 
 fn is_xml(start: &[u8]) -> bool {
     start.strip_prefix(b"\xef\xbb\xbf").unwrap_or(start).trim_ascii_start().starts_with(b"<")
-}
-
-/// Why an extract that can be read is incomplete, such as the error of the server that exported it.
-pub fn why_incomplete(reader: impl Read) -> Option<String> {
-    let mut reader = BufReader::new(reader);
-    is_xml(reader.fill_buf().ok()?).then(|| xml::read(reader, &mut |_, _| Ok(())).ok()?)?
 }
 
 /// How places of a block are written: steps and origins, in 1e-9 degree.

@@ -128,16 +128,14 @@ impl OpenElement {
     }
 }
 
-/// Reads one document, or several that were joined. Returns why the extract is incomplete, if it is.
-pub(crate) fn read(mut source: impl BufRead, each: EachWithPlaces<'_>) -> Found<Option<String>> {
-    let mut gap = None;
-    read_document(&mut source, each, &mut gap)?;
+/// Reads one document, or several that were joined.
+pub(crate) fn read(mut source: impl BufRead, each: EachWithPlaces<'_>) -> Found<()> {
+    read_document(&mut source, each)?;
     loop {
-        match read_document(&mut source, each, &mut gap) {
-            Ok(()) => {}
-            Err(PbfError::NotPbf) if source.fill_buf()?.is_empty() => return Ok(gap),
-            Err(PbfError::Io(error)) => return Err(error.into()),
-            Err(_) => return Ok(gap.or_else(|| Some("a part after the first is damaged".to_owned()))),
+        match read_document(&mut source, each) {
+            Err(PbfError::NotPbf) if source.fill_buf()?.is_empty() => return Ok(()),
+            Err(PbfError::NotPbf) => return Err(PbfError::Damaged("a part after the first is no extract")),
+            read => read?,
         }
     }
 }
@@ -151,7 +149,7 @@ fn next_event<'b>(reader: &mut Reader<Take<impl BufRead>>, buffer: &'b mut Vec<u
     })
 }
 
-fn read_document(source: impl BufRead, each: EachWithPlaces<'_>, gap: &mut Option<String>) -> Found<()> {
+fn read_document(source: impl BufRead, each: EachWithPlaces<'_>) -> Found<()> {
     let mut reader = Reader::from_reader(source.take(TEXT_BYTES_MAX));
     let mut buffer = Vec::new();
     let mut element = OpenElement::default();
@@ -167,17 +165,8 @@ fn read_document(source: impl BufRead, each: EachWithPlaces<'_>, gap: &mut Optio
             Event::Empty(root) if depth == 0 && root.name().as_ref() == "osm" => return Ok(()),
             Event::Start(_) | Event::Empty(_) | Event::Eof if depth == 0 => return Err(PbfError::NotPbf),
             Event::Start(_) if depth >= DEPTH_MAX => {
-                depth += 1;
-                gap.get_or_insert_with(|| {
-                    format!("elements within more than {DEPTH_MAX} others are left out")
-                });
-                // A reader keeps the name of each open element, and a new one has none.
-                reader = Reader::from_reader(reader.into_inner());
-                reader.config_mut().allow_unmatched_ends = true;
+                return Err(PbfError::Damaged("its XML is nested too deeply"));
             }
-            Event::End(_) if depth > DEPTH_MAX => depth -= 1,
-            Event::Eof if depth > DEPTH_MAX => return Err(PbfError::Damaged("its XML is nested too deeply")),
-            _ if depth > DEPTH_MAX => {}
             Event::Start(start) => {
                 depth += 1;
                 is_remark = start.name().as_ref() == "remark";
@@ -189,8 +178,7 @@ fn read_document(source: impl BufRead, each: EachWithPlaces<'_>, gap: &mut Optio
             }
             // Overpass reports a timeout within valid XML.
             Event::Text(text) if is_remark && text.contains("error") => {
-                let remark: String = text.trim().chars().take(REMARK_CHARS_MAX).collect();
-                *gap = Some(format!("its server wrote {remark:?}"));
+                return Err(PbfError::Incomplete(text.trim().chars().take(REMARK_CHARS_MAX).collect()));
             }
             Event::End(_) if depth <= 1 => return Ok(()),
             Event::End(end) => {

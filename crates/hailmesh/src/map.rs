@@ -22,14 +22,3 @@ pub(crate) async fn with_roads(
         Err(why) => Err(format!("{name}: {why}")),
     }
 }
-
-/// Warns of an extract that shows that it lacks a part. A pipe cannot be read again.
-pub(crate) fn warn_if_incomplete(extract: &Path) {
-    let file = extract.is_file().then(|| std::fs::File::open(extract).ok()).flatten();
-    if let Some(why) = file.and_then(hailmesh_osm::why_incomplete) {
-        crate::output::say(format!(
-            "warning: {}: the map is incomplete, because {why}: export it again, or a smaller area",
-            extract.display()
-        ));
-    }
-}

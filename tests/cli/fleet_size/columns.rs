@@ -25,6 +25,15 @@ fn after(at: DateTime, seconds: i64) -> DateTime {
     at + SignedDuration::from_secs(seconds)
 }
 
+/// A quoted cell with a sign after its thousands.
+fn grouped(number: i64, sign: char) -> String {
+    if number < 1_000 {
+        number.to_string()
+    } else {
+        format!("\"{}{sign}{:03}\"", number / 1_000, number % 1_000)
+    }
+}
+
 fn clock(seconds: i64) -> String {
     format!("{:02}:{:02}:{:02}", seconds / 3_600, seconds / 60 % 60, seconds % 60)
 }
@@ -71,14 +80,15 @@ fn hints_in_names_and_odd_times_give_the_same_drive() {
     let beside_utc: Cells = |_, at, s| format!("{at}Z,{}Z", after(at, s - 7_200));
     let planned: Cells =
         |_, at, s| format!("{},{},{at},{}", after(at, -9), after(at, s * 3 / 4), after(at, s));
-    let files: [(&str, Cells); 8] = [
+    let files: [(&str, Cells); 9] = [
+        ("start,duration_s", |_, at, s| format!("{at},{}", grouped(s, ','))),
+        ("start,duration_s", |_, at, s| format!("{at},{}", grouped(s, ' '))),
         ("pickup_time_local,dropoff_time", |_, at, s| format!("{at}+02:00,{}Z", after(at, s - 7_200))),
         ("pickup_time_local,dropoff_time", |_, at, s| format!("{at}Z,{}Z", after(at, s))),
         ("pickup_time_local,dropoff_time_utc", beside_utc),
         ("pickupTimeLocal,dropoffTimeUTC", beside_utc),
         ("locality_pickup_time,duration", |_, at, s| format!("{}Z,{s}", after(at, -7_200))),
         ("Geplante Abfahrt,Geplante Ankunft,Abfahrt,Ankunft", planned),
-        ("SollAb,SollAn,IstAb,IstAn", planned),
         ("start,time_fare,driving_time", |_, at, s| format!("{at},{},{s}", s / 70)),
     ];
     for (header, cells) in files {
@@ -167,37 +177,81 @@ fn hours_from_24_on_lie_on_the_next_day() {
 }
 
 #[test]
-fn a_doubt_names_the_flag_that_ends_it() {
+fn a_column_that_could_change_the_answer_is_asked_about() {
     type Cells = fn(usize, DateTime, i64) -> String;
-    let files: [(&str, Cells, &str); 6] = [
-        ("start,end", |_, at, s| format!("{},{at}", after(at, s)), "--column 'dropped=end' reads it"),
-        ("start,end", |_, at, s| format!("{at},{}", after(at, s + 7_200)), "--column 'dropped=end' reads it"),
+    // Each header with its cells, and two answers that the question offers.
+    let files: [(&str, Cells, [&str; 2]); 14] = [
+        (
+            "SollAb,SollAn,IstAb,IstAn",
+            |_, at, s| format!("{},{},{at},{}", after(at, -9), after(at, s * 3 / 4), after(at, s)),
+            ["dropped=IstAn", "dropped=SollAn"],
+        ),
+        (
+            "departureTime,arrivalTime,inVehicleTravelTime",
+            |index, _, s| {
+                format!("{}.0,{}.0,{s}.0", 25_000 + 70 * index as i64, 25_100 + 70 * index as i64 + s)
+            },
+            ["duration=inVehicleTravelTime", "duration="],
+        ),
+        ("start,end", |_, at, s| format!("{},{at}", after(at, s)), ["dropped=end", "dropped="]),
+        ("start,end", |_, at, s| format!("{at},{}", after(at, s + 7_200)), ["dropped=end", "dropped="]),
         (
             "request_time,end",
             |_, at, s| format!("{at},{}", after(at, s)),
-            "--column 'picked_up=request_time'",
+            ["picked_up=request_time", "picked_up="],
         ),
-        (
-            "Date,Trip Time",
-            |_, at, _| format!("{},{}", at.date(), at.time()),
-            "--column 'duration=Trip Time'",
-        ),
+        ("Date,TripTime", |_, at, _| format!("{},{}", at.date(), at.time()), ["t_s=TripTime"; 2]),
         (
             "start,end_time,arrival_time",
             |_, at, s| format!("{at},{},{}", after(at, s), after(at, s + 300)),
-            "--column 'dropped=end_time' or --column 'dropped=arrival_time'",
+            ["dropped=end_time", "dropped=arrival_time"],
         ),
         (
-            "start,Kosten,Stempel",
-            |_, at, s| format!("{at},{},1793597035", s / 100),
-            "time or status: \"Stempel\"",
+            "departureTime,arrivalTime,inVehicleTravelTime",
+            |_, at, s| format!("{at},{},{s}", after(at, s + 100)),
+            ["duration=inVehicleTravelTime", "duration="],
         ),
+        (
+            "start,end,duration_s",
+            |_, at, s| format!("{at},{},{s}", after(at, s + 300)),
+            ["duration=duration_s", "duration="],
+        ),
+        (
+            "request_time,pickup_time",
+            |_, at, _| format!("{},{at}", after(at, 600)),
+            ["t_s=request_time", "t_s=pickup_time"],
+        ),
+        (
+            "t_s,earliest_pickup_time",
+            |index, _, _| format!("{},{}", if index % 4 == 0 { 0 } else { 100 * index }, 100 * index),
+            ["booked_for=earliest_pickup_time", "booked_for="],
+        ),
+        (
+            "request_time,Termin",
+            |index, at, _| format!("{at},{}", after(at, if index % 4 == 0 { 9_000 } else { 0 })),
+            ["booked_for=Termin", "booked_for="],
+        ),
+        (
+            "start,Ergebnis",
+            |index, at, _| format!("{at},{}", ["ok", "cancelled"][index % 2]),
+            ["status=Ergebnis", "status="],
+        ),
+        ("day,time", |index, at, _| format!("{},{}", ["Mon", "Tue"][index % 2], at.time()), ["date="; 2]),
     ];
-    for (header, cells, doubt) in files {
-        let outcome = day(header, cells).dispatch("made.csv");
-        outcome.assert_says(doubt);
-        assert_eq!(outcome.said.contains(FIRST_TRIP), header.contains("arrival"), "{}", outcome.said);
+    for (header, cells, answers) in files {
+        let firm = day(header, cells);
+        let question = firm.refusal("made.csv");
+        for answer in answers {
+            assert!(question.contains(&format!("--column '{answer}'")), "{header}: {question}");
+            firm.dispatch(&format!("made.csv --column {answer}"));
+        }
     }
+}
+
+#[test]
+fn a_time_that_changes_nothing_is_only_named() {
+    let firm = day("start,Kosten,Stempel", |_, at, s| format!("{at},{},1793597035", s / 100));
+    firm.dispatch("made.csv").assert_says("time or status: \"Stempel\"");
 }
 
 #[test]

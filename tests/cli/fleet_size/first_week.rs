@@ -39,7 +39,7 @@ pub(crate) async fn assert_quotes(place: &Place, expected: &[(u8, u8, u64)]) {
 impl Firm {
     pub(super) fn near_cairo(trips: &str) -> Self {
         let mut firm = Self::new();
-        firm.0.go_through(&["env", "TZ=UTC"]);
+        firm.0.go_through(&["env", "TZ=Africa/Cairo"]);
         firm.write("town.osm", &sample("town.osm"));
         firm.write("made.csv", trips);
         firm
@@ -83,13 +83,17 @@ async fn a_local_time_that_ends_in_z_is_local() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_zone_that_does_not_fit_the_town_gets_a_warning() {
-    let firm = Firm::near_cairo(&sample("rush.csv"));
+async fn a_fit_takes_the_zone_of_the_machine_only_if_that_can_be_the_towns() {
+    let mut firm = Firm::near_cairo(&sample("rush.csv"));
     let said = firm.fit("--time-zone America/Chicago").1;
     assert!(said.contains("count in America/Chicago, but the town lies near UTC+02; --time-zone"), "{said}");
     assert!(!firm.fit(CAIRO).1.contains("warning"));
-    let said = firm.fit("").1;
-    assert!(said.contains("warning: the town's time zone is taken to be UTC+02"), "{said}");
+    assert!(firm.fit("").1.contains("the town's time zone is taken to be Africa/Cairo"));
+    for machine in ["TZ=America/Chicago", "TZ=UTC"] {
+        firm.0.go_through(&["env", machine]);
+        let said = firm.command(2, "map import town.osm --trips made.csv").1;
+        assert!(said.contains("--trips needs the town's time zone"), "{said}");
+    }
     assert_quotes(&firm.0, &[(TUESDAY, 8, 25), (TUESDAY, 10, 12)]).await;
 
     firm.write("made.csv", &sample("bolt.csv"));
@@ -123,9 +127,8 @@ fn quiet_friday_afternoons() -> String {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_flag_states_the_days_off_and_is_named_when_the_trips_contradict_the_week() {
     let firm = Firm::near_cairo(&quiet_friday_afternoons());
-    let (fit, said) = firm.fit(CAIRO);
-    assert_eq!(fit["days_off"], json!(["Saturday", "Sunday"]));
-    assert!(said.contains("if the town has Friday off, add --days-off friday"), "{said}");
+    let said = firm.command(2, "map import town.osm --trips made.csv").1;
+    assert!(said.contains("choose with --days-off friday or --days-off saturday,sunday"), "{said}");
     let said = firm.fit(&format!("{CAIRO} --days-off Sun,monday")).1;
     assert!(said.contains("contradict a week with Monday and Sunday off"), "{said}");
 

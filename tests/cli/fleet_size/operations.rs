@@ -31,7 +31,7 @@ fn a_trip_that_leaves_the_map_counts_if_its_time_is_possible() {
     assert!(clipped.cars()[0] >= 5 && clipped.cars()[0].abs_diff(whole.cars()[0]) <= 1, "{}", clipped.said);
 
     firm.write("made.csv", &firm.read("out_of_town.csv").replacen("21.2,31.011", "0,0", 1));
-    firm.dispatch("made.csv");
+    firm.dispatch("made.csv --service 90%,10m");
     assert!(firm.first_screen().contains("<p>All cars work 24 hours a day."));
     assert!(firm.first_screen().contains("Left out: 1 row with a place beyond the map.</p>"));
 }
@@ -63,8 +63,11 @@ fn callers_without_a_car_count_whatever_their_column_is_named() {
 fn shifts_follow_the_named_time_zone() {
     let firm = Firm::new();
     let args = "utc.csv --map town.osm --cars morning_cars.csv --patience 15m --policy batched:5";
-    firm.run(args).assert_says("warning: the trips' times are in UTC");
-    let shifts = "Shifts in UTC: 3 cars from 07:30 to 15:30. No car works at the time of 12 trips.";
+    for args in ["utc.csv --cars morning_cars.csv", "utc.csv --days 2026-03-18"] {
+        assert!(firm.refusal(args).contains("count on the town's clocks: name its zone, as in --time-zone"));
+    }
+    firm.run(&format!("{args} --time-zone UTC"));
+    let shifts = "Shifts: 3 cars from 07:30 to 15:30. No car works at the time of 12 trips.";
     assert!(firm.first_screen().contains(shifts));
     for zone in ["+02:00", "UTC+2"] {
         let outcome = firm.run(&format!("{args} --time-zone {zone}"));

@@ -90,13 +90,34 @@ fn a_hidden_sheet_is_read_only_if_no_other_has_trips() {
 }
 
 #[test]
+fn sheets_without_dates_are_one_day_only_by_choice() {
+    let firm = Firm::new();
+    let day = firm.read("trips.csv").replace("2026-03-18 ", "");
+    let other_day = day.replace("\nr", "\nother");
+    firm.make_open_document(&[
+        ("table:name='Mon'", &rows_of(&day)),
+        ("table:name='Tue'", &rows_of(&other_day)),
+    ]);
+    assert!(firm.refusal("made.ods").contains("its sheets have no dates: name each sheet by its date"));
+    assert_eq!(firm.dispatch("made.ods --sheet Mon --sheet Tue").json["requests"], 24);
+}
+
+#[test]
+fn a_sheet_of_trips_that_cannot_be_read_is_not_skipped() {
+    let firm = Firm::new();
+    let trips = firm.read("trips.csv");
+    let misspelt = rows_of(&trips.replace("dropoff_lon", "Laenge"));
+    firm.make_open_document(&[("table:name='A'", &rows_of(&trips)), ("table:name='B'", &misspelt)]);
+    let said = firm.refusal("made.ods");
+    assert!(said.contains("sheet \"B\", line 1: column \"d_lon\" is missing"), "{said}");
+}
+
+#[test]
 fn the_report_holds_every_warning_of_the_terminal() {
     let firm = Firm::new();
-    let day = rows_of(&firm.read("trips.csv").replace("2026-03-18 ", ""));
-    firm.make_open_document(&[("table:name='Mon'", &day), ("table:name='Tue'", &day)]);
-    let said = firm.run("made.ods --map timed_out.osm --fleet 3 --policy batched:5 --loss 0.1").said;
+    let said = firm.run("trips.xlsx --map town.osm --fleet 3 --policy batched:5 --loss 0.1").said;
     assert_eq!(said.matches("warning: ").count(), firm.first_screen().matches("warning: ").count(), "{said}");
-    for warning in ["count as one day", "incomplete", "--loss is ignored"] {
+    for warning in ["is not read", "--loss is ignored"] {
         assert!(firm.first_screen().contains(warning), "{warning}: {said}");
     }
 }

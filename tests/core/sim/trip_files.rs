@@ -1,6 +1,6 @@
 //! No trip file makes its reader panic.
 
-use hailmesh_sim::scenario::{Reading, RoadReading, TripFormat};
+use hailmesh_sim::scenario::{DateOrder, Reading, RoadReading, TripFormat};
 use rand::seq::IndexedRandom as _;
 use rand::{RngExt as _, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;
@@ -48,6 +48,11 @@ fn any_widths_empty_cells_and_odd_times_are_read_or_refused() {
         let mut format = TripFormat::default();
         format.time_zone =
             rng.random_bool(0.3).then(|| jiff::tz::TimeZone::posix("EST5EDT,M3.2.0,M11.1.0").unwrap());
+        if rng.random_bool(0.7) {
+            // These answer the questions that most of the files would raise.
+            format.columns = vec![("request_id".to_owned(), String::new())];
+            format.date_order = Some(DateOrder::DayFirst);
+        }
         let read = std::panic::AssertUnwindSafe(|| {
             let roads = RoadReading::of_tables("", NODES.as_bytes(), EDGES.as_bytes(), None).unwrap();
             let reading = Reading::of_trips("town", roads, ("trips.csv", file.as_bytes()), &format);

@@ -98,3 +98,18 @@ async fn an_audit_entry_that_was_stored_without_a_code_keeps_its_detail() {
     let log = Office::open(dir.path()).await.unwrap().audit_log(None, 1).await.unwrap().items;
     assert_eq!((log[0].detail.as_str(), &log[0].message), ("for Ana", &None));
 }
+
+#[tokio::test]
+async fn a_draft_in_another_encoding_is_refused() {
+    let (dir, office) = founded().await;
+    let path = dir.path().join(DRAFT_FILE);
+    let text = fs::read_to_string(&path).unwrap();
+    let (before, after) = text.split_at(text.find("\nname = ").unwrap() + "\nname = '".len());
+    fs::write(&path, [before.as_bytes(), b"T\xe1xis ", after.as_bytes()].concat()).unwrap();
+    let error = office.draft().unwrap_err().to_string();
+    let line = before.matches('\n').count() + 1;
+    assert!(
+        error.contains(&format!("line {line}: a letter cannot be read; save the file as UTF-8")),
+        "{error}"
+    );
+}

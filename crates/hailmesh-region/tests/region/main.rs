@@ -8,8 +8,9 @@ use std::path::{Path, PathBuf};
 
 use hailmesh_osm::{Tags, sample};
 use hailmesh_region::places::Fit;
-use hailmesh_region::{Pack, Region, RegionError, import, import_with_speeds};
-use hailmesh_roads::{NetworkError, Roads, Speeds, Vehicle};
+use hailmesh_region::{Draft, Pack, Region, RegionError, import, import_with_speeds};
+use hailmesh_roads::times::TimeModel;
+use hailmesh_roads::{NetworkError, Rights, Roads, Speeds, Vehicle};
 use hailmesh_types::GeoPoint;
 
 /// Two streets that cross, a station, a house and a pond.
@@ -324,4 +325,15 @@ async fn a_pack_holds_the_whole_town() {
     for cut in 0..bytes.len() {
         assert_eq!(Pack::from_bytes(&bytes[..cut]), None, "{cut} bytes");
     }
+}
+
+#[tokio::test]
+async fn a_fitted_map_is_saved_before_another_town_replaces_it() {
+    let dir = tempfile::tempdir().unwrap();
+    let map = dir.path().join("town.map");
+    let draft = Draft::read(&written(dir.path(), &town()), &Speeds::default(), Rights::default()).unwrap();
+    draft.write(Some(TimeModel::around(at(40.1, -74.0))), &map).await.unwrap();
+    let fitted = std::fs::read(&map).unwrap();
+    import(&written(dir.path(), &street(1, 90, "Far Street")), &map).await.unwrap();
+    assert!(std::fs::read(dir.path().join("town.map.before")).unwrap() == fitted);
 }

@@ -68,6 +68,10 @@ pub fn roads(file: &str, reader: impl Read + Send, area: Option<Area>) -> Result
         read(reader, area).map_err(|error| unreadable(error.to_string()))?;
     let position = |id: i64| points.binary_search_by_key(&id, |point| point.0).ok().map(|at| points[at].1);
     let is_known = |id: &i64| position(*id).is_some();
+    let road_points = || builder.roads().flatten();
+    if area.is_none() && 2 * road_points().filter(|id| is_known(id)).count() < road_points().count() {
+        return Err(unreadable(pbf::PbfError::MissingPoints.to_string()));
+    }
     let barriers: BTreeSet<i64> =
         builder.roads().flatten().copied().filter(|id| builder.is_barrier(*id, Vehicle::Car)).collect();
     let broken = builder.roads().filter(|ids| area.is_none() && !ids.iter().all(is_known)).count();

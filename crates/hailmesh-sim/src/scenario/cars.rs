@@ -9,7 +9,7 @@ use super::period::{DAY_MS, HOUR_MS};
 use super::places::Places;
 use super::reading::Reading;
 use super::sheet::{Row, Sheet};
-use super::tables::{Table, TableFile};
+use super::tables::{Table, TableError, TableFile};
 use super::{Scenario, ScenarioError, TABLE_LIMIT, VehicleStart, dates, field};
 use crate::quoted::counted;
 
@@ -31,7 +31,8 @@ impl Reading {
     /// and `shift_end`.
     ///
     /// # Errors
-    /// When a column is missing, or most rows are wrong.
+    /// When a column is missing, most rows are wrong, a shift cannot be read, or there are shifts and the trips are in
+    /// UTC.
     pub fn with_cars(self, file: &str, reader: impl Read) -> Result<Self, ScenarioError> {
         self.with_car_file(TableFile::csv(file, reader))
     }
@@ -41,15 +42,15 @@ impl Reading {
     pub fn with_car_file(mut self, tables: TableFile<'_>) -> Result<Self, ScenarioError> {
         let mut warnings = Vec::new();
         tables.read_each(&[], &mut warnings, |label, table| self.add_cars(label, table))?;
-        if self.is_utc && self.operations.shifts.iter().any(Option::is_some) {
-            warnings.push("warning: the trips' times are in UTC, so the shifts are too; --time-zone names the town's zone".to_owned());
+        if self.operations.shifts.iter().any(Option::is_some) {
+            self.require_zone("shifts")?;
         }
         self.remarks.extend(warnings);
         Ok(self)
     }
 
     /// Adds the cars of one table, or none after an error.
-    fn add_cars(&mut self, file: &str, table: Table<'_>) -> Result<(), ScenarioError> {
+    fn add_cars(&mut self, file: &str, table: Table<'_>) -> Result<(), TableError> {
         let columns = [("lat", &["lat", "latitude"][..]), ("lon", &["lon", "lng", "longitude"])];
         let optional = [
             ("vehicle_id", &["vehicle_id"][..]),
@@ -57,7 +58,15 @@ impl Reading {
             ("shift_start", &["shift_start"]),
             ("shift_end", &["shift_end"]),
         ];
-        let mut sheet = Sheet::of_table(file, table, TABLE_LIMIT, &columns, &optional)?;
+        let mut sheet =
+            Sheet::of_table(file, table, TABLE_LIMIT, &columns, &optional).map_err(TableError::Unrelated)?;
+        let has_shifts = sheet.columns().iter().any(|column| column.name.starts_with("shift_"));
+        if let Some(column) = sheet.survey(field::first_like_shift).filter(|_| !has_shifts) {
+            let reason = format!(
+                "\"{column}\" looks like a shift, and is not read: name the columns shift_start and shift_end, or delete it"
+            );
+            return Err(ScenarioError::Unreadable { file: file.to_owned(), reason }.into());
+        }
         let notable = sheet.survey(field::notable);
         let start_hour = self.start_hour();
         let mut cars = Vec::new();
@@ -68,19 +77,16 @@ impl Reading {
             let read = row.and_then(|row| Ok((read_car(&row, &mut places)?, read_shift(&row, start_hour))));
             cars.extend(filter.sift(read)?);
         }
-        self.scenario.left_out.extend(filter.finish()?);
-        let mut unread_shift = None;
-        for ((car, id), shift) in cars {
-            self.operations.shifts.push(shift.clone().unwrap_or_default());
-            unread_shift = unread_shift.or(shift.err());
+        let left_out = filter.finish()?;
+        let shifts: Vec<_> = cars.iter().map(|(_, shift)| shift.clone()).collect::<Result<_, _>>()?;
+        self.unusable_car = self.unusable_car.take().or(left_out.first().map(|rows| rows.example.clone()));
+        self.scenario.left_out.extend(left_out);
+        self.operations.shifts.extend(shifts);
+        for ((car, id), _) in cars {
             self.scenario.vehicles.push(car);
             self.ids.vehicles.push(id);
         }
         self.remarks.extend(places.remarks());
-        self.remarks.extend(
-            unread_shift
-                .map(|error| format!("warning: a car always works if its shift cannot be read: {error}")),
-        );
         self.remarks.extend(field::unused_remark(file, &notable, &Vec::from_iter(sheet.columns())));
         Ok(())
     }
@@ -139,7 +145,7 @@ impl Reading {
         let parts: Vec<String> =
             counts.iter().map(|(hours, count)| format!("{} {hours}", counted(*count, "car"))).collect();
         let is_covered = |at_ms| (0..).take(shifts.len()).any(|car| self.operations.works(car, at_ms));
-        let text = format!("Shifts{}: {}.", if self.is_utc { " in UTC" } else { "" }, parts.join(", "));
+        let text = format!("Shifts: {}.", parts.join(", "));
         match self.scenario.requests.iter().filter(|trip| !is_covered(trip.t_ms)).count() {
             0 => text,
             count => format!("{text} No car works at the time of {}.", counted(count as u64, "trip")),

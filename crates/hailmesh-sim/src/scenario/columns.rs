@@ -4,10 +4,12 @@ use std::collections::BTreeMap;
 
 use jiff::tz::TimeZone;
 
+use super::doubts::{Doubts, both_readings, flag};
+use super::evidence::{ROUNDING_S, mostly};
 use super::field::{Field, fields};
 use super::names::{Known, Word};
 use super::sheet::{FoundColumn, name};
-use super::timeline::{Doubts, Timeline, flag};
+use super::timeline::Timeline;
 use super::times::RowTime;
 use super::values::{self, Kind};
 use super::zones::ZoneLabel;
@@ -40,7 +42,9 @@ pub const RECORD_COLUMNS: &[&str] =
 pub(super) struct TimeReading {
     /// By role, the clock that the name of its column claims.
     pub(super) zone_labels: BTreeMap<&'static str, ZoneLabel>,
-    /// The town's zone, if the table has local times beside times in UTC.
+    /// Whether the table has local times beside times in UTC.
+    pub(super) has_two_clocks: bool,
+    /// The town's zone, if it has to join those.
     pub(super) joining_zone: Option<TimeZone>,
     /// The unit that the name of the durations has, in seconds.
     pub(super) duration_unit_s: Option<f64>,
@@ -110,9 +114,10 @@ impl<'a> Search<'a> {
                 Err(ScenarioError::DuplicateColumn { file, column: quoted(&name(field.text)) })
             }
             [first, others @ ..] => match others.iter().find(|other| !first.agrees_with(other)) {
-                Some(other) => {
-                    Err(ScenarioError::Unreadable { file, reason: both_readings(column, first, other) })
-                }
+                Some(other) => Err(ScenarioError::Unreadable {
+                    file,
+                    reason: both_readings(column, first.text, other.text),
+                }),
                 None => {
                     let fullest = others.iter().find(|other| other.filled_cells() > first.filled_cells());
                     Ok(fullest.unwrap_or(first).read_as(column))
@@ -123,7 +128,7 @@ impl<'a> Search<'a> {
 
     /// The time of the request. A "date" may have the time too.
     fn time(&self) -> Result<FoundColumn, ScenarioError> {
-        let mut best = self.best_by(TIME, Field::time_rank);
+        let best = self.best_by(TIME, Field::time_rank);
         if let [pickup] = best[..]
             && pickup.subject == Some(Word::Origin)
             && let [order, ..] =
@@ -137,16 +142,13 @@ impl<'a> Search<'a> {
             if dates.first().is_some_and(|date| best.is_empty() || date.has_times_of_day()) {
                 return self.sole_field(TIME, &dates);
             }
-            // Beside a well-known date, a doubt about the time is only a warning.
-            if self
-                .fields
-                .iter()
-                .any(|field| field.is_certain() && field.is_named_as_time() && field.has_dates())
-            {
-                best.truncate(1);
-            }
         }
-        self.sole_field(TIME, &best)
+        // The only time of a file may be named as its pickup or its booking.
+        let named = [PICKED_UP, BOOKED_FOR].into_iter().filter(|role| self.named(role).is_some());
+        match named.flat_map(|role| self.best(role)).next() {
+            Some(only) if best.is_empty() && self.named(TIME).is_none() => Ok(only.read_as(TIME)),
+            _ => self.sole_field(TIME, &best),
+        }
     }
 
     /// The date of travel for the times of a field.
@@ -212,35 +214,84 @@ impl<'a> Search<'a> {
             return Some(time.read_as(PICKED_UP));
         }
         if !has(DURATION) {
-            doubts.add(format!(
-                "the arrival tells no driving time, because \"{}\" is the order; if it is the pickup, add {}",
+            let question = format!(
+                "the arrivals give driving times only if \"{}\" is the pickup: add {} if it is, or {} if it is the order",
                 quoted(time.text),
-                flag(PICKED_UP, time.text)
-            ));
+                flag(PICKED_UP, time.text),
+                flag(PICKED_UP, "")
+            );
+            doubts.ask(PICKED_UP, question);
         }
         None
     }
 
-    /// Names the second reading of each recorded time that has two.
-    fn add_rivals(&self, doubts: &mut Doubts) {
+    /// Asks about each recorded time that two columns give differently.
+    fn ask_about_rivals(&self, doubts: &mut Doubts) {
         for column in [BOOKED_FOR, PICKED_UP, DROPPED, DURATION] {
             if let [first, others @ ..] = &self.best(column)[..]
                 && let Some(other) = others.iter().find(|other| !first.agrees_with(other))
             {
-                doubts.add(format!("{}; until then, the first counts", both_readings(column, first, other)));
+                doubts.ask_which(column, first.text, other.text);
+            }
+        }
+    }
+
+    /// Asks about each unused column that may tell what no other does: that an order was cancelled, that a trip was
+    /// wanted later, or on which day.
+    fn ask_about_unused(&self, found: &[FoundColumn], doubts: &mut Doubts) {
+        let lacks = |roles: &[&str]| found.iter().all(|column| !roles.contains(&column.name));
+        let time = &self.fields[found[0].index];
+        // Of a date, the time of day is not read.
+        let is_unused = |field: &&Field<'a>| {
+            let reads_it = |own: &FoundColumn| {
+                own.index == field.index && !(own.name == DATE && field.has_times_of_day())
+            };
+            !field.is_excluded && !found.iter().any(reads_it)
+        };
+        for field in self.fields.iter().filter(is_unused) {
+            let has = |condition: fn(&str) -> bool| field.cells.iter().any(|cell| condition(cell));
+            let lacks_outcome = lacks(&[STATUS, CANCELLED]);
+            if lacks_outcome && has(values::is_cancelled) {
+                doubts.ask_whether(STATUS, field.text, "may say which orders were cancelled");
+            } else if lacks_outcome
+                && field.name.has(Word::Cancelled)
+                && !field.name.is_other_quantity
+                && has(values::is_yes)
+            {
+                doubts.ask_whether(CANCELLED, field.text, "may say which orders were cancelled");
+            } else if lacks(&[BOOKED_FOR, PICKED_UP, DROPPED]) && follows(field, time) {
+                let doubt = format!("may be when trips were wanted, later than \"{}\"", quoted(time.text));
+                doubts.ask_whether(BOOKED_FOR, field.text, &doubt);
+            } else if lacks(&[DATE])
+                && time.kind == Kind::TimeOfDay
+                && field.name.has(Word::Date)
+                && field.cells.windows(2).any(|pair| pair[0] != pair[1])
+            {
+                let question = format!(
+                    "the days in \"{}\" cannot be read: write them as 2026-03-18, or run all trips on one day with {}",
+                    quoted(field.text),
+                    flag(DATE, "")
+                );
+                doubts.ask(DATE, question);
             }
         }
     }
 }
 
-pub(super) fn both_readings(column: &str, field: &Field<'_>, other: &Field<'_>) -> String {
-    format!(
-        "the columns \"{}\" and \"{}\" may both be {column}: choose with {} or {}",
-        quoted(field.text),
-        quoted(other.text),
-        flag(column, field.text),
-        flag(column, other.text)
-    )
+/// Whether a field has times that do not precede those of the requests, and of which some are clearly later.
+fn follows(field: &Field<'_>, time: &Field<'_>) -> bool {
+    let spans_s = time.differences_to(field);
+    (field.is_clock() || field.speaks_of_time())
+        && mostly(&spans_s, |seconds| seconds >= 0.0)
+        && spans_s.iter().flatten().any(|seconds| *seconds > ROUNDING_S)
+}
+
+/// Whether a header names a time and a place, so that its table is meant to hold trips.
+pub(super) fn suggests_trips(header: &[&str], sample: &[Vec<String>]) -> bool {
+    let fields = fields(header, sample);
+    let is_place =
+        |field: &Field<'_>| matches!(field.meaning(), Some("o_lat" | "d_lat" | "o" | "d" | "route"));
+    fields.iter().any(is_place) && fields.iter().any(Field::is_named_as_time)
 }
 
 /// Finds the columns of trips in a header, with the first cells of each field. `named` has the user's own choices, each
@@ -279,19 +330,21 @@ pub(super) fn find(
         return Err((known, error));
     }
     found.extend(search.implied_pickup(&found, &mut doubts));
-    search.add_rivals(&mut doubts);
+    search.ask_about_rivals(&mut doubts);
+    search.ask_about_unused(&found, &mut doubts);
     let name_of = |column: &FoundColumn| &search.fields[column.index].name;
     let zone_labels: BTreeMap<_, _> =
         found.iter().filter_map(|column| Some((column.name, name_of(column).zone_label?))).collect();
-    let has_two_clocks =
-        [ZoneLabel::Local, ZoneLabel::Utc].iter().all(|label| zone_labels.values().any(|own| own == label));
-    if has_two_clocks && zone.is_none() {
-        doubts.add("some times are local and others in UTC; --time-zone puts them on one clock".to_owned());
-    }
+    // An arrival on another clock seems impossible, and so is not among the found columns.
+    let lacks_drive = found.iter().all(|column| ![DROPPED, DURATION].contains(&column.name));
+    let arrivals = search.fields.iter().filter(|field| lacks_drive && field.meaning() == Some(DROPPED));
+    let labels: Vec<_> =
+        arrivals.filter_map(|field| field.name.zone_label).chain(zone_labels.values().copied()).collect();
+    let has_two_clocks = labels.contains(&ZoneLabel::Local) && labels.contains(&ZoneLabel::Utc);
     let duration_unit_s =
         found.iter().find(|column| column.name == DURATION).and_then(|column| name_of(column).unit_s);
     let joining_zone = zone.filter(|_| has_two_clocks).cloned();
-    Ok((found, TimeReading { zone_labels, joining_zone, duration_unit_s, doubts }))
+    Ok((found, TimeReading { zone_labels, has_two_clocks, joining_zone, duration_unit_s, doubts }))
 }
 
 /// The first error. That of a missing column names the other missing ones too.

@@ -20,6 +20,8 @@ const LONG_DISTANCE_M: f64 = 10_000.0;
 const CORRELATED_TRIPS_MIN: usize = 10;
 const CORRELATION_MIN: f64 = 0.4;
 const T_STATISTIC_MIN: f64 = 3.5;
+/// Times that are rounded to minutes differ from the true ones by up to so many seconds.
+pub(super) const ROUNDING_S: f64 = 60.0;
 const DAY_S: f64 = 86_400.0;
 
 /// A cell's time, to compare it with the other cells of its row.

@@ -105,6 +105,16 @@ impl<'a> Field<'a> {
         self.moments.iter().zip(&later.moments).map(|(own, later)| Some((*own)?.until((*later)?))).collect()
     }
 
+    /// [`Field::spans_to`] that also takes the difference of two times that are plain numbers, in their own unit.
+    pub(super) fn differences_to(&self, later: &Self) -> Vec<Option<f64>> {
+        if [self.kind, later.kind] != [Kind::Number; 2] || self.has_times_of_day() {
+            return self.spans_to(later);
+        }
+        let difference =
+            |(own, later): (&String, &String)| Some(values::number(later)? - values::number(own)?);
+        self.cells.iter().zip(later.cells).map(difference).collect()
+    }
+
     /// Whether most times of another field follow this one's as a pickup follows its order.
     pub(super) fn is_shortly_before(&self, later: &Self) -> bool {
         evidence::mostly(&self.spans_to(later), |seconds| (0.0..=WAIT_MAX_S).contains(&seconds))
@@ -141,6 +151,12 @@ impl<'a> Field<'a> {
         let says_time = self.what.iter().all(|word| matches!(word, Word::Date | Word::Time));
         let is_implied = self.subject.is_some() && self.kind.is_time();
         self.name.known < Known::Partly && says_time && (!self.what.is_empty() || is_implied)
+    }
+
+    /// Whether the name has a word for time, even among unknown words, as "inVehicleTravelTime" does.
+    pub(super) fn speaks_of_time(&self) -> bool {
+        let mut names = whole_words(self.text).into_iter().map(|word| Name::of(&word));
+        names.any(|name| name.has(Word::Time) || name.has(Word::Duration))
     }
 
     pub(super) fn has_dates(&self) -> bool {
@@ -268,6 +284,16 @@ pub(super) fn notable(header: &[&str], sample: &[Vec<String>]) -> Vec<(usize, St
         .filter(is_notable)
         .map(|field| (field.index, quoted(field.text)))
         .collect()
+}
+
+/// The name of the first field that has times of day, or speaks of a shift.
+pub(super) fn first_like_shift(header: &[&str], sample: &[Vec<String>]) -> Option<String> {
+    let is_like_shift = |field: &Field<'_>| {
+        field.kind == Kind::TimeOfDay
+            || field.kind != Kind::Empty
+                && whole_words(field.text).iter().any(|word| word.starts_with("shift"))
+    };
+    fields(header, sample).into_iter().find(is_like_shift).map(|field| quoted(field.text))
 }
 
 /// Names those of the [`notable`] fields that are not used.

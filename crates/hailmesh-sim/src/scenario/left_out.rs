@@ -11,7 +11,7 @@ use super::ScenarioError;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LeftOut {
     /// `far_from_roads`, `cut_off` for junctions without a way there and back, `fields` for rows of the wrong
-    /// length, `other_time` for trips outside the time of the run, `cancelled`, `repeated`,
+    /// length, `other_time` for trips outside the time of the run, `cancelled`, `repeated`, `refund`,
     /// or the column whose value is wrong.
     pub reason: String,
     /// The number of rows left out.
@@ -30,6 +30,7 @@ impl LeftOut {
             "other_time" => "of other days".to_owned(),
             "cancelled" => "with a cancelled order".to_owned(),
             "repeated" => "with a repeated trip".to_owned(),
+            "refund" => "with a refund".to_owned(),
             column => format!("with an unusable \"{column}\""),
         };
         format!("{} {why}", crate::quoted::counted(self.rows, "row"))
@@ -97,6 +98,11 @@ impl RowFilter {
     pub(crate) fn take_back(&mut self, error: ScenarioError) -> Result<(), ScenarioError> {
         self.good -= 1;
         self.sift::<()>(Err(error)).map(drop)
+    }
+
+    /// The number of bad rows.
+    pub(crate) const fn bad_rows(&self) -> u64 {
+        self.bad
     }
 
     /// Leaves out a good row that is not wanted.

@@ -13,13 +13,15 @@ pub(super) enum DecimalMark {
 }
 
 impl DecimalMark {
+    pub(super) const ALL: [Self; 2] = [Self::Point, Self::Comma];
+
     /// The mark of a number with a fraction that can be read in one way only.
     pub(super) fn of(text: &str) -> Option<Self> {
         let (mark, _) = readings(text).filter(|(_, [first, second])| first.is_none() || second.is_none())?;
         text.contains(mark.sign()).then_some(mark)
     }
 
-    const fn sign(self) -> char {
+    pub(super) const fn sign(self) -> char {
         match self {
             Self::Point => '.',
             Self::Comma => ',',

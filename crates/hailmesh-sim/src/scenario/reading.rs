@@ -31,8 +31,12 @@ pub struct Reading {
     pub time_checks: Vec<TimeCheck>,
     clock: RunClock,
     /// Whether the times are in UTC, and no zone of the town is known.
-    pub(super) is_utc: bool,
+    is_utc: bool,
     recorded: Vec<RecordedTime>,
+    /// The number of rows that may be trips but cannot be used, and the fault of the first.
+    unusable: Option<(u64, String)>,
+    /// The fault of the first car that is left out.
+    pub(super) unusable_car: Option<String>,
 }
 
 /// What tables call the parts of a scenario, in the scenario's order. A list is empty where there is no table.
@@ -60,6 +64,8 @@ impl From<Scenario> for Reading {
             clock: RunClock::default(),
             is_utc: false,
             recorded: Vec::new(),
+            unusable: None,
+            unusable_car: None,
         }
     }
 }
@@ -106,6 +112,7 @@ impl Reading {
         let has_wrong_time = read.trips.iter().any(|trip| trip.timing.took_ms.is_err_and(Untimed::is_fault));
         read.say_rows_used(has_wrong_time);
         let requests: Vec<TripRequest> = read.trips.iter().map(|trip| trip.request).collect();
+        let unusable = read.left_out.first().map(|first| (read.unusable_rows, first.example.clone()));
         left_out.extend(read.left_out);
         let last_ms = requests.last().map_or(0, |request| request.t_ms);
         let clock =
@@ -135,7 +142,46 @@ impl Reading {
         let (requests, times) = read.trips.into_iter().map(|trip| (trip.id, trip.time)).unzip();
         let ids = Ids { requests, vehicles: Vec::new(), junctions: numbers, times };
         let operations = Operations { notices_ms, ..Operations::default() };
-        Ok(Self { ids, remarks: read.remarks, operations, clock, is_utc, recorded, ..scenario.into() })
+        let remarks = read.remarks;
+        let reading = Self { ids, remarks, operations, clock, is_utc, recorded, unusable, ..scenario.into() };
+        format.days.map_or(Ok(()), |_| reading.require_zone("the days of --days"))?;
+        Ok(reading)
+    }
+
+    /// Checks that the trips can show a fleet that serves this share of the customers.
+    ///
+    /// # Errors
+    /// When a car is left out, or more trips cannot be used than that fleet may miss. Cancelled orders and other days do
+    /// not count.
+    pub fn check_usable(&self, served_share: f64) -> Result<(), ScenarioError> {
+        if let Some(fault) = &self.unusable_car {
+            let reason = format!("a car cannot be used, so correct or delete its row: {fault}");
+            return Err(ScenarioError::Unreadable { file: self.scenario.name.clone(), reason });
+        }
+        let Some((unusable, first)) = &self.unusable else { return Ok(()) };
+        let usable = self.scenario.requests.len() as u64;
+        if usable as f64 / (usable + unusable) as f64 >= served_share {
+            return Ok(());
+        }
+        let reason = format!(
+            "{unusable} of {} trips cannot be used, which is more than the service level may miss. Correct or delete \
+             their rows, such as {first}",
+            usable + unusable
+        );
+        Err(ScenarioError::Unreadable { file: self.scenario.name.clone(), reason })
+    }
+
+    /// Refuses trips in UTC without the town's zone, on whose clocks `what` counts.
+    pub(super) fn require_zone(&self, what: &str) -> Result<(), ScenarioError> {
+        let reason = format!(
+            "the trips' times are in UTC, but {what} count on the town's clocks: name its zone, as in --time-zone \
+             Europe/Lisbon"
+        );
+        if self.is_utc {
+            Err(ScenarioError::Unreadable { file: self.scenario.name.clone(), reason })
+        } else {
+            Ok(())
+        }
     }
 
     /// The start of the run: in the file's own seconds, or in seconds since 1970. A time without an offset counts as UTC.
@@ -145,9 +191,16 @@ impl Reading {
     }
 
     /// Gives the cars' tariff periods, on the file's clock.
+    ///
+    /// # Errors
+    /// When there are periods, and the file's clock is UTC.
     #[doc(hidden)]
-    pub fn set_periods(&mut self, periods: &[hailmesh_types::Period]) {
+    pub fn set_periods(&mut self, periods: &[hailmesh_types::Period]) -> Result<(), ScenarioError> {
+        if !periods.is_empty() {
+            self.require_zone("the periods of the prices")?;
+        }
         self.operations.set_periods(periods, &self.clock);
+        Ok(())
     }
 
     /// The hour of the day at which the run starts, on the file's clock.

@@ -60,7 +60,7 @@ impl RecordedTrips {
         let is_missing = |trip: &Trip| {
             matches!(trip.timing.took_ms, Err(Untimed::NoTime | Untimed::Unreadable | Untimed::OutOfOrder))
         };
-        !self.read.is_time_rejected && self.read.trips.iter().all(is_missing)
+        self.read.trips.iter().all(is_missing)
     }
 
     /// Fits the map to the trips. Times without an offset are in the town's zone, and without dates all hours are alike.

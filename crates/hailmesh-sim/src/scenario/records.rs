@@ -1,7 +1,5 @@
 //! The rows of a trip file: which of them count, and when each trip was wanted.
 
-use std::collections::BTreeSet;
-
 use jiff::tz::Offset;
 
 use super::columns::{
@@ -9,11 +7,13 @@ use super::columns::{
     TimeReading,
 };
 use super::dates::{Written, seconds_past_midnight};
+use super::doubts::flag;
 use super::durations::WrittenDuration;
 use super::evidence::SPEED_MAX_MPS;
 use super::left_out::RowFilter;
 use super::period::{DAY_MS, Instant};
 use super::places::{Geocoder, Places};
+use super::repeats::{self, Fingerprint, Repeat};
 use super::sheet::{FoundColumn, Row, Sheet};
 use super::times::{Clock, Notation, RowTime, TimeCell};
 use super::untimed::Untimed;
@@ -22,6 +22,9 @@ use crate::quoted::quoted;
 
 /// A pickup that lies longer after its order was booked.
 const WAIT_MAX_MS: i64 = 3_600_000;
+
+/// Equal rows without an id may be two cars for one party. More than one in so many rows suggest copies.
+const ROWS_PER_TWIN_MIN: usize = 20;
 
 /// A row whose times cannot be judged before the whole file is read.
 pub(super) struct Record {
@@ -106,7 +109,10 @@ impl Record {
             day,
             booked_day: row.has(BOOKED_DATE).then(|| Written::read_day(row.text(BOOKED_DATE))).flatten(),
             further: further.filter_map(|column| Some((column, TimeCell::of(row, column)?))).collect(),
-            duration: duration.and_then(|text| WrittenDuration::read(text).ok_or(Untimed::Unreadable)),
+            duration: duration.and_then(|text| {
+                let count = row.number(DURATION, "", |_| true).ok().map(WrittenDuration::Count);
+                count.or_else(|| WrittenDuration::read(text)).ok_or(Untimed::Unreadable)
+            }),
         })
     }
 
@@ -177,10 +183,8 @@ impl Record {
 #[derive(Default)]
 pub(super) struct Records {
     sources: Vec<Source>,
-    /// Each row with what tells it apart from others at its places.
-    rows: Vec<(Record, String)>,
-    /// Each cancelled order after its source and its line.
-    cancelled: Vec<(usize, u64, Result<Record, ScenarioError>)>,
+    rows: Vec<(Record, Fingerprint)>,
+    has_cancelled: bool,
 }
 
 impl Records {
@@ -194,7 +198,6 @@ impl Records {
     ) -> Result<(), ScenarioError> {
         let index = self.sources.len();
         let mut rows = Vec::new();
-        let mut cancelled = Vec::new();
         let mut date = source.day.and(source.sheet.clone()).unwrap_or_default();
         while let Some(row) = sheet.next().transpose() {
             let row = match row {
@@ -209,67 +212,77 @@ impl Records {
                 date = row.text(DATE).to_owned();
             }
             let day = if row.has(DATE) { Written::read_day(&date) } else { source.day };
-            let record = Record::read(&row, places, geocoder, index, day);
             if values::is_cancelled(row.text(STATUS)) || values::is_yes(row.text(CANCELLED)) {
-                cancelled.push((index, row.line, record));
-            } else if let Some(record) = source.filter.sift(record)? {
+                self.has_cancelled = true;
+                source.filter.sift(Ok(()))?;
+                source.filter.skip("cancelled", unwanted(&source.label, row.line, "the order is cancelled"));
+            } else if let Some(record) =
+                source.filter.sift(Record::read(&row, places, geocoder, index, day))?
+            {
                 let date = if record.time.has_date() && !row.has(DATE) { "" } else { &date };
-                let key = [row.text("request_id"), date, &record.time.text, row.text(BOOKED_FOR)].join("\n");
-                rows.push((record, key));
+                let time = [date, &record.time.text, row.text(BOOKED_FOR)].join("\n");
+                let ends = [record.request.from, record.request.to];
+                let fingerprint = Fingerprint::of(row.text("request_id"), time, ends, row.unused_cells());
+                rows.push((record, fingerprint));
             }
         }
         self.sources.push(source);
         self.rows.extend(rows);
-        self.cancelled.extend(cancelled);
         Ok(())
     }
 
-    /// The tables, and their rows without cancelled orders and repeated trips.
+    /// The tables, and their rows without cancelled orders, refunds and repeated trips. With `runs_twins`, equal rows
+    /// without an id count as different trips.
     pub(super) fn finish(
         mut self,
         file: &str,
+        runs_twins: bool,
         warnings: &mut Vec<String>,
     ) -> Result<(Vec<Source>, Vec<Record>), ScenarioError> {
-        let mut records = self.take_distinct(file, warnings);
-        let are_all_cancelled = records.is_empty() && !self.cancelled.is_empty();
-        warnings.extend(
-            are_all_cancelled
-                .then(|| format!("warning: {file}: all orders are cancelled, and run all the same")),
-        );
-        for (source, line, record) in self.cancelled {
-            let Source { label, filter, .. } = &mut self.sources[source];
-            if are_all_cancelled {
-                records.extend(filter.sift(record)?);
-            } else {
-                filter.sift(Ok(()))?;
-                filter.skip("cancelled", unwanted(label, line, "the order is cancelled"));
-            }
+        let refuse = |reason| ScenarioError::Unreadable { file: file.to_owned(), reason };
+        if self.rows.is_empty()
+            && self.has_cancelled
+            && self.sources.iter().all(|it| it.filter.bad_rows() == 0)
+        {
+            let flags = [STATUS, CANCELLED].map(|role| flag(role, "")).join(" ");
+            return Err(refuse(format!("all orders are cancelled: to run them all the same, add {flags}")));
         }
-        Ok((self.sources, records))
-    }
-
-    fn take_distinct(&mut self, file: &str, warnings: &mut Vec<String>) -> Vec<Record> {
+        let (rows, fingerprints): (Vec<_>, Vec<_>) = self.rows.into_iter().unzip();
         let mut records = Vec::new();
-        let mut seen = BTreeSet::new();
-        let mut twins = 0;
-        for (record, key) in std::mem::take(&mut self.rows) {
-            let is_new = seen.insert((record.request.from, record.request.to, key));
+        let mut twin_lines = Vec::new();
+        for (record, repeat) in rows.into_iter().zip(repeats::find(&fingerprints)) {
             let Source { label, filter, .. } = &mut self.sources[record.source];
-            match record.id.as_ref().filter(|id| !is_new && !id.is_empty()) {
-                Some(id) => filter.skip(
-                    "repeated",
-                    unwanted(label, record.line, &format!("trip \"{}\" is repeated", quoted(id))),
-                ),
-                None => {
-                    twins += u64::from(!is_new);
+            match repeat {
+                Some(Repeat::Refund) => {
+                    filter.skip(
+                        "refund",
+                        unwanted(label, record.line, "it repeats a trip with a negative sum"),
+                    );
+                }
+                Some(Repeat::SameId) => {
+                    let why = format!("trip \"{}\" is repeated", quoted(&record.id.unwrap_or_default()));
+                    filter.skip("repeated", unwanted(label, record.line, &why));
+                }
+                Some(Repeat::WithoutId) | None => {
+                    twin_lines.extend(repeat.map(|_| record.line));
                     records.push(record);
                 }
             }
         }
-        if twins > 0 {
-            warnings.push(format!("warning: {file}: trips with the time and places of another, which run because they have no id: {twins}"));
+        if let Some(line) = twin_lines.first().filter(|_| !runs_twins) {
+            let what = format!(
+                "rows without an id repeat the time and places of another: {}, the first in line {line}",
+                twin_lines.len()
+            );
+            if twin_lines.len() * ROWS_PER_TWIN_MIN > records.len() {
+                let keep = flag("request_id", "");
+                return Err(refuse(format!(
+                    "{what}. Delete the copies, or add {keep} if each row is a trip"
+                )));
+            }
+            warnings.push(format!("warning: {file}: {what}; each runs as a trip"));
         }
-        records
+        Ok((self.sources, records))
     }
 }
 

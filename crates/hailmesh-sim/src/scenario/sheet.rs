@@ -441,6 +441,13 @@ impl Row<'_> {
         self.wanted.iter().find(|found| found.name == column)
     }
 
+    /// The cells that belong to no wanted column, each after its index.
+    pub(super) fn unused_cells(&self) -> impl Iterator<Item = (usize, &str)> {
+        let unused =
+            (0..self.fields.fields).filter(|index| self.wanted.iter().all(|found| found.index != *index));
+        unused.map(|index| (index, self.fields.field(index)))
+    }
+
     /// Whether the file has a column.
     pub(crate) fn has(&self, column: &str) -> bool {
         self.found(column).is_some()
@@ -486,7 +493,10 @@ impl Row<'_> {
     fn mark(&self) -> Option<DecimalMark> {
         let mut marks =
             self.wanted.iter().filter_map(|found| DecimalMark::of(self.fields.field(found.index)));
-        marks.next().filter(|first| marks.all(|mark| mark == *first))
+        // A latitude has no thousands, so its mark is certain.
+        let of_latitude =
+            || DecimalMark::ALL.into_iter().find(|mark| self.text("o_lat").contains(mark.sign()));
+        marks.next().or_else(of_latitude).filter(|first| marks.all(|mark| mark == *first))
     }
 
     /// A number of people.

@@ -19,6 +19,24 @@ pub struct Table<'a> {
     pub(super) text: Box<dyn Read + 'a>,
 }
 
+/// Why a table is not read.
+pub(super) enum TableError {
+    /// It is about something else, so the other sheets of its workbook can be read without it.
+    Unrelated(ScenarioError),
+    /// It has a fault, and the workbook would be incomplete without it.
+    Faulty(ScenarioError),
+}
+
+impl From<ScenarioError> for TableError {
+    fn from(error: ScenarioError) -> Self {
+        if matches!(error, ScenarioError::Empty { .. }) {
+            Self::Unrelated(error)
+        } else {
+            Self::Faulty(error)
+        }
+    }
+}
+
 impl<'a> Table<'a> {
     /// A sheet of a workbook, whose text has `size` bytes.
     pub fn sheet(name: String, is_hidden: bool, size: u64, text: impl Read + 'a) -> Self {
@@ -69,16 +87,17 @@ impl<'a> TableFile<'a> {
             .text
     }
 
-    /// Reads the chosen sheets. Without a choice, it reads all tables that `read` takes, and warns of each other one.
+    /// Reads the chosen sheets. Without a choice, it reads all tables that are not unrelated, and warns of the others.
     pub(super) fn read_each(
         mut self,
         chosen: &[String],
         warnings: &mut Vec<String>,
-        mut read: impl FnMut(&str, Table<'a>) -> Result<(), ScenarioError>,
+        mut read: impl FnMut(&str, Table<'a>) -> Result<(), TableError>,
     ) -> Result<(), ScenarioError> {
         if !chosen.is_empty() {
             self.keep_only(chosen)?;
-            return self.tables.into_iter().try_for_each(|table| read(&table.label(&self.name), table));
+            let read = self.tables.into_iter().try_for_each(|table| read(&table.label(&self.name), table));
+            return read.map_err(|(TableError::Unrelated(error) | TableError::Faulty(error))| error);
         }
         self.tables.sort_by_key(|table| table.objection().is_some());
         let mut is_any_read = false;
@@ -88,11 +107,15 @@ impl<'a> TableFile<'a> {
             let size = table.size;
             if let Some(why) = table.objection().filter(|_| is_any_read) {
                 warnings.push(format!("warning: {label} is not read, because {why}; --sheet chooses sheets"));
-            } else if let Err(error) = read(&label, table) {
-                warnings.push(format!("warning: {label} is not read: {}", reason(&label, &error)));
-                errors.push((size, error));
-            } else {
-                is_any_read = true;
+                continue;
+            }
+            match read(&label, table) {
+                Ok(()) => is_any_read = true,
+                Err(TableError::Faulty(error)) => return Err(error),
+                Err(TableError::Unrelated(error)) => {
+                    warnings.push(format!("warning: {label} is not read: {}", reason(&label, &error)));
+                    errors.push((size, error));
+                }
             }
         }
         match errors.into_iter().max_by_key(|(size, _)| *size) {

@@ -2,9 +2,10 @@
 
 use jiff::tz::TimeZone;
 
-use super::columns::{BOOKED_FOR, DROPPED, DURATION, PICKED_UP, TIME, both_readings};
+use super::columns::{BOOKED_FOR, DROPPED, DURATION, PICKED_UP, TIME};
+use super::doubts::{Doubts, flag};
 use super::durations::WrittenDuration;
-use super::evidence::{Evidence, mostly, seconds_of};
+use super::evidence::{Evidence, ROUNDING_S, mostly, seconds_of};
 use super::field::Field;
 use super::names::{Known, Word, whole_words};
 use super::sheet::name;
@@ -24,25 +25,6 @@ const EARLY_DRIVES_DIVISOR: usize = 5;
 const BOOKING_STEP_S: f64 = 300.0;
 /// Two records of one driving time differ by less, seconds.
 const SAME_DURATION_S: f64 = 120.0;
-
-/// What the user should check, each with the flag that decides it.
-#[derive(Default)]
-pub(super) struct Doubts {
-    pub(super) texts: Vec<String>,
-    /// Whether a column that is named as a recorded time is not read as one.
-    pub(super) is_time_rejected: bool,
-}
-
-impl Doubts {
-    pub(super) fn add(&mut self, text: String) {
-        self.texts.push(text);
-    }
-}
-
-/// The flag that gives a column a role, as a shell reads it.
-pub(super) fn flag(role: &str, column: &str) -> String {
-    format!("--column '{role}={}'", quoted(column).replace('\'', r"'\''"))
-}
 
 /// The fields of a header, with the straight line of each row.
 pub(super) struct Timeline<'t, 'a> {
@@ -168,13 +150,14 @@ impl<'t, 'a> Timeline<'t, 'a> {
                 continue;
             }
             if !is_among_clocks {
-                self.doubts.add(format!(
-                    "\"{}\" is read as a time of day; if it is how long a trip took, add {}",
+                let question = format!(
+                    "\"{}\" may be when a trip began or how long it took: choose with {} or {}",
                     quoted(field.text),
+                    flag(TIME, field.text),
                     flag(DURATION, field.text)
-                ));
+                );
+                self.doubts.ask(TIME, question);
             }
-            self.doubts.is_time_rejected = true;
             self.fields[index].reread(Some(Word::Origin), Word::Time);
         }
     }
@@ -198,7 +181,9 @@ impl<'t, 'a> Timeline<'t, 'a> {
         }
     }
 
+    /// A recorded time that no drive can have is not read. The user decides on it, unless the file has another.
     fn exclude_impossible_times(&mut self) {
+        let mut excluded = Vec::new();
         for role in [DROPPED, DURATION] {
             for index in self.open(|field| field.meaning() == Some(role)) {
                 let field = &self.fields[index];
@@ -213,12 +198,15 @@ impl<'t, 'a> Timeline<'t, 'a> {
                     _ => false,
                 };
                 if is_impossible {
-                    self.reject(
-                        index,
-                        role,
-                        "most trips would end before they begin, or have no car's speed",
-                    );
+                    self.fields[index].is_excluded = true;
+                    excluded.push((role, self.fields[index].text));
                 }
+            }
+        }
+        if self.holder(DROPPED).is_none() && self.holder(DURATION).is_none() {
+            for (role, column) in excluded {
+                let doubt = "would make most trips end before they begin, or have no car's speed";
+                self.doubts.ask_whether(role, column, doubt);
             }
         }
     }
@@ -233,40 +221,51 @@ impl<'t, 'a> Timeline<'t, 'a> {
             || early * EARLY_DRIVES_DIVISOR < drives_s.len() && self.judge(&drives_s) >= Evidence::Possible
     }
 
-    fn reject(&mut self, index: usize, role: &str, why: &str) {
-        let field = &mut self.fields[index];
-        field.is_excluded = true;
-        self.doubts.is_time_rejected = true;
-        let flag = flag(role, field.text);
-        self.doubts
-            .add(format!("\"{}\" is not read as {role}, because {why}; {flag} reads it", quoted(field.text)));
-    }
-
     /// Fares grow with distances too, so a plain number needs a word for time in its name, and none for money.
     fn find_unnamed_duration(&mut self) {
         if self.choice(DURATION).is_some() || self.holder(DURATION).is_some() {
             return;
         }
-        let is_candidate = |field: &Field<'a>| {
-            let has_units =
-                field.mostly(|cell| matches!(WrittenDuration::read(cell), Some(WrittenDuration::Exact(_))));
-            let says_time = field.name.has(Word::Time) || field.name.has(Word::Duration);
+        let is_unknown = |field: &Field<'a>| {
             let is_unknown =
                 field.name.known == Known::Partly || field.meaning().is_none() && field.kind == Kind::Number;
-            field.name.known != Known::Exact
-                && !field.name.is_other_quantity
-                && is_unknown
-                && (has_units || says_time || field.kind == Kind::TimeOfDay)
+            is_unknown && field.name.known != Known::Exact && !field.name.is_other_quantity
         };
-        let mut candidates = self.open(is_candidate);
-        candidates.retain(|index| self.judge(&self.seconds(&self.fields[*index])) == Evidence::Confirmed);
-        for (rank, index) in candidates.into_iter().enumerate() {
-            if rank == 0 && self.holder(DROPPED).is_none() {
-                self.adopt(index, DURATION, (None, Word::Duration));
-            } else {
-                self.fields[index].is_excluded = true;
+        for index in self.open(is_unknown) {
+            let field = &self.fields[index];
+            let is_candidate = field.name.has(Word::Time)
+                || field.name.has(Word::Duration)
+                || field.kind == Kind::TimeOfDay
+                || field
+                    .mostly(|cell| matches!(WrittenDuration::read(cell), Some(WrittenDuration::Exact(_))));
+            if !is_candidate && !field.speaks_of_time() {
+                continue;
             }
+            let evidence = self.judge(&self.seconds(field));
+            let is_confirmed = evidence == Evidence::Confirmed;
+            let is_only = self.holder(DROPPED).is_none() && self.holder(DURATION).is_none();
+            if is_confirmed && is_only && is_candidate {
+                self.adopt(index, DURATION, (None, Word::Duration));
+                continue;
+            }
+            if is_confirmed && is_only {
+                self.doubts.ask_whether(DURATION, field.text, "looks like a driving time");
+            } else if evidence >= Evidence::Possible && self.contradicts_drives(field) {
+                self.doubts.ask_whether(
+                    DURATION,
+                    field.text,
+                    "looks like a driving time, and contradicts the other times",
+                );
+            }
+            self.fields[index].is_excluded = is_confirmed;
         }
+    }
+
+    /// Whether a field's durations differ from the driving times that count, which may include a wait.
+    fn contradicts_drives(&self, field: &Field<'a>) -> bool {
+        let span = || Some(self.start()?.differences_to(self.holder(DROPPED)?));
+        let counted_s = self.holder(DURATION).map(|duration| self.seconds(duration)).or_else(span);
+        mostly(&gaps_s(&counted_s.unwrap_or_default(), &self.seconds(field)), |gap_s| gap_s > ROUNDING_S)
     }
 
     /// The drive is the shortest span between two times that grows with the distance. A delay grows with it too, so the
@@ -297,7 +296,7 @@ impl<'t, 'a> Timeline<'t, 'a> {
         let later_end = drives.iter().filter(|(_, start, _)| *start == first_end).min().map(|(.., end)| *end);
         let end = later_end.unwrap_or(first_end);
         if end != first_end {
-            self.doubts.add(both_readings(DROPPED, &self.fields[end], &self.fields[first_end]));
+            self.doubts.ask_which(DROPPED, self.fields[end].text, self.fields[first_end].text);
         }
         for (index, role, subject) in [(start, PICKED_UP, Word::Origin), (end, DROPPED, Word::Destination)] {
             if self.open(is_unknown).contains(&index) {
@@ -321,7 +320,7 @@ impl<'t, 'a> Timeline<'t, 'a> {
     fn adopt(&mut self, index: usize, role: &str, (subject, what): (Option<Word>, Word)) {
         let field = &mut self.fields[index];
         field.reread(subject, what);
-        self.doubts.add(format!(
+        self.doubts.warn(format!(
             "\"{}\" is read as {role} for its values alone; {} turns that off",
             quoted(field.text),
             flag(role, "")
@@ -337,24 +336,18 @@ impl<'t, 'a> Timeline<'t, 'a> {
         };
         let spans_s = start.spans_to(end);
         let durations_s = self.seconds(duration);
-        let gaps_s: Vec<_> =
-            spans_s.iter().zip(&durations_s).map(|(span, own)| Some((*span)? - (*own)?)).collect();
         let is_rounded = mostly(&end.moments, |moment| moment.is_multiple_of(BOOKING_STEP_S));
         if is_rounded
             || self.choice(DURATION).is_some()
-            || !mostly(&gaps_s, |gap_s| gap_s.abs() > SAME_DURATION_S)
+            || !mostly(&gaps_s(&spans_s, &durations_s), |gap_s| gap_s > SAME_DURATION_S)
         {
             return;
         }
-        let arrival = quoted(end.text);
         if self.judge(&spans_s) > self.judge(&durations_s) {
-            self.reject(duration.index, DURATION, &format!("\"{arrival}\" suits the distances better"));
+            self.fields[duration.index].is_excluded = true;
         } else {
-            self.doubts.add(format!(
-                "\"{}\" and \"{arrival}\" give different driving times, and the first counts; {} chooses the second",
-                quoted(duration.text),
-                flag(DURATION, "")
-            ));
+            let doubt = format!("gives other driving times than \"{}\"", quoted(end.text));
+            self.doubts.ask_whether(DURATION, duration.text, &doubt);
         }
     }
 
@@ -363,9 +356,15 @@ impl<'t, 'a> Timeline<'t, 'a> {
         for index in self.open(|field| field.subject == Some(Word::Request) && field.is_clock()) {
             let order = &self.fields[index];
             if mostly(&order.spans_to(pickup), |seconds| seconds < -SAME_DURATION_S) {
-                let why = format!("most of its times follow \"{}\"", quoted(pickup.text));
-                return self.reject(index, TIME, &why);
+                self.doubts.ask_which(TIME, order.text, pickup.text);
+                self.fields[index].is_excluded = true;
+                return;
             }
         }
     }
+}
+
+/// For each row, how far two of its driving times differ.
+fn gaps_s(left_s: &[Option<f64>], right_s: &[Option<f64>]) -> Vec<Option<f64>> {
+    left_s.iter().zip(right_s).map(|(left, right)| Some(((*left)? - (*right)?).abs())).collect()
 }

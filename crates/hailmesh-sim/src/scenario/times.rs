@@ -42,6 +42,8 @@ impl TimeCell {
 pub(super) struct Notation {
     /// None if most times are no plain numbers.
     pub(super) unit: Option<TimeUnit>,
+    /// The largest of the plain numbers, or 0.
+    pub(super) largest: f64,
     is_compact: bool,
     /// Whether numbers count from the midnight of the date beside them.
     is_within_days: bool,
@@ -59,7 +61,8 @@ impl Notation {
         let times: Vec<RowTime> = numbers.iter().map(|(number, _)| RowTime::Number(*number)).collect();
         let are_small =
             unit != Some(TimeUnit::Seconds) || numbers.iter().all(|(number, _)| *number <= 86_400.0);
-        Self { unit, is_compact, is_within_days: are_small && !is_serial(&times) }
+        let largest = numbers.iter().map(|(number, _)| *number).fold(0.0, f64::max);
+        Self { unit, largest, is_compact, is_within_days: are_small && !is_serial(&times) }
     }
 
     /// The time of a cell. One without a date of its own lies on `day`.
@@ -126,7 +129,7 @@ pub(super) struct Clock {
     /// Whether numbers are a spreadsheet's days.
     is_serial: bool,
     /// Whether a spreadsheet has exchanged day and month where it could, and left the other dates as text.
-    is_exchanged: bool,
+    pub(super) is_exchanged: bool,
     /// The zone on whose clocks times with an offset are shown.
     pub(super) zone: Option<TimeZone>,
 }
@@ -157,18 +160,14 @@ impl Clock {
         Some(all().max()? - all().min()?)
     }
 
-    /// What a spreadsheet has done, or may have done, to these dates.
-    pub(super) fn damage(&self, times: &[RowTime]) -> Option<&'static str> {
-        if self.is_exchanged {
-            return Some(
-                "a spreadsheet has exchanged day and month up to the 12th of a month; this is undone",
-            );
-        }
+    /// Whether these dates have one day in several months, as those of one month do once day and month are exchanged.
+    pub(super) fn seems_exchanged(&self, times: &[RowTime]) -> bool {
         let mut dates = times.iter().filter_map(|time| time.written()?.local(self.order));
-        let first = dates.next().filter(|first| first.day() <= 12)?;
-        (dates.clone().all(|date| date.day() == first.day())
-            && dates.any(|date| date.month() != first.month()))
-        .then_some("all trips have the same day in different months: day and month may be exchanged")
+        dates.next().is_some_and(|first| {
+            first.day() <= 12
+                && dates.clone().all(|date| date.day() == first.day())
+                && dates.any(|date| date.month() != first.month())
+        })
     }
 
     pub(super) fn has_offsets(&self) -> bool {
@@ -227,12 +226,6 @@ impl Clock {
 
     pub(super) fn has_dates(&self) -> bool {
         self.form != Form::Number || self.is_serial
-    }
-
-    /// The clock whose order of day and month brings these times closest together.
-    pub(super) fn closest(times: &[RowTime]) -> Option<Self> {
-        let clocks = [DateOrder::DayFirst, DateOrder::MonthFirst].map(|order| Self::of(times, Some(order)));
-        clocks.into_iter().flatten().min_by_key(|clock| clock.span_ms(times))
     }
 }
 

@@ -8,13 +8,13 @@ use jiff::tz::{Offset, TimeZone};
 use super::calls::CALL_LEAD_MAX_MS;
 use super::columns::{self, BOOKED_FOR, DATE, DROPPED, DURATION, TIME};
 use super::dates::{DateOrder, Days, Written};
+use super::doubts::flag;
 use super::left_out::RowFilter;
 use super::period::{Instant, Period};
 use super::places::{Geocoder, Places};
 use super::records::{Record, Records, Source, Timing};
 use super::sheet::{FoundColumn, Sheet, name};
-use super::tables::TableFile;
-use super::timeline::flag;
+use super::tables::{TableError, TableFile};
 use super::times::{Clock, Notation, RowTime};
 use super::units::TimeUnit;
 use super::untimed::{Untimed, rounding_step_s};
@@ -25,6 +25,10 @@ use crate::roads::Roads;
 
 /// Recorded times that are rounded to this step or more tell nothing about trips of under two steps, seconds.
 const COARSE_STEP_MIN_S: u64 = 600;
+/// Requests that are rounded to this step or more show no fleet, seconds.
+const USELESS_STEP_MIN_S: u64 = 1_800;
+/// Numbers up to this one may be the minutes of a day.
+const DAY_MINUTES: f64 = 1_440.0;
 const EXPECTED_TIME: &str = "seconds, a number from 0 to 31536000, or a time such as 2026-03-18 16:00:00";
 
 /// What a user says about a trip file, where the file does not show it.
@@ -48,6 +52,13 @@ pub struct TripFormat {
     pub(super) is_for_map: bool,
 }
 
+impl TripFormat {
+    /// Whether the user has named a column for a role, or has turned it off.
+    fn is_named(&self, role: &str) -> bool {
+        self.columns.iter().any(|(own, _)| own == role)
+    }
+}
+
 /// A trip of a file.
 pub(super) struct Trip {
     pub(super) request: TripRequest,
@@ -65,12 +76,12 @@ pub(super) struct Trips {
     pub(super) trips: Vec<Trip>,
     pub(super) start: Instant,
     pub(super) clock: Clock,
+    /// The rows that are left out, of which the faulty ones come first.
     pub(super) left_out: Vec<LeftOut>,
+    pub(super) unusable_rows: u64,
     /// How the file was read. The first remark is a summary, which [`Trips::say_rows_used`] completes.
     pub(super) remarks: Vec<String>,
     has_sheets: bool,
-    /// Whether a column that is named as a recorded time is not read as one.
-    pub(super) is_time_rejected: bool,
 }
 
 impl Trips {
@@ -106,14 +117,19 @@ pub(super) fn read(
     let name = &tables.name.clone();
     let mut places = Places::new(name, roads);
     let mut warnings = Vec::new();
-    let (sources, records) =
-        read_rows(tables, format, &mut places, geocoder, &mut warnings)?.finish(name, &mut warnings)?;
+    let (sources, records) = read_rows(tables, format, &mut places, geocoder, &mut warnings)?.finish(
+        name,
+        format.is_for_map || format.is_named("request_id"),
+        &mut warnings,
+    )?;
     let needs_date = records.iter().any(|record| !record.time.has_date());
     let mut file = TripFile { name, sources, format, warnings };
     let (clock, timed) = file.read_all_times(records)?;
     let (start, mut trips) = file.within_period(timed, &clock);
     file.check_zone(&trips, &clock);
-    file.check_rounding(&mut trips);
+    file.check_rounded_requests(&trips)?;
+    file.check_rounded_drives(&mut trips);
+    let unusable_rows = file.sources.iter().map(|source| source.filter.bad_rows()).sum();
     let left_out = RowFilter::finish_all(
         file.sources.iter_mut().map(|source| std::mem::take(&mut source.filter)).collect(),
     )?;
@@ -129,7 +145,7 @@ pub(super) fn read(
         let used: Vec<&FoundColumn> = source.columns.iter().filter(is_used).collect();
         remarks.push(understood::how_read(name, &used, &clock, (!format.is_for_map).then_some(start)));
         file.warnings
-            .extend(source.times.doubts.texts.iter().map(|doubt| format!("warning: {name}: {doubt}")));
+            .extend(source.times.doubts.warnings.iter().map(|doubt| format!("warning: {name}: {doubt}")));
         file.warnings.extend(field::unused_remark(name, &source.notable, &used));
     }
     remarks.extend(understood::example(&trips, &clock, &file.sources));
@@ -140,8 +156,7 @@ pub(super) fn read(
     let mut said = BTreeSet::new();
     remarks.retain(|remark| said.insert(remark.clone()));
     let has_sheets = file.sources.iter().any(|source| source.sheet.is_some());
-    let is_time_rejected = file.sources.iter().any(|source| source.times.doubts.is_time_rejected);
-    Ok(Trips { trips, start, clock, left_out, remarks, has_sheets, is_time_rejected })
+    Ok(Trips { trips, start, clock, left_out, unusable_rows, remarks, has_sheets })
 }
 
 fn read_rows(
@@ -156,13 +171,16 @@ fn read_rows(
     tables.read_each(&format.sheets, warnings, |label, table| {
         let sheet_name = table.sheet.clone();
         let times = Cell::default();
+        let suggests_trips = Cell::new(false);
         let find = |header: &[&str], sample: &[Vec<String>]| {
+            suggests_trips.update(|earlier| earlier || columns::suggests_trips(header, sample));
             let (found, reading) =
                 columns::find(label, header, sample, &format.columns, format.time_zone.as_ref())?;
             times.set(reading);
             Ok(found)
         };
-        let mut sheet = Sheet::open_with(label, table, TABLE_LIMIT, EXPECTED, &find)?;
+        let mut sheet = Sheet::open_with(label, table, TABLE_LIMIT, EXPECTED, &find)
+            .map_err(|error| if suggests_trips.get() { error.into() } else { TableError::Unrelated(error) })?;
         let source = Source {
             label: label.to_owned(),
             day: sheet_name.as_deref().and_then(Written::read_day),
@@ -172,7 +190,14 @@ fn read_rows(
             notable: sheet.survey(field::notable),
             filter: RowFilter::default(),
         };
-        records.add(source, &mut sheet, places, geocoder)
+        let lacks_zone = source.times.has_two_clocks && format.time_zone.is_none();
+        let question = lacks_zone
+            .then_some("some times are local and others in UTC: name the town's zone, as in --time-zone Europe/Lisbon")
+            .or(source.times.doubts.open_question(&format.columns));
+        if let Some(question) = question {
+            return Err(ScenarioError::Unreadable { file: label.to_owned(), reason: question.to_owned() }.into());
+        }
+        Ok(records.add(source, &mut sheet, places, geocoder)?)
     })?;
     Ok(records)
 }
@@ -193,6 +218,10 @@ impl TimeLayout {
 impl TripFile<'_> {
     fn warn(&mut self, what: &str) {
         self.warnings.push(format!("warning: {}: {what}", self.name));
+    }
+
+    fn refuse_file(&self, reason: impl Into<String>) -> ScenarioError {
+        ScenarioError::Unreadable { file: self.name.to_owned(), reason: reason.into() }
     }
 
     /// Counts a row as bad, because its time is not as expected.
@@ -227,8 +256,12 @@ impl TripFile<'_> {
         let mut all = Vec::new();
         for (layout, records) in groups {
             let (own_clock, timed) = self.read_times(layout, records)?;
-            if self.sources.len() > 1 && !own_clock.has_dates() {
-                self.warn("sheets without dates count as one day; name each sheet by its date, or choose one with --sheet");
+            let may_mix_days =
+                self.sources.len() > 1 && self.format.sheets.is_empty() && !self.format.is_for_map;
+            if may_mix_days && !timed.is_empty() && !own_clock.has_dates() {
+                return Err(self.refuse_file(
+                    "its sheets have no dates: name each sheet by its date, or choose the sheets of one day with --sheet",
+                ));
             }
             clock = own_clock;
             all.extend(timed);
@@ -249,6 +282,14 @@ impl TripFile<'_> {
             self.format.time_unit.or(name(&layout.column).ends_with("_s").then_some(TimeUnit::Seconds));
         let cells: Vec<_> = records.iter().map(|record| &record.time).collect();
         let notation = Notation::of(&cells, unit, layout.is_dated);
+        let may_be_minutes =
+            notation.unit == Some(TimeUnit::Seconds) && (1.0..=DAY_MINUTES).contains(&notation.largest);
+        if unit.is_none() && may_be_minutes {
+            return Err(self.refuse_file(format!(
+                "the numbers of \"{}\" may be seconds or minutes: add --time-unit seconds or --time-unit minutes",
+                layout.column
+            )));
+        }
         let mut readable = Vec::new();
         for record in records {
             match notation.read(&record.time, record.day) {
@@ -302,21 +343,26 @@ impl TripFile<'_> {
     }
 
     fn clock(&mut self, rows: &[(Record, RowTime)]) -> Result<Clock, ScenarioError> {
-        const AMBIGUOUS: &str = "no date shows whether the day or the month comes first";
         let times: Vec<RowTime> = rows
             .iter()
             .map(|(record, time)| self.sources[record.source].times.labelled(TIME, *time))
             .collect();
-        let mut clock = Clock::of(&times, self.format.date_order).or_else(|index| {
-            let (record, _) = &rows[index];
-            // A date in a column of its own, and a further sheet, are guesses of ours, for which no file is refused.
-            let closest =
-                Clock::closest(&times).filter(|_| !record.time.has_date() || self.sources.len() > 1);
-            self.warn(&format!("{AMBIGUOUS}; --date-order says it"));
-            closest.ok_or_else(|| self.refuse(record, &format!("YYYY-MM-DD, because {AMBIGUOUS}")))
+        let mut clock = Clock::of(&times, self.format.date_order).map_err(|index| {
+            self.refuse_file(format!(
+                "line {}: no date shows whether the day or the month comes first: add --date-order day-first or \
+                 --date-order month-first, or write YYYY-MM-DD",
+                rows[index].0.line
+            ))
         })?;
         clock.zone.clone_from(&self.format.time_zone);
-        clock.damage(&times).into_iter().for_each(|what| self.warn(what));
+        if clock.is_exchanged {
+            self.warn("a spreadsheet has exchanged day and month up to the 12th of a month; this is undone");
+        } else if self.format.date_order.is_none() && clock.seems_exchanged(&times) {
+            return Err(self.refuse_file(
+                "all trips have the same day in different months, as if a spreadsheet had exchanged day and month. \
+                 Export the dates again, or add --date-order month-first if they are right",
+            ));
+        }
         Ok(clock)
     }
 
@@ -331,15 +377,27 @@ impl TripFile<'_> {
         Some(())
     }
 
-    /// Warns of rounded times, and sets recorded times aside that are too coarse.
-    fn check_rounding(&mut self, trips: &mut [Trip]) {
+    /// Trips that seem to begin together need more cars. So it warns of rounded requests, and refuses coarse ones.
+    fn check_rounded_requests(&mut self, trips: &[Trip]) -> Result<(), ScenarioError> {
         let street = trips.iter().filter(|trip| trip.timing.notice_ms == 0 && !self.format.is_for_map);
-        if let Some(step_s) = rounding_step_s(street.map(|trip| trip.request.t_ms).collect()) {
-            self.warn(&format!(
-                "the times are rounded to {} minutes; trips that seem to begin together need more cars",
-                step_s / 60
-            ));
+        let times_ms: Vec<u64> = street.map(|trip| trip.request.t_ms).collect();
+        let coincide = 2 * times_ms.chunk_by(u64::eq).count() <= times_ms.len();
+        let Some(step_s) = rounding_step_s(times_ms) else { return Ok(()) };
+        let what = format!(
+            "the times are rounded to {} minutes, and trips that seem to begin together need more cars",
+            step_s / 60
+        );
+        if step_s >= USELESS_STEP_MIN_S && coincide {
+            let booked = flag(BOOKED_FOR, &TimeLayout::of(&self.sources[0]).column);
+            return Err(self
+                .refuse_file(format!("{what}. Export exact times, or add {booked} if these are bookings")));
         }
+        self.warn(&what);
+        Ok(())
+    }
+
+    /// Warns of rounded recorded times, and sets those aside that are too coarse.
+    fn check_rounded_drives(&mut self, trips: &mut [Trip]) {
         // A trip within one step has no time, and seems too fast.
         let recorded_ms = |trip: &Trip| {
             trip.timing.took_ms.ok().or((trip.timing.took_ms == Err(Untimed::TooFast)).then_some(0))

@@ -108,7 +108,7 @@ pub(crate) struct TimesArgs {
     /// Drop the fit of the earlier map, which an import without --trips keeps.
     #[arg(long, env = "HAILMESH_MAP_PLAIN", conflicts_with = "trips")]
     pub(crate) plain: bool,
-    /// The town's time zone, such as Europe/Lisbon. Default: that of this machine if it fits the town.
+    /// The town's time zone, such as Europe/Lisbon. Default: that of this machine, if it fits the town and is not UTC.
     #[arg(long, value_name = "ZONE", env = "HAILMESH_MAP_TIME_ZONE", value_parser = super::sim_trips::time_zone, requires = "trips")]
     pub(crate) time_zone: Option<TimeZone>,
     /// The town's days off, such as fri or fri,sat. Default: Saturday and Sunday unless the trips clearly show others.

@@ -318,7 +318,7 @@ pub enum ImportFormat {
         /// Folder of the scenario.
         #[arg(long, value_name = "DIR", env = "HAILMESH_SIM_OUT")]
         out: PathBuf,
-        /// Only roads in this rectangle: its corners in degrees.
+        /// Only roads in this rectangle: its corners in degrees. It cannot cross the 180th meridian.
         #[arg(long, value_name = "SOUTH,WEST,NORTH,EAST", env = "HAILMESH_SIM_AREA", allow_hyphen_values = true, value_parser = area)]
         area: Option<Area>,
     },
@@ -331,14 +331,14 @@ pub enum ImportFormat {
         #[arg(long, value_name = "DIR", env = "HAILMESH_SIM_OUT")]
         out: PathBuf,
         /// Start time, in the time zone of the records, such as '2013-11-18 16:00'. Default:
-        /// the full hour of the earliest trip.
+        /// the full hour of the earliest trip, if the window then holds at least half of the trips.
         #[arg(long, value_name = "TIME", env = "HAILMESH_SIM_FROM")]
         from: Option<String>,
         /// Number of hours, 1 to 168.
         #[arg(long, value_name = "N", env = "HAILMESH_SIM_HOURS", default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..=168))]
         hours: u32,
-        /// Only trips in this rectangle. Default: the rectangle of the folder's roads,
-        /// if there are any.
+        /// Only trips in this rectangle, which cannot cross the 180th meridian. Default: the rectangle of the
+        /// folder's roads, if there are any.
         #[arg(long, value_name = "SOUTH,WEST,NORTH,EAST", env = "HAILMESH_SIM_AREA", allow_hyphen_values = true, value_parser = area)]
         area: Option<Area>,
         /// Seed of the order of the cars.
@@ -409,7 +409,10 @@ fn area(text: &str) -> Result<Area, String> {
         text.split(',').map(|part| part.trim().parse().map_err(|_| bad())).collect::<Result<_, _>>()?;
     let &[south, west, north, east] = degrees.as_slice() else { return Err(bad()) };
     if !(south < north && west < east) {
-        return Err(format!("{}, south below north and west below east", bad()));
+        return Err(format!(
+            "{}, south below north and west below east; an area cannot cross the 180th meridian",
+            bad()
+        ));
     }
     let corner = |lat, lon| GeoPoint::from_degrees(lat, lon).map_err(|error| error.to_string());
     Ok(Area { south_west: corner(south, west)?, north_east: corner(north, east)? })

@@ -131,7 +131,6 @@ pub(super) async fn map(
     let draft = hailmesh_region::Draft::read(extract, &speeds, rights).map_err(failed)?;
     let times = super::sim::times_for(&draft, &target, times, out).await?;
     let made = draft.write(times, &target).await.map_err(failed)?;
-    crate::map::warn_if_incomplete(extract);
     out.remark(match made.roads_m {
         Ok(metres) => format!("fares and times follow {:.0} km of roads", metres / 1_000.0),
         Err(why) => format!("fares and times follow the straight line: {why}"),

@@ -13,7 +13,8 @@ mod tiles;
 mod town;
 mod write;
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
+use std::{fs, io};
 
 use hailmesh_roads::{NetworkError, Rights, Speeds};
 
@@ -21,7 +22,7 @@ pub use self::draft::{Draft, EarlierFit};
 use crate::{About, RegionError};
 
 /// Makes a map of an extract, in place of an earlier one. The times that were fitted to recorded trips stay, if the
-/// town is the same and neither map has speeds.
+/// town is the same and neither map has speeds. Otherwise the fitted map is first copied to `FILE.before`.
 ///
 /// # Errors
 /// When the extract cannot be read or is beyond a limit, or the map cannot be written. An earlier map stays
@@ -67,7 +68,9 @@ pub async fn import_with_rights(
     let times = match draft.earlier_fit(map).await {
         Some(EarlierFit::Suited(times)) => Some(times),
         Some(EarlierFit::Unsuited) => {
+            let copy = save_aside(map)?;
             tracing::warn!(
+                earlier = %copy.display(),
                 "the new map is plain: the earlier one's fitted times are for other roads or speeds"
             );
             None
@@ -75,4 +78,15 @@ pub async fn import_with_rights(
         None => None,
     };
     draft.write(times, map).await
+}
+
+/// Copies a map to `FILE.before`, or else to the first free one of `FILE.before-2` and so on.
+fn save_aside(map: &Path) -> io::Result<PathBuf> {
+    let mut copy = map.with_added_extension("before");
+    let mut number = 1;
+    while copy.symlink_metadata().is_ok() {
+        number += 1;
+        copy = map.with_added_extension(format!("before-{number}"));
+    }
+    fs::copy(map, &copy).map(|_| copy)
 }

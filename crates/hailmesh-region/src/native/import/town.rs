@@ -60,6 +60,9 @@ struct TownBuilder {
     shores: Vec<Vec<i64>>,
     /// Whether a road leaps too far to be drawn.
     has_leaps: bool,
+    /// The points that roads name, and those of them that the extract has.
+    road_points: usize,
+    known_road_points: usize,
 }
 
 /// Where an extract is.
@@ -167,6 +170,8 @@ impl Town {
             outlines: BTreeMap::new(),
             shores: Vec::new(),
             has_leaps: false,
+            road_points: 0,
+            known_road_points: 0,
         };
         if is_mixed {
             extract.pass(&mut |element, _| match element {
@@ -183,6 +188,9 @@ impl Town {
             }
             Element::Relation { ways, tags } => reading.relation(ways, points, tags),
         })?;
+        if 2 * reading.known_road_points < reading.road_points {
+            return Err(PbfError::MissingPoints.into());
+        }
         if reading.town.tiles.0.is_empty() {
             let what = format!(
                 "it has no streets: the points of its roads are farther apart than the limit of {SEGMENT_DEGREES_MAX} degrees"
@@ -289,6 +297,10 @@ impl TownBuilder {
             self.shores.push(refs.to_vec());
         }
         let line = self.line(refs);
+        if tag(tags, "highway").is_some() {
+            self.road_points += refs.len();
+            self.known_road_points += line.len();
+        }
         let Some(middle) = line.get(line.len() / 2).copied() else { return Ok(()) };
         let spots = || line.iter().copied().map(MapPoint::of).collect::<Vec<_>>();
         let is_closed = refs.len() > 3 && refs.first() == refs.last();

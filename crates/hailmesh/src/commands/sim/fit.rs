@@ -52,7 +52,7 @@ fn fit(plain: Region, file: &Path, args: TimesArgs, out: Output) -> Result<Optio
     let TimesArgs { time_zone, days_off, sheet, column, date_order, time_unit, .. } = args;
     let named = |zone: &TimeZone| ZoneOrigin::Named(zones::name(zone, Timestamp::now()));
     let zone_origin = time_zone.as_ref().map_or(ZoneOrigin::Guessed, named);
-    let zone = time_zone.unwrap_or_else(|| guessed_zone(plain.about().middle(), out));
+    let zone = time_zone.map_or_else(|| zone_of_machine(plain.about().middle(), out), Ok)?;
     let flags = TripArgs {
         sheet,
         column,
@@ -73,38 +73,41 @@ fn fit(plain: Region, file: &Path, args: TimesArgs, out: Output) -> Result<Optio
         say(format!("warning: there is no fit: fewer than {TRIPS_MIN} trips have a route and a likely time"));
         return Ok(None);
     };
-    report(fit, &fitted, out)?;
     match (fit.model.as_ref().map(TimeModel::days_off), fitted.other_days_off) {
-        (Some(Some(used)), Some(other)) => say(format!(
-            "warning: the trips contradict a week with {} off, so quotes on some days may be far off; if the town has \
-             {} off, add --days-off {}",
-            names(used).join(" and "),
-            names(other).join(" and "),
-            names(other).join(",").to_lowercase()
-        )),
+        (Some(Some(used)), Some(other)) => {
+            let what = format!("the trips contradict a week with {} off", names(used).join(" and "));
+            let [used, other] = [used, other].map(|days| names(days).join(",").to_lowercase());
+            if days_off.is_none() {
+                return Err(Failure::usage(format!(
+                    "{what}: choose with --days-off {other} or --days-off {used}"
+                )));
+            }
+            say(format!("warning: {what}, and suggest --days-off {other}"));
+        }
         (Some(None), _) if days_off.is_some() => {
             say("warning: --days-off has no effect: the trips have no dates")
         }
         _ => {}
     }
+    report(fit, &fitted, out)?;
     Ok(fitted.fit.and_then(|fit| fit.model).map(|model| model.with_zone_origin(zone_origin)))
 }
 
-/// This machine's time zone, unless the town lies elsewhere. Then its longitude decides.
-fn guessed_zone(town: Option<GeoPoint>, out: Output) -> TimeZone {
+/// This machine's time zone, if that can be the town's.
+fn zone_of_machine(town: Option<GeoPoint>, out: Output) -> Result<TimeZone, Failure> {
     let now = Timestamp::now();
-    let own = TimeZone::system();
-    let elsewhere = town.filter(|town| !zones::fits(&own, *town, now));
-    let zone = elsewhere.map_or(own, |town| zones::solar_offset(town).to_time_zone());
-    let guess = format!("the town's time zone is taken to be {}", zones::name(&zone, now));
+    let zone = TimeZone::system();
+    let name = zones::name(&zone, now);
     // Servers run in UTC wherever they are.
-    let has_changes = hailmesh_types::zones::changes(&zone, now).next().is_some();
-    if !has_changes && (elsewhere.is_some() || zone.to_offset(now).is_zero()) {
-        say(format!("warning: {guess}, without summer time; --time-zone names the right one"));
-    } else {
-        out.remark(format!("{guess}; --time-zone names another"));
+    let is_utc = zone.to_offset(now).is_zero() && hailmesh_types::zones::changes(&zone, now).next().is_none();
+    if is_utc || town.is_some_and(|town| !zones::fits(&zone, town, now)) {
+        return Err(Failure::usage(format!(
+            "--trips needs the town's time zone, and this machine's ({name}) does not tell it: name it, as in \
+             --time-zone Europe/Lisbon"
+        )));
     }
-    zone
+    out.remark(format!("the town's time zone is taken to be {name}; --time-zone names another"));
+    Ok(zone)
 }
 
 fn names(days: DaysOff) -> Vec<&'static str> {

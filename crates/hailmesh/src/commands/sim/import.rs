@@ -48,7 +48,6 @@ fn roads(file: &Path, folder: &Path, area: Option<Area>, out: Output) -> Result<
     let limit = if area.is_some() { EXTRACT_WITH_AREA_LIMIT } else { EXTRACT_LIMIT };
     let made = import::roads(&name, open(file, limit)?, area).map_err(bad)?;
     write(folder, [(NODES, &made.nodes), (EDGES, &made.edges)])?;
-    crate::map::warn_if_incomplete(file);
     if made.may_lack_roads {
         out.remark(format!(
             "{name}: nothing follows its roads, as relations do in a whole extract: if it is a download that \
@@ -85,13 +84,13 @@ fn demand(file: &Path, folder: &Path, window: &Window, out: Output) -> Result<()
         say(format!("warning: {warning}"));
     }
     if window.from.is_none() && made.skipped.other_time > made.trips {
-        say(format!(
-            "warning: the window begins with the earliest trip, at {}, and holds only {} of {} trips: choose another \
-             with --from and --hours",
+        return Err(Failure::usage(format!(
+            "{name}: the window from the earliest trip, at {}, holds only {} of {} trips: choose its start with --from, \
+             and its length with --hours",
             made.from,
             made.trips,
             made.trips + made.skipped.other_time
-        ));
+        )));
     }
     write(folder, [(REQUESTS, &made.requests), (VEHICLES, &made.vehicles)])?;
     let skipped = &made.skipped;

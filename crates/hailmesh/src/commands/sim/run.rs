@@ -35,6 +35,9 @@ pub(super) fn run(setup: &Setup, out: Output) -> Result<(Exit, Vec<Figures>), Fa
         check(&args.fleet).map_err(Failure::usage)?;
     }
     let mut bench = Runner::new(setup, out)?;
+    if let Some(level) = setup.service_level() {
+        bench.reading.check_usable(level.share).map_err(super::wanted::bad)?;
+    }
     let mut files = args.out.as_deref().map(Files::create).transpose()?;
     let seeds = unique(&args.seed);
     bench.reading.remarks = unique(&[bench.reading.remarks, crate::output::warnings()].concat());

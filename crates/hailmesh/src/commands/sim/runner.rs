@@ -66,7 +66,7 @@ impl<'a> Runner<'a> {
         };
         let periods = scenario::periods(&args.scenario, setup.options.tariff.currency)?;
         let mut reading = scenario::read(&args.scenario, &wanted, out)?;
-        reading.set_periods(&periods);
+        reading.set_periods(&periods).map_err(bad)?;
         for warning in (hailmesh_types::Periods { list: periods, utc_offsets: Vec::new() }).gap_warnings() {
             scenario::tell(format!("warning: {warning}"), out);
         }

@@ -63,7 +63,6 @@ async fn open_map(path: &Path) -> Result<(Region, Network), String> {
     }
     let draft = Draft::read(path, &Speeds::default(), Rights::default());
     let region = draft.map_err(|error| format!("{}: {error}", path.display()))?.preview();
-    crate::map::warn_if_incomplete(path);
     crate::map::with_roads(region, &path.display()).await
 }
 
@@ -179,9 +178,7 @@ fn read(
 /// A fault of a trip file, with the flag that may help.
 fn explain(error: ScenarioError) -> Failure {
     let text = error.to_string();
-    if text.contains("the day or the month comes first") {
-        bad(error).hint("or add --date-order day-first or --date-order month-first")
-    } else if text.contains("is missing: found") {
+    if text.contains("is missing: found") {
         bad(error)
             .hint("name a column with a flag such as --column t_s=Abfahrt or --column 'o_lat=Start Breite'")
     } else if text.contains("expected a time on the days") {

@@ -203,6 +203,17 @@ fn the_template_is_the_defaults_and_loads() {
 }
 
 #[test]
+fn the_values_in_force_are_shown_without_the_password_of_the_store() {
+    for (url, shown) in
+        [("postgres://u:secret@h/d", "postgres://u:***@h/d"), ("postgres://u:se?cret@h/d", "postgres://…")]
+    {
+        let entries = load("", &[("HAILMESH_STORE__URL", url)], Dict::new()).unwrap().entries();
+        let (_, value, _) = entries.iter().find(|(key, ..)| *key == "store.url").unwrap();
+        assert_eq!(*value, format!("{shown:?}"));
+    }
+}
+
+#[test]
 fn the_tariff_flag_takes_money_as_people_write_it() {
     let read = |text: &str, config: &str| {
         let driver: Dict = [("tariff".to_owned(), Value::from(tariff_overrides(text).unwrap()))].into();

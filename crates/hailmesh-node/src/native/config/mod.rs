@@ -11,6 +11,8 @@ use std::path::Path;
 use figment::error::Kind;
 use figment::value::{Dict, Value};
 use figment::{Figment, Metadata, Provider as _};
+use hailmesh_store::StoreUrl;
+use hailmesh_types::Private;
 
 use crate::settings::{
     AddedSettings, ConfigError, ENV_PREFIX, KEYS, SettingSource, Settings, ValueError, WrittenPeriods,
@@ -62,10 +64,13 @@ impl Loaded {
     }
 
     /// Every key with its value as TOML writes it and its origin, for
-    /// `config show`. Keys without a value say `-`.
+    /// `config show`. Keys without a value say `-`, and the address of the store has no password.
     #[must_use]
     pub fn entries(&self) -> Vec<(&'static str, String, String)> {
         let show = |path: &str| match self.figment.find_value(path) {
+            Ok(Value::String(_, url)) if path == "store.url" && url.starts_with("postgres") => {
+                format!("{:?}", StoreUrl::Postgres(Private(url)).to_string())
+            }
             Ok(value) => shown(&value),
             Err(_) => "-".to_owned(),
         };

@@ -398,12 +398,6 @@ impl Engine {
         match output {
             Output::Publish { topic, bytes } => {
                 match AnyStatement::decode(bytes.to_vec()) {
-                    // It names the addresses of the old key. `follow_key` causes another.
-                    Ok(AnyStatement::DriverOffer(offer))
-                        if self.key_replaced && !offer.body().addrs.is_empty() =>
-                    {
-                        return;
-                    }
                     Ok(AnyStatement::DriverOffer(offer)) => {
                         self.offer_out = offer.body().live.is_some().then(|| Arc::clone(&bytes));
                     }

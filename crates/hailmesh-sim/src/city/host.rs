@@ -637,10 +637,7 @@ impl Host {
                 self.note_bill(total);
                 self.answer_drivers_word(shared, at_ms, ride);
             }
-            Event::KeyReplaced { .. } => {
-                self.learn_identity(at_ms);
-                self.give_address(shared, at_ms);
-            }
+            Event::KeyReplaced { .. } => self.follow_key(shared, at_ms),
             Event::Cloned { .. } => {
                 let text = format!("host {} believes that it was copied", self.id);
                 self.say(at_ms, OutgoingKind::Violation("S6", text));
@@ -692,7 +689,7 @@ impl Host {
         }
     }
 
-    fn learn_identity(&mut self, at_ms: u64) {
+    pub(super) fn learn_identity(&mut self, at_ms: u64) {
         let now = self.clock.reads(at_ms);
         let Some(market) = self.market.as_ref() else { return };
         let peer = market.snapshot(now).peer;

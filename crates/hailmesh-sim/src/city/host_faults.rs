@@ -223,8 +223,13 @@ impl Host {
         self.give_address(shared, at_ms);
     }
 
-    /// Gives the node's present key its address.
-    pub(super) fn give_address(&mut self, shared: &Shared, at_ms: u64) {
+    /// The node has a new key, which needs its address again.
+    pub(super) fn follow_key(&mut self, shared: &Shared, at_ms: u64) {
+        self.learn_identity(at_ms);
+        self.give_address(shared, at_ms);
+    }
+
+    fn give_address(&mut self, shared: &Shared, at_ms: u64) {
         let address = match &self.host_faults {
             Some(host_faults) => Address::new(host_faults.address.to_be_bytes()).ok(),
             // Among attackers it matters who shares an address.

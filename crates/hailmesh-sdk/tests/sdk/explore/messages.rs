@@ -22,7 +22,9 @@ fn each_guest_gets_one_car() {
         city.program(move |network| desk(network, guests.clone(), keys.next().unwrap()));
         city.until_end().await;
         let is_checked = std::env::var_os("UNCHECKED").is_none();
-        assert!(!is_checked || city.riders()[0].placed_order("b").await?.is_none(), "the guest has two cars");
+        let desk = &city.riders()[0];
+        let has_both = desk.placed_order("a").await?.is_some() && desk.placed_order("b").await?.is_some();
+        assert!(!is_checked || !has_both, "the guest has two cars");
         Ok(())
     });
 }

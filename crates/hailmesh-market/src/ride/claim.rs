@@ -20,7 +20,7 @@ impl Agreement {
     }
 
     /// The money of this ride, if it is in this state.
-    pub(super) fn account_in(&self, state: RideState) -> RideAccount {
+    pub(crate) fn account_in(&self, state: RideState) -> RideAccount {
         let took_place = state.is_over().then_some(state == RideState::Completed);
         RideAccount::new(StatedSums { took_place, ..self.stated_sums() }, &self.money)
     }

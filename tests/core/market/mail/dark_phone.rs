@@ -170,3 +170,20 @@ fn a_rider_who_cancels_while_boarding_rides_on() {
         assert_eq!(phones.outcomes().map(|it| it.state), expected, "after restarts");
     }
 }
+
+#[test]
+fn no_fee_is_due_while_a_ride_goes_on_after_a_late_cancellation() {
+    let mut phones = Phones::new(8223, Absence::Closed);
+    let Phones { driver, rider, at_driver, ride, .. } = phones;
+    phones.take(Step::Arrive);
+    phones.world.run(150_000);
+    phones.act(driver, Action::Board(at_driver, phones.long_code.clone()));
+    assert!(
+        phones.world.run_until(1_000, |world| world.state(driver, at_driver) == Some(RideState::InProgress))
+    );
+    phones.act(rider, Action::Cancel(ride));
+    phones.world.run(GLANCE_MS);
+    for (name, ride) in [(rider, ride), (driver, at_driver)] {
+        assert_eq!(phones.world.notes(name, ride).unwrap().account.unwrap().owed, None);
+    }
+}

@@ -18,6 +18,9 @@ impl RidesView<'_> {
         Some(RideNotes {
             push,
             live,
+            account: Some(
+                agreement.account_in(agreement.state_after_crossing(now).unwrap_or(agreement.state())),
+            ),
             ..notes_of(agreement, self.may_sign_notes(agreement, now), |id| {
                 self.rides.mail.holds(agreement.slot(), id)
             })

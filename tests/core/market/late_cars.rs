@@ -126,11 +126,14 @@ fn a_standing_car_is_replaced_although_its_receiver_reports_only_moves() {
 
 #[test]
 fn a_standing_car_is_replaced_although_its_fixes_stray_now_and_then() {
-    let mut wait = Wait::new(3_000.0, |_| {});
-    wait.drive(130, |at_s| (3_000.0 - 8.0 * at_s, 0.0));
-    let other = wait.world.driver(&off(-2_000.0, 0.0));
-    wait.drive(330, |at_s| (2_000.0, if at_s % 120.0 >= 100.0 { 130.0 } else { 0.0 }));
-    assert!(wait.is_coming(other));
+    // The car stops at various distances from the place where it has last counted as moving.
+    for past_m in [0.0, 30.0, 60.0, 90.0] {
+        let mut wait = Wait::new(3_000.0, |_| {});
+        wait.drive(130, |at_s| (3_000.0 - 8.0 * at_s, 0.0));
+        let other = wait.world.driver(&off(-2_000.0, 0.0));
+        wait.drive(330, |at_s| (2_000.0 - past_m, if at_s % 120.0 >= 100.0 { 130.0 } else { 0.0 }));
+        assert!(wait.is_coming(other), "{past_m} m");
+    }
 }
 
 #[test]

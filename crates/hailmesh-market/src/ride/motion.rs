@@ -57,10 +57,10 @@ impl Motion {
         }
     }
 
-    /// A car that is back at its previous anchor has never left it: its fixes have strayed together.
+    /// A car that is back at its previous anchor has never left it: its fixes have strayed together. It may
+    /// stand anywhere within [`MOVE_M`] of that anchor.
     fn move_anchor(&mut self, point: GeoPoint, at: Timestamp) {
-        let resumed =
-            self.earlier.pop_front_if(|previous| previous.point.0.distance_m(point) <= MOVE_M / 2.0);
+        let resumed = self.earlier.pop_front_if(|previous| previous.point.0.distance_m(point) <= MOVE_M);
         let anchor = resumed.unwrap_or(Anchor { point: Private(point), since: at, until: at });
         if let Some(left) = self.anchor.replace(Anchor { until: at, ..anchor }).filter(|_| resumed.is_none())
         {

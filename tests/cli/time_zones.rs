@@ -31,7 +31,7 @@ fn assert_zone(place: &Place, zone: &str, doubt: Option<&str>) {
     let doctor = ["doctor", "--no-mdns"];
     let mut answers = vec![all_said(place, &["prices"])];
     if doubt.is_some() {
-        answers.extend([place.refused(7, &["driver"]), place.refused(7, &["config", "check"])]);
+        answers.extend([place.refused(7, &["driver"]), all_said(place, &["config", "check"])]);
     } else {
         let node = place.node(&["driver"]);
         answers.push(all_said(place, &doctor));

@@ -38,7 +38,7 @@ async fn ports_outlast_a_restart_only_within_a_shift_or_a_ride_or_at_a_relay() {
 async fn a_receiver_without_a_fix_does_not_move_the_car() {
     let driver = Spec::driver().with(|settings| settings.driver.at = None).start().await;
     for at in ["0,0", HERE, "0,0"] {
-        driver.execute(Action::Move(point(at))).await;
+        assert_eq!(driver.node.execute(Action::Move(point(at))).await.is_ok(), at == HERE);
     }
     let rider = Spec::rider().knows(&driver).await.start().await;
     rider.sees_drivers(1).await;

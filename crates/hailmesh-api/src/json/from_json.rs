@@ -482,11 +482,11 @@ mod tests {
         let cheap = TariffChangeJson { base: Some(0), minimum: Some(200), ..TariffChangeJson::default() };
         let changed = tariff(&cheap, Tariff::default()).unwrap();
         assert_eq!((changed.cancel_fee, changed.no_show_fee), (120, 200));
-        // A fee that was set is capped by them.
+        // A fee that was set stays the choice, and the driver hears that it is capped.
         let named = DriverProfile { tariff: Tariff { cancel_fee: 250, ..Tariff::default() }, ..second };
         let json = ProfileJson { tariff: Some(cheap), ..ProfileJson::default() };
         let (third, capped) = profile_from_json(json, Some(named)).unwrap();
-        assert_eq!(third.tariff.cancel_fee, 200);
+        assert_eq!(third.tariff.cancel_fee, 250);
         assert!(capped[0].text.starts_with("cancel_fee of 2.50 USD is capped at 2.00 USD"), "{capped:?}");
         let json = ProfileJson { precision: Some(6), ..ProfileJson::default() };
         assert!(profile_from_json(json, None).unwrap_err().detail.contains("7 to 10"));

@@ -144,7 +144,7 @@ fn a_repeated_order_may_differ_only_in_its_deadline() {
         let refusal =
             desk.place_order("a", &guest, trip().class(Class::LARGE)).await.unwrap_err().to_string();
         assert!(refusal.contains("other terms (class)"), "{refusal}");
-        let later = trip().patience(std::time::Duration::from_secs(77));
+        let later = trip().deadline(std::time::Duration::from_secs(77));
         assert_eq!(desk.place_order("a", &guest, later).await?.ignored_fields(), ["deadline_ms"]);
         Ok(())
     });

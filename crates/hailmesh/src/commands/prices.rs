@@ -3,8 +3,8 @@
 use std::path::Path;
 
 use hailmesh_account::{
-    DriverPeriods, Joined, MapFiles, MapSource as _, PeriodZone, SavedOffer, apply_profile,
-    apply_waiting_price, missing_prices, now, own_periods,
+    Joined, MapFiles, MapSource as _, PeriodZone, SavedOffer, apply_profile, apply_waiting_price,
+    missing_prices, now, own_periods,
 };
 use hailmesh_api::schemas::{CheckJson, StateJson};
 use hailmesh_node::config::{FEES, Loaded};
@@ -42,8 +42,8 @@ struct DriverPrices {
     is_chosen: bool,
     /// The car's place, or else the middle of its map.
     town: Option<GeoPoint>,
-    /// Whether a start would take the zone of the driver's own periods.
-    zone_check: Result<(), String>,
+    /// Why a start on this machine would refuse the zone of the driver's own periods.
+    zone_refusal: Option<String>,
     /// Those of the prices and the periods' times.
     warnings: Vec<String>,
 }
@@ -105,7 +105,7 @@ pub(super) async fn misfit_of_office(office: &Office, homes: &Homes) -> Result<O
     Ok(misfit.map(|why| format!("{why}; set time_zone in {DRAFT_FILE} to the town's zone")))
 }
 
-/// Checks the periods and the fees of a driver's settings as a start does. Returns the warnings of all its prices; none
+/// Checks the periods and the fees of a driver's settings. Returns the warnings of all its prices; none
 /// if it has neither.
 pub(super) async fn check_prices(
     loaded: &Loaded,
@@ -117,7 +117,6 @@ pub(super) async fn check_prices(
         return Ok(None);
     }
     let prices = DriverPrices::read(loaded, homes, home).await?;
-    prices.zone_check.clone().map_err(|error| Failure::new(Exit::BadConfig, error))?;
     Ok(Some(prices.all_warnings()))
 }
 
@@ -158,7 +157,7 @@ impl DriverPrices {
         let of_coop = list.as_ref().and_then(|list| list.of(offer.class));
         let periods =
             ClassPrices::followed(of_coop, own.as_ref().map(|own| &*own.own), &offer.tariff).into_owned();
-        let zone_check = own.as_ref().map_or(Ok(()), DriverPeriods::check_zone);
+        let zone_refusal = own.as_ref().and_then(|own| own.check_zone().err());
         let (zone, town, of_periods) = match own {
             Some(own) => (Some(own.zone), own.town, own.warnings),
             None => (
@@ -172,13 +171,15 @@ impl DriverPrices {
             schedule,
             is_chosen,
             town,
-            zone_check,
+            zone_refusal,
             warnings: [settings.driver.tariff.warnings(), of_periods].concat(),
         })
     }
 
     fn all_warnings(&self) -> Vec<String> {
-        let of_zone = self.schedule.zone.as_ref().and_then(|zone| zone.warning(self.town));
+        let refusal =
+            self.zone_refusal.as_ref().map(|why| format!("a driver cannot start here, because {why}"));
+        let of_zone = refusal.or_else(|| self.schedule.zone.as_ref()?.warning(self.town));
         self.warnings.iter().cloned().chain(of_zone).collect()
     }
 }

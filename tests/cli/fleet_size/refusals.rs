@@ -97,7 +97,7 @@ fn what_a_file_leaves_open_needs_its_flag() {
             "--column status=",
         ),
         ("Time,Hora", &["08:00,x", "08:00,y"], "the first in line 3", "--column request_id="),
-        ("time", &["5", "590"], "seconds or minutes", "--time-unit minutes"),
+        ("time", &["5", "1590"], "seconds or minutes", "--time-unit minutes"),
         ("id,time", &by_hour, "rounded to 60 minutes", "--column booked_for=time"),
         ("pickup_time_local,dropoff_time_utc", &two_clocks, "others in UTC", "--time-zone Africa/Cairo"),
     ];

@@ -27,8 +27,8 @@ use crate::roads::Roads;
 const COARSE_STEP_MIN_S: u64 = 600;
 /// Requests that are rounded to this step or more show no fleet, seconds.
 const USELESS_STEP_MIN_S: u64 = 1_800;
-/// Numbers up to this one may be the minutes of a day.
-const DAY_MINUTES: f64 = 1_440.0;
+/// Numbers up to this one may be the minutes of a week.
+const WEEK_MINUTES: f64 = 10_080.0;
 const EXPECTED_TIME: &str = "seconds, a number from 0 to 31536000, or a time such as 2026-03-18 16:00:00";
 
 /// What a user says about a trip file, where the file does not show it.
@@ -283,7 +283,7 @@ impl TripFile<'_> {
         let cells: Vec<_> = records.iter().map(|record| &record.time).collect();
         let notation = Notation::of(&cells, unit, layout.is_dated);
         let may_be_minutes =
-            notation.unit == Some(TimeUnit::Seconds) && (1.0..=DAY_MINUTES).contains(&notation.largest);
+            notation.unit == Some(TimeUnit::Seconds) && (1.0..=WEEK_MINUTES).contains(&notation.largest);
         if unit.is_none() && may_be_minutes {
             return Err(self.refuse_file(format!(
                 "the numbers of \"{}\" may be seconds or minutes: add --time-unit seconds or --time-unit minutes",

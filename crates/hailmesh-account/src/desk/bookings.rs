@@ -156,8 +156,10 @@ impl DeskClient {
         let Retention::Limited(period) = self.node.retention() else { return };
         loop {
             let before = now().as_millis().saturating_sub(period.as_millis().try_into().unwrap_or(u64::MAX));
-            let _repeated =
-                self.erase_contacts(Timestamp::from_millis(before).unwrap_or(Timestamp::MIN)).await;
+            if now() >= self.node.contacts_spared_until() {
+                let _repeated =
+                    self.erase_contacts(Timestamp::from_millis(before).unwrap_or(Timestamp::MIN)).await;
+            }
             sleep(EXPIRY_INTERVAL).await;
         }
     }

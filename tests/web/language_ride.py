@@ -65,7 +65,8 @@ def a_ride_in_indonesian(town):
     driver.press("Pengaturan", "link")
     expect(driver.find("button", "Kendaraan saya")).to_contain_text(re.compile(r"Rp\s8\.000 \+ Rp\s2\.500/km"))
     driver.press("Kembali")
-    change = {"tariff": {"cancel_fee": 2_000_000}}
+    driver.ask("PUT", "/v1/offer?online=false", {"tariff": {"minimum": 2_000_000, "cancel_fee": 2_000_000}})
+    change = {"tariff": {"minimum": RUPIAH["minimum"]}}
     driver.page.evaluate(CHANGE_OFFER, change)
     capped = re.compile(r"Biaya pembatalan: Rp\s20\.000 diturunkan")
     expect(driver.find("status", "^Ada pemberitahuan")).to_contain_text(capped)

@@ -187,6 +187,7 @@ fn with_toll(minor: u64) -> Completion {
 #[test]
 fn without_a_time_a_driver_tells_its_own_estimate() {
     let mut pair = Pair::new(80, |_| {});
+    pair.world.run(5_000);
     let told =
         |pair: &Pair| pair.world.statements::<EnRoute>(pair.driver, Whose::Own).pop().unwrap().body().eta;
     let estimate = told(&pair);

@@ -247,10 +247,14 @@ fn the_tariff_flag_takes_money_as_people_write_it() {
     let tariff = read("base=500,currency=JPY", "").unwrap().settings.driver.tariff.tariff().unwrap();
     assert_eq!((tariff.base, tariff.per_km, tariff.minimum), (500, 90, 375));
     assert_eq!(minor("currency=EUR"), 250);
-    // A fee is at most the greater of minimum and base. Up to five times that, it is capped.
-    let with_fee = |fee| read("base=1.00,minimum=4.00", &format!("[driver.tariff]\ncancel_fee = {fee}\n"));
-    assert_eq!(with_fee("20.0").unwrap().settings.driver.tariff.tariff().unwrap().cancel_fee, 400);
-    let text = with_fee("20.01").unwrap_err().to_string();
+    // A fee is at most the greater of minimum and base. Only one that was chosen for other prices is capped.
+    let high = read("base=1.00,minimum=4.00", "[driver.tariff]\ncancel_fee = 4.01\n")
+        .unwrap()
+        .settings
+        .driver
+        .tariff;
+    assert_eq!(high.tariff_keeping(&["cancel_fee"]).unwrap().cancel_fee, 400);
+    let text = high.tariff_keeping(&[]).unwrap_err().to_string();
     assert!(text.contains("driver.tariff.cancel_fee"), "{text}");
     let text = read("base=much", "").unwrap_err().to_string();
     assert!(text.contains("a price such as 2.50"), "{text}");

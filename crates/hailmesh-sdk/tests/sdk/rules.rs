@@ -92,7 +92,8 @@ async fn a_rule_that_panics_refuses_and_a_slow_one_is_reported() -> Outcome {
 
 #[test]
 fn an_open_city_finds_the_rule_that_needs_a_destination() {
-    let city = City::grid().drivers(0).riders_per_hour(120.0).minutes(5);
+    // One rider in eight names no destination, and the car is too far for some riders.
+    let city = City::grid().drivers(0).riders_per_hour(120.0).minutes(15);
     let report = OpenCity::run(&city, async |city| {
         let car = Driver::at(place(0.01)).rule(Careless).by_hand().start(&city.network()).await?;
         tokio::select! {

@@ -164,6 +164,15 @@ fn the_countdown_of_a_late_car_follows_its_crawl_but_not_one_stop() {
 }
 
 #[test]
+fn a_car_in_steady_congestion_is_expected_late_before_its_map_says_so() {
+    let mut wait = Wait::new(6_000.0, |_| {});
+    wait.drive(240, |at_s| (6_000.0 - 2.0 * at_s, 0.0));
+    // The last 5,500 m take 2,760 s at this speed.
+    let eta_s = wait.world.view(wait.rider, wait.ride).eta.unwrap().as_millis() / 1_000;
+    assert!((2_000..3_200).contains(&eta_s) && wait.details().is_delayed, "{eta_s} s");
+}
+
+#[test]
 fn a_dearer_car_replaces_one_that_refuels_only_after_the_user_has_agreed() {
     for (is_order, limit) in [(false, None), (true, None), (true, Some(usd(2_000)))] {
         let mut wait = Wait::new(3_000.0, |order| {

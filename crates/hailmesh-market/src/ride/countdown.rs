@@ -21,6 +21,15 @@ impl Agreement {
         let coming = [RideState::Held, RideState::Committed, RideState::Firm, RideState::EnRoute];
         self.ended.is_none() && coming.contains(&self.phase)
     }
+
+    /// The rest of a drive, scaled by the progress since the car has told its time. None during the first minutes.
+    fn at_mean_pace(&self, drive: Duration, at: Timestamp) -> Option<Duration> {
+        let took = Some(Duration::between(self.en_route_at?, at)).filter(|took| *took >= STALL_TIMEOUT)?;
+        let gained_ms = u64::from(self.eta?.saturating_sub(drive).as_millis());
+        let scaled_ms =
+            (u64::from(drive.as_millis()) * u64::from(took.as_millis())).checked_div(gained_ms)?;
+        Some(Duration::from_millis(scaled_ms.try_into().unwrap_or(u32::MAX)))
+    }
 }
 
 impl RidesView<'_> {
@@ -50,12 +59,24 @@ impl RidesView<'_> {
         Some((drive, Duration::from_secs(Duration::between(at, now).as_millis() / 1_000)))
     }
 
-    /// The drive from a position of this time, scaled by the car's own progress once it is late.
+    /// The drive from a position of this time, scaled by the car's own progress once it is late, or will be at that pace.
     fn drive_at_own_pace(&self, agreement: &Agreement, at: Timestamp) -> Option<Duration> {
         let drive = self.drive_from_fix(agreement)?;
-        if at + drive <= agreement.due() {
-            return Some(drive);
+        let is_late = |drive: &Duration| at + *drive > agreement.due();
+        if is_late(&drive) {
+            return Some(self.at_recent_pace(agreement, drive));
         }
+        // A slow stretch says little about a long drive, so the whole way so far must be as slow.
+        let steady = agreement.at_mean_pace(drive, at).filter(is_late);
+        Some(
+            steady
+                .map(|steady| steady.min(self.at_recent_pace(agreement, drive)))
+                .filter(is_late)
+                .unwrap_or(drive),
+        )
+    }
+
+    fn at_recent_pace(&self, agreement: &Agreement, drive: Duration) -> Duration {
         let class = agreement.request.body().class;
         let scaled_ms = agreement.motion.recent_moves().map(|(from, to, took)| {
             let expected = self.estimator.drive_by(class, Spot::Point(from), Spot::Point(to), self.context);
@@ -65,7 +86,7 @@ impl RidesView<'_> {
         // The quickest move counts, so that one stop does not slow all the rest of the drive.
         let scaled_ms = scaled_ms.k_smallest(2).collect_array().map_or(0, |[least_ms, _]| least_ms);
         let scaled = Duration::from_millis(scaled_ms.try_into().unwrap_or(u32::MAX));
-        Some(drive.max(scaled.min(DRIVE_MAX)))
+        drive.max(scaled.min(DRIVE_MAX))
     }
 
     /// The last position of the car that says something about this ride.

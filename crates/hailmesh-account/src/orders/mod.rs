@@ -42,6 +42,8 @@ use crate::storage::Storage;
 
 /// For how long an order looks for cars, unless its caller says otherwise.
 pub const DEADLINE_DEFAULT: Duration = Duration::from_secs(1_800);
+/// The fields in which a repeated order may differ, since they decide neither the car nor the fare.
+const FIELDS_BESIDE_TERMS: [&str; 2] = ["deadline_ms", "note"];
 const DEADLINE_MIN: Duration = Duration::from_secs(1);
 const DEADLINE_MAX: Duration = Duration::from_secs(7_200);
 /// Maximum number of open orders.
@@ -140,8 +142,10 @@ impl Orders {
                     .ok_or_else(|| Error::other_trip(&key))?;
                 let repeated = saved.field_digests();
                 known.field_digests.retain(|name, first| repeated.get(name) != Some(first));
-                let ignored_fields =
-                    Vec::from_iter(known.field_digests.remove_entry("deadline_ms").map(|(name, _)| name));
+                let harmless = known
+                    .field_digests
+                    .extract_if(.., |name, _| FIELDS_BESIDE_TERMS.contains(&name.as_str()));
+                let ignored_fields = harmless.map(|(name, _)| name).collect();
                 if !known.field_digests.is_empty() {
                     let terms = Vec::from_iter(known.field_digests.into_keys()).join(", ");
                     return Err(Error::KeyReused {

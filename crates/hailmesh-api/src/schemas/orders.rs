@@ -51,7 +51,7 @@ pub struct OrderJson {
     /// Whether the order was placed as `personal`.
     #[serde(default)]
     pub personal: bool,
-    /// In the answer to a repeated `PUT`: `deadline_ms` if it differs from the first call, and so was not applied.
+    /// In the answer to a repeated `PUT`: `deadline_ms` and `note` if they differ from the first call, and so were not applied.
     #[serde(default)]
     pub ignored_fields: Vec<String>,
 }

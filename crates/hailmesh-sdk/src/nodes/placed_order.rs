@@ -94,8 +94,8 @@ impl PlacedOrder {
         &self.key
     }
 
-    /// Holds `deadline_ms` if a repeated [`Rider::place_order`] has another deadline than the first call, which was not
-    /// applied. Any other difference is an error.
+    /// Holds `deadline_ms` and `note` if a repeated [`Rider::place_order`] differs in them from the first call. They were
+    /// not applied. Any other difference is an error.
     #[must_use]
     pub fn ignored_fields(&self) -> &[String] {
         &self.ignored_fields

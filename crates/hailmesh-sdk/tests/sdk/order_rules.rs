@@ -134,7 +134,7 @@ fn a_cancellation_that_overtakes_its_order_holds() {
 }
 
 #[test]
-fn a_repeated_order_may_differ_only_in_its_deadline() {
+fn a_repeated_order_may_differ_in_its_deadline_but_not_in_its_terms() {
     alone_in_a_city(async |city| {
         let desk = start_desk(&city).await?;
         let guest = Passenger::default();

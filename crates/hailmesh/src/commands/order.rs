@@ -67,7 +67,10 @@ fn coming(order: &OrderJson) -> Option<&RideJson> {
 
 fn show(order: &OrderJson, out: Output) -> Result<(), Failure> {
     if !order.ignored_fields.is_empty() {
-        out.remark("this key has an order already, which keeps its deadline");
+        out.remark(format!(
+            "this key has an order already, which keeps its {}",
+            order.ignored_fields.join(" and ")
+        ));
     }
     if out.json {
         return out.document(order);

@@ -95,7 +95,10 @@ function prices(tariff) {
   const currency = tariff?.currency ?? "";
   /** @type {(name: PriceName, label: string) => unknown} */
   const price = (name, label) =>
-    field(name, label, tariff ? editable({ amount: tariff[name] ?? 0, currency }) : "", { inputmode: "decimal", required: !tariff });
+    field(name, label, tariff ? editable({ amount: tariff[name] ?? 0, currency }) : "", {
+      inputmode: "decimal",
+      required: !tariff,
+    });
   return h(
     "div",
     { class: "form drive-form" },

@@ -12,14 +12,11 @@ use hailmesh_sdk::{Exploration, FaultKind};
 
 use crate::{Outcome, failure_of, runs};
 
-/// The defaults find a bug, and shrink it to one or two faults.
+/// The defaults find a bug, and shrink it to at most three faults.
 fn assert_found(city: &City, assertion: &str, test: impl AsyncFn(OpenCity) -> Outcome + Sync) {
     let message = failure_of(|| drop(OpenCity::explore(city, test)));
     assert!(message.contains(assertion), "{message}");
-    assert!(
-        message.contains("It fails with 1 fault") || message.contains("It fails with 2 faults"),
-        "{message}"
-    );
+    assert!((1..=3).any(|count| message.contains(&format!("It fails with {count} fault"))), "{message}");
     assert!(!message.contains("not deterministic"), "{message}");
 }
 

@@ -111,7 +111,7 @@ export function sumButtons(record, disabled) {
 export function entryForm(record, disabled) {
   const { ride, details } = record;
   const { entry } = draftOf(record);
-  if (isAtBooth(record)) return boothForm(entry, disabled);
+  if (isAtBooth(record)) return boothForm(entry);
   const [{ currency }, { sum, toll }, before] = [entry, entry.amounts, presentEnding(ride)];
   const isBill = isOpen(ride) && isListed(details, "complete") && (Boolean(ride.taximeter) || sum === before.sum);
   const meter = ride.taximeter ? sum : undefined;
@@ -167,13 +167,16 @@ function sendEntry({ ride }, isBill, total) {
   });
 }
 
-/** @type {(entry: Entry, disabled: boolean) => unknown} */
-const boothForm = (entry, disabled) =>
+/**
+ * Keeping a toll sends nothing, so it need not wait for the node.
+ * @param {Entry} entry
+ */
+const boothForm = entry =>
   h(
     "form",
     { key: "booth", class: "stack", onsubmit: onSubmit(closeKeypad) },
     h("div", { class: "sum-tiles" }, sumField(entry, "toll", t("Toll or extra"))),
     h("small", null, t("It is added to the bill when you finish the ride.")),
     keypad(entry),
-    h("div", { class: "drive-foot" }, h("button", { class: "main", disabled }, t("Keep it for the bill"))),
+    h("div", { class: "drive-foot" }, h("button", { class: "main" }, t("Keep it for the bill"))),
   );

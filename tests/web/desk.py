@@ -437,7 +437,7 @@ def a_settlement(town):
         expect(card.filter(has_text=text)).to_contain_text(f"7.00 USD, correctedBalance{owes}")
     clerk.look("staff-complaints")
     driver.run("ride", "refund")
-    expect(card.filter(has_text="BalanceSettled")).to_have_count(2)
+    expect(card.filter(has_text="BalancePaid")).to_have_count(2)
     clerk.press("^Desk")
     clerk.press("Paid.*Completed")
     clerk.page.set_viewport_size(SIZES["phone"])

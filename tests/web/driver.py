@@ -103,7 +103,7 @@ def prices_by_the_hour(town):
     """An independent driver sees the period that holds, and all of its periods."""
     night = "{name='night',days=['fri'],from='21:00',to='06:00',tariff={base='3.90'}}"
     periods = f"[{{name='festival',tariff={{per_km='1.44'}}}},{night}]"
-    (town.root / "periods.toml").write_text(f"[driver]\nperiods = {periods}\n")
+    (town.root / "periods.toml").write_text(f"[driver]\ntime_zone = 'America/New_York'\nperiods = {periods}\n")
     _, phone = offline_driver(town, "android", "--config", str(town.root / "periods.toml"))
     phone.reads("Prices now: festival")
     phone.look("driver-period")

@@ -88,7 +88,8 @@ pub(crate) struct PreviewQuery {
 
 /// The total that a bill with these figures would have now. Nothing is signed. For drivers.
 #[utoipa::path(get, path = "/v1/rides/{id}/bill-preview", tag = "rides", params(("id" = String, Path, description = "Ride id"), PreviewQuery),
-    responses((status = 200, body = TotalJson), (status = 404, body = Problem, description = "No such ride"), (status = 409, body = Problem, description = "No such bill can be sent")))]
+    responses((status = 200, body = TotalJson), (status = 404, body = Problem, description = "No such ride"), (status = 409, body = Problem, description = "No such bill can be sent"),
+        (status = 422, body = Problem, description = "A sum is too large")))]
 pub(crate) async fn preview_bill(
     State(app): State<App>,
     RidePath(ride): RidePath,

@@ -8,7 +8,6 @@ mod bookings;
 mod certificates;
 mod chosen_prices;
 mod client;
-mod compat;
 mod containers;
 mod coop;
 mod corrections;

@@ -44,7 +44,7 @@ fn rides_and_mail_cross_between_ipv4_and_ipv6_and_outlast_the_cars_relay() {
     let ride = order(&mut internet);
     rider.kill();
     internet.run("car", &["ride", "board-unconfirmed"]);
-    internet.place.run(&["--home", &home, "ride", "finish"]);
+    internet.place.run(&["--home", &home, "ride", "complete"]);
     internet.run("car", &["ride", "end"]);
     assert_eq!(driver.terminate(), Some(0));
     let _rider = start(&mut internet, "phone", &["rider", "--at", AT], SECOND);

@@ -172,7 +172,7 @@ fn every_command_for_a_running_node_answers() {
     assert!(offers["explain"]["heard"].is_u64() && offers["hint"].is_string(), "{offers}");
     let doctor = place.json(1, &["doctor", "--no-mdns"]);
     assert_eq!(doctor["ok"], false, "without peers not all is well");
-    let config = place.json(0, &["--home", &home, "config", "show", "--origin"]);
+    let config = place.json(0, &["--home", &home, "config", "show"]);
     assert!(config["items"].as_array().is_some_and(|items| items.len() > 20));
     let key = place.json(0, &["key", "show"]);
     assert_eq!(key["items"][0]["identity"].as_str().map(str::len), Some(64));

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 use hailmesh_market::{Action, RideRequest, RideView, Role, Snapshot};
-use hailmesh_node::{ActionError, NodeHandle};
+use hailmesh_node::{NodeError, NodeHandle};
 use hailmesh_sim::cluster::people::{DriverHabit, RiderHabit, THERE, ride_request, rides_had, usd, was_firm};
 use hailmesh_types::Text;
 use hailmesh_wire::RideState;
@@ -129,7 +129,7 @@ impl Person {
         let answer = node.execute(command).await;
         // What is refused is tried again, as long as it is still next; but for an opinion that
         // was given just before the kill.
-        let is_said = rates && matches!(answer, Err(ActionError::Refused(_)));
+        let is_said = rates && matches!(answer, Err(NodeError::Refused(_)));
         self.haggled |= haggles && answer.is_ok();
         self.rated |= rates && (answer.is_ok() || is_said);
         self.says_rated |= self.rated && rates;

@@ -217,10 +217,10 @@ async fn dials_of_absent_phones_are_no_refusals_and_use_no_allowance() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn cars_displace_idle_riders_and_one_without_room_tells_its_driver() {
-    let mut options = hailmesh_node::StartOptions::default();
-    options.relay_phones = Some(2);
-    let config = NodeConfig::ephemeral(None, Spec::relay().settings).unwrap();
-    let (relay, _) = Node::start_with_options(config, options, name_a_socket).await.unwrap();
+    let mut settings = Spec::relay().settings;
+    settings.network.relay_phones = Some(2);
+    let config = NodeConfig::ephemeral(None, settings).unwrap();
+    let (relay, _) = Node::start_with_network(config, name_a_socket).await.unwrap();
     for _ in 0..2 {
         Client::at(&relay, 1).await.reserve().await;
     }

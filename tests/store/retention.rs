@@ -144,7 +144,7 @@ async fn a_released_home_forgets_at_its_users_word() {
         assert_eq!(refused, Err(Refusal::UnknownRide { ride: ride(1) }.into()));
         let refused = node.erase_contacts(EndedRides::One(open.ride)).await;
         assert!(
-            matches!(refused.as_ref().unwrap_err().refusal(), Some(Refusal::WrongState { .. })),
+            matches!(refused, Err(hailmesh_node::NodeError::Refused(Refusal::WrongState { .. }))),
             "{refused:?}"
         );
         assert_eq!(node.erase_contacts(EndedRides::One(ended[0].ride)).await, Ok(1));

@@ -181,56 +181,13 @@ fn a_cycle_is_found_through_groups_and_re_exports() {
     assert_eq!(cycles(&imports(&files)), BTreeSet::from(["a, a::child, b".to_owned()]));
 }
 
-/// The compiler warns of each use of a deprecated name, so only these files can have one.
-#[test]
-fn superseded_names_stay_in_compat() {
-    // A variant of a released enum holds a superseded type, a `match` lists all variants of that enum, or a library has
-    // deprecated what we need: libp2p an event without a successor, and age the keys of stored backups.
-    let holders = [
-        "crates/hailmesh-market/src/action.rs",
-        "crates/hailmesh-market/src/driver/mod.rs",
-        "crates/hailmesh-market/src/rider/mod.rs",
-        "crates/hailmesh-node/src/error.rs",
-        "crates/hailmesh-net/src/nat/load.rs",
-        "crates/hailmesh-office/src/backup.rs",
-        "tests/cli/coop/backups.rs",
-    ];
-    let mut violations = Violations::default();
-    for file in
-        rust_files().iter().filter(|file| !is_compat(&file.path) && !file.path.starts_with("tests/tidy/"))
-    {
-        for (number, line) in file.lines() {
-            if (line.contains("[deprecated") || line.contains("(deprecated"))
-                && !holders.contains(&&*file.path)
-            {
-                violations.add(&file.path, number, "a superseded name belongs in compat");
-            }
-            let keeps_path = line.starts_with("pub use crate::compat::in_") && line.ends_with("::*;");
-            if line.contains("compat::")
-                && !keeps_path
-                && file.path.contains("/src/")
-                && !file.path.ends_with("/src/lib.rs")
-            {
-                violations.add(&file.path, number, "only lib.rs imports compat");
-            }
-        }
-    }
-    violations.assert_none();
-}
-
-fn is_compat(path: &str) -> bool {
-    path.ends_with("/compat.rs") || path.contains("/compat/")
-}
-
 fn sources(name: &str) -> Vec<TextFile> {
     sources_in(&format!("crates/hailmesh-{name}/src/"))
 }
 
 fn sources_in(folder: &str) -> Vec<TextFile> {
     let mut files = rust_files();
-    files.retain(|file| {
-        file.path.starts_with(folder) && !file.path.ends_with("/tests.rs") && !is_compat(&file.path)
-    });
+    files.retain(|file| file.path.starts_with(folder) && !file.path.ends_with("/tests.rs"));
     assert!(!files.is_empty(), "{folder} has no sources");
     files
 }

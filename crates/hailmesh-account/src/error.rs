@@ -1,8 +1,8 @@
 //! Why an account refuses something, or fails.
 
 use hailmesh_coop::booking::BookingRefusal;
+use hailmesh_node::NodeError;
 use hailmesh_node::market::coop::Ineligibility;
-use hailmesh_node::{ActionError, NodeError};
 use hailmesh_types::{Message, messages};
 
 /// Why an account refuses something, or fails.
@@ -11,7 +11,7 @@ use hailmesh_types::{Message, messages};
 pub enum Error {
     /// The node refuses or fails.
     #[error(transparent)]
-    Node(#[from] ActionError),
+    Node(#[from] NodeError),
     /// A document cannot be read or written; the text names it.
     #[error("{0}")]
     Storage(String),
@@ -40,12 +40,6 @@ pub enum Error {
     WrongState(Message),
 }
 
-impl From<NodeError> for Error {
-    fn from(error: NodeError) -> Self {
-        Self::Node(error.into())
-    }
-}
-
 impl From<BookingRefusal> for Error {
     fn from(refusal: BookingRefusal) -> Self {
         if refusal == BookingRefusal::Unknown {
@@ -66,7 +60,7 @@ impl Error {
     pub fn message(&self) -> Message {
         match self {
             Self::BadValue(message) | Self::NotFound(message) | Self::WrongState(message) => message.clone(),
-            Self::Node(ActionError::Refused(refusal)) => refusal.message(),
+            Self::Node(NodeError::Refused(refusal)) => refusal.message(),
             Self::Node(_) | Self::Storage(_) | Self::KeyReused { .. } | Self::NoCoop | Self::WrongRole(_) => {
                 Message::plain(self)
             }

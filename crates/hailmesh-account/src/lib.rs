@@ -7,7 +7,6 @@
 //! This crate serves the other crates of Hailmesh. Its items may change in any release; the names and formats
 //! of its documents do not.
 #![forbid(unsafe_code)]
-#![doc(hidden)]
 
 mod account;
 mod clock;
@@ -50,7 +49,6 @@ pub use period_zone::{PeriodZone, ZoneSource};
 pub use remote_travel::{RemoteTravel, TripAnswer};
 pub use setup::{AccountSetup, missing_prices};
 pub use site::Sites;
-#[doc(hidden)]
 pub use storage::Saved;
 pub use storage::{Document, MemoryStorage, Storage};
 pub use user::choices::{Choice, ChosenDriver};

@@ -10,7 +10,6 @@ use jiff::Timestamp;
 const NAMED_ZONE_SLACK_DEGREES: f64 = 6.0;
 
 /// Where the zone of periods came from.
-#[doc(hidden)]
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum ZoneSource {
@@ -29,7 +28,6 @@ pub enum ZoneSource {
 }
 
 /// The zone of periods. It shows as its name and its source.
-#[doc(hidden)]
 #[derive(Debug, Clone)]
 pub struct PeriodZone {
     pub(crate) name: String,

@@ -109,7 +109,6 @@ impl RemoteTravel {
     }
 
     /// Renews the travel times for a map that may have its town's recorded times.
-    #[doc(hidden)]
     pub async fn renew_with(&self, learns: bool, times: Option<TimeModel>) {
         let _stopped = self.jobs.send(Job::Renew { learns, times }).await;
     }

@@ -29,7 +29,6 @@ pub struct AccountSetup {
     /// Where changes of the offer are saved.
     pub saved_offer: Option<SavedOffer>,
     /// A driver's own periods, which its node has too.
-    #[doc(hidden)]
     pub periods: Option<Arc<OwnPeriods>>,
     /// The zone of those periods.
     pub(crate) period_zone: Option<PeriodZone>,

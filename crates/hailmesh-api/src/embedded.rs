@@ -36,7 +36,6 @@ impl Embedded {
     }
 
     /// For requests to one host, over a running account.
-    #[doc(hidden)]
     #[must_use]
     pub fn new(account: Account, token: Token, host: &str, rider: RiderSettings) -> Self {
         let hosts = vec![host.to_owned()];

@@ -37,7 +37,6 @@ mod account_json;
 mod app;
 mod auth;
 mod clock;
-mod compat;
 mod current_map;
 mod embedded;
 mod http;
@@ -58,20 +57,16 @@ pub use native::*;
 
 pub use account::{Coop, Http, HttpAnswer, Joined, SavedOffer, Setup, Storage, apply_profile};
 pub use auth::{Scope, Token, TokenError, Tokens};
-pub use compat::*;
 pub use embedded::Embedded;
-#[doc(hidden)]
 pub use http::extract::{Body, PathParams, wait_duration};
 pub use json::event::update_event;
 pub use json::itinerary::itinerary_json;
 pub use json::next::NAMED_ON_THE_WAY;
 pub use json::to_json::profile_json;
 pub use json::to_json::whole_tariff;
-#[doc(hidden)]
 pub use map_router::map_router;
 pub use qr::qr_rows;
 pub use resources::{diagnostics::zone_check, periods::periods_json};
-#[doc(hidden)]
 pub use router::document_text;
 pub use router::openapi_json;
 pub use schemas::Code;

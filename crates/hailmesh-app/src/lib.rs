@@ -3,7 +3,6 @@
 //! For the crates of this workspace only. A debug build reads the files from the folder, so that a change
 //! needs no build.
 #![forbid(unsafe_code)]
-#![doc(hidden)]
 
 use std::borrow::Cow;
 

@@ -59,7 +59,6 @@ impl Sealed<Profile> {
     }
 
     /// [`Sealed::with_contact`] for a profile whose bands hold those of all periods of these prices.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_prices(
         key: &SigningKey,

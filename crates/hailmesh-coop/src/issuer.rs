@@ -20,10 +20,8 @@ pub const REVOKED_MAX: usize = 256;
 /// A credential begins so much earlier, for phones whose clock is behind.
 const CREDENTIAL_BACKDATING: Duration = Duration::from_secs(3_600);
 /// A revocation begins so much earlier than it is signed, so that it counts although the issuer's clock is ahead.
-#[doc(hidden)]
 pub const REVOCATION_EARLY: Duration = Duration::from_secs(5 * 86_400);
 /// How long a revocation lasts after it is signed: beyond every credential that it names.
-#[doc(hidden)]
 pub const REVOCATION_LIFE: Duration = Duration::from_secs(30 * 86_400);
 
 /// An issuer.
@@ -59,7 +57,6 @@ impl Issuer {
     }
 
     /// Signs the pieces of a map.
-    #[doc(hidden)]
     #[must_use]
     pub fn certify_map(&self, certificate: MapCertificate) -> Sealed<MapCertificate> {
         Sealed::new(&self.key, &certificate)

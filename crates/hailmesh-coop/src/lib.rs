@@ -9,10 +9,8 @@
 //! * A driver writes its statement with [`write_statement`], and the co-op checks it as a [`StatementReading`].
 #![forbid(unsafe_code)]
 
-#[doc(hidden)]
 pub mod balance;
 pub mod booking;
-mod compat;
 mod contact;
 mod issuer;
 mod link;
@@ -28,16 +26,13 @@ mod statement;
 mod statement_reader;
 mod text;
 mod waiting;
-#[doc(hidden)]
 pub mod watcher;
 
-pub use compat::*;
 pub use contact::OfficeContact;
 pub use issuer::{
     CREDENTIAL_LIFE, Grant, Issuer, RENEW_AFTER, REVOCATION_EARLY, REVOCATION_LIFE, REVOKED_MAX,
 };
 pub use link::Link;
-#[doc(hidden)]
 pub use map_certificate::MapCertificate;
 pub use messages::{
     ANSWER_BYTES_MAX, Application, COMPLAINT_CHARACTERS_MAX, COMPLAINT_PROOF_PATH, COMPLAINTS_PATH,
@@ -45,7 +40,6 @@ pub use messages::{
     Question, Refusal, SignedComplaint,
 };
 pub use pass::{Pass, PassError, Vehicle};
-#[doc(hidden)]
 pub use prices::PriceList;
 pub use profile::{Fares, MapHashes, Profile, ProfileError};
 pub use proof::RideProof;

@@ -23,7 +23,6 @@ impl Sealable for MapCertificate {
 
 impl Sealed<MapCertificate> {
     /// The manifest, if an issuer of the profile has signed it for the map of the profile.
-    #[doc(hidden)]
     #[must_use]
     pub fn manifest_for(&self, profile: &Profile) -> Option<Hash> {
         let MapCertificate { pack, manifest } = self.open()?.ok()?;

@@ -143,11 +143,9 @@ pub enum MemberState {
 
 impl MemberState {
     /// Every state.
-    #[doc(hidden)]
     pub const ALL: [Self; 4] = [Self::Stranger, Self::Member, Self::Ended, Self::Revoked];
 
     /// The state's name in JSON.
-    #[doc(hidden)]
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {

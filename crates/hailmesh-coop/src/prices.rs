@@ -115,7 +115,6 @@ struct WithPeriods {
 impl Sealed<Profile> {
     /// The prices of this profile, which was accepted. Periods out of bounds do not count, so that all releases accept
     /// the same profiles.
-    #[doc(hidden)]
     #[must_use]
     pub fn price_list(&self, profile: &Profile) -> PriceList {
         let mut list = PriceList::from(profile);
@@ -145,7 +144,6 @@ impl Sealed<Profile> {
 
 impl Fares {
     /// These prices, without periods.
-    #[doc(hidden)]
     #[must_use]
     pub fn prices(&self, currency: Currency) -> ClassPrices {
         let band_percent = [self.low_percent, self.high_percent];
@@ -162,7 +160,6 @@ impl Fares {
     ///
     /// # Errors
     /// The name of a price that no band can hold.
-    #[doc(hidden)]
     pub fn widened_for(mut self, own: &ClassPrices, period: &Period) -> Result<Self, &'static str> {
         let band = own.band_of(Some(period));
         let [usual, least, most] =

@@ -6,7 +6,6 @@ use serde::{Deserialize, Serialize};
 use crate::{PassError, ProfileError};
 
 /// A [`Refusal`](crate::Refusal) with its code. An office of an earlier release sends none.
-#[doc(hidden)]
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct CodedRefusal {
@@ -25,7 +24,6 @@ impl From<Message> for CodedRefusal {
 
 messages! {
     /// Why an office refuses a node, or a node what its office sends.
-    #[doc(hidden)]
     pub enum OfficeRefusal {
         FieldEmpty = "application_incomplete" => "must not be empty",
         ComplaintLength { max: usize } = "complaint_length" => format!("expected 1 to {max} characters"),

@@ -58,7 +58,6 @@ pub(crate) fn required<const N: usize>(field: &'static str, text: &str) -> Resul
 }
 
 /// Whether Unicode calls a character a letter or a symbol although it shows nothing.
-#[doc(hidden)]
 #[must_use]
 pub const fn is_blank(c: char) -> bool {
     matches!(c, '\u{115f}' | '\u{1160}' | '\u{17b4}' | '\u{17b5}' | '\u{2800}' | '\u{3164}' | '\u{ffa0}')

@@ -1,5 +1,4 @@
 //! The one way into a marketplace for its user. A new command is a variant of [`Action`].
-#![expect(deprecated, reason = "a released type holds it")]
 
 use hailmesh_types::{AgreementId, Amount, Duration, GeoPoint, Private, Text};
 
@@ -15,9 +14,6 @@ use crate::ride::route::RouteCommand;
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Action {
-    /// A superseded command, which stands for one of the other variants.
-    #[deprecated(note = "use the variant with the name of the command")]
-    Command(crate::Command),
     /// Look for a ride, which may have stops (riders).
     Order(Box<RideOrder>),
     /// Send a note to the other side of a ride.

@@ -5,8 +5,6 @@ use hailmesh_types::{
 };
 use hailmesh_wire::{AcceptMode, VehicleCard};
 
-pub use crate::compat::in_command::*;
-
 /// What a driver offers.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct DriverProfile {

@@ -77,7 +77,6 @@ pub mod admission;
 pub mod book;
 pub mod codes;
 pub mod command;
-mod compat;
 pub mod config;
 mod context;
 pub mod coop;
@@ -97,7 +96,6 @@ mod preferences;
 mod ride;
 mod rider;
 pub mod rules;
-#[doc(hidden)]
 pub mod seeded_bug;
 mod shared;
 mod signing;
@@ -111,7 +109,6 @@ mod whereabouts;
 
 pub use action::{Action, Response};
 pub use command::{Completion, DriverProfile, RideRequest, TaximeterReading};
-pub use compat::{in_command::*, in_view::*};
 pub use config::{Config, ConfigError, Timers};
 pub use driver::plan::{DriverStep, PlannedRide};
 pub use hailmesh_types::Role;
@@ -121,7 +118,6 @@ pub use journal::{Record, RecoverError, RideId, SlotRef};
 pub use marketplace::Marketplace;
 pub use marketplace::quoted_car::QuotedCar;
 pub use notes::{MovementEntry, NoteCommand, RideNotes};
-#[doc(hidden)]
 pub use order::DeskTerms;
 pub use order::{RideOrder, STOPS_MAX, Waypoint};
 pub use output::{Event, Output, Verdict};
@@ -133,7 +129,6 @@ pub use ride::details::RideDetails;
 pub use ride::earlier_car::EarlierCar;
 pub use ride::fare::Fare;
 pub use ride::history::StoredRide;
-#[doc(hidden)]
 pub use ride::mail;
 pub use ride::other_cars::OtherCar;
 pub use ride::position::CarArea;
@@ -142,7 +137,6 @@ pub use ride::watch::{CarVerdict, WatchFacts};
 pub use ride::{notes, route, write_boarding_secret};
 pub use signing::Keys;
 pub use timers::Timer;
-#[doc(hidden)]
 pub use topics::published_cell::START_RESOLUTION;
 pub use update::{Effect, Update};
 pub use view::{

@@ -121,7 +121,6 @@ impl RideOrder {
 }
 
 /// What a desk has settled before it looks for a car.
-#[doc(hidden)]
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct DeskTerms {
     /// The desk has stored this id, so it finds the ride after a crash. A second order with it does nothing.

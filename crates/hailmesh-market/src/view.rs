@@ -11,8 +11,6 @@ use hailmesh_wire::{AcceptMode, RideAccount, RideState, VehicleCard};
 use crate::journal::RideId;
 use crate::matching::Explain;
 
-pub use crate::compat::in_view::*;
-
 /// A moment in the life of a ride.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Step {

@@ -44,7 +44,6 @@ impl UserNames {
 
 impl crate::Handle {
     /// The origins of the sites whose WebSockets this node is connected to.
-    #[doc(hidden)]
     pub async fn sites(&self) -> Vec<String> {
         self.peers()
             .await

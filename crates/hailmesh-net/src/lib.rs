@@ -40,7 +40,6 @@
 
 mod activity;
 mod address;
-mod compat;
 mod config;
 mod discovery;
 mod error;
@@ -68,14 +67,12 @@ use native as platform;
 
 pub use address::web::{BRIDGE_PATH, BridgeTarget};
 pub use address::{peer_id, peer_key};
-pub use compat::*;
 pub use config::limits::Limits;
 pub use config::{Config, ConfigError, DiscoveryConfig, GossipConfig, LISTEN, ScoreConfig};
 pub use error::{Error, ListenReason};
 pub use event::{Command, Event, MessageToken, PeerInfo, PublishOutcome, Report, SendFailure, Verdict};
 pub use exchange::{FRAME_CONTENT_BYTES_MAX, MATCH_PROTOCOL};
 pub use libp2p::{Multiaddr, PeerId};
-#[doc(hidden)]
 pub use service::detached;
 pub use service::{Closed, Events, Handle, NotTaken, Service, Started};
 pub use tap::{Tap, Tapped};

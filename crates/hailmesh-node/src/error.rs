@@ -1,8 +1,7 @@
 //! The errors of a node.
-#![expect(deprecated, reason = "a released type holds it")]
 
-use hailmesh_market::codes::Refusal;
-use hailmesh_market::{CommandError, RecoverError};
+use hailmesh_market::RecoverError;
+use hailmesh_market::codes::{Refusal, RefusalKind};
 
 use crate::home_types::HomeError;
 use crate::keys::KeyFileError;
@@ -16,9 +15,9 @@ pub(crate) const LOST_HINT: &str =
 /// Why a running node has not done what a caller asked.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum NodeError {
-    /// The marketplace refuses the command.
+    /// The marketplace refuses the action or the question.
     #[error(transparent)]
-    Command(#[from] CommandError),
+    Refused(#[from] Refusal),
     /// The node has ended.
     #[error("the node has ended")]
     Stopped,
@@ -34,50 +33,11 @@ pub enum NodeError {
 }
 
 impl NodeError {
-    /// The refusal of a query about a ride that is unknown or in the wrong state; none for any other error.
-    #[must_use]
-    pub fn refusal(&self) -> Option<Refusal> {
-        match self {
-            Self::Command(CommandError::UnknownRide(ride)) => Some(Refusal::UnknownRide { ride: *ride }),
-            Self::Command(CommandError::WrongState { ride, state, allowed }) => {
-                Some(Refusal::of_state(*ride, *state, allowed.clone()))
-            }
-            _ => None,
-        }
-    }
-
     /// A failure of the store while it is read.
     pub(crate) fn of_store(error: hailmesh_store::Error) -> Self {
         match error {
             hailmesh_store::Error::Corrupt { .. } => Self::History(error.to_string()),
             error => Self::Store(error.to_string()),
-        }
-    }
-}
-
-/// Why a running node has not carried out an action.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
-pub enum ActionError {
-    /// The marketplace refuses the action.
-    #[error(transparent)]
-    Refused(#[from] Refusal),
-    /// The node has ended, or the effects may not be durable.
-    #[error(transparent)]
-    Node(#[from] NodeError),
-}
-
-impl From<Refusal> for NodeError {
-    fn from(refusal: Refusal) -> Self {
-        Self::Command(refusal.into())
-    }
-}
-
-impl From<ActionError> for NodeError {
-    fn from(error: ActionError) -> Self {
-        match error {
-            ActionError::Refused(refusal) => Self::Command(refusal.into()),
-            ActionError::Node(error) => error,
         }
     }
 }
@@ -115,7 +75,7 @@ pub enum StartError {
     Network(#[from] hailmesh_net::Error),
     /// The marketplace refuses the driver's profile.
     #[error(transparent)]
-    Command(#[from] CommandError),
+    Refused(#[from] Refusal),
     /// The system gives no random numbers.
     #[error("no random numbers: {0}")]
     Random(String),
@@ -125,7 +85,7 @@ impl StartError {
     /// The exit code of the program: 6 already running, 7 bad
     /// configuration, 1 otherwise.
     #[must_use]
-    pub const fn exit_code(&self) -> u8 {
+    pub fn exit_code(&self) -> u8 {
         use hailmesh_store::Error as Store;
         match self {
             Self::Home(HomeError::AlreadyRunning { .. }) | Self::Store(Store::InUse { .. }) => 6,
@@ -134,9 +94,9 @@ impl StartError {
             | Self::OtherStore(_)
             | Self::Store(Store::BadUrl { .. })
             | Self::Network(hailmesh_net::Error::Config(_))
-            | Self::Command(CommandError::BadValue { .. })
             | Self::Home(HomeError::Loose { .. })
             | Self::Key(KeyFileError::Home(HomeError::Loose { .. })) => 7,
+            Self::Refused(refusal) if refusal.kind() == RefusalKind::BadValue => 7,
             _ => 1,
         }
     }

@@ -29,7 +29,6 @@
 
 mod changed_rides;
 pub mod clock;
-mod compat;
 pub mod config;
 pub mod contacts;
 mod engine;
@@ -43,7 +42,6 @@ pub mod invite;
 pub mod keys;
 mod search;
 mod settings;
-#[doc(hidden)]
 pub mod simulation;
 mod start;
 pub mod status;
@@ -57,28 +55,22 @@ use browser as platform;
 #[cfg(not(target_family = "wasm"))]
 use native as platform;
 
-pub use compat::*;
 pub use engine::fail_point::{FailPoint, FailPoints};
-#[doc(hidden)]
 pub use engine::proof_of_work::set_work_solver;
-pub use error::{ActionError, NodeError, StartError};
+pub use error::{NodeError, StartError};
 pub use events::{EVENTS_KEPT, EventItem, NodeEvent, NodeUpdate, Numbered, RideTag, UpdateStream};
 pub use hailmesh_market as market;
 pub use hailmesh_net::{Multiaddr, PeerId, PeerInfo, peer_id};
 pub use hailmesh_roads as roads;
-#[doc(hidden)]
 pub use hailmesh_store::orders;
 pub use hailmesh_wire as wire;
 pub use handle::NodeHandle;
 pub use handle::history::{PricedRidesPage, RIDES_MAX, RidesPage};
-#[doc(hidden)]
 pub use home_types::Losses;
 #[cfg(not(target_family = "wasm"))]
-#[doc(hidden)]
 pub use native::stores::{ClearedStore, StoreReport};
 pub use platform::home;
 pub use search::{QuoteAnswer, SearchAnswer, SearchItem, SearchRequest};
-#[doc(hidden)]
 pub use start::StartOptions;
 pub use start::{Node, NodeConfig, Started};
 pub use status::diagnostics::Finding;

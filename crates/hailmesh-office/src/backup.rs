@@ -71,7 +71,6 @@ impl Office {
     ///
     /// # Errors
     /// When its file is there, and cannot be read.
-    #[doc(hidden)]
     pub fn backup_recipient(&self) -> Result<Option<BackupRecipient>> {
         let path = self.dir.join(RECIPIENT_FILE);
         match RecipientFile::read(&path) {
@@ -84,7 +83,6 @@ impl Office {
     ///
     /// # Errors
     /// When it is new, and cannot be written.
-    #[doc(hidden)]
     pub fn set_backup_recipient(&self, recipient: &BackupRecipient) -> Result<()> {
         let path = self.dir.join(RECIPIENT_FILE);
         let encrypt_to = recipient.0.to_string();
@@ -108,7 +106,6 @@ impl Office {
     ///
     /// # Errors
     /// As [`Office::backup`].
-    #[doc(hidden)]
     pub async fn backup_for(
         &self,
         recipient: Option<&BackupRecipient>,

@@ -46,7 +46,6 @@ impl Office {
     ///
     /// # Errors
     /// When the store fails.
-    #[doc(hidden)]
     pub async fn outpriced_bookings(&self) -> Result<Vec<String>> {
         let mut tx = self.begin_read().await?;
         let prices = tx.sealed.price_list(&tx.profile);

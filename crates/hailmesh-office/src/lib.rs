@@ -12,7 +12,6 @@ mod applications;
 mod audit;
 mod backup;
 mod bookings;
-mod compat;
 mod complaints;
 mod desk;
 mod draft;
@@ -43,16 +42,13 @@ mod web_files;
 
 pub use applications::{APPLICATION_LIFE, Waiting};
 pub use audit::AuditEntry;
-#[doc(hidden)]
 pub use backup::{BackupRecipient, PARTIAL_FILE, last_backup};
 pub use complaints::{COMPLAINTS_MAX, Filed, OPEN_COMPLAINTS_MAX};
 pub use draft::{DRAFT_FILE, Draft, native_relays, site_relay};
 pub use error::{CodedError, OfficeError};
-#[doc(hidden)]
 pub use health::Inspection;
 pub use map::map_hashes;
 pub use members::{Member, Papers};
-#[doc(hidden)]
 pub use messages::codes;
 pub use office::{Founding, Office, Signing};
 pub use overview::Overview;
@@ -62,10 +58,8 @@ pub use routes::routes;
 pub use sessions::Session;
 pub use store::STORE_FILE;
 pub use time::{now, read_day};
-#[doc(hidden)]
 pub use time_zone::{read_time_zone, time_zone_data_version};
 pub use warnings::Warning;
-#[doc(hidden)]
 pub use {
     bookings::BookingCounts,
     desk::{ACTOR_HEADER, ClerkAction, ClerkBooking, DeskService, PickupTime, TimeReading},

@@ -16,7 +16,6 @@ impl Office {
     ///
     /// # Errors
     /// When the store cannot be read.
-    #[doc(hidden)]
     pub async fn certify_map(&self, certificate: MapCertificate) -> Result<Sealed<MapCertificate>> {
         Ok(self.begin_read().await?.issuer.certify_map(certificate))
     }

@@ -135,7 +135,6 @@ impl Office {
     }
 
     /// The prices of that profile.
-    #[doc(hidden)]
     #[must_use]
     pub fn price_list(&self) -> PriceList {
         let (profile, sealed) = &*self.latest.lock().unwrap_or_else(PoisonError::into_inner);
@@ -204,7 +203,6 @@ impl Office {
     ///
     /// # Errors
     /// When the node has ended, or its store fails.
-    #[doc(hidden)]
     pub async fn inform(&self, node: &NodeHandle, news: &News) -> std::result::Result<(), NodeError> {
         let profile = self.profile();
         node.execute(self.price_list().command()).await?;

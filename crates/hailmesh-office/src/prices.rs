@@ -44,7 +44,6 @@ impl Office {
     ///
     /// # Errors
     /// The first thing that is wrong in that file.
-    #[doc(hidden)]
     pub fn draft_price_list(&self) -> Result<PriceList> {
         let (draft, extras) = Draft::read(&self.dir.join(DRAFT_FILE))?;
         Ok(draft.price_list(&extras.classes, &self.time_zone()?))
@@ -54,7 +53,6 @@ impl Office {
     ///
     /// # Errors
     /// As [`Office::draft_price_list`].
-    #[doc(hidden)]
     pub fn draft_warnings(&self) -> Result<Vec<String>> {
         let (_, extras) = Draft::read(&self.dir.join(DRAFT_FILE))?;
         let of_prices = extras.classes.into_iter().flat_map(|class| class.warnings);

@@ -82,7 +82,6 @@ impl Office {
     ///
     /// # Errors
     /// When the file names no valid zone.
-    #[doc(hidden)]
     pub fn time_zone(&self) -> Result<TimeZone> {
         self.time_zone_in(&self.draft_bytes()?)
     }
@@ -102,7 +101,6 @@ impl Office {
     ///
     /// # Errors
     /// As [`Office::time_zone`].
-    #[doc(hidden)]
     pub fn time_zone_name(&self) -> Result<String> {
         Ok(name_of(&self.time_zone()?).to_owned())
     }

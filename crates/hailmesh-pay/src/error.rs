@@ -34,7 +34,6 @@ pub enum PayeeError {
 
 messages! {
     /// The codes of [`PayeeError`].
-    #[doc(hidden)]
     pub enum PayeeRefusal {
         Empty = "payee_empty" => PayeeError::Empty,
         TooLong = "payee_too_long" => PayeeError::TooLong,

@@ -38,7 +38,6 @@ impl Gazetteer {
     }
 
     /// The places of these indexes.
-    #[doc(hidden)]
     #[must_use]
     pub const fn of(indexes: Vec<Arc<PlaceIndex>>) -> Self {
         Self { indexes }
@@ -53,7 +52,6 @@ impl Gazetteer {
 
     /// [`Gazetteer::search`], and the streets whose corner the text may mean instead, the likeliest first. Only
     /// their lines can say whether they meet.
-    #[doc(hidden)]
     #[must_use]
     pub fn search_with_streets(
         &self,

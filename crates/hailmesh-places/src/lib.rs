@@ -20,10 +20,8 @@ mod words;
 
 use hailmesh_types::GeoPoint;
 
-#[doc(hidden)]
 pub use corner::StreetPair;
 pub use gazetteer::Gazetteer;
-#[doc(hidden)]
 pub use index::PlaceIndex;
 pub use link::{LinkError, position};
 

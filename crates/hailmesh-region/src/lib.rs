@@ -7,7 +7,6 @@
 #![forbid(unsafe_code)]
 
 mod centre;
-mod compat;
 mod corners;
 mod districts;
 mod grid;
@@ -41,7 +40,6 @@ pub use pack::unpacked;
 pub use pack::{PACK_LIMIT, Pack};
 pub use region::Region;
 pub use tiles::{LEVELS, UNITS};
-#[doc(hidden)]
 pub use {
     indexed::{Drawing, IndexedMap},
     pieces::{MissingRoads, PieceHash, PieceStore, Pieces},

@@ -64,7 +64,6 @@ impl Region {
     ///
     /// # Errors
     /// When the file cannot be read.
-    #[doc(hidden)]
     pub async fn indexed(&self) -> Result<&Arc<IndexedMap>, RegionError> {
         let make = || async {
             let middle = self.about.middle().ok_or_else(|| RegionError::NoMap("its bounds".to_owned()))?;
@@ -80,7 +79,6 @@ impl Region {
     ///
     /// # Errors
     /// When the file cannot be read.
-    #[doc(hidden)]
     pub async fn pieces(&self, pack: &Pack) -> Result<Pieces, RegionError> {
         let mut pieces = self.indexed().await?.read_all().await?;
         pieces.add_tiles(&pack.tiles);

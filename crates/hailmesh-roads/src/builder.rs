@@ -101,7 +101,6 @@ impl Builder {
     }
 
     /// Takes a way only if cars may use it, and says whether they may; none if its class is not one for cars.
-    #[doc(hidden)]
     pub fn car_way(&mut self, id: i64, refs: &[i64], tags: Tags<'_>) -> Option<bool> {
         let is_for_cars = |profile: Profile| (profile.open[0] | profile.open[1]) & Vehicle::Car.bit() != 0;
         let is_open = Profile::of(tags, self.rights).is_some_and(is_for_cars) && self.way(id, refs, tags);
@@ -109,13 +108,11 @@ impl Builder {
     }
 
     /// The ids of the points of each road that was taken.
-    #[doc(hidden)]
     pub fn roads(&self) -> impl ExactSizeIterator<Item = &[i64]> {
         self.ways.iter().map(|way| &way.refs[..])
     }
 
     /// Whether a point that was taken stops a vehicle.
-    #[doc(hidden)]
     #[must_use]
     pub fn is_barrier(&self, id: i64, vehicle: Vehicle) -> bool {
         self.points.get(&id).is_some_and(|(stopped, _)| stopped & vehicle.bit() != 0)
@@ -154,7 +151,6 @@ impl Builder {
 
     /// Takes the private service roads within airfields for aprons, where a ride ends only if no other road is near.
     /// An airfield is given by its south-west and its north-east corner.
-    #[doc(hidden)]
     pub fn mark_aprons(&mut self, airfields: &[[GeoPoint; 2]], position: &dyn Fn(i64) -> Option<GeoPoint>) {
         let index = RTree::bulk_load(
             airfields

@@ -69,7 +69,6 @@ impl JunctionGraph {
 
 impl Network {
     /// As [`Roads::junction_graph`], with the times of empty roads.
-    #[doc(hidden)]
     #[must_use]
     pub fn into_free_flow_graph(self, vehicle: Vehicle) -> JunctionGraph {
         self.junction_graph(vehicle, None)

@@ -31,7 +31,6 @@ mod sector;
 mod snap;
 mod speeds;
 mod steps;
-#[doc(hidden)]
 pub mod times;
 mod travel;
 mod turns;
@@ -40,21 +39,16 @@ use hailmesh_types::{Class, Duration, GeoPoint};
 
 pub use access::Rights;
 pub use builder::{Builder, Built};
-#[doc(hidden)]
 pub use intersection::Manoeuvre;
 pub use junctions::{JunctionGraph, Street};
-#[doc(hidden)]
 pub use kerbs::Kerbs;
 pub use network::{LINKS_MAX, Network, NetworkError};
 pub use roads::{Approaches, Roads};
-#[doc(hidden)]
 pub use router::{Directory, MissingSector, Router, SectorKey};
 pub use snap::SNAP_M;
 pub use speeds::{SPEEDS_LIMIT, Speeds, SpeedsError};
-#[doc(hidden)]
 pub use steps::{Directions, Step};
 pub use travel::ByRoad;
-#[doc(hidden)]
 pub use travel::{Estimate, Trip};
 
 /// Whose rules of access apply.

@@ -132,14 +132,12 @@ impl Network {
     }
 
     /// The town's recorded times, if the map is fitted.
-    #[doc(hidden)]
     #[must_use]
     pub const fn times(&self) -> Option<&TimeModel> {
         self.times.as_ref()
     }
 
     /// Replaces the recorded times of these roads.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_times(self, times: Option<TimeModel>) -> Self {
         Self { times, ..self }

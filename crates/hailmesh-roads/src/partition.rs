@@ -43,7 +43,6 @@ struct Partition<'n> {
 
 impl Network {
     /// The directory and the bytes of all sectors, at a level of zlib.
-    #[doc(hidden)]
     #[must_use]
     pub fn partition(
         &self,

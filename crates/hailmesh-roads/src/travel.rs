@@ -89,7 +89,6 @@ impl ByRoad {
     }
 
     /// For one node, on the sectors of a map.
-    #[doc(hidden)]
     #[must_use]
     pub fn on(directory: Directory, speed_kmh: u16) -> Self {
         Self::sized(
@@ -110,14 +109,12 @@ impl ByRoad {
     }
 
     /// Its roads.
-    #[doc(hidden)]
     #[must_use]
     pub fn router(&self) -> &Router {
         &self.router
     }
 
     /// The town's recorded times, if the map is fitted.
-    #[doc(hidden)]
     #[must_use]
     pub fn times(&self) -> Option<&TimeModel> {
         self.router.directory.times.as_ref()
@@ -131,7 +128,6 @@ impl ByRoad {
     ///
     /// # Errors
     /// The sector that it needs.
-    #[doc(hidden)]
     pub fn estimate(&self, trip: Trip) -> Result<Estimate, MissingSector> {
         let (router, Trip { from, to, vehicle, is_ride }) = (self.router(), trip);
         let Cache { estimates, kerbs, searches } = &mut *self.cache();

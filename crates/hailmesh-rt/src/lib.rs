@@ -17,7 +17,6 @@ use browser as platform;
 use native as platform;
 
 pub use platform::{JoinHandle, JoinSet, fd_limit, spawn, spawn_blocking};
-#[doc(hidden)]
 pub use reply::reply;
 
 /// Timers.
@@ -32,12 +31,10 @@ pub mod time {
 /// The machine's clocks. Those of `std` panic in a browser.
 pub mod clock {
     #[cfg(target_family = "wasm")]
-    #[doc(hidden)]
     pub use crate::platform::set_source;
     pub use crate::platform::{Monotonic as Instant, SystemTime, now};
 
     /// The monotonic clock as timers see it. It stands still while tokio's is paused.
-    #[doc(hidden)]
     #[must_use]
     pub fn of_timers() -> Instant {
         crate::platform::monotonic(crate::time::Instant::now())

@@ -42,7 +42,7 @@ pub use hailmesh_market::codes::WaitsFor;
 pub use hailmesh_market::rules;
 #[cfg(feature = "sim")]
 #[doc(inline)]
-pub use hailmesh_sim::{self as sim, City, Dispatcher, Report};
+pub use hailmesh_sim::{City, Dispatcher, Report};
 #[doc(inline)]
 pub use hailmesh_types as types;
 #[cfg(all(feature = "node", feature = "sim"))]
@@ -60,21 +60,51 @@ pub use nodes::{Coverage, Exploration, FaultKind, OnNode, OpenCity, SimulatedPas
 pub mod node {
     #[doc(inline)]
     pub use hailmesh_market::{
-        Action, Boarding, Completion, Correction, Corrections, DriverProfile, DriverStep, Event, Fare,
-        FareBasis, MovementEntry, NoMatch, NoteCommand, PossibleAction, Quote, Response, RideDetails, RideId,
-        RideOrder, RideRequest, RideView, TaximeterReading, Update, Wanted, Waypoint,
-        codes::{BoardingRefusal, Refusal},
+        Action, BillParts, Boarding, CarArea, Choice, Completion, Correction, Corrections, DriverProfile,
+        DriverStep, EarlierCar, Event, Fare, FareBasis, MovementEntry, NoMatch, NoteCommand, OtherCar,
+        PossibleAction, Preferences, Quote, Repositioning, Response, RideDetails, RideId, RideNotes,
+        RideOrder, RideRequest, RideView, SideState, Snapshot, Step, TaximeterReading, Update, Wanted,
+        Waypoint,
+        codes::{BoardingRefusal, Notice, Objection, Reason, Refusal, RefusalKind},
+        matching::Explain,
         notes::Message,
-        route::{ChangeState, ChangeView, Itinerary},
+        route::{ChangeQuote, ChangeState, ChangeView, Itinerary, NewRoute, RouteCommand},
     };
     #[doc(inline)]
     pub use hailmesh_node::{
-        ActionError, EventItem, NodeError, NodeEvent, NodeHandle, NodeStatus, NodeUpdate, Numbered, Problem,
-        QuoteAnswer, SearchAnswer, SearchRequest, StartError, UpdateStream, config,
-        wire::{Balance, MovementKind, PaymentMethod, ReceiptFacts, RideAccount, RideEnding, RideState},
+        EventItem, NodeError, NodeEvent, NodeHandle, NodeStatus, NodeUpdate, Numbered, Problem, QuoteAnswer,
+        RidesPage, SearchAnswer, SearchItem, SearchRequest, StartError, UpdateStream, config,
+        wire::{
+            AcceptMode, Balance, Movement, MovementKind, PaymentMethod, Phrase, ReceiptFacts, RideAccount,
+            RideEnding, RideState, Sum, VehicleCard,
+        },
     };
-    #[doc(no_inline)]
-    pub use hailmesh_node::{market, wire};
+}
+
+/// The simulator. Begin with [`City`]: it runs rules, prices or a [`Dispatcher`] of your own, and returns a [`Report`].
+///
+/// Cargo does not optimise the dependencies of your tests, unless your `Cargo.toml` says so. A city spends its time in
+/// these crates:
+///
+/// ```toml
+/// [profile.dev.package]
+/// curve25519-dalek.opt-level = 2
+/// hailmesh-market.opt-level = 2
+/// hailmesh-roads.opt-level = 2
+/// hailmesh-sim.opt-level = 2
+/// hailmesh-wire.opt-level = 2
+/// ```
+#[cfg(feature = "sim")]
+pub mod sim {
+    #[doc(inline)]
+    pub use hailmesh_sim::{
+        Batch, BuiltIn, ByRule, City, Dispatcher, DriverCounts, FareLimit, FreeCar, Order, Reason, Report,
+        RideOutcome, RuleFigures, RunOutcome, Scenario, Unserved, WaitingRequest,
+        adversary::Behaviour,
+        city::{RunError, Settings, SettingsError, Violation},
+        report::{Figures, FirstCar, HeadingRides, SearchTimes},
+        scenario::{GridCity, ScenarioError},
+    };
 }
 
 /// The names that most programs need: `use hailmesh_sdk::prelude::*`.

@@ -19,20 +19,6 @@
 //! Central dispatchers with full information are the [`baseline`]. They show how good matches could be with central
 //! control. Drivers who decide by hand are the same people on both sides ([`driver_model`]).
 //!
-//! # In tests of your own crate
-//!
-//! There Cargo does not optimise dependencies, unless your `Cargo.toml` says so. A city spends its time in these
-//! crates:
-//!
-//! ```toml
-//! [profile.dev.package]
-//! curve25519-dalek.opt-level = 2
-//! hailmesh-market.opt-level = 2
-//! hailmesh-roads.opt-level = 2
-//! hailmesh-sim.opt-level = 2
-//! hailmesh-wire.opt-level = 2
-//! ```
-//!
 //! # Determinism
 //!
 //! The crate reads no clock, no files and no entropy. A run depends on its scenario, its
@@ -42,18 +28,14 @@
 
 pub mod adversary;
 pub mod baseline;
-#[doc(hidden)]
 pub mod built_in_town;
 pub mod checker;
 pub mod city;
 pub mod cluster;
-mod compat;
 pub mod day;
 pub mod driver_model;
-#[doc(hidden)]
 pub mod effect_hash;
 mod experiment;
-#[doc(hidden)]
 pub mod fit;
 pub mod import;
 pub mod outcome;
@@ -65,7 +47,6 @@ pub mod scenario;
 mod traffic;
 
 pub use baseline::dispatcher::batch::{Batch, BuiltIn, Dispatcher, FreeCar, Order, WaitingRequest};
-pub use compat::*;
 pub use driver_model::{DriverCounts, DriverModel};
 pub use experiment::{ByRule, City, FareLimit, Reason, Report, RuleFigures, Unserved};
 pub use outcome::{Moment, RideOutcome, RunOutcome, Traffic};

@@ -6,7 +6,6 @@ use hailmesh_api::certificates;
 use jiff::Timestamp;
 
 /// The certificate that a site serves.
-#[doc(hidden)]
 #[derive(Debug, Clone, Default)]
 #[non_exhaustive]
 pub struct CertificateState {
@@ -19,7 +18,6 @@ pub struct CertificateState {
 }
 
 /// When a certificate counts.
-#[doc(hidden)]
 #[derive(Debug, Clone, Copy)]
 #[non_exhaustive]
 pub struct Validity {

@@ -8,7 +8,6 @@
 mod acme;
 mod bundle;
 mod certificate;
-mod compat;
 mod health;
 mod https;
 mod limiter;
@@ -41,19 +40,12 @@ use tokio::net::TcpListener;
 use tokio::sync::watch;
 
 pub use bundle::Bundle;
-#[doc(hidden)]
 pub use certificate::{CertificateState, Validity};
-pub use compat::*;
 pub use link::Link;
-#[doc(hidden)]
 pub use local::LocalSite;
-#[doc(hidden)]
 pub use local_names::require_local_host;
-#[doc(hidden)]
 pub use loopback::LoopbackSocket;
-#[doc(hidden)]
 pub use map::MapCertifier;
-#[doc(hidden)]
 pub use push::{PushOutcome, PushServices};
 pub use server::{CONNECTIONS_MAX, HANDSHAKE_TIMEOUT};
 pub use socket::BRIDGES_MAX;
@@ -135,21 +127,18 @@ impl Site {
     ///
     /// # Errors
     /// When that key or the client cannot be made.
-    #[doc(hidden)]
     pub fn with_push(self, identity: &IdentityKey, services: PushServices) -> Result<Self, SiteError> {
         let push = push::Push::new(self.link.to_string(), identity.signing_key().as_bytes(), services);
         Ok(Self { push: push.map_err(SiteError::Config)?, ..self })
     }
 
     /// Sets what `/readyz` answers.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_readiness(self, is_ready: watch::Receiver<bool>) -> Self {
         Self { is_ready, ..self }
     }
 
     /// What tells the state of the certificate at any time; none without TLS.
-    #[doc(hidden)]
     #[must_use]
     pub fn certificate(&self) -> Option<Box<dyn Fn() -> CertificateState + Send + Sync>> {
         let acceptor = self.tls.acceptor.clone()?;
@@ -164,14 +153,12 @@ impl Site {
     }
 
     /// Sets who signs the pieces of a co-op's map. Without one, browsers ask the co-op's own site.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_certifier(self, certifier: Option<MapCertifier>) -> Self {
         Self { certifier, ..self }
     }
 
     /// The site's live links and its push sender, for the desk of a co-op.
-    #[doc(hidden)]
     #[must_use]
     pub fn local(&self) -> LocalSite {
         LocalSite { url: self.link.to_string(), live: self.live.clone(), push: self.push.clone() }

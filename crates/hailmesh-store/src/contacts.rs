@@ -19,10 +19,8 @@ pub enum EndedRides {
     /// This one.
     One(RideId),
     /// As `Before`, for a desk: a rider's slots also lose their places and codes, which are those of callers.
-    #[doc(hidden)]
     AllSecretsBefore(Timestamp),
     /// As `AllSecretsBefore`, for one ride.
-    #[doc(hidden)]
     AllSecretsOf(RideId),
 }
 

@@ -48,7 +48,6 @@ mod error;
 mod journal;
 mod key_value;
 mod memory;
-#[doc(hidden)]
 pub mod orders;
 mod rows;
 mod store;
@@ -74,5 +73,4 @@ pub use native::{Archive, Condition, FileId, Inspection, Tls, free_bytes, room_b
 pub use rows::{BANS_KEPT, ERASED_KEYS_KEPT, EVIDENCE_KEPT, PEER_ADDRESS_BYTES_MAX, PEERS_KEPT};
 pub use store::{Options, Store};
 pub use url::StoreUrl;
-#[doc(hidden)]
 pub use witness::Witness;

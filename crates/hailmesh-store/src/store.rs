@@ -64,7 +64,6 @@ impl Store {
     ///
     /// # Errors
     /// As [`Store::open`], and [`Error::Missing`].
-    #[doc(hidden)]
     pub async fn open_as(
         url: &StoreUrl,
         identity: &PublicKey,
@@ -110,7 +109,6 @@ impl Store {
     }
 
     /// The identity of a journal that has only orders. They belong to a home, whatever its identity.
-    #[doc(hidden)]
     #[must_use]
     pub fn identity_of_orders() -> PublicKey {
         SigningKey::from_bytes(&[0; 32]).verifying_key().into()
@@ -120,14 +118,12 @@ impl Store {
     ///
     /// # Errors
     /// As [`Store::open_as`].
-    #[doc(hidden)]
     pub async fn memory_with_orders_at(path: &Path, options: Options, creates: bool) -> Result<Self, Error> {
         let orders = platform::open_sqlite(path, &Self::identity_of_orders(), &options, creates).await?;
         Ok(Self { order_journal: Some(orders), ..Self::memory() })
     }
 
     /// Tells a witness of every write from now on.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_witness(self, witness: Arc<dyn Witness>) -> Self {
         Self { witness: Some(witness), ..self }
@@ -138,7 +134,6 @@ impl Store {
     }
 
     /// Whether orders and the feed outlast the process.
-    #[doc(hidden)]
     #[must_use]
     pub fn has_durable_orders(&self) -> bool {
         self.kind != "memory" || self.order_journal.is_some()
@@ -186,7 +181,6 @@ impl Store {
     }
 
     /// As [`Store::append_all`], with changes of orders and of the feed in the same transaction.
-    #[doc(hidden)]
     pub async fn append_with_orders(
         &self,
         batches: &[Vec<Record>],
@@ -216,26 +210,22 @@ impl Store {
     }
 
     /// The open orders and the feed.
-    #[doc(hidden)]
     pub async fn orders(&self) -> Result<StoredOrders, Error> {
         let missing = self.witness.as_ref().map(|it| it.missing_orders().to_vec()).unwrap_or_default();
         Ok(StoredOrders { missing, ..self.journal_of_orders().orders().await? })
     }
 
     /// The keys of a database's orders.
-    #[doc(hidden)]
     pub async fn order_keys(&self) -> Result<OrderKeys, Error> {
         self.journal_of_orders().order_keys().await
     }
 
     /// Whether a database lacks a statement. It never removes one, so it is then older than it has been.
-    #[doc(hidden)]
     pub async fn lacks_statement(&self, slot: SlotRef, id: StatementId) -> Result<bool, Error> {
         self.journal.lacks_statement(slot, id).await
     }
 
     /// The last order that has ended under this key.
-    #[doc(hidden)]
     pub async fn ended_order(&self, key: OrderKey) -> Result<Option<String>, Error> {
         self.journal_of_orders().ended_order(key).await
     }
@@ -362,7 +352,6 @@ impl Store {
     ///
     /// # Errors
     /// As [`Store::load`], and [`Error::Missing`].
-    #[doc(hidden)]
     pub async fn verify(&self) -> Result<(), Error> {
         self.check_witness()?;
         let Some((slot, id)) = self.witness.as_ref().and_then(|witness| witness.last_statement()) else {

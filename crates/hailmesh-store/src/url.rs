@@ -60,7 +60,6 @@ impl FromStr for StoreUrl {
 
 impl StoreUrl {
     /// The address without any password, which may then come from `PGPASSWORD` or `~/.pgpass`.
-    #[doc(hidden)]
     #[must_use]
     pub fn without_password(&self) -> String {
         let shown = self.to_string();

@@ -35,7 +35,6 @@ impl RideEnding {
 
 codes! {
     /// What a side does with an ending.
-    #[doc(hidden)]
     pub enum CorrectionStep {
         /// The side signs an ending of its own.
         Proposes = 1 "proposes",
@@ -48,7 +47,6 @@ codes! {
 
 codes! {
     /// What a rider says of its passenger (P35.7).
-    #[doc(hidden)]
     pub enum PassengerState {
         /// The passenger is not in this car, and never was.
         NotAboard = 0 "not-aboard",
@@ -60,7 +58,6 @@ codes! {
 }
 
 /// The content of a note of type 18.
-#[doc(hidden)]
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct CorrectionNote {
     /// What the signer does.

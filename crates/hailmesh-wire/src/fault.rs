@@ -10,7 +10,6 @@ use crate::DecodeError;
 const DIGITS_SHOWN_MAX: usize = 4;
 
 /// The clause that a message breaks, and where.
-#[doc(hidden)]
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Fault {

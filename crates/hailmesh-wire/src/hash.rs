@@ -104,7 +104,6 @@ pub fn pow_search(
 }
 
 /// All that a proof of work hashes before its candidate.
-#[doc(hidden)]
 #[must_use]
 pub fn pow_challenge(network: NetworkId, signer: &PublicKey, cell: u64, issued: Timestamp) -> Vec<u8> {
     let (cell, period) = (cell.to_be_bytes(), (issued.as_millis() / POW_PERIOD_MS).to_be_bytes());
@@ -112,7 +111,6 @@ pub fn pow_challenge(network: NetworkId, signer: &PublicKey, cell: u64, issued: 
 }
 
 /// Searches for a proof of work for a [`pow_challenge`]. The first block is hashed once, which halves the work.
-#[doc(hidden)]
 #[must_use]
 pub fn pow_solve(challenge: &[u8], bits: u8, first: u64, tries: u64) -> Option<[u8; 8]> {
     let midstate = Sha256::new_with_prefix(challenge);

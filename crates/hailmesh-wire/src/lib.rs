@@ -39,7 +39,6 @@ mod chain;
 mod change_proof;
 mod claim;
 mod codec;
-mod compat;
 mod correction;
 mod correction_proof;
 mod envelope;
@@ -52,17 +51,14 @@ mod hash;
 mod heard;
 mod kind;
 pub mod limits;
-#[doc(hidden)]
 pub mod mail;
 mod movement;
 mod payment;
 mod place;
 mod receipt;
-#[doc(hidden)]
 pub mod route;
 mod signatures;
 mod signed;
-#[doc(hidden)]
 pub mod site;
 mod statements;
 mod taximeter;
@@ -78,9 +74,7 @@ pub use bill_parts::BillParts;
 pub use card::{CardFrame, MemberCard};
 pub use change_proof::{ChangeFacts, ChangeProof};
 pub use claim::SlotClaim;
-pub use compat::*;
 pub use correction::RideEnding;
-#[doc(hidden)]
 pub use correction::{CorrectionNote, CorrectionStep, PassengerState};
 pub use correction_proof::{CorrectionFacts, CorrectionProof};
 pub use ed25519_dalek::SigningKey;
@@ -114,6 +108,5 @@ pub use statements::{
     Outcome, PhoneNumber, Phrase, Prev, Rating, Reject, RejectReason, Release, Replacement, Replaces,
     Request, Revocation, RideState, RiderOffer, RiderTerms, Roles, ShiftCert, Status, StatusEntry, Void,
 };
-#[doc(hidden)]
 pub use taximeter::TaximeterConsent;
 pub use topic::{Subject, Topic, TopicError, message_id};

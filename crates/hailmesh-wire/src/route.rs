@@ -18,7 +18,6 @@ const STOP_COUNT: u16 = 0x0057;
 const ROUTE_SUPPORT: u16 = 0x0058;
 const BILLED_CHANGE: u16 = 0x0059;
 
-#[doc(hidden)]
 impl Extensions {
     pub(crate) fn and(self, id: u16, value: Option<Vec<u8>>) -> Self {
         let Some(value) = value else { return self };

@@ -8,7 +8,6 @@ use crate::{Complete, DriverOffer, Extensions, FareItem, FinalFare, ItemCode, Re
 const TAXIMETER: u16 = 0x0061;
 
 /// A rider's consent to a fare by the taximeter.
-#[doc(hidden)]
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum TaximeterConsent {
     /// The rider's user signs the sum.
@@ -17,7 +16,6 @@ pub enum TaximeterConsent {
     SignedWithinLimit = 2,
 }
 
-#[doc(hidden)]
 impl Extensions {
     /// Adds the mark of a car with a taximeter to the extensions of an offer, which must all have lower ids.
     #[must_use]
@@ -42,7 +40,6 @@ impl DriverOffer {
 
 impl Request {
     /// The rider's consent to a fare by the taximeter.
-    #[doc(hidden)]
     #[must_use]
     pub fn taximeter_consent(&self) -> Option<TaximeterConsent> {
         self.ext.get(TAXIMETER).map(|value| match value {
@@ -52,7 +49,6 @@ impl Request {
     }
 
     /// Whether the ride of this REQUEST, which names that offer, goes by the taximeter.
-    #[doc(hidden)]
     #[must_use]
     pub fn is_by_taximeter(&self, offer: &DriverOffer) -> bool {
         offer.has_taximeter() && self.taximeter_consent().is_some()
@@ -61,7 +57,6 @@ impl Request {
 
 impl Complete {
     /// The taximeter's sum in the bill of such a ride: all items but the extra and the discount.
-    #[doc(hidden)]
     #[must_use]
     pub fn taximeter_sum(&self) -> Amount {
         let items =
@@ -75,7 +70,6 @@ impl FinalFare {
     ///
     /// # Errors
     /// When the total is above the greatest amount.
-    #[doc(hidden)]
     pub fn of_taximeter(sum: Amount, extra: Amount, step: CashStep) -> Result<Self, FareError> {
         let total = crate::fare::sum(&[sum, extra])?;
         let mut items = vec![FareItem { code: ItemCode::Base, amount: sum }];

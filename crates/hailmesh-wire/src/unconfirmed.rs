@@ -15,7 +15,6 @@ impl EndReason {
 
 impl Dispute {
     /// The dispute text by which a rider denies a boarding that rests on the driver's word.
-    #[doc(hidden)]
     pub const NOT_ABOARD: &str = "the passenger was not in this car";
 }
 
@@ -27,7 +26,6 @@ impl Void {
     }
 }
 
-#[doc(hidden)]
 impl Extensions {
     /// Adds the boarding code that the driver has typed to the extensions of a COMPLETE.
     #[must_use]

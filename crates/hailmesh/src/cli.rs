@@ -45,8 +45,6 @@ pub(crate) use self::ride::RideCommand;
 pub use self::ride::{ListArgs, RideIdArg};
 use crate::telemetry::LogFormat;
 
-pub use crate::compat::in_cli::*;
-
 /// The groups of commands in `--help`. Tests compare the commands and their lists of subcommands with the parser.
 pub(crate) const COMMAND_GROUPS_HELP: &str = "\
 RUN A NODE
@@ -385,11 +383,7 @@ pub enum ConfigAction {
     /// Write config.toml with an explanation of every key; never overwrites a file.
     Init,
     /// Print every value that is in force, and where it comes from.
-    Show {
-        /// Accepted for scripts: the origin is always printed.
-        #[arg(long, hide = true, env = "HAILMESH_ORIGIN", action = ArgAction::SetTrue, value_parser = FalseyValueParser::new())]
-        origin: bool,
-    },
+    Show,
     /// Check the configuration.
     Check,
 }

@@ -22,7 +22,6 @@
 pub mod cli;
 pub mod client;
 pub mod commands;
-mod compat;
 pub mod demo;
 pub mod exit;
 pub mod homes;
@@ -42,8 +41,6 @@ pub mod track;
 mod workbook;
 
 use std::process::ExitCode;
-
-pub use compat::*;
 
 use crate::cli::CommandLine;
 use crate::exit::{Exit, Failure};

@@ -20,8 +20,6 @@ use crate::exit::Failure;
 
 pub use inert::one_line;
 
-pub use crate::compat::in_output::*;
-
 /// The options for output.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Output {

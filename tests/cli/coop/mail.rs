@@ -53,7 +53,7 @@ async fn a_toll_in_cash_stays_in_the_books_when_the_rider_agrees_to_the_fare() {
     let ((driver, own), (mut rider, theirs)) = boarded(&office).await;
     let fare = driver.until(&own, |_| true).await["fare"]["amount"].as_u64().expect("a fare");
     let dollars = |cents: u64| format!("{}.{:02}USD", cents / 100, cents % 100);
-    driver.place.run(&["ride", "finish", "--extra", "2USD"]);
+    driver.place.run(&["ride", "complete", "--extra", "2USD"]);
     driver.run(&["ride", "end"]);
     driver.run(&["ride", "paid", "--amount", &dollars(fare + 200)]);
     assert_eq!(books(&office, &driver, "before.csv")["amount"], fare + 200);
@@ -70,10 +70,10 @@ async fn a_ride_ends_by_mail_through_a_restart_of_the_relay() {
     let office = Office::init("mail");
     let serving = office.serve();
     let ((mut driver, own), (mut rider, theirs)) = boarded(&office).await;
-    driver.place.run(&["ride", "finish"]);
+    driver.place.run(&["ride", "complete"]);
     driver.run(&["ride", "end"]);
     driver.run(&["ride", "paid"]);
-    let (shown, _) = texts(&driver.place.run(&["ride", "status", own.trim_start_matches("/v1/rides/")]));
+    let (shown, _) = texts(&driver.place.run(&["ride", "show", own.trim_start_matches("/v1/rides/")]));
     assert!(shown.contains("by cash") && shown.contains("settled"), "{shown}");
     let alone = books(&office, &driver, "alone.csv");
     assert_eq!((&alone["rides"], &alone["driver_signed"]), (&json!(1), &json!(1)));

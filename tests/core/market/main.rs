@@ -12,7 +12,6 @@ mod changes;
 mod clocks;
 mod codes;
 mod common;
-mod compat;
 mod coop;
 mod coop_credentials;
 mod coop_rides;

@@ -2,7 +2,6 @@
 
 mod adversaries;
 mod baseline;
-mod compat;
 mod coop;
 mod crashes;
 mod drivers;

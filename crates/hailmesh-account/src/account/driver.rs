@@ -81,7 +81,6 @@ impl Account {
     }
 
     /// The periods that this driver follows with an offer: its own, or else those of its co-op.
-    #[doc(hidden)]
     #[must_use]
     pub fn periods_of(&self, offer: &DriverProfile) -> Periods {
         let prices = self.coop().map(crate::coop::Coop::price_list);
@@ -90,7 +89,6 @@ impl Account {
     }
 
     /// The zone of the periods that this driver follows; none without periods.
-    #[doc(hidden)]
     #[must_use]
     pub fn period_zone(&self) -> Option<PeriodZone> {
         self.offer()?;

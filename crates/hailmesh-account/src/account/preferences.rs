@@ -23,7 +23,6 @@ impl Account {
     ///
     /// # Errors
     /// When the preferences are not stored.
-    #[doc(hidden)]
     pub async fn prefer(
         &self,
         far_pickups: Option<bool>,
@@ -46,7 +45,6 @@ impl Account {
     ///
     /// # Errors
     /// When the choice is not stored.
-    #[doc(hidden)]
     pub async fn use_taximeter(&self, taximeter: bool) -> Result<(), Error> {
         let mut preferences = self.node().preferences().await?;
         preferences.taximeter = taximeter;

@@ -6,7 +6,7 @@ use std::sync::PoisonError;
 use hailmesh_coop::{Base64, COMPLAINT_PROOF_PATH, COMPLAINTS_PATH, Complaint, RideProof, SignedComplaint};
 use hailmesh_node::market::codes::Refusal;
 use hailmesh_node::market::{Action, Response, RideId};
-use hailmesh_node::{ActionError, NodeHandle};
+use hailmesh_node::{NodeError, NodeHandle};
 use hailmesh_types::Duration;
 use serde::de::IgnoredAny;
 use serde::{Deserialize, Serialize};
@@ -160,7 +160,7 @@ impl Coop {
         let sign = Action::SignComplaint { ride, content: complaint.signed_bytes() };
         let signature = match node.execute(sign).await {
             Ok(Response::Signature(signature)) => Some(signature),
-            Ok(_) | Err(ActionError::Refused(Refusal::KeyErased)) => None,
+            Ok(_) | Err(NodeError::Refused(Refusal::KeyErased)) => None,
             Err(error) => return Err(Error::from(error).into()),
         };
         self.post::<IgnoredAny>(COMPLAINTS_PATH, &SignedComplaint::new(complaint, signature)).await.map(drop)

@@ -80,7 +80,6 @@ impl Joined {
     }
 
     /// The prices of its profile.
-    #[doc(hidden)]
     #[must_use]
     pub fn price_list(&self) -> PriceList {
         self.sealed.price_list(&self.profile)
@@ -126,7 +125,6 @@ pub fn apply_profile(profile: &Profile, settings: &mut Settings, is_set: impl Fn
 }
 
 /// Completes [`apply_profile`] by the co-op's price for waiting, which a [`Profile`] does not hold.
-#[doc(hidden)]
 pub fn apply_waiting_price(prices: &PriceList, settings: &mut Settings, is_set: impl Fn(&str) -> bool) {
     let of_class = settings.driver.class.parse().ok().and_then(|class| prices.of(class));
     let stated = of_class.and_then(|prices| Amount::from_minor(prices.stated_waiting()?.into()).ok());

@@ -67,7 +67,6 @@ impl Coop {
     }
 
     /// The prices of the newest profile.
-    #[doc(hidden)]
     #[must_use]
     pub fn price_list(&self) -> PriceList {
         self.joined.lock().unwrap_or_else(PoisonError::into_inner).price_list()

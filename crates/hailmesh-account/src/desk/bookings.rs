@@ -129,7 +129,6 @@ impl DeskClient {
     ///
     /// # Errors
     /// When that is not stored.
-    #[doc(hidden)]
     pub async fn erase_contacts_of(&self, ride: RideId) -> Result<(), Error> {
         self.erase_ride_contacts(Some(ride), Timestamp::MAX)?;
         self.erase_bookings(|booking| booking.ride() == Some(ride)).await

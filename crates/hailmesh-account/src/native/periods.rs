@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use hailmesh_coop::PriceList;
-use hailmesh_node::config::{AddedSettings, DriverSettings};
+use hailmesh_node::config::DriverSettings;
 use hailmesh_node::market::coop::OwnPeriods;
 use hailmesh_node::roads::times::{TimeModel, ZoneOrigin};
 use hailmesh_types::{GeoPoint, Periods, zones};
@@ -15,7 +15,6 @@ use crate::period_zone::{PeriodZone, ZoneSource};
 use crate::setup::AccountSetup;
 
 /// The periods of a driver's settings.
-#[doc(hidden)]
 #[derive(Debug, Clone)]
 pub struct DriverPeriods {
     /// The periods on their clock.
@@ -53,16 +52,14 @@ impl DriverPeriods {
 ///
 /// # Errors
 /// The first mistake, with its origin.
-#[doc(hidden)]
 pub async fn own_periods(
-    added: &AddedSettings,
     driver: &DriverSettings,
     coop: Option<&PriceList>,
     map: &dyn MapSource,
 ) -> Result<Option<DriverPeriods>, String> {
-    let named = added.time_zone().map(|name| by_name(name, ZoneSource::Settings)).transpose();
+    let named = driver.time_zone.as_deref().map(|name| by_name(name, ZoneSource::Settings)).transpose();
     let named = named.map_err(|why| format!("driver.time_zone = {why}"))?;
-    let Some((written, origin)) = &added.periods else { return Ok(None) };
+    let Some((written, origin)) = &driver.periods else { return Ok(None) };
     let usual = driver.tariff.tariff().map_err(|error| error.to_string())?;
     let list = written.read(usual.currency).map_err(|why| format!("driver.periods ({origin}): {why}"))?;
     let map = map.open().await;
@@ -139,7 +136,6 @@ fn of_map(model: &TimeModel) -> Option<PeriodZone> {
 
 impl AccountSetup {
     /// Gives a node that is about to start the periods of its first offer.
-    #[doc(hidden)]
     pub fn give_periods(&self, options: &mut hailmesh_node::StartOptions) {
         options.periods.clone_from(&self.periods);
         options.coop_prices = self.coop.as_ref().map(|coop| coop.price_list().command());
@@ -149,15 +145,10 @@ impl AccountSetup {
     ///
     /// # Errors
     /// As [`own_periods`].
-    #[doc(hidden)]
-    pub async fn read_periods(
-        &mut self,
-        added: &AddedSettings,
-        driver: &DriverSettings,
-    ) -> Result<Option<DriverPeriods>, String> {
-        self.time_zone = added.time_zone().map(|name| name.trim().to_owned());
+    pub async fn read_periods(&mut self, driver: &DriverSettings) -> Result<Option<DriverPeriods>, String> {
+        self.time_zone = driver.time_zone.as_deref().map(|name| name.trim().to_owned());
         let prices = self.coop.as_ref().map(|coop| coop.price_list());
-        let periods = own_periods(added, driver, prices.as_ref(), &*self.map).await?;
+        let periods = own_periods(driver, prices.as_ref(), &*self.map).await?;
         (self.periods, self.period_zone) = periods.clone().map(|periods| (periods.own, periods.zone)).unzip();
         Ok(periods)
     }

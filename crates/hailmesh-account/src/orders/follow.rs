@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 
 use hailmesh_coop::watcher::RideReport;
+use hailmesh_node::NodeError;
 use hailmesh_node::market::codes::{Reason, Refusal};
 use hailmesh_node::market::{Action, RideId};
 use hailmesh_node::wire::RideState;
-use hailmesh_node::{ActionError, NodeError};
 use hailmesh_rt::time::{Duration, Instant, sleep_until};
 use hailmesh_types::{Class, Timestamp};
 
@@ -61,7 +61,7 @@ impl Orders {
             };
             // The node itself reports a journal that fails.
             let needs_look = match round.await {
-                Err(Error::Node(ActionError::Node(NodeError::Stopped))) => return,
+                Err(Error::Node(NodeError::Stopped)) => return,
                 has_open_orders => has_open_orders.unwrap_or(true),
             };
             tokio::select! {
@@ -151,7 +151,7 @@ impl Orders {
             };
             self.save(store).await?;
             match self.node.execute(action).await {
-                Err(ActionError::Refused(Refusal::Busy { .. })) => {
+                Err(NodeError::Refused(Refusal::Busy { .. })) => {
                     order.give_up();
                     store.put(order);
                 }

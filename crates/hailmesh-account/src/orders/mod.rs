@@ -25,7 +25,7 @@ use std::sync::Arc;
 
 use hailmesh_node::market::codes::Refusal;
 use hailmesh_node::market::{Action, RideId, RideOrder, Role};
-use hailmesh_node::{ActionError, NodeError, NodeHandle};
+use hailmesh_node::{NodeError, NodeHandle};
 use hailmesh_types::{Amount, Duration, Message};
 use tokio::sync::{Mutex, Notify, OnceCell, OwnedMutexGuard};
 use tokio_util::sync::CancellationToken;
@@ -116,7 +116,7 @@ impl Orders {
         if self.node.role() != Some(Role::Rider) {
             return Err(Error::WrongRole("only a rider's node places orders"));
         }
-        trip.check().map_err(ActionError::from)?;
+        trip.check().map_err(NodeError::from)?;
         let request = &mut trip.request;
         if !(DEADLINE_MIN..=DEADLINE_MAX).contains(&request.patience) {
             return Err(bad_value(format!(
@@ -158,7 +158,7 @@ impl Orders {
             if let Some(own) =
                 store.open_orders().find(|open| open.options.is_personal && options.is_personal)
             {
-                return Err(ActionError::from(Refusal::Busy { ride: own.ride }).into());
+                return Err(NodeError::from(Refusal::Busy { ride: own.ride }).into());
             }
             let first = Order::new(orders.node.new_ride_id().await?, digests, Some(&trip));
             let order = Order { key: Some(key), field_digests: saved.field_digests(), options, ..first };
@@ -269,8 +269,8 @@ impl Orders {
         use hailmesh_node::wire::RideState::Completed;
         match self.node.execute(Action::CancelWithin(order.ride, fee_max)).await {
             // The order may be between two searches.
-            Ok(_) | Err(ActionError::Refused(Refusal::UnknownRide { .. })) => {}
-            Err(ActionError::Refused(Refusal::WrongState { state, .. }))
+            Ok(_) | Err(NodeError::Refused(Refusal::UnknownRide { .. })) => {}
+            Err(NodeError::Refused(Refusal::WrongState { state, .. }))
                 if state.is_over() && state != Completed => {}
             Err(error) => return Err(error.into()),
         }

@@ -1,5 +1,4 @@
-//! Single searches: those of the SDK's `begin`, and of `POST /v1/rides`. Their keys outlast a restart, and they
-//! are over with their first car.
+//! The single searches of `POST /v1/rides`. Their keys outlast a restart, and they are over with their first car.
 
 use std::sync::Arc;
 
@@ -7,8 +6,7 @@ use hailmesh_node::market::{RideId, RideOrder, RideView};
 use hailmesh_types::Duration;
 
 use super::Orders;
-use super::order::{Order, digests, was_firm};
-use super::saved_trip::SavedTrip;
+use super::order::{Order, digests};
 use super::store::OrderStore;
 use crate::error::Error;
 
@@ -16,34 +14,6 @@ use crate::error::Error;
 const REQUEST_KEY_TTL: Duration = Duration::from_secs(24 * 3_600);
 
 impl Orders {
-    /// Begins a search, unless its key has a ride that is open or has had a car.
-    pub async fn search(self: &Arc<Self>, key: Option<String>, trip: RideOrder) -> Result<RideId, Error> {
-        self.change(|orders, mut store| async move {
-            let digests = key.as_ref().map(|key| digests(key, &SavedTrip::of(&trip).identity()));
-            if let Some(key) = key {
-                store.check()?;
-                if let Some(known) = store.find(&key).await?
-                    && orders.uses_up_key(&known).await?
-                {
-                    return if known.digests == digests {
-                        Ok(known.ride)
-                    } else {
-                        Err(Error::other_trip(&key))
-                    };
-                }
-            }
-            let order = Order::new(orders.node.new_ride_id().await?, digests, Some(&trip));
-            orders.begin(&mut store, &order, trip, order.digests.is_some()).await?;
-            Ok(order.ride)
-        })
-        .await
-    }
-
-    async fn uses_up_key(&self, order: &Order) -> Result<bool, Error> {
-        let view = self.node.ride(order.ride).await?;
-        Ok(order.key.is_some() || view.is_some_and(|view| view.state.is_open() || was_firm(&view)))
-    }
-
     /// The last ride that was begun under a key.
     pub async fn ride_of(&self, key: &str) -> Result<Option<RideId>, Error> {
         let store = self.lock().await?;

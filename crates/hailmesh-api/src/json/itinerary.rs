@@ -12,7 +12,6 @@ fn waypoint_json(Waypoint { point, label, .. }: &Waypoint) -> WaypointJson {
 }
 
 /// The route of a ride as the API shows it.
-#[doc(hidden)]
 #[must_use]
 pub fn itinerary_json(route: &Itinerary, pickup_at: Option<Timestamp>) -> ItineraryJson {
     ItineraryJson {

@@ -53,7 +53,6 @@ pub(crate) fn tariff(tariff: &Tariff) -> TariffJson {
 }
 
 /// A complete tariff in the form of a change.
-#[doc(hidden)]
 #[must_use]
 pub fn whole_tariff(tariff: TariffJson) -> TariffChangeJson {
     TariffChangeJson {

@@ -59,7 +59,6 @@ impl Server {
     ///
     /// # Errors
     /// When the address is not a loopback address or cannot be bound.
-    #[doc(hidden)]
     pub fn start(account: Account, config: ApiConfig) -> BoxFuture<'static, Result<Self, ServeError>> {
         // Boxed, so that the program does not compile the whole router again.
         Box::pin(listen(account, config))
@@ -84,7 +83,6 @@ impl Server {
     }
 
     /// Sets the checks of the program around the node, for `/readyz` and `/v1/diagnostics`.
-    #[doc(hidden)]
     pub fn report(&self, checks: Vec<CheckJson>) {
         self.app.checks.send_replace(checks);
     }
@@ -190,7 +188,6 @@ pub async fn listen_everywhere(port: u16) -> Result<TcpListener, ServeError> {
 ///
 /// # Errors
 /// When the address cannot be bound.
-#[doc(hidden)]
 pub fn listen_at(addr: SocketAddr) -> std::io::Result<TcpListener> {
     /// Beyond this many connections that wait for `accept`, a client loses a second or more. The usual number is 128.
     const BACKLOG_LENGTH: u32 = 2_048;

@@ -76,7 +76,6 @@ impl Certificate {
     }
 
     /// The certificate that the next connection gets, DER.
-    #[doc(hidden)]
     pub fn leaf(&self) -> Arc<[u8]> {
         self.current().leaf
     }

@@ -24,7 +24,6 @@ pub(crate) async fn diagnostics(State(app): State<App>) -> Result<Json<Diagnosti
 }
 
 /// The check of the zone in which the periods of a car at a place count.
-#[doc(hidden)]
 #[must_use]
 pub fn zone_check(zone: &PeriodZone, place: Option<GeoPoint>) -> CheckJson {
     let doubt = zone.doubt(place);

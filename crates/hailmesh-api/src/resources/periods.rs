@@ -31,7 +31,6 @@ fn has_class_taximeter(account: &Account, car: &DriverProfile) -> bool {
 }
 
 /// The periods that a driver follows with an offer, and whether its co-op prescribes a taximeter.
-#[doc(hidden)]
 #[must_use]
 pub fn periods_json(account: &Account, offer: &DriverProfile, now: Timestamp) -> TariffPeriodsJson {
     let periods = account.periods_of(offer);

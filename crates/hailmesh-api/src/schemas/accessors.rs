@@ -70,7 +70,6 @@ impl EventJson {
 
 impl MemberJson {
     /// Whether the driver is a member.
-    #[doc(hidden)]
     #[must_use]
     pub fn state(&self) -> Option<MemberState> {
         MemberState::ALL.into_iter().find(|state| state.name() == self.state)

@@ -11,7 +11,6 @@ use super::{BalanceJson, MessageSchema, Money, PassengerTextJson, Point, Vehicle
 
 /// The desk of the co-op, which takes bookings.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[doc(hidden)]
 pub struct DeskJson {
     /// The town's time zone, by its IANA name.
     pub time_zone: String,
@@ -90,7 +89,6 @@ pub(crate) struct SkipQuery {
 /// A ride for later.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-#[doc(hidden)]
 pub struct BookingRequestJson {
     /// When the passenger is ready, with an offset or `Z`: from 30 minutes to 30 days ahead.
     pub pickup_at: String,
@@ -138,7 +136,6 @@ pub struct BookingRequestJson {
 
 /// A booking, as the desk has last described it.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
-#[doc(hidden)]
 pub struct BookingJson {
     /// The booking's id, the same for rider, desk and members.
     pub booking_id: String,
@@ -242,7 +239,6 @@ pub struct BookingJson {
 
 /// The bookings of this rider.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, ToSchema)]
-#[doc(hidden)]
 pub struct BookingsJson {
     /// Open ones by their time, and then ended ones, the newest first.
     pub items: Vec<BookingJson>,
@@ -256,7 +252,6 @@ pub struct BookingsJson {
 
 /// A booking as members see it: without addresses and names.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
-#[doc(hidden)]
 pub struct OpenBookingJson {
     /// The booking's id.
     pub booking_id: String,
@@ -293,7 +288,6 @@ pub struct OpenBookingJson {
 
 /// Bookings that no member has promised.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, ToSchema)]
-#[doc(hidden)]
 pub struct OpenBookingsJson {
     /// The soonest first.
     pub items: Vec<OpenBookingJson>,
@@ -312,7 +306,6 @@ pub struct OpenBookingsJson {
 
 /// A promise of this driver.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
-#[doc(hidden)]
 pub struct PromiseJson {
     /// The promise's booking.
     #[serde(flatten)]
@@ -326,7 +319,6 @@ pub struct PromiseJson {
 
 /// The promises of this driver, until a day after their time.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, ToSchema)]
-#[doc(hidden)]
 pub struct PromisesJson {
     /// Open ones first, each kind by its time.
     pub items: Vec<PromiseJson>,

@@ -8,7 +8,6 @@ use super::{Money, Point, VehicleJson};
 /// A pickup, a stop or a destination, with its name.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-#[doc(hidden)]
 pub struct WaypointJson {
     /// Latitude, −90 to 90.
     #[schema(minimum = -90, maximum = 90)]
@@ -40,7 +39,6 @@ impl WaypointJson {
 
 /// What the booker of a ride passes on to its passenger.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[doc(hidden)]
 pub struct PassengerTextJson {
     /// The other fields in English sentences.
     pub text: String,
@@ -61,7 +59,6 @@ pub struct PassengerTextJson {
 
 /// The route of a ride as it is in force, and its last change.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, ToSchema)]
-#[doc(hidden)]
 pub struct ItineraryJson {
     /// The number of stops, which a driver knows from the request on.
     pub stops: usize,
@@ -94,7 +91,6 @@ pub struct ItineraryJson {
 
 /// A change that the rider has signed.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
-#[doc(hidden)]
 pub struct ChangeJson {
     /// From 1.
     pub number: u8,
@@ -144,7 +140,6 @@ pub(crate) struct ChangeRequestJson {
 
 /// What a ride would cost with a change, by the agreed tariff.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[doc(hidden)]
 pub struct ChangeQuoteJson {
     /// The fare of the whole ride, without waiting.
     pub total: Money,

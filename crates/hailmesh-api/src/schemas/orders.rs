@@ -9,7 +9,6 @@ use super::{BalanceJson, MessageSchema, Money, RideJson, RideRequestJson, Vehicl
 /// A new order.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-#[doc(hidden)]
 pub struct OrderRequestJson {
     /// The trip, without `patience_ms`. A `max_fare` needs its `currency`. For a guest, set `for_passenger` and `name`.
     pub trip: RideRequestJson,
@@ -25,7 +24,6 @@ pub struct OrderRequestJson {
 
 /// An order.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
-#[doc(hidden)]
 pub struct OrderJson {
     /// The caller's name for the order.
     pub order_key: String,
@@ -58,7 +56,6 @@ pub struct OrderJson {
 
 /// Lists the open orders.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
-#[doc(hidden)]
 pub struct OrdersJson {
     /// The orders, oldest first.
     pub items: Vec<OrderJson>,
@@ -66,7 +63,6 @@ pub struct OrdersJson {
 
 /// A ride and its order just after a change. It replaces all earlier entries of that ride.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
-#[doc(hidden)]
 pub struct FeedEntryJson {
     /// The entry's place in the feed, from 1.
     pub number: u64,
@@ -137,7 +133,6 @@ pub struct FeedEntryJson {
 
 /// Entries of the feed.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
-#[doc(hidden)]
 pub struct FeedJson {
     /// The entries, oldest first, at most 256; empty if none came in time.
     pub items: Vec<FeedEntryJson>,

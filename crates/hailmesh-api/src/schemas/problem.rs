@@ -2,8 +2,8 @@
 
 use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
+use hailmesh_node::NodeError;
 use hailmesh_node::market::codes::{Refusal, RefusalKind};
-use hailmesh_node::{ActionError, NodeError};
 use hailmesh_types::Message;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -254,11 +254,8 @@ impl IntoResponse for Problem {
 
 impl From<NodeError> for Problem {
     fn from(error: NodeError) -> Self {
-        if let Some(refusal) = error.refusal() {
-            return refusal.into();
-        }
         match error {
-            NodeError::Command(error) => error.into(),
+            NodeError::Refused(refusal) => refusal.into(),
             NodeError::Stopped => Self::with_message(
                 Code::ShuttingDown,
                 Refusal::ShuttingDown.message().with_text("the node has stopped"),
@@ -305,15 +302,6 @@ impl From<Refusal> for Problem {
             problem.allowed = Some(allowed.iter().map(ToString::to_string).collect());
         }
         problem
-    }
-}
-
-impl From<ActionError> for Problem {
-    fn from(error: ActionError) -> Self {
-        match error {
-            ActionError::Refused(refusal) => refusal.into(),
-            other => NodeError::from(other).into(),
-        }
     }
 }
 

@@ -6,7 +6,6 @@
 mod bookings;
 mod check;
 mod codes;
-mod compat;
 mod coop;
 mod document;
 mod embedded;

@@ -128,7 +128,6 @@ impl<'d> Party<'d> {
         let answer = Answer { status, content_type, body };
         let said = format!("{} {:?} {}", request.target, request.headers, text_of(&request.body));
         check(self.document, operation, &answer, request.expected.as_ref(), &said, &self.secrets)?;
-        crate::compat::read_as_released(&operation.name(), &answer).map_err(|error| error.to_string())?;
         if answer.content_type == "text/event-stream" {
             self.check_events(&answer.body)?;
         }

@@ -48,7 +48,6 @@ impl Desk {
     }
 
     /// Compares the open bookings with the town's time zone. A new booking takes it as the zone of its pickup time.
-    #[doc(hidden)]
     pub fn review_time_zone(&mut self, clock: &TownClock) {
         for id in self.ids(|booking| !booking.status.state.is_over()) {
             let _known = self.change(id, |booking| booking.review_time_zone(clock));

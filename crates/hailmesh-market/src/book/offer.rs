@@ -37,13 +37,13 @@ pub trait Offer: Body + Sized + 'static {
         false
     }
 
-    #[doc(hidden)]
+    /// The book's index of offers of this side.
     fn side(book: &OfferBook) -> &SideIndex;
-    #[doc(hidden)]
+    /// The same index, to change it.
     fn side_mut(book: &mut OfferBook) -> &mut SideIndex;
-    #[doc(hidden)]
+    /// The book's entry with this id, if it is of this side.
     fn booked(book: &OfferBook, entry: EntryId) -> Option<&Booked<Self>>;
-    #[doc(hidden)]
+    /// Puts an offer into the book under this id.
     fn post(book: &mut OfferBook, entry: EntryId, booked: Booked<Self>);
 }
 

@@ -15,7 +15,6 @@ pub use objection::Objection;
 pub use reason::Reason;
 pub use refusal::{BoardingRefusal, Refusal};
 pub use refusal_kind::RefusalKind;
-pub(crate) use refusal_kind::Wording;
 pub use waits_for::WaitsFor;
 
 /// Declares messages whose English is a value of the type after `->`, and their conversion to that type.

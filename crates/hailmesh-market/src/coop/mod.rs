@@ -23,10 +23,7 @@ use crate::order::RideOrder;
 pub use ineligibility::Ineligibility;
 pub use prices::{ClassPrices, OwnPeriods};
 
-pub use crate::compat::in_coop::*;
-
 /// Keeps the signature of a complaint from counting for anything else (P28.6).
-#[doc(hidden)]
 pub const COMPLAINT_PREFIX: &str = "hailmesh-complaint-v1";
 
 /// Hailed identities that a rider remembers.
@@ -87,7 +84,6 @@ pub struct Choices {
 }
 
 /// The time that a driver keeps free for a booking that it has promised (P31.5).
-#[doc(hidden)]
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct PromisedTime {
     /// The time by which other rides must have ended.
@@ -119,10 +115,8 @@ pub enum CoopCommand {
     /// The co-op's cash step in this currency from now on, minor units; none for that of the currency (P9.9).
     CashStep(Currency, Option<u32>),
     /// The times that a driver keeps free from now on.
-    #[doc(hidden)]
     PromisedTimes(Vec<PromisedTime>),
     /// The prices of each class from now on. They replace the bands of the rules.
-    #[doc(hidden)]
     Prices(Vec<ClassPrices>),
 }
 

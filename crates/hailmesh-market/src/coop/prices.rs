@@ -15,7 +15,6 @@ const OFFER_LIFE_MAX: Duration = Duration::from_secs(180);
 const CLOCK_LEAD_MAX: Duration = Duration::from_secs(60);
 
 /// The prices of one class of a co-op.
-#[doc(hidden)]
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ClassPrices {
     /// The class.
@@ -32,7 +31,6 @@ pub struct ClassPrices {
 
 impl FareBand {
     /// The band between two percentages of a tariff's prices.
-    #[doc(hidden)]
     #[must_use]
     pub fn around(class: Class, tariff: &Tariff, percent: [u16; 2]) -> Self {
         let [least, most] = percent.map(|percent| {
@@ -139,7 +137,6 @@ impl ClassPrices {
 }
 
 /// The periods of a driver's own settings.
-#[doc(hidden)]
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct OwnPeriods {
     /// The currency of their prices. They do not change a tariff in another one.

@@ -311,9 +311,7 @@ impl Driver {
             | Action::AllowFare(..)
             | Action::SeekNearerCar(..) => Err(Refusal::RidersOnly),
             // The marketplace carries these out itself, for both sides alike.
-            #[expect(deprecated, reason = "it is flattened before")]
-            Action::Command(_)
-            | Action::Background(_)
+            Action::Background(_)
             | Action::CancelWithin(..)
             | Action::Confirmed(_)
             | Action::Coop(_)

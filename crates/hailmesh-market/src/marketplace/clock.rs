@@ -9,7 +9,6 @@ use crate::view::SideState;
 
 impl Marketplace {
     /// Whether a search, a pending request or a handshake is in progress. A step of a few seconds would end those.
-    #[doc(hidden)]
     #[must_use]
     pub fn is_matching(&self, now: Timestamp) -> bool {
         let is_open = match &self.side {
@@ -22,7 +21,6 @@ impl Marketplace {
 
     /// Ends every search and every pending request, because the time is about to jump from `now`. What is bound stays
     /// bound. Drain the outputs afterwards, as after an input.
-    #[doc(hidden)]
     pub fn prepare_for_clock_jump(&mut self, now: Timestamp) {
         let shared = &mut self.shared;
         shared.advance_to(now);
@@ -38,7 +36,6 @@ impl Marketplace {
     }
 
     /// Takes over the ended searches and requests of the marketplace that this one replaces. No journal holds them.
-    #[doc(hidden)]
     pub fn take_over_ended_searches(&mut self, earlier: &Self) {
         self.shared.rides.take_over_ended_searches(&earlier.shared.rides);
     }

@@ -12,7 +12,6 @@ use crate::peers::Responder;
 impl Marketplace {
     /// A connected relay that the user has named, or a partner of one, says that it keeps mail (P33.4). For a relay, that
     /// makes it a partner (P15.18).
-    #[doc(hidden)]
     pub fn peer_keeps_mail(&mut self, now: Timestamp, peer: PeerKey) {
         let shared = &mut self.shared;
         if shared.context.role().is_none() {
@@ -24,7 +23,6 @@ impl Marketplace {
     }
 
     /// Whether an exchange of mail is open. A node that ends should wait a moment for it.
-    #[doc(hidden)]
     #[must_use]
     pub fn is_exchanging_mail(&self) -> bool {
         self.shared.rides.is_exchanging_mail()

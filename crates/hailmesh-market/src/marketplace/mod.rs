@@ -216,7 +216,7 @@ impl Marketplace {
     /// Why it cannot be done; nothing has changed then. An unusual sum is refused unless it is [confirmed](Action::confirmed).
     pub fn execute(&mut self, now: Timestamp, action: impl Into<Action>) -> Result<Response, Refusal> {
         self.shared.advance_to(now);
-        let action = action.into().flattened();
+        let action = action.into();
         self.question(&action).map_or_else(|| self.carry_out(action), Err)
     }
 
@@ -322,7 +322,6 @@ impl Marketplace {
     }
 
     /// What this node has refused since the last call, and why: a frame, an offer, or a statement by its kind.
-    #[doc(hidden)]
     pub fn take_refusals(&mut self) -> Vec<(&'static str, Fault)> {
         self.shared.context.take_refusals()
     }

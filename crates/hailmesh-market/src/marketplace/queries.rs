@@ -47,7 +47,6 @@ impl Marketplace {
     }
 
     /// An id for [`RideOrder::id`].
-    #[doc(hidden)]
     pub fn new_ride_id(&mut self, now: Timestamp) -> RideId {
         RideId::new(now, u128::from_le_bytes(self.shared.context.random()))
     }
@@ -97,7 +96,6 @@ impl Marketplace {
 
     /// The nearest fitting free car without the order's pickup limit, and whether its driver comes that far. Those who do
     /// come first.
-    #[doc(hidden)]
     pub fn far_car(&mut self, now: Timestamp, mut order: RideOrder) -> Option<(Quote, bool)> {
         order.request.pickup_within = Some(DRIVE_MAX);
         let (cars, _) = self.quote_order(now, &order);
@@ -111,14 +109,12 @@ impl Marketplace {
     }
 
     /// Whether a search or a quote lacks a near car. In a mesh, the host then connects to drivers of further cells.
-    #[doc(hidden)]
     #[must_use]
     pub fn seeks_far_cars(&self) -> bool {
         matches!(&self.side, Side::Rider(rider) if rider.seeks_far_cars(self.shared.context.now()))
     }
 
     /// The shortest and the longest likely drive to a pickup, for each quoted car that shows only a coarse cell.
-    #[doc(hidden)]
     #[must_use]
     pub fn drive_ranges(
         &self,
@@ -137,7 +133,6 @@ impl Marketplace {
     }
 
     /// How many times as long as by its map this node expects a drive to take (P14.10).
-    #[doc(hidden)]
     #[must_use]
     pub fn pace(&self) -> f64 {
         let by_map = Duration::from_secs(300);

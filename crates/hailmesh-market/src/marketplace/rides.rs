@@ -129,7 +129,6 @@ impl Marketplace {
     }
 
     /// The ride that a record of the journal changes.
-    #[doc(hidden)]
     #[must_use]
     pub fn ride_changed_by(&self, record: &Record) -> Option<RideId> {
         let (Record::Statement { slot, .. } | Record::Secret { slot, .. } | Record::Progress { slot, .. }) =
@@ -141,14 +140,12 @@ impl Marketplace {
     }
 
     /// The length in metres and the time that a REQUEST with this pickup, stops and destination would state (P4.5).
-    #[doc(hidden)]
     #[must_use]
     pub fn estimate_ride(&self, points: &[GeoPoint], class: Class) -> (u32, Duration) {
         self.estimate_ride_at(points, class, self.shared.context.now())
     }
 
     /// Estimates the metres and the duration of a ride that starts at this time.
-    #[doc(hidden)]
     #[must_use]
     pub fn estimate_ride_at(&self, points: &[GeoPoint], class: Class, start: Timestamp) -> (u32, Duration) {
         self.shared.estimator.estimate_route(points, class, start)

@@ -35,26 +35,22 @@ impl Marketplace {
     }
 
     /// The cells in which this driver's shifts began, the latest first (P14.9). The journal does not hold them.
-    #[doc(hidden)]
     #[must_use]
     pub fn shift_starts(&self) -> &[hailmesh_types::Cell] {
         self.shared.whereabouts.starts()
     }
 
     /// Gives a new marketplace the [`Marketplace::shift_starts`] of an earlier one.
-    #[doc(hidden)]
     pub fn restore_shift_starts(&mut self, starts: Vec<hailmesh_types::Cell>) {
         self.shared.whereabouts.restore_starts(starts);
     }
 
     /// Gives a driver periods of its own, from its next offer on. The journal does not hold them.
-    #[doc(hidden)]
     pub fn set_own_periods(&mut self, periods: Option<Arc<OwnPeriods>>) {
         self.shared.coop.set_own_periods(periods);
     }
 
     /// The periods of [`Marketplace::set_own_periods`].
-    #[doc(hidden)]
     #[must_use]
     pub fn own_periods(&self) -> Option<Arc<OwnPeriods>> {
         self.shared.coop.own_periods()

@@ -15,7 +15,6 @@ mod travel;
 
 use hailmesh_types::{Amount, Duration};
 
-pub use crate::compat::in_matching::*;
 pub use candidates::{
     Candidate, DriverWant, Exclusion, Explain, Query, RiderWant, SearchReport, search_drivers, search_riders,
 };

@@ -65,7 +65,6 @@ pub trait TravelTime: Send + Sync {
 
     /// How many answers so far were guesses, because their routes are still being searched on another thread.
     /// Its owner gives it to the marketplace again when the route of a ride has come.
-    #[doc(hidden)]
     fn guesses(&self) -> u64 {
         0
     }

@@ -8,7 +8,6 @@ use super::agreement::Agreement;
 use crate::journal::SlotRef;
 
 /// What an order or a booking has to do about its car.
-#[doc(hidden)]
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum CarVerdict {
     /// Nothing.
@@ -23,7 +22,6 @@ pub enum CarVerdict {
 }
 
 /// What a rider's node knows of its own link, and of the car of one ride.
-#[doc(hidden)]
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct WatchFacts {

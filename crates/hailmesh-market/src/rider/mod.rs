@@ -241,9 +241,7 @@ impl Rider {
             | Action::Complete(ride, _)
             | Action::CompleteByTaximeter(ride, ..) => Err(Refusal::UnknownRide { ride }),
             // The marketplace carries these out itself, for both sides alike.
-            #[expect(deprecated, reason = "it is flattened before")]
-            Action::Command(_)
-            | Action::Background(_)
+            Action::Background(_)
             | Action::CancelWithin(..)
             | Action::Confirmed(_)
             | Action::Coop(_)

@@ -175,7 +175,6 @@ impl Handle {
     }
 
     /// The origins of the sites of those relays.
-    #[doc(hidden)]
     pub async fn sites(&self) -> Vec<String> {
         const SITES_MAX: usize = 8;
         self.web_relays(SITES_MAX).await.iter().filter_map(crate::address::web::origin).collect()

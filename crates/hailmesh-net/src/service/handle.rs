@@ -106,38 +106,32 @@ impl Handle {
     }
 
     /// The origins of the sites of connected bootstrap peers.
-    #[doc(hidden)]
     pub async fn bootstrap_sites(&self) -> Vec<String> {
         self.bootstrap_sockets().await.iter().filter_map(address::web::origin).collect()
     }
 
     /// The WebSockets of connected bootstrap peers, each with its peer.
-    #[doc(hidden)]
     pub async fn bootstrap_sockets(&self) -> Vec<Multiaddr> {
         let relays = self.ask(Order::WebRelays).await.unwrap_or_default();
         relays.into_iter().filter(|(_, doubted)| doubted.is_none()).map(|(socket, _)| socket).collect()
     }
 
     /// Lets peers pass this node's addresses on, which a driver's offers make public anyway (P15.15).
-    #[doc(hidden)]
     pub async fn list_as_driver(&self) {
         let _ended = self.shared.orders.send(Order::ListAsDriver).await;
     }
 
     /// Sets whether a node without a relay connects to a driver in every cell of which it learns (P15.17).
-    #[doc(hidden)]
     pub async fn seek_far_cars(&self, seeks: bool) {
         let _ended = self.shared.orders.send(Order::SeekFarCars(seeks)).await;
     }
 
     /// Exempts one peer, in place of an earlier one, from this relay's limits (P20.6).
-    #[doc(hidden)]
     pub async fn exempt_desk(&self, desk: PeerId) {
         let _ended = self.shared.orders.send(Order::ExemptDesk(desk)).await;
     }
 
     /// Takes reservations at bootstrap relays as a node without a port does, also at private addresses (P15.8).
-    #[doc(hidden)]
     pub async fn reserve_at_bootstrap_relays(&self) {
         let _ended = self.shared.orders.send(Order::ReserveAtBootstrapRelays).await;
     }
@@ -150,32 +144,27 @@ impl Handle {
     }
 
     /// The maximum number of connections, each of which may take an open file.
-    #[doc(hidden)]
     #[must_use]
     pub fn connections_max(&self) -> u32 {
         self.shared.connections_max
     }
 
     /// Counts that the process cannot open another file.
-    #[doc(hidden)]
     pub fn note_lack_of_files(&self) {
         self.shared.saturation.note(Limit::OpenFiles);
     }
 
     /// Counts that a relay has refused mail.
-    #[doc(hidden)]
     pub fn note_refused_mail(&self) {
         self.shared.saturation.note(Limit::Mail);
     }
 
     /// Notes that a relay has ignored offers beyond the rate of their peer.
-    #[doc(hidden)]
     pub fn note_ignored_offers(&self) {
         self.shared.saturation.note(Limit::Offers);
     }
 
     /// Counts and logs a frame, a statement or an offer that the marketplace has refused.
-    #[doc(hidden)]
     pub fn note_refusal(&self, what: &'static str, fault: &Fault) {
         self.shared.refusals.note(what, fault);
     }

@@ -35,7 +35,7 @@ use hailmesh_wire::{AnyStatement, RideState, Topic};
 use tokio::sync::{mpsc, oneshot};
 
 use crate::clock::Clock;
-use crate::error::{ActionError, NodeError, StartError};
+use crate::error::{NodeError, StartError};
 use crate::events::{EventLog, NodeEvent, RideTag};
 use crate::home_types::Mark;
 use crate::keys::IdentityKey;
@@ -76,7 +76,7 @@ const FLUSH_GRACE: Duration = Duration::from_millis(250);
 
 /// A request of a handle to the loop.
 pub(crate) enum Request {
-    Execute(Box<Action>, oneshot::Sender<Result<Response, ActionError>>),
+    Execute(Box<Action>, oneshot::Sender<Result<Response, NodeError>>),
     Read(Lookup),
     EraseContacts(hailmesh_store::EndedRides, oneshot::Sender<Result<usize, NodeError>>),
     WriteOrders(Vec<OrderWrite>, oneshot::Sender<Result<(), NodeError>>),
@@ -265,7 +265,7 @@ impl Engine {
             match self.market.execute(self.clock.now(), command) {
                 Ok(_) => {}
                 Err(refusal) if refusal.kind() == RefusalKind::BadValue => {
-                    return Err(StartError::Command(refusal.into()));
+                    return Err(refusal.into());
                 }
                 Err(error) => self.problem(&error.to_string(), "see `hailmesh doctor`"),
             }
@@ -507,13 +507,12 @@ impl Engine {
 
     /// A refused action changes nothing, but it waits for its turn, so that answers keep the order of the
     /// actions.
-    async fn execute(&mut self, action: Action, reply: oneshot::Sender<Result<Response, ActionError>>) {
+    async fn execute(&mut self, action: Action, reply: oneshot::Sender<Result<Response, NodeError>>) {
         if self.halt.is_some() {
             // The caller may be gone, here and below: then the answer is dropped.
             let _ = reply.send(Err(Refusal::StoreUnavailable.into()));
             return;
         }
-        let action = action.flattened();
         if matches!(action, Action::Move(point) if point.0.lat_e7() == 0 && point.0.lon_e7() == 0) {
             let _ = reply.send(Err(Refusal::PositionWithoutFix.into()));
             return;
@@ -529,7 +528,7 @@ impl Engine {
         }
         self.collect().await;
         self.queue.push(Queued::Reply(Box::new(move |failure| {
-            let _ = reply.send(failure.map_or(result.map_err(ActionError::from), |error| Err(error.into())));
+            let _ = reply.send(failure.map_or(result.map_err(NodeError::from), Err));
         })));
         self.flush().await;
     }

@@ -15,7 +15,7 @@ impl NodeHandle {
     /// their places, totals and receipts stay.
     ///
     /// # Errors
-    /// [`NodeError::Command`] when [`EndedRides::One`] names a ride that is unknown or open;
+    /// [`NodeError::Refused`] when [`EndedRides::One`] names a ride that is unknown or open;
     /// [`NodeError::Store`] while the store does not work.
     pub async fn erase_contacts(&self, rides: EndedRides) -> Result<usize, NodeError> {
         // Both questions are answered when the store has every end that the node knows of.

@@ -21,7 +21,7 @@ use tokio::sync::{mpsc, oneshot, watch};
 
 use crate::contacts::Retention;
 use crate::engine::{Current, Engine, EngineStatus, Lookup, Request};
-use crate::error::{ActionError, NodeError};
+use crate::error::NodeError;
 use crate::events::{EventItem, EventLog, NodeEvent, UpdateStream};
 use crate::search::{SearchAnswer, SearchItem, SearchRequest};
 use crate::status::diagnostics::{Facts, findings};
@@ -71,7 +71,7 @@ impl NodeHandle {
     ///
     /// # Errors
     /// Why the command is refused; [`NodeError::Store`] when its effects may not be durable.
-    pub async fn execute(&self, action: impl Into<Action>) -> Result<Response, ActionError> {
+    pub async fn execute(&self, action: impl Into<Action>) -> Result<Response, NodeError> {
         self.ask(|reply| Request::Execute(Box::new(action.into()), reply)).await?
     }
 

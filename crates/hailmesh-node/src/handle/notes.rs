@@ -9,14 +9,14 @@ use hailmesh_types::{Class, Duration, GeoPoint, Money, PublicKey, Timestamp};
 
 use super::NodeHandle;
 use super::history::lacks_statements;
-use crate::error::{ActionError, NodeError};
+use crate::error::NodeError;
 use crate::search::QuoteAnswer;
 
 impl NodeHandle {
     /// What the two sides of a ride have told each other.
     ///
     /// # Errors
-    /// [`NodeError::Command`] for an unknown ride; [`NodeError::Store`] while the store does not work.
+    /// [`NodeError::Refused`] for an unknown ride; [`NodeError::Store`] while the store does not work.
     pub async fn notes(&self, ride: RideId) -> Result<RideNotes, NodeError> {
         if let Some(notes) = self.ask_durably(move |market, now| market.notes(ride, now)).await? {
             return Ok(notes);
@@ -70,7 +70,7 @@ impl NodeHandle {
         ride: RideId,
         reading: Option<TaximeterReading>,
         figures: Completion,
-    ) -> Result<[Money; 2], ActionError> {
+    ) -> Result<[Money; 2], NodeError> {
         Ok(self.ask_market(move |market, _| market.preview_bill(ride, reading, figures)).await??)
     }
 

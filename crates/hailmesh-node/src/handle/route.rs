@@ -5,7 +5,7 @@ use hailmesh_market::route::{ChangeQuote, Itinerary, NewRoute};
 use hailmesh_market::{RideId, RideOrder};
 
 use super::NodeHandle;
-use crate::error::{ActionError, NodeError};
+use crate::error::NodeError;
 use crate::search::QuoteAnswer;
 
 impl NodeHandle {
@@ -21,7 +21,7 @@ impl NodeHandle {
     ///
     /// # Errors
     /// Why the ride cannot be changed so.
-    pub async fn quote_change(&self, ride: RideId, route: NewRoute) -> Result<ChangeQuote, ActionError> {
+    pub async fn quote_change(&self, ride: RideId, route: NewRoute) -> Result<ChangeQuote, NodeError> {
         Ok(self.ask_market(move |market, now| market.quote_change(now, ride, &route)).await??)
     }
 

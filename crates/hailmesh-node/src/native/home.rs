@@ -420,7 +420,6 @@ fn private_options() -> OpenOptions {
 }
 
 /// Creates a folder that only its owner may read, unless it is there.
-#[doc(hidden)]
 pub fn create_private_dir(dir: &Path) -> io::Result<()> {
     if let Some(parent) = dir.parent() {
         fs::create_dir_all(parent)?;

@@ -1,8 +1,10 @@
 //! Reads values as people write them: an environment variable is always text, so numbers,
 //! booleans and lists can be text as well.
 
+use std::collections::BTreeSet;
 use std::fmt;
 
+use hailmesh_types::PeerKey;
 use serde::de::{Deserialize, Deserializer, Error, SeqAccess, Unexpected, Visitor};
 
 /// Any single value, as text.
@@ -109,4 +111,27 @@ impl<'de> Visitor<'de> for ListVisitor {
         }
         Ok(list)
     }
+}
+
+pub(super) fn optional_flag<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<bool>, D::Error> {
+    flag(deserializer).map(Some)
+}
+
+pub(super) fn phone_count<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<u32>, D::Error> {
+    let checked = |count| match count {
+        1..=32_768 => Ok(count as u32),
+        _ => Err(D::Error::invalid_value(Unexpected::Unsigned(count), &"1 to 32768")),
+    };
+    optional_number(deserializer)?.map(checked).transpose()
+}
+
+/// Takes a peer id of libp2p, or the key as the SDK prints it.
+pub(super) fn peer_keys<'de, D: Deserializer<'de>>(deserializer: D) -> Result<BTreeSet<PeerKey>, D::Error> {
+    let read = |text: &String| {
+        let key = text.parse().ok().or_else(|| hailmesh_net::peer_key(&text.parse().ok()?));
+        key.ok_or_else(|| {
+            D::Error::invalid_value(Unexpected::Str(text), &"peer ids, as `hailmesh status` shows them")
+        })
+    };
+    list(deserializer)?.iter().map(read).collect()
 }

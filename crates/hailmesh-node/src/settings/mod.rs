@@ -1,7 +1,6 @@
 //! The settings as they are written, in plain types; `convert` makes domain types of
 //! them and checks bounds.
 
-mod added;
 mod convert;
 mod error;
 mod lenient;
@@ -9,18 +8,17 @@ mod periods;
 mod tariff;
 pub(crate) mod template;
 
+use std::collections::BTreeSet;
 use std::fmt;
 
 use hailmesh_market::{Config as MarketConfig, Timers};
-use hailmesh_types::{Currency, Resolution, Tariff};
+use hailmesh_types::{Currency, PeerKey, Resolution, Tariff};
 use serde::{Deserialize, Serialize};
 
-pub use added::AddedSettings;
 pub use convert::ValueError;
 pub(crate) use convert::{INVITE_PREFIX, dialable};
 pub use error::ConfigError;
 pub(crate) use error::clipped;
-#[doc(hidden)]
 pub use periods::{WrittenPeriod, WrittenPeriods};
 pub use tariff::{
     FEES, REQUIRED_PRICES, TariffNotice, WHOLE_NUMBER, fit_tariff_messages, out_of_bounds, price,
@@ -101,6 +99,9 @@ pub struct NetworkSettings {
     /// Keys whose credentials count, 64 hexadecimal digits each.
     #[serde(deserialize_with = "lenient::list")]
     pub issuers: Vec<String>,
+    /// How many phones a relay carries, 1 to 32,768; absent: the default number.
+    #[serde(deserialize_with = "lenient::phone_count", skip_serializing_if = "Option::is_none")]
+    pub relay_phones: Option<u32>,
 }
 
 impl Default for NetworkSettings {
@@ -114,6 +115,7 @@ impl Default for NetworkSettings {
             saver: false,
             pow_bits: None,
             issuers: Vec::new(),
+            relay_phones: None,
         }
     }
 }
@@ -216,6 +218,21 @@ pub struct DriverSettings {
     /// instead of declining.
     #[serde(deserialize_with = "lenient::number")]
     pub discount: u64,
+    /// The peer ids of riders that are exempt from the limits against abuse (P32.5).
+    #[serde(deserialize_with = "lenient::peer_keys", skip_serializing)]
+    pub customers: BTreeSet<PeerKey>,
+    /// Whether the driver takes a next ride with a passenger on board (P34), if its user has chosen.
+    #[serde(deserialize_with = "lenient::optional_flag", skip_serializing_if = "Option::is_none")]
+    pub next_ride: Option<bool>,
+    /// Whether the driver charges by its taximeter (P9.15).
+    #[serde(deserialize_with = "lenient::flag", skip_serializing_if = "std::ops::Not::not")]
+    pub taximeter: bool,
+    /// The time zone of the periods, and of the days in earnings and statements.
+    #[serde(deserialize_with = "lenient::optional_text", skip_serializing_if = "Option::is_none")]
+    pub time_zone: Option<String>,
+    /// The times with other prices, and where they were set. They are read from their text, so that a mistake has a line.
+    #[serde(skip)]
+    pub periods: Option<(WrittenPeriods, String)>,
     /// What a ride costs.
     pub tariff: TariffSettings,
     /// The vehicle, which the rider sees once the ride is firm.
@@ -233,6 +250,11 @@ impl Default for DriverSettings {
             accept: "auto".to_owned(),
             precision: Resolution::DRIVER.get().into(),
             discount: 0,
+            customers: BTreeSet::new(),
+            next_ride: None,
+            taximeter: false,
+            time_zone: None,
+            periods: None,
             tariff: TariffSettings::default(),
             vehicle: VehicleSettings::default(),
         }
@@ -242,8 +264,7 @@ impl Default for DriverSettings {
 /// Positions stay out of logs.
 impl fmt::Debug for DriverSettings {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { at: _, home: _, seats, class, features, accept, precision, discount, tariff, vehicle } =
-            self;
+        let Self { seats, class, features, accept, precision, discount, tariff, vehicle, .. } = self;
         f.debug_struct("DriverSettings")
             .field("seats", seats)
             .field("class", class)
@@ -381,6 +402,12 @@ pub struct RiderSettings {
     /// leaving it is free (P7.24).
     #[serde(deserialize_with = "lenient::flag")]
     pub change_car: bool,
+    /// Whether the rider has the same transport key at each start, so that drivers know it (P32.5).
+    #[serde(deserialize_with = "lenient::flag", skip_serializing_if = "std::ops::Not::not")]
+    pub known_customer: bool,
+    /// Whether a driver may offer a next ride during this rider's rides (P34.3), if its user has chosen.
+    #[serde(deserialize_with = "lenient::optional_flag", skip_serializing_if = "Option::is_none")]
+    pub allow_next_ride: Option<bool>,
 }
 
 impl Default for RiderSettings {
@@ -393,6 +420,8 @@ impl Default for RiderSettings {
             open: true,
             share_position: false,
             change_car: true,
+            known_customer: false,
+            allow_next_ride: None,
         }
     }
 }

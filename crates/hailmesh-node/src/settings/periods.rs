@@ -28,6 +28,15 @@ pub struct WrittenPeriods {
     pub list: Vec<WrittenPeriod>,
 }
 
+/// The list follows from the text.
+impl PartialEq for WrittenPeriods {
+    fn eq(&self, other: &Self) -> bool {
+        self.text == other.text
+    }
+}
+
+impl Eq for WrittenPeriods {}
+
 impl WrittenPeriods {
     /// The `[[prices.periods]]` of a scenario.
     ///

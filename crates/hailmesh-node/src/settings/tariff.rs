@@ -25,7 +25,6 @@ const UNUSUAL_PRICE_FACTORS: (u64, u64) = (20, 100);
 
 messages! {
     /// What a driver is told of a tariff. `field` is the name of a price.
-    #[doc(hidden)]
     pub enum TariffNotice {
         FeeCapped { field: &'static str, asked: Money, most: Money } = "fee_capped" =>
             format!("{field} of {asked} is capped at {most}, the most that the other prices allow"),
@@ -94,7 +93,6 @@ impl TariffSettings {
 }
 
 /// The warnings of a tariff whose fees are not capped yet.
-#[doc(hidden)]
 #[must_use]
 pub fn tariff_warnings(mut tariff: Tariff) -> Vec<String> {
     fit_tariff_messages(&mut tariff, &FEES).into_iter().flatten().map(|message| message.text).collect()

@@ -75,40 +75,14 @@ pub struct StartOptions {
     pub rules: NodeRules,
     /// Whether a driver publishes no offer until it is told to.
     pub is_offline: bool,
-    /// Whether a rider has the same transport key at each start, so that drivers know it (P32.5).
-    pub is_customer: bool,
-    /// How many phones a relay carries, if not the default number.
-    pub relay_phones: Option<u32>,
-    /// Whether a driver takes a next ride with a passenger on board (P34), if the user has chosen.
-    pub takes_next_ride: Option<bool>,
-    /// Whether a rider allows its driver that, if the user has chosen.
-    pub allows_next_ride: Option<bool>,
-    /// Whether a driver charges by its taximeter (P9.15).
-    pub has_taximeter: bool,
     /// A driver's own periods.
-    #[doc(hidden)]
     pub periods: Option<Arc<hailmesh_market::coop::OwnPeriods>>,
     /// The prices of a driver's co-op, which its first offer needs.
-    #[doc(hidden)]
     pub coop_prices: Option<hailmesh_market::coop::CoopCommand>,
     /// The cells in which a driver began its last shifts, the latest first (P14.9).
-    #[doc(hidden)]
     pub shift_starts: Vec<hailmesh_types::Cell>,
     /// The simulated city in which the node runs.
     pub simulation: Option<Simulation>,
-}
-
-impl StartOptions {
-    /// Adds what these settings say.
-    #[doc(hidden)]
-    pub fn configure(&mut self, settings: &crate::settings::AddedSettings) {
-        self.rules.customers.extend(&settings.driver.customers);
-        self.relay_phones = settings.network.relay_phones.or(self.relay_phones);
-        self.takes_next_ride = settings.driver.next_ride.or(self.takes_next_ride);
-        self.allows_next_ride = settings.rider.allow_next_ride.or(self.allows_next_ride);
-        self.has_taximeter |= settings.driver.taximeter;
-        self.is_customer |= settings.rider.known_customer;
-    }
 }
 
 /// The entry point for starting a node.
@@ -165,26 +139,13 @@ impl Node {
         config: NodeConfig,
         change: impl FnOnce(&mut net::Config) + Send + 'static,
     ) -> BoxFuture<'static, Started> {
-        Self::start_with_rules(config, NodeRules::default(), change)
-    }
-
-    /// Starts a node like [`Node::start_with_network`] that follows these rules from its first offer on.
-    ///
-    /// # Errors
-    /// As [`Node::start`].
-    pub fn start_with_rules(
-        config: NodeConfig,
-        rules: NodeRules,
-        change: impl FnOnce(&mut net::Config) + Send + 'static,
-    ) -> BoxFuture<'static, Started> {
-        Self::start_with_options(config, StartOptions { rules, ..StartOptions::default() }, change)
+        Self::start_with_options(config, StartOptions::default(), change)
     }
 
     /// Starts a node like [`Node::start_with_network`], with further options.
     ///
     /// # Errors
     /// As [`Node::start`].
-    #[doc(hidden)]
     pub fn start_with_options(
         config: NodeConfig,
         options: StartOptions,
@@ -327,19 +288,7 @@ impl Opening<'_> {
         change: Change,
     ) -> Result<Opened, StartError> {
         let Self { role, is_browser, settings, home, journal, closed } = *self;
-        let StartOptions {
-            rules,
-            is_offline,
-            is_customer,
-            relay_phones,
-            takes_next_ride,
-            allows_next_ride,
-            has_taximeter,
-            periods,
-            coop_prices,
-            shift_starts,
-            simulation,
-        } = options;
+        let StartOptions { mut rules, is_offline, periods, coop_prices, shift_starts, simulation } = options;
         let random = |purpose| random(simulation.as_ref(), purpose);
         let signatures =
             simulation.as_ref().map_or_else(|| Arc::new(Ed25519) as _, |city| Arc::clone(&city.signatures));
@@ -371,7 +320,7 @@ impl Opening<'_> {
         let own_seed = match role {
             None => key.relay_seed(),
             Some(_) if is_browser => key.seed_of_day(clock.now()),
-            Some(_) if is_customer => key.customer_seed(),
+            Some(_) if settings.rider.known_customer => key.customer_seed(),
             Some(_) => random("transport")?,
         };
         let transport = (role != Some(Role::Driver)).then(|| peer_of(&own_seed));
@@ -389,13 +338,18 @@ impl Opening<'_> {
         .map_err(StartError::Recover)?;
         let rule_faults = RuleFaults::default();
         let mut preferences = market.preferences();
-        preferences.next_ride = if role == Some(Role::Driver) { takes_next_ride } else { allows_next_ride };
-        preferences.taximeter = has_taximeter;
+        preferences.next_ride = if role == Some(Role::Driver) {
+            settings.driver.next_ride
+        } else {
+            settings.rider.allow_next_ride
+        };
+        preferences.taximeter = settings.driver.taximeter;
         market.set_preferences(preferences);
         market.set_own_periods(periods);
         market.restore_shift_starts(shift_starts);
         // A marketplace takes any prices.
         let _ = coop_prices.map(|prices| market.execute(now, prices));
+        rules.customers.extend(&settings.driver.customers);
         market.set_rules(rule_faults.guard(rules));
         simulation.iter().for_each(|city| market.set_travel_time(Arc::clone(&city.travel)));
         // Until the first ping has returned.
@@ -417,7 +371,7 @@ impl Opening<'_> {
             marks.write(journal.store()).await?;
         }
         let mut network = network_config(role, settings, journal.store()).await?;
-        if let Some(phones) = relay_phones.filter(|_| role.is_none()) {
+        if let Some(phones) = settings.network.relay_phones.filter(|_| role.is_none()) {
             network.limits = net::Limits::for_phones(phones);
         }
         change(&mut network);

@@ -153,7 +153,7 @@ async fn nothing_is_promised_while_the_store_fails() {
     assert!(status.findings[0].what.contains("signs and offers nothing"), "{:?}", status.findings);
     assert_eq!(
         driver.node.execute(Action::GoOffline).await,
-        Err(crate::ActionError::Refused(Refusal::StoreUnavailable))
+        Err(crate::NodeError::Refused(Refusal::StoreUnavailable))
     );
     assert!(matches!(driver.node.rides().await, Err(NodeError::Store(_))));
     assert!(driver.node.metrics_text().contains("hailmesh_store_commit_failures_total 1"));
@@ -182,7 +182,7 @@ async fn a_command_that_cannot_be_kept_is_not_answered_as_done() {
     let firm = rider.until(ride, RideState::EnRoute).await;
     rider.journal.faults.store.store(true, Ordering::SeqCst);
     let answer = rider.node.execute(Action::Cancel(ride)).await;
-    assert!(matches!(answer, Err(crate::ActionError::Node(NodeError::Store(_)))), "{answer:?}");
+    assert!(matches!(answer, Err(crate::NodeError::Store(_))), "{answer:?}");
     rider.journal.faults.store.store(false, Ordering::SeqCst);
     rider.healthy().await;
     // The command has no effect.

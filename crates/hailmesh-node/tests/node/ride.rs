@@ -10,7 +10,7 @@ use hailmesh_node::market::{
     Action, Completion, Event, Response, RideId, RideRequest, RideView, Role, Update,
 };
 use hailmesh_node::wire::{Receipt, RideState};
-use hailmesh_node::{ActionError, EventItem, Node, NodeConfig, NodeError, NodeEvent, NodeHandle, StartError};
+use hailmesh_node::{EventItem, Node, NodeConfig, NodeError, NodeEvent, NodeHandle, StartError};
 use hailmesh_types::{Class, Features, GeoPoint, Private, Seats, Text};
 use prometheus_client::registry::Registry;
 use tokio::task::JoinHandle;
@@ -145,7 +145,7 @@ async fn a_ride_from_request_to_receipt() {
     let wrong = if code == "000000" { "111111" } else { "000000" };
     assert!(driver.execute(Action::EnRoute(ride, None)).await.is_err(), "not its ride");
     let malformed = driver.execute(Action::Board(theirs, "123".to_owned())).await;
-    assert_eq!(malformed, Err(ActionError::Refused(Refusal::MalformedCode { length: 3 })));
+    assert_eq!(malformed, Err(NodeError::Refused(Refusal::MalformedCode { length: 3 })));
     let mut updates = driver.updates(None);
     driver.execute(Action::Board(theirs, wrong.to_owned())).await.unwrap();
     let refused = async {

@@ -1,7 +1,7 @@
 //! What a clerk does with a booking.
 
 use hailmesh_coop::booking::{BookingId, BookingRefusal, Desk, Order, Place};
-use hailmesh_node::ActionError;
+use hailmesh_node::NodeError;
 use hailmesh_node::contacts::EndedRides;
 use hailmesh_node::market::route::{NewRoute, RouteCommand};
 use hailmesh_node::market::{Action, Correction, NoteCommand, RideId};
@@ -17,43 +17,65 @@ use crate::{Office, now};
 /// The header in which a terminal names its account for the audit log. A session's own name comes first.
 pub const ACTOR_HEADER: &str = "hailmesh-actor";
 
-/// Sums, in minor units, and counts are those that the clerk has seen.
-#[doc(hidden)]
+/// What a clerk does about a booking. Sums, in minor units, and counts are those that the clerk has seen.
 #[derive(Serialize, Deserialize)]
 #[serde(tag = "action", rename_all = "snake_case")]
 pub enum ClerkAction {
+    /// Cancel the booking.
     Cancel {
+        /// The most that cancelling may cost.
         fee: u64,
     },
+    /// Mark what is new about the booking as read.
     Acknowledge {
+        /// The number of its news.
         news_count: u32,
+        /// The number of its messages.
         messages: usize,
+        /// The number of its alerts.
         alerts: Option<usize>,
     },
+    /// Replace the booking's order.
     Edit {
+        /// The new order.
         order: Box<Order>,
     },
+    /// Price the booking again.
     Requote {
+        /// The highest fare that the passenger accepts.
         max_fare: u64,
     },
+    /// Erase the passenger's details.
     Erase,
+    /// Sign the driver's bill, claim or correction.
     AcceptBill {
+        /// Its total.
         total: u64,
     },
+    /// Decline the driver's bill, claim or correction.
     DeclineBill,
+    /// Propose how the ride has really ended.
     Correct {
+        /// The true total.
         total: u64,
+        /// The tolls and other extras within that total.
         extras: Option<u64>,
+        /// Whether the passenger has ridden.
         took_place: Option<bool>,
         /// Whether the clerk has checked the sum again, after `sum_unusual`.
         #[serde(default)]
         sure: bool,
     },
+    /// Send the driver a message.
     Say {
+        /// The message.
         text: String,
     },
+    /// Ask the driver for another destination.
     Change {
+        /// The new destination.
         to: Place,
+        /// The quoted total of the changed ride.
         total: u64,
     },
 }
@@ -156,9 +178,9 @@ impl DeskService {
     }
 }
 
-pub(super) fn refused(error: ActionError) -> CodedError {
+pub(super) fn refused(error: NodeError) -> CodedError {
     match error {
-        ActionError::Refused(why) => CodedError::new(OfficeError::Conflict, why),
+        NodeError::Refused(why) => CodedError::new(OfficeError::Conflict, why),
         error => OfficeError::node(error).into(),
     }
 }

@@ -10,7 +10,7 @@ use hailmesh_coop::watcher::RideReport;
 use hailmesh_node::contacts::EndedRides;
 use hailmesh_node::market::journal::SecretSeed;
 use hailmesh_node::market::{NoteCommand, RideId};
-use hailmesh_node::{ActionError, NodeError, NodeHandle, PeerId};
+use hailmesh_node::{NodeError, NodeHandle, PeerId};
 use hailmesh_types::{Private, Text};
 use sqlx::Row as _;
 use tokio::time::{Instant, timeout};
@@ -128,7 +128,7 @@ impl DeskService {
         for action in actions {
             match node.execute(action).await {
                 // The next step sees what is still to do.
-                Err(ActionError::Refused(why)) => {
+                Err(NodeError::Refused(why)) => {
                     tracing::debug!(code = %why.message().code, "the desk's node refuses")
                 }
                 outcome => _ = outcome.map_err(OfficeError::node)?,

@@ -2,7 +2,6 @@
 
 mod applications;
 mod common;
-mod compat;
 mod complaints;
 mod faults;
 mod files;

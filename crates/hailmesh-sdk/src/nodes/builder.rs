@@ -9,7 +9,7 @@ use std::time::Duration;
 use futures::future::BoxFuture;
 use hailmesh_account::{Account, AccountSetup, Coop, MapFiles, Storage, folder, missing_prices};
 use hailmesh_coop::Link;
-use hailmesh_node::config::{AddedSettings, Loaded, SettingSource, Settings, from_keys};
+use hailmesh_node::config::{SettingSource, Settings, from_keys};
 use hailmesh_node::home::Home;
 use hailmesh_node::keys::IdentityKey;
 use hailmesh_node::{Node, NodeConfig, StartOptions};
@@ -40,7 +40,6 @@ pub(super) struct Options {
     map: Option<PathBuf>,
     timeout: Duration,
     pub(super) start: StartOptions,
-    added: AddedSettings,
     #[cfg(feature = "sim")]
     pub(super) observer: Option<super::city::CallObserver>,
 }
@@ -57,7 +56,6 @@ impl<Side> Builder<Side> {
             map: None,
             timeout: DEFAULT_TIMEOUT,
             start: StartOptions::default(),
-            added: AddedSettings::default(),
             #[cfg(feature = "sim")]
             observer: None,
         };
@@ -106,7 +104,7 @@ impl<Side> Builder<Side> {
 
 impl Options {
     /// The future is boxed so that it is compiled here, and not in each program.
-    pub(super) fn start(mut self, network: &Network) -> BoxFuture<'_, Result<Arc<Running>, Error>> {
+    pub(super) fn start(self, network: &Network) -> BoxFuture<'_, Result<Arc<Running>, Error>> {
         Box::pin(async move {
             let settings = self.settings(network).await?;
             let mut config = NodeConfig::ephemeral(Some(self.role), settings).map_err(Error::start)?;
@@ -135,8 +133,7 @@ impl Options {
         mut setup: AccountSetup,
         network: &Network,
     ) -> Result<(Arc<Running>, AbortHandle), Error> {
-        let periods =
-            setup.read_periods(&self.added, &config.settings.driver).await.map_err(Error::invalid)?;
+        let periods = setup.read_periods(&config.settings.driver).await.map_err(Error::invalid)?;
         if let Some(periods) = periods {
             if network.is_real() {
                 periods.check_zone().map_err(Error::Invalid)?;
@@ -182,15 +179,13 @@ impl Options {
         Ok((Arc::new(running), task.abort_handle()))
     }
 
-    async fn settings(&mut self, network: &Network) -> Result<Settings, Error> {
+    async fn settings(&self, network: &Network) -> Result<Settings, Error> {
         let is_unused = |key: &str| ["api.", "app.", "log."].iter().any(|section| key.starts_with(section));
         if let Some(key) = self.keys.keys().find(|key| is_unused(key) || network.decides(key)) {
             return Err(Error::Invalid(format!("{key} cannot be set for an embedded node on this network")));
         }
-        let Loaded { mut settings, added, .. } = from_keys(&self.keys).map_err(Error::invalid)?;
+        let mut settings = from_keys(&self.keys).map_err(Error::invalid)?.settings;
         settings.driver.tariff.example |= !network.is_real();
-        self.start.configure(&added);
-        self.added = added;
         network.configure(&mut settings.network).await?;
         Ok(settings)
     }

@@ -1,6 +1,6 @@
 //! The error of every call.
 
-use crate::node::{ActionError, BoardingRefusal, NoMatch, NodeError, Refusal, RideState, StartError};
+use crate::node::{BoardingRefusal, NoMatch, NodeError, Refusal, RideState, StartError};
 
 /// Why a call has failed.
 #[derive(Debug, thiserror::Error)]
@@ -43,7 +43,7 @@ pub enum Error {
     Refused(#[from] Refusal),
     /// The node has stopped, or its store does not work.
     #[error(transparent)]
-    Node(#[from] NodeError),
+    Node(NodeError),
     /// The order has failed for this reason before the awaited step. Without a reason it was cancelled.
     #[error("the order has ended: {}", .0.map_or_else(|| "it was cancelled".to_owned(), |why| why.to_string()))]
     OrderEnded(Option<crate::OrderReason>),
@@ -71,11 +71,11 @@ impl Error {
     }
 }
 
-impl From<ActionError> for Error {
-    fn from(error: ActionError) -> Self {
+impl From<NodeError> for Error {
+    fn from(error: NodeError) -> Self {
         match error {
-            ActionError::Refused(refusal) => Self::Refused(refusal),
-            error => Self::Node(error.into()),
+            NodeError::Refused(refusal) => Self::Refused(refusal),
+            error => Self::Node(error),
         }
     }
 }

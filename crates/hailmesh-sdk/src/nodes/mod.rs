@@ -7,7 +7,6 @@
 mod builder;
 #[cfg(feature = "sim")]
 mod city;
-mod compat;
 mod correction;
 mod cue;
 mod driver;

@@ -38,7 +38,7 @@ impl Rider {
         passenger: &Passenger,
         trip: Trip,
     ) -> Result<PlacedOrder, Error> {
-        let order = trip.order_until_deadline(&self.0, passenger)?;
+        let order = trip.order(&self.0, passenger)?;
         let placed = self.0.orders.place(key.to_owned(), order, trip.options()).map_err(Error::of_account);
         let cue = Cue::of_order_call("places an order", key);
         let status = self.0.call(Some(cue), placed, |status| vec![cue.returned(Some(status.ride))]).await?;

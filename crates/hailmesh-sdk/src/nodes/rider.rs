@@ -7,7 +7,7 @@ use hailmesh_types::{GeoPoint, PeerKey, Private, Role};
 use tokio::time::{Instant, sleep};
 
 use super::running::Running;
-use super::{Builder, Error, Network, Ride, Trip};
+use super::{Builder, Error, Network, Passenger, Ride, Trip};
 use crate::node::{Action, NodeHandle, Quote, RideId, UpdateStream};
 use crate::rules::RiderRule;
 
@@ -35,9 +35,8 @@ impl Builder<Rider> {
 
     /// Keeps one [`customer_key`](Rider::customer_key) for as long as the [home](Self::home) lasts, so that drivers
     /// can [exempt](Builder::customer) this rider. Every peer can then tell that its rides belong together.
-    pub fn known_customer(mut self) -> Self {
-        self.0.start.is_customer = true;
-        self
+    pub fn known_customer(self) -> Self {
+        self.set("rider.known_customer", "true")
     }
 
     /// Lets drivers offer a next ride during this rider's rides. Such an offer publishes the area and the minute of the
@@ -82,7 +81,7 @@ impl Rider {
     ///
     /// This method is cancel safe, and orders nothing.
     pub async fn quote(&self, trip: Trip) -> Result<Vec<Quote>, Error> {
-        let order = trip.order(&self.0, None)?;
+        let order = trip.order(&self.0, &Passenger::default())?;
         order.check()?;
         let quotes = || async { Ok::<_, Error>(self.node().quote_order(order.clone()).await?.items) };
         if self.node().hears_cars_at(order.request.from.0).await? {
@@ -112,7 +111,7 @@ impl Rider {
         Ok(self.node().ride(id).await?.map(|_| self.handle(id)))
     }
 
-    /// Returns the last ride that was [begun](Self::begin) with this key, as [`ride`](Self::ride) finds it.
+    /// Returns the last ride of the [order](Self::place_order) with this key, as [`ride`](Self::ride) finds it.
     ///
     /// This method is cancel safe.
     pub async fn ride_of(&self, key: &str) -> Result<Option<Ride>, Error> {

@@ -10,8 +10,6 @@ use super::Error;
 use super::running::Running;
 use crate::node::{Refusal, RideOrder, RideRequest, Waypoint};
 
-const DEFAULT_PATIENCE: Duration = Duration::from_secs(60);
-
 /// What a rider asks for.
 ///
 /// ```no_run
@@ -29,7 +27,6 @@ pub struct Trip {
     class: Option<Class>,
     features: Features,
     max_fare: Option<Money>,
-    patience: Duration,
     deadline: Option<Duration>,
     first_driver: Option<PublicKey>,
     allows_next_ride: Option<bool>,
@@ -53,7 +50,6 @@ impl Trip {
             class: None,
             features: Features::NONE,
             max_fare: None,
-            patience: DEFAULT_PATIENCE,
             deadline: None,
             first_driver: None,
             allows_next_ride: None,
@@ -89,11 +85,6 @@ impl Trip {
         Self { max_fare: Some(limit), ..self }
     }
 
-    /// Sets how long [`Rider::begin`](crate::Rider::begin) searches before [`Error::NoCar`]; 60 s by default.
-    pub const fn patience(self, patience: Duration) -> Self {
-        Self { patience, ..self }
-    }
-
     /// Sets how long a [placed order](crate::Rider::place_order) looks for cars: 1 s to 2 h, and 30 min by default. A
     /// car that is on its way by then still comes.
     pub const fn deadline(self, after: Duration) -> Self {
@@ -122,29 +113,16 @@ impl Trip {
         OrderOptions { is_personal: false, is_class_open: self.class.is_none() }
     }
 
-    /// As over HTTP, a passenger who has been told of a car gets no nearer one instead.
-    pub(super) fn order_until_deadline(
-        self,
-        rider: &Running,
-        passenger: &Passenger,
-    ) -> Result<RideOrder, Error> {
-        let mut order =
-            self.patience(self.deadline.unwrap_or(DEADLINE_DEFAULT.into())).order(rider, Some(passenger))?;
-        order.request.change_car = false;
-        Ok(order)
-    }
-
-    /// The order of this trip, for a passenger or else for the rider of the settings.
-    pub(super) fn order(self, rider: &Running, passenger: Option<&Passenger>) -> Result<RideOrder, Error> {
+    /// The order of this trip. As over HTTP, a passenger who has been told of a car gets no nearer one instead.
+    pub(super) fn order(self, rider: &Running, passenger: &Passenger) -> Result<RideOrder, Error> {
         if self.stop_count > STOPS_MAX {
             return Err(Refusal::BadStops { count: self.stop_count }.into());
         }
-        let settings = &rider.settings.rider;
-        let own = Passenger::new(&settings.name, &settings.phone);
-        let Passenger { name, phone, note } = passenger.unwrap_or(&own);
+        let Passenger { name, phone, note } = passenger;
         let invalid =
             |what: &'static str| move |error| Error::Invalid(format!("the passenger's {what}: {error}"));
-        let patience_ms = self.patience.as_millis().try_into().unwrap_or(u32::MAX);
+        let deadline = self.deadline.unwrap_or(DEADLINE_DEFAULT.into());
+        let patience_ms = deadline.as_millis().try_into().unwrap_or(u32::MAX);
         let mut order = RideOrder::from(RideRequest {
             from: Private(self.from),
             to: self.to.map(Private),
@@ -155,16 +133,16 @@ impl Trip {
             first: self.first_driver,
             patience: hailmesh_types::Duration::from_millis(patience_ms),
             pickup_within: None,
-            open: settings.open,
-            change_car: settings.change_car && self.first_driver.is_none(),
+            open: rider.settings.rider.open,
+            change_car: false,
             name: Text::typed(name).map_err(invalid("name"))?,
             phone: Text::phone(phone).map_err(invalid("phone"))?,
             note: Text::typed(note).map_err(invalid("note"))?,
         });
         order.via =
             self.stops.into_iter().flatten().map(|stop| Waypoint::new(stop, Text::default())).collect();
-        order.is_for_passenger = passenger.is_some();
-        order.is_parallel = passenger.is_some();
+        order.is_for_passenger = true;
+        order.is_parallel = true;
         order.allows_next_ride = self.allows_next_ride;
         order.allows_taximeter = self.allows_taximeter;
         Ok(order)

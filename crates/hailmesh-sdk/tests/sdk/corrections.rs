@@ -2,7 +2,7 @@
 
 use hailmesh_sdk::Error;
 use hailmesh_sdk::node::{
-    Action, Correction, FareBasis, NoteCommand, PaymentMethod, PossibleAction, TaximeterReading, wire,
+    Action, Correction, FareBasis, NoteCommand, PaymentMethod, PossibleAction, TaximeterReading,
 };
 use hailmesh_sdk::prelude::*;
 use tokio::time::sleep;
@@ -54,7 +54,7 @@ async fn a_riders_node_agrees_to_less_and_both_receipts_prove_the_corrected_sum(
         let receipt = ending.receipt.ok_or("no receipt")?;
         assert!(ending.is_corrected && receipt.is_corrected && receipt.is_signed);
         assert_eq!((receipt.total.amount, receipt.facts.total), (less, Some(sum(billed))));
-        let file = wire::CorrectionProof::decode(&receipt.correction.ok_or("no file")?)?;
+        let file = hailmesh_node::wire::CorrectionProof::decode(&receipt.correction.ok_or("no file")?)?;
         assert_eq!(file.verify(&receipt.facts)?.signed.map(|ending| ending.total), Some(less));
     }
     assert_eq!(ride.pay().await?.total.amount, less);

@@ -1,6 +1,5 @@
 //! The crate as a program uses it. The test of a co-op's link is in `tests/cli/coop`, which has an office.
 
-mod compat;
 mod corrections;
 #[path = "../../examples/dispatcher.rs"]
 mod dispatcher;
@@ -23,6 +22,7 @@ mod order_rules;
 mod placed_orders;
 mod random_desks;
 mod readme;
+mod released;
 #[path = "../../examples/ride.rs"]
 mod ride;
 mod rules;

@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use hailmesh_sdk::node::wire::DecodeError;
+use hailmesh_node::wire::DecodeError;
 use hailmesh_sdk::prelude::*;
-use hailmesh_sdk::sim::checker::Receipts;
 use hailmesh_sdk::types::Role;
 use hailmesh_sdk::{Error, OrderReason};
+use hailmesh_sim::checker::Receipts;
 
 use crate::{Outcome, board, get_car, place};
 

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use hailmesh_sdk::node::wire;
+use hailmesh_node::wire;
 use hailmesh_sdk::sim::Scenario;
 use hailmesh_sdk::{Error, Exploration, prelude::*};
 use tokio::time::{Instant, sleep, timeout};

@@ -1,6 +1,6 @@
 //! An order ends as its passenger's trip did, whoever was cut off meanwhile.
 
-use hailmesh_sdk::node::market::Boarding;
+use hailmesh_sdk::node::Boarding;
 use hailmesh_sdk::{OrderReason, prelude::*};
 use tokio::time::sleep;
 

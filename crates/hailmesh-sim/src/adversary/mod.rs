@@ -31,8 +31,6 @@ pub use attacker::{Attacker, DRIVEN, SHOWN, TOLD};
 pub use behaviour::{Behaviour, Exposure, UnknownBehaviour};
 pub use stage::{Action, Reply, Setup, Stage};
 
-pub use crate::compat::in_adversary::*;
-
 /// An attacker's program. By default it ignores everything.
 pub trait Adversary: Send {
     /// How often it acts by itself.

@@ -21,7 +21,7 @@ const HOLD_MAX_MS: u64 = 20_000;
 const REVEAL_TIMEOUT_MS: u64 = 30_000;
 
 /// Whether both sides of one ACCEPT tell the same end. `None`: this side was never bound.
-pub(crate) fn agree(driver: Option<&Slot>, rider: Option<&Slot>) -> bool {
+fn agree(driver: Option<&Slot>, rider: Option<&Slot>) -> bool {
     use Outcome::{
         Completed, CompletedUnilateral, CounterpartyVoid, DriverCancelled, HoldLapsed, NoAck, NoShowClaimed,
         NotChosen, RiderCancelled, RiderReleased,

@@ -42,7 +42,6 @@ use hailmesh_wire::{AnyVerified, Signatures};
 pub use attacks::{AttackTally, Attacks, EXPOSED_WITHIN_MS};
 pub use bookings::Bookings;
 pub(crate) use dealings::{Fate, Message, Step};
-pub(crate) use endings::agree;
 pub use endings::{Parties, Settled, settled};
 pub use journal::{Journal, Slot, by_accept, sides};
 pub use losses::Losses;

@@ -85,7 +85,6 @@ impl Receipts {
     ///
     /// # Errors
     /// The first clause that fails.
-    #[doc(hidden)]
     pub fn add_of_side(
         &mut self,
         host: usize,

@@ -10,8 +10,6 @@ use std::fmt;
 use super::link::Draws;
 use crate::cluster::SeededBug;
 
-pub use crate::compat::in_city::*;
-
 /// A day, by which clocks jump, milliseconds.
 pub(super) const DAY_MS: i64 = 86_400_000;
 

@@ -48,7 +48,6 @@ mod wrong_sum;
 pub use crate::checker::{AttackTally, Losses, Settled, Violation};
 pub use crate::cluster::SeededBug;
 pub(crate) use clock::timestamp;
-#[doc(hidden)]
 pub use engine::open::{AwaitedCar, ExternalId, Findings, OpenRun, ToExternal};
 pub use engine::{Progress, Run, run, run_with};
 pub(crate) use engine::{WARM_UP_MS, run_ruled};
@@ -59,5 +58,3 @@ pub use report::Report;
 pub use settings::{Options, Partition, RunError, Settings, SettingsError, Signing};
 pub use travel::RoadTimes;
 pub use trial::{Failure, Tally, TownTally, Trial, measure_towns, town_trials, trials};
-
-pub use crate::compat::in_city::*;

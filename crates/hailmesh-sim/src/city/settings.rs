@@ -12,9 +12,8 @@ use crate::driver_model::DriverModel;
 use crate::scenario::ScenarioError;
 
 /// What the output of a run says of nodes that have a real node's settings.
-#[doc(hidden)]
 pub const REAL_NODE_SETTINGS: &str = "those of a real node";
-#[doc(hidden)]
+/// How a report names settings that differ from a real node's.
 pub const OTHER_NODE_SETTINGS: &str = "not those of a real node";
 
 /// The network is in two parts for a while.

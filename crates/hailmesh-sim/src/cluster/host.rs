@@ -55,7 +55,6 @@ pub struct Host {
     /// The offer that was published last.
     pub offer: Option<Arc<[u8]>>,
     /// The mail that a relay keeps.
-    #[doc(hidden)]
     pub mail: Option<MailStore>,
     /// What the node showed just before a crash, when all of it was durable.
     pub(super) shown: Vec<RideView>,

@@ -236,7 +236,7 @@ impl Cluster {
     /// The marketplace's refusal; `ShuttingDown` while the host is down.
     pub fn execute(&mut self, name: Name, action: impl Into<Action>) -> Result<Response, Refusal> {
         let now = self.time(name);
-        let action = action.into().flattened();
+        let action = action.into();
         let text = self.log.as_ref().map(|_| format!("{action:?}")).unwrap_or_default();
         let answer = self.hosts[name].market.as_mut().ok_or(Refusal::ShuttingDown)?.execute(now, action);
         let word = text.split(['(', ' ']).next().unwrap_or_default();

@@ -11,8 +11,6 @@ use hailmesh_wire::{AcceptMode, RideState, VehicleCard};
 
 use super::{Cluster, Name};
 
-pub use crate::compat::in_people::*;
-
 /// Where drivers wait.
 pub const HERE: &str = "40.7580,-73.9855";
 /// Where riders want to be picked up: a few minutes from [`HERE`].

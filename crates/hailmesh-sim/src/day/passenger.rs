@@ -88,7 +88,6 @@ impl Trip {
     }
 
     /// The trip as an order for a desk.
-    #[doc(hidden)]
     #[must_use]
     pub fn order(&self, now: Timestamp) -> Order {
         let place = |at: &GeoPoint| Place { lat: at.lat(), lon: at.lon(), label: String::new() };

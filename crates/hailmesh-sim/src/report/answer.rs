@@ -138,28 +138,24 @@ impl Answer {
     }
 
     /// Takes what a search has found beside its runs.
-    #[doc(hidden)]
     pub const fn set_bounds(&mut self, minimum_fleet: u32, fixed_stands_saving: u32) {
         self.minimum_fleet = Some(minimum_fleet);
         self.fixed_stands_saving = fixed_stands_saving;
     }
 
     /// Whether a fleet is so far above the minimum that this needs an explanation.
-    #[doc(hidden)]
     #[must_use]
     pub fn is_far_above(cars: u32, minimum_fleet: u32) -> bool {
         f64::from(cars) - 1.0 > UNEXPLAINED_FACTOR_MAX * f64::from(minimum_fleet)
     }
 
     /// By how many cars chance can move any answer of a search.
-    #[doc(hidden)]
     #[must_use]
     pub const fn usual_noise_cars(cars: u32) -> u32 {
         cars.div_ceil(CARS_PER_NOISE_CAR)
     }
 
     /// Takes the input, the cars of [`Answer::fleet`], and the losses of the next smaller fleet.
-    #[doc(hidden)]
     pub fn describe(&mut self, reading: &Reading, cars: &[VehicleStart], unserved_with_fewer: Unserved) {
         let Reading { scenario, operations, .. } = reading;
         self.unserved_with_fewer = unserved_with_fewer;

@@ -38,7 +38,6 @@ impl Reading {
     }
 
     /// [`Reading::with_cars`] for a file that may be a workbook.
-    #[doc(hidden)]
     pub fn with_car_file(mut self, tables: TableFile<'_>) -> Result<Self, ScenarioError> {
         let mut warnings = Vec::new();
         tables.read_each(&[], &mut warnings, |label, table| self.add_cars(label, table))?;
@@ -99,7 +98,6 @@ impl Reading {
     }
 
     /// [`Reading::with_placed_cars`], with some larger cars if four seats suffice for less than this share of the trips.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_cars_that_seat(mut self, count: u32, share: f64) -> Self {
         use std::f64::consts::GOLDEN_RATIO;

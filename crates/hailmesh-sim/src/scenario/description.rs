@@ -64,7 +64,6 @@ pub struct Prices {
     #[serde(deserialize_with = "sum")]
     pub minimum: Option<String>,
     /// Whether there are `[[prices.periods]]`, which the program reads from the file's text.
-    #[doc(hidden)]
     #[serde(rename = "periods", deserialize_with = "is_there")]
     pub has_periods: bool,
 }

@@ -23,7 +23,6 @@ impl Operations {
     /// Cars at stands, which together pick up every request within a time if each returns after each ride.
     /// The greedy choice gives each car the stand from which it serves most of the requests that remain. Some cars are
     /// larger if four seats suffice for less than `seated_share` of the trips.
-    #[doc(hidden)]
     #[must_use]
     pub fn plan_stands(&self, scenario: &Scenario, within_ms: u64, seated_share: f64) -> Vec<VehicleStart> {
         let roads = &scenario.roads;

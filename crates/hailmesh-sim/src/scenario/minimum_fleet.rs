@@ -36,7 +36,6 @@ const fn hub_departure(rank: usize) -> u32 {
 impl Operations {
     /// The fewest cars that pick up every request at its time, if all requests are known in advance. Each car starts
     /// at its first pickup, always works, and has seats for any party.
-    #[doc(hidden)]
     #[must_use]
     pub fn minimum_fleet(&self, scenario: &Scenario) -> u32 {
         let trips = &scenario.requests;

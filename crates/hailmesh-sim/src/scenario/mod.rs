@@ -44,7 +44,6 @@ mod understood;
 mod units;
 mod untimed;
 mod values;
-#[doc(hidden)]
 pub mod zones;
 
 use std::sync::Arc;
@@ -65,11 +64,9 @@ pub use places::Geocoder;
 pub use reading::{Ids, Reading};
 pub use recorded::{FittedTrips, RecordedTrips};
 pub use speeds::TimeCheck;
-#[doc(hidden)]
 pub use tables::{Table, TableFile};
 pub use trips::TripFormat;
 pub use units::TimeUnit;
-#[doc(hidden)]
 pub use untimed::UntimedTrips;
 
 pub(crate) use calls::Calls;

@@ -29,7 +29,6 @@ pub struct Operations {
     /// Whether idle cars return to where the latest trips began.
     pub returns: bool,
     /// Whether cars that return go to where they started instead.
-    #[doc(hidden)]
     pub has_fixed_stands: bool,
     /// The periods of the cars' tariff, on the clock of simulated nodes.
     pub(crate) periods: Periods,
@@ -101,7 +100,6 @@ impl Operations {
     }
 
     /// The maximum number of cars that are busy at once, if each comes at the last moment and drives back after its ride.
-    #[doc(hidden)]
     #[must_use]
     pub fn peak_cars(&self, scenario: &Scenario) -> u32 {
         let requests = (0..).zip(&scenario.requests);

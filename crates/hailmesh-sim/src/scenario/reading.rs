@@ -100,7 +100,6 @@ impl Reading {
     }
 
     /// [`Reading::of_trips_with`] for a file that may be a workbook.
-    #[doc(hidden)]
     pub fn of_trip_file(
         name: &str,
         RoadReading { roads, numbers, mut left_out }: RoadReading,
@@ -194,7 +193,6 @@ impl Reading {
     ///
     /// # Errors
     /// When there are periods, and the file's clock is UTC.
-    #[doc(hidden)]
     pub fn set_periods(&mut self, periods: &[hailmesh_types::Period]) -> Result<(), ScenarioError> {
         if !periods.is_empty() {
             self.require_zone("the periods of the prices")?;

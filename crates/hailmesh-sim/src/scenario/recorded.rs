@@ -18,14 +18,12 @@ pub(super) const TRIPS_MAX: usize = 5_000;
 const CLOCK_HORIZON: SignedDuration = SignedDuration::from_hours(10 * 365 * 24);
 
 /// The trips of a file, on the roads of a plain map.
-#[doc(hidden)]
 pub struct RecordedTrips {
     read: Trips,
     map: Option<Network>,
 }
 
 /// What came of the trips of a file.
-#[doc(hidden)]
 pub struct FittedTrips {
     /// None if too few trips have a likely time.
     pub fit: Option<Fit>,

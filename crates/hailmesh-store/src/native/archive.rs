@@ -58,7 +58,6 @@ const OTHER_TABLES: [Table; 5] = [
 type Progress<'a> = &'a mut (dyn FnMut(u64, u64) + Send);
 
 /// A journal in a database, as rows. Call [`Archive::close`] or [`Archive::delete`] at the end.
-#[doc(hidden)]
 pub struct Archive {
     tables: Box<dyn Tables>,
     identity: PublicKey,

@@ -6,7 +6,6 @@ use std::time::UNIX_EPOCH;
 
 /// A file's inode and its time of creation, as far as the system knows them. Both outlast a renaming and a reboot, and
 /// neither is copied with the file.
-#[doc(hidden)]
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct FileId(pub [u8; 16]);
 

@@ -167,25 +167,18 @@ pub enum NoteContent {
     /// The rider's word that it owes what the driver's VOID claims. The first one counts.
     Agreed(Amount),
     /// The push token by which the driver has a site notify the rider. The last one counts.
-    #[doc(hidden)]
     PushToken(SiteToken),
     /// The live link to which the driver reports the ride; none stops the reports. The last one counts.
-    #[doc(hidden)]
     LiveLink(Option<LiveLink>),
     /// Stops, a change, or the answer to one.
-    #[doc(hidden)]
     Route(RouteNote),
     /// The driver drives on, and asks for no signature of these bills any more.
-    #[doc(hidden)]
     BillsWithdrawn(Vec<StatementId>),
     /// A step toward another ending of the ride.
-    #[doc(hidden)]
     Correction(CorrectionNote),
     /// The rider's word on whether its passenger has boarded. The last one counts.
-    #[doc(hidden)]
     Passenger(PassengerState),
     /// The driver's word on the payment, in place of an earlier one. Nodes only read it: they send [`Self::Totals`].
-    #[doc(hidden)]
     PaymentCorrected {
         /// The amount that the driver has received, tip included.
         amount: Amount,

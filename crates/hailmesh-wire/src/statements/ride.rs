@@ -220,10 +220,8 @@ body!(direct Dispute);
 
 impl Dispute {
     /// The dispute text that a rider's node writes when its user declines a bill.
-    #[doc(hidden)]
     pub const DECLINED: &str = "the rider does not agree to this fare";
     /// The dispute text that a rider's node sends automatically for a bill that does not add up.
-    #[doc(hidden)]
     pub const WRONG_SUM: &str = "the items do not make this fare";
 
     /// Whether the dispute only declines a bill, so that the rider's signature of a fare settles it (P8.14).

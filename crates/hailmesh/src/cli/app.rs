@@ -12,8 +12,6 @@ use jiff::tz::TimeZone;
 use super::place::{Spot, spot};
 use super::sim_trips::{Order, Unit, column};
 
-pub use crate::compat::in_app::*;
-
 /// `hailmesh app`.
 #[derive(Debug, Clone, Args)]
 #[command(

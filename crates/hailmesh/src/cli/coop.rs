@@ -15,8 +15,6 @@ pub(crate) use self::desk::{BookArgs, DeskAction, EditArgs};
 use super::backup::BackupArgs;
 use super::class;
 
-pub use crate::compat::in_coop::*;
-
 const ROOT_KEY_FILE: &str = "hailmesh-root.key";
 
 /// What to do with a co-op.

@@ -10,7 +10,6 @@ use hailmesh_types::Place;
 
 use super::correct::{CarArg, CorrectArgs};
 use super::itinerary::{ChangeArgs, ContinueArgs, OrderArgs, PassengerTextArgs, StopArgs};
-use super::quote::QuoteArgs;
 use super::{member, notes, position, radius, ride_id, trip};
 
 /// The subcommands in `--help`, by who uses them. A test compares them with the parser.
@@ -77,18 +76,9 @@ pub(crate) enum RideCommand {
         #[command(flatten)]
         order: OrderArgs,
     },
-    /// Another name for `hailmesh quote`.
-    #[command(hide = true)]
-    Quote {
-        #[command(flatten)]
-        args: trip::TripArgs,
-        #[command(flatten)]
-        quote: QuoteArgs,
-    },
     /// List the rides of the node, newest first.
     List(ListArgs),
     /// Show a ride: its history, the boarding code, the other side.
-    #[command(alias = "status")]
     Show(RideIdArg),
     /// Follow a ride until it is over.
     Watch(RideIdArg),
@@ -196,7 +186,6 @@ pub(crate) enum RideCommand {
     },
     /// End the ride and send the bill. A fare that was agreed for a destination does not depend on the
     /// figures.
-    #[command(alias = "finish")]
     Complete {
         #[command(flatten)]
         ride: RideIdArg,

@@ -17,8 +17,6 @@ use super::sim_experiment::ExperimentArgs;
 use super::sim_help;
 use super::sim_town::TownArgs;
 
-pub use crate::compat::in_sim::*;
-
 const SCALE_HELP: &str = "\
 Simulates cities of the same density and growing size; needs no data. For each size it prints a line \
 with events a second, bytes a node and second, memory and time. A value that grows faster than the \

@@ -38,7 +38,7 @@ pub(super) async fn run(
                 out.remark("it lists all defaults as comments; check changes with `hailmesh config check`");
             }
         }
-        ConfigAction::Show { .. } => {
+        ConfigAction::Show => {
             let entries = in_force(&settings::load(global, homes, &dir, settings::of_global(global))?, &dir)?;
             if out.json {
                 let items: Vec<_> = entries

@@ -56,8 +56,6 @@ use crate::exit::{Exit, Failure};
 use crate::homes::Homes;
 use crate::output::Output;
 
-pub use crate::compat::in_commands::*;
-
 /// Runs a command line.
 ///
 /// # Errors

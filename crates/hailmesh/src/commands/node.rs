@@ -226,7 +226,7 @@ impl NodeLaunch<'_> {
         if let Some(saved) = &setup.saved_offer {
             self.warn(&self.settings.driver.tariff.warnings());
             self.keeps_offer = !saved.changed().is_empty();
-            let periods = setup.read_periods(&self.loaded.added, &self.settings.driver).await;
+            let periods = setup.read_periods(&self.settings.driver).await;
             if let Some(periods) = periods.map_err(|error| Failure::new(Exit::BadConfig, error))? {
                 periods.check_zone().map_err(|error| Failure::new(Exit::BadConfig, error))?;
                 self.warn(&periods.warnings);
@@ -257,10 +257,8 @@ impl NodeLaunch<'_> {
             registry,
         };
         let mut options = StartOptions::default();
-        options.configure(&self.loaded.added);
         setup.give_periods(&mut options);
         options.shift_starts = setup.shift.starts();
-        let allows_next_ride = options.allows_next_ride;
         // A driver in the app goes online with a button. A current ride goes on.
         let is_on_shift = !self.opens_app && !setup.shift.is_ended() && !setup.lacks_prices;
         // A car with a new heading takes no ride before its goal is found.
@@ -289,7 +287,7 @@ impl NodeLaunch<'_> {
         let desk_routes = desk.as_ref().map(DeskService::routes).unwrap_or_default();
         let starting = desk.map(|desk| {
             let (settings, home) = (self.settings.clone(), home.dir().join(DESK_FOLDER));
-            DeskLaunch { desk, relay: node.clone(), settings, allows_next_ride, home }.start()
+            DeskLaunch { desk, relay: node.clone(), settings, home }.start()
         });
         let stop_desk = OptionFuture::from(OptionFuture::from(starting).await);
         if let Some(monitor) = &mut monitor {

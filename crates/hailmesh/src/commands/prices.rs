@@ -113,7 +113,8 @@ pub(super) async fn check_prices(
     home: &Path,
 ) -> Result<Option<Vec<String>>, Failure> {
     let has_fee = FEES.iter().any(|fee| loaded.is_said(&format!("driver.tariff.{fee}")));
-    if loaded.added.periods.is_none() && loaded.added.time_zone().is_none() && !has_fee {
+    let driver = &loaded.settings.driver;
+    if driver.periods.is_none() && driver.time_zone.is_none() && !has_fee {
         return Ok(None);
     }
     let prices = DriverPrices::read(loaded, homes, home).await?;
@@ -153,7 +154,7 @@ impl DriverPrices {
         let list = joined.as_ref().map(Joined::price_list);
         let maps = settings.app.map.as_ref().map(|map| vec![map.into()]);
         let maps = MapFiles::new(maps.unwrap_or_else(|| vec![home.join(MAP_FILE), homes.map()]));
-        let own = own_periods(&loaded.added, &settings.driver, list.as_ref(), &maps).await.map_err(bad)?;
+        let own = own_periods(&settings.driver, list.as_ref(), &maps).await.map_err(bad)?;
         let of_coop = list.as_ref().and_then(|list| list.of(offer.class));
         let periods =
             ClassPrices::followed(of_coop, own.as_ref().map(|own| &*own.own), &offer.tariff).into_owned();

@@ -16,9 +16,7 @@ use serde_json::json;
 use super::here::position;
 use super::ride_words::{balance, bill_items, called, commands_for, cost, next_step, row_of, state};
 use super::select_ride::{self, SelectedRide};
-use super::{
-    booking, change, correct, itinerary, late_car, notes, payment, quote, receipt, request, show, unusual,
-};
+use super::{booking, change, correct, itinerary, late_car, notes, payment, receipt, request, show, unusual};
 use crate::cli::itinerary::OrderArgs;
 use crate::cli::{ListArgs, RideCommand, RideIdArg};
 use crate::client::{self, Client, CodedFailure};
@@ -49,9 +47,6 @@ pub(super) async fn run(homes: &Homes, action: RideCommand, out: Output) -> Resu
             return request::run(homes, &args.request, &order, Some(args.sticker), out).await;
         }
         RideCommand::Complain(args) => super::drivers::complain(homes, args, out).await?,
-        RideCommand::Quote { args, quote } => {
-            return quote::run(homes, &args, &quote, out).await;
-        }
         RideCommand::Change(args) => return change::run(homes, &args, out).await,
         RideCommand::Continue(args) => return itinerary::pass_stop(homes, &args, out).await,
         RideCommand::PassengerText(args) => return itinerary::passenger_text(homes, &args, out).await,

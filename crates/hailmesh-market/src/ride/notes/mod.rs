@@ -26,7 +26,6 @@ use crate::journal::RideId;
 
 pub(crate) use notebook::Notebook;
 pub use payments::MovementEntry;
-#[doc(hidden)]
 pub use site::{LiveView, PushView};
 pub(crate) use view::notes_of;
 pub use view::{Message, RideNotes};

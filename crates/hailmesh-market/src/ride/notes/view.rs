@@ -66,10 +66,8 @@ pub struct RideNotes {
     /// The proof of the correction in force, and of a proposal that stands as the driver's claim (P35.6).
     pub correction: Option<CorrectionProof>,
     /// How a driver has its rider notified.
-    #[doc(hidden)]
     pub push: Option<PushView>,
     /// How others follow the ride.
-    #[doc(hidden)]
     pub live: Option<LiveView>,
 }
 

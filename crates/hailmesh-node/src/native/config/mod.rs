@@ -15,8 +15,7 @@ use hailmesh_store::StoreUrl;
 use hailmesh_types::Private;
 
 use crate::settings::{
-    AddedSettings, ConfigError, ENV_PREFIX, KEYS, SettingSource, Settings, ValueError, WrittenPeriods,
-    clipped,
+    ConfigError, ENV_PREFIX, KEYS, SettingSource, Settings, ValueError, WrittenPeriods, clipped,
 };
 use layers::{Flags, One};
 pub use paths::expand_home;
@@ -26,9 +25,6 @@ pub use paths::expand_home;
 pub struct Loaded {
     /// The settings, merged from all layers.
     pub settings: Settings,
-    /// The further keys.
-    #[doc(hidden)]
-    pub added: AddedSettings,
     figment: Figment,
     warnings: Vec<String>,
 }
@@ -133,7 +129,6 @@ pub fn load_with(
 }
 
 /// The settings with only these keys set, such as `driver.seats`. No file and no variable is read.
-#[doc(hidden)]
 pub fn from_keys(keys: &BTreeMap<String, String>) -> Result<Loaded, ConfigError> {
     let layers =
         keys.clone().into_iter().map(|(path, value)| One { origin: "program".to_owned(), path, value });
@@ -149,17 +144,16 @@ fn with_defaults(
     let currency = figment.extract_inner::<String>("driver.tariff.currency").ok();
     let figment = figment.join(layers::Defaults(currency.and_then(|text| text.parse().ok())));
     refuse_unknown(&figment)?;
-    let mut added: AddedSettings = figment.extract().map_err(|error| explain(&figment, &error))?;
-    added.periods = periods(&figment, periods_of_file)?;
-    let settings: Settings =
-        without_added(&figment).deserialize().map_err(|error| explain(&figment, &error))?;
+    let mut settings: Settings =
+        without_periods(&figment).deserialize().map_err(|error| explain(&figment, &error))?;
+    settings.driver.periods = periods(&figment, periods_of_file)?;
     settings.check().map_err(|ValueError { key, value, allowed }| ConfigError::Value {
         origin: origin(&figment, &key),
         key,
         value,
         allowed,
     })?;
-    Ok(Loaded { settings, added, figment, warnings })
+    Ok(Loaded { settings, figment, warnings })
 }
 
 /// The periods of the last layer that has any, with that layer's name.
@@ -181,12 +175,10 @@ fn periods(
     Ok((!periods.list.is_empty()).then_some((periods, origin)))
 }
 
-fn without_added(figment: &Figment) -> Value {
+fn without_periods(figment: &Figment) -> Value {
     let mut all = figment.find_value("").ok().and_then(Value::into_dict).unwrap_or_default();
-    for (section, name) in AddedSettings::KEYS {
-        if let Some(Value::Dict(_, keys)) = all.get_mut(section) {
-            keys.remove(name);
-        }
+    if let Some(Value::Dict(_, driver)) = all.get_mut("driver") {
+        driver.remove("periods");
     }
     all.into()
 }

@@ -37,7 +37,6 @@ pub(super) fn earlier_notice(name: &str, error: Option<&Error>) -> String {
     )
 }
 
-#[doc(hidden)]
 impl Home {
     /// Reads the home's record of its store, and changes nothing. `named` is the store that the settings name.
     pub fn store_report(&self, named: &StoreUrl) -> Result<StoreReport, StartError> {

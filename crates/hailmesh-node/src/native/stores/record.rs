@@ -85,7 +85,6 @@ impl Home {
     ///
     /// # Errors
     /// When the text is no address.
-    #[doc(hidden)]
     pub fn store_at(&self, address: &str) -> Result<StoreUrl, hailmesh_store::Error> {
         if address == OWN_JOURNAL { Ok(StoreUrl::Sqlite(self.store())) } else { address.parse() }
     }

@@ -18,14 +18,12 @@ use crate::source::{Reply, Source};
 use crate::{About, Pack, Region, RegionError};
 
 /// The town and the roads of an extract.
-#[doc(hidden)]
 pub struct Draft {
     town: Town,
     roads: Result<Built, NetworkError>,
 }
 
 /// The fitted times of the map that a draft replaces.
-#[doc(hidden)]
 pub enum EarlierFit {
     /// The times hold for the draft too.
     Suited(TimeModel),
@@ -89,7 +87,6 @@ impl Pack {
     ///
     /// # Errors
     /// When the extract cannot be read.
-    #[doc(hidden)]
     pub fn of_extract(extract: &[u8], attribution: &str) -> Result<Self, RegionError> {
         let (town, roads) = Town::read(Extract::Memory(extract), &Speeds::default(), Rights::default())?;
         Ok(Self {

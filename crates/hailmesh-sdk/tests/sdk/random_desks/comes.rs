@@ -1,8 +1,8 @@
 //! The check *comes*: an order changes from a car that has stopped or has become far too late. Without another car, it
 //! keeps that one until its deadline.
 
-use hailmesh_sdk::node::market::Waypoint;
-use hailmesh_sdk::node::market::route::{NewRoute, RouteCommand};
+use hailmesh_sdk::node::Waypoint;
+use hailmesh_sdk::node::{NewRoute, RouteCommand};
 use hailmesh_sdk::types::Text;
 use hailmesh_sdk::{Exploration, prelude::*};
 use rand::{RngExt as _, SeedableRng as _};

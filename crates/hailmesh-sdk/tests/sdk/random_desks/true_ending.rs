@@ -7,7 +7,7 @@ use std::rc::Rc;
 
 use futures::future::try_join_all;
 use hailmesh_sdk::node::NoteCommand;
-use hailmesh_sdk::node::wire::PaymentMethod;
+use hailmesh_sdk::node::PaymentMethod;
 use hailmesh_sdk::types::AgreementId;
 use hailmesh_sdk::{Exploration, FaultKind, prelude::*};
 use rand::{RngExt as _, SeedableRng as _};

@@ -490,7 +490,6 @@ pub(crate) fn migration_failure(
 
 /// Free bytes on the disk of a file. Some network drives do not count their blocks: then
 /// the number is unknown.
-#[doc(hidden)]
 #[must_use]
 #[cfg(unix)]
 pub fn free_bytes(path: &Path) -> Option<u64> {
@@ -499,7 +498,6 @@ pub fn free_bytes(path: &Path) -> Option<u64> {
 }
 
 /// The free bytes are unknown on this system.
-#[doc(hidden)]
 #[must_use]
 #[cfg(not(unix))]
 pub fn free_bytes(_path: &Path) -> Option<u64> {

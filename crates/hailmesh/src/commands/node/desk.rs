@@ -15,7 +15,7 @@ use hailmesh_market::Role;
 use hailmesh_node::config::{RiderSettings, Settings, StoreSettings};
 use hailmesh_node::home::{Existing, Home, write_private};
 use hailmesh_node::keys::IdentityKey;
-use hailmesh_node::{Node, NodeConfig, NodeError, NodeHandle, StartOptions};
+use hailmesh_node::{Node, NodeConfig, NodeError, NodeHandle};
 use hailmesh_office::DeskService;
 use prometheus_client::registry::Registry;
 use tokio::net::TcpListener;
@@ -34,7 +34,6 @@ pub(super) struct DeskLaunch {
     pub(super) relay: NodeHandle,
     /// Those of the relay.
     pub(super) settings: Settings,
-    pub(super) allows_next_ride: Option<bool>,
     pub(super) home: PathBuf,
 }
 
@@ -90,9 +89,7 @@ impl DeskLaunch {
             home: Some(home.clone()),
             registry: Registry::default(),
         };
-        let mut options = StartOptions::default();
-        options.allows_next_ride = self.allows_next_ride;
-        let (node, task) = Node::start_with_options(config, options, |_| {}).await.map_err(text)?;
+        let (node, task) = Node::start(config).await.map_err(text)?;
         self.relay.exempt_desk(node.peer_id()).await.map_err(text)?;
         let mut setup = AccountSetup::default();
         setup.map = Arc::new(MapFiles::new(self.settings.app.map.iter().map(PathBuf::from).collect()));
@@ -115,7 +112,10 @@ impl DeskLaunch {
         let nearest = nearest.ok_or("the relay listens on no address")?;
         let mut settings = Settings {
             store: StoreSettings::default(),
-            rider: RiderSettings::default(),
+            rider: RiderSettings {
+                allow_next_ride: self.settings.rider.allow_next_ride,
+                ..RiderSettings::default()
+            },
             ..self.settings.clone()
         };
         let network = &mut settings.network;

@@ -7,7 +7,7 @@ use hailmesh_sdk::prelude::*;
 use hailmesh_sdk::types::Timestamp;
 use serde_json::Value;
 
-use crate::{Outcome, place, read, trip};
+use crate::{Outcome, place, read};
 
 #[tokio::test]
 async fn its_keys_its_search_its_shift_and_its_customer_key_open() -> Outcome {
@@ -28,7 +28,7 @@ async fn its_keys_its_search_its_shift_and_its_customer_key_open() -> Outcome {
     for _ in 0..2 {
         let desk = start_desk().await?;
         assert_eq!(desk.customer_key().to_string(), expected["customer_key"]);
-        let ridden = desk.begin_for(&Passenger::new("Room 1", ""), "ridden", trip()).await?;
+        let ridden = desk.ride_of("ridden").await?.ok_or("the key has no ride")?;
         assert_eq!(ridden.id().to_string(), expected["ridden"]);
         assert_eq!(ridden.receipt().await?.total.to_string(), expected["total"]);
         assert_eq!(desk.ride_of("searching").await?.map(|ride| ride.id()), Some(search));

@@ -22,12 +22,13 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use common::{ChildProcess, Times, judge, machine};
-use hailmesh_market::{Action, Event, Response, RideId, RideRequest, Role};
+use hailmesh_market::{Action, Response, RideId, Role, Update};
 use hailmesh_net::{self as net, Multiaddr, Service};
 use hailmesh_node::config::Settings;
 use hailmesh_node::home::Home;
 use hailmesh_node::keys::IdentityKey;
-use hailmesh_node::{EventItem, Node, NodeConfig, NodeEvent, NodeHandle, SearchRequest, UpdateStream};
+use hailmesh_node::market::RideOrder;
+use hailmesh_node::{Node, NodeConfig, NodeEvent, NodeHandle, SearchRequest, UpdateStream};
 use hailmesh_types::{Class, Features, GeoPoint, Hash, NetworkName, PeerKey, Private, Seats, Text};
 use hailmesh_wire::{
     Address, AnyStatement, Attachment, Frame, Kind, PickupPlace, Receipt, RideState, VehicleCard,
@@ -355,24 +356,16 @@ impl BareService {
 
 // ---- one ride ----
 
-fn ride_request() -> Box<RideRequest> {
+fn ride_request() -> Box<RideOrder> {
     let point = |text: &str| Private(text.parse::<GeoPoint>().expect("a place"));
-    Box::new(RideRequest {
-        from: point(PICKUP),
-        to: Some(point(DESTINATION)),
-        max_fare: None,
-        class: Class::STANDARD,
-        party: Seats::ONE,
-        features: Features::NONE,
-        first: None,
+    Box::new(RideOrder {
         patience: hailmesh_types::Duration::from_secs(30),
-        pickup_within: None,
         // The rider need not publish an offer, because the driver is known.
         open: false,
-        change_car: true,
         name: text("Ada"),
         phone: text("555 0100"),
         note: text("blue door"),
+        ..RideOrder::new(point(PICKUP).0, Some(point(DESTINATION).0))
     })
 }
 
@@ -386,9 +379,9 @@ async fn request(rider: &NodeHandle) -> RideId {
 async fn wait_firm(events: &mut UpdateStream, wanted: RideId) {
     let firm = async {
         loop {
-            let item = events.next().await.expect("the node runs").item;
-            let EventItem::Numbered(numbered) = item else { panic!("events were lost") };
-            let NodeEvent::Market(Event::Ride { ride, state, reason, .. }) = numbered.event else { continue };
+            let event = events.next().await.expect("the node runs").event;
+            assert!(!matches!(event, NodeEvent::Lagged { .. }), "events were lost");
+            let NodeEvent::Market(Update::Ride { ride, state, reason, .. }) = event else { continue };
             match state {
                 RideState::Firm if ride == wanted => return,
                 RideState::Requested | RideState::Committed => {}

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
-use hailmesh_market::{Action, RideRequest, RideView, Role, Snapshot};
+use hailmesh_market::{Action, RideOrder, RideView, Role, Snapshot};
 use hailmesh_node::{NodeError, NodeHandle};
 use hailmesh_sim::cluster::people::{DriverHabit, RiderHabit, THERE, ride_request, rides_had, usd, was_firm};
 use hailmesh_types::Text;
@@ -50,7 +50,7 @@ impl Look {
             })
             .collect();
         json!({
-            "rides": rides, "outbox": snapshot.outbox, "lane": snapshot.state, "done": done,
+            "rides": rides, "outbox": snapshot.outbox, "lane": snapshot.state.name(), "done": done,
             "accused": snapshot.bans + snapshot.evidence, "number": number,
         })
     }
@@ -154,7 +154,7 @@ impl Person {
     fn ask_or_rate(&self, rides: &[RideView]) -> Option<Action> {
         if !self.is_satisfied(rides) {
             let max_fare = (self.scenario.driver == DriverHabit::Haggles).then(|| usd(900));
-            return Some(Action::from(RideRequest { max_fare, ..ride_request(CORNER, THERE) }));
+            return Some(Action::from(RideOrder { max_fare, ..ride_request(CORNER, THERE) }));
         }
         if !self.scenario.rates || self.rated {
             return None;

@@ -3,7 +3,8 @@
 
 use ed25519_dalek::SigningKey;
 use hailmesh_node::NodeEvent;
-use hailmesh_node::market::{Action, BillObjection, Completion, Event, Role};
+use hailmesh_node::market::codes::Objection;
+use hailmesh_node::market::{Action, Completion, Role, Update};
 use hailmesh_node::wire::{
     Complete, FareItem, Frame, FrameContent, ItemCode, Kind, RideState, Signed, Verified,
 };
@@ -54,18 +55,18 @@ async fn an_hour_that_never_was(arrives: bool) {
     driver.execute(Action::Complete(theirs, Completion::default())).await;
     let objection = rider
         .event("a question", seen, |event| match event {
-            NodeEvent::Market(Event::FareDisputed { doubt: objection, .. }) => Some(*objection),
+            NodeEvent::Market(Update::FareDisputed { objection, .. }) => Some(*objection),
             _ => None,
         })
         .await;
     if arrives {
         assert!(
-            matches!(objection, BillObjection::Waiting { counted, .. } if counted < Duration::from_secs(60)),
+            matches!(objection, Objection::Waiting { counted_ms: counted, .. } if counted < Duration::from_secs(60)),
             "{objection:?}"
         );
     } else {
         assert!(
-            matches!(objection, BillObjection::NotArrived(charged) if charged.amount.minor() == HOUR),
+            matches!(objection, Objection::NotArrived { sum: charged } if charged.amount.minor() == HOUR),
             "{objection:?}"
         );
     }

@@ -102,7 +102,7 @@ async fn a_free_driver_that_does_not_listen_is_heard_and_settles() {
     for driver in [&one, &other] {
         eventually("a driver that has heard enough", async || {
             let snapshot = driver.status().await.snapshot;
-            (snapshot.away && snapshot.state == "free").then_some(())
+            (snapshot.away && snapshot.state.name() == "free").then_some(())
         })
         .await;
     }

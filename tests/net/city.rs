@@ -9,11 +9,9 @@ use hailmesh_node::clock::Clock;
 use hailmesh_node::config::Settings;
 use hailmesh_node::home::Home;
 use hailmesh_node::keys::IdentityKey;
-use hailmesh_node::market::{Action, Completion, Event, Response, RideId, RideRequest, RideView, Role};
+use hailmesh_node::market::{Action, Completion, Response, RideId, RideOrder, RideView, Role, Update};
 use hailmesh_node::wire::{Receipt, ReceiptFacts, RideState};
-use hailmesh_node::{
-    EventItem, Node, NodeConfig, NodeError, NodeEvent, NodeHandle, NodeStatus, SearchRequest,
-};
+use hailmesh_node::{Node, NodeConfig, NodeError, NodeEvent, NodeHandle, NodeStatus, SearchRequest};
 use hailmesh_types::{AgreementId, Class, Features, GeoPoint, Private, PublicKey, Seats, Text};
 use prometheus_client::registry::Registry;
 use tokio::task::JoinHandle;
@@ -200,7 +198,7 @@ impl Person {
         self.request_as(ride_request()).await
     }
 
-    pub(crate) async fn request_as(&self, request: RideRequest) -> RideId {
+    pub(crate) async fn request_as(&self, request: RideOrder) -> RideId {
         match self.execute(Action::from(request)).await {
             Response::Ride(ride) => ride,
             _ => panic!("a ride was asked for"),
@@ -249,11 +247,11 @@ impl Person {
         let seen = self.node.last_event_id();
         self.execute(Action::Board(ride, code.to_owned())).await;
         let outcome = self.event("what came of the code", seen, |event| match event {
-            NodeEvent::Market(Event::Ride { ride: of, state: RideState::InProgress, .. }) if *of == ride => {
+            NodeEvent::Market(Update::Ride { ride: of, state: RideState::InProgress, .. }) if *of == ride => {
                 Some(Ok(()))
             }
-            NodeEvent::Market(Event::BoardingRefused { ride: of, reason }) if *of == ride => {
-                Some(Err(*reason))
+            NodeEvent::Market(Update::BoardingRefused { ride: of, refusal }) if *of == ride => {
+                Some(Err(refusal.to_string()))
             }
             _ => None,
         });
@@ -270,9 +268,7 @@ impl Person {
         let mut events = self.node.updates(Some(after));
         let waiting = async {
             loop {
-                if let EventItem::Numbered(numbered) = events.next().await.expect("the node runs").item
-                    && let Some(found) = wanted(&numbered.event)
-                {
+                if let Some(found) = wanted(&events.next().await.expect("the node runs").event) {
                     return found;
                 }
             }
@@ -308,7 +304,12 @@ impl Person {
             .history
             .iter()
             .map(|step| {
-                format!("{} {} {}", step.at.as_millis(), step.state, step.reason.as_deref().unwrap_or(""))
+                format!(
+                    "{} {} {}",
+                    step.at.as_millis(),
+                    step.state,
+                    step.reason.as_ref().map(ToString::to_string).unwrap_or_default()
+                )
             })
             .collect();
         let seen = self.status().await.snapshot;
@@ -320,22 +321,12 @@ impl Person {
 }
 
 /// A request from `NEAR` to `THERE` with a long search.
-pub(crate) fn ride_request() -> RideRequest {
-    RideRequest {
-        from: point(NEAR),
-        to: Some(point(THERE)),
-        max_fare: None,
-        class: Class::STANDARD,
-        party: Seats::ONE,
-        features: Features::NONE,
-        first: None,
+pub(crate) fn ride_request() -> RideOrder {
+    RideOrder {
         patience: hailmesh_types::Duration::from_secs(120),
-        pickup_within: None,
-        open: true,
-        change_car: true,
         name: Text::new("Ada").unwrap(),
         phone: Text::new("555").unwrap(),
-        note: Text::default(),
+        ..RideOrder::new(point(NEAR).0, Some(point(THERE).0))
     }
 }
 

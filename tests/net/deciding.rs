@@ -1,7 +1,7 @@
 //! Drivers who decide by hand (P5.8, P5.15). The market's tests have the times.
 
 use hailmesh_node::NodeEvent;
-use hailmesh_node::market::{Action, Event};
+use hailmesh_node::market::{Action, Update};
 use hailmesh_node::wire::RideState;
 
 use crate::city::{Person, Ride, Spec};
@@ -30,8 +30,8 @@ async fn the_fourth_driver_gets_the_ride_that_three_ignore_and_their_screens_cle
     let ride = Ride::agreed(&drivers[3], &rider, ride).await;
     for driver in &drivers[..3] {
         let gone = driver.any("that is gone", |view| view.state == RideState::Expired).await;
-        let why = gone.history.last().and_then(|step| step.reason.as_deref());
-        assert_eq!(why, Some("the rider has another car, or has stopped asking"));
+        let why = gone.last_reason().map(ToString::to_string);
+        assert_eq!(why.as_deref(), Some("the rider has another car, or has stopped asking"));
     }
     ride.finish(&drivers[3], &rider).await;
 }
@@ -43,7 +43,7 @@ async fn a_rider_whom_all_decline_is_told_while_it_searches_on() {
     let asked = drivers[0].any("that asks", |view| view.wanted.is_some()).await;
     drivers[0].execute(Action::Decline(asked.ride)).await;
     let is_told = |event: &NodeEvent| {
-        matches!(event, NodeEvent::Market(Event::Notice(text)) if text.contains("has taken the ride"))
+        matches!(event, NodeEvent::Market(Update::Notice(text)) if text.to_string().contains("has taken the ride"))
             .then_some(())
     };
     rider.event("the notice", 0, is_told).await;

@@ -1,7 +1,7 @@
 //! Rides that end early, drivers who accept and decline, and what the other side sees.
 
 use hailmesh_node::NodeEvent;
-use hailmesh_node::market::{Action, Event, RideId, RideRequest};
+use hailmesh_node::market::{Action, RideId, RideOrder, Update};
 use hailmesh_node::wire::RideState;
 use hailmesh_types::{Amount, Duration, Resolution};
 
@@ -56,7 +56,7 @@ async fn a_rider_cancels() {
 }
 
 /// A driver whose user decides, and the request.
-async fn asked(request: RideRequest) -> (Person, Person, RideId, RideId) {
+async fn asked(request: RideOrder) -> (Person, Person, RideId, RideId) {
     let driver = Spec::driver().with(|settings| settings.driver.accept = "ask".to_owned());
     let driver = driver.start().await;
     let rider = Spec::rider().knows(&driver).await.start().await;
@@ -64,7 +64,7 @@ async fn asked(request: RideRequest) -> (Person, Person, RideId, RideId) {
     let at_rider = rider.request_as(request).await;
     let at_driver = driver
         .event("the question", 0, |event| match event {
-            NodeEvent::Market(Event::Asked { ride, wanted }) => {
+            NodeEvent::Market(Update::Asked { ride, wanted }) => {
                 assert!(wanted.fare.minor() > 0);
                 Some(*ride)
             }
@@ -89,7 +89,7 @@ async fn a_driver_who_is_asked_says_yes() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_driver_who_is_asked_says_no() {
-    let short = RideRequest { patience: Duration::from_secs(5), ..ride_request() };
+    let short = RideOrder { patience: Duration::from_secs(5), ..ride_request() };
     let (driver, rider, at_driver, at_rider) = asked(short).await;
     driver.execute(Action::Decline(at_driver)).await;
     let view = rider.until(at_rider, &[RideState::Declined, RideState::Expired]).await;

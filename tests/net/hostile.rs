@@ -6,7 +6,7 @@ use std::iter;
 
 use hailmesh_net::{Command as Net, Event, Events, FRAME_CONTENT_BYTES_MAX, Handle, Service};
 use hailmesh_node::clock::Clock;
-use hailmesh_node::market::{Event as MarketEvent, RideId};
+use hailmesh_node::market::{RideId, Update};
 use hailmesh_node::wire::{Frame, FrameContent, RejectReason, Topic};
 use hailmesh_node::{NodeEvent, NodeHandle};
 use hailmesh_types::{Cell, GeoPoint, NetworkName, Resolution};
@@ -249,13 +249,10 @@ async fn only_the_honest_ride_exists(driver: &Person, honest: RideId) {
     assert_eq!((status.snapshot.evidence, status.snapshot.bans), (0, 0));
     let mut events = driver.node.updates(Some(0));
     let last = driver.node.last_event_id();
-    while let Some(hailmesh_node::EventItem::Numbered(numbered)) = events.next().await.map(|next| next.item) {
-        let bad = matches!(
-            &numbered.event,
-            NodeEvent::Market(MarketEvent::Cloned { .. } | MarketEvent::Evidence { .. })
-        );
-        assert!(!bad, "{:?}", numbered.event);
-        if numbered.id >= last {
+    while let Some(update) = events.next().await {
+        let bad = matches!(&update.event, NodeEvent::Market(Update::Cloned { .. } | Update::Evidence { .. }));
+        assert!(!bad, "{:?}", update.event);
+        if update.id >= last {
             break;
         }
     }

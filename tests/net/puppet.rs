@@ -184,7 +184,7 @@ impl Stage {
     }
 
     async fn drain(&mut self) {
-        while let Some(output) = self.market.poll_effect().map(Output::from) {
+        while let Some(output) = self.market.poll_output() {
             let command = match output {
                 Output::Publish { topic, bytes } => Net::Publish { topic, data: bytes.to_vec() },
                 Output::Send { ask, peer, frame, .. } if self.is_mute(&frame) => {

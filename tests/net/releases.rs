@@ -5,7 +5,7 @@ use ed25519_dalek::SigningKey;
 use hailmesh_net::{Multiaddr, peer_id};
 use hailmesh_node::Finding;
 use hailmesh_node::clock::Clock;
-use hailmesh_node::market::RideRequest;
+use hailmesh_node::market::RideOrder;
 use hailmesh_types::{Amount, Cell, Duration, NetworkName, PublicKey, Resolution, Role, StatementId};
 use hailmesh_wire::{
     Address, DriverOffer, DriverTerms, Extensions, Frame, FrameContent, Kind, Near, NetworkId, RejectReason,
@@ -58,7 +58,7 @@ async fn a_request_for_an_old_car_is_withheld_and_counts_against_no_one() {
     let mut old = Release::start(OLD).await;
     old.offer_to(&relay).await;
     old.during(rider.sees_drivers(1)).await;
-    let ride = rider.request_as(RideRequest { patience: Duration::from_secs(60), ..ride_request() }).await;
+    let ride = rider.request_as(RideOrder { patience: Duration::from_secs(60), ..ride_request() }).await;
     old.during(finding(&rider)).await;
     let is_withheld = async || rider.node.ride(ride).await.unwrap().filter(|view| view.asked == 0);
     old.during(eventually("the end of the REQUEST", is_withheld)).await;

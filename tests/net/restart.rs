@@ -2,7 +2,7 @@
 //! keeps its state and completes, and no side is bound twice.
 
 use hailmesh_node::NodeEvent;
-use hailmesh_node::market::{Action, Completion, Event, Response, RideView, Role};
+use hailmesh_node::market::{Action, Completion, Response, RideView, Role, Update};
 use hailmesh_node::wire::{Kind, RideState};
 use hailmesh_types::Amount;
 
@@ -80,7 +80,7 @@ async fn propose(ride: &Ride, driver: &Person, rider: &Person) {
     driver.execute(Action::Complete(ride.at_driver, figures).confirmed()).await;
     rider
         .event("the fare to be asked for", seen, |event| match event {
-            NodeEvent::Market(Event::FareDisputed { ride: of, .. }) if *of == ride.at_rider => Some(()),
+            NodeEvent::Market(Update::FareDisputed { ride: of, .. }) if *of == ride.at_rider => Some(()),
             _ => None,
         })
         .await;
@@ -159,7 +159,7 @@ async fn a_driver_that_is_held() {
     assert_eq!(committed.ride, at_rider);
 
     let driver = crashed(driver, held.ride).await;
-    assert_eq!(driver.status().await.snapshot.state, "held");
+    assert_eq!(driver.status().await.snapshot.state.name(), "held");
     rider.let_speak();
     let firm = driver.until_agreed(held.ride).await;
     let theirs = rider.until(&[RideState::Firm, RideState::EnRoute]).await;
@@ -196,7 +196,7 @@ async fn a_rider_that_is_committed() {
     assert_eq!(firm.agreement, committed.agreement);
 
     let rider = crashed(rider, ride).await;
-    assert_eq!(rider.status().await.snapshot.state, "committed");
+    assert_eq!(rider.status().await.snapshot.state.name(), "committed");
     driver.let_speak();
     let agreed = rider.until_agreed(ride).await;
     assert_eq!(agreed.agreement, firm.agreement);

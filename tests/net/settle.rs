@@ -85,7 +85,9 @@ async fn a_rider_who_is_first_is_found_by_a_driver_who_comes_later() {
     let ride = rider.request().await;
     rider
         .event("the rider offer is published", 0, |event| match event {
-            hailmesh_node::NodeEvent::Market(hailmesh_node::market::Event::OfferPublished { .. }) => Some(()),
+            hailmesh_node::NodeEvent::Market(hailmesh_node::market::Update::OfferPublished { .. }) => {
+                Some(())
+            }
             _ => None,
         })
         .await;

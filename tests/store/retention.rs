@@ -5,13 +5,13 @@ use std::time::{Duration, UNIX_EPOCH};
 
 use hailmesh_market::codes::Refusal;
 use hailmesh_market::journal::{Bound, Record, RideId};
-use hailmesh_market::{Event, RideView};
+use hailmesh_market::{RideView, Update};
 use hailmesh_node::clock::Clock;
 use hailmesh_node::config::Settings;
 use hailmesh_node::contacts::{CONTACTS_KEPT, EndedRides, Retention};
 use hailmesh_node::home::Home;
 use hailmesh_node::keys::IdentityKey;
-use hailmesh_node::{EventItem, Node, NodeConfig, NodeEvent, NodeHandle, RIDES_MAX};
+use hailmesh_node::{Node, NodeConfig, NodeEvent, NodeHandle, RIDES_MAX};
 use hailmesh_store::{Options, Store, StoreUrl};
 use hailmesh_types::{Role, Timestamp};
 use hailmesh_wire::Receipt;
@@ -103,10 +103,10 @@ async fn a_running_node_forgets_when_the_period_is_over() {
     let node = start(home.path(), Role::Driver, Some(Retention::Limited(Duration::from_secs(2)))).await;
     let mut events = node.updates(Some(0));
     let erased = async {
-        while let Some(item) = events.next().await.map(|next| next.item) {
-            if let EventItem::Numbered(numbered) = item
-                && let NodeEvent::Market(Event::Notice(text)) = &numbered.event
-                && text.contains("contact details from 1 ride")
+        while let Some(next) = events.next().await {
+            if let NodeEvent::Market(update) = next.event
+                && let Some(message) = update.message()
+                && message.text.contains("contact details from 1 ride")
             {
                 break;
             }

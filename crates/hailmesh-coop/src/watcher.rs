@@ -1,7 +1,7 @@
 //! What a co-op's bookings and a rider's orders read of a ride. The node itself judges the car: see
 //! [`CarVerdict`](hailmesh_market::CarVerdict).
 
-use hailmesh_market::{Action, Boarding, RideDetails, RideView};
+use hailmesh_market::{Action, Boarding, RideView};
 use hailmesh_types::{Duration, PublicKey, Timestamp};
 use hailmesh_wire::RideState;
 
@@ -13,8 +13,6 @@ const MAIL_DELAY: Duration = Duration::from_secs(10);
 pub struct RideReport {
     /// The ride.
     pub view: RideView,
-    /// The warnings about the ride.
-    pub details: RideDetails,
     /// The identity for which the co-op vouches, once a driver is bound.
     pub driver: Option<PublicKey>,
 }
@@ -23,20 +21,20 @@ impl RideReport {
     /// Whether the passenger has boarded, if only by the driver's word.
     #[must_use]
     pub fn has_passenger(&self) -> bool {
-        self.details.boarding != Boarding::No
+        self.view.details.boarding != Boarding::No
     }
 
     /// Whether no other car may be sought: the node has left this one, and news of its passenger may be waiting.
     #[must_use]
     pub fn holds_up_search(&self, now: Timestamp) -> bool {
-        let watch = &self.details.watch;
+        let watch = &self.view.details.watch;
         watch.awaits_driver && !watch.is_wrong_passenger && !self.is_informed(now)
     }
 
     /// Whether the car is connected, and the node has had time to learn what it missed.
     #[must_use]
     pub fn is_car_heard(&self, now: Timestamp) -> bool {
-        !self.view.silent && !self.details.is_out_of_reach && self.is_informed(now)
+        !self.view.silent && !self.view.details.is_out_of_reach && self.is_informed(now)
     }
 
     /// The action that ends the ride without its driver, and without a fee.
@@ -47,7 +45,7 @@ impl RideReport {
     }
 
     fn is_informed(&self, now: Timestamp) -> bool {
-        let watch = &self.details.watch;
+        let watch = &self.view.details.watch;
         !watch.has_unread_mail && watch.online_since.is_some_and(|since| now >= since + MAIL_DELAY)
     }
 }

@@ -360,7 +360,7 @@ impl Ear {
         let (topic, heard) = (hearing.topic.clone(), hearing.heard.clone());
         self.market.handle_input(self.now, Told::Gossip { message, topic, heard });
         let mut verdicts = Vec::new();
-        while let Some(output) = self.market.poll_effect().map(Output::from) {
+        while let Some(output) = self.market.poll_output() {
             if let Output::Judge { verdict, .. } = output {
                 verdicts.push(verdict);
             }
@@ -373,7 +373,7 @@ impl Ear {
         })?;
         if self.market.poll_timeout().is_some_and(|(due, _)| due <= self.now) {
             self.market.handle_input(self.now, Told::Timeout);
-            while self.market.poll_effect().is_some() {}
+            while self.market.poll_output().is_some() {}
         }
         Ok(())
     }

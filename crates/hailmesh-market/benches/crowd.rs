@@ -75,7 +75,7 @@ fn crowd(role: Role, nodes: u64, config: &Arc<Config>) -> Vec<Marketplace> {
             let config = Arc::clone(config);
             let mut market =
                 Marketplace::new_with(config, keys, seed(sort + 4, number), start(), signatures).unwrap();
-            while market.poll_effect().is_some() {}
+            while market.poll_output().is_some() {}
             market
         })
         .collect()
@@ -105,7 +105,7 @@ type Air = Vec<(usize, Topic, Heard)>;
 
 fn drain(market: &mut Marketplace, from: usize, air: &mut Air) -> usize {
     let mut judged = 0;
-    while let Some(output) = market.poll_effect().map(Output::from) {
+    while let Some(output) = market.poll_output() {
         match output {
             Output::Publish { topic, bytes } => air.push((from, topic, Heard::from(bytes))),
             Output::Judge { .. } => judged += 1,

@@ -2,7 +2,7 @@
 
 use hailmesh_types::{AgreementId, Amount, Duration, GeoPoint, Private, Text};
 
-use crate::command::{Completion, DriverProfile, RideRequest, TaximeterReading};
+use crate::command::{Completion, DriverProfile, TaximeterReading};
 use crate::coop::CoopCommand;
 use crate::journal::RideId;
 use crate::order::RideOrder;
@@ -129,12 +129,6 @@ impl Action {
 impl From<RideOrder> for Action {
     fn from(order: RideOrder) -> Self {
         Self::Order(Box::new(order))
-    }
-}
-
-impl From<RideRequest> for Action {
-    fn from(request: RideRequest) -> Self {
-        RideOrder::from(request).into()
     }
 }
 

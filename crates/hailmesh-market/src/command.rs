@@ -1,8 +1,6 @@
-//! What the actions of the local user carry: an offer, a ride request, the figures of a ride.
+//! What the actions of the local user carry: an offer, and the figures of a ride.
 
-use hailmesh_types::{
-    Amount, Class, Duration, Features, GeoPoint, Money, Private, PublicKey, Resolution, Seats, Tariff, Text,
-};
+use hailmesh_types::{Amount, Class, Duration, Features, Resolution, Seats, Tariff};
 use hailmesh_wire::{AcceptMode, VehicleCard};
 
 /// What a driver offers.
@@ -25,44 +23,6 @@ pub struct DriverProfile {
     pub discount: u16,
     /// The description of the vehicle, which the rider sees once the ride is firm.
     pub vehicle: VehicleCard,
-}
-
-/// The ride that a rider's user asks for. From it the node makes its REQUESTs and its rider offer.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct RideRequest {
-    /// The pickup.
-    pub from: Private<GeoPoint>,
-    /// The destination; without it the ride is metered as directed.
-    pub to: Option<Private<GeoPoint>>,
-    /// The most that the node auto-accepts, waiting included, and the only accepted
-    /// currency. None: the usual fare of such a ride, and a quarter more for waiting. If no tariff
-    /// is that low, the node offers the amount to drivers who decide themselves.
-    pub max_fare: Option<Money>,
-    /// Class of vehicle.
-    pub class: Class,
-    /// Seats needed.
-    pub party: Seats,
-    /// Features that the vehicle must have.
-    pub features: Features,
-    /// The driver to ask first, if it can be asked at all.
-    pub first: Option<PublicKey>,
-    /// How long to search at most.
-    pub patience: Duration,
-    /// The latest useful pickup, counted from the request. The node does not ask or choose drivers
-    /// who cannot arrive in time. None: any drive up to
-    /// [`Config::pickup_max`](crate::Config::pickup_max).
-    pub pickup_within: Option<Duration>,
-    /// Whether to gossip a rider offer when no driver agrees at first (P5.13).
-    pub open: bool,
-    /// Whether to change to a nearer car that costs no more, while the first one is on its way and leaving it
-    /// is free (P7.24).
-    pub change_car: bool,
-    /// The rider's name, shown to the chosen driver only.
-    pub name: Text<32>,
-    /// The rider's phone number, shown to the chosen driver only.
-    pub phone: Text<24>,
-    /// The rider's note for the pickup, shown to the chosen driver only.
-    pub note: Text<200>,
 }
 
 /// The figures of a finished ride. Missing ones come from the request.

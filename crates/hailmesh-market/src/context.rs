@@ -10,12 +10,12 @@ use rand_chacha::ChaCha8Rng;
 
 use crate::config::Config;
 use crate::journal::{Record, RideId};
-use crate::output::{Event, Output};
+use crate::output::Output;
 use crate::preferences::{FAR_PICKUP_MAX, Preferences};
 use crate::rules::NodeRules;
 use crate::tables::HashKey;
 use crate::timers::{Timer, TimerKey, Timers};
-use crate::update::{Effect, Update};
+use crate::update::Update;
 
 /// Maximum number of refusals that wait for the caller, which may never ask.
 const REFUSALS_MAX: usize = 64;
@@ -31,7 +31,7 @@ pub(crate) struct Context {
     rng: ChaCha8Rng,
     hash_key: HashKey,
     timers: Timers,
-    effects: VecDeque<Effect>,
+    outputs: VecDeque<Output>,
     /// Records for which no output waits.
     deferred: Vec<Record>,
     refusals: Vec<(&'static str, Fault)>,
@@ -52,7 +52,7 @@ impl Context {
             rng: ChaCha8Rng::from_seed(seed),
             hash_key: HashKey::new([secrets.next_u64(), secrets.next_u64()]),
             timers: Timers::default(),
-            effects: VecDeque::new(),
+            outputs: VecDeque::new(),
             deferred: Vec::new(),
             refusals: Vec::new(),
         }
@@ -161,19 +161,19 @@ impl Context {
         self.config.home.zip(place).is_some_and(|(home, place)| Cell::at(place, home.resolution()) == home)
     }
 
-    // ---- effects ----
+    // ---- outputs ----
 
     pub(crate) fn out(&mut self, output: Output) {
-        self.effects.push_back(Effect::Output(output));
+        self.outputs.push_back(output);
     }
 
-    pub(crate) fn poll_effect(&mut self) -> Option<Effect> {
-        let effect = self.effects.pop_front();
-        if self.effects.is_empty() {
+    pub(crate) fn poll_output(&mut self) -> Option<Output> {
+        let output = self.outputs.pop_front();
+        if self.outputs.is_empty() {
             // Memory that was freed a moment ago is in the cache; that of the last input may not be.
-            self.effects = VecDeque::new();
+            self.outputs = VecDeque::new();
         }
-        effect
+        output
     }
 
     /// Makes records durable before the next output, together with the deferred ones.
@@ -200,12 +200,7 @@ impl Context {
 
     /// Tells the user a notice, or another update.
     pub(crate) fn tell(&mut self, update: impl Into<Update>) {
-        self.effects.push_back(Effect::Notify(update.into()));
-    }
-
-    /// Tells the user an event that holds no English.
-    pub(crate) fn notify(&mut self, event: Event) {
-        self.tell(Update::Event(event));
+        self.out(Output::Notify(update.into()));
     }
 
     /// Notes for the log why this node has refused or ignored something of another node.
@@ -256,9 +251,9 @@ impl Context {
         Self::new(Arc::default(), role, [1; 32], Timestamp::MIN + Duration::from_secs(86_400))
     }
 
-    /// Takes all effects.
+    /// Takes all outputs.
     pub(crate) fn outputs(&mut self) -> Vec<Output> {
-        std::iter::from_fn(|| self.poll_effect()).map(Output::from).collect()
+        std::iter::from_fn(|| self.poll_output()).collect()
     }
 
     pub(crate) fn pass(&mut self, seconds: u16) {

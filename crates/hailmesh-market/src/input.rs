@@ -106,7 +106,7 @@ pub enum Input {
         topic: Topic,
     },
     /// The addresses at which this node can be dialled have changed. They belong to one key, so a driver that has had
-    /// any offers nothing after [`Event::KeyReplaced`](crate::Event::KeyReplaced) until it is told them again.
+    /// any offers nothing after [`Update::KeyReplaced`](crate::Update::KeyReplaced) until it is told them again.
     Addresses(Vec<Address>),
     /// A proof of work that was ordered is found.
     Work {

@@ -5,7 +5,7 @@
 //!
 //! [`Marketplace`] neither reads a clock nor performs I/O. It is told what happened
 //! with [`Marketplace::handle_input`] or [`Marketplace::execute`], and asked what to do
-//! with [`Marketplace::poll_effect`]. **After every input, drain `poll_effect` until it
+//! with [`Marketplace::poll_output`]. **After every input, drain `poll_output` until it
 //! returns `None` before the next input, carry the outputs out in order, and let
 //! nothing that follows an [`Output::Persist`] leave the machine before those records
 //! are durable.** A signed binding statement that was sent but not stored can be
@@ -15,12 +15,12 @@
 //! [`Marketplace::recover`] once the store works again: memory has run ahead of it. All
 //! that may still be asked of the old one is [`Marketplace::final_withdrawal`].
 //!
-//! [`Action`], [`Effect`] and [`Update`] may gain variants. Refusals and notices carry [`codes`].
+//! [`Action`] and [`Update`] may gain variants. Refusals and notices carry [`codes`].
 //!
 //! # The caller's loop
 //!
 //! ```
-//! use hailmesh_market::{Action, Config, Effect, Input, Keys, Marketplace, Output, Role};
+//! use hailmesh_market::{Action, Config, Input, Keys, Marketplace, Output, Role};
 //! use hailmesh_types::{Private, Timestamp};
 //!
 //! let mut now = Timestamp::from_millis(1_800_000_000_000)?;
@@ -32,14 +32,13 @@
 //! let mut journal = Vec::new();
 //! let mut network = Vec::new();
 //! for _turn in 0..3 {
-//!     // Carry out the effects, in their order.
-//!     while let Some(effect) = market.poll_effect() {
-//!         match effect {
+//!     // Carry out the outputs, in their order.
+//!     while let Some(output) = market.poll_output() {
+//!         match output {
 //!             // A real caller waits here until the disk has the records.
-//!             Effect::Output(Output::Persist(records)) => journal.extend(records),
-//!             Effect::Output(output) => network.push(output),
-//!             Effect::Notify(update) => println!("{update:?}"),
-//!             _ => {}
+//!             Output::Persist(records) => journal.extend(records),
+//!             Output::Notify(update) => println!("{update:?}"),
+//!             output => network.push(output),
 //!         }
 //!     }
 //!     // Wait for a message, an action of the user, or the next timer. Here only time passes.
@@ -108,7 +107,7 @@ pub mod view;
 mod whereabouts;
 
 pub use action::{Action, Response};
-pub use command::{Completion, DriverProfile, RideRequest, TaximeterReading};
+pub use command::{Completion, DriverProfile, TaximeterReading};
 pub use config::{Config, ConfigError, Timers};
 pub use driver::plan::{DriverStep, PlannedRide};
 pub use hailmesh_types::Role;
@@ -116,11 +115,10 @@ pub use hailmesh_wire::{BillParts, FareBasis};
 pub use input::{InboundId, Input, MessageRef, Origin, OutboundId, WorkOrder};
 pub use journal::{Record, RecoverError, RideId, SlotRef};
 pub use marketplace::Marketplace;
-pub use marketplace::quoted_car::QuotedCar;
 pub use notes::{MovementEntry, NoteCommand, RideNotes};
 pub use order::DeskTerms;
 pub use order::{RideOrder, STOPS_MAX, Waypoint};
-pub use output::{Event, Output, Verdict};
+pub use output::{Output, Verdict};
 pub use peers::link::NetworkPath;
 pub use preferences::Preferences;
 pub use ride::boarding::{Boarding, DRIVERS_END_TIMEOUT};
@@ -138,7 +136,7 @@ pub use ride::{notes, route, write_boarding_secret};
 pub use signing::Keys;
 pub use timers::Timer;
 pub use topics::published_cell::START_RESOLUTION;
-pub use update::{Effect, Update};
+pub use update::Update;
 pub use view::{
-    BillObjection, Choice, NoMatch, Quote, Repositioning, RideView, SideState, Snapshot, Step, Trip, Wanted,
+    Choice, Disputed, NoMatch, Quote, Repositioning, RideView, SideState, Snapshot, Step, Trip, Wanted,
 };

@@ -1,24 +1,57 @@
-//! A ride request with what [`RideRequest`] has no room for: stops (P30), and the terms of a desk (P31).
+//! What a rider asks for, with its stops (P30) and the terms of a desk (P31).
 
-use hailmesh_types::{Amount, Cell, Duration, GeoPoint, Private, PublicKey, Timestamp};
+use hailmesh_types::{
+    Amount, Cell, Class, Duration, Features, GeoPoint, Money, Private, PublicKey, Seats, Text, Timestamp,
+};
 pub use hailmesh_wire::Waypoint;
 use hailmesh_wire::{DriverOffer, TaximeterConsent};
 
 use crate::Preferences;
 use crate::codes::Refusal;
-use crate::command::RideRequest;
 use crate::journal::{RideId, SecretSeed};
 use crate::matching::{DETOUR_FACTOR, RIDE_MAX_M};
 
 /// Maximum number of stops of a ride.
 pub const STOPS_MAX: usize = hailmesh_wire::route::STOPS_MAX;
 
-/// All that a rider's user asks for.
+/// All that a rider's user asks for. From it the node makes its REQUESTs and its rider offer.
+///
+/// It may gain fields, so write `RideOrder { max_fare, ..RideOrder::new(from, to) }`.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct RideOrder {
-    /// The ride.
-    pub request: RideRequest,
+    /// The pickup.
+    pub from: Private<GeoPoint>,
+    /// The destination; without it the ride is metered as directed.
+    pub to: Option<Private<GeoPoint>>,
+    /// The most that the node auto-accepts, waiting included, and the only accepted
+    /// currency. None: the usual fare of such a ride, and a quarter more for waiting. If no tariff
+    /// is that low, the node offers the amount to drivers who decide themselves.
+    pub max_fare: Option<Money>,
+    /// Class of vehicle.
+    pub class: Class,
+    /// Seats needed.
+    pub party: Seats,
+    /// Features that the vehicle must have.
+    pub features: Features,
+    /// The driver to ask first, if it can be asked at all.
+    pub first: Option<PublicKey>,
+    /// How long to search at most.
+    pub patience: Duration,
+    /// The latest useful pickup, counted from the request. The node does not ask or choose drivers
+    /// who cannot arrive in time. None: any drive up to
+    /// [`Config::pickup_max`](crate::Config::pickup_max).
+    pub pickup_within: Option<Duration>,
+    /// Whether to gossip a rider offer when no driver agrees at first (P5.13).
+    pub open: bool,
+    /// Whether to change to a nearer car that costs no more, while the first one is on its way and leaving it
+    /// is free (P7.24).
+    pub change_car: bool,
+    /// The rider's name, shown to the chosen driver only.
+    pub name: Text<32>,
+    /// The rider's phone number, shown to the chosen driver only.
+    pub phone: Text<24>,
+    /// The rider's note for the pickup, shown to the chosen driver only.
+    pub note: Text<200>,
     /// The ride's stops in their order, at most [`STOPS_MAX`]. They need a destination.
     pub via: Vec<Waypoint>,
     /// Whether someone else rides. The driver then gets name and number with the pickup (P30.12).
@@ -33,7 +66,7 @@ pub struct RideOrder {
     /// [preference](Preferences::next_ride) holds.
     pub allows_next_ride: Option<bool>,
     /// Whether the node may ask cars that charge by their taximeter, whose fare is only an estimate (P9.15). It signs
-    /// a taximeter's sum by itself only within [`RideRequest::max_fare`].
+    /// a taximeter's sum by itself only within [`RideOrder::max_fare`].
     pub allows_taximeter: bool,
     /// Whether the user signs every taximeter's sum, and is asked before a taximeter replaces an agreed fixed fare.
     #[doc(hidden)]
@@ -52,10 +85,25 @@ pub struct RideOrder {
     pub takes_dearer_replacement: bool,
 }
 
-impl From<RideRequest> for RideOrder {
-    fn from(request: RideRequest) -> Self {
+impl RideOrder {
+    /// A search of one minute for a standard car for one person, without a limit or contact details.
+    #[must_use]
+    pub fn new(from: GeoPoint, to: Option<GeoPoint>) -> Self {
         Self {
-            request,
+            from: Private(from),
+            to: to.map(Private),
+            max_fare: None,
+            class: Class::STANDARD,
+            party: Seats::ONE,
+            features: Features::NONE,
+            first: None,
+            patience: Duration::from_secs(60),
+            pickup_within: None,
+            open: true,
+            change_car: true,
+            name: Text::default(),
+            phone: Text::default(),
+            note: Text::default(),
             via: Vec::new(),
             is_for_passenger: false,
             is_parallel: false,
@@ -70,9 +118,7 @@ impl From<RideRequest> for RideOrder {
             takes_dearer_replacement: false,
         }
     }
-}
 
-impl RideOrder {
     /// Whether a desk calls on a promise. Its fare holds whatever tariff and band have become (P31.8).
     pub(crate) fn is_promised(&self) -> bool {
         self.desk.as_ref().is_some_and(|desk| desk.member.is_some())
@@ -93,7 +139,7 @@ impl RideOrder {
 
     /// What a REQUEST to the car of this offer says of its taximeter.
     pub(crate) fn taximeter_consent(&self, offer: &DriverOffer) -> Option<TaximeterConsent> {
-        let has_own_limit = self.request.max_fare.is_some() && !self.asks_about_taximeter;
+        let has_own_limit = self.max_fare.is_some() && !self.asks_about_taximeter;
         let consent =
             if has_own_limit { TaximeterConsent::SignedWithinLimit } else { TaximeterConsent::SignedByUser };
         (self.allows_taximeter && offer.has_taximeter()).then_some(consent)
@@ -104,7 +150,7 @@ impl RideOrder {
     /// # Errors
     /// When it has too many stops, or is too long.
     pub fn check(&self) -> Result<(), Refusal> {
-        if self.via.len() > STOPS_MAX || !self.via.is_empty() && self.request.to.is_none() {
+        if self.via.len() > STOPS_MAX || !self.via.is_empty() && self.to.is_none() {
             return Err(Refusal::BadStops { count: self.via.len() });
         }
         let points = self.points().unwrap_or_default();
@@ -116,7 +162,7 @@ impl RideOrder {
     #[must_use]
     pub fn points(&self) -> Option<Vec<GeoPoint>> {
         let stops = self.via.iter().map(|stop| stop.point.0);
-        Some([self.request.from.0].into_iter().chain(stops).chain([self.request.to?.0]).collect())
+        Some([self.from.0].into_iter().chain(stops).chain([self.to?.0]).collect())
     }
 }
 

@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
-use hailmesh_types::{Amount, PeerKey, PublicKey, Role};
-use hailmesh_wire::{Address, RideState, Topic};
+use hailmesh_types::PeerKey;
+use hailmesh_wire::{Address, Topic};
 
 use crate::input::{InboundId, MessageRef, OutboundId, WorkOrder};
-use crate::journal::{Record, RideId};
-use crate::view::{BillObjection, Wanted};
+use crate::journal::Record;
+use crate::update::Update;
 
 /// The verdict on a gossip message (P13.6).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -79,97 +79,5 @@ pub enum Output {
     /// Look for a proof of work, away from the event loop; it comes back as an input.
     Work(WorkOrder),
     /// Tell the user.
-    Notify(Event),
-}
-
-/// An event for the user.
-#[derive(Debug, Clone, PartialEq, Eq, Hash)]
-pub enum Event {
-    /// A ride has changed its state.
-    Ride {
-        /// The ride.
-        ride: RideId,
-        /// The side of this node.
-        role: Role,
-        /// The new state.
-        state: RideState,
-        /// Why the state changed, in a few words, when that is not obvious.
-        reason: Option<String>,
-    },
-    /// Mode `ask`: a rider wants this ride; accept or decline.
-    Asked {
-        /// The ride.
-        ride: RideId,
-        /// What the rider asks for.
-        wanted: Wanted,
-    },
-    /// The final fare needs the user's consent (P9.4).
-    FareDisputed {
-        /// The ride.
-        ride: RideId,
-        /// The total that the driver asks, minor units.
-        total: Amount,
-        /// Why the node does not auto-accept the bill.
-        doubt: BillObjection,
-    },
-    /// The other side of a firm ride has told where it is (P8.10) or what is due at this stage (P8.7). The ride
-    /// holds that, the event does not.
-    Seen {
-        /// The ride.
-        ride: RideId,
-    },
-    /// The rider's node did not take the boarding code (P8.6).
-    BoardingRefused {
-        /// The ride.
-        ride: RideId,
-        /// Why the boarding code was refused.
-        reason: &'static str,
-    },
-    /// Our offer is out, or has changed.
-    OfferPublished {
-        /// Driver or rider offer.
-        role: Role,
-        /// The offer's sequence number.
-        seq: u64,
-    },
-    /// Our offer was withdrawn.
-    OfferWithdrawn {
-        /// Driver or rider offer.
-        role: Role,
-    },
-    /// A key has signed two statements that contradict each other (P18).
-    Evidence {
-        /// The accused key.
-        accused: PublicKey,
-        /// The kind of evidence, as its code in P18.
-        kind: u8,
-    },
-    /// A statement of one of our keys appeared that this journal does not hold: the
-    /// home was rolled back or copied (P11.9). The key signs nothing any more.
-    Cloned {
-        /// The key.
-        key: PublicKey,
-    },
-    /// A shift key was replaced; the transport identity must follow.
-    KeyReplaced {
-        /// The new key.
-        key: PublicKey,
-    },
-    /// A message for the user.
-    Notice(String),
-}
-
-impl Event {
-    /// The ride that the event is about, if any.
-    #[must_use]
-    pub const fn ride(&self) -> Option<RideId> {
-        match self {
-            Self::Ride { ride, .. }
-            | Self::Asked { ride, .. }
-            | Self::FareDisputed { ride, .. }
-            | Self::Seen { ride }
-            | Self::BoardingRefused { ride, .. } => Some(*ride),
-            _ => None,
-        }
-    }
+    Notify(Update),
 }

@@ -1,33 +1,13 @@
-//! The one way out of a marketplace. A new event is a variant of [`Update`], with the [`Event`] that stands for it.
+//! What a marketplace tells its user. A new event is a variant of [`Update`].
 
-use hailmesh_types::{Amount, Message, Role};
+use hailmesh_types::{Amount, Message, PublicKey, Role};
 use hailmesh_wire::RideState;
 
 use crate::codes::{BoardingRefusal, Notice, Objection, Reason};
 use crate::journal::RideId;
-use crate::output::{Event, Output};
+use crate::view::Wanted;
 
-/// What [`Marketplace::poll_effect`](crate::Marketplace::poll_effect) gives. A caller converts a variant that it
-/// does not know to an [`Output`].
-#[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
-pub enum Effect {
-    /// An output for the caller to carry out. It is never [`Output::Notify`].
-    Output(Output),
-    /// Tell the user.
-    Notify(Update),
-}
-
-impl From<Effect> for Output {
-    fn from(effect: Effect) -> Self {
-        match effect {
-            Effect::Output(output) => output,
-            Effect::Notify(update) => Self::Notify(update.into()),
-        }
-    }
-}
-
-/// An event for the user, with typed values where [`Event`] has English.
+/// An event for the user.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Update {
@@ -60,14 +40,67 @@ pub enum Update {
     },
     /// Something that the user should know.
     Notice(Notice),
-    /// An event that holds no English.
-    Event(Event),
-    /// A notice of a layer above the marketplace.
-    #[doc(hidden)]
+    /// Mode `ask`: a rider wants this ride; accept or decline.
+    Asked {
+        /// The ride.
+        ride: RideId,
+        /// What the rider asks for.
+        wanted: Wanted,
+    },
+    /// The other side of a firm ride has told where it is (P8.10) or what is due at this stage (P8.7). The ride
+    /// holds that, the event does not.
+    Seen {
+        /// The ride.
+        ride: RideId,
+    },
+    /// Our offer is out, or has changed.
+    OfferPublished {
+        /// Driver or rider offer.
+        role: Role,
+        /// The offer's sequence number.
+        seq: u64,
+    },
+    /// Our offer was withdrawn.
+    OfferWithdrawn {
+        /// Driver or rider offer.
+        role: Role,
+    },
+    /// A key has signed two statements that contradict each other (P18).
+    Evidence {
+        /// The accused key.
+        accused: PublicKey,
+        /// The kind of evidence, as its code in P18.
+        kind: u8,
+    },
+    /// A statement of one of our keys appeared that this journal does not hold: the
+    /// home was rolled back or copied (P11.9). The key signs nothing any more.
+    Cloned {
+        /// The key.
+        key: PublicKey,
+    },
+    /// A shift key was replaced; the transport identity must follow.
+    KeyReplaced {
+        /// The new key.
+        key: PublicKey,
+    },
+    /// A notice of a layer above the marketplace, such as one about a booking.
     Message(Message),
 }
 
 impl Update {
+    /// The ride that the event is about, if any.
+    #[must_use]
+    pub const fn ride(&self) -> Option<RideId> {
+        match self {
+            Self::Ride { ride, .. }
+            | Self::Asked { ride, .. }
+            | Self::FareDisputed { ride, .. }
+            | Self::Seen { ride }
+            | Self::BoardingRefused { ride, .. } => Some(*ride),
+            _ => None,
+        }
+    }
+
     /// The update's notice, reason, objection or refusal, if it has one.
     #[must_use]
     pub fn message(&self) -> Option<Message> {
@@ -77,32 +110,20 @@ impl Update {
             Self::BoardingRefused { refusal, .. } => Some(refusal.message()),
             Self::Notice(notice) => Some(notice.message()),
             Self::Message(message) => Some(message.clone()),
-            Self::Event(_) => None,
+            _ => None,
         }
+    }
+}
+
+/// The arguments of notices have no hash of their own, and their debug form shows them all.
+impl std::hash::Hash for Update {
+    fn hash<H: std::hash::Hasher>(&self, hasher: &mut H) {
+        format!("{self:?}").hash(hasher);
     }
 }
 
 impl From<Notice> for Update {
     fn from(notice: Notice) -> Self {
         Self::Notice(notice)
-    }
-}
-
-impl From<Update> for Event {
-    fn from(update: Update) -> Self {
-        match update {
-            Update::Ride { ride, role, state, reason } => {
-                Self::Ride { ride, role, state, reason: reason.as_ref().map(Reason::to_string) }
-            }
-            Update::FareDisputed { ride, total, objection } => {
-                Self::FareDisputed { ride, total, doubt: objection.into() }
-            }
-            Update::BoardingRefused { ride, refusal } => {
-                Self::BoardingRefused { ride, reason: refusal.into() }
-            }
-            Update::Notice(notice) => Self::Notice(notice.to_string()),
-            Update::Message(message) => Self::Notice(message.text),
-            Update::Event(event) => event,
-        }
     }
 }

@@ -8,8 +8,11 @@ use hailmesh_types::{
 };
 use hailmesh_wire::{AcceptMode, RideAccount, RideState, VehicleCard};
 
+use crate::codes::{Objection, Reason};
 use crate::journal::RideId;
 use crate::matching::Explain;
+use crate::ride::details::RideDetails;
+use crate::ride::fare::Fare;
 
 /// A moment in the life of a ride.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -18,8 +21,19 @@ pub struct Step {
     pub at: Timestamp,
     /// The state that the ride entered.
     pub state: RideState,
-    /// Why the ride entered the state, when that is not obvious.
-    pub reason: Option<String>,
+    /// Why the ride entered the state, when that is not obvious. The journal keeps no reason.
+    pub reason: Option<Reason>,
+}
+
+/// What one side disputes about a ride.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Disputed {
+    /// The side that disputes.
+    pub by: Role,
+    /// That side's words.
+    pub text: String,
+    /// What the words mean, if a node has written them; none for a person's own.
+    pub reason: Option<Reason>,
 }
 
 /// One ride as its user sees it.
@@ -47,7 +61,7 @@ pub struct RideView {
     /// The driver's final fare.
     pub total: Option<Amount>,
     /// Why the rider's node does not auto-accept the final fare, if it does not.
-    pub doubt: Option<BillObjection>,
+    pub doubt: Option<Objection>,
     /// Whether the rider has declined the final fare.
     pub declined: bool,
     /// Whether the rider has signed the final fare.
@@ -61,8 +75,8 @@ pub struct RideView {
     pub account: Option<RideAccount>,
     /// The stars that the other side has given, 1 to 5.
     pub stars: Option<u8>,
-    /// What each side disputes, in its own words.
-    pub disputes: Vec<(Role, String)>,
+    /// What each side disputes.
+    pub disputes: Vec<Disputed>,
     /// When the ride began here.
     pub created: Timestamp,
     /// Every state that the ride went through, oldest first.
@@ -107,6 +121,8 @@ pub struct RideView {
     pub choice: Option<Choice>,
     /// What the rider asks for, while the user of this driver decides (P5.9).
     pub wanted: Option<Wanted>,
+    /// The warnings about the ride, what its bill is made of, and what its user can do.
+    pub details: RideDetails,
 }
 
 /// A rider's request to a driver whose user decides. All of it is in the REQUEST, which holds only
@@ -142,93 +158,9 @@ pub struct Trip {
     pub towards: Option<&'static str>,
 }
 
-/// Why a rider's node does not auto-accept a bill, so that only the user can agree to it (P9.4).
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, thiserror::Error)]
-pub enum BillObjection {
-    /// The items do not make the total: the user cannot agree to it as it is.
-    #[error("the items of the bill do not make its total")]
-    Sum,
-    /// Waiting is charged, and ARRIVED was never heard: the user cannot agree to it as it is.
-    #[error("the bill charges {0} for waiting, but the driver never said that the car had arrived")]
-    NotArrived(Money),
-    /// This node does not know of any boarding.
-    #[error("the driver ends the ride, but you have not boarded")]
-    NotBoarded,
-    /// The bill has extras of this amount, to which the rider has not agreed.
-    #[error("the bill has extras of {0}, which you have not agreed to")]
-    Amended(Money),
-    /// More waiting than this node has counted.
-    #[error(
-        "the bill charges {} min of waiting, but the car waited {} min",
-        minutes(charged),
-        minutes(counted)
-    )]
-    Waiting {
-        /// The waiting time that the driver charges.
-        charged: Duration,
-        /// The time from ARRIVED to BOARDED as this node heard them.
-        counted: Duration,
-    },
-    /// More than the user's limit, or without a limit more than a quarter above the agreed fare.
-    #[error("the bill is above {0}, the most that is paid without asking you")]
-    AboveLimit(Money),
-    /// Waiting is charged, and the car was elsewhere when its driver said ARRIVED.
-    #[error(
-        "the bill charges {charged} for waiting, but the car was {} km away when the driver said that it had arrived",
-        kilometres(away_m)
-    )]
-    Elsewhere {
-        /// The charge for waiting.
-        charged: Money,
-        /// The distance from the pickup to the car's last position, metres.
-        away_m: u32,
-    },
-    /// The ride ended long before its time. The rider may have got out early, or the car never left.
-    #[error(
-        "the bill is for a ride of {} min, but you were on board for {} min",
-        minutes(planned),
-        minutes(on_board)
-    )]
-    Early {
-        /// The time under way that both agreed on.
-        planned: Duration,
-        /// The time from BOARDED to the bill.
-        on_board: Duration,
-    },
-    /// The user has disputed this ride.
-    #[error("you have disputed this ride")]
-    Disputed,
-    /// The user has declined a bill of this sum, and this one is not lower.
-    #[error("you have declined a bill of {0} before")]
-    Declined(Money),
-    /// The ride had no destination, so this node knows no distance of its own.
-    #[error(
-        "the ride had no destination: only you know whether it was {} km; {} min are billed, and you were on board for {} min",
-        kilometres(dist_m),
-        minutes(billed),
-        minutes(on_board)
-    )]
-    Metered {
-        /// The distance that the driver bills, metres.
-        dist_m: u32,
-        /// The time under way that the driver says.
-        billed: Duration,
-        /// The time from BOARDED to the bill.
-        on_board: Duration,
-    },
-}
-
-pub(crate) fn minutes(span: &Duration) -> String {
-    let seconds = span.as_millis() / 1_000;
-    format!("{}:{:02}", seconds / 60, seconds % 60)
-}
-
-fn kilometres(dist_m: &u32) -> String {
-    format!("{}.{}", dist_m / 1_000, dist_m % 1_000 / 100)
-}
-
 /// The price of a ride with one car.
 #[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct Quote {
     /// The driver.
     pub driver: PublicKey,
@@ -245,6 +177,12 @@ pub struct Quote {
     pub dist_m: u32,
     /// Estimated time of the ride.
     pub ride_time: Duration,
+    /// The fare with its meaning.
+    pub price: Fare,
+    /// When the car drops off its passenger; none for a free car.
+    pub drop_off_at: Option<Timestamp>,
+    /// The shortest and the longest likely drive to the pickup, for a car with a coarse cell and no answered probe.
+    pub drive_range: Option<[Duration; 2]>,
 }
 
 /// Why a search found no driver.
@@ -315,18 +253,7 @@ pub enum SideState {
 }
 
 impl SideState {
-    const ALL: [Self; 8] = [
-        Self::Free,
-        Self::Held,
-        Self::Firm,
-        Self::Offline,
-        Self::Idle,
-        Self::Shopping,
-        Self::Committed,
-        Self::Relay,
-    ];
-
-    /// The stable name, as in [`Snapshot::state`].
+    /// The stable name.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -355,8 +282,8 @@ pub struct Snapshot {
     pub advice: Option<Repositioning>,
     /// The published cell of a driver, the searched cell of a rider.
     pub cell: Option<Private<Cell>>,
-    /// The [name](SideState::name) of the state. To compare it, use [`Snapshot::side_state`].
-    pub state: &'static str,
+    /// The state of a driver's lane or of a rider's chain.
+    pub state: SideState,
     /// Open or bound slot.
     pub slot: u64,
     /// Our live offer: sequence number and when it was issued.
@@ -395,12 +322,4 @@ pub struct Snapshot {
     pub open_rides: usize,
     /// Why the node has stopped signing, if it has.
     pub halted: Option<&'static str>,
-}
-
-impl Snapshot {
-    /// [`Snapshot::state`] as a type. A name that no marketplace gives counts as [`SideState::Offline`].
-    #[must_use]
-    pub fn side_state(&self) -> SideState {
-        SideState::ALL.into_iter().find(|state| state.name() == self.state).unwrap_or(SideState::Offline)
-    }
 }

@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Poll};
 
 use futures::{FutureExt, Stream, StreamExt};
-use hailmesh_market::{Event, Role, Update};
+use hailmesh_market::{RideId, RideView, Role, Update};
 use hailmesh_types::Timestamp;
 use tokio::sync::Notify;
 
@@ -16,14 +16,14 @@ use crate::status::Problem;
 
 /// Events kept for readers that fall behind or come back.
 pub const EVENTS_KEPT: usize = 1_024;
-/// Offsets lie above the ids of releases that had none.
+/// Offsets lie above every id without an offset, so that a reader never takes one for the other.
 const OFFSET_MIN: u64 = 1 << 32;
 
 /// Something that happened on this node.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum NodeEvent {
     /// An event of the marketplace: rides, offers, evidence.
-    Market(Event),
+    Market(Update),
     /// A peer has connected.
     PeerUp {
         /// The number of connected peers.
@@ -36,35 +36,6 @@ pub enum NodeEvent {
     },
     /// Something is wrong with this node, and what to do about it.
     Problem(Problem),
-}
-
-/// An event with its place in the sequence.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Numbered {
-    /// The event's sequence number, which counts up by one from 1 at the start of the process.
-    pub id: u64,
-    /// When the event happened.
-    pub at: Timestamp,
-    /// The event that happened.
-    pub event: NodeEvent,
-    /// The name of the event's ride, and the side that cancelled it.
-    pub ride: RideTag,
-}
-
-/// The name of an event's ride, and the side that cancelled the ride.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct RideTag {
-    /// The name of the ride that both sides use, once they know of each other.
-    pub name: Option<String>,
-    /// The side whose user cancelled the ride, if it is cancelled.
-    pub cancelled_by: Option<Role>,
-}
-
-/// An item of an event stream.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub enum EventItem {
-    /// The next event.
-    Numbered(Numbered),
     /// This reader has missed events: it should query the state, then continue.
     Lagged {
         /// The number of missed events; 0 when the reader has an id that this process has not used yet.
@@ -72,20 +43,43 @@ pub enum EventItem {
     },
 }
 
-/// An item of [`NodeHandle::updates`](crate::NodeHandle::updates).
+impl NodeEvent {
+    /// The ride that the event is about, if any.
+    #[must_use]
+    pub const fn ride(&self) -> Option<RideId> {
+        match self {
+            Self::Market(update) => update.ride(),
+            _ => None,
+        }
+    }
+
+    /// Whether this ride may have changed: the event is about it, or is a gap.
+    #[must_use]
+    pub fn may_concern(&self, ride: RideId) -> bool {
+        matches!(self, Self::Lagged { .. }) || self.ride() == Some(ride)
+    }
+}
+
+/// An item of [`NodeHandle::updates`](crate::NodeHandle::updates): an event with its place in the sequence.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct NodeUpdate {
-    /// The event with its place in the sequence, or a gap.
-    pub item: EventItem,
-    /// The typed form of a [`NodeEvent::Market`].
-    pub update: Option<Update>,
+    /// The event's sequence number, which counts up by one from 1 at the start of the process. A gap has that of the last
+    /// event that is lost.
+    pub id: u64,
+    /// When the event happened.
+    pub at: Timestamp,
+    /// What has happened.
+    pub event: NodeEvent,
+    /// The name of the event's ride that both sides use, once they know of each other.
+    pub ride_name: Option<String>,
+    /// The side whose user cancelled the event's ride, if it is cancelled.
+    pub cancelled_by: Option<Role>,
 }
 
 /// The sequence of events of one process.
 #[derive(Debug)]
 pub(crate) struct EventLog {
-    kept: Mutex<VecDeque<(Numbered, Option<Update>)>>,
+    kept: Mutex<VecDeque<NodeUpdate>>,
     is_closed: AtomicBool,
     /// Wakes readers in the order in which they began to wait, so that a simulation repeats. A `watch` does not.
     changed: Notify,
@@ -107,31 +101,32 @@ impl EventLog {
         })
     }
 
-    fn kept(&self) -> MutexGuard<'_, VecDeque<(Numbered, Option<Update>)>> {
+    fn kept(&self) -> MutexGuard<'_, VecDeque<NodeUpdate>> {
         self.kept.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     pub(crate) fn push(&self, at: Timestamp, event: NodeEvent) {
-        self.push_of(at, event, None, RideTag::default());
+        self.push_of(at, event, None);
     }
 
-    /// Adds an event of the marketplace.
-    pub(crate) fn push_of(&self, at: Timestamp, event: NodeEvent, update: Option<Update>, ride: RideTag) {
-        if let NodeEvent::Market(Event::Ride { ride, .. }) = event {
+    /// Adds an event, with the ride that it is about.
+    pub(crate) fn push_of(&self, at: Timestamp, event: NodeEvent, ride: Option<RideView>) {
+        if let NodeEvent::Market(Update::Ride { ride, .. }) = event {
             self.changed_rides.add(ride);
         }
         let mut kept = self.kept();
-        let id = kept.back().map_or(0, |(last, _)| last.id) + 1;
+        let id = kept.back().map_or(0, |last| last.id) + 1;
         if kept.len() == EVENTS_KEPT {
             kept.pop_front();
         }
-        kept.push_back((Numbered { id, at, event, ride }, update));
+        let (ride_name, cancelled_by) = ride.map(|view| (view.name, view.cancelled_by)).unwrap_or_default();
+        kept.push_back(NodeUpdate { id, at, event, ride_name, cancelled_by });
         drop(kept);
         self.changed.notify_waiters();
     }
 
     pub(crate) fn last_id(&self) -> u64 {
-        self.kept().back().map_or(0, |(last, _)| last.id)
+        self.kept().back().map_or(0, |last| last.id)
     }
 
     /// Ends the streams, once they have been read.
@@ -190,20 +185,19 @@ impl UpdateStream {
     }
 
     fn take_next(&mut self) -> Option<NodeUpdate> {
-        if let Some(missed) = self.lagged.take() {
-            return Some(NodeUpdate { item: EventItem::Lagged { missed }, update: None });
-        }
         let kept = self.log.kept();
-        let first = kept.front()?.0.id;
-        if self.next < first {
-            let missed = first - self.next;
-            self.next = first;
-            return Some(NodeUpdate { item: EventItem::Lagged { missed }, update: None });
-        }
-        let at = usize::try_from(self.next - first).ok()?;
-        let (found, update) = kept.get(at)?.clone();
-        self.next += 1;
-        Some(NodeUpdate { item: EventItem::Numbered(found), update })
+        let (first, at) = kept.front().map_or((1, Timestamp::MIN), |first| (first.id, first.at));
+        let missed = match self.lagged.take() {
+            Some(missed) => missed,
+            None if self.next < first => first - std::mem::replace(&mut self.next, first),
+            None => {
+                let found = kept.get(usize::try_from(self.next - first).ok()?)?.clone();
+                self.next += 1;
+                return Some(found);
+            }
+        };
+        let event = NodeEvent::Lagged { missed };
+        Some(NodeUpdate { id: self.next - 1, at, event, ride_name: None, cancelled_by: None })
     }
 }
 
@@ -246,9 +240,9 @@ mod tests {
     async fn ids(stream: &mut UpdateStream, count: usize) -> Vec<u64> {
         let mut ids = Vec::new();
         while ids.len() < count {
-            match stream.next().await.map(|next| next.item) {
-                Some(EventItem::Numbered(numbered)) => ids.push(numbered.id),
-                Some(EventItem::Lagged { missed }) => panic!("lost {missed}"),
+            match stream.next().await {
+                Some(NodeUpdate { event: NodeEvent::Lagged { missed }, .. }) => panic!("lost {missed}"),
+                Some(next) => ids.push(next.id),
                 None => break,
             }
         }
@@ -271,7 +265,7 @@ mod tests {
         let log = log_of(EVENTS_KEPT as u64 + 10);
         log.close();
         let mut stream = log.stream(Some(3));
-        assert_eq!(stream.next().await.map(|next| next.item), Some(EventItem::Lagged { missed: 7 }));
+        assert_eq!(stream.next().await.map(|next| next.event), Some(NodeEvent::Lagged { missed: 7 }));
         assert_eq!(ids(&mut stream, 2).await, [11, 12]);
     }
 
@@ -280,7 +274,7 @@ mod tests {
         let log = log_of(2);
         log.close();
         let mut stream = log.stream(Some(900));
-        assert_eq!(stream.next().await.map(|next| next.item), Some(EventItem::Lagged { missed: 0 }));
+        assert_eq!(stream.next().await.map(|next| next.event), Some(NodeEvent::Lagged { missed: 0 }));
         assert_eq!(ids(&mut stream, 9).await, [1, 2]);
     }
 

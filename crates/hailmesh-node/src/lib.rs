@@ -58,14 +58,14 @@ use native as platform;
 pub use engine::fail_point::{FailPoint, FailPoints};
 pub use engine::proof_of_work::set_work_solver;
 pub use error::{NodeError, StartError};
-pub use events::{EVENTS_KEPT, EventItem, NodeEvent, NodeUpdate, Numbered, RideTag, UpdateStream};
+pub use events::{EVENTS_KEPT, NodeEvent, NodeUpdate, UpdateStream};
 pub use hailmesh_market as market;
 pub use hailmesh_net::{Multiaddr, PeerId, PeerInfo, peer_id};
 pub use hailmesh_roads as roads;
 pub use hailmesh_store::orders;
 pub use hailmesh_wire as wire;
 pub use handle::NodeHandle;
-pub use handle::history::{PricedRidesPage, RIDES_MAX, RidesPage};
+pub use handle::history::{RIDES_MAX, RidesPage};
 pub use home_types::Losses;
 #[cfg(not(target_family = "wasm"))]
 pub use native::stores::{ClearedStore, StoreReport};

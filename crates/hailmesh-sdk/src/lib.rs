@@ -60,10 +60,10 @@ pub use nodes::{Coverage, Exploration, FaultKind, OnNode, OpenCity, SimulatedPas
 pub mod node {
     #[doc(inline)]
     pub use hailmesh_market::{
-        Action, BillParts, Boarding, CarArea, Choice, Completion, Correction, Corrections, DriverProfile,
-        DriverStep, EarlierCar, Event, Fare, FareBasis, MovementEntry, NoMatch, NoteCommand, OtherCar,
-        PossibleAction, Preferences, Quote, Repositioning, Response, RideDetails, RideId, RideNotes,
-        RideOrder, RideRequest, RideView, SideState, Snapshot, Step, TaximeterReading, Update, Wanted,
+        Action, BillParts, Boarding, CarArea, Choice, Completion, Correction, Corrections, Disputed,
+        DriverProfile, DriverStep, EarlierCar, Fare, FareBasis, MovementEntry, NoMatch, NoteCommand,
+        OtherCar, PossibleAction, Preferences, Quote, Repositioning, Response, RideDetails, RideId,
+        RideNotes, RideOrder, RideView, SideState, Snapshot, Step, TaximeterReading, Update, Wanted,
         Waypoint,
         codes::{BoardingRefusal, Notice, Objection, Reason, Refusal, RefusalKind},
         matching::Explain,
@@ -72,8 +72,8 @@ pub mod node {
     };
     #[doc(inline)]
     pub use hailmesh_node::{
-        EventItem, NodeError, NodeEvent, NodeHandle, NodeStatus, NodeUpdate, Numbered, Problem, QuoteAnswer,
-        RidesPage, SearchAnswer, SearchItem, SearchRequest, StartError, UpdateStream, config,
+        NodeError, NodeEvent, NodeHandle, NodeStatus, NodeUpdate, Problem, QuoteAnswer, RidesPage,
+        SearchAnswer, SearchItem, SearchRequest, StartError, UpdateStream, config,
         wire::{
             AcceptMode, Balance, Movement, MovementKind, PaymentMethod, Phrase, ReceiptFacts, RideAccount,
             RideEnding, RideState, Sum, VehicleCard,
@@ -135,7 +135,7 @@ pub mod prelude {
         crate::{
             Ask, Driver, Ending, FeedEntry, Job, Network, OrderState, Passenger, PlacedOrder, Receipt, Ride,
             Rider, Trip,
-            node::{Boarding, Completion, RideId, RideState, Update},
+            node::{Boarding, Completion, NodeEvent, RideId, RideState, Update},
         },
         futures::{Stream, StreamExt},
     };

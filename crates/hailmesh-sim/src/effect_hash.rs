@@ -6,7 +6,7 @@
 use std::cell::RefCell;
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 
-use hailmesh_market::{Effect, Marketplace, Output};
+use hailmesh_market::{Marketplace, Output};
 
 thread_local! {
     static HASHER: RefCell<Option<DefaultHasher>> = const { RefCell::new(None) };
@@ -20,18 +20,14 @@ pub fn of<T>(run: impl FnOnce() -> T) -> (T, u64) {
 }
 
 /// Adds an effect of a host to the hash, if one is being made.
-pub fn note(host: usize, at_ms: u64, effect: &Effect) {
+pub fn note(host: usize, at_ms: u64, output: &Output) {
     HASHER.with_borrow_mut(|hasher| {
         let Some(hasher) = hasher else { return };
-        (host, at_ms, Output::from(effect.clone())).hash(hasher);
-        if let Effect::Notify(update) = effect {
-            // An output has only the English of a notice.
-            format!("{update:?}").hash(hasher);
-        }
+        (host, at_ms, output).hash(hasher);
     });
 }
 
 /// The next effect of a host's marketplace.
 pub(crate) fn poll(market: &mut Marketplace, host: usize, at_ms: u64) -> Option<Output> {
-    market.poll_effect().inspect(|effect| note(host, at_ms, effect)).map(Output::from)
+    market.poll_output().inspect(|output| note(host, at_ms, output))
 }

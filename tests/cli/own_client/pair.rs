@@ -106,7 +106,7 @@ impl Pair {
     }
 
     fn deliver(&mut self) {
-        while let Some((from, effect)) = (0..2).find_map(|side| Some((side, self.nodes[side].poll_effect()?)))
+        while let Some((from, effect)) = (0..2).find_map(|side| Some((side, self.nodes[side].poll_output()?)))
         {
             let peer = self.peers[from];
             let input = match Output::from(effect) {

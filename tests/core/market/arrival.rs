@@ -2,9 +2,10 @@
 
 use std::sync::Arc;
 
+use hailmesh_market::codes::Objection;
 use hailmesh_market::matching::{Spot, StraightLine, TravelTime};
 use hailmesh_market::seeded_bug::ServiceBug;
-use hailmesh_market::{Action, BillObjection, Completion, RideDetails};
+use hailmesh_market::{Action, Completion, RideDetails};
 use hailmesh_types::{Amount, Cell, Duration, Resolution};
 use hailmesh_wire::{Arrived, Boarded, Kind, RideState};
 
@@ -23,7 +24,7 @@ impl Pair {
     /// What the driver and the rider know of the car.
     fn whereabouts(&self) -> [RideDetails; 2] {
         [(self.driver, self.at_driver), (self.rider, self.ride)].map(|(name, ride)| {
-            self.world.hosts[name].market.as_ref().unwrap().details(ride, self.world.time(name)).unwrap()
+            self.world.hosts[name].market.as_ref().unwrap().ride(ride, self.world.time(name)).unwrap().details
         })
     }
 
@@ -45,7 +46,7 @@ impl Pair {
     }
 
     /// Ends the ride. Returns why the rider's node does not sign the bill.
-    fn bill(&mut self) -> Option<BillObjection> {
+    fn bill(&mut self) -> Option<Objection> {
         self.drive(|ride| Action::Complete(ride, Completion::default())).unwrap();
         self.world.run(1_000);
         let [at_driver, objection] = self.both(|view| view.doubt);
@@ -66,7 +67,7 @@ fn a_restart_does_not_make_a_false_arrival_true() {
     pair.board();
     // Nor does a message of the driver once the rider is in the car.
     pair.arrive_again();
-    assert!(matches!(pair.bill(), Some(BillObjection::Elsewhere { .. })));
+    assert!(matches!(pair.bill(), Some(Objection::Elsewhere { .. })));
 }
 
 #[test]

@@ -1,6 +1,7 @@
 //! Which bills a rider's node auto-accepts, and which ones it shows to its user (P9.4).
 
-use hailmesh_market::{Action, BillObjection, Completion, Event, RideId};
+use hailmesh_market::codes::Objection;
+use hailmesh_market::{Action, Completion, Disputed, RideId, Update};
 use hailmesh_types::{Amount, Duration, Tariff, Text};
 use hailmesh_wire::{AcceptMode, Arrived, Complete, Cosign, FareItem, ItemCode, RideState};
 
@@ -18,10 +19,10 @@ fn charge_waiting(bill: &mut Complete, minor: u64, wait: Duration) {
     bill.wait = wait;
 }
 
-fn objections(pair: &Pair) -> Vec<BillObjection> {
+fn objections(pair: &Pair) -> Vec<Objection> {
     let events = &pair.world.hosts[pair.rider].events;
-    let objection = |event: &Event| match event {
-        Event::FareDisputed { doubt: objection, .. } => Some(*objection),
+    let objection = |event: &Update| match event {
+        Update::FareDisputed { objection, .. } => Some(*objection),
         _ => None,
     };
     events.iter().filter_map(objection).collect()
@@ -39,7 +40,7 @@ fn waiting_without_an_arrival_is_never_signed() {
     let hour = Duration::from_secs(3_600);
     let invented = pair.sign(&honest, |bill| charge_waiting(bill, 57 * 30, hour));
     pair.say(&invented);
-    assert_eq!(objections(&pair), [BillObjection::NotArrived(usd(1_710))]);
+    assert_eq!(objections(&pair), [Objection::NotArrived { sum: usd(1_710) }]);
     assert_eq!((pair.state(), pair.replies::<Cosign>()), (RideState::InProgress, 0));
     // The user cannot agree to it, either: its receipt would be invalid.
     let total = invented.body().total;
@@ -84,7 +85,8 @@ fn a_node_counts_the_waiting_itself() {
     let honest = pair.said::<Complete>();
     pair.heal();
     pair.say(&pair.sign(&honest, |bill| charge_waiting(bill, 57 * 30, Duration::from_secs(3_600))));
-    let [objection @ BillObjection::Waiting { charged, counted }] = objections(&pair)[..] else {
+    let [objection @ Objection::Waiting { charged_ms: charged, counted_ms: counted }] = objections(&pair)[..]
+    else {
         panic!("{:?}", objections(&pair))
     };
     assert_eq!(charged, Duration::from_secs(3_600));
@@ -124,7 +126,7 @@ fn honest_waiting_is_paid_up_to_the_limit() {
         assert_eq!(pair.state(), expected, "{wait_s} s: {:?}", objections(&pair));
         if asked {
             let view = pair.world.view(pair.rider, pair.ride);
-            assert!(matches!(view.doubt, Some(BillObjection::AboveLimit(_))), "{:?}", view.doubt);
+            assert!(matches!(view.doubt, Some(Objection::AboveLimit { .. })), "{:?}", view.doubt);
             pair.ride(|ride| Action::AcceptFare(ride, view.total.unwrap())).unwrap();
             pair.world.run(1_000);
             assert_eq!(pair.state(), RideState::Completed);
@@ -147,11 +149,11 @@ fn an_arrival_that_comes_late_is_in_the_receipt_and_starts_no_clock() {
     let bill = pair.said::<Complete>();
     pair.heal();
     pair.say(&bill);
-    assert!(matches!(objections(&pair)[..], [BillObjection::NotArrived(_)]), "{:?}", objections(&pair));
+    assert!(matches!(objections(&pair)[..], [Objection::NotArrived { .. }]), "{:?}", objections(&pair));
     pair.say(&arrived);
     let view = pair.world.view(pair.rider, pair.ride);
     assert!(
-        matches!(view.doubt, Some(BillObjection::Waiting { counted: Duration::ZERO, .. })),
+        matches!(view.doubt, Some(Objection::Waiting { counted_ms: Duration::ZERO, .. })),
         "{:?}",
         view.doubt
     );
@@ -172,7 +174,7 @@ fn a_node_asks_its_user_about_a_total_above_the_limit() {
     pair.drive(|ride| Action::Complete(ride, Completion::default())).unwrap();
     pair.world.run(1_000);
     // 6.86 and two minutes of waiting.
-    assert_eq!(objections(&pair), [BillObjection::AboveLimit(usd(700))]);
+    assert_eq!(objections(&pair), [Objection::AboveLimit { sum: usd(700) }]);
 }
 
 #[test]
@@ -184,7 +186,7 @@ fn the_user_confirms_the_fare_of_a_ride_without_a_destination() {
     let figures = Completion { dist_m: Some(29_000), ride_time: hour, ..Completion::default() };
     pair.drive(|ride| Action::Complete(ride, figures)).unwrap();
     pair.world.run(1_000);
-    let [objection @ BillObjection::Metered { dist_m: 29_000, .. }] = objections(&pair)[..] else {
+    let [objection @ Objection::Metered { dist_m: 29_000, .. }] = objections(&pair)[..] else {
         panic!("{:?}", objections(&pair))
     };
     assert!(
@@ -216,7 +218,7 @@ fn waiting_of_a_car_that_was_elsewhere_is_questioned() {
     pair.drive(|ride| Action::Complete(ride, Completion::default())).unwrap();
     pair.world.run(1_000);
     assert!(
-        matches!(objections(&pair)[..], [BillObjection::Elsewhere { away_m: 500..2_000, .. }]),
+        matches!(objections(&pair)[..], [Objection::Elsewhere { away_m: 500..2_000, .. }]),
         "{:?}",
         objections(&pair)
     );
@@ -224,7 +226,7 @@ fn waiting_of_a_car_that_was_elsewhere_is_questioned() {
 }
 
 fn notices(pair: &Pair, text: &str) -> usize {
-    pair.told(|event| matches!(event, Event::Notice(told) if told.contains(text)))
+    pair.told(|event| matches!(event, Update::Notice(told) if told.to_string().contains(text)))
 }
 
 fn dispute(text: &str) -> impl Fn(RideId) -> Action {
@@ -240,9 +242,10 @@ fn after_a_dispute_the_user_decides_on_the_bill() {
     pair.world.run(1_000);
     pair.drive(|ride| Action::Complete(ride, Completion::default())).unwrap();
     pair.world.run(1_000);
-    assert_eq!((objections(&pair), pair.state()), (vec![BillObjection::Disputed], RideState::InProgress));
+    assert_eq!((objections(&pair), pair.state()), (vec![Objection::Disputed], RideState::InProgress));
     let view = pair.world.view(pair.driver, pair.at_driver);
-    assert_eq!(view.disputes, [(hailmesh_market::Role::Rider, "he drove off without me".to_owned())]);
+    let text = "he drove off without me".to_owned();
+    assert_eq!(view.disputes, [Disputed { by: hailmesh_market::Role::Rider, text, reason: None }]);
 }
 
 #[test]
@@ -252,7 +255,7 @@ fn a_bill_that_was_declined_is_not_signed_when_it_comes_again() {
     pair.board();
     pair.drive(|ride| Action::Complete(ride, Completion::default())).unwrap();
     pair.world.run(1_000);
-    assert!(matches!(objections(&pair)[..], [BillObjection::Early { .. }]), "{:?}", objections(&pair));
+    assert!(matches!(objections(&pair)[..], [Objection::Early { .. }]), "{:?}", objections(&pair));
     pair.ride(Action::Decline).unwrap();
     // The rider has got out, but for its node the time on board goes on.
     let again = Completion { extra: Some(Amount::ZERO), ..Completion::default() };
@@ -261,7 +264,7 @@ fn a_bill_that_was_declined_is_not_signed_when_it_comes_again() {
         pair.drive(|ride| Action::Complete(ride, again)).unwrap();
     }
     pair.world.run(1_000);
-    assert!(matches!(objections(&pair).last(), Some(BillObjection::Declined(_))), "{:?}", objections(&pair));
+    assert!(matches!(objections(&pair).last(), Some(Objection::Declined { .. })), "{:?}", objections(&pair));
     let discount = Completion { discount: Amount::from_minor(300).ok(), ..Completion::default() };
     pair.drive(|ride| Action::Complete(ride, discount)).unwrap();
     pair.world.run(1_000);
@@ -342,7 +345,7 @@ fn a_ride_that_ends_long_before_its_time_is_questioned() {
         pair.drive(|ride| Action::Complete(ride, Completion::default())).unwrap();
         pair.world.run(1_000);
         let told = objections(&pair);
-        assert_eq!(matches!(told[..], [BillObjection::Early { .. }]), asked, "{on_board_s} s: {told:?}");
+        assert_eq!(matches!(told[..], [Objection::Early { .. }]), asked, "{on_board_s} s: {told:?}");
         assert_eq!(pair.replies::<Cosign>(), usize::from(!asked));
     }
 }
@@ -403,7 +406,7 @@ fn a_driver_claims_only_what_was_agreed() {
     let figures = Completion { extra: Amount::from_minor(50_000).ok(), ..Completion::default() };
     pair.drive(|ride| Action::Complete(ride, figures).confirmed()).unwrap();
     pair.world.run(1_000);
-    assert!(matches!(objections(&pair)[..], [BillObjection::Amended(more)] if more == usd(50_000)));
+    assert!(matches!(objections(&pair)[..], [Objection::Amended { sum: more }] if more == usd(50_000)));
     pair.drive(Action::EndAlone).unwrap();
     pair.world.run(1_000);
     assert_eq!(pair.world.view(pair.rider, pair.ride).claimed.map(Amount::minor), Some(686));
@@ -476,7 +479,7 @@ fn a_bill_that_is_dated_ahead_is_still_early() {
     let honest = pair.said::<Complete>();
     pair.heal();
     pair.say(&pair.sign(&honest, |bill| bill.issued = bill.issued + Duration::from_secs(7_200)));
-    assert!(matches!(objections(&pair)[..], [BillObjection::Early { .. }]), "{:?}", objections(&pair));
+    assert!(matches!(objections(&pair)[..], [Objection::Early { .. }]), "{:?}", objections(&pair));
     assert_eq!(pair.replies::<Cosign>(), 0);
 }
 
@@ -492,7 +495,7 @@ fn a_second_arrival_does_not_hide_that_the_first_was_false() {
     pair.board();
     pair.drive(|ride| Action::Complete(ride, Completion::default())).unwrap();
     pair.world.run(1_000);
-    let [BillObjection::Waiting { counted, .. }] = objections(&pair)[..] else {
+    let [Objection::Waiting { counted_ms: counted, .. }] = objections(&pair)[..] else {
         panic!("{:?}", objections(&pair))
     };
     assert!(counted < Duration::from_secs(10), "{counted:?}");

@@ -1,6 +1,6 @@
 //! Names and plates in scripts that take several bytes for a character (P5.3).
 
-use hailmesh_market::RideRequest;
+use hailmesh_market::RideOrder;
 use hailmesh_types::Text;
 use hailmesh_wire::{
     Accept, Attachment, Frame, Opening, Purpose, RideState, VehicleCard, prefixed, short_form,
@@ -26,7 +26,7 @@ fn both_sides_see_whole_cards_and_a_reader_that_counts_bytes_gets_short_ones() {
     let rider = world.rider();
     world.run(500);
     let (name, note) = ("Анастасия Александрова", "門".repeat(200));
-    let wanted = RideRequest {
+    let wanted = RideOrder {
         name: Text::typed(name).unwrap(),
         note: Text::typed(&note).unwrap(),
         ..ride_request(NEAR, THERE)

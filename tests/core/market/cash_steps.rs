@@ -1,7 +1,7 @@
 //! Every sum that both sides sign can be paid (P9.9).
 
 use hailmesh_market::coop::{CoopCommand, FareBand, Rules};
-use hailmesh_market::{Action, Completion, DriverProfile, RideRequest};
+use hailmesh_market::{Action, Completion, DriverProfile, RideOrder};
 use hailmesh_types::{Amount, CashStep, Class, Currency, Money, Tariff};
 use hailmesh_wire::{Complete, Extensions, ItemCode, Request, RideState, Verified};
 
@@ -31,14 +31,14 @@ fn quote(world: &mut World, rider: Name) -> Money {
 }
 
 /// A ride in rupiah, and its quote. The rider's limit is that quote, or far above it.
-fn booked(seed: u64, limit_quotes: u64, change: impl Fn(&mut RideRequest)) -> (Pair, u64) {
+fn booked(seed: u64, limit_quotes: u64, change: impl Fn(&mut RideOrder)) -> (Pair, u64) {
     let mut world = World::of(seed);
     let (driver, rider) = (priced(&mut world, HERE, rupiah()), world.rider());
     world.execute(rider, Action::Move(place(NEAR))).unwrap();
     world.run(1_000);
     let quoted = quote(&mut world, rider);
     let max_fare = Some(Money { amount: minor(quoted.amount.minor() * limit_quotes), ..quoted });
-    let mut request = RideRequest { max_fare, ..ride_request(NEAR, THERE) };
+    let mut request = RideOrder { max_fare, ..ride_request(NEAR, THERE) };
     change(&mut request);
     let ride = world.ask(rider, request);
     world.await_car(rider, ride);

@@ -74,7 +74,7 @@ fn a_longer_or_shorter_ride_is_billed_as_signed_and_proven_without_its_places() 
 
         let host = &mut pair.world.hosts[pair.driver];
         let stored = StoredRide::read(host.journal.records.clone(), &Ed25519).unwrap().unwrap();
-        let parts = stored.details().bill.unwrap();
+        let parts = stored.view().details.bill.unwrap();
         assert_eq!((parts.ride, parts.extra, parts.discount), (quote.total, usd(0), usd(0)));
         let market = host.market.as_mut().unwrap();
         let receipt = Receipt::decode(&market.receipt(pair.at_driver).unwrap()).unwrap();
@@ -92,7 +92,7 @@ fn the_total_counts_what_was_driven_and_keeps_an_agreed_discount() {
     let mut order = order(&[AIRPORT], NEAR);
     let full = Pair::ordered(order.clone(), AcceptMode::Ask).routes(|it| it.total.unwrap())[0];
     let offered = usd(full.amount.minor() * 9 / 10);
-    order.request.max_fare = Some(offered);
+    order.max_fare = Some(offered);
     let mut pair = Pair::ordered(order, AcceptMode::Ask);
     pair.board();
     pair.travel_to(AIRPORT);

@@ -1,6 +1,6 @@
 //! Clocks that jump and lost journals: which certificates a driver has, and what the outbox does.
 
-use hailmesh_market::{Action, Event, Record};
+use hailmesh_market::{Action, Record, Update};
 use hailmesh_sim::checker::Journal;
 use hailmesh_wire::{AnyStatement, Receipt, Replacement, RideState, ShiftCert, Verified};
 
@@ -31,7 +31,7 @@ fn certs(world: &World, driver: Name) -> Vec<Verified<ShiftCert>> {
 
 fn assert_no_accusation(world: &World) {
     for host in &world.hosts {
-        let accused = host.events.iter().find(|event| matches!(event, Event::Evidence { .. }));
+        let accused = host.events.iter().find(|event| matches!(event, Update::Evidence { .. }));
         assert_eq!(accused, None);
     }
 }

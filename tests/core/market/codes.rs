@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use hailmesh_market::Update;
 use hailmesh_market::codes::{BoardingRefusal, Notice, Objection, Reason, Refusal, WaitsFor};
-use hailmesh_market::{Event, Update};
 use hailmesh_types::{Arg, Duration, Money};
 use hailmesh_wire::RideState;
 
@@ -25,7 +25,7 @@ fn codes_are_unique_and_in_snake_case() {
 }
 
 #[test]
-fn a_notice_has_typed_arguments_and_its_event_has_the_english() {
+fn a_notice_has_typed_arguments_and_its_english() {
     let sum = Money::read("12.50 USD", None).unwrap();
     let notice =
         Notice::EndedUnsigned { ride: "amber-otter".to_owned(), sum, time_ms: Duration::from_secs(90) };
@@ -36,7 +36,7 @@ fn a_notice_has_typed_arguments_and_its_event_has_the_english() {
     assert_eq!(message.args["time_ms"], Arg::Number(90_000));
     let english = "amber-otter: the rider ended the ride without signing a bill, and the receipt claims 12.50 USD; \
                    your next offer goes out in at most 90 s, or as soon as you offer rides again";
-    assert_eq!(Event::from(update), Event::Notice(english.to_owned()));
+    assert_eq!(message.text, english);
 }
 
 #[test]

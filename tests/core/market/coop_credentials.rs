@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use hailmesh_market::coop::{CoopCommand, Ineligibility, Rules};
-use hailmesh_market::{Action, Config, DriverProfile, Event, Input, Origin, Role, StoredRide, Verdict};
+use hailmesh_market::{Action, Config, DriverProfile, Input, Origin, Role, StoredRide, Update, Verdict};
 use hailmesh_types::{Class, NetworkName, SURGE_MAX, Tariff};
 use hailmesh_wire::limits::{ADDR_BYTES_MAX, STATEMENT_BYTES_MAX};
 use hailmesh_wire::{
@@ -319,6 +319,6 @@ fn a_new_issuer_ends_the_credentials_of_the_old_one() {
     assert_eq!(world.would_ask(rider), [*world.offer(renewed).signer()]);
     let ride = world.book(rider);
     assert_eq!(world.vouched(rider, ride).issuer, public(&key(ISSUER + 1)));
-    assert!(!world.hosts[left].events.iter().any(|event| matches!(event, Event::Ride { .. })));
+    assert!(!world.hosts[left].events.iter().any(|event| matches!(event, Update::Ride { .. })));
     assert_blameless(&mut world);
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use hailmesh_market::codes::Refusal;
 use hailmesh_market::coop::{Choices, CoopCommand, Ineligibility, Rules};
-use hailmesh_market::{Action, DriverProfile, RideId, RideRequest, Role};
+use hailmesh_market::{Action, DriverProfile, RideId, RideOrder, Role};
 use hailmesh_sim::cluster::Arrival;
 use hailmesh_types::{AgreementId, Class, NetworkName, PeerKey, Tariff, Text};
 use hailmesh_wire::{
@@ -83,13 +83,12 @@ fn another_class_and_prices_outside_the_band_are_not_asked() {
         (priced(tariff(80)), None),
         (priced(tariff(120)), None),
     ] {
-        let wanted = RideRequest { class: offered.class, ..ride_request(NEAR, THERE) };
+        let wanted = RideOrder { class: offered.class, ..ride_request(NEAR, THERE) };
         world.go_online_at(driver, HERE, offered);
         world.run(12_000);
         assert_eq!(world.coop_view(rider).passed_over.into_keys().next(), flaw);
         let now = world.time(rider);
-        let (quotes, _) =
-            world.hosts[rider].market.as_mut().unwrap().quote_order(now, &wanted.clone().into());
+        let (quotes, _) = world.hosts[rider].market.as_mut().unwrap().quote_order(now, &wanted);
         assert_eq!(quotes.is_empty(), flaw.is_some(), "{flaw:?}");
     }
     world.book(rider);
@@ -182,7 +181,7 @@ fn an_accept_that_would_leave_the_rider_without_a_receipt_to_complain_with_is_no
         let mut world = World::of(4106);
         let (driver, rider) = (world.member(HERE), world.coop_rider());
         let key = world.secret(driver, world.offer(driver).signer());
-        let ride = world.ask(rider, RideRequest { to: None, ..ride_request(NEAR, THERE) });
+        let ride = world.ask(rider, RideOrder { to: None, ..ride_request(NEAR, THERE) });
         run_altering(&mut world, 61_000, |frame| {
             let AnyStatement::Accept(accept) = statement(frame)? else { return None };
             let mut body = accept.body().clone();
@@ -253,7 +252,7 @@ fn a_street_hail_asks_that_member_alone() {
     let mut world = World::of(4109);
     let (nearer, hailed, rider) = (world.member(NEAR), world.member(HERE), world.coop_rider());
     let identity = world.identity(hailed);
-    let hail = RideRequest { first: Some(identity), ..ride_request(NEAR, THERE) };
+    let hail = RideOrder { first: Some(identity), ..ride_request(NEAR, THERE) };
     world.tell_coop(rider, CoopCommand::Hail(identity)).unwrap();
     let ride = world.ask(rider, hail.clone());
     world.await_car(rider, ride);
@@ -312,7 +311,7 @@ fn a_member_gets_the_riders_number_with_the_pickup_and_a_stranger_does_not() {
         let driver = if is_member { world.member(FAR) } else { world.driver(FAR) };
         let rider = if is_member { world.coop_rider() } else { world.rider() };
         let phone = Text::new("+351 912 000 111").unwrap();
-        let ride = world.ask(rider, RideRequest { phone, ..ride_request(NEAR, THERE) });
+        let ride = world.ask(rider, RideOrder { phone, ..ride_request(NEAR, THERE) });
         assert!(world.run_until(60_000, |world| world.state(rider, ride) == Some(RideState::EnRoute)));
         world.freeze(rider);
         world.run(60_000);

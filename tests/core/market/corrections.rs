@@ -69,7 +69,7 @@ impl Pair {
     /// The driver's details, and the rider's.
     fn both_details(&self) -> [RideDetails; 2] {
         [(self.driver, self.at_driver), (self.rider, self.ride)].map(|(name, ride)| {
-            self.world.hosts[name].market.as_ref().unwrap().details(ride, self.world.time(name)).unwrap()
+            self.world.hosts[name].market.as_ref().unwrap().ride(ride, self.world.time(name)).unwrap().details
         })
     }
 

@@ -1,6 +1,6 @@
 //! Which fares a rider's node auto-accepts in other currencies than the dollar (P14.7).
 
-use hailmesh_market::{RideRequest, RideView};
+use hailmesh_market::{RideOrder, RideView};
 use hailmesh_types::{Duration, Money, Tariff};
 
 use crate::prices::{priced, ride};
@@ -27,7 +27,7 @@ fn among(tariffs: &[Tariff]) -> RideView {
     for tariff in tariffs {
         priced(&mut world, HERE, *tariff);
     }
-    ride(&mut world, RideRequest { patience: Duration::from_secs(30), ..ride_request(NEAR, FAR) }, 40_000)
+    ride(&mut world, RideOrder { patience: Duration::from_secs(30), ..ride_request(NEAR, FAR) }, 40_000)
 }
 
 /// The price of a kilometre in the car that comes.

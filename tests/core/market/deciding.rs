@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use hailmesh_market::matching::StraightLine;
-use hailmesh_market::{Action, DriverProfile, Event, RideId, RideRequest, Role};
+use hailmesh_market::{Action, DriverProfile, RideId, RideOrder, Role, Update};
 use hailmesh_types::{Duration, Resolution};
 use hailmesh_wire::{AcceptMode, Kind, RideState};
 
@@ -32,7 +32,7 @@ impl Street {
         let rider = world.rider();
         world.execute(rider, Action::Move(place(NEAR))).unwrap();
         world.run(5_000);
-        let request = RideRequest { patience: Duration::from_secs(600), ..ride_request(NEAR, THERE) };
+        let request = RideOrder { patience: Duration::from_secs(600), ..ride_request(NEAR, THERE) };
         let heard = world.hosts[rider].market.as_ref().unwrap().snapshot(world.time(rider)).drivers;
         assert_eq!(heard, cars);
         let ride = world.ask(rider, request);
@@ -65,7 +65,7 @@ impl Street {
 
     fn is_declined(&self) -> bool {
         let market = self.world.hosts[self.rider].market.as_ref().unwrap();
-        market.details(self.ride, self.world.time(self.rider)).unwrap().is_declined
+        market.ride(self.ride, self.world.time(self.rider)).unwrap().details.is_declined
     }
 
     /// The cars that come to the rider.
@@ -95,7 +95,7 @@ pub(crate) fn shown(world: &World, driver: Name) -> Option<RideId> {
 }
 
 pub(crate) fn rings(world: &World, driver: Name) -> usize {
-    world.hosts[driver].events.iter().filter(|event| matches!(event, Event::Asked { .. })).count()
+    world.hosts[driver].events.iter().filter(|event| matches!(event, Update::Asked { .. })).count()
 }
 
 /// The time until the second car rings or agrees, after this has happened to the first.
@@ -278,7 +278,7 @@ fn a_driver_who_lets_real_riders_wait_does_not_take_them_for_fakes() {
     let mut street = Street::new(1);
     for _ in 0..5 {
         let rider = street.world.rider();
-        let request = RideRequest { patience: Duration::from_secs(600), ..ride_request(NEAR, THERE) };
+        let request = RideOrder { patience: Duration::from_secs(600), ..ride_request(NEAR, THERE) };
         street.world.ask(rider, request);
     }
     street.world.run(100_000);
@@ -305,7 +305,7 @@ fn no_phone_rings_for_a_pickup_that_its_car_would_be_late_for() {
     world.hosts[driver].market = Some(Box::new(market.with_travel_time(Arc::new(Slow))));
     for (within_s, rung) in [(240, 0), (360, 1)] {
         let pickup_within = Some(Duration::from_secs(within_s));
-        let ride = world.ask(rider, RideRequest { pickup_within, ..ride_request(NEAR, THERE) });
+        let ride = world.ask(rider, RideOrder { pickup_within, ..ride_request(NEAR, THERE) });
         world.run(3_000);
         assert_eq!((world.view(rider, ride).asked, rings(&world, driver)), (1, rung));
         world.execute(rider, Action::Cancel(ride)).unwrap();
@@ -316,7 +316,7 @@ fn no_phone_rings_for_a_pickup_that_its_car_would_be_late_for() {
 fn a_car_that_was_cancelled_for_being_late_is_not_asked_again_from_there() {
     let mut world = World::of(46);
     let (late, other, rider) = (person(&mut world, PLACES[0]), person(&mut world, PLACES[1]), world.rider());
-    let request = RideRequest {
+    let request = RideOrder {
         pickup_within: Some(Duration::from_secs(600)),
         change_car: false,
         ..ride_request(NEAR, THERE)

@@ -2,7 +2,7 @@
 
 use hailmesh_market::codes::Objection;
 use hailmesh_market::coop::CoopCommand;
-use hailmesh_market::{Action, Completion, Event, Input, Origin, RideDetails, RideId};
+use hailmesh_market::{Action, Completion, Input, Origin, RideDetails, RideId, Update};
 use hailmesh_types::{Amount, Text};
 use hailmesh_wire::{AcceptMode, Kind, Receipt, ReceiptFacts, RideState};
 
@@ -19,7 +19,7 @@ fn sum(minor: u64) -> Amount {
 }
 
 fn details(world: &World, name: Name, ride: RideId) -> RideDetails {
-    world.hosts[name].market.as_ref().unwrap().details(ride, world.time(name)).unwrap()
+    world.hosts[name].market.as_ref().unwrap().ride(ride, world.time(name)).unwrap().details
 }
 
 impl Pair {
@@ -294,7 +294,7 @@ fn a_signature_that_comes_after_the_end_is_news_to_the_driver() {
     pair.heal();
     pair.world.run(60_000);
     assert_eq!(pair.both(|view| (view.signed, view.claimed)), [(true, None); 2]);
-    assert!(pair.world.hosts[pair.driver].events.contains(&Event::Seen { ride: pair.at_driver }));
+    assert!(pair.world.hosts[pair.driver].events.contains(&Update::Seen { ride: pair.at_driver }));
 }
 
 #[test]

@@ -4,8 +4,9 @@
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 
+use hailmesh_market::codes::Objection;
 use hailmesh_market::matching::{Spot, TravelTime};
-use hailmesh_market::{Action, BillObjection, Completion, RideId};
+use hailmesh_market::{Action, Completion, RideId};
 use hailmesh_types::{Amount, Cell, Class, Duration, GeoPoint, Resolution};
 use hailmesh_wire::{
     Boarded, Complete, EndReason, FrameContent, Receipt, Reject, RejectReason, Request, RideState, Signed,
@@ -46,7 +47,7 @@ fn give(world: &mut World, name: Name, map: Option<Map>) {
 }
 
 fn book(world: &mut World, driver: Name, rider: Name, to: &str) -> (RideId, RideId) {
-    let ride = world.ask(rider, hailmesh_market::RideRequest { max_fare: None, ..ride_request(NEAR, to) });
+    let ride = world.ask(rider, hailmesh_market::RideOrder { max_fare: None, ..ride_request(NEAR, to) });
     let is_coming = |world: &World| world.state(rider, ride) == Some(RideState::EnRoute);
     assert!(world.run_until(60_000, is_coming), "{}", world.transcript());
     (world.last_ride(driver).unwrap().ride, ride)
@@ -129,7 +130,7 @@ fn a_rider_that_holds_back_its_destination_is_billed_for_the_real_ride() {
         assert_eq!(pair.said::<Complete>().body().total, worth);
         pair.heal();
         pair.world.run(30_000);
-        assert!(matches!(pair.world.view(pair.rider, pair.ride).doubt, Some(BillObjection::Amended(_))));
+        assert!(matches!(pair.world.view(pair.rider, pair.ride).doubt, Some(Objection::Amended { .. })));
     }
 }
 
@@ -192,7 +193,7 @@ fn a_new_rider_takes_the_pace_of_two_drivers_for_the_pickup_and_not_for_the_fare
             let first = world.hosts[driver].market.as_ref().unwrap().snapshot(world.time(driver)).key;
             let ride = world.ask(
                 rider,
-                hailmesh_market::RideRequest {
+                hailmesh_market::RideOrder {
                     max_fare: None,
                     first,
                     change_car: false,
@@ -251,7 +252,7 @@ fn no_fare_and_no_warning_rests_on_a_guess() {
     tell(&mut world, driver, &of_driver);
     tell(&mut world, rider, &of_rider);
     let to = off(3_000.0, 0.0);
-    let ride = world.ask(rider, hailmesh_market::RideRequest { max_fare: None, ..ride_request(NEAR, &to) });
+    let ride = world.ask(rider, hailmesh_market::RideOrder { max_fare: None, ..ride_request(NEAR, &to) });
     world.run(3_000);
     assert!(world.statements::<Request>(rider, Whose::Own).is_empty());
 
@@ -273,7 +274,7 @@ fn a_quote_tells_the_time_over_a_fast_road() {
     world.driver(HERE);
     let rider = crate::probes::listening(&mut world, NEAR);
     give(&mut world, rider, Some(Map(1.0, 45.0)));
-    let request = hailmesh_market::RideRequest { max_fare: None, ..ride_request(NEAR, &off(20_000.0, 0.0)) };
+    let request = hailmesh_market::RideOrder { max_fare: None, ..ride_request(NEAR, &off(20_000.0, 0.0)) };
     world.run(500);
     let now = world.time(rider);
     let quote = world.hosts[rider].market.as_mut().unwrap().quote_order(now, &request.into()).0.remove(0);

@@ -1,7 +1,7 @@
 //! One rule says what an order may cost (P14.7).
 
 use hailmesh_market::codes::WaitsFor;
-use hailmesh_market::{Action, RideId, RideRequest};
+use hailmesh_market::{Action, RideId, RideOrder};
 use hailmesh_types::{Duration, Tariff};
 use hailmesh_wire::RideState;
 
@@ -28,8 +28,8 @@ fn quote_short_trip(world: &mut World, rider: Name) {
     assert!(!world.hosts[rider].market.as_mut().unwrap().quote_order(now, &order).0.is_empty());
 }
 
-fn long_trip() -> RideRequest {
-    RideRequest { patience: Duration::from_secs(600), ..ride_request(HERE, &off(-6_000.0, 0.0)) }
+fn long_trip() -> RideOrder {
+    RideOrder { patience: Duration::from_secs(600), ..ride_request(HERE, &off(-6_000.0, 0.0)) }
 }
 
 fn waits_for(world: &World, rider: Name, ride: RideId) -> Option<WaitsFor> {
@@ -76,7 +76,7 @@ fn a_stalled_car_is_left_for_a_dearer_one_within_the_users_limit_but_a_moving_on
         let mut world = World::of(1_143);
         let far = world.driver(&off(3_000.0, 0.0));
         let rider = listening(&mut world);
-        world.ask(rider, RideRequest { max_fare: limit.map(usd), ..long_trip() });
+        world.ask(rider, RideOrder { max_fare: limit.map(usd), ..long_trip() });
         world.run(20_000);
         let near = priced(&mut world, &off(200.0, 0.0), Tariff { base, ..Tariff::default() });
         for step in 1..20 {

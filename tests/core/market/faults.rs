@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use hailmesh_market::{Action, Event, Input, MessageRef, Origin, Record, RideId, Role};
+use hailmesh_market::{Action, Input, MessageRef, Origin, Record, RideId, Role, Update};
 use hailmesh_sim::checker::Receipts;
 use hailmesh_types::{AgreementId, PublicKey, StatementId};
 use hailmesh_wire::{AnyStatement, Frame, FrameContent, Outcome, RideState, Topic};
@@ -379,7 +379,7 @@ fn a_store_that_breaks_anywhere_leaves_no_evidence() {
                 let caught = host
                     .events
                     .iter()
-                    .any(|event| matches!(event, Event::Evidence { .. } | Event::Cloned { .. }));
+                    .any(|event| matches!(event, Update::Evidence { .. } | Update::Cloned { .. }));
                 assert!(
                     !caught,
                     "host {name}, after {after} at driver {breaks_at_driver}: {:?}",
@@ -445,7 +445,7 @@ fn a_running_copy_of_the_home_is_noticed() {
     world.go_online_at(copy, HERE, profile());
     world.run(120_000);
     let noticed =
-        |name: Name| world.hosts[name].events.iter().any(|event| matches!(event, Event::Cloned { .. }));
+        |name: Name| world.hosts[name].events.iter().any(|event| matches!(event, Update::Cloned { .. }));
     assert!(noticed(driver) || noticed(copy));
 }
 
@@ -459,7 +459,7 @@ fn on_a_new_host_a_driver_listens_before_it_offers() {
     world.start(driver);
     world.go_online_at(driver, HERE, profile());
     let offered = |world: &World| {
-        let seen = |event: &&Event| matches!(event, Event::OfferPublished { .. });
+        let seen = |event: &&Update| matches!(event, Update::OfferPublished { .. });
         world.hosts[driver].events.iter().filter(seen).count()
     };
     world.run(99_000);
@@ -491,8 +491,8 @@ fn a_driver_that_accepts_twice_is_exposed() {
     // Its next offers name the second ACCEPT as head: the first rider holds the other.
     world.run(180_000);
     let found =
-        |name: Name| world.hosts[name].events.iter().any(|event| matches!(event, Event::Evidence { .. }));
-    let own = world.hosts[driver].events.iter().any(|event| matches!(event, Event::Cloned { .. }));
+        |name: Name| world.hosts[name].events.iter().any(|event| matches!(event, Update::Evidence { .. }));
+    let own = world.hosts[driver].events.iter().any(|event| matches!(event, Update::Cloned { .. }));
     assert!(found(rider) || found(second) || own, "no node noticed");
     // A stranger finds it, too, in the receipts of the two riders.
     let mut receipts = Receipts::default();

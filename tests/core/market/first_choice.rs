@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use hailmesh_market::matching::{Spot, StraightLine, TravelTime};
-use hailmesh_market::{Action, Config, DriverProfile, RideRequest};
+use hailmesh_market::{Action, Config, DriverProfile, RideOrder};
 use hailmesh_types::{Cell, Duration, GeoPoint, Private, Resolution, Tariff};
 use hailmesh_wire::{DriverOffer, Kind, RideState, Signed};
 
@@ -15,8 +15,8 @@ use crate::scenarios::{HERE, THERE};
 use crate::signal_gaps::cut_off;
 use crate::world::*;
 
-fn patient() -> RideRequest {
-    RideRequest { patience: Duration::from_secs(600), change_car: false, ..ride_request(HERE, THERE) }
+fn patient() -> RideOrder {
+    RideOrder { patience: Duration::from_secs(600), change_car: false, ..ride_request(HERE, THERE) }
 }
 
 fn listening(world: &mut World) -> Name {
@@ -71,7 +71,7 @@ fn a_rider_who_knows_the_cars_asks_one_with_a_high_fare_at_once() {
     let mut world = World::of(1_243);
     priced(&mut world, HERE, Tariff { base: 1_600, minimum: 1_600, ..Tariff::default() });
     let rider = listening(&mut world);
-    world.ask(rider, RideRequest { max_fare: None, ..patient() });
+    world.ask(rider, RideOrder { max_fare: None, ..patient() });
     assert!(world.run_until(2_000, |world| world.times_sent(rider, Kind::Request) > 0));
 }
 

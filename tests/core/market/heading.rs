@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use hailmesh_market::route::{ChangeState, NewRoute, RouteCommand};
 use hailmesh_market::rules::{DriverRule, Heading, NodeRules, Request, Surroundings};
-use hailmesh_market::{Action, RideRequest, SideState, Waypoint};
+use hailmesh_market::{Action, RideOrder, SideState, Waypoint};
 use hailmesh_sim::cluster::people::was_firm;
 use hailmesh_types::{Amount, Cell, Duration, GeoPoint, Resolution, Text};
 use hailmesh_wire::Kind;
@@ -31,7 +31,7 @@ fn car_toward(goal: GeoPoint) -> (World, Name) {
     (world, car)
 }
 
-fn gets_ride(world: &mut World, request: RideRequest) -> bool {
+fn gets_ride(world: &mut World, request: RideOrder) -> bool {
     let rider = world.rider();
     let ride = world.ask(rider, request);
     world.run(65_000);
@@ -103,7 +103,7 @@ fn a_ride_must_fit_both_the_heading_and_the_drivers_own_rule() {
 }
 
 fn state(world: &World, car: Name) -> SideState {
-    world.hosts[car].market.as_ref().unwrap().snapshot(world.time(car)).side_state()
+    world.hosts[car].market.as_ref().unwrap().snapshot(world.time(car)).state
 }
 
 #[test]
@@ -169,7 +169,7 @@ fn a_refused_rider_is_invited_when_the_heading_ends() {
     let (mut world, car) = car_toward(place(GOAL).0);
     let rider = world.rider();
     let ride =
-        world.ask(rider, RideRequest { patience: Duration::from_secs(600), ..ride_request(NEAR, SOUTH) });
+        world.ask(rider, RideOrder { patience: Duration::from_secs(600), ..ride_request(NEAR, SOUTH) });
     world.run(40_000);
     world.execute(car, Action::Head(None)).unwrap();
     world.run(15_000);

@@ -1,7 +1,7 @@
 //! Everyday trouble on the way to a pickup (P7.26): when a rider keeps its car, and what another one may cost (P14.7).
 
 use hailmesh_market::codes::WaitsFor;
-use hailmesh_market::{Action, CarVerdict, Response, RideDetails, RideId, RideOrder, RideRequest};
+use hailmesh_market::{Action, CarVerdict, Response, RideDetails, RideId, RideOrder};
 use hailmesh_types::{Duration, Money, Tariff};
 use hailmesh_wire::{Kind, RideState};
 
@@ -27,8 +27,8 @@ impl Wait {
         let rider = world.rider();
         world.execute(rider, Action::Move(place(HERE))).unwrap();
         world.run(30_000);
-        let request = RideRequest { max_fare: None, ..ride_request(HERE, &off(-6_000.0, 0.0)) };
-        let mut order = RideOrder::from(request);
+        let request = RideOrder { max_fare: None, ..ride_request(HERE, &off(-6_000.0, 0.0)) };
+        let mut order = request;
         change(&mut order);
         let Ok(Response::Ride(ride)) = world.execute(rider, order) else { panic!("no ride") };
         assert!(world.run_until(20_000, |world| world.state(rider, ride) == Some(RideState::EnRoute)));
@@ -48,7 +48,7 @@ impl Wait {
 
     fn details(&self) -> RideDetails {
         let market = self.world.hosts[self.rider].market.as_ref().unwrap();
-        market.details(self.ride, self.world.time(self.rider)).unwrap()
+        market.ride(self.ride, self.world.time(self.rider)).unwrap().details
     }
 
     fn is_coming(&self, car: Name) -> bool {
@@ -176,7 +176,7 @@ fn a_car_in_steady_congestion_is_expected_late_before_its_map_says_so() {
 fn a_dearer_car_replaces_one_that_refuels_only_after_the_user_has_agreed() {
     for (is_order, limit) in [(false, None), (true, None), (true, Some(usd(2_000)))] {
         let mut wait = Wait::new(3_000.0, |order| {
-            (order.takes_dearer_replacement, order.request.max_fare) = (is_order, limit);
+            (order.takes_dearer_replacement, order.max_fare) = (is_order, limit);
         });
         let dearer = wait.dearer_car();
         wait.drive(120, |_| (3_000.0, 0.0));
@@ -197,7 +197,7 @@ fn a_dearer_car_replaces_one_that_refuels_only_after_the_user_has_agreed() {
 #[test]
 fn a_consent_that_is_taken_back_before_the_other_car_has_answered_keeps_the_first_car() {
     for limit in [None, Some(usd(2_000))] {
-        let mut wait = Wait::new(3_000.0, |order| order.request.max_fare = limit);
+        let mut wait = Wait::new(3_000.0, |order| order.max_fare = limit);
         let dearer = wait.dearer_car();
         wait.drive(240, |_| (3_000.0, 0.0));
         wait.allow(wait.named_fare());
@@ -230,7 +230,7 @@ fn only_an_order_takes_a_dearer_car_unasked_once_its_car_has_cancelled_or_is_los
         for is_order in [false, true] {
             let mut wait = Wait::new(1_000.0, |order| {
                 order.takes_dearer_replacement = is_order;
-                order.request.patience = Duration::from_secs(600);
+                order.patience = Duration::from_secs(600);
             });
             let dearer = wait.dearer_car();
             lose_car(&mut wait);

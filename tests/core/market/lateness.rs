@@ -1,6 +1,6 @@
 //! A late rider is no attacker (P20.2), and a slow link makes a search ask less (P12.4).
 
-use hailmesh_market::{Action, Config, Input, Origin, RideRequest};
+use hailmesh_market::{Action, Config, Input, Origin, RideOrder};
 use hailmesh_types::Duration;
 use hailmesh_wire::{Kind, RideState};
 
@@ -87,8 +87,8 @@ fn congested_riders_pause_after_a_rival_has_got_their_car() {
     assert!(requests <= 70, "{requests}");
 }
 
-fn patient_request() -> RideRequest {
-    RideRequest { patience: Duration::from_secs(600), ..ride_request(HERE, THERE) }
+fn patient_request() -> RideOrder {
+    RideOrder { patience: Duration::from_secs(600), ..ride_request(HERE, THERE) }
 }
 
 /// Each driver says yes within three seconds of a ring. Returns whether all cars are on their way in time.
@@ -140,8 +140,7 @@ fn a_car_invites_one_rider_of_a_crowd_at_a_time() {
         world.network.drops = Some(|kind, _| kind == Kind::Invite);
         for rider in crowd(&mut world, car, size) {
             // No car is near enough for these riders, so they ask none and publish their offers.
-            world
-                .ask(rider, RideRequest { pickup_within: Some(Duration::from_secs(1)), ..patient_request() });
+            world.ask(rider, RideOrder { pickup_within: Some(Duration::from_secs(1)), ..patient_request() });
         }
         assert!(world.run_until(60_000, |world| world.times_sent(car, Kind::Invite) > 0));
         world.run(1_000);

@@ -5,7 +5,7 @@ mod late_cash;
 
 use hailmesh_market::mail::{MAILBOXES_MAX, MAILBOXES_PER_ORIGIN_MAX, MailStore, StoredLetter};
 use hailmesh_market::tables::HashKey;
-use hailmesh_market::{Action, Completion, NoteCommand, Origin, RideId, RideRequest, Role};
+use hailmesh_market::{Action, Completion, NoteCommand, Origin, RideId, RideOrder, Role};
 use hailmesh_types::{Amount, Duration, PeerKey, Private, Text};
 use hailmesh_wire::mail::{FETCHED_MAILBOXES_MAX, Letter, MailFrame, Mailbox};
 use hailmesh_wire::{Kind, PaymentMethod, RideState};
@@ -64,7 +64,7 @@ impl Phones {
         let driver = world.driver(HERE);
         let rider = world.rider();
         let name = Text::new("Ana Sousa").unwrap();
-        let ride = world.ask(rider, RideRequest { name, ..ride_request(NEAR, THERE) });
+        let ride = world.ask(rider, RideOrder { name, ..ride_request(NEAR, THERE) });
         assert!(world.run_until(20_000, |world| world.state(rider, ride) == Some(state)));
         let at_driver = world.last_ride(driver).unwrap().ride;
         let long_code = world.view(rider, ride).boarding_secret.unwrap().0;
@@ -517,7 +517,7 @@ fn without_mail_a_rider_ends_an_overdue_ride_and_learns_of_its_payment_later() {
         phones.world.run(30_000);
         let now = phones.world.time(rider);
         let view = phones.world.view(rider, ride);
-        let details = phones.world.hosts[rider].market.as_ref().unwrap().details(ride, now).unwrap();
+        let details = phones.world.hosts[rider].market.as_ref().unwrap().ride(ride, now).unwrap().details;
         assert!(view.silent && details.overdue_at.is_some_and(|at| at < now), "{view:?}");
         assert_eq!(view.cancel_fee.unwrap_or_default(), Amount::ZERO);
         phones.act(rider, if has_seen_boarding { Action::EndAlone(ride) } else { Action::Cancel(ride) });

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use hailmesh_market::matching::{Spot, StraightLine, TravelTime};
-use hailmesh_market::{Action, Config, RideId, RideRequest, Role};
+use hailmesh_market::{Action, Config, RideId, RideOrder, Role};
 use hailmesh_types::{Class, Duration, GeoPoint, PublicKey, Resolution};
 use hailmesh_wire::{Kind, RideState, Subject, Topic};
 use rand::{RngExt, SeedableRng};
@@ -22,7 +22,7 @@ pub(crate) fn off(north_m: f64, east_m: f64) -> String {
 /// A rider who has begun to wait for up to ten minutes.
 fn waiting(world: &mut World, from: &str) -> (Name, RideId) {
     let rider = world.rider();
-    let request = RideRequest { patience: Duration::from_secs(600), ..ride_request(from, THERE) };
+    let request = RideOrder { patience: Duration::from_secs(600), ..ride_request(from, THERE) };
     let ride = world.ask(rider, request);
     (rider, ride)
 }
@@ -78,7 +78,7 @@ fn a_ride_on_a_motorway_is_neither_a_lie_to_a_driver_without_a_map_nor_dear_afte
     let (quotes, _) =
         world.hosts[rider].market.as_mut().unwrap().quote_order(now, &ride_request(NEAR, THERE).into());
     assert_eq!(quotes[0].dist_m, 4_000);
-    let ride = world.ask(rider, RideRequest { max_fare: None, ..ride_request(NEAR, &off(9_000.0, 0.0)) });
+    let ride = world.ask(rider, RideOrder { max_fare: None, ..ride_request(NEAR, &off(9_000.0, 0.0)) });
     world.run(3_000);
     assert!(is_taken(&world, (rider, ride)), "{:?}", world.view(rider, ride));
 }
@@ -174,13 +174,13 @@ fn a_car_that_cannot_be_there_in_time_is_not_asked() {
     world.execute(rider, Action::Move(place(NEAR))).unwrap();
     world.run(1_000);
     // The drive takes about four minutes.
-    let hurried = RideRequest { pickup_within: Some(Duration::from_secs(120)), ..ride_request(NEAR, THERE) };
+    let hurried = RideOrder { pickup_within: Some(Duration::from_secs(120)), ..ride_request(NEAR, THERE) };
     let ride = world.ask(rider, hurried);
     world.run(61_000);
     let view = world.view(rider, ride);
     assert_eq!((view.state, view.asked), (RideState::Expired, 0));
     assert_eq!(view.no_match.unwrap().explain.excluded_by_name().get("too_far"), Some(&1));
-    let content = RideRequest { pickup_within: Some(Duration::from_secs(300)), ..ride_request(NEAR, THERE) };
+    let content = RideOrder { pickup_within: Some(Duration::from_secs(300)), ..ride_request(NEAR, THERE) };
     let ride = world.ask(rider, content);
     assert!(world.run_until(2_000, |world| is_taken(world, (rider, ride))));
 }
@@ -215,7 +215,7 @@ fn the_smaller_side_is_served_over_a_lossy_network() {
             .map(|_| {
                 let rider = world.join(Some(Role::Rider), Config::default());
                 let request =
-                    RideRequest { patience: Duration::from_secs(600), ..ride_request(&place(), THERE) };
+                    RideOrder { patience: Duration::from_secs(600), ..ride_request(&place(), THERE) };
                 let ride = world.ask(rider, request);
                 (rider, ride)
             })
@@ -332,10 +332,8 @@ fn a_car_that_ignores_other_cars_still_takes_riders() {
     assert!(world.run_until(5_000, |world| is_taken(world, rider)), "{}", world.transcript());
     // A rider whom no car reaches in time does not ask: it is invited.
     let impatient = world.rider();
-    let request = RideRequest {
-        pickup_within: Some(Duration::from_secs(1)),
-        ..ride_request(&off(3_000.0, 0.0), THERE)
-    };
+    let request =
+        RideOrder { pickup_within: Some(Duration::from_secs(1)), ..ride_request(&off(3_000.0, 0.0), THERE) };
     world.ask(impatient, request);
     let invites = |world: &World| cars.iter().map(|car| world.times_sent(*car, Kind::Invite)).sum::<usize>();
     let before = invites(&world);
@@ -352,7 +350,7 @@ fn a_car_that_stands_for_long_goes_on_inviting() {
             let rider = world.rider();
             let impatient = ride_request(&off(3_000.0, f64::from(i) * 20.0 - 500.0), THERE);
             let (patience, pickup_within) = (Duration::from_secs(140), Some(Duration::from_secs(1)));
-            world.ask(rider, RideRequest { patience, pickup_within, ..impatient });
+            world.ask(rider, RideOrder { patience, pickup_within, ..impatient });
         }
         world.run(150_000);
     }
@@ -386,7 +384,7 @@ fn a_rider_that_has_waited_for_minutes_comes_before_a_somewhat_nearer_one() {
         let rider = world.rider();
         (
             rider,
-            world.ask(rider, RideRequest { patience: Duration::from_secs(900), ..ride_request(from, THERE) }),
+            world.ask(rider, RideOrder { patience: Duration::from_secs(900), ..ride_request(from, THERE) }),
         )
     };
     let early = join(&mut world, &off(1_500.0, 0.0));
@@ -446,7 +444,7 @@ fn among_waiting_riders_a_node_passes_on_no_car_of_a_topic_that_it_has_left() {
         (0..9).for_each(|_| _ = world.driver(&off(1_500.0, 0.0)));
         for _ in 0..riders {
             let (rider, pickup_within) = (world.rider(), Some(Duration::from_secs(1)));
-            world.ask(rider, RideRequest { pickup_within, ..ride_request(NEAR, THERE) });
+            world.ask(rider, RideOrder { pickup_within, ..ride_request(NEAR, THERE) });
         }
         world.run(15_000);
         world.execute(listener, Action::Move(place(NEAR))).unwrap();
@@ -465,10 +463,7 @@ fn invitations_of_many_cars_at_one_address_meet_no_limit() {
     }
     let rider = world.rider();
     world.run(30_000);
-    world.ask(
-        rider,
-        RideRequest { pickup_within: Some(Duration::from_secs(60)), ..ride_request(HERE, THERE) },
-    );
+    world.ask(rider, RideOrder { pickup_within: Some(Duration::from_secs(60)), ..ride_request(HERE, THERE) });
     world.run(59_000);
     let transcript = world.transcript();
     assert!(

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use hailmesh_market::matching::{Spot, StraightLine, TravelTime};
-use hailmesh_market::{Action, DriverProfile, RideRequest, Role};
+use hailmesh_market::{Action, DriverProfile, RideOrder, Role};
 use hailmesh_types::{Amount, Duration, Text};
 use hailmesh_wire::RideState;
 
@@ -28,8 +28,8 @@ fn a_rider_takes_a_nearer_car_while_leaving_the_first_one_is_free() {
     assert!(now.eta < before.eta && now.fare <= before.fare, "{now:?}");
     let left = world.last_ride(first).unwrap();
     assert_eq!((left.state, left.cancelled_by), (RideState::Cancelled, Some(Role::Rider)));
-    let why = left.history.last().unwrap().reason.as_deref();
-    assert!(why.is_some_and(|why| why.starts_with("a nearer car took the rider")), "{why:?}");
+    let why = left.last_reason().map(ToString::to_string);
+    assert!(why.as_ref().is_some_and(|why| why.starts_with("a nearer car took the rider")), "{why:?}");
     finish(&mut world, nearer, rider, ride);
     receipt(&world, rider, ride).verify(&[]).unwrap();
     assert!(world.checker.violations.is_empty(), "{:?}", world.checker.violations);
@@ -58,7 +58,7 @@ fn changes(later_ms: u64, nearer: fn(&mut DriverProfile), wants: bool) -> bool {
     let coming = world.driver_with(HERE, |_| {}, |car| car.tariff.cancel_free = Duration::from_secs(30));
     let rider = world.rider();
     world.run(500);
-    world.ask(rider, RideRequest { change_car: wants, ..ride_request(NEAR, THERE) });
+    world.ask(rider, RideOrder { change_car: wants, ..ride_request(NEAR, THERE) });
     assert!(world.run_until(5_000, |world| is_under_way(world, coming)), "{}", world.transcript());
     world.run(later_ms);
     let nearer = world.driver_with(NEAR, |_| {}, nearer);
@@ -138,7 +138,7 @@ fn a_nearer_car_that_vanishes_costs_seconds_and_the_first_one_comes_back() {
 /// A rider without a fare limit leaves its car for a nearer and cheaper one, which this returns.
 fn change_to_false_car(world: &mut World, honest: Name, rider: Name) -> Name {
     world.run(2_000);
-    world.ask(rider, RideRequest { max_fare: None, ..ride_request(&north(0.0), THERE) });
+    world.ask(rider, RideOrder { max_fare: None, ..ride_request(&north(0.0), THERE) });
     assert!(world.run_until(20_000, |world| is_under_way(world, honest)));
     let nearer = world.driver_with(&north(100.0), |_| {}, |car| car.tariff.base -= 50);
     world.run(10_000);

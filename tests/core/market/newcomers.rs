@@ -1,6 +1,6 @@
 //! Nodes that have just come, and what they ask (P15.4, P15.5).
 
-use hailmesh_market::{Action, Config, Input, MessageRef, NetworkPath, Origin, OutboundId, RideRequest};
+use hailmesh_market::{Action, Config, Input, MessageRef, NetworkPath, Origin, OutboundId, RideOrder};
 use hailmesh_types::{Cell, Duration, NetworkName, PeerKey, Resolution, Role};
 use hailmesh_wire::{Address, DriverOffer, Frame, FrameContent, Near, RideState, Signed, Topic};
 
@@ -175,7 +175,7 @@ fn takes_the_near_car(has_relay: bool, connect_ms: u64, answer_ms: u64) -> bool 
     let topic = Topic::drivers(&NetworkName::default(), cell);
     world.input(rider, Input::Gossip { message, topic, heard: offer.to_vec().into() });
     assert_eq!(known(&world, rider), 1);
-    world.ask(rider, RideRequest { change_car: false, ..ride_request(&north(0.0), THERE) });
+    world.ask(rider, RideOrder { change_car: false, ..ride_request(&north(0.0), THERE) });
 
     world.run(connect_ms);
     world.network.cut.retain(|(_, to)| *to != rider);

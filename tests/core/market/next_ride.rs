@@ -8,7 +8,7 @@ use hailmesh_market::codes::Refusal;
 use hailmesh_market::matching::free_at;
 use hailmesh_market::route::{NewRoute, RouteCommand};
 use hailmesh_market::{
-    Action, Completion, Config, DriverProfile, Preferences, Quote, RideId, RideRequest, RideView,
+    Action, Completion, Config, DriverProfile, Preferences, Quote, RideId, RideOrder, RideView,
 };
 use hailmesh_types::{Amount, Cell, Duration, Money, Resolution};
 use hailmesh_wire::{Accept, AcceptMode, DriverOffer, Frame, FrameContent, Outcome, RideState, Signed};
@@ -277,10 +277,9 @@ fn a_busy_car_is_asked_once_a_delay_would_still_be_in_time() {
     let (mut taxi, _) = Taxi::with_passenger();
     let rider = taxi.world.rider();
     let limit = Duration::from_secs(660);
-    let ride = taxi.world.ask(
-        rider,
-        RideRequest { patience: limit, pickup_within: Some(limit), ..ride_request(BEYOND, HERE) },
-    );
+    let ride = taxi
+        .world
+        .ask(rider, RideOrder { patience: limit, pickup_within: Some(limit), ..ride_request(BEYOND, HERE) });
     taxi.world.run(30_000);
     assert_eq!(taxi.world.view(rider, ride).asked, 0);
     taxi.drive_to(THERE, 30);
@@ -304,9 +303,8 @@ fn a_rise_of_all_prices_does_not_defer_a_busy_car() {
     let max_fare =
         Some(Money { amount: Amount::from_minor(10_000).unwrap(), currency: profile().tariff.currency });
     let patience = Duration::from_secs(1_800);
-    let ride = taxi
-        .world
-        .ask(rider, RideRequest { patience, max_fare, ..ride_request(BEYOND, &off(15_000.0, 0.0)) });
+    let ride =
+        taxi.world.ask(rider, RideOrder { patience, max_fare, ..ride_request(BEYOND, &off(15_000.0, 0.0)) });
     taxi.world.run(3_000);
     assert_eq!(taxi.world.view(rider, ride).asked, 1, "the cheap car rings");
     taxi.world.execute(cheap, Action::GoOffline).unwrap();

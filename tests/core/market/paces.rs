@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use hailmesh_market::matching::{Spot, StraightLine, TravelTime};
-use hailmesh_market::{Action, Completion, RideRequest};
+use hailmesh_market::{Action, Completion, RideOrder};
 use hailmesh_types::{Cell, Class, Duration, GeoPoint, Resolution};
 use hailmesh_wire::{Accept, Request, RideState};
 
@@ -108,7 +108,7 @@ fn search_with_slow_car() -> (World, Name, Name) {
     let patience = Duration::from_secs(540);
     world.ask(
         rider,
-        RideRequest { pickup_within: Some(patience), patience, ..ride_request(&north(0.0), THERE) },
+        RideOrder { pickup_within: Some(patience), patience, ..ride_request(&north(0.0), THERE) },
     );
     world.run(10_000);
     assert_eq!(rings(&world, car), 0);
@@ -140,7 +140,7 @@ fn a_drive_at_over_twice_the_usual_speed_is_believed() {
         give(&mut world, name, Map { speed_kmh: 110, is_guess: false });
     }
     let request =
-        RideRequest { pickup_within: Some(Duration::from_secs(240)), ..ride_request(&north(0.0), THERE) };
+        RideOrder { pickup_within: Some(Duration::from_secs(240)), ..ride_request(&north(0.0), THERE) };
     world.ask(rider, request);
     agree(&mut world, car, rider);
     assert_eq!(world.last_state(car), Some(RideState::EnRoute));

@@ -1,6 +1,6 @@
 //! Timers that follow the measured round trip (P12.2), and what a newcomer waits for (P15.4).
 
-use hailmesh_market::{Action, Config, Input, NetworkPath, Output, RideRequest, Role};
+use hailmesh_market::{Action, Config, Input, NetworkPath, Output, RideOrder, Role};
 use hailmesh_types::{Cell, Duration, PeerKey, Resolution};
 use hailmesh_wire::{Frame, FrameContent, Kind, RejectReason, RideState, Topic};
 
@@ -55,7 +55,7 @@ fn on_a_slow_link_a_rider_connects_to_its_three_best_cars_ahead() {
     let now = world.time(riders[0]);
     let market = world.hosts[riders[0]].market.as_mut().unwrap();
     market.execute(now, ride_request(&north(0.0), THERE)).unwrap();
-    let outputs = std::iter::from_fn(|| market.poll_effect()).map(Output::from);
+    let outputs = std::iter::from_fn(|| market.poll_output());
     let empty = Frame::new(FrameContent::None).encode();
     assert_eq!(
         outputs.filter(|output| matches!(output, Output::Send { frame, .. } if *frame == empty)).count(),
@@ -170,7 +170,7 @@ fn a_rider_among_far_cars_that_stand_asks_one_at_once() {
     }
     world.run(3_000);
     let patience = Duration::from_secs(10);
-    let ride = world.ask(rider, RideRequest { patience, open: false, ..ride_request(&north(0.0), THERE) });
+    let ride = world.ask(rider, RideOrder { patience, open: false, ..ride_request(&north(0.0), THERE) });
     world.run(2_000);
     assert_eq!(world.ride(rider, ride).unwrap().state, RideState::EnRoute);
 }
@@ -219,7 +219,7 @@ fn a_crowd_of_cars_invites_a_rider_over_fewer_circuits_than_a_relay_allows() {
     let rider = world.rider();
     // No car is near enough for this rider, so it asks none and publishes its offer.
     let pickup_within = Some(Duration::from_secs(1));
-    world.ask(rider, RideRequest { pickup_within, ..ride_request(&north(-1_500.0), THERE) });
+    world.ask(rider, RideOrder { pickup_within, ..ride_request(&north(-1_500.0), THERE) });
     let invites = |world: &World| cars.iter().map(|car| world.times_sent(*car, Kind::Invite)).sum::<usize>();
     // The circuit of an INVITE stays open for ten seconds.
     for _ in 0..6 {

@@ -1,6 +1,6 @@
 //! What a car costs and how far it is away decide whether it is asked at all.
 
-use hailmesh_market::{Action, Config, Event, RideRequest, RideView, Role};
+use hailmesh_market::{Action, Config, RideOrder, RideView, Role, Update};
 use hailmesh_types::{Currency, Duration, Money, Tariff};
 use hailmesh_wire::RideState;
 
@@ -20,7 +20,7 @@ fn absurd() -> Tariff {
 }
 
 /// What becomes of a ride that is asked for when every car is heard.
-pub(crate) fn ride(world: &mut World, request: RideRequest, ms: u64) -> RideView {
+pub(crate) fn ride(world: &mut World, request: RideOrder, ms: u64) -> RideView {
     let cars = world.hosts.iter().filter(|host| host.role == Some(Role::Driver)).count();
     let rider = world.rider();
     world.execute(rider, Action::Move(request.from)).unwrap();
@@ -66,7 +66,7 @@ fn an_absurd_fare_needs_the_users_limit() {
         let mut world = World::of(331);
         priced(&mut world, DOOR, absurd());
         priced(&mut world, HERE, Tariff { currency: "XAU".parse().unwrap(), ..Tariff::default() });
-        let wanted = RideRequest { patience: Duration::from_secs(20), max_fare, ..ride_request(NEAR, THERE) };
+        let wanted = RideOrder { patience: Duration::from_secs(20), max_fare, ..ride_request(NEAR, THERE) };
         ride(&mut world, wanted, 30_000)
     };
     let view = asked(None);
@@ -94,7 +94,7 @@ fn a_fare_far_above_the_others_needs_the_users_limit() {
     // The two ordinary drivers let the phone ring.
     let view = ride(
         &mut world,
-        RideRequest { patience: Duration::from_secs(25), ..ride_request(NEAR, THERE) },
+        RideOrder { patience: Duration::from_secs(25), ..ride_request(NEAR, THERE) },
         40_000,
     );
     assert_eq!(view.state, RideState::Expired, "{:?}", view.fare);
@@ -113,7 +113,7 @@ fn a_rider_whose_limit_allows_ten_times_the_usual_fare_is_told() {
             world.driver_with(at, |_| {}, |profile| profile.accept_mode = hailmesh_wire::AcceptMode::Ask)
         });
         world.run(500);
-        ride(&mut world, RideRequest { max_fare: Some(usd(50_000)), ..ride_request(NEAR, THERE) }, 1_000);
+        ride(&mut world, RideOrder { max_fare: Some(usd(50_000)), ..ride_request(NEAR, THERE) }, 1_000);
         for other in others {
             world.execute(other, Action::GoOffline).unwrap();
         }
@@ -133,7 +133,7 @@ fn the_quoted_fare_is_the_agreed_fare() {
     world.run(1_000);
     let now = world.time(rider);
     let wanted = ride_request(NEAR, "40.7484,-73.9857");
-    let (quotes, _) = world.hosts[rider].market.as_mut().unwrap().quote_order(now, &wanted.clone().into());
+    let (quotes, _) = world.hosts[rider].market.as_mut().unwrap().quote_order(now, &wanted);
     assert_eq!(quotes.len(), 3);
     let ride = world.ask(rider, wanted);
     assert!(world.run_until(5_000, |world| world.state(rider, ride) == Some(RideState::Firm)));
@@ -152,8 +152,7 @@ fn a_car_in_another_town_is_neither_asked_nor_does_it_come() {
     let rider = world.rider();
     world.execute(rider, Action::Move(place(HERE))).unwrap();
     world.run(1_000);
-    let wanted =
-        RideRequest { patience: Duration::from_secs(20), ..ride_request(boston, "42.3501,-71.0789") };
+    let wanted = RideOrder { patience: Duration::from_secs(20), ..ride_request(boston, "42.3501,-71.0789") };
     let ride = world.ask(rider, wanted.clone());
     world.run(30_000);
     let view = world.view(rider, ride);
@@ -172,8 +171,7 @@ fn a_car_in_another_town_is_neither_asked_nor_does_it_come() {
     let rider = world.join(Some(Role::Rider), careless);
     world.execute(rider, Action::Move(place(NEAR))).unwrap();
     world.run(1_000);
-    let ride =
-        world.ask(rider, RideRequest { patience: Duration::from_secs(20), ..ride_request(NEAR, THERE) });
+    let ride = world.ask(rider, RideOrder { patience: Duration::from_secs(20), ..ride_request(NEAR, THERE) });
     world.run(30_000);
     let view = world.view(rider, ride);
     assert_eq!(view.no_match.unwrap().answers.get("too_far"), Some(&1), "{}", world.transcript());
@@ -221,7 +219,7 @@ fn a_rate_from_before_the_half_hour_does_not_bar_the_night_price() {
         let unattended = hailmesh_market::DriverProfile { tariff: day, accept_mode: by_hand, ..profile() };
         world.execute(driver, Action::GoOnline(unattended)).unwrap();
         world.run(age_ms);
-        let request = RideRequest { patience: Duration::from_secs(120), ..ride_request(NEAR, THERE) };
+        let request = RideOrder { patience: Duration::from_secs(120), ..ride_request(NEAR, THERE) };
         let mut ride = world.ask(rider, request.clone());
         world.run(1_000);
         world.execute(driver, Action::GoOffline).unwrap();
@@ -309,7 +307,7 @@ fn instead_of_a_car_that_cancels_comes_one_within_the_limit_whose_fees_are_no_wo
         let rider = world.rider();
         world.execute(rider, Action::Move(place(NEAR))).unwrap();
         world.run(20_000);
-        let ride = world.ask(rider, RideRequest { max_fare, ..ride_request(NEAR, THERE) });
+        let ride = world.ask(rider, RideOrder { max_fare, ..ride_request(NEAR, THERE) });
         let is_firm = |world: &World| world.state(rider, ride) == Some(RideState::Firm);
         assert!(world.run_until(20_000, is_firm), "{}", world.transcript());
         let at_driver = world.last_ride(first).unwrap().ride;
@@ -317,7 +315,7 @@ fn instead_of_a_car_that_cancels_comes_one_within_the_limit_whose_fees_are_no_wo
         world.run_until(5_000, |world| world.state(rider, ride) == Some(RideState::Requested));
         assert_eq!(world.run_until(70_000, is_firm), comes, "{before:?} {tariff:?} {limit:?}");
         let view = world.view(rider, ride);
-        let reason = view.history.last().unwrap().reason.clone().unwrap();
+        let reason = view.last_reason().unwrap().to_string();
         assert!(reason.contains(if comes { "another car comes, for " } else { "no other car" }), "{reason}");
     }
 }
@@ -362,7 +360,7 @@ fn a_driver_whose_prices_are_out_of_line_is_told() {
         let driver = priced(&mut world, HERE, Tariff { base, per_km, per_min: 0, minimum: 0, ..fees });
         world.run(60_000);
         let notices = world.hosts[driver].events.iter().filter_map(|event| match event {
-            Event::Notice(text) => Some(text.clone()),
+            Update::Notice(notice) => Some(notice.to_string()),
             _ => None,
         });
         notices.collect::<Vec<String>>().join("; ")

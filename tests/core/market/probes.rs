@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use hailmesh_market::matching::{Spot, StraightLine, TravelTime};
-use hailmesh_market::{Action, RideRequest};
+use hailmesh_market::{Action, RideOrder};
 use hailmesh_types::{Cell, Duration, GeoPoint, Resolution};
 use hailmesh_wire::{
     AcceptMode, AnyStatement, DriverOffer, EnRoute, Extensions, Kind, RejectReason, RideState, Signed,
@@ -85,7 +85,7 @@ fn stranger(world: &mut World) -> Name {
 /// Asks for a car that must be there at once, so that a phone rings only at the very place.
 fn ask_from(world: &mut World, rider: Name, at: &str) {
     let pickup_within = Some(Duration::from_secs(30));
-    let ride = world.ask(rider, RideRequest { pickup_within, ..ride_request(at, THERE) });
+    let ride = world.ask(rider, RideOrder { pickup_within, ..ride_request(at, THERE) });
     world.run(2_000);
     world.execute(rider, Action::Cancel(ride)).unwrap();
 }
@@ -139,8 +139,8 @@ fn quote_request_agreement_and_map_show_one_time_on_the_first_pickup_of_a_shift(
         let rider = listening(&mut world, &pickup);
         let (request, now, real) = (ride_request(&pickup, THERE), world.time(rider), drive(&home, &pickup));
         let market = world.hosts[rider].market.as_mut().unwrap();
-        let quote = market.quote_order(now, &request.clone().into()).0.remove(0);
-        let [least, most] = market.drive_ranges(&[quote.driver], &request)[0].unwrap();
+        let quote = market.quote_order(now, &request).0.remove(0);
+        let [least, most] = quote.drive_range.unwrap();
         assert!(
             !is_within_s(quote.drive, real, 60)
                 && least <= real
@@ -175,7 +175,7 @@ fn a_rider_who_cannot_see_the_car_counts_down_its_real_drive() {
             let eta = world.view(rider, ride).eta.unwrap();
             assert!(is_within_s(eta, drive(&north(car_m), &pickup), 45), "{eta:?} at {car_m} m");
             let now = world.time(rider);
-            let area = world.hosts[rider].market.as_ref().unwrap().details(ride, now).unwrap().car_area;
+            let area = world.hosts[rider].market.as_ref().unwrap().ride(ride, now).unwrap().details.car_area;
             assert!(area.unwrap().until > now, "the app would warn of a missing position");
         }
     }
@@ -337,8 +337,8 @@ fn a_hidden_car_keeps_its_range_in_a_quote_and_learns_nothing_of_the_pickup() {
         world.run(2_000);
         let now = world.time(rider);
         let market = world.hosts[rider].market.as_mut().unwrap();
-        let quote = market.quote_order(now, &request.clone().into()).0.remove(0);
-        assert!(market.drive_ranges(&[quote.driver], &request)[0].is_some());
+        let quote = market.quote_order(now, &request).0.remove(0);
+        assert!(quote.drive_range.is_some());
         assert_eq!((world.times_sent(rider, Kind::Request), told(&world, driver).len()), (0, 0));
     }
 }
@@ -411,7 +411,7 @@ fn a_driver_whose_yes_shows_that_the_car_is_too_far_is_not_rung_again() {
     let limit = Duration::from_secs(400);
     world.ask(
         rider,
-        RideRequest { pickup_within: Some(limit), patience: limit, ..ride_request(&north(400.0), THERE) },
+        RideOrder { pickup_within: Some(limit), patience: limit, ..ride_request(&north(400.0), THERE) },
     );
     assert!(world.run_until(5_000, |world| shown(world, driver).is_some()));
     world.execute(driver, Action::Accept(shown(&world, driver).unwrap())).unwrap();
@@ -458,7 +458,7 @@ fn a_car_that_has_moved_may_name_its_drive_again_without_being_passed_over() {
     let driver = starting(&mut world, &north(-400.0));
     let rider = stranger(&mut world);
     let pickup_within = Some(Duration::from_secs(150));
-    world.ask(rider, RideRequest { pickup_within, open: false, ..ride_request(&north(900.0), THERE) });
+    world.ask(rider, RideOrder { pickup_within, open: false, ..ride_request(&north(900.0), THERE) });
     world.run(1_000);
     world.execute(driver, Action::Move(place(&north(2_500.0)))).unwrap();
     assert!(world.run_until(40_000, |world| told(world, driver).len() == 2), "{}", world.transcript());
@@ -484,7 +484,7 @@ fn a_late_car_does_not_exclude_the_other_cars_of_its_coarse_cell() {
     let late = starting(&mut world, &north(-400.0));
     let rider = listening(&mut world, &north(400.0));
     let pickup_within = Some(Duration::from_secs(300));
-    let request = RideRequest { pickup_within, change_car: false, ..ride_request(&north(400.0), THERE) };
+    let request = RideOrder { pickup_within, change_car: false, ..ride_request(&north(400.0), THERE) };
     let ride = world.ask(rider, request.clone());
     agree(&mut world, late, rider);
     let beside = starting(&mut world, &north(400.0));

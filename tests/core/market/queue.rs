@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use hailmesh_market::limits::Limits;
 use hailmesh_market::matching::StraightLine;
-use hailmesh_market::{Action, RideRequest};
+use hailmesh_market::{Action, RideOrder};
 use hailmesh_types::{Duration, Seats};
 use hailmesh_wire::{Request, RideState};
 
@@ -22,7 +22,7 @@ fn rider(world: &mut World, north_m: f64, party: u8) -> Name {
 
 fn ask(world: &mut World, rider: Name, north_m: f64, party: u8) {
     let (patience, party) = (Duration::from_secs(900), Seats::new(party).unwrap());
-    world.ask(rider, RideRequest { patience, party, ..ride_request(&off(north_m, 0.0), THERE) });
+    world.ask(rider, RideOrder { patience, party, ..ride_request(&off(north_m, 0.0), THERE) });
 }
 
 /// The party on the driver's screen.
@@ -120,7 +120,7 @@ fn a_far_rider_cannot_claim_to_be_next_door() {
     let liar = world.rider();
     world.hosts[liar].market.as_mut().unwrap().set_travel_time(Arc::new(StraightLine { speed_kmh: 200 }));
     let request = ride_request(&off(3_500.0, 0.0), &off(3_600.0, 0.0));
-    world.ask(liar, RideRequest { patience: Duration::from_secs(900), ..request });
+    world.ask(liar, RideOrder { patience: Duration::from_secs(900), ..request });
     rider(&mut world, 600.0, 2);
     rider(&mut world, 0.0, 4);
     world.run(20_000);

@@ -1,6 +1,6 @@
 //! Advice to reposition, and what fake demand can do with it (P20.5).
 
-use hailmesh_market::{Action, Repositioning, RideRequest};
+use hailmesh_market::{Action, Repositioning, RideOrder};
 use hailmesh_types::{Cell, Duration, Resolution};
 
 use crate::matching::off;
@@ -12,7 +12,7 @@ fn crowd(world: &mut World, count: usize, north_m: f64) {
     let (patience, pickup_within) = (Duration::from_secs(100), Some(Duration::from_secs(1)));
     for _ in 0..count {
         let rider = world.rider();
-        world.ask(rider, RideRequest { patience, pickup_within, ..ride_request(&off(north_m, 0.0), THERE) });
+        world.ask(rider, RideOrder { patience, pickup_within, ..ride_request(&off(north_m, 0.0), THERE) });
     }
 }
 

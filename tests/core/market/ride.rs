@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use ed25519_dalek::SigningKey;
 use hailmesh_market::codes::Refusal;
-use hailmesh_market::{Action, Completion, Config, Event, Input, Origin, Record, RideId, RideRequest};
+use hailmesh_market::{Action, Completion, Config, Input, Origin, Record, RideId, RideOrder, Update};
 use hailmesh_types::{AgreementId, Amount, Cell, Duration, PeerKey, StatementId, Text};
 use hailmesh_wire::{
     Arrived, Attachment, Boarded, Body, Complete, Cosign, Dispute, EnRoute, Frame, FrameContent, Rating,
@@ -30,11 +30,11 @@ impl Pair {
         Self::of(seed, configure, |_| {})
     }
 
-    pub(crate) fn with_request(seed: u64, change: impl Fn(&mut RideRequest)) -> Self {
+    pub(crate) fn with_request(seed: u64, change: impl Fn(&mut RideOrder)) -> Self {
         Self::of(seed, |_| {}, change)
     }
 
-    pub(crate) fn of(seed: u64, configure: impl Fn(&mut Config), change: impl Fn(&mut RideRequest)) -> Self {
+    pub(crate) fn of(seed: u64, configure: impl Fn(&mut Config), change: impl Fn(&mut RideOrder)) -> Self {
         let mut world = World::of(seed);
         let driver = world.driver_with(HERE, &configure, |_| {});
         let mut config = Config::default();
@@ -122,12 +122,12 @@ impl Pair {
         changed(&key, like, change)
     }
 
-    pub(crate) fn told(&self, event: impl Fn(&Event) -> bool) -> usize {
+    pub(crate) fn told(&self, event: impl Fn(&Update) -> bool) -> usize {
         self.world.hosts[self.rider].events.iter().filter(|told| event(told)).count()
     }
 
     pub(crate) fn disputed(&self) -> usize {
-        self.told(|event| matches!(event, Event::FareDisputed { .. }))
+        self.told(|event| matches!(event, Update::FareDisputed { .. }))
     }
 
     /// How often the rider has recorded this state of its ride.

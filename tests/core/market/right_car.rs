@@ -1,9 +1,7 @@
 //! Nobody signs for a car that they were not in (P8.23).
 
 use hailmesh_market::codes::{Objection, Refusal};
-use hailmesh_market::{
-    Action, Boarding, Completion, Config, NoteCommand, RideDetails, RideId, RideOrder, RideRequest,
-};
+use hailmesh_market::{Action, Boarding, Completion, Config, NoteCommand, RideDetails, RideId, RideOrder};
 use hailmesh_types::{Duration, Text};
 use hailmesh_wire::{PaymentMethod, RideState};
 
@@ -37,7 +35,7 @@ impl Street {
         world.execute(rider, Action::Move(place(HERE))).unwrap();
         world.run(30_000);
         let patience = Duration::from_secs(600);
-        let mut order = RideOrder::from(RideRequest { patience, ..ride_request(HERE, THERE) });
+        let mut order = RideOrder { patience, ..ride_request(HERE, THERE) };
         order.asks_about_silent_car = asks_about_silent_car;
         world.execute(rider, order).unwrap();
         world.run(20_000);
@@ -66,7 +64,7 @@ impl Street {
 
     fn details(&self) -> RideDetails {
         let market = self.world.hosts[self.rider].market.as_ref().unwrap();
-        market.details(self.ride, self.world.time(self.rider)).unwrap()
+        market.ride(self.ride, self.world.time(self.rider)).unwrap().details
     }
 
     fn drive(&mut self, car: Name, action: impl Fn(RideId) -> Action) {

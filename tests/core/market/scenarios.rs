@@ -1,7 +1,7 @@
 //! What people do with the marketplace, from the first offer to the receipt.
 
 use hailmesh_market::codes::Refusal;
-use hailmesh_market::{Action, Completion, Config, Event, Role};
+use hailmesh_market::{Action, Completion, Config, Role, Update};
 use hailmesh_types::{Amount, Duration, Text};
 use hailmesh_wire::{AcceptMode, Receipt, RideState};
 
@@ -227,7 +227,7 @@ fn a_driver_who_decides_accepts_or_declines() {
         world.run(500);
         let ride = world.request(rider, NEAR, THERE);
         assert!(world.run_until(2_000, |world| {
-            world.hosts[driver].events.iter().any(|event| matches!(event, Event::Asked { .. }))
+            world.hosts[driver].events.iter().any(|event| matches!(event, Update::Asked { .. }))
         }));
         world.run(5_000);
         assert_eq!(world.state(rider, ride), Some(RideState::Requested));
@@ -252,7 +252,7 @@ fn a_driver_who_decides_accepts_or_declines() {
             assert!(matches!(state, Some(RideState::Declined | RideState::Expired)), "{state:?}");
             assert!(world.view(rider, ride).no_match.unwrap().answers.contains_key("policy"));
             // The phone rang once, although the two nodes exchanged more statements.
-            let rings = |event: &&Event| matches!(event, Event::Asked { .. });
+            let rings = |event: &&Update| matches!(event, Update::Asked { .. });
             assert_eq!(world.hosts[driver].events.iter().filter(rings).count(), 1);
         }
     }
@@ -336,7 +336,7 @@ fn three_wrong_codes_close_the_code() {
     world.run(500);
     assert_eq!(world.state(driver, at_driver), Some(RideState::Arrived), "even the right one is too late");
     let refused =
-        world.hosts[driver].events.iter().filter(|event| matches!(event, Event::BoardingRefused { .. }));
+        world.hosts[driver].events.iter().filter(|event| matches!(event, Update::BoardingRefused { .. }));
     assert_eq!(refused.count(), 4);
     // The 26 characters remain.
     let secret = world.view(rider, ride).boarding_secret.unwrap().0;
@@ -357,7 +357,7 @@ fn an_extra_needs_the_riders_consent() {
     world.execute(driver, Action::Complete(at_driver, toll)).unwrap();
     world.run(3_000);
     assert_eq!(world.state(rider, ride), Some(RideState::InProgress));
-    assert!(world.hosts[rider].events.iter().any(|event| matches!(event, Event::FareDisputed { .. })));
+    assert!(world.hosts[rider].events.iter().any(|event| matches!(event, Update::FareDisputed { .. })));
     let asked = world.view(rider, ride).total.unwrap();
     assert!(world.execute(rider, Action::AcceptFare(ride, Amount::ZERO)).is_err(), "another bill");
     world.execute(rider, Action::AcceptFare(ride, asked)).unwrap();
@@ -499,7 +499,7 @@ fn a_starting_driver_soon_offers_again() {
     let mut world = World::of(28);
     let driver = world.driver(HERE);
     world.run(13_000);
-    let is_offer = |event: &&Event| matches!(event, Event::OfferPublished { .. });
+    let is_offer = |event: &&Update| matches!(event, Update::OfferPublished { .. });
     assert_eq!(world.hosts[driver].events.iter().filter(is_offer).count(), 2);
 }
 
@@ -516,7 +516,7 @@ fn a_rider_gossips_no_offer_for_ten_seconds() {
         }
         world.request(rider, NEAR, THERE);
         world.run(ms);
-        let is_offer = |event: &Event| matches!(event, Event::OfferPublished { role: Role::Rider, .. });
+        let is_offer = |event: &Update| matches!(event, Update::OfferPublished { role: Role::Rider, .. });
         world.hosts[rider].events.iter().any(is_offer)
     };
     assert!(!published(true, 9_900));
@@ -534,7 +534,7 @@ fn shutting_down_withdraws_the_offer_and_refuses_business() {
     world.execute(driver, Action::Shutdown).unwrap();
     let error = world.execute(driver, Action::GoOnline(profile())).unwrap_err();
     assert_eq!(error, Refusal::ShuttingDown);
-    assert!(world.hosts[driver].events.iter().any(|event| matches!(event, Event::OfferWithdrawn { .. })));
+    assert!(world.hosts[driver].events.iter().any(|event| matches!(event, Update::OfferWithdrawn { .. })));
 }
 
 #[test]
@@ -566,7 +566,7 @@ fn the_shift_key_changes_when_its_life_ends() {
     let before = world.peer(driver);
     world.run(12 * 3_600_000);
     assert_ne!(world.peer(driver), before);
-    assert!(world.hosts[driver].events.iter().any(|event| matches!(event, Event::KeyReplaced { .. })));
+    assert!(world.hosts[driver].events.iter().any(|event| matches!(event, Update::KeyReplaced { .. })));
     let ride = world.request(rider, NEAR, THERE);
     assert!(world.run_until(60_000, |world| world.state(rider, ride) == Some(RideState::Firm)));
     world.run(1_000);
@@ -621,7 +621,7 @@ fn pass_over_a_silent_driver(other_at: &str, takes_ms: std::ops::Range<u64>) {
     world.network.cut.insert((silent, rider));
     let begun = world.now_ms;
     let ride =
-        world.ask(rider, hailmesh_market::RideRequest { change_car: false, ..ride_request(NEAR, THERE) });
+        world.ask(rider, hailmesh_market::RideOrder { change_car: false, ..ride_request(NEAR, THERE) });
     assert!(world.run_until(4_000, |world| world.state(rider, ride) == Some(RideState::Firm)));
     let took = world.now_ms - begun;
     assert!(takes_ms.contains(&took), "{took} ms");

@@ -1,6 +1,6 @@
 //! A phone loses its signal for a moment, and its connections show no sign of it (P8.17).
 
-use hailmesh_market::{Action, Config, Input, Origin, RideRequest};
+use hailmesh_market::{Action, Config, Input, Origin, RideOrder};
 use hailmesh_sim::cluster::Arrival;
 use hailmesh_types::{Cell, Duration, PeerKey, Resolution};
 use hailmesh_wire::{Frame, FrameContent, Kind, RideState, Topic};
@@ -24,7 +24,7 @@ fn street(metres: &[f64]) -> (World, Name, Name) {
 fn order(world: &mut World, rider: Name) {
     world.ask(
         rider,
-        RideRequest {
+        RideOrder {
             change_car: false,
             patience: Duration::from_secs(600),
             ..ride_request(&north(0.0), THERE)

@@ -1,6 +1,6 @@
 //! A phone's screen is locked at any moment of a ride (P8.17).
 
-use hailmesh_market::{Action, Completion, Event, RideId};
+use hailmesh_market::{Action, Completion, RideId, Update};
 use hailmesh_wire::{EndReason, Kind, RideState, Void};
 
 use crate::ride::changed;
@@ -63,9 +63,9 @@ impl Trip {
         self.world.view(self.rider, self.ride).boarding_code.unwrap().0
     }
 
-    fn refusals(&self) -> Vec<&'static str> {
-        let reason = |event: &Event| match event {
-            Event::BoardingRefused { reason, .. } => Some(*reason),
+    fn refusals(&self) -> Vec<String> {
+        let reason = |event: &Update| match event {
+            Update::BoardingRefused { refusal, .. } => Some(refusal.to_string()),
             _ => None,
         };
         self.world.hosts[self.driver].events.iter().filter_map(reason).collect()

@@ -21,7 +21,7 @@ pub(crate) fn named(at: &str) -> Waypoint {
 }
 
 pub(crate) fn order(via: &[&str], to: &str) -> RideOrder {
-    let mut order = RideOrder::from(ride_request(NEAR, to));
+    let mut order = ride_request(NEAR, to);
     order.via = via.iter().copied().map(named).collect();
     order
 }
@@ -176,7 +176,7 @@ fn a_driver_of_an_earlier_release_gets_stops_and_a_change_as_texts() {
 #[test]
 fn the_driver_can_call_and_carry_a_passenger_whose_booker_sleeps() {
     let mut order = order(&[], THERE);
-    (order.request.phone, order.is_for_passenger) = (Text::new("+12125550100").unwrap(), true);
+    (order.phone, order.is_for_passenger) = (Text::new("+12125550100").unwrap(), true);
     let mut pair = Pair::ordered(order, AcceptMode::Ask);
     pair.ride(|_| Action::SharePosition(true)).unwrap();
     pair.ride(|_| Action::Move(place(AIRPORT))).unwrap();

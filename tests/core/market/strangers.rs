@@ -168,7 +168,7 @@ fn firm_after(world: &mut World, rider: Name) -> u64 {
 }
 
 fn is_held(world: &World, driver: Name) -> bool {
-    world.hosts[driver].market.as_ref().unwrap().snapshot(world.time(driver)).side_state() == SideState::Held
+    world.hosts[driver].market.as_ref().unwrap().snapshot(world.time(driver)).state == SideState::Held
 }
 
 /// Another rider asks every second. Returns the share of the time that the drivers are held, per cent.
@@ -249,7 +249,7 @@ fn nor_do_riders_that_confirm_and_vanish() {
     }
     world.run(10_000);
     let is_bound = |world: &World| {
-        let state = world.hosts[driver].market.as_ref().unwrap().snapshot(world.time(driver)).side_state();
+        let state = world.hosts[driver].market.as_ref().unwrap().snapshot(world.time(driver)).state;
         matches!(state, SideState::Held | SideState::Firm)
     };
     let (mut bound, looks) = (0, 1_200);

@@ -3,8 +3,7 @@
 use hailmesh_market::codes::{Objection, Refusal, WaitsFor};
 use hailmesh_market::route::{NewRoute, RouteCommand};
 use hailmesh_market::{
-    Action, Completion, Config, NoMatch, Preferences, RideDetails, RideOrder, RideRequest, Role,
-    TaximeterReading,
+    Action, Completion, Config, NoMatch, Preferences, RideDetails, RideOrder, Role, TaximeterReading,
 };
 use hailmesh_types::{Amount, Tariff};
 use hailmesh_wire::{Accept, AnyStatement, Complete, Extensions, RejectReason, RideState};
@@ -36,7 +35,7 @@ fn taxi(world: &mut World, at: &str, tariff: Tariff) -> Name {
 }
 
 fn consenting() -> RideOrder {
-    let mut order = RideOrder::from(ride_request(NEAR, THERE));
+    let mut order = ride_request(NEAR, THERE);
     order.allows_taximeter = true;
     order
 }
@@ -64,7 +63,7 @@ fn at_destination(change: impl FnOnce(&mut RideOrder)) -> Pair {
 impl Pair {
     fn riders_details(&self) -> RideDetails {
         let market = self.world.hosts[self.rider].market.as_ref().unwrap();
-        market.details(self.ride, self.world.time(self.rider)).unwrap()
+        market.ride(self.ride, self.world.time(self.rider)).unwrap().details
     }
 
     fn estimate(&self) -> u64 {
@@ -104,7 +103,7 @@ fn a_search_without_consent_passes_a_taximeter_over_and_says_so_if_no_other_car_
     world.run(10_000);
     let ride = world.request(rider, NEAR, THERE);
     world.run(4_000);
-    let details = world.hosts[rider].market.as_ref().unwrap().details(ride, world.time(rider)).unwrap();
+    let details = world.hosts[rider].market.as_ref().unwrap().ride(ride, world.time(rider)).unwrap().details;
     assert!(matches!(details.waits_for, Some(WaitsFor::TaximeterCar { .. })), "{:?}", details.waits_for);
     world.run(600_000);
     assert!(world.view(rider, ride).no_match.unwrap().answers.contains_key(NoMatch::TAXIMETER));
@@ -167,7 +166,7 @@ fn a_node_signs_by_itself_only_within_its_users_limit_and_near_the_estimate() {
     let estimate = at_destination(|_| {}).estimate();
     for (limit_percent, sum_percent, signs) in [(130, 130, true), (130, 135, false), (300, 160, false)] {
         let (limit, sum) = (estimate * limit_percent / 100, estimate * sum_percent / 100);
-        let mut pair = at_destination(|order| order.request.max_fare = Some(usd(limit)));
+        let mut pair = at_destination(|order| order.max_fare = Some(usd(limit)));
         pair.type_sum(sum).unwrap();
         let warns = matches!(pair.riders_details().objections[..], [Objection::TaximeterHigh { .. }]);
         assert_eq!(warns, sum_percent > 150);
@@ -210,7 +209,7 @@ fn a_fixed_fare_takes_no_sum() {
 
 #[test]
 fn a_toll_is_added_and_waiting_is_not() {
-    let mut pair = coming(profile().tariff, |order| order.request.max_fare = Some(usd(9_000)));
+    let mut pair = coming(profile().tariff, |order| order.max_fare = Some(usd(9_000)));
     pair.drive(Action::Arrive).unwrap();
     pair.world.run(600_000);
     pair.board();
@@ -237,7 +236,7 @@ fn the_total_can_be_paid_in_coins() {
 fn a_stop_and_a_new_destination_change_the_estimate_and_not_the_limit() {
     let mut pair = coming(profile().tariff, |order| {
         order.via = vec![named(PHARMACY)];
-        order.request.max_fare = Some(usd(2_000));
+        order.max_fare = Some(usd(2_000));
     });
     pair.board();
     pair.travel_to(PHARMACY);
@@ -253,7 +252,7 @@ fn a_stop_and_a_new_destination_change_the_estimate_and_not_the_limit() {
 
 #[test]
 fn a_ride_without_a_destination_has_an_estimate_only_with_its_bill() {
-    let mut pair = coming(profile().tariff, |order| order.request.to = None);
+    let mut pair = coming(profile().tariff, |order| order.to = None);
     pair.board();
     pair.travel_to(THERE);
     assert_eq!((pair.riders_details().estimate, pair.riders_details().metered_fare), (None, None));
@@ -293,8 +292,7 @@ fn a_nearer_taximeter_replaces_a_taximeter_and_no_fixed_fare() {
             if is_first_fixed { world.driver(THERE) } else { taxi(&mut world, THERE, profile().tariff) };
         let rider = world.rider();
         world.run(10_000);
-        let mut order = consenting();
-        order.request = RideRequest { change_car: true, ..ride_request(NEAR, HERE) };
+        let order = RideOrder { allows_taximeter: true, change_car: true, ..ride_request(NEAR, HERE) };
         world.execute(rider, order).unwrap();
         assert!(world.run_until(10_000, |world| world.last_state(first) == Some(RideState::EnRoute)));
         let nearer = world.join(Some(Role::Driver), Config::default());
@@ -345,8 +343,8 @@ fn an_estimate_sets_no_limit_for_fixed_prices() {
         let rider = world.rider();
         world.execute(rider, Action::Move(place(NEAR))).unwrap();
         world.run(20_000);
-        let mut order = consenting();
-        order.request = RideRequest { max_fare: None, ..ride_request(NEAR, &off(-9_000.0, 0.0)) };
+        let order =
+            RideOrder { allows_taximeter: true, max_fare: None, ..ride_request(NEAR, &off(-9_000.0, 0.0)) };
         let now = world.time(rider);
         assert_eq!(world.hosts[rider].market.as_mut().unwrap().quote_order(now, &order).0.len(), 1);
         if has_agreed {

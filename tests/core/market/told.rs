@@ -2,7 +2,7 @@
 
 use ed25519_dalek::SigningKey;
 use hailmesh_market::codes::Refusal;
-use hailmesh_market::{Action, Completion, Event, Input, Origin, RideView, Role};
+use hailmesh_market::{Action, Completion, Input, Origin, RideView, Role, Update};
 use hailmesh_types::{Amount, Duration, PeerKey, Text};
 use hailmesh_wire::{
     Accept, AnyStatement, Arrived, Attachment, Complete, Dispute, DropPlace, Frame, FrameContent, Kind,
@@ -33,10 +33,10 @@ impl Pair {
         [self.world.view(self.driver, self.at_driver), self.world.view(self.rider, self.ride)].map(part)
     }
 
-    fn notices(&self, name: Name) -> Vec<&str> {
+    fn notices(&self, name: Name) -> Vec<String> {
         let events = self.world.hosts[name].events.iter();
         events
-            .filter_map(|event| if let Event::Notice(text) = event { Some(&**text) } else { None })
+            .filter_map(|event| if let Update::Notice(text) = event { Some(text.to_string()) } else { None })
             .collect()
     }
 
@@ -65,7 +65,7 @@ fn a_long_silence_is_told_once_and_makes_cancelling_free() {
     let [_, name] = pair.both(|view| view.name.unwrap());
     let told = pair.notices(pair.rider);
     let begins = format!("{name}: the other side has been out of reach for 60 s");
-    assert!(matches!(told[..], [text] if text.starts_with(&begins)), "{told:?}");
+    assert!(matches!(&told[..], [text] if text.starts_with(&begins)), "{told:?}");
     assert_eq!(pair.both(|view| view.cancel_fee)[1], Some(Amount::ZERO));
 }
 
@@ -175,7 +175,10 @@ fn a_dispute_names_the_bill_and_is_told_once() {
     let of_rider = pair.world.statements::<Dispute>(pair.rider, Whose::Own).remove(0);
     assert_eq!(of_rider.body().about, pair.said::<Complete>().id());
     let (unpaid, no_bridge) = ((Role::Driver, "unpaid".to_owned()), (Role::Rider, "no bridge".to_owned()));
-    assert_eq!(pair.both(|view| view.disputes), [[unpaid.clone(), no_bridge.clone()], [no_bridge, unpaid]]);
+    let said = |view: hailmesh_market::RideView| {
+        Vec::from_iter(view.disputes.into_iter().map(|said| (said.by, said.text)))
+    };
+    assert_eq!(pair.both(said), [[unpaid.clone(), no_bridge.clone()], [no_bridge, unpaid]]);
     let [name, _] = pair.both(|view| view.name.unwrap());
     assert_eq!(pair.notices(pair.rider), [format!("{name}: the driver disputes this ride")]);
     assert_eq!(pair.notices(pair.driver), [format!("{name}: the rider disputes this ride")]);
@@ -190,7 +193,7 @@ fn a_driver_hears_how_many_tries_are_left() {
         pair.drive(|ride| Action::Board(ride, "000000".to_owned())).unwrap();
         pair.world.run(3_000);
         let mut events = pair.world.hosts[pair.driver].events.iter();
-        let last = events.rfind(|event| matches!(event, Event::BoardingRefused { .. }));
+        let last = events.rfind(|event| matches!(event, Update::BoardingRefused { .. }));
         assert!(format!("{last:?}").contains(told), "{last:?}");
     }
     assert!(pair.both(|view| view.boarding_code)[1].is_none(), "the code is of no use any more");

@@ -1,7 +1,7 @@
 //! What a search says that it waits for.
 
 use hailmesh_market::codes::WaitsFor;
-use hailmesh_market::{Action, RideId, RideRequest};
+use hailmesh_market::{Action, RideId, RideOrder};
 use hailmesh_types::{Duration, Seats};
 use hailmesh_wire::{AcceptMode, RideState};
 
@@ -9,9 +9,9 @@ use crate::matching::off;
 use crate::scenarios::{HERE, NEAR, THERE};
 use crate::world::*;
 
-fn search(world: &mut World, change: impl FnOnce(&mut RideRequest)) -> (Name, RideId) {
+fn search(world: &mut World, change: impl FnOnce(&mut RideOrder)) -> (Name, RideId) {
     let rider = world.rider();
-    let mut request = RideRequest { patience: Duration::from_secs(600), ..ride_request(HERE, THERE) };
+    let mut request = RideOrder { patience: Duration::from_secs(600), ..ride_request(HERE, THERE) };
     change(&mut request);
     let ride = world.ask(rider, request);
     world.run(4_000);
@@ -19,7 +19,7 @@ fn search(world: &mut World, change: impl FnOnce(&mut RideRequest)) -> (Name, Ri
 }
 
 fn reason(world: &World, (rider, ride): (Name, RideId)) -> Option<WaitsFor> {
-    world.hosts[rider].market.as_ref().unwrap().details(ride, world.time(rider)).unwrap().waits_for
+    world.hosts[rider].market.as_ref().unwrap().ride(ride, world.time(rider)).unwrap().details.waits_for
 }
 
 #[test]

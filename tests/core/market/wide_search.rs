@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use hailmesh_market::matching::{DRIVE_MAX, Spot, StraightLine, TravelTime};
-use hailmesh_market::{Action, Config, Input, MessageRef, NetworkPath, RideId, RideOrder, RideRequest, Role};
+use hailmesh_market::{Action, Config, Input, MessageRef, NetworkPath, RideId, RideOrder, Role};
 use hailmesh_types::{Cell, Duration, Resolution, Seats};
 use hailmesh_wire::{DriverOffer, Frame, FrameContent, Near, NetworkId, RideState, Topic, Verified};
 
@@ -89,8 +89,8 @@ impl Region {
     }
 }
 
-fn party_of_two() -> RideRequest {
-    RideRequest {
+fn party_of_two() -> RideOrder {
+    RideOrder {
         patience: Duration::from_secs(1_800),
         party: Seats::new(2).unwrap(),
         ..ride_request(&north(0.0), THERE)
@@ -125,7 +125,7 @@ fn parallel_orders_each_search_around_their_own_pickup() {
     let mut region = Region::new();
     let cars = [15_000.0, 115_000.0].map(|metres| region.car(metres));
     for metres in [0.0, 100_000.0] {
-        let mut order = RideOrder::from(ride_request(&north(metres), &north(metres + 2_000.0)));
+        let mut order = ride_request(&north(metres), &north(metres + 2_000.0));
         order.is_parallel = true;
         region.world.execute(region.rider, order).unwrap();
     }

@@ -1,7 +1,7 @@
 //! A node remembers the statements of others for as long as a later one may contradict them.
 
 use ed25519_dalek::SigningKey;
-use hailmesh_market::Event;
+use hailmesh_market::Update;
 use hailmesh_types::{Amount, Hash};
 use hailmesh_wire::{
     Body, Confirm, EndReason, EvidenceKind, Extensions, Outcome, Receipt, Release, Signed, Verified,
@@ -32,7 +32,7 @@ fn a_second_confirm_after_a_restart_is_evidence_all_the_same() {
     body.pickup_commit = Hash::from_bytes([9; 32]);
     let other = Verified::sign(&key, confirm.network(), body);
     say(&mut world, rider, driver, &other);
-    let accused = Event::Evidence { accused: *confirm.signer(), kind: EvidenceKind::E2.code() };
+    let accused = Update::Evidence { accused: *confirm.signer(), kind: EvidenceKind::E2.code() };
     assert!(world.hosts[driver].events.contains(&accused), "{:?}", world.hosts[driver].events);
 }
 
@@ -72,6 +72,6 @@ fn a_second_confirm_and_a_second_end_leave_the_receipt_as_it_was() {
     }
     let ended = facts(&world).unwrap().ended;
     assert!(ended.is_some(), "{ended:?}");
-    let accused = Event::Evidence { accused: *confirm.signer(), kind: EvidenceKind::E8.code() };
+    let accused = Update::Evidence { accused: *confirm.signer(), kind: EvidenceKind::E8.code() };
     assert!(world.hosts[driver].events.contains(&accused), "{:?}", world.hosts[driver].events);
 }

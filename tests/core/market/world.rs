@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use ed25519_dalek::SigningKey;
 use hailmesh_market::{
-    Action, Config, DriverProfile, Event, Input, Record, Response, RideId, RideRequest, RideView, Role,
+    Action, Config, DriverProfile, Input, Record, Response, RideId, RideOrder, RideView, Role, Update,
     WorkOrder,
 };
 use hailmesh_types::{PeerKey, PublicKey};
@@ -48,7 +48,7 @@ pub(crate) trait Shorthand {
     fn request(&mut self, rider: Name, from: &str, to: &str) -> RideId {
         self.ask(rider, ride_request(from, to))
     }
-    fn ask(&mut self, rider: Name, request: RideRequest) -> RideId;
+    fn ask(&mut self, rider: Name, request: RideOrder) -> RideId;
 
     fn view(&self, name: Name, ride: RideId) -> RideView;
     fn state(&self, name: Name, ride: RideId) -> Option<RideState>;
@@ -122,7 +122,7 @@ impl Shorthand for World {
         self.execute(driver, Action::GoOnline(profile)).unwrap();
     }
 
-    fn ask(&mut self, rider: Name, request: RideRequest) -> RideId {
+    fn ask(&mut self, rider: Name, request: RideOrder) -> RideId {
         match self.execute(rider, request).unwrap() {
             Response::Ride(ride) => ride,
             _ => panic!("a request gives a ride"),
@@ -145,7 +145,7 @@ impl Shorthand for World {
     }
 
     fn warned(&self, name: Name, text: &str) -> usize {
-        let says = |event: &&Event| matches!(event, Event::Notice(told) if told.contains(text));
+        let says = |event: &&Update| matches!(event, Update::Notice(told) if told.to_string().contains(text));
         self.hosts[name].events.iter().filter(says).count()
     }
 

@@ -1,7 +1,7 @@
 //! The hash of effects tells apart runs that the trace hash takes for equal.
 
 use hailmesh_market::codes::Notice;
-use hailmesh_market::{Effect, Output, Record, Update};
+use hailmesh_market::{Output, Record, Update};
 use hailmesh_sim::{City, effect_hash};
 use hailmesh_types::{StatementId, Tariff};
 
@@ -18,12 +18,9 @@ fn a_fare_that_differs_by_a_cent_changes_it() {
 
 #[test]
 fn a_record_a_notice_or_their_order_changes_it() {
-    let record = |byte| {
-        Effect::Output(Output::Persist(vec![Record::OutboxDone {
-            statement: StatementId::from_bytes([byte; 32]),
-        }]))
-    };
-    let notice = |count| Effect::Notify(Update::from(Notice::CarsSilent { count }));
+    let record =
+        |byte| Output::Persist(vec![Record::OutboxDone { statement: StatementId::from_bytes([byte; 32]) }]);
+    let notice = |count| Output::Notify(Update::from(Notice::CarsSilent { count }));
     let runs =
         [[record(1), notice(5)], [record(2), notice(5)], [record(1), notice(6)], [notice(5), record(1)]];
     let hashes =

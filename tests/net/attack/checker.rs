@@ -7,9 +7,9 @@ use std::time::Duration;
 
 use hailmesh_net::{Tap, Tapped, Verdict};
 use hailmesh_node::market::admission::Stop;
-use hailmesh_node::market::{Event, RideId, Role, Verdict as Judged};
+use hailmesh_node::market::{RideId, Role, Update, Verdict as Judged};
 use hailmesh_node::wire::{AnyStatement, Ed25519, Frame, FrameContent, Receipt, RideState, message_id};
-use hailmesh_node::{EventItem, NodeEvent, NodeHandle};
+use hailmesh_node::{NodeEvent, NodeHandle};
 use hailmesh_sim::adversary::{Action, Attacker, Behaviour, Exposure};
 use hailmesh_sim::checker::{AttackTally, Attacks, Bookings, Receipts};
 use hailmesh_types::{AgreementId, NetworkName, PeerKey, PublicKey, StatementId};
@@ -268,21 +268,19 @@ impl TownChecker {
     pub(crate) async fn follow(self, host: u32, node: NodeHandle) {
         let mut events = node.updates(Some(0));
         let mut bound: BTreeMap<RideId, AgreementId> = BTreeMap::new();
-        while let Some(item) = events.next().await.map(|next| next.item) {
-            match item {
-                EventItem::Lagged { missed } => {
+        while let Some(next) = events.next().await {
+            match next.event {
+                NodeEvent::Lagged { missed } => {
                     self.wrong(format!("{missed} events of host {host} are lost"))
                 }
-                EventItem::Numbered(numbered) => match numbered.event {
-                    NodeEvent::Market(Event::Evidence { accused, .. }) => self.accuses(host, accused),
-                    NodeEvent::Market(Event::Cloned { .. }) => {
-                        self.wrong(format!("host {host} believes that it was copied"));
-                    }
-                    NodeEvent::Market(Event::Ride { ride, role, state, .. }) => {
-                        self.ride(host, &node, (ride, role, state), &mut bound).await;
-                    }
-                    _ => {}
-                },
+                NodeEvent::Market(Update::Evidence { accused, .. }) => self.accuses(host, accused),
+                NodeEvent::Market(Update::Cloned { .. }) => {
+                    self.wrong(format!("host {host} believes that it was copied"));
+                }
+                NodeEvent::Market(Update::Ride { ride, role, state, .. }) => {
+                    self.ride(host, &node, (ride, role, state), &mut bound).await;
+                }
+                _ => {}
             }
             self.tell();
         }

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use hailmesh_node::market::{Action, Event, Response, RideId, RideRequest};
+use hailmesh_node::NodeEvent;
+use hailmesh_node::market::{Action, Response, RideId, RideOrder, Update};
 use hailmesh_node::wire::RideState;
-use hailmesh_node::{EventItem, NodeEvent};
 use hailmesh_types::{GeoPoint, Private, Text};
 
 use super::checker::TownChecker;
@@ -53,7 +53,7 @@ impl People<'_> {
         }
     }
 
-    async fn one_ride(&self, rider: &Person, trap: Option<u32>, request: RideRequest) {
+    async fn one_ride(&self, rider: &Person, trap: Option<u32>, request: RideOrder) {
         let ride = match rider.node.execute(request).await {
             Ok(Response::Ride(ride)) => ride,
             other => return self.checker.wrong(format!("a rider cannot ask: {other:?}")),
@@ -126,9 +126,8 @@ impl People<'_> {
     pub(crate) async fn drive(&self, driver: &Person) {
         let mut events = driver.node.updates(Some(0));
         loop {
-            let item = events.next().await.expect("the node runs").item;
-            let EventItem::Numbered(numbered) = item else { continue };
-            let NodeEvent::Market(Event::Ride { ride, state: RideState::Firm, .. }) = numbered.event else {
+            let event = events.next().await.expect("the node runs").event;
+            let NodeEvent::Market(Update::Ride { ride, state: RideState::Firm, .. }) = event else {
                 continue;
             };
             let Ok(Some(view)) = driver.node.ride(ride).await else { continue };
@@ -142,8 +141,8 @@ impl People<'_> {
 }
 
 /// A ride of a kilometre: nobody is asked whether one so short ended too early.
-fn patient(from: GeoPoint) -> RideRequest {
+fn patient(from: GeoPoint) -> RideOrder {
     let to = GeoPoint::from_e7(from.lat_e7() + 90_000, from.lon_e7()).expect("a place");
     let patience = hailmesh_types::Duration::from_secs(20);
-    RideRequest { from: Private(from), to: Some(Private(to)), patience, ..ride_request() }
+    RideOrder { from: Private(from), to: Some(Private(to)), patience, ..ride_request() }
 }

@@ -8,7 +8,7 @@ use std::time::Duration;
 use futures::future::{join, join_all};
 use hailmesh_node::NodeStatus;
 use hailmesh_node::config::Settings;
-use hailmesh_node::market::{Action, Record, RideRequest};
+use hailmesh_node::market::{Action, Record, RideOrder};
 use hailmesh_node::wire::{Ed25519, RideState};
 use hailmesh_sim::adversary::{Attacker, Behaviour, Setup};
 use hailmesh_sim::checker::{AttackTally, EXPOSED_WITHIN_MS};
@@ -250,7 +250,7 @@ pub(crate) fn setup(mut seed: [u8; 32], number: u32) -> Setup {
 /// Requests a ride that no car can serve.
 async fn ask_in_vain(checker: &TownChecker, rider: &Person) {
     let patience = hailmesh_types::Duration::from_secs(600);
-    let request = RideRequest { features: Features::RAMP, patience, ..ride_request() };
+    let request = RideOrder { features: Features::RAMP, patience, ..ride_request() };
     if let Err(error) = rider.node.execute(request).await {
         checker.wrong(format!("a rider cannot ask: {error}"));
     }
@@ -316,7 +316,7 @@ async fn all_are_free(people: impl Iterator<Item = &Person> + Clone) {
     eventually("everybody to be free", async || {
         for person in people.clone() {
             let snapshot = person.status().await.snapshot;
-            if snapshot.open_rides > 0 || !["free", "idle"].contains(&snapshot.state) {
+            if snapshot.open_rides > 0 || !["free", "idle"].contains(&snapshot.state.name()) {
                 return None;
             }
         }

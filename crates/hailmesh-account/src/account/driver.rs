@@ -104,7 +104,7 @@ impl Account {
             return Err(Error::WrongState(AccountRefusal::PricesMissing.into()));
         }
         let snapshot = self.node().status().await?.snapshot;
-        let is_offline = snapshot.role == Some(Role::Driver) && snapshot.side_state() == SideState::Offline;
+        let is_offline = snapshot.role == Some(Role::Driver) && snapshot.state == SideState::Offline;
         if let Some(coop) = self.coop() {
             coop.check_offer(&capped(&offer))?;
             let refusal = match coop.ineligibility(self.node().coop_view().await?.flaw) {
@@ -275,6 +275,6 @@ impl Account {
     }
 
     pub(super) async fn is_online(&self) -> Result<bool, Error> {
-        Ok(self.node().status().await?.snapshot.side_state() != SideState::Offline)
+        Ok(self.node().status().await?.snapshot.state != SideState::Offline)
     }
 }

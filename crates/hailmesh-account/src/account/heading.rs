@@ -1,6 +1,6 @@
 //! Where a driver is going, across restarts.
 
-use hailmesh_node::EventItem;
+use hailmesh_node::NodeEvent;
 use hailmesh_node::market::codes::Notice;
 use hailmesh_node::market::rules::Heading;
 use hailmesh_node::market::{Action, Update};
@@ -121,11 +121,11 @@ impl Account {
                 tracing::warn!(%error, "the end of the heading is not stored");
             }
             let Some(Some(next)) = self.closing().run_until_cancelled(updates.next()).await else { return };
-            may_have_ended = matches!(next.item, EventItem::Lagged { .. })
-                || matches!(
-                    next.update,
-                    Some(Update::Notice(Notice::HeadingReached | Notice::HeadingExpired))
-                );
+            may_have_ended = matches!(
+                next.event,
+                NodeEvent::Lagged { .. }
+                    | NodeEvent::Market(Update::Notice(Notice::HeadingReached | Notice::HeadingExpired))
+            );
         }
     }
 

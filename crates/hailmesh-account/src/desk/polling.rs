@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use hailmesh_node::NodeEvent;
 use hailmesh_node::market::{Role, Update};
 use hailmesh_node::wire::RideState;
 use hailmesh_rt::time::{Duration, Instant, sleep, timeout};
@@ -102,7 +103,10 @@ impl DeskClient {
 
     async fn next_firm_ride(&self) -> Option<()> {
         let mut updates = self.node.updates(None);
-        while !matches!(updates.next().await?.update, Some(Update::Ride { state: RideState::Firm, .. })) {}
+        while !matches!(
+            updates.next().await?.event,
+            NodeEvent::Market(Update::Ride { state: RideState::Firm, .. })
+        ) {}
         Some(())
     }
 

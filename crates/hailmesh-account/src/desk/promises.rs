@@ -112,7 +112,7 @@ impl DeskClient {
     pub(super) async fn ask_board(&self, skip: usize) -> Result<Board, Error> {
         let _one_at_a_time = self.asking.lock().await;
         let (schedule, snapshot) = (self.reserve().await?, self.node.status().await?.snapshot);
-        let is_online = snapshot.side_state() != SideState::Offline;
+        let is_online = snapshot.state != SideState::Offline;
         let (key, here) = (self.coop.signing_key(), snapshot.cell.filter(|_| is_online).map(|cell| cell.0));
         let push = self.records.read(|records| records.push.clone())?;
         let question = BoardQuestion { skip, push, ..schedule.question(now(), self.coop.root(), key, here) };

@@ -154,7 +154,8 @@ impl FeedEntry {
         }
     }
 
-    fn of(RideReport { view, details, .. }: &RideReport) -> Self {
+    fn of(RideReport { view, .. }: &RideReport) -> Self {
+        let details = &view.details;
         use RideState::{Arrived, Committed, EnRoute, Firm, Held, Requested};
         // The vehicle may follow the agreement by a message.
         let lacks_vehicle =

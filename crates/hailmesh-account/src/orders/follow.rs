@@ -168,15 +168,15 @@ impl Orders {
         order: &mut Order,
         report: Option<&RideReport>,
     ) -> Result<bool, Error> {
-        let is_idle = report.is_some_and(|it| it.view.state == RideState::Requested && !it.details.is_asking);
+        let is_idle =
+            report.is_some_and(|it| it.view.state == RideState::Requested && !it.view.details.is_asking);
         let search = (order.options.is_class_open && is_idle).then(|| order.search(now)).flatten();
-        let Some(search) = search.filter(|search| search.request.party.get() > STANDARD_SEATS) else {
+        let Some(search) = search.filter(|search| search.party.get() > STANDARD_SEATS) else {
             return Ok(false);
         };
         let mut other = search.clone();
-        other.request.class =
-            if search.request.class == Class::LARGE { Class::STANDARD } else { Class::LARGE };
-        let class = other.request.class.code();
+        other.class = if search.class == Class::LARGE { Class::STANDARD } else { Class::LARGE };
+        let class = other.class.code();
         let is_better = self.node.quote_order(search).await?.items.is_empty()
             && !self.node.quote_order(other).await?.items.is_empty();
         order.trip.iter_mut().filter(|_| is_better).for_each(|trip| trip.class = class);
@@ -192,11 +192,11 @@ impl Orders {
     }
 
     async fn report(&self, ride: RideId) -> Result<Option<RideReport>, NodeError> {
-        let Some((view, details)) = self.node.ride_with_details(ride).await? else { return Ok(None) };
+        let Some(view) = self.node.ride(ride).await? else { return Ok(None) };
         // A node ends its searches as it stops. Their orders go on at the next start.
-        if details.reasons.last() == Some(&Some(Reason::NodeStopped)) {
+        if view.last_reason() == Some(&Reason::NodeStopped) {
             return Err(NodeError::Stopped);
         }
-        Ok(Some(RideReport { view, details, driver: None }))
+        Ok(Some(RideReport { view, driver: None }))
     }
 }

@@ -24,7 +24,7 @@ use std::collections::btree_map::Entry;
 use std::sync::Arc;
 
 use hailmesh_node::market::codes::Refusal;
-use hailmesh_node::market::{Action, RideId, RideOrder, Role};
+use hailmesh_node::market::{Action, RideId, RideOrder, RideView, Role};
 use hailmesh_node::{NodeError, NodeHandle};
 use hailmesh_types::{Amount, Duration, Message};
 use tokio::sync::{Mutex, Notify, OnceCell, OwnedMutexGuard};
@@ -117,14 +117,13 @@ impl Orders {
             return Err(Error::WrongRole("only a rider's node places orders"));
         }
         trip.check().map_err(NodeError::from)?;
-        let request = &mut trip.request;
-        if !(DEADLINE_MIN..=DEADLINE_MAX).contains(&request.patience) {
+        if !(DEADLINE_MIN..=DEADLINE_MAX).contains(&trip.patience) {
             return Err(bad_value(format!(
                 "a deadline in {} ms: expected 1 s to 2 h",
-                request.patience.as_millis()
+                trip.patience.as_millis()
             )));
         }
-        request.patience = request.patience.min(request.pickup_within.unwrap_or(DEADLINE_MAX));
+        trip.patience = trip.patience.min(trip.pickup_within.unwrap_or(DEADLINE_MAX));
         trip.is_parallel = !options.is_personal;
         self.change(|orders, mut store| async move {
             store.check()?;
@@ -173,9 +172,7 @@ impl Orders {
         self.reconcile_personal().await?;
         let store = self.lock().await?;
         store.check()?;
-        let status = status_of(store.find(key).await?.as_ref())?;
-        drop(store);
-        Ok(self.explained(status).await)
+        status_of(store.find(key).await?.as_ref())
     }
 
     /// The open orders, the oldest first.
@@ -183,22 +180,18 @@ impl Orders {
         self.reconcile_personal().await?;
         let store = self.lock().await?;
         store.check()?;
-        let open: Vec<_> = store.open_orders().filter_map(Order::status).collect();
-        drop(store);
-        let mut explained = Vec::new();
-        for status in open {
-            explained.push(self.explained(status).await);
-        }
-        Ok(explained)
+        Ok(store.open_orders().filter_map(Order::status).collect())
     }
 
-    /// Adds what the order's search waits for, and its car's delay. The node does not know a search that has yet to begin.
-    async fn explained(&self, status: OrderStatus) -> OrderStatus {
-        if !matches!(status.state, OrderState::Searching | OrderState::Firm) {
-            return status;
+    /// Reads an order's ride, and adds to the order what its search waits for and its car's delay, all of one moment.
+    /// The node does not know a search that has yet to begin.
+    pub async fn with_ride(&self, mut status: OrderStatus) -> Result<(OrderStatus, Option<RideView>), Error> {
+        let ride = self.node.ride(status.ride).await?;
+        if let (Some(ride), OrderState::Searching | OrderState::Firm) = (&ride, status.state) {
+            status.waits_for.clone_from(&ride.details.waits_for);
+            status.delay = ride.details.delay;
         }
-        let details = self.node.details(status.ride).await.unwrap_or_default();
-        OrderStatus { waits_for: details.waits_for, delay: details.delay, ..status }
+        Ok((status, ride))
     }
 
     /// An app reads its order after each event of the ride, and must find the two in step.

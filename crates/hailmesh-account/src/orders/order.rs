@@ -85,7 +85,7 @@ pub struct OrderOptions {
 impl Order {
     /// An order whose deadline is the patience of its trip.
     pub(super) fn new(ride: RideId, digests: Option<Digests>, trip: Option<&RideOrder>) -> Self {
-        let time = trip.map_or(Duration::ZERO, |trip| trip.request.patience);
+        let time = trip.map_or(Duration::ZERO, |trip| trip.patience);
         Self {
             id: ride,
             key: None,
@@ -164,13 +164,13 @@ impl Order {
 
     /// The next search; none after the deadline.
     pub(super) fn search(&self, now: Timestamp) -> Option<RideOrder> {
-        self.search_beside_car(now).filter(|search| search.request.patience >= SEARCH_TIME_MIN)
+        self.search_beside_car(now).filter(|search| search.patience >= SEARCH_TIME_MIN)
     }
 
     /// The search for a sooner car than the agreed one, which the deadline does not end.
     pub(super) fn search_beside_car(&self, now: Timestamp) -> Option<RideOrder> {
         let mut search = self.trip.as_ref()?.resumed(Duration::between(self.id.made()?, now))?;
-        search.request.patience = Duration::between(now, self.deadline);
+        search.patience = Duration::between(now, self.deadline);
         self.prepare(&mut search);
         Some(search)
     }
@@ -188,10 +188,10 @@ impl Order {
         search.asks_about_taximeter = self.options.is_personal;
         search.takes_dearer_replacement = self.key.is_some();
         if self.key.is_some() {
-            search.request.patience = search.request.patience.min(SEARCH_TIME);
+            search.patience = search.patience.min(SEARCH_TIME);
         }
         if self.setbacks > 0 {
-            search.request.first = None;
+            search.first = None;
         }
     }
 }

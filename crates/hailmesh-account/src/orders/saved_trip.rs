@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use hailmesh_node::market::{RideOrder, RideRequest, Waypoint};
+use hailmesh_node::market::{RideOrder, Waypoint};
 use hailmesh_types::{Amount, Class, Duration, Features, GeoPoint, Money, Private, Seats, Text};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -41,7 +41,7 @@ pub(super) struct SavedTrip {
 impl SavedTrip {
     pub(super) fn of(order: &RideOrder) -> Self {
         let place = |point: Private<GeoPoint>| (point.0.lat_e7(), point.0.lon_e7());
-        let request = &order.request;
+        let request = &order;
         Self {
             from: place(request.from),
             to: request.to.map(place),
@@ -104,9 +104,7 @@ impl SavedTrip {
             Some(Money { amount: Amount::from_minor(*minor).ok()?, currency: currency.parse().ok()? })
         };
         let left = |ms| Duration::from_millis(ms).saturating_sub(waited);
-        let mut order = RideOrder::from(RideRequest {
-            from: Private(point(self.from)?),
-            to: optional(self.to, point)?.map(Private),
+        let mut order = RideOrder {
             max_fare: optional(self.max_fare.as_ref(), money)?,
             class: Class::from_code(self.class),
             party: Seats::new(self.seats).ok()?,
@@ -119,7 +117,8 @@ impl SavedTrip {
             name: Text::new(&self.name).ok()?,
             phone: Text::new(&self.phone).ok()?,
             note: Text::new(&self.note).ok()?,
-        });
+            ..RideOrder::new(point(self.from)?, optional(self.to, point)?)
+        };
         for (place, label) in &self.via {
             order.via.push(Waypoint::new(point(*place)?, Text::new(label).ok()?));
         }

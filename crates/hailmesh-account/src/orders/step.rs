@@ -43,7 +43,8 @@ fn remember<T: PartialEq>(latest: &mut Vec<T>, item: T) {
 }
 
 /// Whether the node was online all the time that the car waited, so that the passenger had a code that works.
-fn has_seen_car_wait(RideReport { view, details, .. }: &RideReport) -> bool {
+fn has_seen_car_wait(RideReport { view, .. }: &RideReport) -> bool {
+    let details = &view.details;
     let arrival = view.history.iter().rfind(|step| step.state == RideState::Arrived);
     arrival.zip(view.history.last()).is_some_and(|(arrival, end)| {
         end.at >= arrival.at + ARRIVAL_NOTICE_MIN
@@ -63,7 +64,7 @@ impl Order {
         }
         let is_held_up = reports.values().any(|report| report.holds_up_search(now));
         if let Some(report) = report {
-            for driver in &report.details.watch.lost_drivers {
+            for driver in &report.view.details.watch.lost_drivers {
                 remember(&mut self.lost_drivers, *driver);
             }
             if report.view.state.is_open() {
@@ -107,9 +108,9 @@ impl Order {
     /// What ends the former rides: the passenger needs no second car, and is in only one.
     pub(super) fn tidy_up(&self, reports: &Reports) -> Vec<Action> {
         let is_proven =
-            reports.get(&self.ride).is_some_and(|report| report.details.boarding == Boarding::Proven);
+            reports.get(&self.ride).is_some_and(|report| report.view.details.boarding == Boarding::Proven);
         let former = self.former_rides.iter().filter_map(|ride| reports.get(ride));
-        let ending = |report: &RideReport| match report.details.boarding {
+        let ending = |report: &RideReport| match report.view.details.boarding {
             Boarding::No if report.view.state.is_open() => Some(report.ending()),
             Boarding::DriversWord if is_proven => Some(Action::AnswerBoarding(report.view.ride, false)),
             _ => None,
@@ -121,7 +122,7 @@ impl Order {
     fn follow_passenger(&mut self, reports: &Reports) {
         let rank = |report: &RideReport| {
             let has_car = report.view.state.is_open() && report.view.vehicle.is_some();
-            (report.details.boarding, has_car && !report.has_passenger() && self.trip.is_some())
+            (report.view.details.boarding, has_car && !report.has_passenger() && self.trip.is_some())
         };
         let present = reports.get(&self.ride).map(rank).unwrap_or_default();
         if let Some(best) =
@@ -148,7 +149,8 @@ impl Order {
     }
 
     fn take_state(&mut self, now: Timestamp, report: &RideReport) {
-        let RideReport { view, details, .. } = report;
+        let RideReport { view, .. } = report;
+        let details = &view.details;
         let state = match view.state {
             _ if details.boarding == Boarding::DriversWord => OrderState::Arrived,
             RideState::Firm | RideState::EnRoute if view.vehicle.is_some() => OrderState::Firm,
@@ -157,10 +159,10 @@ impl Order {
             _ => OrderState::Searching,
         };
         // The node searches on by itself after one driver (P8.15, P8.16).
-        let reason = match details.reasons.last() {
+        let reason = match view.last_reason() {
             _ if details.is_refused => Some(OrderReason::Refused),
-            Some(Some(Reason::DriverCancelled)) => Some(OrderReason::DriverCancelled),
-            Some(Some(Reason::DriverSilent)) => Some(OrderReason::CarLost),
+            Some(Reason::DriverCancelled) => Some(OrderReason::DriverCancelled),
+            Some(Reason::DriverSilent) => Some(OrderReason::CarLost),
             _ => self.reason,
         };
         // A rider who takes its confirmation back may need another car.
@@ -190,14 +192,14 @@ impl Order {
         }
         let asks_user =
             self.trip.as_ref().is_some_and(|trip| self.asks_about_silent_car(trip.is_for_passenger));
-        match report.details.watch.verdict_at(now, self.deadline) {
+        match report.view.details.watch.verdict_at(now, self.deadline) {
             CarVerdict::Keep => None,
             CarVerdict::Finish if self.options.is_personal && !report.has_passenger() => {
                 // A person who has not answered for so long no longer waits for a car.
                 self.enter(OrderState::Failed, Some(OrderReason::CarLost));
                 Some(report.ending())
             }
-            _ if asks_user && report.details.is_silent_near_pickup => None,
+            _ if asks_user && report.view.details.is_silent_near_pickup => None,
             CarVerdict::SeekNearer => {
                 Some(Action::SeekNearerCar(self.ride, Box::new(self.search_beside_car(now)?)))
             }
@@ -207,7 +209,8 @@ impl Order {
 
     /// The ride is over. So is the order, or it gets a time for its next search.
     fn conclude(&mut self, now: Timestamp, report: &RideReport) {
-        let RideReport { view, details, .. } = report;
+        let RideReport { view, .. } = report;
+        let details = &view.details;
         let is_search_cancelled = view.state == RideState::Cancelled && view.no_match.is_some();
         self.retry_at = None;
         if details.watch.is_key_lost && details.watch.awaits_driver {
@@ -242,11 +245,12 @@ impl Order {
     /// A person who may sit in an earlier car is asked before a further one comes.
     fn may_have_left_in_earlier_car(&self, report: &RideReport) -> bool {
         self.options.is_personal
-            && report.details.earlier_car.as_ref().is_some_and(|car| car.may_have_passenger)
+            && report.view.details.earlier_car.as_ref().is_some_and(|car| car.may_have_passenger)
     }
 
-    fn plan_next_search(&mut self, now: Timestamp, RideReport { view, details, .. }: &RideReport) {
-        let why = details.reasons.last().and_then(Option::as_ref);
+    fn plan_next_search(&mut self, now: Timestamp, RideReport { view, .. }: &RideReport) {
+        let details = &view.details;
+        let why = view.last_reason();
         let has_run_out = view.no_match.is_some() && why != Some(&Reason::DriverCountered);
         let reason = match view.cancelled_by {
             // A refusal lasts only as long as cars are there to repeat it.
@@ -286,8 +290,10 @@ mod tests {
         let mut details = RideDetails::default();
         details.is_silent_near_pickup = true;
         details.watch.verdict_after_deadline = CarVerdict::Finish;
-        let report =
-            RideReport { view: RideView::of_ended_search(ride, RideState::Arrived), details, driver: None };
+        let report = RideReport {
+            view: RideView { details, ..RideView::of_ended_search(ride, RideState::Arrived) },
+            driver: None,
+        };
         let step = order.advance(Timestamp::MIN, &Reports::from([(ride, report)]));
         assert!(matches!(step, Some(Step::Execute(action)) if *action == Action::Leave(ride)));
         assert_eq!((order.state, order.reason), (OrderState::Failed, Some(OrderReason::CarLost)));

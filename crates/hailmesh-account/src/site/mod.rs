@@ -13,7 +13,7 @@ use std::sync::Arc;
 
 use hailmesh_node::market::RideId;
 use hailmesh_node::wire::site::SiteToken;
-use hailmesh_node::{EventItem, NodeEvent, NodeHandle};
+use hailmesh_node::{NodeEvent, NodeHandle};
 use tokio_util::sync::{CancellationToken, DropGuard};
 
 use crate::coop::Coop;
@@ -73,9 +73,10 @@ impl Sites {
                     );
                 }
             }
-            changed = match closing.run_until_cancelled(events.next()).await.flatten().map(|next| next.item) {
-                Some(EventItem::Lagged { .. }) => self.latest_rides().await,
-                Some(item) => ride_of(&item).into_iter().collect(),
+            changed = match closing.run_until_cancelled(events.next()).await.flatten().map(|next| next.event)
+            {
+                Some(NodeEvent::Lagged { .. }) => self.latest_rides().await,
+                Some(event) => event.ride().into_iter().collect(),
                 None => return,
             };
         }
@@ -91,10 +92,4 @@ impl Sites {
             .map(|(_, view)| view.ride)
             .collect()
     }
-}
-
-fn ride_of(item: &EventItem) -> Option<RideId> {
-    let EventItem::Numbered(numbered) = item else { return None };
-    let NodeEvent::Market(event) = &numbered.event else { return None };
-    event.ride()
 }

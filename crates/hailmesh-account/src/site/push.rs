@@ -10,8 +10,8 @@ use hailmesh_node::wire::site::{PushReason, SiteToken};
 use hailmesh_rt::time::{Duration, sleep, timeout};
 use hailmesh_types::Message;
 
+use super::Sites;
 use super::client::{Client, Outcome};
-use super::{Sites, ride_of};
 use crate::error::Error;
 
 /// A rider's node that runs answers sooner.
@@ -48,7 +48,7 @@ impl Sites {
             let waiting = &self.unanswered(ride, &token).await? - &pushed;
             if waiting.is_empty() {
                 let change = async {
-                    while ride_of(&events.next().await?.item) != Some(ride) {}
+                    while events.next().await?.event.ride() != Some(ride) {}
                     Some(())
                 };
                 if is_over {

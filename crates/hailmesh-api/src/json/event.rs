@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use hailmesh_node::market::{Event, Update};
+use hailmesh_node::market::Update;
 use hailmesh_node::wire::EvidenceKind;
-use hailmesh_node::{NodeEvent, Numbered};
+use hailmesh_node::{NodeEvent, NodeUpdate};
 use hailmesh_types::{Arg, Message};
 use serde::Serialize;
 use serde_json::Value;
@@ -13,12 +13,11 @@ use utoipa::ToSchema;
 use crate::json::to_json::{time, wanted_json};
 use crate::schemas::{ArgSchema, EventJson, MessageSchema, Money};
 
-/// An event as the stream and the command line print it. The `update` gives the code of its message.
+/// An event as the stream and the command line print it.
 #[must_use]
-pub fn update_event(numbered: &Numbered, update: Option<&Update>) -> EventJson {
+pub fn update_event(update: &NodeUpdate) -> EventJson {
     // An enum with a tag becomes an object, and the tag is a string.
-    let mut fields = match serde_json::to_value(EventFields::new(numbered, update.and_then(Update::message)))
-    {
+    let mut fields = match serde_json::to_value(EventFields::new(update)) {
         Ok(Value::Object(fields)) => fields,
         _ => serde_json::Map::new(),
     };
@@ -26,7 +25,7 @@ pub fn update_event(numbered: &Numbered, update: Option<&Update>) -> EventJson {
         Some(Value::String(kind)) => kind,
         _ => String::new(),
     };
-    EventJson { id: numbered.id, at: time(numbered.at), kind, fields: fields.into_iter().collect() }
+    EventJson { id: update.id, at: time(update.at), kind, fields: fields.into_iter().collect() }
 }
 
 /// The fields of an event besides `id` and `at`.
@@ -166,33 +165,36 @@ pub(crate) enum EventFields {
 }
 
 impl EventFields {
-    fn new(numbered: &Numbered, message: Option<Message>) -> Self {
+    /// None for a gap, which has a form of its own.
+    fn new(update: &NodeUpdate) -> Option<Self> {
         let peers =
             |peers: usize, change: &str| Self::Peers { peers: peers as u64, change: change.to_owned() };
-        match &numbered.event {
-            NodeEvent::Market(event) => Self::of_market(event, numbered, message),
-            NodeEvent::PeerUp { peers: now } => peers(*now, "up"),
-            NodeEvent::PeerDown { peers: now } => peers(*now, "down"),
+        match &update.event {
+            NodeEvent::Market(event) => Self::of_market(event, update),
+            NodeEvent::PeerUp { peers: now } => Some(peers(*now, "up")),
+            NodeEvent::PeerDown { peers: now } => Some(peers(*now, "down")),
             NodeEvent::Problem(problem) => {
-                Self::Problem { what: problem.what.clone(), hint: problem.hint.clone() }
+                Some(Self::Problem { what: problem.what.clone(), hint: problem.hint.clone() })
             }
+            NodeEvent::Lagged { .. } => None,
         }
     }
 
-    fn of_market(event: &Event, numbered: &Numbered, message: Option<Message>) -> Self {
-        let name = numbered.ride.name.clone();
-        match event {
-            Event::Ride { ride, role, state, reason } => Self::Ride {
+    fn of_market(event: &Update, update: &NodeUpdate) -> Option<Self> {
+        let name = update.ride_name.clone();
+        let message = event.message();
+        Some(match event {
+            Update::Ride { ride, role, state, reason } => Self::Ride {
                 ride_id: ride.to_string(),
                 name,
                 role: role.name().to_owned(),
                 state: state.name().to_owned(),
-                cancelled_by: numbered.ride.cancelled_by.map(|role| role.name().to_owned()),
-                reason: reason.clone(),
+                cancelled_by: update.cancelled_by.map(|role| role.name().to_owned()),
+                reason: reason.as_ref().map(ToString::to_string),
                 message,
             },
-            Event::Asked { ride, wanted } => {
-                let valid_ms = wanted.until.millis_since(numbered.at);
+            Update::Asked { ride, wanted } => {
+                let valid_ms = wanted.until.millis_since(update.at);
                 let wanted = wanted_json(wanted);
                 Self::Asked {
                     ride_id: ride.to_string(),
@@ -209,34 +211,34 @@ impl EventFields {
                     valid_ms,
                 }
             }
-            Event::FareDisputed { ride, total, doubt } => Self::FareDisputed {
+            Update::FareDisputed { ride, total, objection } => Self::FareDisputed {
                 ride_id: ride.to_string(),
                 name,
                 total: total.minor(),
-                doubt: doubt.to_string(),
+                doubt: objection.to_string(),
                 message,
             },
-            Event::Seen { ride } => Self::Seen { ride_id: ride.to_string(), name },
-            Event::BoardingRefused { ride, reason } => Self::BoardingRefused {
+            Update::Seen { ride } => Self::Seen { ride_id: ride.to_string(), name },
+            Update::BoardingRefused { ride, refusal } => Self::BoardingRefused {
                 ride_id: ride.to_string(),
                 name,
-                reason: (*reason).to_owned(),
+                reason: refusal.to_string(),
                 message,
             },
-            Event::OfferPublished { role, seq } => {
+            Update::OfferPublished { role, seq } => {
                 Self::OfferPublished { role: role.name().to_owned(), seq: *seq }
             }
-            Event::OfferWithdrawn { role } => Self::OfferWithdrawn { role: role.name().to_owned() },
-            Event::Evidence { accused, kind } => {
+            Update::OfferWithdrawn { role } => Self::OfferWithdrawn { role: role.name().to_owned() },
+            Update::Evidence { accused, kind } => {
                 let name = EvidenceKind::from_code(*kind).map_or("unknown", |kind| kind.name());
                 Self::Evidence { accused: accused.to_string(), code: name.to_owned() }
             }
-            Event::Cloned { key } => Self::Cloned { key: key.to_string() },
-            Event::KeyReplaced { key } => Self::KeyReplaced { key: key.to_string() },
-            Event::Notice(text) => {
-                let Message { code, args, .. } = message.unwrap_or_else(|| Message::plain(text));
-                Self::Notice { text: text.clone(), code, args }
+            Update::Cloned { key } => Self::Cloned { key: key.to_string() },
+            Update::KeyReplaced { key } => Self::KeyReplaced { key: key.to_string() },
+            _ => {
+                let Message { code, args, text, .. } = message?;
+                Self::Notice { text, code, args }
             }
-        }
+        })
     }
 }

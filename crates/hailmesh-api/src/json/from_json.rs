@@ -6,11 +6,11 @@ use hailmesh_node::SearchRequest;
 use hailmesh_node::config::{FEES, RiderSettings, fit_tariff_messages, out_of_bounds};
 use hailmesh_node::market::codes::Refusal;
 use hailmesh_node::market::{Action, Role};
-use hailmesh_node::market::{Completion, DriverProfile, RideOrder, RideRequest, TaximeterReading, Waypoint};
+use hailmesh_node::market::{Completion, DriverProfile, RideOrder, TaximeterReading, Waypoint};
 use hailmesh_node::wire::{AcceptMode, VehicleCard};
 use hailmesh_types::{
-    Amount, Class, Currency, Duration, Features, GeoError, GeoPoint, Message, Money, Place, Private,
-    PublicKey, Resolution, Seats, Tariff, Text, visible,
+    Amount, Class, Currency, Duration, Features, GeoError, GeoPoint, Message, Money, Place, PublicKey,
+    Resolution, Seats, Tariff, Text, visible,
 };
 
 use crate::http::extract::TaximeterQuery;
@@ -172,11 +172,11 @@ pub(crate) fn order_from_json(
     if json.for_passenger {
         (rider.name, rider.phone, rider.change_car) = Default::default();
     }
-    let mut order = RideOrder::from(request_from_json(json, &rider, known)?);
+    let mut order = request_from_json(json, &rider, known)?;
     order.is_for_passenger = json.for_passenger;
     order.allows_next_ride = json.allow_next_ride;
     order.allows_taximeter = json.allow_taximeter;
-    let from = order.request.from.0;
+    let from = order.from.0;
     order.via = json.via.iter().map(|stop| waypoint(stop, Some(from))).collect::<Result<_, _>>()?;
     if let Some(points) = order.points() {
         check_trip(points.windows(2).map(|leg| leg[0].distance_m(leg[1])).sum())?;
@@ -194,7 +194,7 @@ fn request_from_json(
     json: &RideRequestJson,
     rider: &RiderSettings,
     known: Option<GeoPoint>,
-) -> Result<RideRequest, Problem> {
+) -> Result<RideOrder, Problem> {
     let patience_ms = json.patience_ms.unwrap_or(SEARCH_DEFAULT_MS);
     if !(1_000..=SEARCH_MAX_MS).contains(&patience_ms) {
         return Err(Problem::new(
@@ -205,9 +205,7 @@ fn request_from_json(
     let or = |given: &str, set: &str| if given.is_empty() { set.to_owned() } else { given.to_owned() };
     let from = point(json.from, known)?;
     let to = json.to.map(|to| point(to, Some(from))).transpose()?;
-    Ok(RideRequest {
-        from: Private(from),
-        to: to.map(Private),
+    Ok(RideOrder {
         max_fare: limit(json)?,
         class: class(json.class.as_deref())?,
         party: seats(json.seats)?,
@@ -220,6 +218,7 @@ fn request_from_json(
         name: text("name", &or(&json.name, &rider.name))?,
         phone: phone(&or(&json.phone, &rider.phone))?,
         note: text("note", &json.note)?,
+        ..RideOrder::new(from, to)
     })
 }
 
@@ -243,8 +242,8 @@ fn check_trip(metres: f64) -> Result<(), Problem> {
 /// A long ride is dear, and a place far away is often a slip, so the user names a limit.
 pub(crate) fn check_long(order: &RideOrder) -> Result<(), Problem> {
     let Some(points) = order.points() else { return Ok(()) };
-    let metres = points.iter().map(|point| order.request.from.0.distance_m(*point)).fold(0.0, f64::max);
-    if order.request.max_fare.is_none() && metres > TRIP_WITHOUT_LIMIT_MAX_M {
+    let metres = points.iter().map(|point| order.from.0.distance_m(*point)).fold(0.0, f64::max);
+    if order.max_fare.is_none() && metres > TRIP_WITHOUT_LIMIT_MAX_M {
         return Err(bad_value(ApiRefusal::LimitMissing { dist_m: metres as u64 }));
     }
     Ok(())
@@ -425,12 +424,12 @@ pub(crate) fn rating_text(json: &RateJson) -> Result<Text<140>, Problem> {
 mod tests {
     use super::*;
 
-    fn request(change: impl FnOnce(&mut RideRequestJson)) -> Result<RideRequest, Problem> {
+    fn request(change: impl FnOnce(&mut RideRequestJson)) -> Result<RideOrder, Problem> {
         let mut json: RideRequestJson =
             serde_json::from_str(r#"{"from":{"lat":40.758,"lon":-73.9855},"to":{"lat":40.7,"lon":-74.0}}"#)
                 .unwrap();
         change(&mut json);
-        Ok(order_from_json(&json, &RiderSettings::default(), None)?.request)
+        Ok(order_from_json(&json, &RiderSettings::default(), None)?)
     }
 
     #[test]

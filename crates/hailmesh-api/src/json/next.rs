@@ -2,7 +2,7 @@
 //! restarted node.
 
 use hailmesh_node::market::codes::Objection;
-use hailmesh_node::market::{Boarding, PossibleAction, RideDetails, RideView, Role};
+use hailmesh_node::market::{Boarding, PossibleAction, RideView, Role};
 use hailmesh_node::wire::{Balance, RideAccount, RideEnding, RideState};
 use hailmesh_types::{Amount, GeoPoint, Money, Private};
 
@@ -13,17 +13,19 @@ pub const NAMED_ON_THE_WAY: &str = "the destination that the rider names";
 
 /// The next step of a ride's user, if there is one. It names only an action that the node lists. Without `reveal` the
 /// step has no code and no place.
-pub(crate) fn next_step(ride: &RideView, details: &RideDetails, reveal: bool) -> Option<NextJson> {
-    let step = settling_step(ride, details).or_else(|| usual_step(ride, details, reveal))?;
+pub(crate) fn next_step(ride: &RideView, reveal: bool) -> Option<NextJson> {
+    let details = &ride.details;
+    let step = settling_step(ride).or_else(|| usual_step(ride, reveal))?;
     let action = PossibleAction::ALL.iter().find(|action| Some(action.name()) == step.action.as_deref());
-    // A caller without the ride's details has no list, and a next ride's hint says what comes first.
+    // A search has no list, and a next ride's hint says what comes first.
     let has_list = details.fare.is_some() && details.comes_after.is_none();
     let is_impossible = has_list && action.is_some_and(|action| !details.actions.contains(action));
     Some(NextJson { action: step.action.filter(|_| !is_impossible), ..step })
 }
 
 /// The step of a ride whose ending is in question, or that should have ended.
-fn settling_step(ride: &RideView, details: &RideDetails) -> Option<NextJson> {
+fn settling_step(ride: &RideView) -> Option<NextJson> {
+    let details = &ride.details;
     let is_listed = |action| details.actions.contains(&action);
     let step = |action: Option<PossibleAction>, text: String| {
         Some(NextJson { action: action.map(|action| action.name().to_owned()), text })
@@ -67,7 +69,8 @@ fn settling_step(ride: &RideView, details: &RideDetails) -> Option<NextJson> {
 }
 
 /// The step of a ride that goes as rides usually do.
-fn usual_step(ride: &RideView, details: &RideDetails, reveal: bool) -> Option<NextJson> {
+fn usual_step(ride: &RideView, reveal: bool) -> Option<NextJson> {
+    let details = &ride.details;
     let step =
         |action: Option<&str>, text: String| Some(NextJson { action: action.map(str::to_owned), text });
     let drive = |place: Option<Private<GeoPoint>>, called: &str| match place.filter(|_| reveal) {
@@ -146,12 +149,13 @@ fn usual_step(ride: &RideView, details: &RideDetails, reveal: bool) -> Option<Ne
             step(None, "you have confirmed this car; if that was a mistake, `deny-boarding` takes it back".to_owned())
         }
         _ if !ride.state.is_over() || !ride.has_receipt => None,
-        _ => money_step(ride, details),
+        _ => money_step(ride),
     }
 }
 
 /// The step of an ended ride, which names its balance.
-fn money_step(ride: &RideView, details: &RideDetails) -> Option<NextJson> {
+fn money_step(ride: &RideView) -> Option<NextJson> {
+    let details = &ride.details;
     let step =
         |action: Option<&str>, text: String| Some(NextJson { action: action.map(str::to_owned), text });
     let (account, is_driver) = (ride.account.as_ref()?, ride.role == Role::Driver);

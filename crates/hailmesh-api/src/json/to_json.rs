@@ -5,8 +5,7 @@ use hailmesh_account::feature_names;
 use hailmesh_node::market::codes::{Objection, Reason};
 use hailmesh_node::market::matching::Explain;
 use hailmesh_node::market::{
-    BillParts, DriverProfile, Fare, FareBasis, Quote, QuotedCar, Repositioning, RideDetails, RideView, Role,
-    Snapshot, Wanted,
+    BillParts, DriverProfile, FareBasis, Quote, Repositioning, RideView, Role, Snapshot, Wanted,
 };
 use hailmesh_node::wire::{RideAccount, RideState};
 use hailmesh_node::{NodeStatus, PeerInfo, Problem, QuoteAnswer, SearchAnswer, SearchItem};
@@ -150,7 +149,7 @@ pub(crate) fn state_json(
     open.sort_by_key(|ride| std::cmp::Reverse(ride.created_ms));
     StateJson {
         as_of_event,
-        state: snapshot.state.to_owned(),
+        state: snapshot.state.name().to_owned(),
         slot: snapshot.slot,
         offer: own_offer_json(snapshot, offered).filter(|offer| offer.seq.is_some()),
         cell: snapshot.cell.filter(|_| reveal).map(|cell| format!("{:x}", cell.expose().index())),
@@ -229,11 +228,11 @@ fn metres(metres: f64) -> u64 {
     metres.max(0.0).round() as u64
 }
 
-pub(crate) fn quotes_json(answer: &QuoteAnswer, cars: &[QuotedCar], own: Option<Currency>) -> QuotesJson {
+pub(crate) fn quotes_json(answer: &QuoteAnswer, own: Option<Currency>) -> QuotesJson {
     let mut currencies = answer.items.iter().map(|quote| quote.fare.currency);
     let first = currencies.next().filter(|first| currencies.all(|other| other == *first));
     QuotesJson {
-        items: cars.iter().map(quoted_car_json).collect(),
+        items: answer.items.iter().map(quote_json).collect(),
         currency: own.or(first).map(|currency| currency.to_string()),
         explain: explain(&answer.explain, count(answer.peers), answer.now),
         fallback: None,
@@ -244,38 +243,26 @@ pub(crate) fn quotes_json(answer: &QuoteAnswer, cars: &[QuotedCar], own: Option<
 }
 
 pub(crate) fn quote_json(quote: &Quote) -> QuoteJson {
+    let [eta_ms_min, eta_ms_max] = [0, 1].map(|end| Some(quote.drive_range?[end].as_millis()));
     QuoteJson {
         driver: quote.driver.to_string(),
         fare: money(quote.fare.amount, quote.fare.currency),
         tariff: tariff(&quote.tariff),
         eta_ms: quote.drive.as_millis().into(),
-        eta_ms_min: None,
-        eta_ms_max: None,
-        finishing_another_ride: false,
-        taximeter: false,
-        period: None,
-        price: None,
+        eta_ms_min,
+        eta_ms_max,
+        finishing_another_ride: quote.drop_off_at.is_some(),
+        taximeter: quote.price.basis == FareBasis::Estimate,
+        period: quote.price.period.clone(),
+        price: Some(price_json(&quote.price)),
         accept: quote.accept_mode.name().to_owned(),
         dist_m: quote.dist_m,
         ride_time_ms: quote.ride_time.as_millis().into(),
     }
 }
 
-pub(crate) fn listed_ride_json(ride: &RideView, fare: Option<&Fare>) -> ListedRideJson {
-    ListedRideJson { summary: summary_json(ride), price: fare.map(price_json) }
-}
-
-pub(crate) fn quoted_car_json(car: &QuotedCar) -> QuoteJson {
-    let [eta_ms_min, eta_ms_max] = [0, 1].map(|end| Some(car.drive_range?[end].as_millis()));
-    QuoteJson {
-        eta_ms_min,
-        eta_ms_max,
-        finishing_another_ride: car.drop_off_at.is_some(),
-        taximeter: car.fare.basis == FareBasis::Estimate,
-        period: car.fare.period.clone(),
-        price: Some(price_json(&car.fare)),
-        ..quote_json(&car.quote)
-    }
+pub(crate) fn listed_ride_json(ride: &RideView) -> ListedRideJson {
+    ListedRideJson { summary: summary_json(ride), price: ride.details.fare.as_ref().map(price_json) }
 }
 
 pub(crate) fn peer_json(peer: &PeerInfo) -> PeerJson {
@@ -310,42 +297,36 @@ pub(crate) fn summary_json(ride: &RideView) -> RideSummary {
 
 impl RideJson {
     /// A ride as its user may see it. Without `reveal` it has no places, contacts and boarding codes.
-    /// The `details`, read after the ride, give its messages.
     #[must_use]
-    pub fn new(ride: &RideView, details: &RideDetails, reveal: bool) -> Self {
+    pub fn new(ride: &RideView, reveal: bool) -> Self {
+        let details = &ride.details;
         let currency = ride.fare.map(|(_, currency)| currency);
         let in_currency = |amount: Option<Amount>| Some(money(amount?, currency?));
-        let message =
-            |reasons: &[Option<Reason>], index: usize| reasons.get(index)?.as_ref().map(Reason::message);
+        let objection = ride.doubt.and(details.objections.first());
         let last = ride.history.last().map_or(ride.created, |step| step.at);
         Self {
             summary: summary_json(ride),
             history: ride
                 .history
                 .iter()
-                .enumerate()
-                .map(|(index, step)| StepJson {
+                .map(|step| StepJson {
                     at: time(step.at),
                     state: step.state.name().to_owned(),
-                    reason: step.reason.clone(),
-                    message: message(&details.reasons, index),
+                    reason: step.reason.as_ref().map(Reason::to_string),
+                    message: step.reason.as_ref().map(Reason::message),
                 })
                 .collect(),
             created: time(ride.created),
             total: in_currency(ride.total),
-            doubt: ride.doubt.map(|objection| match details.objections.first() {
-                Some(exact) if details.is_by_taximeter => exact.to_string(),
-                _ => objection.to_string(),
-            }),
-            doubt_message: ride.doubt.and(details.objections.first()).map(Objection::message),
+            doubt: objection.map(Objection::to_string),
+            doubt_message: objection.map(Objection::message),
             disputes: ride
                 .disputes
                 .iter()
-                .enumerate()
-                .map(|(index, (role, text))| DisputedJson {
-                    by: role.name().to_owned(),
-                    text: text.clone(),
-                    message: message(&details.dispute_reasons, index),
+                .map(|dispute| DisputedJson {
+                    by: dispute.by.name().to_owned(),
+                    text: dispute.text.clone(),
+                    message: dispute.reason.as_ref().map(Reason::message),
                 })
                 .collect(),
             tariff: ride.tariff.as_ref().map(tariff),
@@ -388,18 +369,14 @@ impl RideJson {
                 countered: no_match.countered.map(|fare| money(fare.amount, fare.currency)),
             }),
             wanted: ride.wanted.as_ref().map(wanted_json),
-            next: next_step(ride, details, reveal),
+            next: next_step(ride, reveal),
         }
     }
 }
 
 /// Without `reveal` they have no places.
-pub(crate) fn details_json(
-    ride: &RideView,
-    details: &RideDetails,
-    trip: Trip,
-    reveal: bool,
-) -> RideDetailsJson {
+pub(crate) fn details_json(ride: &RideView, trip: Trip, reveal: bool) -> RideDetailsJson {
+    let details = &ride.details;
     let area = |Private(cell): Private<Cell>| AreaJson {
         centre: point(cell.centre()),
         outline: cell.vertices().map(point).collect(),
@@ -482,8 +459,8 @@ pub(crate) fn wanted_json(wanted: &Wanted) -> WantedJson {
 
 #[cfg(test)]
 mod tests {
-    use hailmesh_node::market::Event;
-    use hailmesh_node::{NodeEvent, Numbered, RideTag};
+    use hailmesh_node::market::Update;
+    use hailmesh_node::{NodeEvent, NodeUpdate};
     use serde_json::json;
 
     use super::*;
@@ -497,15 +474,21 @@ mod tests {
 
     #[test]
     fn an_event_is_flat() {
-        let event = Event::Ride {
+        let event = Update::Ride {
             ride: "01J00000000000000000000000".parse().unwrap(),
             role: Role::Rider,
             state: RideState::Firm,
             reason: None,
         };
-        let ride = RideTag { name: Some("amber-otter".to_owned()), cancelled_by: None };
-        let numbered = Numbered { id: 7, at: Timestamp::MIN, event: NodeEvent::Market(event), ride };
-        let value = serde_json::to_value(update_event(&numbered, None)).unwrap();
+        let ride_name = Some("amber-otter".to_owned());
+        let update = NodeUpdate {
+            id: 7,
+            at: Timestamp::MIN,
+            event: NodeEvent::Market(event),
+            ride_name,
+            cancelled_by: None,
+        };
+        let value = serde_json::to_value(update_event(&update)).unwrap();
         assert_eq!(
             value,
             json!({

@@ -111,8 +111,7 @@ async fn order(app: &App, body: BookingRequestJson) -> Result<Order, Problem> {
         Some(minor) => _ = amount("max_fare", minor)?,
         None => check_long(&checked)?,
     }
-    let (place, request) =
-        (|WaypointJson { lat, lon, label, .. }| Place { lat, lon, label }, checked.request);
+    let (place, request) = (|WaypointJson { lat, lon, label, .. }| Place { lat, lon, label }, checked);
     let order = Order {
         pickup_at: Some(pickup_at),
         from: place(from),

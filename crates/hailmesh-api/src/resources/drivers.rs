@@ -4,7 +4,7 @@ use axum::Json;
 use axum::extract::State;
 use hailmesh_account::ChosenDriver;
 use hailmesh_node::market::coop::{CoopCommand, Vouched};
-use hailmesh_node::market::{RideId, RideRequest};
+use hailmesh_node::market::{RideId, RideOrder};
 use hailmesh_types::{PublicKey, Text};
 
 use super::coop::photo_url;
@@ -26,13 +26,13 @@ async fn vouched(app: &App, ride: RideId) -> Result<Vouched, Problem> {
 }
 
 /// Makes a request one for the member with this identity key alone (P27.5).
-pub(super) async fn hail(app: &App, key: Option<&str>, request: RideRequest) -> Result<RideRequest, Problem> {
+pub(super) async fn hail(app: &App, key: Option<&str>, request: RideOrder) -> Result<RideOrder, Problem> {
     let Some(key) = key.map(|key| identity("hail", key)).transpose()? else { return Ok(request) };
     if !app.account.coop().is_some_and(|coop| coop.profile().street_hails) {
         return Err(Problem::with_message(Code::WrongState, ApiRefusal::HailsNotAllowed));
     }
     app.node.execute(CoopCommand::Hail(key)).await?;
-    Ok(RideRequest { first: Some(key), open: false, change_car: false, ..request })
+    Ok(RideOrder { first: Some(key), open: false, change_car: false, ..request })
 }
 
 /// Who vouches for the driver of a ride, with its name and photograph.

@@ -9,7 +9,7 @@ use axum::http::HeaderMap;
 use axum::response::sse::{Event, Sse};
 use futures::future::Either;
 use futures::{Stream, StreamExt};
-use hailmesh_node::{EVENTS_KEPT, EventItem, NodeUpdate};
+use hailmesh_node::{EVENTS_KEPT, NodeEvent};
 use hailmesh_rt::time::timeout;
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
@@ -119,14 +119,12 @@ fn subscribe(
     let offset = app.node.event_id_offset();
     // An id of another run becomes one that the node has not reached, which it answers with a gap.
     let after = after.map(|id| if id == 0 { 0 } else { id.wrapping_sub(offset) });
-    let stream = app.node.updates(after).map(move |NodeUpdate { item, update, .. }| {
+    let stream = app.node.updates(after).map(move |update| {
         // The permit ends with the stream.
         let _held = &permit;
-        match item {
-            EventItem::Numbered(numbered) => {
-                Ok(EventJson { id: numbered.id + offset, ..update_event(&numbered, update.as_ref()) })
-            }
-            EventItem::Lagged { missed } => Err(LaggedJson { missed }),
+        match update.event {
+            NodeEvent::Lagged { missed } => Err(LaggedJson { missed }),
+            _ => Ok(EventJson { id: update.id + offset, ..update_event(&update) }),
         }
     });
     let stream = stream.take_until(app.closing.clone().cancelled_owned());

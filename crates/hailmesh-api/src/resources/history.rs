@@ -12,7 +12,6 @@ use crate::app::App;
 use crate::auth::Caller;
 use crate::auth::Scope;
 use crate::http::extract::{Params, accepts_json};
-use crate::json::price::price_json;
 use crate::schemas::{self, Code, EraseQuery, ErasedJson, ExportJson, ExportQuery, Point, Problem, RideJson};
 
 /// The heading of a column, and its value for a ride.
@@ -68,16 +67,10 @@ pub(crate) async fn export(
     let reveal = scope != Scope::Read && query.anonymous != Some(true);
     let (mut items, mut before) = (Vec::new(), None);
     loop {
-        let page = app.node.priced_rides_page(before, RIDES_MAX).await?;
+        let page = app.node.rides_page(before, RIDES_MAX).await?;
         // An old ride that is still open comes with the first page, and again on its own.
-        let own = page.items.iter().filter(|(ride, _)| page.next.is_none_or(|last| ride.ride >= last));
-        for (ride, fare) in own {
-            items.push(RideJson {
-                taximeter: ride.account.as_ref().is_some_and(|account| account.taximeter_sum().is_some()),
-                price: fare.as_ref().map(price_json),
-                ..RideJson::new(ride, &Default::default(), reveal)
-            });
-        }
+        let own = page.items.iter().filter(|ride| page.next.is_none_or(|last| ride.ride >= last));
+        items.extend(own.map(|ride| RideJson::new(ride, reveal)));
         before = page.next;
         if before.is_none() {
             break;

@@ -22,7 +22,7 @@ type Answer = Result<Json<ItineraryJson>, Problem>;
 #[utoipa::path(get, path = "/v1/rides/{id}/itinerary", tag = "rides", params(("id" = String, Path, description = "Ride id")),
     responses((status = 200, body = ItineraryJson), (status = 404, body = Problem, description = "No such ride")))]
 pub(crate) async fn show(State(app): State<App>, RidePath(ride): RidePath) -> Answer {
-    let pickup_at = app.node.details(ride).await?.pickup_at;
+    let pickup_at = app.node.ride(ride).await?.and_then(|view| view.details.pickup_at);
     Ok(Json(itinerary_json(&app.node.itinerary(ride).await?, pickup_at)))
 }
 

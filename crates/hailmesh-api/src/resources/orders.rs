@@ -8,13 +8,12 @@ use hailmesh_types::{Duration, Money};
 use serde::Deserialize;
 use utoipa::IntoParams;
 
-use super::rides::ride_answer;
 use super::trips::requested_trip;
 use crate::app::App;
-use crate::auth::Scope;
 use crate::http::extract::{Body, Params, PathParams, wait_duration};
 use crate::json::account::known_balance_json;
 use crate::json::to_json::{money, time, vehicle};
+use crate::schemas::RideJson;
 use crate::schemas::{
     CancelQuery, Code, FeedEntryJson, FeedJson, OrderJson, OrderRequestJson, OrdersJson, Problem,
 };
@@ -43,7 +42,7 @@ pub(crate) async fn place(
     let options =
         OrderOptions { is_personal: body.personal == Some(true), is_class_open: body.trip.class.is_none() };
     let mut trip = requested_trip(&app, body.trip, None).await?;
-    trip.request.patience = body.deadline_ms.map_or(DEADLINE_DEFAULT, Duration::from_millis);
+    trip.patience = body.deadline_ms.map_or(DEADLINE_DEFAULT, Duration::from_millis);
     let placed = app.account.orders().await.place(key, trip, options).await.map_err(|error| {
         match Problem::from(error) {
             problem if problem.code == Code::IdempotencyKeyReused => {
@@ -134,10 +133,7 @@ fn checked(key: String) -> Result<String, Problem> {
 }
 
 async fn order_json(app: &App, status: OrderStatus) -> Result<OrderJson, Problem> {
-    let ride = match app.node.ride(status.ride).await? {
-        Some(view) => Some(ride_answer(app, Scope::Ride, &view).await.0),
-        None => None,
-    };
+    let (status, ride) = app.account.orders().await.with_ride(status).await?;
     Ok(OrderJson {
         order_key: status.key,
         order_state: status.state.name().to_owned(),
@@ -146,7 +142,7 @@ async fn order_json(app: &App, status: OrderStatus) -> Result<OrderJson, Problem
         delay_ms: status.delay.map(|time| time.as_millis().into()),
         waits_for: status.waits_for.map(Into::into),
         deadline: time(status.deadline),
-        ride,
+        ride: ride.map(|ride| RideJson::new(&ride, true)),
         personal: status.is_personal,
         ignored_fields: status.ignored_fields,
     })

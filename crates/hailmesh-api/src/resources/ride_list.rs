@@ -31,13 +31,12 @@ pub(crate) async fn list(
     if let Some(found) = find(&app, &query).await? {
         let mut items = Vec::new();
         for ride in found.into_iter().take(limit) {
-            let read = app.node.ride_with_details(ride).await?;
-            items.extend(read.map(|(view, details)| listed_ride_json(&view, details.fare.as_ref())));
+            items.extend(app.node.ride(ride).await?.as_ref().map(listed_ride_json));
         }
         return Ok(Json(ListedRidesJson { items, next: None }));
     }
-    let page = app.node.priced_rides_page(before, limit).await?;
-    let items = page.items.iter().map(|(ride, fare)| listed_ride_json(ride, fare.as_ref())).collect();
+    let page = app.node.rides_page(before, limit).await?;
+    let items = page.items.iter().map(listed_ride_json).collect();
     let mut page = ListedRidesJson { items, next: page.next.map(|ride| ride.to_string()) };
     if query.booked == Some(true)
         && scope.allows(&[Scope::Ride])

@@ -4,6 +4,7 @@ use axum::Json;
 use axum::extract::{Extension, State};
 use axum::http::{HeaderMap, HeaderValue, header};
 use axum::response::{IntoResponse, Response};
+use hailmesh_node::NodeEvent;
 use hailmesh_node::market::codes::{BoardingRefusal, Refusal};
 use hailmesh_node::market::{Action, RideId, RideView, Update};
 use hailmesh_node::wire::RideState;
@@ -51,10 +52,10 @@ pub(crate) async fn details(
     Extension(Caller(scope)): Extension<Caller>,
     RidePath(ride): RidePath,
 ) -> Result<Json<RideDetailsJson>, Problem> {
-    let (view, details) = app.node.ride_with_details(ride).await?.ok_or(Refusal::UnknownRide { ride })?;
+    let view = app.node.ride(ride).await?.ok_or(Refusal::UnknownRide { ride })?;
     let receipt = if view.total.is_some() { app.node.receipt(ride).await? } else { None };
     let trip = receipt.as_deref().map(Trip::of).unwrap_or_default();
-    Ok(Json(details_json(&view, &details, trip, scope != Scope::Read)))
+    Ok(Json(details_json(&view, trip, scope != Scope::Read)))
 }
 
 /// The receipt, a file that can be checked offline. The answer is JSON with the file in
@@ -221,11 +222,11 @@ pub(crate) async fn board(
     }
     let answered = async {
         while let Some(next) = updates.next().await {
-            match next.update {
-                Some(Update::BoardingRefused { ride: of, refusal }) if of == ride => {
+            match next.event {
+                NodeEvent::Market(Update::BoardingRefused { ride: of, refusal }) if of == ride => {
                     return Err(Problem::with_message(Code::Boarding, refusal));
                 }
-                Some(Update::Ride { ride: of, .. }) if of == ride => return Ok(()),
+                NodeEvent::Market(Update::Ride { ride: of, .. }) if of == ride => return Ok(()),
                 _ => {}
             }
         }
@@ -377,18 +378,13 @@ async fn act_until(
 }
 
 pub(super) async fn answer(app: &App, scope: Scope, ride: RideId) -> Result<RideAnswer, Problem> {
-    let (view, details) = match app.node.ride_with_details(ride).await? {
-        Some(found) => found,
-        None => {
-            let lost = app.account.orders().await.lost_search(ride).await;
-            (lost.ok_or(Refusal::UnknownRide { ride })?, Default::default())
-        }
+    let view = match app.node.ride(ride).await? {
+        Some(view) => view,
+        None => app.account.orders().await.lost_search(ride).await.ok_or(Refusal::UnknownRide { ride })?,
     };
-    Ok(Json(RideJson::new(&view, &details, scope != Scope::Read)))
+    Ok(ride_answer(scope, &view))
 }
 
-pub(super) async fn ride_answer(app: &App, scope: Scope, view: &RideView) -> RideAnswer {
-    // An action that has been carried out must not look refused for want of its codes.
-    let details = app.node.details(view.ride).await.unwrap_or_default();
-    Json(RideJson::new(view, &details, scope != Scope::Read))
+pub(super) fn ride_answer(scope: Scope, view: &RideView) -> RideAnswer {
+    Json(RideJson::new(view, scope != Scope::Read))
 }

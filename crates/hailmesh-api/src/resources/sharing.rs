@@ -85,7 +85,7 @@ pub(crate) async fn passenger_text(
     let view =
         app.node.wait_ride(ride, |view| view.vehicle.is_some() || !is_coming(view), ANSWER_TIMEOUT).await?;
     let view = view.ok_or(Refusal::UnknownRide { ride })?;
-    let json = RideJson::new(&view, &Default::default(), true);
+    let json = RideJson::new(&view, true);
     let boarding_code = json.boarding_code.filter(|_| is_coming(&view)).ok_or_else(|| {
         Problem::new(
             Code::WrongState,
@@ -97,7 +97,7 @@ pub(crate) async fn passenger_text(
         text: String::new(),
         vehicle: json.vehicle,
         fare: json.summary.fare,
-        taximeter: app.node.details(ride).await?.is_by_taximeter,
+        taximeter: view.details.is_by_taximeter,
         boarding_code,
         boarding_secret: json.boarding_secret,
         live_link,

@@ -19,7 +19,7 @@ use crate::auth::{Caller, Scope};
 use crate::http::extract::{Body, Params, QuoteQuery, WaitQuery};
 use crate::http::idempotency;
 use crate::json::from_json::{check_long, order_from_json, point, quoted_request};
-use crate::json::to_json::{money, over_or_firm, quoted_car_json, quotes_json};
+use crate::json::to_json::{money, over_or_firm, quote_json, quotes_json};
 use crate::schemas::{
     Code, CoopFareJson, DoneJson, FarCarJson, Point, PositionJson, Problem, QuoteRequestJson, QuotesJson,
     RideJson, RideRequestJson,
@@ -80,7 +80,7 @@ pub(crate) async fn quotes(
     body.class = body.class.or_else(|| app.usual_class());
     let known = app.known_near(body.from).await?;
     let mut trip = order_from_json(&quoted_request(body), &app.rider, known)?;
-    trip.request = hail(&app, query.hail.as_deref(), trip.request).await?;
+    trip = hail(&app, query.hail.as_deref(), trip).await?;
     let start_ms = query.pickup_at.as_deref().map(pickup_at_ms).transpose()?;
     trip.priced_at = start_ms.and_then(|ms| Timestamp::from_millis(ms).ok());
     let mut quotes = quoted(&app, trip.clone()).await?;
@@ -92,8 +92,8 @@ pub(crate) async fn quotes(
         if quotes.hint.is_none() && !trip.allows_taximeter && quotes.explain.excluded.contains_key("fare") {
             quotes.hint = taximeter_hint(&app, &trip).await?;
         }
-        let far = app.account.map().exactly(|| app.node.far_quoted_car(trip.clone())).await?;
-        quotes.far_car = far.map(|(car, can_ask)| FarCarJson { quote: quoted_car_json(&car), can_ask });
+        let far = app.account.map().exactly(|| app.node.far_car(trip.clone())).await?;
+        quotes.far_car = far.map(|(car, can_ask)| FarCarJson { quote: quote_json(&car), can_ask });
     }
     Ok(Json(QuotesJson { coop_fare: coop_fare(&app, &trip).await?, ..quotes }))
 }
@@ -104,7 +104,7 @@ async fn obstacle(app: &App, order: &RideOrder) -> Result<Option<String>, Proble
                                set it with `PUT /v1/position`, then ask again";
     const IN_A_RIDE: &str = "this node does not listen to cars at the pickup while a ride is under way";
     let status = app.node.status().await?;
-    if status.role != Some(Role::Rider) || app.node.hears_cars_at(*order.request.from.expose()).await? {
+    if status.role != Some(Role::Rider) || app.node.hears_cars_at(*order.from.expose()).await? {
         return Ok(status.obstacle().map(ToString::to_string));
     }
     Ok(Some(if status.snapshot.open_rides > 0 { IN_A_RIDE } else { NO_POSITION }.to_owned()))
@@ -131,7 +131,7 @@ async fn probe(app: &App, scope: Scope, order: &RideOrder) -> Result<(), Problem
 }
 
 async fn coop_fare(app: &App, order: &RideOrder) -> Result<Option<CoopFareJson>, Problem> {
-    let class = order.request.class;
+    let class = order.class;
     let list = app.account.coop().map(|coop| coop.price_list());
     let Some((prices, points)) = list.as_ref().and_then(|list| list.of(class)).zip(order.points()) else {
         return Ok(None);
@@ -157,12 +157,11 @@ async fn coop_fare(app: &App, order: &RideOrder) -> Result<Option<CoopFareJson>,
 async fn quoted(app: &App, trip: RideOrder) -> Result<QuotesJson, Problem> {
     let (map, mut fallback) = (app.account.map(), None);
     for leg in trip.points().unwrap_or_default().windows(2) {
-        fallback = fallback
-            .or(or_fallback(map.estimate(Trip::ride(leg[0], leg[1], trip.request.class)).await).err());
+        fallback = fallback.or(or_fallback(map.estimate(Trip::ride(leg[0], leg[1], trip.class)).await).err());
     }
-    let (answer, cars) = map.exactly(|| app.node.quote_cars(trip.clone())).await?;
+    let answer = map.exactly(|| app.node.quote_order(trip.clone())).await?;
     let own = app.rider.hour_value().ok().flatten();
-    Ok(QuotesJson { fallback, ..quotes_json(&answer, &cars, own.map(|hour| hour.currency)) })
+    Ok(QuotesJson { fallback, ..quotes_json(&answer, own.map(|hour| hour.currency)) })
 }
 
 /// Requests a ride. With `wait` the answer comes when the ride is firm or the search has ended; otherwise at once. A
@@ -197,7 +196,7 @@ pub(crate) async fn request(
     if patience > Duration::ZERO {
         view = app.node.wait_ride(view.ride, over_or_firm, patience).await?.unwrap_or(view);
     }
-    Ok((StatusCode::CREATED, ride_answer(&app, scope, &view).await))
+    Ok((StatusCode::CREATED, ride_answer(scope, &view)))
 }
 
 /// The trip of a request, with the node's defaults.
@@ -214,7 +213,7 @@ pub(super) async fn requested_trip(
         body.currency = quoted(app, order_from_json(&any_fare, &app.rider, known)?).await?.currency;
     }
     let mut trip = order_from_json(&body, &app.rider, known)?;
-    trip.request = hail(app, hailed, trip.request).await?;
+    trip = hail(app, hailed, trip).await?;
     check_long(&trip)?;
     // A map that was just imported counts for this ride.
     app.account.map().open().await;

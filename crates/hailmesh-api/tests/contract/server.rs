@@ -396,15 +396,12 @@ async fn an_offer_can_be_changed_and_withdrawn() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_driver_whose_app_falls_silent_goes_offline() {
-    use hailmesh_node::market::Event::{OfferPublished, OfferWithdrawn};
-    use hailmesh_node::{EventItem, NodeEvent};
+    use hailmesh_node::NodeEvent;
+    use hailmesh_node::market::Update::{OfferPublished, OfferWithdrawn};
 
     let driver = Fixture::start(Role::Driver, &[]).await;
     let mut events = driver.node.updates(Some(0));
-    let mut next = async || match timeout(DEADLINE, events.next()).await.unwrap().map(|next| next.item) {
-        Some(EventItem::Numbered(numbered)) => Some(numbered.event),
-        _ => None,
-    };
+    let mut next = async || timeout(DEADLINE, events.next()).await.unwrap().map(|next| next.event);
     while !matches!(next().await, Some(NodeEvent::Market(OfferPublished { .. }))) {}
     let attended = driver.call(Method::POST, "/v1/offer/attended?within_ms=1").send().await.unwrap();
     assert_eq!(attended.status(), StatusCode::OK);

@@ -215,7 +215,7 @@ impl Booking {
             || matches!(self.status.news.last(), Some(BookingNews::NoShow | BookingNews::ContactLost));
         let own = ended().find(|report| has_ended_by_ride && Some(report.view.ride) == self.ride());
         let completed = ended().find(|report| report.view.state == RideState::Completed);
-        completed.or(own).or_else(|| ended().find(|report| report.details.corrections.signed.is_some()))
+        completed.or(own).or_else(|| ended().find(|report| report.view.details.corrections.signed.is_some()))
     }
 
     /// Gives the booking the state and the sum of a ride, and returns what that sum means.
@@ -259,7 +259,8 @@ impl Booking {
     fn cars(&self, reports: &[RideReport]) -> impl Iterator<Item = SettlingCar> {
         let mut cars = Vec::new();
         let own = self.deciding_report(reports).map(|report| report.view.ride);
-        for report @ RideReport { view, details, .. } in reports {
+        for report @ RideReport { view, .. } in reports {
+            let details = &view.details;
             if !view.state.is_over() || !had_car(report) {
                 continue;
             }
@@ -286,7 +287,8 @@ impl Booking {
 }
 
 /// What the passenger owes for a ride that is over, and what that sum means. A completed ride has a sum if one is known.
-pub(super) fn owed(RideReport { view, details, .. }: &RideReport) -> (Option<u64>, SumBasis) {
+pub(super) fn owed(RideReport { view, .. }: &RideReport) -> (Option<u64>, SumBasis) {
+    let details = &view.details;
     // A booking shows a proposal apart from its fare.
     let agreed = view
         .account

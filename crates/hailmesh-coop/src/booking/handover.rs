@@ -100,13 +100,13 @@ impl Booking {
             self.return_to(boarded.view.ride);
             return self.advance(time, Some(boarded), None, issuer);
         }
-        for driver in report.iter().flat_map(|report| &report.details.watch.lost_drivers) {
+        for driver in report.iter().flat_map(|report| &report.view.details.watch.lost_drivers) {
             if !self.lost_drivers.contains(driver) && self.lost_drivers.len() < LOST_DRIVERS_MAX {
                 self.lost_drivers.push(*driver);
             }
         }
-        let has_fixed_fare =
-            report.is_some_and(|report| report.view.vehicle.is_some() && !report.details.is_by_taximeter);
+        let has_fixed_fare = report
+            .is_some_and(|report| report.view.vehicle.is_some() && !report.view.details.is_by_taximeter);
         self.status.quote.is_by_taximeter = self.order.allows_taximeter && !has_fixed_fare;
         if let Some(attempt) = self.live_attempt() {
             match report {
@@ -179,7 +179,7 @@ impl Booking {
         let is_hail = member.is_some();
         let fare = status.fare.unwrap_or(status.quote.max_fare);
         let mut order = self.order.ride_order().ok()?;
-        let request = &mut order.request;
+        let request = &mut order;
         // As for any rider, a quarter more pays for waiting unless the user has named a limit (P9.4).
         let limit = (fare + fare / 4).min(self.order.max_fare.unwrap_or(u64::MAX));
         request.max_fare =
@@ -232,7 +232,7 @@ impl Booking {
         }
         // The search for a promised ride asks no other car, so it can only begin once that car is given up.
         let deadline = if self.member().is_some() { now } else { self.deadline };
-        match report.details.watch.verdict_at(now, deadline) {
+        match report.view.details.watch.verdict_at(now, deadline) {
             _ if !time.may_end() => {}
             CarVerdict::Keep => {}
             CarVerdict::SeekNearer => {
@@ -303,7 +303,8 @@ impl Booking {
 
     /// The ride is over.
     fn conclude(&mut self, time: DeskTime, attempt: Attempt, report: &RideReport) {
-        let RideReport { view, details, .. } = report;
+        let RideReport { view, .. } = report;
+        let details = &view.details;
         let now = time.now;
         let (owed, _) = owed(report);
         self.note_ended_ride(report);

@@ -1,6 +1,6 @@
 //! What a rider or a clerk books (P31.1), and what it costs.
 
-use hailmesh_market::{RideOrder, RideRequest, Waypoint};
+use hailmesh_market::{RideOrder, Waypoint};
 use hailmesh_types::{
     Amount, CashStep, Cell, Class, Currency, Duration, Features, GeoPoint, Hash, Message, Private,
     Resolution, Seats, Tariff, Text, Timestamp,
@@ -121,23 +121,21 @@ impl Order {
         fn field<T>(name: &'static str, read: Result<T, impl Into<Message>>) -> Result<T, Message> {
             read.map_err(|error| error.into().in_field(name))
         }
-        let mut order = RideOrder::from(RideRequest {
-            from: field("from", self.from.waypoint())?.point,
-            to: Some(field("to", self.to.waypoint())?.point),
-            max_fare: None,
+        let mut order = RideOrder {
             class: self.class,
             party: field("seats", Seats::new(self.seats))?,
             features: Features::from_bits(self.features),
-            first: None,
             patience: SEARCH_TIME,
-            pickup_within: None,
-            open: true,
             // The passenger has been told a plate.
             change_car: false,
             name: field("name", Text::typed(&self.name))?,
             phone: field("phone", Text::phone(&self.phone))?,
             note: field("note", Text::typed(&self.note))?,
-        });
+            ..RideOrder::new(
+                field("from", self.from.waypoint())?.point.0,
+                Some(field("to", self.to.waypoint())?.point.0),
+            )
+        };
         order.via = field("via", self.via.iter().map(Place::waypoint).collect::<Result<_, _>>())?;
         order.is_for_passenger = true;
         order.allows_next_ride = Some(self.allows_next_ride);
@@ -150,7 +148,7 @@ impl Order {
 
     /// The same with its texts as a driver will get them.
     pub(super) fn cleaned(mut self) -> Result<Self, Message> {
-        let RideRequest { name, phone, note, .. } = self.ride_order()?.request;
+        let RideOrder { name, phone, note, .. } = self.ride_order()?;
         (self.name, self.phone, self.note) = (name.to_string(), phone.to_string(), note.to_string());
         for place in [&mut self.from, &mut self.to].into_iter().chain(&mut self.via) {
             place.label = place.waypoint()?.label.0.to_string();

@@ -1,6 +1,6 @@
 //! What people do: any command, and what ends their rides.
 
-use hailmesh_market::{Action, Completion, RideId, RideRequest, RideView, Role};
+use hailmesh_market::{Action, Completion, RideId, RideOrder, RideView, Role};
 use hailmesh_sim::cluster::people::{HERE, NEAR, THERE, place, profile, ride_request, usd};
 use hailmesh_sim::cluster::{Cluster, Name};
 use hailmesh_types::{Duration, Text};
@@ -53,7 +53,7 @@ pub(super) fn any_command(cluster: &Cluster, name: Name, input: &mut Input<'_>) 
         3 => Action::SharePosition(input.chance(128)),
         4 => {
             let max_fare = input.chance(128).then(|| usd(u64::from(input.short())));
-            Action::from(RideRequest { max_fare, open: input.chance(128), ..ride_request(NEAR, THERE) })
+            Action::from(RideOrder { max_fare, open: input.chance(128), ..ride_request(NEAR, THERE) })
         }
         5 | 6 => Action::Cancel(id),
         7 => Action::Accept(id),

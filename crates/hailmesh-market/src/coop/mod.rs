@@ -110,7 +110,7 @@ pub enum CoopCommand {
     Revocation(Arc<[u8]>),
     /// A rider's favourite and blocked drivers from now on.
     Choices(Choices),
-    /// A street hail: a [`RideRequest`](crate::RideRequest) whose `first` is this identity key asks that driver alone.
+    /// A street hail: a [`RideOrder`](crate::RideOrder) whose `first` is this identity key asks that driver alone.
     Hail(PublicKey),
     /// The co-op's cash step in this currency from now on, minor units; none for that of the currency (P9.9).
     CashStep(Currency, Option<u32>),
@@ -242,7 +242,7 @@ impl Coop {
     /// The identity of the only driver that this request is for.
     pub(crate) fn hailed_by(&self, order: &RideOrder) -> Option<PublicKey> {
         let promised = order.desk.as_ref().and_then(|desk| desk.member);
-        promised.or(order.request.first.filter(|first| self.hailed.contains(first)))
+        promised.or(order.first.filter(|first| self.hailed.contains(first)))
     }
 }
 

@@ -210,7 +210,6 @@ impl Coop {
             let offered = [now - OFFER_LIFE_MAX, now];
             offered.into_iter().any(|at| prices.periods.at(at) != prices.periods.at(desk.pickup_at))
         };
-        order.is_promised()
-            || order.desk.as_deref().zip(self.prices(order.request.class)).is_some_and(is_across)
+        order.is_promised() || order.desk.as_deref().zip(self.prices(order.class)).is_some_and(is_across)
     }
 }

@@ -13,12 +13,12 @@ use crate::command::{Completion, TaximeterReading};
 use crate::context::Context;
 use crate::handshake::DriverEvent;
 use crate::journal::{RideId, SlotRef};
-use crate::output::Event;
 use crate::peers::Responder;
 use crate::ride::departure::PARKING_RADIUS_M;
 use crate::ride::possible::PossibleAction;
 use crate::ride::{Agreement, MarketMut, Rides, RidesMut, RidesView};
 use crate::timers::Timer;
+use crate::update::Update;
 use crate::whereabouts::Whereabouts;
 
 /// Longest ride that a COMPLETE states without figures of the user.
@@ -189,7 +189,7 @@ impl Driver {
             let ride = ended.bound.ride;
             let notice = lapse_of_extra(shared.rides, ended).filter(|_| !ended.is_cosigned());
             notice.into_iter().for_each(|notice| shared.context.tell(notice));
-            return shared.context.notify(Event::Seen { ride });
+            return shared.context.tell(Update::Seen { ride });
         }
         // The COSIGN may have waited for this node (P8.17).
         if let Some(until) = shared

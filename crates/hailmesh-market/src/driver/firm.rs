@@ -9,11 +9,11 @@ use super::Driver;
 use crate::codes::{Notice, Reason};
 use crate::handshake::{DriverEvent, DriverWrite};
 use crate::journal::{Record, SlotRef};
-use crate::output::Event;
 use crate::peers::{About, Responder};
 use crate::ride::ending::EndingTerms;
 use crate::ride::{Agreement, MarketMut, OffersMut};
 use crate::timers::Timer;
+use crate::update::Update;
 
 /// How long after its ACK a driver asks where to come. By then the rider is firm, too.
 const PICKUP_QUERY_DELAY: Duration = Duration::from_millis(300);
@@ -235,7 +235,7 @@ impl Driver {
         }
         self.apply_with(shared, to, body.to, event, record, EndingTerms::default());
         if let Some(ride) = settled {
-            shared.context.notify(Event::Seen { ride });
+            shared.context.tell(Update::Seen { ride });
         }
     }
 }

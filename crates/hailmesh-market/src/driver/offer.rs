@@ -12,13 +12,14 @@ use crate::config::DEFAULT_PICKUP_MAX;
 use crate::context::Context;
 use crate::journal::Record;
 use crate::matching::{DECISION_PERIOD, TimeExtension, with_drive_mark};
-use crate::output::{Event, Output};
+use crate::output::Output;
 use crate::ride::{MarketMut, OffersMut, RidesMut};
 use crate::shared::Shared;
 use crate::signing::{SEQ_BLOCK_SIZE, Signing, spare_seq};
 use crate::tables::rates::Bucket;
 use crate::timers::Timer;
 use crate::topics::published_cell::{PublishedPosition, START_RESOLUTION};
+use crate::update::Update;
 
 /// How long a car publishes nothing if it is held again right after a ride.
 const HELD_PUBLISH_DELAY: Duration = Duration::from_secs(1);
@@ -306,7 +307,7 @@ impl Driver {
         self.offer.drafted = false;
         self.offer.published += 1;
         shared.offers.publish_offer(cell, offer.bytes(), true, &mut shared.context);
-        shared.context.notify(Event::OfferPublished { role: Role::Driver, seq });
+        shared.context.tell(Update::OfferPublished { role: Role::Driver, seq });
         // All cars of a town change their prices at the same minute.
         let change = self
             .next_period_change(&shared.context, &shared.coop, refresh)
@@ -383,7 +384,7 @@ impl Driver {
         self.offer.live = false;
         self.offer.drafted = false;
         shared.offers.publish_offer(cell, offer.bytes(), false, shared.context);
-        shared.context.notify(Event::OfferWithdrawn { role: Role::Driver });
+        shared.context.tell(Update::OfferWithdrawn { role: Role::Driver });
     }
 
     /// An offer with the prices of a time, or without one a withdrawal.

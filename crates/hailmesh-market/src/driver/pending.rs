@@ -12,12 +12,12 @@ use crate::context::Context;
 use crate::handshake::DriverEvent;
 use crate::journal::RideId;
 use crate::matching::{DECISION_PERIOD, is_probe, rounded_up};
-use crate::output::Event;
 use crate::peers::frames::Rejection;
 use crate::peers::{About, Peers, Responder};
 use crate::ride::{MarketMut, OffersMut, Rides, RidesMut};
 use crate::signing::Signing;
 use crate::timers::Timer;
+use crate::update::Update;
 use crate::view::{Trip, Wanted};
 
 /// Declined ride keys remembered; a key lives as long as one wanted ride.
@@ -223,7 +223,7 @@ impl Driver {
         }
         self.requests.pending.insert(ride, Pending { request, peer, wanted });
         shared.context.set_timer(Timer::Pending(ride), until);
-        shared.context.notify(Event::Asked { ride, wanted });
+        shared.context.tell(Update::Asked { ride, wanted });
     }
 
     pub(super) fn on_pending_overdue(&mut self, context: &mut Context, rides: &mut Rides, ride: RideId) {

@@ -12,11 +12,11 @@ use crate::coop::Coop;
 use crate::coop::credential::credential_of;
 use crate::handshake::{DriverChain, DriverSlot, Held};
 use crate::journal::{KeyRecord, Record, SecretSeed};
-use crate::output::Event;
 use crate::ride::{Agreement, Rides};
 use crate::shared::Shared;
 use crate::signing::{Halt, Keys, Signer, Signing};
 use crate::timers::Timer;
+use crate::update::Update;
 
 /// Life of a shift key, at most 12 h (P17.4).
 const SHIFT_LIFE: Duration = Duration::from_secs(12 * 3_600);
@@ -349,7 +349,7 @@ impl Driver {
         records.extend(self.erase_former_keys(&shared.context, &mut shared.signing, &shared.rides, lost));
         shared.context.persist(records);
         self.take_over(&mut shared.signing);
-        shared.context.notify(Event::KeyReplaced { key: self.shift.key });
+        shared.context.tell(Update::KeyReplaced { key: self.shift.key });
         self.arm_rotation(&mut shared.context, &shared.coop);
         self.offer_changed(&mut shared.context, &shared.signing);
     }
@@ -391,7 +391,7 @@ impl Driver {
     pub(crate) fn check_own_offer(&mut self, shared: &mut Shared, seq: u64, slot: u64) {
         let open = self.chain.lane.slot + u64::from(self.chain.lane.held().is_some());
         if seq > self.offer.seq || slot > open {
-            shared.context.notify(Event::Cloned { key: self.shift.key });
+            shared.context.tell(Update::Cloned { key: self.shift.key });
             self.replace_key(shared, true);
         }
     }

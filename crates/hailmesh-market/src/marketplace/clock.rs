@@ -16,7 +16,7 @@ impl Marketplace {
             Side::Rider(rider) => rider.searching_rides().any(|ride| rider.is_shopping(ride)),
             Side::Relay => false,
         };
-        is_open || matches!(self.snapshot(now).side_state(), SideState::Held | SideState::Committed)
+        is_open || matches!(self.snapshot(now).state, SideState::Held | SideState::Committed)
     }
 
     /// Ends every search and every pending request, because the time is about to jump from `now`. What is bound stays

@@ -7,11 +7,12 @@ use super::{Marketplace, Side};
 use crate::admission::{News, Stop};
 use crate::driver::Driver;
 use crate::input::MessageRef;
-use crate::output::{Event, Output, Verdict};
+use crate::output::{Output, Verdict};
 use crate::ride::MarketMut;
 use crate::rider::Rider;
 use crate::seeded_bug::ServiceBug;
 use crate::signing::Halt;
+use crate::update::Update;
 
 impl Marketplace {
     pub(crate) fn on_gossip(&mut self, message: MessageRef, topic: &Topic, heard: &Heard) {
@@ -53,7 +54,7 @@ impl Marketplace {
                     && let Ok(offer) = offer.clone().verify_with(shared.signing.signatures())
                     && rider.is_copied(&offer)
                 {
-                    shared.context.notify(Event::Cloned { key: *offer.signer() });
+                    shared.context.tell(Update::Cloned { key: *offer.signer() });
                     shared.signing.halt(Halt::Cloned);
                 }
             }

@@ -6,8 +6,8 @@ use hailmesh_wire::{AnyVerified, Frame, FrameContent, RejectReason};
 
 use super::Marketplace;
 use crate::journal::SlotRef;
-use crate::output::Event;
 use crate::peers::Responder;
+use crate::update::Update;
 
 impl Marketplace {
     /// A connected relay that the user has named, or a partner of one, says that it keeps mail (P33.4). For a relay, that
@@ -60,7 +60,7 @@ impl Marketplace {
         self.shared.rides_mut().take_acknowledgement(slot, &letter.heard, letter.notes_heard);
         // A statement after the end changes no state, but what the user sees.
         if let Some(ride) = self.shared.rides.agreement(&slot).map(|agreement| agreement.bound.ride) {
-            self.shared.context.notify(Event::Seen { ride });
+            self.shared.context.tell(Update::Seen { ride });
         }
     }
 }

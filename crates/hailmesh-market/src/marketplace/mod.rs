@@ -1,6 +1,6 @@
 //! The entry point of a marketplace: inputs, commands and timers in, outputs out.
 //!
-//! The contract is in the crate's first paragraph: drain [`Marketplace::poll_effect`] after
+//! The contract is in the crate's first paragraph: drain [`Marketplace::poll_output`] after
 //! every input, in order, and make what is to be persisted durable before what follows it.
 
 mod catch_up;
@@ -10,7 +10,6 @@ mod exchanges;
 mod gossip;
 mod mail;
 mod queries;
-pub(crate) mod quoted_car;
 mod recover;
 mod rides;
 mod settings;
@@ -36,7 +35,6 @@ use crate::rider::Rider;
 use crate::shared::Shared;
 use crate::signing::{Halt, Keys};
 use crate::timers::{Owner, Timer, TimerKey};
-use crate::update::Effect;
 
 /// The marketplace of one node. See the crate's documentation for its contract.
 pub struct Marketplace {
@@ -316,9 +314,9 @@ impl Marketplace {
         answer
     }
 
-    /// The next effect; none when the caller has taken them all.
-    pub fn poll_effect(&mut self) -> Option<Effect> {
-        self.shared.context.poll_effect()
+    /// The next output; none when the caller has taken them all.
+    pub fn poll_output(&mut self) -> Option<Output> {
+        self.shared.context.poll_output()
     }
 
     /// What this node has refused since the last call, and why: a frame, an offer, or a statement by its kind.

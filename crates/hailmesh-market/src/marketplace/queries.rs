@@ -7,7 +7,6 @@ use hailmesh_wire::{Address, DriverOffer, RideState, RiderOffer};
 
 use super::{Marketplace, Side};
 use crate::admission::AdmissionStats;
-use crate::command::RideRequest;
 use crate::config::DEFAULT_PICKUP_MAX;
 use crate::driver::plan::PlannedRide;
 use crate::handshake::LaneState;
@@ -61,6 +60,7 @@ impl Marketplace {
             view.counterparty = Some(rider);
             view.wanted = Some(wanted);
         }
+        view.details = self.details(ride, now).unwrap_or_default();
         Some(view)
     }
 
@@ -97,7 +97,7 @@ impl Marketplace {
     /// The nearest fitting free car without the order's pickup limit, and whether its driver comes that far. Those who do
     /// come first.
     pub fn far_car(&mut self, now: Timestamp, mut order: RideOrder) -> Option<(Quote, bool)> {
-        order.request.pickup_within = Some(DRIVE_MAX);
+        order.pickup_within = Some(DRIVE_MAX);
         let (cars, _) = self.quote_order(now, &order);
         let with_consent = |quote: Quote| {
             let car = self.shared.offers.book().driver(&quote.driver).filter(|car| car.is_free())?;
@@ -114,46 +114,12 @@ impl Marketplace {
         matches!(&self.side, Side::Rider(rider) if rider.seeks_far_cars(self.shared.context.now()))
     }
 
-    /// The shortest and the longest likely drive to a pickup, for each quoted car that shows only a coarse cell.
-    #[must_use]
-    pub fn drive_ranges(
-        &self,
-        drivers: &[PublicKey],
-        ride_request: &RideRequest,
-    ) -> Vec<Option<[Duration; 2]>> {
-        let (shared, pickup) = (&self.shared, *ride_request.from.expose());
-        let range = |key| {
-            let car = shared.offers.book().driver(key)?;
-            shared
-                .estimator
-                .drive_range(ride_request.class, car.cell(), pickup, &shared.context)
-                .filter(|_| car.is_free())
-        };
-        drivers.iter().map(range).collect()
-    }
-
     /// How many times as long as by its map this node expects a drive to take (P14.10).
     #[must_use]
     pub fn pace(&self) -> f64 {
         let by_map = Duration::from_secs(300);
         f64::from(self.shared.estimator.at_pace(by_map, &self.shared.context).as_millis())
             / f64::from(by_map.as_millis())
-    }
-
-    /// When each of these cars drops off its passenger; none for a free car (P34.4).
-    #[must_use]
-    pub fn drop_off_times(&self, drivers: &[PublicKey]) -> Vec<Option<Timestamp>> {
-        drivers.iter().map(|key| self.shared.offers.book().driver(key)?.free_at()).collect()
-    }
-
-    /// Whether each of these cars charges by its taximeter, so that its quote is an estimate (P9.15).
-    #[must_use]
-    pub fn have_taximeters(&self, drivers: &[PublicKey]) -> Vec<bool> {
-        let book = self.shared.offers.book();
-        drivers
-            .iter()
-            .map(|key| book.driver(key).is_some_and(|car| car.offer.body().has_taximeter()))
-            .collect()
     }
 
     /// Free drivers around a place, and why others are excluded.
@@ -286,7 +252,7 @@ impl Marketplace {
             peer: shared.signing.transport(),
             advice: self.repositioning(now),
             cell: cell.map(Private),
-            state: state.name(),
+            state: state,
             slot,
             offer,
             drivers: shared.offers.book().live_count(Role::Driver, now),

@@ -26,8 +26,7 @@ impl Marketplace {
     }
 
     /// The details of a ride; none when this node does not remember it, or has forgotten its statements.
-    #[must_use]
-    pub fn details(&self, ride: RideId, now: Timestamp) -> Option<RideDetails> {
+    pub(super) fn details(&self, ride: RideId, now: Timestamp) -> Option<RideDetails> {
         let shared = &self.shared;
         let mut details = shared.view().details(ride, now)?;
         let agreement = shared.rides.agreement_of(ride);
@@ -98,8 +97,7 @@ impl Marketplace {
     }
 
     /// What a ride costs, with the meaning of that sum. None for a search.
-    #[must_use]
-    pub fn fare(&self, ride: RideId) -> Option<Fare> {
+    fn fare(&self, ride: RideId) -> Option<Fare> {
         let shared = &self.shared;
         if shared.rides.get(&ride)?.state != RideState::Requested {
             let agreement = shared.rides.agreement_of(ride)?;
@@ -200,7 +198,7 @@ impl Marketplace {
             Side::Rider(rider) => {
                 if let Some(order) = rider.order_of(ride) {
                     let label = self.shared.rides.prepared_drop_label(ride);
-                    view.to = order.request.to.map(|to| Waypoint::new(to.0, label));
+                    view.to = order.to.map(|to| Waypoint::new(to.0, label));
                     view.has_destination = view.to.is_some();
                     (view.stops, view.via) = (order.via.len(), order.via.clone());
                     view.is_for_passenger = order.is_for_passenger;

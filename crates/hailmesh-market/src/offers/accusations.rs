@@ -10,11 +10,12 @@ use hailmesh_wire::{Evidence, EvidenceKind, Topic, Verified, evidence};
 use super::Offers;
 use crate::context::Context;
 use crate::journal::Record;
-use crate::output::{Event, Output};
+use crate::output::Output;
 use crate::signing::Signing;
 use crate::timers::Timer;
 use crate::trust::certificates::Level;
 use crate::trust::witness::Witness;
+use crate::update::Update;
 
 /// Maximum number of pieces of evidence that wait to be gossiped.
 const PENDING_MAX: usize = 256;
@@ -95,7 +96,7 @@ impl Offers {
         let proof = Record::Evidence { accused, kind: kind.code(), bytes, at: context.now() };
         context.persist([proof, ban(accused)].into_iter().chain(identity.map(ban)));
         self.evidence_count += 1;
-        context.notify(Event::Evidence { accused, kind: kind.code() });
+        context.tell(Update::Evidence { accused, kind: kind.code() });
     }
 
     fn ban(

@@ -1,4 +1,4 @@
-//! What a user must know of a ride beyond its [`RideView`](crate::RideView). All of it follows from the present
+//! The [details](crate::RideView::details) of a ride. All of them follow from the present
 //! state, so each warning ends with its cause.
 
 use hailmesh_types::{Cell, Duration, Money, Private, Role, Timestamp};
@@ -13,9 +13,8 @@ use super::fare::Fare;
 use super::other_cars::OtherCar;
 use super::position::CarArea;
 use super::possible::PossibleAction;
-use super::view::disputes;
 use super::watch::WatchFacts;
-use crate::codes::{Objection, Reason, WaitsFor};
+use crate::codes::{Objection, WaitsFor};
 use crate::input::Origin;
 use crate::journal::RideId;
 use crate::matching::desk_pickup_at;
@@ -46,10 +45,6 @@ pub struct RideDetails {
     pub settled: Vec<Money>,
     /// All bills that the rider has declined, also if it has signed no fare since.
     pub declined_bills: Vec<Money>,
-    /// The reason of each step in the ride's [`history`](crate::RideView::history). The journal keeps none.
-    pub reasons: Vec<Option<Reason>>,
-    /// The reason of each of the ride's [`disputes`](crate::RideView::disputes); none for a person's own words.
-    pub dispute_reasons: Vec<Option<Reason>>,
     /// What the driver may claim if the rider does not come (P9.6).
     pub no_show_fee: Option<Money>,
     /// Until when cancelling is free by the tariff, or because a booked car need not leave yet (P9.5).
@@ -133,7 +128,6 @@ impl RidesView<'_> {
             None => None,
         };
         let mut details = agreement.map(Agreement::details).unwrap_or_default();
-        details.reasons = entry.history.iter().map(|change| change.reason.clone()).collect();
         let refusal = entry.refusal.filter(|refusal| now < refusal.until);
         details.is_refused = refusal.is_some();
         details.refused_until = refusal.filter(|refusal| refusal.is_told).map(|refusal| refusal.until);
@@ -242,7 +236,6 @@ impl Agreement {
             is_cancelled_by_user: self.is_cancelled_by_user(),
             overdue_at: self.overdue_at(),
             pickup_at: desk_pickup_at(self.request.body()),
-            dispute_reasons: disputes(self).iter().map(|(_, dispute)| Reason::of_dispute(dispute)).collect(),
             no_show_fee: self.no_show_fee().map(money),
             cancel_free_until: self.firm_at.zip(tariff).map(|(at, tariff)| at + tariff.cancel_free),
             ..RideDetails::default()

@@ -12,7 +12,7 @@ use super::boarding::Boarding;
 use crate::codes::Notice;
 use crate::context::Context;
 use crate::journal::{SecretPurpose, SlotRef};
-use crate::output::Event;
+use crate::update::Update;
 
 /// A rider has not witnessed a step whose statement has come so much later than it was signed.
 const WITNESS_DELAY_MAX: Duration = Duration::from_secs(15);
@@ -85,7 +85,7 @@ impl Rides {
         let is_open = agreement.is_firm();
         let record = self.note_theirs(slot, status, context);
         context.persist(record);
-        context.notify(Event::Seen { ride });
+        context.tell(Update::Seen { ride });
         self.correct_end(slot, context);
         if is_open && is_question {
             context.tell(Notice::BoardingUnconfirmed { ride: self.name_of(ride) });

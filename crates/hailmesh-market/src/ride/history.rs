@@ -9,16 +9,16 @@ use hailmesh_wire::{RideState, Signatures};
 
 use super::agreement::{Agreement, CardState, Ending, Missing, StoredStatement};
 use super::details::RideDetails;
-use super::fare::Fare;
 use super::notes::{RideNotes, notes_of};
 use super::other_cars::{OtherCar, car_with_passenger};
 use super::route::Itinerary;
 use super::vehicle::vouched;
 use super::view::{receipt_of, view_of};
-use super::{Ride, Rides, StateChange};
+use super::{Ride, Rides};
 use crate::coop::Vouched;
 use crate::journal::{Bound, Record, RecoverError, RideId, SecretPurpose, SlotRef};
 use crate::view::RideView;
+use crate::view::Step;
 
 /// A ride that is in the store, read back from the records of all its slots.
 #[derive(Debug)]
@@ -72,19 +72,8 @@ impl StoredRide {
     /// The ride as its user sees it.
     #[must_use]
     pub fn view(&self) -> RideView {
-        view_of(self.ride, &self.entry, Some(&self.agreement))
-    }
-
-    /// The parts of the ride's bill.
-    #[must_use]
-    pub fn details(&self) -> RideDetails {
-        RideDetails { other_cars: self.other_cars.clone(), ..self.agreement.details() }
-    }
-
-    /// What the ride has cost.
-    #[must_use]
-    pub fn fare(&self) -> Fare {
-        self.agreement.fare_shown()
+        let details = RideDetails { other_cars: self.other_cars.clone(), ..self.agreement.details() };
+        RideView { details, ..view_of(self.ride, &self.entry, Some(&self.agreement)) }
     }
 
     /// The ride's notes.
@@ -141,7 +130,7 @@ impl Ride {
         {
             // A count of wrong codes repeats the phase it happened in.
             if last != Some(state) {
-                self.history.push(StateChange { at, state, reason: None });
+                self.history.push(Step { at, state, reason: None });
             }
             last = Some(state);
         }

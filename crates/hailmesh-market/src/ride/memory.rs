@@ -5,12 +5,13 @@ use hailmesh_wire::RideState;
 
 use super::mail::{MAIL_PERIOD, MAIL_RIDES_MAX};
 use super::outbox::Outbox;
-use super::{Agreement, Ride, Rides, StateChange};
+use super::{Agreement, Ride, Rides};
 use crate::codes::{Reason, Refusal};
 use crate::context::Context;
 use crate::journal::{RideId, SlotRef};
 use crate::matching::desk_pickup_at;
 use crate::update::Update;
+use crate::view::Step;
 
 /// Rides remembered in memory; the oldest that are over go first.
 const RIDES_MAX: usize = 1_024;
@@ -92,7 +93,7 @@ impl Rides {
             return;
         }
         entry.state = state;
-        entry.history.push(StateChange { at, state, reason: reason.clone() });
+        entry.history.push(Step { at, state, reason: reason.clone() });
         let role = entry.role;
         context.tell(Update::Ride { ride, role, state, reason });
     }

@@ -60,9 +60,9 @@ pub(crate) mod watch;
 use hailmesh_types::{Role, StatementId, Timestamp};
 use hailmesh_wire::RideState;
 
-use crate::codes::Reason;
 use crate::journal::{RideId, SlotRef};
 use crate::tables::sorted::SortedMap;
+use crate::view::Step;
 use crate::view::{Choice, NoMatch};
 use mail::Mail;
 use notes::PreparedNotes;
@@ -78,7 +78,7 @@ pub(crate) use borrows::{MarketMut, OffersMut, RidesMut, RidesView};
 pub(crate) struct Ride {
     pub(crate) role: Role,
     pub(crate) state: RideState,
-    history: Vec<StateChange>,
+    history: Vec<Step>,
     created: Timestamp,
     /// The slot that counts now, or the last one.
     pub(crate) slot: Option<SlotRef>,
@@ -90,14 +90,6 @@ pub(crate) struct Ride {
     pub(crate) choice: Option<Choice>,
     /// While it has no car.
     pub(crate) refusal: Option<RateRefusal>,
-}
-
-/// A state that a ride has entered, and why, when that is not obvious.
-#[derive(Debug, Clone)]
-struct StateChange {
-    at: Timestamp,
-    state: RideState,
-    reason: Option<Reason>,
 }
 
 /// A driver refuses this rider for now (P20).
@@ -115,7 +107,7 @@ impl Ride {
         Self {
             role,
             state,
-            history: vec![StateChange { at, state, reason: None }],
+            history: vec![Step { at, state, reason: None }],
             created: at,
             slot: None,
             request: None,

@@ -13,9 +13,9 @@ use super::agreement::{Agreement, opening_bytes};
 use super::{Rides, RidesView};
 use crate::context::Context;
 use crate::journal::{SecretPurpose, SlotRef};
-use crate::output::Event;
 use crate::peers::Responder;
 use crate::timers::Timer;
+use crate::update::Update;
 
 /// How far a driver has come, as its rider's node knows. It sees what belongs to that stage and what came
 /// before, for it may have missed that.
@@ -133,7 +133,7 @@ impl Rides {
         if !records.is_empty() {
             let ride = agreement.bound.ride;
             context.persist(records);
-            context.notify(Event::Seen { ride });
+            context.tell(Update::Seen { ride });
         }
     }
 }

@@ -8,9 +8,10 @@ use super::boarding::Boarding;
 use super::correction::Corrections;
 use super::fare::Fare;
 use super::possible::PossibleAction;
-use super::{Ride, Rides, RidesView, StateChange};
+use super::{Ride, Rides, RidesView};
 use crate::codes::Refusal;
 use crate::journal::{RideId, SlotRef};
+use crate::view::Step;
 
 /// A car that was firm for a ride, and is not the one that the ride shows. [`Action::ForCar`](crate::Action::ForCar)
 /// settles with it.
@@ -65,7 +66,7 @@ impl Ride {
             self.request = Some(agreement.bound.request);
             self.state = agreement.state();
             let at = self.history.last().map_or(self.created, |step| step.at);
-            self.history.push(StateChange { at, state: self.state, reason: None });
+            self.history.push(Step { at, state: self.state, reason: None });
         }
     }
 }

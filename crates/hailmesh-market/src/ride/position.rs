@@ -13,11 +13,11 @@ use crate::context::Context;
 use crate::input::Origin;
 use crate::journal::{Record, SecretPurpose, SlotRef};
 use crate::matching::{Spot, desk_pickup_at};
-use crate::output::Event;
 use crate::peers::{About, Responder};
 use crate::seeded_bug::ServiceBug;
 use crate::timers::Timer;
 use crate::topics::published_cell::START_RESOLUTION;
+use crate::update::Update;
 use crate::whereabouts::{FASTEST_M_MS, Seen, Whereabouts};
 
 /// Least time between two positions to the other side.
@@ -334,7 +334,7 @@ impl RidesMut<'_> {
         if elsewhere_m.is_none() {
             agreement.arrived_at = Some(self.context.now());
             self.context.persist([agreement.keep_arrival()]);
-            self.context.notify(Event::Seen { ride: agreement.bound.ride });
+            self.context.tell(Update::Seen { ride: agreement.bound.ride });
         }
         Some(())
     }
@@ -460,7 +460,7 @@ impl RidesMut<'_> {
             self.context.persist(arrival);
         }
         self.note_lateness(slot);
-        self.context.notify(Event::Seen { ride });
+        self.context.tell(Update::Seen { ride });
         Some(())
     }
 }

@@ -12,8 +12,9 @@ use crate::context::Context;
 use crate::coop::credential::credential_of;
 use crate::coop::{Coop, Vouched};
 use crate::journal::{SecretPurpose, SlotRef};
-use crate::output::{Event, Output};
+use crate::output::Output;
 use crate::peers::{About, Peers, Responder};
+use crate::update::Update;
 
 /// A driver that still speaks so long after the ACK, and has not shown its vehicle, withholds it.
 const VEHICLE_TIMEOUT: Duration = Duration::from_secs(25);
@@ -44,7 +45,7 @@ impl Rides {
         if vouched(agreement).and_then(|it| it.vehicle?.photo) == Some(card.hash()) {
             agreement.card = CardState::Known(Arc::new(card));
             let ride = agreement.bound.ride;
-            context.notify(Event::Seen { ride });
+            context.tell(Update::Seen { ride });
         } else if matches!(agreement.card, CardState::Asked(_)) {
             agreement.card = CardState::Wrong;
         }

@@ -7,11 +7,12 @@ use hailmesh_wire::{Dispute, Kind, Outcome, Purpose, Receipt, RideAccount, RideS
 
 use super::agreement::{Agreement, StoredStatement};
 use super::boarding_code::write_boarding_secret;
-use super::{Ride, RidesView, StateChange};
+use super::details::RideDetails;
+use super::{Ride, RidesView};
 use crate::codes::Reason;
 use crate::input::Origin;
 use crate::journal::{RideId, SecretPurpose};
-use crate::view::{RideView, Step};
+use crate::view::{Disputed, RideView};
 
 impl RidesView<'_> {
     /// One ride, without what only this side knows.
@@ -25,8 +26,7 @@ impl RidesView<'_> {
         view.agreement = last.map(|agreement| agreement.bound.agreement);
         view.doubt = agreement
             .filter(|agreement| agreement.ended.is_none() && agreement.role() == Role::Rider)
-            .and_then(|agreement| agreement.objection(self.peers.origin(Some(agreement.peer()))))
-            .map(Into::into);
+            .and_then(|agreement| agreement.objection(self.peers.origin(Some(agreement.peer()))));
         view.eta = agreement.and_then(|agreement| self.eta_shown(now, agreement)).or(view.eta);
         view.sharing = agreement.is_some_and(|agreement| self.shares_with(agreement));
         view.silent = agreement.is_some_and(|agreement| {
@@ -60,6 +60,12 @@ impl RidesView<'_> {
 }
 
 impl RideView {
+    /// Why the ride has entered its present state, when that is not obvious.
+    #[must_use]
+    pub fn last_reason(&self) -> Option<&Reason> {
+        self.history.last()?.reason.as_ref()
+    }
+
     /// A search that has ended without a car, and that its node has forgotten since.
     #[doc(hidden)]
     #[must_use]
@@ -116,10 +122,14 @@ pub(super) fn view_of(ride: RideId, entry: &Ride, agreement: Option<&Agreement>)
         disputes: agreement
             .into_iter()
             .flat_map(disputes)
-            .map(|(role, it)| (role, it.text.to_string()))
+            .map(|(by, dispute)| Disputed {
+                by,
+                text: dispute.text.to_string(),
+                reason: Reason::of_dispute(&dispute),
+            })
             .collect(),
         created: entry.created,
-        history: entry.history.iter().map(step).collect(),
+        history: entry.history.clone(),
         eta: agreement.and_then(first_release_eta),
         settle_ms: entry.settle_ms,
         asked: entry.asked,
@@ -139,6 +149,7 @@ pub(super) fn view_of(ride: RideId, entry: &Ride, agreement: Option<&Agreement>)
         no_match: entry.no_match.clone(),
         choice: entry.choice.clone(),
         wanted: None,
+        details: RideDetails::default(),
     }
 }
 
@@ -165,10 +176,6 @@ fn sums_of(agreement: &Agreement, account: &RideAccount) -> Sums {
     Sums { total, is_signed, claimed, conceded: owed.filter(|fee| !is_signed && *fee > Amount::ZERO) }
 }
 
-fn step(change: &StateChange) -> Step {
-    Step { at: change.at, state: change.state, reason: change.reason.as_ref().map(Reason::to_string) }
-}
-
 /// An ended ride of release 3337542 shows the last ETA that its driver stated, as in that release.
 /// The migration gives its pickup zeros for the commitment to the contact.
 fn first_release_eta(agreement: &Agreement) -> Option<Duration> {
@@ -180,7 +187,7 @@ fn first_release_eta(agreement: &Agreement) -> Option<Duration> {
 
 /// What each side disputes. A declined bill is settled once the rider has signed a fare (P8.14), and a denial once the
 /// rider has taken it back or both have corrected the ending.
-pub(super) fn disputes(agreement: &Agreement) -> Vec<(Role, Dispute)> {
+fn disputes(agreement: &Agreement) -> Vec<(Role, Dispute)> {
     let is_settled = |dispute: &Dispute| match dispute.text.as_str() {
         Dispute::NOT_ABOARD => agreement.corrected_ending().is_some() || agreement.is_confirmed(),
         _ => dispute.only_declines_bill() && agreement.is_fare_signed(),

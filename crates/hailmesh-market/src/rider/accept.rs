@@ -101,7 +101,7 @@ impl Search {
         if asked.offer.level.is_credentialed() && is_unprovable {
             return Err("no valid receipt");
         }
-        let most = longest_drive(shared.context, shared.context.now(), &self.order.request, Some(self));
+        let most = longest_drive(shared.context, shared.context.now(), &self.order, Some(self));
         // Times are rounded up on the wire, so the least possible time counts.
         if body.eta.saturating_sub(ETA_STEP) > most {
             return Err("a pickup too late");
@@ -227,7 +227,7 @@ impl Rider {
             |code| String::from_utf8_lossy(code.expose()).into_owned(),
         );
         let chain = self.chains.get(asked.request.signer())?;
-        let ride_request = &search.order.request;
+        let ride_request = &search.order;
         let slot = chain.chain.next_slot();
         let before = match (chain.chain.binding(), slot.checked_sub(1)) {
             // P7.24: the same write ends the slot before.

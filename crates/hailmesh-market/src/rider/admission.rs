@@ -10,13 +10,13 @@ use super::choice::{Look, Ranked, Survey, drive_to_ask_max, longest_drive};
 use super::conduct::{Neighbourhood, neighbourhood};
 use super::drives::Drives;
 use crate::book::BookedDriver;
-use crate::command::RideRequest;
 use crate::coop::Ineligibility;
 use crate::matching::{
     COMPARED_CARS_MIN, Candidate, DRIVE_MAX, DriverWant, Exclusion, Explain, Query, fare_as_time, inflated,
     search_drivers, usual_ms,
 };
 use crate::offers::Offers;
+use crate::order::RideOrder;
 use crate::topics::published_cell::START_RESOLUTION;
 use crate::trust::certificates::Level;
 
@@ -38,7 +38,7 @@ impl Look<'_> {
     /// The admitted cars. While there is none, the rider asks for less.
     pub(super) fn admit(&self) -> Survey {
         let want = self.want();
-        let max_fare = self.order.request.max_fare;
+        let max_fare = self.order.max_fare;
         let silences = self.search.map(|search| search.conducts.silences()).unwrap_or_default();
         let shunned: Vec<_> =
             silences.iter().filter(|(_, it)| it.has_vanished).map(|(area, _)| *area).collect();
@@ -82,7 +82,7 @@ impl Look<'_> {
 
     fn want(&self) -> DriverWant {
         let (dist_m, ride_time) = self.trip;
-        let request = &self.order.request;
+        let request = &self.order;
         let config = &self.shared.context.config();
         DriverWant {
             class: Some(request.class),
@@ -105,7 +105,7 @@ impl Look<'_> {
     /// Searches the book. It passes over the `shunned` addresses, where drivers have agreed and vanished (P5.14).
     fn find(&self, want: DriverWant, shunned: &[Neighbourhood]) -> (Found, Explain) {
         let Self { shared, now, order, search, .. } = *self;
-        let request = &order.request;
+        let request = &order;
         let hailed = shared.coop.hailed_by(order);
         let unasked = LazyCell::new(|| Drives::new(request, now));
         let estimates = search.map_or_else(|| &*unasked, |search| &search.drives);
@@ -163,7 +163,7 @@ impl Look<'_> {
 
     pub(super) fn is_too_far(&self, car: &BookedDriver, drives: [Duration; 2], estimates: &Drives) -> bool {
         let Self { shared, now, order, search, .. } = *self;
-        let request = &order.request;
+        let request = &order;
         let [least, drive] = estimates.wait_for_limit(car, drives[1], now).map_or(drives, |wait| [wait; 2]);
         let delay = Duration::from_millis(drive.as_millis() / BUSY_CAR_DELAY_DIVISOR);
         if !car.is_free() && drive.saturating_add(delay) > longest_drive(shared.context, now, request, search)
@@ -185,7 +185,7 @@ impl Look<'_> {
         let by_limit =
             |limit: Money| usual_ms(self.length) * fare.amount.minor() / limit.amount.minor().max(1);
         fare_as_time(self.shared.context.config().hour_value, fare)
-            .or_else(|| self.order.request.max_fare.map(by_limit))
+            .or_else(|| self.order.max_fare.map(by_limit))
     }
 }
 
@@ -197,7 +197,7 @@ fn busy_car_penalty(car: &BookedDriver, wait: Duration, now: Timestamp) -> Durat
 
 /// How many of the nearest cars a rider compares. Those of a coarse cell all seem to stand in its middle, so they
 /// would hide cars that are surely near.
-fn view_size(offers: &Offers, now: Timestamp, ride_request: &RideRequest) -> usize {
+fn view_size(offers: &Offers, now: Timestamp, ride_request: &RideOrder) -> usize {
     if offers.book().live_count(Role::Driver, now) <= VIEW_MAX {
         return VIEW_MAX;
     }

@@ -70,7 +70,7 @@ impl Rider {
     ) -> Option<Verified<Request>> {
         let search = self.searches.get(&ride)?;
         let chain = self.chains.get(&search.key)?;
-        let ride_request = &search.order.request;
+        let ride_request = &search.order;
         let longest = ride_request
             .pickup_within
             .map(|_| longest_drive(&shared.context, shared.context.now(), ride_request, Some(search)));
@@ -411,7 +411,7 @@ impl Rider {
         let asked =
             search.take_ask(&mut shared.context, &counter.body().to, &counter.body().request_id, &driver);
         let Some(asked) = asked else { return };
-        let limit = search.order.request.max_fare;
+        let limit = search.order.max_fare;
         let (fare, request) = (counter.body().fare, asked.request.body());
         let tariff = tariff_of(asked.offer.offer.body());
         // Never above the signed tariff: the REQUEST shows the driver how far the limit goes.

@@ -54,7 +54,7 @@ impl Search {
         if !estimator.travel().learns() {
             return false;
         }
-        let request = &self.order.request;
+        let request = &self.order;
         let drive = |from| [estimator.drive_by(request.class, from, Spot::Point(request.from.0), context); 2];
         let range = |cell| {
             estimator
@@ -121,7 +121,7 @@ impl Change<'_> {
     fn dearer_car(&self) -> Option<WaitsFor> {
         let Self { shared, experience, search, .. } = *self;
         let mut unlimited = search.order.desk.is_none().then(|| search.order.clone())?;
-        unlimited.request.max_fare = None;
+        unlimited.max_fare = None;
         let cars = rank(shared, experience, shared.context.now(), &unlimited, Some(search));
         let sooner = cars.ranked.iter().chain(&cars.above_own_limit).filter(|other| self.is_sooner(other));
         let best = sooner.min_by_key(|other| other.cost())?;
@@ -165,7 +165,7 @@ impl Rider {
             let certificates = order.desk.as_ref().map(|desk| {
                 Certificates::issue(&mut shared.context, &shared.signing, &desk.issuer, slot.key)
             });
-            let wait = Wait::after(None, order.request.from, shared.context.now());
+            let wait = Wait::after(None, order.from, shared.context.now());
             let mut search = Search::new(
                 ride,
                 slot.key,
@@ -289,7 +289,7 @@ impl Rider {
                 search.left_cars.push(driver);
             }
             search.stage.change_car((!is_failing).then_some(driver), nearer);
-            search.deadline = now + search.order.request.patience;
+            search.deadline = now + search.order.patience;
         }
         let reason = if is_failing { EndReason::Late } else { EndReason::NearerCar };
         let terms = EndingTerms { reason, ..EndingTerms::default() };

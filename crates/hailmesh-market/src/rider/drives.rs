@@ -9,10 +9,10 @@ use hailmesh_types::{
 use hailmesh_wire::DriverOffer;
 
 use crate::book::BookedDriver;
-use crate::command::RideRequest;
 use crate::context::Context;
 use crate::estimator::{BESIDE_DRIVE_MAX, Estimator};
 use crate::matching::{Spot, StraightLine, ToldDrive, busy_time, free_at, tells_drive};
+use crate::order::RideOrder;
 use crate::peers::Peers;
 use crate::ride::RidesView;
 
@@ -77,7 +77,7 @@ impl Probe {
 }
 
 impl Drives {
-    pub(super) fn new(request: &RideRequest, now: Timestamp) -> Self {
+    pub(super) fn new(request: &RideOrder, now: Timestamp) -> Self {
         Self {
             class: request.class,
             pickup: request.from,

@@ -22,7 +22,7 @@ impl Rider {
                 let (now, agreement) = (shared.context.now(), shared.rides.agreement(&slot));
                 if let Some((agreement, search)) = agreement.zip(self.searches.get_mut(&ride))
                     && shared.view().eta_left(now, agreement)
-                        > Some(longest_drive(&shared.context, now, &search.order.request, Some(search)))
+                        > Some(longest_drive(&shared.context, now, &search.order, Some(search)))
                 {
                     search.wait.note_late(agreement.offer.body().cell);
                 }

@@ -127,7 +127,7 @@ impl Search {
         progress: Progress,
     ) -> Option<Duration> {
         let is_favourite = || coop.is_favourite(credential_of(&agreement.offer).map(|it| &it.body().subject));
-        let takes_nearer = self.order.request.change_car && self.changes < CHANGES_MAX && !is_favourite();
+        let takes_nearer = self.order.change_car && self.changes < CHANGES_MAX && !is_favourite();
         let within = progress.wait().saturating_sub(GAIN_MIN.saturating_mul(self.changes + 1));
         Some(within).filter(|wait| (takes_nearer || progress.is_failing()) && *wait > Duration::ZERO)
     }

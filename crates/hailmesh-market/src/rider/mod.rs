@@ -312,7 +312,7 @@ impl Rider {
     fn listen_for_all(&self, shared: &mut OffersMut<'_>) {
         let place = |search: &Search| {
             let member = search.order.desk.as_ref().and_then(|desk| desk.member_area);
-            member.map_or_else(|| Cell::at(search.order.request.from.0, Resolution::RIDER), |area| area.0)
+            member.map_or_else(|| Cell::at(search.order.from.0, Resolution::RIDER), |area| area.0)
         };
         let here = self.here.filter(|_| !self.is_desk).map(|here| Cell::at(here.0, Resolution::RIDER));
         let needs_cars = |search: &Search| {

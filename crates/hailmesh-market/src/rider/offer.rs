@@ -7,11 +7,12 @@ use super::{Chain, Rider};
 use crate::context::Context;
 use crate::journal::{Record, RideId};
 use crate::offers::Offers;
-use crate::output::{Event, Output};
+use crate::output::Output;
 use crate::peers::Peers;
 use crate::shared::Shared;
 use crate::signing::{SEQ_BLOCK_SIZE, Signing, spare_seq};
 use crate::timers::Timer;
+use crate::update::Update;
 
 /// P5.13: when a search that begins now publishes its offer. Its probes and its handshake come first, unless the
 /// user wants no delay.
@@ -33,10 +34,8 @@ impl Rider {
             return shared.context.set_timer(Timer::OpenAfter.of(ride), shared.context.now() + delay);
         }
         shared.context.clear_timer(Timer::OpenAfter.of(ride));
-        if let Some(search) = self
-            .searches
-            .get_mut(&ride)
-            .filter(|search| search.order.request.open && !search.is_open_to_invites)
+        if let Some(search) =
+            self.searches.get_mut(&ride).filter(|search| search.order.open && !search.is_open_to_invites)
         {
             search.is_open_to_invites = true;
             self.publish(&mut shared.context, &mut shared.signing, &mut shared.offers, ride);
@@ -66,7 +65,7 @@ impl Rider {
             return;
         };
         let Some(chain) = self.chains.get_mut(&search.key) else { return };
-        let ride_request = &search.order.request;
+        let ride_request = &search.order;
         let cell = Cell::at(*ride_request.from.expose(), context.config().rider_precision);
         if !signing.has_worked_for_offer(&search.key, cell, context) {
             return;
@@ -97,7 +96,7 @@ impl Rider {
         let offer = signing.sign(&chain.signer, body);
         offers.publish_offer(cell, offer.bytes(), true, context);
         search.offer = Some(offer);
-        context.notify(Event::OfferPublished { role: Role::Rider, seq });
+        context.tell(Update::OfferPublished { role: Role::Rider, seq });
         let refresh = context.refresh_after();
         context.set_timer(Timer::Publish.of(ride), refresh);
     }
@@ -120,7 +119,7 @@ impl Rider {
         let offer = signing.sign(&chain.signer, withdrawn);
         search.offer = None;
         offers.publish_offer(live.body().cell, offer.bytes(), false, context);
-        context.notify(Event::OfferWithdrawn { role: Role::Rider });
+        context.tell(Update::OfferWithdrawn { role: Role::Rider });
         context.clear_timer(Timer::Publish.of(ride));
     }
 

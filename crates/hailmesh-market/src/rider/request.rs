@@ -21,7 +21,7 @@ pub(super) fn estimate_trip(context: &Context, estimator: &Estimator, order: &Ri
     match (&order.desk, order.points()) {
         (Some(desk), _) => desk.estimate,
         (None, Some(points)) => {
-            estimator.estimate_route(&points, order.request.class, order.priced_at.unwrap_or(context.now()))
+            estimator.estimate_route(&points, order.class, order.priced_at.unwrap_or(context.now()))
         }
         (None, None) => (OPEN_RIDE_M, OPEN_RIDE_TIME),
     }
@@ -42,7 +42,7 @@ pub(super) fn draft_request(
     {
         return None;
     }
-    let (now, offer, ride_request) = (shared.context.now(), driver.offer.body(), &order.request);
+    let (now, offer, ride_request) = (shared.context.now(), driver.offer.body(), &order);
     let terms = offer.live.as_ref()?;
     let (dist, ride_time) =
         shared.estimator.unless_guessed(|| estimate_trip(&shared.context, &shared.estimator, order))?;

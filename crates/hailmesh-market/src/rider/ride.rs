@@ -12,7 +12,6 @@ use crate::codes::Notice;
 use crate::context::Context;
 use crate::handshake::RiderEvent;
 use crate::journal::{Record, SecretPurpose, SlotRef};
-use crate::output::Event;
 use crate::peers::Responder;
 use crate::peers::frames::Rejection;
 use crate::ride::agreement::RightCode;
@@ -20,6 +19,7 @@ use crate::ride::ending::EndingTerms;
 use crate::ride::openings::Stage;
 use crate::ride::{Rides, RidesMut};
 use crate::shared::Shared;
+use crate::update::Update;
 
 /// The slot of ours that a driver's statement about an agreement belongs to.
 pub(super) fn rider_slot(
@@ -249,7 +249,7 @@ impl Rider {
             agreement.boarded_at.get_or_insert(now);
             shared.context.persist(record);
             shared.rides.correct_end(slot, &mut shared.context);
-            return shared.context.notify(Event::Seen { ride });
+            return shared.context.tell(Update::Seen { ride });
         }
         Self::begin_trip(&mut shared.rides_mut(), slot, record);
         self.apply(shared, to, slot, RiderEvent::Boarded { accept }, None, EndingTerms::default());

@@ -157,9 +157,9 @@ impl Search {
             informed: now,
             wait,
             attempt: 1,
-            deadline: now + order.request.patience,
-            drives: Drives::new(&order.request, now),
-            ordered_limit: order.request.max_fare,
+            deadline: now + order.patience,
+            drives: Drives::new(&order, now),
+            ordered_limit: order.max_fare,
             order: RideOrder { priced_at: order.priced_at.or(Some(now)), ..order },
             certificates,
             hedge_step: timers.hedge_step,
@@ -206,7 +206,7 @@ impl Search {
 
     /// Whether the search goes on beside an agreed car (P7.26).
     pub(super) const fn may_change(&self) -> bool {
-        self.order.request.change_car || self.is_watched
+        self.order.change_car || self.is_watched
     }
 
     /// How long the rider waits for the ACK of a driver (P7.11), and then for its first message (P8.15).

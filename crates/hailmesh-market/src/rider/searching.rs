@@ -27,7 +27,7 @@ impl Rider {
         shared: &mut Shared,
         order: RideOrder,
     ) -> Result<Response, Refusal> {
-        let ride_request = &order.request;
+        let ride_request = &order;
         let id = order.desk.as_ref().map(|desk| desk.ride).or(order.id);
         if let Some(ride) = id.filter(|id| shared.rides.contains(id)) {
             return Ok(Response::Ride(ride));

@@ -45,12 +45,8 @@ impl Look<'_> {
             ranked.is_empty()
                 || car.is_free() && !is_doubtful(car) && survey.cars().all(|known| known.key() != car.key())
         };
-        let nearest = self
-            .shared
-            .offers
-            .book()
-            .nearest_drivers(self.order.request.from.0, self.now)
-            .take(ALTERNATIVES_MAX);
+        let nearest =
+            self.shared.offers.book().nearest_drivers(self.order.from.0, self.now).take(ALTERNATIVES_MAX);
         let fitting =
             nearest.filter(|(car, _)| is_unranked(car)).filter_map(|(car, _)| self.alternative(search, car));
         let (by_taximeter, allowed): (Vec<_>, Vec<_>) = fitting.partition(|car| car.needs_consent);
@@ -95,7 +91,7 @@ impl Look<'_> {
 
     fn alternative(&self, search: &Search, car: &BookedDriver) -> Option<Alternative> {
         let (dist_m, ride_time) = self.trip;
-        let request = &self.order.request;
+        let request = &self.order;
         let offer = car.offer.body();
         let terms = offer.live.as_ref().filter(|terms| {
             terms.class == request.class

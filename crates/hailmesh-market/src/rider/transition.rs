@@ -237,7 +237,7 @@ impl Rider {
             && is_cancellation
             && (was_away || self.note_cancellation(&mut shared.context, ride, driver));
         if let Some(search) = self.searches.get_mut(&ride).filter(|_| was_left || is_nearer_car) {
-            search.deadline = shared.context.now() + search.order.request.patience;
+            search.deadline = shared.context.now() + search.order.patience;
         }
         let was_alone = was_firm && outcome == Outcome::RiderCancelled && why == EndReason::Unreachable;
         if outcome == Outcome::NoAck || was_alone {

@@ -77,7 +77,7 @@ impl Search {
             return drive;
         }
         let waited = Duration::between(self.wait.since, at);
-        let limit = longest_drive(context, at, &self.order.request, Some(self));
+        let limit = longest_drive(context, at, &self.order, Some(self));
         priority::weighted_drive(drive, waited, limit)
     }
 }

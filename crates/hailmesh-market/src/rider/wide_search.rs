@@ -9,9 +9,9 @@ use super::Rider;
 use super::choice::{Survey, longest_drive};
 use super::need::{Effort, Need};
 use super::search::Search;
-use crate::command::RideRequest;
 use crate::context::Context;
 use crate::offers::Offers;
+use crate::order::RideOrder;
 use crate::peers::nears::near_interval;
 use crate::ride::RidesMut;
 use crate::seeded_bug::ServiceBug;
@@ -73,7 +73,7 @@ impl Search {
     /// Notes whether this search lacks a near car, after a look at the market. Returns whether its need has grown.
     pub(super) fn note_need(&mut self, context: &Context, survey: &Survey) -> bool {
         let now = context.now();
-        let request = &self.order.request;
+        let request = &self.order;
         let asked = self.asks.values().filter(|asked| !asked.is_silent(now)).map(|asked| &asked.offer);
         let are_answering = self.escalation(now) == 0;
         let cars = survey.cars().chain(asked).filter(|_| are_answering);
@@ -91,7 +91,7 @@ impl Rider {
         context: &mut Context,
         offers: &Offers,
         now: Timestamp,
-        request: &RideRequest,
+        request: &RideOrder,
         survey: &Survey,
     ) {
         let longest = longest_drive(context, now, request, None);

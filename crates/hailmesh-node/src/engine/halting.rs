@@ -135,7 +135,7 @@ impl Engine {
         for effect in self.queue.abandon() {
             match effect {
                 Queued::Reply(reply) => reply(Some(NodeError::Store(error.clone()))),
-                Queued::Output(_) | Queued::Update(_) => {}
+                Queued::Output(_) => {}
             }
         }
         self.halt = Some(Halt { why, error, last: Box::new(last), attempt: None });

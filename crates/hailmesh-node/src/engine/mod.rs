@@ -24,8 +24,8 @@ use std::sync::Arc;
 use hailmesh_market::codes::{Refusal, RefusalKind};
 use hailmesh_market::matching::TravelTime;
 use hailmesh_market::{
-    Action, Config as MarketConfig, DriverProfile, Effect, Event, Input, Keys, Marketplace, NoteCommand,
-    OutboundId, Output, Record, Response, Role, SideState, Update,
+    Action, Config as MarketConfig, DriverProfile, Input, Keys, Marketplace, NoteCommand, OutboundId, Output,
+    Record, Response, Role, SideState, Update,
 };
 use hailmesh_net as net;
 use hailmesh_rt::time::{Duration, Instant, MissedTickBehavior, interval, sleep_until};
@@ -36,7 +36,7 @@ use tokio::sync::{mpsc, oneshot};
 
 use crate::clock::Clock;
 use crate::error::{NodeError, StartError};
-use crate::events::{EventLog, NodeEvent, RideTag};
+use crate::events::{EventLog, NodeEvent};
 use crate::home_types::Mark;
 use crate::keys::IdentityKey;
 use crate::status::clock_skew::ClockSkew;
@@ -91,19 +91,8 @@ pub(crate) enum Request {
 pub(crate) enum Queued {
     /// An output of the marketplace.
     Output(Output),
-    /// An event for the user.
-    Update(Update),
     /// Answers a caller, with an error if the earlier records could not be stored.
     Reply(Box<dyn FnOnce(Option<NodeError>) + Send>),
-}
-
-impl From<Effect> for Queued {
-    fn from(effect: Effect) -> Self {
-        match effect {
-            Effect::Notify(update) => Self::Update(update),
-            effect => Self::Output(effect.into()),
-        }
-    }
 }
 
 /// The identity of the node, which stays the same while it runs.
@@ -314,9 +303,9 @@ impl Engine {
     async fn collect(&mut self) {
         self.link.seek_far_cars(self.market.seeks_far_cars()).await;
         self.report_refusals();
-        while let Some(effect) = self.market.poll_effect() {
-            match Queued::from(effect) {
-                Queued::Output(Output::Persist(records)) => {
+        while let Some(output) = self.market.poll_output() {
+            match output {
+                Output::Persist(records) => {
                     if records.iter().any(|record| matches!(record, Record::Bound(_) | Record::Peer { .. })) {
                         self.remember_soon();
                     }
@@ -325,8 +314,8 @@ impl Engine {
                     }
                     self.queue.push_batch(records);
                 }
-                Queued::Output(Output::Judge { message, verdict }) => self.judge(message, verdict).await,
-                queued => self.queue.push(queued),
+                Output::Judge { message, verdict } => self.judge(message, verdict).await,
+                output => self.queue.push(Queued::Output(output)),
             }
         }
     }
@@ -357,7 +346,6 @@ impl Engine {
         while let Some(effect) = self.queue.pop() {
             match effect {
                 Queued::Output(output) => self.perform(output).await,
-                Queued::Update(update) => self.notify(update),
                 Queued::Reply(reply) => reply(None),
             }
         }
@@ -431,8 +419,9 @@ impl Engine {
                     tracing::warn!("the worker for proofs of work has ended");
                 }
             }
+            Output::Notify(update) => self.notify(update),
             // These outputs were handled before.
-            Output::Persist(_) | Output::Judge { .. } | Output::Notify(_) => {}
+            Output::Persist(_) | Output::Judge { .. } => {}
         }
     }
 
@@ -448,39 +437,35 @@ impl Engine {
     }
 
     fn notify(&mut self, update: Update) {
-        let event = Event::from(update.clone());
-        match &event {
-            Event::Ride { ride, role, state, reason } => {
-                let reason = reason.as_deref().unwrap_or_default();
+        let now = self.clock.now();
+        let view = update.ride().and_then(|ride| self.market.ride(ride, now));
+        match &update {
+            Update::Ride { ride, role, state, reason } => {
+                let reason = reason.as_ref().map(ToString::to_string).unwrap_or_default();
                 tracing::info!(%ride, role = role.name(), %state, reason, "ride");
-                let view = matches!(state, RideState::Firm)
-                    .then(|| self.market.ride(*ride, self.clock.now()))
-                    .flatten();
-                self.metrics.ride(*role, *state, view.and_then(|view| view.settle_ms));
+                let firm = view.as_ref().filter(|_| *state == RideState::Firm);
+                self.metrics.ride(*role, *state, firm.and_then(|view| view.settle_ms));
             }
-            Event::Asked { ride, .. } => tracing::info!(%ride, "a rider requests a ride: accept or decline"),
-            Event::FareDisputed { ride, .. } => tracing::info!(%ride, "the final fare needs consent"),
-            Event::OfferPublished { role, seq } => {
+            Update::Asked { ride, .. } => tracing::info!(%ride, "a rider requests a ride: accept or decline"),
+            Update::FareDisputed { ride, .. } => tracing::info!(%ride, "the final fare needs consent"),
+            Update::OfferPublished { role, seq } => {
                 tracing::debug!(role = role.name(), seq, "offer published")
             }
-            Event::OfferWithdrawn { role } => tracing::info!(role = role.name(), "offer withdrawn"),
-            Event::Evidence { accused, kind } => tracing::warn!(?accused, kind, "evidence of fraud"),
-            Event::Cloned { .. } => {
+            Update::OfferWithdrawn { role } => tracing::info!(role = role.name(), "offer withdrawn"),
+            Update::Evidence { accused, kind } => tracing::warn!(?accused, kind, "evidence of fraud"),
+            Update::Cloned { .. } => {
                 let hint = "stop every other copy of this home, then restart this node: it replaces its key";
                 self.problem("this home was copied or rolled back: its key signs nothing any more", hint);
             }
-            Event::KeyReplaced { key } => tracing::info!(?key, "new shift key"),
-            Event::Seen { ride } => tracing::trace!(%ride, "the other side has told something new"),
-            Event::BoardingRefused { ride, .. } => tracing::warn!(%ride, "boarding was refused"),
-            Event::Notice(text) => tracing::info!("{text}"),
+            Update::KeyReplaced { key } => tracing::info!(?key, "new shift key"),
+            Update::Seen { ride } => tracing::trace!(%ride, "the other side has told something new"),
+            Update::BoardingRefused { ride, .. } => tracing::warn!(%ride, "boarding was refused"),
+            notice => notice.message().into_iter().for_each(|message| tracing::info!("{}", message.text)),
         }
-        self.key_replaced |= matches!(event, Event::KeyReplaced { .. });
-        let now = self.clock.now();
-        let view = event.ride().and_then(|ride| self.market.ride(ride, now));
-        let event = NodeEvent::Market(event);
+        self.key_replaced |= matches!(update, Update::KeyReplaced { .. });
+        let event = NodeEvent::Market(update);
         self.link.city().into_iter().for_each(|city| city.observe_event(&event, view.as_ref()));
-        let ride = view.map(|view| RideTag { name: view.name, cancelled_by: view.cancelled_by });
-        self.log.push_of(now, event, Some(update), ride.unwrap_or_default());
+        self.log.push_of(now, event, view);
     }
 
     async fn on_request(&mut self, request: Request) {
@@ -625,7 +610,7 @@ impl Engine {
         if self.halt.is_some() {
             return true;
         }
-        let bound = matches!(self.snapshot().side_state(), SideState::Held | SideState::Committed);
+        let bound = matches!(self.snapshot().state, SideState::Held | SideState::Committed);
         !bound && self.queue.is_empty() && !self.market.is_exchanging_mail()
     }
 

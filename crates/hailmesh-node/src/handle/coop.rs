@@ -7,15 +7,13 @@ use hailmesh_types::Message;
 use super::NodeHandle;
 use crate::clock::Clock;
 use crate::error::NodeError;
-use crate::events::{NodeEvent, RideTag};
+use crate::events::NodeEvent;
 
 impl NodeHandle {
     /// Puts a notice into the stream of events, with the machine's time.
     #[doc(hidden)]
     pub fn tell(&self, message: Message) {
-        let update = Update::Message(message);
-        let event = NodeEvent::Market(update.clone().into());
-        self.shared.log.push_of(Clock::start().now(), event, Some(update), RideTag::default());
+        self.shared.log.push(Clock::start().now(), NodeEvent::Market(Update::Message(message)));
     }
 
     /// What this node knows of its issuers and their members.

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use hailmesh_market::{Fare, Marketplace, PossibleAction, Record, RideId, RideNotes, RideView, StoredRide};
+use hailmesh_market::{Marketplace, PossibleAction, Record, RideId, RideNotes, RideView, StoredRide};
 use hailmesh_types::{Duration, StatementId, Timestamp};
 use hailmesh_wire::{RideState, StoredSignatures};
 
@@ -29,16 +29,6 @@ pub struct RidesPage {
     pub next: Option<RideId>,
 }
 
-/// A page of rides, each with its fare.
-#[derive(Debug, Clone, PartialEq)]
-#[non_exhaustive]
-pub struct PricedRidesPage {
-    /// The rides, as in a [`RidesPage`]. A search has no fare.
-    pub items: Vec<(RideView, Option<Fare>)>,
-    /// The `before` of the next page; none on the last one.
-    pub next: Option<RideId>,
-}
-
 impl NodeHandle {
     /// What the node's journal is known to lack.
     #[doc(hidden)]
@@ -54,22 +44,8 @@ impl NodeHandle {
     /// [`NodeError::BadInput`] for another limit; [`NodeError::Store`] while the store
     /// does not work; [`NodeError::History`] when what it holds cannot be read.
     pub async fn rides_page(&self, before: Option<RideId>, limit: usize) -> Result<RidesPage, NodeError> {
-        let PricedRidesPage { items, next } = self.priced_rides_page(before, limit).await?;
-        Ok(RidesPage { items: items.into_iter().map(|(view, _)| view).collect(), next })
-    }
-
-    /// As [`NodeHandle::rides_page`], each ride with its fare.
-    ///
-    /// # Errors
-    /// As [`NodeHandle::rides_page`].
-    pub async fn priced_rides_page(
-        &self,
-        before: Option<RideId>,
-        limit: usize,
-    ) -> Result<PricedRidesPage, NodeError> {
-        let of_memory = |market: &Marketplace, ride, _| market.fare(ride);
-        let (items, next) = self.page_with(before, limit, of_memory, |stored| Some(stored.fare())).await?;
-        Ok(PricedRidesPage { items, next })
+        let (items, next) = self.page_with(before, limit, |_, _, _| (), |_| ()).await?;
+        Ok(RidesPage { items: items.into_iter().map(|(view, ())| view).collect(), next })
     }
 
     /// As [`NodeHandle::rides_page`], each ride with its receipt and its notes, if it has them. The second part is the

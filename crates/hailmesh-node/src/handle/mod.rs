@@ -22,7 +22,7 @@ use tokio::sync::{mpsc, oneshot, watch};
 use crate::contacts::Retention;
 use crate::engine::{Current, Engine, EngineStatus, Lookup, Request};
 use crate::error::NodeError;
-use crate::events::{EventItem, EventLog, NodeEvent, UpdateStream};
+use crate::events::{EventLog, UpdateStream};
 use crate::search::{SearchAnswer, SearchItem, SearchRequest};
 use crate::status::diagnostics::{Facts, findings};
 use crate::status::{self, NodeStatus};
@@ -173,7 +173,7 @@ impl NodeHandle {
                     Some(view) if !wanted(&view) => {}
                     known => return Ok(known),
                 }
-                while !concerns(&events.next().await.ok_or(NodeError::Stopped)?.item, ride) {}
+                while !events.next().await.ok_or(NodeError::Stopped)?.event.may_concern(ride) {}
             }
         };
         match timeout(wait, waiting).await {
@@ -399,16 +399,5 @@ impl NodeHandle {
         let (reply, answer) = oneshot::channel();
         self.send(request(reply)).await?;
         hailmesh_rt::reply(&self.requests, answer).await.ok_or(NodeError::Stopped)
-    }
-}
-
-/// Whether an event may have changed a ride.
-fn concerns(item: &EventItem, ride: RideId) -> bool {
-    match item {
-        EventItem::Lagged { .. } => true,
-        EventItem::Numbered(numbered) => match &numbered.event {
-            NodeEvent::Market(event) => event.ride() == Some(ride),
-            _ => false,
-        },
     }
 }

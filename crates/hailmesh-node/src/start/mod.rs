@@ -454,10 +454,10 @@ struct Start {
 impl Start {
     /// Makes the records of recovery durable, and keeps the effects for later.
     async fn settle(&mut self, journal: &Journal) -> Result<(), StartError> {
-        while let Some(effect) = self.market.poll_effect() {
-            match Queued::from(effect) {
-                Queued::Output(hailmesh_market::Output::Persist(records)) => self.queue.push_batch(records),
-                queued => self.queue.push(queued),
+        while let Some(output) = self.market.poll_output() {
+            match output {
+                hailmesh_market::Output::Persist(records) => self.queue.push_batch(records),
+                output => self.queue.push(Queued::Output(output)),
             }
         }
         if let Some(batches) = self.queue.begin_commit() {

@@ -4,16 +4,16 @@ use std::sync::atomic::Ordering;
 
 use hailmesh_market::codes::Refusal;
 use hailmesh_market::rules::{DriverRule, NodeRules, Surroundings};
-use hailmesh_market::{Action, Record, Response, RideId, RideRequest, RideView, Role, SlotRef};
+use hailmesh_market::{Action, Record, Response, RideId, RideOrder, RideView, Role, SlotRef};
 use hailmesh_rt::JoinHandle;
 use hailmesh_rt::time::{Duration, timeout};
-use hailmesh_types::{Class, Features, Private, Seats, StatementId, Text, Timestamp};
+use hailmesh_types::{StatementId, Timestamp};
 use hailmesh_wire::{Receipt, RideState};
 
 use super::{NodeConfig, StartOptions, start};
 use crate::clock::Clock;
 use crate::engine::journal::Journal;
-use crate::events::{EventItem, NodeEvent};
+use crate::events::NodeEvent;
 use crate::settings::Settings;
 use crate::{NodeError, NodeHandle, Problem};
 
@@ -69,10 +69,10 @@ impl Running {
     async fn next_event<T>(&self, after: &mut u64, wanted: impl Fn(NodeEvent) -> Option<T>) -> T {
         let mut events = self.node.updates(Some(*after));
         let found = async {
-            while let Some(item) = events.next().await.map(|next| next.item) {
-                let EventItem::Numbered(numbered) = item else { panic!("events were lost") };
-                *after = numbered.id;
-                if let Some(found) = wanted(numbered.event) {
+            while let Some(next) = events.next().await {
+                assert!(!matches!(next.event, NodeEvent::Lagged { .. }), "events were lost");
+                *after = next.id;
+                if let Some(found) = wanted(next.event) {
                     return found;
                 }
             }
@@ -87,21 +87,9 @@ impl Running {
     }
 
     async fn request(&self) -> RideId {
-        let request = RideRequest {
-            from: Private(HERE.parse().unwrap()),
-            to: Some(Private("40.7484,-73.9857".parse().unwrap())),
-            max_fare: None,
-            class: Class::STANDARD,
-            party: Seats::ONE,
-            features: Features::NONE,
-            first: None,
+        let request = RideOrder {
             patience: hailmesh_types::Duration::from_secs(60),
-            pickup_within: None,
-            open: true,
-            change_car: true,
-            name: Text::default(),
-            phone: Text::default(),
-            note: Text::default(),
+            ..RideOrder::new(HERE.parse().unwrap(), Some("40.7484,-73.9857".parse().unwrap()))
         };
         match self.node.execute(Action::from(request)).await.unwrap() {
             Response::Ride(ride) => ride,

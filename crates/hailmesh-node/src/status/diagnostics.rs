@@ -122,9 +122,8 @@ pub(crate) fn urgent_flaw(
     snapshot: &Snapshot,
     lasted_ms: u64,
 ) -> Option<Finding> {
-    let matters = |found: &Ineligibility| {
-        snapshot.side_state() != SideState::Offline || *found == Ineligibility::Revoked
-    };
+    let matters =
+        |found: &Ineligibility| snapshot.state != SideState::Offline || *found == Ineligibility::Revoked;
     found.filter(|found| matters(found) && lasted_ms >= CREDENTIAL_COMES_MS).map(flaw)
 }
 
@@ -349,7 +348,7 @@ fn position(facts: &Facts<'_>) -> Option<Finding> {
 
 fn resting(facts: &Facts<'_>) -> Option<Finding> {
     let snapshot = facts.snapshot;
-    let could = snapshot.side_state() == SideState::Free && facts.positioned && facts.store_error.is_none();
+    let could = snapshot.state == SideState::Free && facts.positioned && facts.store_error.is_none();
     (could && snapshot.offer.is_none() && snapshot.halted.is_none()).then(|| {
         Finding::new(
             "offer",
@@ -362,7 +361,7 @@ fn resting(facts: &Facts<'_>) -> Option<Finding> {
 
 fn away(snapshot: &Snapshot) -> Option<Finding> {
     snapshot.away.then(|| {
-        let (whose, why) = match snapshot.side_state() {
+        let (whose, why) = match snapshot.state {
             SideState::Free | SideState::Held => ("of other drivers", "many cars are free"),
             _ => ("of others", "a ride is under way"),
         };
@@ -424,7 +423,7 @@ mod tests {
             peer: PeerKey::from_bytes([1; 32]),
             advice: None,
             cell: None,
-            state: "idle",
+            state: SideState::Idle,
             slot: 0,
             offer: None,
             drivers: 0,
@@ -600,9 +599,10 @@ mod tests {
 
     #[test]
     fn a_node_that_does_not_listen_says_why() {
-        let mut snapshot = Snapshot { role: Some(Role::Driver), state: "free", away: true, ..snapshot() };
+        let mut snapshot =
+            Snapshot { role: Some(Role::Driver), state: SideState::Free, away: true, ..snapshot() };
         assert!(told(&snapshot, &Observations::default(), 1, |_| ()).contains("many cars are free"));
-        snapshot.state = "firm";
+        snapshot.state = SideState::Firm;
         assert!(told(&snapshot, &Observations::default(), 1, |_| ()).contains("a ride is under way"));
         snapshot.away = false;
         assert!(!told(&snapshot, &Observations::default(), 1, |_| ()).contains("does not listen"));

@@ -6,12 +6,10 @@ use hailmesh_node::config::Settings;
 use hailmesh_node::home::Home;
 use hailmesh_node::keys::IdentityKey;
 use hailmesh_node::market::codes::{BoardingRefusal, Refusal};
-use hailmesh_node::market::{
-    Action, Completion, Event, Response, RideId, RideRequest, RideView, Role, Update,
-};
+use hailmesh_node::market::{Action, Completion, Response, RideId, RideOrder, RideView, Role, Update};
 use hailmesh_node::wire::{Receipt, RideState};
-use hailmesh_node::{EventItem, Node, NodeConfig, NodeError, NodeEvent, NodeHandle, StartError};
-use hailmesh_types::{Class, Features, GeoPoint, Private, Seats, Text};
+use hailmesh_node::{Node, NodeConfig, NodeError, NodeEvent, NodeHandle, StartError};
+use hailmesh_types::{GeoPoint, Private, Text};
 use prometheus_client::registry::Registry;
 use tokio::task::JoinHandle;
 use tokio::time::timeout;
@@ -64,22 +62,12 @@ fn point(text: &str) -> Private<GeoPoint> {
     Private(text.parse().unwrap())
 }
 
-fn ride_request() -> Box<RideRequest> {
-    Box::new(RideRequest {
-        from: point(NEAR),
-        to: Some(point(THERE)),
-        max_fare: None,
-        class: Class::STANDARD,
-        party: Seats::ONE,
-        features: Features::NONE,
-        first: None,
+fn ride_request() -> Box<RideOrder> {
+    Box::new(RideOrder {
         patience: hailmesh_types::Duration::from_secs(25),
-        pickup_within: None,
-        open: true,
-        change_car: true,
         name: Text::new("Ada").unwrap(),
         phone: Text::new("555").unwrap(),
-        note: Text::default(),
+        ..RideOrder::new(point(NEAR).0, Some(point(THERE).0))
     })
 }
 
@@ -151,16 +139,14 @@ async fn a_ride_from_request_to_receipt() {
     let refused = async {
         loop {
             let next = updates.next().await.expect("the node runs");
-            if let (Some(Update::BoardingRefused { refusal, .. }), EventItem::Numbered(numbered)) =
-                (next.update, next.item)
-            {
-                return (refusal, numbered.event);
+            if let NodeEvent::Market(Update::BoardingRefused { ride, refusal }) = next.event {
+                return (refusal, ride);
             }
         }
     };
-    let (refusal, event) = timeout(DEADLINE, refused).await.unwrap();
+    let (refusal, ride) = timeout(DEADLINE, refused).await.unwrap();
     assert!(matches!(refusal, BoardingRefusal::WrongCode { .. }), "{refusal:?}");
-    assert_eq!(event, NodeEvent::Market(Event::BoardingRefused { ride: theirs, reason: refusal.into() }));
+    assert_eq!(ride, theirs);
     driver.execute(Action::Board(theirs, code)).await.unwrap();
     until(&rider, ride, &[RideState::InProgress]).await;
     until(&driver, theirs, &[RideState::InProgress]).await;
@@ -365,9 +351,7 @@ async fn events_are_numbered_from_one() {
             .await
             .unwrap();
     let mut events = driver.updates(Some(0));
-    let EventItem::Numbered(first) = timeout(DEADLINE, events.next()).await.unwrap().unwrap().item else {
-        panic!("nothing was lost")
-    };
+    let first = timeout(DEADLINE, events.next()).await.unwrap().unwrap();
     assert_eq!(first.id, 1);
     assert!(matches!(first.event, NodeEvent::Market(_)), "{first:?}");
     stop(driver.clone(), task).await;

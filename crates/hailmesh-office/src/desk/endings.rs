@@ -131,7 +131,8 @@ impl DeskService {
         let id = act.booking;
         self.execute(act, action).await?;
         let ride = self.ride_of(id).await?;
-        let corrections = self.account()?.node().details(ride).await.map_err(OfficeError::node)?.corrections;
+        let view = self.account()?.node().ride(ride).await.map_err(OfficeError::node)?;
+        let corrections = view.map(|view| view.details.corrections).unwrap_or_default();
         let ending =
             corrections.proposed.or(corrections.signed).map(|ending| ProposedEnding::new(ending, false));
         Ok(self.with_desk(|desk| desk.note_clerks_ending(id, ending, None)).await??)

@@ -226,7 +226,6 @@ pub(super) async fn report(
     ride: RideId,
 ) -> std::result::Result<Option<RideReport>, NodeError> {
     let Some(view) = node.ride(ride).await? else { return Ok(None) };
-    let details = node.details(ride).await?;
     let driver = node.vouched(ride).await?.map(|vouched| vouched.identity);
-    Ok(Some(RideReport { view, details, driver }))
+    Ok(Some(RideReport { view, driver }))
 }

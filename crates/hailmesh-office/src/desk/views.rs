@@ -119,7 +119,7 @@ impl DeskService {
             let receipt = node.receipt(ride).await.ok()?.filter(|bytes| bytes.len() <= RECEIPT_BYTES_MAX);
             return Some(BookedRide { receipt: receipt.map(Base64), ..shown });
         }
-        let area = node.details(ride).await.ok()?.car_area.map(|area| area.centre.0);
+        let area = view.details.car_area.map(|area| area.centre.0);
         let car_at = view.seen_at.map(|(at, _)| at.0).or(area);
         Some(BookedRide {
             eta_ms: view.eta.map(|eta| eta.as_millis()),
@@ -140,7 +140,7 @@ impl DeskService {
         }
         let ride = booking.ride();
         let is_undelivered =
-            async { Some(self.account().ok()?.node().details(ride?).await.ok()?.is_undelivered) };
+            async { Some(self.account().ok()?.node().ride(ride?).await.ok()??.details.is_undelivered) };
         if booking.has_untold_member()
             || status.state == BookingState::Cancelled && is_undelivered.await == Some(true)
         {
@@ -313,7 +313,7 @@ impl DeskService {
         let (account, ride) = (self.account().ok()?, booking.ride()?);
         let node = account.node();
         let (view, notes) = (node.ride(ride).await.ok()??, node.notes(ride).await.ok()?);
-        let objections = node.details(ride).await.ok()?.objections.into_iter().map(Message::from).collect();
+        let objections = view.details.objections.iter().copied().map(Message::from).collect();
         let account = view.account.as_ref();
         let bill = account.and_then(RideAccount::bill).filter(|_| view.doubt.is_some() && !view.declined);
         let asked = bill.or(account.and_then(RideAccount::claim).filter(|_| notes.may_agree));

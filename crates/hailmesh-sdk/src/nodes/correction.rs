@@ -4,7 +4,7 @@ use hailmesh_types::Amount;
 
 use super::running::{Running, watch};
 use super::{Error, Job, Ride};
-use crate::node::{Action, Correction, Corrections, NodeEvent, RideDetails, RideEnding, RideId};
+use crate::node::{Action, Correction, Corrections, NodeEvent, Refusal, RideDetails, RideEnding, RideId};
 
 /// Gives a side of a ride the calls that are the same for both.
 macro_rules! correction_calls {
@@ -67,7 +67,7 @@ correction_calls!(Job, driver);
 
 impl Running {
     pub(super) async fn details(&self, ride: RideId) -> Result<RideDetails, Error> {
-        Ok(self.node().details(ride).await?)
+        Ok(self.node().ride(ride).await?.ok_or(Refusal::UnknownRide { ride })?.details)
     }
 
     async fn watch_corrections<T>(
@@ -75,8 +75,7 @@ impl Running {
         ride: RideId,
         find: impl Fn(Corrections) -> Option<T>,
     ) -> Result<T, Error> {
-        let is_of_ride =
-            |event: &NodeEvent| matches!(event, NodeEvent::Market(event) if event.ride() == Some(ride));
+        let is_of_ride = |event: &NodeEvent| event.ride() == Some(ride);
         watch(self.node(), is_of_ride, || async { Ok(find(self.details(ride).await?.corrections)) }).await
     }
 

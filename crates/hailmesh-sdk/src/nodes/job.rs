@@ -10,7 +10,7 @@ use super::running::{Running, ended};
 use super::{Ending, Error, Passenger, Receipt};
 use crate::node::RideState::{Arrived, InProgress};
 use crate::node::{
-    Action, Completion, Itinerary, Message, Refusal, RideId, RideView, TaximeterReading, Update,
+    Action, Completion, Itinerary, Message, NodeEvent, Refusal, RideId, RideView, TaximeterReading, Update,
 };
 
 /// A driver's side of an agreed ride: [`arrive`](Self::arrive), [`board`](Self::board), [`complete`](Self::complete),
@@ -87,7 +87,8 @@ impl Job {
         self.driver.execute(Action::Board(self.id, code.into())).await?;
         let refused = async {
             loop {
-                if let Some(Update::BoardingRefused { ride, refusal }) = events.next().await?.update
+                if let NodeEvent::Market(Update::BoardingRefused { ride, refusal }) =
+                    events.next().await?.event
                     && ride == self.id
                 {
                     return Some(refusal);

@@ -31,8 +31,7 @@ macro_rules! payment_calls {
             ///
             /// This method is cancel safe.
             pub async fn settled(&self) -> Result<RideAccount, Error> {
-                let is_of_ride =
-                    |event: &NodeEvent| matches!(event, NodeEvent::Market(event) if event.ride() == Some(self.id));
+                let is_of_ride = |event: &NodeEvent| event.ride() == Some(self.id);
                 watch(self.$node.node(), is_of_ride, || async { Ok(if_settled(self.view().await?)) }).await
             }
 

@@ -105,8 +105,13 @@ impl PlacedOrder {
     ///
     /// This method is cancel safe.
     pub async fn status(&self) -> Result<OrderStatus, Error> {
-        let status = self.rider.orders.status(&self.key).map_err(Error::of_account);
-        self.rider.call(None, status, |status| vec![Cue::told(status.ride, status.state.name())]).await
+        let orders = &self.rider.orders;
+        let read = async { Ok(orders.with_ride(orders.status(&self.key).await?).await?.0) };
+        self.rider
+            .call(None, read.map_err(Error::of_account), |status| {
+                vec![Cue::told(status.ride, status.state.name())]
+            })
+            .await
     }
 
     /// Waits until the order has a car, and returns the ride with that car. Another may still replace it.

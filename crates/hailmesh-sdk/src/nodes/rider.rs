@@ -8,7 +8,7 @@ use tokio::time::{Instant, sleep};
 
 use super::running::Running;
 use super::{Builder, Error, Network, Passenger, Ride, Trip};
-use crate::node::{Action, NodeHandle, Quote, RideId, UpdateStream};
+use crate::node::{Action, FareBasis, NodeHandle, Quote, RideId, UpdateStream};
 use crate::rules::RiderRule;
 
 /// How long a quote waits for the first car, and how often it looks.
@@ -73,7 +73,7 @@ impl Rider {
     ///
     /// This method is cancel safe.
     pub async fn is_estimate(&self, quote: &Quote) -> Result<bool, Error> {
-        Ok(self.node().have_taximeters(vec![quote.driver]).await?.contains(&true))
+        Ok(quote.price.basis == FareBasis::Estimate)
     }
 
     /// Returns a quote for each car that the node would ask, best first. The list is empty if the node hears of no car
@@ -84,13 +84,13 @@ impl Rider {
         let order = trip.order(&self.0, &Passenger::default())?;
         order.check()?;
         let quotes = || async { Ok::<_, Error>(self.node().quote_order(order.clone()).await?.items) };
-        if self.node().hears_cars_at(order.request.from.0).await? {
+        if self.node().hears_cars_at(order.from.0).await? {
             let known = quotes().await?;
             if !known.is_empty() {
                 return Ok(known);
             }
         } else {
-            self.move_to(order.request.from.0).await?;
+            self.move_to(order.from.0).await?;
         }
         let deadline = Instant::now() + QUOTE_TIMEOUT;
         while quotes().await?.is_empty() {

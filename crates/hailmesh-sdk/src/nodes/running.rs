@@ -13,8 +13,8 @@ use tokio_util::sync::DropGuard;
 use super::cue::Cue;
 use super::{Error, Network};
 use crate::node::{
-    Action, DriverStep, EventItem, Itinerary, Message, NodeError, NodeEvent, NodeHandle, NoteCommand,
-    Refusal, RideId, RideState, RideView,
+    Action, DriverStep, Itinerary, Message, NodeError, NodeEvent, NodeHandle, NoteCommand, Refusal, RideId,
+    RideState, RideView,
 };
 
 /// How often a call without a timeout looks whether the store works again.
@@ -55,9 +55,9 @@ pub(super) async fn watch<T, Look: Future<Output = Result<Option<T>, Error>>>(
         match look().await {
             Ok(Some(found)) => return Ok(found),
             Ok(None) => loop {
-                match events.next().await.ok_or(NodeError::Stopped)?.item {
-                    EventItem::Numbered(numbered) if !matters(&numbered.event) => {}
-                    _ => break,
+                let event = events.next().await.ok_or(NodeError::Stopped)?.event;
+                if matters(&event) || matches!(event, NodeEvent::Lagged { .. }) {
+                    break;
                 }
             },
             Err(Error::Node(NodeError::Store(_))) => sleep(STORE_RETRY_INTERVAL).await,
@@ -116,8 +116,7 @@ impl Running {
         ride: RideId,
         is_wanted: impl Fn(&RideView) -> bool,
     ) -> Result<RideView, Error> {
-        let is_of_ride =
-            |event: &NodeEvent| matches!(event, NodeEvent::Market(event) if event.ride() == Some(ride));
+        let is_of_ride = |event: &NodeEvent| event.ride() == Some(ride);
         watch(self.node(), is_of_ride, || async {
             let view = self.view(ride).await?;
             Ok((is_wanted(&view) || view.state.is_over()).then_some(view))
@@ -165,7 +164,7 @@ impl Running {
         last: &Mutex<Option<RideId>>,
         choose: impl Fn(Vec<(DriverStep, RideView)>, Option<RideId>) -> Option<RideView>,
     ) -> Result<RideView, Error> {
-        use crate::node::Event::{Asked, Ride};
+        use crate::node::Update::{Asked, Ride};
         let changes_a_ride =
             |event: &NodeEvent| matches!(event, NodeEvent::Market(Ride { .. } | Asked { .. }));
         let new = watch(self.node(), changes_a_ride, || async {
@@ -199,7 +198,8 @@ impl Running {
 
     /// Waits for a message of the other side, by its number among those.
     pub(super) async fn received_message(&self, ride: RideId, number: usize) -> Result<Message, Error> {
-        let is_notice = |event: &NodeEvent| matches!(event, NodeEvent::Market(crate::node::Event::Notice(_)));
+        let is_notice =
+            |event: &NodeEvent| matches!(event, NodeEvent::Market(crate::node::Update::Notice(_)));
         watch(self.node(), is_notice, || async {
             Ok(self.messages(ride).await?.into_iter().filter(|message| !message.is_own).nth(number))
         })

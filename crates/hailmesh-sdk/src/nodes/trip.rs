@@ -4,11 +4,11 @@ use std::time::Duration;
 
 use hailmesh_account::orders::{DEADLINE_DEFAULT, OrderOptions};
 use hailmesh_market::STOPS_MAX;
-use hailmesh_types::{Class, Features, GeoPoint, Money, Private, PublicKey, Seats, Text};
+use hailmesh_types::{Class, Features, GeoPoint, Money, PublicKey, Seats, Text};
 
 use super::Error;
 use super::running::Running;
-use crate::node::{Refusal, RideOrder, RideRequest, Waypoint};
+use crate::node::{Refusal, RideOrder, Waypoint};
 
 /// What a rider asks for.
 ///
@@ -123,22 +123,20 @@ impl Trip {
             |what: &'static str| move |error| Error::Invalid(format!("the passenger's {what}: {error}"));
         let deadline = self.deadline.unwrap_or(DEADLINE_DEFAULT.into());
         let patience_ms = deadline.as_millis().try_into().unwrap_or(u32::MAX);
-        let mut order = RideOrder::from(RideRequest {
-            from: Private(self.from),
-            to: self.to.map(Private),
+        let mut order = RideOrder {
             max_fare: self.max_fare,
             class: self.class.or_else(|| rider.account.usual_class()).unwrap_or(Class::STANDARD),
             party: Seats::new(self.seats).map_err(Error::invalid)?,
             features: self.features,
             first: self.first_driver,
             patience: hailmesh_types::Duration::from_millis(patience_ms),
-            pickup_within: None,
             open: rider.settings.rider.open,
             change_car: false,
             name: Text::typed(name).map_err(invalid("name"))?,
             phone: Text::phone(phone).map_err(invalid("phone"))?,
             note: Text::typed(note).map_err(invalid("note"))?,
-        });
+            ..RideOrder::new(self.from, self.to)
+        };
         order.via =
             self.stops.into_iter().flatten().map(|stop| Waypoint::new(stop, Text::default())).collect();
         order.is_for_passenger = true;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use hailmesh_sdk::node::{Action, Completion};
+use hailmesh_sdk::node::{Action, Completion, NodeEvent};
 use hailmesh_sdk::prelude::*;
 use hailmesh_sdk::{Error, OrderReason};
 
@@ -49,8 +49,9 @@ async fn waiting_ends_with_a_timeout_or_a_cancellation() -> Outcome {
     assert!(matches!(ride.code().await, Err(Error::Timeout(_))));
     ride.cancel().await?;
     assert!(matches!(ride.receipt().await, Err(Error::Ended(RideState::Cancelled))));
-    let told =
-        events.any(async |event| matches!(event.update, Some(Update::Ride { state, .. }) if state.is_over()));
+    let told = events.any(
+        async |event| matches!(event.event, NodeEvent::Market(Update::Ride { state, .. }) if state.is_over()),
+    );
     assert!(tokio::time::timeout(Duration::from_secs(30), told).await?);
     assert!(matches!(job.arrive().await, Err(Error::Refused(_))));
     let idle = Driver::at(place(0.0)).timeout(short).start(&network).await?;

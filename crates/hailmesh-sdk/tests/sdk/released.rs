@@ -38,7 +38,7 @@ async fn its_keys_its_search_its_shift_and_its_customer_key_open() -> Outcome {
 
     let _desk = start_desk().await?;
     let car = Driver::at(place(0.0)).home(dir.path().join("car")).start(&network).await?;
-    assert_eq!(car.node().status().await?.snapshot.state, "offline");
+    assert_eq!(car.node().status().await?.snapshot.state.name(), "offline");
     car.go_online().await?;
     assert_eq!(car.next_job().await?.itinerary().await?.stops, 1);
     Ok(())

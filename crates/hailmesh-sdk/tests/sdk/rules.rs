@@ -2,7 +2,7 @@
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-use hailmesh_sdk::node::{EventItem, NodeEvent, UpdateStream};
+use hailmesh_sdk::node::{NodeEvent, UpdateStream};
 use hailmesh_sdk::{Error, prelude::*};
 
 use crate::{Outcome, place, trip};
@@ -41,8 +41,8 @@ impl RiderRule for Fragile {
 
 async fn problem_about(events: &mut UpdateStream, words: &str) -> Outcome {
     loop {
-        if let EventItem::Numbered(numbered) = events.next().await.ok_or("the node has ended")?.item
-            && matches!(&numbered.event, NodeEvent::Problem(problem) if problem.what.contains(words))
+        if let NodeEvent::Problem(problem) = events.next().await.ok_or("the node has ended")?.event
+            && problem.what.contains(words)
         {
             return Ok(());
         }

@@ -19,7 +19,7 @@ mod comes;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use hailmesh_market::RideRequest;
+use hailmesh_market::RideOrder;
 use hailmesh_market::codes::WaitsFor;
 use hailmesh_market::matching::{Spot, TravelTime};
 use hailmesh_types::{Cell, Duration, Money, Resolution, Tariff};
@@ -104,7 +104,7 @@ pub(crate) struct Order {
     pub(crate) placed_ms: u64,
     /// When its first search began. An order with a key can have several, and a driver's answer holds for all.
     pub(crate) first_placed_ms: u64,
-    pub(crate) request: RideRequest,
+    pub(crate) request: RideOrder,
     pub(crate) allows_taximeter: bool,
     /// Tells the order from its host's other ones, if it may have any. They compete as other riders do.
     pub(crate) parallel_id: Option<u32>,
@@ -493,7 +493,7 @@ mod tests {
         };
         for change_car in [true, false] {
             let request =
-                RideRequest { from: Private(roads.point(pickup)), change_car, ..ride_request(HERE, THERE) };
+                RideOrder { from: Private(roads.point(pickup)), change_car, ..ride_request(HERE, THERE) };
             let orders = [Order {
                 host: 2,
                 placed_ms: 1,

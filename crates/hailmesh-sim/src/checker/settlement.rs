@@ -45,7 +45,7 @@ impl Settlement {
         Self {
             is_under_way: view.state.is_open() && view.state != RideState::Requested,
             is_completed: view.state == RideState::Completed,
-            is_denied: view.disputes.iter().any(|(_, text)| text == Dispute::NOT_ABOARD),
+            is_denied: view.disputes.iter().any(|dispute| dispute.text == Dispute::NOT_ABOARD),
             signed: minor(account.and_then(|account| Some(account.owed?.total))),
             claimed: minor(account.and_then(|account| Some(account.claim()?.total))),
             paid: minor(account.and_then(RideAccount::paid)),

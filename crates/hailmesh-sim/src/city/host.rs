@@ -8,8 +8,8 @@ use ed25519_dalek::SigningKey;
 use hailmesh_market::admission::Stop;
 use hailmesh_market::codes::Refusal;
 use hailmesh_market::{
-    Action, Event, InboundId, Input, Keys, Marketplace, MessageRef, OutboundId, Output, Record, Response,
-    RideId, RideView, Role,
+    Action, InboundId, Input, Keys, Marketplace, MessageRef, OutboundId, Output, Record, Response, RideId,
+    RideView, Role, Update,
 };
 use hailmesh_types::{AgreementId, PeerKey, PublicKey, StatementId};
 use hailmesh_wire::{Heard, RideState, Topic};
@@ -617,10 +617,10 @@ impl Host {
         }
     }
 
-    fn on_event(&mut self, shared: &Shared, at_ms: u64, event: Event) {
+    fn on_event(&mut self, shared: &Shared, at_ms: u64, event: Update) {
         let changed = event.ride();
         match event {
-            Event::Ride { ride, role, state, .. } => {
+            Update::Ride { ride, role, state, .. } => {
                 self.note_binding(shared, at_ms, ride, role, state);
                 match &self.person {
                     Person::Driver(_) => self.driver_hears(shared, at_ms, ride, state),
@@ -628,21 +628,21 @@ impl Host {
                     Person::Hostile(_) => {}
                 }
             }
-            Event::Asked { ride, .. } => {
+            Update::Asked { ride, .. } => {
                 if let Person::Driver(_) = &self.person {
                     self.driver_is_asked(shared, at_ms, ride);
                 }
             }
-            Event::FareDisputed { ride, total, .. } => {
+            Update::FareDisputed { ride, total, .. } => {
                 self.note_bill(total);
                 self.answer_drivers_word(shared, at_ms, ride);
             }
-            Event::KeyReplaced { .. } => self.follow_key(shared, at_ms),
-            Event::Cloned { .. } => {
+            Update::KeyReplaced { .. } => self.follow_key(shared, at_ms),
+            Update::Cloned { .. } => {
                 let text = format!("host {} believes that it was copied", self.id);
                 self.say(at_ms, OutgoingKind::Violation("S6", text));
             }
-            Event::Seen { ride } => self.answer_drivers_word(shared, at_ms, ride),
+            Update::Seen { ride } => self.answer_drivers_word(shared, at_ms, ride),
             _ => {}
         }
         changed.and_then(|ride| self.settle_sum(shared, at_ms, ride));
@@ -669,7 +669,8 @@ impl Host {
         self.say(at_ms, OutgoingKind::Bound { role, agreement, live });
         // A rider's ended ride may show an earlier car, in place of the one that it has just left.
         let market = self.market.as_ref().filter(|_| role == Role::Rider && !live);
-        let details = market.and_then(|market| market.details(ride, self.clock.reads(at_ms)));
+        let details =
+            market.and_then(|market| market.ride(ride, self.clock.reads(at_ms)).map(|view| view.details));
         for car in
             details.into_iter().flat_map(|details| details.other_cars).filter(|car| car.state.is_over())
         {

@@ -7,12 +7,8 @@ mod dearer_car;
 
 use hailmesh_market::codes::WaitsFor;
 use hailmesh_market::route::{NewRoute, RouteCommand};
-use hailmesh_market::{
-    Action, Boarding, CarVerdict, Record, Response, RideId, RideOrder, RideRequest, Role, Waypoint,
-};
-use hailmesh_types::{
-    AgreementId, Amount, Class, Duration, Features, Money, Private, PublicKey, Seats, Text,
-};
+use hailmesh_market::{Action, Boarding, CarVerdict, Record, Response, RideId, RideOrder, Role, Waypoint};
+use hailmesh_types::{AgreementId, Amount, Duration, Money, Private, PublicKey, Seats, Text};
 use hailmesh_wire::RideState;
 
 use super::host::{Host, OutgoingKind, Person};
@@ -111,21 +107,13 @@ impl Shared {
     /// The order of a request.
     pub(super) fn order(&self, index: u32, patience: Duration) -> RideOrder {
         let trip = self.request(index);
-        let request = RideRequest {
-            from: Private(self.pickup(index)),
-            to: Some(Private(self.roads().point(trip.to_junction))),
+        let request = RideOrder {
             max_fare: self.options.limit_of(&self.scenario, self.seed, index),
-            class: Class::STANDARD,
             party: Seats::new(trip.party.clamp(1, 16)).unwrap_or(Seats::ONE),
-            features: Features::NONE,
-            first: None,
             patience,
             pickup_within: Some(patience),
-            open: true,
             change_car: self.settings.change_car,
-            name: Text::default(),
-            phone: Text::default(),
-            note: Text::default(),
+            ..RideOrder::new(self.pickup(index), Some(self.roads().point(trip.to_junction)))
         };
         self.order_of(index, request)
     }
@@ -189,7 +177,7 @@ impl Host {
     /// Notes whether a rider who gives up sees only cars that are too dear, however long it would wait.
     fn note_prices(&mut self, shared: &Shared, at_ms: u64) {
         let mut order = shared.order(self.rider().request, Duration::from_secs(1));
-        order.request.pickup_within = None;
+        order.pickup_within = None;
         order.via.clear();
         let Some(market) = self.market.as_mut() else { return };
         let (quotes, explain) = market.quote_order(self.clock.reads(at_ms), &order);
@@ -203,7 +191,8 @@ impl Host {
         let is_aboard = person.boarded.is_some()
             && person.boarded == self.ride(at_ms, ride).and_then(|view| view.agreement);
         // As an order does, the rider's node denies a car that it has given up once another has proven the boarding.
-        let details_of = |ride| self.market.as_ref()?.details(ride, self.clock.reads(at_ms));
+        let details_of =
+            |ride| self.market.as_ref()?.ride(ride, self.clock.reads(at_ms)).map(|view| view.details);
         let later = person.ride.filter(|later| *later != ride).and_then(details_of);
         let is_refuted = later.is_some_and(|details| details.boarding == Boarding::Proven);
         if !is_aboard && !is_refuted && self.agrees_to_anything(shared) {
@@ -211,7 +200,8 @@ impl Host {
             return;
         }
         let market = self.market.as_ref().filter(|_| shared.options.everyday.is_some() && !is_aboard);
-        let details = market.and_then(|market| market.details(ride, self.clock.reads(at_ms)));
+        let details =
+            market.and_then(|market| market.ride(ride, self.clock.reads(at_ms)).map(|view| view.details));
         if details.is_some_and(|details| details.boarding == Boarding::DriversWord) {
             self.execute(shared, at_ms, Action::AnswerBoarding(ride, false));
         }
@@ -272,7 +262,8 @@ impl Host {
             }
             state if !state.is_open() => {
                 let market = self.market.as_ref().filter(|_| shared.options.everyday.is_some());
-                let details = market.and_then(|market| market.details(ride, self.clock.reads(at_ms)));
+                let details = market
+                    .and_then(|market| market.ride(ride, self.clock.reads(at_ms)).map(|view| view.details));
                 let person = self.rider();
                 person
                     .lost_drivers
@@ -348,7 +339,7 @@ impl Host {
     /// Follows the node's verdict on the car, as an order does (P7.26).
     fn watch_car(&mut self, shared: &Shared, at_ms: u64, ride: RideId) -> Option<Response> {
         self.rider().next_ms = Some(self.next_watch_ms(shared, at_ms));
-        let details = self.market.as_ref()?.details(ride, self.clock.reads(at_ms))?;
+        let details = self.market.as_ref()?.ride(ride, self.clock.reads(at_ms))?.details;
         let action = match details.watch.verdict {
             CarVerdict::SeekNearer => Action::SeekNearerCar(ride, Box::new(self.order_at(shared, at_ms)?)),
             CarVerdict::Replace => Action::Leave(ride),
@@ -367,8 +358,8 @@ impl Host {
         let left_ms = self.latest_pickup_ms(shared).saturating_sub(at_ms);
         let patience = Duration::from_millis(u32::try_from(left_ms).unwrap_or(u32::MAX));
         let mut order = (left_ms >= 1_000).then(|| shared.order(self.rider().request, patience))?;
-        let limit = order.request.max_fare.map(|limit| shared.limit_at(self.rider().request, limit, at_ms));
-        order.request.max_fare = self.rider().raised_limit.or(limit);
+        let limit = order.max_fare.map(|limit| shared.limit_at(self.rider().request, limit, at_ms));
+        order.max_fare = self.rider().raised_limit.or(limit);
         order.excluded_drivers.clone_from(&self.rider().lost_drivers);
         order.takes_dearer_replacement = true;
         order.allows_next_ride = Some(!shared.refuses_next_ride(self.id));

@@ -1,6 +1,6 @@
 //! The rarer requests that real riders send, and that an application must not stumble over.
 
-use hailmesh_market::{RideOrder, RideRequest, Waypoint};
+use hailmesh_market::{RideOrder, Waypoint};
 use hailmesh_types::{Seats, Text};
 
 use super::shared::Shared;
@@ -31,12 +31,12 @@ impl Shared {
     }
 
     /// The order with which a rider asks for its plain ride.
-    pub(super) fn order_of(&self, request: u32, plain: RideRequest) -> RideOrder {
-        let mut order = RideOrder::from(plain);
+    pub(super) fn order_of(&self, request: u32, plain: RideOrder) -> RideOrder {
+        let mut order = plain;
         order.allows_taximeter = self.allows_taximeter(request);
         match self.unusual(request) {
             None => {}
-            Some(Unusual::NoDestination) => order.request.to = None,
+            Some(Unusual::NoDestination) => order.to = None,
             Some(Unusual::Stop) => {
                 let trip = self.request(request);
                 let roads = self.roads();
@@ -46,10 +46,10 @@ impl Shared {
             }
             Some(Unusual::Party) => {
                 order.is_for_passenger = true;
-                order.request.party = Seats::new(4).unwrap_or(Seats::ONE);
-                order.request.name = Text::new("Zoë O'Brien, 李").unwrap_or_default();
-                order.request.phone = Text::new("+1 212 555 0100").unwrap_or_default();
-                order.request.note = Text::new("=\"side door\" <b>; two bags").unwrap_or_default();
+                order.party = Seats::new(4).unwrap_or(Seats::ONE);
+                order.name = Text::new("Zoë O'Brien, 李").unwrap_or_default();
+                order.phone = Text::new("+1 212 555 0100").unwrap_or_default();
+                order.note = Text::new("=\"side door\" <b>; two bags").unwrap_or_default();
             }
         }
         order

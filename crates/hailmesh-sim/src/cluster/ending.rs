@@ -72,7 +72,7 @@ impl Cluster {
         self.checker.check_endings(&drivers, &riders);
         for name in self.names(Role::Driver) {
             let market = self.hosts[name].market.as_ref();
-            let state = market.map(|market| market.snapshot(self.time(name)).side_state());
+            let state = market.map(|market| market.snapshot(self.time(name)).state);
             if state.is_some_and(|state| !matches!(state, SideState::Free | SideState::Offline)) {
                 let state = state.map(SideState::name);
                 self.checker.violation("L1", format!("the lane of host {name} is {state:?}"));

@@ -3,9 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use hailmesh_market::RideDetails;
 use hailmesh_market::mail::MailStore;
 use hailmesh_market::{
-    Config, Event, Input, Marketplace, Origin, RideId, RideView, Role, Verdict, WorkOrder,
+    Config, Input, Marketplace, Origin, RideId, RideView, Role, Update, Verdict, WorkOrder,
 };
 use hailmesh_types::PeerKey;
 use hailmesh_wire::{RideState, Topic};
@@ -33,7 +34,7 @@ pub struct Host {
     /// The topics to which the host listens.
     pub topics: BTreeSet<Topic>,
     /// What the node has told its user, over all runs.
-    pub events: Vec<Event>,
+    pub events: Vec<Update>,
     /// How often the node has given each verdict on gossip.
     pub verdicts: BTreeMap<Verdict, usize>,
     /// Proofs of work that the marketplace wants.
@@ -257,7 +258,13 @@ impl Cluster {
 /// What a restart must not change about a ride: everything but the history, what the other side
 /// told in passing, and what depends on the moment.
 fn lasting(ride: &RideView) -> RideView {
-    let mut ride = RideView { history: Vec::new(), no_match: None, choice: None, ..ride.clone() };
+    let mut ride = RideView {
+        history: Vec::new(),
+        no_match: None,
+        choice: None,
+        details: RideDetails::default(),
+        ..ride.clone()
+    };
     (ride.eta, ride.settle_ms, ride.asked) = (None, None, 0);
     (ride.seen_at, ride.sharing, ride.silent) = (None, false, false);
     (ride.cancel_fee, ride.late_at) = (None, None);

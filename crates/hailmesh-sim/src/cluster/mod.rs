@@ -53,8 +53,8 @@ use std::sync::Arc;
 use hailmesh_market::codes::Refusal;
 use hailmesh_market::coop::CoopCommand;
 use hailmesh_market::{
-    Action, Event, InboundId, Input, MessageRef, OutboundId, Output, Response, RideId, RideNotes, RideView,
-    Role,
+    Action, InboundId, Input, MessageRef, OutboundId, Output, Response, RideId, RideNotes, RideView, Role,
+    Update,
 };
 use hailmesh_types::{PeerKey, Timestamp};
 use hailmesh_wire::mail::MailFrame;
@@ -386,21 +386,26 @@ impl Cluster {
         self.network.put(self.now_ms + after_ms, name, arrival);
     }
 
-    fn tell_user(&mut self, name: Name, event: Event) {
+    fn tell_user(&mut self, name: Name, event: Update) {
         match &event {
-            Event::Ride { ride, state, reason, .. } => {
-                self.note(|| format!("{name} ride is {state} {}", reason.as_deref().unwrap_or_default()));
+            Update::Ride { ride, state, reason, .. } => {
+                self.note(|| {
+                    format!(
+                        "{name} ride is {state} {}",
+                        reason.as_ref().map(ToString::to_string).unwrap_or_default()
+                    )
+                });
                 if matches!(state, RideState::Firm | RideState::Committed) {
                     self.check_receipt(name, *ride);
                 }
             }
-            Event::Evidence { kind, .. } => {
+            Update::Evidence { kind, .. } => {
                 self.checker.violation("S6", format!("host {name} finds evidence of kind {kind}"));
             }
-            Event::Cloned { .. } => {
+            Update::Cloned { .. } => {
                 self.checker.violation("S6", format!("host {name} believes that it was copied"));
             }
-            Event::KeyReplaced { .. } => self.rename(name),
+            Update::KeyReplaced { .. } => self.rename(name),
             _ => {}
         }
         self.hosts[name].events.push(event);

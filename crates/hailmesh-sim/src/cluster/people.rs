@@ -2,7 +2,7 @@
 
 use ed25519_dalek::SigningKey;
 use hailmesh_market::Keys;
-use hailmesh_market::{Action, Completion, DriverProfile, RideRequest, RideView, Role};
+use hailmesh_market::{Action, Completion, DriverProfile, RideOrder, RideView, Role};
 use hailmesh_types::{
     Amount, Class, Currency, Duration, Features, GeoPoint, Money, PeerKey, Private, Resolution, Seats,
     Tariff, Text,
@@ -69,22 +69,11 @@ pub fn profile(accept_mode: AcceptMode) -> DriverProfile {
 /// # Panics
 /// When a text is not a place.
 #[must_use]
-pub fn ride_request(from: &str, to: &str) -> RideRequest {
-    RideRequest {
-        from: place(from),
-        to: Some(place(to)),
-        max_fare: None,
-        class: Class::STANDARD,
-        party: Seats::ONE,
-        features: Features::NONE,
-        first: None,
+pub fn ride_request(from: &str, to: &str) -> RideOrder {
+    RideOrder {
         patience: Duration::from_secs(60),
-        pickup_within: None,
-        open: true,
-        change_car: true,
         name: Text::new("R").expect("short"),
-        phone: Text::default(),
-        note: Text::default(),
+        ..RideOrder::new(place(from).0, Some(place(to).0))
     }
 }
 

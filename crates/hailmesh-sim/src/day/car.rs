@@ -8,7 +8,7 @@ use hailmesh_coop::{Profile, QUESTION_LIFE};
 use hailmesh_market::coop::CoopCommand;
 use hailmesh_market::matching::{Spot, StraightLine, TravelTime as _};
 use hailmesh_market::route::{ChangeState, RouteCommand};
-use hailmesh_market::{Action, Completion, DriverProfile, Event, Preferences, RideId, RideView, Role};
+use hailmesh_market::{Action, Completion, DriverProfile, Preferences, RideId, RideView, Role, Update};
 use hailmesh_types::{CashStep, Cell, Duration, GeoPoint, Private, Resolution, Text, Timestamp};
 use hailmesh_wire::{AcceptMode, RideState};
 
@@ -161,7 +161,7 @@ impl Car {
         }
         let events = std::mem::take(&mut cluster.hosts[host].events).into_iter();
         self.rides.extend(
-            events.filter_map(|event| if let Event::Ride { ride, .. } = event { Some(ride) } else { None }),
+            events.filter_map(|event| if let Update::Ride { ride, .. } = event { Some(ride) } else { None }),
         );
         if cluster.now_ms < self.next_step_ms {
             return;
@@ -245,8 +245,10 @@ impl Car {
         if self.shown.is_none_or(|(shown, _)| shown != ride) {
             let now = cluster.time(self.host);
             let decision = self.habits.model.decide(cluster.now_ms, Draws::of(self.draws.next(), 0, 0, 0));
-            let details =
-                cluster.hosts[self.host].market.as_ref().and_then(|market| market.details(ride, now));
+            let details = cluster.hosts[self.host]
+                .market
+                .as_ref()
+                .and_then(|market| market.ride(ride, now).map(|view| view.details));
             let pickup_at = details.and_then(|details| details.pickup_at);
             let promised =
                 self.schedule.promises().iter().find(|own| Some(own.booking.pickup_at) == pickup_at);

@@ -282,9 +282,8 @@ impl Office {
 
 fn report(cluster: &Cluster, host: Name, ride: RideId) -> Option<RideReport> {
     let market = cluster.hosts[host].market.as_ref()?;
-    let details = market.details(ride, cluster.time(host)).unwrap_or_default();
     let driver = market.vouched(ride).map(|it| it.identity);
-    Some(RideReport { view: cluster.ride(host, ride)?, details, driver })
+    Some(RideReport { view: cluster.ride(host, ride)?, driver })
 }
 
 /// Tells the desk what its relay knows of the free cars near each pickup that no member has promised.

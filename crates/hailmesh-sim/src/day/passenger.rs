@@ -5,7 +5,7 @@ use hailmesh_coop::booking::{
     REMINDER_LEAD_TIME, Source,
 };
 use hailmesh_market::route::{NewRoute, RouteCommand};
-use hailmesh_market::{Action, RideId, RideOrder, RideRequest, RideView, Role, Waypoint};
+use hailmesh_market::{Action, RideId, RideOrder, RideView, Role, Waypoint};
 use hailmesh_types::{Class, Duration, GeoPoint, Private, Text, Timestamp};
 use hailmesh_wire::RideState;
 
@@ -80,8 +80,7 @@ impl Trip {
 
     pub(super) fn ride_order(&self) -> RideOrder {
         let (from, to) = (Private(self.from), Some(Private(self.to)));
-        let mut order =
-            RideOrder::from(RideRequest { from, to, patience: PATIENCE, ..ride_request(NEAR, THERE) });
+        let mut order = RideOrder { from, to, patience: PATIENCE, ..ride_request(NEAR, THERE) };
         order.via = self.via.iter().map(|stop| Waypoint::new(*stop, Text::default())).collect();
         order.allows_next_ride = Some(self.allows_next_ride());
         order

@@ -168,7 +168,6 @@ async fn drivers_ride(node: &NodeHandle, event: &EventJson) -> Option<(RideView,
         }
         _ => return None,
     };
-    let route =
-        itinerary_json(&node.itinerary(view.ride).await.ok()?, node.details(view.ride).await.ok()?.pickup_at);
+    let route = itinerary_json(&node.itinerary(view.ride).await.ok()?, view.details.pickup_at);
     Some((view, route))
 }

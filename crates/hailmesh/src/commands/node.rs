@@ -558,7 +558,7 @@ impl NodeLaunch<'_> {
                 out.remark(format!("next       {}", offer::CHOOSE_PRICES))
             }
             RoleArg::Driver
-                if node.status().await.is_ok_and(|it| it.snapshot.side_state() == SideState::Offline) =>
+                if node.status().await.is_ok_and(|it| it.snapshot.state == SideState::Offline) =>
             {
                 out.remark("next       your shift has ended; to begin the next, run `hailmesh offer --accept auto` (or ask)");
             }

@@ -31,7 +31,7 @@ impl Phones {
 
     fn details(&self, name: Name) -> RideDetails {
         let ride = if name == self.driver { self.at_driver } else { self.ride };
-        self.world.hosts[name].market.as_ref().unwrap().details(ride, self.world.time(name)).unwrap()
+        self.world.hosts[name].market.as_ref().unwrap().ride(ride, self.world.time(name)).unwrap().details
     }
 }
 

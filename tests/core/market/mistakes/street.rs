@@ -3,9 +3,7 @@
 use std::sync::Arc;
 
 use hailmesh_market::journal::SecretPurpose;
-use hailmesh_market::{
-    Action, Input, PossibleAction, Preferences, Record, RideId, RideOrder, RideRequest, Role, SlotRef,
-};
+use hailmesh_market::{Action, Input, PossibleAction, Preferences, Record, RideId, RideOrder, Role, SlotRef};
 use hailmesh_types::{AgreementId, Amount, Duration};
 use hailmesh_wire::{Ack, Ed25519, RideState, Signatures, SimulatedSignatures};
 
@@ -81,9 +79,8 @@ impl<'a> Street<'a> {
 
     pub(super) fn order(&mut self) -> Result<(), hailmesh_market::codes::Refusal> {
         let max_fare = self.story.has_limit.then(|| usd(4_000));
-        let request =
-            RideRequest { patience: Duration::from_secs(600), max_fare, ..ride_request(HERE, THERE) };
-        let mut order = RideOrder::from(request);
+        let request = RideOrder { patience: Duration::from_secs(600), max_fare, ..ride_request(HERE, THERE) };
+        let mut order = request;
         order.allows_taximeter = self.story.is_by_taximeter;
         self.world.execute(self.name(Person::Rider), order).map(drop)
     }

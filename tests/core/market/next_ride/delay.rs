@@ -12,7 +12,7 @@ use crate::world::*;
 impl Taxi {
     fn details(&self, party: Party) -> RideDetails {
         let market = self.world.hosts[party.rider].market.as_ref().unwrap();
-        market.details(party.ride, self.world.time(party.rider)).unwrap()
+        market.ride(party.ride, self.world.time(party.rider)).unwrap().details
     }
 
     fn stand(&mut self, at: &str, minutes: u32) {

@@ -1,6 +1,6 @@
 //! What a curious next rider learns of the passenger's door (P34.3, P34.6).
 
-use hailmesh_market::{Action, Completion, RideOrder};
+use hailmesh_market::{Action, Completion};
 use hailmesh_types::{Cell, Private, Resolution};
 use hailmesh_wire::{AnyStatement, FrameContent, RideState};
 
@@ -91,7 +91,7 @@ fn an_orders_own_choice_wins_over_the_preference_of_its_node() {
         let mut taxi = Taxi::new(Some(true));
         let rider = taxi.world.rider();
         taxi.prefer(rider, preference);
-        let mut order = RideOrder::from(ride_request(NEAR, THERE));
+        let mut order = ride_request(NEAR, THERE);
         order.allows_next_ride = Some(choice);
         taxi.world.execute(rider, order).unwrap();
         let ride = taxi.world.last_ride(rider).unwrap().ride;

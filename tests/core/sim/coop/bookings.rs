@@ -2,7 +2,7 @@
 
 use hailmesh_market::coop::CoopCommand;
 use hailmesh_market::journal::SecretSeed;
-use hailmesh_market::{Action, DeskTerms, PossibleAction, RideId, RideOrder, Role};
+use hailmesh_market::{Action, DeskTerms, PossibleAction, RideId, Role};
 use hailmesh_sim::cluster::people::{HERE, NEAR, THERE, place, profile, ride_request};
 use hailmesh_sim::cluster::{Name, StoreFault};
 use hailmesh_sim::day::BookingNews::{
@@ -110,7 +110,7 @@ fn a_member_near_the_pickup_is_free_until_shortly_before_and_so_is_the_cancellat
     let pickup_at = town.status(id).unwrap().pickup_at;
     let ride = town.cluster.rides(desk)[0].ride;
     let now = town.cluster.time(desk);
-    let details = town.cluster.hosts[desk].market.as_ref().unwrap().details(ride, now).unwrap();
+    let details = town.cluster.hosts[desk].market.as_ref().unwrap().ride(ride, now).unwrap().details;
     assert!(details.cancel_free_until.unwrap() > pickup_at - Duration::from_secs(300), "{details:?}");
     let report = settle(&mut town);
     assert_eq!((report.street.served, report.on_time), (1, 1));
@@ -242,7 +242,7 @@ fn a_stranger_cannot_pass_for_the_desk() {
     let stranger = town.cluster.add(Some(Role::Rider), hailmesh_market::Config::default());
     town.cluster.start(stranger);
     let ride = RideId::new(town.cluster.clock(), 1);
-    let mut order = RideOrder::from(ride_request(NEAR, THERE));
+    let mut order = ride_request(NEAR, THERE);
     order.desk = Some(Box::new(DeskTerms {
         ride,
         issuer: SecretSeed([66; 32]),
@@ -375,8 +375,12 @@ fn a_second_car_with_a_wrong_code_is_denied_only_by_a_person() {
     let ride = town.cluster.rides(desk).iter().map(|view| view.ride).max().unwrap();
     let is_asked = (0..120).any(|_| {
         town.cluster.run(1_000);
-        let details =
-            town.cluster.hosts[desk].market.as_ref().unwrap().details(ride, town.cluster.time(desk));
+        let details = town.cluster.hosts[desk]
+            .market
+            .as_ref()
+            .unwrap()
+            .ride(ride, town.cluster.time(desk))
+            .map(|view| view.details);
         details.unwrap().actions.contains(&PossibleAction::DenyBoarding)
     });
     assert!(is_asked);

@@ -1,7 +1,7 @@
 //! The people of a scenario. They look at their nodes, remember what they have done, and try
 //! again what did not work, also after a crash.
 
-use hailmesh_market::{Action, Preferences, RideOrder, RideRequest, RideView, Role};
+use hailmesh_market::{Action, Preferences, RideOrder, RideView, Role};
 use hailmesh_sim::cluster::people::{
     DriverHabit, HERE, NEAR, RiderHabit, THERE, place, profile, ride_request, rides_had, usd,
 };
@@ -134,7 +134,7 @@ impl Person {
         }
         if cluster.now_ms >= scenario.wanted_ms && self.may_try(cluster.now_ms) {
             let max_fare = (scenario.driver == DriverHabit::Haggles).then(|| usd(900));
-            let mut order = RideOrder::from(RideRequest { max_fare, ..ride_request(NEAR, THERE) });
+            let mut order = RideOrder { max_fare, ..ride_request(NEAR, THERE) };
             order.allows_next_ride = Some(scenario.chains);
             order.via.extend(scenario.changes.map(|_| super::route::waypoint(0)));
             if cluster.execute(name, order).is_ok() {

@@ -10,9 +10,9 @@ use super::letter::is_mailed;
 use super::{MAIL_PERIOD, MailRelay, PostedLetter, ReadLetter};
 use crate::context::Context;
 use crate::journal::SlotRef;
-use crate::output::Event;
 use crate::peers::About;
 use crate::ride::{Agreement, OffersMut, Rides, RidesMut, RidesView};
+use crate::update::Update;
 
 /// Maximum number of relays whose mail a node uses.
 const MAIL_RELAYS_MAX: usize = 8;
@@ -210,7 +210,7 @@ impl RidesMut<'_> {
             if let Some(agreement) =
                 self.rides.agreements.get(&slot).filter(|agreement| agreement.has_undelivered_notes())
             {
-                self.context.notify(Event::Seen { ride: agreement.bound.ride });
+                self.context.tell(Update::Seen { ride: agreement.bound.ride });
             }
         }
         self.serve_mail_relay(peer);

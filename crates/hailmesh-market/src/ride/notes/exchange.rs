@@ -14,9 +14,9 @@ use super::notebook::Notebook;
 use crate::codes::{Notice, Refusal};
 use crate::context::Context;
 use crate::journal::SlotRef;
-use crate::output::Event;
 use crate::peers::{About, Responder};
 use crate::ride::{Agreement, Rides, RidesMut, RidesView};
+use crate::update::Update;
 
 impl Agreement {
     /// Whether this rider's ride has ended before this start, and notes may still come. Its driver does not know this
@@ -189,7 +189,7 @@ impl RidesMut<'_> {
         }
         self.rides.queue_note(slot, self.context);
         self.rides.correct_end(slot, self.context);
-        self.context.notify(Event::Seen { ride });
+        self.context.tell(Update::Seen { ride });
     }
 
     /// The other side has taken a note, or has answered that it knows no notes (P26.5).

@@ -8,8 +8,8 @@ use crate::codes::{Notice, Refusal};
 use crate::context::Context;
 use crate::journal::{RideId, SlotRef};
 use crate::order::Waypoint;
-use crate::output::Event;
 use crate::ride::{Agreement, Rides, RidesMut};
+use crate::update::Update;
 
 /// A stop is passed when the car has been so near to it, and is then so far from it, metres.
 const AT_STOP_M: f64 = 75.0;
@@ -93,7 +93,7 @@ impl RidesMut<'_> {
         if away_m <= AT_STOP_M {
             if agreement.route.reached.replace(progress) != Some(progress) {
                 let ride = agreement.bound.ride;
-                self.context.notify(Event::Seen { ride });
+                self.context.tell(Update::Seen { ride });
             }
         } else if away_m > PAST_STOP_M
             && agreement.route.reached.take() == Some(progress)

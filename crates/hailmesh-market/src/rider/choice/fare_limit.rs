@@ -50,9 +50,8 @@ pub(super) const fn may_have_risen(since: Timestamp, now: Timestamp) -> bool {
 impl Look<'_> {
     /// The lowest going rate for this trip by the tariffs that the rider remembers.
     pub(in crate::rider) fn known_rate(&self) -> Option<GoingRate> {
-        let is_current = |sample: &&TariffSample| {
-            sample.class == self.order.request.class && self.now < sample.at + TARIFF_TTL
-        };
+        let is_current =
+            |sample: &&TariffSample| sample.class == self.order.class && self.now < sample.at + TARIFF_TTL;
         self.experience.tariffs.0.iter().filter(is_current).filter_map(|sample| self.rate_by(sample)).min()
     }
 
@@ -77,7 +76,7 @@ impl Look<'_> {
         let tariffs = fixed.filter_map(|car| Some(car.booked.offer.body().live.as_ref()?.tariff));
         let sample = TariffSample {
             tariffs: tariffs.dedup_with_count().collect(),
-            class: self.order.request.class,
+            class: self.order.class,
             at: self.now,
         };
         let rate = self.rate_by(&sample)?;
@@ -87,8 +86,7 @@ impl Look<'_> {
     /// Whether the node's own limit rules this car out. Admission has applied the user's limit, and the bound on any fare.
     pub(super) fn is_above_own_limit(&self, car: &Ranked, usual: Option<GoingRate>) -> bool {
         // Under periods the band says what is usual, and the rate of a minute ago does not.
-        let has_limit =
-            self.order.request.max_fare.is_some() || self.shared.coop.has_periods(self.order.request.class);
+        let has_limit = self.order.max_fare.is_some() || self.shared.coop.has_periods(self.order.class);
         let is_allowed =
             self.search.zip(car.fare).is_some_and(|(search, fare)| is_within(fare, search.allowed_fare));
         !has_limit && !is_allowed && usual.is_some_and(|rate| rate.is_dear(car.fare_ms, self.length))
@@ -111,7 +109,7 @@ impl Search {
     /// Takes the user's consent to a fare, in place of an earlier one.
     pub(in crate::rider) fn allow_fare(&mut self, fare: Money) {
         self.allowed_fare = Some(fare);
-        self.order.request.max_fare =
+        self.order.max_fare =
             self.ordered_limit.map(|limit| if is_within(limit, Some(fare)) { fare } else { limit });
     }
 
@@ -123,7 +121,7 @@ impl Search {
 
     /// Whether the user has consented to this fare for the replacement of a failing car, or of a lost one.
     fn has_consent_to(&self, fare: Money, is_car_lost: bool) -> bool {
-        if let Some(limit) = self.order.request.max_fare {
+        if let Some(limit) = self.order.max_fare {
             // A desk's own fare is its limit.
             return self.order.desk.is_some() || is_within(fare, Some(limit));
         }

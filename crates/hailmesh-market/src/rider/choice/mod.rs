@@ -14,12 +14,12 @@ use super::standing::Standings;
 use super::wait::Wait;
 use crate::book::BookedDriver;
 use crate::codes::WaitsFor;
-use crate::command::RideRequest;
 use crate::context::Context;
 use crate::estimator::Estimator;
 use crate::journal::RideId;
 use crate::matching::{DECISION_PERIOD, Exclusion, Explain, GoingRate, TimeExtension, ride_length};
 use crate::order::RideOrder;
+use crate::ride::fare::Fare;
 use crate::ride::{Rides, RidesMut, RidesView};
 use crate::view::{Choice, Quote};
 
@@ -143,25 +143,35 @@ pub(crate) fn quotes(
     let (dist_m, fare_time) = estimate_trip(shared.context, shared.estimator, order);
     let points = order.points().filter(|_| order.desk.is_none());
     let ride_time = points
-        .and_then(|points| shared.estimator.time_by_road(&points, order.request.class, start))
+        .and_then(|points| shared.estimator.time_by_road(&points, order.class, start))
         .unwrap_or(fare_time);
     let none = Experience::default();
     let mut survey =
         rank(shared.view(), rider.as_ref().map_or(&none, |rider| &rider.experience), now, order, None);
     if let Some(rider) = &mut rider {
         rider.experience.tariffs.note(survey.sample.take());
-        rider.note_quote(shared.context, shared.offers, now, &order.request, &survey);
+        rider.note_quote(shared.context, shared.offers, now, &order, &survey);
     }
+    let prices = shared.coop.prices(order.class);
     let quote = |car: &Ranked| {
-        let terms = car.booked.offer.body().live.as_ref()?;
+        let offer = car.booked.offer.body();
+        let terms = offer.live.as_ref()?;
+        let fare = car.fare?;
+        let period = prices.and_then(|prices| prices.periods.period_of(&terms.tariff, &prices.usual, now));
+        let period = period.map(|period| period.name().to_owned());
+        let range =
+            || shared.estimator.drive_range(order.class, car.booked.cell(), order.from.0, shared.context);
         Some(Quote {
             driver: *car.booked.key(),
-            fare: car.fare?,
+            fare,
             tariff: terms.tariff,
             drive: car.drive,
             accept_mode: terms.accept_mode,
             dist_m,
             ride_time,
+            price: Fare::asked(fare, offer.has_taximeter(), order.to.is_some(), period),
+            drop_off_at: car.booked.free_at(),
+            drive_range: car.booked.is_free().then(range).flatten(),
         })
     };
     (survey.ranked.iter().filter_map(quote).collect(), survey.explain)
@@ -255,8 +265,7 @@ impl Look<'_> {
             ranked.retain(|car| !is_poor(car));
         }
         let is_hailed = coop.hailed_by(self.order).is_some();
-        let is_named =
-            |car: &Ranked| is_hailed || self.order.request.first.as_ref() == Some(car.booked.key());
+        let is_named = |car: &Ranked| is_hailed || self.order.first.as_ref() == Some(car.booked.key());
         let dearest = ranked.iter().map(Ranked::cost).min().unwrap_or(0).saturating_add(FAVOURITE_MS);
         for car in &mut *ranked {
             let was_left = self.search.is_some_and(|search| search.left_cars.contains(car.booked.key()));
@@ -277,7 +286,7 @@ impl Look<'_> {
 pub(super) fn longest_drive(
     context: &Context,
     now: Timestamp,
-    ride_request: &RideRequest,
+    ride_request: &RideOrder,
     search: Option<&Search>,
 ) -> Duration {
     let waited = search.map_or(Duration::ZERO, |search| Duration::between(search.started, now));
@@ -290,7 +299,7 @@ pub(super) fn drive_to_ask_max(
     context: &Context,
     estimator: &Estimator,
     now: Timestamp,
-    ride_request: &RideRequest,
+    ride_request: &RideOrder,
     search: Option<&Search>,
 ) -> Duration {
     let most = longest_drive(context, now, ride_request, search);
@@ -333,9 +342,7 @@ impl Rider {
         if !self.is_shopping(ride) {
             return self.on_nearer_heard(shared, ride, booked, drive);
         }
-        if least
-            > drive_to_ask_max(shared.context, shared.estimator, now, &search.order.request, Some(search))
-        {
+        if least > drive_to_ask_max(shared.context, shared.estimator, now, &search.order, Some(search)) {
             return;
         }
         let due = search.turn_with(shared.context, booked, drive);

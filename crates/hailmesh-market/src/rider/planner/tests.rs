@@ -1,7 +1,5 @@
 use ed25519_dalek::SigningKey;
-use hailmesh_types::{
-    Amount, Cell, Class, Features, GeoPoint, Hash, Private, Resolution, Seats, Tariff, Text,
-};
+use hailmesh_types::{Amount, Cell, Class, Features, GeoPoint, Hash, Resolution, Seats, Tariff};
 use hailmesh_wire::{
     Accept, AcceptMode, Body, DriverOffer, DriverTerms, Extensions, FareKind, NetworkId, Prev, Request,
     Verified,
@@ -11,8 +9,8 @@ use self::AcceptMode::{Ask, Auto};
 use self::Question::{Dial, Probe};
 use super::*;
 use crate::book::BookedDriver;
-use crate::command::RideRequest;
 use crate::config::Timers;
+use crate::order::RideOrder;
 use crate::peers::link::LinkState;
 use crate::rider::asked::{Asked, WaitingAccept};
 use crate::rider::certificates::Certificates;
@@ -136,22 +134,7 @@ struct Case {
 impl Case {
     /// A search of ten seconds on a clear link.
     fn of(ranked: impl IntoIterator<Item = Ranked>) -> Self {
-        let request = RideRequest {
-            from: Private(pickup()),
-            to: None,
-            max_fare: None,
-            class: Class::STANDARD,
-            party: Seats::ONE,
-            features: Features::NONE,
-            first: None,
-            patience: seconds(600),
-            pickup_within: None,
-            open: true,
-            change_car: true,
-            name: Text::default(),
-            phone: Text::default(),
-            note: Text::default(),
-        };
+        let request = RideOrder { patience: seconds(600), ..RideOrder::new(pickup(), None) };
         let started = now() - seconds(10);
         let wait = Wait::after(None, request.from, started);
         let ride = "01J00000000000000000000000".parse().unwrap();

@@ -21,7 +21,7 @@ use tokio::time::{Instant, sleep_until};
 use super::calls::CallObserver;
 use super::faults::Injector;
 use super::program::{Program, ProgramStart};
-use crate::node::{Action, Event, Refusal, Response, RideView};
+use crate::node::{Action, Refusal, Response, RideView, Update};
 use crate::nodes::builder::Options;
 use crate::nodes::cue::{Cue, CueKind};
 use crate::nodes::running::Running;
@@ -338,8 +338,8 @@ impl CityLink for Link {
             _ => {}
         });
         let cue = match event {
-            NodeEvent::Market(Event::Ride { ride, state, .. }) => Cue::changed(*ride, state.name()),
-            NodeEvent::Market(Event::FareDisputed { ride, .. }) => Cue::changed(*ride, "billed"),
+            NodeEvent::Market(Update::Ride { ride, state, .. }) => Cue::changed(*ride, state.name()),
+            NodeEvent::Market(Update::FareDisputed { ride, .. }) => Cue::changed(*ride, "billed"),
             _ => return,
         };
         self.world.observe_cue(self.number, cue);

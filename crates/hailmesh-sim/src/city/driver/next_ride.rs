@@ -72,7 +72,6 @@ impl Host {
         let market = self.market.as_ref()?;
         let ride = market.rides(now).into_iter().find(|view| view.state == RideState::InProgress)?;
         let agreement = ride.agreement?;
-        (market.details(ride.ride, now)?.boarding == Boarding::Proven)
-            .then(|| self.say(at_ms, OutgoingKind::OnBoard(agreement)))
+        (ride.details.boarding == Boarding::Proven).then(|| self.say(at_ms, OutgoingKind::OnBoard(agreement)))
     }
 }

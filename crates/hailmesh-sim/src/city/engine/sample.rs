@@ -32,7 +32,7 @@ impl Engine {
                     continue;
                 }
                 let snapshot = market.snapshot(host.clock.reads(at_ms));
-                if snapshot.side_state() == SideState::Held && !host.is_frozen() {
+                if snapshot.state == SideState::Held && !host.is_frozen() {
                     if self.held.get(&host.id) == Some(&snapshot.slot) {
                         let text = format!("driver {} holds slot {} for ever", host.id, snapshot.slot);
                         self.checker.violation("P6.10", text);

@@ -107,8 +107,7 @@ impl Engine {
         let is_abandoned = |agreement| {
             log.cars.get(&agreement).is_some_and(|car| !self.checker.bookings.holds(*car, agreement))
         };
-        let awaited =
-            ride.as_ref().and_then(|ride| awaited_by(host, ride, is_abandoned(ride.agreement?), at_ms));
+        let awaited = ride.as_ref().and_then(|ride| Some(awaited(ride, is_abandoned(ride.agreement?))));
         let signed_tariff = ride.as_ref().and_then(|ride| ride.tariff);
         let agreement = ride
             .filter(|ride| ride.state.is_open() && ride.state != RideState::Requested)
@@ -120,7 +119,7 @@ impl Engine {
                 && self.lines.iter().any(|line| line.is_congested(at_ms)),
             placed_ms: rider.outcome.requested_ms,
             first_placed_ms: rider.outcome.requested_ms,
-            request: shared.order(rider.request, patience).request,
+            request: shared.order(rider.request, patience),
             allows_taximeter: shared.allows_taximeter(rider.request),
             reachable_ms: self.reachable_ms(host, at_ms),
             car: agreement.and_then(|agreement| log.cars.get(&agreement).copied()),
@@ -180,17 +179,16 @@ impl Engine {
 }
 
 /// What a rider's node makes of a car that has yet to come.
-fn awaited_by(host: &Host, ride: &RideView, is_abandoned: bool, at_ms: u64) -> Option<Awaited> {
+fn awaited(ride: &RideView, is_abandoned: bool) -> Awaited {
     let ms = |time: Duration| u64::from(time.as_millis());
-    let now = host.clock.reads(at_ms);
-    let watch = host.market.as_ref()?.details(ride.ride, now)?.watch;
+    let watch = &ride.details.watch;
     let seen_m = ride.seen_at.zip(ride.pickup).map(|((car, _), pickup)| car.0.distance_m(pickup.0));
-    Some(Awaited {
+    Awaited {
         is_abandoned,
         has_arrived: ride.state == RideState::Arrived,
         shown_ms: ride.eta.map(ms),
         seen_m,
         standstill_ms: ms(watch.standstill),
         overdue_ms: ms(watch.overdue),
-    })
+    }
 }

@@ -84,7 +84,10 @@ impl Host {
     }
 
     fn is_by_taximeter(&self, at_ms: u64, ride: RideId) -> bool {
-        let details = self.market.as_ref().and_then(|market| market.details(ride, self.clock.reads(at_ms)));
+        let details = self
+            .market
+            .as_ref()
+            .and_then(|market| market.ride(ride, self.clock.reads(at_ms)).map(|view| view.details));
         details.is_some_and(|details| details.is_by_taximeter)
     }
 

@@ -1,6 +1,6 @@
 //! Riders of a town who do not read: one agrees to whatever the app asks, and one has looked at another trip's price.
 
-use hailmesh_market::{Action, Boarding, RideId, RideOrder, RideRequest};
+use hailmesh_market::{Action, Boarding, RideId, RideOrder};
 use hailmesh_types::{AgreementId, GeoPoint, Private};
 
 use crate::city::host::{Host, Person};
@@ -29,7 +29,7 @@ impl Host {
     /// Says yes once to each question about a ride: whether the rider is in its car, and whether it agrees to its sum.
     pub(super) fn agree_blindly(&mut self, shared: &Shared, at_ms: u64, ride: RideId) -> Option<()> {
         let view = self.ride(at_ms, ride)?;
-        let details = self.market.as_ref()?.details(ride, self.clock.reads(at_ms))?;
+        let details = &view.details;
         let sum = view.claimed.or(view.total).filter(|_| !view.signed);
         let question = Some((view.agreement?, sum));
         let is_asked = details.boarding == Boarding::DriversWord || !details.objections.is_empty();
@@ -43,10 +43,9 @@ impl Host {
     /// Some riders ask for the price of a short trip before they order theirs.
     pub(super) fn quote_other_trip(&mut self, shared: &Shared, at_ms: u64) -> Option<()> {
         let is_curious = Draws::of(shared.seed, 0x9407, self.id.into(), 0).chance(QUOTING_SHARE);
-        let own =
-            self.order_at(shared, at_ms).filter(|_| is_curious && shared.options.everyday.is_some())?.request;
+        let own = self.order_at(shared, at_ms).filter(|_| is_curious && shared.options.everyday.is_some())?;
         let corner = GeoPoint::from_degrees(own.from.0.lat() + QUOTED_TRIP_DEGREES, own.from.0.lon()).ok()?;
-        let other = RideOrder::from(RideRequest { to: Some(Private(corner)), ..own });
+        let other = RideOrder { to: Some(Private(corner)), via: Vec::new(), allows_taximeter: false, ..own };
         self.market.as_mut()?.quote_order(self.clock.reads(at_ms), &other);
         Some(())
     }

@@ -6,7 +6,7 @@ use hailmesh_api::schemas::RideJson;
 use hailmesh_api::update_event;
 use hailmesh_market::{RideView, Role};
 use hailmesh_node::home::Home;
-use hailmesh_node::{EventItem, NodeHandle, NodeUpdate};
+use hailmesh_node::{NodeEvent, NodeHandle};
 use hailmesh_wire::RideState;
 
 use super::write_api_file;
@@ -22,9 +22,11 @@ pub(super) async fn tell(
     url: Option<String>,
     out: Output,
 ) {
-    while let Some(NodeUpdate { item, update, .. }) = events.next().await {
-        let EventItem::Numbered(numbered) = item else { continue };
-        let mut event = update_event(&numbered, update.as_ref());
+    while let Some(update) = events.next().await {
+        if let NodeEvent::Lagged { .. } = update.event {
+            continue;
+        }
+        let mut event = update_event(&update);
         event.id += node.event_id_offset();
         // A new shift key is a new peer id (P17.4).
         if event.kind == "key_replaced"
@@ -68,11 +70,9 @@ async fn with_price(
 ) -> hailmesh_api::schemas::EventJson {
     if event.kind == "asked"
         && let Some(ride) = event.fields.get("ride_id").and_then(|ride| ride.as_str()?.parse().ok())
-        && let Ok(Some((view, details))) = node.ride_with_details(ride).await
+        && let Ok(Some(view)) = node.ride(ride).await
     {
-        event
-            .fields
-            .insert("price".to_owned(), serde_json::json!(RideJson::new(&view, &details, false).price));
+        event.fields.insert("price".to_owned(), serde_json::json!(RideJson::new(&view, false).price));
     }
     event
 }
@@ -87,14 +87,14 @@ async fn next(node: &NodeHandle, event: &hailmesh_api::schemas::EventJson) -> Op
         return None;
     }
     let ride = node.ride(ride).await.ok()??;
-    let (_, own) = with_step(node, &ride).await.unzip();
+    let (_, own) = with_step(&ride).unzip();
     let plan = node.plan().await.unwrap_or_default();
     // When a ride ends, the driver goes on with its next one.
     let Some((_, first)) = plan.first().filter(|(_, first)| ride.state.is_over() && first.state.is_open())
     else {
         return own;
     };
-    let (first, step) = with_step(node, first).await?;
+    let (first, step) = with_step(first)?;
     let lines = own.into_iter().chain([format!("ride {}: {step}", called(&first.summary))]);
     Some(lines.collect::<Vec<_>>().join("\n         next: "))
 }
@@ -107,16 +107,15 @@ pub(super) async fn open_rides(node: &NodeHandle) -> Vec<(RideJson, String)> {
     }
     let mut steps = Vec::new();
     for ride in rides.iter().filter(|ride| ride.state.is_open()) {
-        steps.extend(with_step(node, ride).await);
+        steps.extend(with_step(ride));
     }
     steps
 }
 
 /// A ride for the terminal, and its next step. They leave out codes when stderr is not a terminal, because it may end
 /// up in a log.
-async fn with_step(node: &NodeHandle, ride: &RideView) -> Option<(RideJson, String)> {
-    let details = node.details(ride.ride).await.unwrap_or_default();
-    let shown = RideJson::new(ride, &details, std::io::stderr().is_terminal());
+fn with_step(ride: &RideView) -> Option<(RideJson, String)> {
+    let shown = RideJson::new(ride, std::io::stderr().is_terminal());
     next_step_of(&shown, ride.drop.is_some()).map(|step| (shown, step))
 }
 

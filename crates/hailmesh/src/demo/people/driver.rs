@@ -5,8 +5,10 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use hailmesh_market::route::RouteCommand;
-use hailmesh_market::{Action, Completion, Event, MovementEntry, NoteCommand, Preferences, RideId, RideView};
-use hailmesh_node::{EventItem, NodeEvent, NodeHandle};
+use hailmesh_market::{
+    Action, Completion, MovementEntry, NoteCommand, Preferences, RideId, RideView, Update,
+};
+use hailmesh_node::{NodeEvent, NodeHandle};
 use hailmesh_types::{AgreementId, GeoPoint, Private};
 use hailmesh_wire::{MovementKind, PaymentMethod, RideState};
 use rand::RngExt as _;
@@ -65,7 +67,7 @@ impl SimulatedDriver {
                 Err(_) => self.move_on().await,
                 Ok(None) => return,
                 Ok(Some(event)) => {
-                    let Some(ride) = firm_ride(&event.item) else { continue };
+                    let Some(ride) = firm_ride(&event.event) else { continue };
                     self.serve(ride).await;
                 }
             }
@@ -159,7 +161,7 @@ impl SimulatedDriver {
         let city = &self.stage.city;
         if self.stage.config.is_watched && city.riders.len() > city.drivers.len() {
             let next_ride = async {
-                while events.next().await.is_some_and(|next| firm_ride(&next.item).is_none()) {}
+                while events.next().await.is_some_and(|next| firm_ride(&next.event).is_none()) {}
                 sleep(Duration::from_millis(COMPRESSED_RIDE_MS.start)).await;
             };
             // Without a next ride, the car becomes free.
@@ -265,12 +267,9 @@ async fn ask_for_code(node: &NodeHandle, ride: RideId) -> Option<String> {
 }
 
 /// The ride of a driver that has just become firm.
-fn firm_ride(item: &EventItem) -> Option<RideId> {
-    match item {
-        EventItem::Numbered(numbered) => match &numbered.event {
-            NodeEvent::Market(Event::Ride { ride, state: RideState::Firm, .. }) => Some(*ride),
-            _ => None,
-        },
-        EventItem::Lagged { .. } => None,
+fn firm_ride(event: &NodeEvent) -> Option<RideId> {
+    match event {
+        NodeEvent::Market(Update::Ride { ride, state: RideState::Firm, .. }) => Some(*ride),
+        _ => None,
     }
 }

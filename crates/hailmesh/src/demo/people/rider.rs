@@ -104,7 +104,7 @@ impl SimulatedRider {
                 Some(guest) => self.order_for_guest(guest).await,
                 None => self.order(),
             };
-            self.stage.watch.wait(self.number, Some(order.request.from.0));
+            self.stage.watch.wait(self.number, Some(order.from.0));
             let outcome = self.ride(order).await;
             self.stage.watch.wait(self.number, None);
             match outcome {
@@ -152,7 +152,7 @@ impl SimulatedRider {
         } else {
             streets.one_of(&mut self.rng, &streets.around(from, TRIP_M), from)
         };
-        let mut order = RideOrder::from(ride_request(from, to));
+        let mut order = ride_request(from, to);
         order.allows_next_ride = Some(true);
         order
     }
@@ -169,19 +169,18 @@ impl SimulatedRider {
         if destinations.iter().any(is_in_near_cell) {
             destinations.retain(is_in_near_cell);
         }
-        let mut order =
-            RideOrder::from(ride_request(from, city.streets.one_of(&mut self.rng, &destinations, from)));
-        order.request.first = Some(guest.author);
-        order.request.class = guest.class;
-        order.request.change_car = false;
-        order.request.open = false;
+        let mut order = ride_request(from, city.streets.one_of(&mut self.rng, &destinations, from));
+        order.first = Some(guest.author);
+        order.class = guest.class;
+        order.change_car = false;
+        order.open = false;
         order.allows_next_ride = Some(true);
         order.excluded_drivers = city.driver_keys().await;
         order
     }
 
     async fn ride(&self, order: RideOrder) -> Result<(), String> {
-        let is_for_guest = order.request.first.is_some();
+        let is_for_guest = order.first.is_some();
         // A guest may take long to decide, and is no load on this machine.
         let search =
             if is_for_guest { None } else { Some(self.demand.searches.acquire().await.map_err(said)?) };

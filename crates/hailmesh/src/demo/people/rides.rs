@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use hailmesh_market::{Action, NoteCommand, RideId, RideRequest, RideView};
+use hailmesh_market::{Action, NoteCommand, RideId, RideOrder, RideView};
 use hailmesh_node::NodeHandle;
-use hailmesh_types::{Class, Features, GeoPoint, Private, Seats, Text};
+use hailmesh_types::{GeoPoint, Private, Text};
 use hailmesh_wire::RideState;
 
 /// Timeout of a step of a ride that waits for no person and no drive.
@@ -12,22 +12,10 @@ pub(super) const STEP_TIMEOUT: Duration = Duration::from_secs(20);
 /// How long a rider searches for a driver.
 pub(super) const SEARCH_TIMEOUT: Duration = Duration::from_secs(20);
 
-pub(crate) fn ride_request(from: GeoPoint, to: GeoPoint) -> RideRequest {
-    RideRequest {
-        from: Private(from),
-        to: Some(Private(to)),
-        max_fare: None,
-        class: Class::STANDARD,
-        party: Seats::ONE,
-        features: Features::NONE,
-        first: None,
+pub(crate) fn ride_request(from: GeoPoint, to: GeoPoint) -> RideOrder {
+    RideOrder {
         patience: hailmesh_types::Duration::from_millis(SEARCH_TIMEOUT.as_millis() as u32),
-        pickup_within: None,
-        open: true,
-        change_car: true,
-        name: Text::default(),
-        phone: Text::default(),
-        note: Text::default(),
+        ..RideOrder::new(from, Some(to))
     }
 }
 

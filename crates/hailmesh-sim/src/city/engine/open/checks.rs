@@ -119,12 +119,12 @@ impl OpenRun {
         let is_lost = |car: &u32| is_followed && is_late && has_listened && self.engine.down.contains(car);
         let car = log.bound.and_then(|agreement| self.engine.service.as_ref()?.cars.get(&agreement).copied());
         let placed_ms = log.entered.first()?.1;
-        ((is_followed || is_current) && self.contains(order.request.from.0)).then(|| Order {
+        ((is_followed || is_current) && self.contains(order.from.0)).then(|| Order {
             is_congested: false,
             host: node.host,
             placed_ms,
             first_placed_ms: follower.map_or(placed_ms, |order| order.placed_ms.min(placed_ms)),
-            request: order.request.clone(),
+            request: order.clone(),
             allows_taximeter: order.allows_taximeter,
             parallel_id: log.own_host,
             reachable_ms: node.link.reachable_ms(),

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use hailmesh_market::codes::Refusal;
-use hailmesh_market::{Action, Event, Response, RideId, RideOrder, RideView};
+use hailmesh_market::{Action, Response, RideId, RideOrder, RideView, Update};
 use hailmesh_types::{AgreementId, Role};
 use hailmesh_wire::RideState;
 
@@ -90,9 +90,9 @@ impl OpenRun {
     }
 
     /// A node tells its user of an event.
-    pub fn observe_event(&mut self, id: ExternalId, event: &Event, ride: Option<&RideView>) {
+    pub fn observe_event(&mut self, id: ExternalId, event: &Update, ride: Option<&RideView>) {
         self.tell_of_event(id, event, ride);
-        if let Event::Cloned { .. } = event {
+        if let Update::Cloned { .. } = event {
             self.violate(id, "S6", "believes that it was copied");
         }
         ride.into_iter().for_each(|view| self.observe_ride(id, view));
@@ -161,7 +161,7 @@ impl OpenRun {
 
     pub(super) fn has_no_destination(&self, agreement: AgreementId) -> bool {
         let mut logs = self.rides.values().filter(|log| log.bound == Some(agreement));
-        logs.any(|log| log.order.as_ref().is_some_and(|order| order.request.to.is_none()))
+        logs.any(|log| log.order.as_ref().is_some_and(|order| order.to.is_none()))
     }
 
     /// Ends the run now. The application's cars and orders follow the simulated ones in the report.
@@ -226,7 +226,7 @@ impl OpenRun {
 
     fn ordered(&self, log: &RideLog) -> Option<Ordered> {
         let roads = self.engine.shared.roads();
-        let request = &log.order.as_ref()?.request;
+        let request = &log.order.as_ref()?;
         let from = request.from.0;
         let to = request.to.unwrap_or(request.from).0;
         let from_junction = roads.snap(from);

@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 use std::fmt::Write as _;
 
 use hailmesh_market::codes::Refusal;
-use hailmesh_market::{Action, Event, MovementEntry, NoteCommand, Response, RideId, RideView};
+use hailmesh_market::{Action, MovementEntry, NoteCommand, Response, RideId, RideView, Update};
 use hailmesh_types::{Money, visible};
 use hailmesh_wire::{MovementKind, RideState};
 
@@ -107,18 +107,21 @@ impl OpenRun {
         Some((*ride, verb))
     }
 
-    pub(super) fn tell_of_event(&mut self, id: ExternalId, event: &Event, view: Option<&RideView>) {
+    pub(super) fn tell_of_event(&mut self, id: ExternalId, event: &Update, view: Option<&RideView>) {
         let (ride, text) = match event {
-            Event::Ride { ride, state, reason, .. } => {
-                let details = reason.clone().into_iter().chain(view.and_then(|view| sum_of(view, *state)));
+            Update::Ride { ride, state, reason, .. } => {
+                let details =
+                    reason.iter().map(ToString::to_string).chain(view.and_then(|view| sum_of(view, *state)));
                 (
                     ride,
                     details.fold(state.name().replace('_', " "), |text, detail| format!("{text}: {detail}")),
                 )
             }
-            Event::FareDisputed { ride, doubt, .. } => (ride, format!("the bill needs consent: {doubt}")),
-            Event::BoardingRefused { ride, reason } => (ride, format!("boarding is refused: {reason}")),
-            Event::Notice(text) => return self.tell_of_notice(id, text),
+            Update::FareDisputed { ride, objection, .. } => {
+                (ride, format!("the bill needs consent: {objection}"))
+            }
+            Update::BoardingRefused { ride, refusal } => (ride, format!("boarding is refused: {refusal}")),
+            Update::Notice(notice) => return self.tell_of_notice(id, &notice.to_string()),
             _ => return,
         };
         self.note_of_ride(id, *ride, text);

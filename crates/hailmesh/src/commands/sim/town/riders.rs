@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use hailmesh_market::{Action, Completion, NoteCommand, Response, RideId, RideRequest, RideView, Role};
+use hailmesh_market::{Action, Completion, NoteCommand, Response, RideId, RideOrder, RideView, Role};
 use hailmesh_node::{NodeHandle, SearchRequest};
 use hailmesh_sim::scenario::TripRequest;
 use hailmesh_types::Private;
@@ -111,7 +111,7 @@ impl Rider {
     }
 
     async fn order(&self, node: &NodeHandle) -> Result<RideId, String> {
-        let request = RideRequest {
+        let request = RideOrder {
             patience: hailmesh_types::Duration::from_secs(PATIENCE_S),
             change_car: self.changes_car,
             ..ride_request(self.trip.from, self.trip.to)

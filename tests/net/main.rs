@@ -21,7 +21,6 @@ mod partners;
 mod privacy;
 mod puppet;
 mod raw;
-mod releases;
 mod restart;
 mod settle;
 mod stock;

@@ -158,15 +158,6 @@ pub(crate) fn attacker(seed: [u8; 32]) -> Swarm<Protocols> {
     listening(swarm(keypair, protocols, ATTACKER_IDLE))
 }
 
-/// A listening swarm with this transport key that identifies itself as this release.
-pub(crate) fn release(seed: [u8; 32], agent: &str) -> Swarm<Protocols> {
-    let keypair = Keypair::ed25519_from_bytes(seed).unwrap();
-    let protocols = Protocols::exchange_only(Framing::Verbatim, request_response::Config::default())
-        .with_gossip(gossipsub::ConfigBuilder::default().message_id_fn(|message| message.data.clone().into()))
-        .with_identify(identify_config(&keypair).with_agent_version(agent.to_owned()));
-    listening(swarm(keypair, protocols, DEADLINE))
-}
-
 /// A swarm as a library sets it up: it names no network, and has no ping. Perhaps it does not even speak our protocol.
 pub(crate) fn stock(protocol: &'static str) -> Swarm<Protocols> {
     let keypair = Keypair::generate_ed25519();

@@ -9,7 +9,7 @@ use libp2p::request_response::{self, Message};
 use libp2p::swarm::{Swarm, SwarmEvent};
 use tokio::time::timeout;
 
-use crate::city::{DEADLINE, HERE, Person, Spec, point};
+use crate::city::{DEADLINE, HERE, Person, Spec, eventually, point};
 use crate::raw::{self, Protocols, ProtocolsEvent};
 
 async fn connect(protocol: &'static str, node: &Person) -> (Swarm<Protocols>, PeerId) {
@@ -44,7 +44,11 @@ fn has_refused(node: &Person, labels: &str) -> bool {
 async fn a_client_that_names_no_network_is_answered_and_its_mistakes_are_counted() {
     let driver = Spec::driver().start().await;
     let (mut client, peer) = connect(MATCH_PROTOCOL, &driver).await;
-    // A question for offers waits until the node has read the client's identify.
+    let identified = async || driver.node.peers().await.into_iter().find_map(|known| known.agent);
+    tokio::select! {
+        _ = eventually("the client's identify", identified) => {}
+        () = raw::until(&mut client, |_| None) => {}
+    }
     let near = Near { side: Role::Driver, cell: Cell::at(point(HERE).0, Resolution::TOPIC), skip: 0 };
     let near = Frame::new(FrameContent::Near(near)).encode();
     assert!(is_answered(&mut client, &peer, pad(&near).unwrap()).await);

@@ -27,8 +27,7 @@ fn no_test_is_skipped_in_another_way() {
     let mut violations = Violations::default();
     for file in rust_files() {
         for (number, line) in file.lines() {
-            let is_allowed =
-                line.trim() == child || line.trim() == slow || file.path == "tests/cli/releases.rs";
+            let is_allowed = line.trim() == child || line.trim() == slow;
             if line.contains(printed) || (line.contains(ignore) && !is_allowed) {
                 violations.add(&file.path, number, "name a need of tests/build.rs: see CONTRIBUTING.md");
             }

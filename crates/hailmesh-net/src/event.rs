@@ -110,15 +110,6 @@ pub enum Command {
 pub enum Report {
     /// An event.
     Event(Event),
-    /// It is known whether a connected peer can ride with this node (P25.3). If it cannot, the service
-    /// refuses its REQUESTs and INVITEs. Those of this node fail with [`SendFailure::Unsupported`], each
-    /// after this report.
-    Identified {
-        /// The peer.
-        peer: PeerKey,
-        /// Whether it can.
-        is_compatible: bool,
-    },
     /// A connected peer says that it runs in a browser.
     Browser {
         /// The peer.
@@ -311,7 +302,7 @@ pub enum SendFailure {
     Closed,
     /// The peer closed the stream without an answer.
     NoAnswer,
-    /// The peer does not speak the protocol, or runs an incompatible release (P25.3).
+    /// The peer does not speak the protocol.
     Unsupported,
     /// The answer was not a frame (P5.1).
     BadAnswer,

@@ -158,11 +158,6 @@ enum OutboundState {
         frame: Vec<u8>,
         addrs: Vec<Multiaddr>,
     },
-    /// It has its turn, and waits until the peer has identified itself.
-    Held {
-        frame: Vec<u8>,
-        addrs: Vec<Multiaddr>,
-    },
     /// Given to libp2p, with the id that libp2p returned.
     Sent(Option<OutboundRequestId>),
 }
@@ -179,8 +174,6 @@ pub(crate) struct ReadyExchange {
 struct Queue {
     in_flight: usize,
     waiting: VecDeque<u64>,
-    /// Those in flight that are held.
-    held: Vec<u64>,
 }
 
 /// The exchanges that this node has begun. Each peer has a limit; further ones wait.
@@ -253,35 +246,6 @@ impl OutboundExchanges {
     /// next one to send.
     pub(crate) fn end(&mut self, id: OutboundRequestId) -> Option<(OutboundExchange, Option<ReadyExchange>)> {
         let ticket = self.sent.remove(&id)?;
-        self.abandon(ticket)
-    }
-
-    /// Keeps an exchange that has its turn until [`Self::take_held`], or until it expires.
-    pub(crate) fn hold(&mut self, ticket: u64, frame: Vec<u8>, addrs: Vec<Multiaddr>) {
-        if let Some(ask) = self.asks.get_mut(&ticket)
-            && let Some(queue) = self.queues.get_mut(&ask.peer)
-        {
-            ask.state = OutboundState::Held { frame, addrs };
-            queue.held.push(ticket);
-        }
-    }
-
-    /// The held exchanges with a peer, to be sent or abandoned.
-    pub(crate) fn take_held(&mut self, peer: &PeerId) -> Vec<ReadyExchange> {
-        let held = self.queues.get_mut(peer).map(|queue| std::mem::take(&mut queue.held));
-        let sending = |ticket: u64| match std::mem::replace(
-            &mut self.asks.get_mut(&ticket)?.state,
-            OutboundState::Sent(None),
-        ) {
-            OutboundState::Held { frame, addrs } => Some(ReadyExchange { ticket, peer: *peer, frame, addrs }),
-            _ => None,
-        };
-        held.into_iter().flatten().filter_map(sending).collect()
-    }
-
-    /// Ends an exchange that has had its turn and that libp2p does not have, and returns the next one
-    /// to send.
-    pub(crate) fn abandon(&mut self, ticket: u64) -> Option<(OutboundExchange, Option<ReadyExchange>)> {
         let ask = self.asks.remove(&ticket)?;
         let next = self.release(ask.peer);
         Some((ask, next))
@@ -298,12 +262,6 @@ impl OutboundExchanges {
             OutboundState::Sent(id) => {
                 if let Some(id) = id {
                     self.sent.remove(&id);
-                }
-                self.release(ask.peer)
-            }
-            OutboundState::Held { .. } => {
-                if let Some(queue) = self.queues.get_mut(&ask.peer) {
-                    queue.held.retain(|held| *held != ticket);
                 }
                 self.release(ask.peer)
             }
@@ -393,11 +351,6 @@ impl InboundRequests {
         Some((self.by_id.get(&id)?.1, channel))
     }
 
-    /// Whether a request can still be answered.
-    pub(crate) fn is_open(&self, exchange: u64) -> bool {
-        self.open.contains_key(&exchange)
-    }
-
     /// Whether a request of this peer has no answer yet, or its answer is on the way.
     pub(crate) fn is_busy(&self, peer: &PeerId) -> bool {
         self.by_id.values().any(|(_, asker)| asker == peer)
@@ -485,21 +438,6 @@ mod tests {
         assert_eq!(asks.len(), 0);
         assert!(asks.deadline().is_none());
         assert!(asks.queues.is_empty() && asks.sent.is_empty());
-    }
-
-    #[test]
-    fn a_held_exchange_goes_on_once_or_expires() {
-        let (mut asks, peer, now) = asks();
-        for (n, begun) in [(0, now), (1, now + Duration::from_secs(2))] {
-            let sending = asks.begin(n, peer, Vec::new(), vec![n as u8], begun).unwrap().unwrap();
-            asks.hold(sending.ticket, sending.frame, sending.addrs);
-        }
-        assert_eq!(asks.expire(asks.deadline().unwrap()).unwrap().0.ask, 0);
-        let held = asks.take_held(&peer);
-        assert_eq!(held.iter().map(|sending| sending.frame.clone()).collect::<Vec<_>>(), [[1]]);
-        assert!(asks.take_held(&peer).is_empty());
-        assert_eq!(asks.abandon(held[0].ticket).unwrap().0.ask, 1);
-        assert!(asks.len() == 0 && asks.queues.is_empty());
     }
 
     #[test]

@@ -9,7 +9,6 @@
 //! * **Exchanges** (P5.1): one padded frame to one peer, one padded frame back. A
 //!   [`Command::Send`] ends in exactly one [`Event::Response`] or [`Event::SendFailed`],
 //!   and neither changes an agreement: only the signed statements in the frames do.
-//!   The service lets no REQUEST or INVITE pass to or from an incompatible release (P25.3).
 //! * **Peers** (P15): the service dials bootstrap addresses, stored peers and peers of the
 //!   local network again, with exponential backoff, as long as it needs them. If it cannot be dialled
 //!   itself, others reach it through relays, and the two go on directly where their routers let them.

@@ -74,12 +74,7 @@ impl Inbox {
                 Event::SendFailed { ask: ask.0, peer, reason: SendFailure::Timeout }
             }
             Input::PeerConnected { peer, origin } => {
-                self.0.report(Report::Event(Event::Connected {
-                    peer,
-                    addr: address_of(origin),
-                    inbound: false,
-                }));
-                return self.0.report(Report::Identified { peer, is_compatible: true });
+                Event::Connected { peer, addr: address_of(origin), inbound: false }
             }
             Input::PeerGone { peer } => Event::Disconnected { peer },
             Input::PeerSubscribed { peer, topic } => Event::Subscribed { peer, topic },

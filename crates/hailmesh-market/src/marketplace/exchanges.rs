@@ -104,16 +104,9 @@ impl Marketplace {
     pub(super) fn on_send_failed(&mut self, id: OutboundId) {
         let Some((peer, about)) = self.shared.peers.answered(id, &self.shared.context) else { return };
         self.shared.rides.end_row_exchange(id);
-        match (&mut self.side, about) {
-            (Side::Rider(rider), About::Request(request))
-                if self.shared.peers.is_incompatible(&peer, &self.shared.context) =>
-            {
-                rider.on_request_withheld(&mut self.shared, request);
-            }
-            (_, About::LinkCheck) => retry_link_check(&mut self.shared.context),
-            (_, About::Mail(posted)) => {
-                self.shared.rides.on_mail_failed(peer, posted, &mut self.shared.context)
-            }
+        match about {
+            About::LinkCheck => retry_link_check(&mut self.shared.context),
+            About::Mail(posted) => self.shared.rides.on_mail_failed(peer, posted, &mut self.shared.context),
             _ => self.on_no_answer(about, AskFailure::Unreachable),
         }
         self.shared.rides.arm_outbox(&mut self.shared.context);

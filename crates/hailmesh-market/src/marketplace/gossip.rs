@@ -4,7 +4,7 @@ use hailmesh_types::PeerKey;
 use hailmesh_wire::{AnyStatement, Heard, Topic};
 
 use super::{Marketplace, Side};
-use crate::admission::{News, Stop};
+use crate::admission::News;
 use crate::driver::Driver;
 use crate::input::MessageRef;
 use crate::output::{Output, Verdict};
@@ -24,10 +24,7 @@ impl Marketplace {
             return self.shared.context.out(Output::Judge { message, verdict: Verdict::Ignore });
         }
         let judged = shared.offers.judge(message.source, topic, heard, &mut shared.context, &shared.signing);
-        // P13.6: by the rules of its own release, the peer saw no fault.
-        let is_excused =
-            judged.stop == Stop::Body && shared.peers.is_incompatible(&message.source, &shared.context);
-        let verdict = if is_excused { Verdict::Ignore } else { judged.verdict };
+        let verdict = judged.verdict;
         shared.context.out(Output::Judge { message, verdict });
         if let (Side::Relay, Verdict::Accept) = (&self.side, verdict)
             && let Ok(AnyStatement::DriverOffer(offer)) = heard.statement()
@@ -72,9 +69,7 @@ impl Marketplace {
         if topic.network() != &shared.context.config().network {
             return;
         }
-        if !shared.peers.is_incompatible(&peer, &shared.context) {
-            shared.offers.note_source(peer, &topic, &mut shared.context, &mut shared.peers);
-        }
+        shared.offers.note_source(peer, &topic, &mut shared.context, &mut shared.peers);
         if let Side::Relay = self.side {
             shared.offers.follow_listener(topic, peer, &mut shared.context, &mut shared.peers);
         }
@@ -89,7 +84,7 @@ impl MarketMut<'_> {
         mut pass_on: impl FnMut(&mut Self, &News),
     ) {
         for piece in news {
-            self.offers.examine(&piece, self.context, self.signing, self.peers);
+            self.offers.examine(&piece, self.context, self.signing);
             pass_on(self, &piece);
         }
         self.offers.arm_expiry(self.context);

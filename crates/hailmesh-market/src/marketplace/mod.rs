@@ -170,7 +170,7 @@ impl Marketplace {
             Input::SendFailed { ask, .. } => self.on_send_failed(ask),
             Input::PeerConnected { peer, origin } => self.on_peer_connected(peer, origin),
             Input::PeerGone { peer } => {
-                self.shared.peers.on_disconnected(&peer, &self.shared.context);
+                self.shared.peers.on_disconnected(&peer);
                 self.shared.offers.forget_listener(&peer, &mut self.shared.context);
             }
             Input::PeerSubscribed { peer, topic } => self.on_peer_subscribed(peer, topic),
@@ -458,18 +458,6 @@ impl Marketplace {
     /// Sets what the host has measured of the network. Timers that wait for other nodes grow with its round trip (P12.2).
     pub const fn set_path(&mut self, path: NetworkPath) {
         self.shared.peers.set_path(path);
-    }
-
-    /// The transport has learned whether a connected peer can ride with this node (P25.3). If it cannot,
-    /// its car leaves the book, and a REQUEST that fails does not count against it. Drain the outputs
-    /// afterwards, as after an input.
-    pub fn peer_identified(&mut self, now: Timestamp, peer: PeerKey, is_compatible: bool) {
-        let shared = &mut self.shared;
-        shared.context.set_now(now);
-        shared.peers.note_identified(peer, is_compatible, &shared.context);
-        if !is_compatible {
-            shared.offers.forget_incompatible(&peer);
-        }
     }
 
     /// A relay has said where a connected peer comes from (P15.14).

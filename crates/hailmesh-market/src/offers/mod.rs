@@ -20,7 +20,6 @@ use crate::context::Context;
 use crate::coop::Coop;
 use crate::matching::Exclusion;
 use crate::output::Output;
-use crate::peers::Peers;
 use crate::signing::Signing;
 use crate::timers::Timer;
 use crate::trust::witness::Witness;
@@ -136,19 +135,8 @@ impl Offers {
         self.admission.take_revocation(&mut self.book, context.now(), bytes)
     }
 
-    /// Screens the driver of an admitted offer, and acts on the contradictions that admitted news shows.
-    pub(crate) fn examine(
-        &mut self,
-        news: &News,
-        context: &mut Context,
-        signing: &Signing,
-        peers: &mut Peers,
-    ) {
-        if let News::Driver(booked) = news
-            && !peers.screen(booked, context)
-        {
-            self.book.remove(booked.key());
-        }
+    /// Acts on the contradictions that admitted news shows.
+    pub(crate) fn examine(&mut self, news: &News, context: &mut Context, signing: &Signing) {
         match news {
             // A refresh contradicts nothing that the offer before it did not, if that is still
             // remembered.
@@ -221,13 +209,6 @@ impl Offers {
         self.book.remove(author);
     }
 
-    /// P25.3: drops the car of a peer that cannot ride with this node, and no longer asks that peer for offers.
-    pub(crate) fn forget_incompatible(&mut self, peer: &PeerKey) {
-        self.listening.catch_up.forget(peer);
-        // A driver's transport identity is its shift key (P3.1).
-        self.book.find(peer.as_bytes()).and_then(|entry| self.book.take(entry));
-    }
-
     /// Drops offers that have ended. Returns whether there were any: with fewer offers, the node
     /// may have to listen farther.
     pub(crate) fn expire(&mut self, context: &mut Context) -> bool {
@@ -279,7 +260,7 @@ mod tests {
 
     use super::*;
     use crate::input::InboundId;
-    use crate::peers::Responder;
+    use crate::peers::{Peers, Responder};
 
     fn parts(role: Option<Role>) -> (Offers, Context, Peers, Cell) {
         let context = Context::of_test(role);

@@ -1,10 +1,9 @@
 //! The connected peers, and the frames to and from them (P5).
 //!
 //! * `exchanges`: what is open, and a peer's limits; `frames`: sending and opening; `responder`: answering.
-//! * `nears`: which peers are asked for offers; `compatibility`: which cannot ride with this node.
+//! * `nears`: which peers are asked for offers.
 //! * `link`: how much this node's own link carries; `presence`, `link_check`: whether it works at all.
 
-mod compatibility;
 mod exchanges;
 pub(crate) mod frames;
 pub(crate) mod link;
@@ -20,7 +19,6 @@ use crate::context::Context;
 use crate::input::Origin;
 use crate::output::Output;
 use crate::tables::sorted::SortedMap;
-use compatibility::Compatibility;
 use exchanges::Exchanges;
 use link::{Link, LinkSnapshot, NetworkPath};
 use presence::Presence;
@@ -59,7 +57,6 @@ pub(crate) struct Peers {
     exchanges: Exchanges,
     link: Link,
     presence: Presence,
-    compatibility: Compatibility,
     /// Where this node can be dialled.
     /// None between a new key and its first addresses.
     addresses: Option<Vec<Address>>,
@@ -72,7 +69,6 @@ impl Peers {
             exchanges: Exchanges::new(&context.config().limits, context.hash_key()),
             link: Link::default(),
             presence: Presence::default(),
-            compatibility: Compatibility::default(),
             addresses: Some(Vec::new()),
         }
     }
@@ -91,11 +87,10 @@ impl Peers {
         self.presence.got_peer(context.now());
     }
 
-    pub(crate) fn on_disconnected(&mut self, peer: &PeerKey, context: &Context) {
+    pub(crate) fn on_disconnected(&mut self, peer: &PeerKey) {
         if self.connected.remove(peer).is_some() && self.connected.is_empty() {
             self.presence.lost_last_peer();
         }
-        self.compatibility.disconnected(peer, context.now());
     }
 
     pub(crate) fn is_connected(&self, peer: &PeerKey) -> bool {
@@ -224,7 +219,7 @@ mod tests {
     #[test]
     fn a_node_that_has_lost_its_last_peer_judges_nobody_until_it_has_listened_again() {
         let (mut peers, mut context) = connected();
-        peers.on_disconnected(&PEER, &context);
+        peers.on_disconnected(&PEER);
         assert!(!peers.is_connected(&PEER) && !peers.presence().can_judge(context.now()));
         peers.on_connected(PEER, Origin::Loopback, &context);
         assert!(!peers.presence().can_judge(context.now()));
@@ -242,18 +237,5 @@ mod tests {
         assert!(context.timers().next().is_some_and(|(due, _)| due >= context.now() + SILENCE_THRESHOLD));
         assert!(matches!(peers.answered(plain, &context), Some((PEER, About::Once))));
         assert!(peers.answered(plain, &context).is_none());
-    }
-
-    #[test]
-    fn a_peer_stays_incompatible_for_five_minutes_after_its_connection() {
-        let (mut peers, mut context) = connected();
-        peers.note_identified(PEER, false, &context);
-        context.pass(3_600);
-        assert!(peers.is_incompatible(&PEER, &context));
-        peers.on_disconnected(&PEER, &context);
-        context.pass(299);
-        assert!(peers.is_incompatible(&PEER, &context));
-        context.pass(1);
-        assert!(!peers.is_incompatible(&PEER, &context));
     }
 }

@@ -212,20 +212,6 @@ impl Rider {
         self.drop_ask(shared, &request, why, BUSY_BACKOFF, false);
     }
 
-    /// P25.3: the driver is incompatible, so the REQUEST has not left this node. That is neither silence
-    /// nor a refusal.
-    pub(crate) fn on_request_withheld(&mut self, shared: &mut Shared, request: StatementId) {
-        let Some(ride) = self.ride_of_request(&request) else { return };
-        let Some(search) = self.searches.get_mut(&ride) else { return };
-        let Some(asked) = search.close_ask(&mut shared.context, &request) else { return };
-        shared.offers.remove(asked.offer.key());
-        if let Some(entry) = shared.rides.get_mut(&search.ride) {
-            entry.asked = entry.asked.saturating_sub(1);
-            entry.choice.take_if(|choice| choice.driver == *asked.offer.key());
-        }
-        self.continue_search(shared, ride);
-    }
-
     /// `retry` is when the driver says that asking again may help; zero: it does not say.
     /// A driver that is busy says so where its offer is over (P6.5): a withdrawal does not
     /// reach every rider.

@@ -14,7 +14,7 @@ use libp2p::{Multiaddr, PeerId};
 use super::web::AnnouncedAddresses;
 use super::{EventLoop, Peer};
 use crate::address::{self, TransportKind, peer_key};
-use crate::event::{Event, SendFailure};
+use crate::event::Event;
 use crate::saturation::Limit;
 
 /// Connection slots that are free for newcomers, or a quarter of all if that is less.
@@ -29,8 +29,6 @@ pub(super) struct PendingReplacement {
     old: Vec<ConnectionId>,
     /// When the newest old connection was made. The peer gets this value back if it drops the new one.
     newest: Instant,
-    /// What was known of the peer's compatibility, which it also gets back then.
-    is_compatible: Option<bool>,
 }
 
 impl Peer {
@@ -45,12 +43,10 @@ impl Peer {
             && self.links.values().all(is_tcp_of_same_host)
     }
 
-    /// Marks the present connections as old. The peer may have been upgraded, so it must identify itself again.
+    /// Marks the present connections as old.
     fn begin_replacement(&mut self) {
         let old = self.links.keys().copied().collect();
-        let earlier = self.replacement.take().and_then(|pending| pending.is_compatible);
-        let is_compatible = self.is_compatible.take().or(earlier);
-        self.replacement = Some(PendingReplacement { old, newest: self.newest, is_compatible });
+        self.replacement = Some(PendingReplacement { old, newest: self.newest });
     }
 }
 
@@ -79,8 +75,6 @@ impl EventLoop {
             since: now,
             inbound,
             agent: None,
-            is_compatible: None,
-            held: Vec::new(),
             links: Default::default(),
             newest: now,
             replacement: None,
@@ -124,8 +118,6 @@ impl EventLoop {
         }
         if is_relayed {
             self.report_origin(&peer);
-            // The incompatible release cannot use a relay, so the handshake need not wait.
-            self.identified(peer, true);
         }
     }
 
@@ -153,9 +145,6 @@ impl EventLoop {
             |pending: &mut PendingReplacement| state.links.keys().all(|link| pending.old.contains(link));
         let Some(cancelled) = state.replacement.take_if(is_unused) else { return };
         state.newest = cancelled.newest;
-        if let Some(is_compatible) = cancelled.is_compatible {
-            self.identified(peer, is_compatible);
-        }
     }
 
     fn report_connected(&mut self, peer: PeerId, addr: Multiaddr, inbound: bool) {
@@ -182,7 +171,6 @@ impl EventLoop {
             if let Some(peer) = peer_key(&peer) {
                 self.emit(Event::Disconnected { peer });
             }
-            self.fail_held(peer, SendFailure::Closed);
             self.look_for_peers(now);
         }
         self.cancel_unused_replacement(peer);

@@ -2,9 +2,9 @@
 
 mod areas;
 mod behaviour;
-mod compatibility;
 mod connections;
 pub mod detached;
+mod foreign_peers;
 mod handle;
 mod liveness;
 mod neighbours;
@@ -42,7 +42,7 @@ use crate::config::Config;
 use crate::discovery::Discovery;
 use crate::error::{Error, ListenReason};
 use crate::event::{Command, Event, PeerInfo, Report, SendFailure};
-use crate::exchange::{InboundRequests, OutboundExchanges};
+use crate::exchange::{InboundRequests, OutboundExchanges, ReadyExchange};
 use crate::gossip::held_offers::HeldOffers;
 use crate::gossip::{Scores, UnsentMessages};
 use crate::metrics::Metrics;
@@ -171,10 +171,6 @@ pub(crate) struct Peer {
     pub(crate) since: Instant,
     pub(crate) inbound: bool,
     pub(crate) agent: Option<String>,
-    /// Whether it can ride with this node (P25.3); none until it has identified itself.
-    pub(crate) is_compatible: Option<bool>,
-    /// Its requests that wait for that, with their numbers.
-    pub(crate) held: Vec<(u64, Vec<u8>)>,
     /// The remote ends, by connection.
     pub(crate) links: BTreeMap<ConnectionId, Multiaddr>,
     /// When the newest connection was made.
@@ -477,6 +473,18 @@ impl EventLoop {
             Ok(sending) => self.send(sending),
             Err(reason) => self.send_failed(ask, key, reason),
         }
+    }
+
+    /// Gives libp2p the exchange whose turn has come, if there is one.
+    fn send(&mut self, sending: Option<ReadyExchange>) {
+        let Some(ReadyExchange { ticket, peer, frame, addrs }) = sending else { return };
+        if let Some(state) = self.peers.get_mut(&peer) {
+            let now = Instant::now();
+            state.note_frame(&frame, now);
+            state.liveness.expect_answer(now);
+        }
+        let id = self.swarm.behaviour_mut().exchange.send_request_with_addresses(&peer, frame, addrs);
+        self.asks.sent(ticket, id);
     }
 
     /// Where to dial a peer: at the addresses that statements name, as far as a stranger may aim this node

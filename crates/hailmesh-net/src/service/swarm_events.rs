@@ -9,7 +9,7 @@ use libp2p::{Multiaddr, PeerId, connection_limits, gossipsub, identify, ping, re
 
 use super::behaviour::{BROWSER_AGENT_SUFFIX, BehaviourEvent, MAIL_AGENT_SUFFIX};
 use super::web::AnnouncedAddresses;
-use super::{EventLoop, compatibility};
+use super::{EventLoop, foreign_peers};
 use crate::address::{self, Scope, peer_key};
 use crate::config::limits::NotEd25519;
 use crate::discovery::peer_exchange;
@@ -37,15 +37,12 @@ impl EventLoop {
                 }
                 self.on_closed(peer_id, connection_id, now);
             }
-            SwarmEvent::OutgoingConnectionError { connection_id, error, peer_id } => {
+            SwarmEvent::OutgoingConnectionError { connection_id, error, .. } => {
                 tracing::debug!(reason = %chain(&error), "dial failed");
                 if let DialError::WrongPeerId { obtained, address } = &error {
                     self.unproven.answers(&address::split_peer(address).0, obtained, now);
                 }
                 self.dial_failed(connection_id, &error, now);
-                if let Some(peer) = peer_id {
-                    self.fail_undialled(peer, &error);
-                }
             }
             SwarmEvent::IncomingConnectionError { error, .. } => {
                 tracing::debug!(reason = %chain(&error), "inbound connection failed");
@@ -130,12 +127,6 @@ impl EventLoop {
             BehaviourEvent::Identify(identify::Event::Received { peer_id, connection_id, info }) => {
                 self.on_identified(peer_id, connection_id, &info, now);
             }
-            // The incompatible release always answers.
-            BehaviourEvent::Identify(identify::Event::Error { peer_id, .. })
-                if self.peers.get(&peer_id).is_some_and(|state| state.is_compatible.is_none()) =>
-            {
-                self.identified(peer_id, true);
-            }
             BehaviourEvent::Areas(event) => self.on_areas(&event, now),
             BehaviourEvent::Relay(event) => self.on_relay(&event),
             BehaviourEvent::PeerExchange(event) => self.on_peer_list(event, now),
@@ -172,13 +163,10 @@ impl EventLoop {
     /// Handles a peer's announcement of its protocol, software and addresses.
     fn on_identified(&mut self, peer: PeerId, connection: ConnectionId, info: &identify::Info, now: Instant) {
         let Some(key) = peer_key(&peer) else { return };
-        let foreignness = compatibility::foreignness(info, &self.protocol_version);
         if info.agent_version.ends_with(BROWSER_AGENT_SUFFIX) {
             self.backlog.push_back(Report::Browser { peer: key });
         }
-        // For a peer of another network, the network is the reason to report.
-        self.identified(peer, foreignness.is_some() || compatibility::is_compatible(&info.agent_version));
-        if let Some(fault) = foreignness {
+        if let Some(fault) = foreign_peers::foreignness(info, &self.protocol_version) {
             if self.leaving.contains(&peer) {
                 return;
             }
@@ -268,7 +256,9 @@ impl EventLoop {
                     self.heard_from(&asker, now);
                     self.metrics.requests.inc();
                     let exchange = self.requests.begin(asker, request_id, channel);
-                    self.receive(asker, exchange, request);
+                    if let Some(peer) = peer_key(&asker) {
+                        self.emit(Event::Request { exchange, peer, frame: request });
+                    }
                 }
                 Message::Response { request_id, response } => {
                     let ended = self.asks.end(request_id);

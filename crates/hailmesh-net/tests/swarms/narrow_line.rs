@@ -142,7 +142,6 @@ async fn a_slow_redial_does_not_replace_the_connection_to_a_relay() {
     until_pinged(&mut here).await;
     let [first, second] = [1, 2].map(|name| ask(name, &relay, vec![7; 100]));
     let _echo = echo(relay);
-    // An exchange waits until the relay has identified itself.
     here.send(first).await;
     assert!(result(&mut here, 1).await.is_ok());
     is_full.store(true, Ordering::Relaxed);

@@ -4,8 +4,8 @@ use std::net::UdpSocket;
 use std::time::Duration;
 
 use hailmesh_net::{Command, Config, Error, Event, ListenReason, Multiaddr, Service, peer_id};
-use hailmesh_types::{Cell, GeoPoint, NetworkName, PeerKey, Resolution, Role};
-use hailmesh_wire::{Frame, FrameContent, Near, Topic};
+use hailmesh_types::{Cell, GeoPoint, NetworkName, PeerKey, Resolution};
+use hailmesh_wire::Topic;
 use prometheus_client::registry::Registry;
 use tokio::net::{TcpListener, TcpSocket};
 use tokio::time::timeout;
@@ -106,8 +106,6 @@ async fn a_slow_quic_handshake_does_not_replace_the_tcp_connection() {
 /// A rider has another identity after a restart, but the same port, at which its relay remembers the earlier one.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_dial_of_an_earlier_identity_does_not_replace_the_connection() {
-    let cell = Cell::at(GeoPoint::from_degrees(52.5, 13.4).unwrap(), Resolution::TOPIC);
-    let question = Frame::new(FrameContent::Near(Near { side: Role::Driver, cell, skip: 0 })).encode();
     for listen in [TCP, QUIC] {
         let mut hasty = config(listen);
         hasty.discovery.redial_min = Duration::from_millis(10);
@@ -129,11 +127,7 @@ async fn a_dial_of_an_earlier_identity_does_not_replace_the_connection() {
         // The relay repeats its dial. The first ones may be so early that they count as having crossed the right one.
         for ask in 0..5 {
             wait("a failed dial", |event| matches!(event, Event::DialFailed { .. })).await;
-            // The rider answers a question for offers only while it knows the relay to be compatible.
-            handle
-                .send(Command::Send { ask, peer, addrs: Vec::new(), frame: question.clone() })
-                .await
-                .unwrap();
+            handle.send(Command::Send { ask, peer, addrs: Vec::new(), frame: vec![7] }).await.unwrap();
             wait("an answer", |event| matches!(event, Event::Response { .. })).await;
         }
     }

@@ -285,13 +285,6 @@ impl Engine {
     pub(super) async fn on_network(&mut self, report: Report) {
         match report {
             Report::Event(event) => self.on_network_event(event).await,
-            Report::Identified { peer, is_compatible } => {
-                self.seen.identified(peer, is_compatible);
-                if self.halt.is_none() {
-                    self.market.peer_identified(self.clock.now(), peer, is_compatible);
-                    self.drain().await;
-                }
-            }
             Report::Unsubscribed { peer, topic, .. } if self.halt.is_none() => {
                 self.market.peer_unsubscribed(peer, &topic);
                 self.drain().await;
@@ -434,7 +427,6 @@ impl Engine {
         if self.peers.remove(&peer).is_none() {
             return;
         }
-        self.seen.disconnected(&peer, self.clock.now());
         if self.peers.is_empty() {
             self.connected_since = None;
         }

@@ -81,8 +81,8 @@ const FILES_HINT: &str = "raise the limit with `ulimit -n` before the start, or 
 /// After this long without an offer the node reports it, milliseconds.
 const QUIET_MS: u64 = 120_000;
 
-/// How long a peer of another release is reported after it has gone, milliseconds.
-const RELEASE_MS: u64 = 600_000;
+/// How long a peer with another version of the protocol is reported, milliseconds.
+const OTHER_VERSION_MS: u64 = 600_000;
 
 /// A driver is given a credential within this time of its start, or of the revocation of its former one,
 /// milliseconds.
@@ -96,7 +96,6 @@ pub(crate) fn findings(facts: &Facts<'_>) -> Vec<Finding> {
     let mut found: Vec<Finding> = store(facts).into_iter().collect();
     found.extend(urgent(facts.seen, facts.skew, facts.now));
     found.extend(facts.flaw.map(flaw));
-    found.extend(older_release(facts));
     found.extend(later_release(facts));
     peers(facts, &mut found);
     found.extend(reach(facts));
@@ -192,32 +191,9 @@ fn clock(skew: &ClockSkew, now: Timestamp) -> Option<Finding> {
     ))
 }
 
-/// Reports peers of the incompatible older release (P25.3).
-fn older_release(facts: &Facts<'_>) -> Option<Finding> {
-    let all = || facts.seen.incompatible.values();
-    let lately = all().filter(|gone| gone.is_none_or(|at| facts.now.millis_since(at) < RELEASE_MS)).count();
-    let whose = match lately {
-        0 => return None,
-        1 => "1 peer runs".to_owned(),
-        peers => format!("{peers} peers run"),
-    };
-    let what = format!(
-        "{whose} hailmesh 0.0.0, an older version that is incompatible with this one: the two cannot ride \
-         together, so they are not matched"
-    );
-    let blocks = match facts.snapshot.role {
-        Some(Role::Rider) => facts.snapshot.drivers == 0 && !facts.snapshot.away,
-        Some(Role::Driver) => facts.peers > 0 && all().filter(|gone| gone.is_none()).count() >= facts.peers,
-        None => false,
-    };
-    let hint =
-        "ask their users to upgrade hailmesh; `hailmesh peers list --json` shows the agent of each peer";
-    Some(Finding { blocks, ..Finding::new("release", what, hint) })
-}
-
 /// P25.5: a later release says that this one cannot follow it.
 fn later_release(facts: &Facts<'_>) -> Option<Finding> {
-    let version = facts.seen.other_version.filter(|(_, at)| facts.now.millis_since(*at) < RELEASE_MS);
+    let version = facts.seen.other_version.filter(|(_, at)| facts.now.millis_since(*at) < OTHER_VERSION_MS);
     let stopped = |stop: Stop| facts.snapshot.stopped.contains_key(stop.name());
     let what = match version {
         Some((version, _)) => format!("a peer speaks version {version} of the protocol"),
@@ -515,28 +491,6 @@ mod tests {
         assert!(text.contains("/ip4/192.0.2.1/tcp/4001") && text.contains("refused"), "{text}");
         seen.other_network("test".to_owned());
         assert!(told(&snapshot, &seen, 0, |_| ()).contains("(test); this node is in main"));
-    }
-
-    #[test]
-    fn an_older_release_is_named_until_it_is_upgraded_or_long_gone() {
-        let (mut seen, peer) = (Observations::default(), PeerKey::from_bytes([2; 32]));
-        let blocks = |seen: &Observations, drivers: usize, after_s: u32| {
-            let now = Timestamp::MIN + Duration::from_secs(after_s);
-            let all = found(&Snapshot { drivers, ..snapshot() }, seen, 1, |facts| facts.now = now);
-            all.iter().find(|found| found.name == "release").map(|found| found.blocks)
-        };
-        seen.identified(peer, false);
-        assert_eq!((blocks(&seen, 0, 3_600), blocks(&seen, 1, 0)), (Some(true), Some(false)));
-        seen.disconnected(&peer, Timestamp::MIN);
-        assert_eq!((blocks(&seen, 0, 599), blocks(&seen, 0, 600)), (Some(true), None));
-        seen.identified(peer, true);
-        assert_eq!(blocks(&seen, 0, 0), None);
-        for n in 0..1_000_u16 {
-            let mut key = [0; 32];
-            key[..2].copy_from_slice(&n.to_le_bytes());
-            seen.identified(PeerKey::from_bytes(key), false);
-        }
-        assert!(told(&snapshot(), &seen, 1, |_| ()).contains("256 peers run hailmesh 0.0.0"));
     }
 
     #[test]

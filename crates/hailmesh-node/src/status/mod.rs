@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use hailmesh_market::{Role, Snapshot};
 use hailmesh_net::{Handle, Multiaddr, PeerId, PeerInfo};
-use hailmesh_types::{NetworkName, PeerKey, PublicKey, Timestamp};
+use hailmesh_types::{NetworkName, PublicKey, Timestamp};
 
 use crate::status::diagnostics::Finding;
 
@@ -170,8 +170,6 @@ pub(crate) struct Observations {
     pub(crate) bootstrap_failed: BTreeMap<String, String>,
     /// Networks of other peers.
     pub(crate) other_networks: BTreeSet<String>,
-    /// Peers of the incompatible release (P25.3), each with the time at which its connection ended.
-    pub(crate) incompatible: BTreeMap<PeerKey, Option<Timestamp>>,
     /// The protocol version of the last peer of this network that speaks another one, and when it came.
     pub(crate) other_version: Option<(u8, Timestamp)>,
     /// When this process last ran out of file descriptors.
@@ -180,30 +178,10 @@ pub(crate) struct Observations {
 
 /// Names of other networks that are remembered.
 const OTHER_NETWORKS_MAX: usize = 16;
-/// Incompatible peers that are remembered.
-const INCOMPATIBLE_MAX: usize = 256;
 /// The protocol version of this node, as peers announce it (P25.1).
 const VERSION: u8 = 1;
 
 impl Observations {
-    /// A connected peer has shown whether it can ride with this node.
-    pub(crate) fn identified(&mut self, peer: PeerKey, is_compatible: bool) {
-        self.incompatible.remove(&peer);
-        if !is_compatible {
-            if self.incompatible.len() >= INCOMPATIBLE_MAX {
-                let oldest = self.incompatible.iter().min_by_key(|(_, gone)| gone.unwrap_or(Timestamp::MAX));
-                oldest.map(|(peer, _)| *peer).and_then(|peer| self.incompatible.remove(&peer));
-            }
-            self.incompatible.insert(peer, None);
-        }
-    }
-
-    pub(crate) fn disconnected(&mut self, peer: &PeerKey, now: Timestamp) {
-        if let Some(gone) = self.incompatible.get_mut(peer) {
-            gone.get_or_insert(now);
-        }
-    }
-
     /// A peer announces another protocol than `/hailmesh/1/<own>`. Version and network tell the user
     /// something, but a stranger may send any text.
     pub(crate) fn stranger(&mut self, protocol: &str, own: &NetworkName, now: Timestamp) {

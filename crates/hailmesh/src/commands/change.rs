@@ -32,7 +32,7 @@ pub(super) async fn run(homes: &Homes, args: &ChangeArgs, out: Output) -> Result
         return Err(Failure::failed("a ride can change only after boarding")
             .hint("change it in the car, or cancel it and request another"));
     }
-    let (node, before) = (&found.node, itinerary::of(found).await);
+    let (node, before) = (&found.node, itinerary::of(found).await?);
     let near = before.to.as_ref().and_then(near);
     let via = if has_stops { Some(waypoints(node, &args.via, near, out).await?) } else { None };
     let to = match &args.to {
@@ -117,12 +117,19 @@ async fn send_as_message(found: &SelectedRide, body: &Value, out: Output) -> Res
 }
 
 /// The change that waits for the driver of this ride, if that driver's node runs here.
-pub(super) async fn waiting(homes: &Homes, found: &SelectedRide) -> Option<(SelectedRide, ChangeJson)> {
-    found.ride.state().filter(|state| *state == RideState::InProgress)?;
-    let drivers = select_ride::find(homes, Some(called(&found.ride)), "continue").await.ok()?;
-    drivers.ride.role().filter(|role| *role == Role::Driver)?;
-    let change = pending(&itinerary::of(&drivers).await)?.clone();
-    Some((drivers, change))
+pub(super) async fn waiting(
+    homes: &Homes,
+    found: &SelectedRide,
+) -> Result<Option<(SelectedRide, ChangeJson)>, Failure> {
+    if found.ride.state() != Some(RideState::InProgress) {
+        return Ok(None);
+    }
+    let drivers = select_ride::find(homes, Some(called(&found.ride)), "continue").await.ok();
+    let Some(drivers) = drivers.filter(|drivers| drivers.ride.role() == Some(Role::Driver)) else {
+        return Ok(None);
+    };
+    let change = pending(&itinerary::of(&drivers).await?).cloned();
+    Ok(change.map(|change| (drivers, change)))
 }
 
 /// A rider can replace a change, so from the second on the driver names the total that it has seen.
@@ -133,7 +140,7 @@ pub(super) async fn accept(
     out: Output,
 ) -> Result<(), Failure> {
     let words =
-        format!("the rider wants to go {}", change_in_words(change, itinerary::of(found).await.taximeter));
+        format!("the rider wants to go {}", change_in_words(change, itinerary::of(found).await?.taximeter));
     let is_meant = match seen {
         Some(text) => sum_for("--total", text, &found.ride)? == change.total.amount,
         None => change.number == 1 || io::stdin().is_terminal() && confirm(&format!("{words}; accept?"))?,

@@ -56,7 +56,7 @@ pub(super) async fn question(found: &SelectedRide, car: &CarArg) -> Result<Optio
     let car = car_of(found, car).await?;
     let correction = match &car {
         Some(car) => car.correction.clone(),
-        None => details(&found.node, &found.ride.ride_id).await.correction,
+        None => details(&found.node, &found.ride.ride_id).await?.correction,
     };
     if let Some(asked) = &correction.asked {
         return Ok(Some(Question {
@@ -119,7 +119,7 @@ async fn act(
     let Some(out) = out else { return Ok(()) };
     print_step(found, &path, &after, out).await?;
     if car.is_some() {
-        for car in details(&found.node, &found.ride.ride_id).await.other_cars {
+        for car in details(&found.node, &found.ride.ride_id).await?.other_cars {
             out.remark(format!("other car: {}", other_car(&car, called(&after.summary))));
         }
     }
@@ -134,7 +134,7 @@ async fn car_of(found: &SelectedRide, flag: &CarArg) -> Result<Option<OtherCarJs
         let plate = car.vehicle.as_ref().map(|vehicle| &vehicle.plate);
         [&car.name, &car.agreement].into_iter().chain(plate).any(|name| plain(name) == plain(given))
     };
-    let cars = details(&found.node, &found.ride.ride_id).await.other_cars;
+    let cars = details(&found.node, &found.ride.ride_id).await?.other_cars;
     let unknown = || {
         Failure::usage(format!(
             "--car {}: ride {} has no such other car",

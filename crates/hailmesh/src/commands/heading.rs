@@ -14,16 +14,15 @@ use crate::output::{self, Output};
 
 const PATH: &str = "/v1/offer/heading";
 
-/// The heading of a running node.
-pub(super) async fn of(node: &Client) -> Option<HeadingJson> {
-    node.get::<OwnHeadingJson>(PATH).await.ok()?.heading
+/// The heading of a running driver.
+pub(super) async fn of(node: &Client) -> Result<Option<HeadingJson>, Failure> {
+    Ok(node.get::<OwnHeadingJson>(PATH).await?.heading)
 }
 
 /// Sets the heading of a running node if the flags name one, and says what holds.
 pub(super) async fn change(node: &Client, args: &HeadingArgs, out: Output) -> Result<(), Failure> {
     let own: OwnHeadingJson = match &args.heading {
-        // A node of an earlier release has no heading.
-        None => node.get(PATH).await.unwrap_or_default(),
+        None => node.get(PATH).await?,
         Some(Goal::Off) => node.delete(PATH).await?,
         Some(Goal::At(spot)) => {
             let to = Point::from(locate(node, spot, None, out).await?);

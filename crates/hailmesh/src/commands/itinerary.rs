@@ -15,14 +15,13 @@ use crate::exit::{Exit, Failure};
 use crate::homes::Homes;
 use crate::output::{self, Output};
 
-/// The itinerary of a ride. A node of an earlier release has none.
-pub(super) async fn of(found: &SelectedRide) -> ItineraryJson {
-    found.node.get(&found.path("itinerary")).await.unwrap_or_default()
+pub(super) async fn of(found: &SelectedRide) -> Result<ItineraryJson, Failure> {
+    found.node.get(&found.path("itinerary")).await
 }
 
 pub(super) async fn pass_stop(homes: &Homes, args: &ContinueArgs, out: Output) -> Result<Exit, Failure> {
     let found = select_ride::find(homes, args.ride.ride.as_deref(), "continue").await?;
-    let count = args.passed.map_or(of(&found).await.passed + 1, usize::from);
+    let count = args.passed.map_or(of(&found).await?.passed + 1, usize::from);
     let route: ItineraryJson = found
         .node
         .put(&found.path("passed"), &json!({ "count": count }))

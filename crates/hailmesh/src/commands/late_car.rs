@@ -53,9 +53,10 @@ pub(super) async fn allow_fare(
     out: Output,
 ) -> Result<(), Failure> {
     let found = select_ride::find(homes, ride.ride.as_deref(), "allow-fare").await?;
-    let named_car =
-        async || DearerCar::of(details(&found.node, &found.ride.ride_id).await.waits_for.as_ref());
-    let known = named_car().await.map(|car| car.sum).or_else(|| found.ride.fare.clone());
+    let named_car = async || {
+        details(&found.node, &found.ride.ride_id).await.map(|it| DearerCar::of(it.waits_for.as_ref()))
+    };
+    let known = named_car().await?.map(|car| car.sum).or_else(|| found.ride.fare.clone());
     let currency = known.and_then(|sum| sum.currency.parse().ok());
     let fare = Money::read(fare, currency).map_err(|error| Failure::usage(error.to_string()))?;
     if let Some(own) = currency.filter(|own| *own != fare.currency) {
@@ -64,7 +65,7 @@ pub(super) async fn allow_fare(
     let amount = fare.amount.minor();
     let after =
         post(&found, "allow-fare", &json!({ "amount": amount, "currency": fare.currency.as_str() })).await?;
-    let left_out = named_car().await.filter(|car| car.sum.amount > amount);
+    let left_out = named_car().await?.filter(|car| car.sum.amount > amount);
     if out.json {
         return out.document(&after);
     }

@@ -37,8 +37,7 @@ pub(super) async fn run(
     }
     let start: Value = match hide_start {
         Some(hidden) => node.put("/v1/offer/start", &json!({ "hidden": hidden })).await?,
-        // A node of an earlier release has no such choice.
-        None => node.get("/v1/offer/start").await.unwrap_or_default(),
+        None => node.get("/v1/offer/start").await?,
     };
     if start["hidden"] == false {
         out.remark(
@@ -77,7 +76,7 @@ pub(super) async fn run(
     if out.json {
         out.document(&offered)?;
     } else {
-        let periods = periods(&node).await;
+        let periods = periods(&node).await?;
         out.line(in_force(&offered, &periods))?;
         if current(&periods).is_some() {
             out.line(format!("usual prices: {}", prices_in_words(&offered.tariff.unwrap_or_default())))?;
@@ -92,9 +91,8 @@ pub(super) async fn run(
     Ok(Exit::Ok)
 }
 
-/// A node of an earlier release has no periods.
-pub(super) async fn periods(node: &Client) -> TariffPeriodsJson {
-    node.get("/v1/offer/periods").await.unwrap_or_default()
+pub(super) async fn periods(node: &Client) -> Result<TariffPeriodsJson, Failure> {
+    node.get("/v1/offer/periods").await
 }
 
 pub(super) fn current(periods: &TariffPeriodsJson) -> Option<&TariffPeriodJson> {

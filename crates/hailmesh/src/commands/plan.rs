@@ -11,9 +11,9 @@ use super::ride_words::{called, next_step};
 use crate::client::Client;
 use crate::exit::Failure;
 
-/// The plan of a node. One of an earlier release has none.
-pub(super) async fn of(node: &Client) -> Vec<PlannedRideJson> {
-    node.get::<PlanJson>("/v1/plan").await.unwrap_or_default().items
+/// A driver's rides in the order in which it serves them; empty for another node.
+pub(super) async fn of(node: &Client) -> Result<Vec<PlannedRideJson>, Failure> {
+    Ok(node.get::<PlanJson>("/v1/plan").await?.items)
 }
 
 fn step_of(planned: &PlannedRideJson) -> Option<DriverStep> {
@@ -53,10 +53,10 @@ pub(super) fn on_board(plan: &[PlannedRideJson]) -> Option<&RideSummary> {
 }
 
 /// The driver's next step, if another ride than this one comes first.
-pub(super) async fn step_of_other_ride(node: &Client, ride: &RideSummary) -> Option<String> {
-    let plan = if ride.role() == Some(Role::Driver) { of(node).await } else { Vec::new() };
-    let first =
-        &plan.first().filter(|first| first.ride.ride_id != ride.ride_id && party(first).is_some())?.ride;
-    let whole: RideJson = node.get(&format!("/v1/rides/{}", first.ride_id)).await.ok()?;
-    Some(format!("ride {}: {}", called(first), next_step(&whole)?))
+pub(super) async fn step_of_other_ride(node: &Client, ride: &RideSummary) -> Result<Option<String>, Failure> {
+    let plan = if ride.role() == Some(Role::Driver) { of(node).await? } else { Vec::new() };
+    let other = plan.first().filter(|first| first.ride.ride_id != ride.ride_id && party(first).is_some());
+    let Some(PlannedRideJson { ride: first, .. }) = other else { return Ok(None) };
+    let whole: RideJson = node.get(&format!("/v1/rides/{}", first.ride_id)).await?;
+    Ok(next_step(&whole).map(|next| format!("ride {}: {next}", called(first))))
 }

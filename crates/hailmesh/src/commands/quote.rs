@@ -106,7 +106,6 @@ fn row(quote: &QuoteJson) -> Vec<String> {
     let range = quote.eta_ms_min.zip(quote.eta_ms_max);
     let in_minutes =
         |(least, most): (u32, u32)| format!("{} to {} min", least / 60_000, most.div_ceil(60_000));
-    // A node of an earlier release names no price.
     let fare = quote.price.as_ref().map_or_else(|| output::fare(&quote.fare, quote.taximeter), output::price);
     vec![
         output::with_period(fare, quote.period.as_deref()),

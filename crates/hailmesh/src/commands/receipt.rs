@@ -21,12 +21,12 @@ pub(super) async fn run(
 ) -> Result<(), Failure> {
     let found = select_ride::find(homes, ride.ride.as_deref(), "receipt").await?;
     let bytes = found.node.receipt(&found.ride.ride_id).await?;
-    let change = if itinerary::of(&found).await.has_proof {
+    let change = if itinerary::of(&found).await?.has_proof {
         Some(fetch(&found.node, &found.path("change-proof")).await?)
     } else {
         None
     };
-    let said = super::ride::details(&found.node, &found.ride.ride_id).await.correction;
+    let said = super::ride::details(&found.node, &found.ride.ride_id).await?.correction;
     let correction = match fetch(&found.node, &found.path("correction-proof")).await {
         Err(failure) if said.signed.is_some() => return Err(failure),
         fetched => fetched.ok(),

@@ -136,7 +136,8 @@ async fn report_progress(node: &Client, ride: &RideSummary, has_limit: bool, out
     let mut said = None;
     loop {
         tokio::time::sleep(PROGRESS_INTERVAL).await;
-        let details = details(node, &ride.ride_id).await;
+        // The wait for the search itself reports a node that fails.
+        let Ok(details) = details(node, &ride.ride_id).await else { continue };
         let dearer_car = late_car::dearer_car(ride, details.waits_for.as_ref()).filter(|_| !has_limit);
         let why =
             refusal(&details).or(dearer_car).or_else(|| details.waits_for.map(|waits_for| waits_for.text));
@@ -344,7 +345,7 @@ async fn pickup_eta_ms(node: &Client, ride: &RideJson) -> Option<u64> {
 async fn firm(node: &Client, ride: &RideJson, out: Output) -> Result<(), Failure> {
     let (summary, eta_ms) = (&ride.summary, pickup_eta_ms(node, ride).await);
     let found = SelectedRide::new(node.clone(), summary.clone(), None);
-    let route = itinerary::of(&found).await;
+    let route = itinerary::of(&found).await?;
     // The ride is firm all the same if this fails.
     let text: Option<PassengerTextJson> = if route.for_passenger {
         node.post(&found.path("passenger-text"), &json!({})).await.ok()
@@ -384,7 +385,7 @@ async fn firm(node: &Client, ride: &RideJson, out: Output) -> Result<(), Failure
     if ride.finishing_another_ride {
         out.line(super::ride::FINISHING)?;
     }
-    let details = details(node, &summary.ride_id).await;
+    let details = details(node, &summary.ride_id).await?;
     let dearer_car = late_car::dearer_car(summary, details.waits_for.as_ref());
     for line in late_car::delay(details.delay_ms).into_iter().chain(dearer_car) {
         out.line(line)?;
@@ -484,7 +485,7 @@ async fn refused(node: &Client, ride: &RideJson, out: Output) -> Result<(), Fail
     for obstacle in &obstacles {
         out.remark(format!("{}: {}", obstacle.name, obstacle.detail));
     }
-    let refusal = refusal(&details(node, &ride.summary.ride_id).await);
+    let refusal = refusal(&details(node, &ride.summary.ride_id).await?);
     let next = match (&no_match.countered, verdict) {
         (Some(fare), _) => {
             let fare = output::money(fare);

@@ -71,7 +71,7 @@ pub(super) async fn run(homes: &Homes, action: RideCommand, out: Output) -> Resu
         RideCommand::Correct(args) => correct::run(homes, &args, out).await?,
         RideCommand::Decline { ride, car } => {
             let found = select_ride::find(homes, ride.ride.as_deref(), "decline").await?;
-            if let Some((found, change)) = change::waiting(homes, &found).await {
+            if let Some((found, change)) = change::waiting(homes, &found).await? {
                 return change::answer(&found, &change, "decline", out).await.map(|()| Exit::Ok);
             }
             correct::answer(&found, "decline", &car, out).await?;
@@ -210,7 +210,7 @@ pub(super) fn is_firm(ride: &RideSummary) -> bool {
 /// Reports the arrival. A driver at a terminal is asked first if its last position is far from the pickup.
 async fn arrive(homes: &Homes, ride: &RideIdArg, out: Output) -> Result<(), Failure> {
     let found = select_ride::find(homes, ride.ride.as_deref(), "arrive").await?;
-    if let Some(away_m) = details(&found.node, &found.ride.ride_id).await.pickup_away_m {
+    if let Some(away_m) = details(&found.node, &found.ride.ride_id).await?.pickup_away_m {
         let doubt = format!(
             "your last position is {} from the pickup, and waiting counts only once the car is there",
             output::distance(away_m.into())
@@ -252,7 +252,8 @@ pub(super) async fn print_step(
     out: Output,
 ) -> Result<(), Failure> {
     let is_answer = ["accept", "correct", "decline"].iter().any(|answer| action.starts_with(answer));
-    let delivered = if is_answer && !found.ride.is_open() { await_delivery(found, out).await } else { None };
+    let delivered =
+        if is_answer && !found.ride.is_open() { Some(await_delivery(found, out).await?) } else { None };
     let after = delivered.as_ref().unwrap_or(after);
     if out.json {
         out.document(after)?;
@@ -266,16 +267,16 @@ pub(super) async fn print_step(
     if action == "complete"
         && let Some(total) = &after.total
     {
-        let items = details(&found.node, &found.ride.ride_id).await.bill.as_ref().and_then(bill_items);
+        let items = details(&found.node, &found.ride.ride_id).await?.bill.as_ref().and_then(bill_items);
         let items = items.map(|items| format!(" ({items})")).unwrap_or_default();
         out.remark(format!("your bill is {}{items}", output::money(total)));
     } else if after.corrected && is_answer {
         out.remark(format!("its cost is {}", cost(&after.summary, after.price.as_ref())));
     }
-    if let Some(next) = next_step_on(after, &itinerary::of(found).await) {
+    if let Some(next) = next_step_on(after, &itinerary::of(found).await?) {
         out.remark(format!("next: {next}"));
     }
-    if let Some(next) = super::plan::step_of_other_ride(&found.node, &after.summary).await {
+    if let Some(next) = super::plan::step_of_other_ride(&found.node, &after.summary).await? {
         out.remark(format!("next: {next}"));
     }
     Ok(())
@@ -283,10 +284,10 @@ pub(super) async fn print_step(
 
 /// Gives a note about an ended ride a moment to arrive and to be answered. Returns the ride as it stands then, and
 /// tells the user if the other side does not have the note.
-async fn await_delivery(found: &SelectedRide, out: Output) -> Option<RideJson> {
+async fn await_delivery(found: &SelectedRide, out: Output) -> Result<RideJson, Failure> {
     let mut is_delivered = false;
     for _ in 0..DELIVERY_POLLS_MAX {
-        is_delivered = !details(&found.node, &found.ride.ride_id).await.undelivered;
+        is_delivered = !details(&found.node, &found.ride.ride_id).await?.undelivered;
         tokio::time::sleep(DELIVERY_POLL_INTERVAL).await;
         if is_delivered {
             break;
@@ -295,7 +296,7 @@ async fn await_delivery(found: &SelectedRide, out: Output) -> Option<RideJson> {
     if !is_delivered {
         out.remark(format!("warning: {UNDELIVERED}"));
     }
-    found.node.get(&format!("/v1/rides/{}", found.ride.ride_id)).await.ok()
+    found.node.get(&format!("/v1/rides/{}", found.ride.ride_id)).await
 }
 
 /// The failure of an action that the node has accepted, but that the other side has not
@@ -326,7 +327,7 @@ async fn accept(
     total: Option<&str>,
     out: Output,
 ) -> Result<(), Failure> {
-    if let Some((found, change)) = change::waiting(homes, found).await {
+    if let Some((found, change)) = change::waiting(homes, found).await? {
         return change::accept(&found, &change, total, out).await;
     }
     let before: RideJson = found.node.get(&format!("/v1/rides/{}", found.ride.ride_id)).await?;
@@ -345,7 +346,7 @@ async fn accept(
             let is_more =
                 before.taximeter || before.account.as_ref().is_none_or(|account| account.excess.is_some());
             if is_more || claim.is_some() {
-                let objections = objections(&before, &details(&found.node, &found.ride.ride_id).await);
+                let objections = objections(&before, &details(&found.node, &found.ride.ride_id).await?);
                 let car = before.vehicle.as_ref().filter(|car| !car.plate.is_empty());
                 let car =
                     car.map(|car| format!(" for car {}", output::theirs(&car.plate))).unwrap_or_default();
@@ -380,9 +381,8 @@ async fn accept(
     act_on(found, &action, &json!({}), out).await
 }
 
-/// The details of a ride. A node of an earlier release has none.
-pub(super) async fn details(node: &Client, ride: &str) -> RideDetailsJson {
-    node.get(&format!("/v1/rides/{ride}/details")).await.unwrap_or_default()
+pub(super) async fn details(node: &Client, ride: &str) -> Result<RideDetailsJson, Failure> {
+    node.get(&format!("/v1/rides/{ride}/details")).await
 }
 
 /// Each reason why the rider has to decide on a bill or a claim.
@@ -454,7 +454,7 @@ pub(super) async fn post_sum(
         Err(CodedFailure { failure, code }) => (node.named(failure).await, code),
     };
     if code == "busy"
-        && let Some(first) = super::plan::on_board(&super::plan::of(node).await).map(called)
+        && let Some(first) = super::plan::on_board(&super::plan::of(node).await?).map(called)
     {
         let text = format!("another ride is under way: ride {first} comes first, and has no bill yet");
         return Err(Failure { message: text, ..refused }
@@ -480,7 +480,7 @@ pub(super) async fn post_sum(
     if action == "board" && select_ride::fits("board", &now.summary) {
         return Err(refused.hint("ask the rider for the code again"));
     }
-    let possible = commands_for(&details(node, &ride.ride_id).await.actions);
+    let possible = commands_for(&details(node, &ride.ride_id).await?.actions);
     Err(match next_step(&now) {
         Some(next) => refused.hint(next),
         None if !possible.is_empty() && now.summary.state() != Some(RideState::InProgress) => {
@@ -527,7 +527,7 @@ async fn cancel(homes: &Homes, ride: &RideIdArg, agreed: Option<&str>, out: Outp
     let found = select_ride::find(homes, ride.ride.as_deref(), "cancel").await?;
     let before: RideJson = found.node.get(&format!("/v1/rides/{}", found.ride.ride_id)).await?;
     let may_cancel =
-        details(&found.node, &found.ride.ride_id).await.actions.iter().any(|action| action == "cancel");
+        details(&found.node, &found.ride.ride_id).await?.actions.iter().any(|action| action == "cancel");
     if before.summary.state() == Some(RideState::InProgress) && !may_cancel {
         let text = format!("ride {} is in progress: it can no longer be cancelled", called(&before.summary));
         return Err(Failure::failed(text).hint(

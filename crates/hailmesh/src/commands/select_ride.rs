@@ -81,7 +81,7 @@ pub(super) async fn find(homes: &Homes, given: Option<&str>, action: &str) -> Re
             possible.extend(node.query::<ListedRidesJson>("/v1/rides", &query).await?.items);
         }
         if given.is_none() {
-            plan.extend(plan::of(&node).await);
+            plan.extend(plan::of(&node).await?);
             let older: Vec<_> = possible.iter().filter(|ride| !has(&own, ride)).cloned().collect();
             own.extend(older);
         }

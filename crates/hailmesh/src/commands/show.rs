@@ -29,8 +29,8 @@ pub(super) async fn run(found: &SelectedRide, out: Output) -> Result<(), Failure
         Some(Role::Rider) => drivers::of_ride(&found.node, &ride.summary.ride_id).await,
         _ => None,
     };
-    let route = itinerary::of(found).await;
-    let details = details(&found.node, &ride.summary.ride_id).await;
+    let route = itinerary::of(found).await?;
+    let details = details(&found.node, &ride.summary.ride_id).await?;
     if out.json {
         let mut document = serde_json::json!(ride);
         if let Some(delay_ms) = details.delay_ms {
@@ -238,7 +238,7 @@ pub(super) async fn watch(found: &SelectedRide, out: Output) -> Result<Exit, Fai
         let fare = output::fare_of(&ride).filter(|_| ride.summary.state() == Some(RideState::Firm));
         line.extend(fare.map(|fare| format!(", for {fare}")));
         line.extend(arrival(&ride).map(|arrival| format!("; {arrival}")));
-        let details = details(&found.node, &found.ride.ride_id).await;
+        let details = details(&found.node, &found.ride.ride_id).await?;
         line.extend(
             details
                 .objections
@@ -251,7 +251,7 @@ pub(super) async fn watch(found: &SelectedRide, out: Output) -> Result<Exit, Fai
         );
         line.extend(warning(found, &ride).await.map(|warning| format!("\n{warning}")));
         line.extend(silence(&ride).map(|silence| format!("\n{silence}")));
-        let route = itinerary::of(found).await;
+        let route = itinerary::of(found).await?;
         line.extend(itinerary::fields(&route).iter().map(|(name, value)| format!("\n{name}: {value}")));
         line.extend(next_step_on(&ride, &route).map(|next| format!("\nnext: {next}")));
         if line != before {

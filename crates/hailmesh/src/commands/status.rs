@@ -1,7 +1,7 @@
 //! `hailmesh status`.
 
 use hailmesh_api::schemas::{NodeJson, OwnOfferJson, PlannedRideJson, RideJson, RideSummary, StateJson};
-use hailmesh_types::{Cell, GeoPoint};
+use hailmesh_types::{Cell, GeoPoint, Role};
 use serde_json::{Value, json};
 
 use super::ride_words::{called, next_step, state};
@@ -15,9 +15,13 @@ pub(super) async fn run(homes: &Homes, out: Output) -> Result<Exit, Failure> {
     let client = client::find(homes, Pick::Rider, out).await?;
     let node: NodeJson = client.get("/v1/node").await?;
     let state: StateJson = client.get("/v1/state").await?;
-    let plan = super::plan::of(&client).await;
-    let periods = offer::periods(&client).await;
-    let heading = heading::of(&client).await;
+    // The plan needs the store, and the status is also wanted while that does not work.
+    let plan = super::plan::of(&client).await.unwrap_or_default();
+    let (periods, heading) = if node.role() == Some(Role::Driver) {
+        (offer::periods(&client).await?, heading::of(&client).await?)
+    } else {
+        Default::default()
+    };
     if out.json {
         let mut document = document(&node, &state, &plan);
         document["period"] = json!(offer::current(&periods));

@@ -185,9 +185,8 @@ pub(super) async fn sign(
     }
     for class in office.price_list().taximeter_classes().filter(|class| !had_taximeter.contains(class)) {
         output::say(format!(
-            "warning: the class {class} now charges by the taximeter. Its cars refuse riders with Hailmesh 0.1.6 or \
-             earlier, and orders and bookings that do not allow a taximeter. Members with such a version keep fixed \
-             prices until they upgrade"
+            "warning: the class {class} now charges by the taximeter. Its cars refuse riders whose orders and bookings \
+             do not allow a taximeter"
         ));
     }
     let outpriced = office.outpriced_bookings().await?.join(", ");

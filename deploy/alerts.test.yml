@@ -40,16 +40,6 @@ tests:
           - { labels: '{alertname="RelayAlone"}', value: 1 }
           - { labels: '{alertname="NoFreeCars"}', value: 1 }
 
-  - name: a relay of 0.1.3 without peers
-    interval: 1m
-    input_series:
-      - { series: 'hailmesh_net_peers{job="relay"}', values: 0+0x60 }
-    promql_expr_test:
-      - expr: count by (alertname) (ALERTS{alertstate="firing"})
-        eval_time: 60m
-        exp_samples:
-          - { labels: '{alertname="RelayAlone"}', value: 1 }
-
   - name: all cars are busy for twenty minutes
     interval: 1m
     input_series:

@@ -9,8 +9,7 @@ groups:
           summary: "{{ $labels.instance }} does not answer"
           action: "Start it again: nodes behind routers may have lost their way in."
       - alert: RelayAlone
-        # Relays before 0.1.4 have only the second metric.
-        expr: (hailmesh_outside_peers{job="relay"} or hailmesh_net_peers{job="relay"}) == 0
+        expr: hailmesh_outside_peers{job="relay"} == 0
         for: 10m
         annotations:
           summary: "{{ $labels.instance }} has no outside peers"

@@ -212,7 +212,7 @@ async fn a_relay_shows_its_link_and_serves_only_its_bundle() {
         assert!(answer.contains(wanted) && answer.contains("default-src 'none'"), "{path}: {answer}");
     }
     let invite = place.json(0, &["invite"]).to_string();
-    assert!(!invite.contains("/ws"), "release 9cefeb8 refuses such a line: {invite}");
+    assert!(!invite.contains("/ws"), "an invite is for native nodes: {invite}");
 }
 
 #[test]

@@ -1,8 +1,8 @@
 """Stops, a change on the way, and a ride for someone else.
 
-    python3 -B tests/web/stops.py PROGRAM FOLDER BUNDLE PICTURES SCENARIO [RELEASED_PROGRAM]
+    python3 -B tests/web/stops.py PROGRAM FOLDER BUNDLE PICTURES SCENARIO
 
-FOLDER holds town.map, and cert.pem with key.pem. `an_earlier_driver` takes the program of release 063f4c3.
+FOLDER holds town.map, and cert.pem with key.pem.
 """
 
 import json
@@ -304,27 +304,6 @@ def the_destination_as_a_stop(town):
     expect(rider.page.get_by_role("button", name="Remove")).to_have_count(1)
 
 
-def an_earlier_driver(town, released):
-    program, town.program = town.program, released
-    car = town.node("driver", "--at", AT, **CAR)
-    town.program = program
-    _, rider = rider_of(town, car, viewport=SMALL)
-    rider.choose()
-    add_stop(rider, "Cedar Street")
-    rider.press("Ask for this ride")
-    rider.reads("too old to show stops")
-    rider.sees("heading", "^Your car is")
-    car.run("ride", "arrive")
-    car.run("ride", "board", "--code", rider.boarding_code())
-    rider.press("We have been at stop 1")
-    expect(rider.find("list", "Stops")).to_be_hidden()
-    change_to(rider, "Pine Street")
-    rider.reads("too old for a change")
-    look(rider, "change-earlier-driver")
-    rider.press("Send as a message")
-    town.app(car).reads("Pine Street")
-
-
 if __name__ == "__main__":
     trips = [for_someone_else, the_same_trip_again, the_destination_as_a_stop]
-    main([on_native_nodes, in_browsers, *trips, an_earlier_driver], __doc__)
+    main([on_native_nodes, in_browsers, *trips], __doc__)

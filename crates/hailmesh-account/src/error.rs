@@ -77,8 +77,6 @@ messages! {
         CoopUnreachable = "coop_unreachable" => "the co-op cannot be reached",
         BookingNeedsCoop = "booking_needs_coop" =>
             "booking ahead needs the desk of a co-op, and this node has joined none; rides for now work without one",
-        NoDesk = "coop_takes_no_bookings" =>
-            "the co-op's office runs an earlier release, which takes no bookings: telephone it; rides for now work",
         TooManyBookings { max: usize } = "too_many_bookings" => format!("at most {max} bookings can be open"),
         BlockWithoutIssuers = "block_without_issuers" =>
             "only drivers of a co-op or another issuer have a lasting key, so this choice would have no effect: join a co-op",

@@ -52,8 +52,6 @@ function pages() {
       isOffered: !drives || (hasCoop && mayDrive()),
       menu: { icon: "calendar", label: t("Bookings") },
     },
-    // Earlier releases had the earnings at this address.
-    money: { screen: earningsScreen, isOffered: drives },
     car: {
       screen: unlessDriving(hasCoop ? pricesScreen : vehicleScreen),
       isOffered: drives,

@@ -1,7 +1,6 @@
 //! A co-op's periods, prices for waiting and taximeters: a later field of the signed profile (P28.3).
 //!
-//! Released nodes skip that field, and judge offers by the band in [`Fares`]. So the signed band holds the bands of
-//! all periods, and the field has the co-op's own.
+//! The band of a class with periods is that of this field, because a stored profile may have a wider one in [`Fares`].
 
 use hailmesh_market::coop::{ClassPrices, CoopCommand};
 use hailmesh_types::{CashStep, Class, Currency, Period, Periods};
@@ -10,8 +9,6 @@ use serde::{Deserialize, Serialize};
 use crate::{Fares, Profile, Sealed, text};
 
 const VERSION: u32 = 1;
-/// The top of the widest band that a profile can have, percent.
-const HIGH_PERCENT_MAX: u64 = 500;
 
 /// The prices of all classes at all times.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -154,26 +151,5 @@ impl Fares {
             periods: Periods::default(),
             has_taximeter: false,
         }
-    }
-
-    /// These fares with a band that also holds that of a period of `own`.
-    ///
-    /// # Errors
-    /// The name of a price that no band can hold.
-    pub fn widened_for(mut self, own: &ClassPrices, period: &Period) -> Result<Self, &'static str> {
-        let band = own.band_of(Some(period));
-        let [usual, least, most] =
-            [own.usual, band.least, band.most].map(|it| it.period_prices().map(u64::from));
-        for (index, name) in Period::PRICES.into_iter().enumerate().take(4) {
-            if most[index] * 100 > usual[index] * HIGH_PERCENT_MAX {
-                return Err(name);
-            }
-            if let Some(low) = (least[index] * 100).checked_div(usual[index]) {
-                self.low_percent = self.low_percent.min(low.try_into().unwrap_or(u16::MAX));
-                self.high_percent =
-                    self.high_percent.max((most[index] * 100).div_ceil(usual[index]).try_into().unwrap_or(0));
-            }
-        }
-        Ok(self)
     }
 }

@@ -8,6 +8,7 @@ use hailmesh_coop::{Fares, MapHashes, OfficeContact, Profile};
 use hailmesh_node::Multiaddr;
 use hailmesh_node::config::{WrittenPeriod, WrittenPeriods, price, tariff_warnings};
 use hailmesh_node::home::{SMALL_FILE_LIMIT, read_within};
+use hailmesh_node::market::coop::ClassPrices;
 use hailmesh_types::{Amount, Class, Currency, Money, NetworkName, Period, PublicKey, Tariff, plain_text};
 use serde::Deserialize;
 use toml::Value;
@@ -309,7 +310,7 @@ impl FaresToml {
         let written = WrittenPeriods { text: text.to_owned(), list: self.periods.clone() };
         let periods = written.read(currency)?;
         for (index, period) in periods.iter().enumerate() {
-            fares.widened_for(&prices, period).map_err(|name| written.mistake(index, &too_dear(name)))?;
+            check_dearness(&prices, period).map_err(|why| written.mistake(index, &why))?;
         }
         let warnings = tariff_warnings(uncapped).into_iter().chain(written.warnings(&prices.usual));
         let warnings = warnings.map(|warning| format!("fares of {}: {warning}", fares.class)).collect();
@@ -336,10 +337,18 @@ impl FaresToml {
     }
 }
 
-pub(crate) fn too_dear(price: &str) -> String {
-    format!(
-        "{price}: with high_percent this is over five times the usual price, which phones of earlier versions refuse"
-    )
+/// Refuses a period whose band reaches above that which `high_percent` can give the usual prices.
+fn check_dearness(prices: &ClassPrices, period: &Period) -> Result<(), String> {
+    let [usual, most] =
+        [prices.usual, prices.band_of(Some(period)).most].map(|it| it.period_prices().map(u64::from));
+    // The fifth price is that of waiting, which the percentages do not scale.
+    match (0..4).find(|&index| most[index] > 5 * usual[index]) {
+        Some(index) => Err(format!(
+            "{}: with high_percent this is over five times the usual price",
+            Period::PRICES[index]
+        )),
+        None => Ok(()),
+    }
 }
 
 /// A price with or without quotes. A number keeps its point: 5.0 is not the whole number 5.

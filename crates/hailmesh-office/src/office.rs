@@ -70,10 +70,10 @@ impl Office {
         let contact = contact.cleaned().map_err(|error| OfficeError::Invalid(error.to_string()))?;
         let secret = random::bytes()?;
         let issuer = Issuer::new(SigningKey::from_bytes(&secret), &network).public();
-        let mut profile = draft.profile(1, network, issuer, map).map_err(OfficeError::Invalid)?;
+        let profile = draft.profile(1, network, issuer, map).map_err(OfficeError::Invalid)?;
         let mut prices = draft.price_list(&[], &zone);
         prices.classes.iter_mut().for_each(|class| class.state_waiting(wait_per_min));
-        let sealed = prices::seal(root, &mut profile, &contact, &prices).map_err(OfficeError::Invalid)?;
+        let sealed = prices::seal(root, &profile, &contact, &prices).map_err(OfficeError::Invalid)?;
         let (draft_path, store_path) = (home.dir().join(DRAFT_FILE), home.dir().join(STORE_FILE));
         if let Some(taken) = [&store_path, &draft_path].into_iter().find(|path| path.exists()) {
             return Err(OfficeError::Conflict(format!("this home has a co-op already: {}", taken.display())));
@@ -181,13 +181,13 @@ impl Office {
         }
         let profile = draft.profile(number, network, tx.issuer.public(), signing.map);
         let refuse = |why| OfficeError::Draft { path: self.dir.join(DRAFT_FILE), why };
-        let mut profile = profile.map_err(refuse)?;
+        let profile = profile.map_err(refuse)?;
         let extras =
             Draft::read(&self.dir.join(DRAFT_FILE)).map_or_else(|_| signed_extras(&tx), |(_, extras)| extras);
         let signed_zone = || time_zone::read_time_zone(extras.time_zone.as_deref()?).ok();
         let zone = self.time_zone().ok().or_else(signed_zone).unwrap_or_else(time_zone::of_machine);
         let prices = draft.price_list(&extras.classes, &zone);
-        let sealed = prices::seal(root, &mut profile, &extras.contact, &prices).map_err(refuse)?;
+        let sealed = prices::seal(root, &profile, &extras.contact, &prices).map_err(refuse)?;
         sqlx::query("UPDATE office SET profile = ?")
             .bind(store::json(&sealed)?)
             .execute(&mut *tx.sql)

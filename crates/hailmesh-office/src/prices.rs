@@ -5,7 +5,7 @@ use hailmesh_types::{CashStep, Periods};
 use hailmesh_wire::SigningKey;
 use jiff::tz::TimeZone;
 
-use crate::draft::{ClassExtras, DRAFT_FILE, Draft, too_dear};
+use crate::draft::{ClassExtras, DRAFT_FILE, Draft};
 use crate::error::Result;
 use crate::time::{column, shown};
 use crate::{Office, time_zone};
@@ -69,21 +69,13 @@ pub(crate) fn outdated_zone(signed: &PriceList, now: hailmesh_types::Timestamp) 
     all.any(|periods| !periods.list.is_empty() && !periods.follows(&zone, shown(column(now)))).then_some(name)
 }
 
-/// Widens the bands of a profile to hold those of all periods, and signs it.
+/// Signs a profile with its contact and prices.
 pub(crate) fn seal(
     root: &SigningKey,
-    profile: &mut Profile,
+    profile: &Profile,
     contact: &OfficeContact,
     prices: &PriceList,
 ) -> std::result::Result<Sealed<Profile>, String> {
-    for (fares, own) in profile.fares.iter_mut().zip(&prices.classes) {
-        *fares = own
-            .periods
-            .list
-            .iter()
-            .try_fold(*fares, |fares, period| fares.widened_for(own, period))
-            .map_err(too_dear)?;
-    }
     let sealed = Sealed::with_prices(root, profile, contact, prices);
     let has_periods = prices.classes.iter().any(|class| !class.periods.list.is_empty());
     if has_periods && sealed.text.len() > PROFILE_BYTES_MAX {

@@ -77,11 +77,6 @@ impl Coop {
         read(self.call(path, None).await?)
     }
 
-    /// None if the office has no such path.
-    pub(crate) async fn get_optional<T: DeserializeOwned>(&self, path: &str) -> Result<Option<T>, SyncError> {
-        Some(self.call(path, None).await?).filter(|(status, _)| *status != 404).map(read).transpose()
-    }
-
     pub(crate) async fn post<T: DeserializeOwned>(
         &self,
         path: &str,

@@ -92,13 +92,10 @@ impl DeskClient {
     /// What the desk says of itself now, or else what it has said last.
     ///
     /// # Errors
-    /// When the co-op has no desk, or it has never answered.
+    /// When the desk has never answered.
     pub async fn info(&self) -> Result<DeskInfo, Error> {
-        let refusal = match timeout(INFO_TIMEOUT, self.coop.get_optional::<DeskInfo>(DESK_PATH)).await {
-            Ok(Ok(Some(info))) => {
-                return self.records.update(|records| records.desk.insert(info).clone()).await;
-            }
-            Ok(Ok(None)) => AccountRefusal::NoDesk.into(),
+        let refusal = match timeout(INFO_TIMEOUT, self.coop.get::<DeskInfo>(DESK_PATH)).await {
+            Ok(Ok(info)) => return self.records.update(|records| records.desk.insert(info).clone()).await,
             Ok(Err(error)) => error.message(),
             Err(_) => AccountRefusal::CoopUnreachable.into(),
         };

@@ -21,9 +21,8 @@ const PROMISE: &str = "/v1/promises/{booking_id}";
 #[derive(Debug, Clone, Copy, Default, PartialEq)]
 enum Condition {
     #[default]
-    EarlierRelease,
-    Working,
     LosesAnswers,
+    Working,
     Full,
 }
 
@@ -45,7 +44,6 @@ impl TestDesk {
         let body = body.unwrap_or_default();
         self.questions.push(body.clone());
         let (status, answer) = match path {
-            _ if self.condition == Condition::EarlierRelease => return Ok((404, Vec::new())),
             DESK_PATH => (200, json!({ "time_zone": "America/New_York" })),
             BOOKINGS_PATH => self.book(profile, &serde_json::from_str(&body).unwrap()),
             _ => {
@@ -107,7 +105,7 @@ pub(crate) async fn story<'d>(desk: &Mutex<TestDesk>, driver: &mut Party<'d>, ri
     }
     assert!(desk.lock().unwrap().questions.is_empty(), "a node without bookings does not ask");
     let soon = &order(45);
-    assert_eq!(book(rider, "a", soon, 409).await["message"]["code"], "coop_takes_no_bookings");
+    assert_eq!(book(rider, "a", soon, 409).await["message"]["code"], "coop_unreachable");
     set(Condition::Working);
     rider.call("GET", "/v1/desk", "", None, 200).await;
     for (minutes, code) in [(20, "booking_too_soon"), (31 * 24 * 60, "booking_too_far_ahead")] {

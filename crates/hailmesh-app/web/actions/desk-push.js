@@ -5,7 +5,7 @@ import { knownCodes, language, translate } from "../language.js";
 import { t } from "../say.js";
 import { isDriver, redraw, state } from "../store.js";
 import { canNotify } from "./alerts.js";
-import { existingSubscription, hasPush, keepPushTexts, pushSubscription, registration } from "./push.js";
+import { existingSubscription, hasPush, keepPushTexts, pushSubscription } from "./push.js";
 
 const CHECK_INTERVAL_MS = 30_000;
 
@@ -27,8 +27,6 @@ async function adjust(isWanted) {
   const name = ownName();
   const known = isWanted ? await pushSubscription(name) : await existingSubscription(name);
   if (isWanted) {
-    // The worker of an earlier release reads no tags.
-    await (await registration(name))?.update();
     // The reason of a push is the code of a message.
     const codes = knownCodes().filter(code => /^(booking|promise)_/.test(code));
     const ofRide = { booking_message: t("You have a new message"), booking_bill: t("Your bill is ready") };

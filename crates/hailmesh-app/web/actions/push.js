@@ -41,7 +41,7 @@ const base64url = bytes =>
     .replace(/=/g, "");
 
 /** @param {string} [name] */
-export const registration = async name =>
+const registration = async name =>
   (await navigator.serviceWorker.getRegistrations()).find(one => one.scope === scope(name));
 
 /** @param {string} [name] */

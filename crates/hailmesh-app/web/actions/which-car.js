@@ -1,6 +1,5 @@
 // When a rider is asked which car the passenger is in, and what each answer does (P8.21, P8.23, P35.7).
 import { askNode } from "../client.js";
-import { now } from "../backend.js";
 import { isListed, isOpen, isUnderWay } from "../ride-states.js";
 import { remember, remembered } from "../settings.js";
 import { assign, redraw, state } from "../store.js";
@@ -16,14 +15,8 @@ import { assign, redraw, state } from "../store.js";
 /** Maximum number of answered questions that the app remembers. */
 const MAX_ANSWERS = 12;
 
-/**
- * Whether the ride should be over. A co-op of an earlier release tells only the time.
- * @param {RideJson} ride
- */
-export function isOverdue({ silent }) {
-  const { actions, overdue, overdue_at: at } = state.details ?? {};
-  return Boolean(actions ? overdue : silent && now() >= Date.parse(at ?? ""));
-}
+/** Whether the present ride should be over. */
+export const isOverdue = () => Boolean(state.details?.overdue);
 
 /** The car before the present one, if the passenger may sit in it. */
 export const earlierCar = () => (state.details?.earlier_car?.may_have_passenger ? state.details.earlier_car : null);
@@ -39,7 +32,7 @@ export function doubtOf(ride) {
   if (!isUnderWay(ride)) return null;
   if (details?.boarding === "drivers_word") return "started";
   if (ride.state === "in_progress") return null;
-  if (isOverdue(ride) && isListed(details, "confirm-boarding", false)) return "overdue";
+  if (isOverdue() && isListed(details, "confirm-boarding", false)) return "overdue";
   if (details?.silent_near_pickup && !state.itinerary?.for_passenger) return "silent";
   return earlierCar() && "changed";
 }

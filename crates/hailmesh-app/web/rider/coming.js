@@ -186,18 +186,14 @@ function title(ride) {
 
 /** @param {PricedRide} ride */
 function delay(ride) {
-  const late = lateness(isBike(ride), state.details?.delay_ms);
+  const late = lateness(isBike(ride), state.details?.delay_ms ?? 0);
   return ride.eta_ms
     ? [late, h("small", { class: "below" }, t("At least {time} more", { time: span(ride.eta_ms) }))]
     : late;
 }
 
-/**
- * A co-op's desk of an earlier release does not say how late its car is.
- * @type {(bike: boolean, delayMs?: number | null) => string}
- */
+/** @type {(bike: boolean, delayMs: number) => string} */
 function lateness(bike, delayMs) {
-  if (!delayMs) return bike ? t("Your motorbike is delayed") : t("Your car is delayed");
   const time = span(delayMs);
   return bike ? t("Your motorbike is about {time} late", { time }) : t("Your car is about {time} late", { time });
 }

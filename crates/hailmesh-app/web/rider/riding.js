@@ -129,7 +129,7 @@ function takeBackButton(ride) {
  */
 function overdueQuestion(ride) {
   const yes = /** @type {const} */ (["end-as-agreed", "end"]).find(action => isListed(state.details, action));
-  if (!yes || !isOverdue(ride)) return null;
+  if (!yes || !isOverdue()) return null;
   return h(
     "div",
     { key: "overdue", class: "caution stack", role: "status" },

@@ -1,11 +1,11 @@
 //! What nodes tell each other about drives, in extensions that earlier releases ignore (P2.11).
 
 use hailmesh_types::{Cell, Duration, Resolution, Timestamp};
-use hailmesh_wire::{AcceptMode, Confirm, DriverOffer, Extensions, Request};
+use hailmesh_wire::{Confirm, DriverOffer, Extensions, Request};
 
 /// In a driver's offer: its node answers a probe with the drive from where the car is (P5.20).
 const ANSWERS_PROBES: u16 = 0x005a;
-/// The value of that mark. An automatic car of 0.1.3 or earlier has 1, and tells its drive only to a probe.
+/// The value of that mark.
 const CHECKS_LIMITS: u8 = 2;
 /// In a REQUEST to such a driver: a [`FinePickup`].
 const FINE_PICKUP: u16 = 0x005c;
@@ -92,8 +92,7 @@ pub(crate) fn with_drive_mark(others: Extensions) -> Extensions {
 
 /// Whether the author of an offer holds its drive against every pickup limit, and names it in a refusal (P5.20).
 pub(crate) fn tells_drive(offer: &DriverOffer) -> bool {
-    let decides = offer.live.as_ref().is_some_and(|terms| terms.accept_mode == AcceptMode::Ask);
-    offer.ext.get(ANSWERS_PROBES).is_some_and(|mark| decides || mark == [CHECKS_LIMITS])
+    offer.ext.get(ANSWERS_PROBES) == Some(&[CHECKS_LIMITS])
 }
 
 /// Whether a REQUEST asks only for the drive, and never leads to a ride (P5.20).

@@ -8,10 +8,9 @@ use hailmesh_coop::News;
 use hailmesh_coop::booking::{Booking, BookingId, Conditions, Member, RETENTION_TIME};
 use hailmesh_coop::watcher::RideReport;
 use hailmesh_node::contacts::EndedRides;
+use hailmesh_node::market::RideId;
 use hailmesh_node::market::journal::SecretSeed;
-use hailmesh_node::market::{NoteCommand, RideId};
 use hailmesh_node::{NodeError, NodeHandle, PeerId};
-use hailmesh_types::{Private, Text};
 use sqlx::Row as _;
 use tokio::time::{Instant, timeout};
 
@@ -19,10 +18,9 @@ use super::DeskService;
 use super::receipts::StaleReceipts;
 use super::ride_access::Pushed;
 use crate::error::{OfficeError, Result};
-use crate::time::{column, end_of, shown};
+use crate::time::end_of;
 use crate::{now, store};
 
-const BOOKED_FOR: &str = "Booked for";
 const STEP_INTERVAL: Duration = Duration::from_secs(1);
 /// How often the node's journal is searched for details that are too old.
 const ERASE_INTERVAL: Duration = Duration::from_secs(3_600);
@@ -140,7 +138,7 @@ impl DeskService {
             .retain(|id, _| with_car.iter().any(|booking| booking.status.id == *id));
         progress.pushed.retain(|id, _| with_car.iter().any(|booking| booking.status.id == *id));
         for booking in &with_car {
-            self.send_notes(account, booking).await;
+            self.share_ride(account, booking).await;
             if booking.rider_follows {
                 self.push_from_driver(booking, progress.pushed.entry(booking.status.id).or_default()).await?;
             }
@@ -162,22 +160,11 @@ impl DeskService {
         Ok(())
     }
 
-    /// Gives a firm ride its live link, and tells the booked time, which a driver of an earlier release does not see.
-    async fn send_notes(&self, account: &Account, booking: &Booking) -> Option<()> {
+    /// Gives a firm ride its live link.
+    async fn share_ride(&self, account: &Account, booking: &Booking) -> Option<()> {
         let ride = booking.ride()?;
-        let notes = account.node().notes(ride).await.ok()?;
-        if notes.live.is_none() {
+        if account.node().notes(ride).await.ok()?.live.is_none() {
             let _tried_again = account.sites().start_sharing(ride, Some(self.site.url().to_owned())).await;
-        }
-        if booking.order.pickup_at.is_some()
-            && !notes.is_refused
-            && !notes.messages.iter().any(|message| message.is_own && message.text.0.starts_with(BOOKED_FOR))
-            && !account.node().itinerary(ride).await.ok()?.is_supported
-        {
-            let time =
-                shown(column(booking.status.pickup_at)).to_zoned_datetime(self.office.time_zone().ok()?);
-            let text = Text::new(format!("{BOOKED_FOR} {}", time.strftime("%H:%M"))).ok()?;
-            account.node().execute(NoteCommand::Text(ride, Private(text))).await.ok()?;
         }
         Some(())
     }

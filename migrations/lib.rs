@@ -34,9 +34,9 @@ pub const OFFICE: &[MigrationFile] = &[
     (7, "accounts", include_str!("office/0007_accounts.sql")),
 ];
 
-/// Turns the SQLite journal of release 3337542 into that of migration 1.
+/// Turns the SQLite journal of the first format into that of migration 1.
 pub const FIRST_RELEASE_SQLITE: &str = include_str!("first-release/sqlite.sql");
-/// Turns the Postgres journal of release 3337542 into that of migration 1.
+/// Turns the Postgres journal of the first format into that of migration 1.
 pub const FIRST_RELEASE_POSTGRES: &str = include_str!("first-release/postgres.sql");
 
 #[cfg(test)]

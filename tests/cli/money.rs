@@ -111,7 +111,7 @@ fn a_rider_is_asked_about_a_dear_car_that_has_no_other_to_compare() {
 fn the_app_agrees_on_every_currency_and_on_a_ride_in_rupiah_after_an_upgrade() {
     let place = Place::new("fixture");
     let homes = ["driver", "rider"].map(|role| unpack(&place, "3337542", role));
-    // As release 3337542 took it: minor units, and a key that is retired.
+    // As these homes have it: minor units, and a key that is retired.
     let config = "[driver.tariff]\ncurrency = 'IDR'\nbase = 800000\nper_km = 250000\nper_min = 30000\n\
                   minimum = 1000000\ncancel_fee = 1000000\n[policy]\nseniority = 200\n";
     std::fs::write(Path::new(&homes[0]).join("config.toml"), config).expect("written");

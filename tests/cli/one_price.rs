@@ -90,7 +90,7 @@ fn a_saved_code_is_repaired_or_withheld_and_the_number_stays() {
     let card = place.json(0, &["payee", "--code", "ada@examplebank", "--phone", "+44 (0)7700 900123"]);
     assert_eq!(card["phone"], "+447700900123");
     first.terminate();
-    // Release 063f4c3 saved both as they were typed.
+    // A home may hold both as they were typed.
     for (code, scheme) in [
         ("Ana Exemplo PT54 0000 0000 0000 0000 0012 3", json!("sepa")),
         ("IBAN PT54 0000 0000 0000 0000 0012 4 Ana", Value::Null),

@@ -21,7 +21,7 @@ async fn read(home: &Path, path: &str) -> Value {
 }
 
 #[tokio::test]
-async fn the_files_of_5c3be22_are_taken_over_once_although_the_node_dies_before_it_removes_them() {
+async fn order_files_are_taken_over_once_although_the_node_dies_before_it_removes_them() {
     let place = Place::new("fixture");
     unpack(&place, "5c3be22", "orders");
     let expected: Value =
@@ -165,7 +165,7 @@ fn orders_outlast_a_journal_in_memory_and_call_no_second_car() {
 }
 
 #[test]
-fn a_journal_in_memory_takes_over_the_files_of_5c3be22_once() {
+fn a_journal_in_memory_takes_over_order_files_once() {
     let place = Place::new("fixture");
     unpack(&place, "5c3be22", "orders");
     let home = text(&place.path("orders/hotel"));
@@ -183,7 +183,7 @@ fn a_journal_in_memory_takes_over_the_files_of_5c3be22_once() {
 }
 
 #[tokio::test]
-async fn the_orders_of_5c3be22_outlast_a_refused_run_in_memory() {
+async fn order_files_outlast_a_refused_run_in_memory() {
     let place = Place::new("fixture");
     unpack(&place, "5c3be22", "orders");
     let home = text(&place.path("orders/hotel"));

@@ -76,7 +76,7 @@ async fn saved_texts_reach_the_other_side_whole_and_can_be_exported_and_erased()
 }
 
 #[tokio::test]
-async fn a_name_that_an_earlier_release_saved_too_long_blocks_nothing() {
+async fn a_saved_name_that_is_too_long_blocks_nothing() {
     let place = Place::new("long-name");
     place.node(&["rider"]).terminate();
     let name = "María Fernanda Rodríguez Pérez de la Cruz";

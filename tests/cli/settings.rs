@@ -103,7 +103,7 @@ fn a_path_means_one_place_whatever_the_working_folder() {
             "{shown}"
         );
     }
-    // A journal that a release has made in its working folder is not lost.
+    // A journal in the working folder is not lost.
     fs::write(place.path("a/rides.db"), "").expect("written");
     assert!(names(&from("a", "show"), "a/rides.db"));
     assert!(from("a", "check").contains("write the whole path"));

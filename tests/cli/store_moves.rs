@@ -243,9 +243,9 @@ async fn a_node_whose_journal_another_has_taken_stops_signing() {
     assert_stops_signing(&place).await;
 }
 
-/// The record is rewritten as release 0.1.8 has left it after a change of the store.
+/// The record is rewritten in version 1, as it is after a change of the store.
 #[test]
-fn the_rides_that_0_1_8_has_left_in_an_earlier_store_are_taken_in() {
+fn the_rides_in_an_earlier_store_are_taken_in() {
     let (place, node) = after_a_ride(&["--store", "sqlite:disk/a.db"]);
     let _open = book(&place);
     node.terminate();

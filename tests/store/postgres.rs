@@ -54,7 +54,7 @@ async fn postgres() {
 
 #[tokio::test]
 #[cfg_attr(lacks = "initdb", ignore = "needs initdb and postgres")]
-async fn the_statistics_get_no_sample_of_a_name_and_lose_those_of_earlier_releases() {
+async fn the_statistics_get_no_sample_of_a_name_and_a_migration_drops_those_that_they_have() {
     const COLUMNS: [(&str, &str); 4] =
         [("open_orders", "body"), ("ended_orders", "body"), ("feed", "body"), ("secrets", "bytes")];
     async fn sampled(admin: &mut PgConnection) -> usize {
@@ -78,7 +78,7 @@ async fn the_statistics_get_no_sample_of_a_name_and_lose_those_of_earlier_releas
     sqlx::raw_sql("ANALYZE").execute(&mut admin).await.expect("analysed");
     assert_eq!(sampled(&mut admin).await, 0);
 
-    // The journal as release 21a8b44 leaves it.
+    // The journal before that migration.
     let undo =
         COLUMNS.map(|(table, column)| format!("ALTER TABLE {table} ALTER {column} SET STATISTICS -1;"));
     let undo = undo.concat() + "DELETE FROM _sqlx_migrations WHERE version = 4; ANALYZE";

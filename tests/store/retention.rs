@@ -118,7 +118,7 @@ async fn a_running_node_forgets_when_the_period_is_over() {
 }
 
 #[tokio::test]
-async fn a_home_of_the_first_releases_forgets_thirty_days_after_its_upgrade() {
+async fn a_home_without_a_retention_period_forgets_thirty_days_after_its_upgrade() {
     for release in [FIRST, SECOND] {
         let home = Released::unpack(release, "driver");
         // The upgrade comes long after the rides.

@@ -52,7 +52,7 @@ async fn released_journals_open_whole() {
             store.close().await;
             let store = home.open().await.expect("opened again");
             home.is_whole_in(&store).await;
-            // Journals of the first two releases were made to forget nothing. The first clock is years ahead.
+            // Journals of the first two formats have no retention period. The first clock is years ahead.
             for (today, until) in [(900, 930), (1, 31), (20, 31), (40, 31)] {
                 let until = if release == THIRD { Timestamp::MIN } else { day(until) };
                 assert_eq!(store.contacts_spared_until(day(today)).await, Ok(until), "day {today}");
@@ -145,7 +145,7 @@ async fn an_inspection_gives_the_errors_of_an_opening() {
     assert!(!home.path().exists());
 }
 
-/// The same on a server. The first migration of each journal of 3337542 loses its connection at
+/// The same on a server. The first migration of each journal of the first format loses its connection at
 /// its last step.
 pub(crate) async fn on_postgres(server: &Server) {
     for (release, role) in [(FIRST, "driver"), (FIRST, "rider"), (SECOND, "driver")] {

@@ -49,7 +49,7 @@ def said(relay, text):
 
 
 def stored(folder, kind, key):
-    """The file of an account or a certificate, as release 063f4c3 names it."""
+    """The file of an account or a certificate, by its fixed name."""
     name = base64.urlsafe_b64encode(hashlib.sha256(key.encode()).digest()).decode().rstrip("=")
     return (folder / f"relay/acme/cached_{kind}_{name}").read_bytes()
 

@@ -131,7 +131,7 @@ def native(town):
 
 
 def rider_alone(town):
-    """A driver that does not trust the site tells it nothing, like one of an earlier release."""
+    """A driver that does not trust the site tells it nothing."""
     relay = town.relay()
     car = town.driver(relay, HAILMESH_DRIVER__VEHICLE__PLATE=PLATE)
     rider = town.phone(relay.link)

@@ -258,7 +258,7 @@ def stopped_node(rider, driver, node):
 
 
 def answers_of_other_rides(rider):
-    """What takes an old release, a day or many rides: the answers of the node are changed on their way."""
+    """What takes a client without notes, a day or many rides: the answers of the node are changed on their way."""
     path = ride_of(rider)
     ride, messages, payment = (call(rider, "GET", path + part) for part in ("", "/messages", "/payment"))
     for change, sentence in ({"supported": False}, "too old for messages"), ({"left": 0}, "No more messages"):

@@ -39,7 +39,7 @@ pub trait Storage: Debug + Send + Sync {
         Ok(Vec::new())
     }
 
-    /// Removes a document of an earlier release, and its folder once that is empty.
+    /// Removes a document, and its folder once that is empty.
     fn remove(&self, _name: &str) -> io::Result<()> {
         Ok(())
     }

@@ -34,7 +34,7 @@ export const hasFare = ride => Boolean(ride.fare);
  * Whether the node lists an action as possible now.
  * @param {{ actions?: string[] | null } | null | undefined} subject a ride's details, or one of its other cars
  * @param {string} action the last part of its path
- * @param {unknown} [otherwise] the answer without a list, as for a ride from a co-op of an earlier release
+ * @param {unknown} [otherwise] the answer without a list, which the stored copy of a booked ride may lack
  */
 export const isListed = (subject, action, otherwise = true) => subject?.actions?.includes(action) ?? Boolean(otherwise);
 

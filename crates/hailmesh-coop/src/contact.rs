@@ -8,7 +8,7 @@ use crate::profile::check_number;
 use crate::text::{FieldError, required};
 use crate::{Profile, Sealed};
 
-/// The fields of a profile that [`Profile`] lacks, and that earlier releases skip.
+/// The fields of a profile that [`Profile`] lacks.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct OfficeContact {
@@ -69,8 +69,7 @@ impl Sealed<Profile> {
         Self::of_extended(key, &WholeProfile { profile, contact, periods: prices.to_field() })
     }
 
-    /// The contact of a profile that was accepted. One out of bounds is empty, so that all releases accept the
-    /// same profiles.
+    /// The contact of a profile that was accepted. One out of bounds is empty, and leaves the profile valid.
     #[must_use]
     pub fn contact(&self) -> OfficeContact {
         let read = serde_json::from_str::<OfficeContact>(&self.text).ok();

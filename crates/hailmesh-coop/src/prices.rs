@@ -19,7 +19,7 @@ pub struct PriceList {
     pub cash_step: CashStep,
     /// The first class is the usual one.
     pub classes: Vec<ClassPrices>,
-    /// The town's time zone when the profile was signed; none in a profile of a release without periods.
+    /// The town's time zone when the profile was signed; none in a profile without the field `periods`.
     pub time_zone: Option<String>,
 }
 
@@ -46,7 +46,7 @@ impl PriceList {
         self.classes.iter().filter(|prices| prices.has_taximeter).map(|prices| prices.class)
     }
 
-    /// What gives a node these prices. The rules say all about the profile of a release without periods.
+    /// What gives a node these prices. The rules say all about a profile without the field `periods`.
     #[must_use]
     pub fn command(&self) -> CoopCommand {
         CoopCommand::Prices(self.time_zone.as_ref().map(|_| self.classes.clone()).unwrap_or_default())
@@ -110,8 +110,7 @@ struct WithPeriods {
 }
 
 impl Sealed<Profile> {
-    /// The prices of this profile, which was accepted. Periods out of bounds do not count, so that all releases accept
-    /// the same profiles.
+    /// The prices of this profile, which was accepted. Periods out of bounds do not count, and leave the profile valid.
     #[must_use]
     pub fn price_list(&self, profile: &Profile) -> PriceList {
         let mut list = PriceList::from(profile);

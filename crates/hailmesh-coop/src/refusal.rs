@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{PassError, ProfileError};
 
-/// A [`Refusal`](crate::Refusal) with its code. An office of an earlier release sends none.
+/// A [`Refusal`](crate::Refusal) with its code.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct CodedRefusal {

@@ -82,7 +82,7 @@ pub struct RideView {
     /// Every state that the ride went through, oldest first.
     pub history: Vec<Step>,
     /// What is left of the drive to the pickup, by the car's latest position or else by what
-    /// the driver last said; none once it is there. An ended ride of release 3337542 keeps the latter.
+    /// the driver last said; none once it is there. An ended ride of the first journal format keeps the latter.
     pub eta: Option<Duration>,
     /// Milliseconds from the first REQUEST to FIRM (riders).
     pub settle_ms: Option<u64>,
@@ -212,7 +212,7 @@ pub struct Choice {
     pub driver: PublicKey,
     /// The expected drive to the pickup.
     pub drive: Duration,
-    /// The longest drive that would have done at that moment; none: any. Nodes of this version set no such limit.
+    /// The longest drive that would have done at that moment; none: any. A node itself sets no such limit.
     pub limit: Option<Duration>,
     /// How many candidates there were to choose from.
     pub candidates: usize,

@@ -16,7 +16,7 @@ use crate::status::Problem;
 
 /// Events kept for readers that fall behind or come back.
 pub const EVENTS_KEPT: usize = 1_024;
-/// Offsets lie above every id without an offset, so that a reader never takes one for the other.
+/// Offsets lie above the small numbers that a reader may send in place of an id.
 const OFFSET_MIN: u64 = 1 << 32;
 
 /// Something that happened on this node.

@@ -114,7 +114,7 @@ pub(crate) async fn connect(path: &Path) -> sqlx::Result<SqliteConnection> {
         .await
 }
 
-/// SQLite's verdict, and the row `office` with two more columns. It reads the schema of every release.
+/// SQLite's verdict, and the row `office` with two more columns. It reads every version of the schema.
 async fn read(store: &mut SqliteConnection) -> sqlx::Result<(String, SqliteRow)> {
     let verdict = sqlx::query_scalar("PRAGMA quick_check(1)").fetch_one(&mut *store).await?;
     let row = "SELECT *, (SELECT max(version) FROM _sqlx_migrations) AS version, \

@@ -2,7 +2,7 @@
 //!
 //! A piece is one layer of one sector. After [`MAGIC`] the manifest has the format of `postcard`. A change to it, to
 //! the bytes of a layer, or to how names are split into words needs a new version. The pieces of a file with another
-//! version are then made anew from its tables. Only an appendix that earlier releases ignore, as the roads have one,
+//! version are then made anew from its tables. Only an appendix that a reader may ignore, as the roads have one,
 //! needs none.
 
 use std::collections::BTreeMap;

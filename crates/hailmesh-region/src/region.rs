@@ -20,7 +20,7 @@ use crate::{About, Place, RegionError};
 pub struct Region {
     source: Arc<dyn Source>,
     about: About,
-    /// A pack and a map of release 063f4c3 have no pieces. They are made when they are first needed.
+    /// A pack and a map without a manifest have no pieces. They are made when they are first needed.
     indexed: Arc<OnceCell<Arc<IndexedMap>>>,
 }
 

@@ -15,7 +15,7 @@ pub(crate) type Reply<'a, T, E> = Pin<Box<dyn Future<Output = Result<T, E>> + Se
 /// Where the parts of a map are kept.
 pub(crate) trait Source: Debug + Send + Sync {
     fn tile(&self, key: TileKey) -> Reply<'_, Option<Vec<u8>>, RegionError>;
-    /// The bytes of the road network; none in a map of release 9cefeb8.
+    /// The bytes of the road network; none in a map without roads.
     fn roads(&self) -> Reply<'_, Option<Vec<u8>>, NetworkError>;
     /// Of too many places, those near this one.
     fn places(&self, near: GeoPoint) -> Reply<'_, Vec<Entry>, RegionError>;

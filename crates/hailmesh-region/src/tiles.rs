@@ -61,7 +61,7 @@ pub(crate) type Line = Vec<i32>;
 /// Units from the corner of a tile.
 pub(crate) type Point = (f64, f64);
 
-/// The content of a tile, as the page draws it. Maps of release 063f4c3 have only roads and areas.
+/// The content of a tile, as the page draws it. A stored tile may have only roads and areas.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Tile {
     /// Class, name and line: 0 paths, 1 service roads, 2 streets, 3 to 6 larger ones, 7 railways.

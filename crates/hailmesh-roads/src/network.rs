@@ -96,13 +96,13 @@ pub struct Network {
     pub(crate) points: Vec<GeoPoint>,
     /// For each junction, who cannot pass it.
     pub(crate) barriers: Vec<Vehicles>,
-    /// For each junction; empty in a network without labels, or of release 396fbe8.
+    /// For each junction; empty in a network without labels or without an appendix.
     pub(crate) junction_rules: Vec<JunctionRules>,
     pub(crate) restrictions: Vec<Restriction>,
     pub(crate) labels: Vec<Label>,
     /// For each link; empty in a network without labels.
     pub(crate) label_numbers: Vec<u32>,
-    /// For each link, how far it is a country road; empty in a network of release 5c3be22 or earlier.
+    /// For each link, how far it is a country road; empty in a network that is stored without this column.
     pub(crate) country_percents: Vec<u8>,
     pub(crate) times: Option<TimeModel>,
 }

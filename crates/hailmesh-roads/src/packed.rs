@@ -1,9 +1,9 @@
 //! The bytes of a network: a version, then columns of numbers as CBOR, packed with zlib.
 //!
 //! Positions and junctions are differences from the one before, which are small and pack well. The labels follow the
-//! columns in the format of `postcard`; release 063f4c3 neither writes nor reads them. An [`Appendix`] follows the
-//! labels. Releases up to 396fbe8 ignore it, and take private roads and gates for closed. The column of country roads
-//! and a [`TimeModel`] come last, and releases up to 5c3be22 ignore both.
+//! columns in the format of `postcard`, and an [`Appendix`] follows the labels. The column of country roads and a
+//! [`TimeModel`] come last. A stored network may end before any of these parts. Without the appendix, private roads and
+//! gates are closed.
 
 use hailmesh_types::GeoPoint;
 use miniz_oxide::deflate::compress_to_vec_zlib;
@@ -134,7 +134,7 @@ fn read(bytes: &[u8]) -> Option<Network> {
     })
 }
 
-/// Reads a part that earlier releases did not write, and returns the bytes after it.
+/// Reads a part that a stored network may lack, and returns the bytes after it.
 pub(crate) fn take_appendix<T: DeserializeOwned + Default>(bytes: &[u8]) -> Option<(T, &[u8])> {
     if bytes.is_empty() { Some(Default::default()) } else { postcard::take_from_bytes(bytes).ok() }
 }

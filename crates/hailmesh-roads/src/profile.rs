@@ -46,7 +46,7 @@ pub(crate) struct Profile {
     pub(crate) rules: LinkRules,
 }
 
-/// The properties of a road that releases up to 396fbe8 do not read.
+/// The properties of a road that are stored in the appendix.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(crate) struct LinkRules {
     /// For each direction.
@@ -55,7 +55,7 @@ pub(crate) struct LinkRules {
     pub(crate) is_fallback_stop: bool,
 }
 
-/// The properties of a junction that releases up to 396fbe8 do not read. To those, a private gate is a barrier.
+/// The properties of a junction that are stored in the appendix. Without it, a private gate is a barrier.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct JunctionRules {
     pub(crate) gate: Restricted,

@@ -32,7 +32,7 @@ pub struct Directory {
     pub(crate) free_kmh_max: u8,
     pub(crate) typical_kmh_max: u8,
     pub(crate) is_left_hand: bool,
-    /// The town's recorded times. A manifest stores them at its end, where releases up to 5c3be22 ignore them.
+    /// The town's recorded times. A manifest stores them at its end, and may lack them.
     #[serde(skip)]
     pub times: Option<TimeModel>,
 }

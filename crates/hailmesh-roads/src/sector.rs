@@ -102,7 +102,7 @@ pub(crate) struct Columns {
     pub(crate) label_numbers: Vec<u32>,
 }
 
-/// Follows the [`Columns`], in which private roads and gates are closed. Release 396fbe8 neither writes nor reads it.
+/// Follows the [`Columns`], in which private roads and gates are closed. A stored sector may lack it.
 #[derive(Default, Serialize, Deserialize)]
 pub(crate) struct Appendix {
     /// Of each turn that is closed to through traffic: its index, who may take it, and the restriction that it enters.
@@ -112,8 +112,8 @@ pub(crate) struct Appendix {
     pub(crate) mini_roundabouts: Vec<Option<Rotation>>,
     /// The exit numbers of the labels.
     pub(crate) exits: String,
-    /// How far each link is a country road, percent. These bytes are stored after the rest of the appendix, where
-    /// releases up to 5c3be22 neither write nor read them.
+    /// How far each link is a country road, percent. These bytes are stored after the rest of the appendix,
+    /// and may be absent.
     #[serde(skip)]
     pub(crate) country_percents: Vec<u8>,
 }
@@ -274,7 +274,7 @@ impl Sector {
     }
 
     /// Gives a penalty to each U-turn that is at no turning place. A ban could cut roads off. The penalties are not
-    /// stored, so maps of every release get them.
+    /// stored, so every map gets them.
     fn penalise_u_turns(&mut self) {
         let is_u_turn = |byte: u8| byte >> 2 == U_TURN_CODE;
         for index in 0..number(self.arms.len()) {

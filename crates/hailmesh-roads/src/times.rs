@@ -86,7 +86,7 @@ impl DaysOff {
 /// Where the clock of a model came from.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ZoneOrigin {
-    /// Releases up to 0.1.6 did not store it.
+    /// The stored model does not say.
     #[default]
     Unknown,
     /// From the importing machine, or from the town's longitude.
@@ -277,8 +277,8 @@ impl TimeModel {
         self
     }
 
-    /// A version, the model in the format of `postcard`, and an appendix with the days off and the zone's origin. Release
-    /// 21a8b44b ignores the appendix, so the stored clock is ahead by the days that turn those into its weekend.
+    /// A version, the model in the format of `postcard`, and an appendix with the days off and the zone's origin. The
+    /// model itself has a fixed weekend, so the stored clock is ahead by the days that turn the days off into that.
     #[must_use]
     pub fn to_bytes(&self) -> Vec<u8> {
         let stored = self.clone().with_clock_ahead(self.days_off.weekend_lead_s());

@@ -36,7 +36,7 @@ pub(crate) trait Journal: Send + Sync {
         Box::pin(async { Ok(OrderKeys::default()) })
     }
 
-    /// Only a database can come from a release that erased nothing.
+    /// Only a database can have a format without a retention period.
     fn contacts_spared_until(&self, _now: Timestamp) -> Reply<'_, Timestamp> {
         Box::pin(async { Ok(Timestamp::MIN) })
     }

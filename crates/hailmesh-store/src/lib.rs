@@ -34,7 +34,7 @@
 //!
 //! # Migrations
 //!
-//! Opening migrates the journal of every earlier release. It refuses that of a newer version
+//! Opening migrates a journal of any earlier format. It refuses that of a newer version
 //! with [`Error::Newer`] and leaves it unchanged. [`Store::inspect`] tells which applies.
 //!
 //! # Out of scope

@@ -278,8 +278,8 @@ impl Store {
         self.journal.erase_contacts(rides, spared).await
     }
 
-    /// Until when other people's contact details stay whatever their age, unless the user sets a period. Releases
-    /// 3337542 and 9cefeb8 kept them for ever, so their journals get [`CONTACTS_KEPT`](crate::CONTACTS_KEPT) from the
+    /// Until when other people's contact details stay whatever their age, unless the user sets a period. The first
+    /// two formats have no such period, so their journals get [`CONTACTS_KEPT`](crate::CONTACTS_KEPT) from the
     /// first such call. For any other journal, the time is past. The store has no clock, so its caller does the erasing.
     ///
     /// # Errors

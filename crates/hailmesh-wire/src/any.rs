@@ -40,7 +40,7 @@ macro_rules! any {
                 Self::decode_peeked(bytes, header)
             }
 
-            /// Decodes a statement from a journal or a receipt, within the bounds of any release.
+            /// Decodes a statement from a journal or a receipt, within the wider bounds of stored data.
             pub(crate) fn decode_kept(bytes: Arc<[u8]>) -> Result<Self, DecodeError> {
                 match Header::peek(&bytes)?.kind()? {
                     $( Kind::$kind => Signed::decode_kept(bytes).map(Self::$kind), )*

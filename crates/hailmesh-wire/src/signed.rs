@@ -30,7 +30,7 @@ pub trait Body: Clone + Debug + PartialEq + Eq {
     /// The first clause that the bytes break.
     fn decode_body(bytes: &[u8]) -> Result<Self, DecodeError>;
 
-    /// Decodes a body from a journal or a receipt, which keeps the bounds of the release that signed it.
+    /// Decodes a body from a journal or a receipt, which keeps the bounds under which it was signed.
     ///
     /// # Errors
     /// The first clause that the bytes break.
@@ -102,7 +102,7 @@ impl<T: Body> Signed<T> {
         Self::read(bytes, header, T::decode_body)
     }
 
-    /// Decodes a statement from a journal or a receipt, within the bounds of any release.
+    /// Decodes a statement from a journal or a receipt, within the wider bounds of stored data.
     pub(crate) fn decode_kept(bytes: Arc<[u8]>) -> Result<Self, DecodeError> {
         let header = Header::peek(&bytes)?;
         Self::read(bytes, header, T::decode_kept_body)

@@ -55,7 +55,7 @@ async fn an_import_changes_nothing_until_it_is_signed() {
     assert_ne!(second, first);
     serving.kill();
 
-    // A co-op of 063f4c3 has only the file that an import replaces.
+    // A co-op may have only the file that an import replaces.
     std::fs::remove_file(home.join("signed.map")).expect("the copy");
     import(&office, "Ash Street");
     let _serving = office.serve();

@@ -158,7 +158,7 @@ fn a_car_that_passes_its_rank_repeats_its_last_position_as_a_rough_one() {
     pair.move_car(&outside, 60_000);
     let seen = pair.both(|view| view.seen_at)[1];
     pair.move_car(HERE, 1_000);
-    // So a rider of a release that ignores the accuracy learns nothing new.
+    // So a rider that ignores the accuracy learns nothing new.
     assert_eq!(pair.both(|view| view.seen_at)[1], seen);
     assert_eq!(pair.whereabouts()[1].car_area.unwrap().centre, place(&outside));
     pair.move_car(&off(-10.0, 0.0), 60_000);

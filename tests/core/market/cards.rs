@@ -40,7 +40,7 @@ fn both_sides_see_whole_cards_and_a_reader_that_counts_bytes_gets_short_ones() {
     let [shown_name, _, shown_note] = world.last_ride(driver).unwrap().contact.unwrap().0;
     assert_eq!((shown_name.as_str(), shown_note), (name, note));
 
-    // Release 9cefeb8 takes the first card of a frame, hashes it as it is, and counts its bytes.
+    // A client may take the first card of a frame, hash it as it is, and count its bytes.
     let first_card = |(_, _, frame): &(_, _, Vec<u8>)| {
         Frame::decode(frame).ok()?.attachments.into_iter().find_map(|attachment| match attachment {
             Attachment::VehicleOpening(opening) => Some(opening),

@@ -82,7 +82,7 @@ fn waiting_is_charged_in_coins_and_signed_without_a_question() {
     let waiting =
         sent.body().items.iter().find(|item| item.code == ItemCode::Waiting).unwrap().amount.minor();
     assert_eq!((waiting % COIN, total), (0, quoted + waiting));
-    assert!(sent.body().amended, "earlier releases verify it as an amended bill");
+    assert!(sent.body().amended, "a node without cash steps verifies it as an amended bill");
     assert_eq!(signed_total(&pair), Some(total));
 }
 
@@ -117,7 +117,7 @@ fn a_request_cannot_name_a_step_of_its_own() {
     pair.world.run(1_000);
     let offer = pair.world.offer(other);
     let key = pair.world.secret(pair.rider, honest.signer());
-    // An earlier release names no step, and gets a round fare all the same.
+    // A rider that names no step gets a round fare all the same.
     for (step, is_taken) in [(1_000_000, false), (1, true)] {
         let request = Request {
             to: *offer.signer(),

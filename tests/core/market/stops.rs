@@ -147,7 +147,7 @@ fn a_stop_that_the_stated_distance_does_not_cover_ends_the_ride_or_raises_the_bi
 }
 
 #[test]
-fn a_driver_of_an_earlier_release_gets_stops_and_a_change_as_texts() {
+fn a_driver_that_knows_no_routes_gets_stops_and_a_change_as_texts() {
     let mut pair = Pair::ordered(order(&[PHARMACY], THERE), AcceptMode::Ask);
     let earlier = pair.sign(&pair.said::<Accept>(), |accept| accept.ext = Extensions::NONE);
     for record in &mut pair.world.hosts[pair.rider].journal.records {

@@ -130,7 +130,7 @@ fn a_car_refuses_a_request_without_consent() {
             })
         };
         assert!(world.run_until(10_000, |world| sent(world).is_some()));
-        // The REQUEST of a released rider lacks only the consent.
+        // The REQUEST of a rider that knows no taximeters lacks only the consent.
         let request = changed(&key(7), &sent(&world).unwrap(), |body| {
             if !has_consent {
                 body.ext = Extensions::default();

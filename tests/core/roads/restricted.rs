@@ -66,14 +66,14 @@ fn an_import_may_put_a_place_on_a_private_street_but_not_in_a_private_yard() {
 }
 
 #[test]
-fn the_part_of_a_network_that_earlier_releases_read_keeps_private_roads_closed() {
+fn a_network_without_its_appendix_keeps_private_roads_closed() {
     let bytes = built(town(1020, &[RULES[0]]), &Speeds::default()).network.to_bytes();
     let whole = decompress_to_vec_zlib(&bytes[1..]).unwrap();
     let beginning =
         |end: usize| Network::from_bytes(&[vec![1], compress_to_vec_zlib(&whole[..end], 0)].concat()).ok();
     let lengths: Vec<_> =
         (0..whole.len()).filter_map(beginning).map(|network| across(&Roads::new(network, 20), Car)).collect();
-    assert_eq!(lengths, [[10, 10]; 3], "the formats of 063f4c3, 396fbe8 and 5c3be22");
+    assert_eq!(lengths, [[10, 10]; 3], "it may end after the columns, the labels or the appendix");
 }
 
 #[test]

@@ -63,7 +63,7 @@ pub struct FeedEntry {
     /// All that the driver has received, by its own word.
     #[serde(with = "stored")]
     pub paid: Option<Money>,
-    /// Whether the passenger has boarded; none for a search, and in an entry of release 0.1.4.
+    /// Whether the passenger has boarded; none for a search, and in an entry from a file of version 2.
     #[serde(default, with = "stored")]
     pub boarding: Option<Boarding>,
     /// Why a rider's node has not signed `bill` or `claimed` by itself.

@@ -100,7 +100,7 @@ impl Orders {
             && let Some(mut order) = store.find_readable(&key).await?
         {
             if was_firm(&report.view) && !order.has_ride(ride) {
-                // Release 0.1.4 remembered no former rides of an ended order.
+                // Files of version 2 lack the former rides of an ended order.
                 order.former_rides.push(ride);
                 store.put(&order);
             }

@@ -1,4 +1,4 @@
-//! Takes the files in which releases 0.1.3 and 0.1.4 kept orders into the journal.
+//! Takes orders that are stored in files (versions 1 and 2) into the journal.
 //!
 //! One transaction stores all that the journal lacks, and then the files are removed. A node that is killed in between
 //! does the same again.

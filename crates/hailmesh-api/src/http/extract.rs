@@ -299,7 +299,7 @@ mod tests {
     }
 }
 
-/// The sum of a ride by the taximeter. Other parameters are ignored, as releases have ignored them.
+/// The sum of a ride by the taximeter. Other parameters are ignored.
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(default)]
 #[into_params(parameter_in = Query)]

@@ -29,7 +29,7 @@ pub(crate) async fn me(State(app): State<App>) -> Json<MeJson> {
 pub(crate) async fn set_me(State(app): State<App>, body: Body<MeJson>) -> Result<Json<DoneJson>, Problem> {
     let before = me_json(app.account.details());
     let mut me = body.over(&before)?;
-    // What release 9cefeb8 has saved may be longer, and must not keep the rest from changing.
+    // What is saved may be longer, and must not keep the rest from changing.
     if me.name != before.name {
         me.name = text::<32>("name", &me.name)?.to_string();
     }
@@ -54,8 +54,8 @@ pub(crate) async fn set_me(State(app): State<App>, body: Body<MeJson>) -> Result
     Ok(Json(DoneJson {}))
 }
 
-/// Cuts the name and the phone of a request to what a driver is shown, if they are the saved ones. Release
-/// 9cefeb8 saved longer ones, which must not block a ride.
+/// Cuts the name and the phone of a request to what a driver is shown, if they are the saved ones. Those
+/// may be longer, and must not block a ride.
 pub(crate) fn fit_saved(request: &mut RideRequestJson, me: &UserDetails) {
     for (given, saved, characters) in [(&mut request.name, &me.name, 32), (&mut request.phone, &me.phone, 24)]
     {

@@ -14,7 +14,7 @@ use super::{BalanceJson, MessageSchema, Money, PassengerTextJson, Point, Vehicle
 pub struct DeskJson {
     /// The town's time zone, by its IANA name.
     pub time_zone: String,
-    /// The offsets of that zone by the desk's rules, which count. Empty with an office of an earlier release.
+    /// The offsets of that zone by the desk's rules, which count.
     #[serde(default)]
     #[schema(value_type = Vec<UtcOffsetJson>)]
     pub offsets: TownClock,
@@ -174,7 +174,7 @@ pub struct BookingJson {
     pub fare: Option<Money>,
     /// What `fare` means once the booking has ended: `agreed`, `correction` (both sides have signed it in place of an
     /// earlier ending), `claim` (it is unsigned) or `estimate` (the driver has stated no sum). It is absent if the
-    /// booking had no car, and with an office of an earlier release.
+    /// booking had no car.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub fare_basis: Option<String>,
     /// The driver's claim or correction, while you or a clerk can agree to it.
@@ -228,7 +228,7 @@ pub struct BookingJson {
     pub desk_silent_since: Option<String>,
     /// Returns a text to forward to the passenger, until boarding.
     pub passenger_text: Option<PassengerTextJson>,
-    /// The booking's ride under `/v1/rides/{id}`, once a driver is bound. Null with an office of an earlier release.
+    /// The booking's ride under `/v1/rides/{id}`, once a driver is bound.
     pub ride_id: Option<String>,
     /// Changes whenever that ride does. A booked ride causes no events.
     pub ride_revision: Option<u32>,
@@ -244,7 +244,7 @@ pub struct BookingsJson {
     pub items: Vec<BookingJson>,
     /// The town's time zone, once the desk has named it.
     pub time_zone: Option<String>,
-    /// The offsets of that zone by the desk's rules, which count. Empty with an office of an earlier release.
+    /// The offsets of that zone by the desk's rules, which count.
     #[serde(default)]
     #[schema(value_type = Vec<UtcOffsetJson>)]
     pub offsets: TownClock,
@@ -298,7 +298,7 @@ pub struct OpenBookingsJson {
     pub followed: BTreeMap<String, bool>,
     /// The town's time zone.
     pub time_zone: Option<String>,
-    /// The offsets of that zone by the desk's rules, which count. Empty with an office of an earlier release.
+    /// The offsets of that zone by the desk's rules, which count.
     #[serde(default)]
     #[schema(value_type = Vec<UtcOffsetJson>)]
     pub offsets: TownClock,
@@ -324,7 +324,7 @@ pub struct PromisesJson {
     pub items: Vec<PromiseJson>,
     /// The town's time zone, once the desk has named it.
     pub time_zone: Option<String>,
-    /// The offsets of that zone by the desk's rules, which count. Empty with an office of an earlier release.
+    /// The offsets of that zone by the desk's rules, which count.
     #[serde(default)]
     #[schema(value_type = Vec<UtcOffsetJson>)]
     pub offsets: TownClock,

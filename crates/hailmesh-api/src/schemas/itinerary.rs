@@ -74,7 +74,7 @@ pub struct ItineraryJson {
     pub to: Option<WaypointJson>,
     /// The fare without waiting.
     pub total: Option<Money>,
-    /// False if the driver's node is of a release that knows neither stops nor changes.
+    /// False if the driver's node knows neither stops nor changes.
     pub supported: bool,
     /// Whether this node can ask for a change now.
     pub can_change: bool,

@@ -197,7 +197,7 @@ pub struct OwnPayeeJson {
     pub phone: String,
     /// The code as a rider gets it, without an amount.
     pub payee: Option<PayeeJson>,
-    /// Why the code that an earlier release has saved is given to no rider.
+    /// Why the saved code is given to no rider.
     pub refused: Option<String>,
 }
 

@@ -338,7 +338,7 @@ async fn events_rise_by_one_and_can_be_read_again() {
     let first = ids(0, 1).await[0];
     assert!((first + 2..1 << 53).contains(&state.as_of_event), "{first} {state:?}");
     assert_eq!(ids(first, 2).await, [first + 1, first + 2]);
-    // An id of another run, or of an earlier release: the stream reports it, then begins at the start.
+    // An id of another run: the stream reports it, then begins at the start.
     let other: StateJson = driver.get("/v1/state").await;
     for after in [other.as_of_event, 1, first - 2, first + 99_999, u64::MAX] {
         let mut response =

@@ -53,7 +53,7 @@ subscribe(() => {
 });
 
 /**
- * Signs the total that the screen shows. A driver of an earlier release gets a message instead.
+ * Signs the total that the screen shows. A driver whose node takes no changes gets a message instead.
  * @param {RideJson} ride
  * @param {ChangeQuoteJson} quote
  */

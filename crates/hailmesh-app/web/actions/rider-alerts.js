@@ -36,7 +36,7 @@ function wish() {
     purpose: String(ride.agreement),
     texts,
     intervalMs: isUnconfirmed ? INTERVAL_MS.unconfirmed : INTERVAL_MS.confirmed,
-    // The node of an earlier release causes no pushes.
+    // Until the driver's node has confirmed the token, it may cause no pushes.
     timerMs: isUnconfirmed && ride.state !== "arrived" ? Math.max(ride.eta_ms ?? 0, MIN_TIMER_MS) : undefined,
     handOver: token =>
       askNode("PUT /v1/rides/{id}/push-token", { id: ride.ride_id, body: { site: location.origin, token } }),

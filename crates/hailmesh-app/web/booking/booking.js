@@ -1,4 +1,4 @@
-// One booking of a rider, until the screens of its ride take over. With an office of an earlier release they never do.
+// One booking of a rider, until the screens of its ride take over.
 import { hasCar } from "../actions/booked-ride.js";
 import { cancelBooking, saveBookingReceipt } from "../actions/bookings.js";
 import { markBooking, marksOf } from "../actions/desk.js";

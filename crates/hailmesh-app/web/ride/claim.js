@@ -14,7 +14,7 @@ import { estimateNote, excessWords } from "./price.js";
 /** @import { PaymentJson, RideDetailsJson, RideJson } from "../schema.js" */
 
 /**
- * Whether a rider can still sign a claim, perhaps after it has confirmed the car. A co-op of an earlier release names
+ * Whether a rider can still sign a claim, perhaps after it has confirmed the car. A stored copy without actions names
  * a sum to pay once it is too late for that.
  * @type {(ride: RideJson, payment: PaymentJson | null, details: RideDetailsJson | null) => boolean}
  */

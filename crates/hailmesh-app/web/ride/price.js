@@ -47,7 +47,7 @@ export function priceWords({ basis, sum, period, taximeter }) {
 }
 
 /**
- * The price of a ride, a quote or a booking. A change, and what a co-op of an earlier release tells, have only sums.
+ * The price of a ride, a quote or a booking. A change has only sums, and so may a stored copy of a booked ride.
  * @param {Partial<Pick<RideJson, "price" | "fare" | "cost" | "claimed" | "taximeter" | "period"> & Pick<BookingJson, "fare_basis">>} priced
  * @returns {Price}
  */

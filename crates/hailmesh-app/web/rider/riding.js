@@ -57,7 +57,7 @@ export function ridingScreen(ride) {
           mayChange && h("button", { class: "quiet", onclick: () => beginChange(ride) }, t("Change the route")),
         ),
         stopList(via, { passed }),
-        // The node of an earlier release does not tell which stops it has passed.
+        // A driver's node that knows no stops does not tell which it has passed.
         !supported &&
           via.length > 0 &&
           h(

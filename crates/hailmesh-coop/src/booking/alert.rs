@@ -1,4 +1,4 @@
-//! What has changed around an open booking (P31.11). Riders of earlier releases read only the news.
+//! What has changed around an open booking (P31.11).
 
 use hailmesh_types::messages;
 use serde::{Deserialize, Serialize};

@@ -11,7 +11,7 @@ use super::status::{BookingState, BookingStatus};
 use super::town_clock::TownClock;
 use crate::text::{self, Base64};
 
-/// Where a node gets the [`DeskInfo`]. An office of an earlier release answers 404.
+/// Where a node gets the [`DeskInfo`].
 pub const DESK_PATH: &str = "/coop/desk";
 
 /// Says that a co-op takes bookings.
@@ -19,7 +19,7 @@ pub const DESK_PATH: &str = "/coop/desk";
 pub struct DeskInfo {
     /// The town's, by its IANA name.
     pub time_zone: String,
-    /// The offsets of that zone by the desk's rules. An earlier office gives none.
+    /// The offsets of that zone by the desk's rules. A stored answer may lack them.
     #[serde(default)]
     pub offsets: TownClock,
 }
@@ -81,7 +81,7 @@ pub struct BookingAnswer {
 /// What the desk's node knows of a booked ride.
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct BookedRide {
-    /// The ride's id, if a driver was bound. An earlier office gives none.
+    /// The ride's id, if a driver was bound. A stored answer may lack it.
     #[serde(default, with = "text::option")]
     pub id: Option<RideId>,
     /// The name on the driver's card.

@@ -323,7 +323,7 @@ impl Booking {
                 self.replaced_ride = view.agreement.map(|_| view.ride).or(self.replaced_ride);
             }
             _ if details.watch.is_wrong_passenger => self.lose_driver(now, BookingNews::DriverWithdrew),
-            // A driver of an earlier release may have come and gone before the booked time.
+            // A driver who has come and gone before the booked time has met no no-show.
             (RideState::NoShow, _) if now > self.status.pickup_at && !details.watch.is_car_elsewhere => {
                 self.end(now, BookingNews::NoShow, owed)
             }

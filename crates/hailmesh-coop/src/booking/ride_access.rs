@@ -68,7 +68,7 @@ pub struct RideQuestion {
     pub action: Option<RideAction>,
     /// A complaint for the desk to sign and file. The desk adds the receipt.
     pub complaint: Option<Complaint>,
-    /// Whether the rider keeps [`CORRECTION_PART`]. An earlier rider would be sent it again with every answer.
+    /// Whether the rider keeps [`CORRECTION_PART`]. One that does not would be sent it again with every answer.
     #[serde(default)]
     pub reads_corrections: bool,
 }

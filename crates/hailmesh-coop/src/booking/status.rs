@@ -119,7 +119,7 @@ pub struct BookingStatus {
     pub news_count: u32,
     /// Whether a cancellation is on its way to the desk's node.
     pub is_cancelling: bool,
-    /// How an ended booking that had a car stands with its driver. An earlier office gives none.
+    /// How an ended booking that had a car stands with its driver. A stored status may lack it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub settlement: Option<Settlement>,
 }

@@ -139,7 +139,7 @@ messages! {
         ExtraUnsigned { ride: String, sum: Money } = "extra_unsigned" =>
             format!("{ride}: the rider has not agreed to the extra of {sum}, so only the fare is owed"),
 
-        // ---- for either; a new notice goes last, so that no released one changes its discriminant ----
+        // ---- for either ----
         CarStanding { ride: String, time_ms: Duration } = "car_standing" => format!(
             "{ride}: your car has stood for {} min, so the rider may take another car at no cost; drive on, or send a \
              message",

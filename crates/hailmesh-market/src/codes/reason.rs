@@ -38,7 +38,7 @@ messages! {
         BillInvalid = "bill_invalid" => Dispute::WRONG_SUM,
         NotAboard = "not_aboard" => Dispute::NOT_ABOARD,
 
-        // ---- after the end; a new reason goes last, so that no released one changes its discriminant ----
+        // ---- after the end ----
         Corrected = "ending_corrected" => "rider and driver have corrected the ending",
         RiderConfirmed = "rider_confirmed" => "the rider says that the passenger was in this car",
         OtherCarCounts = "other_car_counts" => "the ride now shows another of its cars",

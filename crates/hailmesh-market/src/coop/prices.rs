@@ -87,7 +87,7 @@ impl ClassPrices {
         FareBand::around(self.class, &tariff, self.band_percent)
     }
 
-    /// The band for rides that are priced at these times. It holds the usual prices, which released drivers ask all day.
+    /// The band for rides that are priced at these times. It always holds the usual prices.
     #[must_use]
     pub fn band_at(&self, times: impl IntoIterator<Item = Timestamp>) -> FareBand {
         let periods = times.into_iter().filter_map(|at| self.periods.at(at));

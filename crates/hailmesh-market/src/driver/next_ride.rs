@@ -156,7 +156,7 @@ pub(super) fn tell_if_late(shared: &mut RidesMut<'_>, slot: SlotRef, wait: Durat
         && arrival > agreement.accept.body().pickup_by
         && !std::mem::replace(&mut agreement.was_late, true)
     {
-        // A rider of the first releases takes no notes.
+        // The rider's node may take no notes.
         let _ = shared.send_note(slot, NoteContent::Phrase(Phrase::RunningLate));
     }
 }

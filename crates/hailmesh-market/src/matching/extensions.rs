@@ -1,4 +1,4 @@
-//! What nodes tell each other about drives, in extensions that earlier releases ignore (P2.11).
+//! What nodes tell each other about drives, in extensions that a node may ignore (P2.11).
 
 use hailmesh_types::{Cell, Duration, Resolution, Timestamp};
 use hailmesh_wire::{Confirm, DriverOffer, Extensions, Request};

@@ -403,7 +403,7 @@ impl Agreement {
     /// Since when waiting counts for a car that has arrived at this time.
     pub(crate) fn wait_start(&self, arrived: Timestamp) -> Timestamp {
         let promised = self.firm_at.map(|at| at + self.accept.body().eta);
-        // A driver of an earlier release does not know the time of a booking.
+        // A car that comes before the booked time waits for free until then.
         let promised = promised.max(desk_pickup_at(self.request.body()));
         arrived.max(promised.unwrap_or(arrived))
     }

@@ -15,7 +15,7 @@ use crate::tables::sorted::SortedMap;
 /// pauses counts, so that a jump of the clock by a day does not silence a row. A note is repeated while notes pass.
 const ROW_LIFE_MS: u64 = 24 * 3_600_000;
 
-/// The pause of a row that waits at a relay. The other side may be of a release without mail.
+/// The pause of a row that waits at a relay. The other side's node may fetch no mail.
 const POSTED_PAUSE: Duration = Duration::from_secs(900);
 
 /// Whether a statement of this kind is still to be delivered when the ride is over.

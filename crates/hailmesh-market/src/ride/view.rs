@@ -176,7 +176,7 @@ fn sums_of(agreement: &Agreement, account: &RideAccount) -> Sums {
     Sums { total, is_signed, claimed, conceded: owed.filter(|fee| !is_signed && *fee > Amount::ZERO) }
 }
 
-/// An ended ride of release 3337542 shows the last ETA that its driver stated, as in that release.
+/// An ended ride from a journal of the first format shows the last ETA that its driver stated.
 /// The migration gives its pickup zeros for the commitment to the contact.
 fn first_release_eta(agreement: &Agreement) -> Option<Duration> {
     agreement

@@ -88,7 +88,7 @@ fn drive_left(shared: RidesView<'_>, now: Timestamp, agreed: &Agreement) -> Opti
     })
 }
 
-/// A drive of the agreed car, with the pace that it has named last. An EN_ROUTE of 0.1.6 or earlier names none.
+/// A drive of the agreed car, with the pace that it has named last. An EN_ROUTE need not name one.
 pub(super) fn told_drive(drive: Duration, agreed: &Agreement) -> ToldDrive {
     let en_route = agreed.last_statement(Kind::EnRoute, false).and_then(decoded::<EnRoute>);
     let latest =

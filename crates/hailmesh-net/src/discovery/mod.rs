@@ -463,8 +463,7 @@ impl Discovery {
                 }
                 known.backoff.fail(now, &self.config);
                 known.eager = known.eager && known.backoff.failures < 3;
-                // Another peer has this address now. If it runs 0.1.7 or earlier, each dial of the wrong identity
-                // makes it close its working connection to this node.
+                // Another peer has this address now.
                 if let DialError::WrongPeerId { address, .. } = error {
                     known.addrs.retain(|addr| *addr != address::split_peer(address).0);
                 }

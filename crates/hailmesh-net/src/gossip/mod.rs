@@ -95,7 +95,7 @@ fn settings(config: &GossipConfig) -> ConfigBuilder {
         .max_transmit_size(PACKET_BYTES_MAX)
         .max_publish_messages(config.messages_per_packet)
         .max_control_messages_sent(config.ids_per_packet)
-        // A relay of release a60c066 or before greets with up to 512 topics in one packet.
+        // A stock router greets with all its topics in one packet, which may exceed the default.
         .max_control_message_size(PACKET_BYTES_MAX)
         .prune_backoff(MESH_BACKOFF)
         .unsubscribe_backoff(MESH_BACKOFF);

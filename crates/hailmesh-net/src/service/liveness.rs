@@ -237,7 +237,7 @@ impl EventLoop {
         (liveness.check.is_none() || liveness.is_redialled()).then(|| liveness.round_trip())
     }
 
-    /// Sends an empty frame to the relays that have answered none after `since`. Every release answers it at once, also
+    /// Sends an empty frame to the relays that have answered none after `since`. Every relay answers it at once, also
     /// while a letter waits for its disk.
     fn check_relays(&mut self, since: Instant, now: Instant) {
         for (peer, Peer { liveness, keeps_mail, .. }) in &mut self.peers {

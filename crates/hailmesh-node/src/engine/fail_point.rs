@@ -1,6 +1,6 @@
 //! Points at which a test can kill the process of a node, to check the state it leaves.
 //!
-//! The released code contains them, so that tests run a node with its real store. Only a
+//! Every build contains them, so that tests run a node with its real store. Only a
 //! program that embeds a node can use them ([`Node::start_with_fail_points`]): no setting,
 //! environment variable or build feature enables them, and other nodes only check one
 //! `Option` for each commit.

@@ -37,7 +37,7 @@ impl NodeHandle {
         self.shared.retention
     }
 
-    /// Until when the retention period erases nothing, because the journal comes from a release that had none.
+    /// Until when the retention period erases nothing, because the journal's format had no such period.
     #[doc(hidden)]
     #[must_use]
     pub fn contacts_spared_until(&self) -> hailmesh_types::Timestamp {

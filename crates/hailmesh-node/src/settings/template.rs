@@ -8,7 +8,7 @@ use super::{Settings, TimerSettings};
 /// The prefix of every Hailmesh environment variable.
 pub const ENV_PREFIX: &str = "HAILMESH_";
 
-/// Settings of release 3337542 that are now ignored, each with the value that was its default.
+/// Settings without effect, each with the value that a generated file may hold.
 pub(crate) const RETIRED_SETTINGS: [(&str, &str); 11] = [
     ("policy.matching", "\"nearest\""),
     ("policy.seniority", "200"),

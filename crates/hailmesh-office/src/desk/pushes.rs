@@ -116,7 +116,7 @@ impl DeskService {
         let subscription: Value = serde_json::from_str(&push).unwrap_or_default();
         // A member's pushes may be about different bookings, so none replaces another.
         let booking = reason.starts_with("booking_").then_some(owner.as_str());
-        // The service worker of an earlier release reads the whole text as the reason.
+        // A service worker that has not asked for tags reads the whole text as the reason.
         let text = match booking.filter(|_| subscription["tags"] == true) {
             Some(id) => format!("{reason} {id:.TAG_CHARS$}"),
             None => reason,

@@ -66,7 +66,7 @@ impl ClerkBooking {
 /// What driver and desk have told each other.
 #[derive(Default, Serialize, Deserialize)]
 pub struct DriverExchange {
-    /// Whether the ride has stops, and a driver of a release that does not show them.
+    /// Whether the ride has stops, and a driver whose node does not show them.
     pub stops_unsupported: bool,
     /// Whether the destination can be changed now.
     pub can_change: bool,

@@ -59,7 +59,7 @@ impl MapFile {
         Some((Self(pool), About::read(&text)?))
     }
 
-    /// None in a map of an earlier or a later release.
+    /// None in a map without a manifest of this version.
     async fn manifest(&self) -> Option<Manifest> {
         let bytes: Vec<u8> = sqlx::query_scalar("SELECT data FROM manifest").fetch_one(&self.0).await.ok()?;
         Manifest::from_bytes(&bytes)
@@ -75,7 +75,7 @@ impl MapFile {
         Ok(rows.into_iter().map(|(level, x, y, data)| ((level, x, y), data)).collect())
     }
 
-    /// The bytes of the road network; none in a map of release 9cefeb8.
+    /// The bytes of the road network; none in a map without the table `roads`.
     async fn roads(&self) -> Result<Option<Vec<u8>>, NetworkError> {
         let tables = sqlx::query("SELECT 1 FROM sqlite_schema WHERE name = 'roads'");
         if tables.fetch_optional(&self.0).await.map_err(|_| NetworkError::Unreadable)?.is_none() {

@@ -291,7 +291,7 @@ async fn a_map_has_the_roads_of_its_extract_or_says_why_not() {
 }
 
 #[tokio::test]
-async fn a_map_with_the_tables_of_release_9cefeb8_finds_its_houses_and_has_no_roads() {
+async fn a_map_with_only_the_first_tables_finds_its_houses_and_has_no_roads() {
     let dir = tempfile::tempdir().unwrap();
     imported(dir.path(), &town()).await.unwrap();
     let map = dir.path().join("town.map");

@@ -110,7 +110,7 @@ pub struct Answer {
     unserved: Unserved,
     /// What the owner must know about the input.
     notes: Vec<String>,
-    /// The requests that count in no share. Only the reports of 0.1.5 have any.
+    /// The requests that count in no share. Only a stored report can have any.
     #[serde(default)]
     unservable: BTreeSet<u32>,
     /// The fewest cars for all trips, with full foresight and no waiting.

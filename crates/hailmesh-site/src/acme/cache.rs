@@ -1,4 +1,4 @@
-//! The files of the account and of the certificate. Their names and forms are those of every release.
+//! The files of the account and of the certificate. They are stored data, so their names and forms are fixed.
 
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};

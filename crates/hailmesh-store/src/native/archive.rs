@@ -94,7 +94,7 @@ impl Archive {
         Ok(Self { tables, identity })
     }
 
-    /// What the last node that ran on this journal has left there: its start mark, and the run id of release 0.1.8.
+    /// What the last node that ran on this journal has left there: its start mark, and a run id if there is one.
     pub async fn marks(&mut self) -> Result<BTreeSet<[u8; 32]>, Error> {
         let rows = self
             .rows("SELECT value FROM meta WHERE name IN ('start_mark', 'orders_runs')".to_owned())

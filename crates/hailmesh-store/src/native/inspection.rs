@@ -12,7 +12,7 @@ use crate::{Error, Options, Store, StoreUrl};
 pub enum Condition {
     /// There is none: it creates one.
     Absent,
-    /// An earlier release wrote it: it migrates it.
+    /// It has an earlier format: it migrates it.
     Outdated,
     /// It opens it as it is.
     Current,

@@ -9,9 +9,9 @@ use sqlx::migrate::{Migration, MigrationType, Migrator};
 /// The migrations of one database.
 pub(crate) struct Migrations {
     pub(crate) numbered: Migrator,
-    /// Turns the schema of release 3337542 into that of migration 0001.
+    /// Turns the schema of the first format into that of migration 0001.
     pub(crate) first_release_sql: &'static str,
-    /// SHA-384 of the migration 0001 of that release, in hexadecimal digits.
+    /// SHA-384 of the migration 0001 of that format, in hexadecimal digits.
     first_release_checksum: &'static str,
 }
 

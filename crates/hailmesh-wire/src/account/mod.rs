@@ -323,7 +323,7 @@ impl StatedSums {
         }
         let claim =
             self.open_claim(notes).filter(|claim| signed.is_none_or(|sum| sum.total.amount < *claim))?;
-        // Journals up to 0.1.7 hold the estimate as the claim of a taximeter's ride without a bill.
+        // A stored ride may hold the estimate as the claim of a taximeter's ride without a bill.
         let is_estimate = self.is_by_taximeter && took_place && self.bill.is_none();
         let basis = if is_estimate { FareBasis::Estimate } else { FareBasis::Claim };
         Some(self.plain_sum(claim, took_place, basis, Signers::Driver))

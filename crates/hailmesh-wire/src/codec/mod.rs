@@ -66,7 +66,7 @@ pub(crate) fn decode<C: Codec>(bytes: &[u8]) -> Result<C::Value, DecodeError> {
     read_whole::<C>(Reader::new(bytes), bytes)
 }
 
-/// Decodes a value that a journal or a receipt has kept, within the bounds of any release.
+/// Decodes a value that a journal or a receipt has kept, within the wider bounds of stored data.
 pub(crate) fn decode_kept<C: Codec>(bytes: &[u8]) -> Result<C::Value, DecodeError> {
     read_whole::<C>(Reader { is_kept: true, ..Reader::new(bytes) }, bytes)
 }

@@ -461,8 +461,8 @@ impl Codec for Tariff {
     }
 }
 
-/// A tariff without the fees that release 3337542 allows, whose bounds are wider than those of P4.4.
-/// Its signed offers cannot be migrated, and its rides and receipts need them.
+/// A tariff without the fees of a stored offer, whose bounds are wider than those of P4.4.
+/// Signed offers cannot be migrated, and rides and receipts need them.
 fn without_first_release_fees(tariff: Tariff) -> Tariff {
     const WAIT_PER_MIN_MAX: u64 = 10_000_000;
     let fee_max = 5 * u64::from(tariff.minimum.max(tariff.base));

@@ -164,7 +164,7 @@ impl RidesMut<'_> {
         };
         self.send_payee(slot);
         for content in due.into_iter().filter(|content| !is_said(content)) {
-            // An empty label is not sent, and nothing is to an older node.
+            // An empty label is not sent, and nothing is to a node that takes no notes.
             let _ = self.send_note(slot, content);
         }
     }

@@ -2,7 +2,7 @@
 //!
 //! They are two secrets of the slot and not among its statements, so that STATUS and the receipt never name
 //! them, and so that those with personal details can be erased. Beside envelopes they hold what this side keeps
-//! unsigned, as type and content of a note; earlier releases skip that.
+//! unsigned, as type and content of a note.
 
 use std::sync::Arc;
 

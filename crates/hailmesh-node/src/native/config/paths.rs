@@ -15,7 +15,7 @@ pub fn expand_home(path: &Path) -> PathBuf {
 }
 
 /// The place that a path means if relative ones start at `base`, and a warning if the working folder has a
-/// file of that name, too. Both releases started there, so a file that is only there stays in use.
+/// file of that name, too. A file that is only there may hold the user's rides, so it stays in use.
 pub(super) fn resolve(path: &Path, base: &Path) -> (PathBuf, Option<String>) {
     let absolute = |path: &Path| std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
     let (meant, here) = (absolute(&from_home(path).unwrap_or_else(|| base.join(path))), absolute(path));

@@ -1,4 +1,4 @@
-//! Settings of release 3337542 that are now ignored. A configuration that names one still loads, with a warning.
+//! Settings without effect. A configuration that names one still loads, with a warning.
 
 use crate::settings::template::RETIRED_SETTINGS;
 

@@ -58,7 +58,7 @@ impl Home {
     /// Declares that this home and its journal were moved here, and that no node runs on the originals.
     pub fn adopt(&self) -> Result<(), StartError> {
         let _lock = self.lock()?;
-        // A home of an earlier release opens anywhere.
+        // A home without this file opens anywhere.
         if let Some(last) = LastRun::read(self)? {
             LastRun::write(self, None, last.statement)?;
         }

@@ -36,7 +36,7 @@ pub(super) struct LastRun {
 }
 
 impl LastRun {
-    /// None in a home of an earlier release.
+    /// None in a home that lacks the file.
     pub(super) fn read(home: &Home) -> Result<Option<Self>, HomeError> {
         let path = home.dir().join(FILE);
         let bytes = read_small(&path).map_err(HomeError::io("read", &path))?;

@@ -1,7 +1,7 @@
 //! A home has one store. A start refuses any other, and notices when its own is a copy or has lost writes (P11.8).
 //!
 //! * `record`: the store's address, and what it is known to lack; `last_run`: what tells it from a copy.
-//! * `commands`: moves the journal, and takes in the stores that an earlier release has left.
+//! * `commands`: moves the journal, and takes in the further stores that a record of version 1 lists.
 
 mod commands;
 mod last_run;
@@ -152,7 +152,7 @@ impl Stores<'_> {
     async fn open_own(&self, record: &Record) -> Result<(Store, bool), StartError> {
         let (home, url, marks) = (self.home, self.named, self.home.start_marks()?);
         let other = record.last.as_ref().filter(|last| !home.is_at(last, url));
-        // An identity without a mark is imported, and early releases left no file after a run in memory.
+        // An identity without a mark is imported, and a home may have no file after a run in memory.
         let is_new = marks.is_empty() || marks.contains(&ABSENT_MARK) || *url == StoreUrl::Memory;
         let is_free = match other {
             Some(last) => record.forgets_missing && !self.is_there(last).await,
@@ -267,7 +267,7 @@ impl Stores<'_> {
         if record.gap.is_some() || !record.missing_orders.is_empty() {
             tracing::warn!("{GAP_REMEDY}");
         }
-        // A move was killed just before its end, or an earlier release has listed the home's own files.
+        // A move was killed just before its end, or a record of version 1 lists the home's own files.
         let interrupted = record
             .earlier
             .extract_if(.., |used| home.is_at(used, url) && (used.is_copy || used.marks.is_empty()))

@@ -22,7 +22,7 @@ pub(super) const FILE: &str = "stores.jsonl";
 const VERSION: u32 = 2;
 /// Four million orders between two starts.
 const FILE_LIMIT: FileLimit = FileLimit::mib(512);
-/// The file in which release 0.1.7 named the store of its last run, if that lay outside the home.
+/// In a home without [`FILE`], this file names the store of the last run, if that lay outside the home.
 const FIRST_FILE: &str = "last-store.json";
 /// Stands for the home's own journal, so that a copy of the home means its own.
 pub(super) const OWN_JOURNAL: &str = "home";
@@ -106,7 +106,7 @@ impl Record {
         Ok(record)
     }
 
-    /// Whether a start of this release or a later one has written the record.
+    /// Whether the record has the present version.
     pub(super) const fn is_current(&self) -> bool {
         self.version == VERSION
     }
@@ -115,7 +115,7 @@ impl Record {
         self.version == 0
     }
 
-    /// Finds the store of an earlier release's last run, and the stores that it has left behind.
+    /// Finds the store of the last run, and those left behind, for a record that is absent or of version 1.
     fn upgrade(&mut self, home: &Home, own: &StoreUrl) -> Result<(), HomeError> {
         let mut in_home = [(OWN_JOURNAL, home.store()), ("memory", home.dir().join(ORDERS_FILE))];
         if *own == StoreUrl::Memory {

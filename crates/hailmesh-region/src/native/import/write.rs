@@ -13,8 +13,8 @@ use crate::{About, Pieces, RegionError};
 
 const ATTRIBUTION: &str = "© OpenStreetMap contributors";
 
-/// Maps of release 9cefeb8 lack the table `roads` and the last three columns of `place`. A map without routes
-/// has no row in `roads`. Maps of 063f4c3 lack `manifest` and `piece`; its nodes read `place` and `roads` instead.
+/// A stored map may lack the table `roads` and the last three columns of `place`. A map without routes
+/// has no row in `roads`. The pieces of a map without `manifest` and `piece` are made from `place` and `roads`.
 const SCHEMA: &str = "
 CREATE TABLE about (text TEXT NOT NULL) STRICT;
 CREATE TABLE square (level INTEGER, x INTEGER, y INTEGER, data BLOB NOT NULL, PRIMARY KEY (level, x, y))

@@ -1,8 +1,8 @@
-//! Migrates a journal of release 3337542 to the format of migration 0001.
+//! Migrates a journal of the first format to that of migration 0001.
 //!
-//! That release has a migration 0001 of its own, with a lower bound on fares, and it keeps
+//! The first format has a migration 0001 of its own, with a lower bound on fares, and it keeps
 //! name, phone and note inside the opening of the pickup. SQL cannot split an opening, and
-//! journals of 9cefeb8 need no change, so this is not a numbered migration.
+//! other journals need no change, so this is not a numbered migration.
 
 use hailmesh_market::journal::SecretPurpose;
 use hailmesh_wire::{ContactCard, Opening, PickupPlace};
@@ -27,7 +27,7 @@ pub(crate) async fn migrate<C: Connection>(c: &mut C, what: &str, known: &Migrat
         let mut columns = Columns::new(what, "secrets", row);
         let key = columns.array::<32>()?;
         let [lane, slot]: [i64; 2] = [columns.number()?, columns.number()?];
-        // An opening of another form stays as it is: no release can show it.
+        // An opening of another form stays as it is: nothing can show it.
         let Some([place, card]) = split(&columns.bytes()?) else { continue };
         let sql = "INSERT INTO secrets (key, lane, slot, purpose, bytes) \
                    VALUES ($1, $2, $3, $4, $5), ($1, $2, $3, $6, $7) \

@@ -8,7 +8,7 @@ use crate::native::migrations::Migrations;
 /// The format of a journal that this version can open.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Format {
-    /// That of release 3337542: see [`super::first_release`].
+    /// The first format: see [`super::first_release`].
     FirstRelease,
     /// The journal has no migration yet.
     Empty,

@@ -107,7 +107,7 @@ fn select<'a, T>(
     Err(failure.hint("`hailmesh booking list` shows them"))
 }
 
-/// The desk's offsets. An office of an earlier release only names its zone, and one that has never answered none.
+/// The desk's offsets. A stored answer may only name its zone, and a desk that has never answered none.
 fn town_clock(offsets: &TownClock, zone: Option<&str>) -> TownClock {
     if !offsets.0.is_empty() {
         return offsets.clone();

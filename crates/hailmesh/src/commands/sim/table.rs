@@ -28,7 +28,7 @@ pub(super) struct RunDetails {
     /// One for each run; none for a run whose drivers did not decide.
     #[serde(default)]
     pub(super) drivers: Vec<Option<DriverFigures>>,
-    /// One for each run; none in a report of an earlier release.
+    /// One for each run; a stored report may lack them.
     #[serde(default)]
     pub(super) unserved: Vec<Unserved>,
     #[serde(default)]

@@ -21,7 +21,7 @@ const PAGE: &str = "<title>A page</title>";
 const MULTISTREAM_HEADER: &[u8] = b"\x13/multistream/1.0.0\n";
 
 fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
+    data_encoding::HEXLOWER.encode(bytes)
 }
 
 /// The folder of a bundle that has only a page.

@@ -66,8 +66,7 @@ impl fmt::Display for Heard {
 }
 
 fn bytes(hex: &str) -> Option<Vec<u8>> {
-    let pair = |pair: &[u8]| u8::from_str_radix(std::str::from_utf8(pair).ok()?, 16).ok();
-    hex.as_bytes().chunks(2).map(pair).collect()
+    data_encoding::HEXLOWER.decode(hex.as_bytes()).ok()
 }
 
 /// Hears everything, and looks at journals.

@@ -5,11 +5,11 @@
 //! from stdin.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt::Write as _;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
+use data_encoding::HEXLOWER;
 use hailmesh_market::{Record, Role};
 use hailmesh_net::{Tap, Tapped};
 use hailmesh_node::home::Home;
@@ -53,14 +53,6 @@ fn setting(name: &str) -> Option<String> {
 
 fn say(line: &str) {
     println!("\n{MARK}{line}");
-}
-
-/// Bytes in hexadecimal.
-pub(crate) fn hex(bytes: &[u8]) -> String {
-    bytes.iter().fold(String::with_capacity(2 * bytes.len()), |mut text, byte| {
-        write!(text, "{byte:02x}").expect("a string takes everything");
-        text
-    })
 }
 
 /// Not a test of its own: the node that the tests start and kill.
@@ -124,9 +116,9 @@ fn told() -> mpsc::UnboundedReceiver<String> {
 fn tell(tapped: Tapped<'_>) {
     match tapped {
         Tapped::Asked { peer, frame } | Tapped::Answered { peer, frame } => {
-            say(&format!("FRAME {peer} {}", hex(frame)));
+            say(&format!("FRAME {peer} {}", HEXLOWER.encode(frame)));
         }
-        Tapped::Received { data, .. } => say(&format!("GOSSIP {}", hex(data))),
+        Tapped::Received { data, .. } => say(&format!("GOSSIP {}", HEXLOWER.encode(data))),
         _ => {}
     }
 }
@@ -186,7 +178,7 @@ async fn receipts(node: &NodeHandle) {
         if ride.has_receipt
             && let Ok(Some(file)) = node.receipt(ride.ride).await
         {
-            say(&format!("RECEIPT {} {}", ride.ride, hex(&file)));
+            say(&format!("RECEIPT {} {}", ride.ride, HEXLOWER.encode(&file)));
         }
     }
 }

@@ -2,6 +2,7 @@
 
 use std::sync::LazyLock;
 
+use data_encoding::HEXLOWER;
 use hailmesh_wire::{NetworkId, Receipt, ReceiptFacts};
 use serde_json::Value;
 
@@ -66,13 +67,10 @@ pub(crate) static RIDE: LazyLock<ReceiptFacts> = LazyLock::new(|| {
 fn list(text: &str, name: &str, field: &str) -> Vec<Vec<u8>> {
     let file: Value = serde_json::from_str(text).expect("vectors are JSON");
     let items = file[name].as_array().expect("a list of vectors");
-    let bytes = items.iter().map(|item| unhex(item[field].as_str().expect("hexadecimal digits")));
+    let bytes = items.iter().map(|item| {
+        HEXLOWER.decode(item[field].as_str().expect("a text").as_bytes()).expect("hexadecimal digits")
+    });
     let list: Vec<Vec<u8>> = bytes.collect();
     assert!(!list.is_empty(), "no vectors {name}");
     list
-}
-
-fn unhex(text: &str) -> Vec<u8> {
-    let digit = |at: usize| u8::from_str_radix(&text[at..at + 2], 16).expect("hexadecimal digits");
-    (0..text.len()).step_by(2).map(digit).collect()
 }

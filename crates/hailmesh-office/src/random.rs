@@ -14,7 +14,7 @@ pub(crate) fn bytes<const N: usize>() -> Result<[u8; N]> {
 }
 
 pub(crate) fn token() -> Result<String> {
-    Ok(bytes::<32>()?.iter().map(|byte| format!("{byte:02x}")).collect())
+    Ok(data_encoding::HEXLOWER.encode(&bytes::<32>()?))
 }
 
 pub(crate) fn code() -> Result<String> {

@@ -1,7 +1,6 @@
 //! The bundle: the files of the app and of the node, as `deploy/bundle` has made them.
 
 use std::collections::BTreeMap;
-use std::fmt::Write as _;
 use std::io;
 use std::path::{Path, PathBuf};
 
@@ -87,10 +86,7 @@ impl Bundle {
 
 impl File {
     pub(crate) fn new(bytes: Vec<u8>) -> Self {
-        let hash = Sha256::digest(&bytes).iter().fold(String::new(), |mut hex, byte| {
-            let _written = write!(hex, "{byte:02x}");
-            hex
-        });
+        let hash = data_encoding::HEXLOWER.encode(&Sha256::digest(&bytes));
         Self { hash, plain: bytes.into(), encoded: Vec::new() }
     }
 

@@ -9,7 +9,7 @@ use crate::points::{is_known, remembered};
 
 /// Writes lower-case hexadecimal.
 fn write_hex(f: &mut fmt::Formatter<'_>, bytes: &[u8]) -> fmt::Result {
-    bytes.iter().try_for_each(|byte| write!(f, "{byte:02x}"))
+    data_encoding::HEXLOWER.encode_write(bytes, f)
 }
 
 /// Reads exactly 64 hexadecimal digits.

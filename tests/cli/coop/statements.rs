@@ -21,9 +21,7 @@ fn vectors(kind: &str) -> Vec<Vec<u8>> {
     let path =
         Path::new(env!("CARGO_MANIFEST_DIR")).join("../crates/hailmesh-wire/tests/vectors/receipts.json");
     let all: Value = serde_json::from_slice(&fs::read(path).unwrap()).unwrap();
-    let bytes = |hex: &str| {
-        (0..hex.len()).step_by(2).map(|at| u8::from_str_radix(&hex[at..at + 2], 16).unwrap()).collect()
-    };
+    let bytes = |hex: &str| data_encoding::HEXLOWER.decode(hex.as_bytes()).unwrap();
     all[kind].as_array().unwrap().iter().map(|one| bytes(one["receipt"].as_str().unwrap())).collect()
 }
 

@@ -2,7 +2,6 @@
 //! This test generates them again and compares. `UPDATE_VECTORS=1` replaces them, which
 //! changes the protocol.
 
-use std::fmt::Write as _;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -24,10 +23,7 @@ use crate::ride::{
 use crate::samples::samples;
 
 pub(crate) fn hex(bytes: impl AsRef<[u8]>) -> String {
-    bytes.as_ref().iter().fold(String::new(), |mut text, byte| {
-        write!(text, "{byte:02x}").expect("a String takes every character");
-        text
-    })
+    data_encoding::HEXLOWER.encode(bytes.as_ref())
 }
 
 /// Compares a file with what it should hold.

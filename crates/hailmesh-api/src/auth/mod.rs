@@ -4,6 +4,7 @@ pub(crate) mod sessions;
 
 use std::fmt;
 
+use data_encoding::HEXLOWER;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use subtle::{Choice, ConditionallySelectable, ConstantTimeEq};
@@ -87,7 +88,7 @@ impl Token {
     pub fn random() -> Result<Self, TokenError> {
         let mut bytes = [0; TOKEN_LEN / 2];
         getrandom::fill(&mut bytes).map_err(|_| TokenError::Random)?;
-        Ok(Self(hex(&bytes)))
+        Ok(Self(HEXLOWER.encode(&bytes)))
     }
 
     /// Reads a token, as from the file `api-token`; surrounding white space is dropped.
@@ -121,7 +122,7 @@ impl Token {
         hash.update(scope.name().as_bytes());
         hash.update([0]);
         hash.update(self.0.as_bytes());
-        Self(hex(hash.finalize().as_slice()))
+        Self(HEXLOWER.encode(hash.finalize().as_slice()))
     }
 }
 
@@ -167,15 +168,6 @@ impl Tokens {
 
 pub(crate) fn digest(text: &str) -> [u8; 32] {
     Sha256::digest(text.as_bytes()).into()
-}
-
-pub(crate) fn hex(bytes: &[u8]) -> String {
-    use fmt::Write as _;
-    bytes.iter().fold(String::with_capacity(2 * bytes.len()), |mut text, byte| {
-        // Writing to a String cannot fail.
-        let _ = write!(text, "{byte:02x}");
-        text
-    })
 }
 
 #[cfg(test)]

@@ -4,12 +4,13 @@
 
 use std::sync::{Arc, Mutex, PoisonError};
 
+use data_encoding::HEXLOWER;
 use hailmesh_account::Document;
 use hailmesh_rt::time::{Duration, Instant};
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 
-use super::{Scope, Token, digest, hex};
+use super::{Scope, Token, digest};
 use crate::http::refusal::ApiRefusal;
 use crate::schemas::{Code, Problem};
 
@@ -186,7 +187,7 @@ impl Sessions {
 }
 
 fn hash_of(token: &str) -> String {
-    hex(&digest(token))
+    HEXLOWER.encode(&digest(token))
 }
 
 fn random() -> Result<String, Problem> {

@@ -1,5 +1,6 @@
 //! The addresses that browsers dial (P15.13): a relay's WebSocket, and a bridge at that relay.
 
+use data_encoding::HEXLOWER_PERMISSIVE;
 use hailmesh_wire::limits::{ADDR_BYTES_MAX, ADDRS_MAX};
 use libp2p::multiaddr::Protocol;
 use libp2p::{Multiaddr, PeerId};
@@ -46,7 +47,7 @@ pub(crate) fn is_bridge(addr: &Multiaddr) -> bool {
 
 /// The bridge from the relay with this socket to a peer, which statements place at `hints`.
 pub(crate) fn bridge(socket: &Multiaddr, peer: &PeerId, hints: &[Multiaddr]) -> Multiaddr {
-    let hex = |addr: &Multiaddr| addr.to_vec().iter().map(|byte| format!("{byte:02x}")).collect::<String>();
+    let hex = |addr: &Multiaddr| HEXLOWER_PERMISSIVE.encode(addr.as_ref());
     let parts: Vec<String> = std::iter::once(peer.to_string()).chain(hints.iter().map(hex)).collect();
     let mut addr = socket.clone();
     addr.pop();
@@ -66,12 +67,7 @@ impl BridgeTarget {
     #[must_use]
     pub fn of(path: &str) -> Option<Self> {
         let bytes = |hex: &str| {
-            let byte = |at: usize| u8::from_str_radix(hex.get(at..at + 2)?, 16).ok();
-            (0..hex.len())
-                .step_by(2)
-                .map(byte)
-                .collect::<Option<Vec<u8>>>()
-                .filter(|it| it.len() <= ADDR_BYTES_MAX)
+            HEXLOWER_PERMISSIVE.decode(hex.as_bytes()).ok().filter(|it| it.len() <= ADDR_BYTES_MAX)
         };
         let mut parts = path.strip_prefix(BRIDGE_PATH)?.split('.');
         let peer = parts.next()?.parse().ok()?;

@@ -35,8 +35,7 @@ pub(crate) fn config(listen: &str) -> Config {
 pub(crate) fn seed(name: &str) -> [u8; 32] {
     let mut seed = [0; 32];
     getrandom::fill(&mut seed).unwrap();
-    let hex: String = seed.iter().map(|byte| format!("{byte:02x}")).collect();
-    println!("seed of {name}: {hex}");
+    println!("seed of {name}: {}", data_encoding::HEXLOWER.encode(&seed));
     seed
 }
 

@@ -8,6 +8,7 @@ use std::fs;
 use std::io;
 use std::path::Path;
 
+use data_encoding::HEXLOWER_PERMISSIVE;
 use ed25519_dalek::SigningKey;
 use hailmesh_types::plain_text;
 use secrecy::{ExposeSecret, SecretString};
@@ -147,7 +148,8 @@ impl IdentityKey {
     /// The file also holds the public key, so that damage to the secret is noticed.
     fn to_text(&self) -> Zeroizing<String> {
         let mut secret = self.0.to_bytes();
-        let text = Zeroizing::new(format!("{MAGIC}\nsecret {}\npublic {}\n", *hex(&secret), self.public()));
+        let digits = Zeroizing::new(HEXLOWER_PERMISSIVE.encode(secret.as_slice()));
+        let text = Zeroizing::new(format!("{MAGIC}\nsecret {}\npublic {}\n", *digits, self.public()));
         secret.zeroize();
         text
     }
@@ -238,25 +240,9 @@ fn work_of(bytes: &[u8]) -> Option<u8> {
     std::str::from_utf8(line).ok()?.split(' ').nth(3)?.trim().parse().ok()
 }
 
-fn hex(bytes: &[u8; 32]) -> Zeroizing<String> {
-    use std::fmt::Write;
-    let mut out = Zeroizing::new(String::with_capacity(64));
-    for byte in bytes {
-        let _ = write!(out, "{byte:02x}");
-    }
-    out
-}
-
 fn unhex(text: &str) -> Option<Zeroizing<[u8; 32]>> {
-    let digits = text.as_bytes();
-    if digits.len() != 64 {
-        return None;
-    }
+    let digits: &[u8; 64] = text.as_bytes().try_into().ok()?;
     let mut out = Zeroizing::new([0; 32]);
-    for (byte, pair) in out.iter_mut().zip(digits.as_chunks::<2>().0) {
-        let high = char::from(pair[0]).to_digit(16)?;
-        let low = char::from(pair[1]).to_digit(16)?;
-        *byte = u8::try_from(high * 16 + low).ok()?;
-    }
+    HEXLOWER_PERMISSIVE.decode_mut(digits, &mut *out).ok()?;
     Some(out)
 }

@@ -188,7 +188,7 @@ impl Figures {
             },
             events: run.events,
             wall_s: rounded(wall_s, 3),
-            trace_hash: run.trace_hash.iter().map(|byte| format!("{byte:02x}")).collect(),
+            trace_hash: data_encoding::HEXLOWER.encode(&run.trace_hash),
         }
     }
 

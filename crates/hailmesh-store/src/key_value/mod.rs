@@ -4,7 +4,6 @@
 mod codec;
 
 use std::collections::BTreeSet;
-use std::fmt::Write as _;
 use std::ops::RangeInclusive;
 use std::pin::Pin;
 
@@ -143,10 +142,7 @@ fn name_of(row: Row) -> String {
 }
 
 fn hex(bytes: &[u8]) -> String {
-    bytes.iter().fold(String::new(), |mut text, byte| {
-        let _written = write!(text, "{byte:02x}");
-        text
-    })
+    data_encoding::HEXLOWER.encode(bytes)
 }
 
 fn damaged(row: &str) -> Error {

@@ -26,8 +26,7 @@ impl Migrations {
     }
 
     pub(crate) fn is_first_release(&self, checksum: &[u8]) -> bool {
-        let digits: String = checksum.iter().map(|byte| format!("{byte:02x}")).collect();
-        digits == self.first_release_checksum
+        data_encoding::HEXLOWER.encode(checksum) == self.first_release_checksum
     }
 }
 

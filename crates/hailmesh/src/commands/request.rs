@@ -542,5 +542,5 @@ pub(super) fn idempotency_key(args: &RequestArgs) -> Result<String, Failure> {
     }
     let mut bytes = [0; 16];
     getrandom::fill(&mut bytes).map_err(|error| Failure::failed(format!("no random numbers: {error}")))?;
-    Ok(bytes.iter().map(|byte| format!("{byte:02x}")).collect())
+    Ok(data_encoding::HEXLOWER.encode(&bytes))
 }

@@ -67,7 +67,7 @@ impl Postgres {
             // PgBouncer refuses this parameter, and the journal holds no floats.
             .extra_float_digits(None)
             .disable_statement_logging();
-        let digits: String = identity[..16].iter().map(|byte| format!("{byte:02x}")).collect();
+        let digits = data_encoding::HEXLOWER.encode(&identity[..16]);
         let lock = identity[..8].iter().fold(0, |lock, byte| lock << 8 | i64::from(*byte));
         let session_tag = RandomState::new().hash_one(lock).cast_signed();
         Ok(Self {

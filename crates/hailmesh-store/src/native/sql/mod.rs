@@ -507,7 +507,7 @@ pub(crate) async fn check_identity<C: Connection>(
     what: &str,
     identity: &[u8; 32],
 ) -> Result<bool, Error> {
-    let short = |key: &[u8]| key.iter().take(4).map(|byte| format!("{byte:02x}")).collect();
+    let short = |key: &[u8]| data_encoding::HEXLOWER.encode(key.get(..4).unwrap_or(key));
     match read::meta(connection, "identity").await? {
         Some(stored) if stored != identity => Err(Error::OtherIdentity {
             what: what.to_owned(),

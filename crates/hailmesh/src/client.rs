@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use futures::StreamExt as _;
+use futures::TryStreamExt as _;
 use hailmesh_api::schemas::{CheckJson, DiagnosticsJson, EventJson, LaggedJson, NodeJson, Problem, RideJson};
 use hailmesh_api::{Code, Token};
 use hailmesh_market::RideId;
@@ -12,6 +12,7 @@ use hailmesh_types::{Role, plain_text};
 use reqwest::header;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
+use sse_stream::{Sse, SseByteStream};
 
 use crate::exit::{Exit, Failure};
 use crate::homes::Homes;
@@ -411,12 +412,11 @@ impl Client {
             request = request.header("last-event-id", after);
         }
         let response = self.granted(request).await?;
-        let mut chunks = response.bytes_stream();
-        let mut frames = Frames::default();
-        while let Some(chunk) = chunks.next().await {
-            let chunk = chunk.map_err(|error| self.gone(&error.without_url().to_string()))?;
-            for frame in frames.push(&chunk) {
-                each(frame.read()?)?;
+        let chunks = response.bytes_stream().map_err(reqwest::Error::without_url);
+        let mut events = SseByteStream::new(chunks);
+        while let Some(event) = events.try_next().await.map_err(|error| self.gone(&error.to_string()))? {
+            if let Some(item) = StreamItem::read(&event)? {
+                each(item)?;
             }
         }
         Err(self.gone("the event stream ended"))
@@ -432,48 +432,17 @@ pub enum StreamItem {
     Lagged(LaggedJson),
 }
 
-/// Splits the bytes of a stream into server-sent events.
-#[derive(Debug, Default)]
-struct Frames {
-    rest: Vec<u8>,
-}
-
-#[derive(Debug, PartialEq, Eq)]
-struct Frame {
-    name: String,
-    content: String,
-}
-
-impl Frames {
-    fn push(&mut self, bytes: &[u8]) -> Vec<Frame> {
-        self.rest.extend_from_slice(bytes);
-        let mut frames = Vec::new();
-        while let Some(end) = self.rest.windows(2).position(|pair| pair == b"\n\n") {
-            let block: Vec<u8> = self.rest.drain(..end + 2).collect();
-            let (mut name, mut content) = (String::new(), String::new());
-            for line in String::from_utf8_lossy(&block).lines() {
-                if let Some(value) = line.strip_prefix("event:") {
-                    name = value.trim().to_owned();
-                } else if let Some(value) = line.strip_prefix("data:") {
-                    content.push_str(value.strip_prefix(' ').unwrap_or(value));
-                }
-            }
-            // Comments only keep the connection alive.
-            if !content.is_empty() {
-                frames.push(Frame { name, content });
-            }
-        }
-        frames
-    }
-}
-
-impl Frame {
-    fn read(&self) -> Result<StreamItem, Failure> {
-        let bad = |error| Failure::failed(format!("event of the node: {error}"));
-        if self.name == "lagged" {
-            return serde_json::from_str(&self.content).map(StreamItem::Lagged).map_err(bad);
-        }
-        serde_json::from_str(&self.content).map(StreamItem::Event).map_err(bad)
+impl StreamItem {
+    /// None for an event without content.
+    fn read(event: &Sse) -> Result<Option<Self>, Failure> {
+        let Some(content) = event.data.as_deref().filter(|content| !content.is_empty()) else {
+            return Ok(None);
+        };
+        let item = match event.event.as_deref() {
+            Some("lagged") => serde_json::from_str(content).map(Self::Lagged),
+            _ => serde_json::from_str(content).map(Self::Event),
+        };
+        item.map(Some).map_err(|error| Failure::failed(format!("event of the node: {error}")))
     }
 }
 
@@ -519,20 +488,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn events_are_cut_wherever_the_chunks_end() {
-        let text = b": hello\n\nid: 7\nevent: ride\ndata: {\"id\":7,\"at\":\"t\",\"type\":\"ride\",\"state\":\"firm\"}\n\n\
-                     event: lagged\ndata: {\"missed\":3}\n\n";
-        for size in 1..text.len() {
-            let mut frames = Frames::default();
-            let items: Vec<StreamItem> = text
-                .chunks(size)
-                .flat_map(|chunk| frames.push(chunk))
-                .map(|frame| frame.read().unwrap())
-                .collect();
-            assert_eq!(items.len(), 2, "chunks of {size}");
-            assert_eq!(items[1], StreamItem::Lagged(LaggedJson { missed: 3 }));
-            let StreamItem::Event(event) = &items[0] else { panic!("{:?}", items[0]) };
-            assert_eq!((event.id, event.fields["state"].as_str()), (7, Some("firm")));
-        }
+    fn an_item_is_read_by_the_name_of_its_event() {
+        let read =
+            |name: &str, content: &str| StreamItem::read(&Sse::default().event(name).data(content)).unwrap();
+        assert_eq!(read("lagged", r#"{"missed":3}"#), Some(StreamItem::Lagged(LaggedJson { missed: 3 })));
+        let ride = read("ride", r#"{"id":7,"at":"t","type":"ride","state":"firm"}"#);
+        let Some(StreamItem::Event(event)) = &ride else { panic!("{ride:?}") };
+        assert_eq!((event.id, event.fields["state"].as_str()), (7, Some("firm")));
+        assert_eq!(read("ride", ""), None);
     }
 }

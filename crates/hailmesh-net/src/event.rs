@@ -110,11 +110,6 @@ pub enum Command {
 pub enum Report {
     /// An event.
     Event(Event),
-    /// A connected peer says that it runs in a browser.
-    Browser {
-        /// The peer.
-        peer: PeerKey,
-    },
     /// A connected bootstrap peer, or a partner of one, says that it keeps mail (P33.4).
     #[non_exhaustive]
     KeepsMail {

@@ -517,7 +517,6 @@ fn a_rude_browser_answers_for_itself_until_several_at_one_address_are_rude() {
     for rider in &riders {
         let (peer, origin) = (world.peer(*rider), Origin::Prefix([192, 0, 2, 7, 0, 0, 0, 0]));
         world.input(driver, Input::PeerConnected { peer, origin });
-        world.hosts[driver].market.as_mut().unwrap().peer_is_browser(peer);
         world.execute(*rider, Action::Move(place(HERE))).unwrap();
     }
     world.run(10_000);

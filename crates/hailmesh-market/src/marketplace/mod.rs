@@ -465,9 +465,6 @@ impl Marketplace {
         self.shared.peers.set_origin(&peer, origin);
     }
 
-    /// Has no effect: a driver counts browsers like all other riders (P20.2).
-    pub const fn peer_is_browser(&mut self, _peer: PeerKey) {}
-
     /// Whether this peer is the other side of an agreement that has not ended.
     #[must_use]
     pub fn is_bound_to(&self, peer: &PeerKey) -> bool {

@@ -13,7 +13,7 @@ use super::{EventLoop, foreign_peers};
 use crate::address::{self, Scope, peer_key};
 use crate::config::limits::NotEd25519;
 use crate::discovery::peer_exchange;
-use crate::event::{Event, Report, SendFailure};
+use crate::event::{Event, SendFailure};
 use crate::saturation::Limit;
 use crate::{exchange, platform};
 
@@ -163,9 +163,6 @@ impl EventLoop {
     /// Handles a peer's announcement of its protocol, software and addresses.
     fn on_identified(&mut self, peer: PeerId, connection: ConnectionId, info: &identify::Info, now: Instant) {
         let Some(key) = peer_key(&peer) else { return };
-        if info.agent_version.ends_with(BROWSER_AGENT_SUFFIX) {
-            self.backlog.push_back(Report::Browser { peer: key });
-        }
         if let Some(fault) = foreign_peers::foreignness(info, &self.protocol_version) {
             if self.leaving.contains(&peer) {
                 return;

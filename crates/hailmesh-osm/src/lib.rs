@@ -1,8 +1,9 @@
 //! Parses OpenStreetMap extracts as PBF, as described at <https://wiki.openstreetmap.org/wiki/PBF_Format>, and as the
 //! XML that its website exports.
 //!
-//! The parser reads only what roads and maps need: positions, ways, members of relations, and tags. Libraries for this
-//! format depend on a protobuf compiler, which adds about a tenth to the time of a clean build.
+//! The parser reads only what roads and maps need: positions, ways, members of relations, and tags. It hands on each
+//! element as it is read. A derived decoder, such as that of `prost`, first collects all of a block, so that a hostile
+//! file of 31 kB takes 500 MiB.
 #![forbid(unsafe_code)]
 
 mod blobs;

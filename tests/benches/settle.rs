@@ -29,7 +29,7 @@ use hailmesh_node::home::Home;
 use hailmesh_node::keys::IdentityKey;
 use hailmesh_node::market::RideOrder;
 use hailmesh_node::{Node, NodeConfig, NodeEvent, NodeHandle, SearchRequest, UpdateStream};
-use hailmesh_types::{Class, Features, GeoPoint, Hash, NetworkName, PeerKey, Private, Seats, Text};
+use hailmesh_types::{GeoPoint, Hash, NetworkName, PeerKey, Private, Text};
 use hailmesh_wire::{
     Address, AnyStatement, Attachment, Frame, Kind, PickupPlace, Receipt, RideState, VehicleCard,
 };

@@ -12,7 +12,7 @@ use hailmesh_node::keys::IdentityKey;
 use hailmesh_node::market::{Action, Completion, Response, RideId, RideOrder, RideView, Role, Update};
 use hailmesh_node::wire::{Receipt, ReceiptFacts, RideState};
 use hailmesh_node::{Node, NodeConfig, NodeError, NodeEvent, NodeHandle, NodeStatus, SearchRequest};
-use hailmesh_types::{AgreementId, Class, Features, GeoPoint, Private, PublicKey, Seats, Text};
+use hailmesh_types::{AgreementId, GeoPoint, Private, PublicKey, Text};
 use prometheus_client::registry::Registry;
 use tokio::task::JoinHandle;
 use tokio::time::{MissedTickBehavior, interval, timeout};

@@ -3,9 +3,9 @@
 use std::path::Path;
 use std::time::{Duration, UNIX_EPOCH};
 
+use hailmesh_market::RideView;
 use hailmesh_market::codes::Refusal;
 use hailmesh_market::journal::{Bound, Record, RideId};
-use hailmesh_market::{RideView, Update};
 use hailmesh_node::clock::Clock;
 use hailmesh_node::config::Settings;
 use hailmesh_node::contacts::{CONTACTS_KEPT, EndedRides, Retention};

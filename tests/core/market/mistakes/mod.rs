@@ -32,7 +32,7 @@ fn failure(story: &Story) -> Option<String> {
     let mut street = Street::new(story);
     street.play();
     let actions = street.settle();
-    let plain = story.without_taken_back();
+    let plain = story.without_taken_back(&street.taken_back);
     if plain != *story && street.is_all_taken_back {
         let mut other = Street::new(&plain);
         other.play();
@@ -168,6 +168,12 @@ fn a_confirmation_is_taken_back() -> Story {
         .with(by_rider(FirstDriver, Phase::Approach, Leave))
 }
 
+/// The first car's phone is off from the start. The rider confirms that car in a phase, and takes that back.
+fn a_slip_about_the_silent_car(truth: Story, silent_through: Phase, phase: Phase) -> Story {
+    let deed = Deed::TakesBack(ConfirmBoarding, Typed::Truth, FirstDriver);
+    truth.silent(FirstDriver, Phase::Approach, silent_through).with(Mistake { phase, person: Rider, deed })
+}
+
 /// The passenger pays a mistyped sum, and gets the surplus back.
 fn a_surplus_is_given_back() -> Story {
     Story::taximeter(Some(FirstDriver)).with_limit().paying(Cash::AsAsked, true).with(by_driver(
@@ -247,4 +253,6 @@ known_stories! {
     the_node_replaces_the_silent_car_that_has_the_passenger: Story::fixed_fare(Some(FirstDriver))
         .silent(FirstDriver, Phase::Approach, Phase::Payment)
         .with(Mistake { phase: Phase::Boarding, person: Rider, deed: Deed::IdlesForAnHour });
+    the_seconds_of_a_slip_let_the_node_replace_a_late_car:
+        a_slip_about_the_silent_car(Story::fixed_fare(None), Phase::Drive, Phase::Drive);
 }

@@ -53,6 +53,8 @@ pub(super) enum Deed {
     Takes(PossibleAction, Typed, Person),
     /// The same, but the person at once takes it back if the phone offers that, and then does the right thing.
     TakesBack(PossibleAction, Typed, Person),
+    /// The person presses nothing for as long as a mistake and its taking back last, and then does the right thing.
+    Hesitates,
     IdlesForAnHour,
     /// The node is killed and started again, and then the person does the right thing.
     Restarts,
@@ -148,11 +150,16 @@ impl Story {
         if self.is_by_taximeter { TAXIMETER_SUM } else { FIXED_FARE }
     }
 
-    /// This story without the mistakes that their makers take back.
-    pub(super) fn without_taken_back(&self) -> Self {
-        let kept =
-            self.mistakes.iter().copied().filter(|mistake| !matches!(mistake.deed, Deed::TakesBack(..)));
-        Self { mistakes: kept.collect(), ..self.clone() }
+    /// This story without the mistakes that their makers take back. The time of those that were `made` passes all the
+    /// same, so that the nodes' deadlines fall between the same deeds.
+    pub(super) fn without_taken_back(&self, made: &[Mistake]) -> Self {
+        let replace = |mistake: &Mistake| match mistake.deed {
+            Deed::TakesBack(..) => {
+                made.contains(mistake).then_some(Mistake { deed: Deed::Hesitates, ..*mistake })
+            }
+            _ => Some(*mistake),
+        };
+        Self { mistakes: self.mistakes.iter().filter_map(replace).collect(), ..self.clone() }
     }
 
     pub(super) fn silent(self, person: Person, from: Phase, through: Phase) -> Self {

@@ -15,6 +15,8 @@ use crate::scenarios::{HERE, THERE};
 use crate::world::*;
 
 const MINUTE_MS: u64 = 60_000;
+/// How long a person takes for one button.
+const PRESS_MS: u64 = 2_000;
 /// How far a mistyped sum lies from the true one, in cents.
 const TYPING_ERROR: u64 = 300;
 
@@ -33,6 +35,8 @@ pub(super) struct Street<'a> {
     pub(super) arrived_ms: [Option<u64>; 2],
     /// Whether each mistake that its maker wanted to take back could be taken back.
     pub(super) is_all_taken_back: bool,
+    /// The mistakes that were made and taken back.
+    pub(super) taken_back: Vec<Mistake>,
     /// Every mistake that was possible.
     pub(super) choices: Vec<Mistake>,
     pub(super) log: Vec<String>,
@@ -67,6 +71,7 @@ impl<'a> Street<'a> {
             places,
             arrived_ms: [None; 2],
             is_all_taken_back: true,
+            taken_back: Vec::new(),
             choices: Vec::new(),
             log: Vec::new(),
             faults: Vec::new(),
@@ -126,7 +131,10 @@ impl<'a> Street<'a> {
                     Deed::Takes(action, typed, driver) => {
                         self.press_if_offered(person, driver, action, typed)
                     }
-                    Deed::TakesBack(action, typed, driver) => self.take_back(person, driver, action, typed),
+                    Deed::TakesBack(action, typed, driver) => {
+                        self.take_back(phase, person, driver, action, typed)
+                    }
+                    Deed::Hesitates => self.pass(2 * PRESS_MS),
                     Deed::Restarts => self.restart(person),
                     Deed::Erases => self.erase(person),
                     Deed::IdlesForAnHour => {}
@@ -230,7 +238,14 @@ impl<'a> Street<'a> {
     }
 
     /// Makes a mistake, and presses what undoes it.
-    fn take_back(&mut self, person: Person, driver: Person, action: PossibleAction, typed: Typed) {
+    fn take_back(
+        &mut self,
+        phase: Phase,
+        person: Person,
+        driver: Person,
+        action: PossibleAction,
+        typed: Typed,
+    ) {
         let Some(before) = self.screen(person, driver).filter(|screen| screen.offers(action)) else { return };
         self.press_if_offered(person, driver, action, typed);
         let undo = undo_of(action).unwrap();
@@ -240,6 +255,7 @@ impl<'a> Street<'a> {
         };
         let sum = if undo == PossibleAction::Tip { before.promised_tip } else { before.money.received() };
         self.press(person, &screen, undo, self.entry_of(sum));
+        self.taken_back.push(Mistake { phase, person, deed: Deed::TakesBack(action, typed, driver) });
     }
 
     /// A node refuses every action that it does not list, unless that repeats what is done and changes nothing.
@@ -361,7 +377,7 @@ impl<'a> Street<'a> {
         if action == PossibleAction::ConfirmBoarding {
             self.check_confirmation(screen);
         }
-        self.pass(2_000);
+        self.pass(PRESS_MS);
     }
 
     /// Lets time pass, and then checks what must hold at every moment.

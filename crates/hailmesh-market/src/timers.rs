@@ -59,6 +59,8 @@ pub enum Timer {
     Rotate,
     /// Small records that no output waits for are to be stored.
     Flush,
+    /// A rider's confirmation of a boarding may have to end the ride's other cars (P8.23).
+    RidersWord(SlotRef),
 }
 
 /// A timer, and what it belongs to.

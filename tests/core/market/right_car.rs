@@ -2,7 +2,7 @@
 
 use hailmesh_market::codes::{Objection, Refusal};
 use hailmesh_market::{Action, Boarding, Completion, Config, NoteCommand, RideDetails, RideId, RideOrder};
-use hailmesh_types::{Duration, Text};
+use hailmesh_types::{AgreementId, Duration, Role, Text};
 use hailmesh_wire::{PaymentMethod, RideState};
 
 use crate::matching::off;
@@ -80,6 +80,25 @@ impl Street {
         let view = self.world.view(self.rider, self.ride);
         let total = view.claimed.or(view.total).or(view.fare.map(|(fare, _)| fare)).unwrap();
         self.world.execute(self.rider, Action::AcceptFare(self.ride, total)).map(drop)
+    }
+
+    /// The second car's trip begins without the code, on the word of one side.
+    fn begin_second_on_word(&mut self, side: Role) {
+        if side == Role::Driver {
+            return self.drive(self.second, Action::BoardUnconfirmed);
+        }
+        self.drive(self.second, |job| Action::Board(job, "000000".to_owned()));
+        self.world.execute(self.rider, Action::AnswerBoarding(self.ride, true)).unwrap();
+        self.world.run(1_000);
+    }
+
+    fn earlier_car(&self) -> AgreementId {
+        self.details().other_cars[0].agreement
+    }
+
+    fn answer_about(&mut self, car: AgreementId, is_aboard: bool) {
+        let answer = Action::ForCar(car, Box::new(Action::AnswerBoarding(self.ride, is_aboard)));
+        self.world.execute(self.rider, answer).unwrap();
     }
 
     fn restart_rider(&mut self) {
@@ -203,10 +222,9 @@ fn a_rider_who_sits_in_the_earlier_car_leaves_the_later_one_and_the_ride_shows_t
     let mut street = Street::with_silent_car(false);
     let second = street.second;
     assert!(street.world.run_until(900_000, |world| world.last_state(second) == Some(RideState::EnRoute)));
-    let earlier = street.details().earlier_car.unwrap().agreement;
-    let confirm = Action::ForCar(earlier, Box::new(Action::AnswerBoarding(street.ride, true)));
-    street.world.execute(street.rider, confirm).unwrap();
+    street.answer_about(street.earlier_car(), true);
     street.restart_rider();
+    street.world.run(46_000);
     assert_eq!(street.plate(), "AA-11");
     assert_eq!(street.world.last_state(second), Some(RideState::Cancelled));
     assert_eq!(street.details().other_cars[0].vehicle.as_ref().unwrap().0.plate.as_str(), "BB-22");
@@ -220,6 +238,50 @@ fn a_rider_who_sits_in_the_earlier_car_leaves_the_later_one_and_the_ride_shows_t
         "{}",
         street.world.transcript()
     );
+}
+
+#[test]
+fn a_confirmation_of_the_earlier_car_that_is_taken_back_leaves_the_later_one_as_it_was() {
+    for word in [None, Some(Role::Driver), Some(Role::Rider)] {
+        let mut street = Street::with_second_car();
+        if let Some(side) = word {
+            street.begin_second_on_word(side);
+        }
+        let shown = |street: &Street| {
+            (street.plate(), street.details().boarding, street.world.last_state(street.second))
+        };
+        let before = shown(&street);
+        street.answer_about(street.earlier_car(), true);
+        street.world.run(30_000);
+        street.answer_about(street.earlier_car(), false);
+        street.world.run(90_000);
+        assert_eq!(shown(&street), before);
+    }
+}
+
+#[test]
+fn a_confirmation_of_the_earlier_car_that_stands_denies_each_word_about_the_later_one() {
+    for side in [Role::Driver, Role::Rider] {
+        let mut street = Street::with_second_car();
+        street.begin_second_on_word(side);
+        street.answer_about(street.earlier_car(), true);
+        street.world.run(62_000);
+        assert_eq!(street.plate(), "AA-11");
+        assert_eq!(street.world.last_state(street.second), Some(RideState::Cancelled));
+    }
+}
+
+#[test]
+fn the_later_car_is_left_before_that_costs_a_fee_however_fresh_the_confirmation_is() {
+    for wait_ms in [70_000, 100_000] {
+        let mut street = Street::with_second_car();
+        street.world.run(wait_ms);
+        street.answer_about(street.earlier_car(), true);
+        street.world.run(62_000);
+        let job = street.world.last_ride(street.second).unwrap();
+        assert_eq!((job.state, job.claimed), (RideState::Cancelled, None));
+        assert_eq!(street.plate(), "AA-11");
+    }
 }
 
 #[test]

@@ -82,7 +82,7 @@ export async function restoreEarlierCar({ ride_id: id, agreement, cancel_fee: fe
   const { ride_id: earlierId, agreement: car } = earlierCar() ?? {};
   if (!earlierId) return;
   await askNode("POST /v1/rides/{id}/confirm-boarding", { id: earlierId, query: { car } });
-  // The node has left the present car already if that was free.
+  // The node would keep the present car for a minute, or for good if leaving costs a fee. This answer ends it now.
   const [shown, details] = await Promise.all([
     askNode("GET /v1/rides/{id}", { id }),
     askNode("GET /v1/rides/{id}/details", { id }),

@@ -39,6 +39,17 @@ impl Agreement {
         self.riders_word.filter(|(said, _)| *said == PassengerState::Aboard).map(|(_, at)| at)
     }
 
+    /// When the rider has last said that the passenger is, or was, in this car, if that stands.
+    pub(crate) fn said_aboard_at(&self) -> Option<Timestamp> {
+        self.riders_word.filter(|_| self.is_confirmed()).map(|(_, at)| at)
+    }
+
+    /// P8.23: for T_unreach a confirmation may be a slip, which its user is about to take back. None after that time.
+    pub(crate) fn word_is_fresh_until(&self, context: &Context) -> Option<Timestamp> {
+        let until = self.confirmed_at()? + context.config().timers.unreach;
+        (context.now() < until && self.rests_on_riders_word()).then_some(until)
+    }
+
     /// Whether the boarding counts only because of a note of the rider.
     pub(crate) fn rests_on_riders_word(&self) -> bool {
         self.riders_word.is_some()

@@ -15,9 +15,10 @@ use crate::ride::correction::Correction;
 use crate::ride::ending::EndingTerms;
 use crate::ride::possible::PossibleAction;
 use crate::shared::Shared;
+use crate::timers::Timer;
 
 impl Rider {
-    /// The passenger is, or was, in this car. The slot stays as it is, so that the user can take that back.
+    /// The passenger is, or was, in this car. Every slot stays as it is, so that the user can take that back.
     pub(crate) fn confirm_boarding(&mut self, shared: &mut Shared, slot: SlotRef) -> Result<(), Refusal> {
         let agreement = shared.rides.agreement(&slot).ok_or(Refusal::NoBoardingToAnswer)?;
         if agreement.boarding() == Boarding::Proven {
@@ -29,12 +30,7 @@ impl Rider {
         if is_open {
             Self::begin_trip(&mut shared.rides_mut(), slot, None);
         }
-        let is_other = |other: &&Agreement| other.slot() != slot && other.rests_on_riders_word();
-        let others: Vec<SlotRef> =
-            shared.rides.cars_beside(slot).filter(is_other).map(Agreement::slot).collect();
-        for other in others {
-            let _unless_too_late = self.deny_boarding(shared, other);
-        }
+        shared.context.set_timer(Timer::RidersWord(slot), shared.context.now());
         Ok(())
     }
 
@@ -86,7 +82,11 @@ impl Rider {
     /// P8.23: a passenger is in one car. After news of a slot, a proven boarding denies the word of each other driver.
     pub(crate) fn deny_other_cars(&mut self, shared: &mut Shared, slot: SlotRef) {
         let Some(ride) = shared.rides.agreement(&slot).map(|agreement| agreement.bound.ride) else { return };
-        if !shared.rides.cars_beside(slot).any(|agreement| agreement.boarding() == Boarding::Proven) {
+        let has_passenger = |agreement: &Agreement| {
+            agreement.boarding() == Boarding::Proven
+                && agreement.word_is_fresh_until(&shared.context).is_none()
+        };
+        if !shared.rides.cars_beside(slot).any(has_passenger) {
             return;
         }
         let is_false = |agreement: &&Agreement| {
@@ -105,17 +105,47 @@ impl Rider {
         }
     }
 
-    /// The user has settled with a car. If that car has the passenger, the ride needs neither a search nor a later car.
+    /// The user has settled with a car. If that car has the passenger, the ride needs neither a search nor another car.
+    /// Leaving cannot be undone, so it waits while the user's word is fresh, unless the wait would cost a fee.
     /// A car that costs a fee to leave stays until the user cancels it.
     pub(crate) fn leave_other_cars(&mut self, shared: &mut Shared, slot: SlotRef) -> Option<()> {
         let agreement =
             shared.rides.agreement(&slot).filter(|agreement| agreement.boarding() == Boarding::Proven)?;
-        let ride = agreement.bound.ride;
-        let has_ended = agreement.ended.is_some();
-        self.deny_other_cars(shared, slot);
+        let (ride, has_ended) = (agreement.bound.ride, agreement.ended.is_some());
+        let (now, period) = (shared.context.now(), shared.context.config().timers.status);
+        if let Some(until) = agreement.word_is_fresh_until(&shared.context) {
+            shared.context.set_timer(Timer::RidersWord(slot), until.min(now + period.half()));
+            let is_about_to_cost = |car: &Agreement| {
+                car.is_firm() && shared.view().fee_to_cancel(now + period, car) > Amount::ZERO
+            };
+            shared.rides.agreement_of(ride).filter(|car| is_about_to_cost(car))?;
+        } else {
+            self.take_earlier_words_back(shared, slot);
+            self.deny_other_cars(shared, slot);
+        }
         (has_ended && !shared.rides.get(&ride)?.state.is_over())
             .then(|| self.leave(shared, ride).ok())?
             .map(drop)
+    }
+
+    /// After a start, each confirmation does to the other cars what it has not done yet.
+    pub(super) fn resume_riders_words(shared: &mut Shared) {
+        for agreement in shared.rides.agreements().filter(|agreement| agreement.said_aboard_at().is_some()) {
+            shared.context.set_timer(Timer::RidersWord(agreement.slot()), shared.context.now());
+        }
+    }
+
+    /// Of the cars that the user has confirmed, the last one counts.
+    fn take_earlier_words_back(&mut self, shared: &mut Shared, slot: SlotRef) {
+        let said_at = shared.rides.agreement(&slot).and_then(Agreement::said_aboard_at);
+        let is_earlier = |other: &&Agreement| {
+            other.slot() != slot && other.rests_on_riders_word() && other.said_aboard_at() <= said_at
+        };
+        let others: Vec<SlotRef> =
+            shared.rides.cars_beside(slot).filter(is_earlier).map(Agreement::slot).collect();
+        for other in others {
+            let _unless_too_late = self.deny_boarding(shared, other);
+        }
     }
 
     fn deny_word(&mut self, shared: &mut Shared, slot: SlotRef) -> Result<(), Refusal> {

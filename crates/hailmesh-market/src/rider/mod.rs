@@ -264,6 +264,7 @@ impl Rider {
         match (key.timer, key.owner) {
             (Timer::Doubt(slot), _) => self.on_ack_timeout(shared, slot),
             (Timer::Cosign(slot), _) => _ = self.apply_deferred_void(shared, slot),
+            (Timer::RidersWord(slot), _) => _ = self.leave_other_cars(shared, slot),
             (Timer::Ask(request), _) => self.on_ask_overdue(shared, request),
             (Timer::Decide, Owner::Search(ride)) => self.continue_search(shared, ride),
             (Timer::OpenAfter, Owner::Search(ride)) => self.open_search(shared, ride),

@@ -29,6 +29,7 @@ impl Rider {
             self.is_desk = true;
         }
         self.prepare_ride_key(&mut shared.context, &mut shared.signing, &shared.rides);
+        Self::resume_riders_words(shared);
         // People mostly want a car where they were: the node hears those around before it is asked.
         let last = shared.rides.agreements().max_by_key(|agreement| agreement.bound.at);
         if let Some(pickup) = last.and_then(Agreement::pickup) {

@@ -253,6 +253,12 @@ known_stories! {
     the_node_replaces_the_silent_car_that_has_the_passenger: Story::fixed_fare(Some(FirstDriver))
         .silent(FirstDriver, Phase::Approach, Phase::Payment)
         .with(Mistake { phase: Phase::Boarding, person: Rider, deed: Deed::IdlesForAnHour });
+    a_slip_about_the_first_car_keeps_the_second:
+        a_slip_about_the_silent_car(Story::fixed_fare(Some(SecondDriver)), Phase::Arrival, Phase::Arrival)
+            .paying(Cash::Part, false);
+    a_slip_about_the_first_car_keeps_the_taximeter_of_the_second:
+        a_slip_about_the_silent_car(Story::taximeter(Some(SecondDriver)), Phase::Payment, Phase::Arrival)
+            .paying(Cash::FareAndTip, true);
     the_seconds_of_a_slip_let_the_node_replace_a_late_car:
         a_slip_about_the_silent_car(Story::fixed_fare(None), Phase::Drive, Phase::Drive);
 }

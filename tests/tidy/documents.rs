@@ -42,12 +42,11 @@ fn expected_documents_are_there() {
 
 #[test]
 fn every_page_is_in_the_book() {
-    let (summary, redirects) = (text_file("docs/SUMMARY.md"), text_file("docs/book.toml"));
+    let summary = text_file("docs/SUMMARY.md");
     let mut violations = Violations::default();
     for file in text_files().iter().filter(|file| file.path != summary.path) {
         if let Some(page) = file.path.strip_prefix("docs/").and_then(|page| page.strip_suffix(".md"))
             && !summary.text.contains(&format!("({page}.md)"))
-            && !redirects.text.contains(&format!("/{page}.html"))
         {
             violations.add(&file.path, 1, "is missing in docs/SUMMARY.md");
         }

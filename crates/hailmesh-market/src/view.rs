@@ -1,129 +1,12 @@
-//! The views that a marketplace gives to its user.
+//! What a marketplace shows its user of requests, searches and itself.
 
 use std::collections::BTreeMap;
 
 use hailmesh_types::{
-    AgreementId, Amount, Cell, Currency, Duration, GeoPoint, Money, PeerKey, Private, PublicKey, Role, Seats,
-    Tariff, Timestamp,
+    Amount, Cell, Currency, Duration, Money, PeerKey, Private, PublicKey, Role, Seats, Timestamp,
 };
-use hailmesh_wire::{AcceptMode, RideAccount, RideState, VehicleCard};
 
-use crate::codes::{Objection, Reason};
-use crate::journal::RideId;
 use crate::matching::Explain;
-use crate::ride::details::RideDetails;
-use crate::ride::fare::Fare;
-
-/// A moment in the life of a ride.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Step {
-    /// When the ride entered the state.
-    pub at: Timestamp,
-    /// The state that the ride entered.
-    pub state: RideState,
-    /// Why the ride entered the state, when that is not obvious. The journal keeps no reason.
-    pub reason: Option<Reason>,
-}
-
-/// What one side disputes about a ride.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Disputed {
-    /// The side that disputes.
-    pub by: Role,
-    /// That side's words.
-    pub text: String,
-    /// What the words mean, if a node has written them; none for a person's own.
-    pub reason: Option<Reason>,
-}
-
-/// One ride as its user sees it.
-#[derive(Debug, Clone, PartialEq)]
-pub struct RideView {
-    /// The ride's id on this node; the other side has another one.
-    pub ride: RideId,
-    /// The ride's name on both sides, such as `amber-otter`, from the moment at which they know of
-    /// each other (P8.13).
-    pub name: Option<String>,
-    /// The side of this node.
-    pub role: Role,
-    /// The ride's current state.
-    pub state: RideState,
-    /// The side whose user cancelled the ride, if it is cancelled. None if both have corrected it to no ride.
-    pub cancelled_by: Option<Role>,
-    /// The other side's signing key, once there is one.
-    pub counterparty: Option<PublicKey>,
-    /// The id of the agreement, once there is one. While a rider's node looks for another car, the ended one.
-    pub agreement: Option<AgreementId>,
-    /// Agreed fare or cap.
-    pub fare: Option<(Amount, Currency)>,
-    /// The tariff that the driver is bound to.
-    pub tariff: Option<Tariff>,
-    /// The driver's final fare.
-    pub total: Option<Amount>,
-    /// Why the rider's node does not auto-accept the final fare, if it does not.
-    pub doubt: Option<Objection>,
-    /// Whether the rider has declined the final fare.
-    pub declined: bool,
-    /// Whether the rider has signed the final fare.
-    pub signed: bool,
-    /// What the driver claims, when the ride ended without the rider's signature: the final fare, or
-    /// a fee.
-    pub claimed: Option<Amount>,
-    /// The fee that the rider has conceded by cancelling.
-    pub conceded: Option<Amount>,
-    /// What is owed, proposed, paid, tipped and returned, and the balance. None for a search.
-    pub account: Option<RideAccount>,
-    /// The stars that the other side has given, 1 to 5.
-    pub stars: Option<u8>,
-    /// What each side disputes.
-    pub disputes: Vec<Disputed>,
-    /// When the ride began here.
-    pub created: Timestamp,
-    /// Every state that the ride went through, oldest first.
-    pub history: Vec<Step>,
-    /// What is left of the drive to the pickup, by the car's latest position or else by what
-    /// the driver last said; none once it is there. An ended ride of the first journal format keeps the latter.
-    pub eta: Option<Duration>,
-    /// Milliseconds from the first REQUEST to FIRM (riders).
-    pub settle_ms: Option<u64>,
-    /// Drivers asked so far (riders).
-    pub asked: u32,
-    /// What the rider tells the driver: six digits. None once too many wrong ones were typed.
-    pub boarding_code: Option<Private<String>>,
-    /// The boarding secret as 26 characters, for a QR code.
-    pub boarding_secret: Option<Private<String>>,
-    /// Exact pickup, for the two parties. A driver sees it half a second after the ride is firm, when that is
-    /// EN_ROUTE.
-    pub pickup: Option<Private<GeoPoint>>,
-    /// Exact destination, for the two parties.
-    pub drop: Option<Private<GeoPoint>>,
-    /// Name, phone and note of the rider, for the driver.
-    pub contact: Option<Private<[String; 3]>>,
-    /// The vehicle, for the rider.
-    pub vehicle: Option<Private<VehicleCard>>,
-    /// The last position of the other side of a firm ride, and its time (P8.10).
-    pub seen_at: Option<(Private<GeoPoint>, Timestamp)>,
-    /// Whether this node sends its position to the other side.
-    pub sharing: bool,
-    /// Whether the node of the other side is not connected, during an agreed ride.
-    pub silent: bool,
-    /// Whether a relay carries what the two nodes say, during an agreed ride.
-    pub relayed: bool,
-    /// Whether a receipt can be written.
-    pub has_receipt: bool,
-    /// What cancelling now would cost this user (P9.5).
-    pub cancel_fee: Option<Amount>,
-    /// From then on a car that is not there is late, and its rider cancels for nothing (riders).
-    pub late_at: Option<Timestamp>,
-    /// Why the search found no driver, if it failed.
-    pub no_match: Option<NoMatch>,
-    /// Why the rider asked its last driver (riders).
-    pub choice: Option<Choice>,
-    /// What the rider asks for, while the user of this driver decides (P5.9).
-    pub wanted: Option<Wanted>,
-    /// The warnings about the ride, what its bill is made of, and what its user can do.
-    pub details: RideDetails,
-}
 
 /// A rider's request to a driver whose user decides. All of it is in the REQUEST, which holds only
 /// cells, so the way is rough.
@@ -156,33 +39,6 @@ pub struct Trip {
     pub away_m: u32,
     /// Where the destination lies from the pickup: `north-east`. None: too close to say.
     pub towards: Option<&'static str>,
-}
-
-/// The price of a ride with one car.
-#[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct Quote {
-    /// The driver.
-    pub driver: PublicKey,
-    /// The fare by its signed tariff, before waiting: what the driver's node agrees to. For a car with a
-    /// [taximeter](crate::RideOrder::allows_taximeter) it is an estimate.
-    pub fare: Money,
-    /// The driver's signed tariff, with the price of waiting and the fees.
-    pub tariff: Tariff,
-    /// Expected drive to the pickup.
-    pub drive: Duration,
-    /// Whether the driver's node auto-accepts or asks its user.
-    pub accept_mode: AcceptMode,
-    /// Estimated length of the ride, metres.
-    pub dist_m: u32,
-    /// Estimated time of the ride.
-    pub ride_time: Duration,
-    /// The fare with its meaning.
-    pub price: Fare,
-    /// When the car drops off its passenger; none for a free car.
-    pub drop_off_at: Option<Timestamp>,
-    /// The shortest and the longest likely drive to the pickup, for a car with a coarse cell and no answered probe.
-    pub drive_range: Option<[Duration; 2]>,
 }
 
 /// Why a search found no driver.

@@ -362,6 +362,32 @@ fn a_bill_that_is_withdrawn_is_gone_on_both_sides_also_after_a_restart() {
 }
 
 #[test]
+fn a_driver_without_the_code_can_cancel_after_withdrawing_its_bill_and_a_signature_that_crosses_stands() {
+    for rider_signs in [false, true] {
+        let mut pair = Pair::under_way(7452);
+        pair.part();
+        pair.drive(Action::BoardUnconfirmed).unwrap();
+        pair.send_bill(300);
+        pair.drive(Action::Cancel).unwrap_err();
+        pair.drive(Action::WithdrawBill).unwrap();
+        pair.drive(Action::Cancel).unwrap();
+        if rider_signs {
+            pair.ride(Action::Accept).unwrap();
+        }
+        pair.world.run(10_000);
+        let [at_driver, at_rider] =
+            pair.both(|view| (view.state, view.account.and_then(|account| account.owed)));
+        if rider_signs {
+            assert_eq!(at_driver, at_rider);
+            assert!(matches!(at_rider, (RideState::Completed, Some(_))), "{at_rider:?}");
+        } else {
+            assert_eq!([at_driver, at_rider], [(RideState::Cancelled, None), (RideState::Requested, None)]);
+        }
+        assert_eq!(pair.world.checker.violations, []);
+    }
+}
+
+#[test]
 fn a_signature_that_crosses_the_withdrawal_of_its_bill_stands() {
     let mut pair = Pair::under_way(7451);
     pair.board();

@@ -16,10 +16,12 @@ use crate::matching::{
     search_riders,
 };
 use crate::order::RideOrder;
+use crate::quote::Quote;
+use crate::ride::view::RideView;
 use crate::ride::view::receipt_of;
 use crate::rider::quotes;
 use crate::signing::Halt;
-use crate::view::{Quote, Repositioning, RideView, SideState, Snapshot};
+use crate::view::{Repositioning, SideState, Snapshot};
 
 /// Maximum number of peers that [`Marketplace::offerers`] names.
 const OFFERERS_MAX: usize = 32;

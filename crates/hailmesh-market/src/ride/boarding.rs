@@ -123,7 +123,7 @@ impl Agreement {
         let has_spoken =
             self.corrected_ending().is_some() || self.riders_word.is_some() || self.is_confirmed();
         match self.boarding() {
-            Boarding::Proven if has_spoken => Some(RideState::Completed),
+            Boarding::Proven if has_spoken || self.is_cosigned() => Some(RideState::Completed),
             Boarding::Proven | Boarding::DriversWord if is_on_word || has_secret => {
                 Some(RideState::Completed)
             }

@@ -110,10 +110,11 @@ impl Rides {
         {
             return Err(Refusal::of_state(ride, RideState::InProgress, allowed.to_vec()));
         }
-        // A driver who has begun on its own word may have the wrong passenger.
+        // A driver who has begun on its own word may have the wrong passenger. A withdrawn bill does not count (P9.12).
         if !allowed.contains(&entry.state)
             && !agreement.is_some_and(|agreement| {
-                (agreement.runs_on_word() || agreement.drives_without_secret()) && !agreement.was_billed()
+                (agreement.runs_on_word() || agreement.drives_without_secret())
+                    && agreement.complete.is_none()
             })
         {
             return Err(self.wrong_state(ride, &allowed));

@@ -7,18 +7,18 @@ use std::sync::Arc;
 use hailmesh_types::{NetworkName, Private, Role, Timestamp};
 use hailmesh_wire::{RideState, Signatures};
 
+use super::Step;
 use super::agreement::{Agreement, CardState, Ending, Missing, StoredStatement};
 use super::details::RideDetails;
 use super::notes::{RideNotes, notes_of};
 use super::other_cars::{OtherCar, car_with_passenger};
 use super::route::Itinerary;
 use super::vehicle::vouched;
+use super::view::RideView;
 use super::view::{receipt_of, view_of};
 use super::{Ride, Rides};
 use crate::coop::Vouched;
 use crate::journal::{Bound, Record, RecoverError, RideId, SecretPurpose, SlotRef};
-use crate::view::RideView;
-use crate::view::Step;
 
 /// A ride that is in the store, read back from the records of all its slots.
 #[derive(Debug)]

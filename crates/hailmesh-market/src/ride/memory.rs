@@ -3,6 +3,7 @@
 use hailmesh_types::{AgreementId, PeerKey, Role, StatementId, Timestamp};
 use hailmesh_wire::RideState;
 
+use super::Step;
 use super::mail::{MAIL_PERIOD, MAIL_RIDES_MAX};
 use super::outbox::Outbox;
 use super::{Agreement, Ride, Rides};
@@ -11,7 +12,6 @@ use crate::context::Context;
 use crate::journal::{RideId, SlotRef};
 use crate::matching::desk_pickup_at;
 use crate::update::Update;
-use crate::view::Step;
 
 /// Rides remembered in memory; the oldest that are over go first.
 const RIDES_MAX: usize = 1_024;

@@ -60,9 +60,9 @@ pub(crate) mod watch;
 use hailmesh_types::{Role, StatementId, Timestamp};
 use hailmesh_wire::RideState;
 
+use crate::codes::Reason;
 use crate::journal::{RideId, SlotRef};
 use crate::tables::sorted::SortedMap;
-use crate::view::Step;
 use crate::view::{Choice, NoMatch};
 use mail::Mail;
 use notes::PreparedNotes;
@@ -90,6 +90,17 @@ pub(crate) struct Ride {
     pub(crate) choice: Option<Choice>,
     /// While it has no car.
     pub(crate) refusal: Option<RateRefusal>,
+}
+
+/// A moment in the life of a ride.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Step {
+    /// When the ride entered the state.
+    pub at: Timestamp,
+    /// The state that the ride entered.
+    pub state: RideState,
+    /// Why the ride entered the state, when that is not obvious. The journal keeps no reason.
+    pub reason: Option<Reason>,
 }
 
 /// A driver refuses this rider for now (P20).

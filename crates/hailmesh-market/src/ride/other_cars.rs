@@ -3,6 +3,7 @@
 use hailmesh_types::{AgreementId, Private, Role, Timestamp};
 use hailmesh_wire::{RideAccount, RideState, VehicleCard};
 
+use super::Step;
 use super::agreement::Agreement;
 use super::boarding::Boarding;
 use super::correction::Corrections;
@@ -11,7 +12,6 @@ use super::possible::PossibleAction;
 use super::{Ride, Rides, RidesView};
 use crate::codes::Refusal;
 use crate::journal::{RideId, SlotRef};
-use crate::view::Step;
 
 /// A car that was firm for a ride, and is not the one that the ride shows. [`Action::ForCar`](crate::Action::ForCar)
 /// settles with it.

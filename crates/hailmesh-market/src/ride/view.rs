@@ -2,17 +2,122 @@
 
 use std::sync::Arc;
 
-use hailmesh_types::{Amount, Duration, NetworkName, Private, Role, Timestamp};
-use hailmesh_wire::{Dispute, Kind, Outcome, Purpose, Receipt, RideAccount, RideState, tariff_of};
+use hailmesh_types::{
+    AgreementId, Amount, Currency, Duration, GeoPoint, NetworkName, Private, PublicKey, Role, Tariff,
+    Timestamp,
+};
+use hailmesh_wire::{
+    Dispute, Kind, Outcome, Purpose, Receipt, RideAccount, RideState, VehicleCard, tariff_of,
+};
 
 use super::agreement::{Agreement, StoredStatement};
 use super::boarding_code::write_boarding_secret;
 use super::details::RideDetails;
-use super::{Ride, RidesView};
-use crate::codes::Reason;
+use super::{Ride, RidesView, Step};
+use crate::codes::{Objection, Reason};
 use crate::input::Origin;
 use crate::journal::{RideId, SecretPurpose};
-use crate::view::{Disputed, RideView};
+use crate::view::{Choice, NoMatch, Wanted};
+
+/// One ride as its user sees it.
+#[derive(Debug, Clone, PartialEq)]
+pub struct RideView {
+    /// The ride's id on this node; the other side has another one.
+    pub ride: RideId,
+    /// The ride's name on both sides, such as `amber-otter`, from the moment at which they know of
+    /// each other (P8.13).
+    pub name: Option<String>,
+    /// The side of this node.
+    pub role: Role,
+    /// The ride's current state.
+    pub state: RideState,
+    /// The side whose user cancelled the ride, if it is cancelled. None if both have corrected it to no ride.
+    pub cancelled_by: Option<Role>,
+    /// The other side's signing key, once there is one.
+    pub counterparty: Option<PublicKey>,
+    /// The id of the agreement, once there is one. While a rider's node looks for another car, the ended one.
+    pub agreement: Option<AgreementId>,
+    /// Agreed fare or cap.
+    pub fare: Option<(Amount, Currency)>,
+    /// The tariff that the driver is bound to.
+    pub tariff: Option<Tariff>,
+    /// The driver's final fare.
+    pub total: Option<Amount>,
+    /// Why the rider's node does not auto-accept the final fare, if it does not.
+    pub doubt: Option<Objection>,
+    /// Whether the rider has declined the final fare.
+    pub declined: bool,
+    /// Whether the rider has signed the final fare.
+    pub signed: bool,
+    /// What the driver claims, when the ride ended without the rider's signature: the final fare, or
+    /// a fee.
+    pub claimed: Option<Amount>,
+    /// The fee that the rider has conceded by cancelling.
+    pub conceded: Option<Amount>,
+    /// What is owed, proposed, paid, tipped and returned, and the balance. None for a search.
+    pub account: Option<RideAccount>,
+    /// The stars that the other side has given, 1 to 5.
+    pub stars: Option<u8>,
+    /// What each side disputes.
+    pub disputes: Vec<Disputed>,
+    /// When the ride began here.
+    pub created: Timestamp,
+    /// Every state that the ride went through, oldest first.
+    pub history: Vec<Step>,
+    /// What is left of the drive to the pickup, by the car's latest position or else by what
+    /// the driver last said; none once it is there. An ended ride of the first journal format keeps the latter.
+    pub eta: Option<Duration>,
+    /// Milliseconds from the first REQUEST to FIRM (riders).
+    pub settle_ms: Option<u64>,
+    /// Drivers asked so far (riders).
+    pub asked: u32,
+    /// What the rider tells the driver: six digits. None once too many wrong ones were typed.
+    pub boarding_code: Option<Private<String>>,
+    /// The boarding secret as 26 characters, for a QR code.
+    pub boarding_secret: Option<Private<String>>,
+    /// Exact pickup, for the two parties. A driver sees it half a second after the ride is firm, when that is
+    /// EN_ROUTE.
+    pub pickup: Option<Private<GeoPoint>>,
+    /// Exact destination, for the two parties.
+    pub drop: Option<Private<GeoPoint>>,
+    /// Name, phone and note of the rider, for the driver.
+    pub contact: Option<Private<[String; 3]>>,
+    /// The vehicle, for the rider.
+    pub vehicle: Option<Private<VehicleCard>>,
+    /// The last position of the other side of a firm ride, and its time (P8.10).
+    pub seen_at: Option<(Private<GeoPoint>, Timestamp)>,
+    /// Whether this node sends its position to the other side.
+    pub sharing: bool,
+    /// Whether the node of the other side is not connected, during an agreed ride.
+    pub silent: bool,
+    /// Whether a relay carries what the two nodes say, during an agreed ride.
+    pub relayed: bool,
+    /// Whether a receipt can be written.
+    pub has_receipt: bool,
+    /// What cancelling now would cost this user (P9.5).
+    pub cancel_fee: Option<Amount>,
+    /// From then on a car that is not there is late, and its rider cancels for nothing (riders).
+    pub late_at: Option<Timestamp>,
+    /// Why the search found no driver, if it failed.
+    pub no_match: Option<NoMatch>,
+    /// Why the rider asked its last driver (riders).
+    pub choice: Option<Choice>,
+    /// What the rider asks for, while the user of this driver decides (P5.9).
+    pub wanted: Option<Wanted>,
+    /// The warnings about the ride, what its bill is made of, and what its user can do.
+    pub details: RideDetails,
+}
+
+/// What one side disputes about a ride.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Disputed {
+    /// The side that disputes.
+    pub by: Role,
+    /// That side's words.
+    pub text: String,
+    /// What the words mean, if a node has written them; none for a person's own.
+    pub reason: Option<Reason>,
+}
 
 impl RidesView<'_> {
     /// One ride, without what only this side knows.

@@ -668,11 +668,9 @@ impl Host {
         }
         self.say(at_ms, OutgoingKind::Bound { role, agreement, live });
         // A rider's ended ride may show an earlier car, in place of the one that it has just left.
-        let market = self.market.as_ref().filter(|_| role == Role::Rider && !live);
-        let details =
-            market.and_then(|market| market.ride(ride, self.clock.reads(at_ms)).map(|view| view.details));
+        let ended = (role == Role::Rider && !live).then(|| self.ride(at_ms, ride)).flatten();
         for car in
-            details.into_iter().flat_map(|details| details.other_cars).filter(|car| car.state.is_over())
+            ended.into_iter().flat_map(|view| view.details.other_cars).filter(|car| car.state.is_over())
         {
             self.say(at_ms, OutgoingKind::Bound { role, agreement: car.agreement, live });
         }

@@ -7,7 +7,9 @@ mod dearer_car;
 
 use hailmesh_market::codes::WaitsFor;
 use hailmesh_market::route::{NewRoute, RouteCommand};
-use hailmesh_market::{Action, Boarding, CarVerdict, Record, Response, RideId, RideOrder, Role, Waypoint};
+use hailmesh_market::{
+    Action, Boarding, CarVerdict, Record, Response, RideId, RideOrder, RideView, Role, Waypoint,
+};
 use hailmesh_types::{AgreementId, Amount, Duration, Money, Private, PublicKey, Seats, Text};
 use hailmesh_wire::RideState;
 
@@ -191,18 +193,14 @@ impl Host {
         let is_aboard = person.boarded.is_some()
             && person.boarded == self.ride(at_ms, ride).and_then(|view| view.agreement);
         // As an order does, the rider's node denies a car that it has given up once another has proven the boarding.
-        let details_of =
-            |ride| self.market.as_ref()?.ride(ride, self.clock.reads(at_ms)).map(|view| view.details);
-        let later = person.ride.filter(|later| *later != ride).and_then(details_of);
-        let is_refuted = later.is_some_and(|details| details.boarding == Boarding::Proven);
+        let later = person.ride.filter(|later| *later != ride).and_then(|later| self.ride(at_ms, later));
+        let is_refuted = later.is_some_and(|later| later.details.boarding == Boarding::Proven);
         if !is_aboard && !is_refuted && self.agrees_to_anything(shared) {
             self.agree_blindly(shared, at_ms, ride);
             return;
         }
-        let market = self.market.as_ref().filter(|_| shared.options.everyday.is_some() && !is_aboard);
-        let details =
-            market.and_then(|market| market.ride(ride, self.clock.reads(at_ms)).map(|view| view.details));
-        if details.is_some_and(|details| details.boarding == Boarding::DriversWord) {
+        let is_on_word = |view: RideView| view.details.boarding == Boarding::DriversWord;
+        if shared.options.everyday.is_some() && !is_aboard && self.ride(at_ms, ride).is_some_and(is_on_word) {
             self.execute(shared, at_ms, Action::AnswerBoarding(ride, false));
         }
     }
@@ -261,13 +259,11 @@ impl Host {
                 }
             }
             state if !state.is_open() => {
-                let market = self.market.as_ref().filter(|_| shared.options.everyday.is_some());
-                let details = market
-                    .and_then(|market| market.ride(ride, self.clock.reads(at_ms)).map(|view| view.details));
+                let ended = shared.options.everyday.as_ref().and_then(|_| self.ride(at_ms, ride));
                 let person = self.rider();
                 person
                     .lost_drivers
-                    .extend(details.into_iter().flat_map(|details| details.watch.lost_drivers));
+                    .extend(ended.into_iter().flat_map(|view| view.details.watch.lost_drivers));
                 person.ride = None;
                 person.outcome.matched_ms = None;
                 person.next_ms = Some((at_ms + RETRY_DELAY_MS).min(deadline));

@@ -243,13 +243,8 @@ impl Car {
 
     fn decide(&mut self, cluster: &mut Cluster, ride: RideId) {
         if self.shown.is_none_or(|(shown, _)| shown != ride) {
-            let now = cluster.time(self.host);
             let decision = self.habits.model.decide(cluster.now_ms, Draws::of(self.draws.next(), 0, 0, 0));
-            let details = cluster.hosts[self.host]
-                .market
-                .as_ref()
-                .and_then(|market| market.ride(ride, now).map(|view| view.details));
-            let pickup_at = details.and_then(|details| details.pickup_at);
+            let pickup_at = cluster.ride(self.host, ride).and_then(|view| view.details.pickup_at);
             let promised =
                 self.schedule.promises().iter().find(|own| Some(own.booking.pickup_at) == pickup_at);
             let decision = match promised {

@@ -159,6 +159,10 @@ const fn by_rider(driver: Person, phase: Phase, action: PossibleAction) -> Mista
     Mistake { phase, person: Rider, deed: Deed::Takes(action, Typed::Truth, driver) }
 }
 
+const fn takes_a_bill_back(phase: Phase, typed: Typed) -> Mistake {
+    Mistake { phase, person: FirstDriver, deed: Deed::TakesBack(Complete, typed, FirstDriver) }
+}
+
 /// The rider confirms a silent car, takes that back, and leaves it for another.
 fn a_confirmation_is_taken_back() -> Story {
     let deed = Deed::TakesBack(ConfirmBoarding, Typed::Truth, FirstDriver);
@@ -214,6 +218,14 @@ macro_rules! known_stories {
 }
 
 known_stories! {
+    a_driver_cancels_after_withdrawing_a_bill: Story::taximeter(Some(SecondDriver)).paying(Cash::Part, false)
+        .silent(SecondDriver, Phase::Approach, Phase::Bill)
+        .with(by_driver(FirstDriver, Phase::Approach, BoardUnconfirmed, Typed::Truth))
+        .with(takes_a_bill_back(Phase::Arrival, Typed::LowerSum));
+    a_second_bill_is_taken_back: Story::fixed_fare(Some(FirstDriver)).paying(Cash::Part, true)
+        .silent(Rider, Phase::Drive, Phase::Bill)
+        .with(by_driver(FirstDriver, Phase::Bill, Complete, Typed::HigherSum))
+        .with(takes_a_bill_back(Phase::Bill, Typed::Truth));
     a_part_stays_unpaid: Story::fixed_fare(Some(FirstDriver)).paying(Cash::Part, false);
     a_rest_is_paid_later: Story::fixed_fare(Some(FirstDriver)).paying(Cash::Part, true);
     a_surplus_stays_with_the_driver: a_surplus_is_given_back().paying(Cash::AsAsked, false);

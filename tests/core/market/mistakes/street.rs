@@ -248,12 +248,15 @@ impl<'a> Street<'a> {
     ) {
         let Some(before) = self.screen(person, driver).filter(|screen| screen.offers(action)) else { return };
         self.press_if_offered(person, driver, action, typed);
-        let undo = undo_of(action).unwrap();
+        // Withdrawing takes back all bills, so a driver undoes a further one by billing the earlier sum again.
+        let earlier_bill = before.bill.filter(|_| action == PossibleAction::Complete);
+        let undo = if earlier_bill.is_some() { action } else { undo_of(action).unwrap() };
         let Some(screen) = self.screen(person, driver).filter(|screen| screen.offers(undo)) else {
             self.is_all_taken_back = false;
             return;
         };
         let sum = if undo == PossibleAction::Tip { before.promised_tip } else { before.money.received() };
+        let sum = earlier_bill.map_or(sum, Amount::minor);
         self.press(person, &screen, undo, self.entry_of(sum));
         self.taken_back.push(Mistake { phase, person, deed: Deed::TakesBack(action, typed, driver) });
     }

@@ -19,9 +19,10 @@ use crate::estimator::Estimator;
 use crate::journal::RideId;
 use crate::matching::{DECISION_PERIOD, Exclusion, Explain, GoingRate, TimeExtension, ride_length};
 use crate::order::RideOrder;
+use crate::quote::Quote;
 use crate::ride::fare::Fare;
 use crate::ride::{Rides, RidesMut, RidesView};
-use crate::view::{Choice, Quote};
+use crate::view::Choice;
 
 /// How much more than the best car a favourite may cost, in time and money together, milliseconds (P27.5).
 const FAVOURITE_MS: u64 = 300_000;

@@ -84,11 +84,7 @@ impl Host {
     }
 
     fn is_by_taximeter(&self, at_ms: u64, ride: RideId) -> bool {
-        let details = self
-            .market
-            .as_ref()
-            .and_then(|market| market.ride(ride, self.clock.reads(at_ms)).map(|view| view.details));
-        details.is_some_and(|details| details.is_by_taximeter)
+        self.ride(at_ms, ride).is_some_and(|view| view.details.is_by_taximeter)
     }
 
     /// Checks that a firm ride has no taximeter without the rider's consent (P9.15).

@@ -69,6 +69,15 @@ fn a_named_zone_counts_first_and_is_checked_too() {
 }
 
 #[test]
+fn a_saved_offer_leaves_the_periods_and_their_zone_in_force() {
+    let place = driver_in(&[], &format!("at = '{BENGALURU}'\ntime_zone = 'Asia/Kolkata'"));
+    let node = place.node(&["driver"]);
+    place.json(0, &["offer", "--seats", "3"]);
+    node.terminate();
+    assert_zone(&place, "Asia/Kolkata (from driver.time_zone)", None);
+}
+
+#[test]
 fn the_zone_of_a_fitted_map_counts_before_the_machines() {
     let mut place = driver_in(&["TZ=UTC"], &format!("at = '{CAIRO}'"));
     for file in ["town.osm", "rush.csv"] {

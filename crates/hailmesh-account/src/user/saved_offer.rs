@@ -83,8 +83,11 @@ impl SavedOffer {
         let was = explicit(&was, "driver", &|key| source(key) != SettingSource::Flag);
         if !offered.is_null() {
             prices_as_text(&mut offered);
-            *settings =
+            let offer =
                 serde_json::from_value(latest(&now, &configured, &was, &offered)).map_err(unreadable)?;
+            let DriverSettings { customers, next_ride, taximeter, time_zone, periods, .. } =
+                std::mem::take(settings);
+            *settings = DriverSettings { customers, next_ride, taximeter, time_zone, periods, ..offer };
         }
         let after = serde_json::to_value(&*settings).map_err(unreadable)?;
         let is_kept = |fee: &&str| !is_new(&configured["tariff"][fee], &was["tariff"][fee]);

@@ -4,8 +4,10 @@ use axum::Json;
 use axum::extract::State;
 use axum::http::header;
 use axum::response::{IntoResponse as _, Response};
+use hailmesh_node::NodeError;
 use hailmesh_node::market::RideId;
-use hailmesh_node::market::route::{NewRoute, RouteCommand};
+use hailmesh_node::market::codes::Refusal;
+use hailmesh_node::market::route::{Itinerary, NewRoute, RouteCommand};
 
 use crate::app::App;
 use crate::http::extract::{Body, PathParams, RidePath};
@@ -22,8 +24,13 @@ type Answer = Result<Json<ItineraryJson>, Problem>;
 #[utoipa::path(get, path = "/v1/rides/{id}/itinerary", tag = "rides", params(("id" = String, Path, description = "Ride id")),
     responses((status = 200, body = ItineraryJson), (status = 404, body = Problem, description = "No such ride")))]
 pub(crate) async fn show(State(app): State<App>, RidePath(ride): RidePath) -> Answer {
-    let pickup_at = app.node.ride(ride).await?.and_then(|view| view.details.pickup_at);
-    Ok(Json(itinerary_json(&app.node.itinerary(ride).await?, pickup_at)))
+    let view = super::rides::view_of(&app, ride).await?;
+    let route = match app.node.itinerary(ride).await {
+        // A search that the node has lost at a restart has no route any more.
+        Err(NodeError::Refused(Refusal::UnknownRide { .. })) => Itinerary::default(),
+        route => route?,
+    };
+    Ok(Json(itinerary_json(&route, view.details.pickup_at)))
 }
 
 /// Reports how many stops the car has passed. A driver's node also sees that from its position.

@@ -52,7 +52,7 @@ pub(crate) async fn details(
     Extension(Caller(scope)): Extension<Caller>,
     RidePath(ride): RidePath,
 ) -> Result<Json<RideDetailsJson>, Problem> {
-    let view = app.node.ride(ride).await?.ok_or(Refusal::UnknownRide { ride })?;
+    let view = view_of(&app, ride).await?;
     let receipt = if view.total.is_some() { app.node.receipt(ride).await? } else { None };
     let trip = receipt.as_deref().map(Trip::of).unwrap_or_default();
     Ok(Json(details_json(&view, trip, scope != Scope::Read)))
@@ -378,11 +378,17 @@ async fn act_until(
 }
 
 pub(super) async fn answer(app: &App, scope: Scope, ride: RideId) -> Result<RideAnswer, Problem> {
-    let view = match app.node.ride(ride).await? {
-        Some(view) => view,
-        None => app.account.orders().await.lost_search(ride).await.ok_or(Refusal::UnknownRide { ride })?,
-    };
-    Ok(ride_answer(scope, &view))
+    Ok(ride_answer(scope, &view_of(app, ride).await?))
+}
+
+/// A ride of the node, or a search that the node has lost at a restart.
+pub(super) async fn view_of(app: &App, ride: RideId) -> Result<RideView, Problem> {
+    match app.node.ride(ride).await? {
+        Some(view) => Ok(view),
+        None => {
+            Ok(app.account.orders().await.lost_search(ride).await.ok_or(Refusal::UnknownRide { ride })?)
+        }
+    }
 }
 
 pub(super) fn ride_answer(scope: Scope, view: &RideView) -> RideAnswer {

@@ -187,7 +187,7 @@ impl Default for ApiSettings {
     }
 }
 
-/// The offer of a driver.
+/// The offer of a driver. Only the keys that a saved offer may replace are serialised.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct DriverSettings {
@@ -222,13 +222,13 @@ pub struct DriverSettings {
     #[serde(deserialize_with = "lenient::peer_keys", skip_serializing)]
     pub customers: BTreeSet<PeerKey>,
     /// Whether the driver takes a next ride with a passenger on board (P34), if its user has chosen.
-    #[serde(deserialize_with = "lenient::optional_flag", skip_serializing_if = "Option::is_none")]
+    #[serde(deserialize_with = "lenient::optional_flag", skip_serializing)]
     pub next_ride: Option<bool>,
     /// Whether the driver charges by its taximeter (P9.15).
-    #[serde(deserialize_with = "lenient::flag", skip_serializing_if = "std::ops::Not::not")]
+    #[serde(deserialize_with = "lenient::flag", skip_serializing)]
     pub taximeter: bool,
     /// The time zone of the periods, and of the days in earnings and statements.
-    #[serde(deserialize_with = "lenient::optional_text", skip_serializing_if = "Option::is_none")]
+    #[serde(deserialize_with = "lenient::optional_text", skip_serializing)]
     pub time_zone: Option<String>,
     /// The times with other prices, and where they were set. They are read from their text, so that a mistake has a line.
     #[serde(skip)]

@@ -127,7 +127,13 @@ fn a_dispatcher_needs_little_more_than_the_minimum_for_bookings() {
 
 #[test]
 fn nodes_need_little_more_than_the_minimum_for_bookings() {
-    check_firms(40..47, "p2p");
+    check_firms(40..41, "p2p");
+}
+
+#[test]
+#[cfg_attr(lacks = "time", ignore = "slow; set HAILMESH_TEST_ALL=1")]
+fn nodes_need_little_more_than_the_minimum_in_further_firms() {
+    check_firms(41..47, "p2p");
 }
 
 /// A car at each pickup would reach all trips, so every wait has its fleet.
@@ -156,7 +162,13 @@ fn check_waits(seeds: Range<u64>, policy: &str, trips_max: usize) {
 
 #[test]
 fn a_longer_wait_needs_no_more_cars_with_a_dispatcher() {
-    check_waits(100..120, "batched:5", usize::MAX);
+    check_waits(100..102, "batched:5", usize::MAX);
+}
+
+#[test]
+#[cfg_attr(lacks = "time", ignore = "slow; set HAILMESH_TEST_ALL=1")]
+fn a_longer_wait_needs_no_more_cars_in_further_firms() {
+    check_waits(102..120, "batched:5", usize::MAX);
 }
 
 #[test]

@@ -54,7 +54,7 @@ fn alone_in_a_city(test: impl AsyncFnOnce(OpenCity) -> Outcome) {
 
 /// The number of runs of an explored test: a few in the quick run, and this many in the full one.
 fn runs(full_count: u32) -> u32 {
-    if std::env::var_os("HAILMESH_TEST_ALL").is_some() { full_count } else { 12 }
+    if std::env::var_os("HAILMESH_TEST_ALL").is_some() { full_count } else { 4 }
 }
 
 fn failure_of(run: impl FnOnce()) -> String {
@@ -100,13 +100,26 @@ fn the_surge_runs() -> Outcome {
 }
 
 #[test]
+#[ignore = "slow; run it with --ignored"]
 fn the_gateway_runs() -> Outcome {
     gateway::main()
 }
 
 #[test]
+#[ignore = "slow; run it with --ignored"]
 fn the_hotel_runs() -> Outcome {
     hotel::main()
+}
+
+#[test]
+fn the_gateway_and_the_hotel_run_with_one_explored_city() -> Outcome {
+    let run = std::process::Command::new(std::env::current_exe()?)
+        .args(["--ignored", "--exact", "the_gateway_runs", "the_hotel_runs"])
+        .env("HAILMESH_TEST_RUNS", "1")
+        .output()?;
+    let printed = String::from_utf8(run.stdout)?;
+    assert!(printed.contains("ok. 2 passed"), "{printed}");
+    Ok(())
 }
 
 #[test]

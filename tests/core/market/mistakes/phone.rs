@@ -56,10 +56,9 @@ pub(super) struct Entry {
 
 /// All agreements of a node, the newest first.
 pub(super) fn screens(world: &World, name: Name) -> Vec<Screen> {
-    let market = world.hosts[name].market.as_ref().unwrap();
     let mut screens = Vec::new();
     for view in world.rides(name) {
-        let details = market.ride(view.ride, world.time(name)).unwrap().details;
+        let details = view.details;
         if let Some((agreement, account)) = view.agreement.zip(view.account.as_ref()) {
             let tip_note = world.notes(name, view.ride).and_then(|notes| notes.tip_note);
             let tip = tip_note.and_then(|note| Signed::<Note>::decode(note).unwrap().body().read());

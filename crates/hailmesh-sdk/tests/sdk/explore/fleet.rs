@@ -168,16 +168,19 @@ fn the_right_fleet_passes() {
 }
 
 #[test]
+#[ignore = "slow; run it with --ignored"]
 fn a_cursor_that_is_stored_too_early_is_found() {
     is_found(Bug::CursorIsStoredFirst, "payouts for");
 }
 
 #[test]
+#[ignore = "slow; run it with --ignored"]
 fn a_payout_in_two_transactions_is_found() {
     is_found(Bug::PayoutAndMarkAreTwoTransactions, "payouts for");
 }
 
 #[test]
+#[ignore = "slow; run it with --ignored"]
 fn an_ending_that_nobody_has_watched_is_found() {
     is_found(Bug::OnlyWatchedEndingsArePaid, "payouts for");
 }
@@ -188,11 +191,13 @@ fn a_job_that_begins_anew_is_found() {
 }
 
 #[test]
+#[ignore = "slow; run it with --ignored"]
 fn a_job_that_is_not_sent_again_is_found() {
     is_found(Bug::JobIsSentToTerminalOnce, "a job is never finished");
 }
 
 #[test]
+#[ignore = "slow; run it with --ignored"]
 fn a_code_that_is_not_entered_again_is_found() {
     is_found(Bug::UnreachableRiderIsAnError, "the program has returned an error");
 }

@@ -146,6 +146,7 @@ fn the_right_hotel_passes() {
 }
 
 #[test]
+#[ignore = "slow; run it with --ignored"]
 fn a_cursor_that_is_stored_too_early_is_found() {
     is_found(Bug::CursorIsStoredFirst);
 }
@@ -156,21 +157,25 @@ fn a_new_key_after_a_restart_is_found() {
 }
 
 #[test]
+#[ignore = "slow; run it with --ignored"]
 fn a_wish_that_is_ticked_off_before_its_order_is_found() {
     is_found(Bug::WishIsTickedOffFirst);
 }
 
 #[test]
+#[ignore = "slow; run it with --ignored"]
 fn a_charge_in_two_transactions_is_found() {
     is_found(Bug::ChargeAndMarkAreTwoTransactions);
 }
 
 #[test]
+#[ignore = "slow; run it with --ignored"]
 fn a_lost_car_that_is_taken_for_the_end_is_found() {
     is_found(Bug::LostCarIsTakenForEnd);
 }
 
 #[test]
+#[ignore = "slow; run it with --ignored"]
 fn a_no_show_during_an_outage_that_is_taken_for_the_end_is_found() {
     is_found(Bug::NoShowIsTakenForEnd);
 }

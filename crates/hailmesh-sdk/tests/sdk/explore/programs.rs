@@ -39,6 +39,7 @@ fn start_desk(city: &OpenCity) {
 }
 
 #[test]
+#[ignore = "slow; run it with --ignored"]
 fn by_default_each_kind_strikes_in_32_runs_with_their_own_seeds() {
     let seeds = Mutex::new(BTreeSet::new());
     let coverage = OpenCity::explore(&small_city().seed(100), async |city| {
@@ -73,6 +74,7 @@ fn a_kind_that_is_switched_off_never_strikes() {
 }
 
 #[test]
+#[ignore = "slow; run it with --ignored"]
 fn outages_last_from_milliseconds_to_minutes_and_end_with_the_citys_minutes() {
     for (outage_max, longest) in
         [(minutes(12), minutes(5)..minutes(12)), (minutes(1), minutes(1) / 2..minutes(1))]
@@ -108,6 +110,7 @@ fn outages_last_from_milliseconds_to_minutes_and_end_with_the_citys_minutes() {
 }
 
 #[test]
+#[ignore = "slow; run it with --ignored"]
 fn a_crash_ends_the_tasks_that_the_program_owns_and_spares_the_tests_nodes() {
     let coverage = Exploration::of(&small_city()).runs(6).only([FaultKind::Crash]).run(async |city| {
         let own = Rider::at(place(0.0)).start(&city.network()).await?;

@@ -52,9 +52,9 @@ fn alone_in_a_city(test: impl AsyncFnOnce(OpenCity) -> Outcome) {
     OpenCity::run(&City::grid().drivers(0).riders_per_hour(0.0).loss(0.0), test).assert_sound();
 }
 
-/// The number of runs of an explored test: a few in the quick run, and this many in the full one.
-fn runs(full_count: u32) -> u32 {
-    if std::env::var_os("HAILMESH_TEST_ALL").is_some() { full_count } else { 4 }
+/// The number of runs of an explored test: in the quick run, and in the full one.
+fn runs(quick_count: u32, full_count: u32) -> u32 {
+    if std::env::var_os("HAILMESH_TEST_ALL").is_some() { full_count } else { quick_count }
 }
 
 fn failure_of(run: impl FnOnce()) -> String {

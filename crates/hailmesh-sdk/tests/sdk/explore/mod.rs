@@ -21,7 +21,7 @@ fn assert_found(city: &City, assertion: &str, test: impl AsyncFn(OpenCity) -> Ou
 }
 
 fn assert_passes(city: &City, test: impl AsyncFn(OpenCity) -> Outcome + Sync) {
-    let coverage = Exploration::of(city).runs(runs(500)).run(test);
+    let coverage = Exploration::of(city).runs(runs(4, 500)).run(test);
     println!("{coverage}");
     assert!(coverage.count(FaultKind::Crash, Some(RideState::InProgress)) > 0);
 }

@@ -142,7 +142,7 @@ impl Case {
 #[test]
 fn no_order_keeps_a_car_that_does_not_come() {
     let town = City::grid().drivers(0).riders_per_hour(0.0).loss(0.0).minutes(120);
-    Exploration::of(&town).only([]).runs(runs(300)).run(async |city| {
+    Exploration::of(&town).only([]).runs(runs(4, 300)).run(async |city| {
         let case = Case::draw(&mut ChaCha8Rng::seed_from_u64(city.seed()));
         println!("seed {}: {case:?}", city.seed());
         case.play(&city).await

@@ -56,7 +56,7 @@ async fn run_desk(network: Network, register: Rc<RefCell<Register>>, guests: Ope
 #[test]
 fn no_order_ends_without_a_ride() {
     let town = City::grid().drivers(14).riders_per_hour(10.0).minutes(30).churn_per_min(0.03);
-    Exploration::of(&town).vary_demand().runs(runs(300)).run(async |city| {
+    Exploration::of(&town).vary_demand().runs(runs(4, 300)).run(async |city| {
         let register = Rc::new(RefCell::new(Register::default()));
         let (kept, guests) = (Rc::clone(&register), city.clone());
         city.program(move |network| run_desk(network, Rc::clone(&kept), guests.clone()));

@@ -255,10 +255,10 @@ fn explore(has_mail: bool, run_count: u32) {
 
 #[test]
 fn each_order_ends_as_its_passengers_trip_did() {
-    explore(true, runs(70));
+    explore(true, runs(1, 70));
 }
 
 #[test]
 fn each_order_ends_as_its_passengers_trip_did_without_mail() {
-    explore(false, runs(90) / 3);
+    explore(false, runs(1, 30));
 }

@@ -1,4 +1,4 @@
-//! Where people find a co-op's staff: later fields of the signed profile (P28.3).
+//! Where people find a co-op's staff, as its signed profile says (P28.3).
 
 use hailmesh_wire::SigningKey;
 use serde::{Deserialize, Serialize};
@@ -8,9 +8,8 @@ use crate::profile::check_number;
 use crate::text::{FieldError, required};
 use crate::{Profile, Sealed};
 
-/// The fields of a profile that [`Profile`] lacks.
+/// The fields of a profile that may be out of bounds without making the [`Profile`] invalid.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct OfficeContact {
     /// Where applicants show their papers, at most 128 characters.
     #[serde(rename = "office_address", skip_serializing_if = "Option::is_none")]
@@ -52,13 +51,7 @@ struct WholeProfile<'a> {
 }
 
 impl Sealed<Profile> {
-    /// Signs both as one document.
-    #[must_use]
-    pub fn with_contact(key: &SigningKey, profile: &Profile, contact: &OfficeContact) -> Self {
-        Self::of_extended(key, &WholeProfile { profile, contact, periods: None })
-    }
-
-    /// [`Sealed::with_contact`] for a profile whose bands hold those of all periods of these prices.
+    /// Signs all three as one document. The bands of the profile must hold those of all periods of the prices.
     #[must_use]
     pub fn with_prices(
         key: &SigningKey,

@@ -80,7 +80,7 @@ impl Issuer {
     /// When the papers have ended, or a text of the vehicle is not allowed.
     pub fn pass(&self, now: Timestamp, grant: &Grant) -> Result<Pass, FieldError> {
         if grant.papers_end <= now {
-            return Err(FieldError::new("papers", "the licence or the insurance has ended"));
+            return Err(FieldError::plain("papers", "the licence or the insurance has ended"));
         }
         let (photo, credential_salt) = (Some(grant.card.hash()), Some(grant.salt));
         let credential = Credential {
@@ -117,7 +117,7 @@ impl Issuer {
     ) -> Result<Arc<[u8]>, FieldError> {
         if serials.len() > REVOKED_MAX {
             let why = format!("at most {REVOKED_MAX} members can be revoked within seven days");
-            return Err(FieldError::new("revocation", why));
+            return Err(FieldError::plain("revocation", why));
         }
         let serials = serials.iter().copied().map(u64::from).collect();
         let body = Revocation {

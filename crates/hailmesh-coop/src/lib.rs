@@ -37,13 +37,13 @@ pub use map_certificate::MapCertificate;
 pub use messages::{
     ANSWER_BYTES_MAX, Application, COMPLAINT_CHARACTERS_MAX, COMPLAINT_PROOF_PATH, COMPLAINTS_PATH,
     Complaint, DECLINED, MAP_PATH, MEMBER_PATH, MemberState, MemberStatus, NEWS_PATH, News, QUESTION_LIFE,
-    Question, Refusal, SignedComplaint,
+    Question, SignedComplaint,
 };
 pub use pass::{Pass, PassError, Vehicle};
 pub use prices::PriceList;
 pub use profile::{Fares, MapHashes, Profile, ProfileError};
 pub use proof::RideProof;
-pub use refusal::{CodedRefusal, OfficeRefusal};
+pub use refusal::{OfficeRefusal, Refusal};
 pub use sealed::{Sealable, Sealed};
 pub use statement::{STATEMENT_FILE_BYTES_MAX, SignedRide, Total, write_statement};
 pub use statement_reader::StatementReading;

@@ -5,7 +5,7 @@ use hailmesh_types::{Duration, Message, PublicKey, Text, Timestamp, visible};
 use hailmesh_wire::{Ed25519, Signatures as _, prefixed};
 use serde::{Deserialize, Serialize};
 
-use crate::text::{self, Base64, InvalidField, legible};
+use crate::text::{self, Base64, FieldError, legible};
 use crate::{OfficeRefusal, Pass, Profile, Sealable, Sealed, Vehicle};
 
 /// `GET` gives the [`News`].
@@ -37,13 +37,6 @@ pub struct News {
     pub revocations: Vec<Base64>,
 }
 
-/// The body of every answer with a status of 400 or more. From 429 on, the node tries again later.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Refusal {
-    /// What is wrong, in a sentence.
-    pub detail: String,
-}
-
 /// What a driver says of itself to become a member. `Debug` hides it.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Application {
@@ -61,21 +54,17 @@ impl Application {
     /// # Errors
     /// The first field that is empty or too long, or a class that members do not drive.
     pub fn checked(&self, profile: &Profile) -> Result<Self, Message> {
-        Ok(self.clean(profile)?)
-    }
-
-    pub(crate) fn clean(&self, profile: &Profile) -> Result<Self, InvalidField> {
         if profile.fares_of(self.vehicle.class).is_none() {
             let classes: Vec<String> = profile.fares.iter().map(|fares| fares.class.to_string()).collect();
-            return Err(InvalidField::new(
-                "class",
-                Message::plain(format!("expected {}", classes.join(" or "))),
-            ));
+            return Err(Message::plain(format!("class: expected {}", classes.join(" or "))));
         }
         Ok(Self {
             name: legible::<64>("name", &self.name)?,
             licence: legible::<32>("licence", &self.licence)?,
-            vehicle: Vehicle { plate: legible::<16>("plate", &self.vehicle.plate)?, ..self.vehicle.clean()? },
+            vehicle: Vehicle {
+                plate: legible::<16>("plate", &self.vehicle.plate)?,
+                ..self.vehicle.cleaned()?
+            },
         })
     }
 }
@@ -109,18 +98,14 @@ impl Sealed<Question> {
     /// # Errors
     /// Why it gets no answer.
     pub fn checked(&self, root: &PublicKey, now: Timestamp) -> Result<Question, Message> {
-        Ok(self.check(root, now)?)
-    }
-
-    pub(crate) fn check(&self, root: &PublicKey, now: Timestamp) -> Result<Question, InvalidField> {
-        let invalid = |field, why| InvalidField::new(field, Message::plain(why));
+        let invalid = |field, why| Message::plain(why).in_field(field);
         let read = self.open().ok_or_else(|| invalid("signature", "does not fit"))?;
         let question = read.map_err(|_| invalid("text", "is no question"))?;
         if question.coop != *root {
             return Err(invalid("coop", "the question is for another co-op"));
         }
         if question.at.abs_diff(now.as_millis()) > QUESTION_LIFE.as_millis().into() {
-            return Err(InvalidField::new("clock", OfficeRefusal::ClockWrong));
+            return Err(OfficeRefusal::ClockWrong.message().in_field("clock"));
         }
         Ok(question)
     }
@@ -191,19 +176,13 @@ impl Complaint {
     /// # Errors
     /// When the text is empty, or a text is too long.
     pub fn checked(&self) -> Result<Self, Message> {
-        Ok(self.clean()?)
-    }
-
-    pub(crate) fn clean(&self) -> Result<Self, InvalidField> {
         let text = self.text.trim().lines().map(visible).collect::<Vec<_>>().join("\n");
         if text.trim().is_empty() || text.chars().count() > COMPLAINT_CHARACTERS_MAX {
-            return Err(InvalidField::new(
-                "text",
-                OfficeRefusal::ComplaintLength { max: COMPLAINT_CHARACTERS_MAX },
-            ));
+            let why = OfficeRefusal::ComplaintLength { max: COMPLAINT_CHARACTERS_MAX };
+            return Err(why.message().in_field("text"));
         }
         let contact =
-            Text::<100>::typed(self.contact.trim()).map_err(|error| InvalidField::new("contact", error))?;
+            Text::<100>::typed(self.contact.trim()).map_err(|error| FieldError::new("contact", error))?;
         Ok(Self { receipt: self.receipt.clone(), text, contact: contact.to_string() })
     }
 

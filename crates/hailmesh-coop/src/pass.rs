@@ -5,7 +5,7 @@ use hailmesh_types::{Class, Private, PublicKey, Text};
 use hailmesh_wire::{Credential, MemberCard, Signatures, Signed, VehicleCard};
 use serde::{Deserialize, Serialize};
 
-use crate::text::{self, Base64, FieldError, InvalidField, required};
+use crate::text::{self, Base64, FieldError, required};
 
 /// The vehicle of a member. `Debug` hides it.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -27,14 +27,10 @@ impl Vehicle {
     /// # Errors
     /// The first text that is too long, or an empty plate.
     pub fn card(&self) -> Result<VehicleCard, FieldError> {
-        Ok(self.checked_card()?)
-    }
-
-    fn checked_card(&self) -> Result<VehicleCard, InvalidField> {
         Ok(VehicleCard {
             plate: required("plate", &self.plate)?,
-            model: Text::typed(self.model.trim()).map_err(|error| InvalidField::new("model", error))?,
-            colour: Text::typed(self.colour.trim()).map_err(|error| InvalidField::new("colour", error))?,
+            model: Text::typed(self.model.trim()).map_err(|error| FieldError::new("model", error))?,
+            colour: Text::typed(self.colour.trim()).map_err(|error| FieldError::new("colour", error))?,
             photo: None,
             credential_salt: None,
         })
@@ -45,11 +41,7 @@ impl Vehicle {
     /// # Errors
     /// As [`Vehicle::card`].
     pub fn cleaned(&self) -> Result<Self, FieldError> {
-        Ok(self.clean()?)
-    }
-
-    pub(crate) fn clean(&self) -> Result<Self, InvalidField> {
-        let VehicleCard { plate, model, colour, .. } = self.checked_card()?;
+        let VehicleCard { plate, model, colour, .. } = self.card()?;
         Ok(Self {
             class: self.class,
             plate: plate.to_string(),

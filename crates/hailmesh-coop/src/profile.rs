@@ -129,7 +129,7 @@ impl Profile {
     /// # Errors
     /// The first field that breaks one.
     pub fn check(&self) -> Result<(), FieldError> {
-        let holds = |it: bool, field, why: &str| if it { Ok(()) } else { Err(FieldError::new(field, why)) };
+        let holds = |it: bool, field, why: &str| if it { Ok(()) } else { Err(FieldError::plain(field, why)) };
         holds(required::<64>("name", &self.name)?.as_str() == self.name, "name", "has hidden characters")?;
         holds(is_origin(&self.url), "url", "expected https://HOST or https://HOST:PORT")?;
         holds(self.relays.len() <= RELAYS_MAX, "relays", "expected at most 16")?;
@@ -140,7 +140,7 @@ impl Profile {
             holds(self.fares_of(fares.class) == Some(fares), "fares", "a class is there twice")?;
             holds(fares.low_percent <= 100, "low_percent", "expected 0 to 100")?;
             holds((100..=500).contains(&fares.high_percent), "high_percent", "expected 100 to 500")?;
-            fares.tariff(self.currency).check().map_err(|error| FieldError::new("fares", error))?;
+            fares.tariff(self.currency).check().map_err(|error| FieldError::plain("fares", error))?;
         }
         check_number("emergency_number", self.emergency_number.as_deref())?;
         check_number("complaint_number", self.complaint_number.as_deref())
@@ -177,7 +177,7 @@ pub(crate) fn check_number(field: &'static str, number: Option<&str>) -> Result<
     if number.is_none_or(is_dialable) {
         Ok(())
     } else {
-        Err(FieldError::new(field, "expected 2 to 15 digits, perhaps after a +"))
+        Err(FieldError::plain(field, "expected 2 to 15 digits, perhaps after a +"))
     }
 }
 

@@ -5,10 +5,10 @@ use serde::{Deserialize, Serialize};
 
 use crate::{PassError, ProfileError};
 
-/// A [`Refusal`](crate::Refusal) with its code.
+/// The body of every answer with a status of 400 or more. From 429 on, the node tries again later.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
-pub struct CodedRefusal {
+pub struct Refusal {
     /// What is wrong, in a sentence.
     pub detail: String,
     /// The same for a program.
@@ -16,7 +16,7 @@ pub struct CodedRefusal {
     pub message: Option<Message>,
 }
 
-impl From<Message> for CodedRefusal {
+impl From<Message> for Refusal {
     fn from(message: Message) -> Self {
         Self { detail: message.text.clone(), message: Some(message) }
     }

@@ -18,43 +18,30 @@ pub struct FieldError {
     /// The field.
     pub field: &'static str,
     /// What is wrong with it.
-    pub why: String,
+    pub why: Message,
 }
 
 impl FieldError {
-    pub(crate) fn new(field: &'static str, why: impl Display) -> Self {
-        Self { field, why: why.to_string() }
-    }
-}
-
-/// A [`FieldError`] that has a code.
-pub(crate) struct InvalidField {
-    field: &'static str,
-    why: Message,
-}
-
-impl InvalidField {
     pub(crate) fn new(field: &'static str, why: impl Into<Message>) -> Self {
         Self { field, why: why.into() }
     }
-}
 
-impl From<InvalidField> for FieldError {
-    fn from(invalid: InvalidField) -> Self {
-        Self::new(invalid.field, invalid.why)
+    /// For a value that no person types into the app.
+    pub(crate) fn plain(field: &'static str, why: impl Display) -> Self {
+        Self::new(field, Message::plain(why))
     }
 }
 
-impl From<InvalidField> for Message {
-    fn from(invalid: InvalidField) -> Self {
-        invalid.why.in_field(invalid.field)
+impl From<FieldError> for Message {
+    fn from(error: FieldError) -> Self {
+        error.why.in_field(error.field)
     }
 }
 
 /// The visible characters of what a person has typed: at least one, and at most `N`.
-pub(crate) fn required<const N: usize>(field: &'static str, text: &str) -> Result<Text<N>, InvalidField> {
-    let text = Text::typed(text.trim()).map_err(|error| InvalidField::new(field, error))?;
-    if text.is_empty() { Err(InvalidField::new(field, OfficeRefusal::FieldEmpty)) } else { Ok(text) }
+pub(crate) fn required<const N: usize>(field: &'static str, text: &str) -> Result<Text<N>, FieldError> {
+    let text = Text::typed(text.trim()).map_err(|error| FieldError::new(field, error))?;
+    if text.is_empty() { Err(FieldError::new(field, OfficeRefusal::FieldEmpty)) } else { Ok(text) }
 }
 
 /// Whether Unicode calls a character a letter or a symbol although it shows nothing.
@@ -66,10 +53,10 @@ pub const fn is_blank(c: char) -> bool {
 
 /// As [`required`], for a text by which a clerk must know someone: blanks become spaces, and a letter, a digit or a
 /// sign of ASCII must be left.
-pub(crate) fn legible<const N: usize>(field: &'static str, text: &str) -> Result<String, InvalidField> {
+pub(crate) fn legible<const N: usize>(field: &'static str, text: &str) -> Result<String, FieldError> {
     let text = required::<N>(field, &text.replace(is_blank, " "))?.to_string();
     let is_legible = text.chars().any(|c| c.is_alphanumeric() || c.is_ascii_graphic());
-    if is_legible { Ok(text) } else { Err(InvalidField::new(field, OfficeRefusal::FieldEmpty)) }
+    if is_legible { Ok(text) } else { Err(FieldError::new(field, OfficeRefusal::FieldEmpty)) }
 }
 
 /// Bytes, written in Base64. `Debug` shows their number.

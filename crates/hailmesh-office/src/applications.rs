@@ -10,7 +10,7 @@ use hailmesh_types::{Duration, PublicKey, Timestamp};
 use serde::Serialize;
 use sqlx::Row as _;
 
-use crate::error::{CodedError, CodedResult, OfficeError, Result};
+use crate::error::{OfficeError, Result};
 use crate::messages::{Action, AuditDetail, StaffRefusal};
 use crate::plain::plain;
 use crate::serializers::as_text;
@@ -54,7 +54,7 @@ impl Office {
         now: Timestamp,
         from: IpAddr,
         sealed: &Sealed<Question>,
-    ) -> CodedResult<MemberStatus> {
+    ) -> Result<MemberStatus> {
         let (accepted, identity) = (sealed.checked(&self.link().root, now), sealed.signer);
         if accepted.as_ref().is_err_and(|refusal| refusal.code == OfficeRefusal::ClockWrong.message().code)
             && let Some(Ok(Question { at, .. })) = sealed.open()
@@ -62,7 +62,7 @@ impl Office {
         {
             tracing::debug!(%error, "a member's time is not noted");
         }
-        let question = accepted.map_err(CodedError::invalid)?;
+        let question = accepted.map_err(OfficeError::invalid)?;
         let mut tx = self.begin_write().await?;
         tx.expire_applications(now).await?;
         let record = tx.record_of(&identity).await?;
@@ -77,7 +77,7 @@ impl Office {
         let kept = kept.bind(identity.to_string()).fetch_optional(&mut *tx.sql).await?;
         status.code = kept.as_ref().map(|row| row.try_get("code")).transpose()?.flatten();
         if let Some(form) = question.application {
-            let form = form.checked(&tx.profile).map_err(CodedError::invalid)?;
+            let form = form.checked(&tx.profile).map_err(OfficeError::invalid)?;
             if kept.as_ref().map(store::form).transpose()?.as_ref() != Some(&form) {
                 tx.drop_application(&identity).await?;
                 // A node sends its application until it has seen the approval.
@@ -97,7 +97,7 @@ impl Office {
     ///
     /// # Errors
     /// When no application has this code.
-    pub async fn decline_application(&self, now: Timestamp, code: &str) -> CodedResult<()> {
+    pub async fn decline_application(&self, now: Timestamp, code: &str) -> Result<()> {
         let mut tx = self.begin_write().await?;
         let (identity, _) = tx.application(now, code).await?;
         let decline =
@@ -114,10 +114,10 @@ impl OfficeTransaction {
         &mut self,
         now: Timestamp,
         code: &str,
-    ) -> CodedResult<(PublicKey, Application)> {
+    ) -> Result<(PublicKey, Application)> {
         self.expire_applications(now).await?;
         let row = sqlx::query("SELECT identity, form FROM application WHERE code = ?").bind(plain(code));
-        let unknown = || CodedError::new(OfficeError::Unknown, StaffRefusal::NoApplication);
+        let unknown = || OfficeError::unknown(StaffRefusal::NoApplication);
         let row = row.fetch_optional(&mut *self.sql).await?.ok_or_else(unknown)?;
         Ok((store::parsed(&row, "identity")?, store::form(&row)?))
     }

@@ -9,6 +9,7 @@ use age::x25519::Recipient;
 use hailmesh_node::home::{
     CONFIG_FILE, Existing, Home, KEY_FILE, MAP_FILE, SMALL_FILE_LIMIT, read_within, write_private,
 };
+use hailmesh_types::Message;
 use serde::{Deserialize, Serialize};
 use sqlx::Connection as _;
 
@@ -95,22 +96,15 @@ impl Office {
 
     /// Copies the store, `coop.toml`, the relay's key and configuration, and a map into a new or empty folder, also
     /// while the office is served. Returns the files. The store comes last, so a folder with one is complete.
+    /// With a recipient each file is encrypted, and its name ends in `.age`.
     ///
     /// # Errors
     /// When the folder has files, or one cannot be written. Nothing is left then.
-    pub async fn backup(&self, dir: &Path, map: Option<&Path>) -> Result<Vec<PathBuf>> {
-        self.backup_for(None, dir, map).await
-    }
-
-    /// As [`Office::backup`]. With a recipient each file is encrypted, and its name ends in `.age`.
-    ///
-    /// # Errors
-    /// As [`Office::backup`].
-    pub async fn backup_for(
+    pub async fn backup(
         &self,
-        recipient: Option<&BackupRecipient>,
         dir: &Path,
         map: Option<&Path>,
+        recipient: Option<&BackupRecipient>,
     ) -> Result<Vec<PathBuf>> {
         let from = Home::open(&self.dir)?;
         let mut record = lock_record(&from)?;
@@ -120,7 +114,7 @@ impl Office {
         }
         if dir.is_file() || fs::read_dir(dir).is_ok_and(|mut entries| entries.next().is_some()) {
             let why = format!("{} is in use: a backup needs a new or empty folder", dir.display());
-            return Err(OfficeError::Conflict(why));
+            return Err(OfficeError::Conflict(Message::plain(why)));
         }
         let to = Home::open(dir)?;
         let written = write(&from, &to, map, recipient).await;
@@ -147,7 +141,9 @@ fn lock_record(home: &Home) -> Result<File> {
     let file = file.map_err(OfficeError::io(&path))?;
     match file.try_lock() {
         Ok(()) => Ok(file),
-        Err(TryLockError::WouldBlock) => Err(OfficeError::Conflict("another backup is under way".to_owned())),
+        Err(TryLockError::WouldBlock) => {
+            Err(OfficeError::Conflict(Message::plain("another backup is under way")))
+        }
         Err(TryLockError::Error(error)) => Err(OfficeError::io(&path)(error)),
     }
 }
@@ -183,7 +179,8 @@ async fn write(
 }
 
 async fn copy_store(from: &Home, copy: &Path) -> Result<()> {
-    let name = copy.to_str().ok_or_else(|| OfficeError::Invalid("expected a path in UTF-8".to_owned()))?;
+    let name =
+        copy.to_str().ok_or_else(|| OfficeError::Invalid(Message::plain("expected a path in UTF-8")))?;
     // SQLite fills an empty file, and leaves its mode.
     create_private(copy).map_err(OfficeError::io(copy))?;
     let mut store = health::connect(&from.dir().join(STORE_FILE)).await?;

@@ -6,7 +6,7 @@
 use std::net::IpAddr;
 
 use hailmesh_coop::{Base64, Complaint, OfficeRefusal, RideProof, SignedComplaint};
-use hailmesh_types::Timestamp;
+use hailmesh_types::{Message, Timestamp};
 use hailmesh_wire::{
     Balance, CorrectionProof, Header, Kind, Note, Payment, Receipt, ReceiptFacts, RideAccount, Signed,
 };
@@ -16,7 +16,7 @@ use sqlx::Row as _;
 use sqlx::sqlite::SqliteRow;
 
 use crate::applications::source;
-use crate::error::{CodedError, CodedResult, OfficeError, Result};
+use crate::error::{OfficeError, Result};
 use crate::messages::{Action, AuditDetail, StaffRefusal};
 use crate::serializers::as_text;
 use crate::store::{self, OfficeTransaction};
@@ -97,16 +97,12 @@ impl Office {
     ///
     /// # Errors
     /// When the receipt is not that of a member's ride, or there is no room.
-    pub async fn file_complaint(
-        &self,
-        now: Timestamp,
-        from: IpAddr,
-        sent: &SignedComplaint,
-    ) -> CodedResult<()> {
-        let Complaint { receipt, text, contact } = sent.complaint.checked().map_err(CodedError::invalid)?;
+    pub async fn file_complaint(&self, now: Timestamp, from: IpAddr, sent: &SignedComplaint) -> Result<()> {
+        let Complaint { receipt, text, contact } = sent.complaint.checked().map_err(OfficeError::invalid)?;
         let facts = self.ride_of(&receipt.0)?;
         let mut tx = self.begin_write().await?;
-        let stranger = || OfficeError::Invalid("receipt: its driver is no member of this co-op".to_owned());
+        let stranger =
+            || OfficeError::Invalid(Message::plain("receipt: its driver is no member of this co-op"));
         let identity = facts.driver_identity.ok_or_else(stranger)?;
         tx.record_of(&identity).await?.ok_or_else(stranger)?;
         // The receipt of a ride grows, by a rating for one, so it is no part of what makes two the same.
@@ -130,7 +126,7 @@ impl Office {
             );
             count.bind(member).execute(&mut *tx.sql).await?;
             tx.commit().await?;
-            return Err(CodedError::new(OfficeError::Full, OfficeRefusal::ComplaintsFull));
+            return Err(OfficeError::Full(OfficeRefusal::ComplaintsFull.into()));
         }
         sqlx::query(
             "INSERT INTO complaint (digest, member, at, ride, ride_at, total, text, contact, receipt, \
@@ -160,8 +156,9 @@ impl Office {
     /// # Errors
     /// When the proof is not valid, or the store fails.
     pub async fn update_complaints(&self, proof: &RideProof) -> Result<()> {
-        let (facts, account) =
-            proof.verify().map_err(|error| OfficeError::Invalid(format!("proof: {error}")))?;
+        let (facts, account) = proof
+            .verify()
+            .map_err(|error| OfficeError::Invalid(Message::plain(format!("proof: {error}"))))?;
         let notes = proof.correction.iter().flat_map(CorrectionProof::envelopes).map(Signed::<Note>::decode);
         let correction =
             notes.flatten().find(|note| *note.signer() == facts.rider).map(|note| note.body().counter);
@@ -185,7 +182,7 @@ impl Office {
     ///
     /// # Errors
     /// When there is none with this number.
-    pub async fn settle_complaint(&self, id: i64) -> CodedResult<()> {
+    pub async fn settle_complaint(&self, id: i64) -> Result<()> {
         let mut tx = self.begin_write().await?;
         let close = sqlx::query_scalar(
             "UPDATE complaint SET closed = 1, source = NULL WHERE id = ? RETURNING member",
@@ -225,12 +222,12 @@ impl Office {
     ///
     /// # Errors
     /// When there is none with this number.
-    pub async fn complaint_receipt(&self, id: i64) -> CodedResult<Vec<u8>> {
+    pub async fn complaint_receipt(&self, id: i64) -> Result<Vec<u8>> {
         let receipt = sqlx::query_scalar("SELECT receipt FROM complaint WHERE id = ?").bind(id);
         receipt.fetch_optional(&self.pool).await?.ok_or_else(|| no_complaint(id))
     }
 
-    pub(crate) async fn complaint_proof(&self, id: i64) -> CodedResult<ComplaintProof> {
+    pub(crate) async fn complaint_proof(&self, id: i64) -> Result<ComplaintProof> {
         let files =
             sqlx::query_as("SELECT receipt, correction_file, payment_file FROM complaint WHERE id = ?");
         let (receipt, correction, payment): (_, Option<_>, Option<_>) =
@@ -254,9 +251,10 @@ impl Office {
                 receipt.verify(&[])
             })
         });
-        let facts = facts.map_err(|error| OfficeError::Invalid(format!("receipt: {error}")))?;
+        let facts =
+            facts.map_err(|error| OfficeError::Invalid(Message::plain(format!("receipt: {error}"))))?;
         if facts.network != self.profile().network {
-            return Err(OfficeError::Invalid("receipt: the ride was in another network".to_owned()));
+            return Err(OfficeError::Invalid(Message::plain("receipt: the ride was in another network")));
         }
         Ok(facts)
     }
@@ -342,6 +340,6 @@ fn total_of(account: &RideAccount) -> Option<String> {
     account.owed.map(|owed| owed.total.to_string())
 }
 
-fn no_complaint(id: i64) -> CodedError {
-    CodedError::new(OfficeError::Unknown, StaffRefusal::NoComplaint { id: id.to_string() })
+fn no_complaint(id: i64) -> OfficeError {
+    OfficeError::unknown(StaffRefusal::NoComplaint { id: id.to_string() })
 }

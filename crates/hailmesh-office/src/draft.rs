@@ -10,6 +10,7 @@ use hailmesh_node::config::{WrittenPeriod, WrittenPeriods, price, tariff_warning
 use hailmesh_node::home::{SMALL_FILE_LIMIT, read_within};
 use hailmesh_node::market::coop::ClassPrices;
 use hailmesh_types::{Amount, Class, Currency, Money, NetworkName, Period, PublicKey, Tariff, plain_text};
+use jiff::tz::TimeZone;
 use serde::Deserialize;
 use toml::Value;
 
@@ -21,7 +22,7 @@ pub const DRAFT_FILE: &str = "coop.toml";
 /// Where a relay listens for native nodes by default.
 const NATIVE_PORT: u16 = 4001;
 
-/// What a co-op decides. Each field is that of the [`Profile`].
+/// What a co-op decides, and signs as its [`Profile`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Draft {
     /// Its name.
@@ -35,13 +36,36 @@ pub struct Draft {
     /// The smallest sum that is paid in cash, minor units.
     pub cash_step: Option<u32>,
     /// The prices of each class.
-    pub fares: Vec<Fares>,
+    pub classes: Vec<ClassDraft>,
     /// What the emergency screen dials; spaces, hyphens and brackets are dropped.
     pub emergency_number: Option<String>,
     /// Where riders call to complain, in the same form.
     pub complaint_number: Option<String>,
     /// Whether a rider may hail one car by its sticker.
     pub street_hails: bool,
+    /// Where the staff are.
+    pub contact: OfficeContact,
+    /// The time zone of the co-op; by default that of the machine.
+    pub time_zone: Option<TimeZone>,
+}
+
+/// A section `[[fares]]`.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ClassDraft {
+    pub(crate) fares: Fares,
+    pub(crate) wait_per_min: Option<u32>,
+    pub(crate) periods: Vec<Period>,
+    pub(crate) has_taximeter: bool,
+    /// Those that a driver would get for the same prices.
+    pub(crate) warnings: Vec<String>,
+}
+
+impl ClassDraft {
+    /// A class without periods. A minute of waiting is in minor units, and by default costs as much as one under way.
+    #[must_use]
+    pub const fn new(fares: Fares, wait_per_min: Option<u32>) -> Self {
+        Self { fares, wait_per_min, periods: Vec::new(), has_taximeter: false, warnings: Vec::new() }
+    }
 }
 
 #[derive(Deserialize)]
@@ -79,23 +103,6 @@ struct FaresToml {
     periods: Vec<WrittenPeriod>,
 }
 
-/// What `coop.toml` has beside its [`Draft`].
-pub(crate) struct DraftExtras {
-    pub(crate) contact: OfficeContact,
-    pub(crate) classes: Vec<ClassExtras>,
-    pub(crate) time_zone: Option<String>,
-}
-
-/// What a section `[[fares]]` has beside its [`Fares`].
-pub(crate) struct ClassExtras {
-    pub(crate) class: Class,
-    pub(crate) wait_per_min: Option<u32>,
-    pub(crate) periods: Vec<Period>,
-    pub(crate) has_taximeter: bool,
-    /// Those that a driver would get for the same prices.
-    pub(crate) warnings: Vec<String>,
-}
-
 /// The WebSocket of the site at this origin.
 #[must_use]
 pub fn site_relay(url: &str) -> String {
@@ -122,18 +129,18 @@ fn host_and_port(url: &str) -> (String, Option<&str>) {
 }
 
 impl Draft {
-    pub(crate) fn read(path: &Path) -> Result<(Self, DraftExtras), OfficeError> {
+    pub(crate) fn read(path: &Path) -> Result<Self, OfficeError> {
         let bytes = read_within(path, SMALL_FILE_LIMIT).map_err(|error| error.to_string());
         let draft =
             bytes.and_then(|bytes| Self::from_toml(&plain_text(&bytes).map_err(|error| error.to_string())?));
         draft.map_err(|why| OfficeError::Draft { path: path.to_owned(), why })
     }
 
-    fn from_toml(text: &str) -> Result<(Self, DraftExtras), String> {
+    fn from_toml(text: &str) -> Result<Self, String> {
         let written: DraftToml =
             toml::from_str(text).map_err(|error| error.to_string().trim_end().to_owned())?;
         let currency = written.currency.parse().map_err(|error| format!("currency: {error}"))?;
-        let zone = written
+        let time_zone = written
             .time_zone
             .as_deref()
             .map(read_time_zone)
@@ -145,12 +152,18 @@ impl Draft {
             let minor = u32::try_from(step.amount.minor()).ok().filter(|_| step.currency == currency);
             minor.ok_or_else(|| format!("cash_step = {value}: expected a coin or a note of {currency}"))
         };
-        let mut contact = OfficeContact::default();
-        (contact.address, contact.hours, contact.number) =
-            (written.office_address, written.office_hours, written.office_number);
-        let draft = Self {
+        let contact = OfficeContact {
+            address: written.office_address,
+            hours: written.office_hours,
+            number: written.office_number,
+        };
+        Ok(Self {
             cash_step: written.cash_step.as_ref().map(step).transpose()?,
-            fares: written.fares.iter().map(|fares| fares.read(currency)).collect::<Result<_, _>>()?,
+            classes: written
+                .fares
+                .iter()
+                .map(|fares| fares.read(text, currency))
+                .collect::<Result<_, _>>()?,
             name: written.name,
             url: written.url,
             relays: written.relays,
@@ -158,22 +171,9 @@ impl Draft {
             emergency_number: written.emergency_number,
             complaint_number: written.complaint_number,
             street_hails: written.street_hails,
-        };
-        let classes = written
-            .fares
-            .iter()
-            .zip(&draft.fares)
-            .map(|(written, fares)| written.extras(text, fares, currency));
-        let classes = classes.collect::<Result<_, _>>()?;
-        let time_zone = zone.map(|zone| name_of(&zone).to_owned());
-        Ok((
-            draft,
-            DraftExtras {
-                contact: contact.cleaned().map_err(|error| error.to_string())?,
-                classes,
-                time_zone,
-            },
-        ))
+            contact: contact.cleaned().map_err(|error| error.to_string())?,
+            time_zone,
+        })
     }
 
     pub(crate) fn profile(
@@ -202,7 +202,7 @@ impl Draft {
             issuers: vec![issuer],
             currency: self.currency,
             cash_step: self.cash_step,
-            fares: self.fares.clone(),
+            fares: self.classes.iter().map(|class| class.fares).collect(),
             map,
             emergency_number: dialled(&self.emergency_number),
             complaint_number: dialled(&self.complaint_number),
@@ -212,13 +212,9 @@ impl Draft {
         Ok(profile)
     }
 
-    pub(crate) fn to_toml(
-        &self,
-        contact: &OfficeContact,
-        time_zone: &str,
-        wait_per_min: Option<u32>,
-    ) -> String {
-        let Self { currency, street_hails, .. } = *self;
+    pub(crate) fn to_toml(&self, zone: &TimeZone) -> String {
+        let time_zone = name_of(zone);
+        let Self { currency, street_hails, ref contact, .. } = *self;
         let quoted = |text: &str| Value::from(text).to_string();
         let money = |minor: u32| {
             Money { amount: Amount::from_minor(minor.into()).unwrap_or(Amount::MAX), currency }.number()
@@ -282,8 +278,9 @@ street_hails = {street_hails}
 # With taximeter = true the prices give an estimate, and riders pay what the car's taximeter shows.
 "
         );
-        for Fares { class, base, per_km, per_min, minimum, low_percent, high_percent } in &self.fares {
-            let [base, per_km, per_min, minimum] = [*base, *per_km, *per_min, *minimum].map(money);
+        for ClassDraft { fares, wait_per_min, .. } in &self.classes {
+            let Fares { class, base, per_km, per_min, minimum, low_percent, high_percent } = *fares;
+            let [base, per_km, per_min, minimum] = [base, per_km, per_min, minimum].map(money);
             let waiting = optional("wait_per_min", wait_per_min.map(money).as_deref(), &per_min);
             let _ = write!(
                 text,
@@ -300,7 +297,8 @@ street_hails = {street_hails}
 }
 
 impl FaresToml {
-    fn extras(&self, text: &str, fares: &Fares, currency: Currency) -> Result<ClassExtras, String> {
+    fn read(&self, text: &str, currency: Currency) -> Result<ClassDraft, String> {
+        let fares = self.fares(currency)?;
         let wait_per_min =
             self.wait_per_min.as_ref().map(|value| self.price("wait_per_min", value, currency));
         let wait_per_min = wait_per_min.transpose()?;
@@ -314,7 +312,7 @@ impl FaresToml {
         }
         let warnings = tariff_warnings(uncapped).into_iter().chain(written.warnings(&prices.usual));
         let warnings = warnings.map(|warning| format!("fares of {}: {warning}", fares.class)).collect();
-        Ok(ClassExtras { class: fares.class, wait_per_min, periods, has_taximeter: self.taximeter, warnings })
+        Ok(ClassDraft { fares, wait_per_min, periods, has_taximeter: self.taximeter, warnings })
     }
 
     fn price(&self, name: &str, value: &Value, currency: Currency) -> Result<u32, String> {
@@ -322,7 +320,7 @@ impl FaresToml {
             .map_err(|error| format!("fares of {}: {name} = {value}: expected {}", self.class, error.allowed))
     }
 
-    fn read(&self, currency: Currency) -> Result<Fares, String> {
+    fn fares(&self, currency: Currency) -> Result<Fares, String> {
         let class = self.class.parse().map_err(|error| format!("fares: {error}"))?;
         let read = |name: &str, value: &Value| self.price(name, value, currency);
         Ok(Fares {

@@ -3,7 +3,7 @@
 use hailmesh_coop::{Application, Vehicle};
 use hailmesh_types::Timestamp;
 
-use crate::error::{CodedError, CodedResult, OfficeError};
+use crate::error::{OfficeError, Result};
 use crate::messages::{Action, StaffRefusal};
 use crate::warnings::licence_digest;
 use crate::{Member, Office, store};
@@ -15,11 +15,11 @@ impl Office {
     ///
     /// # Errors
     /// When there is no such member, or it is not revoked.
-    pub async fn erase_member(&self, now: Timestamp, serial: u32) -> CodedResult<Member> {
+    pub async fn erase_member(&self, now: Timestamp, serial: u32) -> Result<Member> {
         let mut tx = self.begin_write().await?;
         let record = tx.record(serial).await?;
         if !record.is_revoked() {
-            return Err(CodedError::new(OfficeError::Conflict, StaffRefusal::MemberNotRevoked { serial }));
+            return Err(OfficeError::conflict(StaffRefusal::MemberNotRevoked { serial }));
         }
         let key = record.identity.to_string();
         let licences =

@@ -8,22 +8,22 @@ use hailmesh_coop::FieldError;
 use hailmesh_coop::booking::BookingRefusal;
 use hailmesh_types::Message;
 
-/// Why the office cannot do something. Nothing has changed then.
+/// Why the office cannot do something. Nothing has changed then. A page translates a [`Message`] by its code.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum OfficeError {
     /// A value is not allowed.
     #[error("{0}")]
-    Invalid(String),
+    Invalid(Message),
     /// There is no such application, member or complaint.
     #[error("{0}")]
-    Unknown(String),
+    Unknown(Message),
     /// The present state does not allow it.
     #[error("{0}")]
-    Conflict(String),
+    Conflict(Message),
     /// A bound is reached; it may work later.
     #[error("{0}")]
-    Full(String),
+    Full(Message),
     /// The folder holds no office.
     #[error("there is no co-op in {}", .0.display())]
     Missing(PathBuf),
@@ -44,6 +44,18 @@ pub enum OfficeError {
 }
 
 impl OfficeError {
+    pub(crate) fn invalid(why: impl Into<Message>) -> Self {
+        Self::Invalid(why.into())
+    }
+
+    pub(crate) fn unknown(why: impl Into<Message>) -> Self {
+        Self::Unknown(why.into())
+    }
+
+    pub(crate) fn conflict(why: impl Into<Message>) -> Self {
+        Self::Conflict(why.into())
+    }
+
     pub(crate) fn io(path: &Path) -> impl FnOnce(io::Error) -> Self {
         move |error| Self::Machine(format!("{}: {error}", path.display()))
     }
@@ -59,7 +71,17 @@ impl OfficeError {
 
 impl From<FieldError> for OfficeError {
     fn from(error: FieldError) -> Self {
-        Self::Invalid(error.to_string())
+        Self::invalid(error)
+    }
+}
+
+impl From<BookingRefusal> for OfficeError {
+    fn from(why: BookingRefusal) -> Self {
+        match why {
+            BookingRefusal::Unknown => Self::unknown(why),
+            BookingRefusal::Over | BookingRefusal::Open | BookingRefusal::NoNewQuote => Self::conflict(why),
+            _ => Self::invalid(why),
+        }
     }
 }
 
@@ -76,57 +98,3 @@ impl From<hailmesh_node::home::HomeError> for OfficeError {
 }
 
 pub(crate) type Result<T> = std::result::Result<T, OfficeError>;
-
-/// Why the office refuses a request of a driver, a rider or a clerk, with a code by which a page translates it.
-#[derive(Debug, thiserror::Error)]
-#[error("{error}")]
-#[non_exhaustive]
-pub struct CodedError {
-    /// The kind of the error, and its English.
-    pub error: OfficeError,
-    /// The code of the error, and its arguments.
-    pub message: Message,
-}
-
-impl CodedError {
-    pub(crate) fn new(variant: fn(String) -> OfficeError, message: impl Into<Message>) -> Self {
-        let message = message.into();
-        Self { error: variant(message.text.clone()), message }
-    }
-
-    pub(crate) fn invalid(message: impl Into<Message>) -> Self {
-        Self::new(OfficeError::Invalid, message)
-    }
-}
-
-impl From<CodedError> for OfficeError {
-    fn from(coded: CodedError) -> Self {
-        coded.error
-    }
-}
-
-impl From<OfficeError> for CodedError {
-    fn from(error: OfficeError) -> Self {
-        Self { message: Message::plain(&error), error }
-    }
-}
-
-impl From<BookingRefusal> for CodedError {
-    fn from(why: BookingRefusal) -> Self {
-        match why {
-            BookingRefusal::Unknown => Self::new(OfficeError::Unknown, why),
-            BookingRefusal::Over | BookingRefusal::Open | BookingRefusal::NoNewQuote => {
-                Self::new(OfficeError::Conflict, why)
-            }
-            _ => Self::invalid(why),
-        }
-    }
-}
-
-impl From<sqlx::Error> for CodedError {
-    fn from(error: sqlx::Error) -> Self {
-        OfficeError::from(error).into()
-    }
-}
-
-pub(crate) type CodedResult<T> = std::result::Result<T, CodedError>;

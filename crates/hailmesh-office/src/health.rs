@@ -78,18 +78,21 @@ impl Inspection {
     pub fn has_unsigned_changes(&self, dir: &Path) -> Result<bool> {
         let (path, signed) = (dir.join(DRAFT_FILE), &self.profile);
         let issuer = *signed.issuers.first().ok_or_else(|| OfficeError::damaged("it has no issuer"))?;
-        let (draft, extras) = Draft::read(&path)?;
+        let draft = Draft::read(&path)?;
         let next = draft.profile(signed.number, signed.network.clone(), issuer, signed.map);
         let next = next.map_err(|why| OfficeError::Draft { path, why })?;
         let terms = |list: &PriceList| {
             let of_class = |it: &ClassPrices| (it.class, it.usual, it.band_percent, it.periods.list.clone());
             list.classes.iter().map(of_class).collect::<Vec<_>>()
         };
-        let has_periods = extras.classes.iter().any(|class| !class.periods.is_empty());
+        let has_periods = draft.classes.iter().any(|class| !class.periods.is_empty());
         Ok(Profile { issuers: signed.issuers.clone(), fares: signed.fares.clone(), ..next } != *signed
-            || terms(&draft.price_list(&extras.classes, &TimeZone::UTC)) != terms(&self.prices)
-            || has_periods && extras.time_zone.is_some_and(|zone| Some(zone) != self.prices.time_zone)
-            || extras.contact != self.contact)
+            || terms(&draft.price_list(&TimeZone::UTC)) != terms(&self.prices)
+            || has_periods
+                && draft.time_zone.is_some_and(|zone| {
+                    Some(crate::time_zone::name_of(&zone)) != self.prices.time_zone.as_deref()
+                })
+            || draft.contact != self.contact)
     }
 }
 

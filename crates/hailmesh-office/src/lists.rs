@@ -4,7 +4,7 @@ use hailmesh_types::{Duration, PublicKey, Timestamp};
 use serde::Serialize;
 use sqlx::Row as _;
 
-use crate::error::{CodedError, CodedResult, OfficeError, Result};
+use crate::error::{OfficeError, Result};
 use crate::messages::StaffRefusal;
 use crate::plain::plain;
 use crate::time::{column, day_of};
@@ -100,13 +100,13 @@ impl Office {
         tx.commit().await.map(|()| page.with(members))
     }
 
-    pub(crate) async fn member_with_key(&self, now: Timestamp, key: &PublicKey) -> CodedResult<Member> {
+    pub(crate) async fn member_with_key(&self, now: Timestamp, key: &PublicKey) -> Result<Member> {
         let mut tx = self.begin_read().await?;
         let record = tx.record_of(key).await?;
         let unknown = StaffRefusal::NoMember { serial: None }
             .message()
             .with_text(format!("no member has the key {key}"));
-        let record = record.ok_or_else(|| CodedError::new(OfficeError::Unknown, unknown))?;
+        let record = record.ok_or_else(|| OfficeError::unknown(unknown))?;
         let member = tx.member(now, record.serial).await?;
         tx.commit().await?;
         Ok(member)

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use hailmesh_coop::{MapCertificate, MapHashes, Sealed};
 use hailmesh_region::{PACK_LIMIT, Region, RegionError};
-use hailmesh_types::Hash;
+use hailmesh_types::{Hash, Message};
 use sha2::{Digest as _, Sha256};
 
 use crate::Office;
@@ -26,7 +26,7 @@ impl Office {
 /// # Errors
 /// When the file is no map, or too large for browsers.
 pub async fn map_hashes(path: &Path) -> Result<MapHashes> {
-    let no_map = |error: RegionError| OfficeError::Invalid(error.to_string());
+    let no_map = |error: RegionError| OfficeError::Invalid(Message::plain(error));
     let pack = Region::open(path).await.map_err(no_map)?.pack().await.map_err(no_map)?.to_bytes();
     PACK_LIMIT.check(pack.len() as u64).map_err(OfficeError::io(path))?;
     let file = hash_of_file(path).map_err(OfficeError::io(path))?;

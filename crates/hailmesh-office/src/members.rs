@@ -3,14 +3,14 @@
 use hailmesh_coop::{
     Application, CREDENTIAL_LIFE, Grant, Link, MemberState, MemberStatus, RENEW_AFTER, Vehicle,
 };
-use hailmesh_types::{PublicKey, Text, Timestamp};
+use hailmesh_types::{Message, PublicKey, Text, Timestamp};
 use hailmesh_wire::MemberCard;
 use jiff::civil::Date;
 use serde::Serialize;
 use sqlx::Row as _;
 use sqlx::sqlite::SqliteRow;
 
-use crate::error::{CodedError, CodedResult, OfficeError, Result};
+use crate::error::{OfficeError, Result};
 use crate::messages::{Action, AuditDetail, StaffRefusal, StaffWarning};
 use crate::plain::plain;
 use crate::serializers::{as_optional_text, as_text};
@@ -68,13 +68,7 @@ pub struct Member {
     pub warnings: Vec<Warning>,
 }
 
-impl Member {
-    /// Whether it has the licence with this number, however that is typed.
-    #[must_use]
-    pub fn has_licence(&self, licence: &str) -> bool {
-        plain(&self.licence) == plain(licence)
-    }
-}
+impl Member {}
 
 /// What a clerk has checked. A new or revoked member needs all three; for others, what is missing stays as it is.
 #[derive(Debug, Clone, Default)]
@@ -108,15 +102,10 @@ impl Office {
     ///
     /// # Errors
     /// When no application has this code, or a paper is missing, has ended, or lasts more than 100 years.
-    pub async fn approve_application(
-        &self,
-        now: Timestamp,
-        code: &str,
-        papers: Papers,
-    ) -> CodedResult<Member> {
+    pub async fn approve_application(&self, now: Timestamp, code: &str, papers: Papers) -> Result<Member> {
         let mut tx = self.begin_write().await?;
         let (identity, form) = tx.application(now, code).await?;
-        let outdated = |why| CodedError::invalid(StaffRefusal::ApplicationOutdated.message().with_text(why));
+        let outdated = |why| OfficeError::invalid(StaffRefusal::ApplicationOutdated.message().with_text(why));
         let form = form.checked(&tx.profile).map_err(outdated)?;
         let known = tx.record_of(&identity).await?;
         // The papers of a driver who returns are checked anew.
@@ -127,7 +116,7 @@ impl Office {
         let licence_ends = papers.licence_ends.or(old.map(|it| it.licence_ends));
         let insurance_ends = papers.insurance_ends.or(old.map(|it| it.insurance_ends));
         let photo = papers.photo.map(Photo::into_jpeg).or_else(|| old.map(|it| it.photo.clone()));
-        let missing = |field| CodedError::invalid(StaffRefusal::PaperMissing { field });
+        let missing = |field| OfficeError::invalid(StaffRefusal::PaperMissing { field });
         let record = MemberRecord {
             identity,
             serial: old.map_or(0, |it| it.serial),
@@ -164,16 +153,16 @@ impl Office {
     ///
     /// # Errors
     /// When there is no such member or it is revoked, nothing is given, or a given day has passed.
-    pub async fn renew_member(&self, now: Timestamp, serial: u32, papers: Papers) -> CodedResult<Member> {
+    pub async fn renew_member(&self, now: Timestamp, serial: u32, papers: Papers) -> Result<Member> {
         let Papers { licence_ends, insurance_ends, photo } = papers;
         if licence_ends.is_none() && insurance_ends.is_none() && photo.is_none() {
-            return Err(CodedError::invalid(StaffRefusal::NothingToRenew));
+            return Err(OfficeError::invalid(StaffRefusal::NothingToRenew));
         }
         check_ends(now, licence_ends, insurance_ends)?;
         let mut tx = self.begin_write().await?;
         let old = tx.record(serial).await?;
         if old.revoked_for.is_some() {
-            return Err(CodedError::new(OfficeError::Conflict, StaffRefusal::MemberRevoked { serial }));
+            return Err(OfficeError::conflict(StaffRefusal::MemberRevoked { serial }));
         }
         let has_photo = photo.is_some();
         let record = MemberRecord {
@@ -195,17 +184,17 @@ impl Office {
     ///
     /// # Errors
     /// When there is no such member or it is erased, the reason has over 200 characters, or the revocation is full.
-    pub async fn revoke_member(&self, now: Timestamp, serial: u32, reason: &str) -> CodedResult<Member> {
+    pub async fn revoke_member(&self, now: Timestamp, serial: u32, reason: &str) -> Result<Member> {
         let reason =
             Text::<REASON_CHARACTERS_MAX>::typed(&reason.split_whitespace().collect::<Vec<_>>().join(" "));
         let refusal = |why| {
             StaffRefusal::BadReason { max: REASON_CHARACTERS_MAX }.message().with_text(why).in_field("reason")
         };
-        let reason = reason.map_err(refusal).map_err(CodedError::invalid)?.to_string();
+        let reason = reason.map_err(refusal).map_err(OfficeError::invalid)?.to_string();
         let mut tx = self.begin_write().await?;
         let mut record = tx.record(serial).await?;
         if record.form.name.is_empty() {
-            return Err(CodedError::new(OfficeError::Conflict, StaffRefusal::MemberErased { serial }));
+            return Err(OfficeError::conflict(StaffRefusal::MemberErased { serial }));
         }
         if record.revoked_for.is_none() {
             tx.revoke_serial(now, serial, Some(&record.identity), record.credential_until).await?;
@@ -268,7 +257,9 @@ impl Office {
     async fn find_preferring(&self, name: &str, is_preferred: fn(&Member) -> bool) -> Result<Member> {
         let wanted = plain(name);
         if wanted.is_empty() {
-            return Err(OfficeError::Invalid(format!("{name:?}: expected a member's serial, plate or key")));
+            return Err(OfficeError::Invalid(Message::plain(format!(
+                "{name:?}: expected a member's serial, plate or key"
+            ))));
         }
         let mut found = self.members().await?;
         found.retain(|member| {
@@ -283,18 +274,18 @@ impl Office {
             let serials: Vec<String> = found.iter().map(|it| it.serial.to_string()).collect();
             let why =
                 format!("{name:?} fits several members: name one of the serials {}", serials.join(", "));
-            return Err(OfficeError::Conflict(why));
+            return Err(OfficeError::Conflict(Message::plain(why)));
         }
-        found
-            .pop()
-            .ok_or_else(|| OfficeError::Unknown(format!("no member has the serial, plate or key {name:?}")))
+        found.pop().ok_or_else(|| {
+            OfficeError::Unknown(Message::plain(format!("no member has the serial, plate or key {name:?}")))
+        })
     }
 
     /// The photograph of a member, JPEG.
     ///
     /// # Errors
     /// When there is no such member.
-    pub async fn member_photo(&self, serial: u32) -> CodedResult<Vec<u8>> {
+    pub async fn member_photo(&self, serial: u32) -> Result<Vec<u8>> {
         let photo =
             sqlx::query_scalar("SELECT photo FROM member WHERE serial = ? AND NOT erased").bind(serial);
         photo.fetch_optional(&self.pool).await?.ok_or_else(|| no_member(serial))
@@ -304,7 +295,7 @@ impl Office {
     ///
     /// # Errors
     /// When there is no such member.
-    pub async fn member_sticker(&self, serial: u32) -> CodedResult<Link> {
+    pub async fn member_sticker(&self, serial: u32) -> Result<Link> {
         let mut tx = self.begin_read().await?;
         let identity = tx.record(serial).await?.identity;
         let link = tx.sticker(identity);
@@ -319,7 +310,7 @@ impl OfficeTransaction {
         row.fetch_optional(&mut *self.sql).await?.as_ref().map(MemberRecord::read).transpose()
     }
 
-    pub(crate) async fn record(&mut self, serial: u32) -> CodedResult<MemberRecord> {
+    pub(crate) async fn record(&mut self, serial: u32) -> Result<MemberRecord> {
         let row = sqlx::query("SELECT * FROM member WHERE serial = ?").bind(serial);
         Ok(MemberRecord::read(&row.fetch_optional(&mut *self.sql).await?.ok_or_else(|| no_member(serial))?)?)
     }
@@ -357,7 +348,7 @@ impl OfficeTransaction {
         rows.iter().map(member).collect()
     }
 
-    pub(crate) async fn member(&mut self, now: Timestamp, serial: u32) -> CodedResult<Member> {
+    pub(crate) async fn member(&mut self, now: Timestamp, serial: u32) -> Result<Member> {
         self.members(now, Some(serial)).await?.pop().ok_or_else(|| no_member(serial))
     }
 
@@ -398,7 +389,7 @@ impl OfficeTransaction {
         now: Timestamp,
         mut record: MemberRecord,
         old: Option<&MemberRecord>,
-    ) -> CodedResult<MemberRecord> {
+    ) -> Result<MemberRecord> {
         let keeps_serial = old.is_some_and(|old| {
             (&old.form.name, &old.form.vehicle) == (&record.form.name, &record.form.vehicle)
                 && old.credential_until.is_none_or(|until| until <= record.papers_end())
@@ -432,7 +423,7 @@ impl OfficeTransaction {
         record: &MemberRecord,
         action: Action,
         detail: AuditDetail,
-    ) -> CodedResult<Member> {
+    ) -> Result<Member> {
         self.save(record).await?;
         self.log_about(now, action, Some(&record.identity), Some(record.serial), Some(detail)).await?;
         let member = self.member(now, record.serial).await?;
@@ -509,25 +500,25 @@ impl MemberRecord {
     }
 }
 
-fn check_ends(now: Timestamp, licence: Option<Date>, insurance: Option<Date>) -> CodedResult<()> {
+fn check_ends(now: Timestamp, licence: Option<Date>, insurance: Option<Date>) -> Result<()> {
     for (field, day) in [("licence_ends", licence), ("insurance_ends", insurance)] {
         let Some(day) = day else { continue };
         check_not_ended(now, field, day)?;
         if day.year() > date_of(now).year() + PAPER_YEARS_MAX {
             let (day, years) = (day.to_string(), PAPER_YEARS_MAX.unsigned_abs());
-            return Err(CodedError::invalid(StaffRefusal::PaperTooLong { field, day, years }));
+            return Err(OfficeError::invalid(StaffRefusal::PaperTooLong { field, day, years }));
         }
     }
     Ok(())
 }
 
-fn check_not_ended(now: Timestamp, field: &'static str, day: Date) -> CodedResult<()> {
+fn check_not_ended(now: Timestamp, field: &'static str, day: Date) -> Result<()> {
     if end_of(day) <= now {
-        return Err(CodedError::invalid(StaffRefusal::PaperEnded { field, day: day.to_string() }));
+        return Err(OfficeError::invalid(StaffRefusal::PaperEnded { field, day: day.to_string() }));
     }
     Ok(())
 }
 
-fn no_member(serial: u32) -> CodedError {
-    CodedError::new(OfficeError::Unknown, StaffRefusal::NoMember { serial: Some(serial) })
+fn no_member(serial: u32) -> OfficeError {
+    OfficeError::unknown(StaffRefusal::NoMember { serial: Some(serial) })
 }

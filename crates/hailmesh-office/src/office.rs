@@ -8,12 +8,12 @@ use hailmesh_coop::{Base64, Issuer, Link, MapHashes, News, OfficeContact, PriceL
 use hailmesh_node::home::{Existing, Home, write_private};
 use hailmesh_node::market::coop::{ClassPrices, CoopCommand};
 use hailmesh_node::{NodeError, NodeHandle};
-use hailmesh_types::{NetworkName, PublicKey};
+use hailmesh_types::{Message, NetworkName, PublicKey};
 use hailmesh_wire::SigningKey;
 use jiff::tz::TimeZone;
 use sqlx::SqlitePool;
 
-use crate::draft::{ClassExtras, DRAFT_FILE, Draft, DraftExtras};
+use crate::draft::{DRAFT_FILE, Draft};
 use crate::error::{OfficeError, Result};
 use crate::messages::{Action, AuditDetail};
 use crate::store::{self, OfficeTransaction, STORE_FILE};
@@ -40,43 +40,33 @@ pub struct Signing {
     pub number: Option<u32>,
 }
 
-/// The optional parts of a new office.
-#[derive(Debug, Default)]
-#[non_exhaustive]
-pub struct Founding {
-    /// Where the staff are.
-    pub contact: OfficeContact,
-    /// The hashes of the town's map.
-    pub map: Option<MapHashes>,
-    /// The time zone of the co-op; by default that of the machine.
-    pub zone: Option<TimeZone>,
-    /// The price of a minute of waiting in minor units; by default that of a minute under way.
-    pub wait_per_min: Option<u32>,
-}
-
 impl Office {
     /// Writes the draft and a store with profile 1, a new issuer and a staff token.
     ///
     /// # Errors
-    /// When draft or contact are not allowed, or the home has one of the files. No file is left or replaced then.
+    /// When the draft is not allowed, or the home has one of the files. No file is left or replaced then.
     pub async fn found(
         home: &Home,
         root: &SigningKey,
         network: NetworkName,
         draft: &Draft,
-        Founding { contact, map, zone, wait_per_min }: Founding,
+        map: Option<MapHashes>,
     ) -> Result<Self> {
-        let zone = zone.unwrap_or_else(time_zone::of_machine);
-        let contact = contact.cleaned().map_err(|error| OfficeError::Invalid(error.to_string()))?;
+        let zone = draft.time_zone.clone().unwrap_or_else(time_zone::of_machine);
+        let draft = Draft { contact: draft.contact.cleaned()?, ..draft.clone() };
         let secret = random::bytes()?;
         let issuer = Issuer::new(SigningKey::from_bytes(&secret), &network).public();
-        let profile = draft.profile(1, network, issuer, map).map_err(OfficeError::Invalid)?;
-        let mut prices = draft.price_list(&[], &zone);
-        prices.classes.iter_mut().for_each(|class| class.state_waiting(wait_per_min));
-        let sealed = prices::seal(root, &profile, &contact, &prices).map_err(OfficeError::Invalid)?;
+        let profile =
+            draft.profile(1, network, issuer, map).map_err(Message::plain).map_err(OfficeError::Invalid)?;
+        let sealed = prices::seal(root, &profile, &draft.contact, &draft.price_list(&zone))
+            .map_err(Message::plain)
+            .map_err(OfficeError::Invalid)?;
         let (draft_path, store_path) = (home.dir().join(DRAFT_FILE), home.dir().join(STORE_FILE));
         if let Some(taken) = [&store_path, &draft_path].into_iter().find(|path| path.exists()) {
-            return Err(OfficeError::Conflict(format!("this home has a co-op already: {}", taken.display())));
+            return Err(OfficeError::Conflict(Message::plain(format!(
+                "this home has a co-op already: {}",
+                taken.display()
+            ))));
         }
         write_private(&store_path, &[], Existing::Keep).map_err(OfficeError::io(&store_path))?;
         let fill = async {
@@ -88,12 +78,8 @@ impl Office {
                 .execute(&pool)
                 .await?;
             let office = Self::of(home.dir(), pool).await?;
-            write_private(
-                &draft_path,
-                draft.to_toml(&contact, time_zone::name_of(&zone), wait_per_min).as_bytes(),
-                Existing::Keep,
-            )
-            .map_err(OfficeError::io(&draft_path))?;
+            write_private(&draft_path, draft.to_toml(&zone).as_bytes(), Existing::Keep)
+                .map_err(OfficeError::io(&draft_path))?;
             Ok(office)
         };
         fill.await.inspect_err(|_: &OfficeError| {
@@ -152,24 +138,25 @@ impl Office {
     /// # Errors
     /// The first thing that is wrong in it.
     pub fn draft(&self) -> Result<Draft> {
-        Ok(Draft::read(&self.dir.join(DRAFT_FILE))?.0)
+        Draft::read(&self.dir.join(DRAFT_FILE))
     }
 
     /// Signs the next profile. With a new issuer, every member gets a new pass at its next question.
-    /// The [`OfficeContact`] and the periods are those of `coop.toml`; if that cannot be read, they stay as they are.
     ///
     /// # Errors
     /// When the key is not the root key, the draft is not allowed, or the number is not higher.
     pub async fn sign(&self, root: &SigningKey, draft: &Draft, signing: Signing) -> Result<Profile> {
         if PublicKey::from(root.verifying_key()) != self.root {
             let why = format!("this is not the co-op's root key, whose public key is {}", self.root);
-            return Err(OfficeError::Invalid(why));
+            return Err(OfficeError::Invalid(Message::plain(why)));
         }
         let mut tx = self.begin_write().await?;
         let (last, network) = (tx.profile.number, tx.profile.network.clone());
         let number = signing.number.map_or(last + 1, u64::from);
         if number <= last {
-            return Err(OfficeError::Invalid(format!("number {number}: expected more than {last}")));
+            return Err(OfficeError::Invalid(Message::plain(format!(
+                "number {number}: expected more than {last}"
+            ))));
         }
         if signing.new_issuer {
             let secret = random::bytes()?;
@@ -182,12 +169,10 @@ impl Office {
         let profile = draft.profile(number, network, tx.issuer.public(), signing.map);
         let refuse = |why| OfficeError::Draft { path: self.dir.join(DRAFT_FILE), why };
         let profile = profile.map_err(refuse)?;
-        let extras =
-            Draft::read(&self.dir.join(DRAFT_FILE)).map_or_else(|_| signed_extras(&tx), |(_, extras)| extras);
-        let signed_zone = || time_zone::read_time_zone(extras.time_zone.as_deref()?).ok();
-        let zone = self.time_zone().ok().or_else(signed_zone).unwrap_or_else(time_zone::of_machine);
-        let prices = draft.price_list(&extras.classes, &zone);
-        let sealed = prices::seal(root, &profile, &extras.contact, &prices).map_err(refuse)?;
+        let zone =
+            self.time_zone().ok().or_else(|| draft.time_zone.clone()).unwrap_or_else(time_zone::of_machine);
+        let sealed =
+            prices::seal(root, &profile, &draft.contact, &draft.price_list(&zone)).map_err(refuse)?;
         sqlx::query("UPDATE office SET profile = ?")
             .bind(store::json(&sealed)?)
             .execute(&mut *tx.sql)
@@ -232,22 +217,6 @@ impl Office {
 
     fn remember(&self, profile: &Profile, sealed: &Sealed<Profile>) {
         *self.latest.lock().unwrap_or_else(PoisonError::into_inner) = (profile.clone(), sealed.clone());
-    }
-}
-
-fn signed_extras(tx: &OfficeTransaction) -> DraftExtras {
-    let PriceList { classes, time_zone, .. } = tx.sealed.price_list(&tx.profile);
-    let of_class = |prices: ClassPrices| ClassExtras {
-        class: prices.class,
-        wait_per_min: prices.stated_waiting(),
-        has_taximeter: prices.has_taximeter,
-        periods: prices.periods.list,
-        warnings: Vec::new(),
-    };
-    DraftExtras {
-        contact: tx.sealed.contact(),
-        classes: classes.into_iter().map(of_class).collect(),
-        time_zone,
     }
 }
 

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::io::Cursor;
 
-use hailmesh_types::FileLimit;
+use hailmesh_types::{FileLimit, Message};
 use hailmesh_wire::limits::PHOTO_BYTES_MAX;
 use jpeg_encoder::{ColorType, Encoder, SamplingFactor};
 use zune_jpeg::JpegDecoder;
@@ -165,5 +165,5 @@ fn orientation(file: &[u8]) -> u32 {
 }
 
 fn refused(why: impl fmt::Display) -> OfficeError {
-    OfficeError::Invalid(format!("photo: {why}"))
+    OfficeError::Invalid(Message::plain(format!("photo: {why}")))
 }

@@ -5,7 +5,7 @@ use hailmesh_types::{CashStep, Periods};
 use hailmesh_wire::SigningKey;
 use jiff::tz::TimeZone;
 
-use crate::draft::{ClassExtras, DRAFT_FILE, Draft};
+use crate::draft::{ClassDraft, Draft};
 use crate::error::Result;
 use crate::time::{column, shown};
 use crate::{Office, time_zone};
@@ -14,16 +14,13 @@ use crate::{Office, time_zone};
 const PROFILE_BYTES_MAX: usize = ANSWER_BYTES_MAX / 4;
 
 impl Draft {
-    pub(crate) fn price_list(&self, extras: &[ClassExtras], zone: &TimeZone) -> PriceList {
-        let of_class = |fares: &hailmesh_coop::Fares| {
-            let mut prices = fares.prices(self.currency);
-            let Some(extras) = extras.iter().find(|extras| extras.class == fares.class) else {
-                return prices;
-            };
-            prices.state_waiting(extras.wait_per_min);
-            prices.has_taximeter = extras.has_taximeter;
-            if !extras.periods.is_empty() {
-                prices.periods = Periods::in_zone(extras.periods.clone(), zone, shown(column(crate::now())));
+    pub(crate) fn price_list(&self, zone: &TimeZone) -> PriceList {
+        let of_class = |class: &ClassDraft| {
+            let mut prices = class.fares.prices(self.currency);
+            prices.state_waiting(class.wait_per_min);
+            prices.has_taximeter = class.has_taximeter;
+            if !class.periods.is_empty() {
+                prices.periods = Periods::in_zone(class.periods.clone(), zone, shown(column(crate::now())));
             }
             prices
         };
@@ -33,7 +30,7 @@ impl Draft {
                 .cash_step
                 .and_then(CashStep::from_minor)
                 .unwrap_or_else(|| CashStep::of(self.currency)),
-            classes: self.fares.iter().map(of_class).collect(),
+            classes: self.classes.iter().map(of_class).collect(),
             time_zone: Some(time_zone::name_of(zone).to_owned()),
         }
     }
@@ -45,8 +42,7 @@ impl Office {
     /// # Errors
     /// The first thing that is wrong in that file.
     pub fn draft_price_list(&self) -> Result<PriceList> {
-        let (draft, extras) = Draft::read(&self.dir.join(DRAFT_FILE))?;
-        Ok(draft.price_list(&extras.classes, &self.time_zone()?))
+        Ok(self.draft()?.price_list(&self.time_zone()?))
     }
 
     /// What the co-op should know of how the prices and periods of `coop.toml` are read.
@@ -54,8 +50,7 @@ impl Office {
     /// # Errors
     /// As [`Office::draft_price_list`].
     pub fn draft_warnings(&self) -> Result<Vec<String>> {
-        let (_, extras) = Draft::read(&self.dir.join(DRAFT_FILE))?;
-        let of_prices = extras.classes.into_iter().flat_map(|class| class.warnings);
+        let of_prices = self.draft()?.classes.into_iter().flat_map(|class| class.warnings);
         let classes = self.draft_price_list()?.classes;
         Ok(of_prices.chain(classes.iter().flat_map(|class| class.periods.warnings(crate::now()))).collect())
     }

@@ -6,10 +6,10 @@
 use std::collections::BTreeSet;
 
 use hailmesh_coop::{Base64, CREDENTIAL_LIFE, News, REVOCATION_EARLY, REVOCATION_LIFE, REVOKED_MAX};
-use hailmesh_types::{Duration, PublicKey, Timestamp};
+use hailmesh_types::{Duration, Message, PublicKey, Timestamp};
 
 use crate::Office;
-use crate::error::{CodedError, CodedResult, OfficeError, Result};
+use crate::error::{OfficeError, Result};
 use crate::messages::{Action, AuditDetail, StaffRefusal};
 use crate::store::OfficeTransaction;
 use crate::time::{DAY_MS, column, from_column};
@@ -64,9 +64,9 @@ impl Office {
     pub async fn revoke_unknown(&self, now: Timestamp, serial: u32) -> Result<()> {
         let mut tx = self.begin_write().await?;
         if tx.copied_at.is_none() {
-            return Err(OfficeError::Invalid(format!(
+            return Err(OfficeError::Invalid(Message::plain(format!(
                 "no member has the serial {serial}, and this office has forgotten none"
-            )));
+            ))));
         }
         let holder = sqlx::query_scalar(
             "SELECT serial FROM member WHERE revoked_for IS NULL \
@@ -74,9 +74,9 @@ impl Office {
         );
         let holder: Option<u32> = holder.bind(serial).fetch_optional(&mut *tx.sql).await?;
         if let Some(present) = holder {
-            return Err(OfficeError::Conflict(format!(
+            return Err(OfficeError::Conflict(Message::plain(format!(
                 "the driver who had the serial {serial} is member {present}: revoke that one"
-            )));
+            ))));
         }
         tx.revoke_serial(now, serial, None, None).await?;
         tx.log_about(now, Action::Revoked, None, Some(serial), Some(AuditDetail::UnknownSerial)).await?;
@@ -93,12 +93,12 @@ impl OfficeTransaction {
         serial: u32,
         member: Option<&PublicKey>,
         credential_until: Option<Timestamp>,
-    ) -> CodedResult<()> {
+    ) -> Result<()> {
         let issuer = self.issuer.public().to_string();
         let listed = sqlx::query_scalar("SELECT count(*) FROM revoked WHERE issuer = ? AND until > ?");
         let listed: i64 = listed.bind(&issuer).bind(column(now)).fetch_one(&mut *self.sql).await?;
         if listed >= REVOKED_MAX as i64 {
-            return Err(CodedError::new(OfficeError::Conflict, StaffRefusal::RevocationsFull));
+            return Err(OfficeError::conflict(StaffRefusal::RevocationsFull));
         }
         // By the clock it also rises above the lists that a restored store has forgotten.
         let least = if self.copied_at.is_some() { now + RESTORED_SEQ_ADVANCE } else { now };

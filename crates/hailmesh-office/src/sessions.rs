@@ -1,6 +1,6 @@
 //! Who may act as staff: clerks, each with a session from a one-time link, and programs with the token.
 
-use hailmesh_types::{Duration, Text, Timestamp};
+use hailmesh_types::{Duration, Message, Text, Timestamp};
 use serde::Serialize;
 use sha2::{Digest as _, Sha256};
 use subtle::ConstantTimeEq as _;
@@ -100,7 +100,9 @@ impl Office {
             ended += delete.execute(&mut *tx.sql).await?.rows_affected();
         }
         if ended == 0 {
-            return Err(OfficeError::Unknown(format!("no clerk called {clerk:?} has a session or a link")));
+            return Err(OfficeError::Unknown(Message::plain(format!(
+                "no clerk called {clerk:?} has a session or a link"
+            ))));
         }
         tx.log(now, Action::SignedOut, Some(AuditDetail::AllSessions { clerk })).await?;
         tx.commit().await.map(|()| ended)
@@ -165,9 +167,9 @@ impl Office {
 
 fn clerk_name(typed: &str) -> Result<String> {
     let name = Text::<NAME_CHARACTERS_MAX>::typed(typed)
-        .map_err(|error| OfficeError::Invalid(format!("name: {error}")))?;
+        .map_err(|error| OfficeError::Invalid(Message::plain(format!("name: {error}"))))?;
     if crate::plain::plain(name.as_str()).is_empty() {
-        return Err(OfficeError::Invalid("name: expected at least one letter or digit".to_owned()));
+        return Err(OfficeError::Invalid(Message::plain("name: expected at least one letter or digit")));
     }
     Ok(name.to_string())
 }

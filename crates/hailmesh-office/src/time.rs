@@ -1,7 +1,7 @@
 //! Moments and days.
 
 use hailmesh_node::clock::Clock;
-use hailmesh_types::Timestamp;
+use hailmesh_types::{Message, Timestamp};
 use jiff::civil::Date;
 use jiff::tz::TimeZone;
 
@@ -21,7 +21,7 @@ pub fn now() -> Timestamp {
 /// When it is no day of the calendar.
 pub fn read_day(text: &str) -> Result<Date> {
     let day = Some(text.trim()).filter(|text| text.len() == 10).and_then(|text| text.parse().ok());
-    day.ok_or_else(|| OfficeError::Invalid("expected a day as YYYY-MM-DD".to_owned()))
+    day.ok_or_else(|| OfficeError::Invalid(Message::plain("expected a day as YYYY-MM-DD")))
 }
 
 /// The last millisecond of a day in UTC, so that it is shown as that day; or the nearest time that the protocol has.

@@ -3,7 +3,7 @@
 use std::fmt::Debug;
 
 use futures::future::BoxFuture;
-use hailmesh_coop::CodedRefusal;
+use hailmesh_coop::Refusal;
 use hailmesh_coop::booking::BookingRefusal;
 use hailmesh_rt::time::{Duration, timeout};
 use hailmesh_types::{Message, visible};
@@ -97,7 +97,7 @@ fn read<T: DeserializeOwned>((status, bytes): (u16, Vec<u8>)) -> Result<T, SyncE
         return serde_json::from_slice(&bytes).map_err(|_| unreadable());
     }
     // Without its words it is a proxy or a portal that answers, not the office.
-    let Ok(CodedRefusal { detail, message, .. }) = serde_json::from_slice(&bytes) else {
+    let Ok(Refusal { detail, message, .. }) = serde_json::from_slice(&bytes) else {
         return Err(unreadable());
     };
     let detail: String = visible(&detail).chars().take(DETAIL_CHARACTERS_MAX).collect();

@@ -8,7 +8,7 @@ use hailmesh_coop::booking::{
     BOOKINGS_PATH, BoardQuestion, BookedCar, BookingId, BookingQuestion, BookingRefusal, DESK_PATH, Desk,
     Member, Quote, Source,
 };
-use hailmesh_coop::{CodedRefusal, Profile, Sealed};
+use hailmesh_coop::{Profile, Refusal, Sealed};
 use hailmesh_types::{Class, Duration};
 use serde_json::{Value, json};
 
@@ -63,12 +63,12 @@ impl TestDesk {
     fn book(&mut self, profile: &Profile, question: &BookingQuestion) -> (u16, Value) {
         let id = BookingId::of(&question.secret);
         if self.condition == Condition::Full && self.desk.get(id).is_none() {
-            return (429, json!(CodedRefusal::from(BookingRefusal::Full.message())));
+            return (429, json!(Refusal::from(BookingRefusal::Full.message())));
         }
         let quote =
             Quote::new(&profile.into(), &question.order, now(), (5_000, Duration::from_secs(600))).unwrap();
         if let Err(refusal) = self.desk.book(now(), question, quote, Source::Clerk) {
-            return (422, json!(CodedRefusal::from(refusal)));
+            return (422, json!(Refusal::from(refusal)));
         }
         self.desk.hear_rider(now(), question);
         (200, json!(self.desk.get(id).unwrap().status))

@@ -7,7 +7,7 @@ use serde_json::json;
 
 use super::DeskService;
 use crate::bookings::{self, read, short_id};
-use crate::error::{CodedResult, OfficeError, Result};
+use crate::error::{OfficeError, Result};
 use crate::messages::{Action, AuditDetail};
 use crate::store::{self, OfficeTransaction};
 use crate::{Office, now};
@@ -30,8 +30,8 @@ impl DeskService {
     pub(super) async fn change_as(
         &self,
         act: ClerkAct,
-        change: impl FnOnce(&mut Desk) -> CodedResult<()>,
-    ) -> CodedResult<()> {
+        change: impl FnOnce(&mut Desk) -> Result<()>,
+    ) -> Result<()> {
         let changing = self.with_desk_logged(|desk| {
             let outcome = change(desk);
             let logged = outcome.is_ok().then_some(act);
@@ -73,7 +73,7 @@ impl DeskService {
         writing.await.map_err(|error| OfficeError::Machine(error.to_string()))?.map(|()| result)
     }
 
-    pub(super) async fn booking(&self, id: BookingId) -> CodedResult<Booking> {
+    pub(super) async fn booking(&self, id: BookingId) -> Result<Booking> {
         Ok(self.with_desk(|desk| desk.get(id).cloned()).await?.ok_or(BookingRefusal::Unknown)?)
     }
 }

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use super::DeskService;
 use super::changes::ClerkAct;
-use crate::error::{CodedError, CodedResult, OfficeError};
+use crate::error::{OfficeError, Result};
 use crate::messages::{Action as AuditAction, DeskRefusal};
 use crate::{Office, now};
 
@@ -82,13 +82,13 @@ pub enum ClerkAction {
 
 impl DeskService {
     /// `clerk` is the office that acts under the clerk's name.
-    pub(crate) async fn act(&self, clerk: Office, id: BookingId, action: ClerkAction) -> CodedResult<()> {
-        let amount = |minor| Amount::from_minor(minor).map_err(CodedError::invalid);
+    pub(crate) async fn act(&self, clerk: Office, id: BookingId, action: ClerkAction) -> Result<()> {
+        let amount = |minor| Amount::from_minor(minor).map_err(OfficeError::invalid);
         let act = |action| ClerkAct { office: clerk, action, booking: id };
         match action {
             ClerkAction::Cancel { fee } => {
                 if self.show(id).await?.ride.cancel_fee > Some(fee) {
-                    return Err(CodedError::new(OfficeError::Conflict, DeskRefusal::FeeRisen));
+                    return Err(OfficeError::conflict(DeskRefusal::FeeRisen));
                 }
                 self.change_as(act(AuditAction::CancelledBooking), |desk| Ok(desk.cancel(now(), id)?))
                     .await?;
@@ -100,10 +100,10 @@ impl DeskService {
                 self.messages_read.lock().await.insert(id, messages);
             }
             ClerkAction::Edit { mut order } => {
-                self.phones().clean(&mut order).map_err(CodedError::invalid)?;
+                self.phones().clean(&mut order).map_err(OfficeError::invalid)?;
                 let quote = self.quote(&order).await?;
                 let change = |desk: &mut Desk| {
-                    desk.edit(now(), id, *order, quote).map_err(CodedError::invalid)?;
+                    desk.edit(now(), id, *order, quote).map_err(OfficeError::invalid)?;
                     self.office.review_time_zone(desk);
                     Ok(())
                 };
@@ -124,7 +124,7 @@ impl DeskService {
                 self.correct(act(AuditAction::ProposedCorrection), correction, sure).await?;
             }
             ClerkAction::Say { text } => {
-                let text = Text::new(visible(&text)).map_err(CodedError::invalid)?;
+                let text = Text::new(visible(&text)).map_err(OfficeError::invalid)?;
                 let note = NoteCommand::Text(self.ride_of(id).await?, Private(text));
                 self.execute(act(AuditAction::WroteToDriver), note).await?;
             }
@@ -139,7 +139,7 @@ impl DeskService {
     }
 
     /// The node's journal comes first: only the booking knows its rides.
-    async fn erase(&self, act: ClerkAct) -> CodedResult<()> {
+    async fn erase(&self, act: ClerkAct) -> Result<()> {
         let (booking, account) = (self.booking(act.booking).await?, self.account()?);
         if !booking.status.state.is_over() {
             return Err(BookingRefusal::Open.into());
@@ -155,32 +155,32 @@ impl DeskService {
     }
 
     /// The total with another destination, minor units.
-    pub(crate) async fn quote_change(&self, id: BookingId, to: &Place) -> CodedResult<u64> {
+    pub(crate) async fn quote_change(&self, id: BookingId, to: &Place) -> Result<u64> {
         let (ride, route) = self.new_route(id, to).await?;
         Ok(self.account()?.node().quote_change(ride, route).await.map_err(refused)?.total.amount.minor())
     }
 
     /// The stops that are still ahead stay.
-    async fn new_route(&self, id: BookingId, to: &Place) -> CodedResult<(RideId, NewRoute)> {
-        let (ride, to) = (self.ride_of(id).await?, to.waypoint().map_err(CodedError::invalid)?);
+    async fn new_route(&self, id: BookingId, to: &Place) -> Result<(RideId, NewRoute)> {
+        let (ride, to) = (self.ride_of(id).await?, to.waypoint().map_err(OfficeError::invalid)?);
         let route = self.account()?.node().itinerary(ride).await.map_err(OfficeError::node)?;
         Ok((ride, NewRoute::new(route.via.into_iter().skip(route.passed).collect(), Some(to))))
     }
 
-    pub(super) async fn ride_of(&self, id: BookingId) -> CodedResult<RideId> {
+    pub(super) async fn ride_of(&self, id: BookingId) -> Result<RideId> {
         let why = || BookingRefusal::Unknown.message().with_text("this booking has no ride");
-        self.booking(id).await?.ride().ok_or_else(|| CodedError::new(OfficeError::Conflict, why()))
+        self.booking(id).await?.ride().ok_or_else(|| OfficeError::conflict(why()))
     }
 
-    pub(super) async fn execute(&self, act: ClerkAct, action: impl Into<Action>) -> CodedResult<()> {
+    pub(super) async fn execute(&self, act: ClerkAct, action: impl Into<Action>) -> Result<()> {
         self.account()?.node().execute(action).await.map_err(refused)?;
         self.change_as(act, |_| Ok(())).await
     }
 }
 
-pub(super) fn refused(error: NodeError) -> CodedError {
+pub(super) fn refused(error: NodeError) -> OfficeError {
     match error {
-        NodeError::Refused(why) => CodedError::new(OfficeError::Conflict, why),
-        error => OfficeError::node(error).into(),
+        NodeError::Refused(why) => OfficeError::conflict(why),
+        error => OfficeError::node(error),
     }
 }

@@ -11,7 +11,7 @@ use super::DeskService;
 use super::changes::ClerkAct;
 use super::clerk::refused;
 use super::rides::report;
-use crate::error::{CodedError, CodedResult, OfficeError, Result};
+use crate::error::{OfficeError, Result};
 use crate::now;
 
 impl DeskService {
@@ -41,7 +41,7 @@ impl DeskService {
     }
 
     /// Agrees to a bill, a claim or a correction.
-    pub(super) async fn accept(&self, act: ClerkAct, total: Amount) -> CodedResult<()> {
+    pub(super) async fn accept(&self, act: ClerkAct, total: Amount) -> Result<()> {
         let action = match self.car_to_answer(act.booking).await? {
             Some(car) => car.acceptance(total),
             None => Action::AcceptFare(self.ride_of(act.booking).await?, total),
@@ -50,7 +50,7 @@ impl DeskService {
     }
 
     /// Refuses a bill, a claim or a correction, or else withdraws the desk's own correction.
-    pub(super) async fn decline(&self, act: ClerkAct) -> CodedResult<()> {
+    pub(super) async fn decline(&self, act: ClerkAct) -> Result<()> {
         let id = act.booking;
         if self.ending_for_rider(id).await?.is_some() {
             return self.change_as(act, |desk| Ok(desk.note_clerks_ending(id, None, None)?)).await;
@@ -69,12 +69,7 @@ impl DeskService {
 
     /// Proposes how the ride has really ended. The node says why if it is too early or too late for that. A higher sum goes
     /// to a rider with the app first.
-    pub(super) async fn correct(
-        &self,
-        act: ClerkAct,
-        correction: Correction,
-        is_sure: bool,
-    ) -> CodedResult<()> {
+    pub(super) async fn correct(&self, act: ClerkAct, correction: Correction, is_sure: bool) -> Result<()> {
         let (id, reports) = (act.booking, self.follow_ending(act.booking).await?);
         let booking = self.booking(id).await?;
         let car = booking.car_to_correct(&reports);
@@ -103,7 +98,7 @@ impl DeskService {
     }
 
     /// The clerk's higher sum that waits for the answer of a booking's rider.
-    pub(super) async fn ending_for_rider(&self, id: BookingId) -> CodedResult<Option<ProposedEnding>> {
+    pub(super) async fn ending_for_rider(&self, id: BookingId) -> Result<Option<ProposedEnding>> {
         let settlement = self.booking(id).await?.status.settlement;
         Ok(settlement.filter(|it| it.riders_answer == Some(RidersAnswer::Awaited)).and_then(|it| it.by_clerk))
     }
@@ -114,10 +109,10 @@ impl DeskService {
         id: BookingId,
         ending: ProposedEnding,
         agrees: bool,
-    ) -> CodedResult<()> {
+    ) -> Result<()> {
         let reports = self.follow_ending(id).await?;
         if let Some(car) = self.booking(id).await?.car_to_correct(&reports).filter(|_| agrees) {
-            let amount = |minor| Amount::from_minor(minor).map_err(CodedError::invalid);
+            let amount = |minor| Amount::from_minor(minor).map_err(OfficeError::invalid);
             let correction = Correction::new(amount(ending.total)?).with_extras(amount(ending.extras)?);
             let proposal = car.proposal(correction.took_place(ending.took_place)).confirmed();
             self.account()?.node().execute(proposal).await.map_err(refused)?;
@@ -127,7 +122,7 @@ impl DeskService {
     }
 
     /// Takes a clerk's action, and notes the correction that it signs as the co-op's.
-    async fn sign_for_passenger(&self, act: ClerkAct, action: Action) -> CodedResult<()> {
+    async fn sign_for_passenger(&self, act: ClerkAct, action: Action) -> Result<()> {
         let id = act.booking;
         self.execute(act, action).await?;
         let ride = self.ride_of(id).await?;
@@ -138,7 +133,7 @@ impl DeskService {
         Ok(self.with_desk(|desk| desk.note_clerks_ending(id, ending, None)).await??)
     }
 
-    async fn car_to_answer(&self, id: BookingId) -> CodedResult<Option<SettlingCar>> {
+    async fn car_to_answer(&self, id: BookingId) -> Result<Option<SettlingCar>> {
         let reports = self.follow_ending(id).await?;
         Ok(self.booking(id).await?.car_to_answer(&reports))
     }

@@ -14,7 +14,7 @@ use sha2::{Digest as _, Sha256};
 use super::DeskService;
 use super::changes::ClerkAct;
 use crate::applications::source;
-use crate::error::{CodedError, CodedResult, OfficeError};
+use crate::error::{OfficeError, Result};
 use crate::messages::Action;
 use crate::{Office, now};
 
@@ -26,7 +26,7 @@ impl DeskService {
         &self,
         from: IpAddr,
         question: BookingQuestion,
-    ) -> CodedResult<BookingAnswer> {
+    ) -> Result<BookingAnswer> {
         let (id, pseudonym) = (BookingId::of(&question.secret), self.pseudonym(&source(from)));
         // As in P20, loopback is not one sender.
         let sender = if from.to_canonical().is_loopback() { self.pseudonym(&id.0) } else { pseudonym };
@@ -40,7 +40,7 @@ impl DeskService {
             !booking.status.state.is_over() && now() + REMINDER_LEAD_TIME >= booking.status.pickup_at;
         let problem = self.problem.borrow().clone();
         if let Some(why) = problem.filter(|_| is_near || booking.status.state == BookingState::Completed) {
-            return Err(OfficeError::Machine(why).into());
+            return Err(OfficeError::Machine(why));
         }
         let ride = self.booked_ride(&booking).await.unwrap_or_default();
         let order =
@@ -49,14 +49,14 @@ impl DeskService {
     }
 
     /// None unless a member in good standing asks.
-    pub(crate) async fn answer_member(&self, sealed: &Sealed<BoardQuestion>) -> CodedResult<Option<Board>> {
+    pub(crate) async fn answer_member(&self, sealed: &Sealed<BoardQuestion>) -> Result<Option<Board>> {
         let checked = sealed.checked(&self.office.link().root, now());
         if checked.as_ref().is_err_and(|refusal| refusal.code == OfficeRefusal::ClockWrong.message().code)
             && let Some(Ok(question)) = sealed.open()
         {
             self.office.report_clock(now(), &sealed.signer, question.at.as_millis()).await?;
         }
-        let question = checked.map_err(CodedError::invalid)?;
+        let question = checked.map_err(OfficeError::invalid)?;
         let mut tx = self.office.begin_read().await?;
         let record = tx.record_of(&sealed.signer).await?;
         tx.commit().await?;
@@ -70,19 +70,14 @@ impl DeskService {
     }
 
     /// Takes a clerk's booking, unless the desk has it already.
-    pub(crate) async fn book_call(&self, clerk: Office, secret: Hash, mut order: Order) -> CodedResult<()> {
-        self.phones().clean(&mut order).map_err(CodedError::invalid)?;
+    pub(crate) async fn book_call(&self, clerk: Office, secret: Hash, mut order: Order) -> Result<()> {
+        self.phones().clean(&mut order).map_err(OfficeError::invalid)?;
         self.book(&BookingQuestion::new(secret, order), Source::Clerk, Some(clerk)).await?;
         self.step_due.notify_one();
         Ok(())
     }
 
-    async fn book(
-        &self,
-        question: &BookingQuestion,
-        source: Source,
-        clerk: Option<Office>,
-    ) -> CodedResult<()> {
+    async fn book(&self, question: &BookingQuestion, source: Source, clerk: Option<Office>) -> Result<()> {
         let booking = BookingId::of(&question.secret);
         if self.with_desk(|desk| desk.get(booking).is_some()).await? {
             return Ok(());
@@ -95,7 +90,7 @@ impl DeskService {
             self.office.review_time_zone(desk);
             booked.map_err(|why| {
                 let is_full = why.code == BookingRefusal::Full.message().code;
-                CodedError::new(if is_full { OfficeError::Full } else { OfficeError::Invalid }, why)
+                if is_full { OfficeError::Full(why.into()) } else { OfficeError::invalid(why) }
             })
         };
         match clerk {
@@ -105,14 +100,14 @@ impl DeskService {
     }
 
     /// What a clerk's order would cost, and the remarks on it.
-    pub(crate) async fn preview(&self, mut order: Order) -> CodedResult<(Quote, Vec<Message>)> {
+    pub(crate) async fn preview(&self, mut order: Order) -> Result<(Quote, Vec<Message>)> {
         let at = order.pickup_time(now(), &Source::Clerk)?;
         let _remarked = self.phones().clean(&mut order);
         Ok((self.quote(&order).await?, self.remarks(&order, at, None).await?))
     }
 
-    pub(super) async fn quote(&self, order: &Order) -> CodedResult<Quote> {
-        let points = order.ride_order().map_err(CodedError::invalid)?.points().unwrap_or_default();
+    pub(super) async fn quote(&self, order: &Order) -> Result<Quote> {
+        let points = order.ride_order().map_err(OfficeError::invalid)?.points().unwrap_or_default();
         let account = self.account()?;
         let map = account.map().open().await.map;
         let start = order

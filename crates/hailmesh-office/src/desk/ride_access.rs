@@ -21,7 +21,7 @@ use sha2::{Digest as _, Sha256};
 use tower::ServiceExt as _;
 
 use super::{DeskService, clerks_ending};
-use crate::error::{CodedError, CodedResult, OfficeError, Result};
+use crate::error::{OfficeError, Result};
 use crate::now;
 
 const HOST: &str = "desk";
@@ -44,7 +44,7 @@ impl NodeApi {
         Some(Self { router: api.router(), token })
     }
 
-    async fn call(&self, ride: RideId, action: RideAction) -> CodedResult<RideReply> {
+    async fn call(&self, ride: RideId, action: RideAction) -> Result<RideReply> {
         let request = Request::builder()
             .method(action.method.as_str())
             .uri(format!("/v1/rides/{ride}{}?{}", action.path, action.query))
@@ -52,11 +52,11 @@ impl NodeApi {
             .header(header::AUTHORIZATION, format!("Bearer {}", self.token.expose()))
             .header(header::CONTENT_TYPE, "application/json")
             .body(Body::from(action.body))
-            .map_err(|_| CodedError::invalid(Message::plain("query: expected that of a URL")))?;
+            .map_err(|_| OfficeError::invalid(Message::plain("query: expected that of a URL")))?;
         let (head, body) =
             self.router.clone().oneshot(request).await.map_err(OfficeError::node)?.into_parts();
         if head.status.is_server_error() {
-            return Err(OfficeError::node(head.status).into());
+            return Err(OfficeError::node(head.status));
         }
         let bytes = to_bytes(body, RESPONSE_BYTES_MAX).await.map_err(OfficeError::node)?;
         let mut reply = RideReply::default();
@@ -71,7 +71,7 @@ impl NodeApi {
 }
 
 impl DeskService {
-    pub(crate) async fn answer_ride(&self, from: IpAddr, question: RideQuestion) -> CodedResult<RideAnswer> {
+    pub(crate) async fn answer_ride(&self, from: IpAddr, question: RideQuestion) -> Result<RideAnswer> {
         let RideQuestion { secret, ride, known, action, complaint, reads_corrections, .. } = question;
         let id = BookingId::of(&secret);
         let booking = self.booking(id).await?;
@@ -84,7 +84,7 @@ impl DeskService {
         answer.is_over = view.ok_or(BookingRefusal::Unknown)?.state.is_over();
         if let Some(mut action) = action {
             if !action.is_allowed() {
-                return Err(CodedError::invalid(Message::plain("action: not possible in a booked ride")));
+                return Err(OfficeError::invalid(Message::plain("action: not possible in a booked ride")));
             }
             if action.path == "/live-link" {
                 action.body = json!({ "site": self.site.url() }).to_string();
@@ -133,11 +133,11 @@ impl DeskService {
         Ok(answer)
     }
 
-    async fn complain(&self, from: IpAddr, ride: RideId, words: &Complaint) -> CodedResult<()> {
+    async fn complain(&self, from: IpAddr, ride: RideId, words: &Complaint) -> Result<()> {
         let account = self.account()?;
         let receipt =
             Base64(account.node().receipt(ride).await.map_err(OfficeError::node)?.unwrap_or_default());
-        let complaint = Complaint { receipt, ..words.checked().map_err(CodedError::invalid)? };
+        let complaint = Complaint { receipt, ..words.checked().map_err(OfficeError::invalid)? };
         let sign = Action::SignComplaint { ride, content: complaint.signed_bytes() };
         let signature = match account.node().execute(sign).await {
             Ok(Response::Signature(signature)) => Some(signature),

@@ -14,7 +14,7 @@ use super::DeskService;
 use super::receipts::RideFiles;
 use crate::Page;
 use crate::bookings::BookingCounts;
-use crate::error::{CodedResult, Result};
+use crate::error::Result;
 use crate::messages::DeskRemark;
 use crate::messages::StaffWarning;
 use crate::plain::plain;
@@ -131,7 +131,7 @@ impl DeskService {
         })
     }
 
-    pub(crate) async fn show(&self, id: BookingId) -> CodedResult<ClerkBooking> {
+    pub(crate) async fn show(&self, id: BookingId) -> Result<ClerkBooking> {
         let _as_stored_without_a_node = self.follow_ending(id).await;
         let (booking, mut remarks) = (self.booking(id).await?, Vec::new());
         let status = &booking.status;

@@ -24,7 +24,6 @@ use super::public::for_any_origin;
 use super::staff::{ListQueryResult, query, unless_unchanged};
 use super::{ErrorResponse, RouteResult, RouterState, read, sign_in};
 use crate::bookings::short_id;
-use crate::error::{CodedError, CodedResult};
 use crate::messages::{DeskRefusal, MemberRefusal};
 use crate::time::{column, shown};
 use crate::{
@@ -154,7 +153,7 @@ async fn quote(State(desk): DeskState, body: Body) -> RouteResult<Json<Value>> {
 
 async fn read_time(State(desk): DeskState, body: Body) -> RouteResult<Json<TimeReading>> {
     let Typed { text } = read(body, ORDER_BYTES_MAX).await?;
-    let time: PickupTime = text.parse().map_err(|_| CodedError::invalid(DeskRefusal::BadTime))?;
+    let time: PickupTime = text.parse().map_err(|_| OfficeError::invalid(DeskRefusal::BadTime))?;
     Ok(Json(time.read(shown(column(now())), &desk.office.town_clock()?)))
 }
 
@@ -169,9 +168,7 @@ async fn erase_caller(State(desk): DeskState, Clerk(clerk): Clerk, body: Body) -
     if let Some(open) = found.iter().find(|booking| !booking.status.state.is_over()) {
         let why =
             format!("booking {} of this caller is still open: cancel it first", short_id(open.status.id));
-        return Err(
-            CodedError::new(OfficeError::Conflict, BookingRefusal::Open.message().with_text(why)).into()
-        );
+        return Err(OfficeError::conflict(BookingRefusal::Open.message().with_text(why)).into());
     }
     for booking in &found {
         desk.act(clerk.clone(), booking.status.id, ClerkAction::Erase).await.map_err(with_cause)?;
@@ -227,15 +224,15 @@ async fn map(State(desk): DeskState, mut request: Request) -> RouteResult<Respon
 }
 
 /// Unlike a stranger, a clerk is told what has failed.
-fn with_cause(coded: CodedError) -> ErrorResponse {
-    match coded.error {
+fn with_cause(error: OfficeError) -> ErrorResponse {
+    match error {
         OfficeError::Machine(why) => {
             ErrorResponse::new(StatusCode::SERVICE_UNAVAILABLE, DeskRefusal::Failed { why })
         }
-        _ => coded.into(),
+        _ => error.into(),
     }
 }
 
-fn booking_id(text: &str) -> CodedResult<BookingId> {
+fn booking_id(text: &str) -> Result<BookingId, OfficeError> {
     Ok(BookingId(text.parse().map_err(|_| BookingRefusal::Unknown)?))
 }

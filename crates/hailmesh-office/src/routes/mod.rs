@@ -14,13 +14,12 @@ use axum::body::{Body, to_bytes};
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use axum::{Json, Router};
-use hailmesh_coop::{CodedRefusal, OfficeRefusal};
+use hailmesh_coop::{OfficeRefusal, Refusal};
 use hailmesh_types::Message;
 use serde::de::DeserializeOwned;
 use tokio::sync::{Semaphore, SemaphorePermit};
 use tokio::time::timeout;
 
-use crate::error::CodedError;
 use crate::{Office, OfficeError};
 
 /// How long a request may take to send its body, and again to wait for its turn.
@@ -70,13 +69,13 @@ impl ErrorResponse {
     }
 }
 
-impl From<CodedError> for ErrorResponse {
-    fn from(CodedError { error, message }: CodedError) -> Self {
+impl From<OfficeError> for ErrorResponse {
+    fn from(error: OfficeError) -> Self {
         match error {
-            OfficeError::Invalid(_) => Self::new(StatusCode::UNPROCESSABLE_ENTITY, message),
-            OfficeError::Unknown(_) => Self::new(StatusCode::NOT_FOUND, message),
-            OfficeError::Conflict(_) => Self::new(StatusCode::CONFLICT, message),
-            OfficeError::Full(_) => Self::new(StatusCode::TOO_MANY_REQUESTS, message),
+            OfficeError::Invalid(message) => Self::new(StatusCode::UNPROCESSABLE_ENTITY, message),
+            OfficeError::Unknown(message) => Self::new(StatusCode::NOT_FOUND, message),
+            OfficeError::Conflict(message) => Self::new(StatusCode::CONFLICT, message),
+            OfficeError::Full(message) => Self::new(StatusCode::TOO_MANY_REQUESTS, message),
             error => {
                 tracing::error!(%error, "the office cannot answer");
                 Self::new(StatusCode::SERVICE_UNAVAILABLE, OfficeRefusal::Failed)
@@ -85,15 +84,9 @@ impl From<CodedError> for ErrorResponse {
     }
 }
 
-impl From<OfficeError> for ErrorResponse {
-    fn from(error: OfficeError) -> Self {
-        CodedError::from(error).into()
-    }
-}
-
 impl IntoResponse for ErrorResponse {
     fn into_response(self) -> Response {
-        (self.status, Json(CodedRefusal::from(self.message))).into_response()
+        (self.status, Json(Refusal::from(self.message))).into_response()
     }
 }
 

@@ -20,7 +20,6 @@ use sha2::{Digest as _, Sha256};
 
 use super::{ErrorResponse, RouteResult, RouterState, read, sign_in};
 use crate::complaints::ComplaintProof;
-use crate::error::CodedError;
 use crate::lists::Summary;
 use crate::messages::{PrintedText, StaffRefusal};
 use crate::poster::in_every_language;
@@ -263,13 +262,13 @@ async fn papers(body: Body) -> RouteResult<Papers> {
         text.as_deref()
             .map(read_day)
             .transpose()
-            .map_err(|_| CodedError::invalid(StaffRefusal::BadDay { field }))
+            .map_err(|_| OfficeError::invalid(StaffRefusal::BadDay { field }))
     };
     let (licence_ends, insurance_ends) =
         (day("licence_ends", licence_ends)?, day("insurance_ends", insurance_ends)?);
     let shrunk =
         tokio::task::spawn_blocking(|| photo.map(|file| Photo::from_jpeg(&file.0)).transpose()).await;
-    let photo = shrunk.map_err(|_| CodedError::invalid(StaffRefusal::BadPhoto))?;
-    let photo = photo.map_err(|why| CodedError::invalid(StaffRefusal::BadPhoto.message().with_text(why)))?;
+    let photo = shrunk.map_err(|_| OfficeError::invalid(StaffRefusal::BadPhoto))?;
+    let photo = photo.map_err(|why| OfficeError::invalid(StaffRefusal::BadPhoto.message().with_text(why)))?;
     Ok(Papers { licence_ends, insurance_ends, photo })
 }

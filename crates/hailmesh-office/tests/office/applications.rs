@@ -3,7 +3,7 @@
 use std::net::Ipv6Addr;
 
 use hailmesh_coop::{MemberState, WAITING_MAX};
-use hailmesh_office::{CodedError, OfficeError, Papers};
+use hailmesh_office::{OfficeError, Papers};
 
 use crate::common::{ask, day, enrol, founded, papers, question};
 
@@ -14,14 +14,11 @@ async fn an_application_has_one_code_until_it_is_decided_or_expires() {
     assert_eq!(ask(&office, now, 1, Some("AA-1")).await.code.as_ref(), Some(&first));
     let code = ask(&office, now, 1, Some("AA-2")).await.code.unwrap();
     // A clerk who has read the first application must not approve the second.
-    assert!(matches!(
-        office.approve_application(now, &first, papers()).await,
-        Err(CodedError { error: OfficeError::Unknown(_), .. })
-    ));
+    assert!(matches!(office.approve_application(now, &first, papers()).await, Err(OfficeError::Unknown(_))));
     let without_photo = Papers { photo: None, ..papers() };
     assert!(matches!(
         office.approve_application(now, &code, without_photo).await,
-        Err(CodedError { error: OfficeError::Invalid(_), .. })
+        Err(OfficeError::Invalid(_))
     ));
     let typed = format!(" {}-{}", &code[..3], &code[3..]).to_lowercase();
     let member = office.approve_application(now, &typed, papers()).await.unwrap();
@@ -38,7 +35,7 @@ async fn an_application_has_one_code_until_it_is_decided_or_expires() {
     assert_eq!(ask(&office, day(7), 2, None).await.code.as_ref(), Some(&code));
     assert!(matches!(
         office.approve_application(day(8), &code, papers()).await,
-        Err(CodedError { error: OfficeError::Unknown(_), .. })
+        Err(OfficeError::Unknown(_))
     ));
 }
 

@@ -2,9 +2,9 @@
 
 use std::net::{IpAddr, Ipv4Addr};
 
-use hailmesh_coop::{Application, Fares, MemberStatus, Question, Sealed, Vehicle};
+use hailmesh_coop::{Application, Fares, MemberStatus, OfficeContact, Question, Sealed, Vehicle};
 use hailmesh_node::home::Home;
-use hailmesh_office::{Draft, Member, Office, Papers, Photo, native_relays, read_day};
+use hailmesh_office::{ClassDraft, Draft, Member, Office, Papers, Photo, native_relays, read_day};
 use hailmesh_types::{Class, Duration, PublicKey, Timestamp};
 use hailmesh_wire::{Credential, Ed25519, Revocation, Signed, SigningKey};
 use jpeg_encoder::{ColorType, Encoder};
@@ -33,21 +33,16 @@ pub(crate) fn day(day: u64) -> Timestamp {
 pub(crate) fn draft() -> Draft {
     let url = "https://ride.example.org".to_owned();
     let (class, low_percent, high_percent) = (Class::STANDARD, 80, 120);
+    let fares = Fares { class, base: 300, per_km: 120, per_min: 30, minimum: 500, low_percent, high_percent };
     Draft {
         name: "<Town> \"Taxi\" {{link}}".to_owned(),
         relays: native_relays(&url).into(),
         url,
         currency: "EUR".parse().unwrap(),
         cash_step: Some(50),
-        fares: vec![Fares {
-            class,
-            base: 300,
-            per_km: 120,
-            per_min: 30,
-            minimum: 500,
-            low_percent,
-            high_percent,
-        }],
+        classes: vec![ClassDraft::new(fares, None)],
+        contact: OfficeContact::default(),
+        time_zone: None,
         emergency_number: None,
         complaint_number: Some("+1 212 555-0100".to_owned()),
         street_hails: true,
@@ -58,7 +53,7 @@ pub(crate) async fn founded() -> (TempDir, Office) {
     // A thousand commits would wait for a disk.
     let dir = tempfile::tempdir_in("/dev/shm").or_else(|_| tempfile::tempdir()).unwrap();
     let (home, network) = (Home::open(dir.path()).unwrap(), "test".parse().unwrap());
-    let office = Office::found(&home, &key(ROOT), network, &draft(), Default::default()).await.unwrap();
+    let office = Office::found(&home, &key(ROOT), network, &draft(), None).await.unwrap();
     (dir, office)
 }
 

@@ -4,7 +4,7 @@ use std::net::Ipv4Addr;
 use std::sync::Arc;
 
 use hailmesh_coop::{Base64, Complaint, SignedComplaint};
-use hailmesh_office::{COMPLAINTS_MAX, CodedError, OPEN_COMPLAINTS_MAX, OfficeError, STORE_FILE};
+use hailmesh_office::{COMPLAINTS_MAX, OPEN_COMPLAINTS_MAX, OfficeError, STORE_FILE};
 use hailmesh_types::{Cell, Class, Duration, Features, Hash, Resolution, Role, Seats, Tariff};
 use hailmesh_wire::{
     Accept, AcceptMode, Ack, Confirm, DriverOffer, DriverTerms, Ed25519, Extensions, FareKind, NetworkId,
@@ -122,7 +122,7 @@ async fn complain(
     office: &hailmesh_office::Office,
     now: hailmesh_types::Timestamp,
     unsigned: &Complaint,
-) -> Result<(), CodedError> {
+) -> Result<(), OfficeError> {
     office
         .file_complaint(now, Ipv4Addr::UNSPECIFIED.into(), &SignedComplaint::new(unsigned.clone(), None))
         .await
@@ -143,7 +143,7 @@ async fn a_complaint_needs_the_receipt_of_a_member_and_is_stored_once() {
     for bad in [altered, receipt("other", 1), receipt("test", 2)] {
         assert!(matches!(
             complain(&office, now, &complaint(&bad, "late")).await,
-            Err(CodedError { error: OfficeError::Invalid(_), .. })
+            Err(OfficeError::Invalid(_))
         ));
     }
     for _ in 0..2 {
@@ -205,10 +205,7 @@ async fn a_flood_of_invented_rides_is_bounded_and_the_staff_see_it() {
         complain(&office, now, &complaint(&receipt_of_ride("test", 1, ride), "made up")).await.unwrap();
     }
     let real = complaint(&receipt_of_ride("test", 1, 200), "real");
-    assert!(matches!(
-        complain(&office, now, &real).await,
-        Err(CodedError { error: OfficeError::Full(_), .. })
-    ));
+    assert!(matches!(complain(&office, now, &real).await, Err(OfficeError::Full(_))));
     complain(&office, now, &complaint(&receipt("test", 2), "late")).await.unwrap();
     let member = office.find("AA-1").await.unwrap();
     assert_eq!((member.open_complaints, member.refused_complaints), (OPEN_COMPLAINTS_MAX, 1));

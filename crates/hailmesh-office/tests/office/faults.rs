@@ -125,7 +125,7 @@ async fn a_restored_office_says_so_and_its_revocations_outrank_the_forgotten_one
     let held = credential(&office, now, 1).await;
     office.sign_in_link(now, "Ana").await.unwrap();
     let copy = dir.path().join("backup");
-    office.backup(&copy, None).await.unwrap();
+    office.backup(&copy, None, None).await.unwrap();
     assert!(office.warnings(now).await.unwrap().is_empty());
 
     let later = enrol(&office, now, 2, "BB-1").await.serial;

@@ -3,7 +3,7 @@
 use std::fs;
 
 use hailmesh_node::home::{Home, check_private};
-use hailmesh_office::{DRAFT_FILE, Inspection, Office, OfficeError, STORE_FILE, Signing};
+use hailmesh_office::{DRAFT_FILE, Draft, Inspection, Office, OfficeError, STORE_FILE, Signing};
 use sqlx::ConnectOptions as _;
 use sqlx::sqlite::SqliteConnectOptions;
 
@@ -12,7 +12,7 @@ use crate::common::{HOUR, ROOT, credential, day, draft, enrol, founded, key, rev
 #[tokio::test]
 async fn the_draft_is_read_as_people_edit_it() {
     let (dir, office) = founded().await;
-    assert_eq!(office.draft().unwrap(), draft());
+    assert_eq!(Draft { time_zone: None, ..office.draft().unwrap() }, draft());
     assert_eq!(office.profile().complaint_number.unwrap(), "+12125550100");
     let path = dir.path().join(DRAFT_FILE);
     let text = fs::read_to_string(&path).unwrap();
@@ -36,7 +36,7 @@ async fn the_draft_is_read_as_people_edit_it() {
 
     let (home, network) = (Home::open(dir.path()).unwrap(), "other".parse().unwrap());
     assert!(matches!(
-        Office::found(&home, &key(1), network, &draft(), Default::default()).await,
+        Office::found(&home, &key(1), network, &draft(), None).await,
         Err(OfficeError::Conflict(_))
     ));
     assert_eq!(Office::open(dir.path()).await.unwrap().profile(), profile);
@@ -62,9 +62,9 @@ async fn a_backup_is_a_home_whose_revocations_outrank_those_that_it_missed() {
     credential(&office, now, 1).await;
     let copy = dir.path().join("backup");
     let second = Office::open(dir.path()).await.unwrap();
-    let (files, _) = tokio::join!(second.backup(&copy, None), enrol(&office, now, 2, "BB-1"));
+    let (files, _) = tokio::join!(second.backup(&copy, None, None), enrol(&office, now, 2, "BB-1"));
     assert!(files.unwrap().iter().all(|file| file.exists() && check_private(file).is_ok()));
-    assert!(matches!(office.backup(&copy, None).await, Err(OfficeError::Conflict(_))));
+    assert!(matches!(office.backup(&copy, None, None).await, Err(OfficeError::Conflict(_))));
     second.revoke_member(now, serial, "").await.unwrap();
     let missed = revocation(&office, now).await;
     assert_eq!(missed.serials, [u64::from(serial)]);

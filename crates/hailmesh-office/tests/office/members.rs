@@ -1,7 +1,7 @@
 //! Passes, the end of papers, revocation, and a new issuer.
 
 use hailmesh_coop::MemberState;
-use hailmesh_office::{CodedError, OfficeError, Papers, Signing};
+use hailmesh_office::{OfficeError, Papers, Signing};
 
 use crate::common::{
     HOUR, ROOT, ask, credential, day, draft, enrol, founded, grey, insured_until, key, revocation,
@@ -28,7 +28,7 @@ async fn a_pass_is_renewed_daily_under_one_serial_until_a_paper_ends() {
     assert_eq!((ended.state, ended.pass), (MemberState::Ended, None));
     assert!(matches!(
         office.renew_member(midnight, serial, insured_until("2040-01-31")).await,
-        Err(CodedError { error: OfficeError::Invalid(_), .. })
+        Err(OfficeError::Invalid(_))
     ));
     office.renew_member(day(32), serial, insured_until("2041-01-31")).await.unwrap();
     assert_eq!(credential(&office, day(32), 1).await.1.serial, first.serial);
@@ -63,7 +63,7 @@ async fn a_revoked_serial_is_listed_while_its_credential_lasts_and_the_key_can_r
     );
     assert!(matches!(
         office.renew_member(now, serial, insured_until("2041-01-01")).await,
-        Err(CodedError { error: OfficeError::Conflict(_), .. })
+        Err(OfficeError::Conflict(_))
     ));
 
     let list = revocation(&office, now).await;

@@ -1,7 +1,7 @@
 //! Warnings, the audit log, and erasure.
 
 use hailmesh_coop::{Application, MemberState, Question, Sealed};
-use hailmesh_office::{CodedError, Office, OfficeError, Papers, STORE_FILE, Warning};
+use hailmesh_office::{Office, OfficeError, Papers, STORE_FILE, Warning};
 
 use crate::common::{
     HERE, ROOT, ask, day, enrol, form, founded, insured_until, key, papers, public, revocation,
@@ -42,7 +42,7 @@ async fn a_taken_plate_and_a_revoked_licence_are_known_however_they_are_typed() 
     assert!(kinds(&old_phone) == ["revoked_phone"] && old_phone[0].text.contains("Assault"));
     assert!(matches!(
         office.approve_application(now, &code, Papers::default()).await,
-        Err(CodedError { error: OfficeError::Invalid(_), .. })
+        Err(OfficeError::Invalid(_))
     ));
     assert_eq!(
         office.approve_application(now, &code, papers()).await.unwrap().warnings[0].text,
@@ -61,10 +61,7 @@ async fn the_log_says_who_did_what_and_erasure_leaves_only_the_revocation() {
     let serial = ana.approve_application(now, &code, papers()).await.unwrap().serial;
     let photo = office.member_photo(serial).await.unwrap();
     budi.renew_member(day(2), serial, insured_until("2041-02-03")).await.unwrap();
-    assert!(matches!(
-        ana.erase_member(day(2), serial).await,
-        Err(CodedError { error: OfficeError::Conflict(_), .. })
-    ));
+    assert!(matches!(ana.erase_member(day(2), serial).await, Err(OfficeError::Conflict(_))));
     ana.revoke_member(day(3), serial, "Assault").await.unwrap();
     assert_eq!(office.audit_log(None, 1).await.unwrap().items[0].detail, "Assault");
 
@@ -105,10 +102,7 @@ async fn invisible_names_endless_papers_and_an_empty_search_are_refused() {
         apply(&office, 1, Application { name: "김\u{3164}민수".to_owned(), ..form("---") }).await.unwrap();
     let endless =
         Papers { photo: papers().photo, licence_ends: papers().licence_ends, ..insured_until("9999-12-31") };
-    assert!(matches!(
-        office.approve_application(now, &code, endless).await,
-        Err(CodedError { error: OfficeError::Invalid(_), .. })
-    ));
+    assert!(matches!(office.approve_application(now, &code, endless).await, Err(OfficeError::Invalid(_))));
     let member = office.approve_application(now, &code, papers()).await.unwrap();
     assert_eq!(member.name, "김 민수");
     assert!(office.renew_member(now, member.serial, insured_until("2204-01-31")).await.is_err());

@@ -33,7 +33,7 @@ pub(super) async fn run(
         None => dir.to_owned(),
     };
     let recipient = recipient(office, args)?;
-    let files = office.backup_for(recipient.as_ref(), &folder, map.as_deref()).await?;
+    let files = office.backup(&folder, map.as_deref(), recipient.as_ref()).await?;
     let files: Vec<_> = files.iter().map(|file| file.to_string_lossy()).collect();
     if out.json {
         out.document(&json!({ "files": files }))?;

@@ -84,7 +84,7 @@ pub(super) async fn approve(
 ) -> Result<(), Failure> {
     let is_whole = args.photo.is_some() && args.licence_ends.is_some() && args.insurance_ends.is_some();
     let member =
-        office.approve_application(now(), code, papers(args)?).await.map_err(|error| match error.error {
+        office.approve_application(now(), code, papers(args)?).await.map_err(|error| match error {
             OfficeError::Invalid(_) if !is_whole => Failure::from(error)
                 .hint("a new or revoked member needs --photo, --licence-ends and --insurance-ends"),
             _ => listed(error),
@@ -188,8 +188,7 @@ fn papers(args: &PapersArgs) -> Result<Papers, Failure> {
     Ok(Papers { licence_ends: args.licence_ends, insurance_ends: args.insurance_ends, photo })
 }
 
-pub(super) fn listed(error: impl Into<OfficeError>) -> Failure {
-    let error = error.into();
+pub(super) fn listed(error: OfficeError) -> Failure {
     match error {
         OfficeError::Unknown(_) => Failure::from(error).hint("`hailmesh coop members` lists them"),
         _ => error.into(),

@@ -13,7 +13,7 @@ mod staff;
 use std::path::Path;
 
 use hailmesh_node::config::Settings;
-use hailmesh_office::{CodedError, Office, OfficeError};
+use hailmesh_office::{Office, OfficeError};
 use serde_json::json;
 
 pub(super) use self::maps::{Maps, prepare_import};
@@ -97,11 +97,5 @@ impl From<OfficeError> for Failure {
             }
             _ => Self::failed(error),
         }
-    }
-}
-
-impl From<CodedError> for Failure {
-    fn from(coded: CodedError) -> Self {
-        coded.error.into()
     }
 }

@@ -9,7 +9,9 @@ use hailmesh_coop::{Fares, OfficeContact, PriceList};
 use hailmesh_node::home::{Existing, Home, write_private};
 use hailmesh_node::keys::IdentityKey;
 use hailmesh_node::market::coop::ClassPrices;
-use hailmesh_office::{DRAFT_FILE, Draft, Founding, Office, STORE_FILE, Signing, native_relays, site_relay};
+use hailmesh_office::{
+    ClassDraft, DRAFT_FILE, Draft, Office, STORE_FILE, Signing, native_relays, site_relay,
+};
 use hailmesh_types::{Amount, Money, Period, Tariff, zones};
 use jiff::tz::TimeZone;
 use serde_json::json;
@@ -45,7 +47,7 @@ pub(super) async fn init(global: &Global, homes: &Homes, args: InitArgs, out: Ou
     if !relays.contains(&site_relay(&url)) {
         relays.insert(0, site_relay(&url));
     }
-    let (fares, wait_per_min) = fares(global, homes, &args, out)?;
+    let class = fares(global, homes, &args, out)?;
     let zone = args.time_zone.clone().unwrap_or_else(TimeZone::system);
     if args.time_zone.is_none() && !zones::is_of_town(&zone) {
         return Err(Failure::usage(
@@ -54,7 +56,7 @@ pub(super) async fn init(global: &Global, homes: &Homes, args: InitArgs, out: Ou
         .hint(NAME_ZONE));
     }
     let draft = Draft {
-        fares: vec![fares],
+        classes: vec![class],
         name: args.name,
         url,
         relays,
@@ -63,10 +65,13 @@ pub(super) async fn init(global: &Global, homes: &Homes, args: InitArgs, out: Ou
         emergency_number: args.emergency,
         complaint_number: args.complaints,
         street_hails: true,
+        contact: OfficeContact {
+            address: args.office_address,
+            hours: args.office_hours,
+            number: args.office_number,
+        },
+        time_zone: Some(zone.clone()),
     };
-    let mut contact = OfficeContact::default();
-    (contact.address, contact.hours, contact.number) =
-        (args.office_address, args.office_hours, args.office_number);
     let root = IdentityKey::ephemeral().map_err(Failure::failed)?;
     let network =
         global.network.clone().unwrap_or_else(|| format!("coop-{}", &root.public().to_string()[..10]));
@@ -83,10 +88,7 @@ pub(super) async fn init(global: &Global, homes: &Homes, args: InitArgs, out: Ou
     let exported = root.export(passphrase::given(global)?).map_err(Failure::failed)?;
     write_key(&key_file, &exported)
         .map_err(|error| Failure::failed(format!("--root-key {}: {error}", key_file.display())))?;
-    let mut founding = Founding::default();
-    (founding.contact, founding.map, founding.zone) = (contact, map, Some(zone));
-    founding.wait_per_min = wait_per_min;
-    let office = Office::found(&home, root.signing_key(), network, &draft, founding).await;
+    let office = Office::found(&home, root.signing_key(), network, &draft, map).await;
     let office = office.inspect_err(|_| {
         let _ = std::fs::remove_file(&key_file);
     })?;
@@ -114,12 +116,7 @@ fn write_key(path: &Path, key: &[u8]) -> io::Result<()> {
 }
 
 /// The prices of --tariff, read as those of a driver, and the price for waiting if it names one.
-fn fares(
-    global: &Global,
-    homes: &Homes,
-    args: &InitArgs,
-    out: Output,
-) -> Result<(Fares, Option<u32>), Failure> {
+fn fares(global: &Global, homes: &Homes, args: &InitArgs, out: Output) -> Result<ClassDraft, Failure> {
     let tariff = Some(format!("currency={},{}", args.currency, args.tariff.as_deref().unwrap_or_default()));
     let flags = settings::of_driver(Dict::new(), &DriverArgs { tariff, ..DriverArgs::default() })?;
     let loaded = settings::load(global, homes, &homes.of(RoleArg::Relay), flags)?;
@@ -139,7 +136,7 @@ fn fares(
         return Err(Failure::usage(why).hint("the fees for cancelling follow from these prices"));
     }
     written.warnings().iter().for_each(|warning| out.remark(format!("warning: {warning}")));
-    Ok((fares, written.wait_per_min.as_ref().map(|_| tariff.wait_per_min)))
+    Ok(ClassDraft::new(fares, written.wait_per_min.as_ref().map(|_| tariff.wait_per_min)))
 }
 
 pub(super) async fn sign(

@@ -5,7 +5,7 @@ mod print;
 use std::path::Path;
 use std::time::Duration;
 
-use hailmesh_coop::CodedRefusal;
+use hailmesh_coop::Refusal;
 use hailmesh_coop::booking::{BookingQuestion, BookingState, Order, Place, TownClock};
 use hailmesh_node::home::{Existing, write_private};
 use hailmesh_office::{ACTOR_HEADER, ClerkAction, ClerkBooking, Office, Page, TimeReading};
@@ -308,7 +308,7 @@ async fn coded_answer<T: DeserializeOwned>(request: RequestBuilder) -> Result<T,
         StatusCode::UNPROCESSABLE_ENTITY => Exit::Usage,
         _ => Exit::Failed,
     };
-    let refusal: CodedRefusal = response.json().await.map_err(lost)?;
+    let refusal: Refusal = response.json().await.map_err(lost)?;
     let code = refusal.message.map(|message| message.code.to_string()).unwrap_or_default();
     Err(CodedFailure { failure: Failure::new(exit, refusal.detail), code })
 }

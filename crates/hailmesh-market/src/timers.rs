@@ -25,8 +25,6 @@ pub enum Timer {
     Share,
     /// A REQUEST was not answered in time (P7.4).
     Ask(StatementId),
-    /// Never set: `Decide` also times the next parallel REQUEST (P5.8).
-    Hedge,
     /// The rider looks at the market again.
     Decide,
     /// The rider publishes its offer (P5.13).

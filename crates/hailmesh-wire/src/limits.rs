@@ -36,8 +36,6 @@ pub const EXTENSIONS_MAX: usize = 8;
 pub const EXTENSION_BYTES_MAX: usize = 128;
 /// Maximum size in bytes of all extension values together (P2.11).
 pub const EXTENSIONS_BYTES_MAX: usize = 256;
-/// Deepest nesting of CBOR arrays (P2.2).
-pub const NESTING_MAX: usize = 5;
 /// Maximum size in bytes of the proof in a `prev` (P3.5), hence of a RELEASE and a COSIGN.
 pub const PROOF_BYTES_MAX: usize = 320;
 /// Maximum number of notes of one side about an agreement (P26.1).

@@ -100,7 +100,6 @@ const OTHER_NOTICE_CAUSES = {
   heading_reached: afterHeading,
   heading_expired: afterHeading,
   heading_offline: () => state.market?.state === "offline",
-  demand_suspect: never,
 };
 
 const GOOD_NEWS_CODES = /^(booking_(promised|firm|arrived|completed|confirmed)|corrected|boarding_confirmed)$/;

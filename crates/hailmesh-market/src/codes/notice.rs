@@ -12,10 +12,6 @@ messages! {
         HeadingReached = "heading_reached" => "you have reached the area of your goal, so your heading has ended",
         HeadingExpired = "heading_expired" => "two hours have passed, so your heading has ended",
         HeadingOffline = "heading_offline" => "you are offline now, as you chose with your heading",
-        // No node sends this notice. Programs may still name it.
-        DemandSuspect = "demand_suspect" =>
-            "riders seem to wait around you, but none has taken your car: they may not exist, so wait where you \
-             usually find rides",
         MisstatedBilled { ride: String, dist_m: u32, stated_m: u32, sum: Money } = "misstated_billed" => format!(
             "{ride}: {}, which cannot be true: your bill will ask for {sum} more",
             distances(*dist_m, *stated_m)

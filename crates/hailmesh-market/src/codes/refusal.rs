@@ -1,17 +1,42 @@
 //! Why a command is refused.
 
-use hailmesh_types::{Arg, Duration, Money, ToArg};
+use std::fmt::Display;
+
+use hailmesh_types::{Arg, Duration, Money, ToArg, messages};
 use hailmesh_wire::RideState;
 use itertools::Itertools as _;
 
+use super::Objection;
 use super::refusal_kind::RefusalKind::{self, *};
 use super::refusal_kind::Wording;
-use super::{Objection, messages_as};
 use crate::journal::RideId;
 
-messages_as! {
+/// Declares the refusals, each with a [`Wording`] that gives both its kind and its English.
+macro_rules! refusals {
+    (
+        $(#[$meta:meta])*
+        pub enum Refusal { $( $variant:ident $({ $($arg:ident: $type:ty),* })? = $code:literal => $wording:expr, )* }
+    ) => {
+        messages! {
+            $(#[$meta])*
+            pub enum Refusal { $( $variant $({ $($arg: $type),* })? = $code => $wording.english, )* }
+        }
+
+        impl Refusal {
+            /// The kind of this refusal.
+            #[must_use]
+            pub fn kind(&self) -> RefusalKind {
+                match self {
+                    $( Self::$variant { $($($arg),*)? } => { $($(let _ = $arg;)*)? $wording.kind } )*
+                }
+            }
+        }
+    };
+}
+
+refusals! {
     /// Why an action is refused. [`Refusal::kind`] groups the refusals.
-    pub enum Refusal -> Wording {
+    pub enum Refusal {
         // ---- the node and the ride ----
         StoreUnavailable = "store_unavailable" =>
             StoreUnavailable.says("the store is unavailable: nothing is signed until it works again"),
@@ -86,9 +111,6 @@ messages_as! {
         // ---- bills ----
         TooManyBills = "too_many_bills" =>
             Bill.says("no more final fares can be proposed: wait for the rider, or end the ride alone"),
-        // No node gives this refusal. Programs may still name it.
-        DistanceMissing = "distance_missing" =>
-            bad("distance", "missing", "how far you drove, since the ride had no destination"),
         FareTooLarge { detail: String } = "fare_too_large" =>
             bad("fare", detail, "at most 1,000,000,000,000 minor units"),
         DiscountAboveFare { discount: Money, fare: Money } = "discount_above_fare" =>
@@ -167,15 +189,6 @@ messages_as! {
 impl std::error::Error for Refusal {}
 
 impl Refusal {
-    /// The kind of this refusal.
-    #[must_use]
-    pub fn kind(&self) -> RefusalKind {
-        match self.clone().into() {
-            Wording::Sentence(kind, _) => kind,
-            Wording::BadValue { .. } => BadValue,
-        }
-    }
-
     /// The refusal of a step that a ride in this state does not allow now.
     #[must_use]
     pub fn of_state(ride: RideId, state: RideState, allowed: Vec<RideState>) -> Self {
@@ -206,18 +219,18 @@ fn wrong_state(state: RideState, allowed: &[RideState]) -> Wording {
     WrongState.says(format!("the ride is {}: {obstacle}", plain(&state)))
 }
 
-fn bad(what: &'static str, value: impl ToString, expected: &'static str) -> Wording {
-    Wording::BadValue { what, value: value.to_string(), expected }
+fn bad(what: &str, value: impl Display, expected: &str) -> Wording {
+    BadValue.says(format!("{what} {value}: expected {expected}"))
 }
 
 fn bad_credential(value: &str) -> Wording {
     bad("credential", value, "one that was made for this node's identity key")
 }
 
-messages_as! {
+messages! {
     /// Why the rider's node has not taken a boarding code (P8.6). `left` counts the tries that remain.
     #[derive(Copy)]
-    pub enum BoardingRefusal -> &'static str {
+    pub enum BoardingRefusal {
         WrongCode { left: u8 } = "wrong_code" => match left {
             1 => "wrong code: 1 try is left",
             2 => "wrong code: 2 tries are left",

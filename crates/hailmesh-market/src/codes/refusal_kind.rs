@@ -39,16 +39,13 @@ pub enum RefusalKind {
 }
 
 /// The kind and the English of a refusal.
-#[derive(Debug, thiserror::Error)]
-pub(crate) enum Wording {
-    #[error("{1}")]
-    Sentence(RefusalKind, Cow<'static, str>),
-    #[error("{what} {value}: expected {expected}")]
-    BadValue { what: &'static str, value: String, expected: &'static str },
+pub(super) struct Wording {
+    pub(super) kind: RefusalKind,
+    pub(super) english: Cow<'static, str>,
 }
 
 impl RefusalKind {
     pub(super) fn says(self, english: impl Into<Cow<'static, str>>) -> Wording {
-        Wording::Sentence(self, english.into())
+        Wording { kind: self, english: english.into() }
     }
 }

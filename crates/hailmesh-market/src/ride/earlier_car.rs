@@ -22,8 +22,6 @@ pub struct EarlierCar {
     pub vehicle: Option<Private<VehicleCard>>,
     /// Whether the passenger may be in that car: its driver has not been heard since it was left, or says so.
     pub may_have_passenger: bool,
-    /// Always false: a wrong code leads to a question for the user, and rules out no car.
-    pub rules_out_present_car: bool,
     /// The ride of that car, which is the present ride unless an order has begun another.
     pub ride: RideId,
     /// The agreement with that car, for [`Action::ForCar`](crate::Action::ForCar).
@@ -77,7 +75,7 @@ impl Rides {
         Some(EarlierCar {
             vehicle: earlier.vehicle().map(Private),
             may_have_passenger,
-            rules_out_present_car: false,
+
             ride: earlier.bound.ride,
             agreement: earlier.bound.agreement,
         })

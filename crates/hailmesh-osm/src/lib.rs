@@ -103,11 +103,8 @@ pub enum PbfError {
 
 type Found<T> = Result<T, PbfError>;
 
-/// What takes the elements of an extract; its error ends the reading.
-type Each<'e> = &'e mut dyn FnMut(Element<'_>) -> io::Result<()>;
-
-/// The same, with the places among the members of a relation.
-type EachWithPlaces<'e> = &'e mut dyn FnMut(Element<'_>, Members<'_>) -> io::Result<()>;
+/// What takes the elements of an extract, with the places among the members of a relation; its error ends the reading.
+type Each<'e> = &'e mut dyn FnMut(Element<'_>, Members<'_>) -> io::Result<()>;
 
 /// Gives every element of an extract to `each`, in the order of the file. Places may follow ways, and may
 /// come more than once: extracts can be joined, and a way that holds the positions of its places
@@ -116,25 +113,17 @@ type EachWithPlaces<'e> = &'e mut dyn FnMut(Element<'_>, Members<'_>) -> io::Res
 /// # Errors
 /// When the file is no extract, is damaged or incomplete, is beyond a limit, or requires an unknown feature.
 pub fn read(reader: impl Read, each: &mut dyn FnMut(Element<'_>)) -> Found<()> {
-    try_read(reader, &mut |element| {
+    try_read(reader, &mut |element, _| {
         each(element);
         Ok(())
     })
 }
 
-/// As [`read`], until `each` fails.
+/// As [`read`], until `each` fails. With a relation, `each` also gets the places among its members.
 ///
 /// # Errors
 /// Those of [`read`], and that of `each` as [`PbfError::Io`].
-pub fn try_read(reader: impl Read, each: Each<'_>) -> Found<()> {
-    try_read_with_places(reader, &mut |element, _| each(element))
-}
-
-/// As [`try_read`]; with a relation, `each` also gets the places among its members.
-///
-/// # Errors
-/// Those of [`try_read`].
-pub fn try_read_with_places(mut reader: impl Read, each: EachWithPlaces<'_>) -> Found<()> {
+pub fn try_read(mut reader: impl Read, each: Each<'_>) -> Found<()> {
     let mut start = Vec::new();
     reader.by_ref().take(SNIFFED_BYTES).read_to_end(&mut start)?;
     let reader = start.as_slice().chain(reader);
@@ -170,7 +159,7 @@ impl Grid {
     }
 }
 
-fn block(block: &[u8], each: EachWithPlaces<'_>) -> Found<()> {
+fn block(block: &[u8], each: Each<'_>) -> Found<()> {
     let mut strings: Vec<&str> = Vec::new();
     let mut grid = Grid { step: 100, lat: 0, lon: 0 };
     for field in Fields(block) {
@@ -271,7 +260,7 @@ fn one_way(way: &[u8], grid: &Grid, strings: &[&str], each: Each<'_>) -> Found<(
     Ok(())
 }
 
-fn one_relation(relation: &[u8], strings: &[&str], each: EachWithPlaces<'_>) -> Found<()> {
+fn one_relation(relation: &[u8], strings: &[&str], each: Each<'_>) -> Found<()> {
     /// The types of members.
     const PLACE: u64 = 0;
     const WAY: u64 = 1;

@@ -35,7 +35,7 @@ use serde::{Deserialize, Serialize};
 
 pub use hailmesh_places as places;
 #[cfg(not(target_family = "wasm"))]
-pub use native::{Draft, EarlierFit, Imported, import, import_with_rights, import_with_speeds};
+pub use native::{Draft, EarlierFit, Imported, import};
 pub use pack::unpacked;
 pub use pack::{PACK_LIMIT, Pack};
 pub use region::Region;

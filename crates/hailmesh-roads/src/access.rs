@@ -64,7 +64,7 @@ impl Rights {
         narrowest(tags, self.words(vehicle), prefix, "")
     }
 
-    /// [`directions`] with these rights.
+    /// Whether a vehicle may drive on a road as it was drawn, and against that.
     pub(crate) fn directions(self, tags: Tags<'_>, vehicle: Vehicle) -> [bool; 2] {
         self.way_access(tags, vehicle).map(|access| access < Access::Private)
     }
@@ -104,7 +104,7 @@ impl Rights {
         })
     }
 
-    /// [`is_barrier`] with these rights.
+    /// Whether a vehicle cannot pass a point of a road.
     pub(crate) fn is_barrier(self, tags: Tags<'_>, vehicle: Vehicle) -> bool {
         self.point_access(tags, vehicle) >= Access::Private
     }
@@ -171,18 +171,6 @@ fn signed(tags: Tags<'_>, words: &[&str], direction: &str) -> Option<Access> {
         () => Access::Public,
     };
     narrowest(tags, words, "", direction)?.split(';').map(str::trim).map(access).min()
-}
-
-/// Whether a vehicle with the default [`Rights`] may drive on a road as it was drawn, and against that.
-#[must_use]
-pub fn directions(tags: Tags<'_>, vehicle: Vehicle) -> [bool; 2] {
-    Rights::default().directions(tags, vehicle)
-}
-
-/// Whether a vehicle with the default [`Rights`] cannot pass a point of a road.
-#[must_use]
-pub fn is_barrier(tags: Tags<'_>, vehicle: Vehicle) -> bool {
-    Rights::default().is_barrier(tags, vehicle)
 }
 
 /// A signed speed: `50`, `30 mph`, `10 knots`, `walk`; others (`none`, `signals`,

@@ -15,19 +15,11 @@ use super::error::ServeError;
 use super::server::Server;
 use crate::account::{Coop, SavedOffer, Storage, account_setup};
 
-/// Serves the API of `node`.
+/// Serves the API of `node`, which may have joined a co-op.
 ///
 /// # Errors
 /// When the address is not a loopback address or cannot be bound.
-pub fn serve(node: NodeHandle, config: ApiConfig) -> BoxFuture<'static, Result<Server, ServeError>> {
-    serve_joined(node, config, None)
-}
-
-/// [`serve`] for a node that may have joined a co-op.
-///
-/// # Errors
-/// As [`serve`].
-pub fn serve_joined(
+pub fn serve(
     node: NodeHandle,
     mut config: ApiConfig,
     coop: Option<Arc<Coop>>,

@@ -8,7 +8,7 @@ mod server;
 mod tls;
 mod web_files;
 
-pub use account::{folder, serve, serve_joined};
+pub use account::{folder, serve};
 pub use config::ApiConfig;
 pub use error::ServeError;
 pub use server::{Server, listen_at, listen_everywhere};

@@ -4,16 +4,6 @@ use hailmesh_types::{Amount, Message};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-/// What a user accepts.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, utoipa::IntoParams)]
-#[serde(deny_unknown_fields, default)]
-#[into_params(parameter_in = Query)]
-pub struct AcceptQuery {
-    /// For riders: the final fare that the user has seen, minor units. The node refuses if
-    /// the driver has changed it since. It may be left out while the driver has sent only one bill.
-    pub total: Option<u64>,
-}
-
 /// What a user accepts when it cancels.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, utoipa::IntoParams)]
 #[serde(deny_unknown_fields, default)]

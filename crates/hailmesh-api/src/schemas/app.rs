@@ -142,20 +142,6 @@ pub struct MapJson {
     pub is_fit_dropped: bool,
 }
 
-/// A search for a place.
-#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, utoipa::IntoParams)]
-#[serde(deny_unknown_fields, default)]
-#[into_params(parameter_in = Query)]
-pub struct PlacesQuery {
-    /// A name, an address or a kind of place, whole or begun; a position; or the link of another map.
-    pub q: String,
-    /// `LAT,LON`: of equal places the nearest come first. The default is the middle of the map.
-    pub near: Option<String>,
-    /// Maximum number of places in the answer, 1 to 50; the default is 8.
-    #[param(minimum = 1, maximum = 50)]
-    pub limit: Option<u8>,
-}
-
 /// The name of a point.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, utoipa::IntoParams)]
 #[serde(deny_unknown_fields, default)]
@@ -212,7 +198,7 @@ pub struct DistrictJson {
     pub district: Option<String>,
 }
 
-/// A [`PlacesQuery`] with its later fields.
+/// A search for a place.
 #[derive(Debug, Default, Deserialize, utoipa::IntoParams)]
 #[serde(deny_unknown_fields, default)]
 #[into_params(parameter_in = Query)]

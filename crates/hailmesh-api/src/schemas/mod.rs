@@ -36,12 +36,12 @@ use utoipa::ToSchema;
 
 pub use account::{AccountJson, BalanceJson, MovementJson, SumJson, TotalJson};
 pub use actions::{
-    AcceptQuery, BoardJson, CancelQuery, CompleteJson, CounterJson, DisputeJson, DisputedJson, EnRouteJson,
-    RateJson, ReceiptJson,
+    BoardJson, CancelQuery, CompleteJson, CounterJson, DisputeJson, DisputedJson, EnRouteJson, RateJson,
+    ReceiptJson,
 };
 pub use app::{
     DistrictJson, HoursJson, JoinJson, JoinedJson, LinkJson, LinkRequestJson, MapJson, MeJson, OnlineJson,
-    PlaceJson, PlacesJson, PlacesQuery, PointQuery, SavedPlaceJson, SessionJson, SessionsJson, StreetJson,
+    PlaceJson, PlacesJson, PointQuery, SavedPlaceJson, SessionJson, SessionsJson, StreetJson,
 };
 pub(crate) use app::{SearchQuery, TileQuery};
 pub use bookings::*;
@@ -55,8 +55,8 @@ pub use itinerary::*;
 pub(crate) use message::*;
 pub use money::*;
 pub use notes::{
-    AttendedQuery, CorrectedPaymentJson, DriverCardJson, MessageJson, MessagesJson, OwnPayeeJson, PaidJson,
-    PayeeJson, PaymentJson, PlaceLabelsJson, ReceivedJson, SayJson, TipJson,
+    CorrectedPaymentJson, DriverCardJson, MessageJson, MessagesJson, OwnPayeeJson, PaidJson, PayeeJson,
+    PaymentJson, PlaceLabelsJson, ReceivedJson, SayJson, TipJson,
 };
 pub use offer::{
     OfferQuery, OwnOfferJson, ProfileJson, TariffChangeJson, TariffJson, TariffPeriodJson, TariffPeriodsJson,
@@ -68,7 +68,7 @@ pub use price::{CorrectionJson, EndingJson, ListedRideJson, ListedRidesJson, Oth
 pub use problem::{Code, Problem};
 pub use rides::*;
 pub(crate) use routes::DirectionsQuery;
-pub use routes::{Fallback, RouteJson, RouteQuery};
+pub use routes::{Fallback, RouteJson};
 pub use state::AdviceJson;
 pub use steps::{NextJson, WantedJson};
 

@@ -200,13 +200,3 @@ pub struct OwnPayeeJson {
     /// Why the saved code is given to no rider.
     pub refused: Option<String>,
 }
-
-/// How long a driver's device may be silent.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, utoipa::IntoParams)]
-#[serde(deny_unknown_fields, default)]
-#[into_params(parameter_in = Query)]
-pub struct AttendedQuery {
-    /// Milliseconds; the default is 90 s, since a hidden page may run only once a minute.
-    #[param(minimum = 1, maximum = 3600000)]
-    pub within_ms: Option<u32>,
-}

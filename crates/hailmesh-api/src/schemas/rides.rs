@@ -224,16 +224,6 @@ impl RideRequestJson {
     }
 }
 
-/// Rides, newest first.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
-pub struct RidesJson {
-    /// The rides.
-    pub items: Vec<RideSummary>,
-    /// The `before` of the next page; null on the last one.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub next: Option<String>,
-}
-
 /// A ride in a list.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct RideSummary {

@@ -23,22 +23,7 @@ pub enum Fallback {
     NoConnection,
 }
 
-/// The ends of a route.
-#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, utoipa::IntoParams)]
-#[serde(deny_unknown_fields)]
-#[into_params(parameter_in = Query)]
-pub struct RouteQuery {
-    /// `LAT,LON`.
-    pub from: String,
-    /// `LAT,LON`.
-    pub to: String,
-    /// Class of vehicle; the default is standard.
-    pub class: Option<String>,
-    /// Whether the vehicle is under way, so that the route may begin on a motorway or in a tunnel.
-    pub moving: Option<bool>,
-}
-
-/// A [`RouteQuery`] with its later fields.
+/// The places of a route, and the vehicle.
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use hailmesh_api::schemas::{
-    EventJson, NodeJson, OffersJson, OwnOfferJson, Problem, ProfileJson, ReceiptJson, RideJson, RidesJson,
-    StateJson, TokensJson,
+    EventJson, ListedRidesJson, NodeJson, OffersJson, OwnOfferJson, Problem, ProfileJson, ReceiptJson,
+    RideJson, StateJson, TokensJson,
 };
 use hailmesh_api::{ApiConfig, Code, Scope, ServeError, Server, Token, serve};
 use hailmesh_node::config::Settings;
@@ -45,7 +45,7 @@ impl Fixture {
         let (node, _task) = Node::start(config).await.unwrap();
         let token = Token::random().unwrap();
         let config = ApiConfig { profile: Some(profile), ..ApiConfig::new(token.clone()) };
-        let server = serve(node.clone(), config).await.unwrap();
+        let server = serve(node.clone(), config, None).await.unwrap();
         let http = reqwest::Client::builder().no_proxy().tls_certs_only([]).build().unwrap();
         Self { node, server, token, http }
     }
@@ -266,10 +266,10 @@ async fn a_ride_from_request_to_receipt() {
     let refused = probing.json(&json!({ "from": trip()["from"] })).send().await.unwrap();
     assert_eq!(problem(refused).await.code, Code::ScopeMissing);
 
-    let rides: RidesJson = driver.get("/v1/rides").await;
-    let theirs = rides.items[0].ride_id.clone();
-    assert_eq!(rides.items[0].agreement, ride.summary.agreement);
-    let older: RidesJson = driver.get(&format!("/v1/rides?limit=5&before={theirs}")).await;
+    let rides: ListedRidesJson = driver.get("/v1/rides").await;
+    let theirs = rides.items[0].summary.ride_id.clone();
+    assert_eq!(rides.items[0].summary.agreement, ride.summary.agreement);
+    let older: ListedRidesJson = driver.get(&format!("/v1/rides?limit=5&before={theirs}")).await;
     assert!(older.items.is_empty() && older.next.is_none(), "{older:?}");
     for bad in ["limit=0", "limit=501", "before=x", "page=2"] {
         let refused = driver.call(Method::GET, &format!("/v1/rides?{bad}")).send().await.unwrap();

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use hailmesh_api::{ApiConfig, Scope, Server, Token, apply_profile, serve_joined};
+use hailmesh_api::{ApiConfig, Scope, Server, Token, apply_profile, serve};
 use hailmesh_node::config::Settings;
 use hailmesh_node::market::Role;
 use hailmesh_node::{Node, NodeConfig, NodeHandle};
@@ -80,7 +80,7 @@ impl<'d> Party<'d> {
         let token = Token::random().unwrap();
         let map = town(folder.path()).await;
         let config = ApiConfig { profile: Some(profile), maps: vec![map], ..ApiConfig::new(token.clone()) };
-        let server = serve_joined(node.clone(), config, coop).await.unwrap();
+        let server = serve(node.clone(), config, coop).await.unwrap();
         let http = reqwest::Client::builder().no_proxy().tls_certs_only([]).build().unwrap();
         let mut secrets: Vec<String> = HERE.split(',').map(str::to_owned).collect();
         secrets.extend([FROM.0, FROM.1, TO.0, TO.1].map(|degrees| degrees.to_string()));

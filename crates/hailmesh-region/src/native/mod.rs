@@ -3,5 +3,5 @@
 mod file;
 mod import;
 
-pub use import::{Draft, EarlierFit, Imported, import, import_with_rights, import_with_speeds};
+pub use import::{Draft, EarlierFit, Imported, import};
 pub(crate) use sqlx::Error as StoreError;

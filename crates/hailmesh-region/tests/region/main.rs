@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 
 use hailmesh_osm::{Tags, sample};
 use hailmesh_region::places::Fit;
-use hailmesh_region::{Draft, Pack, Region, RegionError, import, import_with_speeds};
+use hailmesh_region::{Draft, Pack, Region, RegionError, import};
 use hailmesh_roads::times::TimeModel;
 use hailmesh_roads::{NetworkError, Rights, Roads, Speeds, Vehicle};
 use hailmesh_types::GeoPoint;
@@ -282,8 +282,10 @@ async fn a_map_has_the_roads_of_its_extract_or_says_why_not() {
     assert_eq!(metres, [9, 26], "to the end of the street and back");
 
     let (extract, map) = (written(dir.path(), &town), dir.path().join("town.map"));
-    let with =
-        async |text: &str| import_with_speeds(&extract, &Speeds::parse(text.as_bytes()).unwrap(), &map).await;
+    let with = async |text: &str| {
+        let speeds = Speeds::parse(text.as_bytes()).unwrap();
+        Draft::read(&extract, &speeds, Default::default())?.write(None, &map).await
+    };
     assert_eq!(with("1,2,30\n8,9,30").await.unwrap().unknown_speeds, 1);
     assert!(with("8,9,30").await.unwrap_err().to_string().contains("none of the speeds"));
     let paths = sample::extract(&points, &[(&[1, 2], &[("highway", "footway")])]);

@@ -111,7 +111,7 @@ fn read(reader: impl Read + Send, area: Option<Area>) -> Result<Extract, pbf::Pb
         return Err(io::Error::other(reason).into());
     }
     let mut extract = Extract::default();
-    pbf::try_read_with_places(reader, &mut |element, member_points| {
+    pbf::try_read(reader, &mut |element, member_points| {
         match element {
             Element::Place { id, lat, lon, tags } => {
                 // Points off the globe are mistakes in the extract, and no road can use them.

@@ -35,7 +35,7 @@ impl Draft {
     /// Reads an extract.
     ///
     /// # Errors
-    /// As [`import_with_speeds`](super::import_with_speeds).
+    /// When the extract cannot be read or is beyond a limit, or there are speeds but none belongs to a road of it.
     pub fn read(extract: &Path, speeds: &Speeds, rights: Rights) -> Result<Self, RegionError> {
         let (town, roads) = Town::read(Extract::File(extract), speeds, rights)?;
         if *speeds != Speeds::default() && roads.as_ref().is_ok_and(|roads| roads.known_speeds == 0) {

@@ -22,49 +22,13 @@ pub use self::draft::{Draft, EarlierFit};
 use crate::{About, RegionError};
 
 /// Makes a map of an extract, in place of an earlier one. The times that were fitted to recorded trips stay, if the
-/// town is the same and neither map has speeds. Otherwise the fitted map is first copied to `FILE.before`.
+/// town is the same and the earlier map has no speeds. Otherwise the fitted map is first copied to `FILE.before`.
 ///
 /// # Errors
 /// When the extract cannot be read or is beyond a limit, or the map cannot be written. An earlier map stays
 /// then.
 pub async fn import(extract: &Path, map: &Path) -> Result<About, RegionError> {
-    Ok(import_with_speeds(extract, &Speeds::default(), map).await?.about)
-}
-
-/// What an import has made.
-#[derive(Debug, Clone, PartialEq)]
-pub struct Imported {
-    /// What is known of the map.
-    pub about: About,
-    /// The length of its roads in metres, or why it has no routes.
-    pub roads_m: Result<f64, NetworkError>,
-    /// Speeds that belong to none of its roads.
-    pub unknown_speeds: usize,
-}
-
-/// [`import`] with typical speeds of streets.
-///
-/// # Errors
-/// As [`import`], and when there are speeds but none belongs to a road of the extract.
-pub async fn import_with_speeds(
-    extract: &Path,
-    speeds: &Speeds,
-    map: &Path,
-) -> Result<Imported, RegionError> {
-    import_with_rights(extract, speeds, Rights::default(), map).await
-}
-
-/// [`import_with_speeds`] for vehicles with other rights than the default.
-///
-/// # Errors
-/// As there.
-pub async fn import_with_rights(
-    extract: &Path,
-    speeds: &Speeds,
-    rights: Rights,
-    map: &Path,
-) -> Result<Imported, RegionError> {
-    let draft = Draft::read(extract, speeds, rights)?;
+    let draft = Draft::read(extract, &Speeds::default(), Rights::default())?;
     let times = match draft.earlier_fit(map).await {
         Some(EarlierFit::Suited(times)) => Some(times),
         Some(EarlierFit::Unsuited) => {
@@ -77,7 +41,18 @@ pub async fn import_with_rights(
         }
         None => None,
     };
-    draft.write(times, map).await
+    Ok(draft.write(times, map).await?.about)
+}
+
+/// What an import has made.
+#[derive(Debug, Clone, PartialEq)]
+pub struct Imported {
+    /// What is known of the map.
+    pub about: About,
+    /// The length of its roads in metres, or why it has no routes.
+    pub roads_m: Result<f64, NetworkError>,
+    /// Speeds that belong to none of its roads.
+    pub unknown_speeds: usize,
 }
 
 /// Copies a map to `FILE.before`, or else to the first free one of `FILE.before-2` and so on.

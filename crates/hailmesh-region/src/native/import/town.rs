@@ -5,7 +5,7 @@ use std::fs::File;
 use std::io::{self, BufReader, Read};
 use std::path::Path;
 
-use hailmesh_osm::{Element, Members, PbfError, Tags, tag, try_read_with_places};
+use hailmesh_osm::{Element, Members, PbfError, Tags, tag, try_read};
 use hailmesh_places::Entry;
 use hailmesh_roads::{Builder, Built, Kerbs, Network, NetworkError, Rights, Speeds};
 use hailmesh_types::GeoPoint;
@@ -89,7 +89,7 @@ impl Extract<'_> {
             Self::File(path) => Box::new(File::open(path)?.take(EXTRACT_LIMIT.bytes())),
             Self::Memory(bytes) => Box::new(bytes),
         };
-        Ok(try_read_with_places(BufReader::new(reader), each)?)
+        Ok(try_read(BufReader::new(reader), each)?)
     }
 }
 

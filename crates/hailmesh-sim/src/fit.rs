@@ -87,17 +87,9 @@ pub struct Fit {
 
 impl Fit {
     /// Fits the weights of a model that has its town and clock. It needs [`TRIPS_MIN`] likely trips.
+    /// Without days off that a user has stated, the trips decide.
     #[must_use]
-    pub fn of(town: &TimeModel, samples: Vec<Sample>) -> Option<Self> {
-        Self::with_days_off(town, samples, None)
-    }
-
-    /// The same with the days off that a user has stated. Without them, the trips decide.
-    pub(crate) fn with_days_off(
-        town: &TimeModel,
-        mut samples: Vec<Sample>,
-        stated: Option<DaysOff>,
-    ) -> Option<Self> {
+    pub fn of(town: &TimeModel, mut samples: Vec<Sample>, stated: Option<DaysOff>) -> Option<Self> {
         let fitted = |samples: &[Sample]| match stated {
             Some(days) => regress(&town.clone().with_days_off(days), samples, REWEIGHTING_ROUNDS),
             None => fitted(town, samples),

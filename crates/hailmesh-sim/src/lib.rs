@@ -45,11 +45,14 @@ pub mod report;
 pub mod roads;
 pub mod scenario;
 mod traffic;
+mod unserved;
 
 pub use baseline::dispatcher::batch::{Batch, BuiltIn, Dispatcher, FreeCar, Order, WaitingRequest};
+pub use city::{ByRule, FareLimit, Report, RuleFigures};
 pub use driver_model::{DriverCounts, DriverModel};
-pub use experiment::{ByRule, City, FareLimit, Reason, Report, RuleFigures, Unserved};
+pub use experiment::City;
 pub use outcome::{Moment, RideOutcome, RunOutcome, Traffic};
 pub use policy::{Policy, PolicyError, Rule};
 pub use roads::{Junction, Knowledge, Roads};
 pub use scenario::Scenario;
+pub use unserved::{Reason, Unserved};

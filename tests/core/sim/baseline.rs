@@ -2,7 +2,8 @@
 
 use std::sync::Arc;
 
-use hailmesh_sim::baseline::{self, BaselineError};
+use hailmesh_sim::baseline;
+use hailmesh_sim::city::RunError;
 use hailmesh_sim::outcome::RunOutcome;
 use hailmesh_sim::report::Figures;
 use hailmesh_sim::roads::{Junction, Link, Roads};
@@ -243,10 +244,7 @@ fn one_seed_makes_one_trace() {
 fn invalid_runs_are_refused_with_the_reason() {
     let city = street(3, &[0], &[(1, 0, 1)]);
     let peers = baseline::run(&city, 1, 0, "p2p".parse().unwrap()).unwrap_err();
-    assert!(
-        matches!(peers, BaselineError::NotCentral(_)) && peers.to_string().contains("first-come"),
-        "{peers}"
-    );
+    assert!(matches!(peers, RunError::Settings(_)) && peers.to_string().contains("first-come"), "{peers}");
     let large = baseline::run(&city, 2, 0, "first-come".parse().unwrap()).unwrap_err();
-    assert!(matches!(large, BaselineError::Scenario(ScenarioError::Fleet { fleet: 2, vehicles: 1, .. })));
+    assert!(matches!(large, RunError::Scenario(ScenarioError::Fleet { fleet: 2, vehicles: 1, .. })));
 }

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use hailmesh_sim::City;
 use hailmesh_sim::city::{self, Options, Settings};
 use hailmesh_sim::report::{DriverFigures, Figures};
-use hailmesh_sim::scenario::GridCity;
-use hailmesh_sim::{DriverCounts, DriverModel, RunOutcome, Scenario, baseline};
+use hailmesh_sim::scenario::{GridCity, Operations};
+use hailmesh_sim::{DriverCounts, DriverModel, Report, RunOutcome, Scenario, baseline};
 
 use crate::baseline::{pickups, street};
 
@@ -26,16 +26,16 @@ fn run(
     most: Option<u8>,
 ) -> (RunOutcome, DriverCounts) {
     let fleet = u32::try_from(scenario.vehicles.len()).unwrap();
-    if policy != "p2p" {
-        return baseline::run_with(scenario, fleet, 0, policy.parse().unwrap(), &drivers, most).unwrap();
-    }
     let mut options = Options::default();
     (options.drivers, options.is_relayed) = (Some(drivers), true);
     let settings = Settings { loss: 0.0, verify_receipts: true, ..Settings::default() };
     let scenario = Arc::new(scenario.clone());
-    let (run, counts) = city::run_with(&scenario, &settings, &options, fleet, 0, &mut |_| {}).unwrap();
-    assert_eq!(run.violations, []);
-    (run.outcome, counts.unwrap())
+    let case = (policy.parse().unwrap(), fleet, 0);
+    let report =
+        Report::of_policy(&scenario, &Operations::default(), &settings, &options, case, most, &mut |_| {})
+            .unwrap();
+    assert_eq!(report.run.violations, []);
+    (report.run.outcome, report.asked.unwrap())
 }
 
 fn town() -> Scenario {
@@ -222,7 +222,7 @@ fn cars_drive_no_farther_to_pickups_than_a_dispatchers_and_hidden_ones_by_less_t
         (options.drivers, settings.node) =
             (Some(willing), hailmesh_market::Config { hide_start, ..Default::default() });
         assert_eq!(settings.has_real_node_settings(), hide_start);
-        let nodes = city::run_with(&scenario, &settings, &options, 60, 0, &mut |_| {}).unwrap().0.outcome;
+        let nodes = city::run(&scenario, &settings, &options, 60, 0).unwrap().run.outcome;
         let margin_m =
             if hide_start { HALF_EDGE_M * nodes.rides.len() as u64 } else { dispatcher.empty_m * 15 / 100 };
         println!("{} rides: {} m and {} m", nodes.rides.len(), nodes.empty_m, dispatcher.empty_m);

@@ -41,7 +41,8 @@ fn a_model_tells_nothing_of_a_place_with_under_ten_trips() {
             let drive = RoutedDrive { ends, start: Timestamp::MIN, time: Duration::from_secs(600) };
             Sample { drive, took: Duration::from_secs(900) }
         };
-        let model = Fit::of(&TimeModel::around(centre), (0..50).map(trip).collect()).unwrap().model.unwrap();
+        let model =
+            Fit::of(&TimeModel::around(centre), (0..50).map(trip).collect(), None).unwrap().model.unwrap();
         assert_eq!(model.places_of(farm).any(|place| model.has(place)), visits == 10);
     }
 }

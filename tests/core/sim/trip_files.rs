@@ -1,6 +1,6 @@
 //! No trip file makes its reader panic.
 
-use hailmesh_sim::scenario::{DateOrder, Reading, RoadReading, TripFormat};
+use hailmesh_sim::scenario::{DateOrder, Reading, RoadReading, TableFile, TripFormat};
 use rand::seq::IndexedRandom as _;
 use rand::{RngExt as _, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;
@@ -55,7 +55,13 @@ fn any_widths_empty_cells_and_odd_times_are_read_or_refused() {
         }
         let read = std::panic::AssertUnwindSafe(|| {
             let roads = RoadReading::of_tables("", NODES.as_bytes(), EDGES.as_bytes(), None).unwrap();
-            let reading = Reading::of_trips("town", roads, ("trips.csv", file.as_bytes()), &format);
+            let reading = Reading::of_trips(
+                "town",
+                roads,
+                TableFile::csv("trips.csv", file.as_bytes()),
+                &format,
+                &|_| None,
+            );
             reading.and_then(|reading| reading.with_recorded_times(true)).is_ok()
         });
         std::panic::catch_unwind(read).unwrap_or_else(|_| panic!("seed {seed}:\n{file}"))

@@ -16,10 +16,10 @@ use super::fleet::Fleet;
 use super::toward::toward;
 use crate::city::Draws;
 use crate::driver_model::DriverModel;
-use crate::experiment::Refusals;
 use crate::outcome::{RideOutcome, RunOutcome};
 use crate::policy::Policy;
 use crate::scenario::{Calls, Operations, Scenario, TripRequest};
+use crate::unserved::Refusals;
 
 /// How often idle cars look whether to move, and how long a car is idle before it does,
 /// milliseconds.

@@ -65,77 +65,25 @@ mod toward;
 
 use crate::city::{Options, RunError, SettingsError};
 use crate::driver_model::{DriverCounts, DriverModel};
-use crate::experiment::Refusals;
 use crate::outcome::RunOutcome;
 use crate::policy::{DISPATCHERS, Policy, Rule};
 use crate::scenario::{Operations, Scenario, ScenarioError};
 use crate::traffic::Traffic;
+use crate::unserved::Refusals;
 use crate::{BuiltIn, Dispatcher};
 
 /// The most drivers who get the same offer, when several do. With two or five, riders wait about as long or
 /// longer.
 pub const SEVERAL_DRIVERS: u8 = 3;
 
-/// Why a dispatcher with drivers who decide cannot run.
-#[derive(Debug, Clone, PartialEq, thiserror::Error)]
-#[non_exhaustive]
-pub enum OfferError {
-    /// The dispatcher cannot run, whatever the driver model.
-    #[error(transparent)]
-    Baseline(#[from] BaselineError),
-    /// A value of the driver model is outside its bounds.
-    #[error(transparent)]
-    Drivers(#[from] SettingsError),
-}
-
-/// Why a dispatcher cannot run.
-#[derive(Debug, Clone, PartialEq, thiserror::Error)]
-pub enum BaselineError {
-    /// The scenario does not have the fleet.
-    #[error(transparent)]
-    Scenario(#[from] ScenarioError),
-    /// The policy has no dispatcher.
-    #[error("policy {0} has no dispatcher: expected one of {known}", known = DISPATCHERS)]
-    NotCentral(Policy),
-}
-
 /// Runs a scenario with a dispatcher. The seed chooses the fleet ([`Scenario::fleet`]) and
 /// where idle cars go; nothing else is left to chance.
 ///
 /// # Errors
 /// When the fleet is none or larger than the scenario's, or the policy is `p2p`.
-pub fn run(scenario: &Scenario, fleet: u32, seed: u64, policy: Policy) -> Result<RunOutcome, BaselineError> {
+pub fn run(scenario: &Scenario, fleet: u32, seed: u64, policy: Policy) -> Result<RunOutcome, RunError> {
     let ran = best_run((scenario, &Operations::default()), fleet, seed, policy, &Options::default(), None);
-    ran.map(|ran| ran.outcome).map_err(|error| refusal(error, policy))
-}
-
-/// The error of a built-in dispatcher with the default prices.
-fn refusal(error: RunError, policy: Policy) -> BaselineError {
-    match error {
-        RunError::Scenario(error) => error.into(),
-        RunError::Settings(_) => BaselineError::NotCentral(policy),
-    }
-}
-
-/// Runs a dispatcher with drivers who decide; at most `offer_to` get the same offer. With `None` it runs with one
-/// and with [`SEVERAL_DRIVERS`], and returns the run with the shorter mean wait, lost requests included.
-///
-/// # Errors
-/// The errors of [`run`], or a value of the driver model outside its bounds.
-pub fn run_with(
-    scenario: &Scenario,
-    fleet: u32,
-    seed: u64,
-    policy: Policy,
-    drivers: &DriverModel,
-    offer_to: Option<u8>,
-) -> Result<(RunOutcome, DriverCounts), OfferError> {
-    drivers.check()?;
-    let mut options = Options::default();
-    options.drivers = Some(*drivers);
-    let ran = best_run((scenario, &Operations::default()), fleet, seed, policy, &options, offer_to)
-        .map_err(|error| refusal(error, policy))?;
-    Ok((ran.outcome, ran.asked))
+    ran.map(|ran| ran.outcome)
 }
 
 /// What came of a dispatcher's run.
@@ -146,7 +94,8 @@ pub(crate) struct Dispatched {
     pub(crate) first_car_ms: std::collections::BTreeMap<u32, u64>,
 }
 
-/// [`run_with`] for the drivers and prices of `options`.
+/// Runs a dispatcher with the drivers and prices of `options`; at most `offer_to` drivers get the same offer. With `None`
+/// it runs with one and with [`SEVERAL_DRIVERS`], and returns the run with the shorter mean wait, lost requests included.
 pub(crate) fn best_run(
     firm: (&Scenario, &Operations),
     fleet: u32,

@@ -40,8 +40,8 @@ use super::shard::{Broadcast, Shard, Window};
 use super::shared::Shared;
 pub(crate) use super::shared::WARM_UP_MS;
 use crate::checker::{AttackTally, Checker, Settled, Violation};
+use crate::city::{Report, Shares};
 use crate::driver_model::DriverCounts;
-use crate::experiment::{Report, Shares};
 use crate::outcome::{Moment, RideOutcome, RunOutcome, Traffic};
 use crate::policy::Policy;
 use crate::roads::{Junction, Roads};
@@ -63,7 +63,7 @@ pub struct Progress {
     pub moment: Moment,
 }
 
-/// What came of a run.
+/// The part of a [`Report`] by which two runs are compared.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Run {
     /// The outcome of the run: rides, distances and traffic.
@@ -89,38 +89,19 @@ pub struct Run {
 pub fn run(
     scenario: &Arc<Scenario>,
     settings: &Settings,
-    fleet: u32,
-    seed: u64,
-    policy: Policy,
-    progress: &mut dyn FnMut(Progress),
-) -> Result<Run, RunError> {
-    let (mut run, _) = run_with(scenario, settings, &Options::default(), fleet, seed, progress)?;
-    run.outcome.policy = policy;
-    Ok(run)
-}
-
-/// Runs a fleet of nodes with further options. Also returns what drivers were asked, if they decide by hand.
-///
-/// # Errors
-/// A setting outside its bounds, or a fleet that the scenario does not have.
-pub fn run_with(
-    scenario: &Arc<Scenario>,
-    settings: &Settings,
     options: &Options,
     fleet: u32,
     seed: u64,
-    progress: &mut dyn FnMut(Progress),
-) -> Result<(Run, Option<DriverCounts>), RunError> {
-    let report = run_ruled(
+) -> Result<Report, RunError> {
+    run_ruled(
         (scenario, &Operations::default()),
         settings,
         options,
         &Shares::default(),
         fleet,
         seed,
-        progress,
-    )?;
-    Ok((report.base.run, report.asked))
+        &mut |_| {},
+    )
 }
 
 /// Runs a fleet of nodes, some of which have rules.

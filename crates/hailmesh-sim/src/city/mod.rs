@@ -9,7 +9,7 @@
 //! is a hash of the seed and the message, not a shared stream. So one seed gives one trace with any
 //! number of threads.
 //!
-//! * [`settings`]: the settings of a run; `report`: what came of it.
+//! * [`settings`]: the settings of a run; `prices`, `shares`: its fares and rules; `report`: what came of it.
 //! * `link`, `overlay`: how long messages take, which are lost, how gossip spreads.
 //! * `host`: one marketplace with its journal and its failures; `clock`: its clock.
 //! * `driver`, `screen`, `rider`: what people do; `wrong_sum`: how they correct a sum; `hostile`: what attackers do.
@@ -34,12 +34,14 @@ mod hostile;
 mod link;
 mod overlay;
 mod people;
+mod prices;
 mod report;
 mod rider;
 mod screen;
 pub mod settings;
 mod shard;
 mod shared;
+mod shares;
 mod travel;
 mod trial;
 mod unusual;
@@ -49,12 +51,14 @@ pub use crate::checker::{AttackTally, Losses, Settled, Violation};
 pub use crate::cluster::SeededBug;
 pub(crate) use clock::timestamp;
 pub use engine::open::{AwaitedCar, ExternalId, Findings, OpenRun, ToExternal};
-pub use engine::{Progress, Run, run, run_with};
+pub use engine::{Progress, Run, run};
 pub(crate) use engine::{WARM_UP_MS, run_ruled};
 pub use fault::{FaultCounts, Faults};
 pub(crate) use link::Draws;
 pub use overlay::Overlay;
-pub use report::Report;
+pub use prices::FareLimit;
+pub use report::{ByRule, Report, RuleFigures};
 pub use settings::{Options, Partition, RunError, Settings, SettingsError, Signing};
+pub(crate) use shares::{Assigned, Shares};
 pub use travel::RoadTimes;
-pub use trial::{Failure, Tally, TownTally, Trial, measure_towns, town_trials, trials};
+pub use trial::{Failure, Tally, TownTally, Trial, measure_towns, trials};

@@ -18,7 +18,7 @@ use super::link::Draws;
 use super::people::{Arrival, Remark};
 use super::shared::Shared;
 use super::unusual::Unusual;
-use crate::experiment::route_fare;
+use crate::city::prices::route_fare;
 use crate::outcome::RideOutcome;
 
 /// How long a rider waits before it asks again, milliseconds.

@@ -137,7 +137,7 @@ impl Default for Settings {
     }
 }
 
-/// Further settings of a run, for [`run_with`](super::run_with).
+/// The people, prices and relays of a run. Unlike its [`Settings`], most hold for dispatchers too.
 #[derive(Debug, Clone, Copy, Default, PartialEq)]
 #[non_exhaustive]
 pub struct Options {

@@ -15,8 +15,8 @@ use super::link::Draws;
 use super::settings::{Options, Settings, Signing};
 use super::travel;
 use crate::adversary::Behaviour;
+use crate::city::Assigned;
 use crate::driver_model::DriverModel;
-use crate::experiment::Assigned;
 use crate::roads::Roads;
 use crate::scenario::{Operations, Scenario, TripRequest};
 

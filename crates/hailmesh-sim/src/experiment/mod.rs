@@ -1,24 +1,16 @@
 //! The city of a test: its settings, with rules, prices or a dispatcher of one's own.
 
-mod prices;
-mod results;
-mod shares;
-mod unserved;
+mod policies;
 
 use std::sync::Arc;
 
 use hailmesh_market::rules::{DriverRule, RiderRule};
 use hailmesh_types::{GeoPoint, Period, Resolution, Tariff};
 
-pub use self::prices::FareLimit;
-pub(crate) use self::prices::fare as route_fare;
-pub use self::results::{ByRule, Report, RuleFigures};
-pub(crate) use self::shares::{Assigned, Shares};
-pub(crate) use self::unserved::Refusals;
-pub use self::unserved::{Reason, Unserved};
 use crate::adversary::Behaviour;
 use crate::city::{
-    self, OpenRun, Options, Partition, RunError, Settings, SettingsError, Signing, WARM_UP_MS,
+    self, FareLimit, OpenRun, Options, Partition, Report, RunError, Settings, SettingsError, Shares, Signing,
+    WARM_UP_MS,
 };
 use crate::scenario::{GridCity, Operations, RoadReading, Scenario, ScenarioError};
 use crate::{Dispatcher, DriverModel, Policy, Roads, Rule, baseline, built_in_town, import};
@@ -58,7 +50,7 @@ use crate::{Dispatcher, DriverModel, Policy, Roads, Rule, baseline, built_in_tow
 ///
 /// A run returns a [`Report`], which prints as a summary. [`Report::assert_sound`] checks the guarantees of safety, such
 /// as that no car is double-booked, and [`Report::assert_served`] checks that every rider who could be served was served.
-/// [`served`](city::Report::served), [`mean_wait_s`](city::Report::mean_wait_s) and [`earnings`](Report::earnings) are
+/// [`served`](Report::served), [`mean_wait_s`](Report::mean_wait_s) and [`earnings`](Report::earnings) are
 /// the main figures. [`dispatch`](Self::dispatch) runs the same trips under a central dispatcher, for comparison.
 ///
 /// A new release can change the run that a seed gives, so compare two runs in a test instead of asserting exact figures.

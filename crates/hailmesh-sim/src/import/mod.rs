@@ -14,7 +14,7 @@ use hailmesh_types::{FileLimit, GeoPoint};
 use crate::scenario::{ScenarioError, Sheet};
 
 pub use osm::{RoadFiles, roads};
-pub use tlc::{Skipped, TripFiles, Window, trips, trips_with_warning};
+pub use tlc::{Skipped, TripFiles, Window, trips};
 
 /// The largest file of trip records: a month of New York's yellow cabs has less than 3 GiB.
 pub const TRIPS_LIMIT: FileLimit = FileLimit::mib(8_192);

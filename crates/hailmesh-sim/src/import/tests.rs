@@ -188,7 +188,7 @@ fn ways_with_their_own_positions_are_roads_that_end_at_barriers() {
 #[test]
 fn dates_that_may_begin_with_the_day_bring_a_warning() {
     let warning = |date: &str| {
-        trips_with_warning("t.csv", TRIPS.replace("2013-11-18", date).as_bytes(), &manhattan()).unwrap().1
+        trips("t.csv", TRIPS.replace("2013-11-18", date).as_bytes(), &manhattan()).unwrap().warning
     };
     assert!(warning("05/11/2013").unwrap().contains("is read with the month first, as 2013-05-11"));
     assert_eq!(

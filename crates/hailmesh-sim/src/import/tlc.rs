@@ -54,6 +54,8 @@ pub struct TripFiles {
     pub skipped: Skipped,
     /// Rows that are no trips, by reason.
     pub left_out: Vec<LeftOut>,
+    /// A warning, if no date of the file shows that its month comes first.
+    pub warning: Option<String>,
 }
 
 /// Trips that were not taken, by reason.
@@ -164,18 +166,6 @@ impl Candidates {
 /// When a column is missing, most rows are wrong, the window is out of range, or no trip is
 /// in it.
 pub fn trips(file: &str, reader: impl Read, window: &Window) -> Result<TripFiles, ScenarioError> {
-    trips_with_warning(file, reader, window).map(|(files, _)| files)
-}
-
-/// Imports trip records like [`trips`], with a warning if no date of the file shows that its month comes first.
-///
-/// # Errors
-/// As [`trips`].
-pub fn trips_with_warning(
-    file: &str,
-    reader: impl Read,
-    window: &Window,
-) -> Result<(TripFiles, Option<String>), ScenarioError> {
     if !(1..=MAX_HOURS).contains(&window.hours) {
         return Err(parameter("hours", &window.hours.to_string(), "1 to 168"));
     }
@@ -258,9 +248,17 @@ pub fn trips_with_warning(
         let _ = writeln!(vehicles, "{number},{},{lat},{lon},{seats}", since(car.dropoff));
     }
     let cars = cars.len() as u64;
-    let files =
-        TripFiles { requests, vehicles, trips: taken, cars, from: from.to_string(), skipped, left_out };
-    Ok((files, dates.warning.filter(|_| !dates.is_month_first)))
+    let warning = dates.warning.filter(|_| !dates.is_month_first);
+    Ok(TripFiles {
+        requests,
+        vehicles,
+        trips: taken,
+        cars,
+        from: from.to_string(),
+        skipped,
+        left_out,
+        warning,
+    })
 }
 
 /// Later records name zones, and people will try them.

@@ -35,27 +35,10 @@ summary{cursor:pointer;font-weight:600}\
 .verdict{font-size:1.2em}.legend{font-size:.85em}.settings :is(th,td){text-align:left;white-space:normal}\
 .hash{font-size:.85em;word-break:break-all;white-space:normal;text-align:left}";
 
-/// A report as one page: it loads nothing, and reads as well offline and on a phone.
+/// A report as one page, which opens with the answer if there is one. It loads nothing, and reads as well offline and
+/// on a phone.
 #[must_use]
-pub fn html(report: &Report) -> String {
-    html_with(report, &DriverTable::default())
-}
-
-/// A report as one HTML page, with what the runs asked of drivers who decide.
-#[must_use]
-pub fn html_with(report: &Report, drivers: &DriverTable) -> String {
-    html_of(report, drivers, &UnservedTable::default())
-}
-
-/// The page with the tables of drivers and of unserved riders.
-#[must_use]
-pub fn html_of(report: &Report, drivers: &DriverTable, unserved: &UnservedTable) -> String {
-    html_answering(report, drivers, unserved, None)
-}
-
-/// [`html_of`], which opens with an answer if there is one.
-#[must_use]
-pub fn html_answering(
+pub fn html(
     report: &Report,
     drivers: &DriverTable,
     unserved: &UnservedTable,
@@ -263,6 +246,10 @@ mod tests {
     use super::super::map::{Map, MapRide};
     use super::*;
 
+    fn plain_page(report: &Report) -> String {
+        html(report, &DriverTable::default(), &UnservedTable::default(), None)
+    }
+
     #[test]
     fn a_page_needs_nothing_from_elsewhere_and_runs_nothing() {
         let mut report = report();
@@ -276,7 +263,7 @@ mod tests {
                 MapRide { path: "M1 1L2 2".to_owned(), wait_s: None },
             ],
         });
-        let page = html(&report);
+        let page = plain_page(&report);
         let foreign = page.replace("xmlns=\"http://www.w3.org/2000/svg\"", "");
         for reference in ["http:", "https:", "src=", "href=", "@import", "url(", "<script"] {
             assert!(!foreign.contains(reference), "{reference}");
@@ -293,7 +280,7 @@ mod tests {
         let mut report = report();
         report.map = Some(Map { roads: "M0 0\"><script>".to_owned(), ..Map::default() });
         assert!(Report::from_json(&report.to_json()).is_err());
-        assert!(!html(&report).contains("<script"));
+        assert!(!plain_page(&report).contains("<script"));
     }
 
     #[test]
@@ -303,7 +290,7 @@ mod tests {
         report.summary.scenario = name.to_owned();
         report.summary.runs.iter_mut().for_each(|run| run.policy = name.to_owned());
         report.curves.iter_mut().for_each(|curve| curve.policy = name.to_owned());
-        let page = html(&report);
+        let page = plain_page(&report);
         assert!(page.contains("<svg") && !page.contains("<script") && !page.contains(['\u{202e}', '\u{1b}']));
     }
 }

@@ -10,27 +10,9 @@ use super::group::{Group, groups};
 use super::verdict::{UnservedTable, verdict};
 use crate::quoted::inert;
 
-/// A report as Markdown: how it was made, means over seeds, every run.
+/// A report as Markdown: the answer if there is one, how it was made, means over seeds, every run.
 #[must_use]
-pub fn markdown(report: &Report) -> String {
-    markdown_with(report, &DriverTable::default())
-}
-
-/// A report as Markdown, with what the runs asked of drivers who decide.
-#[must_use]
-pub fn markdown_with(report: &Report, drivers: &DriverTable) -> String {
-    markdown_of(report, drivers, &UnservedTable::default())
-}
-
-/// The text with the tables of drivers and of unserved riders.
-#[must_use]
-pub fn markdown_of(report: &Report, drivers: &DriverTable, unserved: &UnservedTable) -> String {
-    markdown_answering(report, drivers, unserved, None)
-}
-
-/// [`markdown_of`], which opens with an answer if there is one.
-#[must_use]
-pub fn markdown_answering(
+pub fn markdown(
     report: &Report,
     drivers: &DriverTable,
     unserved: &UnservedTable,
@@ -145,9 +127,13 @@ mod tests {
     use super::super::document::tests::report;
     use super::*;
 
+    fn plain_text(report: &Report) -> String {
+        markdown(report, &DriverTable::default(), &UnservedTable::default(), None)
+    }
+
     #[test]
     fn tables_have_a_row_for_each_group_and_run() {
-        let text = markdown(&report());
+        let text = plain_text(&report());
         let rows = |start: &str| text.lines().filter(|line| line.starts_with(start)).count();
         assert_eq!((rows("| 10 | p2p |"), rows("| 20 | batched:5 |")), (4, 3), "{text}");
         assert!(text.contains("| 10 | p2p | 0,1 | 66.67 |"), "{text}");
@@ -165,6 +151,6 @@ mod tests {
     fn a_name_is_no_markup() {
         let mut report = report();
         report.summary.scenario = "<img src=x> ![a](b) *c*\n\u{1b}".to_owned();
-        assert_eq!(markdown(&report).lines().next(), Some(r"# &lt;img src=x> !\[a\](b) \*c\*\\n\\u{1b}"));
+        assert_eq!(plain_text(&report).lines().next(), Some(r"# &lt;img src=x> !\[a\](b) \*c\*\\n\\u{1b}"));
     }
 }

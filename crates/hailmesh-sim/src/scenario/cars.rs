@@ -33,12 +33,7 @@ impl Reading {
     /// # Errors
     /// When a column is missing, most rows are wrong, a shift cannot be read, or there are shifts and the trips are in
     /// UTC.
-    pub fn with_cars(self, file: &str, reader: impl Read) -> Result<Self, ScenarioError> {
-        self.with_car_file(TableFile::csv(file, reader))
-    }
-
-    /// [`Reading::with_cars`] for a file that may be a workbook.
-    pub fn with_car_file(mut self, tables: TableFile<'_>) -> Result<Self, ScenarioError> {
+    pub fn with_cars(mut self, tables: TableFile<'_>) -> Result<Self, ScenarioError> {
         let mut warnings = Vec::new();
         tables.read_each(&[], &mut warnings, |label, table| self.add_cars(label, table))?;
         if self.operations.shifts.iter().any(Option::is_some) {
@@ -91,15 +86,9 @@ impl Reading {
     }
 
     /// Adds cars at pickups that are spread over the whole demand. A smaller fleet has the first cars of a larger one.
-    /// The cars have four seats.
+    /// The cars have four seats, and some have more if four suffice for less than this share of the trips.
     #[must_use]
-    pub fn with_placed_cars(self, count: u32) -> Self {
-        self.with_cars_that_seat(count, 0.0)
-    }
-
-    /// [`Reading::with_placed_cars`], with some larger cars if four seats suffice for less than this share of the trips.
-    #[must_use]
-    pub fn with_cars_that_seat(mut self, count: u32, share: f64) -> Self {
+    pub fn with_placed_cars(mut self, count: u32, share: f64) -> Self {
         use std::f64::consts::GOLDEN_RATIO;
         let requests = &self.scenario.requests;
         let mut parties: Vec<u8> = requests.iter().map(|request| request.party).collect();

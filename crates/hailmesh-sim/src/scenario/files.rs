@@ -5,6 +5,7 @@ use std::io::Read;
 
 use hailmesh_types::GeoPoint;
 
+use super::TableFile;
 use super::sheet::{Row, Sheet};
 use super::{LeftOut, Reading, Scenario, ScenarioError, TripFormat};
 use crate::quoted::quoted;
@@ -103,8 +104,9 @@ fn read_folder(
     requests: impl Read,
     vehicles: impl Read,
 ) -> Result<Reading, ScenarioError> {
-    let trips = Reading::of_trips(name, roads, (&path(folder, REQUESTS), requests), &TripFormat::default())?;
-    trips.with_cars(&path(folder, VEHICLES), vehicles)
+    let requests = TableFile::csv(&path(folder, REQUESTS), requests);
+    let trips = Reading::of_trips(name, roads, requests, &TripFormat::default(), &|_| None)?;
+    trips.with_cars(TableFile::csv(&path(folder, VEHICLES), vehicles))
 }
 
 impl Scenario {

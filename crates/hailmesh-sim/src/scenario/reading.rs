@@ -71,36 +71,12 @@ impl From<Scenario> for Reading {
 }
 
 impl Reading {
-    /// Reads trips onto roads; `file` names the table in errors. The scenario has no cars yet.
+    /// Reads trips onto roads; the geocoder finds their addresses. The scenario has no cars yet.
     ///
     /// # Errors
     /// When a column is missing or ambiguous, the dates are ambiguous, most rows are wrong, or the chosen days have
     /// no trip.
     pub fn of_trips(
-        name: &str,
-        roads: RoadReading,
-        table: (&str, impl Read),
-        format: &TripFormat,
-    ) -> Result<Self, ScenarioError> {
-        Self::of_trips_with(name, roads, table, format, &|_| None)
-    }
-
-    /// [`Reading::of_trips`] for a table that may have addresses.
-    ///
-    /// # Errors
-    /// As there.
-    pub fn of_trips_with(
-        name: &str,
-        roads: RoadReading,
-        (file, reader): (&str, impl Read),
-        format: &TripFormat,
-        geocoder: Geocoder<'_>,
-    ) -> Result<Self, ScenarioError> {
-        Self::of_trip_file(name, roads, TableFile::csv(file, reader), format, geocoder)
-    }
-
-    /// [`Reading::of_trips_with`] for a file that may be a workbook.
-    pub fn of_trip_file(
         name: &str,
         RoadReading { roads, numbers, mut left_out }: RoadReading,
         tables: TableFile<'_>,

@@ -72,7 +72,7 @@ impl RecordedTrips {
                 self.start_of(first, zone).filter(|_| self.read.clock.is_absolute(first.timing.wanted));
             let local_clock = since.map(|_| vec![(0, 0)]).unwrap_or_default();
             let town = TimeModel::around(first.request.from).with_utc_offsets(local_clock);
-            let fit = Fit::with_days_off(&town, samples.clone(), days_off)?;
+            let fit = Fit::of(&town, samples.clone(), days_off)?;
             suggested = fit.model.as_ref().and_then(|model| other_days_off(model, &samples));
             let offsets =
                 since.map(|since| utc_offsets(zone, since, now + CLOCK_HORIZON)).unwrap_or_default();

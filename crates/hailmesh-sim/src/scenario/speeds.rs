@@ -96,7 +96,7 @@ pub(super) fn fit(scenario: &mut Scenario, trips: &[Timed], clock: Vec<(i64, i64
     let samples: Vec<Sample> = trips.iter().map(|trip| sample(scenario, trip)).collect();
     let of_cars = sets_speeds.then(|| fitted(&town, &samples));
     let of_nodes = scenario.roads.known_map().and_then(|map| {
-        Fit::of(&town, samples.into_iter().filter_map(router(map.without_speeds())).collect())?.model
+        Fit::of(&town, samples.into_iter().filter_map(router(map.without_speeds())).collect(), None)?.model
     });
     Arc::make_mut(&mut scenario.roads).set_times(of_cars, of_nodes);
 }

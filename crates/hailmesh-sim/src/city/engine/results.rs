@@ -6,9 +6,9 @@ use std::sync::Arc;
 use super::Engine;
 use crate::city::host::Person;
 use crate::city::shard::Shard;
-use crate::experiment::Refusals;
 use crate::report::{HeadingRides, SearchTimes};
-use crate::{DriverCounts, Policy, Report, city};
+use crate::unserved::Refusals;
+use crate::{DriverCounts, Policy, Report};
 
 impl Engine {
     pub(super) fn report(mut self, mut shards: Vec<Shard>) -> Report {
@@ -49,7 +49,8 @@ impl Engine {
                 .collect(),
             losses: self.service.as_ref().map(|log| log.checks.losses.clone()).unwrap_or_default(),
             service_faults: self.service.take().map(|log| log.checks.violations),
-            base: city::Report { seed: shared.seed, run: self.finish(shards) },
+            seed: shared.seed,
+            run: self.finish(shards),
             name: Policy::PeerToPeer.to_string(),
             scenario: Arc::clone(&shared.scenario),
             currency: shared.options.tariff.currency,

@@ -24,8 +24,8 @@ use super::fault::{Faults, Slow, Spike};
 use super::link::Draws;
 use super::settings::{Options, Partition, RunError, Settings};
 use crate::checker::Losses;
+use crate::city::Shares;
 use crate::cluster::SeededBug;
-use crate::experiment::Shares;
 use crate::scenario::{GridCity, Scenario};
 
 /// The speed of the streets, and that which nodes expect. It is high so that rides end within the trial.
@@ -128,7 +128,7 @@ impl Trial {
             self.seed,
             &mut |_| {},
         )?;
-        let mut run = report.base.run;
+        let mut run = report.run;
         run.violations.extend(report.service_faults.into_iter().flatten());
         Ok((run, report.losses))
     }
@@ -338,15 +338,7 @@ pub fn trials(seeds: Range<u64>, threads: usize, bug: Option<SeededBug>) -> Resu
         .map(|all| all.tally)
 }
 
-/// Runs the trials of these seeds [in towns](Trial::in_town), on `threads` threads.
-///
-/// # Errors
-/// A setting or a parameter outside its bounds, which no seed draws.
-pub fn town_trials(seeds: Range<u64>, threads: usize) -> Result<Tally, RunError> {
-    measure_towns(seeds, threads).map(|all| all.tally)
-}
-
-/// As [`town_trials`], and also measures the minutes that riders lose.
+/// Runs the trials of these seeds [in towns](Trial::in_town) on `threads` threads, and measures the minutes that riders lose.
 ///
 /// # Errors
 /// A setting or a parameter outside its bounds, which no seed draws.

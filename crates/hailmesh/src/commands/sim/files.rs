@@ -53,8 +53,8 @@ impl Folder {
         let drivers = DriverTable::of(&report.summary.runs, &asked.drivers);
         let unserved = UnservedTable::of(&report.summary.runs, &asked.unserved);
         let answer = asked.own.answer.as_ref();
-        self.add("report.html", report::html_answering(report, &drivers, &unserved, answer).as_bytes())?;
-        self.add("report.md", report::markdown_answering(report, &drivers, &unserved, answer).as_bytes())?;
+        self.add("report.html", report::html(report, &drivers, &unserved, answer).as_bytes())?;
+        self.add("report.md", report::markdown(report, &drivers, &unserved, answer).as_bytes())?;
         self.drafts.into_iter().try_for_each(|draft| {
             if self.has_report && !is_users_table(draft.path()) {
                 draft.replace()

@@ -79,8 +79,8 @@ fn roads(file: &Path, folder: &Path, area: Option<Area>, out: Output) -> Result<
 
 fn demand(file: &Path, folder: &Path, window: &Window, out: Output) -> Result<(), Failure> {
     let name = file.display().to_string();
-    let (made, warning) = import::trips_with_warning(&name, open(file, TRIPS_LIMIT)?, window).map_err(bad)?;
-    if let Some(warning) = warning {
+    let made = import::trips(&name, open(file, TRIPS_LIMIT)?, window).map_err(bad)?;
+    if let Some(warning) = &made.warning {
         say(format!("warning: {warning}"));
     }
     if window.from.is_none() && made.skipped.other_time > made.trips {

@@ -128,7 +128,7 @@ impl<'a> Runner<'a> {
             return Arc::new(Scenario { vehicles, ..Scenario::clone(&self.scenario) });
         }
         let scenario = Scenario { vehicles: Vec::new(), ..Scenario::clone(&self.scenario) };
-        Arc::new(Reading::from(scenario).with_cars_that_seat(fleet, seated_share(self.setup)).scenario)
+        Arc::new(Reading::from(scenario).with_placed_cars(fleet, seated_share(self.setup)).scenario)
     }
 
     /// One run.
@@ -152,7 +152,7 @@ impl<'a> Runner<'a> {
         };
         let run = (policy, fleet, seed);
         let run_next = || {
-            hailmesh_sim::Report::of_firm(
+            hailmesh_sim::Report::of_policy(
                 scenario,
                 &self.reading.operations,
                 settings,

@@ -47,8 +47,8 @@ pub(super) fn run(args: &SimScaleArgs, out: Output) -> Result<Exit, Failure> {
         let scenario = Arc::new(city_of(*nodes, args.minutes, args.seed)?);
         let cars = u32::try_from(scenario.vehicles.len()).unwrap_or(u32::MAX);
         let begun = Instant::now();
-        let policy = Policy::PeerToPeer;
-        let run = city::run(&scenario, &settings, cars, args.seed, policy, &mut |_| {});
+        let run = city::run(&scenario, &settings, &city::Options::default(), cars, args.seed)
+            .map(|report| report.run);
         let run = run.map_err(|error| match error {
             RunError::Scenario(error) => bad(error),
             RunError::Settings(error) => Failure::usage(error),

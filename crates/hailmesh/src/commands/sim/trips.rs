@@ -165,13 +165,13 @@ fn read(
     let (roads, map) = town(map, wanted.uniform_speed_kmh)?;
     let geocoder = |address: &str| find(map.as_ref()?, address);
     let reading =
-        Reading::of_trip_file(&name, roads, trips, &wanted.trips.format(), &geocoder).map_err(explain)?;
+        Reading::of_trips(&name, roads, trips, &wanted.trips.format(), &geocoder).map_err(explain)?;
     let mut reading =
         reading.with_recorded_times(!path.is_dir() && wanted.uniform_speed_kmh.is_none()).map_err(bad)?;
     reading.operations.returns = !path.is_dir();
     match cars {
-        Some(cars) => reading.with_car_file(cars).map_err(bad),
-        None => Ok(reading.with_cars_that_seat(wanted.fleet.unwrap_or_default(), wanted.seated_share)),
+        Some(cars) => reading.with_cars(cars).map_err(bad),
+        None => Ok(reading.with_placed_cars(wanted.fleet.unwrap_or_default(), wanted.seated_share)),
     }
 }
 

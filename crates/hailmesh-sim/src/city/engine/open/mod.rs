@@ -27,11 +27,11 @@ use self::story::Line;
 pub use self::streets::AwaitedCar;
 use self::streets::{Meeting, Odometer};
 use super::{Engine, WARM_UP_MS, populate};
+use crate::city::Shares;
 use crate::city::clock::Clock;
 use crate::city::host::{Outgoing, OutgoingKind};
 use crate::city::settings::{Options, RunError, Settings, SettingsError};
 use crate::city::shard::Shard;
-use crate::experiment::Shares;
 use crate::scenario::Scenario;
 
 /// Names a node of the application, over all its restarts.

@@ -10,10 +10,10 @@ use hailmesh_wire::RideState;
 
 use super::story::Line;
 use super::{External, ExternalId, OpenRun};
+use crate::city::Report;
 use crate::city::engine::{WARM_UP_MS, unserved};
 use crate::city::host::OutgoingKind;
 use crate::city::people::Remark;
-use crate::experiment::Report;
 use crate::outcome::RideOutcome;
 use crate::roads::Junction;
 use crate::scenario::{Scenario, TripRequest, VehicleStart};
@@ -177,7 +177,7 @@ impl OpenRun {
         let mut report = Report { stories, ..engine.report(shards) };
         let cars: Vec<&External> = nodes.iter().filter(|node| node.role == Role::Driver).collect();
 
-        let outcome = &mut report.base.run.outcome;
+        let outcome = &mut report.run.outcome;
         let fleet = outcome.fleet;
         outcome.rides.retain(|ride| WARM_UP_MS + ride.requested_ms <= now_ms);
         for ride in &mut outcome.rides {

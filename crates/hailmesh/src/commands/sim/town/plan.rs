@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use hailmesh_sim::city::{Options, Settings, run_with};
+use hailmesh_sim::city::{Options, Settings, run};
 use hailmesh_sim::scenario::{GridCity, TripRequest, VehicleStart};
 use hailmesh_sim::{Junction, Knowledge, RideOutcome, Scenario};
 use hailmesh_types::GeoPoint;
@@ -84,7 +84,7 @@ fn simulate(
     };
     preset::use_phones(&mut settings, None, None)?;
     let fleet = u32::try_from(scenario.vehicles.len()).map_err(Failure::usage)?;
-    let (run, _) = run_with(scenario, &settings, &options, fleet, 0, &mut |_| {}).map_err(Failure::usage)?;
+    let run = run(scenario, &settings, &options, fleet, 0).map_err(Failure::usage)?.run;
     let distance_m = |ride: &RideOutcome| {
         let car = scenario.vehicles.get(ride.vehicle? as usize)?;
         Some(car.point.distance_m(scenario.roads.point(ride.from)))

@@ -68,7 +68,7 @@ impl Options {
             FareLimit::Times(least, most) => {
                 let times = least + (most - least) * Draws::of(seed, 0xfa2e, request.into(), 0).unit();
                 let plain =
-                    fare(&Tariff { surge: Tariff::default().surge, ..self.tariff }, scenario, request)?;
+                    route_fare(&Tariff { surge: Tariff::default().surge, ..self.tariff }, scenario, request)?;
                 let amount = Amount::from_minor((plain.minor() as f64 * times).round() as u64).ok()?;
                 Some(Money { amount, currency: self.tariff.currency })
             }
@@ -87,7 +87,7 @@ impl Options {
         (scenario, operations): (&Scenario, &Operations),
         request: u32,
     ) -> Option<Amount> {
-        fare(
+        route_fare(
             &operations.tariff_at(&self.tariff, scenario.requests.get(request as usize)?.t_ms),
             scenario,
             request,
@@ -96,7 +96,7 @@ impl Options {
 }
 
 /// The fare of a request on the fastest route.
-pub(crate) fn fare(tariff: &Tariff, scenario: &Scenario, request: u32) -> Option<Amount> {
+pub(crate) fn route_fare(tariff: &Tariff, scenario: &Scenario, request: u32) -> Option<Amount> {
     let trip = scenario.requests.get(request as usize)?;
     let drive = scenario.roads.drive_at(trip.from_junction, trip.to_junction, trip.t_ms);
     tariff.fare(drive.m, Duration::from_millis(drive.ms), Duration::ZERO).ok().map(|fare| fare.total)

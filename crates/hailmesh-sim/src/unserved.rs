@@ -128,7 +128,7 @@ fn free_times(cars: &[VehicleStart], run: &RunOutcome) -> Vec<Vec<FreeTime>> {
 }
 
 /// The reason for each request of a run; none for one that was served.
-pub(super) fn reasons(
+pub(crate) fn reasons(
     scenario: &Scenario,
     operations: &Operations,
     run: &RunOutcome,

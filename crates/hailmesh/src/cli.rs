@@ -310,6 +310,12 @@ pub struct VerifyArgs {
     /// Also check this file of `hailmesh ride pay --out` against the receipt.
     #[arg(long, value_name = "FILE", env = "HAILMESH_VERIFY_PAYMENT")]
     pub payment: Option<PathBuf>,
+    /// The change file of the same ride [default: the receipt's name with .change added, if that exists].
+    #[arg(long, value_name = "FILE", env = "HAILMESH_VERIFY_CHANGE")]
+    pub change: Option<PathBuf>,
+    /// The correction file of the same ride [default: the receipt's name with .correction added, if that exists].
+    #[arg(long, value_name = "FILE", env = "HAILMESH_VERIFY_CORRECTION")]
+    pub correction: Option<PathBuf>,
 }
 
 /// `hailmesh key`.

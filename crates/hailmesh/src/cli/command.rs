@@ -8,8 +8,6 @@ use clap_complete::Shell;
 
 use super::booking::BookingArgs;
 use super::driver::{DRIVER_HELP, ShiftArgs};
-use super::itinerary::ChangeFileArg;
-use super::offer::StartArgs;
 use super::quote::QuoteArgs;
 use super::web::WebArgs;
 use super::{
@@ -94,19 +92,9 @@ pub(crate) enum Command {
     #[command(subcommand)]
     Order(super::order::OrderCommand),
     /// Show what a ride would cost now, and with which cars. Asks no driver.
-    Quote {
-        #[command(flatten)]
-        args: trip::TripArgs,
-        #[command(flatten)]
-        quote: QuoteArgs,
-    },
+    Quote(QuoteArgs),
     /// Show the driver's offer, or change it with flags; changes outlast a restart.
-    Offer {
-        #[command(flatten)]
-        args: offer::OfferArgs,
-        #[command(flatten)]
-        start: StartArgs,
-    },
+    Offer(offer::OfferArgs),
     /// Print the prices of the next seven days: those of a co-op's coop.toml, or else the driver's. No node need run.
     Prices,
     /// Show or set the payment code and the number that a driver gives each rider.
@@ -136,12 +124,7 @@ pub(crate) enum Command {
     #[command(subcommand)]
     Sim(sim::SimCommand),
     /// Check a receipt or evidence offline, and print what it proves.
-    Verify {
-        #[command(flatten)]
-        args: VerifyArgs,
-        #[command(flatten)]
-        file: ChangeFileArg,
-    },
+    Verify(VerifyArgs),
     /// Decode a frame, a signed message (a statement) or an offer, and name the first clause of the protocol that it breaks.
     ///
     /// Add --network NAME to check also that the signed messages belong to the network of that name.

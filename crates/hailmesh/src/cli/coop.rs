@@ -84,12 +84,7 @@ pub(crate) enum CoopCommand {
     ///
     /// The folder is a data directory. To restore it, put it in the place of the relay's data directory, or name it
     /// with --home.
-    Backup {
-        /// A new or empty folder; with --keep, the folder of the series.
-        dir: PathBuf,
-        #[command(flatten)]
-        storage: BackupArgs,
-    },
+    Backup(BackupArgs),
     /// Verify members' statements, and add them up.
     ///
     /// Only the receipts count, and a ride in two files counts once. An altered row, or a receipt of another

@@ -29,7 +29,7 @@ impl fmt::Display for StopArgs {
     }
 }
 
-/// Further flags of `hailmesh ride request`.
+/// The flags of `hailmesh ride request` beside those that it shares with `hailmesh ride hail`.
 #[derive(Debug, Clone, Default, Args)]
 pub(crate) struct OrderArgs {
     #[command(flatten)]
@@ -101,17 +101,6 @@ pub(crate) struct ContinueArgs {
 pub(crate) struct PassengerTextArgs {
     #[command(flatten)]
     pub(crate) ride: RideIdArg,
-}
-
-/// Further flags of `hailmesh verify`.
-#[derive(Debug, Default, Args)]
-pub(crate) struct ChangeFileArg {
-    /// The change file of the same ride [default: the receipt's name with .change added, if that exists].
-    #[arg(long, value_name = "FILE", env = "HAILMESH_VERIFY_CHANGE")]
-    pub(crate) change: Option<PathBuf>,
-    /// The correction file of the same ride [default: the receipt's name with .correction added, if that exists].
-    #[arg(long, value_name = "FILE", env = "HAILMESH_VERIFY_CORRECTION")]
-    pub(crate) correction: Option<PathBuf>,
 }
 
 fn phone_number(text: &str) -> Result<String, &'static str> {

@@ -96,6 +96,10 @@ pub struct HailArgs {
     /// The ride.
     #[command(flatten)]
     pub request: RequestArgs,
+    #[command(flatten)]
+    pub(crate) stops: super::itinerary::StopArgs,
+    #[command(flatten)]
+    pub(crate) consent: super::taximeter::ConsentArgs,
 }
 
 /// `hailmesh ride complain`.

@@ -24,11 +24,6 @@ pub struct OfferArgs {
     /// Stop offering rides. A current ride goes on, and `--accept` or a heading offers rides again.
     #[arg(long, env = "HAILMESH_OFFER_OFF", action = ArgAction::SetTrue, value_parser = FalseyValueParser::new(), conflicts_with_all = ["tariff", "accept", "seats", "class"])]
     pub off: bool,
-}
-
-/// Further flags of `hailmesh offer`.
-#[derive(Debug, Clone, Default, Args)]
-pub(crate) struct StartArgs {
     /// Whether offers show only a cell of 0.7 km² where a shift begins, because you may live there. Say false if
     /// you start at a rank. It holds for later shifts, too.
     #[arg(long, value_name = "true|false", env = "HAILMESH_OFFER_HIDE_START", value_parser = clap::builder::BoolishValueParser::new(), hide_possible_values = true, conflicts_with = "off")]

@@ -1,13 +1,16 @@
-//! Further flags of `hailmesh quote`.
+//! The flags of `hailmesh quote`.
 
 use clap::builder::FalseyValueParser;
 use clap::{ArgAction, Args};
 
 use super::itinerary::StopArgs;
+use super::trip::TripArgs;
 
-/// The stops of a quoted ride, and whether cars are dialled.
-#[derive(Debug, Default, Args)]
+/// A ride, and whether cars are dialled.
+#[derive(Debug, Args)]
 pub(crate) struct QuoteArgs {
+    #[command(flatten)]
+    pub(crate) trip: TripArgs,
     #[command(flatten)]
     pub(crate) stops: StopArgs,
     /// Stay connected to the three best cars for a minute, so that an order is agreed sooner. Their drivers learn no

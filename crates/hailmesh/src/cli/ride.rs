@@ -245,14 +245,7 @@ pub(crate) enum RideCommand {
     /// As the rider, sign that you have got back what the driver has recorded.
     ConfirmRefund(notes::ConfirmRefundArgs),
     /// Request a ride of the one car whose sticker you see.
-    Hail {
-        #[command(flatten)]
-        args: member::HailArgs,
-        #[command(flatten)]
-        stops: StopArgs,
-        #[command(flatten)]
-        consent: super::taximeter::ConsentArgs,
-    },
+    Hail(member::HailArgs),
     /// Send the co-op a complaint with the receipt; it does not pass through the driver.
     Complain(member::ComplainArgs),
     Change(ChangeArgs),

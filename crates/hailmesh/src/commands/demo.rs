@@ -3,7 +3,7 @@
 use tokio_util::sync::CancellationToken;
 
 use crate::cli::{DemoArgs, Global};
-use crate::demo::{self, DemoConfig, GUEST_DRIVER, NETWORK_NAME, News, Report, Scene, Streets};
+use crate::demo::{self, DemoConfig, GUEST_DRIVER, NETWORK_NAME, Report, Scene, Streets};
 use crate::exit::{Exit, Failure};
 use crate::homes::Homes;
 use crate::output::{self, Output};
@@ -49,11 +49,11 @@ pub(super) async fn run(global: &Global, args: &DemoArgs, out: Output) -> Result
         out.remark("press Ctrl-C to end it");
     }
     let mut link = LinkReminder::default();
-    let tell = |news| {
-        show(&news, out);
-        link.follow(&news, out);
+    let tell = |scene| {
+        show(&scene, out);
+        link.follow(&scene, out);
     };
-    let report = demo::run_with_news(streets, config.clone(), stop.clone(), tell).await?;
+    let report = demo::run(streets, config.clone(), stop.clone(), tell).await?;
     if out.json {
         out.document(&report)?;
     } else {
@@ -85,18 +85,9 @@ async fn streets(global: &Global, out: Output) -> Streets {
 }
 
 /// Prints a line for each event: on stdout, or on stderr beside JSON.
-fn show(news: &News, out: Output) {
-    let line = match news {
-        News::Scene(scene) => in_words(scene),
-        News::NextRide(ride) => format!("ride {ride:>4}  its car is finishing another ride first"),
-        News::Joinable { address, socket_address, entrance } => format!(
-            "join: --network {NETWORK_NAME} --bootstrap {address}\nwebsocket: {socket_address}\n\
-             a place in the town: {:.5},{:.5}",
-            entrance.lat(),
-            entrance.lon()
-        ),
-    };
-    if out.json || matches!(news, News::Scene(Scene::Open { .. }) | News::Joinable { .. }) {
+fn show(scene: &Scene, out: Output) {
+    let line = in_words(scene);
+    if out.json || matches!(scene, Scene::Open { .. } | Scene::Joinable { .. }) {
         out.remark(line);
     } else {
         // A closed pipe ends the process here; other errors show at the end.
@@ -112,8 +103,8 @@ struct LinkReminder {
 }
 
 impl LinkReminder {
-    fn follow(&mut self, news: &News, out: Output) {
-        if let News::Scene(Scene::Open { watch, .. }) = news {
+    fn follow(&mut self, scene: &Scene, out: Output) {
+        if let Scene::Open { watch, .. } = scene {
             self.url.clone_from(watch);
         } else if let Some(url) = &self.url {
             self.events = (self.events + 1) % EVENTS_PER_LINK;
@@ -143,6 +134,13 @@ fn in_words(scene: &Scene) -> String {
         Scene::Completed { ride, total } => format!(
             "ride {ride:>4}  completed  {:>10}  receipt verified",
             total.as_ref().map(output::money).unwrap_or_default()
+        ),
+        Scene::NextRide(ride) => format!("ride {ride:>4}  its car is finishing another ride first"),
+        Scene::Joinable { address, socket_address, entrance } => format!(
+            "join: --network {NETWORK_NAME} --bootstrap {address}\nwebsocket: {socket_address}\n\
+             a place in the town: {:.5},{:.5}",
+            entrance.lat(),
+            entrance.lon()
         ),
         Scene::Failed { rider, why } => format!("rider {rider:>2}    no ride: {why}"),
     }

@@ -9,7 +9,7 @@ use hailmesh_types::{Currency, MoneyError};
 use serde_json::{Map, Value, json};
 
 use crate::cli::driver::Goal;
-use crate::cli::offer::{OfferArgs, StartArgs};
+use crate::cli::offer::OfferArgs;
 use crate::client::{self, Client, Pick};
 use crate::exit::{Exit, Failure};
 use crate::homes::Homes;
@@ -20,12 +20,8 @@ const OFFLINE: &str = "you offer no rides now; to offer again, run `hailmesh off
 pub(super) const CHOOSE_PRICES: &str = "run `hailmesh offer --accept auto --tariff base=2.50,km=1.20,min=0.30,minimum=5.00,currency=USD` \
      with your own prices, or with `--tariff example` for a trial";
 
-pub(super) async fn run(
-    homes: &Homes,
-    args: &OfferArgs,
-    &StartArgs { hide_start, ref heading }: &StartArgs,
-    out: Output,
-) -> Result<Exit, Failure> {
+pub(super) async fn run(homes: &Homes, args: &OfferArgs, out: Output) -> Result<Exit, Failure> {
+    let OfferArgs { hide_start, ref heading, .. } = *args;
     let node = client::find(homes, Pick::Driver, out).await?;
     if !args.off || heading.heading.is_some() {
         super::heading::change(&node, heading, out).await?;

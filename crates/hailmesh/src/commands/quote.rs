@@ -13,8 +13,7 @@ use crate::output::{self, Output};
 
 pub(super) async fn run(
     homes: &Homes,
-    trip: &TripArgs,
-    QuoteArgs { stops, probe, allow_taximeter }: &QuoteArgs,
+    QuoteArgs { trip, stops, probe, allow_taximeter }: &QuoteArgs,
     out: Output,
 ) -> Result<Exit, Failure> {
     let trip = &asked(trip)?;

@@ -42,8 +42,8 @@ pub(super) async fn run(homes: &Homes, action: RideCommand, out: Output) -> Resu
                 None => request::run(homes, &args, &order, None, out).await,
             };
         }
-        RideCommand::Hail { args, stops, consent } => {
-            let order = OrderArgs { stops, consent, ..OrderArgs::default() };
+        RideCommand::Hail(args) => {
+            let order = OrderArgs { stops: args.stops, consent: args.consent, ..OrderArgs::default() };
             return request::run(homes, &args.request, &order, Some(args.sticker), out).await;
         }
         RideCommand::Complain(args) => super::drivers::complain(homes, args, out).await?,

@@ -15,7 +15,6 @@ use serde::{Deserialize, Deserializer};
 use serde_json::{Value, json};
 
 use crate::cli::VerifyArgs;
-use crate::cli::itinerary::ChangeFileArg;
 use crate::exit::{Exit, Failure};
 use crate::output::{self, Output};
 use crate::receipt_report::{self, Proof, Refuted};
@@ -286,7 +285,7 @@ impl Checked {
     }
 }
 
-pub(super) fn run(args: &VerifyArgs, named: ChangeFileArg, out: Output) -> Result<Exit, Failure> {
+pub(super) fn run(args: VerifyArgs, out: Output) -> Result<Exit, Failure> {
     let refuse = |refuted: Refuted| {
         if out.json {
             out.document(&receipt_report::refutation(&refuted))?;
@@ -304,9 +303,9 @@ pub(super) fn run(args: &VerifyArgs, named: ChangeFileArg, out: Output) -> Resul
         return Err(Failure::new(Exit::VerifyFailed, text)
             .hint(format!("`hailmesh verify RECEIPT --{name} FILE` checks both")));
     }
-    let change = Companion::Change.read(named.change, &args.file, file.change)?;
-    let correction = Companion::Correction.read(named.correction, &args.file, file.correction)?;
-    let payment = Companion::Payment.read(args.payment.clone(), &args.file, file.payment)?;
+    let change = Companion::Change.read(args.change, &args.file, file.change)?;
+    let correction = Companion::Correction.read(args.correction, &args.file, file.correction)?;
+    let payment = Companion::Payment.read(args.payment, &args.file, file.payment)?;
     match Checked::new(&bytes, &args.issuer, [&change, &correction, &payment].map(Option::as_deref)) {
         Ok(checked) => checked.print(out).map(|()| Exit::Ok),
         Err(refuted) => refuse(refuted),

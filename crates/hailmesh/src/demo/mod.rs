@@ -119,6 +119,10 @@ pub enum Scene {
         /// What was paid.
         total: Option<Money>,
     },
+    /// The driver of the ride with this number has agreed with another passenger on board.
+    NextRide(u32),
+    /// Other programs can join through the relay at these addresses, for TCP and for WebSocket.
+    Joinable { address: String, socket_address: String, entrance: GeoPoint },
     /// A search or ride that failed.
     Failed {
         /// Number of the rider.
@@ -133,50 +137,10 @@ pub enum Scene {
 /// # Errors
 /// When the nodes cannot be started, or nothing happens for a minute.
 pub async fn run(
-    config: DemoConfig,
-    stop: CancellationToken,
-    tell: impl FnMut(Scene),
-) -> Result<Report, Failure> {
-    run_on(Streets::default(), config, stop, tell).await
-}
-
-/// [`run`] on other streets than the grid.
-///
-/// # Errors
-/// As [`run`].
-pub async fn run_on(
     streets: Streets,
     config: DemoConfig,
     stop: CancellationToken,
     mut tell: impl FnMut(Scene),
-) -> Result<Report, Failure> {
-    run_with_news(streets, config, stop, |news| {
-        if let News::Scene(scene) = news {
-            tell(scene);
-        }
-    })
-    .await
-}
-
-/// What happens in the city.
-#[derive(Debug)]
-pub(crate) enum News {
-    Scene(Scene),
-    /// The driver of the ride with this number has agreed with another passenger on board.
-    NextRide(u32),
-    /// Other programs can join through the relay at these addresses, for TCP and for WebSocket.
-    Joinable {
-        address: String,
-        socket_address: String,
-        entrance: GeoPoint,
-    },
-}
-
-pub(crate) async fn run_with_news(
-    streets: Streets,
-    config: DemoConfig,
-    stop: CancellationToken,
-    mut tell: impl FnMut(News),
 ) -> Result<Report, Failure> {
     let begun = Instant::now();
     let now_ms = u64::try_from(jiff::Timestamp::now().as_millisecond()).unwrap_or_default();
@@ -196,10 +160,10 @@ pub(crate) async fn run_with_news(
     let page = Page::new(Arc::clone(&stage));
     // A machine without a free port has a demo without a picture.
     let url = if config.is_watched { Arc::clone(&page).serve().await.ok() } else { None };
-    tell(News::Scene(Scene::Open { nodes: city.nodes().count(), took: begun.elapsed(), watch: url }));
+    tell(Scene::Open { nodes: city.nodes().count(), took: begun.elapsed(), watch: url });
     if let Some(relay) = &city.relay {
         let socket_address = relay.socket_address.clone();
-        tell(News::Joinable {
+        tell(Scene::Joinable {
             address: relay.address.to_string(),
             socket_address,
             entrance: city.streets.entrance(),
@@ -214,8 +178,8 @@ pub(crate) async fn run_with_news(
     let (mut settled, mut completed) = (0, 0);
     let mut result = Ok(());
     loop {
-        let news = tokio::select! {
-            news = heard.recv() => news,
+        let scene = tokio::select! {
+            scene = heard.recv() => scene,
             () = tokio::time::sleep(STALL_TIMEOUT) => {
                 if !stage.is_time_compressed() {
                     continue;
@@ -228,21 +192,17 @@ pub(crate) async fn run_with_news(
             }
             () = stop.cancelled() => None,
         };
-        let Some(news) = news else { break };
-        let News::Scene(scene) = news else {
-            tell(news);
-            continue;
-        };
+        let Some(scene) = scene else { break };
         match &scene {
             Scene::Firm { settle, .. } => {
                 settled += 1;
                 settling.add(*settle);
             }
             Scene::Completed { .. } => completed += 1,
-            Scene::Open { .. } | Scene::Failed { .. } => {}
+            _ => {}
         }
         stage.watch.note(&scene);
-        tell(News::Scene(scene));
+        tell(scene);
         if config.rides.is_some_and(|rides| completed >= rides) {
             break;
         }

@@ -68,7 +68,7 @@ impl Watch {
                 view.news.truncate(NEWS_MAX);
             }
             Scene::Completed { .. } => view.completed += 1,
-            Scene::Open { .. } | Scene::Failed { .. } => {}
+            _ => {}
         }
     }
 

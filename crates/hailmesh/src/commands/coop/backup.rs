@@ -17,13 +17,8 @@ use crate::output::Output;
 /// The name of a backup in a series: its time in UTC.
 const NAME_FORMAT: &str = "%Y-%m-%dT%H%M%SZ";
 
-pub(super) async fn run(
-    office: &Office,
-    dir: &Path,
-    maps: &Maps,
-    args: &BackupArgs,
-    out: Output,
-) -> Result<(), Failure> {
+pub(super) async fn run(office: &Office, maps: &Maps, args: &BackupArgs, out: Output) -> Result<(), Failure> {
+    let dir = args.dir.as_path();
     let map = maps.find(&office.profile()).await.map_err(|failure| Failure {
         message: format!("no backup is made, since it would lack the signed map: {}", failure.message),
         ..failure

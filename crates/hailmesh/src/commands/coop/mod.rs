@@ -55,8 +55,8 @@ pub(super) async fn run(
         CoopCommand::ClosedComplaints(args) => complaints::closed(&office.await?, args.page, out).await?,
         CoopCommand::Complaints { close: None } => complaints::list(&office.await?, out).await?,
         CoopCommand::Complaints { close: Some(id) } => complaints::close(&office.await?, id, out).await?,
-        CoopCommand::Backup { dir, storage } => {
-            backup::run(&office.await?, &dir, &Maps::of(global, homes)?, &storage, out).await?;
+        CoopCommand::Backup(args) => {
+            backup::run(&office.await?, &Maps::of(global, homes)?, &args, out).await?
         }
         CoopCommand::Desk(args) => {
             return desk::run(&office.await?, &homes.of(RoleArg::Relay), args.action, out).await;

@@ -91,7 +91,7 @@ pub(super) async fn run(args: &SimLiveArgs, out: Output) -> Result<Exit, Failure
     out.remark(format!("{} real nodes on loopback{links}, of which {riders} are riders", args.nodes));
     let before = machine::rss_mib();
     let (mut mesh_ready_s, mut completed) = (0.0, 0);
-    let report = demo::run(config, stop, |scene| match scene {
+    let report = demo::run(demo::Streets::default(), config, stop, |scene| match scene {
         Scene::Open { took, .. } => {
             mesh_ready_s = super::rounded(took.as_secs_f64(), 3);
             out.remark(format!("every rider sees a driver after {mesh_ready_s:.1} s"));
@@ -103,7 +103,7 @@ pub(super) async fn run(args: &SimLiveArgs, out: Output) -> Result<Exit, Failure
             }
         }
         Scene::Failed { rider, why } => out.remark(format!("rider {rider}: no ride: {why}")),
-        Scene::Firm { .. } => {}
+        _ => {}
     })
     .await?;
     let held = machine::peak_rss_mib().zip(before);

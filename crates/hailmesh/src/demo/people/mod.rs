@@ -23,7 +23,7 @@ pub(super) use self::rides::next_place;
 pub(crate) use self::rides::{known, pay, reach, reasons, ride_request, said};
 use super::city::City;
 use super::watch::Watch;
-use super::{DemoConfig, News};
+use super::{DemoConfig, Scene};
 
 /// What all simulated people share.
 #[derive(Debug)]
@@ -33,18 +33,18 @@ pub(super) struct SharedState {
     pub(super) watch: Watch,
     pub(super) closing: CancellationToken,
     config: DemoConfig,
-    news: mpsc::UnboundedSender<News>,
+    scenes: mpsc::UnboundedSender<Scene>,
 }
 
 impl SharedState {
     pub(super) fn new(
         city: City,
         config: DemoConfig,
-        news: mpsc::UnboundedSender<News>,
+        scenes: mpsc::UnboundedSender<Scene>,
         closing: CancellationToken,
     ) -> Arc<Self> {
         let watch = Watch::new(city.riders.len());
-        Arc::new(Self { city, meeting: Meeting::default(), watch, closing, config, news })
+        Arc::new(Self { city, meeting: Meeting::default(), watch, closing, config, scenes })
     }
 
     /// Starts all people; they end when the stage is closed.
@@ -74,8 +74,8 @@ impl SharedState {
         rng
     }
 
-    fn tell(&self, news: News) {
+    fn tell(&self, scene: Scene) {
         // At the end of the demo the receiver is gone.
-        let _ = self.news.send(news);
+        let _ = self.scenes.send(scene);
     }
 }

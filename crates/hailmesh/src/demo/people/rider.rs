@@ -21,7 +21,7 @@ use super::SharedState;
 use super::rides::{
     SEARCH_TIMEOUT, STEP_TIMEOUT, pay_within, reach_within, reasons, ride_request, said, write,
 };
-use crate::demo::{DemoConfig, GUEST_DRIVER, News, Scene};
+use crate::demo::{DemoConfig, GUEST_DRIVER, Scene};
 
 /// The pause before a rider's first ride, between two rides, and both in compressed time.
 const FIRST_PAUSE_MS: Range<u64> = 0..4_000;
@@ -110,7 +110,7 @@ impl SimulatedRider {
             match outcome {
                 // The ride counts, so its ticket is used up.
                 Ok(()) => ticket.forget(),
-                Err(why) => self.stage.tell(News::Scene(Scene::Failed { rider: self.number, why })),
+                Err(why) => self.stage.tell(Scene::Failed { rider: self.number, why }),
             }
         }
     }
@@ -219,16 +219,16 @@ impl SimulatedRider {
         let number = self.demand.last_ride_number.fetch_add(1, Ordering::Relaxed) + 1;
         let (fare, currency) = firm.fare.ok_or("firm without a fare")?;
         let money = |minor: u64| Money { amount: minor, currency: currency.to_string() };
-        self.stage.tell(News::Scene(Scene::Firm {
+        self.stage.tell(Scene::Firm {
             ride: number,
             rider: self.number,
             driver: self.driver_of(&firm).unwrap_or(GUEST_DRIVER),
             fare: money(fare.minor()),
             settle: Duration::from_millis(firm.settle_ms.unwrap_or_default()),
             asked: firm.asked,
-        }));
+        });
         if self.is_behind_passenger(&firm).await == Some(true) {
-            self.stage.tell(News::NextRide(number));
+            self.stage.tell(Scene::NextRide(number));
         }
         let wait = if self.stage.config.is_watched { DRIVER_TIMEOUT } else { STEP_TIMEOUT };
         // The car that comes may be a nearer one than the first, with an agreement and a code of its own.
@@ -243,7 +243,7 @@ impl SimulatedRider {
             return Err("the receipt does not prove the completed ride".to_owned());
         }
         let total = done.total.map(|total| money(total.minor()));
-        self.stage.tell(News::Scene(Scene::Completed { ride: number, total }));
+        self.stage.tell(Scene::Completed { ride: number, total });
         Ok(())
     }
 

@@ -103,8 +103,11 @@ pub enum PbfError {
 
 type Found<T> = Result<T, PbfError>;
 
-/// What takes the elements of an extract, with the places among the members of a relation; its error ends the reading.
-type Each<'e> = &'e mut dyn FnMut(Element<'_>, Members<'_>) -> io::Result<()>;
+/// What takes the elements of an extract; its error ends the reading.
+type Each<'e> = &'e mut dyn FnMut(Element<'_>) -> io::Result<()>;
+
+/// The same, with the places among the members of a relation.
+type EachWithPlaces<'e> = &'e mut dyn FnMut(Element<'_>, Members<'_>) -> io::Result<()>;
 
 /// Gives every element of an extract to `each`, in the order of the file. Places may follow ways, and may
 /// come more than once: extracts can be joined, and a way that holds the positions of its places
@@ -123,7 +126,7 @@ pub fn read(reader: impl Read, each: &mut dyn FnMut(Element<'_>)) -> Found<()> {
 ///
 /// # Errors
 /// Those of [`read`], and that of `each` as [`PbfError::Io`].
-pub fn try_read(mut reader: impl Read, each: Each<'_>) -> Found<()> {
+pub fn try_read(mut reader: impl Read, each: EachWithPlaces<'_>) -> Found<()> {
     let mut start = Vec::new();
     reader.by_ref().take(SNIFFED_BYTES).read_to_end(&mut start)?;
     let reader = start.as_slice().chain(reader);
@@ -159,7 +162,7 @@ impl Grid {
     }
 }
 
-fn block(block: &[u8], each: Each<'_>) -> Found<()> {
+fn block(block: &[u8], each: EachWithPlaces<'_>) -> Found<()> {
     let mut strings: Vec<&str> = Vec::new();
     let mut grid = Grid { step: 100, lat: 0, lon: 0 };
     for field in Fields(block) {
@@ -260,7 +263,7 @@ fn one_way(way: &[u8], grid: &Grid, strings: &[&str], each: Each<'_>) -> Found<(
     Ok(())
 }
 
-fn one_relation(relation: &[u8], strings: &[&str], each: Each<'_>) -> Found<()> {
+fn one_relation(relation: &[u8], strings: &[&str], each: EachWithPlaces<'_>) -> Found<()> {
     /// The types of members.
     const PLACE: u64 = 0;
     const WAY: u64 = 1;

@@ -5,7 +5,7 @@ use std::io::{self, BufRead, Take};
 use quick_xml::Reader;
 use quick_xml::events::{BytesStart, Event};
 
-use crate::{Each, Element, Found, LIST_MAX, PbfError};
+use crate::{EachWithPlaces, Element, Found, LIST_MAX, PbfError};
 
 /// Maximum size in bytes of one tag, comment or text of the XML, and of all texts of one element.
 const TEXT_BYTES_MAX: u64 = 16 * 1024 * 1024;
@@ -67,7 +67,7 @@ impl Attributes {
 
 impl OpenElement {
     /// Takes a tag of the XML that begins this element, or lies within it.
-    fn take(&mut self, start: &BytesStart<'_>, each: Each<'_>) -> Found<()> {
+    fn take(&mut self, start: &BytesStart<'_>, each: EachWithPlaces<'_>) -> Found<()> {
         let attributes = Attributes::of(start)?;
         let text = |name: &str| attributes.text(name).to_owned();
         match (start.name().as_ref(), attributes.text("type")) {
@@ -106,7 +106,7 @@ impl OpenElement {
     }
 
     /// Gives the element to `each`, if the tag with this name ends it.
-    fn close(&self, name: &str, each: Each<'_>) -> io::Result<()> {
+    fn close(&self, name: &str, each: EachWithPlaces<'_>) -> io::Result<()> {
         fn borrowed(members: &[(i64, String)]) -> Vec<(i64, &str)> {
             members.iter().map(|(id, role)| (*id, role.as_str())).collect()
         }
@@ -129,7 +129,7 @@ impl OpenElement {
 }
 
 /// Reads one document, or several that were joined.
-pub(crate) fn read(mut source: impl BufRead, each: Each<'_>) -> Found<()> {
+pub(crate) fn read(mut source: impl BufRead, each: EachWithPlaces<'_>) -> Found<()> {
     read_document(&mut source, each)?;
     loop {
         match read_document(&mut source, each) {
@@ -149,7 +149,7 @@ fn next_event<'b>(reader: &mut Reader<Take<impl BufRead>>, buffer: &'b mut Vec<u
     })
 }
 
-fn read_document(source: impl BufRead, each: Each<'_>) -> Found<()> {
+fn read_document(source: impl BufRead, each: EachWithPlaces<'_>) -> Found<()> {
     let mut reader = Reader::from_reader(source.take(TEXT_BYTES_MAX));
     let mut buffer = Vec::new();
     let mut element = OpenElement::default();

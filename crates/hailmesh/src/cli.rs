@@ -1,24 +1,24 @@
 //! The command line and its help texts, for clap.
 
-pub mod app;
+pub(crate) mod app;
 pub(crate) mod backup;
 pub(crate) mod booking;
 pub(crate) mod command;
-pub mod coop;
+pub(crate) mod coop;
 pub(crate) mod correct;
 pub(crate) mod driver;
-pub mod history;
+pub(crate) mod history;
 pub(crate) mod itinerary;
-pub mod member;
+pub(crate) mod member;
 mod node_options;
-pub mod notes;
-pub mod offer;
+pub(crate) mod notes;
+pub(crate) mod offer;
 pub(crate) mod order;
 mod paths;
 pub mod place;
 pub(crate) mod quote;
 mod ride;
-pub mod sim;
+pub(crate) mod sim;
 pub(crate) mod sim_compare;
 pub(crate) mod sim_day;
 pub(crate) mod sim_drivers;
@@ -27,10 +27,10 @@ mod sim_help;
 pub(crate) mod sim_serve;
 pub(crate) mod sim_town;
 pub(crate) mod sim_trips;
-pub mod statement;
+pub(crate) mod statement;
 pub(crate) mod store;
 pub(crate) mod taximeter;
-pub mod trip;
+pub(crate) mod trip;
 pub(crate) mod web;
 
 use std::path::PathBuf;
@@ -42,7 +42,7 @@ use hailmesh_types::{Class, Place};
 pub use self::command::CommandLine;
 use self::place::position;
 pub(crate) use self::ride::RideCommand;
-pub use self::ride::{ListArgs, RideIdArg};
+pub(crate) use self::ride::{ListArgs, RideIdArg};
 use crate::telemetry::LogFormat;
 
 /// The groups of commands in `--help`. Tests compare the commands and their lists of subcommands with the parser.
@@ -113,7 +113,7 @@ Exit codes: 0 ok, 1 failed, 2 usage, 3 node not reachable, 4 no match, declined 
 /// Flags of all commands.
 #[derive(Debug, Clone, Default, Args)]
 #[command(next_help_heading = "Global options")]
-pub struct Global {
+pub(crate) struct Global {
     /// The node's data directory, also called its home [default: a folder for each role below the user's data
     /// folder].
     #[arg(long, value_name = "DIR", env = "HAILMESH_HOME", global = true)]
@@ -168,7 +168,7 @@ pub struct Global {
 
 /// `hailmesh driver`.
 #[derive(Debug, Clone, Default, Args)]
-pub struct DriverArgs {
+pub(crate) struct DriverArgs {
     /// Position of the driver at the start, in degrees [env: HAILMESH_DRIVER__AT].
     #[arg(long, value_name = "LAT,LON", allow_hyphen_values = true, value_parser = position)]
     pub at: Option<Place>,
@@ -203,7 +203,7 @@ pub struct DriverArgs {
 
 /// Who accepts requests.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-pub enum AcceptArg {
+pub(crate) enum AcceptArg {
     /// The node accepts them.
     Auto,
     /// The user decides.
@@ -213,7 +213,7 @@ pub enum AcceptArg {
 impl AcceptArg {
     /// The value in the configuration and the API.
     #[must_use]
-    pub const fn name(self) -> &'static str {
+    pub(crate) const fn name(self) -> &'static str {
         match self {
             Self::Auto => "auto",
             Self::Ask => "ask",
@@ -223,7 +223,7 @@ impl AcceptArg {
 
 /// `hailmesh rider`.
 #[derive(Debug, Clone, Default, Args)]
-pub struct RiderArgs {
+pub(crate) struct RiderArgs {
     /// Position of the rider, in degrees; the node then listens before you request a ride
     /// [env: HAILMESH_RIDER__AT].
     #[arg(long, value_name = "LAT,LON", allow_hyphen_values = true, value_parser = position)]
@@ -232,7 +232,7 @@ pub struct RiderArgs {
 
 /// `hailmesh offers`.
 #[derive(Debug, Clone, Args)]
-pub struct OffersArgs {
+pub(crate) struct OffersArgs {
     /// Search near this place instead of the node's position, in degrees.
     #[arg(long, value_name = "LAT,LON", env = "HAILMESH_NEAR", hide_env_values = true, allow_hyphen_values = true, value_parser = position)]
     pub near: Option<Place>,
@@ -255,7 +255,7 @@ pub struct OffersArgs {
 
 /// `hailmesh peers`.
 #[derive(Debug, Args)]
-pub struct PeersArgs {
+pub(crate) struct PeersArgs {
     /// The action.
     #[command(subcommand)]
     pub action: PeersAction,
@@ -263,7 +263,7 @@ pub struct PeersArgs {
 
 /// What to do with peers.
 #[derive(Debug, Subcommand)]
-pub enum PeersAction {
+pub(crate) enum PeersAction {
     /// List the connected peers.
     List,
     /// Dial a peer and remember it.
@@ -276,7 +276,7 @@ pub enum PeersAction {
 
 /// `hailmesh events`.
 #[derive(Debug, Clone, Args)]
-pub struct EventsArgs {
+pub(crate) struct EventsArgs {
     /// Begin after this event instead of now; 0 for all stored events.
     #[arg(long, value_name = "ID", env = "HAILMESH_AFTER")]
     pub after: Option<u64>,
@@ -284,7 +284,7 @@ pub struct EventsArgs {
 
 /// `hailmesh demo`.
 #[derive(Debug, Clone, Args)]
-pub struct DemoArgs {
+pub(crate) struct DemoArgs {
     /// Driver nodes, 1 to 500.
     #[arg(long, env = "HAILMESH_DEMO_DRIVERS", default_value_t = 30, value_parser = clap::value_parser!(u16).range(1..=500))]
     pub drivers: u16,
@@ -301,7 +301,7 @@ pub struct DemoArgs {
 
 /// `hailmesh verify`.
 #[derive(Debug, Clone, Args)]
-pub struct VerifyArgs {
+pub(crate) struct VerifyArgs {
     /// File with a receipt, a proof that the app has saved, or evidence.
     pub file: PathBuf,
     /// Key of an issuer whose credentials count, hexadecimal; repeatable.
@@ -320,7 +320,7 @@ pub struct VerifyArgs {
 
 /// `hailmesh key`.
 #[derive(Debug, Args)]
-pub struct KeyArgs {
+pub(crate) struct KeyArgs {
     /// Use the data directory of this role, if --home is not given.
     #[arg(long, env = "HAILMESH_ROLE", value_enum, global = true)]
     pub role: Option<RoleArg>,
@@ -331,7 +331,7 @@ pub struct KeyArgs {
 
 /// A kind of node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, ValueEnum)]
-pub enum RoleArg {
+pub(crate) enum RoleArg {
     /// A driver's node.
     Driver,
     /// A rider's node.
@@ -343,7 +343,7 @@ pub enum RoleArg {
 impl RoleArg {
     /// The name of the role, which is also that of its folder.
     #[must_use]
-    pub const fn name(self) -> &'static str {
+    pub(crate) const fn name(self) -> &'static str {
         match self {
             Self::Driver => "driver",
             Self::Rider => "rider",
@@ -354,7 +354,7 @@ impl RoleArg {
 
 /// What to do with the key.
 #[derive(Debug, Subcommand)]
-pub enum KeyAction {
+pub(crate) enum KeyAction {
     /// Make a key. --passphrase-file encrypts it.
     New,
     /// Print the public key.
@@ -374,7 +374,7 @@ pub enum KeyAction {
 
 /// `hailmesh config`.
 #[derive(Debug, Args)]
-pub struct ConfigArgs {
+pub(crate) struct ConfigArgs {
     /// Use the data directory of this role, if --home is not given.
     #[arg(long, env = "HAILMESH_ROLE", value_enum, global = true)]
     pub role: Option<RoleArg>,
@@ -385,7 +385,7 @@ pub struct ConfigArgs {
 
 /// What to do with the configuration.
 #[derive(Debug, Subcommand)]
-pub enum ConfigAction {
+pub(crate) enum ConfigAction {
     /// Write config.toml with an explanation of every key; never overwrites a file.
     Init,
     /// Print every value that is in force, and where it comes from.

@@ -45,7 +45,7 @@ pub struct Client {
 
 /// Which node a command uses when several run.
 #[derive(Debug, Clone, Copy)]
-pub enum Pick {
+pub(crate) enum Pick {
     /// Prefers a rider; for commands of riders and those that change nothing.
     Rider,
     /// Prefers a driver; for commands of drivers.
@@ -58,7 +58,7 @@ pub enum Pick {
 ///
 /// # Errors
 /// Code 3 when none runs, 5 when one refuses the token.
-pub async fn running(homes: &Homes) -> Result<Vec<(Client, NodeJson)>, Failure> {
+pub(crate) async fn running(homes: &Homes) -> Result<Vec<(Client, NodeJson)>, Failure> {
     let candidates = homes.candidates();
     let mut running = Vec::new();
     let mut refused = None;
@@ -86,7 +86,7 @@ pub async fn running(homes: &Homes) -> Result<Vec<(Client, NodeJson)>, Failure> 
 /// # Errors
 /// Code 3 when none runs, 5 when it refuses the token, 2 when several run and the command
 /// does not name one.
-pub async fn find(homes: &Homes, pick: Pick, out: Output) -> Result<Client, Failure> {
+pub(crate) async fn find(homes: &Homes, pick: Pick, out: Output) -> Result<Client, Failure> {
     let mut running = running(homes).await?;
     if matches!(pick, Pick::Driver) {
         running.sort_by_key(|(_, node)| node.role() != Some(Role::Driver));

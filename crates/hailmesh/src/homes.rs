@@ -16,7 +16,7 @@ const ROLES: [RoleArg; 3] = [RoleArg::Rider, RoleArg::Driver, RoleArg::Relay];
 
 /// The homes of this user.
 #[derive(Debug, Clone)]
-pub struct Homes {
+pub(crate) struct Homes {
     named: Option<PathBuf>,
     base: PathBuf,
 }
@@ -26,7 +26,7 @@ impl Homes {
     ///
     /// # Errors
     /// When neither a flag nor the system names a folder.
-    pub fn new(global: &Global) -> Result<Self, Failure> {
+    pub(crate) fn new(global: &Global) -> Result<Self, Failure> {
         if let Some(dir) = &global.home {
             if dir.as_os_str().is_empty() {
                 return Err(Failure::usage("--home is empty: expected a folder"));
@@ -39,31 +39,31 @@ impl Homes {
 
     /// Whether `--home` or its variable names the home.
     #[must_use]
-    pub const fn is_named(&self) -> bool {
+    pub(crate) const fn is_named(&self) -> bool {
         self.named.is_some()
     }
 
     /// The home of a node of this role.
     #[must_use]
-    pub fn of(&self, role: RoleArg) -> PathBuf {
+    pub(crate) fn of(&self, role: RoleArg) -> PathBuf {
         self.named.clone().unwrap_or_else(|| self.base.join(role.name()))
     }
 
     /// The map that all nodes of this user share.
     #[must_use]
-    pub fn map(&self) -> PathBuf {
+    pub(crate) fn map(&self) -> PathBuf {
         self.base.join(home::MAP_FILE)
     }
 
     /// The folder of what all nodes of this user share.
     #[must_use]
-    pub fn shared(&self) -> &Path {
+    pub(crate) fn shared(&self) -> &Path {
         &self.base
     }
 
     /// The homes in which a node may run, in the order of the search.
     #[must_use]
-    pub fn candidates(&self) -> Vec<PathBuf> {
+    pub(crate) fn candidates(&self) -> Vec<PathBuf> {
         match &self.named {
             Some(dir) => vec![dir.clone()],
             None => ROLES.iter().map(|role| self.of(*role)).collect(),
@@ -74,7 +74,7 @@ impl Homes {
     ///
     /// # Errors
     /// Code 2 when not exactly one home exists and the user has not named one.
-    pub fn single(&self, role: Option<RoleArg>) -> Result<PathBuf, Failure> {
+    pub(crate) fn single(&self, role: Option<RoleArg>) -> Result<PathBuf, Failure> {
         match (&self.named, role) {
             (Some(dir), _) => Ok(dir.clone()),
             (None, Some(role)) => Ok(self.of(role)),
@@ -98,7 +98,7 @@ impl Homes {
 
     /// The shared configuration file of all roles, if the home has none of its own.
     #[must_use]
-    pub fn shared_config(&self, home: &Path) -> Option<PathBuf> {
+    pub(crate) fn shared_config(&self, home: &Path) -> Option<PathBuf> {
         let shared = self.base.join(home::CONFIG_FILE);
         (self.named.is_none() && !home.join(home::CONFIG_FILE).exists() && shared.exists()).then_some(shared)
     }

@@ -1,7 +1,7 @@
 //! The command line of Hailmesh.
 //!
 //! One binary runs nodes and talks to running nodes. It makes no decisions about rides:
-//! [`commands`] either start a [`hailmesh_node::Node`] with its API and wait for a signal,
+//! `commands` either start a [`hailmesh_node::Node`] with its API and wait for a signal,
 //! or send one request to the API of a node that runs and print the answer.
 //!
 //! # The contract with scripts
@@ -13,31 +13,31 @@
 //!
 //! # Where a node lives
 //!
-//! `--home`, or one folder per role below the data folder of the user ([`homes`]), so that
+//! `--home`, or one folder per role below the data folder of the user (`homes`), so that
 //! a driver and a rider can run side by side on one machine without a flag.
 //!
-//! [`demo`] is a city of real nodes in one process. It uses node handles only.
+//! `demo` is a city of real nodes in one process. It uses node handles only.
 #![forbid(unsafe_code)]
 
 pub mod cli;
 pub mod client;
-pub mod commands;
-pub mod demo;
+mod commands;
+mod demo;
 pub mod exit;
-pub mod homes;
+mod homes;
 #[cfg(all(target_os = "linux", target_env = "gnu"))]
 mod huge_pages;
 mod map;
 mod office_client;
 pub mod output;
 mod page;
-pub mod receipt_report;
+mod receipt_report;
 mod service;
 #[cfg_attr(unix, path = "signals/unix.rs")]
 #[cfg_attr(windows, path = "signals/windows.rs")]
 pub mod signals;
-pub mod telemetry;
-pub mod track;
+mod telemetry;
+mod track;
 mod workbook;
 
 use std::process::ExitCode;

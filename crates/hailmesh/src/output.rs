@@ -1,7 +1,7 @@
 //! Output on stdout and stderr, and values as text.
 //!
 //! Text goes to a terminal only through this module, which writes control and direction characters as
-//! escapes. Line breaks stay, so a text from elsewhere goes through [`one_line`] or [`theirs`] first.
+//! escapes. Line breaks stay, so a text from elsewhere goes through `one_line` or `theirs` first.
 
 pub(crate) mod file;
 pub(crate) mod inert;
@@ -18,11 +18,11 @@ use serde::Serialize;
 
 use crate::exit::Failure;
 
-pub use inert::one_line;
+pub(crate) use inert::one_line;
 
 /// The options for output.
 #[derive(Debug, Clone, Copy, Default)]
-pub struct Output {
+pub(crate) struct Output {
     /// Print JSON instead of text.
     pub json: bool,
     /// Print no banners and no progress.
@@ -34,7 +34,7 @@ impl Output {
     ///
     /// # Errors
     /// When stdout cannot be written; a closed pipe is no error.
-    pub fn document(self, value: &impl Serialize) -> Result<(), Failure> {
+    pub(crate) fn document(self, value: &impl Serialize) -> Result<(), Failure> {
         let text = serde_json::to_string(value).map_err(|error| Failure::failed(format!("json: {error}")))?;
         self.line(inert::json(&text))
     }
@@ -43,7 +43,7 @@ impl Output {
     ///
     /// # Errors
     /// As [`Output::document`].
-    pub fn line(self, text: impl AsRef<str>) -> Result<(), Failure> {
+    pub(crate) fn line(self, text: impl AsRef<str>) -> Result<(), Failure> {
         self.raw(format!("{}\n", inert::lines(text.as_ref())).as_bytes())
     }
 
@@ -51,7 +51,7 @@ impl Output {
     ///
     /// # Errors
     /// As [`Output::document`].
-    pub fn raw(self, bytes: &[u8]) -> Result<(), Failure> {
+    pub(crate) fn raw(self, bytes: &[u8]) -> Result<(), Failure> {
         let mut stdout = io::stdout().lock();
         match stdout.write_all(bytes).and_then(|()| stdout.flush()) {
             Ok(()) => Ok(()),
@@ -63,14 +63,14 @@ impl Output {
     }
 
     /// A message for users, on stderr; none with `--quiet`.
-    pub fn remark(self, text: impl AsRef<str>) {
+    pub(crate) fn remark(self, text: impl AsRef<str>) {
         if !self.quiet {
             say(text);
         }
     }
 
     /// As [`Output::remark`], for a picture of this program whose colours must reach the terminal.
-    pub fn picture(self, text: &str) {
+    pub(crate) fn picture(self, text: &str) {
         if !self.quiet {
             let _ = writeln!(io::stderr(), "{text}");
         }
@@ -80,7 +80,7 @@ impl Output {
     ///
     /// # Errors
     /// As [`Output::document`].
-    pub fn table(self, columns: &[&str], rows: Vec<Vec<String>>) -> Result<(), Failure> {
+    pub(crate) fn table(self, columns: &[&str], rows: Vec<Vec<String>>) -> Result<(), Failure> {
         let mut table = Table::new();
         table.load_style(presets::NOTHING);
         // Lines are wrapped on a terminal, never for pipes. Some terminals do not know their width.
@@ -109,7 +109,7 @@ impl Output {
 ///
 /// # Errors
 /// As [`Output::document`].
-pub fn fields(out: Output, fields: Vec<(&str, String)>) -> Result<(), Failure> {
+pub(crate) fn fields(out: Output, fields: Vec<(&str, String)>) -> Result<(), Failure> {
     for (name, value) in fields {
         for (number, part) in value.lines().enumerate() {
             out.line(format!("{:<14} {part}", if number == 0 { name } else { "" }))?;
@@ -128,7 +128,7 @@ const UNTRUSTED_WIDTH_MAX: usize = 60;
 /// Text of a stranger: in quotes, without runs of spaces, and in short lines, so that it
 /// cannot pass for a line of this program.
 #[must_use]
-pub fn theirs(text: &str) -> String {
+pub(crate) fn theirs(text: &str) -> String {
     // Braille and Hangul have characters that look like spaces and are none.
     let is_blank = |c: char| {
         c.is_whitespace()
@@ -174,7 +174,7 @@ pub(crate) fn warnings() -> Vec<String> {
 }
 
 /// One line on stderr. Errors are ignored, because the terminal may be closed.
-pub fn say(text: impl AsRef<str>) {
+pub(crate) fn say(text: impl AsRef<str>) {
     if text.as_ref().starts_with("warning")
         && let Ok(mut warnings) = WARNINGS.lock()
         && warnings.len() < WARNINGS_MAX
@@ -185,7 +185,7 @@ pub fn say(text: impl AsRef<str>) {
 }
 
 /// A question on stderr, after which the user types on the same line.
-pub fn prompt(question: impl AsRef<str>) {
+pub(crate) fn prompt(question: impl AsRef<str>) {
     let _ = write!(io::stderr(), "{}", inert::lines(question.as_ref()));
 }
 
@@ -202,7 +202,7 @@ pub fn money(money: &Money) -> String {
 /// What is unusual about a tariff: waiting that is expensive or charged soon, and a high or
 /// early fee for cancelling.
 #[must_use]
-pub fn terms(tariff: &TariffJson) -> Option<String> {
+pub(crate) fn terms(tariff: &TariffJson) -> Option<String> {
     let price = |minor: u32| money(&Money { amount: minor.into(), currency: tariff.currency.clone() });
     let signed = Tariff {
         base: tariff.base,
@@ -234,7 +234,7 @@ pub fn terms(tariff: &TariffJson) -> Option<String> {
 
 /// A span of time for people: `850 ms`, `42 s`, `7 min`, `3 h`, `5 d`.
 #[must_use]
-pub fn span(ms: u64) -> String {
+pub(crate) fn span(ms: u64) -> String {
     match ms {
         0..1_000 => format!("{ms} ms"),
         1_000..120_000 => format!("{} s", ms / 1_000),
@@ -246,7 +246,7 @@ pub fn span(ms: u64) -> String {
 
 /// A metre count for people: `850 m`, `2.4 km`.
 #[must_use]
-pub fn distance(metres: u64) -> String {
+pub(crate) fn distance(metres: u64) -> String {
     if metres < 1_000 {
         format!("{metres} m")
     } else {
@@ -256,13 +256,13 @@ pub fn distance(metres: u64) -> String {
 
 /// The beginning of a key or id, enough to recognise it.
 #[must_use]
-pub fn short(id: &str) -> String {
+pub(crate) fn short(id: &str) -> String {
     id.chars().take(12).collect()
 }
 
 /// The day and time of a moment in milliseconds since 1970, in the local time zone.
 #[must_use]
-pub fn moment(ms: u64) -> String {
+pub(crate) fn moment(ms: u64) -> String {
     let at = i64::try_from(ms).ok().and_then(|ms| jiff::Timestamp::from_millisecond(ms).ok());
     at.map_or_else(String::new, |at| {
         at.to_zoned_datetime(jiff::tz::TimeZone::system()).strftime("%Y-%m-%d %H:%M").to_string()
@@ -271,7 +271,7 @@ pub fn moment(ms: u64) -> String {
 
 /// The time of day of an RFC 3339 time, in the local time zone.
 #[must_use]
-pub fn clock(rfc3339: &str) -> String {
+pub(crate) fn clock(rfc3339: &str) -> String {
     match rfc3339.parse::<jiff::Timestamp>() {
         Ok(at) => at.to_zoned_datetime(jiff::tz::TimeZone::system()).strftime("%H:%M:%S").to_string(),
         Err(_) => rfc3339.to_owned(),
@@ -289,7 +289,7 @@ pub(crate) fn dated_clock(rfc3339: &str) -> String {
 
 /// Why a search skipped offers, and what to do, as text.
 #[must_use]
-pub fn explain(explain: &ExplainJson) -> Vec<String> {
+pub(crate) fn explain(explain: &ExplainJson) -> Vec<String> {
     let mut lines = vec![format!(
         "offers heard: {}, in range: {}; peers connected: {}; last offer: {}",
         explain.heard,
@@ -310,7 +310,7 @@ const PICKUP_DISTANCE_MAX_M: u64 = 30_000;
 
 /// The next step for a user whose search found no offer.
 #[must_use]
-pub fn no_match_hint(explain: &ExplainJson) -> String {
+pub(crate) fn no_match_hint(explain: &ExplainJson) -> String {
     let fixed = if explain.peers == 0 {
         "no peer is connected: run `hailmesh invite` on a node of the network and pass the line here with --bootstrap; \
          `hailmesh doctor` finds other problems"

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 /// The contents of a verified file.
 #[derive(Debug)]
-pub enum Proof {
+pub(crate) enum Proof {
     /// A valid receipt.
     Receipt(Box<ReceiptFacts>),
     /// Valid evidence.
@@ -18,7 +18,7 @@ pub enum Proof {
 
 /// A file that does not verify.
 #[derive(Debug)]
-pub struct Refuted {
+pub(crate) struct Refuted {
     /// `receipt` or `evidence`.
     pub kind: &'static str,
     /// The first clause that fails.
@@ -29,7 +29,7 @@ pub struct Refuted {
 ///
 /// # Errors
 /// The first clause that fails.
-pub fn check(bytes: &[u8], issuers: &[PublicKey]) -> Result<Proof, Refuted> {
+pub(crate) fn check(bytes: &[u8], issuers: &[PublicKey]) -> Result<Proof, Refuted> {
     if let Ok(envelope) = Signed::<Evidence>::decode(bytes) {
         let refuted = |error| Refuted { kind: "evidence", error };
         // A throw-away key signs the envelope, which shows that it has not been changed.
@@ -44,7 +44,7 @@ pub fn check(bytes: &[u8], issuers: &[PublicKey]) -> Result<Proof, Refuted> {
 
 /// The proof as JSON.
 #[must_use]
-pub fn document(proof: &Proof) -> Value {
+pub(crate) fn document(proof: &Proof) -> Value {
     match proof {
         Proof::Receipt(facts) => receipt(facts),
         Proof::Evidence(finding) => json!({
@@ -61,7 +61,7 @@ pub fn document(proof: &Proof) -> Value {
 
 /// The failed verification as JSON.
 #[must_use]
-pub fn refutation(refuted: &Refuted) -> Value {
+pub(crate) fn refutation(refuted: &Refuted) -> Value {
     json!({
         "kind": refuted.kind,
         "valid": false,
@@ -112,7 +112,7 @@ fn receipt(facts: &ReceiptFacts) -> Value {
 
 /// The proof as text.
 #[must_use]
-pub fn in_words(proof: &Proof) -> Vec<String> {
+pub(crate) fn in_words(proof: &Proof) -> Vec<String> {
     match proof {
         Proof::Receipt(facts) => receipt_in_words(facts),
         Proof::Evidence(finding) => vec![
@@ -212,7 +212,7 @@ fn receipt_in_words(facts: &ReceiptFacts) -> Vec<String> {
 
 /// What a piece of evidence proves about its key (P18).
 #[must_use]
-pub fn broken(code: &str) -> &'static str {
+pub(crate) fn broken(code: &str) -> &'static str {
     match code {
         "E1" => "a driver promised two riders the same slot",
         "E2" => "a rider promised two drivers the same slot",

@@ -16,7 +16,7 @@ use crate::service::with_priority;
 
 /// The format of log lines.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-pub enum LogFormat {
+pub(crate) enum LogFormat {
     /// Text for people.
     Pretty,
     /// One JSON object per line.
@@ -26,7 +26,7 @@ pub enum LogFormat {
 impl LogFormat {
     /// The value in the configuration.
     #[must_use]
-    pub const fn name(self) -> &'static str {
+    pub(crate) const fn name(self) -> &'static str {
         match self {
             Self::Pretty => "pretty",
             Self::Json => "json",
@@ -39,7 +39,7 @@ impl LogFormat {
 ///
 /// # Errors
 /// When the filter cannot be read. A second call changes nothing.
-pub fn start(level: &str, json: bool) -> Result<(), Failure> {
+pub(crate) fn start(level: &str, json: bool) -> Result<(), Failure> {
     let plain = matches!(level, "off" | "error" | "warn" | "info" | "debug" | "trace");
     let filter = match level {
         // Failed connection attempts are normal, but libp2p logs them at `warn`.

@@ -17,7 +17,7 @@ use super::sim_trips::{Order, Unit, column};
 #[command(
     after_help = "A node that this command starts also takes the node options of `hailmesh rider --help`."
 )]
-pub struct AppArgs {
+pub(crate) struct AppArgs {
     /// Open the side of the driver.
     #[arg(long, env = "HAILMESH_DRIVE", action = ArgAction::SetTrue, value_parser = FalseyValueParser::new())]
     pub drive: bool,
@@ -32,7 +32,7 @@ pub struct AppArgs {
 
 /// A place that the node keeps for its user.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-pub enum Kept {
+pub(crate) enum Kept {
     /// Where the user lives.
     Home,
     /// Where the user works.

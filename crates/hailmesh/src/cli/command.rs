@@ -27,7 +27,7 @@ Examples:
   # Connect through another node; `hailmesh invite` prints its invitation.
   hailmesh rider --bootstrap INVITATION";
 
-/// A parsed command line of the program, for [`execute`](crate::commands::execute).
+/// A parsed command line of the program.
 #[derive(Debug, Parser)]
 #[command(
     name = "hailmesh",

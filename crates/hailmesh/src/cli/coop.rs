@@ -10,7 +10,7 @@ use hailmesh_site::Link;
 use hailmesh_types::{Class, Currency};
 use jiff::civil::Date;
 
-pub use self::desk::DeskArgs;
+pub(crate) use self::desk::DeskArgs;
 pub(crate) use self::desk::{BookArgs, DeskAction, EditArgs};
 use super::backup::BackupArgs;
 use super::class;
@@ -112,10 +112,8 @@ pub(crate) enum CoopCommand {
 
 /// `hailmesh coop clerk`.
 #[derive(Debug, Subcommand)]
-#[non_exhaustive]
-pub enum ClerkAction {
+pub(crate) enum ClerkAction {
     /// Print a link that signs one browser in, once and within a day.
-    #[non_exhaustive]
     Link {
         /// The clerk's name, which the audit log shows.
         name: String,
@@ -123,7 +121,6 @@ pub enum ClerkAction {
     /// List the sessions, and the links that are not used yet.
     List,
     /// End all sessions and links of a clerk.
-    #[non_exhaustive]
     SignOut {
         /// The clerk's name.
         name: String,
@@ -132,8 +129,7 @@ pub enum ClerkAction {
 
 /// `hailmesh coop audit`.
 #[derive(Debug, Args)]
-#[non_exhaustive]
-pub struct AuditArgs {
+pub(crate) struct AuditArgs {
     /// Only the history of the member with this serial, plate or key.
     pub member: Option<String>,
     /// Which entries.
@@ -143,16 +139,14 @@ pub struct AuditArgs {
 
 /// `hailmesh coop erase`.
 #[derive(Debug, Args)]
-#[non_exhaustive]
-pub struct EraseArgs {
+pub(crate) struct EraseArgs {
     /// The member's serial, plate or key.
     pub member: String,
 }
 
 /// A part of a long list.
 #[derive(Debug, Args)]
-#[non_exhaustive]
-pub struct PageArgs {
+pub(crate) struct PageArgs {
     /// The page; each has 50 entries.
     #[arg(long, env = "HAILMESH_COOP_PAGE", default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..))]
     pub page: u32,
@@ -160,8 +154,7 @@ pub struct PageArgs {
 
 /// `hailmesh coop init`.
 #[derive(Debug, Args)]
-#[non_exhaustive]
-pub struct InitArgs {
+pub(crate) struct InitArgs {
     /// What riders read after "Member of", at most 64 characters.
     #[arg(long, env = "HAILMESH_COOP_NAME")]
     pub name: String,
@@ -207,8 +200,7 @@ pub struct InitArgs {
 
 /// `hailmesh coop sign`.
 #[derive(Debug, Args)]
-#[non_exhaustive]
-pub struct SignArgs {
+pub(crate) struct SignArgs {
     /// The file of the root key.
     #[arg(long, value_name = "FILE", env = "HAILMESH_COOP_ROOT_KEY", default_value = ROOT_KEY_FILE)]
     pub root_key: PathBuf,
@@ -226,8 +218,7 @@ pub struct SignArgs {
 
 /// `hailmesh coop serve`.
 #[derive(Debug, Args)]
-#[non_exhaustive]
-pub struct ServeArgs {
+pub(crate) struct ServeArgs {
     /// The certificate of the site with its chain, PEM. Default: the relay gets and renews one from Let's
     /// Encrypt, and accepts their terms for you.
     #[arg(long, value_name = "FILE", env = "HAILMESH_WEB_CERT", requires = "web_key")]
@@ -255,8 +246,7 @@ pub struct ServeArgs {
 
 /// The papers of a member.
 #[derive(Debug, Args)]
-#[non_exhaustive]
-pub struct PapersArgs {
+pub(crate) struct PapersArgs {
     /// The driver's photograph, a JPEG of at most 8 MiB. Riders see the square in its middle.
     #[arg(long, value_name = "FILE", env = "HAILMESH_COOP_PHOTO")]
     pub photo: Option<PathBuf>,

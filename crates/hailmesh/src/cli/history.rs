@@ -8,7 +8,7 @@ use clap::{ArgAction, ArgGroup, Args};
 
 /// `hailmesh export`.
 #[derive(Debug, Clone, Args)]
-pub struct ExportArgs {
+pub(crate) struct ExportArgs {
     /// File to write it to (mode 0600). Default: stdout.
     #[arg(long, value_name = "FILE", env = "HAILMESH_EXPORT_OUT")]
     pub out: Option<PathBuf>,
@@ -20,7 +20,7 @@ pub struct ExportArgs {
 /// `hailmesh erase`.
 #[derive(Debug, Clone, Args)]
 #[command(group = ArgGroup::new("rides").required(true))]
-pub struct EraseArgs {
+pub(crate) struct EraseArgs {
     /// One ride: its name (amber-otter) or id, or the beginning of either.
     #[arg(value_name = "RIDE", group = "rides")]
     pub ride: Option<String>,

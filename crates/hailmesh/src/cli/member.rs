@@ -10,8 +10,7 @@ use super::{RideIdArg, class};
 
 /// `hailmesh join`.
 #[derive(Debug, Clone, Args)]
-#[non_exhaustive]
-pub struct JoinArgs {
+pub(crate) struct JoinArgs {
     /// The link on the co-op's poster, 'https://HOST/#KEY'.
     #[arg(required_unless_present = "leave")]
     pub link: Option<Link>,
@@ -22,8 +21,7 @@ pub struct JoinArgs {
 
 /// `hailmesh enrol`.
 #[derive(Debug, Clone, Args)]
-#[non_exhaustive]
-pub struct EnrolArgs {
+pub(crate) struct EnrolArgs {
     /// Your name, as riders will see it.
     #[arg(long, env = "HAILMESH_ENROL_NAME", hide_env_values = true)]
     pub name: String,
@@ -49,8 +47,7 @@ pub struct EnrolArgs {
 
 /// `hailmesh member`.
 #[derive(Debug, Clone, Args)]
-#[non_exhaustive]
-pub struct MemberArgs {
+pub(crate) struct MemberArgs {
     /// Ask the co-op for news first.
     #[arg(long, env = "HAILMESH_MEMBER_REFRESH", action = ArgAction::SetTrue, value_parser = FalseyValueParser::new())]
     pub refresh: bool,
@@ -58,8 +55,7 @@ pub struct MemberArgs {
 
 /// `hailmesh drivers`.
 #[derive(Debug, Clone, Args)]
-#[non_exhaustive]
-pub struct DriversArgs {
+pub(crate) struct DriversArgs {
     /// What to change. Default: print the list.
     #[command(subcommand)]
     pub action: Option<DriversAction>,
@@ -67,8 +63,7 @@ pub struct DriversArgs {
 
 /// What a rider thinks of a driver.
 #[derive(Debug, Clone, Subcommand)]
-#[non_exhaustive]
-pub enum DriversAction {
+pub(crate) enum DriversAction {
     /// Ask this driver first, if it costs at most 5 min more than the best car.
     Favourite(DriverArg),
     /// Never ask this driver.
@@ -79,8 +74,7 @@ pub enum DriversAction {
 
 /// A member.
 #[derive(Debug, Clone, Args)]
-#[non_exhaustive]
-pub struct DriverArg {
+pub(crate) struct DriverArg {
     /// Its key, as `hailmesh ride show` prints it, or the link on its sticker.
     #[arg(value_parser = member)]
     pub key: PublicKey,
@@ -88,8 +82,7 @@ pub struct DriverArg {
 
 /// `hailmesh ride hail`.
 #[derive(Debug, Clone, Args)]
-#[non_exhaustive]
-pub struct HailArgs {
+pub(crate) struct HailArgs {
     /// The link on the sticker in the car, or the member's key.
     #[arg(value_parser = member, conflicts_with = "driver")]
     pub sticker: PublicKey,
@@ -105,8 +98,7 @@ pub struct HailArgs {
 /// `hailmesh ride complain`.
 #[derive(Debug, Clone, Args)]
 #[command(allow_missing_positional = true)]
-#[non_exhaustive]
-pub struct ComplainArgs {
+pub(crate) struct ComplainArgs {
     /// The ride.
     #[command(flatten)]
     pub ride: RideIdArg,

@@ -10,8 +10,7 @@ use super::RideIdArg;
 /// `hailmesh ride say`.
 #[derive(Debug, Clone, Args)]
 #[command(allow_missing_positional = true)]
-#[non_exhaustive]
-pub struct SayArgs {
+pub(crate) struct SayArgs {
     /// The ride.
     #[command(flatten)]
     pub ride: RideIdArg,
@@ -24,8 +23,7 @@ pub struct SayArgs {
 
 /// `hailmesh ride pay`.
 #[derive(Debug, Clone, Args)]
-#[non_exhaustive]
-pub struct PayArgs {
+pub(crate) struct PayArgs {
     /// The ride.
     #[command(flatten)]
     pub ride: RideIdArg,
@@ -45,8 +43,7 @@ pub(super) const METHODS: [&str; 4] = ["cash", "transfer", "card", "account"];
 
 /// `hailmesh ride paid` and `ride refund`.
 #[derive(Debug, Clone, Args)]
-#[non_exhaustive]
-pub struct PaidArgs {
+pub(crate) struct PaidArgs {
     /// The ride.
     #[command(flatten)]
     pub ride: RideIdArg,
@@ -79,8 +76,7 @@ pub(crate) struct ConfirmRefundArgs {
 
 /// `hailmesh payee`.
 #[derive(Debug, Clone, Args)]
-#[non_exhaustive]
-pub struct PayeeArgs {
+pub(crate) struct PayeeArgs {
     /// The text of your bank's QR code, an IBAN and your name, or a UPI id; "" removes it.
     #[arg(long, env = "HAILMESH_PAYEE_CODE", hide_env_values = true)]
     pub code: Option<String>,

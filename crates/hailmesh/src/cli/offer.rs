@@ -8,7 +8,7 @@ use super::{AcceptArg, class};
 
 /// `hailmesh offer`.
 #[derive(Debug, Clone, Args)]
-pub struct OfferArgs {
+pub(crate) struct OfferArgs {
     /// The new prices; name only what changes: km=1.30 or base=3.00,min=0.35.
     #[arg(long, value_name = "TARIFF", env = "HAILMESH_OFFER_TARIFF")]
     pub tariff: Option<String>,

@@ -12,7 +12,7 @@ const POSITION_ARGS: [&str; 7] = ["--heading", "--at", "--from", "--via", "--to"
 ///
 /// # Errors
 /// What is wrong with it, and what was probably meant.
-pub fn position(text: &str) -> Result<Place, String> {
+pub(crate) fn position(text: &str) -> Result<Place, String> {
     let place: Place = text.parse().map_err(|error: hailmesh_types::GeoError| {
         let unsigned = text.replace(['-', '\u{2212}'], "");
         match unsigned.parse::<Place>() {
@@ -26,7 +26,7 @@ pub fn position(text: &str) -> Result<Place, String> {
 
 /// A place as a user names it.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Spot {
+pub(crate) enum Spot {
     /// In degrees.
     Point(Place),
     /// `home`, `work`, or a name on the map of the town.
@@ -46,7 +46,7 @@ impl fmt::Display for Spot {
 ///
 /// # Errors
 /// As [`position`], for a text without a word; and for a link that names no place.
-pub fn spot(text: &str) -> Result<Spot, String> {
+pub(crate) fn spot(text: &str) -> Result<Spot, String> {
     // `inf` and `nan` are numbers, too, and N, S, E and W belong to positions.
     let is_word = |word: &str| {
         let letters = || word.chars().filter(|c| c.is_alphabetic());

@@ -255,7 +255,7 @@ pub(crate) enum RideCommand {
 
 /// `hailmesh ride list`.
 #[derive(Debug, Clone, Args)]
-pub struct ListArgs {
+pub(crate) struct ListArgs {
     /// Number of rides, 1 to 500; open rides are always shown.
     #[arg(long, value_name = "N", env = "HAILMESH_LIMIT", default_value_t = 100, value_parser = clap::value_parser!(u16).range(1..=500))]
     pub limit: u16,
@@ -269,7 +269,7 @@ pub struct ListArgs {
 
 /// A ride on this node.
 #[derive(Debug, Clone, Args)]
-pub struct RideIdArg {
+pub(crate) struct RideIdArg {
     /// The ride: its name (amber-otter) or id, or the beginning of either. Not needed when
     /// only one ride is possible.
     #[arg(value_name = "RIDE")]

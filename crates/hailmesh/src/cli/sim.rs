@@ -123,7 +123,7 @@ pub(crate) enum SimCommand {
 
 /// `hailmesh sim run`.
 #[derive(Debug, Clone, Args)]
-pub struct SimRunArgs {
+pub(crate) struct SimRunArgs {
     /// The city to run: `grid`, `town`, a map, a trip file, a folder or a TOML file; see "Scenarios" below.
     #[arg(value_name = "SCENARIO")]
     pub scenario: String,
@@ -165,7 +165,7 @@ pub struct SimRunArgs {
 /// The conditions of links and nodes.
 #[derive(Debug, Clone, PartialEq, Args)]
 #[command(next_help_heading = "Links and nodes")]
-pub struct Conditions {
+pub(crate) struct Conditions {
     /// Share of lost messages, 0 to 0.9, or in per cent: 1%.
     #[arg(long, value_name = "SHARE", env = "HAILMESH_SIM_LOSS", default_value = "0.01", value_parser = share)]
     pub loss: f64,
@@ -220,7 +220,7 @@ pub struct Conditions {
 
 /// What simulated nodes know of the roads.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-pub enum NodeKnowledge {
+pub(crate) enum NodeKnowledge {
     /// Nothing: they estimate by the straight line.
     NoMap,
     /// The streets; they learn speeds from their own rides.
@@ -241,7 +241,7 @@ impl From<NodeKnowledge> for Knowledge {
 
 /// One-way latency, milliseconds.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Latency {
+pub(crate) struct Latency {
     /// The least.
     pub least_ms: u32,
     /// The most.
@@ -256,7 +256,7 @@ impl std::fmt::Display for Latency {
 
 /// The signature scheme.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-pub enum Signatures {
+pub(crate) enum Signatures {
     /// Ed25519.
     Real,
     /// A keyed hash.
@@ -265,7 +265,7 @@ pub enum Signatures {
 
 /// `hailmesh sim scale`.
 #[derive(Debug, Clone, Args)]
-pub struct SimScaleArgs {
+pub(crate) struct SimScaleArgs {
     /// Number of nodes, drivers and riders together, 10 to 10000000; several with commas.
     #[arg(long, value_name = "N,…", env = "HAILMESH_SIM_NODES", value_delimiter = ',', default_value = "1000,10000,100000", value_parser = clap::value_parser!(u32).range(10..=10_000_000))]
     pub nodes: Vec<u32>,
@@ -282,7 +282,7 @@ pub struct SimScaleArgs {
 
 /// `hailmesh sim live`.
 #[derive(Debug, Clone, Args)]
-pub struct SimLiveArgs {
+pub(crate) struct SimLiveArgs {
     /// Nodes, 2 to 600: a quarter are riders. A scenario takes --fleet instead.
     #[arg(long, value_name = "N", env = "HAILMESH_SIM_NODES", default_value_t = 40, value_parser = clap::value_parser!(u16).range(2..=600))]
     pub nodes: u16,
@@ -300,7 +300,7 @@ pub struct SimLiveArgs {
 
 /// `hailmesh sim import`.
 #[derive(Debug, Args)]
-pub struct SimImportArgs {
+pub(crate) struct SimImportArgs {
     /// The kind of data.
     #[command(subcommand)]
     pub format: ImportFormat,
@@ -308,7 +308,7 @@ pub struct SimImportArgs {
 
 /// Kinds of public data.
 #[derive(Debug, Subcommand)]
-pub enum ImportFormat {
+pub(crate) enum ImportFormat {
     /// Roads: an OpenStreetMap extract (.osm.pbf) of a city; writes nodes.csv and edges.csv.
     Osm {
         /// The extract.
@@ -347,7 +347,7 @@ pub enum ImportFormat {
 
 /// `hailmesh sim report`.
 #[derive(Debug, Clone, Args)]
-pub struct SimReportArgs {
+pub(crate) struct SimReportArgs {
     /// Folder of a report, or its report.json.
     #[arg(value_name = "DIR|report.json")]
     pub report: PathBuf,
@@ -358,7 +358,7 @@ pub struct SimReportArgs {
 
 /// `hailmesh sim watch`.
 #[derive(Debug, Clone, Args)]
-pub struct SimWatchArgs {
+pub(crate) struct SimWatchArgs {
     /// Folder that `hailmesh sim run --out DIR` has written.
     #[arg(value_name = "DIR")]
     pub results: PathBuf,

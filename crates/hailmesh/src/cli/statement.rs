@@ -7,7 +7,7 @@ use jiff::civil::Date;
 
 /// `hailmesh statement`.
 #[derive(Debug, Clone, Args)]
-pub struct StatementArgs {
+pub(crate) struct StatementArgs {
     /// The first day, YYYY-MM-DD. Default: the first day of the month of --to, or of last month if --to is
     /// not given either.
     #[arg(long, value_name = "DATE", env = "HAILMESH_STATEMENT_FROM", value_parser = day)]

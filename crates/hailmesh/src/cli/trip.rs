@@ -11,7 +11,7 @@ use super::place::{Spot, spot};
 
 /// The ride that a user wants.
 #[derive(Debug, Clone, Args)]
-pub struct TripArgs {
+pub(crate) struct TripArgs {
     /// The pickup: a position in degrees, a name on the map of your town, or home or work. Default: you
     /// are asked for both places, because other users of this machine can read the arguments of a command.
     #[arg(long, value_name = "PLACE", env = "HAILMESH_FROM", hide_env_values = true, allow_hyphen_values = true, value_parser = spot)]
@@ -46,7 +46,7 @@ impl fmt::Display for TripArgs {
 
 /// `hailmesh ride request`.
 #[derive(Debug, Clone, Args)]
-pub struct RequestArgs {
+pub(crate) struct RequestArgs {
     /// The ride.
     #[command(flatten)]
     pub trip: TripArgs,

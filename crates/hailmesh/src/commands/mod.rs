@@ -60,7 +60,7 @@ use crate::output::Output;
 ///
 /// # Errors
 /// The failure with its exit code.
-pub async fn execute(line: CommandLine) -> Result<Exit, Failure> {
+pub(crate) async fn execute(line: CommandLine) -> Result<Exit, Failure> {
     let CommandLine { global, command } = line;
     let out = Output { json: global.json, quiet: global.quiet };
     let homes = || Homes::new(&global);

@@ -11,7 +11,7 @@ use crate::exit::Failure;
 
 /// The contents of a city's receipts.
 #[derive(Debug, Default)]
-pub struct Audit {
+pub(crate) struct Audit {
     receipts: Receipts,
     /// How many valid receipts each completed agreement has: two is right.
     completed: BTreeMap<AgreementId, u32>,
@@ -40,7 +40,7 @@ impl Audit {
     ///
     /// # Errors
     /// The first clause that fails.
-    pub fn add(&mut self, holder: usize, bytes: &[u8]) -> Result<(), DecodeError> {
+    pub(crate) fn add(&mut self, holder: usize, bytes: &[u8]) -> Result<(), DecodeError> {
         self.add_of_side(holder, None, bytes)
     }
 
@@ -55,19 +55,19 @@ impl Audit {
 
     /// Slots that were used twice, and people who had two rides at the same time.
     #[must_use]
-    pub fn double_bookings(&self) -> usize {
+    pub(crate) fn double_bookings(&self) -> usize {
         self.receipts.double_bookings(|_| true).len()
     }
 
     /// Completed rides of which both sides hold a receipt that verifies.
     #[must_use]
-    pub fn verified(&self) -> usize {
+    pub(crate) fn verified(&self) -> usize {
         self.completed.values().filter(|copies| **copies == 2).count()
     }
 
     /// Receipts that do not verify.
     #[must_use]
-    pub const fn refused(&self) -> u32 {
+    pub(crate) const fn refused(&self) -> u32 {
         self.refused
     }
 }

@@ -11,7 +11,7 @@ use super::meter::{Audience, Measurements};
 
 /// The result of a demo, as `demo --json` prints it.
 #[derive(Debug, Clone, PartialEq, Serialize)]
-pub struct Report {
+pub(crate) struct Report {
     /// Nodes.
     pub nodes: usize,
     /// Of those, drivers.
@@ -38,7 +38,7 @@ pub struct Report {
 
 /// Milliseconds.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Serialize)]
-pub struct Percentiles {
+pub(crate) struct Percentiles {
     /// Half are at most this.
     pub p50: f64,
     /// 95 of 100 are at most this.
@@ -49,7 +49,7 @@ pub struct Percentiles {
 
 /// Cost and speed of gossip.
 #[derive(Debug, Clone, Default, PartialEq, Serialize)]
-pub struct Gossip {
+pub(crate) struct Gossip {
     /// Messages handed to nodes, all nodes together.
     pub messages: u64,
     /// Bytes that a node sends in a second, all traffic included.
@@ -74,7 +74,7 @@ pub struct Gossip {
 
 /// Percentiles in milliseconds.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Serialize)]
-pub struct Delivery {
+pub(crate) struct Delivery {
     /// A tenth.
     pub p10: f64,
     /// A quarter.

@@ -42,7 +42,7 @@ pub(crate) struct Measurements {
 
 /// The audience of a message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Audience {
+pub(crate) struct Audience {
     /// Nodes that listen to the topic, including the author if it does.
     pub listeners: u32,
     /// Those of them that the author is connected with.

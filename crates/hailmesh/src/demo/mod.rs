@@ -40,10 +40,10 @@ use hailmesh_types::{GeoPoint, Timestamp};
 use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 
-pub use audit::Audit;
-pub use figures::{Delivery, Gossip, Percentiles, Report};
-pub use meter::Audience;
-pub use streets::Streets;
+pub(crate) use audit::Audit;
+pub(crate) use figures::{Delivery, Gossip, Percentiles, Report};
+pub(crate) use meter::Audience;
+pub(crate) use streets::Streets;
 
 use city::City;
 use figures::SettlementTimes;
@@ -65,7 +65,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// How big the city is and for how long it lives.
 #[derive(Debug, Clone)]
-pub struct DemoConfig {
+pub(crate) struct DemoConfig {
     /// Driver nodes.
     pub drivers: u16,
     /// Rider nodes.
@@ -87,7 +87,7 @@ pub struct DemoConfig {
 
 /// A progress event for the user.
 #[derive(Debug, Clone, PartialEq)]
-pub enum Scene {
+pub(crate) enum Scene {
     /// The nodes run, and riders see drivers.
     Open {
         /// Nodes.
@@ -136,7 +136,7 @@ pub enum Scene {
 ///
 /// # Errors
 /// When the nodes cannot be started, or nothing happens for a minute.
-pub async fn run(
+pub(crate) async fn run(
     streets: Streets,
     config: DemoConfig,
     stop: CancellationToken,

@@ -32,7 +32,7 @@ const MOVE_CANDIDATES: usize = 5;
 
 /// Where the people of a demo live.
 #[derive(Debug, Clone, Default)]
-pub struct Streets(Option<Arc<Town>>);
+pub(crate) struct Streets(Option<Arc<Town>>);
 
 #[derive(Debug)]
 struct Town {
@@ -65,7 +65,7 @@ impl Streets {
     ///
     /// # Errors
     /// Why cars cannot drive there.
-    pub async fn of_map(path: &Path) -> Result<Self, String> {
+    pub(crate) async fn of_map(path: &Path) -> Result<Self, String> {
         let (region, network) = crate::map::roads_of(path).await?;
         let roads = Roads::new(network, SPEED_KMH);
         let corners = downtown(&roads);

@@ -14,7 +14,7 @@ const LINES_MAX: usize = 60;
 /// A text on one line: line breaks, control and direction characters are written as escapes, such as `\n`
 /// and `\u{1b}`. For a text from elsewhere inside a line of this program.
 #[must_use]
-pub fn one_line(text: &str) -> Cow<'_, str> {
+pub(crate) fn one_line(text: &str) -> Cow<'_, str> {
     escaped(text, |_| false, |c, shown| shown.extend(c.escape_default()))
 }
 

@@ -11,7 +11,7 @@ use crate::exit::Failure;
 use crate::output::inert::{one_line, shortened};
 
 /// Speed for tracks without times when none is given, km/h.
-pub const SPEED_KMH: u16 = 25;
+pub(crate) const SPEED_KMH: u16 = 25;
 /// Longest pause that is replayed, ms: a longer one separates the drives of two days.
 const PAUSE_MAX_MS: i64 = 6 * 3_600_000;
 /// If all other points of a track are farther than this from 0,0, a point at 0,0 is an
@@ -20,7 +20,7 @@ const NULL_ISLAND_M: f64 = 100_000.0;
 
 /// A place and the time at which the car is there.
 #[derive(Debug, Clone, Copy, PartialEq)]
-pub struct Stop {
+pub(crate) struct Stop {
     /// Since the start of the drive.
     pub at_ms: u64,
     /// The place.
@@ -29,7 +29,7 @@ pub struct Stop {
 
 /// A drive: at least one stop, in the order of their times, the first at 0.
 #[derive(Debug, Clone, PartialEq)]
-pub struct Track {
+pub(crate) struct Track {
     stops: Vec<Stop>,
     remarks: Vec<String>,
 }
@@ -86,7 +86,11 @@ impl Track {
     ///
     /// # Errors
     /// Code 2, naming the file and what is wrong with it.
-    pub fn read(path: &Path, speed_kmh: Option<u16>, known: Option<GeoPoint>) -> Result<Self, Failure> {
+    pub(crate) fn read(
+        path: &Path,
+        speed_kmh: Option<u16>,
+        known: Option<GeoPoint>,
+    ) -> Result<Self, Failure> {
         file::read(path)
             .and_then(|lines| Self::new(lines, speed_kmh, known))
             .map_err(|what| Failure::usage(format!("--route {}: {}", path.display(), quoted(&what))))
@@ -137,26 +141,26 @@ impl Track {
 
     /// Remarks about the file for the user.
     #[must_use]
-    pub fn remarks(&self) -> &[String] {
+    pub(crate) fn remarks(&self) -> &[String] {
         &self.remarks
     }
 
     /// The first position.
     #[must_use]
-    pub fn start(&self) -> GeoPoint {
+    pub(crate) fn start(&self) -> GeoPoint {
         self.stops[0].point
     }
 
     /// The duration of the drive.
     #[must_use]
-    pub fn duration_ms(&self) -> u64 {
+    pub(crate) fn duration_ms(&self) -> u64 {
         self.stops[self.stops.len() - 1].at_ms
     }
 
     /// The position after `ms`: on the straight line between two stops, and at the last
     /// stop after the end.
     #[must_use]
-    pub fn at(&self, ms: u64) -> GeoPoint {
+    pub(crate) fn at(&self, ms: u64) -> GeoPoint {
         let after = self.stops.partition_point(|stop| stop.at_ms <= ms);
         if after == 0 {
             return self.start();

@@ -12,8 +12,7 @@ use crate::cli::place::{Spot, spot};
 
 /// `hailmesh coop desk`.
 #[derive(Debug, Args)]
-#[non_exhaustive]
-pub struct DeskArgs {
+pub(crate) struct DeskArgs {
     #[command(subcommand)]
     pub(crate) action: DeskAction,
 }

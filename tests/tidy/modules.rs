@@ -8,14 +8,8 @@ use crate::files::{TextFile, Violations, crate_names, rust_files, text_file};
 const PORTABLE: [&str; 7] = ["account", "api", "net", "node", "region", "rt", "store"];
 
 /// The import cycles: the crate, the first module, and the number of modules. A number only falls, and no row is added.
-const CYCLES: [(&str, &str, usize); 6] = [
-    ("hailmesh", "cli::sim", 8),
-    ("hailmesh-coop", "pass", 5),
-    ("hailmesh-office", "draft", 4),
-    ("hailmesh-roads", "router", 4),
-    ("hailmesh-sim", "baseline", 132),
-    ("hailmesh-wire", "any", 15),
-];
+const CYCLES: [(&str, &str, usize); 3] =
+    [("hailmesh", "cli::sim", 8), ("hailmesh-roads", "router", 4), ("hailmesh-wire", "any", 15)];
 
 /// The path of a module or an item from the root of its crate.
 type Path = Vec<String>;

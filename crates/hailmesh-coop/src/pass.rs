@@ -1,10 +1,11 @@
 //! What a member gets from its co-op, and how its node checks that (P28.5).
 
 use hailmesh_market::coop::Membership;
-use hailmesh_types::{Class, Private, PublicKey, Text};
+use hailmesh_types::{Class, Message, Private, PublicKey, Text};
 use hailmesh_wire::{Credential, MemberCard, Signatures, Signed, VehicleCard};
 use serde::{Deserialize, Serialize};
 
+use crate::OfficeRefusal;
 use crate::text::{self, Base64, FieldError, required};
 
 /// The vehicle of a member. `Debug` hides it.
@@ -80,6 +81,12 @@ pub enum PassError {
     /// It is of another identity key.
     #[error("the credential was made for another driver's key")]
     OtherDriver,
+}
+
+impl From<PassError> for Message {
+    fn from(error: PassError) -> Self {
+        OfficeRefusal::CredentialUnusable.message().with_text(error)
+    }
 }
 
 impl Pass {

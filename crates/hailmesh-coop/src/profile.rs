@@ -1,9 +1,10 @@
 //! The profile: all that the nodes of a co-op have in common (P28.3).
 
 use hailmesh_market::coop::{FareBand, Rules};
-use hailmesh_types::{Class, Currency, Hash, NetworkName, PublicKey, Tariff};
+use hailmesh_types::{Class, Currency, Hash, Message, NetworkName, PublicKey, Tariff};
 use serde::{Deserialize, Serialize};
 
+use crate::OfficeRefusal;
 use crate::link::is_origin;
 use crate::text::{self, FieldError, required};
 use crate::{Link, Sealable, Sealed};
@@ -98,6 +99,12 @@ pub enum ProfileError {
     /// It is signed, but cannot be used.
     #[error("the profile cannot be used: {0}")]
     Invalid(String),
+}
+
+impl From<ProfileError> for Message {
+    fn from(error: ProfileError) -> Self {
+        OfficeRefusal::ProfileUnusable.message().with_text(error)
+    }
 }
 
 impl Sealable for Profile {

@@ -3,8 +3,6 @@
 use hailmesh_types::{Message, messages};
 use serde::{Deserialize, Serialize};
 
-use crate::{PassError, ProfileError};
-
 /// The body of every answer with a status of 400 or more. From 429 on, the node tries again later.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
@@ -33,17 +31,5 @@ messages! {
         ComplaintsFull = "complaints_full" => "too many complaints are open; the staff see that one more is waiting",
         CredentialUnusable = "credential_unusable" => "the credential cannot be used",
         ProfileUnusable = "profile_unusable" => "the profile cannot be used",
-    }
-}
-
-impl From<PassError> for Message {
-    fn from(error: PassError) -> Self {
-        OfficeRefusal::CredentialUnusable.message().with_text(error)
-    }
-}
-
-impl From<ProfileError> for Message {
-    fn from(error: ProfileError) -> Self {
-        OfficeRefusal::ProfileUnusable.message().with_text(error)
     }
 }

@@ -37,6 +37,7 @@ mod sessions;
 mod store;
 mod time;
 mod time_zone;
+mod town_zone;
 mod warnings;
 mod web_files;
 

@@ -141,6 +141,24 @@ impl Office {
         Draft::read(&self.dir.join(DRAFT_FILE))
     }
 
+    /// The prices of `coop.toml`, signed or not.
+    ///
+    /// # Errors
+    /// The first thing that is wrong in that file.
+    pub fn draft_price_list(&self) -> Result<PriceList> {
+        Ok(self.draft()?.price_list(&self.time_zone()?))
+    }
+
+    /// What the co-op should know of how the prices and periods of `coop.toml` are read.
+    ///
+    /// # Errors
+    /// As [`Office::draft_price_list`].
+    pub fn draft_warnings(&self) -> Result<Vec<String>> {
+        let of_prices = self.draft()?.classes.into_iter().flat_map(|class| class.warnings);
+        let classes = self.draft_price_list()?.classes;
+        Ok(of_prices.chain(classes.iter().flat_map(|class| class.periods.warnings(crate::now()))).collect())
+    }
+
     /// Signs the next profile. With a new issuer, every member gets a new pass at its next question.
     ///
     /// # Errors

@@ -6,9 +6,8 @@ use hailmesh_wire::SigningKey;
 use jiff::tz::TimeZone;
 
 use crate::draft::{ClassDraft, Draft};
-use crate::error::Result;
 use crate::time::{column, shown};
-use crate::{Office, time_zone};
+use crate::time_zone;
 
 /// The maximum size of a signed profile's text. The news hold it with escapes, and the revocations.
 const PROFILE_BYTES_MAX: usize = ANSWER_BYTES_MAX / 4;
@@ -36,26 +35,6 @@ impl Draft {
     }
 }
 
-impl Office {
-    /// The prices of `coop.toml`, signed or not.
-    ///
-    /// # Errors
-    /// The first thing that is wrong in that file.
-    pub fn draft_price_list(&self) -> Result<PriceList> {
-        Ok(self.draft()?.price_list(&self.time_zone()?))
-    }
-
-    /// What the co-op should know of how the prices and periods of `coop.toml` are read.
-    ///
-    /// # Errors
-    /// As [`Office::draft_price_list`].
-    pub fn draft_warnings(&self) -> Result<Vec<String>> {
-        let of_prices = self.draft()?.classes.into_iter().flat_map(|class| class.warnings);
-        let classes = self.draft_price_list()?.classes;
-        Ok(of_prices.chain(classes.iter().flat_map(|class| class.periods.warnings(crate::now()))).collect())
-    }
-}
-
 /// The zone of signed periods, if this machine's rules give it other offsets within the next year.
 pub(crate) fn outdated_zone(signed: &PriceList, now: hailmesh_types::Timestamp) -> Option<String> {
     let name = signed.time_zone.clone()?;
@@ -70,7 +49,7 @@ pub(crate) fn seal(
     profile: &Profile,
     contact: &OfficeContact,
     prices: &PriceList,
-) -> std::result::Result<Sealed<Profile>, String> {
+) -> Result<Sealed<Profile>, String> {
     let sealed = Sealed::with_prices(root, profile, contact, prices);
     let has_periods = prices.classes.iter().any(|class| !class.periods.list.is_empty());
     if has_periods && sealed.text.len() > PROFILE_BYTES_MAX {

@@ -4,7 +4,8 @@
 //! A request that the driver does not answer stays there until it expires or is withdrawn. A driver who has
 //! declined a rider is not shown that rider again.
 
-use crate::city::{Draws, SettingsError};
+use crate::draws::Draws;
+use crate::settings_error::SettingsError;
 
 /// The longest time to decide, milliseconds.
 const DECISION_MAX_MS: u32 = 60_000;

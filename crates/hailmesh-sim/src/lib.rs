@@ -33,6 +33,7 @@ pub mod checker;
 pub mod city;
 pub mod cluster;
 pub mod day;
+mod draws;
 pub mod driver_model;
 pub mod effect_hash;
 mod experiment;
@@ -44,6 +45,8 @@ mod quoted;
 pub mod report;
 pub mod roads;
 pub mod scenario;
+mod settings_error;
+mod start_time;
 mod traffic;
 mod unserved;
 

@@ -2,7 +2,7 @@
 //!
 //! The time of a recorded taxi trip, divided by its best estimate, is about log-normal (docs/simulation.md).
 
-use crate::city::Draws;
+use crate::draws::Draws;
 use crate::roads::{Drive, Junction, Roads};
 
 /// The standard deviation of that logarithm, after the expected time from which it holds, milliseconds.

@@ -14,7 +14,7 @@ use self::offers::Offers;
 use super::Dispatched;
 use super::fleet::Fleet;
 use super::toward::toward;
-use crate::city::Draws;
+use crate::draws::Draws;
 use crate::driver_model::DriverModel;
 use crate::outcome::{RideOutcome, RunOutcome};
 use crate::policy::Policy;

@@ -5,9 +5,9 @@ use hailmesh_market::{NoteCommand, RideId};
 use hailmesh_wire::PaymentMethod;
 
 use super::host::{Host, OutgoingKind};
-use super::link::Draws;
 use super::people::REPEAT_DELAY_MS;
 use super::shared::Shared;
+use crate::draws::Draws;
 
 /// The longest time until a driver records a payment, at the kerb and otherwise, milliseconds. The app offers a day.
 const KERB_DELAY_MAX_MS: u32 = 90_000;

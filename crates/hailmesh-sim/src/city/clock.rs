@@ -2,13 +2,7 @@
 
 use hailmesh_types::Timestamp;
 
-/// The wall clock at which every run begins: 2027-01-15 08:00 UTC.
-const START_MS: u64 = 1_800_000_000_000;
-
-/// What an exact clock shows at a time of the scenario.
-pub(crate) fn timestamp(t_ms: u64) -> Timestamp {
-    Timestamp::from_millis(START_MS + super::WARM_UP_MS + t_ms).unwrap_or(Timestamp::MIN)
-}
+use crate::start_time::START_MS;
 
 /// A clock that is wrong: ahead by `skew_ms`, and gaining `drift_ppm`.
 #[derive(Debug, Clone, Copy, Default)]

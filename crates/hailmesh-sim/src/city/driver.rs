@@ -26,10 +26,11 @@ use self::private::Overlap;
 use super::host::{Host, OutgoingKind, Person};
 use super::people::{Arrival, REPEAT_DELAY_MS, Remark};
 use super::screen::Screen;
-use super::shared::{Shared, WARM_UP_MS};
+use super::shared::Shared;
 use crate::checker::RestOfDrive;
 use crate::report::HeadingRides;
 use crate::roads::{Junction, Knowledge};
+use crate::start_time::WARM_UP_MS;
 
 /// How often a moving car tells its node where it is, milliseconds.
 pub(super) const POSITION_INTERVAL_MS: u64 = 15_000;

@@ -34,18 +34,18 @@ use super::driver::DriverPerson;
 use super::fault::FaultCounts;
 use super::host::{Arrival, Host, Outgoing, OutgoingKind, Person, RELAY_HOST};
 use super::hostile::Hostile;
-use super::link::Draws;
 use super::settings::{Options, RunError, Settings};
 use super::shard::{Broadcast, Shard, Window};
 use super::shared::Shared;
-pub(crate) use super::shared::WARM_UP_MS;
 use crate::checker::{AttackTally, Checker, Settled, Violation};
 use crate::city::{Report, Shares};
+use crate::draws::Draws;
 use crate::driver_model::DriverCounts;
 use crate::outcome::{Moment, RideOutcome, RunOutcome, Traffic};
 use crate::policy::Policy;
 use crate::roads::{Junction, Roads};
 use crate::scenario::{Calls, Operations, Scenario, VehicleStart};
+use crate::start_time::WARM_UP_MS;
 
 /// Drivers come online one after the other over this long.
 const RAMP_UP_MS: u32 = 20_000;

@@ -7,11 +7,11 @@ use hailmesh_market::Input;
 use hailmesh_types::{GeoPoint, PeerKey, Period, Tariff};
 
 use super::crowd::Crowd;
-use super::engine::WARM_UP_MS;
 use super::host::{Host, RELAY_HOST};
-use super::link::Draws;
 use super::shared::Shared;
+use crate::draws::Draws;
 use crate::roads::METRES_PER_DEGREE;
+use crate::start_time::WARM_UP_MS;
 
 /// The share of the riders who allow a taximeter, in a town that has some.
 const CONSENTING_SHARE: f64 = 0.8;

@@ -7,8 +7,8 @@
 
 use std::fmt;
 
-use super::link::Draws;
 use crate::cluster::SeededBug;
+use crate::draws::Draws;
 
 /// A day, by which clocks jump, milliseconds.
 pub(super) const DAY_MS: i64 = 86_400_000;

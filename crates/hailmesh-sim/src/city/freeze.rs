@@ -4,8 +4,8 @@
 use hailmesh_market::Input;
 
 use super::host::{Arrival, EXCHANGE_TIMEOUT_MS, Host, OutgoingKind};
-use super::link::Draws;
 use super::shared::Shared;
+use crate::draws::Draws;
 
 /// How long a host is awake between two freezes, and how long it is frozen, milliseconds.
 const AWAKE_MS: (u32, u32) = (1_000, 60_000);

@@ -20,11 +20,11 @@ use super::driver::DriverPerson;
 use super::freeze::Freeze;
 use super::host_faults::HostFaults;
 use super::hostile::{AdmissionResults, Hostile};
-use super::link::Draws;
 use super::people::{Remark, TrueSum};
 use super::rider::RiderPerson;
 use super::shared::Shared;
 use crate::checker::GRACE_MS;
+use crate::draws::Draws;
 use crate::effect_hash;
 
 /// The number by which hosts know their relay.

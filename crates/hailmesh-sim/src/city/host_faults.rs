@@ -10,9 +10,9 @@ use hailmesh_wire::Address;
 
 use super::fault::{DAY_MS, FaultCounts};
 use super::host::{Host, OutgoingKind};
-use super::link::Draws;
 use super::shared::Shared;
 use crate::cluster::SeededBug;
+use crate::draws::Draws;
 
 /// Pause between two attempts to go on after the disk has failed, milliseconds.
 const RETRY_DELAY_MS: u64 = 1_000;

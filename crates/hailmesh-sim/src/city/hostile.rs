@@ -8,11 +8,11 @@ use hailmesh_wire::{AnyStatement, Frame, FrameContent, Heard, Signatures, Topic}
 
 use super::host::{Arrival, EXCHANGE_TIMEOUT_MS, GossipMessage, Host, OutgoingKind, Person};
 use super::host_faults::address_of;
-use super::link::Draws;
 use super::people::Remark;
 use super::settings::Settings;
 use super::shared::Shared;
 use crate::adversary::{Action, Attacker, Behaviour, Setup};
+use crate::draws::Draws;
 use crate::roads::Junction;
 
 /// Exchanges of others that are remembered.

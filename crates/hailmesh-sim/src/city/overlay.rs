@@ -9,8 +9,8 @@
 //! The parameters are measured with 50 to 200 real nodes: `hailmesh sim live` prints what the
 //! model says beside what it measures, and docs/performance.md has both.
 
-use super::link::Draws;
 use super::settings::Settings;
+use crate::draws::Draws;
 
 /// Parameters of the gossip model.
 #[derive(Debug, Clone, Copy, PartialEq)]

@@ -5,7 +5,8 @@ use std::ops::RangeInclusive;
 use hailmesh_types::{Amount, Duration, Money, Tariff};
 
 use crate::Scenario;
-use crate::city::{Draws, Options, SettingsError};
+use crate::city::{Options, SettingsError};
+use crate::draws::Draws;
 use crate::scenario::Operations;
 
 /// The most that a simulated rider pays.

@@ -14,11 +14,11 @@ use hailmesh_types::{AgreementId, Amount, Duration, Money, Private, PublicKey, S
 use hailmesh_wire::RideState;
 
 use super::host::{Host, OutgoingKind, Person};
-use super::link::Draws;
 use super::people::{Arrival, Remark};
 use super::shared::Shared;
 use super::unusual::Unusual;
 use crate::city::prices::route_fare;
+use crate::draws::Draws;
 use crate::outcome::RideOutcome;
 
 /// How long a rider waits before it asks again, milliseconds.

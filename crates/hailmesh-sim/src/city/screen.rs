@@ -7,8 +7,8 @@ use hailmesh_types::PublicKey;
 use hailmesh_wire::{AnyStatement, Frame, FrameContent, Kind, RideState};
 
 use super::host::{Host, Person};
-use super::link::Draws;
 use super::shared::Shared;
+use crate::draws::Draws;
 use crate::driver_model::{Decision, DriverCounts};
 
 /// A node shows a REQUEST before this many others have come.

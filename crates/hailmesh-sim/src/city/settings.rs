@@ -10,6 +10,7 @@ use crate::FareLimit;
 use crate::adversary::Behaviour;
 use crate::driver_model::DriverModel;
 use crate::scenario::ScenarioError;
+use crate::settings_error::SettingsError;
 
 /// What the output of a run says of nodes that have a real node's settings.
 pub const REAL_NODE_SETTINGS: &str = "those of a real node";
@@ -170,18 +171,6 @@ pub struct Options {
     pub(super) everyday: Option<Everyday>,
     /// Whether the run has the checks of service, which cost time.
     pub(crate) checks_service: bool,
-}
-
-/// A setting outside its bounds.
-#[derive(Debug, Clone, PartialEq, thiserror::Error)]
-#[error("{what} is {value}: expected {expected}")]
-pub struct SettingsError {
-    /// The setting.
-    pub what: &'static str,
-    /// The value.
-    pub value: String,
-    /// The allowed range.
-    pub expected: &'static str,
 }
 
 impl Settings {

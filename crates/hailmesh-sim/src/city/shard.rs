@@ -10,8 +10,9 @@ use hailmesh_wire::Topic;
 use super::decoded;
 use super::host::{Arrival, GossipMessage, Host, Outgoing, OutgoingKind, Person};
 use super::hostile::AdmissionResults;
-use super::link::{Draws, is_cut};
+use super::link::is_cut;
 use super::shared::Shared;
+use crate::draws::Draws;
 use crate::outcome::RideOutcome;
 
 /// A marketplace that wants to be woken more often than this in one window is in a loop.

@@ -11,17 +11,15 @@ use hailmesh_wire::{Ed25519, Receipt, ReceiptFacts, Signatures, SimulatedSignatu
 
 use super::host_faults::origin_of;
 use super::hostile::attackers;
-use super::link::Draws;
 use super::settings::{Options, Settings, Signing};
 use super::travel;
 use crate::adversary::Behaviour;
 use crate::city::Assigned;
+use crate::draws::Draws;
 use crate::driver_model::DriverModel;
 use crate::roads::Roads;
 use crate::scenario::{Operations, Scenario, TripRequest};
-
-/// Nodes are up this long before the first request, so that they know each other.
-pub(crate) const WARM_UP_MS: u64 = 60_000;
+use crate::start_time::WARM_UP_MS;
 
 /// What all hosts of a run share, and no host can change.
 pub(super) struct Shared {

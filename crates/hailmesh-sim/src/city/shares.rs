@@ -4,7 +4,8 @@ use std::sync::Arc;
 
 use hailmesh_market::rules::{DriverRule, NodeRules, RiderRule};
 
-use crate::city::{Draws, SettingsError};
+use crate::city::SettingsError;
+use crate::draws::Draws;
 
 /// The name of the nodes without a rule.
 pub(super) const DEFAULT_NAME: &str = "default";

@@ -15,8 +15,8 @@ use hailmesh_wire::{AcceptMode, RideState};
 use super::MINUTE_MS;
 use super::office::Office;
 use super::passenger::Passenger;
-use crate::city::Draws;
 use crate::cluster::{Cluster, Name, people};
+use crate::draws::Draws;
 use crate::driver_model::{Decision, DriverModel};
 
 /// How often a car moves and its driver takes the next step.

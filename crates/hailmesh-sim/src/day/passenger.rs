@@ -10,9 +10,9 @@ use hailmesh_types::{Class, Duration, GeoPoint, Private, Text, Timestamp};
 use hailmesh_wire::RideState;
 
 use super::office::Office;
-use crate::city::Draws;
 use crate::cluster::people::{NEAR, THERE, ride_request};
 use crate::cluster::{Cluster, Name};
+use crate::draws::Draws;
 
 /// How long a rider in the street waits for a yes.
 const PATIENCE: Duration = Duration::from_secs(300);

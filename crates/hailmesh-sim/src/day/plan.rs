@@ -7,8 +7,8 @@ use super::car::Habits;
 use super::passenger::Trip;
 use super::report::DayReport;
 use super::town::Town;
-use crate::city::Draws;
 use crate::cluster::{Name, StoreFault};
+use crate::draws::Draws;
 
 /// The town is a square of 6 km from this corner, degrees.
 const CORNER: (f64, f64) = (40.73, -74.02);

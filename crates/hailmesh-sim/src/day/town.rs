@@ -14,8 +14,8 @@ use super::car::{Car, Habits};
 use super::office::{Office, join, profile};
 use super::passenger::{Channel, Passenger, Trip};
 use super::report::DayReport;
-use crate::city::Draws;
 use crate::cluster::{Cluster, Name};
+use crate::draws::Draws;
 
 /// How often the desk and the drivers act.
 const TICK_MS: u64 = 1_000;

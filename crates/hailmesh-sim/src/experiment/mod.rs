@@ -10,9 +10,9 @@ use hailmesh_types::{GeoPoint, Period, Resolution, Tariff};
 use crate::adversary::Behaviour;
 use crate::city::{
     self, FareLimit, OpenRun, Options, Partition, Report, RunError, Settings, SettingsError, Shares, Signing,
-    WARM_UP_MS,
 };
 use crate::scenario::{GridCity, Operations, RoadReading, Scenario, ScenarioError};
+use crate::start_time::WARM_UP_MS;
 use crate::{Dispatcher, DriverModel, Policy, Roads, Rule, baseline, built_in_town, import};
 
 /// A simulated city in which every car and every rider is a node. Equal settings give equal results.

@@ -6,7 +6,7 @@ use hailmesh_roads::times::{RoutedDrive, TimeModel};
 use hailmesh_types::Duration;
 
 use super::{Drive, Junction, Kind, Roads};
-use crate::city::timestamp;
+use crate::start_time::timestamp;
 
 /// The recorded times of a town.
 #[derive(Debug, Clone, Default)]

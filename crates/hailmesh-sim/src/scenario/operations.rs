@@ -56,7 +56,7 @@ impl Operations {
 
     /// The tariff at a time of the run.
     pub(crate) fn tariff_at(&self, usual: &Tariff, t_ms: u64) -> Tariff {
-        self.periods.tariff_at(usual, crate::city::timestamp(t_ms))
+        self.periods.tariff_at(usual, crate::start_time::timestamp(t_ms))
     }
 
     /// The operations with the shifts in the order of this seed's [`Scenario::fleet`].

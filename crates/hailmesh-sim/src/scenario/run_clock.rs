@@ -31,7 +31,7 @@ impl RunClock {
 
     /// The offsets that turn the time of simulated clocks into that of the file, each after its first second.
     pub(super) fn utc_offsets(&self) -> Vec<(i64, i64)> {
-        let lead_ms = self.start.ms - crate::city::timestamp(0).as_millis().cast_signed();
+        let lead_ms = self.start.ms - crate::start_time::timestamp(0).as_millis().cast_signed();
         let offset_s = |time: &Instant| (lead_ms + time.offset_ms) / 1_000;
         let changes = self.changes.iter().map(|change| ((change.ms - lead_ms) / 1_000, offset_s(change)));
         [(0, offset_s(&self.start))].into_iter().chain(changes).collect()

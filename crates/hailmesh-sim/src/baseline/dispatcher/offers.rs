@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use hailmesh_market::Config;
 
 use super::{Dispatch, Event, NONE};
-use crate::city::Draws;
+use crate::draws::Draws;
 use crate::driver_model::{DriverCounts, DriverModel};
 
 /// A further driver gets an offer only if the car is at most this much farther away than the assigned one,

@@ -6,8 +6,8 @@ use hailmesh_types::Amount;
 use super::Trip;
 use super::slips::Slip;
 use crate::city::host::Host;
-use crate::city::link::Draws;
 use crate::city::shared::Shared;
+use crate::draws::Draws;
 
 /// A toll, minor units.
 const TOLL: u64 = 250;

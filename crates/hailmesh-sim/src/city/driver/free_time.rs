@@ -6,9 +6,10 @@ use hailmesh_types::GeoPoint;
 
 use super::{Leg, Task};
 use crate::city::host::Host;
-use crate::city::link::Draws;
-use crate::city::shared::{Shared, WARM_UP_MS};
+use crate::city::shared::Shared;
+use crate::draws::Draws;
 use crate::roads::Junction;
+use crate::start_time::WARM_UP_MS;
 
 /// How often a free driver looks whether it is of more use elsewhere, milliseconds.
 const REPOSITION_INTERVAL_MS: u64 = 20_000;

@@ -6,8 +6,8 @@ use hailmesh_types::GeoPoint;
 
 use super::{DriverPerson, Task};
 use crate::city::host::Host;
-use crate::city::link::Draws;
 use crate::city::shared::Shared;
+use crate::draws::Draws;
 use crate::roads::Junction;
 
 /// In a town of one cell, no draw gives a goal elsewhere.

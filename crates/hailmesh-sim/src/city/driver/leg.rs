@@ -3,8 +3,9 @@
 use hailmesh_types::GeoPoint;
 
 use super::POSITION_INTERVAL_MS;
-use crate::city::shared::{Shared, WARM_UP_MS};
+use crate::city::shared::Shared;
 use crate::roads::Junction;
+use crate::start_time::WARM_UP_MS;
 use crate::traffic::{Stretch, Traffic};
 
 /// A drive from one junction to another.

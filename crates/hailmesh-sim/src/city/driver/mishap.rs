@@ -7,8 +7,8 @@ use super::leg::{FixFault, Leg};
 use super::{DriverPerson, POSITION_INTERVAL_MS, Task, Trip};
 use crate::city::freeze::Freeze;
 use crate::city::host::Host;
-use crate::city::link::Draws;
 use crate::city::shared::Shared;
+use crate::draws::Draws;
 use crate::roads::{Junction, METRES_PER_DEGREE};
 
 const MINUTE_MS: u32 = 60_000;

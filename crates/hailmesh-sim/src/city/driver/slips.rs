@@ -5,9 +5,9 @@ use hailmesh_types::Amount;
 
 use super::{Task, Trip};
 use crate::city::host::{Host, OutgoingKind};
-use crate::city::link::Draws;
 use crate::city::people::{Remark, TrueSum};
 use crate::city::shared::Shared;
+use crate::draws::Draws;
 
 /// The shortest and the longest time until a person notices a wrong sum, milliseconds.
 const NOTICING_MS: (u32, u32) = (5_000, 20 * 3_600_000);

@@ -1,9 +1,10 @@
 //! Starts the node of each rider shortly before a car is called for it.
 
-use super::{Engine, WARM_UP_MS, unserved};
+use super::{Engine, unserved};
 use crate::city::host::{Host, Person};
 use crate::city::rider::RiderPerson;
 use crate::city::shard::{Shard, Window};
+use crate::start_time::WARM_UP_MS;
 
 impl Engine {
     fn rider_lead_ms(&self) -> u64 {

@@ -8,8 +8,8 @@ use super::Engine;
 use crate::city::decoded;
 use crate::city::host::{Arrival, GossipMessage, RELAY_HOST};
 use crate::city::hostile::is_sound;
-use crate::city::link::Draws;
 use crate::city::shard::{Broadcast, Shard};
+use crate::draws::Draws;
 
 /// A wide search in a mesh reaches so many cells with cars (P15.17).
 const FAR_CELLS_MAX: usize = 48;

@@ -4,9 +4,10 @@ use std::collections::BTreeMap;
 
 use hailmesh_market::SideState;
 
-use super::{Engine, WARM_UP_MS};
+use super::Engine;
 use crate::city::shard::Shard;
 use crate::outcome::Moment;
+use crate::start_time::WARM_UP_MS;
 
 /// How often views and bounds are looked at.
 pub(super) const SAMPLE_INTERVAL_MS: u64 = 30_000;

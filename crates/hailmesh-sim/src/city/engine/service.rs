@@ -63,7 +63,7 @@ impl Engine {
             pickup_max: shared.config.pickup_max,
             tariff: shared
                 .operations
-                .tariff_at(&shared.options.tariff, at_ms.saturating_sub(super::WARM_UP_MS)),
+                .tariff_at(&shared.options.tariff, at_ms.saturating_sub(crate::start_time::WARM_UP_MS)),
         };
         if let Some(log) = self.service.as_mut() {
             log.next_look_ms = at_ms + LOOK_INTERVAL_MS;

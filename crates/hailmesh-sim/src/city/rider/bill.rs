@@ -6,9 +6,9 @@ use hailmesh_types::Amount;
 
 use super::{LINGER_MS, Phase};
 use crate::city::host::{Host, OutgoingKind, Person};
-use crate::city::link::Draws;
 use crate::city::people::TrueSum;
 use crate::city::shared::Shared;
+use crate::draws::Draws;
 
 /// How long a rider at its destination takes to answer a bill, milliseconds.
 const READING_MS: u64 = 5_000;

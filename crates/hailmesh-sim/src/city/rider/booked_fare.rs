@@ -4,7 +4,8 @@
 use hailmesh_types::{Amount, Money, Tariff};
 
 use crate::city::prices::route_fare;
-use crate::city::shared::{Shared, WARM_UP_MS};
+use crate::city::shared::Shared;
+use crate::start_time::WARM_UP_MS;
 
 impl Shared {
     /// What the route of a booking costs by a tariff, and by that tariff with the prices of its pickup. None for a street

@@ -4,8 +4,8 @@ use hailmesh_market::{Action, Boarding, RideId, RideOrder};
 use hailmesh_types::{AgreementId, GeoPoint, Private};
 
 use crate::city::host::{Host, Person};
-use crate::city::link::Draws;
 use crate::city::shared::Shared;
+use crate::draws::Draws;
 
 const CARELESS_SHARE: f64 = 0.5;
 /// The share of the riders who ask for the price of a trip around the corner, and its length in degrees of latitude.

@@ -6,7 +6,8 @@ use hailmesh_types::Money;
 use hailmesh_wire::RideState;
 
 use crate::city::host::{Host, Person};
-use crate::city::shared::{Shared, WARM_UP_MS};
+use crate::city::shared::Shared;
+use crate::start_time::WARM_UP_MS;
 
 /// How long a rider reads the offer of a dearer car, milliseconds.
 const READING_MS: u64 = 5_000;

@@ -19,14 +19,15 @@ use hailmesh_types::Duration;
 
 pub use self::tally::{Failure, Tally, TownTally};
 use self::town::Town;
-use super::engine::{Run, WARM_UP_MS, run_ruled};
+use super::engine::{Run, run_ruled};
 use super::fault::{Faults, Slow, Spike};
-use super::link::Draws;
 use super::settings::{Options, Partition, RunError, Settings};
 use crate::checker::Losses;
 use crate::city::Shares;
 use crate::cluster::SeededBug;
+use crate::draws::Draws;
 use crate::scenario::{GridCity, Scenario};
+use crate::start_time::WARM_UP_MS;
 
 /// The speed of the streets, and that which nodes expect. It is high so that rides end within the trial.
 const SPEED_KMH: u16 = 80;

@@ -7,7 +7,7 @@ use hailmesh_wire::RideState;
 use super::rides::RideLog;
 use super::{ExternalId, OpenRun};
 use crate::checker::{Car, Order, RestOfDrive, Violation};
-use crate::city::engine::WARM_UP_MS;
+use crate::start_time::WARM_UP_MS;
 
 /// A car that is down and late by so much no longer counts as the car of an order, which should replace it.
 const LOST_CAR_DELAY: Duration = Duration::from_secs(60);

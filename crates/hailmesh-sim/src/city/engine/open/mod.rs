@@ -26,13 +26,15 @@ use self::rides::RideLog;
 use self::story::Line;
 pub use self::streets::AwaitedCar;
 use self::streets::{Meeting, Odometer};
-use super::{Engine, WARM_UP_MS, populate};
+use super::{Engine, populate};
 use crate::city::Shares;
 use crate::city::clock::Clock;
 use crate::city::host::{Outgoing, OutgoingKind};
-use crate::city::settings::{Options, RunError, Settings, SettingsError};
+use crate::city::settings::{Options, RunError, Settings};
 use crate::city::shard::Shard;
 use crate::scenario::Scenario;
+use crate::settings_error::SettingsError;
+use crate::start_time::WARM_UP_MS;
 
 /// Names a node of the application, over all its restarts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

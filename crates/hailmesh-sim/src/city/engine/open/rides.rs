@@ -11,12 +11,13 @@ use hailmesh_wire::RideState;
 use super::story::Line;
 use super::{External, ExternalId, OpenRun};
 use crate::city::Report;
-use crate::city::engine::{WARM_UP_MS, unserved};
+use crate::city::engine::unserved;
 use crate::city::host::OutgoingKind;
 use crate::city::people::Remark;
 use crate::outcome::RideOutcome;
 use crate::roads::Junction;
 use crate::scenario::{Scenario, TripRequest, VehicleStart};
+use crate::start_time::WARM_UP_MS;
 
 /// One ride on one node.
 #[derive(Default)]

@@ -10,7 +10,7 @@ use hailmesh_wire::{MovementKind, RideState};
 
 use super::rides::RideLog;
 use super::{ExternalId, OpenRun};
-use crate::city::engine::WARM_UP_MS;
+use crate::start_time::WARM_UP_MS;
 
 /// Maximum number of stories that a failure prints.
 const STORIES_MAX: usize = 4;

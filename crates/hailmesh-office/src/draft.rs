@@ -9,7 +9,7 @@ use hailmesh_node::Multiaddr;
 use hailmesh_node::config::{WrittenPeriod, WrittenPeriods, price, tariff_warnings};
 use hailmesh_node::home::{SMALL_FILE_LIMIT, read_within};
 use hailmesh_node::market::coop::ClassPrices;
-use hailmesh_types::{Amount, Class, Currency, Money, NetworkName, Period, PublicKey, Tariff, plain_text};
+use hailmesh_types::{Amount, Currency, Money, NetworkName, Period, PublicKey, Tariff, plain_text};
 use jiff::tz::TimeZone;
 use serde::Deserialize;
 use toml::Value;

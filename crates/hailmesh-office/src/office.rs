@@ -4,13 +4,12 @@ use std::fmt;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 
-use hailmesh_coop::{Base64, Issuer, Link, MapHashes, News, OfficeContact, PriceList, Profile, Sealed};
+use hailmesh_coop::{Base64, Issuer, Link, MapHashes, News, PriceList, Profile, Sealed};
 use hailmesh_node::home::{Existing, Home, write_private};
-use hailmesh_node::market::coop::{ClassPrices, CoopCommand};
+use hailmesh_node::market::coop::CoopCommand;
 use hailmesh_node::{NodeError, NodeHandle};
 use hailmesh_types::{Message, NetworkName, PublicKey};
 use hailmesh_wire::SigningKey;
-use jiff::tz::TimeZone;
 use sqlx::SqlitePool;
 
 use crate::draft::{DRAFT_FILE, Draft};

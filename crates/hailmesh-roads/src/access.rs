@@ -64,11 +64,6 @@ impl Rights {
         narrowest(tags, self.words(vehicle), prefix, "")
     }
 
-    /// Whether a vehicle may drive on a road as it was drawn, and against that.
-    pub(crate) fn directions(self, tags: Tags<'_>, vehicle: Vehicle) -> [bool; 2] {
-        self.way_access(tags, vehicle).map(|access| access < Access::Private)
-    }
-
     /// The access to a road as it was drawn, and against that.
     pub(crate) fn way_access(self, tags: Tags<'_>, vehicle: Vehicle) -> [Access; 2] {
         let tag = |key: &str| tag(tags, key);
@@ -200,7 +195,10 @@ mod tests {
 
     /// `f`, `b`, `fb` for the directions that are open, `-` for closed ones.
     fn road(tags: &[(&str, &str)]) -> &'static str {
-        match TAXIS.directions(&[&[("highway", "residential")], tags].concat(), Vehicle::Car) {
+        match TAXIS
+            .way_access(&[&[("highway", "residential")], tags].concat(), Vehicle::Car)
+            .map(|access| access < Access::Private)
+        {
             [true, true] => "fb",
             [true, false] => "f",
             [false, true] => "b",

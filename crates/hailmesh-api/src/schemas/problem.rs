@@ -281,7 +281,7 @@ impl From<Refusal> for Problem {
             RefusalKind::WrongRole => Code::WrongRole,
             RefusalKind::Busy => Code::Busy,
             RefusalKind::BadValue => Code::BadValue,
-            // Released clients know refused bills and ratings by this code.
+            // Clients know refused bills and ratings by this code.
             RefusalKind::Boarding | RefusalKind::Bill | RefusalKind::Feedback => Code::Boarding,
             RefusalKind::TooEarly => Code::TooEarly,
             RefusalKind::StoreUnavailable => Code::StoreUnavailable,

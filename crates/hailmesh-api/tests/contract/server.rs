@@ -426,13 +426,13 @@ async fn other_machines_are_not_served_and_a_taken_port_is_named() {
     let rider = Fixture::start(Role::Rider, &[]).await;
     let config =
         |addr: &str| ApiConfig { addr: addr.parse().unwrap(), ..ApiConfig::new(Token::random().unwrap()) };
-    let refused = serve(rider.node.clone(), config("0.0.0.0:0")).await.unwrap_err();
+    let refused = serve(rider.node.clone(), config("0.0.0.0:0"), None).await.unwrap_err();
     assert!(
         matches!(refused, ServeError::NotLoopback(_)) && refused.to_string().contains("TLS"),
         "{refused}"
     );
     let taken = rider.server.addr().to_string();
-    let refused = serve(rider.node.clone(), config(&taken)).await.unwrap_err();
+    let refused = serve(rider.node.clone(), config(&taken), None).await.unwrap_err();
     assert!(refused.to_string().contains(&taken), "{refused}");
     rider.stop().await;
 }

@@ -68,7 +68,6 @@ impl Driver {
     }
 
     /// Answers a desk that names an offer with other prices than those of its pickup time. Returns whether it has.
-    /// Released desks could not use the answer, and their profiles have no prices.
     pub(super) fn reprice(
         &mut self,
         shared: &mut OffersMut<'_>,

@@ -11,7 +11,7 @@ use crate::journal::SlotRef;
 
 impl Agreement {
     /// Whether the rider says that the passenger has boarded, and the driver has not ended the ride as one without a
-    /// passenger. A rider of an earlier release says so only by ending the ride as completed.
+    /// passenger. Without a word of its own, the rider says so by ending the ride as completed.
     pub(crate) fn is_confirmed(&self) -> bool {
         let ended_as_completed = || {
             let release =

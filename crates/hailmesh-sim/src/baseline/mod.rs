@@ -64,10 +64,10 @@ mod fleet;
 mod toward;
 
 use crate::city::{Options, RunError, SettingsError};
-use crate::driver_model::{DriverCounts, DriverModel};
+use crate::driver_model::DriverCounts;
 use crate::outcome::RunOutcome;
 use crate::policy::{DISPATCHERS, Policy, Rule};
-use crate::scenario::{Operations, Scenario, ScenarioError};
+use crate::scenario::{Operations, Scenario};
 use crate::traffic::Traffic;
 use crate::unserved::Refusals;
 use crate::{BuiltIn, Dispatcher};

@@ -40,7 +40,6 @@ use super::shared::Shared;
 use crate::checker::{AttackTally, Checker, Settled, Violation};
 use crate::city::{Report, Shares};
 use crate::draws::Draws;
-use crate::driver_model::DriverCounts;
 use crate::outcome::{Moment, RideOutcome, RunOutcome, Traffic};
 use crate::policy::Policy;
 use crate::roads::{Junction, Roads};

@@ -32,19 +32,19 @@ pub(crate) struct Shares {
 pub(crate) struct Assigned(Vec<Option<Arc<Share>>>);
 
 impl Shares {
-    pub(super) fn add_driver(&mut self, share: f64, rule: Arc<dyn DriverRule>) {
+    pub(crate) fn add_driver(&mut self, share: f64, rule: Arc<dyn DriverRule>) {
         let (name, mut rules) = (unused(rule.name(), &self.drivers), NodeRules::default());
         rules.driver = Some(rule);
         self.drivers.push(Arc::new(Share { name, share, rules }));
     }
 
-    pub(super) fn add_rider(&mut self, share: f64, rule: Arc<dyn RiderRule>) {
+    pub(crate) fn add_rider(&mut self, share: f64, rule: Arc<dyn RiderRule>) {
         let (name, mut rules) = (unused(rule.name(), &self.riders), NodeRules::default());
         rules.rider = Some(rule);
         self.riders.push(Arc::new(Share { name, share, rules }));
     }
 
-    pub(super) fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.drivers.is_empty() && self.riders.is_empty()
     }
 
@@ -96,7 +96,7 @@ impl Assigned {
         self.of(host).map(|share| &share.rules)
     }
 
-    pub(super) fn name(&self, host: u32) -> &str {
+    pub(crate) fn name(&self, host: u32) -> &str {
         self.of(host).map_or(DEFAULT_NAME, |share| &share.name)
     }
 }

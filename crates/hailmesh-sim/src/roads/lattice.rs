@@ -68,12 +68,6 @@ impl Lattice {
         (self.columns, self.rows)
     }
 
-    /// Length of a block, metres.
-    #[must_use]
-    pub const fn block_m(&self) -> u32 {
-        self.block_m
-    }
-
     pub(super) fn with_uniform_speed(&self, kmh: f64) -> Result<Self, RoadsError> {
         self.with_speeds(kmh, kmh)
     }

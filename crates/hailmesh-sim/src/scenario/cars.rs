@@ -1,7 +1,6 @@
 //! The cars for a user's trips: those of a table, or made-up ones.
 
 use std::collections::BTreeMap;
-use std::io::Read;
 
 use super::left_out::RowFilter;
 use super::operations::Shift;

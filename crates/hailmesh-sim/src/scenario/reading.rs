@@ -1,6 +1,5 @@
 //! A scenario from a user's tables, with what the tables call things and how they were read.
 
-use std::io::Read;
 use std::sync::Arc;
 
 use super::files::RoadReading;

@@ -1,15 +1,9 @@
 //! The API without a socket, for a program that calls it in its own process.
 
-use std::sync::{Arc, OnceLock};
-
 use axum::Router;
 use hailmesh_account::Account;
-use hailmesh_node::NodeHandle;
 use hailmesh_node::config::RiderSettings;
-use hailmesh_region::Region;
-use tokio_util::sync::CancellationToken;
 
-use crate::account::{Setup, account_setup, account_storage};
 use crate::app::{App, AppConfig};
 use crate::auth::Token;
 use crate::router::router;
@@ -18,40 +12,28 @@ use crate::router::router;
 pub struct Embedded {
     app: App,
     router: Router,
-    map: Arc<OnceLock<Region>>,
 }
 
 impl Embedded {
-    /// Event streams and background tasks end with `closing`.
-    #[must_use]
-    pub fn start(node: NodeHandle, setup: Setup, map: Option<Region>, closing: CancellationToken) -> Self {
-        let map = Arc::new(map.map(OnceLock::from).unwrap_or_default());
-        let Setup { token, hosts, origins, public_origin, profile, saved_offer, rider, storage, coop } =
-            setup;
-        let mut setup = account_setup(profile, saved_offer, coop);
-        setup.storage = storage.map(account_storage);
-        setup.map = Arc::<OnceLock<Region>>::clone(&map);
-        let config = AppConfig { token, hosts, origins, public_origin, rider, importer: None };
-        Self::of(App::new(Account::start(node, setup, closing), config), map)
-    }
-
     /// For requests to one host, over a running account.
     #[must_use]
     pub fn new(account: Account, token: Token, host: &str, rider: RiderSettings) -> Self {
+        Self::of(account, token, host, Vec::new(), rider)
+    }
+
+    /// For a host whose own pages call it from a browser, over plain HTTP.
+    #[must_use]
+    pub fn for_pages(account: Account, token: Token, host: &str) -> Self {
+        Self::of(account, token, host, vec![format!("http://{host}")], RiderSettings::default())
+    }
+
+    fn of(account: Account, token: Token, host: &str, origins: Vec<String>, rider: RiderSettings) -> Self {
         let hosts = vec![host.to_owned()];
-        let config =
-            AppConfig { token, hosts, origins: Vec::new(), public_origin: None, rider, importer: None };
-        Self::of(App::new(account, config), Arc::default())
-    }
-
-    fn of(app: App, map: Arc<OnceLock<Region>>) -> Self {
-        Self { router: router(app.clone(), Router::new()), app, map }
-    }
-
-    /// Gives a node that has no map one, and returns when it routes by it.
-    pub async fn add_map(&self, map: Region) {
-        self.map.get_or_init(|| map);
-        self.app.account.map().open().await;
+        let app = App::new(
+            account,
+            AppConfig { token, hosts, origins, public_origin: None, rider, importer: None },
+        );
+        Self { router: router(app.clone(), Router::new()), app }
     }
 
     /// The service that answers requests.

@@ -1,7 +1,7 @@
 //! The local HTTP API of a node, built on axum.
 //!
 //! One server belongs to one [`NodeHandle`](hailmesh_node::NodeHandle) and its user's account
-//! (`hailmesh-account`), and calls only their methods. [`serve`] listens on a socket; [`Embedded`] gives the
+//! (`hailmesh-account`), and calls only their methods. [`Server`] listens on a socket; [`Embedded`] gives the
 //! same resources without one, on any platform.
 //!
 //! # Authentication
@@ -32,7 +32,6 @@
 //! the scope `read`.
 #![forbid(unsafe_code)]
 
-mod account;
 mod account_json;
 mod app;
 mod auth;
@@ -55,7 +54,6 @@ mod native;
 #[cfg(not(target_family = "wasm"))]
 pub use native::*;
 
-pub use account::{Coop, Http, HttpAnswer, Joined, SavedOffer, Setup, Storage, apply_profile};
 pub use auth::{Scope, Token, TokenError, Tokens};
 pub use embedded::Embedded;
 pub use http::extract::{Body, PathParams, wait_duration};

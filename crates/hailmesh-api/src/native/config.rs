@@ -4,11 +4,8 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 
 use hailmesh_node::config::RiderSettings;
-use hailmesh_node::home::Home;
-use hailmesh_node::market::DriverProfile;
 
 use super::tls::PublicAddress;
-use crate::account::SavedOffer;
 use crate::auth::Token;
 
 /// The configuration of a server.
@@ -24,14 +21,8 @@ pub struct ApiConfig {
     pub allow_origins: Vec<String>,
     /// The administrator's token.
     pub token: Token,
-    /// The driver's profile at the start, which `PUT /v1/offer` can change in part.
-    pub profile: Option<DriverProfile>,
-    /// The file for changes of the offer, if they should outlast the process.
-    pub kept: Option<SavedOffer>,
     /// Defaults for the fields of a rider's request.
     pub rider: RiderSettings,
-    /// The folder for signed-in browsers and the places of the user, if they should outlast the process.
-    pub home: Option<Home>,
     /// Where a map of the town may be; the first one counts.
     pub maps: Vec<PathBuf>,
     /// Where phones open the app, if they can.
@@ -47,10 +38,7 @@ impl ApiConfig {
             allow_hosts: Vec::new(),
             allow_origins: Vec::new(),
             token,
-            profile: None,
-            kept: None,
             rider: RiderSettings::default(),
-            home: None,
             maps: Vec::new(),
             outside: None,
         }

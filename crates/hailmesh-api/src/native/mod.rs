@@ -1,6 +1,5 @@
 //! The API on an operating system: sockets, TLS, uploaded maps and the files of the web app.
 
-mod account;
 mod config;
 mod error;
 mod map_import;
@@ -8,7 +7,6 @@ mod server;
 mod tls;
 mod web_files;
 
-pub use account::{folder, serve};
 pub use config::ApiConfig;
 pub use error::ServeError;
 pub use server::{Server, listen_at, listen_everywhere};

@@ -2,8 +2,8 @@
 
 use std::sync::Mutex;
 
+use hailmesh_account::HttpAnswer;
 use hailmesh_account::now;
-use hailmesh_api::HttpAnswer;
 use hailmesh_coop::booking::{
     BOOKINGS_PATH, BoardQuestion, BookedCar, BookingId, BookingQuestion, BookingRefusal, DESK_PATH, Desk,
     Member, Quote, Source,

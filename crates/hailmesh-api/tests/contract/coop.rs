@@ -4,7 +4,7 @@ use std::path::Path;
 use std::sync::{Arc, Mutex};
 
 use futures::future::BoxFuture;
-use hailmesh_api::{Coop, Http, HttpAnswer, Joined, folder};
+use hailmesh_account::{Coop, HttpAnswer, Joined, OfficeTransport, folder};
 use hailmesh_coop::{
     COMPLAINTS_PATH, Complaint, Fares, Grant, Issuer, MEMBER_PATH, MemberState, MemberStatus, NEWS_PATH,
     News, Profile, Question, Sealed,
@@ -90,7 +90,7 @@ impl Office {
     }
 }
 
-impl Http for Office {
+impl OfficeTransport for Office {
     fn call(&self, url: String, body: Option<String>) -> BoxFuture<'static, HttpAnswer> {
         let answer = match url.strip_prefix(URL).expect("the profile's origin") {
             NEWS_PATH => json!(News { profile: self.sealed(), revocations: Vec::new() }),

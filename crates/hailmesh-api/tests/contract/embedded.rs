@@ -1,13 +1,12 @@
 //! The resources without a socket and without files, as a browser has them.
 
-use std::collections::BTreeMap;
-use std::io;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use axum::body::{Body, to_bytes};
 use axum::http::Request;
-use hailmesh_api::{Embedded, Setup, Storage, Token};
-use hailmesh_node::config::Settings;
+use hailmesh_account::{Account, AccountSetup, MemoryStorage};
+use hailmesh_api::{Embedded, Token};
+use hailmesh_node::config::{RiderSettings, Settings};
 use hailmesh_node::market::Role;
 use hailmesh_node::{Node, NodeConfig};
 use serde_json::{Value, json};
@@ -15,24 +14,6 @@ use tokio_util::sync::CancellationToken;
 use tower::ServiceExt as _;
 
 const HOST: &str = "app.test";
-
-#[derive(Debug, Default)]
-struct InMemory(Mutex<BTreeMap<String, Vec<u8>>>);
-
-impl Storage for InMemory {
-    fn read(&self, name: &str) -> io::Result<Option<Vec<u8>>> {
-        Ok(self.0.lock().unwrap().get(name).cloned())
-    }
-
-    fn write(&self, name: &str, bytes: &[u8]) -> io::Result<()> {
-        self.0.lock().unwrap().insert(name.to_owned(), bytes.to_vec());
-        Ok(())
-    }
-
-    fn describe(&self, name: &str) -> String {
-        name.to_owned()
-    }
-}
 
 async fn me(api: &Embedded, token: &Token, method: &str, body: Body) -> (u16, Value) {
     let request = Request::builder()
@@ -54,11 +35,12 @@ async fn an_api_in_the_process_checks_tokens_and_saves_to_the_given_storage() {
     settings.store.url = Some("memory".into());
     let (node, _task) =
         Node::start(NodeConfig::ephemeral(Some(Role::Rider), settings).unwrap()).await.unwrap();
-    let (token, storage) = (Token::random().unwrap(), Arc::new(InMemory::default()));
+    let (token, storage) = (Token::random().unwrap(), Arc::new(MemoryStorage::default()));
     let start = || {
-        let mut setup = Setup::new(token.clone(), HOST);
+        let mut setup = AccountSetup::default();
         setup.storage = Some(storage.clone());
-        Embedded::start(node.clone(), setup, None, CancellationToken::new())
+        let account = Account::start(node.clone(), setup, CancellationToken::new());
+        Embedded::new(account, token.clone(), HOST, RiderSettings::default())
     };
 
     let first = start();

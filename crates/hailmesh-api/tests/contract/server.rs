@@ -1,23 +1,40 @@
 //! The server of real nodes in this process: access, refused requests and a ride.
 
+use std::sync::Arc;
 use std::time::Duration;
 
+use hailmesh_account::{Account, AccountSetup, Coop, MapFiles};
 use hailmesh_api::schemas::{
     EventJson, ListedRidesJson, NodeJson, OffersJson, OwnOfferJson, Problem, ProfileJson, ReceiptJson,
     RideJson, StateJson, TokensJson,
 };
-use hailmesh_api::{ApiConfig, Code, Scope, ServeError, Server, Token, serve};
+use hailmesh_api::{ApiConfig, Code, Scope, ServeError, Server, Token};
 use hailmesh_node::config::Settings;
-use hailmesh_node::market::Role;
+use hailmesh_node::market::{DriverProfile, Role};
 use hailmesh_node::{Node, NodeConfig, NodeHandle};
 use reqwest::{Method, RequestBuilder, Response, StatusCode};
 use serde_json::{Value, json};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 use tokio::time::timeout;
+use tokio_util::sync::CancellationToken;
 
 /// Timeout of every step.
 const DEADLINE: Duration = Duration::from_secs(30);
+
+/// Serves a node with a new account that stores nothing.
+pub(crate) async fn serve(
+    node: &NodeHandle,
+    config: ApiConfig,
+    offer: Option<DriverProfile>,
+    coop: Option<Arc<Coop>>,
+) -> Result<Server, ServeError> {
+    let (mut setup, closing) = (AccountSetup::default(), CancellationToken::new());
+    (setup.offer, setup.coop) = (offer, coop);
+    setup.map = Arc::new(MapFiles::new(config.maps.clone()));
+    let server = Server::start(Account::start(node.clone(), setup, closing.clone()), config).await;
+    server.inspect_err(|_| closing.cancel())
+}
 
 /// A node with its API.
 struct Fixture {
@@ -44,8 +61,7 @@ impl Fixture {
         let config = NodeConfig::ephemeral(Some(role), settings).unwrap();
         let (node, _task) = Node::start(config).await.unwrap();
         let token = Token::random().unwrap();
-        let config = ApiConfig { profile: Some(profile), ..ApiConfig::new(token.clone()) };
-        let server = serve(node.clone(), config, None).await.unwrap();
+        let server = serve(&node, ApiConfig::new(token.clone()), Some(profile), None).await.unwrap();
         let http = reqwest::Client::builder().no_proxy().tls_certs_only([]).build().unwrap();
         Self { node, server, token, http }
     }
@@ -426,13 +442,13 @@ async fn other_machines_are_not_served_and_a_taken_port_is_named() {
     let rider = Fixture::start(Role::Rider, &[]).await;
     let config =
         |addr: &str| ApiConfig { addr: addr.parse().unwrap(), ..ApiConfig::new(Token::random().unwrap()) };
-    let refused = serve(rider.node.clone(), config("0.0.0.0:0"), None).await.unwrap_err();
+    let refused = serve(&rider.node, config("0.0.0.0:0"), None, None).await.unwrap_err();
     assert!(
         matches!(refused, ServeError::NotLoopback(_)) && refused.to_string().contains("TLS"),
         "{refused}"
     );
     let taken = rider.server.addr().to_string();
-    let refused = serve(rider.node.clone(), config(&taken), None).await.unwrap_err();
+    let refused = serve(&rider.node, config(&taken), None, None).await.unwrap_err();
     assert!(refused.to_string().contains(&taken), "{refused}");
     rider.stop().await;
 }

@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use hailmesh_api::{ApiConfig, Scope, Server, Token, apply_profile, serve};
+use hailmesh_account::apply_profile;
+use hailmesh_api::{ApiConfig, Scope, Server, Token};
 use hailmesh_node::config::Settings;
 use hailmesh_node::market::Role;
 use hailmesh_node::{Node, NodeConfig, NodeHandle};
@@ -18,6 +19,7 @@ use crate::check::{Answer, Expected, check};
 use crate::coop::Office;
 use crate::document::{Document, Operation};
 use crate::generate::{Bearer, Request};
+use crate::server::serve;
 
 /// Timeout of every step.
 pub(crate) const STEP_TIMEOUT: Duration = Duration::from_secs(90);
@@ -79,8 +81,8 @@ impl<'d> Party<'d> {
         let (node, _task) = Node::start(config).await.unwrap();
         let token = Token::random().unwrap();
         let map = town(folder.path()).await;
-        let config = ApiConfig { profile: Some(profile), maps: vec![map], ..ApiConfig::new(token.clone()) };
-        let server = serve(node.clone(), config, coop).await.unwrap();
+        let config = ApiConfig { maps: vec![map], ..ApiConfig::new(token.clone()) };
+        let server = serve(&node, config, Some(profile), coop).await.unwrap();
         let http = reqwest::Client::builder().no_proxy().tls_certs_only([]).build().unwrap();
         let mut secrets: Vec<String> = HERE.split(',').map(str::to_owned).collect();
         secrets.extend([FROM.0, FROM.1, TO.0, TO.1].map(|degrees| degrees.to_string()));

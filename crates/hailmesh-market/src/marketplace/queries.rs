@@ -282,10 +282,4 @@ impl Marketplace {
             }),
         }
     }
-
-    /// The name of the rider, if the ride request has none.
-    #[must_use]
-    pub fn rider_name(&self) -> &Text<32> {
-        &self.shared.context.config().rider_name
-    }
 }

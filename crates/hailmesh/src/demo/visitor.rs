@@ -4,7 +4,7 @@
 //! geolocation. The app and the node do not know that they are in a demo.
 
 use std::net::Ipv4Addr;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use axum::body::{Body, to_bytes};
@@ -13,9 +13,11 @@ use axum::http::{Method, header};
 use axum::response::Response;
 use axum::routing::get;
 use axum::{Json, Router};
-use hailmesh_api::{Embedded, Setup, Token, app_file};
+use hailmesh_account::{Account, AccountSetup};
+use hailmesh_api::{Embedded, Token, app_file};
 use hailmesh_market::{RideView, Role};
 use hailmesh_node::{Node, NodeConfig, NodeHandle, StartOptions};
+use hailmesh_region::Region;
 use hailmesh_site::require_local_host;
 use hailmesh_wire::RideState;
 use serde_json::{Value, json};
@@ -51,17 +53,17 @@ impl Visitor {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await.map_err(said)?;
         let host = listener.local_addr().map_err(said)?.to_string();
         let token = Token::random().map_err(said)?;
-        let mut setup = Setup::new(token.clone(), &host);
-        setup.origins = vec![format!("http://{host}")];
-        setup.profile =
-            (role == Role::Driver).then(|| settings.driver.profile()).transpose().map_err(said)?;
+        let mut setup = AccountSetup::default();
+        setup.offer = (role == Role::Driver).then(|| settings.driver.profile()).transpose().map_err(said)?;
 
         let mut options = StartOptions::default();
         options.is_offline = true;
         let config = NodeConfig::ephemeral(Some(role), settings).map_err(said)?;
         let (node, _task) = Node::start_with_options(config, options, |_| {}).await.map_err(said)?;
-        let map = city.streets.region().cloned();
-        let api = Embedded::start(node.clone(), setup, map, stage.closing.clone()).router();
+        setup.map =
+            Arc::new(city.streets.region().cloned().map_or_else(OnceLock::new, OnceLock::<Region>::from));
+        let account = Account::start(node.clone(), setup, stage.closing.clone());
+        let api = Embedded::for_pages(account, token.clone(), &host).router();
         let car = Arc::new(Car::at(city.streets.entrance()));
         let visitor = Self { node, car, api, host, token };
 

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use hailmesh_types::{Duration, PeerKey, Private, PublicKey, Role, StatementId, Text, Timestamp};
+use hailmesh_types::{Duration, PeerKey, Private, PublicKey, Role, StatementId, Timestamp};
 use hailmesh_wire::{Address, DriverOffer, RideState, RiderOffer};
 
 use super::{Marketplace, Side};

@@ -39,7 +39,7 @@
 //!
 //! # Drivers who decide
 //!
-//! With [`run_with`] a rule's choice is an *offer* to a driver of the [`DriverModel`], and the car sets out at
+//! With [`Options::drivers`] a rule's choice is an *offer* to a driver who decides, and the car sets out at
 //! the yes. Offers and answers take no time on a link.
 //!
 //! * A driver has one offer at a time. It expires as a node's request does. After a decline or an expiry the
@@ -94,8 +94,9 @@ pub(crate) struct Dispatched {
     pub(crate) first_car_ms: std::collections::BTreeMap<u32, u64>,
 }
 
-/// Runs a dispatcher with the drivers and prices of `options`; at most `offer_to` drivers get the same offer. With `None`
-/// it runs with one and with [`SEVERAL_DRIVERS`], and returns the run with the shorter mean wait, lost requests included.
+/// Runs a dispatcher with the drivers and prices of `options`; at most `offer_to` drivers get the same offer.
+/// With `None` it runs with one and with [`SEVERAL_DRIVERS`], and returns the run with the shorter mean wait, lost
+/// requests included.
 pub(crate) fn best_run(
     firm: (&Scenario, &Operations),
     fleet: u32,

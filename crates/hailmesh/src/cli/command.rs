@@ -13,7 +13,7 @@ use super::web::WebArgs;
 use super::{
     AFTER_HELP, COMMAND_GROUPS_HELP, ConfigArgs, DemoArgs, DriverArgs, EventsArgs, Global, HELP_TEMPLATE,
     KeyArgs, OffersArgs, PeersArgs, RideCommand, RiderArgs, VerifyArgs, app, coop, history, member,
-    node_options, notes, offer, paths, place, ride, sim, statement, trip,
+    node_options, notes, offer, paths, place, ride, sim, statement,
 };
 
 const RIDER_HELP: &str = "\

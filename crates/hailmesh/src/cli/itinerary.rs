@@ -1,7 +1,6 @@
 //! Stops, changes on the way, and rides for later or for someone else.
 
 use std::fmt;
-use std::path::PathBuf;
 
 use clap::builder::FalseyValueParser;
 use clap::{ArgAction, Args};

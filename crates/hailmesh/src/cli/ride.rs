@@ -9,7 +9,7 @@ use clap::{ArgAction, Args, Subcommand};
 use hailmesh_types::Place;
 
 use super::correct::{CarArg, CorrectArgs};
-use super::itinerary::{ChangeArgs, ContinueArgs, OrderArgs, PassengerTextArgs, StopArgs};
+use super::itinerary::{ChangeArgs, ContinueArgs, OrderArgs, PassengerTextArgs};
 use super::{member, notes, position, radius, ride_id, trip};
 
 /// The subcommands in `--help`, by who uses them. A test compares them with the parser.

@@ -5,7 +5,6 @@ use hailmesh_api::schemas::{Fallback, FarCarJson, Money, QuoteJson, QuotesJson};
 use super::request::{asked, find, quotes};
 use super::ride_words::eta;
 use crate::cli::quote::QuoteArgs;
-use crate::cli::trip::TripArgs;
 use crate::client::{self, Pick};
 use crate::exit::{Exit, Failure};
 use crate::homes::Homes;

@@ -27,7 +27,7 @@ impl Audit {
         let mut audit = Self { since, ..Self::default() };
         for (number, node) in nodes.iter().enumerate() {
             for (role, receipt) in receipts(node).await? {
-                if let Err(error) = audit.add_of_side(number, Some(role), &receipt) {
+                if let Err(error) = audit.add(number, role, &receipt) {
                     tracing::error!(node = number, clause = error.clause, what = %error.what, "a receipt is refused");
                     audit.refused += 1;
                 }
@@ -40,12 +40,8 @@ impl Audit {
     ///
     /// # Errors
     /// The first clause that fails.
-    pub(crate) fn add(&mut self, holder: usize, bytes: &[u8]) -> Result<(), DecodeError> {
-        self.add_of_side(holder, None, bytes)
-    }
-
-    fn add_of_side(&mut self, holder: usize, role: Option<Role>, bytes: &[u8]) -> Result<(), DecodeError> {
-        let facts = self.receipts.add_of_side(holder, role, bytes)?;
+    fn add(&mut self, holder: usize, role: Role, bytes: &[u8]) -> Result<(), DecodeError> {
+        let facts = self.receipts.add_of_side(holder, Some(role), bytes)?;
         let is_of_this_run = self.since.is_none_or(|since| facts.agreed_at >= since);
         if is_of_this_run && facts.cosigned && facts.states.contains(&RideState::Completed) {
             *self.completed.entry(facts.agreement).or_default() += 1;

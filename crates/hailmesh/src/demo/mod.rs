@@ -41,8 +41,7 @@ use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 
 pub(crate) use audit::Audit;
-pub(crate) use figures::{Delivery, Gossip, Percentiles, Report};
-pub(crate) use meter::Audience;
+pub(crate) use figures::{Delivery, Gossip, Report};
 pub(crate) use streets::Streets;
 
 use city::City;

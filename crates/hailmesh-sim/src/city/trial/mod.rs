@@ -339,7 +339,8 @@ pub fn trials(seeds: Range<u64>, threads: usize, bug: Option<SeededBug>) -> Resu
         .map(|all| all.tally)
 }
 
-/// Runs the trials of these seeds [in towns](Trial::in_town) on `threads` threads, and measures the minutes that riders lose.
+/// Runs the trials of these seeds [in towns](Trial::in_town) on `threads` threads, and measures the minutes that
+/// riders lose.
 ///
 /// # Errors
 /// A setting or a parameter outside its bounds, which no seed draws.

@@ -5,7 +5,7 @@ use std::time::Instant;
 
 use hailmesh_sim::city::settings::RunError;
 use hailmesh_sim::scenario::GridCity;
-use hailmesh_sim::{Policy, Scenario, city};
+use hailmesh_sim::{Scenario, city};
 use serde::Serialize;
 
 use super::preset::NODE_SETTINGS_LABEL;

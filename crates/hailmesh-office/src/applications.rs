@@ -104,7 +104,7 @@ impl Office {
             sqlx::query("UPDATE application SET code = NULL, source = '', at = ? WHERE identity = ?");
         decline.bind(column(now)).bind(identity.to_string()).execute(&mut *tx.sql).await?;
         tx.log(now, Action::Declined, Some(AuditDetail::Application { code: plain(code) })).await?;
-        Ok(tx.commit().await?)
+        tx.commit().await
     }
 }
 

@@ -110,7 +110,7 @@ impl Office {
         let digest = Sha256::new().chain_update(facts.agreement.as_bytes()).chain_update(words).finalize();
         let known = sqlx::query("SELECT 1 FROM complaint WHERE digest = ?").bind(&digest[..]);
         if known.fetch_optional(&mut *tx.sql).await?.is_some() {
-            return Ok(tx.commit().await?);
+            return tx.commit().await;
         }
         let member = identity.to_string();
         let source = Sha256::new().chain_update(&member).chain_update(source(from).to_string()).finalize();
@@ -147,7 +147,7 @@ impl Office {
         .bind(sender.source)
         .execute(&mut *tx.sql)
         .await?;
-        Ok(tx.commit().await?)
+        tx.commit().await
     }
 
     /// Gives the complaints about a ride the sum and the balance that a proof shows. A driver holds the same files, so a
@@ -202,7 +202,7 @@ impl Office {
         let serial = tx.record_of(&identity).await?.map(|record| record.serial);
         let detail = Some(AuditDetail::Complaint { id: id.to_string() });
         tx.log_about(crate::now(), Action::ClosedComplaint, Some(&identity), serial, detail).await?;
-        Ok(tx.commit().await?)
+        tx.commit().await
     }
 
     /// A page of the closed or of the open complaints, the newest first.

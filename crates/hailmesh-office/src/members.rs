@@ -312,7 +312,7 @@ impl OfficeTransaction {
 
     pub(crate) async fn record(&mut self, serial: u32) -> Result<MemberRecord> {
         let row = sqlx::query("SELECT * FROM member WHERE serial = ?").bind(serial);
-        Ok(MemberRecord::read(&row.fetch_optional(&mut *self.sql).await?.ok_or_else(|| no_member(serial))?)?)
+        MemberRecord::read(&row.fetch_optional(&mut *self.sql).await?.ok_or_else(|| no_member(serial))?)
     }
 
     /// The members in the order of their first approval; with a serial, that one alone.

@@ -72,7 +72,7 @@ impl Pair {
             pair.run_until(|pair| !goes_on(pair) || pair.view(RIDER).is_some_and(|ride| ride.state == state));
             pair.view(DRIVER).filter(|_| goes_on(pair)).map(|job| job.ride)
         };
-        self.execute(RIDER, Action::Order(Box::new(ride_request(PICKUP, DESTINATION).into())));
+        self.execute(RIDER, Action::Order(Box::new(ride_request(PICKUP, DESTINATION))));
         let job = reach(self, RideState::EnRoute)?;
         self.execute(DRIVER, Action::Arrive(job));
         reach(self, RideState::Arrived)?;
@@ -109,7 +109,7 @@ impl Pair {
         while let Some((from, effect)) = (0..2).find_map(|side| Some((side, self.nodes[side].poll_output()?)))
         {
             let peer = self.peers[from];
-            let input = match Output::from(effect) {
+            let input = match effect {
                 Output::Persist(records) => {
                     let seed = |record| if let Record::Key(key) = record { Some(key.secret.0) } else { None };
                     self.seeds[from] = self.seeds[from].or(records.into_iter().find_map(seed));

@@ -153,7 +153,7 @@ fn an_arrival_that_comes_late_is_in_the_receipt_and_starts_no_clock() {
     pair.say(&arrived);
     let view = pair.world.view(pair.rider, pair.ride);
     assert!(
-        matches!(view.doubt, Some(Objection::Waiting { counted_ms: Duration::ZERO, .. })),
+        matches!(view.doubt, Some(Objection::WaitingUnwitnessed { counted_ms: Duration::ZERO, .. })),
         "{:?}",
         view.doubt
     );

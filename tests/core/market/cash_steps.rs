@@ -27,7 +27,7 @@ fn minor(minor: u64) -> Amount {
 
 fn quote(world: &mut World, rider: Name) -> Money {
     let now = world.time(rider);
-    world.hosts[rider].market.as_mut().unwrap().quote_order(now, &ride_request(NEAR, THERE).into()).0[0].fare
+    world.hosts[rider].market.as_mut().unwrap().quote_order(now, &ride_request(NEAR, THERE)).0[0].fare
 }
 
 /// A ride in rupiah, and its quote. The rider's limit is that quote, or far above it.

@@ -134,7 +134,7 @@ impl Cooperative for World {
     fn would_ask(&mut self, rider: Name) -> Vec<PublicKey> {
         let now = self.time(rider);
         let (quotes, _) =
-            self.hosts[rider].market.as_mut().unwrap().quote_order(now, &ride_request(NEAR, THERE).into());
+            self.hosts[rider].market.as_mut().unwrap().quote_order(now, &ride_request(NEAR, THERE));
         quotes.iter().map(|quote| quote.driver).collect()
     }
 

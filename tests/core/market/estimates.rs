@@ -277,6 +277,6 @@ fn a_quote_tells_the_time_over_a_fast_road() {
     let request = hailmesh_market::RideOrder { max_fare: None, ..ride_request(NEAR, &off(20_000.0, 0.0)) };
     world.run(500);
     let now = world.time(rider);
-    let quote = world.hosts[rider].market.as_mut().unwrap().quote_order(now, &request.into()).0.remove(0);
+    let quote = world.hosts[rider].market.as_mut().unwrap().quote_order(now, &request).0.remove(0);
     assert_eq!((quote.ride_time.as_millis() + 30_000) / 60_000, 15);
 }

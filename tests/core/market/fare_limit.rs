@@ -24,7 +24,7 @@ fn listening(world: &mut World) -> Name {
 
 fn quote_short_trip(world: &mut World, rider: Name) {
     let now = world.time(rider);
-    let order = ride_request(HERE, &off(400.0, 0.0)).into();
+    let order = ride_request(HERE, &off(400.0, 0.0));
     assert!(!world.hosts[rider].market.as_mut().unwrap().quote_order(now, &order).0.is_empty());
 }
 

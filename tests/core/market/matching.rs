@@ -76,7 +76,7 @@ fn a_ride_on_a_motorway_is_neither_a_lie_to_a_driver_without_a_map_nor_dear_afte
     world.run(1_000);
     let now = world.time(rider);
     let (quotes, _) =
-        world.hosts[rider].market.as_mut().unwrap().quote_order(now, &ride_request(NEAR, THERE).into());
+        world.hosts[rider].market.as_mut().unwrap().quote_order(now, &ride_request(NEAR, THERE));
     assert_eq!(quotes[0].dist_m, 4_000);
     let ride = world.ask(rider, RideOrder { max_fare: None, ..ride_request(NEAR, &off(9_000.0, 0.0)) });
     world.run(3_000);

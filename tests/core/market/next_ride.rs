@@ -110,12 +110,7 @@ impl Taxi {
         self.world.execute(rider, Action::Move(place(BEYOND))).unwrap();
         self.world.run(3_000);
         let now = self.world.time(rider);
-        self.world.hosts[rider]
-            .market
-            .as_mut()
-            .unwrap()
-            .quote_order(now, &ride_request(BEYOND, HERE).into())
-            .0
+        self.world.hosts[rider].market.as_mut().unwrap().quote_order(now, &ride_request(BEYOND, HERE)).0
     }
 
     /// All that the car has sent to other nodes than this party's, or only to that one.

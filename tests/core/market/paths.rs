@@ -78,7 +78,7 @@ fn cars_behind_a_queue(one_way_ms: u64) -> (World, Name) {
 
 fn look_at_price(world: &mut World, rider: Name, time_ms: u32) {
     for _ in 0..time_ms / 50 {
-        world.execute(rider, Action::Probe(Box::new(ride_request(HERE, THERE).into()))).unwrap();
+        world.execute(rider, Action::Probe(Box::new(ride_request(HERE, THERE)))).unwrap();
         world.run(50);
     }
 }

@@ -188,11 +188,8 @@ fn a_price_raised_after_the_quote_needs_the_users_limit() {
         world.run(1_000);
         let now = world.time(rider);
         if has_quote {
-            let (quotes, _) = world.hosts[rider]
-                .market
-                .as_mut()
-                .unwrap()
-                .quote_order(now, &ride_request(NEAR, THERE).into());
+            let (quotes, _) =
+                world.hosts[rider].market.as_mut().unwrap().quote_order(now, &ride_request(NEAR, THERE));
             assert_eq!(quotes[0].fare, usd(686));
         }
         let raised = Tariff { base: 1_600, minimum: 1_600, ..Tariff::default() };

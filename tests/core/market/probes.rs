@@ -333,7 +333,7 @@ fn a_hidden_car_keeps_its_range_in_a_quote_and_learns_nothing_of_the_pickup() {
         );
         let rider = listening(&mut world, &north(470.0));
         let request = ride_request(&north(470.0), THERE);
-        world.execute(rider, Action::Probe(Box::new(request.clone().into()))).unwrap();
+        world.execute(rider, Action::Probe(Box::new(request.clone()))).unwrap();
         world.run(2_000);
         let now = world.time(rider);
         let market = world.hosts[rider].market.as_mut().unwrap();

@@ -173,7 +173,7 @@ fn a_near_car_on_the_slowest_link_is_not_passed_over() {
 }
 
 fn look_at_a_price(world: &mut World, rider: Name) {
-    world.execute(rider, Action::Probe(Box::new(ride_request(&north(0.0), THERE).into()))).unwrap();
+    world.execute(rider, Action::Probe(Box::new(ride_request(&north(0.0), THERE)))).unwrap();
 }
 
 /// How many empty frames each of these cars gets in the next two minutes.

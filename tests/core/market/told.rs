@@ -194,7 +194,10 @@ fn a_driver_hears_how_many_tries_are_left() {
         pair.world.run(3_000);
         let mut events = pair.world.hosts[pair.driver].events.iter();
         let last = events.rfind(|event| matches!(event, Update::BoardingRefused { .. }));
-        assert!(format!("{last:?}").contains(told), "{last:?}");
+        assert!(
+            last.and_then(Update::message).is_some_and(|message| message.text.contains(told)),
+            "{last:?}"
+        );
     }
     assert!(pair.both(|view| view.boarding_code)[1].is_none(), "the code is of no use any more");
     assert!(pair.notices(pair.rider)[0].contains("show the driver the 26 characters"));

@@ -84,7 +84,7 @@ impl Region {
     fn quoted_drives_s(&mut self) -> Vec<u32> {
         let now = self.world.clock();
         let (quotes, _) =
-            self.world.hosts[self.rider].market.as_mut().unwrap().quote_order(now, &party_of_two().into());
+            self.world.hosts[self.rider].market.as_mut().unwrap().quote_order(now, &party_of_two());
         quotes.iter().map(|quote| quote.drive.as_millis() / 1_000).collect()
     }
 }

@@ -429,7 +429,7 @@ mod tests {
             serde_json::from_str(r#"{"from":{"lat":40.758,"lon":-73.9855},"to":{"lat":40.7,"lon":-74.0}}"#)
                 .unwrap();
         change(&mut json);
-        Ok(order_from_json(&json, &RiderSettings::default(), None)?)
+        order_from_json(&json, &RiderSettings::default(), None)
     }
 
     #[test]

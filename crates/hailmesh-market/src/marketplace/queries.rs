@@ -254,7 +254,7 @@ impl Marketplace {
             peer: shared.signing.transport(),
             advice: self.repositioning(now),
             cell: cell.map(Private),
-            state: state,
+            state,
             slot,
             offer,
             drivers: shared.offers.book().live_count(Role::Driver, now),

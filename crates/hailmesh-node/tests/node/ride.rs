@@ -144,9 +144,9 @@ async fn a_ride_from_request_to_receipt() {
             }
         }
     };
-    let (refusal, ride) = timeout(DEADLINE, refused).await.unwrap();
+    let (refusal, refused_ride) = timeout(DEADLINE, refused).await.unwrap();
     assert!(matches!(refusal, BoardingRefusal::WrongCode { .. }), "{refusal:?}");
-    assert_eq!(ride, theirs);
+    assert_eq!(refused_ride, theirs);
     driver.execute(Action::Board(theirs, code)).await.unwrap();
     until(&rider, ride, &[RideState::InProgress]).await;
     until(&driver, theirs, &[RideState::InProgress]).await;
@@ -328,7 +328,7 @@ async fn the_book_is_searched_and_quoted() {
         let mut look = tokio::time::interval(Duration::from_millis(20));
         loop {
             look.tick().await;
-            if let Some(quote) = rider.quote_order((*ride_request()).into()).await.unwrap().items.first() {
+            if let Some(quote) = rider.quote_order((*ride_request())).await.unwrap().items.first() {
                 return quote.clone();
             }
         }
@@ -355,7 +355,7 @@ async fn events_are_numbered_from_one() {
     assert_eq!(first.id, 1);
     assert!(matches!(first.event, NodeEvent::Market(_)), "{first:?}");
     stop(driver.clone(), task).await;
-    assert_eq!(driver.execute(Action::GoOffline).await, Err(NodeError::Stopped.into()));
+    assert_eq!(driver.execute(Action::GoOffline).await, Err(NodeError::Stopped));
     // The past events can still be read, then the stream ends.
     while timeout(DEADLINE, events.next()).await.unwrap().is_some() {}
 }

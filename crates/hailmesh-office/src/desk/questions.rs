@@ -90,7 +90,7 @@ impl DeskService {
             self.office.review_time_zone(desk);
             booked.map_err(|why| {
                 let is_full = why.code == BookingRefusal::Full.message().code;
-                if is_full { OfficeError::Full(why.into()) } else { OfficeError::invalid(why) }
+                if is_full { OfficeError::Full(why) } else { OfficeError::invalid(why) }
             })
         };
         match clerk {

@@ -7,7 +7,7 @@
 //! heartbeats.
 //!
 //! The parameters are measured with 50 to 200 real nodes: `hailmesh sim live` prints what the
-//! model says beside what it measures, and docs/performance.md has both.
+//! model says beside what it measures.
 
 use super::settings::Settings;
 use crate::draws::Draws;
@@ -176,7 +176,7 @@ mod tests {
     }
 
     /// What 100 and 200 real nodes took over the same links, in the runs that the parameters
-    /// were set from (docs/performance.md): the model is within 20 % of it.
+    /// were set from: the model is within 20 % of it.
     #[test]
     fn the_model_matches_the_delivery_times_of_real_nodes() {
         let overlay = Overlay::default();

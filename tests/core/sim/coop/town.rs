@@ -126,7 +126,7 @@ impl Town {
             .market
             .as_mut()
             .unwrap()
-            .quote_order(now, &ride_request(NEAR, THERE).into())
+            .quote_order(now, &ride_request(NEAR, THERE))
             .0
             .len()
     }

@@ -151,7 +151,7 @@ pub(crate) fn quotes(
         rank(shared.view(), rider.as_ref().map_or(&none, |rider| &rider.experience), now, order, None);
     if let Some(rider) = &mut rider {
         rider.experience.tariffs.note(survey.sample.take());
-        rider.note_quote(shared.context, shared.offers, now, &order, &survey);
+        rider.note_quote(shared.context, shared.offers, now, order, &survey);
     }
     let prices = shared.coop.prices(order.class);
     let quote = |car: &Ranked| {

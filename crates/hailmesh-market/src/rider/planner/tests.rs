@@ -144,7 +144,7 @@ impl Case {
             search: Search::new(
                 ride,
                 key,
-                request.into(),
+                request,
                 Certificates::default(),
                 wait,
                 &Timers::default(),

@@ -121,7 +121,7 @@ impl Rider {
                 .await
                 .map_err(said)?
                 .map_err(|_| "the node stopped before it heard an offer")?;
-            node.execute(Action::Probe(Box::new(request.clone().into()))).await.map_err(said)?;
+            node.execute(Action::Probe(Box::new(request.clone()))).await.map_err(said)?;
             sleep(self.look).await;
         }
         match node.execute(request).await.map_err(said)? {

@@ -55,9 +55,9 @@ def town(folder: Path) -> None:
 def chart() -> None:
     table = csv.DictReader((ROOT / "docs/matching.csv").read_text().splitlines())
     columns = ["town", "cars", "wait_s", "served", "wait_ratio", "served_gap"]
-    rows = [[row[column] for column in columns] for row in table if row["kind"].startswith("deciding")]
+    rows = [[row[column] for column in columns] for row in table if row["kind"] == "busy-deciding"]
     plt.rcParams.update({"svg.fonttype": "none", "svg.hashsalt": "hailmesh"})
-    figure, panels = plt.subplots(1, 2, sharey=True, figsize=(9, 8), layout="constrained")
+    figure, panels = plt.subplots(1, 2, sharey=True, figsize=(9, 4), layout="constrained")
     waits = [(float(wait), float(wait) / float(ratio)) for _, _, wait, _, ratio, _ in rows]
     shares = [(float(served), float(served) - float(gap)) for _, _, _, served, _, gap in rows]
     for panel, title, pairs in zip(panels, ["Mean wait, seconds", "Riders served, %"], [waits, shares], strict=True):

@@ -39,7 +39,7 @@
 //!
 //! # Out of scope
 //!
-//! There is no pool, no query language and no clock. Decisions are the market's; this
+//! There is no query language and no clock. Decisions are the market's; this
 //! crate neither interprets statements nor resolves contradictions.
 #![forbid(unsafe_code)]
 

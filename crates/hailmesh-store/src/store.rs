@@ -27,11 +27,13 @@ pub struct Options {
     /// Timeout of connecting to a database server and of each statement (Postgres). The
     /// default is 10 s.
     pub timeout: Duration,
+    /// Whether the journal shares eight connections with all others of this process that say so (Postgres).
+    pub shares_connections: bool,
 }
 
 impl Default for Options {
     fn default() -> Self {
-        Self { max_bytes: None, timeout: Duration::from_secs(10) }
+        Self { max_bytes: None, timeout: Duration::from_secs(10), shares_connections: false }
     }
 }
 

@@ -48,6 +48,10 @@ pub(crate) async fn open_postgres(
 ) -> Opened {
     let server =
         postgres::Postgres::new(address, url, identity.as_bytes(), options.timeout)?.creating(creates);
+    if options.shares_connections {
+        let shared = postgres::SharedPostgres::new(server, address, identity.as_bytes());
+        return Ok(Arc::new(Database::open(shared, *identity.as_bytes()).await?));
+    }
     Ok(Arc::new(Database::open(server, *identity.as_bytes()).await?))
 }
 

@@ -7,6 +7,7 @@
 
 mod address;
 mod pooler;
+mod shared;
 
 use std::future::Future;
 use std::hash::{BuildHasher as _, RandomState};
@@ -20,6 +21,7 @@ use sqlx::{
 };
 
 pub(crate) use self::address::tls;
+pub(crate) use self::shared::SharedPostgres;
 use crate::native::archive::Tables;
 use crate::native::migrations::{self, Migrations};
 use crate::native::sql::{
@@ -133,9 +135,9 @@ impl Postgres {
 
     /// Ends the sessions that this store has lost, and tags the new one. Once they are gone, a commit whose answer was
     /// lost has either happened or never will.
-    async fn replace_lost_sessions(&self, session: &mut Session) -> Result<(), Error> {
+    async fn replace_lost_sessions(&self, session: &mut Session, tag: i64) -> Result<(), Error> {
         let deadline = tokio::time::Instant::now() + LOCK_TIMEOUT.min(self.timeout);
-        let holders = holders_sql(self.session_tag);
+        let holders = holders_sql(tag);
         let lost = format!("FROM ({holders}) AS lost WHERE pid <> pg_backend_pid()");
         // The server checks the right to end a session even where none matches.
         while !session.ask(&format!("SELECT 1 {lost}")).await?.is_empty() {
@@ -146,7 +148,7 @@ impl Postgres {
             }
             tokio::time::sleep(LOCK_RETRY_DELAY).await;
         }
-        session.run(format!("SELECT pg_advisory_lock_shared(CAST('{}' AS BIGINT))", self.session_tag)).await
+        session.run(format!("SELECT pg_advisory_lock_shared(CAST('{tag}' AS BIGINT))")).await
     }
 
     /// Takes the advisory lock. The server frees the lock of an ended process only a moment
@@ -178,8 +180,20 @@ impl Postgres {
         }
     }
 
+    /// A new connection in place of those with this tag. It has no journal's lock yet.
+    async fn open_session(&self, tag: i64) -> Result<Session, Error> {
+        let mut session = self.dial(self.timeout).await?;
+        match self.prepare(&mut session, tag).await {
+            Ok(()) => Ok(session),
+            Err(error) => {
+                session.close().await;
+                Err(error)
+            }
+        }
+    }
+
     /// Prepares a new connection for use.
-    async fn prepare(&self, session: &mut Session, creates: bool) -> Result<(), Error> {
+    async fn prepare(&self, session: &mut Session, tag: i64) -> Result<(), Error> {
         let process = self.own_process(session).await?;
         let timeout_ms = self.timeout.as_millis();
         session
@@ -200,8 +214,7 @@ impl Postgres {
         ] {
             session.run(format!("SET tcp_{setting}")).await.ok();
         }
-        self.replace_lost_sessions(session).await?;
-        self.take_lock(session).await?;
+        self.replace_lost_sessions(session, tag).await?;
         session.locked_by = Some(process);
         if session.fetch("SHOW fsync", &[]).await? == [[Cell::Text("off".to_owned())]] {
             tracing::warn!(
@@ -209,6 +222,11 @@ impl Postgres {
                 "the server runs with fsync off: a power loss can lose promises"
             );
         }
+        Ok(())
+    }
+
+    /// Makes the journal's schema that of a session which has its lock, and brings it up to date.
+    async fn open_schema(&self, session: &mut Session, creates: bool) -> Result<(), Error> {
         let schema = &self.schema;
         let there = session
             .fetch("SELECT nspname::text FROM pg_namespace WHERE nspname = $1", &[schema.as_str().into()])
@@ -249,8 +267,12 @@ impl Backend for Postgres {
     }
 
     async fn connect(&self, first: bool, _identity: &[u8; 32]) -> Result<Session, Error> {
-        let mut session = self.dial(self.timeout).await?;
-        match self.prepare(&mut session, first && self.creates).await {
+        let mut session = self.open_session(self.session_tag).await?;
+        let opened = async {
+            self.take_lock(&mut session).await?;
+            self.open_schema(&mut session, first && self.creates).await
+        };
+        match opened.await {
             Ok(()) => Ok(session),
             Err(error) => {
                 session.close().await;
@@ -260,7 +282,7 @@ impl Backend for Postgres {
     }
 }
 
-/// The one connection to the server.
+/// A connection to the server.
 pub(crate) struct Session {
     connection: PgConnection,
     what: String,

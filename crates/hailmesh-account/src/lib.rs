@@ -29,9 +29,9 @@ mod user;
 #[cfg(not(target_family = "wasm"))]
 mod native;
 #[cfg(not(target_family = "wasm"))]
-pub use native::{DriverPeriods, MapFiles, folder, own_periods};
+pub use native::*;
 
-pub use account::Account;
+pub use account::{Account, LastFix};
 pub use clock::now;
 pub use coop::Coop;
 pub use coop::complaints::ComplaintStatus;

@@ -17,6 +17,10 @@ pub trait MapSource: Send + Sync {
     fn version(&self) -> Option<String>;
     /// The map; none if there is none that can be used.
     fn open(&self) -> BoxFuture<'_, Option<Region>>;
+    /// The map with its roads, at the mean speed of `line`.
+    fn read(&self, line: StraightLine) -> BoxFuture<'_, Option<OpenMap>> {
+        Box::pin(async move { OpenMap::read(self.open().await, line).await })
+    }
 }
 
 /// A map that comes at most once.
@@ -57,8 +61,8 @@ impl OpenMap {
         Self { map: Some(map), roads, line }
     }
 
-    async fn read(source: &dyn MapSource, line: StraightLine) -> Option<Self> {
-        let map = source.open().await?.indexed().await.cloned();
+    pub(crate) async fn read(region: Option<Region>, line: StraightLine) -> Option<Self> {
+        let map = region?.indexed().await.cloned();
         let map = map.inspect_err(|error| tracing::warn!(%error, "the map cannot be used")).ok()?;
         Some(Self::of(map, line).await)
     }
@@ -118,7 +122,7 @@ impl Map {
         // In a task of its own, so that the node and this cannot differ when a caller leaves.
         let (source, node) = (Arc::clone(&self.source), self.node.clone());
         let opening = async move {
-            let map = OpenMap::read(&*source, line).await.unwrap_or(OpenMap::none(line));
+            let map = source.read(line).await.unwrap_or(OpenMap::none(line));
             let _stopped = match &map.roads {
                 Ok(roads) => node.use_travel_time(roads.by_road()).await,
                 Err(_) => node.use_travel_time(Arc::new(line)).await,

@@ -59,7 +59,7 @@ pub(crate) struct Shared {
     pub(crate) origins: Vec<String>,
     /// The origin of the app on phones.
     public_origin: Option<String>,
-    granted: Mutex<Arc<GrantedTokens>>,
+    granted: Arc<Mutex<Arc<GrantedTokens>>>,
     /// Defaults for the fields of a rider's request.
     pub(crate) rider: RiderSettings,
     pub(crate) sessions: Arc<Sessions>,
@@ -79,7 +79,7 @@ impl App {
             node: account.node().clone(),
             closing: account.closing().clone(),
             sessions: Arc::new(Sessions::open(account.document("sessions.json"), &token)),
-            granted: Mutex::new(GrantedTokens::of(token)),
+            granted: Arc::new(Mutex::new(GrantedTokens::of(token))),
             streams: Arc::new(Semaphore::new(STREAMS_MAX)),
             checks: watch::Sender::default(),
             account,
@@ -88,6 +88,25 @@ impl App {
             public_origin,
             rider,
             importer,
+        }))
+    }
+
+    /// The state for a request to a car of this fleet. Tokens, sessions and the limit of streams stay the fleet's.
+    #[cfg(not(target_family = "wasm"))]
+    pub(crate) fn of_car(&self, account: Account) -> Self {
+        Self(Arc::new(Shared {
+            node: account.node().clone(),
+            closing: account.closing().clone(),
+            account,
+            hosts: self.hosts.clone(),
+            origins: Vec::new(),
+            public_origin: None,
+            granted: Arc::clone(&self.granted),
+            rider: self.rider.clone(),
+            sessions: Arc::clone(&self.sessions),
+            importer: None,
+            streams: Arc::clone(&self.streams),
+            checks: watch::Sender::default(),
         }))
     }
 

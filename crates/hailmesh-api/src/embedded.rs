@@ -36,6 +36,11 @@ impl Embedded {
         Self { router: router(app.clone(), Router::new()), app }
     }
 
+    #[cfg(not(target_family = "wasm"))]
+    pub(crate) const fn app(&self) -> &App {
+        &self.app
+    }
+
     /// The service that answers requests.
     pub fn router(&self) -> Router {
         self.router.clone()

@@ -69,6 +69,7 @@ export type RideJson = RideSummary & {
   late_at?: string | null;
   next?: NextJson | null;
   no_match?: NoMatchJson | null;
+  order_key?: string | null;
   period?: string | null;
   pickup?: Point | null;
   price?: PriceJson | null;
@@ -730,12 +731,17 @@ export interface WantedJson {
   away_m?: number | null;
   dist_m?: number | null;
   fare: Money;
+  pickup_area?: AreaJson | null;
   pickup_ms: number;
   ride_time_ms?: number | null;
   seats: number;
   tariff_fare: Money;
   towards?: string | null;
   until: string;
+}
+export interface AreaJson {
+  centre: Point;
+  outline: Point[];
 }
 export interface FeedJson {
   feed_id?: string;
@@ -1177,10 +1183,6 @@ export interface CorrectionJson {
   declined?: EndingJson | null;
   proposed?: EndingJson | null;
   signed?: EndingJson | null;
-}
-export interface AreaJson {
-  centre: Point;
-  outline: Point[];
 }
 export interface EarlierCarJson {
   agreement?: string | null;

@@ -62,7 +62,7 @@ pub use events::{EVENTS_KEPT, NodeEvent, NodeUpdate, UpdateStream};
 pub use hailmesh_market as market;
 pub use hailmesh_net::{Multiaddr, PeerId, PeerInfo, peer_id};
 pub use hailmesh_roads as roads;
-pub use hailmesh_store::orders;
+pub use hailmesh_store::{Store, orders};
 pub use hailmesh_wire as wire;
 pub use handle::NodeHandle;
 pub use handle::history::{RIDES_MAX, RidesPage};

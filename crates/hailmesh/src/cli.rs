@@ -7,6 +7,7 @@ pub(crate) mod command;
 pub(crate) mod coop;
 pub(crate) mod correct;
 pub(crate) mod driver;
+pub(crate) mod fleet;
 pub(crate) mod history;
 pub(crate) mod itinerary;
 pub(crate) mod member;
@@ -51,6 +52,7 @@ RUN A NODE
   demo         take a ride, or drive, in a made-up town of real nodes; needs no configuration
   driver       offer rides: hailmesh driver --at 40.7580,-73.9855 --tariff example
   rider        run a rider node, for `hailmesh ride` and other programs
+  fleet        run many drivers behind one API, for a taxi firm's backend
   app          open the node in a browser: hailmesh app, or hailmesh app --drive
   relay        run a public node, through which others connect; with --web, phones too
 USE A RUNNING NODE
@@ -338,6 +340,8 @@ pub(crate) enum RoleArg {
     Rider,
     /// A public node, through which others connect.
     Relay,
+    /// Many drivers in one process.
+    Fleet,
 }
 
 impl RoleArg {
@@ -348,6 +352,7 @@ impl RoleArg {
             Self::Driver => "driver",
             Self::Rider => "rider",
             Self::Relay => "relay",
+            Self::Fleet => "fleet",
         }
     }
 }

@@ -24,6 +24,7 @@ pub mod client;
 mod commands;
 mod demo;
 pub mod exit;
+mod fleet_home;
 mod homes;
 #[cfg(all(target_os = "linux", target_env = "gnu"))]
 mod huge_pages;

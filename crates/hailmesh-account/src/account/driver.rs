@@ -125,6 +125,18 @@ impl Account {
         if go_online { self.0.shift.set_ended(false) } else { Ok(()) }
     }
 
+    /// Notes that a fleet's car was given its own values for these keys, such as `driver.seats`. It keeps them when the
+    /// fleet's settings change.
+    ///
+    /// # Errors
+    /// When that is not stored.
+    pub fn keep_own_settings(&self, keys: Vec<String>) -> Result<(), Error> {
+        match self.0.saved_offer.as_ref().filter(|_| self.is_in_fleet()).zip(self.chosen_offer()) {
+            Some((saved, offer)) if saved.add_own(keys) => self.save_offer(offer),
+            _ => Ok(()),
+        }
+    }
+
     /// Stops offering rides, also after a restart. A ride under way goes on.
     ///
     /// # Errors

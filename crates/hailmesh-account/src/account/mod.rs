@@ -1,10 +1,12 @@
 //! A running account: its documents, and the tasks that give them to the node.
 //!
 //! * `driver`: the offer, the card and the time online; `heading`: its goal; `rider`: favourite and blocked drivers.
+//! * `position`: for how long a fix counts in a fleet.
 //! * `sync`: the exchange with the co-op, and revocations.
 
 mod driver;
 mod heading;
+mod position;
 mod preferences;
 mod rider;
 mod sync;
@@ -39,6 +41,7 @@ use crate::user::shift::Shift;
 
 pub(crate) use self::driver::ShiftStart;
 pub(crate) use self::heading::HeadingFile;
+pub use self::position::LastFix;
 pub(crate) use self::preferences::SavedPreferences;
 
 /// How often an idle node looks for a new map.
@@ -60,6 +63,7 @@ struct Shared {
     period_zone: Option<PeriodZone>,
     shift: Shift,
     heading: heading::HeadingStore,
+    freshness: position::Freshness,
     card: SavedCard,
     online_time: OnlineTime,
     preferences: Saved<preferences::SavedPreferences>,
@@ -121,6 +125,7 @@ impl Account {
             lacks_prices: AtomicBool::new(lacks_prices),
             time_zone,
             heading: heading::HeadingStore::default(),
+            freshness: position::Freshness::default(),
             offline_timer: Mutex::default(),
             desk_profile: Mutex::default(),
             node,

@@ -64,7 +64,7 @@ pub async fn own_periods(
     let list = written.read(usual.currency).map_err(|why| format!("driver.periods ({origin}): {why}"))?;
     let map = map.open().await;
     let town = driver.position().ok().flatten().or_else(|| map.as_ref()?.about().middle());
-    let roads = async { map.as_ref()?.roads().await.ok()? }.await;
+    let roads = async { map.as_ref().filter(|_| named.is_none())?.roads().await.ok()? }.await;
     let zone =
         named.unwrap_or_else(|| choose_zone(coop, roads.as_ref().and_then(|roads| roads.times()), town));
     let periods = Periods { list, ..zone.clock.clone() };
@@ -135,8 +135,10 @@ fn of_map(model: &TimeModel) -> Option<PeriodZone> {
 }
 
 impl AccountSetup {
-    /// Gives a node that is about to start the periods of its first offer.
-    pub fn give_periods(&self, options: &mut hailmesh_node::StartOptions) {
+    /// Gives a node that is about to start its shift, and the periods of its first offer.
+    pub fn prepare_start(&self, options: &mut hailmesh_node::StartOptions) {
+        options.is_offline |= self.shift.is_ended() || self.lacks_prices;
+        options.shift_starts = self.shift.starts();
         options.periods.clone_from(&self.periods);
         options.coop_prices = self.coop.as_ref().map(|coop| coop.price_list().command());
     }

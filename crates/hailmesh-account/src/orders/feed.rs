@@ -15,7 +15,7 @@ use super::status::{OrderReason, OrderState};
 use super::stored;
 
 /// Maximum number of entries in one answer.
-const ANSWER_ENTRIES_MAX: usize = 256;
+pub(crate) const ANSWER_ENTRIES_MAX: usize = 256;
 
 /// A ride and its order just after a change. It replaces all earlier entries of that ride.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -30,13 +30,15 @@ use hailmesh_types::{Amount, Duration, Message};
 use tokio::sync::{Mutex, Notify, OnceCell, OwnedMutexGuard};
 use tokio_util::sync::CancellationToken;
 
+pub(crate) use self::feed::ANSWER_ENTRIES_MAX;
 pub use self::feed::{FeedEntry, FeedPage};
 pub use self::order::OrderOptions;
 use self::order::{Order, digests};
 use self::pace::SearchPace;
 use self::saved_trip::SavedTrip;
 pub use self::status::{OrderReason, OrderState, OrderStatus};
-use self::store::OrderStore;
+pub(crate) use self::store::encode;
+use self::store::{OrderStore, decode};
 use crate::error::Error;
 use crate::storage::Storage;
 
@@ -295,6 +297,23 @@ impl Orders {
             entry.vehicle = own.and_then(|(_, vehicle)| Some(vehicle.clone()?.0));
         }
         Ok(page)
+    }
+
+    /// The key of each ride's order, as far as the journal still has the orders.
+    pub async fn keys_by_ride(&self) -> Result<BTreeMap<RideId, String>, Error> {
+        let store = self.lock().await?;
+        store.check()?;
+        let (mut keys, is_whole) = store.keys_in_feed();
+        drop(store);
+        // The journal keeps orders for longer than their entries.
+        let ended = if is_whole { Vec::new() } else { self.node.ended_order_keys().await? };
+        for row_key in ended {
+            let Some(body) = self.node.ended_order(row_key).await? else { continue };
+            if let Order { key: Some(key), ride, former_rides, .. } = decode(&body)? {
+                keys.extend(former_rides.into_iter().chain([ride]).map(|ride| (ride, key.clone())));
+            }
+        }
+        Ok(keys)
     }
 
     /// The id of the feed. It fails while orders are not available, so it is also their health check.

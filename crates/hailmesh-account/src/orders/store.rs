@@ -40,14 +40,14 @@ pub(super) struct OrderStore {
     pub(super) feed: Feed,
 }
 
-fn decode<T: DeserializeOwned>(body: &str) -> Result<T, Error> {
+pub(super) fn decode<T: DeserializeOwned>(body: &str) -> Result<T, Error> {
     // The parser's message could quote a name.
     serde_json::from_str(body)
         .map_err(|_| Error::Storage("the journal has a damaged order or feed entry".to_owned()))
 }
 
 /// JSON in ASCII, since the encoding of a Postgres database may lack the letters of a name.
-fn encode(document: &impl Serialize) -> String {
+pub(crate) fn encode(document: &impl Serialize) -> String {
     let json = serde_json::to_string(document).expect("the keys of all maps are text");
     let mut ascii = String::with_capacity(json.len());
     for unit in json.encode_utf16() {
@@ -167,6 +167,12 @@ impl OrderStore {
             Err(Error::Storage(_) | Error::WrongState(_)) => Ok(None),
             found => found,
         }
+    }
+
+    /// The keys of the orders that the feed knows, by their rides, and whether those are all orders.
+    pub(super) fn keys_in_feed(&self) -> (BTreeMap<RideId, String>, bool) {
+        let keys = self.feed.after(0).filter_map(|entry| Some((entry.ride, entry.order_key.clone()?)));
+        (keys.collect(), self.feed.after(0).next().is_some_and(|first| first.number == 1))
     }
 
     pub(super) fn put(&mut self, order: &Order) {

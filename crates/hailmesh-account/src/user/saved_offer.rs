@@ -3,8 +3,11 @@
 //! A flag always counts. Otherwise what was set last counts, by a variable, the configuration file, `hailmesh offer` or
 //! the API. The file holds the last offer, and what the configuration said then: a value that the configuration does not
 //! name, or names as before, stays as it was offered. The offer has no tariff until the driver has chosen one.
+//!
+//! A fleet's configuration gives only defaults: it never replaces a value that a car was given as its own.
 
-use std::sync::Arc;
+use std::collections::BTreeSet;
+use std::sync::{Arc, Mutex, PoisonError};
 
 use hailmesh_node::config::{DriverSettings, FEES, REQUIRED_PRICES, SettingSource};
 use hailmesh_node::market::DriverProfile;
@@ -38,6 +41,8 @@ pub struct SavedOffer {
     kept_fees: Vec<&'static str>,
     /// Whether the settings have their prices from the last offer.
     has_prices: bool,
+    /// As [`StoredOffer::own`].
+    own: Mutex<BTreeSet<String>>,
 }
 
 #[derive(Debug, Default, Serialize, Deserialize)]
@@ -46,6 +51,9 @@ struct StoredOffer {
     configured: Value,
     /// The last offer, with the keys of the configuration and amounts in minor units.
     offered: Value,
+    /// The keys for which a fleet's car has values of its own.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    own: BTreeSet<String>,
 }
 
 impl SavedOffer {
@@ -67,18 +75,20 @@ impl SavedOffer {
         settings: &mut DriverSettings,
         source: impl Fn(&str) -> SettingSource,
     ) -> Result<Self, String> {
+        let unreadable = |error: serde_json::Error| {
+            document.explain(format!("{error}; remove the file to use the configured offer"))
+        };
+        let stored = document.bytes()?.map(|found| serde_json::from_slice(&found)).transpose();
+        let StoredOffer { configured: was, mut offered, own } =
+            stored.map_err(unreadable)?.unwrap_or_default();
         let types_example = settings.tariff.example && source(EXAMPLE_KEY) == SettingSource::Flag;
         let source = |key: &str| match key.strip_prefix("driver.tariff.") {
+            _ if own.contains(key) => SettingSource::Default,
             Some(name) if types_example && REQUIRED_PRICES.contains(&name) => SettingSource::Flag,
             _ => source(key),
         };
         let now = serde_json::to_value(&*settings).map_err(|error| error.to_string())?;
         let configured = explicit(&now, "driver", &|key| source(key) != SettingSource::Default);
-        let unreadable = |error: serde_json::Error| {
-            document.explain(format!("{error}; remove the file to use the configured offer"))
-        };
-        let stored = document.bytes()?.map(|found| serde_json::from_slice(&found)).transpose();
-        let StoredOffer { configured: was, mut offered } = stored.map_err(unreadable)?.unwrap_or_default();
         // A flag is news at every start.
         let was = explicit(&was, "driver", &|key| source(key) != SettingSource::Flag);
         if !offered.is_null() {
@@ -96,6 +106,7 @@ impl SavedOffer {
             changed: changes("driver", &now, &after),
             kept_fees: FEES.into_iter().filter(is_kept).collect(),
             has_prices: offered["tariff"]["currency"] == settings.tariff.currency,
+            own: Mutex::new(own),
             document,
             configured,
         })
@@ -126,13 +137,22 @@ impl SavedOffer {
         if self.is_old { self.save(offer, lacks_prices) } else { Ok(()) }
     }
 
+    /// Adds to the keys that the configuration must not replace. Returns whether one is new.
+    pub(crate) fn add_own(&self, keys: Vec<String>) -> bool {
+        let mut own = self.own.lock().unwrap_or_else(PoisonError::into_inner);
+        let before = own.len();
+        own.extend(keys);
+        own.len() > before
+    }
+
     /// Stores the current offer, but no prices that the driver has not chosen.
     pub(crate) fn save(&self, offer: &DriverProfile, lacks_prices: bool) -> Result<(), String> {
         let mut offered = stored(offer);
         if let Some(fields) = offered.as_object_mut().filter(|_| lacks_prices) {
             fields.remove("tariff");
         }
-        self.document.write(&StoredOffer { configured: self.configured.clone(), offered })
+        let own = self.own.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        self.document.write(&StoredOffer { configured: self.configured.clone(), offered, own })
     }
 }
 

@@ -368,19 +368,23 @@ impl RideJson {
                 answers: no_match.answers.clone(),
                 countered: no_match.countered.map(|fare| money(fare.amount, fare.currency)),
             }),
-            wanted: ride.wanted.as_ref().map(wanted_json),
+            wanted: ride.wanted.as_ref().map(|wanted| WantedJson {
+                pickup_area: details.pickup_cell.filter(|_| reveal).map(area_json),
+                ..wanted_json(wanted)
+            }),
+            order_key: None,
             next: next_step(ride, reveal),
         }
     }
 }
 
 /// Without `reveal` they have no places.
+pub(crate) fn area_json(Private(cell): Private<Cell>) -> AreaJson {
+    AreaJson { centre: point(cell.centre()), outline: cell.vertices().map(point).collect() }
+}
+
 pub(crate) fn details_json(ride: &RideView, trip: Trip, reveal: bool) -> RideDetailsJson {
     let details = &ride.details;
-    let area = |Private(cell): Private<Cell>| AreaJson {
-        centre: point(cell.centre()),
-        outline: cell.vertices().map(point).collect(),
-    };
     let sum = |sum: hailmesh_types::Money| money(sum.amount, sum.currency);
     let parts = |bill: BillParts| BillJson {
         ride: sum(bill.ride),
@@ -406,8 +410,8 @@ pub(crate) fn details_json(ride: &RideView, trip: Trip, reveal: bool) -> RideDet
         declined_bills: details.declined_bills.iter().copied().map(sum).collect(),
         no_show_fee: details.no_show_fee.map(sum),
         cancel_free_until: details.cancel_free_until.map(time),
-        pickup_area: details.pickup_cell.filter(|_| reveal).map(area),
-        drop_area: details.drop_cell.filter(|_| reveal).map(area),
+        pickup_area: details.pickup_cell.filter(|_| reveal).map(area_json),
+        drop_area: details.drop_cell.filter(|_| reveal).map(area_json),
         car_area: details.car_area.filter(|_| reveal).map(|car| CarAreaJson {
             centre: point(*car.centre.expose()),
             radius_m: car.radius_m,
@@ -454,6 +458,7 @@ pub(crate) fn wanted_json(wanted: &Wanted) -> WantedJson {
         away_m: trip.map(|trip| trip.away_m),
         towards: trip.and_then(|trip| trip.towards).map(str::to_owned),
         until: time(wanted.until),
+        pickup_area: None,
     }
 }
 

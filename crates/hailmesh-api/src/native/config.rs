@@ -3,6 +3,7 @@
 use std::net::SocketAddr;
 use std::path::PathBuf;
 
+use hailmesh_account::Fleet;
 use hailmesh_node::config::RiderSettings;
 
 use super::tls::PublicAddress;
@@ -27,6 +28,8 @@ pub struct ApiConfig {
     pub maps: Vec<PathBuf>,
     /// Where phones open the app, if they can.
     pub outside: Option<PublicAddress>,
+    /// The fleet whose resources are served in place of the node's.
+    pub fleet: Option<Fleet>,
 }
 
 impl ApiConfig {
@@ -41,6 +44,7 @@ impl ApiConfig {
             rider: RiderSettings::default(),
             maps: Vec::new(),
             outside: None,
+            fleet: None,
         }
     }
 }

@@ -145,13 +145,16 @@ async fn listen(account: Account, config: ApiConfig) -> Result<Server, ServeErro
         }
     }
     let closing = account.closing().clone();
-    let ApiConfig { token, rider, maps, .. } = config;
+    let ApiConfig { token, rider, maps, fleet, .. } = config;
     let importer = Box::new(MapFileImporter::new(maps));
     let app = App::new(
         account,
         AppConfig { token, hosts, origins, public_origin, rider, importer: Some(importer) },
     );
-    let service = router(app.clone(), web_files::routes());
+    let service = match fleet {
+        Some(fleet) => super::fleet::router(app.clone(), fleet),
+        None => router(app.clone(), web_files::routes()),
+    };
     let endpoints = endpoints.into_iter().map(|endpoint| answer(endpoint, service.clone(), closing.clone()));
     let task = hailmesh_rt::spawn(join_all(endpoints).map(drop));
     tracing::debug!(%addr, "api serves");

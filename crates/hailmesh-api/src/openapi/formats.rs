@@ -152,8 +152,9 @@ const FORMATS: &[(&str, Format)] = &[
 ];
 
 /// Adds the formats to all fields and parameters with a known name.
-pub(crate) fn describe(document: &mut OpenApi) {
-    let forms = FORMATS.iter().copied().collect();
+pub(crate) fn describe(document: &mut OpenApi, patterns: &[(&'static str, &'static str)]) {
+    let own = patterns.iter().map(|(name, pattern)| (*name, Format::Pattern(pattern)));
+    let forms = FORMATS.iter().copied().chain(own).collect();
     for (owner, schema) in document.components.iter_mut().flat_map(|all| &mut all.schemas) {
         visit(owner, "", schema, &forms);
     }

@@ -22,14 +22,15 @@ const SCHEMA_REF_PREFIX: &str = "#/components/schemas/";
 
 /// Adds to every operation its name, the answers of guards and extractors, and the
 /// descriptions of its answers. It also adds the content type of problems, the schemas of
-/// events, the codes of messages, the values of states and the formats of strings.
-pub(crate) fn complete(document: &mut OpenApi) {
+/// events, the codes of messages, the values of states and the formats of strings. `patterns` are those of the names that
+/// mean something else in this document.
+pub(crate) fn complete(document: &mut OpenApi, patterns: &[(&'static str, &'static str)]) {
     events(document);
     if let Some(components) = &mut document.components {
         codes::list(components);
         states::list(components);
     }
-    formats::describe(document);
+    formats::describe(document, patterns);
     let schemas = document.components.iter().flat_map(|all| &all.schemas);
     let said: BTreeMap<String, String> = schemas
         .filter_map(|(name, schema)| Some((format!("{SCHEMA_REF_PREFIX}{name}"), first_sentence(schema)?)))

@@ -68,7 +68,7 @@ fn totals_json<'a>(rides: impl IntoIterator<Item = &'a RideEarnings>) -> Vec<Ear
 }
 
 /// The beginning and the end of a period, ms.
-pub(super) fn period(from: Option<&str>, to: Option<&str>) -> Result<(u64, u64), Problem> {
+pub(crate) fn period(from: Option<&str>, to: Option<&str>) -> Result<(u64, u64), Problem> {
     let from = from.map_or(Ok(0), |text| millis("from", text))?;
     let to = to.map_or(Ok(u64::MAX), |text| millis("to", text))?;
     if to < from {

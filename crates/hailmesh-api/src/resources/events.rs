@@ -70,9 +70,9 @@ pub(crate) async fn events(
 pub(crate) struct EventPageQuery {
     /// Events after this one: `next` of the previous page, or `as_of_event` of `/v1/state`. The default is 0, the
     /// start of this run.
-    after: Option<u64>,
+    pub(crate) after: Option<u64>,
     /// Wait for the first event at most this long: a number with `ms`, `s` or `m`, at most two minutes.
-    wait: Option<String>,
+    pub(crate) wait: Option<String>,
 }
 
 /// Events, oldest first.

@@ -3,8 +3,9 @@
 use axum::Json;
 use axum::extract::State;
 use axum::http::{HeaderMap, HeaderName};
-use hailmesh_account::{AccountRefusal, Error};
+use hailmesh_account::{Account, AccountRefusal, Error};
 use hailmesh_node::market::Action;
+use serde_json::Value;
 
 use crate::app::App;
 use crate::http::extract::{Body, Params};
@@ -25,13 +26,13 @@ pub(crate) async fn get(State(app): State<App>) -> Result<Json<OwnOfferJson>, Pr
     let status = app.node.status().await?;
     let offer = own_offer_json(&status.snapshot, app.account.offer().as_ref())
         .ok_or_else(|| Problem::new(Code::NoOffer, "this node offers nothing"))?;
-    Ok(Json(OwnOfferJson { profile: shown_profile(&app), ..offer }))
+    Ok(Json(OwnOfferJson { profile: shown_profile(&app.account), ..offer }))
 }
 
 /// The driver's offer, without prices that it has not chosen.
-fn shown_profile(app: &App) -> Option<ProfileJson> {
-    let mut profile = profile_json(&app.account.offer()?);
-    profile.tariff.take_if(|_| app.account.lacks_prices());
+pub(crate) fn shown_profile(account: &Account) -> Option<ProfileJson> {
+    let mut profile = profile_json(&account.offer()?);
+    profile.tariff.take_if(|_| account.lacks_prices());
     Some(profile)
 }
 
@@ -55,26 +56,48 @@ pub(crate) async fn put(
     Params(query): Params<OfferQuery>,
     body: Body<ProfileJson>,
 ) -> Result<(HeaderMap, Json<ProfileJson>), Problem> {
-    app.account.restore_coop().await;
-    let before = app.account.chosen_offer();
+    let warnings = change_offer(&app.account, body, query.online != Some(false)).await?;
+    Ok((warnings, Json(shown_profile(&app.account).unwrap_or_default())))
+}
+
+/// Applies the body of `PUT /v1/offer`, and returns the headers with its warnings.
+pub(crate) async fn change_offer(
+    account: &Account,
+    body: Body<ProfileJson>,
+    go_online: bool,
+) -> Result<HeaderMap, Problem> {
+    account.restore_coop().await;
+    let before = account.chosen_offer();
     let vehicle = before.as_ref().and_then(|before| profile_json(before).vehicle);
     let change = body.over(&ProfileJson { vehicle, ..ProfileJson::default() })?;
-    let first_prices = change.tariff.as_ref().filter(|_| app.account.lacks_prices()).map(has_all_prices);
+    let first_prices = change.tariff.as_ref().filter(|_| account.lacks_prices()).map(has_all_prices);
     if first_prices == Some(false) {
         return Err(Error::BadValue(AccountRefusal::PricesMissing.into()).into());
     }
     let (profile, warnings) = profile_from_json(change, before)?;
     if first_prices.is_some() {
-        app.account.choose_prices(profile.clone())?;
+        account.choose_prices(profile.clone())?;
     }
-    app.account.change_offer(profile, query.online != Some(false)).await?;
-    let offered = shown_profile(&app).unwrap_or_default();
+    account.change_offer(profile, go_online).await?;
+    account
+        .keep_own_settings(setting_keys("driver", &serde_json::from_slice(&body.1).unwrap_or_default()))?;
     // Each in one header, because a browser would join several with commas.
     let english = warnings.iter().map(|warning| warning.text.as_str()).collect::<Vec<_>>().join("; ");
     let headers =
         [(WARNING_HEADER, english), (WARNING_MESSAGES_HEADER, serde_json::json!(warnings).to_string())];
     let headers = headers.into_iter().filter(|_| !warnings.is_empty());
-    Ok((headers.filter_map(|(name, value)| Some((name, value.parse().ok()?))).collect(), Json(offered)))
+    Ok(headers.filter_map(|(name, value)| Some((name, value.parse().ok()?))).collect())
+}
+
+/// The keys of the configuration for the values that a body names, such as `driver.tariff.base`.
+fn setting_keys(path: &str, said: &Value) -> Vec<String> {
+    match said {
+        Value::Null => Vec::new(),
+        Value::Object(all) => {
+            all.iter().flat_map(|(name, said)| setting_keys(&format!("{path}.{name}"), said)).collect()
+        }
+        _ => vec![path.to_owned()],
+    }
 }
 
 /// Stops offering rides, also after a restart, until the next `PUT`. A current ride goes on.

@@ -94,11 +94,11 @@ pub(crate) async fn cancel(
 #[into_params(parameter_in = Query)]
 pub(crate) struct FeedQuery {
     /// Entries after this one: `next` of the previous answer. The default is 0, the start.
-    after: Option<u64>,
+    pub(crate) after: Option<u64>,
     /// The `feed_id` of the answer that gave `after`. If the node has another feed, that begins at its start, with `has_gap`.
-    feed_id: Option<String>,
+    pub(crate) feed_id: Option<String>,
     /// Wait for the first entry at most this long: a number with `ms`, `s` or `m`, at most two minutes.
-    wait: Option<String>,
+    pub(crate) wait: Option<String>,
 }
 
 /// Reads the feed: a durable log of changes to the node's orders and rides.
@@ -148,7 +148,7 @@ async fn order_json(app: &App, status: OrderStatus) -> Result<OrderJson, Problem
     })
 }
 
-fn entry_json(entry: FeedEntry) -> FeedEntryJson {
+pub(crate) fn entry_json(entry: FeedEntry) -> FeedEntryJson {
     let sum = |sum: Option<Money>| sum.map(|sum| money(sum.amount, sum.currency));
     FeedEntryJson {
         number: entry.number,

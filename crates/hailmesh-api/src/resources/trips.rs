@@ -7,7 +7,7 @@ use axum::extract::{Extension, State};
 use axum::http::{HeaderMap, StatusCode};
 use hailmesh_node::market::{Action, RideOrder, Role};
 use hailmesh_node::roads::Trip;
-use hailmesh_types::{Private, Tariff, Timestamp};
+use hailmesh_types::{Tariff, Timestamp};
 
 use super::bookings::pickup_at_ms;
 use super::drivers::hail;
@@ -40,14 +40,17 @@ pub(crate) async fn position(
     let PositionJson { lat, lon, sure, share } = body;
     let place = Point { lat, lon, sure };
     let point = point(place, app.known_near(place).await?)?;
-    let place = Action::Move(Private(point));
     let sharing = share.map(Action::SharePosition);
     // A rider withdraws consent before the position is set, and gives it afterwards. Other
     // nodes get an error before anything changes.
     let given = share == Some(true) && app.node.role() == Some(Role::Rider);
-    let (first, then) = if given { (Some(place), sharing) } else { (sharing, Some(place)) };
-    for command in first.into_iter().chain(then) {
-        app.node.execute(command).await?;
+    let (before, after) = if given { (None, sharing) } else { (sharing, None) };
+    if let Some(withdrawal) = before {
+        app.node.execute(withdrawal).await?;
+    }
+    app.account.report_fix(point, None).await?;
+    if let Some(consent) = after {
+        app.node.execute(consent).await?;
     }
     app.account.note_place(point).await;
     Ok(Json(DoneJson {}))

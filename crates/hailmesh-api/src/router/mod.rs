@@ -1,9 +1,9 @@
 //! The routes, and the OpenAPI document made from them.
 
-mod guard;
+pub(crate) mod guard;
 
 use axum::Router;
-use axum::extract::DefaultBodyLimit;
+use axum::extract::{DefaultBodyLimit, Request, State};
 use axum::handler::Handler;
 use axum::middleware::{from_fn, from_fn_with_state};
 use axum::routing::{MethodFilter, MethodRouter, on};
@@ -41,7 +41,7 @@ const REQUESTS_MAX: usize = 256;
 )]
 struct Document;
 
-struct BearerToken;
+pub(crate) struct BearerToken;
 
 impl Modify for BearerToken {
     fn modify(&self, document: &mut utoipa::openapi::OpenApi) {
@@ -58,7 +58,7 @@ impl Modify for BearerToken {
 
 /// Who may call an operation. An administrator may call all.
 #[derive(Clone, Copy)]
-enum Access {
+pub(crate) enum Access {
     /// The route needs no token.
     Anyone,
     /// Every token. The handler hides personal details from one with the scope `read`.
@@ -95,14 +95,16 @@ macro_rules! operations {
         $($(#[$doc])* fn $group(app: &App) -> Router<App> {
             // `#[utoipa::path]` describes a handler in a type of this name.
             let routes = pastey::paste!([
-                $((route($module::[<__path_ $handler>], $module::$handler), Access::$access)),*
+                $(($crate::router::route($module::[<__path_ $handler>], $module::$handler), Access::$access)),*
             ]);
             routes.into_iter().fold(Router::new(), |router, ((path, methods), access)| {
-                router.route(&path, guarded(with_booked_rides(&path, methods, app), access, app))
+                router.route(&path, guarded($crate::router::with_booked_rides(&path, methods, app), access, app))
             })
         })*
     };
 }
+#[cfg(not(target_family = "wasm"))]
+pub(crate) use operations;
 
 operations! {
     /// Operations that answer at once.
@@ -238,7 +240,7 @@ operations! {
     }
 }
 
-fn with_booked_rides(path: &str, methods: MethodRouter<App>, app: &App) -> MethodRouter<App> {
+pub(crate) fn with_booked_rides(path: &str, methods: MethodRouter<App>, app: &App) -> MethodRouter<App> {
     if path.starts_with("/v1/rides/{id}") {
         methods.route_layer(from_fn_with_state(app.clone(), booked_rides::intercept))
     } else {
@@ -246,15 +248,16 @@ fn with_booked_rides(path: &str, methods: MethodRouter<App>, app: &App) -> Metho
     }
 }
 
-fn guarded(methods: MethodRouter<App>, access: Access, app: &App) -> MethodRouter<App> {
+pub(crate) fn guarded(methods: MethodRouter<App>, access: Access, app: &App) -> MethodRouter<App> {
     match access.scopes() {
         None => methods,
         Some(scopes) => methods.route_layer(from_fn_with_state((app.clone(), scopes), guard::token)),
     }
 }
 
-/// A handler with the path and the method of its description.
-fn route<P: Path, T: 'static>(_: P, handler: impl Handler<T, App>) -> (String, MethodRouter<App>) {
+/// A handler with the path and the method of its description. A fleet puts the state of a car into the request, which
+/// then takes the place of the router's.
+pub(crate) fn route<P: Path, T: 'static>(_: P, handler: impl Handler<T, App>) -> (String, MethodRouter<App>) {
     let method = match P::methods()[..] {
         [HttpMethod::Get] => MethodFilter::GET,
         [HttpMethod::Put] => MethodFilter::PUT,
@@ -262,16 +265,23 @@ fn route<P: Path, T: 'static>(_: P, handler: impl Handler<T, App>) -> (String, M
         [HttpMethod::Delete] => MethodFilter::DELETE,
         _ => unreachable!("an operation of this API has one of these methods"),
     };
-    (P::path(), on(method, handler))
+    let with_state = move |State(app): State<App>, request: Request| {
+        let app = request.extensions().get::<App>().cloned().unwrap_or(app);
+        Handler::call(handler, request, app)
+    };
+    (P::path(), on(method, with_state))
 }
 
 /// All resources, and `pages`, which need no token.
 pub(crate) fn router(app: App, pages: Router<App>) -> Router {
-    immediate(&app)
-        .layer(from_fn(guard::deadline))
-        .merge(long_running(&app))
-        .merge(pages)
-        .fallback(|| async { Problem::new(Code::NotFound, "no such path; see docs/openapi.json") })
+    let routes = immediate(&app).layer(from_fn(guard::deadline)).merge(long_running(&app)).merge(pages);
+    with_guards(routes, app, "no such path; see docs/openapi.json")
+}
+
+/// Adds the checks of every request, and the answer to an unknown path.
+pub(crate) fn with_guards(routes: Router<App>, app: App, unknown_path: &'static str) -> Router {
+    routes
+        .fallback(move || async move { Problem::new(Code::NotFound, unknown_path) })
         .method_not_allowed_fallback(|| async {
             Problem::new(Code::MethodNotAllowed, "this path does not support that method")
         })
@@ -289,7 +299,7 @@ pub(crate) fn router(app: App, pages: Router<App>) -> Router {
 #[must_use]
 pub fn openapi_json() -> String {
     let mut document = Document::openapi().merge_from(Operations::openapi());
-    openapi::complete(&mut document);
+    openapi::complete(&mut document, &[]);
     document_text(&document)
 }
 

@@ -10,8 +10,14 @@ use super::RideJson;
 #[serde(deny_unknown_fields, default)]
 #[into_params(parameter_in = Query)]
 pub struct ExportQuery {
-    /// `true` leaves out places, names, phones, notes and vehicles, as for a token with the scope `read`.
+    /// `true` leaves out places, names, phones, notes, vehicles and order keys, as for a token with the scope `read`.
     pub anonymous: Option<bool>,
+    /// Only rides that began at this time or later.
+    #[param(format = DateTime)]
+    pub from: Option<String>,
+    /// Only rides that began before this time.
+    #[param(format = DateTime)]
+    pub to: Option<String>,
 }
 
 /// All rides of a node.

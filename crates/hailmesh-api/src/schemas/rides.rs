@@ -364,6 +364,9 @@ pub struct RideJson {
     /// The other side's correction, which waits for `accept` or `decline`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub correction_asked: Option<EndingJson>,
+    /// In an export, the key of the ride's order. The scope `read` gets none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub order_key: Option<String>,
 }
 
 /// A change of a ride's state.

@@ -7,7 +7,7 @@ use super::Money;
 
 /// A rider's request, for a driver who decides. Places are approximate until both have
 /// agreed.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct WantedJson {
     /// The fare without waiting; the greatest one when there is no destination.
     pub fare: Money,
@@ -28,6 +28,9 @@ pub struct WantedJson {
     pub towards: Option<String>,
     /// How long the rider waits for an answer.
     pub until: String,
+    /// The area of the pickup. The scope `read` gets none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub pickup_area: Option<super::AreaJson>,
 }
 
 /// The next step of this node's user in a ride.

@@ -13,6 +13,11 @@ impl NodeHandle {
         self.shared.journal.orders().await.map_err(NodeError::of_store)
     }
 
+    /// The keys of the ended orders in a database.
+    pub async fn ended_order_keys(&self) -> Result<Vec<OrderKey>, NodeError> {
+        Ok(self.shared.journal.order_keys().await.map_err(NodeError::of_store)?.ended)
+    }
+
     /// The last order that has ended under this key.
     pub async fn ended_order(&self, key: OrderKey) -> Result<Option<String>, NodeError> {
         self.shared.journal.ended_order(key).await.map_err(NodeError::of_store)

@@ -7,7 +7,7 @@ use hailmesh_market::rules::NodeRules;
 use hailmesh_market::{Action, Marketplace, NetworkPath, Record, Role};
 use hailmesh_net as net;
 use hailmesh_rt::JoinHandle;
-use hailmesh_store::{Store, StoreUrl};
+use hailmesh_store::{Options, Store, StoreUrl};
 use hailmesh_types::{PeerKey, Private, Timestamp};
 use hailmesh_wire::Ed25519;
 use hailmesh_wire::limits::RELAY_TOPICS_MAX;
@@ -83,6 +83,8 @@ pub struct StartOptions {
     pub shift_starts: Vec<hailmesh_types::Cell>,
     /// The simulated city in which the node runs.
     pub simulation: Option<Simulation>,
+    /// Whether a journal on Postgres shares its connection with other nodes of this process.
+    pub shares_connections: bool,
 }
 
 /// The entry point for starting a node.
@@ -106,6 +108,23 @@ impl Node {
     /// [`StartError`]; no node runs then, and no ride on disk has changed.
     pub fn start(config: NodeConfig) -> BoxFuture<'static, Started> {
         Self::start_with_clock(config, Clock::start())
+    }
+
+    /// Opens a home's one journal by the rules of a node's, for a fleet, which runs no node on it. The caller holds the
+    /// home's lock.
+    ///
+    /// # Errors
+    /// As [`Node::start`].
+    pub async fn open_journal(
+        settings: &Settings,
+        home: &Home,
+        identity: &IdentityKey,
+    ) -> Result<Store, StartError> {
+        let (store, _) = open_store(Some(Role::Driver), settings, Some(home), identity, true).await?;
+        if let Some(marks) = Marks::compare(Some(home), &store).await? {
+            marks.write(&store).await?;
+        }
+        Ok(store)
     }
 
     /// Starts a node in a browser, which has opened the journal itself and has no home. A driver is offline
@@ -188,13 +207,13 @@ async fn open_store(
     settings: &Settings,
     home: Option<&Home>,
     identity: &IdentityKey,
+    shares_connections: bool,
 ) -> Result<(Store, Losses), StartError> {
+    let options = Options { shares_connections, ..settings.store.options() };
     let url: StoreUrl = settings.store_url(home.map(Home::dir)).parse()?;
     match home.filter(|_| role.is_some()) {
-        Some(home) => home.open_store(&url, &identity.public(), settings.store.options()).await,
-        None => {
-            Ok((Store::open(&url, &identity.public(), settings.store.options()).await?, Losses::default()))
-        }
+        Some(home) => home.open_store(&url, &identity.public(), options).await,
+        None => Ok((Store::open(&url, &identity.public(), options).await?, Losses::default())),
     }
 }
 
@@ -217,7 +236,7 @@ pub(crate) async fn start(
     let is_browser = of_browser.is_some();
     let (store, losses) = match of_browser.or_else(|| Some(options.simulation.as_ref()?.store.clone())) {
         Some(store) => (store, Losses::default()),
-        None => open_store(role, &settings, home.as_ref(), &identity).await?,
+        None => open_store(role, &settings, home.as_ref(), &identity, options.shares_connections).await?,
     };
     let journal = Journal::new(store, points);
     let closed = watch::Sender::new(false);
@@ -288,7 +307,8 @@ impl Opening<'_> {
         change: Change,
     ) -> Result<Opened, StartError> {
         let Self { role, is_browser, settings, home, journal, closed } = *self;
-        let StartOptions { mut rules, is_offline, periods, coop_prices, shift_starts, simulation } = options;
+        let StartOptions { mut rules, is_offline, periods, coop_prices, shift_starts, simulation, .. } =
+            options;
         let random = |purpose| random(simulation.as_ref(), purpose);
         let signatures =
             simulation.as_ref().map_or_else(|| Arc::new(Ed25519) as _, |city| Arc::clone(&city.signatures));

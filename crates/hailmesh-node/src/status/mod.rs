@@ -134,7 +134,8 @@ pub(crate) fn hindrance(net: &Handle, peers: &[PeerInfo]) -> Option<&'static str
 }
 
 /// Whether an address is on the internet.
-pub(crate) fn is_far(address: &Multiaddr) -> bool {
+#[must_use]
+pub fn is_far(address: &Multiaddr) -> bool {
     range(address) == Reachability::PublicAddress
 }
 

@@ -103,6 +103,17 @@ impl<Side> Builder<Side> {
 }
 
 impl Options {
+    /// Whether the node starts without a position, as a fleet's car does.
+    #[cfg(feature = "sim")]
+    pub(super) fn lacks_position(&self) -> bool {
+        !self.keys.contains_key(&format!("{}.at", self.role))
+    }
+
+    #[cfg(feature = "sim")]
+    pub(super) fn forget_position(&mut self) {
+        self.keys.remove(&format!("{}.at", self.role));
+    }
+
     /// The future is boxed so that it is compiled here, and not in each program.
     pub(super) fn start(self, network: &Network) -> BoxFuture<'_, Result<Arc<Running>, Error>> {
         Box::pin(async move {
@@ -146,9 +157,7 @@ impl Options {
                  driver.tariff, or set driver.tariff.example to true",
             ));
         }
-        setup.give_periods(&mut self.start);
-        self.start.is_offline |= setup.shift.is_ended();
-        self.start.shift_starts = setup.shift.starts();
+        setup.prepare_start(&mut self.start);
         let settings = config.settings.clone();
         let is_local = matches!(network.0, Kind::Local(_));
         let starting = Node::start_with_options(config, self.start, move |net| {

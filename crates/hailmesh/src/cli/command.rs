@@ -72,6 +72,8 @@ pub(crate) enum Command {
     /// Run a rider node, for `hailmesh ride` and other programs.
     #[command(after_help = RIDER_HELP)]
     Rider(RiderArgs),
+    /// Run many drivers in one process, behind one API for a taxi firm's backend.
+    Fleet(super::fleet::FleetArgs),
     /// Run a public node, through which others connect; it has no rides.
     Relay {
         #[command(flatten)]
@@ -108,7 +110,7 @@ pub(crate) enum Command {
     /// List the offers near a place, or the reasons why there are none.
     Offers(OffersArgs),
     /// Show identity, reachability, peers, offers heard, the current ride, and the last
-    /// error with a hint.
+    /// error with a hint. For a fleet, list its cars.
     Status,
     /// List the peers, or add one.
     Peers(PeersArgs),

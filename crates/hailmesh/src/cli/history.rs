@@ -5,6 +5,9 @@ use std::time::Duration;
 
 use clap::builder::FalseyValueParser;
 use clap::{ArgAction, ArgGroup, Args};
+use jiff::civil::Date;
+
+use super::statement::day;
 
 /// `hailmesh export`.
 #[derive(Debug, Clone, Args)]
@@ -12,9 +15,15 @@ pub(crate) struct ExportArgs {
     /// File to write it to (mode 0600). Default: stdout.
     #[arg(long, value_name = "FILE", env = "HAILMESH_EXPORT_OUT")]
     pub out: Option<PathBuf>,
-    /// Leave out places, names, phones, notes and vehicles.
+    /// Leave out places, names, phones, notes, vehicles and order keys.
     #[arg(long, env = "HAILMESH_ANONYMOUS", action = ArgAction::SetTrue, value_parser = FalseyValueParser::new())]
     pub anonymous: bool,
+    /// The first day, YYYY-MM-DD, in this machine's time zone. Default: that of the first ride.
+    #[arg(long, value_name = "DATE", env = "HAILMESH_EXPORT_FROM", value_parser = day)]
+    pub from: Option<Date>,
+    /// The last day, which is included. Default: today.
+    #[arg(long, value_name = "DATE", env = "HAILMESH_EXPORT_TO", value_parser = day)]
+    pub to: Option<Date>,
 }
 
 /// `hailmesh erase`.

@@ -6,9 +6,10 @@ use clap::{Arg, Command};
 const NODE_OPTIONS: [&str; 8] =
     ["listen", "external", "bootstrap", "network", "no_mdns", "saver", "store", "api"];
 /// The commands that run a node, or check its settings.
-const NODE_COMMANDS: [&[&str]; 7] = [
+const NODE_COMMANDS: [&[&str]; 8] = [
     &["driver"],
     &["rider"],
+    &["fleet"],
     &["relay"],
     &["coop", "serve"],
     &["doctor"],

@@ -20,7 +20,7 @@ pub(crate) struct StatementArgs {
     pub out: Option<PathBuf>,
 }
 
-fn day(text: &str) -> Result<Date, &'static str> {
+pub(super) fn day(text: &str) -> Result<Date, &'static str> {
     let day = Date::strptime("%Y-%m-%d", text).ok().filter(|day| (1970..=2099).contains(&day.year()));
     day.ok_or("expected a day of the years 1970 to 2099, such as 2026-03-31")
 }

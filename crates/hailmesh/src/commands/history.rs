@@ -4,8 +4,11 @@ use std::time::Duration;
 
 use hailmesh_api::schemas::{ErasedJson, ExportJson};
 use hailmesh_node::home::{Existing, write_private};
+use jiff::civil::Date;
+use jiff::tz::TimeZone;
 
 use super::select_ride;
+use super::statement::{check_order, midnight};
 use crate::cli::history::{EraseArgs, ExportArgs};
 use crate::client::{self, Client};
 use crate::exit::{Exit, Failure};
@@ -16,7 +19,13 @@ use crate::output::Output;
 const EXPORT_TIMEOUT: Duration = Duration::from_secs(3_600);
 
 pub(super) async fn export(homes: &Homes, args: &ExportArgs, out: Output) -> Result<Exit, Failure> {
-    let path = format!("/v1/export?anonymous={}", args.anonymous);
+    args.from.zip(args.to).map(|(first, last)| check_order(first, last)).transpose()?;
+    let mut path = format!("/v1/export?anonymous={}", args.anonymous);
+    let end = args.to.map(Date::tomorrow).transpose().map_err(Failure::usage)?;
+    for (name, day) in [("from", args.from), ("to", end)] {
+        let at = day.map(|day| midnight(day, &TimeZone::system())).transpose().map_err(Failure::usage)?;
+        path.extend(at.map(|at| format!("&{name}={at}")));
+    }
     let (mut table, mut all) = (String::new(), ExportJson::default());
     // A driver and a rider may run on one machine: their rides go into one file.
     for (node, _) in client::running(homes).await? {

@@ -11,6 +11,7 @@ mod doctor;
 mod drivers;
 mod earnings;
 mod events;
+mod fleet_status;
 mod generate;
 mod heading;
 mod health;
@@ -68,6 +69,7 @@ pub(crate) async fn execute(line: CommandLine) -> Result<Exit, Failure> {
         Command::Booking(args) => booking::run(&homes()?, args.action, out).await,
         Command::Driver { args, shift } => node::driver(&global, &homes()?, &args, shift, false, out).await,
         Command::Rider(args) => node::rider(&global, &homes()?, &args, false, out).await,
+        Command::Fleet(args) => node::fleet::run(&global, &homes()?, args, out).await,
         Command::Relay { web } => node::relay(&global, &homes()?, web, out).await,
         Command::App(args) => app::run(&global, &homes()?, &args, out).await,
         Command::Map(command) => app::map(&global, &homes()?, &command, out).await,

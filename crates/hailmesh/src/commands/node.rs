@@ -1,19 +1,21 @@
-//! `hailmesh driver`, `rider` and `relay`: run a node until a signal comes.
+//! `hailmesh driver`, `rider`, `relay` and `fleet`: run a node until a signal comes.
 
 mod desk;
+pub(super) mod fleet;
 mod gpsd;
+mod setup;
 mod siblings;
 mod terminal;
 mod track;
 
 use std::net::SocketAddr;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
 use figment::value::Dict;
 use futures::future::OptionFuture;
-use hailmesh_account::{Account, AccountSetup, MapFiles, folder};
+use hailmesh_account::{Account, Fleet, MapFiles, folder};
 use hailmesh_api::{ApiConfig, PublicAddress, ServeError, Server, Token, periods_json, profile_json};
 use hailmesh_market::{Action, Role, SideState};
 use hailmesh_node::config::{Loaded, Settings};
@@ -23,7 +25,6 @@ use hailmesh_node::home::{
 use hailmesh_node::keys::IdentityKey;
 use hailmesh_node::{Finding, Node, NodeConfig, NodeHandle, StartError, StartOptions};
 use hailmesh_office::DeskService;
-use hailmesh_sdk::joining::OfficeClient;
 use hailmesh_site::Site;
 use hailmesh_types::{Place, plain_text};
 use hailmesh_wire::RideState;
@@ -69,27 +70,16 @@ pub(super) async fn driver(
     for remark in track.iter().flat_map(Track::remarks) {
         out.remark(format!("track      {remark}"));
     }
-    let mut flags = settings::of_driver(settings::of_global(global), &args)?;
-    if shift.next_ride {
-        settings::put(&mut flags, "driver", "next_ride", true);
-    }
-    if shift.taximeter {
-        settings::put(&mut flags, "driver", "taximeter", true);
-    }
-    let home = homes.of(RoleArg::Driver);
-    let loaded = settings::load(global, homes, &home, flags)?;
-    let mut settings = loaded.settings.clone();
-    if opens_app && !loaded.is_said("driver.accept") {
+    let flags = settings::of_shift(settings::of_driver(settings::of_global(global), &args)?, &shift);
+    let mut launch = NodeLaunch::load(global, homes, RoleArg::Driver, flags, out)?;
+    if opens_app && !launch.loaded.is_said("driver.accept") {
         // A user is at this machine.
-        settings.driver.accept = "ask".to_owned();
+        launch.settings.driver.accept = "ask".to_owned();
     }
     if shift.gpsd.is_some() {
-        settings.driver.at = None;
+        launch.settings.driver.at = None;
     }
-    let role = RoleArg::Driver;
-    NodeLaunch { global, homes, out, role, settings, loaded, keeps_offer: false, track, shift, opens_app }
-        .run(&home, WebArgs::default(), None)
-        .await
+    NodeLaunch { track, shift, opens_app, ..launch }.run(WebArgs::default(), None).await
 }
 
 pub(super) async fn rider(
@@ -100,7 +90,8 @@ pub(super) async fn rider(
     out: Output,
 ) -> Result<Exit, Failure> {
     let flags = settings::of_rider(settings::of_global(global), args);
-    plain(global, homes, RoleArg::Rider, flags, opens_app, WebArgs::default(), out).await
+    let launch = NodeLaunch::load(global, homes, RoleArg::Rider, flags, out)?;
+    NodeLaunch { opens_app, ..launch }.run(WebArgs::default(), None).await
 }
 
 pub(super) async fn relay(
@@ -109,36 +100,7 @@ pub(super) async fn relay(
     web: WebArgs,
     out: Output,
 ) -> Result<Exit, Failure> {
-    plain(global, homes, RoleArg::Relay, settings::of_global(global), false, web, out).await
-}
-
-async fn plain(
-    global: &Global,
-    homes: &Homes,
-    role: RoleArg,
-    flags: Dict,
-    opens_app: bool,
-    web: WebArgs,
-    out: Output,
-) -> Result<Exit, Failure> {
-    let home = homes.of(role);
-    let loaded = settings::load(global, homes, &home, flags)?;
-    let settings = loaded.settings.clone();
-    let shift = ShiftArgs::default();
-    NodeLaunch {
-        global,
-        homes,
-        out,
-        role,
-        settings,
-        loaded,
-        keeps_offer: false,
-        track: None,
-        shift,
-        opens_app,
-    }
-    .run(&home, web, None)
-    .await
+    NodeLaunch::load(global, homes, RoleArg::Relay, settings::of_global(global), out)?.run(web, None).await
 }
 
 /// Runs a relay that serves the office of a co-op.
@@ -149,23 +111,9 @@ pub(super) async fn office(
     hosted: Hosted,
     out: Output,
 ) -> Result<Exit, Failure> {
-    let (role, home) = (RoleArg::Relay, homes.of(RoleArg::Relay));
-    let loaded = settings::load(global, homes, &home, settings::of_global(global))?;
-    let settings = loaded.settings.clone();
-    NodeLaunch {
-        global,
-        homes,
-        out,
-        role,
-        settings,
-        loaded,
-        keeps_offer: false,
-        track: None,
-        shift: ShiftArgs::default(),
-        opens_app: false,
-    }
-    .run(&home, web, Some(hosted))
-    .await
+    NodeLaunch::load(global, homes, RoleArg::Relay, settings::of_global(global), out)?
+        .run(web, Some(hosted))
+        .await
 }
 
 /// A node that is about to start.
@@ -184,8 +132,33 @@ struct NodeLaunch<'a> {
     opens_app: bool,
 }
 
-impl NodeLaunch<'_> {
-    async fn run(mut self, dir: &Path, web: WebArgs, hosted: Option<Hosted>) -> Result<Exit, Failure> {
+impl<'a> NodeLaunch<'a> {
+    /// Reads the configuration of a role's home.
+    fn load(
+        global: &'a Global,
+        homes: &'a Homes,
+        role: RoleArg,
+        flags: Dict,
+        out: Output,
+    ) -> Result<Self, Failure> {
+        let loaded = settings::load(global, homes, &homes.of(role), flags)?;
+        let (settings, shift) = (loaded.settings.clone(), ShiftArgs::default());
+        Ok(Self {
+            global,
+            homes,
+            out,
+            role,
+            settings,
+            loaded,
+            keeps_offer: false,
+            track: None,
+            shift,
+            opens_app: false,
+        })
+    }
+
+    /// Starts the log, and catches signals.
+    fn begin(&mut self) -> Result<Signals, Failure> {
         let json_logs = self.settings.log.format == "json";
         // The lines below tell users the same as the log, which shows only warnings unless
         // a level is set.
@@ -196,8 +169,19 @@ impl NodeLaunch<'_> {
         self.out.quiet |= json_logs;
         // From here on signals are caught: one that comes during the start ends the node
         // after it.
-        let mut signals = Signals::new()?;
+        let signals = Signals::new()?;
         self.warn(self.loaded.warnings());
+        Ok(signals)
+    }
+
+    async fn run(mut self, web: WebArgs, hosted: Option<Hosted>) -> Result<Exit, Failure> {
+        let (mut signals, dir) = (self.begin()?, &self.homes.of(self.role));
+        if crate::fleet_home::is_fleet(dir) {
+            let refusal = Failure::new(Exit::BadConfig, format!("{} is the home of a fleet", dir.display()));
+            return Err(
+                refusal.hint("run `hailmesh fleet` there, or give this node its own home with --home DIR")
+            );
+        }
         let api_addr = self.api_addr()?;
         let joined = match &hosted {
             Some(hosted) => hosted.apply(&mut self.settings, &self.loaded).map(|()| None)?,
@@ -211,27 +195,17 @@ impl NodeLaunch<'_> {
         let role = match self.role {
             RoleArg::Driver => Some(Role::Driver),
             RoleArg::Rider => Some(Role::Rider),
-            RoleArg::Relay => None,
+            RoleArg::Relay | RoleArg::Fleet => None,
         };
         let map = Arc::new(MapFiles::new(self.maps(&home)));
         if role.is_some() {
             map.check().await.map_err(|error| Failure::new(Exit::BadConfig, error))?;
         }
         let source = |key: &str| self.loaded.source(key);
-        hailmesh_account::check_documents(&folder(home.dir()))
-            .map_err(|error| Failure::new(Exit::BadConfig, error))?;
-        let mut setup = AccountSetup::read(role, folder(home.dir()), coop, map, &mut self.settings, source)
-            .map_err(|error| Failure::new(Exit::BadConfig, error))?;
-        setup.transport = Some(Box::new(OfficeClient));
-        if let Some(saved) = &setup.saved_offer {
-            self.warn(&self.settings.driver.tariff.warnings());
-            self.keeps_offer = !saved.changed().is_empty();
-            let periods = setup.read_periods(&self.settings.driver).await;
-            if let Some(periods) = periods.map_err(|error| Failure::new(Exit::BadConfig, error))? {
-                periods.check_zone().map_err(|error| Failure::new(Exit::BadConfig, error))?;
-                self.warn(&periods.warnings);
-            }
-        }
+        let reading = setup::read(role, folder(home.dir()), coop, map, &mut self.settings, source);
+        let (setup, warnings) = reading.await.map_err(|error| Failure::new(Exit::BadConfig, error))?;
+        self.warn(&warnings);
+        self.keeps_offer = setup.saved_offer.as_ref().is_some_and(|saved| !saved.changed().is_empty());
         let desk = hosted.as_ref().zip(site.as_ref());
         let desk = desk.map(|(it, site)| DeskService::new(it.office.clone(), site.local())).transpose()?;
         let mut registry = Registry::default();
@@ -257,10 +231,9 @@ impl NodeLaunch<'_> {
             registry,
         };
         let mut options = StartOptions::default();
-        setup.give_periods(&mut options);
-        options.shift_starts = setup.shift.starts();
+        setup.prepare_start(&mut options);
         // A driver in the app goes online with a button. A current ride goes on.
-        let is_on_shift = !self.opens_app && !setup.shift.is_ended() && !setup.lacks_prices;
+        let is_on_shift = !self.opens_app && !options.is_offline;
         // A car with a new heading takes no ride before its goal is found.
         let has_new_heading = self.shift.heading.heading.is_some();
         options.is_offline = !is_on_shift || has_new_heading;
@@ -271,7 +244,7 @@ impl NodeLaunch<'_> {
         // The API must know the searches of the last run from its first answer on.
         account.orders().await;
         let preparing = async {
-            let server = self.serve(&account, &home, api_addr).await?;
+            let server = self.serve(&account, &home, api_addr, None).await?;
             let heading = self.begin_shift(&account, is_on_shift && has_new_heading).await;
             Ok((server, heading.inspect_err(|_| remove_api_file(&home))?))
         };
@@ -460,6 +433,7 @@ impl NodeLaunch<'_> {
         account: &Account,
         home: &Home,
         addr: Option<SocketAddr>,
+        fleet: Option<Fleet>,
     ) -> Result<Option<Server>, Failure> {
         let Some(addr) = addr else { return Ok(None) };
         // The token comes before the server: a program that finds api.json needs it.
@@ -472,6 +446,7 @@ impl NodeLaunch<'_> {
             rider: self.settings.rider.clone(),
             maps: self.maps(home),
             outside: self.public_address()?,
+            fleet,
             ..ApiConfig::new(token)
         };
         let server = Server::start(account.clone(), config).await.map_err(Failure::failed)?;
@@ -570,7 +545,9 @@ impl NodeLaunch<'_> {
             }
             RoleArg::Driver => out.remark("next       wait for a rider; `hailmesh status` says how it goes"),
             RoleArg::Relay if !self.settings.network.issuers.is_empty() => {}
-            RoleArg::Relay => out.remark("next       run `hailmesh invite` to connect others"),
+            RoleArg::Relay | RoleArg::Fleet => {
+                out.remark("next       run `hailmesh invite` to connect others")
+            }
         }
     }
 

@@ -5,6 +5,7 @@ use std::path::Path;
 use figment::value::{Dict, Value};
 use hailmesh_node::config::{self, ConfigError, Loaded};
 
+use crate::cli::driver::ShiftArgs;
 use crate::cli::{DriverArgs, Global, RiderArgs};
 use crate::exit::Failure;
 use crate::homes::Homes;
@@ -100,6 +101,16 @@ pub(super) fn of_driver(mut flags: Dict, args: &DriverArgs) -> Result<Dict, Fail
         put(&mut flags, "driver", "tariff", Value::from(tariff));
     }
     Ok(flags)
+}
+
+/// The flags of a driver's shift.
+pub(super) fn of_shift(mut flags: Dict, shift: &ShiftArgs) -> Dict {
+    for (key, is_set) in [("next_ride", shift.next_ride), ("taximeter", shift.taximeter)] {
+        if is_set {
+            put(&mut flags, "driver", key, true);
+        }
+    }
+    flags
 }
 
 /// The flags of `hailmesh rider`.

@@ -82,7 +82,7 @@ fn period(args: &StatementArgs, today: Date) -> Result<(Date, Date), jiff::Error
     Ok((args.from.unwrap_or(last.first_of_month()), last))
 }
 
-fn check_order(first: Date, last: Date) -> Result<(), Failure> {
+pub(super) fn check_order(first: Date, last: Date) -> Result<(), Failure> {
     if last < first {
         return Err(Failure::usage(format!("the period ends on {last}, before it begins on {first}")));
     }

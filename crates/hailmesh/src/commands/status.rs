@@ -5,13 +5,21 @@ use hailmesh_types::{Cell, GeoPoint, Role};
 use serde_json::{Value, json};
 
 use super::ride_words::{called, next_step, state};
-use super::{heading, offer};
+use super::{fleet_status, heading, offer};
+use crate::cli::RoleArg;
 use crate::client::{self, Client, Pick};
 use crate::exit::{Exit, Failure};
+use crate::fleet_home;
 use crate::homes::Homes;
 use crate::output::{self, Output};
 
 pub(super) async fn run(homes: &Homes, out: Output) -> Result<Exit, Failure> {
+    let fleet = homes.of(RoleArg::Fleet);
+    if fleet_home::is_fleet(&fleet)
+        && let Ok((client, node)) = Client::open(&fleet).await
+    {
+        return fleet_status::run(&client, &node, out).await;
+    }
     let client = client::find(homes, Pick::Rider, out).await?;
     let node: NodeJson = client.get("/v1/node").await?;
     let state: StateJson = client.get("/v1/state").await?;

@@ -1,5 +1,7 @@
 //! `hailmesh store`: moves a home's journal, and settles what a home knows to be lost.
 
+use hailmesh_node::config::Settings;
+use hailmesh_node::home::Home;
 use hailmesh_node::{ClearedStore, StartError};
 use hailmesh_store::StoreUrl;
 use serde_json::json;
@@ -8,6 +10,7 @@ use super::{key, settings};
 use crate::cli::Global;
 use crate::cli::store::{StoreAction, StoreArgs};
 use crate::exit::{Exit, Failure};
+use crate::fleet_home;
 use crate::homes::Homes;
 use crate::output::Output;
 
@@ -19,12 +22,43 @@ pub(super) async fn run(
 ) -> Result<Exit, Failure> {
     let home = key::existing(&homes.single(args.role)?)?;
     let settings = settings::load(global, homes, home.dir(), settings::of_global(global))?.settings;
+    if fleet_home::is_fleet(home.dir()) {
+        if let StoreAction::Move { to } = &args.action
+            && to != "home"
+        {
+            fleet_home::check_store(to)?;
+        }
+        // Each step is safe to repeat, so a command that has stopped at one car is simply run again.
+        let _lock = home.lock().map_err(key::refused_home)?;
+        for car in fleet_home::cars(home.dir()).map_err(Failure::failed)? {
+            let of_car = async {
+                let home = key::existing(&fleet_home::of_car(home.dir(), &car))?;
+                run_in(global, &home, &settings, args, Output { quiet: true, ..out }).await
+            };
+            let named =
+                |failure: Failure| Failure { message: format!("car {car}: {}", failure.message), ..failure };
+            match of_car.await.map_err(named)? {
+                Exit::Ok => {}
+                failed => return Ok(failed),
+            }
+        }
+    }
+    run_in(global, &home, &settings, args, out).await
+}
+
+async fn run_in(
+    global: &Global,
+    home: &Home,
+    settings: &Settings,
+    args: &StoreArgs,
+    out: Output,
+) -> Result<Exit, Failure> {
     let named: StoreUrl = settings.store_url(Some(home.dir())).parse().map_err(Failure::usage)?;
     let options = settings.store.options();
     match &args.action {
         StoreAction::Move { to } => {
             let (url, identity) =
-                (home.store_at(to).map_err(Failure::usage)?, key::load(global, &home)?.public());
+                (home.store_at(to).map_err(Failure::usage)?, key::load(global, home)?.public());
             let mut shown_tenths = None;
             let mut progress = |done: u64, total: u64| {
                 if shown_tenths.replace(10 * done / total) != Some(10 * done / total) {
@@ -47,7 +81,7 @@ pub(super) async fn run(
             Ok(Exit::Ok)
         }
         StoreAction::Clear => {
-            let identity = key::load(global, &home)?.public();
+            let identity = key::load(global, home)?.public();
             let cleared = home.clear_earlier_stores(&named, &identity, options).await.map_err(refused)?;
             if cleared.is_empty() {
                 out.remark("this home has no earlier store");

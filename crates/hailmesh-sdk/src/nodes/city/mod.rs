@@ -21,7 +21,7 @@ use std::time::Duration;
 
 use hailmesh_sim::city::ExternalId;
 use hailmesh_sim::{City, Report};
-use hailmesh_types::{AgreementId, GeoPoint, Private, Role};
+use hailmesh_types::{AgreementId, GeoPoint, Role};
 use tokio::time::{sleep, sleep_until};
 
 pub(super) use self::calls::CallObserver;
@@ -35,7 +35,7 @@ pub(super) use self::world::World;
 use super::network::Kind;
 use super::running::{Running, ended};
 use super::{Driver, Error, Job, Network, Ride, Rider};
-use crate::node::{Action, RideState, RideView};
+use crate::node::{RideState, RideView};
 
 /// How much later an explored run may end because of its faults, and how often it looks whether it can.
 const RECOVERY_MAX: Duration = Duration::from_secs(2_700);
@@ -227,7 +227,9 @@ impl OpenCity {
                 state.nodes[number].running()
             });
             if let Some(running) = running {
-                let _down = running.execute(Action::Move(Private(place))).await;
+                let reported =
+                    async { running.account.report_fix(place, None).await.map_err(Error::of_account) };
+                let _down = running.call(None, reported, |()| Vec::new()).await;
             }
         }
     }

@@ -15,7 +15,7 @@ use super::{OnNode, OpenCity, World};
 use crate::node::RideId;
 use crate::node::config::Settings;
 use crate::nodes::running::Running;
-use crate::nodes::{Error, Job, Ride};
+use crate::nodes::{Driver, Error, Job, Network, Ride};
 
 /// The longest simulated time that one call may take.
 const CALL_TIME_MAX: Duration = Duration::from_secs(365 * 24 * 3_600);
@@ -110,6 +110,12 @@ impl AnyNode {
     #[must_use]
     pub fn of(handle: &impl OnNode) -> Self {
         Self(Arc::clone(handle.node_of().0))
+    }
+
+    /// Starts a fleet's car. Its node has no position until its first fix, and each fix puts the car where it says.
+    pub async fn start_fleet_car(mut car: crate::Builder<Driver>, network: &Network) -> Result<Self, Error> {
+        car.0.forget_position();
+        car.0.start(network).await.map(Self)
     }
 
     /// The node's account, which an API can serve.

@@ -59,6 +59,8 @@ pub(super) struct CityNode {
     /// The program that has last started it.
     pub(super) owner: Option<ProgramStart>,
     home: Option<PathBuf>,
+    /// Whether the car is wherever its node is told that it is, as in a fleet.
+    follows_fixes: bool,
     store: Store,
     documents: Arc<MemoryStorage>,
     /// Each start, so that the handles of an earlier one still name this node.
@@ -237,6 +239,7 @@ impl State {
             role: *role,
             owner: None,
             home: home.clone(),
+            follows_fixes: options.lacks_position(),
             store: Store::memory(),
             documents: Arc::default(),
             starts: Vec::new(),
@@ -346,7 +349,14 @@ impl CityLink for Link {
     }
 
     fn observe_action(&self, action: &Action, result: &Result<Response, Refusal>) {
-        self.tell(|run, node| run.observe_action(node.id, action, result));
+        self.tell(|run, node| {
+            if let (Action::Move(place), Ok(_), true) = (action, result, node.follows_fixes)
+                && run.contains(place.0)
+            {
+                run.move_car(node.id, place.0);
+            }
+            run.observe_action(node.id, action, result);
+        });
     }
 
     fn observe_rule_panic(&self, what: &str) {

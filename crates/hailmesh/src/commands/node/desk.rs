@@ -105,11 +105,7 @@ impl DeskLaunch {
 
     /// The node opens no port. It dials the relay on this machine, and drivers reach it through that.
     async fn node_settings(&self) -> Result<Settings, String> {
-        let relay = self.relay.status().await.map_err(text)?;
-        let nearest = relay.listen.iter().map(ToString::to_string).max_by_key(|address| {
-            (address.starts_with("/ip4/127.") || address.starts_with("/ip6/::1/"), address.contains("/tcp/"))
-        });
-        let nearest = nearest.ok_or("the relay listens on no address")?;
+        let nearest = nearest_address(&self.relay).await.ok_or("the relay listens on no address")?;
         let mut settings = Settings {
             store: StoreSettings::default(),
             rider: RiderSettings {
@@ -148,6 +144,13 @@ impl DeskLaunch {
         tokio::spawn(account.closing().clone().run_until_cancelled_owned(server.into_future()));
         Ok(())
     }
+}
+
+/// Where another node of this process dials a node best.
+pub(super) async fn nearest_address(node: &NodeHandle) -> Option<String> {
+    node.status().await.ok()?.listen.iter().map(ToString::to_string).max_by_key(|address| {
+        (address.starts_with("/ip4/127.") || address.starts_with("/ip6/::1/"), address.contains("/tcp/"))
+    })
 }
 
 fn text(error: impl Display) -> String {

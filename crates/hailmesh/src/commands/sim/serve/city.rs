@@ -1,18 +1,22 @@
 //! The city's thread, and the nodes that a test has added.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::{Duration, Instant};
 
 use axum::Router;
+use futures::future::join_all;
+use hailmesh_account::Fleet;
 use hailmesh_api::schemas::{Point, Problem};
 use hailmesh_api::{Code, Embedded, Token};
-use hailmesh_sdk::{AnyNode, Builder, Driver, Error, Rider, SteppedCity};
+use hailmesh_sdk::{AnyNode, Driver, Error, Rider, SteppedCity};
 use hailmesh_sim::City;
 use hailmesh_types::GeoPoint;
 use tokio::sync::oneshot;
 use tokio::task::AbortHandle;
 
+use super::fleet::CityFleet;
 use super::schemas::{NewNode, NodeRole};
 use crate::exit::Failure;
 use crate::output::say;
@@ -41,8 +45,8 @@ impl CityHandle {
         std::thread::spawn(move || match SteppedCity::open(&city) {
             Ok(city) => {
                 drop(refuse);
-                let nodes = BTreeMap::new();
-                ServedCity { city, middle, owes_signature_warning: lacks_signatures, nodes }
+                let (nodes, drives) = Default::default();
+                ServedCity { city, middle, owes_signature_warning: lacks_signatures, nodes, drives }
                     .take_calls(&inbox, speed);
             }
             Err(error) => drop(refuse.send(error)),
@@ -70,6 +74,8 @@ pub(super) struct ServedCity {
     /// Whether signatures are stand-ins, and the user has not been told what follows from that.
     owes_signature_warning: bool,
     nodes: BTreeMap<String, ServedNode>,
+    /// The last drive of each car.
+    drives: BTreeMap<String, AbortHandle>,
 }
 
 /// All that a node keeps over its restarts, beside its home.
@@ -83,10 +89,11 @@ pub(super) struct NodePlan {
 
 pub(super) struct ServedNode {
     plan: NodePlan,
-    pub(super) handle: AnyNode,
+    handle: AnyNode,
     /// None while the node is down.
     api: Option<Router>,
-    drive: Option<AbortHandle>,
+    /// What a fleet keeps over its restarts, and its last run.
+    fleet: Option<(Arc<CityFleet>, Fleet)>,
 }
 
 impl ServedNode {
@@ -103,10 +110,6 @@ pub(super) fn problem(error: Error) -> Problem {
         Error::Node(error) => error.into(),
         error => Problem::new(Code::WrongState, error.to_string()),
     }
-}
-
-fn configured<Side>(builder: Builder<Side>, wanted: &NewNode) -> Builder<Side> {
-    wanted.settings.iter().fold(builder.home(&wanted.name), |builder, (key, value)| builder.set(key, value))
 }
 
 impl ServedCity {
@@ -140,7 +143,11 @@ impl ServedCity {
     }
 
     /// Warns at the first request for something that only real signatures make valid.
-    pub(super) fn warn_of_signatures(&mut self, path: &str) {
+    pub(super) fn warn_of_signatures(&mut self, name: &str, path: &str) {
+        // A fleet's own statement holds no receipts.
+        if path == "/v1/statement" && self.nodes.get(name).is_some_and(|node| node.fleet.is_some()) {
+            return;
+        }
         let needs_them = matches!(path.rsplit('/').next(), Some("statement" | "receipt" | "payment-proof"));
         if needs_them && std::mem::take(&mut self.owes_signature_warning) {
             say(
@@ -160,13 +167,32 @@ impl ServedCity {
         })
     }
 
+    /// The node of this name, which may be the car `FLEET.CAR`.
     pub(super) fn node_as(&self, name: &str, role: NodeRole) -> Result<AnyNode, Problem> {
-        let node = self.node(name)?;
-        if node.plan.wanted.role != role {
+        let (found, node) = match name.split_once('.') {
+            None => self.node(name).map(|node| (node.plan.wanted.role, node.handle.clone()))?,
+            Some((fleet, car)) => {
+                let node =
+                    self.node(fleet)?.fleet.as_ref().and_then(|(fleet, _)| fleet.cars().get(car).cloned());
+                let unknown = || Problem::new(Code::NotFound, format!("{fleet} has no car {car:?}"));
+                (NodeRole::Driver, node.ok_or_else(unknown)?)
+            }
+        };
+        if found != role {
             let role = if role == NodeRole::Driver { "driver" } else { "rider" };
             return Err(Problem::new(Code::WrongRole, format!("the node {name} is no {role}")));
         }
-        Ok(node.handle.clone())
+        Ok(node)
+    }
+
+    /// The node of this name, and the cars of a fleet.
+    pub(super) fn nodes_of(&self, name: &str) -> Result<Vec<AnyNode>, Problem> {
+        if name.contains('.') {
+            return Ok(vec![self.node_as(name, NodeRole::Driver)?]);
+        }
+        let node = self.node(name)?;
+        let cars = node.fleet.iter().flat_map(|(fleet, _)| Vec::from_iter(fleet.cars().values().cloned()));
+        Ok(cars.chain([node.handle.clone()]).collect())
     }
 
     pub(super) fn add(&mut self, plan: NodePlan) -> Result<(), Problem> {
@@ -189,29 +215,37 @@ impl ServedCity {
 
     fn start(&mut self, at: GeoPoint, plan: NodePlan) -> Result<(), Problem> {
         let NodePlan { wanted, host, token } = &plan;
+        let earlier = self.nodes.get(&wanted.name).and_then(|node| Some(Arc::clone(&node.fleet.as_ref()?.0)));
         let started = self.city.run(async |city| {
+            let (name, network) = (&wanted.name, city.network());
             let handle = match wanted.role {
                 NodeRole::Driver => {
-                    AnyNode::of(&configured(Driver::at(at), wanted).start(&city.network()).await?)
+                    AnyNode::of(&wanted.configure(Driver::at(at)).home(name).start(&network).await?)
                 }
-                NodeRole::Rider => {
-                    AnyNode::of(&configured(Rider::at(at), wanted).start(&city.network()).await?)
+                // A fleet's own node only has its token and its clock. A rider without an order is none of the market.
+                NodeRole::Rider | NodeRole::Fleet => {
+                    AnyNode::of(&wanted.configure(Rider::at(at)).home(name).start(&network).await?)
                 }
             };
             let api =
                 Embedded::new(handle.account().clone(), token.clone(), host, handle.settings().rider.clone());
-            Ok((handle, Some(api.router())))
+            if wanted.role != NodeRole::Fleet {
+                return Ok((handle, api.router(), None));
+            }
+            let kept = earlier.unwrap_or_else(|| CityFleet::new(wanted, at, network));
+            let fleet = CityFleet::start(&kept, &handle).await?;
+            Ok((handle, api.fleet_router(fleet.clone()), Some((kept, fleet))))
         });
-        let (handle, api) =
-            started.map_err(|error: Error| Problem::new(Code::BadValue, error.to_string()))?;
-        let drive = self.nodes.remove(&wanted.name).and_then(|earlier| earlier.drive);
-        self.nodes.insert(wanted.name.clone(), ServedNode { plan, handle, api, drive });
+        let (handle, api, fleet) = started
+            .map_err(|error: Box<dyn std::error::Error>| Problem::new(Code::BadValue, error.to_string()))?;
+        self.nodes.insert(wanted.name.clone(), ServedNode { plan, handle, api: Some(api), fleet });
         Ok(())
     }
 
     pub(super) fn crash(&mut self, name: &str) -> Result<(), Problem> {
-        let node = &self.node(name)?.handle;
-        self.city.run(async |city| city.crash(node).await);
+        self.node(name)?.fleet.iter().for_each(|(_, running)| running.closing().cancel());
+        let nodes = self.nodes_of(name)?;
+        self.city.run(async |city| join_all(nodes.iter().map(|node| city.crash(node))).await);
         self.nodes.entry(name.to_owned()).and_modify(|node| node.api = None);
         Ok(())
     }
@@ -226,13 +260,13 @@ impl ServedCity {
     pub(super) fn drive(&mut self, name: &str, to: Point) -> Result<u64, Problem> {
         let to = self.place(to)?;
         let car = self.node_as(name, NodeRole::Driver)?;
-        self.node(name)?.drive.iter().for_each(AbortHandle::abort);
+        self.drives.get(name).into_iter().for_each(AbortHandle::abort);
         let ms = self.city.drive_ms(&car, to);
         let drive = self.city.run(async |city| {
             let city = city.clone();
             tokio::spawn(async move { city.drive(&car, to).await }).abort_handle()
         });
-        self.nodes.entry(name.to_owned()).and_modify(|node| node.drive = Some(drive));
+        self.drives.insert(name.to_owned(), drive);
         Ok(ms)
     }
 }

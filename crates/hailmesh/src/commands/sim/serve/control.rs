@@ -22,6 +22,8 @@ use super::schemas::{
     Clock, Destination, Finding, GivenCode, NewNode, NodeAccess, NodeRole, PassengerAnswer, Report, Span,
 };
 
+/// The longest body, as at a node.
+const BODY_BYTES_MAX: usize = 64 * 1024;
 const SPAN_MAX_MS: u32 = 86_400_000;
 /// How long a driver calls a simulated passenger.
 const PASSENGER_TIMEOUT: Duration = Duration::from_secs(10);
@@ -57,7 +59,7 @@ pub(super) fn router(city: CityHandle, token: &Token) -> Router {
             Problem::new(Code::MethodNotAllowed, "this path does not support that method")
         })
         .layer(map_request_with_state(Arc::new(Tokens::from_admin(token)), authorise))
-        .layer(DefaultBodyLimit::max(nodes::BODY_BYTES_MAX))
+        .layer(DefaultBodyLimit::max(BODY_BYTES_MAX))
         .with_state(city)
 }
 
@@ -230,10 +232,12 @@ async fn act(
 async fn change_link(
     city: &CityHandle,
     name: String,
-    change: impl FnOnce(&OpenCity, &AnyNode) + Send + 'static,
+    change: impl Fn(&OpenCity, &AnyNode) + Send + 'static,
 ) -> Answer<Clock> {
     act(city, move |served| {
-        served.node(&name).map(|node| served.city.run(async |city| change(city, &node.handle)))
+        let nodes = served.nodes_of(&name)?;
+        served.city.run(async |city| nodes.iter().for_each(|node| change(city, node)));
+        Ok(())
     })
     .await
 }

@@ -3,12 +3,13 @@
 //! The city has a thread of its own, on which it takes one call at a time. Sockets stay on the program's runtime, so
 //! their timing never reaches the city.
 //!
-//! * `city`: that thread, and the added nodes; `nodes`: the ordinary API of each.
+//! * `city`: that thread, and the added nodes; `nodes`: the ordinary API of each; `fleet`: many cars as one.
 //! * `control`, `schemas`: the routes of a test; `document`: their OpenAPI document.
 
 mod city;
 mod control;
 mod document;
+mod fleet;
 mod nodes;
 mod schemas;
 

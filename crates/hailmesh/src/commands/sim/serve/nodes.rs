@@ -12,7 +12,7 @@ use axum::extract::{Request, State};
 use axum::http::request::Parts;
 use axum::response::Response;
 use hailmesh_api::schemas::Problem;
-use hailmesh_api::{Code, Token, wait_duration};
+use hailmesh_api::{Code, POSITIONS_BYTES_MAX, Token, wait_duration};
 use tokio::net::TcpListener;
 use tokio::sync::oneshot;
 use tokio::time::timeout;
@@ -20,9 +20,6 @@ use tower::ServiceExt as _;
 
 use super::city::{CityHandle, NodePlan};
 use super::schemas::{NewNode, NodeAccess};
-
-/// The longest body, as at a node.
-pub(super) const BODY_BYTES_MAX: usize = 64 * 1024;
 
 #[derive(Clone)]
 struct NodeProxy {
@@ -48,9 +45,10 @@ pub(super) async fn add(city: CityHandle, wanted: NewNode) -> Result<NodeAccess,
 
 async fn answer(State(node): State<NodeProxy>, request: Request) -> Result<Response, Problem> {
     let (head, body) = request.into_parts();
-    let body = to_bytes(body, BODY_BYTES_MAX)
-        .await
-        .map_err(|_| Problem::new(Code::TooLarge, format!("a body may hold {BODY_BYTES_MAX} bytes")))?;
+    // No route takes more, and the node applies the limit of each.
+    let body = to_bytes(body, POSITIONS_BYTES_MAX).await.map_err(|_| {
+        Problem::new(Code::TooLarge, format!("no body may hold over {POSITIONS_BYTES_MAX} bytes"))
+    })?;
     let Some((wait, immediate)) = without_wait(&head) else { return node.forward(head, body).await };
     // While the clock stands still, a long poll ends by the real one.
     match timeout(wait, node.clone().forward(head, body.clone())).await {
@@ -75,7 +73,7 @@ impl NodeProxy {
         let (mut reply, answer) = oneshot::channel();
         let moves_clock = !head.method.is_safe();
         let called = self.city.call(move |served| {
-            served.warn_of_signatures(head.uri.path());
+            served.warn_of_signatures(&self.name, head.uri.path());
             let responding =
                 served.node(&self.name)?.api()?.oneshot(Request::from_parts(head, Body::from(body)));
             let answering = async move {

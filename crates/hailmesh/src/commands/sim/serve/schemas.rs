@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use hailmesh_api::schemas::Point;
+use hailmesh_sdk::Builder;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -12,21 +13,29 @@ use utoipa::ToSchema;
 pub(super) enum NodeRole {
     Driver,
     Rider,
+    Fleet,
 }
 
 /// A node to add.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct NewNode {
-    /// The name of the node in this API: 1 to 64 letters, digits, `-` and `_`.
+    /// The name of the node in this API: 1 to 64 letters, digits, `-` and `_`. A fleet's car is then named `NAME.CAR`.
     pub(super) name: String,
-    /// A driver goes online at once.
+    /// A driver goes online at once. A fleet has the API of `fleet-openapi.json`, and no cars yet.
     pub(super) role: NodeRole,
-    /// Where the node is. The grid reaches from 40.000,-74.000 to about 40.036,-73.930.
+    /// Where the node is, or a fleet's cars are before their first fixes. The grid reaches from 40.000,-74.000 to about 40.036,-73.930.
     pub(super) at: Point,
-    /// Keys of `config.toml` with their values as text, such as `{"driver.vehicle.plate": "HM 1"}`.
+    /// Keys of `config.toml` with their values as text, such as `{"driver.vehicle.plate": "HM 1"}`. Those of a fleet hold for its cars.
     #[serde(default)]
     pub(super) settings: BTreeMap<String, String>,
+}
+
+impl NewNode {
+    /// Gives a builder these settings.
+    pub(super) fn configure<Side>(&self, builder: Builder<Side>) -> Builder<Side> {
+        self.settings.iter().fold(builder, |builder, (key, value)| builder.set(key, value))
+    }
 }
 
 /// Where a node's ordinary API is. Both values outlast its restarts.

@@ -1,0 +1,128 @@
+//! One statement for all cars.
+
+use axum::Json;
+use axum::extract::Extension;
+use axum::http::HeaderMap;
+use axum::response::{IntoResponse, Response};
+use hailmesh_account::earnings::RideEarnings;
+use hailmesh_account::{Car, Fleet, Plates};
+use serde::Deserialize;
+
+use crate::http::extract::{Params, accepts_json};
+use crate::resources::earnings::period;
+use crate::resources::history::{Column, csv, extras, number, total};
+use crate::schemas::{Code, FleetStatementJson, FleetStatementRowJson as Row, Problem, RideJson};
+
+/// Maximum number of rides in one statement.
+const ROWS_MAX: usize = 500_000;
+
+const COLUMNS: [Column<Row>; 19] = [
+    ("time", |row| Some(row.time.clone())),
+    ("car", |row| Some(row.car.clone())),
+    ("plate", |row| Some(row.plate.clone())),
+    ("ride", |row| row.ride.clone()),
+    ("ride_id", |row| Some(row.ride_id.clone())),
+    ("agreement", |row| row.agreement.clone()),
+    ("state", |row| Some(row.state.clone())),
+    ("currency", |row| Some(row.currency.clone())),
+    ("total", |row| number(row.total.as_ref()?)),
+    ("signed_by_rider", |row| Some(row.signed_by_rider.to_string())),
+    ("extras", |row| number(row.extras.as_ref()?)),
+    ("tip", |row| number(row.tip.as_ref()?)),
+    ("paid", |row| number(row.paid.as_ref()?)),
+    ("refunded", |row| number(row.refunded.as_ref()?)),
+    ("balance", |row| row.balance.clone()),
+    ("open", |row| number(row.open.as_ref()?)),
+    ("disputed", |row| Some(row.disputed.to_string())),
+    ("taximeter", |row| Some(row.taximeter.to_string())),
+    ("corrected", |row| Some(row.corrected.to_string())),
+];
+
+/// The rides of a statement.
+#[derive(Debug, Default, Deserialize, utoipa::IntoParams)]
+#[serde(deny_unknown_fields, default)]
+#[into_params(parameter_in = Query)]
+pub(super) struct FleetStatementQuery {
+    /// Only rides that began at this time or later.
+    #[param(format = DateTime)]
+    from: Option<String>,
+    /// Only rides that began before this time.
+    #[param(format = DateTime)]
+    to: Option<String>,
+    /// The cars to leave out, with commas between their names.
+    #[param(max_length = 16384)]
+    without: Option<String>,
+}
+
+/// The rides of all cars that have ended with a sum, also those of retired cars, oldest first.
+///
+/// The answer is a table for spreadsheets, with sums in whole units, or JSON if `Accept` asks for it. It is refused while
+/// the rides of a car cannot be read, unless `without` names that car.
+#[utoipa::path(get, path = "/v1/statement", tag = "rides", params(FleetStatementQuery), responses(
+    (status = 200, description = "The statement", content((String = "text/csv"), (FleetStatementJson = "application/json"))),
+    (status = 409, description = "The books of a car are not whole", body = Problem)
+))]
+pub(super) async fn statement(
+    Extension(fleet): Extension<Fleet>,
+    headers: HeaderMap,
+    Params(query): Params<FleetStatementQuery>,
+) -> Result<Response, Problem> {
+    let (from_ms, to_ms) = period(query.from.as_deref(), query.to.as_deref())?;
+    let (mut cars, mut items) = (fleet.cars(), Vec::new());
+    let without: Vec<&str> = query.without.iter().flat_map(|names| names.split_terminator(',')).collect();
+    if let Some(unknown) = without.iter().find(|name| cars.iter().all(|car| car.name() != **name)) {
+        return Err(Problem::new(Code::BadParameter, format!("without: the fleet has no car {unknown:?}")));
+    }
+    cars.retain(|car| !without.contains(&car.name()));
+    for car in cars {
+        items.extend(rows(&car, from_ms, to_ms).await.map_err(|why| {
+            let name = car.name();
+            Problem::new(
+                Code::WrongState,
+                format!("car {name}: {why}. To leave its rides out, add without={name}"),
+            )
+        })?);
+        if items.len() > ROWS_MAX {
+            let detail = format!("from, to: a statement holds {ROWS_MAX} rides; choose a shorter period");
+            return Err(Problem::new(Code::BadParameter, detail));
+        }
+    }
+    items.sort_by(|a, b| (&a.time, &a.ride_id).cmp(&(&b.time, &b.ride_id)));
+    if accepts_json(&headers) {
+        return Ok(Json(FleetStatementJson { items }).into_response());
+    }
+    Ok(csv(&COLUMNS, &items))
+}
+
+async fn rows(car: &Car, from_ms: u64, to_ms: u64) -> Result<Vec<Row>, String> {
+    let account = car.account()?;
+    let plates = Plates::of(&account).map_err(|error| error.to_string())?;
+    let earned = account.earnings(from_ms, to_ms).await.map_err(|error| error.to_string())?;
+    Ok(earned.iter().map(|earned| row(car, plates.in_ride(earned.ride.ride), earned)).collect())
+}
+
+fn row(car: &Car, plate: &str, earned: &RideEarnings) -> Row {
+    let ride = RideJson::new(&earned.ride, false);
+    let (account, balance) = (ride.account.as_ref(), ride.summary.balance.as_ref());
+    Row {
+        car: car.name().to_owned(),
+        plate: plate.to_owned(),
+        currency: earned.currency.to_string(),
+        total: total(&ride).cloned(),
+        signed_by_rider: ride.summary.claimed.is_none(),
+        extras: extras(&ride).cloned(),
+        tip: account.map(|account| account.tip.clone()),
+        paid: account.and_then(|account| account.paid.clone()),
+        refunded: account.and_then(|account| account.refunded.clone()),
+        balance: balance.map(|balance| balance.state.clone()),
+        open: balance.and_then(|balance| balance.sum.clone()),
+        disputed: ride.summary.disputed,
+        taximeter: ride.taximeter,
+        corrected: ride.corrected,
+        time: ride.created,
+        ride: ride.summary.name,
+        ride_id: ride.summary.ride_id,
+        agreement: ride.summary.agreement,
+        state: ride.summary.state,
+    }
+}

@@ -16,6 +16,7 @@ mod demo;
 mod exits;
 mod far_car;
 mod files;
+mod fleet;
 mod fleet_size;
 mod gpsd;
 mod heading;

@@ -1,0 +1,110 @@
+//! The backend of the guide runs unchanged against a real fleet and a simulated one.
+
+use std::fs;
+use std::path::Path;
+use std::process::Command;
+
+use serde_json::{Value, json};
+
+use super::{Api, items, start, start_hotel, word};
+use crate::process::{Node, Place};
+
+const BACKEND: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/examples/fleet/backend.py");
+
+/// Starts the backend, perhaps through another program.
+pub(super) fn spawn(place: &Place, through: &[String], url: &str, token: &Path, trackers: &Value) -> Node {
+    fs::write(place.path("trackers.json"), trackers.to_string()).unwrap();
+    let words = [through, &[env!("PYTHON").to_owned()]].concat();
+    let mut python = Command::new(&words[0]);
+    python.args(&words[1..]).args([BACKEND, url]).arg(token);
+    python.args(["trackers.json", "books.sqlite"].map(|name| place.path(name)));
+    Node::spawn(python)
+}
+
+/// A guest at `door` gets the nearer of two cars. The test plays the drivers' app.
+async fn serve_a_guest(place: &Place, fleet: &Api, hotel: &Api, [lat, lon]: [f64; 2]) {
+    let (door, far) = (json!({ "lat": lat, "lon": lon }), json!({ "lat": lat + 0.012, "lon": lon }));
+    let trackers = json!({ "17": { "plate": "HM 17", "fix": door }, "18": { "plate": "HM 18", "fix": far } });
+    fs::write(place.path("token"), &fleet.token).unwrap();
+    let backend = spawn(place, &[], &fleet.url, &place.path("token"), &trackers);
+    hotel.until("GET offers", |offers| items(offers).len() == 2).await;
+    let trip = json!({ "from": door, "to": { "lat": lat + 0.001, "lon": lon } });
+    hotel.send("PUT orders/guest", json!({ "trip": trip })).await;
+    fleet.drive(&fleet.agreed(hotel, "guest").await).await;
+    backend.wait_stdout(|line| line.starts_with("car 17: ride") && line.ends_with("is completed"));
+    let statement = fleet.call("GET statement").await;
+    assert_eq!((items(&statement).len(), word(&statement["items"][0]["plate"])), (1, "HM 17"));
+}
+
+#[tokio::test]
+async fn the_backend_serves_a_guest_with_a_real_fleet() {
+    let place = Place::of_new_user("fleet-backend");
+    let (_fleet, api) = start(&place, &[]);
+    let (_hotel, hotel) = start_hotel(&place, &api).await;
+    serve_a_guest(&place, &api, &hotel, [40.759, -73.9845]).await;
+}
+
+async fn open_city(place: &Place, flags: &[&str]) -> (Node, [Api; 3]) {
+    let server = place.start(&[&["sim", "serve", "--json", "--fleet=0", "--loss=0"], flags].concat());
+    let city = Api::of_json(&serde_json::from_str(&server.wait_stdout(|_| true)).unwrap());
+    let add = async |role: &str| {
+        let node = json!({ "name": role, "role": role, "at": { "lat": 40.018, "lon": -73.965 } });
+        Api::of_json(&city.send("POST nodes", node).await)
+    };
+    let (fleet, hotel) = (add("fleet").await, add("rider").await);
+    (server, [city, fleet, hotel])
+}
+
+#[tokio::test]
+async fn the_backend_serves_a_guest_with_a_simulated_fleet() {
+    let place = Place::new("fleet-simulated");
+    let (_server, [city, fleet, hotel]) = open_city(&place, &["--no-riders", "--speed=2"]).await;
+    serve_a_guest(&place, &fleet, &hotel, [40.018, -73.965]).await;
+    assert_eq!(city.call("GET report").await["safety_faults"], json!([]));
+}
+
+#[tokio::test]
+async fn a_simulated_fleet_pauses_by_the_clock_of_the_city_and_carries_its_riders_through_a_restart() {
+    let place = Place::new("fleet-city");
+    let (_server, [city, fleet, _]) = open_city(&place, &[]).await;
+    let advance = async |ms: u32| city.send("POST clock/advance", json!({ "ms": ms })).await;
+    let fix = json!({ "items": [{ "car": "17", "lat": 40.02, "lon": -73.96 }] });
+    fleet.add_car("17").await;
+    advance(60_000).await;
+    let types: Vec<_> =
+        items(&fleet.call("GET events/page").await).iter().map(|it| it["type"].clone()).collect();
+    assert!(!types.contains(&json!("offer_published")), "{types:?}");
+    fleet.send("PUT cars/17", json!({ "accept": "ask" })).await;
+    fleet.send("PUT positions", fix.clone()).await;
+    advance(29_000).await;
+    let car = fleet.call("GET cars/17").await;
+    assert_eq!((&car["offered"], &car["position_age_ms"]), (&json!(true), &json!(29_000)), "{car}");
+    advance(2_000).await;
+    let car = fleet.call("GET cars/17").await;
+    assert_eq!((&car["state"], &car["offered"]), (&json!("paused"), &json!(false)), "{car}");
+
+    fleet.send("PUT cars/17", json!({ "accept": "auto" })).await;
+    let mut feed = Value::Null;
+    for _ in 0..200 {
+        fleet.send("PUT positions", fix.clone()).await;
+        advance(5_000).await;
+        feed = fleet.call("GET feed").await;
+        if items(&feed).last().is_some_and(|entry| entry["state"] == "en_route") {
+            break;
+        }
+    }
+    let id = word(&items(&feed).last().expect("a rider comes")["ride_id"]);
+    city.call("POST nodes/fleet/restart").await;
+    let pickup = fleet.call(&format!("GET cars/17/rides/{id}")).await["pickup"].take();
+    let drive = city.send("POST nodes/fleet.17/drive", json!({ "to": pickup })).await;
+    city.send("POST clock/advance", drive).await;
+    fleet.call(&format!("POST cars/17/rides/{id}/arrive")).await;
+    let code = city.call(&format!("POST nodes/fleet.17/rides/{id}/ask-code")).await["code"].take();
+    fleet.send(&format!("POST cars/17/rides/{id}/board"), json!({ "code": code })).await;
+    let whole = super::restarts::whole_feed(&fleet, &["17"]).await;
+    assert_eq!(
+        (&whole["feed_id"], &items(&whole).last().unwrap()["state"]),
+        (&feed["feed_id"], &json!("in_progress"))
+    );
+    assert_eq!(city.call("GET report").await["safety_faults"], json!([]));
+}

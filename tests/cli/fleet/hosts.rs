@@ -1,0 +1,135 @@
+//! A fleet on Postgres, in a co-op, under systemd, and behind a router.
+
+use std::os::unix::net::UnixDatagram;
+use std::process::Command;
+
+use serde_json::{Value, json};
+use sqlx::{Connection as _, PgConnection};
+
+use super::restarts::whole_feed;
+use super::{Api, LONG_FIXES, TARIFF, items, start, start_hotel, word};
+use crate::coop::office::Office;
+use crate::coop::people::{Person, until};
+use crate::process::{DEADLINE, FROM, Node, Place, TO, finish, text};
+use crate::routers::Internet;
+use crate::server::Server;
+
+#[tokio::test]
+#[cfg_attr(lacks = "initdb", ignore = "needs Postgres")]
+async fn twelve_cars_share_eight_connections_through_a_crash_of_the_server_and_a_standby_takes_over() {
+    let (mut server, place) = (Server::private().await, Place::of_new_user("fleet-postgres"));
+    let url = server.url.clone();
+    let flags = [&["--store", &url], &LONG_FIXES[..]].concat();
+    let (fleet, api) = start(&place, &flags);
+    let (_hotel, hotel) = start_hotel(&place, &api).await;
+    for car in 1..=12 {
+        api.add_car(&car.to_string()).await;
+    }
+    let connections = async || {
+        let count = "SELECT count(*) FROM pg_stat_activity WHERE application_name = 'hailmesh'";
+        let mut admin = PgConnection::connect(&url).await.unwrap();
+        json!(sqlx::query_scalar::<_, i64>(count).fetch_one(&mut admin).await.unwrap())
+    };
+    until(connections, |count| (1..=8).contains(&count.as_i64().unwrap())).await;
+    api.locate(&["7"]).await;
+    hotel.order("1").await;
+    let ride = api.agreed(&hotel, "1").await;
+
+    server.crash();
+    server.restart().await;
+    let is_working = |cars: &Value| items(cars).iter().all(|car| car["problem"].is_null());
+    api.until("GET cars", is_working).await;
+    api.call(&format!("POST {}/arrive", ride.0)).await;
+    api.wait_item("feed", |entry| entry["state"] == "arrived").await;
+
+    let (home, standby) = (text(&place.home("fleet")), text(&place.path("standby")));
+    assert!(Command::new("cp").args(["-a", &home, &standby]).status().unwrap().success());
+    let on_standby = [&["--home", &standby, "fleet", "--tariff", TARIFF], &flags[..]].concat();
+    let second = place.start(&on_standby);
+    assert_eq!(second.ended(), Some(6), "{}", second.stderr());
+    fleet.kill();
+    place.json(0, &["--home", &standby, "store", "adopt"]);
+    let _standby = place.node(&on_standby);
+    let api = Api::of_home(&place.path("standby"));
+    api.drive(&ride).await;
+    assert_eq!(whole_feed(&api, &["7"]).await["has_gap"], false);
+    assert_eq!(items(&api.call("GET statement").await).len(), 1);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn each_car_enrols_in_the_co_op_and_takes_its_prices() {
+    let office = Office::init("fleet-coop");
+    let _serving = office.serve();
+    let place = Place::of_new_user("unused");
+    place.json(0, &["join", &office.link.to_string()]);
+    let flags = ["fleet", "--no-mdns", "--listen", "/ip4/127.0.0.1/tcp/0", "--pause-after", "10m"];
+    let fleet = Node::spawn(place.command(&flags));
+    fleet.wait_ready();
+    let api = Api::of_home(&place.home("fleet"));
+    for car in ["1", "2"] {
+        api.call(&format!("PUT cars/{car}")).await;
+    }
+    api.locate(&["1", "2"]).await;
+    let application = json!({ "name": "Driver One", "licence": "L-1", "plate": "HM 1" });
+    let applied = api.send("POST cars/1/coop/enrolment", application).await;
+    office.approve(word(&applied["member"]["application"]["code"]));
+    assert_eq!(api.call("POST cars/1/coop/refresh").await["member"]["state"], "member");
+    api.until("GET cars/1", |car| car["offered"] == true).await;
+    let stranger = api.call("GET cars/2").await;
+    assert!(stranger["offered"] == false && word(&stranger["problem"]).contains("credential"), "{stranger}");
+
+    let rider = Person::joined(&office.link, "rider");
+    rider.until("/v1/offers", |offers| offers["items"][0].is_object()).await;
+    let ride = rider.order();
+    assert_eq!(api.wait_item("feed", |entry| entry["agreement"] == ride["agreement"]).await["car"], "1");
+}
+
+#[test]
+#[cfg(target_os = "linux")]
+fn a_fleet_answers_as_soon_as_it_has_told_systemd_that_it_is_ready() {
+    let mut place = Place::new("fleet-notify");
+    let systemd = UnixDatagram::bind(place.path("notify")).unwrap();
+    systemd.set_read_timeout(Some(DEADLINE)).unwrap();
+    place.go_through(&["env", &format!("NOTIFY_SOCKET={}", text(&place.path("notify")))]);
+    let unit = include_str!("../../../deploy/hailmesh-fleet.service");
+    let command = unit.lines().find_map(|line| line.strip_prefix("ExecStart=")).unwrap();
+    let fleet = place.start(&command.split(' ').skip(1).collect::<Vec<_>>());
+    let mut message = [0; 64];
+    systemd.recv(&mut message).unwrap();
+    assert!(message.starts_with(b"READY=1"));
+    assert_eq!(place.json(0, &["status"])["cars"], json!([]));
+    assert_eq!(fleet.terminate(), Some(0));
+}
+
+#[test]
+#[cfg_attr(lacks = "routers", ignore = "needs user namespaces, ip and nft")]
+fn behind_a_public_relay_no_car_opens_a_port() {
+    let mut internet = Internet::new("fleet-router", "line relay 1; router firm 2; router hotel 3");
+    let _relay = internet.node("relay", "relay", "");
+    let line = internet.invite("relay");
+    let _hotel = internet.node("hotel", "rider", &line);
+    internet.go_to("firm");
+    let home = internet.place.path("firm");
+    let flags =
+        ["--home", &text(&home), "fleet", "--network", "fleet-router", "--no-mdns", "--bootstrap", &line];
+    let fleet = Node::spawn(internet.place.command(&[&flags[..], &LONG_FIXES].concat()));
+    fleet.wait_ready();
+    let trackers = json!({ "17": { "plate": "HM 17", "fix": { "lat": 40.759, "lon": -73.9845 } } });
+    let url = Api::of_home(&home).url;
+    let _backend = super::backend::spawn(
+        &internet.place,
+        &internet.way("firm"),
+        &url,
+        &home.join("api-token"),
+        &trackers,
+    );
+
+    internet.go_to("hotel");
+    internet.place.wait_offer(&internet.place.path("hotel"));
+    assert!(internet.run("hotel", &["ride", "request", "--from", FROM, "--to", TO])["agreement"].is_string());
+    let way = internet.way("firm");
+    let mut listening = Command::new(&way[0]);
+    listening.args(&way[1..]).args(["ss", "-Hltn"]);
+    let ports = String::from_utf8(finish(listening).stdout).unwrap();
+    assert!(ports.lines().count() == 1 && ports.contains(url.trim_start_matches("http://")), "{ports}");
+}

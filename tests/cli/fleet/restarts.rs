@@ -1,0 +1,159 @@
+//! Kills, damage and copies of a fleet's home.
+
+use std::fs;
+use std::process::Command;
+
+use serde_json::{Value, json};
+
+use super::{Api, LONG_FIXES, items, start, start_hotel, word};
+use crate::coop::people::until;
+use crate::process::{Place, text, texts};
+
+/// Waits until the fleet's feed holds each entry of these cars' own feeds once, and in order. Returns the feed.
+pub(super) async fn whole_feed(api: &Api, cars: &[&str]) -> Value {
+    let change = |entry: &Value| {
+        let mut entry = entry.clone();
+        entry.as_object_mut().unwrap().retain(|name, _| name != "car" && name != "number");
+        entry
+    };
+    let both = async || {
+        let (feed, mut own) = (api.call("GET feed").await, Vec::new());
+        for car in cars {
+            own.push(
+                items(&api.call(&format!("GET cars/{car}/feed")).await)
+                    .iter()
+                    .map(change)
+                    .collect::<Vec<_>>(),
+            );
+        }
+        let of_car =
+            |car: &&str| items(&feed).iter().filter(|it| it["car"] == *car).map(change).collect::<Vec<_>>();
+        json!({ "own": own, "merged": cars.iter().map(of_car).collect::<Vec<_>>(), "feed": feed })
+    };
+    let feed = until(both, |both| both["own"] == both["merged"]).await["feed"].take();
+    assert!(items(&feed).iter().zip(1..).all(|(entry, number)| entry["number"] == number), "{feed}");
+    feed
+}
+
+#[tokio::test]
+async fn the_feed_tells_each_change_once_although_the_fleet_is_killed_after_every_step() {
+    let place = Place::of_new_user("fleet-kills");
+    let (mut fleet, mut api) = start(&place, &LONG_FIXES);
+    let (_hotel, hotel) = start_hotel(&place, &api).await;
+    for car in ["a", "b"] {
+        api.add_car(car).await;
+    }
+    api.locate(&["a", "b"]).await;
+    hotel.order("1").await;
+    hotel.order("2").await;
+    let rides = [api.agreed(&hotel, "1").await, api.agreed(&hotel, "2").await];
+    let before = api.call("GET feed").await;
+    for step in ["arrive", "board", "complete", "paid"] {
+        for (ride, code) in &rides {
+            let body = match step {
+                "board" => json!({ "code": code }),
+                "paid" => json!({ "method": "cash" }),
+                _ => json!({}),
+            };
+            if step == "paid" {
+                api.until(&format!("GET {ride}"), |ride| ride["state"] == "completed").await;
+            }
+            api.send(&format!("POST {ride}/{step}"), body).await;
+        }
+        // The car has stored the step, and its entry is on the way.
+        fleet.kill();
+        (fleet, api) = start(&place, &LONG_FIXES);
+        assert_eq!(api.call("GET cars/a").await["offered"], false, "no fix outlasts a restart");
+    }
+    for car in ["a", "b"] {
+        api.wait_item("feed", |entry| entry["car"] == car && entry["paid"].is_object()).await;
+    }
+    let feed = whole_feed(&api, &["a", "b"]).await;
+    assert_eq!(items(&feed)[..items(&before).len()], *items(&before));
+    let rest =
+        api.call(&format!("GET feed?after={}&feed_id={}", before["next"], word(&before["feed_id"]))).await;
+    assert_eq!((&rest["has_gap"], items(&rest)), (&json!(false), &items(&feed)[items(&before).len()..]));
+    assert_eq!(api.call("GET events/page?after=7").await["lagged"], json!({ "missed": 0 }));
+}
+
+#[tokio::test]
+async fn a_restart_keeps_a_cars_own_prices_and_its_ended_shift_and_a_damaged_car_stops_no_other() {
+    let place = Place::of_new_user("fleet-damage");
+    let (fleet, api) = start(&place, &LONG_FIXES);
+    for car in ["usual", "dear", "damaged", "gone"] {
+        api.add_car(car).await;
+    }
+    api.send("PUT cars/dear", json!({ "tariff": { "base": 900 } })).await;
+    api.call("DELETE cars/dear/offer").await;
+    assert_eq!(fleet.terminate(), Some(0));
+    let cars = place.home("fleet").join("cars");
+    let journal = fs::read(cars.join("damaged/hailmesh.db")).unwrap();
+    fs::write(cars.join("damaged/hailmesh.db"), "no journal").unwrap();
+    fs::rename(cars.join("gone"), place.path("gone")).unwrap();
+
+    let (_fleet, api) = start(&place, &["--tariff", &super::TARIFF.replace("2.50,km=1.20", "3.00,km=1.40")]);
+    api.locate(&["usual", "dear"]).await;
+    let list = api.call("GET cars").await;
+    let [damaged, dear, gone, usual] = items(&list) else { panic!("{list}") };
+    assert_eq!(
+        [damaged, dear, gone, usual].map(|car| word(&car["state"])),
+        ["failed", "offline", "failed", "free"]
+    );
+    let prices =
+        |car: &Value| ["base", "per_km"].map(|price| car["offer"]["tariff"][price].as_u64().unwrap());
+    assert_eq!([prices(usual), prices(dear)], [[300, 140], [900, 140]]);
+    assert!(
+        word(&damaged["problem"]).contains("damaged") && word(&gone["problem"]).contains("missing"),
+        "{list}"
+    );
+    api.refuses("GET cars/damaged/rides", json!({}), 503, "car damaged does not run").await;
+    api.refuses("GET statement", json!({}), 409, "without=damaged").await;
+    api.call("GET statement?without=damaged,gone").await;
+    let (checks, _) = texts(&place.run(&["--home", &text(&place.home("fleet")), "doctor", "--no-mdns"]));
+    assert!(checks.contains("car gone"), "{checks}");
+
+    fs::write(cars.join("damaged/hailmesh.db"), journal).unwrap();
+    assert_eq!(api.call("PUT cars/damaged").await["offer"]["vehicle"]["plate"], "HM damaged");
+}
+
+#[tokio::test]
+async fn a_fleet_notices_a_copy_or_a_loss_of_its_journals_and_moves_as_a_whole() {
+    let place = Place::of_new_user("fleet-copy");
+    let (fleet, api) = start(&place, &LONG_FIXES);
+    let (_hotel, hotel) = start_hotel(&place, &api).await;
+    api.add_car("a").await;
+    api.locate(&["a"]).await;
+    hotel.order("1").await;
+    api.drive(&api.agreed(&hotel, "1").await).await;
+    api.wait_item("feed", |entry| entry["signed"].is_object()).await;
+    let (feed, key) = (whole_feed(&api, &["a"]).await, api.call("GET cars/a/node").await["key"].take());
+    assert_eq!(fleet.terminate(), Some(0));
+    let home = text(&place.home("fleet"));
+    let copy_in_place = || {
+        let script = r#"mv "$0" "$0.old" && cp -a "$0.old" "$0" && rm -r "$0.old""#;
+        assert!(Command::new("sh").args(["-c", script, &home]).status().unwrap().success());
+    };
+    let go_on = format!("GET feed?after={}&feed_id={}", feed["next"], word(&feed["feed_id"]));
+
+    copy_in_place();
+    place.json(0, &["store", "adopt", "--role", "fleet"]);
+    let (fleet, api) = start(&place, &[]);
+    assert_eq!(api.call(&go_on).await["has_gap"], false);
+    assert_eq!(api.call("GET cars/a/node").await["key"], key);
+    assert_eq!(fleet.terminate(), Some(0));
+
+    copy_in_place();
+    let (fleet, api) = start(&place, &[]);
+    assert_eq!(api.call(&go_on).await["has_gap"], true);
+    assert_ne!(api.call("GET cars/a/node").await["key"], key);
+    assert_eq!(whole_feed(&api, &["a"]).await["items"], feed["items"]);
+    api.refuses("GET statement", json!({}), 409, "store forget").await;
+    assert_eq!(fleet.terminate(), Some(0));
+
+    fs::remove_file(place.home("fleet").join("hailmesh.db")).unwrap();
+    assert!(place.refused(1, &["fleet", "--no-mdns"]).contains("is missing"));
+    place.json(0, &["store", "forget", "--role", "fleet"]);
+    let (_fleet, api) = start(&place, &[]);
+    assert_eq!(whole_feed(&api, &["a"]).await["items"], feed["items"]);
+    assert_eq!(items(&api.call("GET statement").await).len(), 1);
+}

@@ -129,9 +129,11 @@ impl FleetJournal {
         let mut header = contents.header.clone();
         header.cars.entry(car.to_owned()).or_default().cursor =
             Cursor { feed_id: feed_id.to_owned(), number: last.number, at_ms: last.at.as_millis() };
-        let numbered = (contents.last() + 1..)
-            .zip(entries)
-            .map(|(number, entry)| FleetEntry { car: car.to_owned(), entry: FeedEntry { number, ..entry } });
+        // An entry's vehicle is never stored, and an entry must read the same after a restart.
+        let numbered = (contents.last() + 1..).zip(entries).map(|(number, entry)| FleetEntry {
+            car: car.to_owned(),
+            entry: FeedEntry { number, vehicle: None, ..entry },
+        });
         self.write(&mut contents, header, numbered.collect()).await
     }
 

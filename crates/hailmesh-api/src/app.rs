@@ -47,7 +47,7 @@ impl GrantedTokens {
 
 /// The state behind every resource; cloning shares it.
 #[derive(Clone)]
-pub(crate) struct App(Arc<Shared>);
+pub(crate) struct App(pub(crate) Arc<Shared>);
 
 pub(crate) struct Shared {
     pub(crate) account: Account,
@@ -58,8 +58,8 @@ pub(crate) struct Shared {
     /// Accepted `Origin` values; the first is that of the app on this machine.
     pub(crate) origins: Vec<String>,
     /// The origin of the app on phones.
-    public_origin: Option<String>,
-    granted: Arc<Mutex<Arc<GrantedTokens>>>,
+    pub(crate) public_origin: Option<String>,
+    pub(crate) granted: Arc<Mutex<Arc<GrantedTokens>>>,
     /// Defaults for the fields of a rider's request.
     pub(crate) rider: RiderSettings,
     pub(crate) sessions: Arc<Sessions>,
@@ -88,25 +88,6 @@ impl App {
             public_origin,
             rider,
             importer,
-        }))
-    }
-
-    /// The state for a request to a car of this fleet. Tokens, sessions and the limit of streams stay the fleet's.
-    #[cfg(not(target_family = "wasm"))]
-    pub(crate) fn of_car(&self, account: Account) -> Self {
-        Self(Arc::new(Shared {
-            node: account.node().clone(),
-            closing: account.closing().clone(),
-            account,
-            hosts: self.hosts.clone(),
-            origins: Vec::new(),
-            public_origin: None,
-            granted: Arc::clone(&self.granted),
-            rider: self.rider.clone(),
-            sessions: Arc::clone(&self.sessions),
-            importer: None,
-            streams: Arc::clone(&self.streams),
-            checks: watch::Sender::default(),
         }))
     }
 

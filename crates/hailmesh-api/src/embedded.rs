@@ -10,7 +10,7 @@ use crate::router::router;
 
 /// The resources of a node, without the files of the web app.
 pub struct Embedded {
-    app: App,
+    pub(crate) app: App,
     router: Router,
 }
 
@@ -34,11 +34,6 @@ impl Embedded {
             AppConfig { token, hosts, origins, public_origin: None, rider, importer: None },
         );
         Self { router: router(app.clone(), Router::new()), app }
-    }
-
-    #[cfg(not(target_family = "wasm"))]
-    pub(crate) const fn app(&self) -> &App {
-        &self.app
     }
 
     /// The service that answers requests.

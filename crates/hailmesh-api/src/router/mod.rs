@@ -103,10 +103,9 @@ macro_rules! operations {
         })*
     };
 }
-#[cfg(not(target_family = "wasm"))]
 pub(crate) use operations;
 
-operations! {
+self::operations! {
     /// Operations that answer at once.
     immediate {
         health::healthz => Anyone,

@@ -8,17 +8,20 @@ mod health;
 mod positions;
 mod statement;
 
+use std::sync::Arc;
+
 use axum::Router;
 use axum::extract::{DefaultBodyLimit, Extension, Request, State};
 use axum::middleware::from_fn;
 use axum::response::Response;
 use axum::routing::{MethodFilter, on};
-use hailmesh_account::Fleet;
+use hailmesh_account::{Account, Fleet};
+use tokio::sync::watch;
 use tower::ServiceExt as _;
 use utoipa::OpenApi;
 
 pub use self::positions::POSITIONS_BYTES_MAX;
-use crate::app::App;
+use crate::app::{App, Shared};
 use crate::embedded::Embedded;
 use crate::openapi;
 use crate::resources::{network, node, places};
@@ -112,10 +115,30 @@ async fn forward(
     Ok(response)
 }
 
+impl App {
+    /// The state for a request to a car of this fleet. Tokens, sessions and the limit of streams stay the fleet's.
+    fn of_car(&self, account: Account) -> Self {
+        Self(Arc::new(Shared {
+            node: account.node().clone(),
+            closing: account.closing().clone(),
+            account,
+            hosts: self.hosts.clone(),
+            origins: Vec::new(),
+            public_origin: None,
+            granted: Arc::clone(&self.granted),
+            rider: self.rider.clone(),
+            sessions: Arc::clone(&self.sessions),
+            importer: None,
+            streams: Arc::clone(&self.streams),
+            checks: watch::Sender::default(),
+        }))
+    }
+}
+
 impl Embedded {
     /// The service that answers the requests to a fleet, whose own node is this API's.
     pub fn fleet_router(&self, fleet: Fleet) -> Router {
-        router(self.app().clone(), fleet)
+        router(self.app.clone(), fleet)
     }
 }
 

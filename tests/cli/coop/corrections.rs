@@ -16,10 +16,7 @@ const TRIP: [&str; 5] = ["--from", FROM, "--to", TO, "--allow-taximeter"];
 /// A serving office whose cars charge by the taximeter, and its one member.
 fn taximeter_coop(network: &str) -> (Office, Node, Person) {
     let office = Office::init(network);
-    let draft = office.place.home("relay").join("coop.toml");
-    let written = std::fs::read_to_string(&draft).unwrap();
-    std::fs::write(draft, written.replace("# taximeter = true", "taximeter = true")).unwrap();
-    office.place.refused(0, &["coop", "sign", "--root-key", "root.key"]);
+    office.prescribe_taximeters();
     let serving = office.serve();
     let driver = Person::joined(&office.link, "driver");
     driver.enrol(&office);

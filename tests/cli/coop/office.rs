@@ -41,6 +41,14 @@ impl Office {
         Self { place, link: link.unwrap_or_else(|| panic!("no link:\n{out}{err}")), relays }
     }
 
+    /// Signs a profile whose cars charge by the taximeter.
+    pub(crate) fn prescribe_taximeters(&self) {
+        let draft = self.place.home("relay").join("coop.toml");
+        let written = std::fs::read_to_string(&draft).unwrap();
+        std::fs::write(draft, written.replace("# taximeter = true", "taximeter = true")).unwrap();
+        self.place.refused(0, &["coop", "sign", "--root-key", "root.key"]);
+    }
+
     /// Runs `hailmesh coop serve`.
     pub(crate) fn serve(&self) -> Node {
         let serve =

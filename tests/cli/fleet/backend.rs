@@ -30,7 +30,7 @@ async fn serve_a_guest(place: &Place, fleet: &Api, hotel: &Api, [lat, lon]: [f64
     hotel.until("GET offers", |offers| items(offers).len() == 2).await;
     let trip = json!({ "from": door, "to": { "lat": lat + 0.001, "lon": lon } });
     hotel.send("PUT orders/guest", json!({ "trip": trip })).await;
-    fleet.drive(&fleet.agreed(hotel, "guest").await).await;
+    fleet.drive(hotel, &fleet.agreed(hotel, "guest").await).await;
     backend.wait_stdout(|line| line.starts_with("car 17: ride") && line.ends_with("is completed"));
     let statement = fleet.call("GET statement").await;
     assert_eq!((items(&statement).len(), word(&statement["items"][0]["plate"])), (1, "HM 17"));
@@ -64,6 +64,7 @@ async fn the_backend_serves_a_guest_with_a_simulated_fleet() {
 }
 
 #[tokio::test]
+#[cfg_attr(lacks = "time", ignore = "slow; set HAILMESH_TEST_ALL=1")]
 async fn a_simulated_fleet_pauses_by_the_clock_of_the_city_and_carries_its_riders_through_a_restart() {
     let place = Place::new("fleet-city");
     let (_server, [city, fleet, _]) = open_city(&place, &[]).await;

@@ -117,10 +117,7 @@ async fn the_books_of_a_firm_and_a_hotel_join_and_keep_a_retired_car() {
     api.refuses("DELETE cars/17", json!({}), 409, "open ride").await;
     api.send(&format!("POST {ride}/board"), json!({ "code": code })).await;
     api.send(&format!("POST {ride}/complete"), json!({ "extra": 150 })).await;
-    let bill = hotel.wait_item("feed", |it| it["bill"].is_object() || it["signed"].is_object()).await;
-    if let Some(total) = bill["bill"]["amount"].as_u64() {
-        hotel.call(&format!("POST rides/{}/accept?total={total}", word(&bill["ride_id"]))).await;
-    }
+    hotel.sign_bill().await;
     api.wait_item("feed", |entry| entry["signed"].is_object()).await;
     api.send(&format!("POST {ride}/paid"), json!({ "method": "account" })).await;
     hotel.wait_item("feed", |entry| entry["paid"].is_object()).await;

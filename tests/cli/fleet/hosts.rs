@@ -9,13 +9,13 @@ use sqlx::{Connection as _, PgConnection};
 use super::restarts::whole_feed;
 use super::{Api, LONG_FIXES, TARIFF, items, start, start_hotel, word};
 use crate::coop::office::Office;
-use crate::coop::people::{Person, until};
+use crate::coop::people::until;
 use crate::process::{DEADLINE, FROM, Node, Place, TO, finish, text};
 use crate::routers::Internet;
 use crate::server::Server;
 
 #[tokio::test]
-#[cfg_attr(lacks = "initdb", ignore = "needs Postgres")]
+#[cfg_attr(any(lacks = "time", lacks = "initdb"), ignore = "slow; set HAILMESH_TEST_ALL=1; needs Postgres")]
 async fn twelve_cars_share_eight_connections_through_a_crash_of_the_server_and_a_standby_takes_over() {
     let (mut server, place) = (Server::private().await, Place::of_new_user("fleet-postgres"));
     let url = server.url.clone();
@@ -51,14 +51,15 @@ async fn twelve_cars_share_eight_connections_through_a_crash_of_the_server_and_a
     place.json(0, &["--home", &standby, "store", "adopt"]);
     let _standby = place.node(&on_standby);
     let api = Api::of_home(&place.path("standby"));
-    api.drive(&ride).await;
+    api.drive(&hotel, &ride).await;
     assert_eq!(whole_feed(&api, &["7"]).await["has_gap"], false);
     assert_eq!(items(&api.call("GET statement").await).len(), 1);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn each_car_enrols_in_the_co_op_and_takes_its_prices() {
+async fn each_car_enrols_in_the_co_op_and_drives_a_booking_by_its_taximeter() {
     let office = Office::init("fleet-coop");
+    office.prescribe_taximeters();
     let _serving = office.serve();
     let place = Place::of_new_user("unused");
     place.json(0, &["join", &office.link.to_string()]);
@@ -78,10 +79,24 @@ async fn each_car_enrols_in_the_co_op_and_takes_its_prices() {
     let stranger = api.call("GET cars/2").await;
     assert!(stranger["offered"] == false && word(&stranger["problem"]).contains("credential"), "{stranger}");
 
-    let rider = Person::joined(&office.link, "rider");
-    rider.until("/v1/offers", |offers| offers["items"][0].is_object()).await;
-    let ride = rider.order();
-    assert_eq!(api.wait_item("feed", |entry| entry["agreement"] == ride["agreement"]).await["car"], "1");
+    let trip = ["--from", FROM, "--to", TO, "--allow-taximeter", "--pickup-at", "+2h"];
+    let booked = office.run(&[&["desk", "book", "--no-wait"], &trip[..]].concat());
+    let id = &word(&booked["id"])[..8];
+    let open = api.until("GET cars/1/open-bookings", |open| items(open).len() == 1).await;
+    api.call(&format!("PUT cars/1/promises/{}", word(&open["items"][0]["booking_id"]))).await;
+    office.run(&["desk", "edit", id, "--pickup-at", "+6m"]);
+    let entry = api.wait_item("feed", |entry| entry["state"] == "en_route").await;
+    let ride = format!("cars/{}/rides/{}", word(&entry["car"]), word(&entry["ride_id"]));
+    let shown = async || office.run(&["desk", "show", id]);
+    let firm = until(shown, |booking| booking["boarding_code"].is_string()).await;
+    api.send(&format!("POST {ride}/board"), json!({ "code": firm["boarding_code"] })).await;
+    api.call(&format!("POST {ride}/complete?meter=830")).await;
+    until(shown, |booking| booking["bill"]["total"] == 830).await;
+    office.run(&["desk", "accept", id, "8.30"]);
+    api.wait_item("feed", |entry| entry["signed"].is_object()).await;
+    let row = api.call("GET statement").await["items"][0].take();
+    assert_eq!((word(&row["car"]), word(&row["plate"])), ("1", "HM 1"));
+    assert_eq!((&row["taximeter"], &row["total"]["amount"]), (&json!(true), &json!(830)), "{row}");
 }
 
 #[test]
@@ -126,7 +141,7 @@ fn behind_a_public_relay_no_car_opens_a_port() {
 
     internet.go_to("hotel");
     internet.place.wait_offer(&internet.place.path("hotel"));
-    assert!(internet.run("hotel", &["ride", "request", "--from", FROM, "--to", TO])["agreement"].is_string());
+    assert!(internet.run("hotel", &["ride", "request", "--from", FROM, "--to", TO])["settle_ms"].is_u64());
     let way = internet.way("firm");
     let mut listening = Command::new(&way[0]);
     listening.args(&way[1..]).args(["ss", "-Hltn"]);

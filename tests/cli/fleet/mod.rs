@@ -112,10 +112,19 @@ impl Api {
         )
     }
 
-    /// Drives an agreed ride to its end.
-    async fn drive(&self, (ride, code): &(String, Value)) {
+    /// Signs a hotel's first bill, unless its node has done so by itself.
+    async fn sign_bill(&self) {
+        let bill = self.wait_item("feed", |it| it["bill"].is_object() || it["signed"].is_object()).await;
+        if let Some(total) = bill["bill"]["amount"].as_u64() {
+            self.call(&format!("POST rides/{}/accept?total={total}", word(&bill["ride_id"]))).await;
+        }
+    }
+
+    /// Drives a hotel's first ride to its end.
+    async fn drive(&self, hotel: &Self, (ride, code): &(String, Value)) {
         self.send(&format!("POST {ride}/board"), json!({ "code": code })).await;
         self.call(&format!("POST {ride}/complete")).await;
+        hotel.sign_bill().await;
         self.until(&format!("GET {ride}"), |ride| ride["state"] == "completed").await;
     }
 }

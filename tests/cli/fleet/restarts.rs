@@ -13,7 +13,10 @@ use crate::process::{Place, text, texts};
 pub(super) async fn whole_feed(api: &Api, cars: &[&str]) -> Value {
     let change = |entry: &Value| {
         let mut entry = entry.clone();
-        entry.as_object_mut().unwrap().retain(|name, _| name != "car" && name != "number");
+        entry
+            .as_object_mut()
+            .unwrap()
+            .retain(|name, _| !["car", "number", "vehicle"].contains(&name.as_str()));
         entry
     };
     let both = async || {
@@ -117,6 +120,7 @@ async fn a_restart_keeps_a_cars_own_prices_and_its_ended_shift_and_a_damaged_car
 }
 
 #[tokio::test]
+#[cfg_attr(lacks = "time", ignore = "slow; set HAILMESH_TEST_ALL=1")]
 async fn a_fleet_notices_a_copy_or_a_loss_of_its_journals_and_moves_as_a_whole() {
     let place = Place::of_new_user("fleet-copy");
     let (fleet, api) = start(&place, &LONG_FIXES);
@@ -124,7 +128,7 @@ async fn a_fleet_notices_a_copy_or_a_loss_of_its_journals_and_moves_as_a_whole()
     api.add_car("a").await;
     api.locate(&["a"]).await;
     hotel.order("1").await;
-    api.drive(&api.agreed(&hotel, "1").await).await;
+    api.drive(&hotel, &api.agreed(&hotel, "1").await).await;
     api.wait_item("feed", |entry| entry["signed"].is_object()).await;
     let (feed, key) = (whole_feed(&api, &["a"]).await, api.call("GET cars/a/node").await["key"].take());
     assert_eq!(fleet.terminate(), Some(0));

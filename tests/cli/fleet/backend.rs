@@ -64,7 +64,6 @@ async fn the_backend_serves_a_guest_with_a_simulated_fleet() {
 }
 
 #[tokio::test]
-#[cfg_attr(lacks = "time", ignore = "slow; set HAILMESH_TEST_ALL=1")]
 async fn a_simulated_fleet_pauses_by_the_clock_of_the_city_and_carries_its_riders_through_a_restart() {
     let place = Place::new("fleet-city");
     let (_server, [city, fleet, _]) = open_city(&place, &[]).await;

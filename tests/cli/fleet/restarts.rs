@@ -120,7 +120,6 @@ async fn a_restart_keeps_a_cars_own_prices_and_its_ended_shift_and_a_damaged_car
 }
 
 #[tokio::test]
-#[cfg_attr(lacks = "time", ignore = "slow; set HAILMESH_TEST_ALL=1")]
 async fn a_fleet_notices_a_copy_or_a_loss_of_its_journals_and_moves_as_a_whole() {
     let place = Place::of_new_user("fleet-copy");
     let (fleet, api) = start(&place, &LONG_FIXES);

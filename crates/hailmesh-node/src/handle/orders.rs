@@ -28,6 +28,12 @@ impl NodeHandle {
         self.ask(|reply| Request::WriteOrders(writes, reply)).await?
     }
 
+    /// Whether the journal outlasts the process.
+    #[must_use]
+    pub fn is_journal_durable(&self) -> bool {
+        self.shared.journal.kind() != "memory"
+    }
+
     /// Whether orders and the feed outlast the process.
     #[doc(hidden)]
     #[must_use]

@@ -328,7 +328,7 @@ async fn the_book_is_searched_and_quoted() {
         let mut look = tokio::time::interval(Duration::from_millis(20));
         loop {
             look.tick().await;
-            if let Some(quote) = rider.quote_order((*ride_request())).await.unwrap().items.first() {
+            if let Some(quote) = rider.quote_order(*ride_request()).await.unwrap().items.first() {
                 return quote.clone();
             }
         }

@@ -1,6 +1,7 @@
 //! The message of `/hailmesh/peers/1` (P15.15), by which a node learns of the drivers and relays of its peers.
 
 use std::io;
+use std::sync::Arc;
 
 use futures::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
 use hailmesh_types::{Cell, PeerKey, Resolution};
@@ -15,6 +16,7 @@ pub(crate) const PROTOCOL: StreamProtocol = StreamProtocol::new("/hailmesh/peers
 pub(crate) const ENTRIES_MAX: usize = 24;
 /// Maximum number of addresses of a partner: TCP and QUIC, for IPv4, IPv6 and a name.
 const PARTNER_ADDRS_MAX: usize = 6;
+const DOWN_FLAG: u8 = 1;
 /// More than the largest message.
 const MESSAGE_BYTES_MAX: u64 = 10_240;
 /// Maximum number of messages on their way over one connection.
@@ -30,6 +32,15 @@ pub(crate) struct Listing {
     pub(crate) addrs: Vec<Vec<u8>>,
 }
 
+/// A relay that the sender's operator has named (P15.18).
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Partner {
+    pub(crate) key: PeerKey,
+    pub(crate) addrs: Vec<Vec<u8>>,
+    /// Whether the sender has no connection with it, and so passes no gossip on to it.
+    pub(crate) is_down: bool,
+}
+
 /// All that a node tells one peer. Each message replaces the one before.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub(crate) struct PeerList {
@@ -40,8 +51,8 @@ pub(crate) struct PeerList {
     pub(crate) others: Vec<(PeerKey, Listing)>,
     /// Whether the sender wants to learn of a driver in any further cell at once (P15.17).
     pub(crate) seeks_far_cars: bool,
-    /// A relay's partners, with their addresses (P15.18).
-    pub(crate) partners: Vec<(PeerKey, Vec<Vec<u8>>)>,
+    /// A relay's partners. All its lists share them.
+    pub(crate) partners: Arc<[Partner]>,
 }
 
 impl Listing {
@@ -71,6 +82,11 @@ impl PeerList {
             .filter_map(|listing| listing.cell)
     }
 
+    /// Whether the sender exchanges all gossip with this relay.
+    pub(crate) fn is_linked_to(&self, relay: &PeerKey) -> bool {
+        self.partners.iter().any(|partner| partner.key == *relay && !partner.is_down)
+    }
+
     fn encode(&self) -> Vec<u8> {
         let mut out = vec![self.wants_peers.into()];
         put_list(&mut out, self.own.as_slice(), Listing::encode);
@@ -81,10 +97,7 @@ impl PeerList {
         });
         if self.seeks_far_cars || !self.partners.is_empty() {
             out.push(self.seeks_far_cars.into());
-            put_list(&mut out, &self.partners, |(key, addrs), out| {
-                out.extend(key.as_bytes());
-                put_addrs(out, addrs);
-            });
+            put_partners(&mut out, &self.partners);
         }
         out
     }
@@ -97,12 +110,27 @@ impl PeerList {
             sought: take_list(input, ENTRIES_MAX, key)?,
             others: take_list(input, ENTRIES_MAX, |input| key(input).zip(Listing::decode(input)))?,
             seeks_far_cars: take(input) == Some([1]),
-            partners: take_list(input, PARTNERS_MAX, |input| {
-                key(input).zip(take_addrs(input, PARTNER_ADDRS_MAX))
-            })
-            .unwrap_or_default(),
+            partners: take_partners(input).unwrap_or_default().into(),
         })
     }
+}
+
+fn put_partners(out: &mut Vec<u8>, partners: &[Partner]) {
+    put_list(out, partners, |partner, out| {
+        out.extend(partner.key.as_bytes());
+        put_addrs(out, &partner.addrs);
+    });
+    out.extend(partners.iter().map(|partner| u8::from(partner.is_down) * DOWN_FLAG));
+}
+
+fn take_partners(input: &mut &[u8]) -> Option<Vec<Partner>> {
+    let named =
+        take_list(input, PARTNERS_MAX, |input| take(input).zip(take_addrs(input, PARTNER_ADDRS_MAX)))?;
+    let partners = named.into_iter().map(|(key, addrs)| {
+        let [flags] = take(input).unwrap_or_default();
+        Partner { key: PeerKey::from_bytes(key), addrs, is_down: flags & DOWN_FLAG != 0 }
+    });
+    Some(partners.collect())
 }
 
 fn put_addrs(out: &mut Vec<u8>, addrs: &[Vec<u8>]) {
@@ -190,19 +218,20 @@ mod tests {
         let listing = Listing { is_relay: false, cell, addrs: vec![vec![7; ADDR_BYTES_MAX]; ADDRS_MAX] };
         let key = PeerKey::from_bytes([1; 32]);
         let others = vec![(key, listing.clone()); ENTRIES_MAX];
+        let partner = Partner { key, addrs: vec![vec![7; ADDR_BYTES_MAX]; PARTNER_ADDRS_MAX], is_down: true };
         let mut list = PeerList {
             wants_peers: true,
             own: Some(listing),
             sought: vec![key; ENTRIES_MAX],
             others,
             seeks_far_cars: true,
-            partners: vec![(key, vec![vec![7; ADDR_BYTES_MAX]; PARTNER_ADDRS_MAX]); PARTNERS_MAX],
+            partners: vec![partner; PARTNERS_MAX].into(),
         };
         let bytes = list.encode();
         assert!(bytes.len() as u64 <= MESSAGE_BYTES_MAX);
         assert_eq!(PeerList::decode(&mut bytes.as_slice()).as_ref(), Some(&list));
         let required =
-            PeerList { seeks_far_cars: false, partners: Vec::new(), ..list.clone() }.encode().len();
+            PeerList { seeks_far_cars: false, partners: Arc::default(), ..list.clone() }.encode().len();
         assert!((0..required).step_by(97).all(|end| PeerList::decode(&mut &bytes[..end]).is_none()));
         list.sought.push(key);
         assert_eq!(PeerList::decode(&mut list.encode().as_slice()), None);

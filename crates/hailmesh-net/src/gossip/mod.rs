@@ -1,6 +1,7 @@
 //! Gossip (P13): the router and its settings, scores, and messages that wait for a
 //! subscriber.
 
+pub(crate) mod echoes;
 pub(crate) mod held_offers;
 mod metrics;
 mod relay;

@@ -85,12 +85,18 @@ impl Router {
             {
                 PublishOutcome::Kept
             }
-            RouterKind::Relay(relay) => relay.forward(&hash, data, None),
+            RouterKind::Relay(relay) => relay.forward(&hash, data, |_| false),
         }
     }
 
-    /// Returns false if the verdict comes too late.
-    pub(crate) fn judge(&mut self, id: &MessageId, source: &PeerId, verdict: Verdict) -> bool {
+    /// Returns false if the verdict comes too late. A relay forwards nothing to the relays in `served`.
+    pub(crate) fn judge(
+        &mut self,
+        id: &MessageId,
+        source: &PeerId,
+        verdict: Verdict,
+        served: &[PeerId],
+    ) -> bool {
         let acceptance = match verdict {
             Verdict::Accept => MessageAcceptance::Accept,
             Verdict::Ignore => MessageAcceptance::Ignore,
@@ -98,7 +104,7 @@ impl Router {
         };
         match &mut self.kind {
             RouterKind::Mesh(router) => router.report_message_validation_result(id, source, acceptance),
-            RouterKind::Relay(relay) => relay.judge(id, source, verdict),
+            RouterKind::Relay(relay) => relay.judge(id, source, verdict, served),
         }
     }
 
@@ -249,6 +255,9 @@ impl NetworkBehaviour for Router {
         match event {
             Either::Left(event) => {
                 self.note_signed(&event);
+                if let (RouterKind::Relay(relay), HandlerEvent::Message { rpc, .. }) = (&self.kind, &event) {
+                    relay.count_copies(rpc.messages.len());
+                }
                 self.with_router(peer, |router| router.on_connection_handler_event(peer, connection, event))
             }
             Either::Right(never) => match never {},

@@ -43,6 +43,7 @@ use crate::discovery::Discovery;
 use crate::error::{Error, ListenReason};
 use crate::event::{Command, Event, PeerInfo, Report, SendFailure};
 use crate::exchange::{InboundRequests, OutboundExchanges, ReadyExchange};
+use crate::gossip::echoes::Echoes;
 use crate::gossip::held_offers::HeldOffers;
 use crate::gossip::{Scores, UnsentMessages};
 use crate::metrics::Metrics;
@@ -130,6 +131,7 @@ impl Service {
             topics: BTreeMap::new(),
             unsent: UnsentMessages::new(&config.limits),
             held_offers: HeldOffers::default(),
+            echoes: Echoes::default(),
             scores: Scores::default(),
             asks: OutboundExchanges::new(&config.limits),
             requests: InboundRequests::default(),
@@ -212,6 +214,7 @@ pub(crate) struct EventLoop {
     pub(crate) topics: BTreeMap<Topic, TopicHash>,
     pub(crate) unsent: UnsentMessages,
     held_offers: HeldOffers,
+    echoes: Echoes,
     pub(crate) scores: Scores,
     pub(crate) asks: OutboundExchanges,
     pub(crate) requests: InboundRequests,
@@ -621,6 +624,7 @@ impl EventLoop {
             self.prune_peers(now);
             self.swarm.behaviour_mut().gossip.keep_up(now);
             self.forward_held_offers(now);
+            self.echoes.expire(now);
             self.unsent.expire(now);
         }
     }

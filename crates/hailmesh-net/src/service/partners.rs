@@ -2,14 +2,16 @@
 //! names them to its phones, which use them for circuits and mail too.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use hailmesh_rt::time::Instant;
 use hailmesh_wire::limits::ADDR_BYTES_MAX;
 use libp2p::{Multiaddr, PeerId};
 
-use super::EventLoop;
+use super::{EventLoop, Peer};
 use crate::address::{self, Scope, TransportKind, peer_id, peer_key};
 use crate::discovery::partners::PARTNERS_MAX;
+use crate::discovery::peer_exchange::Partner;
 use crate::event::Report;
 
 impl EventLoop {
@@ -34,6 +36,15 @@ impl EventLoop {
         }
     }
 
+    /// The partners for this relay's lists.
+    pub(super) fn own_partners(&self) -> Arc<[Partner]> {
+        let partners = self.partners.iter().map(|(key, addrs)| {
+            let state = self.peers.get(&peer_id(key));
+            Partner { key: *key, addrs: addrs.clone(), is_down: !state.is_some_and(Peer::is_direct) }
+        });
+        partners.collect()
+    }
+
     /// A phone takes the partners in a peer's list, if its user has named that peer.
     pub(super) fn follow_partners(&mut self, relay: PeerId, now: Instant) {
         let is_trusted = !self.config.is_relay && self.discovery.is_named(&relay);
@@ -46,7 +57,7 @@ impl EventLoop {
         };
         let listed = state.lists.heard.partners.iter();
         let partners: Vec<_> =
-            listed.map(|(key, addrs)| (peer_id(key), addrs.iter().filter_map(usable).collect())).collect();
+            listed.map(|it| (peer_id(&it.key), it.addrs.iter().filter_map(usable).collect())).collect();
         let peers: Vec<PeerId> = partners.iter().map(|(peer, _)| *peer).collect();
         self.discovery.set_partners(relay, partners, now);
         peers.into_iter().for_each(|peer| self.report_mail_relay(peer));

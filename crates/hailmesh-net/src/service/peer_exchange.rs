@@ -210,7 +210,7 @@ impl EventLoop {
             own: self.own_listing(),
             sought,
             others: Vec::new(),
-            partners: self.partners.clone().into_iter().collect(),
+            partners: self.own_partners(),
         };
         self.send_lists(&own, now);
         let is_dialling = !self.config.is_relay && self.dial_neighbours(&own, now);

@@ -177,8 +177,9 @@ impl EventLoop {
         self.discovery.confirmed(&peer);
         let Some(state) = self.peers.get_mut(&peer) else { return };
         let is_first = state.agent.replace(printable(&info.agent_version)).is_none();
+        // A browser dials no listings, but it needs the partners of its relays.
         state.lists.is_supported = info.protocols.contains(&peer_exchange::PROTOCOL)
-            && !info.agent_version.ends_with(BROWSER_AGENT_SUFFIX);
+            && (!info.agent_version.ends_with(BROWSER_AGENT_SUFFIX) || self.config.is_relay);
         let keeps_mail = info.agent_version.ends_with(MAIL_AGENT_SUFFIX);
         state.keeps_mail = keeps_mail;
         state.is_relay = info.protocols.contains(&relay::HOP_PROTOCOL_NAME);

@@ -8,7 +8,7 @@ use libp2p::PeerId;
 use libp2p::gossipsub::{self, MessageId};
 
 use super::EventLoop;
-use crate::address::peer_key;
+use crate::address::{peer_id, peer_key};
 use crate::config::SUBSCRIPTIONS_MAX;
 use crate::event::{Event, PublishOutcome, Report, Verdict};
 use crate::gossip;
@@ -101,9 +101,33 @@ impl EventLoop {
 
     pub(super) fn judge(&mut self, id: &MessageId, source: &PeerId, verdict: Verdict) {
         self.metrics.verdict(verdict);
-        if !self.held_offers.takes_verdict(id, verdict) {
+        if self.echoes.take(id) && verdict == Verdict::Accept {
+            self.pass_verdict(id, source, Verdict::Ignore);
+        } else if !self.held_offers.takes_verdict(id, verdict) {
             self.pass_verdict(id, source, verdict);
         }
+    }
+
+    /// Whether a phone would forward an offer only to relays that get it from its source (P13.14).
+    fn is_echo(&self, topic: &Topic, source: PeerKey) -> bool {
+        let names = |relay: &PeerKey, other: &PeerKey| {
+            self.peers.get(&peer_id(relay)).is_some_and(|state| state.lists.heard.is_linked_to(other))
+        };
+        !self.config.is_relay
+            && topic.subject() != Subject::Evidence
+            && self.discovery.is_bootstrap(&peer_id(&source))
+            && self
+                .listeners(topic)
+                .all(|other| other == source || names(&source, &other) || names(&other, &source))
+    }
+
+    /// The relays to which a partner of this relay sends its gossip itself (P13.14). A stranger's word does not count,
+    /// because it could keep the offers of others from them.
+    fn served_by(&self, source: &PeerId) -> Vec<PeerId> {
+        let partner =
+            self.peers.get(source).filter(|_| self.config.is_relay && self.discovery.is_named(source));
+        let named = partner.into_iter().flat_map(|state| state.lists.heard.partners.iter());
+        named.filter(|other| !other.is_down).map(|other| peer_id(&other.key)).collect()
     }
 
     /// Whether a topic has the offers of cars, and only several other cars listen here: no rider waits for them.
@@ -122,7 +146,8 @@ impl EventLoop {
     }
 
     fn pass_verdict(&mut self, id: &MessageId, source: &PeerId, verdict: Verdict) {
-        if !self.swarm.behaviour_mut().gossip.judge(id, source, verdict) {
+        let served = self.served_by(source);
+        if !self.swarm.behaviour_mut().gossip.judge(id, source, verdict, &served) {
             self.metrics.verdicts_late.inc();
         }
     }
@@ -139,7 +164,9 @@ impl EventLoop {
                 if let (Some(token), Some(topic)) = (token, gossip::parse(&message.topic)) {
                     self.metrics.gossip.inc();
                     self.note_car(&topic, &message.data);
-                    if self.is_among_cars(&topic) {
+                    if self.is_echo(&topic, token.source) {
+                        self.echoes.add(message_id, now);
+                    } else if self.is_among_cars(&topic) {
                         self.held_offers.hold(message_id, propagation_source, now);
                     }
                     self.emit(Event::Gossip { message: token, topic, data: message.data });

@@ -1,6 +1,7 @@
 //! Tests with real swarms on loopback. No test sleeps: every step waits for an event, with
 //! a timeout.
 
+mod echoes;
 mod exchange;
 mod gossip;
 mod narrow_line;

@@ -140,11 +140,20 @@ impl RelayGossip {
         }
     }
 
-    /// Returns false if the verdict comes too late.
-    pub(super) fn judge(&mut self, id: &MessageId, source: &PeerId, verdict: Verdict) -> bool {
+    /// Returns false if the verdict comes too late. The source has sent the message to the relays in `served` itself.
+    pub(super) fn judge(
+        &mut self,
+        id: &MessageId,
+        source: &PeerId,
+        verdict: Verdict,
+        served: &[PeerId],
+    ) -> bool {
         let Some((_, message)) = self.unjudged.remove(id) else { return false };
         match verdict {
-            Verdict::Accept => _ = self.forward(&message.topic, &message.data, Some(source)),
+            Verdict::Accept => {
+                _ = self
+                    .forward(&message.topic, &message.data, |peer| peer == source || served.contains(peer))
+            }
             Verdict::Reject => {
                 self.clients.get_mut(source).into_iter().for_each(|client| client.rejected += 1.0)
             }
@@ -153,12 +162,12 @@ impl RelayGossip {
         true
     }
 
-    /// Sends a message to all listeners and relays but its source.
+    /// Sends a message to all listeners and relays but those that have it.
     pub(super) fn forward(
         &mut self,
         topic: &TopicHash,
         data: &[u8],
-        source: Option<&PeerId>,
+        has_it: impl Fn(&PeerId) -> bool,
     ) -> PublishOutcome {
         let id = MessageId::new(&message_id(topic.as_str(), data));
         if self.history.contains(&id) {
@@ -166,7 +175,7 @@ impl RelayGossip {
         }
         let wrapped = trunk::wrap(topic, data);
         for (topic, data) in [(topic, data), (&self.trunk.hash(), &wrapped)] {
-            for peer in self.listeners.get(topic).into_iter().flatten().filter(|peer| Some(*peer) != source) {
+            for peer in self.listeners.get(topic).into_iter().flatten().filter(|peer| !has_it(peer)) {
                 if let Some(client) = self.clients.get_mut(peer)
                     && client.score(&self.score) >= self.score.publish_threshold
                     && client.router.publish(topic.clone(), data).is_ok()
@@ -177,6 +186,11 @@ impl RelayGossip {
         }
         self.history.add(id, wrapped);
         PublishOutcome::Sent
+    }
+
+    /// Counts the messages of a packet. A router reports none that it has sent to its peer itself.
+    pub(super) fn count_copies(&self, copies: usize) {
+        self.counts.copies.inc_by(copies as u64);
     }
 
     pub(super) fn has_listeners(&self, topic: &TopicHash) -> bool {
@@ -195,7 +209,6 @@ impl RelayGossip {
     }
 
     fn on_message(&mut self, source: PeerId, message: Message) {
-        self.counts.copies.inc();
         if self.standing(&source).is_none_or(|(score, _)| score < self.score.graylist_threshold) {
             return;
         }

@@ -83,6 +83,7 @@ impl EventLoop {
             has_business: false,
             is_relay: false,
             keeps_mail: false,
+            relay_addrs: Vec::new(),
             announced: AnnouncedAddresses::default(),
             used: now,
             lists: Default::default(),
@@ -115,6 +116,12 @@ impl EventLoop {
             self.replace_old_connections(peer, addr, inbound);
         } else if !is_lost && (first || is_upgrade) {
             self.report_connected(peer, addr, inbound);
+        }
+        // Only this dial may have shown that a connected relay is a named one, and its connection may not last.
+        if !first && !inbound {
+            self.note_partner(peer);
+            self.report_mail_relay(peer);
+            self.search.wake();
         }
         if is_relayed {
             self.report_origin(&peer);

@@ -184,6 +184,8 @@ pub(crate) struct Peer {
     /// Whether it says that it passes connections on.
     pub(crate) is_relay: bool,
     keeps_mail: bool,
+    /// The addresses that it has announced, if it keeps mail.
+    relay_addrs: Vec<Multiaddr>,
     pub(crate) announced: web::AnnouncedAddresses,
     /// When the last frame passed, and whether that has left a request or a ride open.
     pub(crate) used: Instant,

@@ -17,11 +17,15 @@ use crate::event::Report;
 impl EventLoop {
     /// A relay notes the widest address of a partner for each family and transport. It goes on naming a partner that
     /// is down, until another needs the place.
-    pub(super) fn note_partner(&mut self, peer: PeerId, announced: &[Multiaddr]) {
-        let Some((key, state)) = peer_key(&peer).zip(self.peers.get(&peer)) else { return };
+    pub(super) fn note_partner(&mut self, peer: PeerId) {
+        let is_partner =
+            |state: &&Peer| state.keeps_mail && self.config.is_relay && self.discovery.is_named(&peer);
+        let Some((key, state)) = peer_key(&peer).zip(self.peers.get(&peer).filter(is_partner)) else {
+            return;
+        };
         let dialled = state.links.values().filter(|_| !state.inbound);
         let mut addrs: Vec<Multiaddr> =
-            announced.iter().chain(dialled).map(|addr| address::split_peer(addr).0).collect();
+            state.relay_addrs.iter().chain(dialled).map(|addr| address::split_peer(addr).0).collect();
         addrs.retain(|addr| address::dialable(addr, self.memory) && addr.len() <= ADDR_BYTES_MAX);
         addrs.sort_by_key(address::scope);
         let kind = |addr: &Multiaddr| {

@@ -187,6 +187,9 @@ impl EventLoop {
             state.links.values().find(|addr| !address::is_indirect(addr)).filter(|_| !state.inbound).cloned();
         let seen_from = state.links.values().map(address::scope).min().unwrap_or(Scope::Global);
         let said = &info.listen_addrs[..info.listen_addrs.len().min(ANNOUNCED_ADDRS_MAX)];
+        if keeps_mail {
+            state.relay_addrs = said.to_vec();
+        }
         state.announced = AnnouncedAddresses::of(peer, said, state.links.get(&connection));
         // A browser takes the WebSockets of relays from its page alone.
         if !platform::WEB_ONLY {
@@ -202,9 +205,7 @@ impl EventLoop {
         let is_new = punch.is_port_new_for_each();
         self.reach
             .send_if_modified(|reach| std::mem::replace(&mut reach.is_port_new_for_each, is_new) != is_new);
-        if keeps_mail && self.config.is_relay && self.discovery.is_named(&peer) {
-            self.note_partner(peer, said);
-        }
+        self.note_partner(peer);
         self.report_mail_relay(peer);
         self.tell_located(&peer);
         self.look_for_relays(now);

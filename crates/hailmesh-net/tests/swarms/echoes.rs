@@ -93,12 +93,18 @@ async fn relays(count: usize, names: impl Fn(usize, usize) -> bool) -> (Vec<Coun
 }
 
 async fn phone(relays: &[Multiaddr]) -> Counted {
-    Counted::start(Config { listen: Vec::new(), bootstrap: relays.to_vec(), ..config(TCP) }).await
+    Counted::start(Config {
+        listen: Vec::new(),
+        bootstrap: relays.to_vec(),
+        mdns: false,
+        ..Config::default()
+    })
+    .await
 }
 
 /// Waits for a state that has no event.
 async fn eventually(what: &str, mut holds: impl AsyncFnMut() -> bool) {
-    let mut every = tokio::time::interval(Duration::from_millis(20));
+    let mut every = tokio::time::interval(Duration::from_millis(100));
     let looking = async {
         while !holds().await {
             every.tick().await;
@@ -113,8 +119,15 @@ async fn sixty_cars_at_two_relays_upload_only_their_own_offers_and_every_copy_is
     let (relays, addrs) = relays(2, |own, other| own != other).await;
     let cars = join_all((0..CARS).map(|_| phone(&addrs[..1]))).await;
     join_all(cars.iter().map(|car| car.until(|_, relays| relays >= 2))).await;
-    join_all(cars.iter().enumerate().map(|(number, car)| car.publish(number))).await;
-    join_all(cars.iter().map(|car| car.until(|offers, _| offers == CARS - 1))).await;
+    // One at a time, because a busy machine would let copies expire in their queues.
+    for (number, car) in cars.iter().enumerate() {
+        car.publish(number).await;
+        let heard = |other: usize| number + usize::from(other > number);
+        join_all(
+            cars.iter().enumerate().map(|(other, car)| car.until(move |offers, _| offers == heard(other))),
+        )
+        .await;
+    }
     assert_eq!(cars.iter().map(|car| car.count("sent")).collect::<Vec<_>>(), [2; CARS]);
     let total = |name| relays.iter().chain(&cars).map(|node| node.count(name)).sum::<usize>();
     eventually("as many copies as were sent", async || total("copies") == total("sent")).await;

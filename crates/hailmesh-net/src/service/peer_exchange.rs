@@ -47,6 +47,9 @@ pub(crate) struct PeerLists {
     pub(crate) sent: Option<(PeerList, Instant)>,
     pub(super) heard: PeerList,
     has_heard: bool,
+    /// Whether a list is on its way. A relay sends no second one meanwhile, which could overtake it: the peer would
+    /// then keep the older partners.
+    is_under_way: bool,
     /// Until when the peer's list need not be drawn up again, unless what it is made of changes.
     pub(super) current_until: Option<Instant>,
     /// The peer's listings that this node has dialled lately.
@@ -174,8 +177,17 @@ impl EventLoop {
                     self.exchange_peers_soon(is_first, now);
                 }
             }
+            Event::Message { peer, message: Message::Response { .. }, .. } => {
+                let Some(Peer { lists, .. }) = self.peers.get_mut(&peer) else { return };
+                if std::mem::take(&mut lists.is_under_way) && lists.current_until.is_none() {
+                    self.search.wake();
+                }
+            }
             Event::OutboundFailure { peer, .. } => {
-                self.peers.entry(peer).and_modify(|state| state.lists.sent = None);
+                self.peers.entry(peer).and_modify(|state| {
+                    state.lists.sent = None;
+                    state.lists.is_under_way = false;
+                });
                 self.search.next_round = self.search.next_round.min(Some(now + ROUND_INTERVAL));
             }
             _ => {}
@@ -262,8 +274,9 @@ impl EventLoop {
         let current_until = Some(now + self.routine_wait());
         for (peer, due) in drawn_up.collect::<Vec<_>>() {
             let Some(Peer { lists, .. }) = self.peers.get_mut(&peer) else { continue };
-            lists.current_until = current_until;
-            if let Some(list) = due {
+            lists.current_until = current_until.filter(|_| !lists.is_under_way);
+            if let Some(list) = due.filter(|_| !lists.is_under_way) {
+                lists.is_under_way = self.config.is_relay;
                 self.metrics.peer_lists.inc();
                 self.swarm.behaviour_mut().peer_exchange.send_request(&peer, list.clone());
                 lists.sent = Some((list, now));

@@ -150,15 +150,17 @@ async fn an_offer_takes_one_hop_among_partners_and_two_where_a_link_is_missing()
     for (is_complete, forwarded) in [(true, 0), (false, 1)] {
         let (relays, _) =
             relays(3, |own, other| own != other && (is_complete || own == 1 || other == 1)).await;
-        // No event tells that the relays have each other's lists. A new link brings the earlier offers.
-        let mut published = 0;
+        // No event tells that the relays have each other's lists, and an offer can be lost while two relays that have
+        // dialled each other drop one connection. So each look judges the last offer, and publishes the next.
+        let (mut published, mut before) = (0, ([0; 2], 0));
         let takes_the_shortest_way = async || {
-            let sent = || relays[1].count("sent") + relays[2].count("sent");
-            let before = sent();
+            let heard = [1, 2].map(|relay| relays[relay].seen.borrow().0);
+            join_all(relays.iter().map(|relay| relay.handle.peers())).await;
+            let sent = relays[1].count("sent") + relays[2].count("sent");
+            let (heard_before, sent_before) = std::mem::replace(&mut before, (heard, sent));
             relays[0].publish(published).await;
             published += 1;
-            join_all(relays[1..].iter().map(|relay| relay.until(|offers, _| offers >= published))).await;
-            published > 1 && sent() - before == forwarded
+            heard == heard_before.map(|offers| offers + 1) && sent - sent_before == forwarded
         };
         eventually("an offer without a needless copy", takes_the_shortest_way).await;
     }

@@ -23,7 +23,8 @@ impl EventLoop {
         let Some((key, state)) = peer_key(&peer).zip(self.peers.get(&peer).filter(is_partner)) else {
             return;
         };
-        let dialled = state.links.values().filter(|_| !state.inbound);
+        // A relay that dials this node too comes from a port at which it may not listen.
+        let dialled = state.links.values().filter(|link| self.discovery.addresses(&peer).contains(link));
         let mut addrs: Vec<Multiaddr> =
             state.relay_addrs.iter().chain(dialled).map(|addr| address::split_peer(addr).0).collect();
         addrs.retain(|addr| address::dialable(addr, self.memory) && addr.len() <= ADDR_BYTES_MAX);

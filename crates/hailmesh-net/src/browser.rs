@@ -43,12 +43,13 @@ impl UserNames {
 }
 
 impl crate::Handle {
-    /// The origins of the sites whose WebSockets this node is connected to.
+    /// The origins of the sites whose WebSockets this node is connected to, and those of their partners.
     pub async fn sites(&self) -> Vec<String> {
-        self.peers()
-            .await
+        let (peers, partners) = (self.peers().await, self.bootstrap_sockets().await);
+        peers
             .iter()
             .flat_map(|peer| &peer.addrs)
+            .chain(&partners)
             .filter_map(crate::address::web::origin)
             .collect()
     }

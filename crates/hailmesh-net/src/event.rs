@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use hailmesh_types::PeerKey;
 use hailmesh_wire::Topic;
+use hailmesh_wire::relays::GroupRelay;
 use libp2p::Multiaddr;
 
 /// Identifies a gossip message as one peer forwarded it, for the verdict.
@@ -115,6 +116,14 @@ pub enum Report {
     KeepsMail {
         /// The peer.
         peer: PeerKey,
+    },
+    /// The node has learned which relays name each other as partners, or that has changed (P15.19).
+    #[non_exhaustive]
+    Relays {
+        /// Each group of such relays.
+        groups: Vec<Vec<GroupRelay>>,
+        /// For [`crate::Config::stored_relays`] of the next run; empty without partners.
+        record: Vec<u8>,
     },
     /// The relay of a connected peer has given a pseudonym of its address (P15.14).
     Origin {

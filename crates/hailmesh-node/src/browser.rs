@@ -49,6 +49,14 @@ pub mod home {
             match *self {}
         }
 
+        pub(crate) const fn stored_relays(&self) -> Vec<u8> {
+            match *self {}
+        }
+
+        pub(crate) const fn store_relays(&self, _: &[u8]) {
+            match *self {}
+        }
+
         pub(crate) const fn letters(&self) -> Vec<StoredLetter> {
             match *self {}
         }

@@ -56,6 +56,7 @@ mod movement;
 mod payment;
 mod place;
 mod receipt;
+pub mod relays;
 pub mod route;
 mod signatures;
 mod signed;

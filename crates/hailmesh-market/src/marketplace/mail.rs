@@ -2,9 +2,10 @@
 
 use hailmesh_types::{PeerKey, Timestamp};
 use hailmesh_wire::mail::Letter;
+use hailmesh_wire::relays::{GroupRelay, RelayNeeds};
 use hailmesh_wire::{AnyVerified, Frame, FrameContent, RejectReason};
 
-use super::Marketplace;
+use super::{Marketplace, Side};
 use crate::journal::SlotRef;
 use crate::peers::Responder;
 use crate::update::Update;
@@ -19,6 +20,21 @@ impl Marketplace {
         } else if shared.rides.add_mail_relay(peer) {
             shared.advance_to(now);
             shared.offers_mut().resume_at_relay(peer);
+        }
+    }
+
+    /// Sets which of the node's relays name each other as partners. Two of each group keep a ride's mail (P33.7).
+    pub fn set_relay_groups(&mut self, now: Timestamp, groups: &[Vec<GroupRelay>]) {
+        self.shared.advance_to(now);
+        self.shared.rides_mut().set_relay_groups(groups);
+    }
+
+    /// What the rides need of those groups. The host connects to the relays that this names.
+    #[must_use]
+    pub fn relay_needs(&self) -> RelayNeeds {
+        RelayNeeds {
+            stays_at_bootstrap: matches!(&self.side, Side::Rider(rider) if rider.is_desk()),
+            ..self.shared.rides.relay_needs(self.shared.context.now())
         }
     }
 

@@ -282,6 +282,10 @@ impl Rider {
         }
     }
 
+    pub(crate) const fn is_desk(&self) -> bool {
+        self.is_desk
+    }
+
     // ---- listening (P13.2) ----
 
     /// Joins and leaves topics by place and search.

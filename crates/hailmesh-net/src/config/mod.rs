@@ -43,6 +43,8 @@ pub struct Config {
     pub bootstrap: Vec<Multiaddr>,
     /// Peers of earlier runs, the best first.
     pub remembered: Vec<(PeerKey, Multiaddr)>,
+    /// The record of the last [`crate::Report::Relays`] of an earlier run. It counts only with the same `bootstrap`.
+    pub stored_relays: Vec<u8>,
     /// Whether to find peers on the local network, and be found by them.
     pub mdns: bool,
     /// Gossip.
@@ -67,6 +69,7 @@ impl Default for Config {
             is_relay: false,
             bootstrap: Vec::new(),
             remembered: Vec::new(),
+            stored_relays: Vec::new(),
             mdns: true,
             gossip: GossipConfig::default(),
             discovery: DiscoveryConfig::default(),

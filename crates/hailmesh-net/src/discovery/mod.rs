@@ -7,6 +7,7 @@
 pub(crate) mod areas;
 pub(crate) mod partners;
 pub(crate) mod peer_exchange;
+pub(crate) mod relay_choice;
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -20,6 +21,7 @@ use crate::address::{self, Scope};
 use crate::address::{peer_id, peer_key};
 use crate::config::{Config, DiscoveryConfig};
 use crate::platform::WEB_ONLY;
+use relay_choice::RelayChoice;
 
 /// Maximum number of addresses of one stored peer.
 const ADDRS_PER_PEER: usize = 3;
@@ -35,6 +37,8 @@ const OTHER_NETWORK_PEERS_MAX: usize = 1_000;
 const LOCAL_PEERS_MAX: usize = 24;
 /// How long a node with enough peers leaves a bootstrap peer alone that is no relay, and may have had too many.
 const MEMBER_REDIAL_DELAY: Duration = Duration::from_secs(3_600);
+/// How often a node fetches the list of a bootstrap relay that it has left.
+const RELAY_VISIT_INTERVAL: Duration = Duration::from_secs(6 * 3_600);
 
 /// The pause after a failure. It doubles each time and has a random part, so that the nodes
 /// that lost a bootstrap node do not all return at once.
@@ -84,6 +88,8 @@ struct Bootstrap {
     dialling: bool,
     /// Until when the address is dialled only if peers are lacking.
     spared_until: Instant,
+    /// When the address is dialled again even if it leads to a relay that the node does not need.
+    visit_at: Instant,
 }
 
 #[derive(Debug)]
@@ -131,7 +137,7 @@ pub(crate) struct Discovery {
     remembered_max: usize,
     per_prefix_max: usize,
     bootstrap: Vec<Bootstrap>,
-    partners: BTreeMap<PeerId, partners::Partner>,
+    pub(crate) choice: RelayChoice,
     known: BTreeMap<PeerId, KnownPeer>,
     strangers: BTreeMap<PeerId, Instant>,
     dials: HashMap<ConnectionId, Origin>,
@@ -149,7 +155,7 @@ impl Discovery {
             per_prefix_max: config.limits.remembered_per_prefix,
             bootstrap: Vec::new(),
             known: BTreeMap::new(),
-            partners: BTreeMap::new(),
+            choice: RelayChoice::default(),
             strangers: BTreeMap::new(),
             dials: HashMap::new(),
         };
@@ -165,6 +171,7 @@ impl Discovery {
                     backoff,
                     dialling: false,
                     spared_until: now,
+                    visit_at: now,
                 };
                 discovery.bootstrap.push(entry);
             }
@@ -277,11 +284,16 @@ impl Discovery {
         is_alone: bool,
         connected: impl Fn(&PeerId) -> bool,
     ) -> Vec<DialOpts> {
-        let mut dials = self.due_partners(now, is_alone, &connected);
+        let is_served =
+            |peer: &PeerId| connected(peer) || self.bootstrap.iter().any(|it| it.peer == Some(*peer));
+        let mut dials = self.choice.due(now, is_alone, &self.config, is_served);
         for (index, entry) in self.bootstrap.iter_mut().enumerate() {
             let here = entry.peer.as_ref().is_some_and(&connected);
             let is_spared = now < entry.spared_until && peers >= self.config.peers_wanted;
-            let waits = is_spared || entry.dialling || !entry.backoff.is_over(now, is_alone);
+            let is_left = now < entry.visit_at
+                && !is_alone
+                && entry.peer.is_some_and(|it| self.choice.is_needless(&it));
+            let waits = is_spared || is_left || entry.dialling || !entry.backoff.is_over(now, is_alone);
             if here || waits || self.dials.len() >= self.config.dials {
                 continue;
             }
@@ -309,6 +321,7 @@ impl Discovery {
         let mut ready: Vec<(u32, std::cmp::Reverse<Instant>, PeerId)> = self
             .known
             .iter()
+            .filter(|(peer, _)| !self.choice.relays.contains_key(peer))
             .filter(|(peer, known)| {
                 let wanted = peers < self.config.peers_wanted || known.eager && peers < LOCAL_PEERS_MAX;
                 let idle = !known.dialling && known.backoff.is_over(now, is_alone) && !dialled.contains(peer);
@@ -366,6 +379,7 @@ impl Discovery {
         {
             entry.dialling = false;
             entry.peer = Some(peer);
+            entry.visit_at = now + RELAY_VISIT_INTERVAL.mul_f64(jitter());
             entry.backoff = Backoff::new(now);
         }
         if let Some(Origin::Known(peer)) = origin
@@ -505,7 +519,7 @@ impl Discovery {
 
     /// Whether the user has named `peer`, or a relay whose partner it is.
     pub(crate) fn is_bootstrap(&self, peer: &PeerId) -> bool {
-        self.is_named(peer) || self.partners.contains_key(peer)
+        self.is_named(peer) || self.choice.relays.contains_key(peer)
     }
 
     /// The peers to store for the next run, the best first.

@@ -6,19 +6,21 @@ use std::sync::Arc;
 use futures::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
 use hailmesh_types::{Cell, PeerKey, Resolution};
 use hailmesh_wire::limits::{ADDR_BYTES_MAX, ADDRS_MAX};
+use hailmesh_wire::relays::KNOWN_RELAYS_MAX;
 use libp2p::StreamProtocol;
 use libp2p::request_response::{Behaviour, Codec, Config, ProtocolSupport};
-
-use super::partners::PARTNERS_MAX;
 
 pub(crate) const PROTOCOL: StreamProtocol = StreamProtocol::new("/hailmesh/peers/1");
 /// Maximum number of sought keys in a message, and of listings of others.
 pub(crate) const ENTRIES_MAX: usize = 24;
-/// Maximum number of addresses of a partner: TCP and QUIC, for IPv4, IPv6 and a name.
-const PARTNER_ADDRS_MAX: usize = 6;
+/// Maximum number of partners that a relay names.
+pub(crate) const PARTNERS_MAX: usize = KNOWN_RELAYS_MAX - 1;
+/// Maximum number of addresses of a partner: its WebSocket, and TCP and QUIC for a name, IPv4 and IPv6.
+pub(crate) const PARTNER_ADDRS_MAX: usize = 6;
 const DOWN_FLAG: u8 = 1;
+const MUTUAL_FLAG: u8 = 2;
 /// More than the largest message.
-const MESSAGE_BYTES_MAX: u64 = 10_240;
+const MESSAGE_BYTES_MAX: u64 = 43_008;
 /// Maximum number of messages on their way over one connection.
 const STREAMS_MAX: usize = 4;
 
@@ -39,6 +41,8 @@ pub(crate) struct Partner {
     pub(crate) addrs: Vec<Vec<u8>>,
     /// Whether the sender has no connection with it, and so passes no gossip on to it.
     pub(crate) is_down: bool,
+    /// Whether it has named the sender too.
+    pub(crate) is_mutual: bool,
 }
 
 /// All that a node tells one peer. Each message replaces the one before.
@@ -110,25 +114,33 @@ impl PeerList {
             sought: take_list(input, ENTRIES_MAX, key)?,
             others: take_list(input, ENTRIES_MAX, |input| key(input).zip(Listing::decode(input)))?,
             seeks_far_cars: take(input) == Some([1]),
-            partners: take_partners(input).unwrap_or_default().into(),
+            partners: take_partners(input, PARTNERS_MAX).unwrap_or_default().into(),
         })
     }
 }
 
-fn put_partners(out: &mut Vec<u8>, partners: &[Partner]) {
+pub(super) fn put_partners(out: &mut Vec<u8>, partners: &[Partner]) {
     put_list(out, partners, |partner, out| {
         out.extend(partner.key.as_bytes());
         put_addrs(out, &partner.addrs);
     });
-    out.extend(partners.iter().map(|partner| u8::from(partner.is_down) * DOWN_FLAG));
+    out.extend(
+        partners
+            .iter()
+            .map(|partner| u8::from(partner.is_down) * DOWN_FLAG + u8::from(partner.is_mutual) * MUTUAL_FLAG),
+    );
 }
 
-fn take_partners(input: &mut &[u8]) -> Option<Vec<Partner>> {
-    let named =
-        take_list(input, PARTNERS_MAX, |input| take(input).zip(take_addrs(input, PARTNER_ADDRS_MAX)))?;
+pub(super) fn take_partners(input: &mut &[u8], most: usize) -> Option<Vec<Partner>> {
+    let named = take_list(input, most, |input| take(input).zip(take_addrs(input, PARTNER_ADDRS_MAX)))?;
     let partners = named.into_iter().map(|(key, addrs)| {
         let [flags] = take(input).unwrap_or_default();
-        Partner { key: PeerKey::from_bytes(key), addrs, is_down: flags & DOWN_FLAG != 0 }
+        Partner {
+            key: PeerKey::from_bytes(key),
+            addrs,
+            is_down: flags & DOWN_FLAG != 0,
+            is_mutual: flags & MUTUAL_FLAG != 0,
+        }
     });
     Some(partners.collect())
 }
@@ -218,7 +230,12 @@ mod tests {
         let listing = Listing { is_relay: false, cell, addrs: vec![vec![7; ADDR_BYTES_MAX]; ADDRS_MAX] };
         let key = PeerKey::from_bytes([1; 32]);
         let others = vec![(key, listing.clone()); ENTRIES_MAX];
-        let partner = Partner { key, addrs: vec![vec![7; ADDR_BYTES_MAX]; PARTNER_ADDRS_MAX], is_down: true };
+        let partner = Partner {
+            key,
+            addrs: vec![vec![7; ADDR_BYTES_MAX]; PARTNER_ADDRS_MAX],
+            is_down: true,
+            is_mutual: true,
+        };
         let mut list = PeerList {
             wants_peers: true,
             own: Some(listing),

@@ -1,6 +1,6 @@
 //! The gossip of a node or a relay. It stays off relayed connections, where it would use up what the relay allows (P15.9).
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::convert::Infallible;
 use std::task::{Context, Poll};
 
@@ -17,6 +17,7 @@ use libp2p::swarm::{
 };
 use libp2p::{Multiaddr, PeerId};
 use prometheus_client::registry::Registry;
+use tokio::sync::watch;
 
 use super::metrics::{self, Counts};
 use super::relay::RelayGossip;
@@ -25,6 +26,7 @@ use crate::address;
 use crate::config::{Config, ScoreConfig};
 use crate::event::{PublishOutcome, Verdict};
 use crate::metrics::Metrics;
+use crate::nat::deferred::Deferred;
 use crate::refusals::Refusals;
 
 /// What a connection has read. libp2p does not export this type by name.
@@ -35,6 +37,8 @@ pub(crate) struct Router {
     kind: RouterKind,
     /// How many direct connections there are with each peer.
     links: BTreeMap<PeerId, usize>,
+    /// The relays with which a new connection carries no gossip, each with the flag that holds it back.
+    held_back: BTreeMap<PeerId, watch::Sender<bool>>,
     refusals: Refusals,
 }
 
@@ -60,7 +64,7 @@ impl Router {
         } else {
             RouterKind::Mesh(Box::new(metrics::count(super::behaviour(network, gossip)?, registry)))
         };
-        Ok(Self { kind, links: BTreeMap::new(), refusals: refusals.clone() })
+        Ok(Self { kind, links: BTreeMap::new(), held_back: BTreeMap::new(), refusals: refusals.clone() })
     }
 
     /// Joins or leaves a topic that has just been added to `topics`, or removed. A relay hears all that its peers publish.
@@ -127,6 +131,16 @@ impl Router {
         }
     }
 
+    /// Holds gossip back on new connections with these relays, and lets it begin with all others (P15.19).
+    pub(crate) fn hold_back(&mut self, relays: &BTreeSet<PeerId>) {
+        for (_, flag) in self.held_back.extract_if(.., |relay, _| !relays.contains(relay)) {
+            flag.send_replace(false);
+        }
+        for relay in relays {
+            self.held_back.entry(*relay).or_insert_with(|| watch::Sender::new(true));
+        }
+    }
+
     pub(crate) fn keep_up(&mut self, now: Instant) {
         if let RouterKind::Relay(relay) = &mut self.kind {
             relay.keep_up(now);
@@ -138,6 +152,10 @@ impl Router {
             RouterKind::Mesh(router) => Ok(router),
             RouterKind::Relay(relay) => relay.admit(peer).map_err(ConnectionDenied::new),
         }
+    }
+
+    fn handler(&self, peer: &PeerId, inner: THandler<Gossip>) -> THandler<Self> {
+        Either::Left(Deferred::while_set(inner, self.held_back.get(peer).map(watch::Sender::subscribe)))
     }
 
     fn with_router(&mut self, peer: PeerId, call: impl FnOnce(&mut Gossip)) {
@@ -177,7 +195,7 @@ impl Router {
 }
 
 impl NetworkBehaviour for Router {
-    type ConnectionHandler = Either<THandler<Gossip>, dummy::ConnectionHandler>;
+    type ConnectionHandler = Either<Deferred<THandler<Gossip>>, dummy::ConnectionHandler>;
     type ToSwarm = <Gossip as NetworkBehaviour>::ToSwarm;
 
     fn handle_established_inbound_connection(
@@ -192,7 +210,7 @@ impl NetworkBehaviour for Router {
         }
         self.admit(peer)?
             .handle_established_inbound_connection(connection, peer, local, remote)
-            .map(Either::Left)
+            .map(|inner| self.handler(&peer, inner))
     }
 
     fn handle_established_outbound_connection(
@@ -208,7 +226,7 @@ impl NetworkBehaviour for Router {
         }
         self.admit(peer)?
             .handle_established_outbound_connection(connection, peer, remote, role, port)
-            .map(Either::Left)
+            .map(|inner| self.handler(&peer, inner))
     }
 
     fn on_swarm_event(&mut self, event: FromSwarm<'_>) {

@@ -65,17 +65,23 @@ impl Circuits {
         };
     }
 
+    /// Makes circuits wait while the node itself dials their relay. None if one of them is dialling it.
+    pub(crate) fn hold_for_dial(&self, relay: PeerId) -> Option<OwnedSemaphorePermit> {
+        self.semaphore(Queue::Connection(relay)).try_acquire_owned().ok()
+    }
+
     async fn turn(&self, queue: Queue) -> Option<OwnedSemaphorePermit> {
-        let semaphore = {
-            let queues = &mut self.locked().queues;
-            queues.retain(|_, semaphore| semaphore.strong_count() > 0);
-            let slots = if matches!(queue, Queue::Relay(_)) { REQUESTS_PER_RELAY_MAX } else { 1 };
-            let semaphore =
-                queues.get(&queue).and_then(Weak::upgrade).unwrap_or_else(|| Arc::new(Semaphore::new(slots)));
-            queues.insert(queue, Arc::downgrade(&semaphore));
-            semaphore
-        };
-        semaphore.acquire_owned().await.ok()
+        self.semaphore(queue).acquire_owned().await.ok()
+    }
+
+    fn semaphore(&self, queue: Queue) -> Arc<Semaphore> {
+        let queues = &mut self.locked().queues;
+        queues.retain(|_, semaphore| semaphore.strong_count() > 0);
+        let slots = if matches!(queue, Queue::Relay(_)) { REQUESTS_PER_RELAY_MAX } else { 1 };
+        let semaphore =
+            queues.get(&queue).and_then(Weak::upgrade).unwrap_or_else(|| Arc::new(Semaphore::new(slots)));
+        queues.insert(queue, Arc::downgrade(&semaphore));
+        semaphore
     }
 
     fn locked(&self) -> MutexGuard<'_, State> {

@@ -28,7 +28,7 @@ impl StartSignals {
 }
 
 /// Holds a handler back for as long as a flag is set.
-pub(super) struct Pause {
+pub(crate) struct Pause {
     is_paused: watch::Receiver<bool>,
     end: Option<BoxFuture<'static, ()>>,
 }
@@ -54,6 +54,13 @@ pub(crate) struct Deferred<H> {
     /// The inner handler is not polled until the sender of this channel is dropped.
     pub(super) start: Option<oneshot::Receiver<()>>,
     pub(super) pause: Option<Pause>,
+}
+
+impl<H> Deferred<H> {
+    /// A handler that waits while a flag is set, if there is one, whatever its peer does.
+    pub(crate) fn while_set(inner: H, is_paused: Option<watch::Receiver<bool>>) -> Self {
+        Self { inner, start: None, pause: is_paused.map(Pause::new) }
+    }
 }
 
 impl<H: ConnectionHandler> ConnectionHandler for Deferred<H> {

@@ -1,7 +1,7 @@
 //! How nodes behind NAT are reached: through relays, and then directly.
 
 pub(crate) mod circuits;
-mod deferred;
+pub(crate) mod deferred;
 pub(crate) mod identification;
 pub(crate) mod load;
 pub(crate) mod origins;

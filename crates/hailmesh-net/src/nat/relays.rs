@@ -1,11 +1,12 @@
 //! Relays (P15.8): how a node that others cannot dial is reached, and when it helps others.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 use std::num::NonZeroU32;
 use std::time::Duration;
 
 use hailmesh_rt::time::Instant;
+use hailmesh_wire::relays::CHOSEN_RELAYS;
 use libp2p::core::transport::ListenerId;
 use libp2p::{Multiaddr, PeerId, relay};
 
@@ -13,8 +14,6 @@ use super::load::{Holder, RelayLoad, SharedLoad};
 use super::server::RelayServer;
 use crate::{address, platform};
 
-/// How many relays a node wants: one may vanish.
-pub(crate) const RESERVATIONS_WANTED: usize = 2;
 /// How long a relay that refused is left alone.
 pub(crate) const REFUSED_BACKOFF: Duration = Duration::from_secs(30);
 /// A car's backoff after a refusal. The relay makes room once it has heard the car's offer.
@@ -87,16 +86,22 @@ pub(crate) struct Reservation {
 pub(crate) struct Reservations {
     pub(crate) by_relay: BTreeMap<PeerId, Reservation>,
     pub(crate) refused: BTreeMap<PeerId, Instant>,
+    /// The relays of its groups that the node has not chosen (P15.19). It asks none of them, and replaces their reservations.
+    pub(crate) unchosen: BTreeSet<PeerId>,
 }
 
 impl Reservations {
     /// This node's addresses behind relays.
     pub(crate) fn addrs(&self) -> Vec<Multiaddr> {
-        self.by_relay
-            .values()
-            .filter(|reservation| reservation.is_granted)
-            .map(|reservation| reservation.addr.clone())
-            .collect()
+        self.offered().iter().filter_map(|relay| Some(self.by_relay.get(relay)?.addr.clone())).collect()
+    }
+
+    /// The relays that this node names to others. An old one counts until a chosen one takes its place.
+    pub(crate) fn offered(&self) -> BTreeSet<PeerId> {
+        let granted = self.by_relay.iter().filter(|(_, reservation)| reservation.is_granted);
+        let mut relays: Vec<PeerId> = granted.map(|(relay, _)| *relay).collect();
+        relays.sort_by_key(|relay| self.unchosen.contains(relay));
+        relays.into_iter().take(CHOSEN_RELAYS).collect()
     }
 
     /// The relay of a listener that has closed, if it was one of these. It is not asked for a while.
@@ -120,13 +125,15 @@ impl Reservations {
         candidates: impl Iterator<Item = Candidate>,
         now: Instant,
     ) -> Option<Candidate> {
-        if self.by_relay.len() >= RESERVATIONS_WANTED {
+        if self.by_relay.keys().filter(|relay| !self.unchosen.contains(relay)).count() >= CHOSEN_RELAYS {
             return None;
         }
         let homes: Vec<Option<IpAddr>> =
             self.by_relay.values().map(|reservation| address::household(&reservation.addr)).collect();
         candidates
-            .filter(|candidate| !self.by_relay.contains_key(&candidate.relay))
+            .filter(|candidate| {
+                !self.by_relay.contains_key(&candidate.relay) && !self.unchosen.contains(&candidate.relay)
+            })
             .filter(|candidate| self.refused.get(&candidate.relay).is_none_or(|until| *until <= now))
             .min_by_key(|candidate| {
                 (

@@ -176,8 +176,14 @@ impl Handle {
 
     /// The origins of the sites of those relays.
     pub async fn sites(&self) -> Vec<String> {
-        const SITES_MAX: usize = 8;
-        self.web_relays(SITES_MAX).await.iter().filter_map(crate::address::web::origin).collect()
+        /// Each takes a lookup of its name.
+        const STRANGERS_MAX: usize = 8;
+        let trusted = self.bootstrap_sockets().await.len();
+        self.web_relays(trusted + STRANGERS_MAX)
+            .await
+            .iter()
+            .filter_map(crate::address::web::origin)
+            .collect()
     }
 }
 

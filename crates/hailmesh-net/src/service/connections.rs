@@ -68,6 +68,9 @@ impl EventLoop {
         self.unproven.found(&addr, &peer);
         self.discovery.established(connection, peer, (!inbound).then_some(&addr), now);
         let first = !self.peers.contains_key(&peer);
+        if self.peers.is_empty() {
+            self.discovery.choice.forget_failures();
+        }
         if first {
             self.note_dialled(endpoint);
         }
@@ -105,6 +108,7 @@ impl EventLoop {
         state.lists.sent = None;
         state.links.insert(connection, addr.clone());
         self.circuits.set_connected(peer, state.is_direct());
+        self.relay_dials.remove(&connection);
         self.heard_from(&peer, now);
         self.apply_score(&peer);
         self.count_peers();
@@ -189,8 +193,12 @@ impl EventLoop {
     /// from the address with the most peers, and is an idle rider if there is one.
     fn make_room(&mut self, newcomer: &PeerId) {
         let most = usize::try_from(self.config.limits.connections_inbound).unwrap_or(usize::MAX);
+        let room = most - FREE_SLOTS.min(most / 4);
+        if self.peers.len() <= room {
+            return;
+        }
         let inbound: Vec<(&PeerId, &Peer)> = self.peers.iter().filter(|(_, peer)| peer.inbound).collect();
-        if inbound.len() + FREE_SLOTS.min(most / 4) <= most {
+        if inbound.len() <= room {
             return;
         }
         self.metrics.saturation.note(Limit::Connections);

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use hailmesh_types::PeerKey;
 use hailmesh_wire::Fault;
+use hailmesh_wire::relays::RelayNeeds;
 use libp2p::multiaddr::Protocol;
 use libp2p::{Multiaddr, PeerId};
 use tokio::sync::{mpsc, oneshot, watch};
@@ -33,6 +34,7 @@ pub(crate) enum Order {
     },
     ListAsDriver,
     SeekFarCars(bool),
+    NeedRelays(RelayNeeds),
     ExemptDesk(PeerId),
     ReserveAtBootstrapRelays,
     Shutdown(oneshot::Sender<()>),
@@ -105,12 +107,12 @@ impl Handle {
         }
     }
 
-    /// The origins of the sites of connected bootstrap peers.
+    /// The origins of the sites of bootstrap peers and their partners, as far as they are not known to be down.
     pub async fn bootstrap_sites(&self) -> Vec<String> {
         self.bootstrap_sockets().await.iter().filter_map(address::web::origin).collect()
     }
 
-    /// The WebSockets of connected bootstrap peers, each with its peer.
+    /// The WebSockets of those relays, each with its peer.
     pub async fn bootstrap_sockets(&self) -> Vec<Multiaddr> {
         let relays = self.ask(Order::WebRelays).await.unwrap_or_default();
         relays.into_iter().filter(|(_, doubted)| doubted.is_none()).map(|(socket, _)| socket).collect()
@@ -124,6 +126,11 @@ impl Handle {
     /// Sets whether a node without a relay connects to a driver in every cell of which it learns (P15.17).
     pub async fn seek_far_cars(&self, seeks: bool) {
         let _ended = self.shared.orders.send(Order::SeekFarCars(seeks)).await;
+    }
+
+    /// Sets what the node's rides need of its groups of relays (P15.19).
+    pub async fn need_relays(&self, needs: RelayNeeds) {
+        let _ended = self.shared.orders.send(Order::NeedRelays(needs)).await;
     }
 
     /// Exempts one peer, in place of an earlier one, from this relay's limits (P20.6).

@@ -4,10 +4,12 @@ mod areas;
 mod behaviour;
 mod connections;
 pub mod detached;
+mod dialling;
 mod foreign_peers;
 mod handle;
 mod liveness;
 mod neighbours;
+mod own_relays;
 mod partners;
 mod peer_exchange;
 mod pruning;
@@ -16,7 +18,7 @@ mod swarm_events;
 mod topics;
 mod web;
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
 use std::net::SocketAddr;
 
 use futures::StreamExt;
@@ -24,6 +26,7 @@ use futures::future::BoxFuture;
 use hailmesh_rt::JoinHandle;
 use hailmesh_rt::time::{Duration, Instant, sleep_until, timeout_at};
 use hailmesh_types::PeerKey;
+use hailmesh_wire::relays::RelayNeeds;
 use hailmesh_wire::{Subject, Topic};
 use libp2p::core::transport::ListenerId;
 use libp2p::gossipsub::{MessageId, TopicHash};
@@ -32,7 +35,7 @@ use libp2p::swarm::dial_opts::{DialOpts, PeerCondition};
 use libp2p::swarm::{ConnectionId, Swarm, SwarmEvent};
 use libp2p::{Multiaddr, PeerId, TransportError};
 use prometheus_client::registry::Registry;
-use tokio::sync::{mpsc, oneshot, watch};
+use tokio::sync::{OwnedSemaphorePermit, mpsc, oneshot, watch};
 
 use crate::activity::Activity;
 use crate::address::unproven::UnprovenDials;
@@ -40,6 +43,8 @@ use crate::address::{self, Scope, TransportKind};
 use crate::address::{peer_id, peer_key};
 use crate::config::Config;
 use crate::discovery::Discovery;
+use crate::discovery::partners::{Group, PartnerLists};
+use crate::discovery::peer_exchange::Partner;
 use crate::error::{Error, ListenReason};
 use crate::event::{Command, Event, PeerInfo, Report, SendFailure};
 use crate::exchange::{InboundRequests, OutboundExchanges, ReadyExchange};
@@ -64,8 +69,6 @@ const LISTEN_TIMEOUT: Duration = Duration::from_secs(2);
 /// How long the other listeners may take after the first: the machine may lack a family.
 const OTHER_LISTENERS_TIMEOUT: Duration = Duration::from_millis(250);
 
-/// Least time between two requests for more peers.
-const PEER_REQUEST_INTERVAL: Duration = Duration::from_secs(10);
 /// How long closing the connections may take.
 const CLOSE_TIMEOUT: Duration = Duration::from_millis(500);
 
@@ -153,16 +156,23 @@ impl Service {
             path: None,
             search: Default::default(),
             partners: BTreeMap::new(),
+            partner_lists: PartnerLists::new(&config.bootstrap, &config.stored_relays),
+            relay_groups: Vec::new(),
+            relay_needs: RelayNeeds::default(),
+            relay_dials: HashMap::new(),
             origins: Origins::new(secret),
             locating: Vec::new(),
             listener_ids: Vec::new(),
             leaving: Vec::new(),
             next_tick: now,
-            peers_wanted_at: now + PEER_REQUEST_INTERVAL / 5,
+            peers_wanted_at: now + dialling::PEER_REQUEST_INTERVAL / 5,
             has_moved: false,
             config,
         };
         running.listen().await?;
+        if !running.config.is_relay {
+            running.regroup_relays(now);
+        }
         let task = hailmesh_rt::spawn(running.run(inbox));
         Ok((handle, Events::new(events), task))
     }
@@ -244,8 +254,14 @@ pub(crate) struct EventLoop {
     /// The content of the last [`Report::Path`].
     path: Option<(Duration, bool)>,
     search: peer_exchange::PeerSearch,
-    /// A relay's partners, with their addresses.
-    partners: BTreeMap<PeerKey, Vec<Vec<u8>>>,
+    /// A relay's partners.
+    partners: BTreeMap<PeerKey, Partner>,
+    /// What a phone has heard of its relays' partners, and the groups that follow from that.
+    partner_lists: PartnerLists,
+    relay_groups: Vec<Group>,
+    relay_needs: RelayNeeds,
+    /// The dials of those relays, for which their circuits wait.
+    relay_dials: HashMap<ConnectionId, OwnedSemaphorePermit>,
     pub(crate) origins: Origins,
     /// Bridges that wait to hear where a peer listens.
     pub(crate) locating: Vec<(PeerId, oneshot::Sender<SocketAddr>)>,
@@ -406,6 +422,11 @@ impl EventLoop {
                 self.search.lacks_car_since = seeks.then(Instant::now);
                 self.search.wake();
             }
+            Order::NeedRelays(needs) => {
+                self.relay_needs = needs;
+                self.choose_relays(Instant::now());
+                self.look_for_peers(Instant::now());
+            }
             Order::ExemptDesk(desk) => self.served.lock().desk = Some(desk),
             Order::ReserveAtBootstrapRelays => {
                 self.reserves_at_bootstrap = true;
@@ -431,6 +452,9 @@ impl EventLoop {
                 self.seek(peer, now);
                 self.reach_peer(peer, &addrs, now);
             }
+            // A page names some partners of its site every minute.
+            Command::Dial { addr }
+                if address::split_peer(&addr).1.is_some_and(|it| self.discovery.choice.is_needless(&it)) => {}
             Command::Dial { addr } => {
                 self.names.add(&addr);
                 let opts = self.discovery.asked(addr);
@@ -492,54 +516,6 @@ impl EventLoop {
         self.asks.sent(ticket, id);
     }
 
-    /// Where to dial a peer: at the addresses that statements name, as far as a stranger may aim this node
-    /// there; where it was before; and at the relays of this node.
-    fn addresses_of(&mut self, peer: &PeerId, named: &[Vec<u8>], now: Instant) -> Vec<Multiaddr> {
-        let mut known = address::hints(named, peer, self.memory);
-        if WEB_ONLY {
-            return self.ways_of_browser(peer, &known);
-        }
-        if !self.peers.contains_key(peer) {
-            self.keep_allowed(&mut known, peer, now);
-        }
-        for addr in self.discovery.addresses(peer) {
-            if !known.contains(addr) {
-                known.push(addr.clone());
-            }
-        }
-        if known.iter().all(|addr| address::scope(addr) < Scope::Global) && !self.peers.contains_key(peer) {
-            known.extend(self.common_relays());
-        }
-        known
-    }
-
-    /// Keeps the addresses at which a stranger may aim this node (P20.3).
-    pub(crate) fn keep_allowed(&mut self, named: &mut Vec<Multiaddr>, peer: &PeerId, now: Instant) {
-        named.retain(|addr| match address::relay(addr) {
-            Some((_, relay)) if self.peers.contains_key(&relay) => true,
-            Some((at, relay)) => self.is_near(&at) && self.unproven.allows(&at, &relay, now),
-            None => self.is_near(addr) && self.unproven.allows(addr, peer, now),
-        });
-    }
-
-    /// Whether an address that a stranger has named can mean the same machine here (P20.3). A private one
-    /// does so only in a network in which this node is itself or knows a peer, and loopback only for
-    /// nodes that others do not reach from outside.
-    fn is_near(&self, addr: &Multiaddr) -> bool {
-        let scope = address::scope(addr);
-        let reach = self.reach.borrow();
-        let external = || self.config.external.iter().filter(|addr| !address::web::is_socket(addr));
-        let own = || external().chain(&reach.listeners);
-        let is_beside = |other: &Multiaddr| address::are_neighbours(addr, other);
-        let mut links = self.peers.values().flat_map(|peer| peer.links.values());
-        let is_here = match scope {
-            Scope::Loopback => own().all(|own| address::scope(own) == scope),
-            Scope::Private => own().any(is_beside),
-            Scope::Global => true,
-        };
-        is_here || links.any(is_beside) || self.discovery.any_address(is_beside)
-    }
-
     pub(crate) fn reply(&mut self, exchange: u64, frame: Vec<u8>) {
         if let Some((peer, channel)) = self.requests.answer(exchange) {
             self.peers.entry(peer).and_modify(|state| state.note_frame(&frame, Instant::now()));
@@ -556,45 +532,6 @@ impl EventLoop {
         self.emit(Event::SendFailed { ask, peer, reason });
     }
 
-    pub(crate) fn dial(&mut self, opts: DialOpts, now: Instant) {
-        let connection = opts.connection_id();
-        if let Err(error) = self.swarm.dial(opts) {
-            self.dial_failed(connection, &error, now);
-        }
-    }
-
-    pub(crate) fn dial_failed(
-        &mut self,
-        connection: ConnectionId,
-        error: &libp2p::swarm::DialError,
-        now: Instant,
-    ) {
-        self.note_dial_limit(error);
-        if let Some(failed) = self.discovery.failed(connection, error, now) {
-            self.emit(Event::DialFailed {
-                addr: Some(failed.addr),
-                peer: failed.peer,
-                reason: failed.reason,
-            });
-        }
-    }
-
-    /// Dials the addresses that are due.
-    pub(crate) fn look_for_peers(&mut self, now: Instant) {
-        let peers = &self.peers;
-        // Those that dialled this node may all be one stranger.
-        let chosen = peers.values().filter(|peer| !peer.inbound).count();
-        let due = self.discovery.due(now, chosen, peers.is_empty(), |peer| peers.contains_key(peer));
-        let is_short = due.is_empty() && chosen < self.config.discovery.peers_wanted && !peers.is_empty();
-        if is_short && !self.discovery.is_dialling() && now >= self.peers_wanted_at {
-            self.peers_wanted_at = now + PEER_REQUEST_INTERVAL;
-            self.emit(Event::PeersWanted);
-        }
-        for opts in due {
-            self.dial(opts, now);
-        }
-    }
-
     fn on_time(&mut self, now: Instant) {
         while let Some((ask, next)) = self.asks.expire(now) {
             if let Some(peer) = peer_key(&ask.peer) {
@@ -607,6 +544,8 @@ impl EventLoop {
             for peer in std::mem::take(&mut self.leaving) {
                 let _was_connected = self.swarm.disconnect_peer_id(peer);
             }
+            self.choose_relays(now);
+            self.leave_relays(now);
             self.look_for_peers(now);
             self.look_for_relays(now);
             // A browser cannot dial the nodes of an area; its relay does.

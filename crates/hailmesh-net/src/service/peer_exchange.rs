@@ -12,7 +12,7 @@ use libp2p::request_response::{Event, Message};
 use super::neighbours::{HOME_PEERS, PEERS_OF_CELL};
 use super::{EventLoop, Peer};
 use crate::address::{self, peer_id, peer_key};
-use crate::discovery::peer_exchange::{ENTRIES_MAX, Listing, PeerList};
+use crate::discovery::peer_exchange::{ENTRIES_MAX, Listing, Partner, PeerList};
 use crate::gossip::cell_of;
 use crate::platform::WEB_ONLY;
 
@@ -67,7 +67,7 @@ pub(crate) struct PeerSearch {
     missing: BTreeMap<PeerKey, (Instant, Instant)>,
     next_round: Option<Instant>,
     /// The cell in which this node has last listened or published for its own side.
-    home: Option<Cell>,
+    pub(super) home: Option<Cell>,
     /// This node's own part of a list and the listings of its peers, in the last round.
     last_sources: (PeerList, Vec<(PeerId, Listing)>),
 }
@@ -169,6 +169,11 @@ impl EventLoop {
                     (request.others, request.wants_peers) = (Vec::new(), false);
                 }
                 if let Some(state) = self.peers.get_mut(&peer).filter(|state| state.is_direct()) {
+                    // Only a phone dials partners, and only those of its own relays. Their addresses fill most of a list.
+                    if self.config.is_relay || state.inbound && !self.discovery.is_bootstrap(&peer) {
+                        let bare = |partner: &Partner| Partner { addrs: Vec::new(), ..*partner };
+                        request.partners = request.partners.iter().map(bare).collect();
+                    }
                     state.lists.heard = request;
                     state.lists.current_until = None;
                     let is_first = !std::mem::replace(&mut state.lists.has_heard, true);
@@ -256,7 +261,7 @@ impl EventLoop {
             state.lists.is_supported
                 && is_outdated(&state.lists)
                 && state.is_direct()
-                && !state.is_awaited(now)
+                && (self.config.is_relay || !state.is_awaited(now))
         });
         let drawn_up = partners.filter_map(|(peer, state)| {
             let asked = &state.lists.heard;

@@ -145,7 +145,7 @@ impl EventLoop {
         !state.is_relay && self.served.lock().reservations.iter().any(|holder| holder.peer == *peer)
     }
 
-    fn is_exchanging(&self, peer: &PeerId) -> bool {
+    pub(super) fn is_exchanging(&self, peer: &PeerId) -> bool {
         self.asks.is_busy(peer) || self.requests.is_busy(peer)
     }
 }

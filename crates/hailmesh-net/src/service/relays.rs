@@ -2,6 +2,7 @@
 
 use hailmesh_rt::time::Instant;
 use hailmesh_types::PeerKey;
+use hailmesh_wire::relays::CHOSEN_RELAYS;
 use hailmesh_wire::{Header, Subject, Topic};
 use libp2p::core::ConnectedPoint;
 use libp2p::core::transport::ListenerId;
@@ -12,7 +13,7 @@ use crate::address::{self, Scope, peer_id, peer_key};
 use crate::event::{Event, Report};
 use crate::nat::load::Holder;
 use crate::nat::origins::Note;
-use crate::nat::relays::{CAR_REFUSED_BACKOFF, Candidate, REFUSED_BACKOFF, RESERVATIONS_WANTED, Reservation};
+use crate::nat::relays::{CAR_REFUSED_BACKOFF, Candidate, REFUSED_BACKOFF, Reservation};
 use crate::saturation::Limit;
 
 impl EventLoop {
@@ -44,10 +45,17 @@ impl EventLoop {
     pub(crate) fn common_relays(&self) -> Vec<Multiaddr> {
         let mut candidates: Vec<Candidate> =
             self.peers.iter().filter_map(|(peer, state)| self.candidate(peer, state)).collect();
-        candidates.sort_unstable_by_key(|candidate| (!candidate.is_bootstrap, candidate.since));
+        candidates.sort_unstable_by_key(|candidate| {
+            (
+                !self.is_meeting_place(&candidate.relay),
+                self.reservations.unchosen.contains(&candidate.relay),
+                !candidate.is_bootstrap,
+                candidate.since,
+            )
+        });
         candidates
             .iter()
-            .take(RESERVATIONS_WANTED)
+            .take(CHOSEN_RELAYS)
             .map(|candidate| address::behind(&candidate.addr, candidate.relay))
             .collect()
     }
@@ -78,6 +86,8 @@ impl EventLoop {
             && let Some(reservation) = self.reservations.by_relay.get_mut(relay_peer_id)
         {
             reservation.is_granted = true;
+            let known = self.discovery.choice.relays.entry(*relay_peer_id);
+            known.and_modify(|relay| relay.note_reservation(true, Instant::now()));
             self.release_reservations();
             tracing::debug!(relays = self.reservations.addrs().len(), "reachable through a relay");
             self.tell_addresses();
@@ -164,6 +174,11 @@ impl EventLoop {
 
     /// A listener has closed. Returns whether it was a reservation at a relay.
     pub(crate) fn on_reservation_lost(&mut self, listener: ListenerId, now: Instant) -> bool {
+        let refused =
+            self.reservations.by_relay.iter().find(|(_, it)| it.listener == listener && !it.is_granted);
+        if let Some(relay) = refused.and_then(|(relay, _)| self.discovery.choice.relays.get_mut(relay)) {
+            relay.note_reservation(false, now);
+        }
         let was_reservation = self.reservations.close(listener, now);
         if was_reservation {
             if self.search.is_driver {
@@ -178,7 +193,7 @@ impl EventLoop {
         was_reservation
     }
 
-    fn tell_addresses(&mut self) {
+    pub(super) fn tell_addresses(&mut self) {
         let (relayed, is_dialled) = (self.reservations.addrs(), self.is_dialled);
         self.metrics.relays.set(i64::try_from(relayed.len()).unwrap_or(i64::MAX));
         self.reach.send_modify(|reach| (reach.relayed, reach.is_dialled) = (relayed, is_dialled));

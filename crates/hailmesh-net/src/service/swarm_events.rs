@@ -37,8 +37,12 @@ impl EventLoop {
                 }
                 self.on_closed(peer_id, connection_id, now);
             }
-            SwarmEvent::OutgoingConnectionError { connection_id, error, .. } => {
+            SwarmEvent::OutgoingConnectionError { connection_id, error, peer_id } => {
                 tracing::debug!(reason = %chain(&error), "dial failed");
+                let absent = peer_id.filter(|peer| !self.peers.contains_key(peer));
+                if let Some(relay) = absent.and_then(|peer| self.discovery.choice.relays.get_mut(&peer)) {
+                    relay.note_unreachable(now);
+                }
                 if let DialError::WrongPeerId { obtained, address } = &error {
                     self.unproven.answers(&address::split_peer(address).0, obtained, now);
                 }
@@ -206,6 +210,7 @@ impl EventLoop {
         self.reach
             .send_if_modified(|reach| std::mem::replace(&mut reach.is_port_new_for_each, is_new) != is_new);
         self.note_partner(peer);
+        self.follow_partners(peer, now);
         self.report_mail_relay(peer);
         self.tell_located(&peer);
         self.look_for_relays(now);

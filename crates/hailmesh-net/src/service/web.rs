@@ -62,8 +62,8 @@ impl Peer {
 }
 
 impl EventLoop {
-    /// Where a browser dials a peer: behind those of its own relays that the peer names; or else behind any of
-    /// them, and over the bridge of the oldest.
+    /// Where a browser dials a peer: behind those of its own relays and their partners that the peer names; or else
+    /// behind any connected one, and over the bridge of the oldest.
     pub(crate) fn ways_of_browser(&self, peer: &PeerId, named: &[Multiaddr]) -> Vec<Multiaddr> {
         let mut relays: Vec<(Instant, PeerId, &Multiaddr)> = self
             .peers
@@ -73,9 +73,16 @@ impl EventLoop {
         relays.sort_unstable();
         let is_named =
             |relay: &PeerId| named.iter().filter_map(address::relay).any(|(_, named)| named == *relay);
+        let partners =
+            self.discovery.choice.relays.iter().filter(|(it, known)| {
+                is_named(it) && !known.is_unreachable() && !self.peers.contains_key(it)
+            });
+        relays.extend(
+            partners.filter_map(|(relay, known)| Some((Instant::now(), *relay, known.socket.as_ref()?))),
+        );
         let mut ways = Vec::new();
         if relays.iter().any(|(_, relay, _)| is_named(relay)) {
-            relays.retain(|(_, relay, _)| is_named(relay));
+            relays.retain(|(_, relay, _)| is_named(relay) || self.is_meeting_place(relay));
         } else {
             ways.extend(relays.first().map(|(_, _, socket)| web::bridge(socket, peer, named)));
         }
@@ -115,8 +122,8 @@ impl EventLoop {
         }
     }
 
-    /// The WebSockets of connected relays, those that the user has named first. The others come with the
-    /// address that they connect from.
+    /// The WebSockets of connected relays and of the partners that this node does not keep, those that it trusts
+    /// first. The others come with the address that they connect from.
     pub(crate) fn web_relays(&self) -> Vec<(Multiaddr, Option<IpAddr>)> {
         let relays = self.peers.iter().filter(|(_, state)| state.is_relay).filter_map(|(peer, state)| {
             let socket = state.announced.socket.clone()?.with(Protocol::P2p(*peer));
@@ -124,7 +131,16 @@ impl EventLoop {
             let doubted = if self.discovery.is_bootstrap(peer) { None } else { Some(from?) };
             Some((doubted.is_some(), state.since, socket, doubted))
         });
-        let mut relays: Vec<_> = relays.collect();
+        let partners = self.discovery.choice.relays.iter().filter_map(|(peer, known)| {
+            let is_spare = !known.is_chosen && !known.is_unreachable() && !self.peers.contains_key(peer);
+            Some((
+                false,
+                Instant::now(),
+                known.socket.clone().filter(|_| is_spare)?.with(Protocol::P2p(*peer)),
+                None,
+            ))
+        });
+        let mut relays: Vec<_> = relays.chain(partners).collect();
         relays.sort_unstable();
         relays.into_iter().map(|(_, _, socket, doubted)| (socket, doubted)).collect()
     }

@@ -228,6 +228,7 @@ impl Engine {
         for (peer, origin) in self.peers.clone() {
             self.input(Input::PeerConnected { peer, origin }).await;
         }
+        self.market.set_relay_groups(self.clock.now(), &self.relay_groups);
         for relay in &self.mail_relays {
             self.market.peer_keeps_mail(self.clock.now(), *relay);
         }

@@ -39,7 +39,12 @@ pub(crate) struct MailService {
 
 impl MailService {
     /// Starts the tasks with the mail in the home. Without a home, the mail is in memory only.
-    pub(crate) fn start(home: Option<Home>, random: &[u8; 32], registry: &mut Registry) -> Self {
+    pub(crate) fn start(
+        home: Option<Home>,
+        phones: usize,
+        random: &[u8; 32],
+        registry: &mut Registry,
+    ) -> Self {
         let metrics = MailMetrics::register(registry);
         let (fetches, waiting_fetches) = mpsc::channel(WAITING_FRAMES_MAX);
         let (writes, waiting_writes) = mpsc::channel(WAITING_FRAMES_MAX);
@@ -47,7 +52,7 @@ impl MailService {
         let hash_key = HashKey::new([0, 1].map(|at| u64::from_le_bytes(words[at])));
         hailmesh_rt::spawn(async move {
             let letters = on_disk(home.as_ref(), Home::letters).await.unwrap_or_default();
-            let store = Arc::new(Mutex::new(MailStore::new(letters, hash_key)));
+            let store = Arc::new(Mutex::new(MailStore::new(letters, hash_key).for_phones(phones)));
             let keeper = MailKeeper { store, home, metrics, is_failing: false };
             hailmesh_rt::spawn(keeper.clone().serve(waiting_fetches));
             keeper.serve(waiting_writes).await;

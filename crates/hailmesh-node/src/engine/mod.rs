@@ -150,6 +150,8 @@ pub(crate) struct Engine {
     pub(crate) mail: Option<MailService>,
     /// The relays that keep mail for this node, which a new marketplace gets again.
     pub(crate) mail_relays: BTreeSet<PeerKey>,
+    /// The relays that name each other as partners.
+    pub(crate) relay_groups: Vec<Vec<hailmesh_wire::relays::GroupRelay>>,
     /// Connected peers and where they connect from.
     pub(crate) peers: BTreeMap<PeerKey, hailmesh_market::Origin>,
     pub(crate) connected_since: Option<Timestamp>,
@@ -302,6 +304,7 @@ impl Engine {
 
     async fn collect(&mut self) {
         self.link.seek_far_cars(self.market.seeks_far_cars()).await;
+        self.link.need_relays(self.market.relay_needs()).await;
         self.report_refusals();
         while let Some(output) = self.market.poll_output() {
             match output {

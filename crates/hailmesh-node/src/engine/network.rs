@@ -13,6 +13,7 @@ use hailmesh_rt::JoinHandle;
 use hailmesh_rt::time::{Duration, Instant};
 use hailmesh_types::{PeerKey, Timestamp};
 use hailmesh_wire::mail::MailFrame;
+use hailmesh_wire::relays::RelayNeeds;
 use hailmesh_wire::{Address, AnyStatement, Heard};
 use prometheus_client::registry::Registry;
 use std::sync::Arc;
@@ -38,6 +39,7 @@ pub(crate) struct Link {
     city: Option<Arc<dyn CityLink>>,
     is_driver: bool,
     seeks_far_cars: bool,
+    relay_needs: RelayNeeds,
     /// The peer that a relay exempts from its limits.
     desk: Option<net::PeerId>,
     seed: Zeroizing<[u8; 32]>,
@@ -75,6 +77,10 @@ impl Link {
         is_driver: bool,
         keeps_ports: bool,
     ) -> Result<Self, net::Error> {
+        let config = net::Config {
+            stored_relays: home.as_ref().map(Home::stored_relays).unwrap_or_default(),
+            ..config
+        };
         let last_run = home.as_ref().filter(|_| keeps_ports);
         let mut listen =
             last_run.map_or_else(|| config.listen.clone(), |home| home.with_last_ports(&config.listen));
@@ -101,6 +107,7 @@ impl Link {
             city,
             is_driver,
             seeks_far_cars: false,
+            relay_needs: RelayNeeds::default(),
             desk: None,
             config,
             seed,
@@ -131,6 +138,9 @@ impl Link {
         if self.seeks_far_cars {
             self.handle.seek_far_cars(true).await;
         }
+        if self.relay_needs != RelayNeeds::default() {
+            self.handle.need_relays(self.relay_needs.clone()).await;
+        }
         if let Some(desk) = self.desk {
             self.handle.exempt_desk(desk).await;
         }
@@ -139,6 +149,21 @@ impl Link {
     pub(super) async fn seek_far_cars(&mut self, seeks: bool) {
         if std::mem::replace(&mut self.seeks_far_cars, seeks) != seeks {
             self.handle.seek_far_cars(seeks).await;
+        }
+    }
+
+    pub(super) async fn need_relays(&mut self, needs: RelayNeeds) {
+        if needs != self.relay_needs {
+            self.relay_needs = needs.clone();
+            self.handle.need_relays(needs).await;
+        }
+    }
+
+    /// Keeps the list of relays for the next service, and for the next run.
+    fn store_relays(&mut self, record: Vec<u8>) {
+        if record != self.config.stored_relays {
+            self.home.iter().for_each(|home| home.store_relays(&record));
+            self.config.stored_relays = record;
         }
     }
 
@@ -298,6 +323,14 @@ impl Engine {
                 let is_new = self.mail_relays.insert(peer);
                 if is_new && self.halt.is_none() {
                     self.market.peer_keeps_mail(self.clock.now(), peer);
+                    self.drain().await;
+                }
+            }
+            Report::Relays { groups, record, .. } => {
+                self.link.store_relays(record);
+                self.relay_groups = groups;
+                if self.halt.is_none() {
+                    self.market.set_relay_groups(self.clock.now(), &self.relay_groups);
                     self.drain().await;
                 }
             }

@@ -4,7 +4,7 @@ use std::fs;
 use std::io::{self, ErrorKind};
 use std::path::Path;
 
-use hailmesh_market::mail::{MAILBOXES_MAX, StoredLetter};
+use hailmesh_market::mail::{StoredLetter, mailboxes_for};
 use hailmesh_types::Timestamp;
 use hailmesh_wire::mail::SEALED_BYTES_MAX;
 
@@ -13,13 +13,15 @@ use super::home::{Existing, Home, SMALL_FILE_LIMIT, read_within, write_private};
 const MAIL_FOLDER: &str = "mail";
 /// A file holds this byte, the time of expiry as `u64be` milliseconds, and the sealed letter.
 const FILE_VERSION: u8 = 1;
+/// More than `network.relay_phones` can have been in the last run.
+const PHONES_MAX: usize = 65_536;
 
 impl Home {
     /// The stored letters. A file that is no letter stays where it is: its sender posts the letter again.
     pub(crate) fn letters(&self) -> Vec<StoredLetter> {
         let files = fs::read_dir(self.dir().join(MAIL_FOLDER)).into_iter().flatten().flatten();
         let files = files.filter(|file| file.file_type().is_ok_and(|kind| kind.is_file()));
-        files.filter_map(|file| read_letter(&file.path())).take(MAILBOXES_MAX).collect()
+        files.filter_map(|file| read_letter(&file.path())).take(mailboxes_for(PHONES_MAX)).collect()
     }
 
     /// Stores a letter, or deletes the file of an empty one.

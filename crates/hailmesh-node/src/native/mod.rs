@@ -7,4 +7,5 @@ mod key_file;
 mod last_ports;
 mod mail_files;
 mod start_mark;
+mod stored_relays;
 pub(crate) mod stores;

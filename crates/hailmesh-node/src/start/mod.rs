@@ -395,6 +395,7 @@ impl Opening<'_> {
             network.limits = net::Limits::for_phones(phones);
         }
         change(&mut network);
+        let phones = network.limits.relayed_peers;
         // P15.16: the same ports under a new key would link two shifts. Invite lines end with their key, too.
         let keeps_key = role.is_none() || stored_keys.contains(&peer_of(&seed));
         let has_open_ride = start.market.rides(now).iter().any(|ride| ride.state.is_open());
@@ -435,8 +436,9 @@ impl Opening<'_> {
             queue,
             erasing: Erasing::new(retention, contacts_spared_until, now),
             link,
-            mail: role.is_none().then(|| MailService::start(home.cloned(), &mail_seed, registry)),
+            mail: role.is_none().then(|| MailService::start(home.cloned(), phones, &mail_seed, registry)),
             mail_relays: std::collections::BTreeSet::new(),
+            relay_groups: Vec::new(),
             peers: std::collections::BTreeMap::new(),
             connected_since: None,
             path,

@@ -5,11 +5,12 @@ use hailmesh_market::tables::HashKey;
 use hailmesh_market::{Config, InboundId, Output};
 use hailmesh_types::PeerKey;
 use hailmesh_wire::mail::MailFrame;
+use hailmesh_wire::relays::GroupRelay;
 
 use super::{Cluster, Name};
 
 impl Cluster {
-    /// Adds and starts a relay that keeps mail, and that every other host has named.
+    /// Adds and starts a relay that keeps mail, and that every other host has named. All such relays are partners.
     pub fn add_mail_relay(&mut self) -> Name {
         let relay = self.add(None, Config::default());
         self.keep_mail(relay);
@@ -27,7 +28,10 @@ impl Cluster {
         let now = self.time(to);
         let peer = self.hosts[other].peer;
         let is_heard = self.hosts[other].mail.is_some() && self.hosts[to].waiting.is_none();
+        let relays = self.hosts.iter().filter(|host| host.mail.is_some());
+        let group = relays.map(|relay| GroupRelay { key: relay.peer, has_socket: true }).collect();
         if let Some(market) = self.hosts[to].market.as_mut().filter(|_| is_heard) {
+            market.set_relay_groups(now, &[group]);
             market.peer_keeps_mail(now, peer);
             self.drain(to);
         }

@@ -4,23 +4,23 @@ use std::cmp::Reverse;
 
 use hailmesh_types::{Duration, PeerKey, Role, Timestamp};
 use hailmesh_wire::mail::{FETCHED_MAILBOXES_MAX, Letter, LetterTag, MailFrame, Mailbox, tag_of};
+use hailmesh_wire::relays::{GroupRelay, KNOWN_RELAYS_MAX};
 use hailmesh_wire::{AnyStatement, Kind};
 
 use super::letter::is_mailed;
-use super::{MAIL_PERIOD, MailRelay, PostedLetter, ReadLetter};
+use super::{MAIL_PERIOD, MailRelay, PostedLetter, RECENT_PERIOD, ReadLetter};
 use crate::context::Context;
 use crate::journal::SlotRef;
 use crate::peers::About;
 use crate::ride::{Agreement, OffersMut, Rides, RidesMut, RidesView};
 use crate::update::Update;
 
-/// Maximum number of relays whose mail a node uses.
-const MAIL_RELAYS_MAX: usize = 8;
+/// Maximum number of relays whose mail a node uses in one run, in which relays may also be replaced.
+const MAIL_RELAYS_MAX: usize = 2 * KNOWN_RELAYS_MAX;
 /// How long a connected peer has to answer, beyond two round trips, before a statement goes by mail.
 const POST_DELAY: Duration = Duration::from_secs(1);
 /// How often a node fetches the mail of rides that are open, or have ended within [`RECENT_PERIOD`].
 const FETCH_INTERVAL: Duration = Duration::from_secs(60);
-const RECENT_PERIOD: Duration = Duration::from_secs(24 * 3_600);
 /// How often it fetches that of all rides.
 const FETCH_ALL_INTERVAL: Duration = Duration::from_secs(3_600);
 /// Maximum number of FETCHes of one round. Each brings one letter, and the next round brings the rest.
@@ -73,18 +73,21 @@ impl Rides {
         self.mail.relays.values().any(|relay| relay.is_busy)
     }
 
-    /// The rides that are open or have ended within a period, the newest first. A driver's unsigned claims and
-    /// unanswered endings are always among them, since a rider may return and sign after days.
-    fn rides_with_mail(&self, period: Duration, context: &Context) -> Vec<&Agreement> {
-        let awaits_signature = |agreement: &Agreement| {
-            agreement.role() == Role::Driver
-                && agreement.has_mail(context.now(), MAIL_PERIOD)
+    /// Whether a ride is open or has ended within a period. A driver's unsigned claims and unanswered endings always
+    /// count, since a rider may return and sign after days.
+    pub(super) fn is_fetched(&self, agreement: &Agreement, period: Duration, now: Timestamp) -> bool {
+        agreement.has_mail(now, period)
+            || agreement.role() == Role::Driver
+                && agreement.has_mail(now, MAIL_PERIOD)
                 && (agreement.open_claim().is_some() || self.outbox.holds_row_of(agreement.slot()))
-        };
+    }
+
+    /// Those rides, the newest first.
+    fn rides_with_mail(&self, period: Duration, context: &Context) -> Vec<&Agreement> {
         let mut rides: Vec<&Agreement> = self
             .agreements
             .values()
-            .filter(|agreement| agreement.has_mail(context.now(), period) || awaits_signature(agreement))
+            .filter(|agreement| self.is_fetched(agreement, period, context.now()))
             .collect();
         rides.sort_by_key(|agreement| Reverse(agreement.bound.at));
         rides
@@ -121,7 +124,7 @@ impl RidesView<'_> {
         Some(FetchedLetter { slot, letter, read: ReadLetter { tag: tag_of(&sealed), has_statements } })
     }
 
-    fn next_fetch(&self, relay: &MailRelay) -> Option<MailFrame> {
+    fn next_fetch(&self, peer: &PeerKey, relay: &MailRelay) -> Option<MailFrame> {
         if relay.fetches_left == 0 || self.signing.halted().is_some() {
             return None;
         }
@@ -133,6 +136,7 @@ impl RidesView<'_> {
             .rides
             .rides_with_mail(relay.fetched_period, self.context)
             .into_iter()
+            .filter(|agreement| self.rides.mail.is_kept_at(peer, agreement))
             .skip(relay.fetched_rides)
             .filter_map(known_letter)
             .take(FETCHED_MAILBOXES_MAX)
@@ -141,14 +145,15 @@ impl RidesView<'_> {
     }
 
     /// The first letter that differs from the one that the relay holds.
-    fn next_post(&self, relay: &MailRelay) -> Option<(SlotRef, PostedLetter, MailFrame)> {
+    fn next_post(&self, peer: &PeerKey, relay: &MailRelay) -> Option<(SlotRef, PostedLetter, MailFrame)> {
         self.rides.rides_with_mail(MAIL_PERIOD, self.context).into_iter().find_map(|agreement| {
             let posted = relay.posted.get(&agreement.slot());
             let read = relay.read.get(&agreement.slot());
             // A ride that has never used mail has no letter to delete.
             let has_used_mail = posted.is_some() || read.is_some();
-            let mailbox = (has_used_mail || self.rides.is_undelivered(agreement))
-                .then(|| agreement.mailbox(true))??;
+            let begins_mail =
+                || self.rides.is_undelivered(agreement) && self.rides.mail.is_kept_at(peer, agreement);
+            let mailbox = (has_used_mail || begins_mail()).then(|| agreement.mailbox(true))??;
             let letter = self.letter(agreement, read.is_some_and(|read| read.has_statements));
             let sealed = mailbox.seal(&letter);
             let tag = tag_of(&sealed);
@@ -188,6 +193,14 @@ impl OffersMut<'_> {
 }
 
 impl RidesMut<'_> {
+    /// Takes the groups of relays, and exchanges the letters whose place has changed.
+    pub(crate) fn set_relay_groups(&mut self, groups: &[Vec<GroupRelay>]) {
+        for peer in self.rides.mail.set_groups(groups) {
+            self.rides.mail.relays.entry(peer).and_modify(|relay| relay.begin_round(MAIL_PERIOD));
+            self.serve_mail_relay(peer);
+        }
+    }
+
     /// A relay has answered a FETCH.
     pub(crate) fn on_fetched(&mut self, peer: PeerKey, fetched: Option<FetchedLetter>) {
         let Some(relay) = self.rides.mail.relays.get_mut(&peer) else { return };
@@ -274,8 +287,9 @@ impl RidesMut<'_> {
     fn serve_mail_relay(&mut self, peer: PeerKey) {
         let is_ready = |relay: &&MailRelay| !relay.is_busy && self.peers.is_connected(&peer);
         let Some(relay) = self.rides.mail.relays.get(&peer).filter(is_ready) else { return };
-        let fetch = self.view().next_fetch(relay);
-        let post = if fetch.is_none() && relay.is_post_due { self.view().next_post(relay) } else { None };
+        let fetch = self.view().next_fetch(&peer, relay);
+        let post =
+            if fetch.is_none() && relay.is_post_due { self.view().next_post(&peer, relay) } else { None };
         let Some(relay) = self.rides.mail.relays.get_mut(&peer) else { return };
         relay.fetches_left = if fetch.is_some() { relay.fetches_left - 1 } else { 0 };
         relay.is_read |= fetch.is_none();

@@ -2,30 +2,40 @@
 //!
 //! * `letter`: what a side writes, and what it takes from a letter.
 //! * `delivery`: when a node posts and fetches.
+//! * `placement`: which relays keep the letters of a ride.
 //! * `store`: what a relay keeps.
 
 mod delivery;
 mod letter;
+mod placement;
 mod store;
 
 use std::collections::BTreeMap;
 
 use hailmesh_types::{Duration, PeerKey, StatementId, Timestamp};
 use hailmesh_wire::mail::{LETTER_LIFETIME, LetterTag};
+use hailmesh_wire::relays::GroupRelay;
 
 use crate::journal::SlotRef;
 
-pub use store::{MAILBOXES_MAX, MAILBOXES_PER_ORIGIN_MAX, MailAnswer, MailStore, StoredLetter};
+pub use store::{
+    MAILBOXES_MAX, MAILBOXES_PER_ORIGIN_MAX, MailAnswer, MailStore, StoredLetter, mailboxes_for,
+};
 
 /// For so long after its end, a ride has mail: a letter may wait for a week, and so may its answer.
 pub const MAIL_PERIOD: Duration = LETTER_LIFETIME.saturating_mul(2);
 /// Maximum number of rides that have mail, the newest. A node keeps them in memory, and its store gives them back at a start.
 pub const MAIL_RIDES_MAX: usize = 4_096;
 
+/// For so long after its end, the mail of a ride is fetched often.
+const RECENT_PERIOD: Duration = Duration::from_secs(24 * 3_600);
+
 /// What a node remembers of its relays' mailboxes. After a restart it finds that out again.
 #[derive(Default)]
 pub(crate) struct Mail {
     relays: BTreeMap<PeerKey, MailRelay>,
+    /// The groups of relays that are too large for each to keep every letter.
+    groups: Vec<Vec<GroupRelay>>,
     /// When to post what has not arrived by then.
     post_at: Option<Timestamp>,
     /// When to fetch next, and from when that includes older rides.

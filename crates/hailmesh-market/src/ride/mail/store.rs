@@ -13,11 +13,12 @@ use crate::limits::Rate;
 use crate::tables::HashKey;
 use crate::tables::rates::{Bucket, Buckets};
 
-/// Maximum number of mailboxes that hold a letter.
+/// Maximum number of mailboxes that hold a letter, unless the relay is for more phones than by default.
 pub const MAILBOXES_MAX: usize = 16_384;
 /// Maximum number of mailboxes that one address has opened since the relay's start, once half of all are taken.
 pub const MAILBOXES_PER_ORIGIN_MAX: usize = 512;
 
+const MAILBOXES_PER_PHONE: usize = 4;
 /// The frames of one peer.
 const FRAME_RATE: Rate = Rate::per_second(10, 64);
 /// The letters that one address has written to the disk.
@@ -26,6 +27,12 @@ const WRITE_RATE: Rate = Rate::per_second(2, 128);
 const SPARE_WRITE_RATE: Rate = Rate::per_second(10, 512);
 /// Maximum number of peers, and of addresses, whose rates are counted.
 const RATE_BUCKETS_MAX: usize = 8_192;
+
+/// Maximum number of mailboxes of a relay for so many phones.
+#[must_use]
+pub fn mailboxes_for(phones: usize) -> usize {
+    MAILBOXES_MAX.max(phones.saturating_mul(MAILBOXES_PER_PHONE))
+}
 
 /// What a relay stores of a letter. It names no key, no address of the network and no other letter.
 #[derive(Clone, PartialEq, Eq)]
@@ -76,6 +83,7 @@ impl MailAnswer {
 pub struct MailStore {
     /// Each letter, and from where its mailbox was opened. That is not stored, since it would link rides.
     letters: BTreeMap<Token, (StoredLetter, Option<Origin>)>,
+    mailboxes_max: usize,
     by_expiry: BTreeSet<(Timestamp, Token)>,
     opened: BTreeMap<Origin, usize>,
     frames: Buckets<PeerKey>,
@@ -89,16 +97,23 @@ impl MailStore {
     pub fn new(letters: impl IntoIterator<Item = StoredLetter>, hash_key: HashKey) -> Self {
         let mut store = Self {
             letters: BTreeMap::new(),
+            mailboxes_max: MAILBOXES_MAX,
             by_expiry: BTreeSet::new(),
             opened: BTreeMap::new(),
             frames: Buckets::new(FRAME_RATE, RATE_BUCKETS_MAX, hash_key),
             spare_writes: Bucket::FULL,
             writes: Buckets::new(WRITE_RATE, RATE_BUCKETS_MAX, hash_key),
         };
-        for letter in letters.into_iter().take(MAILBOXES_MAX) {
+        for letter in letters {
             store.insert(letter, None);
         }
         store
+    }
+
+    /// The same store with room for so many phones. Letters beyond that room stay until their time is over.
+    #[must_use]
+    pub fn for_phones(self, phones: usize) -> Self {
+        Self { mailboxes_max: mailboxes_for(phones), ..self }
     }
 
     /// The letters that the relay keeps.
@@ -180,9 +195,9 @@ impl MailStore {
 
     fn has_room_for(&self, origin: Origin) -> bool {
         let opened = self.opened.get(&origin).copied().unwrap_or(0);
-        self.letters.len() < MAILBOXES_MAX
+        self.letters.len() < self.mailboxes_max
             && (origin == Origin::Loopback
-                || self.letters.len() < MAILBOXES_MAX / 2
+                || self.letters.len() < self.mailboxes_max / 2
                 || opened < MAILBOXES_PER_ORIGIN_MAX)
     }
 

@@ -79,7 +79,10 @@ class Ride {
     this.offer = offer;
     const driver = peerOf(offer.signer);
     // A single driver can stand in for the relay.
-    this.address = relay.endsWith(driver) ? relay : `${relay}/p2p-circuit/p2p/${driver}`;
+    const here = relay.endsWith(driver) ? relay : `${relay}/p2p-circuit/p2p/${driver}`;
+    /** @type {Uint8Array[]} In a town with many relays, the car may be at another one. */
+    const named = offer.body[11] ?? [];
+    this.addresses = [here, ...named.map(bytes => `${multiaddr(bytes).toString()}/p2p/${driver}`)];
     this.said.set(offer.kind, offer);
     this.fare = fareBy(offer.body[9]);
     this.maxFare = Math.ceil(this.fare * 1.25);
@@ -89,7 +92,7 @@ class Ride {
   send = async (kind, fields) => {
     const statement = await network.sign(rideKey, kind, this.offer.signer, fields);
     this.said.set(kind, statement);
-    const answer = await exchange(this.address, frameOf(statement));
+    const answer = await exchange(this.addresses, frameOf(statement));
     if (answer.code === FRAME.REFUSED) throw new Error(`the driver refuses, for reason ${answer.payload?.[0]}`);
     const said = await this.take(answer);
     if (said?.kind === KIND.REJECT) throw new Error(`the driver rejects, for reason ${said.body[3]}`);
@@ -168,7 +171,7 @@ class Ride {
   /** This rider does not listen, so the driver reaches it only on a connection that the rider has dialled. */
   async stayConnected() {
     while (node.status === "started") {
-      await connect(this.address).catch(error => console.log(`the driver is out of reach: ${error.message}`));
+      await connect(this.addresses).catch(error => console.log(`the driver is out of reach: ${error.message}`));
       await sleep(REDIAL_MS, undefined, { ref: false });
     }
   }
@@ -212,16 +215,21 @@ async function onExchange(stream, { remotePeer }) {
   await writeFrame(stream, answer ?? { code: FRAME.REFUSED, payload: Uint8Array.of(REASON_UNKNOWN) });
 }
 
-/** @param {string} address */
-async function connect(address) {
+/**
+ * @param {string[]} addresses of one peer, which are tried in turn
+ * @returns {Promise<import("@libp2p/interface").Connection>}
+ */
+async function connect([address, ...others]) {
   // js-libp2p would dial a circuit anew each time, and a node closes the earlier connection then.
   const known = node.getConnections().find(({ remotePeer }) => address.endsWith(remotePeer.toString()));
-  return known ?? node.dial(multiaddr(address));
+  if (known) return known;
+  const dial = node.dial(multiaddr(address));
+  return others.length ? dial.catch(() => connect(others)) : dial;
 }
 
-/** @type {(address: string, frame: Frame) => Promise<Frame>} */
-async function exchange(address, frame) {
-  const connection = await connect(address);
+/** @type {(addresses: string[], frame: Frame) => Promise<Frame>} */
+async function exchange(addresses, frame) {
+  const connection = await connect(addresses);
   const stream = await connection.newStream(PROTOCOL, ON_CIRCUITS);
   const [answer] = await Promise.all([readFrame(stream), writeFrame(stream, frame)]);
   return answer;
@@ -229,7 +237,7 @@ async function exchange(address, frame) {
 
 /** The free cars near the pickup, the nearest first. */
 async function freeCars() {
-  const { code, payload } = await exchange(relay, { code: FRAME.NEAR, payload: encode([1, cell(from, 7), 0]) });
+  const { code, payload } = await exchange([relay], { code: FRAME.NEAR, payload: encode([1, cell(from, 7), 0]) });
   const envelopes = code === FRAME.OFFERS && payload ? decode(payload) : [];
   const offers = await Promise.all(envelopes.map(bytes => network.verify(bytes)));
   /** @type {(extension: [number]) => boolean} */

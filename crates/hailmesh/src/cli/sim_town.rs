@@ -21,7 +21,7 @@ pub(crate) struct TownArgs {
     /// Cars, 1 to 5000. Default: all cars of the scenario, or 100 villages.
     #[arg(long, value_name = "N", env = "HAILMESH_LIVE_FLEET", requires = "scenario", value_parser = clap::value_parser!(u32).range(1..=5_000))]
     pub(crate) fleet: Option<u32>,
-    /// Relays, 0 to 16. Each node is then a phone without a port, and knows one of them. With 0 the nodes form a mesh.
+    /// Relays, 0 to 16, which name each other. Each node is then a phone without a port, and knows the first. With 0 the nodes form a mesh.
     #[arg(long, value_name = "N", env = "HAILMESH_LIVE_RELAYS", requires = "scenario", default_value_t = 1, value_parser = clap::value_parser!(u8).range(..=16))]
     pub(crate) relays: u8,
     /// The program that runs the relays, such as another release. Default: this program.

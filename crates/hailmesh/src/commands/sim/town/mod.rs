@@ -84,6 +84,7 @@ async fn measure(plan: &Plan, live: &SimLiveArgs, args: &TownArgs, out: Output) 
         heard_share,
         idle: idle.cost_since(&settled),
         busy: busy.cost_since(&idle),
+        relay_reservations: busy.relay_reservations(),
         relay_refusals: busy.relay_refusals(),
         relay_limits_reached: busy.relay_limits_reached(),
         limits_reached: busy.limits_reached,

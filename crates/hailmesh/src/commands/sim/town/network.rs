@@ -1,6 +1,6 @@
 //! How the nodes of a run are connected: as phones behind relays, or as a mesh.
 
-use std::net::Ipv4Addr;
+use std::net::{Ipv4Addr, TcpListener};
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, OnceLock};
 
@@ -12,7 +12,7 @@ use hailmesh_types::GeoPoint;
 use hailmesh_wire::{Header, Kind};
 use tokio::sync::Mutex;
 
-use super::relay::{NETWORK, Relay};
+use super::relay::{NETWORK, Relay, hold_ports};
 use crate::cli::sim::SimLiveArgs;
 use crate::cli::sim_town::TownArgs;
 use crate::demo::city::{links, socket, tcp};
@@ -60,10 +60,13 @@ impl Network {
         };
         let program =
             args.relay_program.clone().map_or_else(std::env::current_exe, Ok).map_err(Failure::failed)?;
-        for number in 0..args.relays {
-            let link = network.slow_link(number.into()).await?;
-            let relays = network.relays.get_mut();
-            relays.push(Relay::start(&program, link, relays).await?);
+        let ports = hold_ports(args.relays).map_err(Failure::failed)?;
+        let all: Vec<_> =
+            ports.iter().map(TcpListener::local_addr).collect::<Result<_, _>>().map_err(Failure::failed)?;
+        for (number, port) in ports.into_iter().enumerate() {
+            let link = network.slow_link(number).await?;
+            drop(port);
+            network.relays.get_mut().push(Relay::start(&program, link, all[number], &all).await?);
         }
         Ok(network)
     }
@@ -71,7 +74,7 @@ impl Network {
     /// Starts a node with the shipped settings, and a journal in memory.
     pub(super) async fn join(&self, role: Role, at: GeoPoint) -> Result<Member, Failure> {
         let number = self.started.fetch_add(1, Ordering::Relaxed);
-        let relay = self.relays.lock().await.iter().cycle().nth(number).map(|relay| relay.address.clone());
+        let relay = self.relays.lock().await.first().map(|relay| relay.address.clone());
         let link = if relay.is_none() { self.slow_link(number).await? } else { None };
         let front = link.as_ref().map(|link| tcp(link.at())).transpose()?;
         let mut settings = self.settings(role, at, relay);

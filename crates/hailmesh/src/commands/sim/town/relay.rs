@@ -22,8 +22,6 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 pub(super) struct Relay {
     /// Where phones dial. A relay serves only at a public address, and a name counts as one.
     pub(super) address: String,
-    /// Where other relays dial, past the slow link.
-    listen: String,
     command: Command,
     process: Child,
     home: TempDir,
@@ -31,15 +29,16 @@ pub(super) struct Relay {
 }
 
 impl Relay {
+    /// Starts a relay at `own`. It names all others, past their slow links.
     pub(super) async fn start(
         program: &Path,
         link: Option<SlowLink>,
-        others: &[Self],
+        own: SocketAddr,
+        all: &[SocketAddr],
     ) -> Result<Self, Failure> {
-        let own = free_port().map_err(Failure::failed)?;
         link.iter().for_each(|link| link.leads_to(own));
         let address = format!("/dns4/localhost/tcp/{}", link.as_ref().map_or(own, SlowLink::at).port());
-        let listen = format!("/ip4/{}/tcp/{}", own.ip(), own.port());
+        let tcp = |at: &SocketAddr| format!("/ip4/{}/tcp/{}", at.ip(), at.port());
         let home = tempfile::tempdir().map_err(Failure::failed)?;
         let mut command = Command::new(program);
         // The user's settings must not lead this relay into a real network.
@@ -50,12 +49,16 @@ impl Relay {
         }
         command.args(["relay", "--quiet", "--no-mdns", "--network", NETWORK, "--api", "127.0.0.1:0"]);
         command
-            .args(["--listen", &listen, "--external", &address])
+            .args(["--listen", &tcp(&own), "--external", &address])
             .arg("--home")
             .arg(home.path().join(NETWORK));
-        command.args(others.iter().flat_map(|other| ["--bootstrap", &other.listen]));
+        command.args(
+            all.iter()
+                .filter(|other| **other != own)
+                .flat_map(|other| ["--bootstrap".to_owned(), tcp(other)]),
+        );
         let process = spawn(&mut command)?;
-        let mut relay = Self { address, listen, command, process, home, _link: link };
+        let mut relay = Self { address, command, process, home, _link: link };
         relay.client().await?;
         Ok(relay)
     }
@@ -108,6 +111,7 @@ fn spawn(command: &mut Command) -> Result<Child, Failure> {
     })
 }
 
-fn free_port() -> std::io::Result<SocketAddr> {
-    TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?.local_addr()
+/// A port for each relay. It is held until that relay starts, so that no connection takes it.
+pub(super) fn hold_ports(count: u8) -> std::io::Result<Vec<TcpListener>> {
+    (0..count).map(|_| TcpListener::bind((Ipv4Addr::LOCALHOST, 0))).collect()
 }

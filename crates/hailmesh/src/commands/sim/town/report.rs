@@ -26,6 +26,8 @@ pub(super) struct Report {
     pub(super) busy: Cost,
     pub(super) limits_reached: BTreeSet<String>,
     pub(super) relay_limits_reached: BTreeSet<String>,
+    /// Those of each relay at the end.
+    pub(super) relay_reservations: Vec<f64>,
     pub(super) relay_refusals: f64,
     pub(super) restart: Option<Restart>,
 }
@@ -191,6 +193,11 @@ impl Report {
             ("relay: processor, ms/s", cost(|cost| cost.relay_cpu_ms_per_s)),
             ("relay: traffic, B/s", cost(|cost| cost.relay_bytes_per_s)),
             ("relay: memory, MiB", cost(|cost| cost.relay_rss_mib)),
+            (
+                "reservations of each relay",
+                (self.relays > 0)
+                    .then(|| Vec::from_iter(self.relay_reservations.iter().map(f64::to_string)).join(", ")),
+            ),
             ("relay: topics", cost(|cost| cost.relay_topics)),
             ("limits reached", Some(list(&self.limits_reached))),
             ("… by relays", (self.relays > 0).then(|| list(&self.relay_limits_reached))),

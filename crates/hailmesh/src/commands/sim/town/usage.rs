@@ -74,6 +74,10 @@ impl Usage {
         limits_in(self.relays.iter().map(|relay| &relay.metrics))
     }
 
+    pub(super) fn relay_reservations(&self) -> Vec<f64> {
+        self.relays.iter().map(|relay| total(&relay.metrics, "hailmesh_net_relay_peers", "")).collect()
+    }
+
     /// What the relays' alerts count: refused requests and dropped gossip.
     pub(super) fn relay_refusals(&self) -> f64 {
         let names = ["hailmesh_net_relay_refused_total", "hailmesh_net_gossip_dropped_total"];

@@ -51,7 +51,7 @@ GUARDS = {
     "hailmesh": ("cli screens::a_visitor_of_the_demo", "cli demo::"),
     "hailmesh-market": SAFETY_TESTS,
     "hailmesh-wire": SAFETY_TESTS,
-    "hailmesh-net": ("net attack::", "cli routers::", "cli live::"),
+    "hailmesh-net": ("net attack::", "net many_relays::", "cli routers::", "cli live::"),
 }
 # A test's share follows from its name, so that a new test moves no other. This salt evens out the shares.
 SHARE_SALT = 2714

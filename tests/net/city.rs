@@ -43,6 +43,7 @@ pub(crate) struct Spec {
     home: Option<PathBuf>,
     clock_ms: i64,
     tap: Option<Tap>,
+    network: Option<fn(&mut hailmesh_net::Config)>,
 }
 
 impl Spec {
@@ -53,7 +54,7 @@ impl Spec {
         settings.network.mdns = false;
         settings.timers.offer_change_ms = 0;
         settings.timers.withdraw_ms = 0;
-        Self { role, settings, home: None, clock_ms: 0, tap: None }
+        Self { role, settings, home: None, clock_ms: 0, tap: None, network: None }
     }
 
     /// A driver in the middle of the city, who accepts automatically.
@@ -102,6 +103,12 @@ impl Spec {
         self
     }
 
+    /// Changes what its network has no setting for; the clock is right.
+    pub(crate) fn with_network(mut self, change: fn(&mut hailmesh_net::Config)) -> Self {
+        self.network = Some(change);
+        self
+    }
+
     /// The folder of its journal and the identity that the journal belongs to.
     pub(crate) fn journal(&self) -> (PathBuf, PublicKey) {
         let home = Home::open(self.home.as_ref().expect("it has a home")).unwrap();
@@ -127,9 +134,14 @@ impl Spec {
     /// unlocked.
     pub(crate) async fn start(self) -> Person {
         let started = eventually("a free home", async || {
-            let started = match self.tap.clone() {
-                Some(tap) => Node::start_with_network(self.config(), |network| network.tap = Some(tap)).await,
-                None => Node::start_with_clock(self.config(), Clock::with_offset(self.clock_ms)).await,
+            let started = match (self.tap.clone(), self.network) {
+                (Some(tap), _) => {
+                    Node::start_with_network(self.config(), |network| network.tap = Some(tap)).await
+                }
+                (None, Some(change)) => Node::start_with_network(self.config(), change).await,
+                (None, None) => {
+                    Node::start_with_clock(self.config(), Clock::with_offset(self.clock_ms)).await
+                }
             };
             match started {
                 Ok(started) => Some(started),

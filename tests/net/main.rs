@@ -17,6 +17,7 @@ mod endings;
 mod finding;
 mod full_relay;
 mod hostile;
+mod many_relays;
 mod partners;
 mod privacy;
 mod puppet;

@@ -256,6 +256,28 @@ def two_browsers(town):
     assert "valid receipt" in driver.saved_receipt(second)
 
 
+def at_different_relays(town):
+    """Each of eight relays has room for one phone, so the driver's relays pass the rider on."""
+    addresses = [f"/ip4/127.0.0.1/tcp/{free_port()}" for _ in range(8)]
+    relays = []
+    for own in addresses:
+        others = ",".join(other for other in addresses if other != own)
+        relays.append(town.relay("--listen", own, "--bootstrap", others, HAILMESH_NETWORK__RELAY_PHONES="1"))
+    driver = town.phone_driver(relays[-1])
+    rider = town.phone(relays[-2].link)
+    rider.locate()
+    rider.reads("1 car near you")
+    rider.book(driver)
+    driver.press("I am here")
+    rider.sees("heading", "^Your car is here")
+    driver.find("textbox", "^Boarding code").fill(rider.boarding_code())
+    driver.press("Start the ride")
+    rider.sees("heading", "On the way")
+    driver.press("Finish the ride")
+    rider.press("^Agree")
+    assert "valid receipt" in rider.saved_receipt(relays[0])
+
+
 def slow_lines(town, one_way_ms):
     """Two browsers share a line of 200 kbit/s once their files are loaded. Each keeps one connection."""
     relay, line, front = town.relay(), Line(), free_port()
@@ -432,4 +454,5 @@ def requests_of_a_ride(town, link, invite):
 
 if __name__ == "__main__":
     alone = [one_ride_through_everything, two_browsers, storage_fails, a_car_beyond_the_limit, recorded_times]
+    alone.append(at_different_relays)
     main([*alone, slow_lines, closed_at_each_step, behind_routers, a_far_car, requests_of_a_ride], __doc__)

@@ -105,51 +105,6 @@ pub enum Command {
     },
 }
 
-/// An event, or what else the service has learned, in the order in which it happened.
-#[derive(Debug, Clone, PartialEq)]
-#[non_exhaustive]
-pub enum Report {
-    /// An event.
-    Event(Event),
-    /// A connected bootstrap peer, or a partner of one, says that it keeps mail (P33.4).
-    #[non_exhaustive]
-    KeepsMail {
-        /// The peer.
-        peer: PeerKey,
-    },
-    /// The node has learned which relays name each other as partners, or that has changed (P15.19).
-    #[non_exhaustive]
-    Relays {
-        /// Each group of such relays.
-        groups: Vec<Vec<GroupRelay>>,
-        /// For [`crate::Config::stored_relays`] of the next run; empty without partners.
-        record: Vec<u8>,
-    },
-    /// The relay of a connected peer has given a pseudonym of its address (P15.14).
-    Origin {
-        /// The peer.
-        peer: PeerKey,
-        /// The same for all peers at that address behind that relay.
-        pseudonym: PeerKey,
-    },
-    /// A peer has left a topic.
-    #[non_exhaustive]
-    Unsubscribed {
-        /// The peer.
-        peer: PeerKey,
-        /// The topic.
-        topic: Topic,
-    },
-    /// The way to other nodes has been measured, or has changed (P12.2).
-    #[non_exhaustive]
-    Path {
-        /// The usual round trip to another driver or rider.
-        round_trip: Duration,
-        /// Whether a relay forwards this node's gossip, and so knows all offers around it.
-        has_relay: bool,
-    },
-}
-
 /// An event of the service.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Event {
@@ -263,6 +218,39 @@ pub enum Event {
         peer: PeerKey,
         /// Messages that were dropped for it since the last report.
         dropped: usize,
+    },
+    /// A connected bootstrap peer, or a partner of one, says that it keeps mail (P33.4).
+    KeepsMail {
+        /// The peer.
+        peer: PeerKey,
+    },
+    /// The node has learned which relays name each other as partners, or that has changed (P15.19).
+    Relays {
+        /// Each group of such relays.
+        groups: Vec<Vec<GroupRelay>>,
+        /// For [`crate::Config::stored_relays`] of the next run; empty without partners.
+        record: Vec<u8>,
+    },
+    /// The relay of a connected peer has given a pseudonym of its address (P15.14).
+    Origin {
+        /// The peer.
+        peer: PeerKey,
+        /// The same for all peers at that address behind that relay.
+        pseudonym: PeerKey,
+    },
+    /// A peer has left a topic.
+    Unsubscribed {
+        /// The peer.
+        peer: PeerKey,
+        /// The topic.
+        topic: Topic,
+    },
+    /// The way to other nodes has been measured, or has changed (P12.2).
+    Path {
+        /// The usual round trip to another driver or rider.
+        round_trip: Duration,
+        /// Whether a relay forwards this node's gossip, and so knows all offers around it.
+        has_relay: bool,
     },
 }
 

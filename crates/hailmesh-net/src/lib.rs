@@ -69,7 +69,7 @@ pub use address::{peer_id, peer_key};
 pub use config::limits::Limits;
 pub use config::{Config, ConfigError, DiscoveryConfig, GossipConfig, LISTEN, ScoreConfig};
 pub use error::{Error, ListenReason};
-pub use event::{Command, Event, MessageToken, PeerInfo, PublishOutcome, Report, SendFailure, Verdict};
+pub use event::{Command, Event, MessageToken, PeerInfo, PublishOutcome, SendFailure, Verdict};
 pub use exchange::{FRAME_CONTENT_BYTES_MAX, MATCH_PROTOCOL};
 pub use libp2p::{Multiaddr, PeerId};
 pub use service::detached;

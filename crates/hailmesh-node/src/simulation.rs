@@ -10,7 +10,7 @@ use hailmesh_market::codes::Refusal;
 use hailmesh_market::matching::TravelTime;
 use hailmesh_market::{Action, InboundId, Input, Origin, OutboundId, Output, Response, RideView};
 use hailmesh_net::detached::{self, Reporter};
-use hailmesh_net::{self as net, Command, Event, MessageToken, Multiaddr, Report, SendFailure};
+use hailmesh_net::{self as net, Command, Event, MessageToken, Multiaddr, SendFailure};
 pub use hailmesh_store::Store;
 use hailmesh_types::{PeerKey, Timestamp};
 use hailmesh_wire::Signatures;
@@ -80,7 +80,7 @@ impl Inbox {
             Input::PeerSubscribed { peer, topic } => Event::Subscribed { peer, topic },
             Input::Addresses(_) | Input::Work { .. } | Input::Timeout => return,
         };
-        self.0.report(Report::Event(event));
+        self.0.report(event);
     }
 
     /// Reports that a connected relay keeps mail.

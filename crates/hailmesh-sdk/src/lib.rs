@@ -101,7 +101,7 @@ pub mod sim {
         Batch, BuiltIn, ByRule, City, Dispatcher, DriverCounts, FareLimit, FreeCar, Order, Reason, Report,
         RideOutcome, RuleFigures, RunOutcome, Scenario, Unserved, WaitingRequest,
         adversary::Behaviour,
-        city::{RunError, Settings, SettingsError, Violation},
+        city::{Run, RunError, Settings, SettingsError, Violation},
         report::{Figures, FirstCar, HeadingRides, SearchTimes},
         scenario::{GridCity, ScenarioError},
     };

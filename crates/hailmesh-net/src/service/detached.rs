@@ -9,7 +9,7 @@ use tokio::sync::{Semaphore, mpsc, watch};
 
 use super::{Events, Handle, Order, OwnAddresses};
 use crate::config::Config;
-use crate::event::{Command, Event, PeerInfo, Report};
+use crate::event::{Command, Event, PeerInfo};
 use crate::metrics::Metrics;
 
 /// The commands of a node.
@@ -23,7 +23,7 @@ pub struct Commands {
 /// The way to a node's [`Events`].
 #[derive(Debug, Clone)]
 pub struct Reporter {
-    reports: mpsc::Sender<Report>,
+    reports: mpsc::Sender<Event>,
     peers: Arc<Mutex<BTreeMap<PeerKey, PeerInfo>>>,
 }
 
@@ -63,26 +63,26 @@ impl Commands {
 }
 
 impl Reporter {
-    /// Gives the node a report, unless it is gone.
-    pub fn report(&self, report: Report) {
-        match &report {
-            Report::Event(Event::Connected { peer, addr, inbound }) => {
+    /// Gives the node an event, unless it is gone.
+    pub fn report(&self, event: Event) {
+        match &event {
+            Event::Connected { peer, addr, inbound } => {
                 self.peers().insert(*peer, connected(*peer, addr.clone(), *inbound));
             }
-            Report::Event(Event::Disconnected { peer }) => drop(self.peers().remove(peer)),
+            Event::Disconnected { peer } => drop(self.peers().remove(peer)),
             _ => {}
         }
-        let _gone = self.reports.try_send(report);
+        let _gone = self.reports.try_send(event);
     }
 
     /// Reports that a connected relay keeps mail.
     pub fn report_mail_relay(&self, peer: PeerKey) {
-        self.report(Report::KeepsMail { peer });
+        self.report(Event::KeepsMail { peer });
     }
 
     /// Tells the node the usual round trip to another one, through a relay that forwards its gossip.
     pub fn report_path(&self, round_trip: std::time::Duration) {
-        self.report(Report::Path { round_trip, has_relay: true });
+        self.report(Event::Path { round_trip, has_relay: true });
     }
 
     fn peers(&self) -> MutexGuard<'_, BTreeMap<PeerKey, PeerInfo>> {

@@ -14,7 +14,7 @@ use super::OwnAddresses;
 use crate::address::web::BridgeTarget;
 use crate::address::{self, Scope, peer_id};
 use crate::config::Config;
-use crate::event::{Command, Event, PeerInfo, Report};
+use crate::event::{Command, Event, PeerInfo};
 use crate::metrics::Metrics;
 use crate::platform::Browsers;
 use crate::refusals::Refusals;
@@ -290,26 +290,22 @@ impl Handle {
 /// The events of the service, in order. Dropping it ends the service.
 #[derive(Debug)]
 pub struct Events {
-    pub(crate) queue: mpsc::Receiver<Report>,
+    pub(crate) queue: mpsc::Receiver<Event>,
 }
 
 impl Events {
-    pub(crate) fn new(queue: mpsc::Receiver<Report>) -> Self {
+    pub(crate) fn new(queue: mpsc::Receiver<Event>) -> Self {
         Self { queue }
     }
 
     /// The next event; none when the service has ended. Cancelling loses nothing.
     pub async fn next(&mut self) -> Option<Event> {
-        loop {
-            if let Report::Event(event) = self.queue.recv().await? {
-                return Some(event);
-            }
-        }
+        self.queue.recv().await
     }
 
-    /// Waits for a report, appends up to `limit` of those that are there, and returns their
+    /// Waits for an event, appends up to `limit` of those that are there, and returns their
     /// number; 0 when the service has ended. Cancelling loses nothing.
-    pub async fn next_reports(&mut self, reports: &mut Vec<Report>, limit: usize) -> usize {
-        self.queue.recv_many(reports, limit.max(1)).await
+    pub async fn next_many(&mut self, events: &mut Vec<Event>, limit: usize) -> usize {
+        self.queue.recv_many(events, limit.max(1)).await
     }
 }

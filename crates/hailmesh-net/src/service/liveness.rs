@@ -13,7 +13,7 @@ use super::behaviour::PING_TIMEOUT;
 use super::{EventLoop, Peer};
 use crate::address::{self, TransportKind};
 use crate::discovery::jitter;
-use crate::event::Report;
+use crate::event::Event;
 
 /// A wait: a fixed margin, and a number of the peer's round trips.
 struct Wait(Duration, u32);
@@ -163,7 +163,7 @@ impl EventLoop {
             .is_none_or(|(told, had_relay)| had_relay != has_relay || told.abs_diff(round_trip) > told / 8)
         {
             self.path = Some((round_trip, has_relay));
-            self.backlog.push_back(Report::Path { round_trip, has_relay });
+            self.backlog.push_back(Event::Path { round_trip, has_relay });
         }
     }
 

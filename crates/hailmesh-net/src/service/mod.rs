@@ -46,7 +46,7 @@ use crate::discovery::Discovery;
 use crate::discovery::partners::{Group, PartnerLists};
 use crate::discovery::peer_exchange::Partner;
 use crate::error::{Error, ListenReason};
-use crate::event::{Command, Event, PeerInfo, Report, SendFailure};
+use crate::event::{Command, Event, PeerInfo, SendFailure};
 use crate::exchange::{InboundRequests, OutboundExchanges, ReadyExchange};
 use crate::gossip::echoes::Echoes;
 use crate::gossip::held_offers::HeldOffers;
@@ -238,8 +238,8 @@ pub(crate) struct EventLoop {
     /// Events that do not fit into the node's queue. If there are more than the queue can
     /// hold, the service stops reading from the network, so that only commands can add
     /// events.
-    pub(crate) backlog: VecDeque<Report>,
-    outbox: mpsc::Sender<Report>,
+    pub(crate) backlog: VecDeque<Event>,
+    outbox: mpsc::Sender<Event>,
     pub(crate) reach: watch::Sender<OwnAddresses>,
     /// Whether others can dial this node at a public address.
     pub(crate) is_dialled: bool,
@@ -251,7 +251,7 @@ pub(crate) struct EventLoop {
     pub(crate) served: SharedLoad,
     circuits: Circuits,
     activity: Activity,
-    /// The content of the last [`Report::Path`].
+    /// The content of the last [`Event::Path`].
     path: Option<(Duration, bool)>,
     search: peer_exchange::PeerSearch,
     /// A relay's partners.
@@ -381,7 +381,7 @@ impl EventLoop {
         ) {
             self.search.wake();
         }
-        self.backlog.push_back(Report::Event(event));
+        self.backlog.push_back(event);
     }
 
     /// Closes all connections, and waits until the last data is sent.

@@ -12,7 +12,7 @@ use libp2p::{Multiaddr, PeerId};
 use super::{EventLoop, Peer};
 use crate::address::{self, Scope, TransportKind, peer_id, peer_key};
 use crate::discovery::peer_exchange::{PARTNER_ADDRS_MAX, PARTNERS_MAX, Partner};
-use crate::event::Report;
+use crate::event::Event;
 
 impl EventLoop {
     /// A relay goes on naming a partner that is down, so that mailboxes stay put, until another needs the place.
@@ -111,7 +111,7 @@ impl EventLoop {
             key: *key,
             has_socket: known.get(&peer_id(key)).is_some_and(|it| it.socket.is_some()),
         };
-        self.backlog.push_back(Report::Relays {
+        self.backlog.push_back(Event::Relays {
             groups: groups.iter().map(|group| group.keys().map(relay).collect()).collect(),
             record: self.partner_lists.record(&groups),
         });
@@ -122,7 +122,7 @@ impl EventLoop {
     /// Tells the node of a connected relay that it trusts with mail.
     pub(super) fn report_mail_relay(&mut self, peer: PeerId) {
         if self.peers.get(&peer).is_some_and(|state| state.keeps_mail) && self.discovery.is_bootstrap(&peer) {
-            self.backlog.extend(peer_key(&peer).map(|peer| Report::KeepsMail { peer }));
+            self.backlog.extend(peer_key(&peer).map(|peer| Event::KeepsMail { peer }));
         }
     }
 }

@@ -10,7 +10,7 @@ use libp2p::{Multiaddr, PeerId, relay, request_response};
 
 use super::{EventLoop, Peer};
 use crate::address::{self, Scope, peer_id, peer_key};
-use crate::event::{Event, Report};
+use crate::event::Event;
 use crate::nat::load::Holder;
 use crate::nat::origins::Note;
 use crate::nat::relays::{CAR_REFUSED_BACKOFF, Candidate, REFUSED_BACKOFF, Reservation};
@@ -169,7 +169,7 @@ impl EventLoop {
         let Some((state, peer)) = self.peers.get(peer).zip(peer_key(peer)) else { return };
         let relays: Option<Vec<_>> = state.links.values().map(address::relay).collect();
         let pseudonym = relays.and_then(|relays| self.origins.of(&relays.last()?.1, peer));
-        self.backlog.extend(pseudonym.map(|pseudonym| Report::Origin { peer, pseudonym }));
+        self.backlog.extend(pseudonym.map(|pseudonym| Event::Origin { peer, pseudonym }));
     }
 
     /// A listener has closed. Returns whether it was a reservation at a relay.

@@ -10,7 +10,7 @@ use libp2p::gossipsub::{self, MessageId};
 use super::EventLoop;
 use crate::address::{peer_id, peer_key};
 use crate::config::SUBSCRIPTIONS_MAX;
-use crate::event::{Event, PublishOutcome, Report, Verdict};
+use crate::event::{Event, PublishOutcome, Verdict};
 use crate::gossip;
 use crate::saturation::Limit;
 use crate::tap::Tapped;
@@ -188,7 +188,7 @@ impl EventLoop {
             gossipsub::Event::Unsubscribed { peer_id, topic } => {
                 let Some((peer, topic)) = peer_key(&peer_id).zip(gossip::parse(&topic)) else { return };
                 if self.peers.get_mut(&peer_id).is_some_and(|state| state.topics.remove(&topic.subject())) {
-                    self.backlog.push_back(Report::Unsubscribed { peer, topic });
+                    self.backlog.push_back(Event::Unsubscribed { peer, topic });
                 }
             }
             gossipsub::Event::SlowPeer { peer_id, failed_messages } => {

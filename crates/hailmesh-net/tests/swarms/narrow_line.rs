@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use hailmesh_net::{Command, Multiaddr, Report};
+use hailmesh_net::{Command, Event, Multiaddr};
 use libp2p::multiaddr::Protocol;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream, UdpSocket};
@@ -43,8 +43,8 @@ async fn forward(from: &UdpSocket, to: &UdpSocket, is_narrow: &AtomicBool) {
 /// A peer is judged only after its first ping.
 async fn until_pinged(node: &mut Node) {
     let mut reports = Vec::new();
-    while !reports.iter().any(|report| matches!(report, Report::Path { .. })) {
-        assert!(node.events.next_reports(&mut reports, 1).await > 0);
+    while !reports.iter().any(|report| matches!(report, Event::Path { .. })) {
+        assert!(node.events.next_many(&mut reports, 1).await > 0);
     }
 }
 

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 
 use hailmesh_market::admission::Stop;
 use hailmesh_market::{InboundId, Input, NetworkPath, Origin, OutboundId};
-use hailmesh_net::{self as net, Event, Report, Service};
+use hailmesh_net::{self as net, Event, Service};
 use hailmesh_rt::JoinHandle;
 use hailmesh_rt::time::{Duration, Instant};
 use hailmesh_types::{PeerKey, Timestamp};
@@ -185,9 +185,9 @@ impl Link {
     }
 
     /// Appends waiting reports; 0 when the service has ended.
-    pub(super) async fn events(&mut self, into: &mut Vec<Report>, limit: usize) -> usize {
+    pub(super) async fn events(&mut self, into: &mut Vec<Event>, limit: usize) -> usize {
         match &mut self.events {
-            Some(events) => events.next_reports(into, limit).await,
+            Some(events) => events.next_many(into, limit).await,
             None => std::future::pending().await,
         }
     }
@@ -307,26 +307,27 @@ async fn service(
 }
 
 impl Engine {
-    pub(super) async fn on_network(&mut self, report: Report) {
-        match report {
-            Report::Event(event) => self.on_network_event(event).await,
-            Report::Unsubscribed { peer, topic, .. } if self.halt.is_none() => {
-                self.market.peer_unsubscribed(peer, &topic);
-                self.drain().await;
+    pub(super) async fn on_network(&mut self, event: Event) {
+        match event {
+            Event::Unsubscribed { peer, topic } => {
+                if self.halt.is_none() {
+                    self.market.peer_unsubscribed(peer, &topic);
+                    self.drain().await;
+                }
             }
-            Report::Path { round_trip, has_relay, .. } => {
+            Event::Path { round_trip, has_relay } => {
                 let round_trip_ms = u32::try_from(round_trip.as_millis()).unwrap_or(u32::MAX);
                 self.path = NetworkPath::new(hailmesh_types::Duration::from_millis(round_trip_ms), has_relay);
                 self.market.set_path(self.path);
             }
-            Report::KeepsMail { peer, .. } => {
+            Event::KeepsMail { peer } => {
                 let is_new = self.mail_relays.insert(peer);
                 if is_new && self.halt.is_none() {
                     self.market.peer_keeps_mail(self.clock.now(), peer);
                     self.drain().await;
                 }
             }
-            Report::Relays { groups, record, .. } => {
+            Event::Relays { groups, record } => {
                 self.link.store_relays(record);
                 self.relay_groups = groups;
                 if self.halt.is_none() {
@@ -334,16 +335,10 @@ impl Engine {
                     self.drain().await;
                 }
             }
-            Report::Origin { peer, pseudonym } => {
+            Event::Origin { peer, pseudonym } => {
                 self.peers.entry(peer).and_modify(|origin| *origin = Origin::Relay(pseudonym));
                 self.market.peer_comes_from(peer, Origin::Relay(pseudonym));
             }
-            _ => {}
-        }
-    }
-
-    async fn on_network_event(&mut self, event: Event) {
-        match event {
             Event::Gossip { message, topic, data } => {
                 self.link.tap(net::Tapped::Received { id: message.id, data: &data });
                 let heard = Heard::new(data);

@@ -51,7 +51,7 @@ fn refused(text: String) -> Error {
 
 impl Account {
     /// Pauses the offer until the first fix, and from then on whenever the last one is `ttl` old.
-    pub(crate) async fn require_fresh_position(&self, ttl: Duration) -> Result<(), Error> {
+    pub async fn require_fresh_position(&self, ttl: Duration) -> Result<(), Error> {
         if self.0.freshness.ttl.set(ttl).is_ok() {
             hailmesh_rt::spawn(
                 self.closing().clone().run_until_cancelled_owned(self.clone().pause_when_due()),

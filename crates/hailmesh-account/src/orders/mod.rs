@@ -7,7 +7,7 @@
 //! * `searches`: orders that are over with their first car; `pace`: when searches begin.
 //! * `feed`: what has changed; `store`, `stored`, `saved_trip`: the journal's documents; `takeover`: older files.
 
-mod feed;
+pub(crate) mod feed;
 mod follow;
 mod order;
 mod pace;
@@ -15,7 +15,7 @@ mod saved_trip;
 mod searches;
 mod status;
 mod step;
-mod store;
+pub(crate) mod store;
 mod stored;
 mod takeover;
 
@@ -30,14 +30,12 @@ use hailmesh_types::{Amount, Duration, Message};
 use tokio::sync::{Mutex, Notify, OnceCell, OwnedMutexGuard};
 use tokio_util::sync::CancellationToken;
 
-pub(crate) use self::feed::ANSWER_ENTRIES_MAX;
 pub use self::feed::{FeedEntry, FeedPage};
 pub use self::order::OrderOptions;
 use self::order::{Order, digests};
 use self::pace::SearchPace;
 use self::saved_trip::SavedTrip;
 pub use self::status::{OrderReason, OrderState, OrderStatus};
-pub(crate) use self::store::encode;
 use self::store::{OrderStore, decode};
 use crate::error::Error;
 use crate::storage::Storage;

@@ -13,7 +13,8 @@ use serde::{Deserialize, Serialize};
 use tokio::sync::{Mutex, MutexGuard, Notify};
 
 use crate::error::Error;
-use crate::orders::{ANSWER_ENTRIES_MAX, FeedEntry, encode};
+use crate::orders::feed::{ANSWER_ENTRIES_MAX, FeedEntry};
+use crate::orders::store::encode;
 
 const VERSION: u32 = 1;
 

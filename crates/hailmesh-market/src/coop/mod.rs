@@ -110,7 +110,7 @@ pub enum CoopCommand {
     Revocation(Arc<[u8]>),
     /// A rider's favourite and blocked drivers from now on.
     Choices(Choices),
-    /// A street hail: a [`RideOrder`](crate::RideOrder) whose `first` is this identity key asks that driver alone.
+    /// A street hail: a [`RideOrder`] whose `first` is this identity key asks that driver alone.
     Hail(PublicKey),
     /// The co-op's cash step in this currency from now on, minor units; none for that of the currency (P9.9).
     CashStep(Currency, Option<u32>),

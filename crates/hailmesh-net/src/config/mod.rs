@@ -43,7 +43,7 @@ pub struct Config {
     pub bootstrap: Vec<Multiaddr>,
     /// Peers of earlier runs, the best first.
     pub remembered: Vec<(PeerKey, Multiaddr)>,
-    /// The record of the last [`crate::Report::Relays`] of an earlier run. It counts only with the same `bootstrap`.
+    /// The record of the last [`crate::Event::Relays`] of an earlier run. It counts only with the same `bootstrap`.
     pub stored_relays: Vec<u8>,
     /// Whether to find peers on the local network, and be found by them.
     pub mdns: bool,

@@ -47,10 +47,15 @@ def faketime_library():
     return next(string for string in strings if string.endswith(b"libfaketime.so.1")).decode()
 
 
-def an_hour_later(town, node):
-    """Starts a stopped node with its clock an hour ahead, and returns a phone with that time."""
+def an_hour_later(town, node, once=None):
+    """Starts a stopped node with its clock an hour ahead, and returns a phone with that time.
+
+    With `once`, the phone opens when a ride has reached that state.
+    """
     node.env |= {"LD_PRELOAD": faketime_library(), "FAKETIME": "+1h", "FAKETIME_DONT_FAKE_MONOTONIC": "1"}
     node.start()
+    if once:
+        node.watch(lambda event: event.get("state") == once, "events", "--after", "0")
     return town.app(node, wrong_ms=3_600_000, **SMALL)
 
 
@@ -236,7 +241,8 @@ def a_dead_phone_at_the_pickup(town):
     rider.reads("has not reached the other phone")
     rider.look("correct-without-sum")
 
-    driver = an_hour_later(town, node)
+    # An app that sees the ride end opens its till unasked.
+    driver = an_hour_later(town, node, once="completed")
     driver.sees("button", "^State the sum")
     driver.look("correct-sum-missing")
     driver.press("^State the sum")

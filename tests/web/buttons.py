@@ -89,6 +89,9 @@ def offers_all_actions(phone, heading, picture):
     # The picture has changed the size of the page, which the page hears of only later.
     phone.page.evaluate("dispatchEvent(new Event('resize'))")
     names = reachable_controls(phone)
+    # A periodic STATUS may end an action meanwhile, as when it brings the boarding secret.
+    still_listed = phone.ask("GET", f"/v1/rides/{ride}/details")["actions"]
+    actions = [action for action in actions if action in still_listed]
     missing = [action for action in actions if not any(re.match(CONTROLS[action], name) for name in names)]
     assert actions and not missing, f"{picture}: {missing} of {actions} are not among {names}"
 
